@@ -62,9 +62,8 @@ func (a *API) listOffsets(c *Call, req *wire.ListOffsetsRequest) *wire.ListOffse
 			} else if l := a.offsetLookup(c, req, t.Name, q, result); l.p != nil && l.p.NeedsStore(q.Timestamp) {
 				remote = append(remote, l)
 			} else if l.p != nil {
-				l.p.Log().BeginClientIO()
+				l.p.Log().AwaitDescriptors()
 				l.respond(l.p.OffsetFor(l.query))
-				l.p.Log().EndClientIO()
 			}
 		}
 		resp.Topics = append(resp.Topics, topic)

@@ -2,10 +2,10 @@ package commitlog
 
 import (
 	"io/fs"
-	"math"
 	"os"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/vfs"
 )
@@ -13,13 +13,13 @@ import (
 // FDCache limits the number of file descriptors that a set of logs keeps open. Evicted files are reopened on demand.
 // Eviction uses CLOCK, an approximation of LRU that needs no lock on access.
 //
-// Files in use cannot be evicted, so their number is limited too: parked slices get half of the descriptors, and the file
-// operations of clients about a quarter. The rest is left for replication and background work. See DESIGN.md.
+// Files in use cannot be evicted, so their number is limited too: parked slices get half of the descriptors, and clients wait
+// while the cache overflows. See DESIGN.md.
 type FDCache struct {
-	max     int
-	files   atomic.Int32 // open descriptors, including those that were removed from the cache while in use
-	parked  atomic.Int32 // descriptors that parked slices keep open
-	clients gate
+	max    int
+	files  atomic.Int32  // open descriptors, including those that are being opened or were removed from the cache while in use
+	parked atomic.Int32  // descriptors that parked slices keep open
+	turn   chan struct{} // capacity 1; filled by the client that is next to proceed after an overflow
 
 	// mu guards open, hand and handle.slot. All logs share it, so files are opened and closed outside it.
 	mu   sync.Mutex
@@ -30,32 +30,26 @@ type FDCache struct {
 // NewFDCache returns a cache that holds up to size descriptors (at least 8). It exceeds that size only while all of its files are
 // in use.
 func NewFDCache(size int) *FDCache {
-	const minClients = 8
-	c := &FDCache{max: max(size, 8)}
-	c.clients.free.Store(int32(max(size/8, minClients))) // an operation typically uses a log file and an index
-	c.clients.turn = make(chan struct{}, math.MaxInt32)
-	return c
+	return &FDCache{max: max(size, 8), turn: make(chan struct{}, 1)}
 }
 
-// gate is a semaphore that takes no lock unless it is full.
-type gate struct {
-	free atomic.Int32 // negative if goroutines are waiting
-	turn chan struct{}
-}
+// overflowPoll is the interval at which a waiting client looks for a file that can be closed.
+const overflowPoll = time.Millisecond
 
-// BeginClientIO waits until the file operations of other clients leave enough descriptors for one more. The caller must hold no lock
-// or descriptor of a log. Until it calls EndClientIO, it must not wait for the network, call BeginClientIO or read a parked slice.
-func (l *Log) BeginClientIO() {
-	if g := &l.env.FDs.clients; g.free.Add(-1) < 0 {
-		<-g.turn
+// AwaitDescriptors must be called before each file operation of a client, with no lock of a log held. It waits while more files are in
+// use than the cache may hold. Operations that have begun can then still open their indexes, and replication its files.
+//
+// It counts files, not operations, because any number of those may be waiting for one partition or disk without harming the others.
+func (l *Log) AwaitDescriptors() {
+	c := l.env.FDs
+	if int(c.files.Load()) <= c.max {
+		return
 	}
-}
-
-// EndClientIO ends the operation that BeginClientIO began.
-func (l *Log) EndClientIO() {
-	if g := &l.env.FDs.clients; g.free.Add(1) <= 0 {
-		g.turn <- struct{}{}
+	c.turn <- struct{}{}
+	for !c.trim() {
+		time.Sleep(overflowPoll)
 	}
+	<-c.turn
 }
 
 // Len returns the number of descriptors that the cache keeps open.
@@ -119,25 +113,47 @@ func (h *handle) unpark() {
 	}
 }
 
-// add registers f and returns it with one reference for the caller.
+// openFile opens a file and returns it with one reference for the caller. The file counts from the start, because opening can be slow.
+func (c *FDCache) openFile(fsys vfs.FS, path string, flag int) (*handle, error) {
+	c.files.Add(1)
+	c.trim()
+	f, err := fsys.Open(path, flag, 0o644)
+	if err != nil {
+		c.files.Add(-1)
+		return nil, err
+	}
+	return c.insert(f), nil
+}
+
+// add is like openFile, for a file that is already open.
 func (c *FDCache) add(f vfs.File) *handle {
+	c.files.Add(1)
+	c.trim()
+	return c.insert(f)
+}
+
+func (c *FDCache) insert(f vfs.File) *handle {
 	h := &handle{f: f, cache: c}
 	// The caller's reference is counted before the handle enters the cache, where another goroutine could evict and close it.
 	h.refs.Store(2)
 	h.used.Store(true)
 	c.mu.Lock()
+	defer c.mu.Unlock()
 	h.slot = len(c.open)
 	c.open = append(c.open, h)
-	c.mu.Unlock()
-	c.files.Add(1)
+	return h
+}
+
+// trim closes idle files until the cache is within its size, and reports whether it is.
+func (c *FDCache) trim() bool {
 	for int(c.files.Load()) > c.max {
 		victim := c.evict()
 		if victim == nil {
-			break
+			return false
 		}
 		victim.release()
 	}
-	return h
+	return true
 }
 
 // evict removes and returns a file that has not been used for a full revolution of the clock hand, or nil if all files are in use.
@@ -188,11 +204,10 @@ func (c *cachedFile) acquire(l *Log, offset int64, suffix string, flag int) (*ha
 	case h != nil && h.acquire():
 		return h, nil
 	}
-	f, err := l.env.FS.Open(l.path(offset, suffix), os.O_RDWR|flag, 0o644)
+	h, err := l.env.FDs.openFile(l.env.FS, l.path(offset, suffix), os.O_RDWR|flag)
 	if err != nil {
 		return nil, err
 	}
-	h = l.env.FDs.add(f)
 	// If two callers open the file concurrently, one descriptor is cached and the other is closed after use.
 	for {
 		old := c.p.Load()

@@ -87,24 +87,37 @@ func TestParkedSliceNeverReadsAnotherFile(t *testing.T) {
 	wantRemoved("after Close")
 }
 
-func TestClientsWaitForTheirTurnButFollowersDoNot(t *testing.T) {
+func TestClientsWaitWhileTheCacheOverflowsButFollowersDoNot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestEnv(t)
-		l := w.openWithSegments(8)
+		l := w.openWithSegments(12)
 		w.useUpParking(l)
-		client, follower := w.park(l, 5, ClientReader), w.park(l, 6, FollowerReader)
+		client, follower := w.park(l, 10, ClientReader), w.park(l, 11, FollowerReader)
 		var running atomic.Int32
 		var clients sync.WaitGroup
 		diskResponds := make(chan struct{})
-		for range 100 {
+		read := func(offset int64) {
 			clients.Go(func() {
-				l.BeginClientIO()
-				defer l.EndClientIO()
+				l.AwaitDescriptors()
+				s, err := l.Read(offset, 1, l.EndOffset(), true)
+				if err != nil {
+					t.Error(err)
+				}
+				defer s.Release()
 				running.Add(1)
 				<-diskResponds
 			})
+			synctest.Wait()
 		}
-		synctest.Wait()
+		for range 100 {
+			read(4)
+		}
+		if n := running.Swap(0); n != 100 {
+			t.Errorf("%d operations on one file have begun, want 100", n)
+		}
+		for offset := range int64(5) {
+			read(5 + offset)
+		}
 		clients.Go(func() {
 			if _, err := client.Bytes(); err != nil {
 				t.Error(err)
@@ -112,8 +125,8 @@ func TestClientsWaitForTheirTurnButFollowersDoNot(t *testing.T) {
 			running.Add(1)
 		})
 		synctest.Wait()
-		if n := running.Load(); n != 8 {
-			t.Errorf("%d operations of clients have begun, want 8", n)
+		if n := running.Load(); n != 4 {
+			t.Errorf("%d operations on other files have begun, want 4, the last of which overflows the cache", n)
 		}
 		if _, err := follower.Bytes(); err != nil {
 			t.Error(err)

@@ -46,7 +46,7 @@ func (s *Slice) InMemory() bool { return s.mem != nil }
 // Reader is the recipient of a parked slice.
 type Reader bool
 
-// The reads of a ClientReader wait for their turn, as in BeginClientIO. Those of a FollowerReader do not.
+// The reads of a ClientReader call AwaitDescriptors. Those of a FollowerReader do not.
 const (
 	ClientReader   Reader = false
 	FollowerReader Reader = true
@@ -55,15 +55,18 @@ const (
 // Park must be called once for a slice of l that is kept while other slices are read, or while waiting for the network. If parked
 // slices already keep too many files open, s gives up its descriptor and opens the file for each read. It then offers no File, and
 // reads fail with ErrSegmentRemoved once the segment has been removed.
-func (l *Log) Park(s *Slice, reader Reader) {
+// Park reports whether that is a real risk, because compaction may replace the segment at any time.
+func (l *Log) Park(s *Slice, reader Reader) (fragile bool) {
 	if s.h == nil {
-		return
+		return false
 	}
 	s.parkedIn, s.reader = l, reader
-	if !s.h.park() {
-		s.h.release()
-		s.h = nil
+	if s.h.park() {
+		return false
 	}
+	s.h.release()
+	s.h = nil
+	return l.Config().Compact
 }
 
 // reopener reads the segment of a slice that has no descriptor.
@@ -76,8 +79,7 @@ type reopener struct {
 // ReadAt implements io.ReaderAt.
 func (r reopener) ReadAt(p []byte, pos int64) (int, error) {
 	if r.reader == ClientReader {
-		r.l.BeginClientIO()
-		defer r.l.EndClientIO()
+		r.l.AwaitDescriptors()
 	}
 	h, err := r.seg.log.acquire(r.l, r.seg.base, logSuffix, 0) // the slice may be the intact part of a damaged segment
 	if errors.Is(err, fs.ErrNotExist) {

@@ -157,7 +157,9 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 	if err != nil {
 		return p.readError(err)
 	}
-	p.log.Park(&r.Records, commitlog.FollowerReader)
+	if !r.park(commitlog.FollowerReader, first) {
+		return nil
+	}
 	fp.recordRead(&r.Records)
 	r.Bytes = r.Records.Len()
 	if throttled {

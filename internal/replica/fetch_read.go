@@ -145,8 +145,7 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 	if err := f.checkRole(r, p); err != nil {
 		return false, err
 	}
-	p.log.BeginClientIO()
-	defer p.log.EndClientIO()
+	p.log.AwaitDescriptors()
 	if err := p.load(); err != nil {
 		return false, err
 	}
@@ -186,10 +185,22 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 	if err != nil {
 		return false, err
 	}
-	p.log.Park(&r.Records, commitlog.ClientReader)
+	if !r.park(commitlog.ClientReader, first) {
+		return true, nil
+	}
 	r.Part.recordRead(&r.Records)
 	r.Bytes = r.Records.Len()
 	return r.Bytes > 0 && r.Bytes < limit && r.Records.NextOffset < end || r.Records.InMemory(), nil
+}
+
+// park keeps the records for the response, and reports whether it did. Records that compaction could remove before they are sent
+// would fail the whole response. They are left for the next one, unless they come first and are therefore sent at once.
+func (r *FetchResult) park(reader commitlog.Reader, first bool) (kept bool) {
+	if fragile := r.source.log.Park(&r.Records, reader); fragile && !first {
+		r.Records, r.Aborted = commitlog.Slice{}, nil
+		return false
+	}
+	return true
 }
 
 // checkDivergence sets Diverging if the client's last fetched epoch ends before its fetch offset in

@@ -112,10 +112,9 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 		return err
 	}
 	at.Epoch = l.epoch
-	p.log.BeginClientIO()
+	p.log.AwaitDescriptors()
 	at.AppendInfo, err = p.log.Stage(l.epoch, b, commitlog.AppendCheck{Origin: commitlog.Client, Header: &info.Header,
 		NotFirst: p.rejected.blocks(&info.Header, o.NowMs), Guarded: o.Guarded, FromZero: o.FromZero})
-	p.log.EndClientIO()
 	if err == nil {
 		p.rejected.forget(&info.Header)
 	}
@@ -146,8 +145,7 @@ func (p *Partition) Guard(b []byte) (producerID int64, producerEpoch int16, need
 	if err != nil || !h.HasProducerID() || h.IsControl() {
 		return 0, 0, false
 	}
-	p.log.BeginClientIO()
-	defer p.log.EndClientIO()
+	p.log.AwaitDescriptors()
 	needed, err = p.log.Guard(l.epoch, &h)
 	return h.ProducerID, h.ProducerEpoch, needed && err == nil
 }
@@ -161,10 +159,8 @@ func (p *Partition) Verified(producerID int64, producerEpoch int16) {
 // Commit writes all staged batches, from any caller, with a single write and advances the high watermark. After an
 // error, no staged batch may be acknowledged.
 func (p *Partition) Commit() error {
-	p.log.BeginClientIO()
-	err := p.log.Commit()
-	p.log.EndClientIO()
-	if err != nil {
+	p.log.AwaitDescriptors()
+	if err := p.log.Commit(); err != nil {
 		return p.report(err)
 	}
 	p.advance()

@@ -27,8 +27,7 @@ type claim struct {
 // claim. A returned error is reported to the member and does not close the partition.
 func (p *partition) claim(f *fetchState, maxBytes int) (c claim, ok bool, reason error) {
 	log := p.source.Log()
-	log.BeginClientIO()
-	defer log.EndClientIO()
+	log.AwaitDescriptors()
 	epoch, start, end, err := p.source.Readable(f.c.CommittedOnly)
 	p.mu.Lock()
 	defer p.mu.Unlock()

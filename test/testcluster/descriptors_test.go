@@ -50,7 +50,7 @@ func (c *Cluster) writeToEach(topic string, partitions int32, size int) {
 	c.T.Helper()
 	var records []*kgo.Record
 	for p := range partitions {
-		records = append(records, &kgo.Record{Topic: topic, Partition: p, Value: wideValue(p, size)})
+		records = append(records, &kgo.Record{Topic: topic, Partition: p, Key: []byte("key"), Value: wideValue(p, size)})
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -135,6 +135,31 @@ func TestWideConsumersNeedFewDescriptors(t *testing.T) {
 		worker := c.Client(kgo.ConsumeTopics("wide"), kgo.ShareGroup("workers"), kgo.FetchMinBytes(1<<20), kgo.FetchMaxWait(time.Second))
 		defer worker.Close()
 		c.readFromEach(worker, size)
+	})
+}
+
+// A response that is read slowly must not be cut off when compaction replaces the segment of one of its many partitions.
+func TestCompactionDoesNotCutOffAWideResponse(t *testing.T) {
+	overrides := []string{"log.initial.task.delay.ms=0", "log.cleaner.backoff.ms=500"}
+	runWithFewDescriptors(t, overrides, func(c *Cluster) {
+		const size = 40_000
+		c.CreateTopic("wide", widePartitions, "cleanup.policy=compact", "segment.ms=100", "min.cleanable.dirty.ratio=0")
+		c.writeToEach("wide", widePartitions, size)
+		nc, err := c.Net.Dial("10.0.2.1", c.Members[0].Address(), time.Second)
+		c.must(err)
+		defer nc.Close()
+		_, err = nc.Write(encodeFetch("wide", widePartitions))
+		c.must(err)
+		for range 2 {
+			time.Sleep(time.Second)
+			c.writeToEach("wide", widePartitions, size)
+		}
+		time.Sleep(15 * time.Second)
+		var length int32
+		c.must(binary.Read(nc, binary.BigEndian, &length))
+		_, err = io.CopyN(io.Discard, nc, int64(length))
+		c.must(err)
+		c.readFromEach(c.Client(kgo.ConsumeTopics("wide")), size)
 	})
 }
 
