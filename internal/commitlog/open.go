@@ -116,7 +116,7 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 		err = l.recoverLocked()
 	}
 	if err == nil {
-		l.estimatePurgesLocked()
+		l.estimatePurgesLocked(m)
 		err = l.repairTxnIndexesLocked(entries)
 	}
 	if err == nil {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math"
 	"runtime"
+	"slices"
 )
 
 // Compaction purges tombstones and transaction markers after delete.retention.ms. A replica that has the deleted record
@@ -42,23 +43,31 @@ func (l *Log) ReadForReplica(offset int64, maxBytes int, maxOffset int64, minOne
 // purgesUnknown is the value of Log.purgedTo while a log without a stored history is being loaded.
 const purgesUnknown = math.MaxInt64
 
-// estimatePurgesLocked sets PurgeState.End for a log without a stored history, in which any offset may have been purged. The
-// exception is a new log that crashed before its first Flush. Recovery has just read all of that, so looking for gaps is cheap.
-func (l *Log) estimatePurgesLocked() {
-	if l.purgedTo.Load() != purgesUnknown {
-		return
-	}
-	l.purgedTo.Store(l.next)
+// estimatePurgesLocked raises PurgeState.End to the log end offset unless the manifest m, which may be nil, and the segments together
+// rule out any later purge.
+func (l *Log) estimatePurgesLocked(m *manifest) {
 	list := l.segmentList()
-	if l.opts.clean || l.opts.recoveryPoint > 0 || len(list) != 1 {
-		return
-	}
-	if f, err := l.openLog(list[0]); err == nil {
-		defer f.release()
-		if !looksCompacted(list[0], f.f) {
-			l.purgedTo.Store(0)
+	switch {
+	case l.purgedTo.Load() != purgesUnknown:
+		// Compaction lists a segment before it changes it. Gaps in an unlisted one can mean that the manifest is an old copy.
+		sealed := list[:max(len(list)-1, 0)]
+		if slices.ContainsFunc(sealed, func(s *segment) bool { return s.base >= m.tail && l.mayHaveGaps(s) }) {
+			l.recordPurgedLocked(l.next)
 		}
+	case !l.opts.clean && l.opts.recoveryPoint <= 0 && !slices.ContainsFunc(list, l.mayHaveGaps):
+		l.purgedTo.Store(0) // a new log that crashed before its first Flush; recovery has just read all of it
+	default:
+		l.purgedTo.Store(l.next)
 	}
+}
+
+func (l *Log) mayHaveGaps(s *segment) bool {
+	f, err := l.openLog(s)
+	if err != nil {
+		return true
+	}
+	defer f.release()
+	return looksCompacted(s, f.f)
 }
 
 // recordPurgedLocked raises PurgeState.End.

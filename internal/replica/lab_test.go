@@ -26,7 +26,8 @@ type lab struct {
 	unclean bool // unclean.leader.election.enable
 	fsync   bool // log.durability=fsync
 
-	store labStore
+	store         labStore
+	firstManifest []byte // broker 1's, saved by missPurge
 
 	mu      sync.Mutex
 	image   *metadata.Image

@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -67,10 +68,16 @@ func (l *lab) purge(broker int32) {
 	}
 }
 
+const labManifest = "/t-0/brolga.manifest"
+
 // missPurge stops broker 3, which then misses an abort marker and a tombstone.
 func (l *lab) missPurge() {
 	l.compactedTopic(1, 2, 3)
 	l.put(0, "a", "deleted")
+	l.must(l.part(1, "t").log.Flush())
+	var err error
+	l.firstManifest, err = vfs.ReadFile(l.brokers[1].logs.mem, labManifest, 1<<20)
+	l.must(err)
 	l.put(7, "b", "aborted")
 	l.kill(3)
 	if _, _, err := l.part(1, "t").AppendMarker(Marker{ProducerID: 7}, testNowMs); err != nil {
@@ -94,6 +101,14 @@ func TestReplicaThatMissedAPurgeIsRebuilt(t *testing.T) {
 		"another leader": func(l *lab) { l.purge(2); l.change("t", 2) },
 		"restarted leader": func(l *lab) {
 			l.kill(1)
+			l.restart(1, false)
+			time.Sleep(5 * time.Second)
+			l.change("t", 1)
+		},
+		"leader with an old copy of its manifest": func(l *lab) {
+			l.kill(1)
+			l.brokers[1].flushed = l.part(2, "t").log.EndOffset() - 1
+			l.must(vfs.WriteFileAtomic(l.brokers[1].logs.mem, labManifest, l.firstManifest))
 			l.restart(1, false)
 			time.Sleep(5 * time.Second)
 			l.change("t", 1)
