@@ -99,6 +99,14 @@ func (l *Log) AppendReset(epoch int32) (offset int64, err error) {
 	return next - 1, err
 }
 
+// BytesFrom returns the size of the log from the start of one of its slices on, or 0 for an empty slice. It performs no I/O.
+func (l *Log) BytesFrom(s *Slice) int64 {
+	if s.n == 0 {
+		return 0
+	}
+	return s.seg.size.Load() - s.pos + l.BytesAfter(s.seg.base)
+}
+
 // BytesAfter returns the size of the segments that start after offset. It performs no I/O.
 func (l *Log) BytesAfter(offset int64) (bytes int64) {
 	list := l.segmentList()

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -17,6 +16,9 @@ var ErrDiskFull = fmt.Errorf("the broker's disk is full: %w", wire.KafkaStorageE
 // diskFullFetchInterval is the time between the fetches of a follower with a full disk. They update its high watermark and log start
 // offset, so that it can delete old segments.
 const diskFullFetchInterval = 10 * time.Second
+
+// unlimitedBytes stands for unknown free space. Sizes can be added to it.
+const unlimitedBytes = 1 << 62
 
 // admit reports whether the disk has space for bytes of client data. Internal topics may use the reserve.
 func (p *Partition) admit(bytes int) bool {
@@ -36,9 +38,9 @@ func (p *Partition) freeBytes() int64 {
 		return 0
 	}
 	if free := p.topic.set.o.FreeBytes; free != nil {
-		return free(p.log.Dir())
+		return min(free(p.log.Dir()), unlimitedBytes)
 	}
-	return math.MaxInt64
+	return unlimitedBytes
 }
 
 // leadingMarkers returns the control batches at the start of records. A follower appends them even if its disk is full,

@@ -125,9 +125,6 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 		}
 		fp.fresh = false
 	}
-	if fp.condition == wire.ReplicaRebuilding {
-		r.leader.logBytes = p.log.Size()
-	}
 	// This is read after the position has been recorded, so that the response includes any advance that this fetch has caused.
 	r.HighWatermark = p.HighWatermark()
 	end := p.log.EndOffset()
@@ -159,6 +156,9 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 	}
 	if !r.park(commitlog.FollowerReader, first) {
 		return nil
+	}
+	if fp.condition&wire.ReplicaRebuilding != 0 {
+		r.leader.logBytes = p.log.BytesFrom(&r.Records)
 	}
 	fp.recordRead(&r.Records)
 	r.Bytes = r.Records.Len()

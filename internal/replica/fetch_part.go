@@ -19,7 +19,7 @@ type FetchPart struct {
 	sequential  bool  // offset equals readTo
 
 	// The following fields are used only for followers.
-	condition int8  // see wire.ReplicaHealthy
+	condition int8  // see wire.ReplicaCorrupt
 	logStart  int64 // the follower's log start offset
 	durable   int64 // see Flusher
 	fresh     bool  // offset has not been recorded yet

@@ -215,6 +215,11 @@ func (f *fetcher) handleResponse(err error) {
 		}
 		f.failed.fail()
 		f.log(err)
+		if f.failed.attempts == quietFailures {
+			for _, fp := range f.due {
+				f.stallRebuild(fp, err)
+			}
+		}
 		return
 	}
 	f.failed.reset()

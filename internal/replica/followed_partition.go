@@ -55,16 +55,17 @@ func (fp *followedPartition) log() *commitlog.Log {
 }
 
 // condition returns the ReplicaCondition of the next fetch.
-func (fp *followedPartition) condition() int8 {
-	switch {
-	case fp.state.hasReplacement():
+func (fp *followedPartition) condition() (flags int8) {
+	if fp.state.hasReplacement() {
 		return wire.ReplicaRebuilding
-	case fp.p.needsRebuild():
-		return wire.ReplicaCorrupt
-	case fp.state == stateDiskFull:
-		return wire.ReplicaDiskFull
 	}
-	return wire.ReplicaHealthy
+	if fp.p.needsRebuild() {
+		flags |= wire.ReplicaCorrupt
+	}
+	if fp.state == stateDiskFull {
+		flags |= wire.ReplicaDiskFull
+	}
+	return flags
 }
 
 // handlePart processes the response for one partition. A follower first truncates any diverging records, then appends,
@@ -96,8 +97,13 @@ func (f *fetcher) handlePart(fp *followedPartition, d *wire.FetchResponsePartiti
 // replicate appends the leader's records to the replica's log, and updates its high watermark and log start offset.
 func (f *fetcher) replicate(fp *followedPartition, d *wire.FetchResponsePartitionData) {
 	p := fp.p
-	if p.wantsRepair() && f.planRebuild(fp, eventLogDamaged, rebuild{matched: true, reason: "the log has corrupt or missing records"}) {
-		return
+	if p.wantsRepair() {
+		if f.planRebuild(fp, eventLogDamaged, rebuild{matched: true, reason: "the log has corrupt or missing records"}) {
+			return
+		}
+		if fp.state == stateDiskFull {
+			p.reportRebuildBlocked(ErrDiskFull)
+		}
 	}
 	if len(d.Records) > 0 && !p.admit(len(d.Records)) {
 		if d.Records = leadingMarkers(d.Records); len(d.Records) == 0 {
@@ -190,7 +196,7 @@ func (f *fetcher) backOff(fp *followedPartition, err error) {
 		f.s.log.Warn("Failed to replicate partition; retrying", "topic", fp.p.topic.Name,
 			"partition", fp.p.number, "epoch", fp.role.epoch, "broker", f.key.leader, "err", err)
 	}
-	if fp.backoff.attempts >= quietFailures && fp.state.hasReplacement() {
+	if fp.backoff.attempts >= quietFailures {
 		f.stallRebuild(fp, err)
 	}
 	fp.backoff.fail()

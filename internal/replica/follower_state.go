@@ -9,7 +9,7 @@ type followerState uint8
 const (
 	// stateReplicating: the follower has no known problem. It truncates only above its high watermark.
 	stateReplicating followerState = iota + 1
-	// stateDiskFull: like stateReplicating, but the disk has space only for transaction markers, and fetches report that.
+	// stateDiskFull: the disk has space only for transaction markers, and fetches report that. No rebuild is planned meanwhile.
 	stateDiskFull
 	// stateDisputing: the leader lacks records below this follower's high watermark. The log stays unchanged, so that an election
 	// can save them, until followedPartition.disputeEndMs at the latest.
@@ -60,7 +60,6 @@ var transitions = [...][numFollowerEvents]followerState{
 	stateDiskFull: {
 		eventDiskFreed:      stateReplicating,
 		eventLeaderOutdated: stateDisputing,
-		eventLogDamaged:     stateAwaitingRepair,
 		eventLogUnusable:    stateAwaitingRebuild,
 	},
 	stateDisputing: {
@@ -75,6 +74,7 @@ var transitions = [...][numFollowerEvents]followerState{
 	stateAwaitingRepair: {
 		eventRebuildStarted: stateRepairing,
 		eventLogIntact:      stateReplicating,
+		eventDiskFull:       stateDiskFull,
 		eventLogUnusable:    stateAwaitingRebuild,
 	},
 	stateRepairing: {
@@ -82,6 +82,7 @@ var transitions = [...][numFollowerEvents]followerState{
 		eventLeaderCorrupt:   stateUnrepairable,
 	},
 	stateUnrepairable: {
+		eventDiskFull:    stateDiskFull,
 		eventLogUnusable: stateAwaitingRebuild,
 	},
 	stateAwaitingRebuild: {

@@ -28,13 +28,19 @@ type rebuild struct {
 	target int64
 	// matched is set if the leader has confirmed that the old log is a prefix of its own.
 	matched bool
-	// bytes is the size of the leader's log at the monotonicMs measuredMs, or 0 until the leader has reported it.
+	// bytes is the expected size of the replacement as of the monotonicMs measuredMs, or 0 until the leader has reported it.
 	bytes      int64
 	measuredMs int64
 }
 
-// remeasureMs is how long a rebuild waits for disk space before it asks again how much it needs. The leader's log may have shrunk.
-const remeasureMs = 10 * 60 * 1000
+// remeasureMs returns how long a rebuild waits for disk space before it asks again how much it needs, because the leader's log may
+// have shrunk. Asking takes the replica out of the ISR for a moment, so one that may be in it asks rarely.
+func remeasureMs(state followerState) int64 {
+	if state == stateAwaitingRepair {
+		return 10 * 60 * 1000
+	}
+	return 15 * 1000
+}
 
 // planRebuild applies an event that calls for a rebuild, and reports whether that has started at once.
 func (f *fetcher) planRebuild(fp *followedPartition, event followerEvent, r rebuild) (started bool) {
@@ -48,10 +54,10 @@ func (f *fetcher) planRebuild(fp *followedPartition, event followerEvent, r rebu
 // startRebuild starts an awaited rebuild if it has its turn and enough disk space, and reports whether it did.
 func (f *fetcher) startRebuild(fp *followedPartition) (started bool) {
 	p, r := fp.p, fp.rebuild
-	if f.s.monotonicMs()-r.measuredMs > remeasureMs {
+	if f.s.monotonicMs()-r.measuredMs > remeasureMs(fp.state) {
 		r.bytes = 0
 	}
-	err := f.s.rebuilds.claim(p, max(r.bytes, 1))
+	err := f.s.rebuilds.claim(p, rebuildSpace{needed: max(r.bytes, 1)})
 	if err == nil {
 		r.log, err = f.s.o.Rebuilder.BeginRebuild(p.id())
 	}
@@ -60,8 +66,10 @@ func (f *fetcher) startRebuild(fp *followedPartition) (started bool) {
 		p.reportRebuildBlocked(err)
 		return false
 	}
-	f.s.log.Warn("Rebuilding replica from the leader; the old log is kept until the new one has caught up",
-		"topic", p.topic.Name, "partition", p.number, "broker", f.key.leader, "reason", r.reason)
+	if r.measuredMs == 0 {
+		f.s.log.Warn("Rebuilding replica from the leader; the old log is kept until the new one has caught up",
+			"topic", p.topic.Name, "partition", p.number, "broker", f.key.leader, "reason", r.reason)
+	}
 	if r.matched {
 		r.target = max(r.target, p.log.EndOffset())
 	}
@@ -91,8 +99,12 @@ func (f *fetcher) deferRebuild(fp *followedPartition, cause error) {
 	}
 }
 
-// stallRebuild reports a rebuild whose fetches keep failing. It keeps what it has copied, but no longer holds up the others.
+// stallRebuild reports a rebuild, if there is one, whose fetches keep failing. It keeps what it has copied, but no longer holds up
+// the others.
 func (f *fetcher) stallRebuild(fp *followedPartition, cause error) {
+	if !fp.state.hasReplacement() {
+		return
+	}
 	f.s.rebuilds.release(fp.p)
 	fp.p.reportRebuildBlocked(fmt.Errorf("failed to fetch offset %d from broker %d: %w", fp.offset, f.key.leader, cause))
 }
@@ -161,6 +173,7 @@ func (f *fetcher) handleCorruptLeader(fp *followedPartition) {
 		f.backOff(fp, wire.CorruptMessage)
 		return
 	}
+	fp.p.rebuildBlocked.Store(new(fmt.Errorf("offset %d is corrupt on the leader, broker %d, too", fp.offset, f.key.leader)))
 	f.s.log.Error("Cannot rebuild corrupt replica because the leader's log is also corrupt; keeping the existing log and continuing to "+
 		"replicate",
 		"topic", fp.p.topic.Name, "partition", fp.p.number, "broker", f.key.leader, "offset", fp.offset)
@@ -197,8 +210,9 @@ func (f *fetcher) copyFromOldLog(fp *followedPartition) bool {
 // swapped, before the next fetch can report an offset that the old log does not contain.
 func (f *fetcher) continueRebuild(fp *followedPartition, d *wire.FetchResponsePartitionData) {
 	p, r := fp.p, fp.rebuild
-	r.bytes, r.measuredMs = d.LogBytes, f.s.monotonicMs()
-	err := f.s.rebuilds.claim(p, max(r.bytes-r.log.Size(), int64(len(d.Records))))
+	space := rebuildSpace{written: r.log.Size(), needed: d.LogBytes}
+	r.bytes, r.measuredMs = space.written+space.needed, f.s.monotonicMs()
+	err := f.s.rebuilds.claim(p, space)
 	if err == nil && !p.admitReplacement(len(d.Records)) {
 		err = ErrDiskFull
 	}

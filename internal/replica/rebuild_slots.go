@@ -16,30 +16,35 @@ var errNotItsTurn = errors.New("other replicas are being rebuilt")
 // rebuildSlots shares a broker's free disk space among its rebuilds, each of which needs a second copy of a partition. Otherwise
 // they could fill the disk together, and none of them would finish.
 type rebuildSlots struct {
-	mu     sync.Mutex
-	needed map[*Partition]int64 // the bytes that each running rebuild has yet to write
+	mu      sync.Mutex
+	running map[*Partition]rebuildSpace
 }
 
-// claim takes or renews the slot of a rebuild that has yet to write the given number of bytes. After an error, it has no slot.
-// Any error other than errNotItsTurn means that the rebuild cannot proceed without more disk space.
-func (s *rebuildSlots) claim(p *Partition, bytes int64) error {
-	free := p.freeBytes()
+// rebuildSpace holds the bytes that a rebuild has written, and those that it has yet to write.
+type rebuildSpace struct{ written, needed int64 }
+
+// claim takes or renews the slot of a rebuild. After an error, it has no slot. Any error other than errNotItsTurn means that the
+// rebuild would not fit even if it were the only one.
+func (s *rebuildSlots) claim(p *Partition, space rebuildSpace) error {
+	now := p.freeBytes()
+	afterOthers := now
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.needed, p)
-	if bytes > free {
-		return fmt.Errorf("not enough disk space for a second copy of the partition, which needs another %d MiB", (bytes-free)>>20+1)
+	delete(s.running, p)
+	for _, other := range s.running { // those on other disks count too, which at worst delays this rebuild
+		now -= other.needed
+		afterOthers += other.written // it replaces an old log of about that size
 	}
-	for _, other := range s.needed {
-		free -= other // even on another disk, which at worst delays this rebuild
-	}
-	if bytes > free || len(s.needed) >= maxRebuilds {
+	switch {
+	case space.needed > afterOthers:
+		missing := (space.needed-afterOthers)>>20 + 1
+		return fmt.Errorf("not enough disk space for a second copy of the partition, which needs another %d MiB", missing)
+	case space.needed > now || len(s.running) >= maxRebuilds:
 		return errNotItsTurn
+	case s.running == nil:
+		s.running = map[*Partition]rebuildSpace{}
 	}
-	if s.needed == nil {
-		s.needed = map[*Partition]int64{}
-	}
-	s.needed[p] = bytes
+	s.running[p] = space
 	return nil
 }
 
@@ -47,5 +52,5 @@ func (s *rebuildSlots) claim(p *Partition, bytes int64) error {
 func (s *rebuildSlots) release(p *Partition) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.needed, p)
+	delete(s.running, p)
 }

@@ -81,6 +81,11 @@ func TestRebuildsTakeTurns(t *testing.T) {
 					time.Sleep(time.Second + time.Microsecond)
 					n, _ := copies()
 					most = max(most, n)
+					for _, topic := range topics {
+						if err := l.part(2, topic).Problems().Rebuild; err != nil {
+							t.Fatalf("%s is only waiting for its turn, but reports: %v", topic, err)
+						}
+					}
 				}
 				if n := b.metrics.Rebuilds.Value(); most != c.atOnce || int(n) != len(topics) {
 					t.Errorf("%d rebuilds completed, at most %d at once; want %d and %d", n, most, len(topics), c.atOnce)
@@ -107,7 +112,7 @@ func TestStalledRebuildIsReported(t *testing.T) {
 		time.Sleep(time.Minute)
 		slots := &l.brokers[3].set.rebuilds
 		slots.mu.Lock()
-		held := len(slots.needed)
+		held := len(slots.running)
 		slots.mu.Unlock()
 		if err := l.part(3, "t").Problems().Rebuild; !errors.Is(err, wire.CorruptMessage) || held > 0 {
 			t.Errorf("the problem is %v, and %d slots are held", err, held)
@@ -115,6 +120,50 @@ func TestStalledRebuildIsReported(t *testing.T) {
 		failing.Store(false)
 		time.Sleep(time.Minute)
 		l.wantRepaired(3)
+	}, 1, 2, 3)
+}
+
+// An operator may make a partition fit by deleting its records.
+func TestBlockedRebuildNoticesThatTheLogHasShrunk(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.missPurge()
+		leader := l.part(1, "t")
+		free := leader.log.Size() / 2
+		l.disconnect(3, 1)
+		l.restart(3, false)
+		l.brokers[3].set.o.FreeBytes = func(string) int64 { return free }
+		l.reconnect()
+		time.Sleep(time.Minute)
+		if l.part(3, "t").Problems().Rebuild == nil {
+			t.Fatal("the rebuild is not blocked")
+		}
+		l.must(leader.log.AdvanceStartOffset(leader.HighWatermark() - 1))
+		time.Sleep(20 * time.Second)
+		l.wantISR(1, 2, 3)
+	}, 1, 2, 3)
+}
+
+// The leader must learn of the full disk as well as the damage, or producers would wait until the follower has lagged for too long.
+func TestDamagedFollowerWithAFullDiskLeavesTheISR(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		var full atomic.Bool
+		l.brokers[2].set.o.Admit = func(string, int) bool { return !full.Load() }
+		l.topic("t", 1, 2, 3)
+		l.fill(1, 10)
+		time.Sleep(time.Second)
+		full.Store(true)
+		l.corrupt(2, 4, recordBytes)
+		l.scrub(2)
+		time.Sleep(time.Second)
+		l.stageOnly(1, "t", "x")
+		time.Sleep(2 * time.Second)
+		l.wantISR(1, 3)
+		if l.part(2, "t").Problems().Rebuild == nil {
+			t.Error("the blocked rebuild is not reported")
+		}
+		full.Store(false)
+		time.Sleep(5 * time.Second)
+		l.wantRepaired(2)
 	}, 1, 2, 3)
 }
 

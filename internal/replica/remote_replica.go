@@ -91,10 +91,10 @@ func (r *remoteReplica) updateAckedOffset(fsync bool) {
 }
 
 // intact reports whether the replica has reported no problem with its log.
-func (r *remoteReplica) intact() bool { return r.condition != wire.ReplicaCorrupt && !r.rebuilding() }
+func (r *remoteReplica) intact() bool { return r.condition&wire.ReplicaCorrupt == 0 && !r.rebuilding() }
 
-func (r *remoteReplica) rebuilding() bool { return r.condition == wire.ReplicaRebuilding }
-func (r *remoteReplica) full() bool       { return r.condition == wire.ReplicaDiskFull }
+func (r *remoteReplica) rebuilding() bool { return r.condition&wire.ReplicaRebuilding != 0 }
+func (r *remoteReplica) full() bool       { return r.condition&wire.ReplicaDiskFull != 0 }
 
 // caughtUp reports whether the replica has reached offset end or was caught up within the last lagMs.
 func (r *remoteReplica) caughtUp(end, nowMs, lagMs int64) bool {
@@ -122,7 +122,7 @@ type fetchReport struct {
 	endOffset   int64 // log end offset
 	durable     int64 // synced offset, or unknownOffset if not reported
 	logStart    int64
-	condition   int8 // see wire.ReplicaHealthy
+	condition   int8 // see wire.ReplicaCorrupt
 	feed        *feed
 }
 

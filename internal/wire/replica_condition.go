@@ -1,9 +1,8 @@
 package wire
 
-// The values of FetchRequestFetchPartition.ReplicaCondition.
+// The flags of FetchRequestFetchPartition.ReplicaCondition.
 const (
-	ReplicaHealthy    int8 = 0
 	ReplicaCorrupt    int8 = 1 // the log is complete, but has a corrupt batch
 	ReplicaRebuilding int8 = 2 // the fetch offset is that of a replacement log
-	ReplicaDiskFull   int8 = 3
+	ReplicaDiskFull   int8 = 4 // the disk has no space for client data
 )
