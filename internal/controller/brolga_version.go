@@ -29,5 +29,6 @@ func (m *machine) activate(int64) shard.Result {
 		m.Log.Info("Replacing the feature levels of a development build", metadata.BrolgaVersion, metadata.OwnFormatsLevel)
 		d.raiseBrolgaLevel(metadata.OwnFormatsLevel)
 	}
+	d.skipUnrecordedProducerIDs()
 	return shard.Result{Records: d.encode(d.image.Feature(metadata.MetadataVersion)), Done: m.becameActive}
 }

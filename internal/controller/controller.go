@@ -42,6 +42,8 @@ type Options struct {
 	// SharedShutdownMs is how long a controlled shutdown is delayed, so that brokers that stop together leave the ISRs
 	// together.
 	SharedShutdownMs int64
+	// Crashed is set if this node's broker did not shut down cleanly, so its files may be a copy of a running node.
+	Crashed bool
 	// ReplicaCapacity limits the memory of the replicas on this node's own broker, in bytes. 0 means no limit.
 	ReplicaCapacity int64
 	// ConfigCapacity limits the memory of dynamic configs, in bytes. 0 means no limit.

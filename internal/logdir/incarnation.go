@@ -156,6 +156,11 @@ func (p *partition) lostRecords(killed bool) bool {
 	return p.watermark > p.log.EndOffset() || r.LostTo > r.LostFrom || killed && r.TruncatedBytes > 0 && !r.Torn
 }
 
+// Crashed reports whether a directory with partitions was not shut down cleanly.
+func (d *Dirs) Crashed() bool {
+	return slices.ContainsFunc(d.dirs, func(dd *dataDir) bool { return !dd.clean && len(d.inDir(dd)) > 0 })
+}
+
 // PreviousBrokerEpoch returns the epoch of the last process if every directory has all records
 // that it acknowledged, and otherwise UnknownBrokerEpoch (KIP-966).
 func (d *Dirs) PreviousBrokerEpoch() int64 {

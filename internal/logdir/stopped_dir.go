@@ -62,7 +62,8 @@ func (s StoppedDir) AcceptLoss(loss DirLoss) error {
 			return err
 		}
 	}
-	return nil
+	// The broker must still take its precautions for a directory that was not shut down cleanly.
+	return markIncomplete(s.FS, s.Path)
 }
 
 // recover recovers the logs as a start would, so that only damage remains. It gives up a damaged journal.

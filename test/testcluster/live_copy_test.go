@@ -121,6 +121,24 @@ func TestCopyOfRunningNode(t *testing.T) {
 	}
 }
 
+// A copy whose logs are newer than its metadata is not damaged, but it has producer IDs that the metadata has yet to allocate.
+func TestCopyOfRunningNodeReusesNoProducerID(t *testing.T) {
+	t.Parallel()
+	Run(t, 1, 1, []string{"min.insync.replicas=1"}, func(c *Cluster) {
+		m := c.Members[0]
+		_, err := c.Admin().CreateTopic(context.Background(), 1, 1, nil, "t")
+		c.must(err)
+		copied := m.readTree(dataDir, map[string][]byte{})
+		c.produceValues("during the copy")
+		m.readTree(dataDir+"/t-0", copied)
+		m.Kill()
+		m.files = mixFiles(c, c.rng, copied, copied)
+		c.Heal("t")
+		c.produceValues("after the restore")
+		c.committedValues("after the restore")
+	})
+}
+
 func mixFiles(c *Cluster, rng *rand.Rand, earlier, later map[string][]byte) *vfs.Mem {
 	files := vfs.NewMem()
 	names := slices.Concat(slices.Collect(maps.Keys(earlier)), slices.Collect(maps.Keys(later)))
@@ -145,6 +163,24 @@ func TestAcceptLossLeavesTheMetadataOfAQuorumAlone(t *testing.T) {
 		m.overwrite(metadataLogDir+"/00000000000000000000.log", 0, make([]byte, 100)...)
 		if _, repaired := m.acceptDirLoss(); repaired {
 			t.Error("the node was made the only voter")
+		}
+	})
+}
+
+// Other brokers would set aside the topics that the recovered metadata lacks.
+func TestAcceptLossLeavesTheMetadataOfSeveralBrokersAlone(t *testing.T) {
+	t.Parallel()
+	RunWithObservers(t, 1, 3, 2, nil, func(c *Cluster) {
+		c.CreateTopic("t", 1)
+		c.produceValues("v")
+		m := c.Members[0]
+		m.Stop()
+		const segment = metadataLogDir + "/00000000000000000000.log"
+		info, err := m.files.Stat(segment)
+		c.must(err)
+		m.overwrite(segment, info.Size()-200, make([]byte, 100)...)
+		if _, repaired := m.acceptDirLoss(); repaired {
+			t.Error("the metadata log was recovered")
 		}
 	})
 }

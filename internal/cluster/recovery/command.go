@@ -70,7 +70,8 @@ func (h Host) Recover(cfg *config.Static, dryRun bool) (summary Summary, err err
 }
 
 // RecoverOnlyVoter is Recover for the data directory of a single node, without its configuration and without a question. It does nothing
-// unless dir has partitions and the damaged metadata log of a controller that has never had a peer, and reports whether it has.
+// unless dir has partitions and the damaged metadata log of a node that has never had a peer or another broker, and reports whether
+// it has.
 func (h Host) RecoverOnlyVoter(dir string, dryRun bool) (damaged bool, err error) {
 	meta, err := logdir.ReadMetaProperties(h.FS, dir)
 	if err != nil || !logdir.HoldsMetadataLog(h.FS, dir) || len(logdir.Partitions(h.FS, dir)) == 0 {
@@ -86,6 +87,9 @@ func (h Host) RecoverOnlyVoter(dir string, dryRun bool) (damaged bool, err error
 	}
 	defer func() { err = errors.Join(err, s.lock.Close()) }()
 	alone := s.stored.RaftID == quorum.InitialRaftID(meta.NodeID) && !s.stored.HadPeers && len(s.otherVoters()) == 0
+	for b := range s.replay.image.Brokers() {
+		alone = alone && b.ID == meta.NodeID // other brokers would give up the topics whose metadata is lost
+	}
 	if s.stored.Damage == nil || !alone {
 		return false, nil
 	}
