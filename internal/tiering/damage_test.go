@@ -182,7 +182,11 @@ func TestFirstUploadIsNotCommittedInAnotherStore(t *testing.T) {
 	run(t, "", func(b *broker) {
 		b.create(2, "local.retention.bytes=1")
 		b.produce(1, 15)
-		b.pass(2 * tick)
+		b.pass(3*tick - time.Second)
+		// The store is replaced just before the upload, while a check of its identity still permits writes.
+		if err := b.m.identity.verify(b.m.ctx, 0); err != nil {
+			t.Fatal(err)
+		}
 		b.lose(b.store.Names("")...)
 		b.produce(0, 15)
 		b.pass(time.Minute)
