@@ -53,6 +53,7 @@ type Fetch struct {
 	waited time.Duration // how long the last Run waited
 
 	downloading bool   // the last read of a partition started a download
+	complete    bool   // the response takes no more records
 	downloaded  func() // waiter.downloadEnded; it may be called after Finish
 }
 

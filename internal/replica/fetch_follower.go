@@ -154,9 +154,7 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 	if err != nil {
 		return p.readError(err)
 	}
-	if !r.park(commitlog.FollowerReader, first) {
-		return nil
-	}
+	p.log.Park(&r.Records, commitlog.FollowerReader)
 	if fp.condition&wire.ReplicaRebuilding != 0 {
 		r.leader.logBytes = p.log.BytesFrom(&r.Records)
 	}

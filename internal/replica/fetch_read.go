@@ -106,7 +106,8 @@ func (f *Fetch) readPartitions() (bytes int, urgent bool) {
 	}
 	list := f.parts()
 	clear(f.Results)
-	f.Results, f.downloading = f.Results[:0], false
+	f.Results = f.Results[:0]
+	f.downloading, f.complete = false, false
 	urgent = list.count == 0 && (f.session == nil || f.session.size() == 0)
 	for fp := list.first; fp != nil; fp = fp.next {
 		f.Results = append(f.Results, FetchResult{
@@ -114,7 +115,7 @@ func (f *Fetch) readPartitions() (bytes int, urgent bool) {
 		})
 		r := &f.Results[len(f.Results)-1]
 		var more bool
-		more, r.Err = f.readPart(r, f.maxBytes-bytes, bytes == 0)
+		more, r.Err = f.readPart(r, bytes)
 		if r.Err != nil {
 			r.HighWatermark, r.LastStable, r.LogStart = unknownOffset, unknownOffset, unknownOffset
 		}
@@ -124,10 +125,11 @@ func (f *Fetch) readPartitions() (bytes int, urgent bool) {
 	return bytes, urgent
 }
 
-// readPart reads up to limit bytes from one partition, or more if the first batch of the response exceeds the limit.
+// readPart reads one partition into a response that already has the given number of bytes. Only its first batch may exceed the limit.
 // more is true if the response should be sent immediately: the read stopped at the end of a segment, another replica
 // is preferred, the client's log diverges, or the records occupy the memory budget for remote reads.
-func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err error) {
+func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
+	limit, first := f.maxBytes-before, before == 0
 	if f.fail != nil {
 		if err := f.fail(f.topicName(r.Part, nil), r.Part.Number); err != nil {
 			return false, err
@@ -171,7 +173,7 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 			return true, nil
 		}
 	}
-	if offset >= end || limit <= 0 && !first {
+	if offset >= end || limit <= 0 && !first || f.complete {
 		return false, nil
 	}
 	limit = max(min(limit, int(r.Part.maxBytes)), 0)
@@ -185,7 +187,10 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 	if err != nil {
 		return false, err
 	}
-	if !r.park(commitlog.ClientReader, first) {
+	if fragile := p.log.Park(&r.Records, commitlog.ClientReader); fragile && before >= promptBytes {
+		// Compaction could remove these records before they are sent, which would fail the whole response. It ends here instead.
+		r.Records, r.Aborted = commitlog.Slice{}, nil
+		f.complete = true
 		return true, nil
 	}
 	r.Part.recordRead(&r.Records)
@@ -193,15 +198,8 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 	return r.Bytes > 0 && r.Bytes < limit && r.Records.NextOffset < end || r.Records.InMemory(), nil
 }
 
-// park keeps the records for the response, and reports whether it did. Records that compaction could remove before they are sent
-// would fail the whole response. They are left for the next one, unless they come first and are therefore sent at once.
-func (r *FetchResult) park(reader commitlog.Reader, first bool) (kept bool) {
-	if fragile := r.source.log.Park(&r.Records, reader); fragile && !first {
-		r.Records, r.Aborted = commitlog.Slice{}, nil
-		return false
-	}
-	return true
-}
+// promptBytes is the part of a response that is sent without much delay even to a slow consumer.
+const promptBytes = 1 << 20
 
 // checkDivergence sets Diverging if the client's last fetched epoch ends before its fetch offset in
 // this log, or is not in it (KIP-595). It returns ErrOffsetOutOfRange if the end of the epoch is unknown.

@@ -138,6 +138,24 @@ func TestWideConsumersNeedFewDescriptors(t *testing.T) {
 	})
 }
 
+// A small response is sent at once, so it needs no open files to be safe from compaction.
+func TestSmallResponseHasAllCompactedPartitions(t *testing.T) {
+	runWithFewDescriptors(t, nil, func(c *Cluster) {
+		c.CreateTopic("wide", widePartitions, "cleanup.policy=compact")
+		c.writeToEach("wide", widePartitions, 1000)
+		nc, err := c.Net.Dial("10.0.2.1", c.Members[0].Address(), time.Second)
+		c.must(err)
+		defer nc.Close()
+		_, err = nc.Write(encodeFetch("wide", widePartitions))
+		c.must(err)
+		var length int32
+		c.must(binary.Read(nc, binary.BigEndian, &length))
+		if led := widePartitions / 3; int(length) < led*1000 {
+			c.T.Errorf("the response has %d bytes, want 1000 for each of %d partitions", length, led)
+		}
+	})
+}
+
 // A response that is read slowly must not be cut off when compaction replaces the segment of one of its many partitions.
 func TestCompactionDoesNotCutOffAWideResponse(t *testing.T) {
 	overrides := []string{"log.initial.task.delay.ms=0", "log.cleaner.backoff.ms=500"}
