@@ -82,6 +82,7 @@ var transitions = [...][numFollowerEvents]followerState{
 		eventLeaderCorrupt:   stateUnrepairable,
 	},
 	stateUnrepairable: {
+		eventLogIntact:   stateReplicating,
 		eventDiskFull:    stateDiskFull,
 		eventLogUnusable: stateAwaitingRebuild,
 	},
@@ -128,7 +129,7 @@ func (f *fetcher) enter(fp *followedPartition, next followerState) {
 	case stateAwaitingRebuild:
 		f.drop(fp)
 		f.waiting = append(f.waiting, waitingPartition{fp, next})
-	case stateAwaitingRepair, stateDiskFull:
+	case stateAwaitingRepair, stateUnrepairable, stateDiskFull:
 		f.waiting = append(f.waiting, waitingPartition{fp, next})
 	}
 }
@@ -142,7 +143,8 @@ type waitingPartition struct {
 // waitingCheckMs is the interval at which waiting partitions are checked.
 const waitingCheckMs = 500
 
-// checkWaiting resumes the partitions that have disk space again or whose rebuild can start, in the order in which they began to wait.
+// checkWaiting resumes the partitions that have disk space again, are no longer damaged, or can start their rebuild. It goes through
+// them in the order in which they began to wait.
 func (f *fetcher) checkWaiting() {
 	if len(f.waiting) == 0 || f.s.monotonicMs() < f.checkWaitingMs {
 		return
@@ -157,9 +159,8 @@ func (f *fetcher) checkWaiting() {
 		case fp.state == stateDiskFull && fp.p.admit(0):
 			f.fire(fp, eventDiskFreed)
 			f.restart(fp)
-		case fp.state == stateAwaitingRepair && !fp.p.wantsRepair():
-			f.fire(fp, eventLogIntact)
-		case fp.state == stateDiskFull || !f.startRebuild(fp):
+		case !fp.p.wantsRepair() && f.fire(fp, eventLogIntact):
+		case !fp.state.awaitsReplacement() || !f.startRebuild(fp):
 			f.waiting = append(f.waiting, w)
 		}
 	}

@@ -167,6 +167,31 @@ func TestDamagedFollowerWithAFullDiskLeavesTheISR(t *testing.T) {
 	}, 1, 2, 3)
 }
 
+func TestBlockedRebuildEndsWithTheDamage(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.fillSegments(1, 2)
+		time.Sleep(time.Second)
+		for _, id := range []int32{2, 1} {
+			l.corrupt(id, 2, recordBytes)
+		}
+		l.scrub(2)
+		time.Sleep(time.Minute)
+		follower := l.part(3-l.state("t").Leader, "t")
+		if follower.Problems().Rebuild == nil {
+			t.Fatal("the rebuild is not blocked")
+		}
+		_, err := l.leaderOf("t").DeleteRecords(10)
+		l.must(err)
+		time.Sleep(time.Second)
+		_, err = follower.log.EnforceRetention(testNowMs, 10)
+		l.must(err)
+		time.Sleep(time.Second)
+		if found := follower.Problems(); found.Rebuild != nil || found.Corrupt != nil {
+			t.Errorf("%+v", found)
+		}
+	}, 1, 2)
+}
+
 func TestEveryFollowerStateIsReachable(t *testing.T) {
 	reached := []followerState{stateReplicating}
 	for i := 0; i < len(reached); i++ {
