@@ -42,7 +42,7 @@ func (e Effective) IsSet(name string) bool {
 }
 
 // Overridden returns the sorted keys whose static value has no effect because the cluster has another default. A cluster stores some
-// defaults by itself, such as log.durability and min.insync.replicas. Sensitive keys are omitted.
+// defaults automatically, such as log.durability and min.insync.replicas. Sensitive keys are omitted.
 func (e Effective) Overridden() (names []string) {
 	for _, name := range sortedKeys(e.Cluster) {
 		value, source, _ := e.Get(name)

@@ -50,7 +50,7 @@ func (d *doctor) checkSettings(s *nodeSettings) {
 }
 
 // checkOverridden reports the values in a broker's file that have no effect because the cluster has another default. A cluster stores
-// some defaults by itself, so the operator may not know about them.
+// some defaults automatically, so the operator may not know about them.
 func (d *doctor) checkOverridden(s *nodeSettings, entries []kmsg.DescribeConfigsResponseResourceConfig) {
 	for _, e := range entries {
 		if e.Source != kmsg.ConfigSourceDynamicDefaultBrokerConfig || e.Value == nil {
