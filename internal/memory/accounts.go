@@ -1,0 +1,322 @@
+package memory
+
+import (
+	"cmp"
+	"math"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/brolga-io/brolga/internal/fair"
+)
+
+// unlimited is the capacity without a limit. It is small enough for the arithmetic on capacities not to overflow.
+const unlimited = math.MaxInt64 / 64
+
+// Limits configures Accounts. Sizes are in bytes, and the zero value has no limits.
+type Limits struct {
+	// Total returns the memory for the connections, sessions, requests and responses of all users (client.memory.max.bytes). It is
+	// called for every charge, so it must be cheap.
+	Total func() int64
+	// Requests limits the requests and responses alone (queued.max.request.bytes).
+	Requests int64
+}
+
+// Owner identifies a user: a principal or, if the client is anonymous, a host.
+type Owner struct {
+	Principal string
+	Host      netip.Addr
+	// Forwarded is set for the requests that a broker forwards to the controller. They have an account of their own, so that they
+	// never wait for the original request on the same node.
+	Forwarded bool
+}
+
+// String returns a description such as "User:alice" or "host 10.0.0.7".
+func (o Owner) String() string {
+	if o.Principal == "" {
+		return "host " + o.Host.String()
+	}
+	return o.Principal
+}
+
+// balance is the memory of one user or of all users.
+type balance struct {
+	requests atomic.Int64 // read buffers, requests and responses
+	retained atomic.Int64 // connections and sessions
+}
+
+func (b *balance) total() int64 { return b.requests.Load() + b.retained.Load() }
+
+// Accounts holds the accounts of a node. It is safe for concurrent use.
+type Accounts struct {
+	limits Limits
+	balance
+	heap       heapLimit
+	rejections atomic.Int64
+	waiters    atomic.Int32 // lets a release skip mu
+
+	// overdrafts are the meters whose current request may exceed the limits. There are two, so that one user cannot hold them all.
+	overdrafts [2]atomic.Pointer[Meter]
+
+	mu      sync.Mutex
+	byOwner map[Owner]*Account
+	waiting []*Account // the accounts that have waits
+}
+
+// Account is the memory of one user. A nil Account has no limit.
+type Account struct {
+	all   *Accounts
+	owner Owner
+	balance
+
+	// Guarded by Accounts.mu.
+	meters   map[*Meter]struct{}
+	waits    []*wait
+	received int // how many of the first waits are for requests that have been received
+}
+
+// New returns the accounts of a node.
+func New(limits Limits) *Accounts {
+	if limits.Total == nil {
+		limits.Total = func() int64 { return unlimited }
+	}
+	if limits.Requests <= 0 {
+		limits.Requests = unlimited
+	}
+	s := &Accounts{limits: limits, byOwner: map[Owner]*Account{}}
+	s.heap.capacity.Store(unlimited)
+	return s
+}
+
+// Used returns the memory that all users hold.
+func (s *Accounts) Used() int64 { return s.total() }
+
+// room is what a user holds for requests, and the memory that is left within the limits. An overdraft does not count in it, so that
+// it takes nothing from other requests.
+type room struct {
+	ownRequests              int64
+	forRetained, forRequests int64
+}
+
+// room returns the user's room. The capacity that the backstop has measured applies if measured is set.
+func (a *Account) room(measured bool) room {
+	s := a.all
+	own, requests := a.requests.Load(), s.requests.Load()
+	for i := range s.overdrafts {
+		if m := s.overdrafts[i].Load(); m != nil {
+			overdraft := m.requests.Load()
+			requests -= overdraft
+			if m.account == a {
+				own -= overdraft
+			}
+		}
+	}
+	capacity := min(s.limits.Total(), unlimited)
+	if measured {
+		capacity = min(capacity, s.heap.capacity.Load())
+	}
+	free := capacity - s.retained.Load() - requests
+	return room{ownRequests: own, forRetained: free, forRequests: min(free, s.limits.Requests-requests)}
+}
+
+// A charge must leave this fraction of the user's memory free. Each constant is a divisor.
+const (
+	// Sessions and larger buffers are given up first, because a connection can work without them.
+	optionalMargin = 1
+	ordinaryMargin = 4
+	// Connections and finished responses cannot wait, so they may use part of what a user's waiting requests leave free.
+	urgentMargin = 9
+)
+
+// fits reports whether the user's requests may grow by n bytes.
+func (a *Account) fits(n, margin int64) bool {
+	// One measurement of the heap includes garbage. That is enough to delay a request, but not to close a connection.
+	r := a.room(margin != urgentMargin || a.all.heap.overloaded.Load())
+	return r.forRequests-n >= (r.ownRequests+n)/margin
+}
+
+// Retain charges n bytes for a session, which may outlive its connection. It returns false instead if the user's connections and
+// sessions would hold more than they leave free. The caller must hold an open Meter of the account.
+func (a *Account) Retain(n int64) bool { return a == nil || a.retain(n, optionalMargin) }
+
+func (a *Account) retain(n, margin int64) bool {
+	a.retained.Add(n)
+	a.all.retained.Add(n)
+	r := a.room(a.all.heap.overloaded.Load())
+	if r.forRetained >= a.retained.Load()/margin+r.ownRequests/urgentMargin {
+		return true
+	}
+	a.Release(n)
+	return false
+}
+
+// Release returns n retained bytes.
+func (a *Account) Release(n int64) {
+	if a != nil && n > 0 {
+		a.retained.Add(-n)
+		a.all.retained.Add(-n)
+		a.all.wake()
+	}
+}
+
+// CountRejection records that a request was rejected or a connection was closed for lack of memory.
+func (a *Account) CountRejection() {
+	if a != nil {
+		a.all.rejections.Add(1)
+	}
+}
+
+// Tidy forgets the users who hold nothing, and applies a change of Limits.Total to waiting requests. Call it periodically.
+func (s *Accounts) Tidy() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for owner, a := range s.byOwner {
+		if len(a.meters) == 0 && a.total() == 0 {
+			delete(s.byOwner, owner)
+		}
+	}
+	s.grantLocked()
+}
+
+// Usage reports the limit that is closer to being reached. Its capacity is what a single user can hold.
+func (s *Accounts) Usage() fair.Usage {
+	u := fair.Usage{Used: s.total(), Capacity: min(s.limits.Total(), unlimited), Rejections: s.rejections.Load()}
+	if requests := s.requests.Load(); s.limits.Requests-requests < u.Capacity-u.Used {
+		u.Used, u.Capacity = requests, s.limits.Requests
+	}
+	if u.Capacity == unlimited {
+		u.Capacity = 0
+	}
+	u.Capacity -= u.Capacity / (ordinaryMargin + 1)
+	u.Largest, u.LargestUsed = s.largest()
+	return u
+}
+
+// largest returns the user who holds the most, or "" if there is none.
+func (s *Accounts) largest() (owner string, bytes int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if a := s.largestLocked(); a != nil {
+		return a.owner.String(), a.total()
+	}
+	return "", 0
+}
+
+func (s *Accounts) largestLocked() (largest *Account) {
+	for _, a := range s.byOwner {
+		if largest == nil || a.total() > largest.total() {
+			largest = a
+		}
+	}
+	return largest
+}
+
+// wait is a request that is waiting for memory.
+type wait struct {
+	meter  *Meter
+	bytes  int64
+	result chan error
+}
+
+// enqueueLocked adds a wait. A request that has been received goes first, because finishing it frees memory.
+func (s *Accounts) enqueueLocked(w *wait, received bool) {
+	a := w.meter.account
+	if len(a.waits) == 0 {
+		s.waiting = append(s.waiting, a)
+	}
+	at := len(a.waits)
+	if received {
+		at = a.received
+		a.received++
+	}
+	a.waits = slices.Insert(a.waits, at, w)
+	s.waiters.Add(1)
+}
+
+// finishLocked ends the i-th wait of an account.
+func (s *Accounts) finishLocked(a *Account, i int, err error) {
+	a.waits[i].result <- err
+	a.waits = slices.Delete(a.waits, i, i+1)
+	if i < a.received {
+		a.received--
+	}
+	if len(a.waits) == 0 {
+		s.waiting = slices.DeleteFunc(s.waiting, func(other *Account) bool { return other == a })
+	}
+	s.waiters.Add(-1)
+}
+
+// wake passes released memory on to waiting requests.
+func (s *Accounts) wake() {
+	if s.waiters.Load() > 0 {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.grantLocked()
+	}
+}
+
+// maxOvertaken is how many waits that do not fit a smaller one may overtake. It bounds the cost of a release.
+const maxOvertaken = 32
+
+// grantLocked ends the waits that fit, and then hands out the overdrafts, starting with the user who holds the least.
+func (s *Accounts) grantLocked() {
+	var next *Account
+	for _, a := range slices.Backward(s.waiting) { // finishLocked may remove a
+		for i := 0; i < min(len(a.waits), maxOvertaken); {
+			if w := a.waits[i]; a.fits(w.bytes, ordinaryMargin) {
+				w.meter.add(w.bytes)
+				s.finishLocked(a, i, nil)
+			} else {
+				i++
+			}
+		}
+		if len(a.waits) > 0 && !a.overdrawn() && (next == nil || a.total() < next.total()) {
+			next = a
+		}
+	}
+	if next != nil && s.overdrawLocked(next.waits[0].meter) {
+		next.waits[0].meter.add(next.waits[0].bytes)
+		s.finishLocked(next, 0, nil)
+		s.grantLocked()
+	}
+}
+
+// overdrawn reports whether one of the user's requests has an overdraft.
+func (a *Account) overdrawn() bool {
+	for i := range a.all.overdrafts {
+		if m := a.all.overdrafts[i].Load(); m != nil && m.account == a {
+			return true
+		}
+	}
+	return false
+}
+
+// overdrawLocked gives a meter an overdraft if one is available.
+func (s *Accounts) overdrawLocked(m *Meter) bool {
+	slots := s.overdrafts[:]
+	if s.heap.overloaded.Load() {
+		slots = slots[:1]
+	}
+	for i := range slots {
+		if slots[i].CompareAndSwap(nil, m) {
+			return true
+		}
+	}
+	return false
+}
+
+// Contention returns the least memory that a user with a waiting request holds for requests, or false if no request is waiting. Only
+// users who hold at least that much can be in the way of another.
+func (s *Accounts) Contention() (least int64, waiting bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.waiting) == 0 {
+		return 0, false
+	}
+	byRequests := func(a, b *Account) int { return cmp.Compare(a.requests.Load(), b.requests.Load()) }
+	return slices.MinFunc(s.waiting, byRequests).requests.Load(), true
+}
+
+// Requests returns the memory of the user's requests and responses.
+func (a *Account) Requests() int64 { return a.requests.Load() }
