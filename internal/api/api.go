@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/fault"
 	"github.com/brolga-io/brolga/internal/flow"
 	"github.com/brolga-io/brolga/internal/group"
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/quorum"
@@ -30,6 +31,12 @@ import (
 
 // Options configures an API. Fields are required unless their comment says otherwise.
 type Options struct {
+	// Accounts is charged for forwarded requests. It should be the server's, and nil means no limit.
+	Accounts *memory.Accounts
+	// MaxReservation is the most memory, in bytes, that decoding and handling one request may take. A value below
+	// DefaultMaxReservation lowers the limits on the size of requests in proportion.
+	MaxReservation int64
+
 	BrokerID int32
 	// ClusterID is the cluster ID in this node's data directories.
 	ClusterID string
@@ -148,8 +155,7 @@ type API struct {
 	fetches          sync.Pool // of *fetchCall
 	heartbeats       heartbeatConns
 	markerConns      latestCoordinatorConns
-	budget           *memoryBudget
-	pinned           *fair.Semaphore[budgetOwner] // threads; see work.go
+	pinned           *fair.Semaphore[memory.Owner] // threads; see work.go
 	metadataRepeats  metadataRepeats
 	streamsCreations topicCreations
 	denials          denialLog
@@ -175,6 +181,12 @@ func New(o Options) *API {
 	if a.Schemas == nil {
 		a.Schemas = noSchemas{}
 	}
+	if a.Accounts == nil {
+		a.Accounts = memory.New(memory.Limits{})
+	}
+	if a.MaxReservation == 0 {
+		a.MaxReservation = DefaultMaxReservation
+	}
 	if a.Quotas == nil {
 		a.Quotas = quota.New(quota.Options{})
 	}
@@ -189,8 +201,7 @@ func New(o Options) *API {
 		a.rows[r.key] = &served{row: r, listeners: api.Listeners}
 	}
 	a.flows = flow.NewTracker(flow.DefaultMemory, time.Now())
-	a.budget = newMemoryBudget()
-	a.pinned = fair.NewSemaphore[budgetOwner](maxPinned, maxPinnedPerClient)
+	a.pinned = fair.NewSemaphore[memory.Owner](maxPinned, maxPinnedPerClient)
 	a.metadataRepeats.seed = maphash.MakeSeed()
 	a.sorted = slices.SortedFunc(maps.Values(a.rows), func(x, y *served) int { return int(x.key) - int(y.key) })
 	a.produceRow = a.rows[wire.APIKeyProduce]

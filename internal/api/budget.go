@@ -8,13 +8,15 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/pattern"
+	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // An array element of a few bytes is decoded into a struct and gets its own row in the response, so a request can
-// expand greatly. The number of elements in a request is therefore limited, and large requests reserve memory for their
-// worst case before they are decoded. Small requests wait only if they need a regular expression.
+// expand greatly. The number of elements in a request is therefore limited, and large requests reserve memory in their
+// user's account before they are decoded. Small requests wait only if they need a regular expression or have a large response.
 const (
 	// maxElements limits the total number of array elements in a client's request. Inter-node requests and Metadata use
 	// Kafka's limit for a single array instead.
@@ -31,26 +33,51 @@ const (
 	smallRequestBytes = 4 << 10
 	// largeReservation is the reservation above which the state of a fetch is not reused.
 	largeReservation = 8 << 20
+	// DefaultMaxReservation is the default of Options.MaxReservation, and the least with which all the limits above apply in full.
+	DefaultMaxReservation = 128 << 20
+
+	// bytesPerElement is the first guess at the encoded size of an element. Most are larger.
+	bytesPerElement = 16
+	// shortPollMs is how long a fetch with a reservation waits for records while its user's memory is scarce.
+	shortPollMs = 500
 )
 
 // elementLimit returns the number of array elements that a request may have.
 func (a *API) elementLimit(c *Call) int {
 	switch key := c.Header.APIKey; {
 	case key == wire.APIKeyDescribeConfigs:
-		return maxDescribedConfigs
-	case key == wire.APIKeyMetadata || a.fromNode(c):
+		return a.scaled(maxDescribedConfigs)
+	case c.memory == nil:
 		return wire.MaxArrayLength
+	case key == wire.APIKeyMetadata:
+		return a.scaled(wire.MaxArrayLength)
 	}
-	return maxElements
+	return a.scaled(maxElements)
 }
 
-// fromNode reports whether a request is an inter-node request, which client traffic must not delay.
+// scaled lowers a limit on a node with little memory.
+func (a *API) scaled(limit int) int {
+	return int(int64(limit) * a.MaxReservation / DefaultMaxReservation)
+}
+
+// fromNode reports whether a request is an inter-node request.
 func (a *API) fromNode(c *Call) bool {
 	node := stateOf(c.Conn).softwareName == wire.NodeSoftwareName || a.listenerKind(c.Conn.Listener()) == wire.ControllerListener
 	return node && c.forwarded == nil && a.isAllowed(c, auth.ClusterAction, auth.Cluster, auth.ClusterName)
 }
 
-// decode decodes a request within the budget. The reservation lasts until c.reserved is released.
+// MayBeNode implements server.Handler.
+func (a *API) MayBeNode(conn *server.Conn) bool {
+	c := &Call{Conn: conn, Image: a.Image()}
+	return a.isNodeListener(conn.Listener()) && a.isAllowed(c, auth.ClusterAction, auth.Cluster, auth.ClusterName)
+}
+
+// isNodeListener reports whether other nodes connect to a listener.
+func (a *API) isNodeListener(name string) bool {
+	return a.listenerKind(name) == wire.ControllerListener || name == a.Config().Static.InterBrokerListener()
+}
+
+// decode reserves the memory of a request and decodes it. The reservation lasts until the response has been built.
 func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 	size := r.Remaining()
 	if size <= smallRequestBytes {
@@ -58,57 +85,72 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 		return r.Err()
 	}
 	limit := a.elementLimit(c)
-	r.LimitElements(limit)
-	if a.fromNode(c) {
+	if c.memory == nil {
+		r.LimitElements(limit)
 		req.Decode(r, c.Version)
 		return r.Err()
 	}
 	// Group members wait for each other, so they must not hold a reservation. Their metadata is not copied, and the
 	// coordinator rejects it if it is too large.
 	member := c.Header.APIKey == wire.APIKeyJoinGroup || c.Header.APIKey == wire.APIKeySyncGroup
-	if size > maxDecodedBytes && !member {
-		return fmt.Errorf("request of %d bytes exceeds the limit for API key %d (%d bytes)", size, c.Header.APIKey, maxDecodedBytes)
-	}
-	var patternBytes int64
-	if c.Header.APIKey == wire.APIKeyListTransactions || c.Header.APIKey == wire.APIKeyConsumerGroupHeartbeat {
-		patternBytes = pattern.MaxBytes // adding it later could deadlock
+	if most := a.scaled(maxDecodedBytes); size > most && !member {
+		return fmt.Errorf("request of %d bytes exceeds the limit for API key %d (%d bytes)", size, c.Header.APIKey, most)
 	}
 	cost := func(elements int) int64 {
-		return min(int64(elements)*elementCost*int64(max(1, maxElements/limit))+int64(size)*byteCost+patternBytes, clientBudget)
+		return min(int64(elements)*elementCost+int64(size)*byteCost, a.MaxReservation)
 	}
-	var err error
-	if c.reserved, err = a.budget.reserve(c.budgetOwner(), cost(min(size, limit))); err != nil {
-		return err
+	// Reserving the worst case of one element per byte would make ordinary requests wait, so decoding starts with a guess.
+	before, body := c.memory.Reserved(), *r
+	for guess := min(size/bytesPerElement, limit); ; guess = min(4*guess, limit) {
+		if err := c.reserve(cost(guess)); err != nil {
+			return err
+		}
+		*r = body
+		r.LimitElements(guess)
+		req.Decode(r, c.Version)
+		if r.Elements() <= guess || guess == limit {
+			break
+		}
+		c.memory.Shrink(before)
 	}
-	req.Decode(r, c.Version)
 	if member {
-		c.reserved.release()
+		c.memory.Shrink(before)
 	} else {
-		c.reserved.shrink(cost(r.Elements()))
+		c.memory.Shrink(before + cost(r.Elements()))
 	}
 	return r.Err()
 }
 
-// reserveForPattern reserves the memory of a regular expression, unless decode has done so.
-func (a *API) reserveForPattern(c *Call) (err error) {
-	if c.reserved.bytes == 0 {
-		defer c.addRemoteTime(time.Now())
-		c.reserved, err = a.budget.reserve(c.budgetOwner(), pattern.MaxBytes)
+// reserve waits until the user's account has bytes more for the request.
+func (c *Call) reserve(bytes int64) error {
+	if c.memory.TryReserve(bytes) {
+		return nil
 	}
-	return err
+	defer c.addRemoteTime(time.Now())
+	return c.memory.Reserve(bytes)
 }
 
-// budgetOwner returns the client that a request is charged to.
-func (c *Call) budgetOwner() budgetOwner {
-	// A delegation token or another set of groups must not give a user a second share.
-	owner := budgetOwner{principal: c.principal().Identity(), forwarded: c.forwarded != nil}
-	switch {
-	case !owner.principal.Is(auth.Anonymous):
-	case owner.forwarded:
-		owner.host = c.forwarded.host
-	default:
-		owner.host = c.Conn.RemoteAddr().Addr().Unmap()
+// reserveForPattern reserves the memory of a regular expression until release is called.
+func (c *Call) reserveForPattern() (release func(), err error) {
+	before := c.memory.Reserved()
+	return func() { c.memory.Shrink(before) }, c.reserve(pattern.MaxBytes)
+}
+
+// limitWait returns how long a fetch may wait for records. Waiting fetches must not block their user's other requests for long.
+func (c *Call) limitWait(waitMs int32) int32 {
+	if c.memory.Reserved() > 0 && c.memory.Scarce() {
+		return min(waitMs, shortPollMs)
 	}
+	return waitMs
+}
+
+// memoryOwner returns the user whom a request is charged to.
+func (c *Call) memoryOwner() memory.Owner {
+	if c.forwarded == nil {
+		return server.OwnerOf(c.principal(), c.Conn.RemoteAddr().Addr().Unmap())
+	}
+	owner := server.OwnerOf(c.principal(), c.forwarded.host)
+	owner.Forwarded = true
 	return owner
 }
 

@@ -1,12 +1,8 @@
 package api
 
 import (
-	"errors"
-	"strconv"
 	"testing"
-	"testing/synctest"
 
-	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -26,58 +22,5 @@ func TestRepeatedPartitionsAreDescribedOnce(t *testing.T) {
 		if got := req.Groups[i].Topics[0].PartitionIndexes; len(got) != want {
 			t.Errorf("group %d has the partitions %v, want %d", i, got, want)
 		}
-	}
-}
-
-func TestOneClientCannotExhaustMemoryBudget(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := newMemoryBudget()
-		mallory, alice := budgetOwner{principal: auth.User("mallory")}, budgetOwner{principal: auth.User("alice")}
-		held, err := b.reserve(mallory, clientBudget)
-		if err != nil {
-			t.Fatal(err)
-		}
-		second := make(chan error)
-		go func() {
-			_, err := b.reserve(mallory, clientBudget)
-			second <- err
-		}()
-		synctest.Wait()
-		other, err := b.reserve(alice, clientBudget)
-		if err != nil {
-			t.Errorf("another client: %v", err)
-		}
-		if err := <-second; !errors.Is(err, errOverBudget) {
-			t.Errorf("second reservation of one client: got %v, want %v", err, errOverBudget)
-		}
-		if _, err := b.reserve(budgetOwner{principal: auth.User("bob")}, 1); !errors.Is(err, errOverBudget) {
-			t.Errorf("reservation beyond the total: got %v, want %v", err, errOverBudget)
-		}
-		held.shrink(1)
-		held.release()
-		held.release()
-		other.release()
-		if b.Used() != 0 {
-			t.Errorf("%d bytes remain after all reservations were released", b.Used())
-		}
-	})
-}
-
-func TestLongPollsCannotFillMemoryBudget(t *testing.T) {
-	const size, waitMs = 1 << 20, 600_000
-	b, waiting := newMemoryBudget(), 0
-	for i := range totalBudget / size {
-		r, err := b.reserve(budgetOwner{principal: auth.User(strconv.Itoa(i))}, size)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if r.limitWait(waitMs) == waitMs {
-			waiting += size
-		} else {
-			r.release()
-		}
-	}
-	if waiting != longPollBudget {
-		t.Errorf("long polls hold %d bytes, want %d", waiting, longPollBudget)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/flow"
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/server"
@@ -36,9 +37,8 @@ type Call struct {
 	quotas callQuotas
 
 	reader wire.Reader
-	// reserved is the request's share of API.budget, and logged is the number of authorization denials for the request.
-	reserved reservation
-	logged   int
+	memory *memory.Meter // nil for the requests of other nodes, which are not limited
+	logged int           // number of authorization denials for the request
 
 	// rows is a buffer reused across Metadata responses. Clients refresh their metadata constantly, and a partition
 	// takes more memory here than in the encoded response.
@@ -99,6 +99,7 @@ type connState struct {
 	number          uint64             // increases with each new connection
 	fault           connFault
 	prepared        preparedProduce
+	reservedParts   int           // elements of the next Produce request, if Prepare has reserved their memory
 	prepareTime     time.Duration // how long the next run of Produce requests has waited in Prepare
 	grants          writeGrants
 	telemetry       telemetry.Session

@@ -20,10 +20,7 @@ func (a *API) consumerGroupHeartbeat(c *Call, req *wire.ConsumerGroupHeartbeatRe
 		return &wire.ConsumerGroupHeartbeatResponse{ErrorCode: wire.UnsupportedVersion}
 	}
 	client := group.Client{ID: c.ClientID(), Host: c.Conn.RemoteAddr().Addr().Unmap().String()}
-	client.ReserveForPattern = func() (func(), error) {
-		before := c.reserved.bytes
-		return func() { c.reserved.shrink(before) }, a.reserveForPattern(c)
-	}
+	client.ReserveForPattern = c.reserveForPattern
 	defer a.Groups.Use(req.GroupId, c.stateOwner())()
 	return a.Groups.ConsumerGroupHeartbeat(client, c.Version, req, func(topic string) bool {
 		return a.isAllowed(c, auth.Describe, auth.Topic, topic)

@@ -1,12 +1,14 @@
 package api
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"io"
 	"math/rand/v2"
 	"net"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir"
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/server"
@@ -67,13 +70,15 @@ func (m *memLogs) SaveStartOffsets(logs []*commitlog.Log) error {
 // dataBroker is the data path of broker 1: server, API, replicas and in-memory logs, with
 // metadata created by the test.
 type dataBroker struct {
-	t         testing.TB
-	api       *API
-	set       *replica.Set
-	srv       *server.Server
-	logs      *memLogs
-	dial      func() net.Conn
-	serveConn func(net.Conn)
+	t            testing.TB
+	api          *API
+	set          *replica.Set
+	srv          *server.Server
+	logs         *memLogs
+	accounts     *memory.Accounts
+	clientMemory atomic.Int64 // the limit of accounts, or 0
+	dial         func() net.Conn
+	serveConn    func(net.Conn)
 	// coordinator is another broker, which coordinates all transactions.
 	coordinator fakeCoordinator
 
@@ -122,7 +127,8 @@ func newDataBrokerWith(t testing.TB, fs vfs.FS, limits replica.FetchLimits, chan
 			Image: b.now, Sender: &b.coordinator, Pause: 20 * time.Millisecond, GiveUpAfter: 100 * time.Millisecond,
 		}),
 	})
-	b.srv = server.New(server.Config{}, b.api)
+	b.accounts = memory.New(memory.Limits{Total: func() int64 { return cmp.Or(b.clientMemory.Load(), 1<<40) }})
+	b.srv = server.New(server.Config{Accounts: b.accounts}, b.api)
 	l := newPipeListener()
 	b.dial = l.dial
 	b.serveConn = func(c net.Conn) { l.conns <- c }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -53,7 +54,7 @@ func TestControllerChecksForwardedTokenRequests(t *testing.T) {
 }
 
 func TestTokenSharesTheMemoryBudgetOfItsOwner(t *testing.T) {
-	ownerOf := func(p auth.Principal) budgetOwner { return (&Call{forwarded: &forwarded{principal: p}}).budgetOwner() }
+	ownerOf := func(p auth.Principal) memory.Owner { return (&Call{forwarded: &forwarded{principal: p}}).memoryOwner() }
 	if ownerOf(auth.User("alice")) != ownerOf(auth.Principal{Type: "User", Name: "alice", Token: true}) {
 		t.Error("a client with a delegation token has a share of its own")
 	}

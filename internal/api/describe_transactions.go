@@ -44,7 +44,7 @@ func (a *API) listTransactions(c *Call, req *wire.ListTransactionsRequest) *wire
 	var parsed *pattern.Pattern
 	var re *regexp.Regexp
 	if req.TransactionalIdPattern != nil && *req.TransactionalIdPattern != "" {
-		err := a.reserveForPattern(c)
+		_, err := c.reserveForPattern()
 		if err != nil {
 			resp.ErrorCode = wire.CoordinatorLoadInProgress
 			return resp

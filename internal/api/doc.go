@@ -3,7 +3,7 @@
 // the only place where a component's error is mapped to an error code.
 //
 // The package does not access sockets or files and makes no decisions about the cluster. Its state is limited to
-// per-connection client information, caches and request budgets.
+// per-connection client information and caches.
 //
 // # Invariants
 //

@@ -36,7 +36,8 @@ func (a *API) openEnvelope(c *Call, req *wire.EnvelopeRequest) ([]byte, wire.Err
 		from.principal, from.host = c.Conn.Principal(), c.Conn.RemoteAddr().Addr().Unmap()
 	}
 	inner := &Call{Conn: c.Conn, Image: c.Image, NowMs: c.NowMs, forwarded: &from, quotas: callQuotas{table: c.quotas.table}}
-	defer inner.reserved.release()
+	inner.memory = a.Accounts.Open(inner.memoryOwner(), nil)
+	defer inner.memory.Close()
 	inner.reader.Reset(req.RequestData)
 	if err := inner.Header.Decode(&inner.reader); err != nil {
 		return nil, wire.InvalidRequest

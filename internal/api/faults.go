@@ -145,7 +145,7 @@ func (r faultRun) Stage(frame []byte) error {
 
 func (r faultRun) match(frame []byte) *fault.Handle {
 	q := &r.req
-	if !r.api.mayInject(r.conn, wire.APIKeyProduce) || !q.parse(frame) {
+	if !r.api.mayInject(r.conn, wire.APIKeyProduce) || !q.parse(frame, maxElements) {
 		return nil
 	}
 	var targets []fault.Target

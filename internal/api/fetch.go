@@ -40,8 +40,8 @@ type fetchCall struct {
 	resp   wire.FetchResponse
 	fetch  *replica.Fetch
 	hints  []int32
-	// reserved is the request's share of API.budget, which lasts until the response has been sent.
-	reserved reservation
+	// large is true if the request has so many partitions that its buffers are not reused.
+	large bool
 	// follower is true if the request comes from a broker.
 	follower bool
 }
@@ -57,19 +57,20 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	out.Owner = f
 	f.image, f.nowMs = c.Image, c.NowMs
 	f.reader.Reset(r.Rest())
-	if err := a.decode(c, &f.reader, &f.req); err != nil {
+	err := a.decode(c, &f.reader, &f.req)
+	f.large = c.memory.Reserved() > largeReservation
+	if err != nil {
 		return err
 	}
-	f.req.MaxWaitMs = c.reserved.limitWait(f.req.MaxWaitMs)
-	f.reserved, c.reserved = c.reserved, reservation{}
+	f.req.MaxWaitMs = c.limitWait(f.req.MaxWaitMs)
 	f.resp.SetDefaults()
-	err := f.check(c)
+	err = f.check(c)
 	var limited *fetchQuota
 	if err == nil {
 		if c.quotas.table != nil {
 			limited = f.limitToQuota(c)
 		}
-		f.fetch, err = a.Replicas.BeginFetch(c.Image, c.Version, &f.req, c.NowMs)
+		f.fetch, err = a.Replicas.BeginFetch(c.Image, c.Version, &f.req, c.NowMs, c.memory.Account())
 	}
 	if a.Faults != nil && err == nil {
 		err = f.injectFault(c)
@@ -317,9 +318,7 @@ func (f *fetchCall) Release() {
 		f.fetch = nil
 	}
 	f.image, f.conn = nil, nil
-	large := f.reserved.bytes > largeReservation
-	f.reserved.release()
-	if large || cap(f.req.Topics) > maxKeptFetchTopics || cap(f.resp.Responses) > maxKeptFetchTopics {
+	if f.large || cap(f.req.Topics) > maxKeptFetchTopics || cap(f.resp.Responses) > maxKeptFetchTopics {
 		return
 	}
 	a.fetches.Put(f)

@@ -33,12 +33,13 @@ type produceRun struct {
 	out   *server.StagedResponses
 	image *metadata.Image
 
-	req    produceRequest
-	staged []stagedPart
-	dirty  []dirtyPartition
-	hints  []int32        // leader hints of the current response
-	topic  *replica.Topic // topic of the last staged partition
-	at     replica.Staged // position of the last staged batch
+	req      produceRequest
+	elements int // topics and partitions of all requests so far
+	staged   []stagedPart
+	dirty    []dirtyPartition
+	hints    []int32        // leader hints of the current response
+	topic    *replica.Topic // topic of the last staged partition
+	at       replica.Staged // position of the last staged batch
 
 	mayWrite, mayTransact writeDecision // cached decisions, based on the run's image
 	quotas                produceQuotas
@@ -106,8 +107,10 @@ func (a *API) NewRun(c *server.Conn, out *server.StagedResponses) server.Run {
 
 // Stage implements server.Run.
 func (r *produceRun) Stage(frame []byte) error {
-	q := &r.req
-	if !q.parse(frame) {
+	q, st := &r.req, stateOf(r.conn)
+	reserved := st.reservedParts
+	st.reservedParts = 0
+	if !q.parse(frame, max(reserved, maxKeptProduceParts)) || q.elements > r.api.scaled(maxElements) {
 		return errMalformed
 	}
 	if row := r.api.produceRow; q.version < row.min || q.version > row.max {
@@ -117,7 +120,7 @@ func (r *produceRun) Stage(frame []byte) error {
 		return errListener
 	}
 	limited := r.quotas.table != nil
-	if limited && r.mustHold(len(frame)) || q.transactional != nil && !r.prepared() {
+	if limited && r.mustHold(len(frame)) || q.elements > reserved && !r.tryReserve() || q.transactional != nil && !r.prepared() {
 		return server.ErrNotReady
 	}
 	defer r.clearPrepared()
@@ -146,6 +149,32 @@ func (r *produceRun) Stage(frame []byte) error {
 	}
 	b = r.appendTail(b, throttleMs)
 	r.out.End(b, q.waitMs(), int16(wire.RequestTimedOut))
+	return nil
+}
+
+// freeProduceParts is the number of topics and partitions in a run whose memory is not worth a reservation.
+const freeProduceParts = 128
+
+// tryReserve reserves the memory for staging the current request. If it returns false, Prepare must wait for it.
+func (r *produceRun) tryReserve() bool {
+	q := &r.req
+	r.elements += q.elements
+	return r.elements <= freeProduceParts || q.elements <= q.limit && r.conn.Memory().TryReserve(int64(q.elements)*elementCost)
+}
+
+// reserve waits for the memory of a request that was not ready, and parses it.
+func (r *produceRun) reserve(frame []byte) error {
+	q := &r.req
+	if !q.parse(frame, 0) || q.elements > r.api.scaled(maxElements) {
+		return errMalformed
+	}
+	if len(frame) > smallRequestBytes && q.elements > freeProduceParts {
+		if err := r.conn.Memory().Reserve(int64(q.elements) * elementCost); err != nil {
+			return err
+		}
+	}
+	stateOf(r.conn).reservedParts = q.elements
+	q.parse(frame, q.elements)
 	return nil
 }
 
@@ -318,9 +347,10 @@ func (r *produceRun) recycle() {
 	r.out = nil
 	r.image = nil
 	r.topic = nil
+	r.elements = 0
 	r.req.clientID, r.req.transactional = nil, nil
 	r.staged, r.dirty = r.staged[:0], r.dirty[:0]
-	if cap(r.req.parts) > maxKeptProduceParts || cap(r.staged) > maxKeptProduceParts {
+	if cap(r.req.parts) > maxKeptProduceParts || cap(r.req.topics) > maxKeptProduceParts || cap(r.staged) > maxKeptProduceParts {
 		*r = produceRun{api: a}
 	}
 	a.runs.Put(r)

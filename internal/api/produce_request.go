@@ -17,6 +17,9 @@ type produceRequest struct {
 	timeoutMs     int32
 	topics        []produceTopic
 	parts         []producePart
+
+	// elements is the number of topics and partitions in the request. If it exceeds the limit of parse, the slices are incomplete.
+	elements, limit int
 }
 
 // produceTopic is a topic of the request; its partitions are
@@ -39,9 +42,11 @@ const (
 	produceTopicIDFrom  = 13
 )
 
-// parse fills the view from a frame. It returns false if the request is malformed; the view must then not be used.
-func (q *produceRequest) parse(frame []byte) bool {
+// parse fills the view from a frame, with at most limit elements; it only counts the others. It returns false if the request is
+// malformed; the view must then not be used.
+func (q *produceRequest) parse(frame []byte, limit int) bool {
 	q.topics, q.parts = q.topics[:0], q.parts[:0]
+	q.elements, q.limit = 0, limit
 	q.version = int16(binary.BigEndian.Uint16(frame[2:]))
 	q.correlationID = int32(binary.BigEndian.Uint32(frame[4:]))
 	c := cursor{b: frame, at: 8}
@@ -58,7 +63,7 @@ func (q *produceRequest) parse(frame []byte) bool {
 	if c.bad {
 		return false
 	}
-	if len(q.parts) > 1 {
+	if len(q.parts) > 1 && q.elements <= limit {
 		q.markRepeated()
 	}
 	return true
@@ -71,7 +76,9 @@ func (q *produceRequest) readTopic(c *cursor) {
 	} else {
 		t.name = c.string()
 	}
-	if t.count = c.array(5); len(q.topics)+len(q.parts)+t.count >= maxElements {
+	t.count = c.array(5)
+	q.elements += 1 + t.count
+	if q.elements > maxElements {
 		c.next(-1)
 		return
 	}
@@ -81,10 +88,14 @@ func (q *produceRequest) readTopic(c *cursor) {
 		if c.bad {
 			return
 		}
-		q.parts = append(q.parts, p)
+		if q.elements <= q.limit {
+			q.parts = append(q.parts, p)
+		}
 	}
 	c.tags()
-	q.topics = append(q.topics, t)
+	if q.elements <= q.limit {
+		q.topics = append(q.topics, t)
+	}
 }
 
 // fewParts is the number of partitions up to which duplicates are found by pairwise comparison instead of with a map.

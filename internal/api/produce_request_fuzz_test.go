@@ -25,7 +25,7 @@ func FuzzProduceRequest(f *testing.F) {
 			header = append(header, 0)
 		}
 		var view produceRequest
-		took := view.parse(append(header, body...))
+		took := view.parse(append(header, body...), maxElements)
 		var want wire.ProduceRequest
 		r := wire.NewReader(body)
 		want.Decode(r, version)

@@ -101,7 +101,7 @@ func (a *API) unverifiedParts(q *produceRequest, r *produceRun) []unverifiedPart
 }
 
 // Prepare implements server.Handler.
-func (a *API) Prepare(c *server.Conn, frame []byte) {
+func (a *API) Prepare(c *server.Conn, frame []byte) error {
 	begin := time.Now()
 	defer func() { stateOf(c).prepareTime = time.Since(begin) }()
 	awaitHeld(c)
@@ -110,23 +110,25 @@ func (a *API) Prepare(c *server.Conn, frame []byte) {
 	}
 	r := &produceRun{api: a, conn: c, image: a.Image()}
 	q := &r.req
+	if err := r.reserve(frame); err != nil {
+		return err
+	}
+	if q.transactional == nil {
+		return nil // the request was only held by its memory, its quota or a fault
+	}
 	p := preparedProduce{done: true}
-	if q.parse(frame) {
-		if q.transactional == nil {
-			return // the request was only held by its quota or by a fault
+	parts := a.unverifiedParts(q, r)
+	for len(parts) > 0 {
+		producer, some := parts[0].producer, parts
+		rest := slices.IndexFunc(parts, func(u unverifiedPart) bool { return u.producer != producer })
+		parts = nil
+		if rest >= 0 { // clients do not mix producers in one request
+			some, parts = some[:rest], some[rest:]
 		}
-		parts := a.unverifiedParts(q, r)
-		for len(parts) > 0 {
-			producer, some := parts[0].producer, parts
-			rest := slices.IndexFunc(parts, func(u unverifiedPart) bool { return u.producer != producer })
-			parts = nil
-			if rest >= 0 { // clients do not mix producers in one request
-				some, parts = some[:rest], some[rest:]
-			}
-			a.verify(q, producer, some, &p)
-		}
+		a.verify(q, producer, some, &p)
 	}
 	stateOf(c).prepared = p
+	return nil
 }
 
 // verify checks with the coordinator the partitions in which a producer starts its transaction.

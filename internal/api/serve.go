@@ -32,20 +32,6 @@ func (a *API) Disconnected(c *server.Conn) {
 	}
 }
 
-// LargeResponse implements server.Handler. It excludes the APIs that brokers use among
-// themselves, so that clients can never delay replication or the controllers. Fetch is
-// excluded too, because its records are sent from the file.
-func (a *API) LargeResponse(apiKey int16) bool {
-	switch apiKey {
-	case wire.APIKeyListOffsets, wire.APIKeyMetadata, wire.APIKeyOffsetFetch, wire.APIKeyDescribeGroups, wire.APIKeyListGroups,
-		wire.APIKeyDescribeConfigs, wire.APIKeyDescribeLogDirs, wire.APIKeyListPartitionReassignments, wire.APIKeyDescribeProducers,
-		wire.APIKeyConsumerGroupDescribe, wire.APIKeyListConfigResources, wire.APIKeyDescribeTopicPartitions, wire.APIKeyDescribeClientQuotas,
-		wire.APIKeyDescribeDelegationToken, wire.APIKeyStreamsGroupDescribe, wire.APIKeyShareGroupDescribe:
-		return true
-	}
-	return false
-}
-
 // Serve implements server.Handler: it decodes the header and calls the API's handler.
 func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error {
 	if !conn.Open() {
@@ -109,6 +95,7 @@ func (a *API) newCall(conn *server.Conn, frame []byte) *Call {
 		c = &Call{}
 	}
 	c.Conn = conn
+	c.memory = conn.Memory()
 	c.NowMs = conn.NowMs()
 	c.forwarded = nil
 	c.controllerErr = nil
@@ -119,7 +106,7 @@ func (a *API) newCall(conn *server.Conn, frame []byte) *Call {
 }
 
 func (a *API) endCall(c *Call) {
-	c.reserved.release()
+	c.memory = nil
 	a.endWork(&c.quotas.work)
 	c.quotas = callQuotas{}
 	c.resetRows()

@@ -24,7 +24,7 @@ func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	if err := a.decode(c, r, &req); err != nil {
 		return err
 	}
-	req.MaxWaitMs = c.reserved.limitWait(req.MaxWaitMs)
+	req.MaxWaitMs = c.limitWait(req.MaxWaitMs)
 	var resp wire.ShareFetchResponse
 	resp.SetDefaults()
 	code := a.checkShare(c, req.GroupId, req.MemberId)

@@ -102,13 +102,6 @@ func TestStreamsGroupPermissions(t *testing.T) {
 	})
 }
 
-// A description repeats the topology and all tasks, so clients that do not read theirs must not be able to accumulate them.
-func TestStreamsGroupDescribeWaitsForMemory(t *testing.T) {
-	if !new(API).LargeResponse(wire.APIKeyStreamsGroupDescribe) {
-		t.Error("StreamsGroupDescribe does not wait for response memory")
-	}
-}
-
 func TestFailedTopicCreationBacksOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var creations topicCreations

@@ -42,8 +42,7 @@ func (a *API) limit(c *Call, kind quota.Kind) quota.Limit {
 // isExempt reports whether a request is inter-node traffic. The client's claim to be a node counts only on the listeners
 // that nodes use, and only if it has CLUSTER_ACTION.
 func (a *API) isExempt(c *Call) bool {
-	listener := c.Conn.Listener()
-	return a.fromNode(c) && (a.listenerKind(listener) == wire.ControllerListener || listener == a.Config().Static.InterBrokerListener())
+	return a.fromNode(c) && a.isNodeListener(c.Conn.Listener())
 }
 
 // throttleTimeMs charges the time spent on the request and returns the throttle time for its response. A handler calls it

@@ -29,6 +29,9 @@ func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ)
 				dropRepeatedPartitions(req)
 			}
 		}
+		if err := a.reserveResponse(c, req); err != nil {
+			return err
+		}
 		audited := a.isAudited(c, req)
 		resp := method(a, c, req)
 		if resp == nil {

@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/quota"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -27,7 +28,7 @@ type workMeter struct {
 	begin     time.Time
 	delegated time.Duration // the estimate
 	pinned    bool
-	owner     budgetOwner
+	owner     memory.Owner
 	cpuBegin  time.Duration
 }
 
@@ -41,7 +42,7 @@ func (a *API) beginWork(c *Call, requestBytes int) {
 	if key == wire.APIKeyJoinGroup || key == wire.APIKeySyncGroup || key == wire.APIKeyShareFetch {
 		return // these wait for too long to occupy a thread, and record it
 	}
-	w.owner = c.budgetOwner()
+	w.owner = c.memoryOwner()
 	w.pinned = a.pinned.TryAcquire(w.owner, 1)
 	if w.pinned {
 		runtime.LockOSThread()

@@ -39,7 +39,7 @@ var networkKeys = []Def{
 	{Name: "producer.purgatory.purge.interval.requests", Type: Int, Default: "1000", Importance: Medium,
 		Doc: "Purge interval of Kafka's produce purgatory."},
 	{Name: "queued.max.request.bytes", Type: Long, Default: "-1", Importance: Medium,
-		Doc: "Total memory for the requests and unsent responses of all connections; 256 MiB if not set, -1 for no limit."},
+		Doc: "Memory for the requests and unsent responses of clients; -1 for no limit. If not set, 256 MiB on a node without a memory limit."},
 	{Name: "queued.max.requests", Type: Int, Default: "500", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: High,
 		Doc: "Maximum number of queued requests before the broker stops reading from connections."},
 	{Name: "quota.window.num", Type: Int, Default: "11", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: Low,

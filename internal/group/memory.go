@@ -20,6 +20,9 @@ const (
 // Use notes that a user is making a request about a group, until done is called. See shard.Ledger.
 func (c *Coordinator) Use(groupID, user string) (done func()) { return c.ledger.Use(groupID, user) }
 
+// Ledger returns the memory of the groups. It is nil on a node without a memory limit.
+func (c *Coordinator) Ledger() *shard.Ledger { return c.ledger }
+
 // extraBytes returns the memory of the records that are much larger in decoded form. Replay reports invalid ones.
 func extraBytes(r shard.Record) int64 {
 	switch wire.NewReader(r.Key).Int16() {

@@ -132,11 +132,13 @@ func (n *Node) buildServers() {
 	if n.tiering != nil {
 		o.Tiering, o.Backups, o.TopicRestorer = n.tiering, n.backups, n.topicRestorer
 	}
+	n.openAccounts()
+	o.Accounts, o.MaxReservation = n.accounts, maxReservation(heapTarget())
 	n.api = api.New(o)
 	cfg := server.Config{
 		Now:             n.o.Clock.Now,
-		MaxRequestBytes: n.cfg.Int("socket.request.max.bytes"),
-		MaxMemory:       requestMemory(n.cfg),
+		MaxRequestBytes: maxRequestBytes(n.cfg, heapTarget()),
+		Accounts:        n.accounts,
 		MaxIdle:         time.Duration(n.cfg.Long("connections.max.idle.ms")) * time.Millisecond,
 		Log:             n.logger(logging.Server),
 	}

@@ -59,7 +59,7 @@ var nodeKeys = []keyCheck{
 	{"max.connection.creation.rate", forListener(passes("700", "server.limits.PerListener", "map[PLAINTEXT:{0 700}]"))},
 	{"connections.max.idle.ms", withNode("50", closesIdle, "connection.failed.authentication.delay.ms=1")},
 	{"socket.request.max.bytes", withNode("100", closesLarge)},
-	{"queued.max.request.bytes", passes("200000000", "server.cfg.MaxMemory", "200000000")},
+	{"queued.max.request.bytes", passes("200000000", "accounts.limits.Requests", "200000000")},
 	{"socket.send.buffer.bytes", passes("7000", "server.cfg.SendBufferBytes", "7000")},
 	{"socket.receive.buffer.bytes", passes("7000", "server.cfg.ReceiveBufferBytes", "7000")},
 	{"socket.listen.backlog.size", withNode("7", backlogIs(7))},

@@ -28,6 +28,7 @@ import (
 	"github.com/brolga-io/brolga/internal/logdir/assignment"
 	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/mirror"
@@ -127,6 +128,8 @@ type Node struct {
 	// node is about to restart.
 	removed, joined atomic.Bool
 	descriptors     descriptors
+	accounts        *memory.Accounts
+	stopBackstop    chan struct{}
 	storageLoggedNs atomic.Int64 // time of the last warning from logStorageRetry, in Unix nanoseconds
 	// serving is set while the listeners accept connections.
 	serving     atomic.Bool

@@ -48,23 +48,6 @@ func bufferBytes(cfg *config.Static, key string) int {
 	return max(0, cfg.Int(key))
 }
 
-// defaultRequestMemory is the default of queued.max.request.bytes. Kafka's default is unlimited, which lets a few
-// clients exhaust the machine's memory.
-const defaultRequestMemory = 256 << 20
-
-// requestMemory returns the memory limit for the requests of all connections, or 0 if the limit is explicitly disabled.
-// The limit always admits one request of maximum size.
-func requestMemory(cfg *config.Static) int64 {
-	limit := int64(defaultRequestMemory)
-	if cfg.IsSet("queued.max.request.bytes") {
-		limit = cfg.Long("queued.max.request.bytes")
-	}
-	if limit <= 0 {
-		return 0
-	}
-	return max(limit, int64(cfg.Int("socket.request.max.bytes")))
-}
-
 // connectionLimits returns the limits for connections; Kafka's default, the largest int, means
 // no limit.
 func connectionLimits(cfg *config.Effective) server.Limits {
@@ -117,6 +100,9 @@ func (n *Node) Close() error {
 	if n.balancer != nil {
 		n.balancer.Stop()
 		defer n.balancer.Wait()
+	}
+	if n.stopBackstop != nil {
+		defer close(n.stopBackstop)
 	}
 	if n.metricsHTTP != nil {
 		n.metricsHTTP.Close()

@@ -35,7 +35,7 @@ type directConn struct {
 }
 
 func (c *directConn) Fetch(req *wire.FetchRequest, resp *wire.FetchResponse) error {
-	f, err := c.set.BeginFetch(c.set.image.Load(), fetchVersion, req, testNowMs)
+	f, err := c.set.BeginFetch(c.set.image.Load(), fetchVersion, req, testNowMs, nil)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package replica
 import (
 	"time"
 
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -68,8 +69,8 @@ const debuggingReplica int32 = -2
 const firstVersionWithIDs = 13
 
 // BeginFetch prepares to serve a fetch request from a consumer or follower. A returned error is the top-level error
-// code of the response. The request must not be modified until Finish.
-func (s *Set) BeginFetch(img *metadata.Image, version int16, req *wire.FetchRequest, nowMs int64) (*Fetch, error) {
+// code of the response. The request must not be modified until Finish. A new session is charged to account, which may be nil.
+func (s *Set) BeginFetch(img *metadata.Image, version int16, req *wire.FetchRequest, nowMs int64, account *memory.Account) (*Fetch, error) {
 	f, _ := s.fetches.Get().(*Fetch)
 	if f == nil {
 		f = &Fetch{set: s}
@@ -85,7 +86,7 @@ func (s *Set) BeginFetch(img *metadata.Image, version int16, req *wire.FetchRequ
 	f.maxBytes = min(max(int(req.MaxBytes), 0), s.o.FetchLimits.MaxBytes)
 	f.minBytes = min(int(req.MinBytes), f.maxBytes)
 	f.maxWait = min(time.Duration(req.MaxWaitMs)*time.Millisecond, s.o.FetchLimits.MaxWait)
-	if err := f.choosePartitions(req, nowMs); err != nil {
+	if err := f.choosePartitions(req, nowMs, account); err != nil {
 		s.fetches.Put(f)
 		return nil, err
 	}
@@ -148,7 +149,7 @@ const readCommitted = 1
 
 // choosePartitions determines the partitions to read from the request and its fetch session, creating a session if the
 // client requests one.
-func (f *Fetch) choosePartitions(req *wire.FetchRequest, nowMs int64) error {
+func (f *Fetch) choosePartitions(req *wire.FetchRequest, nowMs int64, account *memory.Account) error {
 	sessions := f.set.sessions
 	if f.replica >= 0 && !f.byID {
 		return wire.UnsupportedVersion
@@ -171,7 +172,7 @@ func (f *Fetch) choosePartitions(req *wire.FetchRequest, nowMs int64) error {
 		count += len(req.Topics[i].Partitions)
 	}
 	if req.SessionEpoch == initialSessionEpoch && sessions.max > 0 && cacheable(req) {
-		if f.session = sessions.create(f.byID, count, nowMs); f.session != nil {
+		if f.session = sessions.create(f.byID, count, nowMs, account); f.session != nil {
 			for i := range req.Topics {
 				t := &req.Topics[i]
 				for j := range t.Partitions {

@@ -50,7 +50,7 @@ func (c *labConn) Fetch(req *wire.FetchRequest, resp *wire.FetchResponse) error 
 	}
 	var result wire.FetchResponse
 	result.SetDefaults()
-	f, err := set.BeginFetch(set.image.Load(), fetchVersion, &c.req, testNowMs)
+	f, err := set.BeginFetch(set.image.Load(), fetchVersion, &c.req, testNowMs, nil)
 	if err != nil {
 		if !errors.As(err, &result.ErrorCode) {
 			return err

@@ -213,7 +213,7 @@ func fetchRequest(offset int64, topics ...string) *wire.FetchRequest {
 func (l *lab) fetch(broker int32, req *wire.FetchRequest, check func(results []FetchResult)) {
 	l.t.Helper()
 	set := l.brokers[broker].set
-	f, err := set.BeginFetch(set.image.Load(), fetchVersion, req, testNowMs)
+	f, err := set.BeginFetch(set.image.Load(), fetchVersion, req, testNowMs, nil)
 	l.must(err)
 	defer f.Finish(testNowMs)
 	f.Run(nil)

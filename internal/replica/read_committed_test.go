@@ -22,7 +22,7 @@ func consume(t testing.TB, s *Set, topic string, offset int64, isolation int8, c
 	p.SetDefaults()
 	p.FetchOffset, p.PartitionMaxBytes = offset, 1<<20
 	req.Topics = []wire.FetchRequestFetchTopic{{Topic: topic, Partitions: []wire.FetchRequestFetchPartition{p}}}
-	f, err := s.BeginFetch(s.image.Load(), 12, req, testNowMs)
+	f, err := s.BeginFetch(s.image.Load(), 12, req, testNowMs, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ func (l *lab) consume(broker int32, topic string, version int16, rack string, ep
 	p.SetDefaults()
 	p.FetchOffset, p.PartitionMaxBytes, p.CurrentLeaderEpoch = offset, 1<<20, epoch
 	req.Topics = []wire.FetchRequestFetchTopic{{Topic: topic, TopicId: id(topic), Partitions: []wire.FetchRequestFetchPartition{p}}}
-	f, err := set.BeginFetch(set.image.Load(), version, req, testNowMs)
+	f, err := set.BeginFetch(set.image.Load(), version, req, testNowMs, nil)
 	if err != nil {
 		l.t.Fatal(err)
 	}

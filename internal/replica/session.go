@@ -3,6 +3,7 @@ package replica
 import (
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -28,10 +29,12 @@ type Session struct {
 	replica     int32
 	brokerEpoch int64
 
+	account *memory.Account // of the consumer that created the session
+
 	// Guarded by Sessions.mu.
 	busy       bool // a fetch is in progress
 	removed    bool
-	counted    int // contribution to Sessions.partitions
+	counted    int // partitions that are counted in Sessions.partitions and charged to account
 	createdMs  int64
 	lastUsedMs int64
 }

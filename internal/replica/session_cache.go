@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -16,6 +17,9 @@ const sessionEvictionMs = 120_000
 // maxCachedPartitions limits the total number of partitions in consumer sessions, which corresponds to about 100 MiB.
 // Additional consumers fetch without a session.
 const maxCachedPartitions = 250_000
+
+// sessionPartBytes is the memory of one partition in a session.
+const sessionPartBytes = 400
 
 // cacheable reports whether the topics of a request may be stored in a session. Names longer than any valid topic name
 // are not cached.
@@ -86,9 +90,9 @@ func (c *Sessions) continueSession(img *metadata.Image, byID bool, req *wire.Fet
 	return s, nil
 }
 
-// create returns a new busy session for size partitions, or nil if the cache is full of
+// create returns a new busy session for size partitions, or nil if the cache or the user's account is full of
 // sessions that may not be evicted.
-func (c *Sessions) create(byID bool, size int, nowMs int64) *Session {
+func (c *Sessions) create(byID bool, size int, nowMs int64, account *memory.Account) *Session {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for c.consumersLocked() >= c.max || c.partitions+size > maxCachedPartitions {
@@ -96,11 +100,18 @@ func (c *Sessions) create(byID bool, size int, nowMs int64) *Session {
 			return nil
 		}
 	}
+	for !account.Retain(int64(size) * sessionPartBytes) {
+		if !c.evictLocked(0, nowMs) { // only idle sessions, because the others may belong to other users
+			return nil
+		}
+	}
 	s := &Session{
 		id: c.newIDLocked(), byID: byID, epoch: nextSessionEpoch(initialSessionEpoch),
 		parts: make(map[partKey]*FetchPart), replica: noReplica,
+		account: account, counted: size,
 		busy: true, createdMs: nowMs, lastUsedMs: nowMs,
 	}
+	c.partitions += size
 	c.byID[s.id] = s
 	return s
 }
@@ -198,7 +209,9 @@ func (c *Sessions) close(id int32) {
 func (c *Sessions) removeLocked(s *Session) {
 	s.removed = true
 	delete(c.byID, s.id)
-	c.partitions, s.counted = c.partitions-s.counted, 0
+	s.account.Release(int64(s.counted) * sessionPartBytes)
+	c.partitions -= s.counted
+	s.counted = 0
 	if s.feed != nil {
 		c.ofFollowers--
 	}
@@ -224,13 +237,17 @@ func (c *Sessions) finish(s *Session, nowMs int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s.busy, s.lastUsedMs = false, nowMs
-	peak := max(s.counted, s.size()) // Go maps do not shrink
+	growth := s.size() - s.counted // only the peak counts, because Go maps do not shrink
 	switch {
 	case s.removed || c.byID[s.id] != s:
 		s.end()
-	case s.size() == 0, s.feed == nil && c.partitions-s.counted+peak > maxCachedPartitions:
+	case s.size() == 0:
 		c.removeLocked(s)
-	case s.feed == nil:
-		c.partitions, s.counted = c.partitions-s.counted+peak, peak
+	case s.feed != nil || growth <= 0:
+	case c.partitions+growth > maxCachedPartitions || !s.account.Retain(int64(growth)*sessionPartBytes):
+		c.removeLocked(s)
+	default:
+		c.partitions += growth
+		s.counted += growth
 	}
 }

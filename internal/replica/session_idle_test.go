@@ -49,7 +49,7 @@ func (c *sessionConsumer) fetch() map[string]FetchResult {
 		req.ForgottenTopicsData = append(req.ForgottenTopicsData, wire.FetchRequestForgottenTopic{Topic: topic, Partitions: []int32{0}})
 	}
 	c.due, c.forget, c.checked = nil, nil, nil
-	f, err := c.w.set.BeginFetch(c.w.image, 12, req, c.nowMs)
+	f, err := c.w.set.BeginFetch(c.w.image, 12, req, c.nowMs, nil)
 	if err != nil {
 		c.w.t.Fatal(err)
 	}

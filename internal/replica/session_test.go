@@ -50,7 +50,7 @@ func TestPartListOperations(t *testing.T) {
 // TestSessionIsChargedForItsLargestSize verifies that forgotten partitions still count, because the session's map keeps their memory.
 func TestSessionIsChargedForItsLargestSize(t *testing.T) {
 	cache := newSessions(10, func() int32 { return 1 })
-	s := cache.create(false, maxCachedPartitions, 0)
+	s := cache.create(false, maxCachedPartitions, 0, nil)
 	for _, size := range []int{maxCachedPartitions, 1} {
 		s.list.count = size
 		cache.finish(s, 0)
@@ -65,7 +65,7 @@ func BenchmarkSessionCache(b *testing.B) {
 	c := newSessions(1000, rand.Int32)
 	var s *Session
 	for range c.max {
-		s = c.create(true, 1, 0)
+		s = c.create(true, 1, 0, nil)
 		s.pushBack(&FetchPart{})
 		c.finish(s, 0)
 	}
@@ -81,12 +81,12 @@ func BenchmarkSessionCache(b *testing.B) {
 	})
 	b.Run("full", func(b *testing.B) {
 		for i := int64(0); b.Loop(); i++ {
-			c.create(true, 1, i/1000%sessionEvictionMs)
+			c.create(true, 1, i/1000%sessionEvictionMs, nil)
 		}
 	})
 	b.Run("search", func(b *testing.B) {
 		for i := int64(0); b.Loop(); i++ {
-			c.create(true, 1, i%sessionEvictionMs)
+			c.create(true, 1, i%sessionEvictionMs, nil)
 		}
 	})
 }

@@ -155,7 +155,7 @@ func (w *testEnv) fetchAll(t *testing.T, names []string, next map[string]int64) 
 		p.FetchOffset, p.PartitionMaxBytes = next[name], 1<<20
 		req.Topics = append(req.Topics, wire.FetchRequestFetchTopic{Topic: name, Partitions: []wire.FetchRequestFetchPartition{p}})
 	}
-	f, err := w.set.BeginFetch(w.image, 12, req, testNowMs)
+	f, err := w.set.BeginFetch(w.image, 12, req, testNowMs, nil)
 	if err != nil {
 		t.Error(err)
 		return
@@ -188,7 +188,7 @@ func TestFetchStopsWithTheServer(t *testing.T) {
 		p := wire.FetchRequestFetchPartition{}
 		p.SetDefaults()
 		req.Topics = []wire.FetchRequestFetchTopic{{Topic: "a", Partitions: []wire.FetchRequestFetchPartition{p}}}
-		f, err := w.set.BeginFetch(w.image, 12, req, testNowMs)
+		f, err := w.set.BeginFetch(w.image, 12, req, testNowMs, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/memory"
 )
 
 // Conn is a client connection. The handler may call its exported methods while it processes one of the connection's
@@ -36,7 +37,12 @@ type Conn struct {
 	firstBytes [lengthBytes]byte // first bytes of a request, read before a buffer is allocated
 
 	handshaking    bool // a TLS handshake is in progress; owned by the connection's goroutine
-	handshakeBytes int  // bytes charged to loginMemory
+	handshakeBytes int  // bytes charged for the handshake
+
+	meter          atomic.Pointer[memory.Meter] // see account.go
+	authenticating bool                         // the meter belongs to Server.loginMemory
+	identified     bool                         // identify has seen a request
+	unadmitted     atomic.Bool                  // the connection exceeds its user's memory; only another node may keep it
 
 	in         frameBuffer
 	readErr    error
@@ -48,9 +54,7 @@ type Conn struct {
 
 	phase            atomic.Int64 // current phase and its start time; see sweep.go
 	writingSince     atomic.Int64 // time of the last write progress in ms, or 0 if not writing
-	sending          atomic.Bool  // a response that is charged to the memory limit is being written
-	memoryWaitSince  atomic.Int64 // when the request started waiting for memory, in ms, or 0
-	partialSince     atomic.Int64 // when the wait for the rest of a request started, in ms, or 0
+	partialSince     atomic.Int64 // when the request that is being awaited last made progress, in ms, or 0
 	closing          atomic.Bool
 	discarding       atomic.Bool // see DiscardResponses
 	handshakeStarted atomic.Bool // TLS handshake bytes have been received
@@ -117,11 +121,16 @@ func newConn(s *Server, nc net.Conn, listener string, security *Security) *Conn 
 		c.remote = tcp.AddrPort()
 		c.ip = c.remote.Addr().Unmap()
 	}
-	c.in = frameBuffer{pool: &s.buffers, mem: &s.memory, minBytes: minFrameBytes, maxBytes: s.cfg.MaxRequestBytes}
+	c.in = frameBuffer{pool: &s.buffers, minBytes: minFrameBytes, maxBytes: s.cfg.MaxRequestBytes}
 	if security.Login {
 		c.session.openUntilMs = 0
-		c.in.mem = &s.loginMemory
 		c.in.maxBytes = min(c.in.maxBytes, cmp.Or(security.MaxLoginBytes, defaultLoginBytes))
+	}
+	if security.Login || c.secured != nil {
+		c.authenticating = true
+		c.setMeter(s.loginMemory.Open(memory.Owner{}, nil))
+	} else {
+		c.openAccount()
 	}
 	c.onRead = c.readReady
 	c.nowMs = s.now().UnixMilli()
@@ -145,30 +154,37 @@ func (c *Conn) serveNext() error {
 	if err := c.fill(); err != nil {
 		return err
 	}
+	before := c.in.frames
 	if err := c.dispatch(); err != nil {
 		return err
 	}
-	size, frame := c.in.prepareRead()
-	if size > 0 && !c.grow(size, frame) {
-		return errBroken
+	size := c.in.prepareRead()
+	if c.in.frames != before {
+		c.Memory().EndOverdraft()
+	}
+	if size > 0 {
+		return c.grow(size)
 	}
 	return nil
 }
 
 // grow enlarges the read buffer for a large request, waiting for memory if necessary.
-func (c *Conn) grow(size, frame int) bool {
-	c.in.hold(len(c.in.buf.b)) // account for the current buffer while waiting
-	if c.in.mem == &c.srv.loginMemory {
-		if !c.in.mem.tryAcquire(size - c.in.held) {
-			c.srv.closeOldestPartialRequest()
-			return false
-		}
-	} else if !c.srv.memory.acquire(c, size-c.in.held, frame) {
-		return false
+func (c *Conn) grow(size int) error {
+	if err := c.identify(c.in.buf.b[c.in.at+lengthBytes : c.in.have]); err != nil {
+		return err
+	}
+	more := int64(size - c.in.held)
+	if c.authenticating && size > readBufBytes && c.srv.loginMemory.Used()+more > loginMemoryBytes {
+		c.srv.closeOldestPartialRequest()
+		return errBroken
+	}
+	if err := c.in.mem.Acquire(more); err != nil {
+		return err
 	}
 	c.in.held = size
+	c.in.stalledSince = 0 // the wait was not the client's fault
 	c.in.move(size)
-	return true
+	return nil
 }
 
 // fill reads at least one byte.
@@ -185,7 +201,7 @@ func (c *Conn) fill() error {
 		}
 	} else {
 		var n int
-		if c.in.mem == &c.srv.loginMemory {
+		if c.authenticating {
 			c.in.park()
 		}
 		c.awaitRest()
@@ -235,8 +251,11 @@ func (c *Conn) readReady(fd uintptr) bool {
 // awaitRest records the time at which the connection started waiting for the rest of a request.
 func (c *Conn) awaitRest() {
 	if c.in.pending() > 0 {
-		c.partialSince.Store(c.srv.now().UnixMilli())
-		if c.in.mem == &c.srv.loginMemory {
+		if c.in.stalledSince == 0 {
+			c.in.stalledSince = c.srv.now().UnixMilli()
+		}
+		c.partialSince.Store(c.in.stalledSince)
+		if c.authenticating {
 			c.srv.limitLoginMemory()
 		}
 	}
@@ -249,7 +268,7 @@ func (c *Conn) abort() {
 		return
 	}
 	_ = c.nc.SetDeadline(time.Unix(1, 0)) // fails only if the socket is already closed
-	c.srv.memory.cancel(c)
+	c.Memory().Cancel()
 	if paused := c.paused.Load(); paused != nil {
 		close(*paused)
 	}
@@ -261,9 +280,12 @@ func (c *Conn) abort() {
 // end tears down the connection when its goroutine exits. err is the cause.
 func (c *Conn) end(err error) {
 	defer c.srv.conns.Done()
+	if c.endUnadmitted() {
+		c.Memory().Account().CountRejection()
+		err = memory.ErrExhausted
+	}
 	c.srv.logClose(c, err)
 	c.in.release()
-	c.srv.memory.requestDone(c)
 	if q := c.queue.Load(); q != nil {
 		if c.srv.stopped() || c.discarding.Load() {
 			q.waitBelow(1) // Shutdown unblocks this by aborting the connection
@@ -274,6 +296,7 @@ func (c *Conn) end(err error) {
 	c.peerClosed = !aborted && !c.srv.stopped() && (errors.Is(err, io.EOF) ||
 		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE))
 	c.srv.handler.Disconnected(c)
+	c.Memory().Close()
 	if err := c.closeSocket(aborted); err != nil && !errors.Is(err, net.ErrClosed) {
 		c.srv.log.Debug("Failed to close connection", "remote", c.remote, "err", err)
 	}
@@ -339,6 +362,6 @@ func (c *Conn) markWriteStart() {
 func (c *Conn) stopReading() {
 	_ = c.nc.SetReadDeadline(time.Unix(1, 0)) // fails only if the socket is already closed
 	if c.srv.draining.Load() {
-		c.srv.memory.cancel(c)
+		c.Memory().Cancel()
 	}
 }

@@ -37,6 +37,9 @@ func (c *Conn) dispatch() error {
 			failed = ErrClose
 			break
 		}
+		if failed = c.identify(frame); failed != nil {
+			break
+		}
 		c.enterPhase(phaseBusy)
 		if c.Open() && c.srv.handler.Stages(int16(binary.BigEndian.Uint16(frame))) {
 			if run == nil {
@@ -79,7 +82,9 @@ func (c *Conn) stageLater(run *stagedRun, frame []byte) (*stagedRun, error) {
 	if err := c.commitRun(run); err != nil {
 		return nil, err
 	}
-	c.srv.handler.Prepare(c, frame)
+	if err := c.srv.handler.Prepare(c, frame); err != nil {
+		return nil, err
+	}
 	if c.closing.Load() {
 		return nil, net.ErrClosed
 	}
@@ -111,6 +116,9 @@ func (c *Conn) beginRun() *stagedRun {
 	return run
 }
 
+// largestKeptRun is the most memory for responses that a stagedRun keeps for the next run.
+const largestKeptRun = 256 << 10
+
 // commitRun commits the run's requests and sends the responses: in a single write if none is delayed, and otherwise
 // through the queue.
 func (c *Conn) commitRun(run *stagedRun) error {
@@ -118,9 +126,15 @@ func (c *Conn) commitRun(run *stagedRun) error {
 	queued, sendErr := c.sendStaged(&run.responses)
 	run.handler.OnQueued()
 	run.handler = nil
-	c.srv.runs.Put(run)
-	c.srv.memory.requestDone(c)
-	if queued && !c.queue.Load().waitBelow(MaxWaitingResponses) {
+	if cap(run.responses.b) <= largestKeptRun {
+		c.srv.runs.Put(run)
+	}
+	limit := MaxWaitingResponses
+	c.Memory().Shrink(0)
+	if c.Memory().Overdrawn() {
+		limit = 1 // the overdraft lasts until its responses are gone
+	}
+	if queued && !c.queue.Load().waitBelow(limit) {
 		sendErr = errBroken
 	}
 	if err == nil {
@@ -133,7 +147,7 @@ func (c *Conn) commitRun(run *stagedRun) error {
 func (c *Conn) sendStaged(a *StagedResponses) (queued bool, err error) {
 	q := c.queue.Load()
 	if q == nil && len(a.pendingCodes) > 0 {
-		q = newResponseQueue()
+		q = newResponseQueue(c.Memory())
 		c.queue.Store(q)
 	}
 	idle := true
@@ -144,11 +158,21 @@ func (c *Conn) sendStaged(a *StagedResponses) (queued bool, err error) {
 		if len(a.b) == 0 {
 			return false, nil
 		}
+		if len(a.b) > smallBytes {
+			if err := c.Memory().Settle(max(c.Memory().Reserved(), int64(len(a.b)))); err != nil {
+				return false, err
+			}
+		}
 		sending := time.Now()
 		err = c.write(a.b)
 		a.timing.record(len(a.ends), sending, time.Now())
 		return false, err
 	}
+	cost := queuedCost(len(a.b))
+	if err := c.Memory().Settle(cost); err != nil {
+		return false, err
+	}
+	c.Memory().Detach(cost)
 	if q.push(a, c.srv.now()) {
 		c.srv.conns.Add(1)
 		go c.runResponses()
@@ -163,37 +187,33 @@ func (c *Conn) serve(frame []byte) error {
 	}
 	request, own, held := c.in.detach(frame)
 	mem := c.in.mem // authentication changes c.in.mem
-	release := func() {
-		c.srv.buffers.put(own)
-		if held > 0 {
-			mem.release(held)
-		}
-	}
-	// The response size is not known yet, so wait until some memory is available.
-	if c.Open() && c.srv.handler.LargeResponse(int16(binary.BigEndian.Uint16(request))) && !c.srv.memory.acquire(c, 0, 0) {
-		release()
-		return errBroken
-	}
 	out, _ := c.srv.responses.Get().(*Response)
 	if out == nil {
 		out = &Response{}
 	}
-	defer c.srv.recycle(out)
+	defer func() {
+		c.srv.recycle(out)
+		c.Memory().Shrink(0)
+	}()
 	out.begin(out.B)
 	err := c.srv.handler.Serve(c, request, out)
-	release()
+	c.srv.buffers.put(own)
+	mem.Release(int64(held))
 	if err != nil {
 		out.sent(time.Now())
 		return err
 	}
 	out.seal()
+	if err := c.settle(out); err != nil {
+		out.sent(time.Now())
+		return err
+	}
 	sending := time.Now()
 	err = c.send(out)
 	out.sent(sending)
 	if err != nil {
 		return err
 	}
-	c.srv.memory.requestDone(c)
 	c.nowMs = c.srv.now().UnixMilli()
 	if out.CloseAfter {
 		return ErrClose

@@ -13,8 +13,7 @@
 //
 //   - Responses are sent in request order.
 //   - A request that is not staged starts only after all earlier responses on its connection have been written.
-//   - Memory is allocated in proportion to the bytes received, not to the announced frame length, and the total across
-//     connections is limited (see memory.go).
+//   - An announced frame length alone allocates nothing, and the memory of each user's connections is limited (see account.go).
 //   - An idle connection holds no buffer unless it has received part of a request.
 //   - At most [MaxWaitingResponses] responses are queued per connection. At that limit, the server stops reading from
 //     it.

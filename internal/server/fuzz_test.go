@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"testing"
+
+	"github.com/brolga-io/brolga/internal/memory"
 )
 
 // splitFrames is a reference implementation that splits a stream into frames. ok is false if a frame has an invalid
@@ -24,7 +26,7 @@ func splitFrames(b []byte, maxBytes int) (frames [][]byte, ok bool) {
 }
 
 // FuzzFrames verifies that the frames do not depend on how a stream is split into reads, or on whether the connection
-// is parked in between. The memory for an incomplete frame must be proportional to the bytes received.
+// is parked in between. The buffer for an incomplete frame must not be larger than necessary.
 func FuzzFrames(f *testing.F) {
 	f.Add(append(frame(1, 2, []byte("body")...), frame(3, 4)...), []byte{1, 3, 200}, false)
 	f.Add(lengthOnly(1<<20, make([]byte, 100)...), []byte{7}, true)
@@ -32,7 +34,7 @@ func FuzzFrames(f *testing.F) {
 	f.Fuzz(func(t *testing.T, stream, cuts []byte, parks bool) {
 		const maxBytes = 1 << 20
 		want, wantOK := splitFrames(stream, maxBytes)
-		in := frameBuffer{pool: &bufferPool{}, mem: &memory{}, minBytes: minFrameBytes, maxBytes: maxBytes}
+		in := frameBuffer{pool: &bufferPool{}, mem: memory.New(memory.Limits{}).Open(memory.Owner{}, nil), minBytes: minFrameBytes, maxBytes: maxBytes}
 		var got [][]byte
 		gotOK := true
 		for rest := stream; len(rest) > 0 && gotOK; {
@@ -56,14 +58,14 @@ func FuzzFrames(f *testing.F) {
 			if !gotOK {
 				break
 			}
-			if size, _ := in.prepareRead(); size > 0 {
+			if size := in.prepareRead(); size > 0 {
 				in.move(size)
 				in.hold(size)
 			}
 			if parks {
 				in.park()
 			}
-			if in.buf != nil && parks && len(in.buf.b) > max(in.pending()*growFactor, minBufferBytes(in.pending())) {
+			if in.buf != nil && parks && len(in.buf.b) > largestParked(&in) {
 				t.Fatalf("%d bytes are held for %d", len(in.buf.b), in.pending())
 			}
 		}
@@ -76,10 +78,4 @@ func FuzzFrames(f *testing.F) {
 			}
 		}
 	})
-}
-
-// minBufferBytes returns the size class of the pool for n bytes.
-func minBufferBytes(n int) int {
-	b := (&bufferPool{}).get(2 * n)
-	return len(b.b)
 }

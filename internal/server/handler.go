@@ -11,9 +11,8 @@ type Handler interface {
 	// of served.
 	Stages(apiKey int16) bool
 
-	// LargeResponse reports whether responses of this API may be large and are built in memory.
-	// Such requests wait while memory is exhausted.
-	LargeResponse(apiKey int16) bool
+	// MayBeNode reports whether a connection that has the client ID of a node is entitled to it. Its memory is then not limited.
+	MayBeNode(c *Conn) bool
 
 	// NewRun starts a run of staged requests that arrived together on c. Their responses are
 	// written to out.
@@ -23,8 +22,9 @@ type Handler interface {
 	// is valid until Serve returns. An error closes the connection without a response.
 	Serve(c *Conn, frame []byte, out *Response) error
 
-	// Prepare performs the blocking work that Run.Stage needs before it can accept the frame. See ErrNotReady.
-	Prepare(c *Conn, frame []byte)
+	// Prepare performs the blocking work that Run.Stage needs before it can accept the frame. See ErrNotReady. An error closes
+	// the connection.
+	Prepare(c *Conn, frame []byte) error
 
 	// Disconnected is called once per connection after its last request.
 	Disconnected(c *Conn)

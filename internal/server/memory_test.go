@@ -2,15 +2,33 @@ package server
 
 import (
 	"io"
-
 	"net"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/wire"
 )
+
+func limitedTo(bytes int64) *memory.Accounts {
+	return memory.New(memory.Limits{Total: func() int64 { return bytes }})
+}
+
+func (s *Server) contended() bool {
+	_, waiting := s.cfg.Accounts.Contention()
+	return waiting
+}
+
+// listenAs adds a listener whose clients are authenticated as a user.
+func (s *Server) listenAs(user string) *pipeListener {
+	l := newPipeListener()
+	s.ServeSecured(user, l, Security{preset: new(auth.User(user))})
+	return l
+}
 
 // TestRequestsHaveBoundedMemory opens many connections that each send the start of a huge request and then stall. They
 // must stay within the memory limit, other connections must be served, and large requests must complete once the
@@ -18,14 +36,17 @@ import (
 func TestRequestsHaveBoundedMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const most, size, part = 4 << 20, 2 << 20, 750_000
-		s, l, small := startPipe(t, Config{MaxMemory: most}, newTestHandler())
+		s, l, small := startPipe(t, Config{Accounts: limitedTo(most)}, newTestHandler())
 		for range 20 {
 			c := l.dial()
 			go func() { _, _ = c.Write(lengthOnly(size, make([]byte, part)...)) }()
 		}
 		synctest.Wait()
-		if !s.memory.contended() {
+		if !s.contended() {
 			t.Fatal("no connection is waiting for memory")
+		}
+		if used := s.cfg.Accounts.Used(); used > most+2*size { // one request may exceed the limit
+			t.Errorf("%d bytes are held, of %d", used, most)
 		}
 		mustWrite(t, small, frame(keyEcho+10, 1))
 		mustBeClosed(t, small) // the handler closes the connection on an unknown API key
@@ -33,10 +54,6 @@ func TestRequestsHaveBoundedMemory(t *testing.T) {
 		large := l.dial()
 		mustWrite(t, large, frame(keyEcho, 2, make([]byte, size-12)...))
 		readResponse(t, large)
-		// One request may exceed the limit, and every connection always gets a read buffer.
-		if high := s.memory.peakUsage(); high > most+2*size+21*readBufBytes {
-			t.Errorf("%d bytes were held, of %d", high, most)
-		}
 	})
 }
 
@@ -45,48 +62,103 @@ func TestRequestsHaveBoundedMemory(t *testing.T) {
 func TestResponsesHaveBoundedMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const most, size = 4 << 20, 2 << 20
-		s, l, reader := startPipe(t, Config{MaxMemory: most}, newTestHandler())
+		s, l, reader := startPipe(t, Config{Accounts: limitedTo(most)}, newTestHandler())
 		request := frame(keyEcho, 1, make([]byte, size-12)...)
 		for range 6 {
 			c := l.dial()
 			go func() { _, _ = c.Write(request) }()
 		}
 		synctest.Wait()
-		if !s.memory.contended() {
+		if !s.contended() {
 			t.Fatal("no connection is waiting for memory")
+		}
+		if used := s.cfg.Accounts.Used(); used > most+2*size {
+			t.Errorf("%d bytes are held, of %d", used, most)
 		}
 		mustWrite(t, reader, request)
 		if _, body := readResponse(t, reader); len(body) != size-12 {
 			t.Errorf("response of %d bytes", len(body))
 		}
-		if high := s.memory.peakUsage(); high > most+2*size {
-			t.Errorf("%d bytes were held, of %d", high, most)
+	})
+}
+
+// TestUserDoesNotDelayOthers verifies that one user's incomplete requests and unread responses neither delay another user nor get
+// that user's slow connections closed.
+func TestUserDoesNotDelayOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const size = 2 << 20
+		s, _, _ := startPipe(t, Config{Accounts: limitedTo(16 << 20)}, newTestHandler())
+		mallory, bob := s.listenAs("mallory"), s.listenAs("bob")
+		request := frame(keyEcho, 1, make([]byte, size-12)...)
+		slow := bob.dial()
+		mustWrite(t, slow, request[:size/2])
+		for i := range 30 {
+			c := mallory.dial()
+			go func() { _, _ = c.Write(request[:size-i%2]) }()
+		}
+		synctest.Wait()
+		begin, c := time.Now(), bob.dial()
+		for range 5 {
+			mustWrite(t, c, request)
+			readResponse(t, c)
+		}
+		if waited := time.Since(begin); waited > 0 || !s.contended() {
+			t.Errorf("the other user waited for %v; contended: %v", waited, s.contended())
+		}
+		time.Sleep(10 * time.Second)
+		mustWrite(t, slow, request[size/2:])
+		readResponse(t, slow)
+		if u := s.cfg.Accounts.Usage(); u.Rejections == 0 || u.Largest != "User:mallory" {
+			t.Errorf("the usage is %+v", u)
 		}
 	})
 }
 
-// TestOneConnectionMayExceedMemoryLimit verifies that the connection that may exceed the limit keeps that right until its request
-// completes, even if it releases memory in between, and that the next connection follows.
-func TestOneConnectionMayExceedMemoryLimit(t *testing.T) {
+// TestTrickleIsNotProgress verifies that a client cannot keep its memory by sending a byte now and then.
+func TestTrickleIsNotProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := New(Config{MaxMemory: 10}, newTestHandler())
-		defer s.Shutdown(time.Second)
-		a, b, m := &Conn{srv: s}, &Conn{srv: s}, &s.memory
-		m.acquire(a, 8, 100)
-		m.acquire(b, 8, 100)
-		granted := false
-		go func() { granted = m.acquire(a, 8, 100) }()
-		synctest.Wait()
-		m.release(4)
-		m.acquire(b, 8, 100)
-		synctest.Wait()
-		if granted {
-			t.Error("two requests were granted beyond the limit")
+		s, l, waiting := startPipe(t, Config{Accounts: limitedTo(1 << 20)}, newTestHandler())
+		request := frame(keyEcho, 1, make([]byte, 2<<20)...)
+		trickling := l.dial()
+		mustWrite(t, trickling, request[:100_000])
+		go func() {
+			for err := error(nil); err == nil; time.Sleep(500 * time.Millisecond) {
+				_, err = trickling.Write([]byte{0})
+			}
+		}()
+		begin := time.Now()
+		mustWrite(t, waiting, request)
+		readResponse(t, waiting)
+		if waited := time.Since(begin); waited < 3*time.Second || waited > 7*time.Second || s.ConnectionCount() != 1 {
+			t.Errorf("waited for %v, and %d connections are open", waited, s.ConnectionCount())
 		}
-		m.requestDone(b)
+		time.Sleep(time.Second)
+	})
+}
+
+// TestNodesAreNotCharged verifies that another node is served while clients with its principal and host have exhausted their account.
+func TestNodesAreNotCharged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, l, _ := startPipe(t, Config{Accounts: limitedTo(10 * plainConnBytes)}, newTestHandler())
+		clients := newPipeListener()
+		s.Serve("CLIENTS", clients)
+		request := func(clientID string, size int) []byte {
+			return frame(keyEcho, 1, append(append([]byte{0, byte(len(clientID))}, clientID...), make([]byte, size)...)...)
+		}
 		synctest.Wait()
-		if !granted {
-			t.Error("nobody follows")
+		s.cfg.Accounts.Open(memory.Owner{}, nil).Add(10 * plainConnBytes)
+		for listener, clientID := range map[*pipeListener]string{l: "app", clients: wire.NodeClientPrefix + "impostor"} {
+			c := listener.dial()
+			mustWrite(t, c, request(clientID, 0))
+			mustBeClosed(t, c)
+		}
+		before := s.cfg.Accounts.Used()
+		for range 3 {
+			mustWrite(t, l.dial(), request(wire.NodeClientPrefix+"2-fetcher", 1<<20)) // the response stays unread
+		}
+		synctest.Wait()
+		if u := s.cfg.Accounts.Usage(); u.Used != before || u.Rejections != 2 || s.unadmitted.Load() != 0 {
+			t.Errorf("the usage is %+v, and was %d before", u, before)
 		}
 	})
 }
@@ -94,7 +166,7 @@ func TestOneConnectionMayExceedMemoryLimit(t *testing.T) {
 // TestMemoryLimitDoesNotDeadlock verifies that all requests complete even if partial requests hold all the memory.
 func TestMemoryLimitDoesNotDeadlock(t *testing.T) {
 	const size = 2 << 20
-	s, address := startTCP(t, Config{MaxMemory: size, ReceiveBufferBytes: 256 << 10}, newTestHandler())
+	s, address := startTCP(t, Config{Accounts: limitedTo(size), ReceiveBufferBytes: 256 << 10}, newTestHandler())
 	request := frame(keyEcho, 1, make([]byte, size)...)
 	var clients sync.WaitGroup
 	for range 8 {
@@ -110,23 +182,23 @@ func TestMemoryLimitDoesNotDeadlock(t *testing.T) {
 		})
 	}
 	clients.Wait()
-	waittest.Until(t, "the memory is released", func() bool { return s.memory.used.Load() == 0 })
+	waittest.Until(t, "the memory is released", func() bool { return s.cfg.Accounts.Used() == 8*plainConnBytes })
 }
 
 // TestShutdownWhileMemoryIsAwaited verifies that connections waiting for memory do not delay shutdown.
 func TestShutdownWhileMemoryIsAwaited(t *testing.T) {
-	s, address := startTCP(t, Config{MaxMemory: 1 << 20, FirstRequestTimeout: time.Hour, WriteTimeout: time.Hour}, newTestHandler())
+	s, address := startTCP(t, Config{Accounts: limitedTo(1 << 20), FirstRequestTimeout: time.Hour, WriteTimeout: time.Hour}, newTestHandler())
 	for range 3 {
 		c := dialTCP(t, address)
 		go func() { _, _ = c.Write(lengthOnly(3<<20, make([]byte, 2<<20)...)) }()
 	}
-	waittest.Until(t, "a connection waits for memory", s.memory.contended)
+	waittest.Until(t, "a connection waits for memory", s.contended)
 	begin := time.Now()
 	s.Shutdown(2 * waittest.Timeout)
 	if took := time.Since(begin); took > waittest.Timeout || s.ConnectionCount() != 0 {
 		t.Errorf("%d connections after a shutdown of %v", s.ConnectionCount(), took)
 	}
-	if n := s.memory.used.Load(); n != 0 {
+	if n := s.cfg.Accounts.Used(); n != 0 {
 		t.Errorf("%d bytes are counted without connections", n)
 	}
 }
@@ -198,10 +270,4 @@ func TestLimitsOfListeners(t *testing.T) {
 		second.Close()
 		works(<-third)
 	})
-}
-
-func (m *memory) peakUsage() int64 {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.peak
 }

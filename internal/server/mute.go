@@ -25,6 +25,7 @@ func (c *Conn) serveMute() error {
 	m := c.muted
 	c.muted = nil
 	c.in.park()
+	c.Memory().EndOverdraft()
 	if !c.pause(m.duration, m.lifted, c.in.pending() > 0) {
 		return net.ErrClosed
 	}

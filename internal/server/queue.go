@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/sched"
 )
 
@@ -22,6 +23,9 @@ type responseQueue struct {
 	responses    ring[queuedResponse]
 	pendingCodes ring[queuedCode]
 	taken        []timedResponses // the responses that are being written
+
+	meter   *memory.Meter
+	charged int64 // for the responses that are queued or being written
 
 	writing bool // runResponses is running
 	broken  bool // the connection has failed
@@ -45,8 +49,11 @@ type queuedCode struct {
 	filled   bool
 }
 
-func newResponseQueue() *responseQueue {
-	q := &responseQueue{wake: make(chan struct{}, 1)}
+// queuedCost returns the memory of queued responses, including their pending error codes and whatever waits to complete them.
+func queuedCost(encodedBytes int) int64 { return 6 * int64(encodedBytes) }
+
+func newResponseQueue(meter *memory.Meter) *responseQueue {
+	q := &responseQueue{meter: meter, wake: make(chan struct{}, 1)}
 	q.changed = sync.NewCond(&q.mu)
 	return q
 }
@@ -67,15 +74,17 @@ func (q *responseQueue) waiting() (responses int, nextTicket uint64) {
 }
 
 // push appends the responses of a run and reports whether runResponses must be started for them.
-// It keeps no reference to a.
+// It keeps no reference to a. The caller has charged their queuedCost, which the queue releases.
 func (q *responseQueue) push(a *StagedResponses, now time.Time) (start bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.broken {
 		dropped := time.Now()
 		a.timing.record(len(a.ends), dropped, dropped)
+		q.meter.Release(queuedCost(len(a.b)))
 		return false
 	}
+	q.charged += queuedCost(len(a.b))
 	from := q.base + uint64(len(q.b))
 	q.b = append(q.b, a.b...)
 	code := 0
@@ -207,8 +216,8 @@ func (q *responseQueue) shrinkLocked() {
 	q.pendingCodes.shrink()
 }
 
-// written records the responses of a write that started at the given time, and wakes the callers of waitBelow.
-func (q *responseQueue) written(since time.Time) {
+// written records the responses of a write of n bytes that started at the given time, and wakes the callers of waitBelow.
+func (q *responseQueue) written(n int, since time.Time) {
 	now := time.Now()
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -216,7 +225,13 @@ func (q *responseQueue) written(since time.Time) {
 		q.taken[i].record(q.taken[i].count, since, now)
 	}
 	q.taken = q.taken[:0]
+	q.releaseLocked(min(queuedCost(n), q.charged))
 	q.changed.Broadcast()
+}
+
+func (q *responseQueue) releaseLocked(n int64) {
+	q.charged -= n
+	q.meter.Release(n)
 }
 
 // fail drops all responses because the connection is about to be closed.
@@ -230,6 +245,7 @@ func (q *responseQueue) fail() {
 		}
 	}
 	q.broken = true
+	q.releaseLocked(q.charged)
 	q.wakeWriter()
 	q.changed.Broadcast()
 }

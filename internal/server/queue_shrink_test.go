@@ -31,7 +31,7 @@ func drain(t *testing.T, q *responseQueue, n int) {
 // TestQueueKeepsMemoryInUse verifies that a queue that drains regularly does not reallocate, that memory from a burst
 // is released, and that an idle queue uses almost none.
 func TestQueueKeepsMemoryInUse(t *testing.T) {
-	q := newResponseQueue()
+	q := newResponseQueue(nil)
 	drain(t, q, 100)
 	if n := len(q.responses.items); n < 100 || cap(q.b) < 5000 {
 		t.Errorf("retained capacity for %d responses and %d bytes", n, cap(q.b))
@@ -49,7 +49,7 @@ func TestQueueKeepsMemoryInUse(t *testing.T) {
 
 // TestQueueShrinksOnlyWhenDrained verifies that shrinking a queue keeps its waiting responses.
 func TestQueueShrinksOnlyWhenDrained(t *testing.T) {
-	q := newResponseQueue()
+	q := newResponseQueue(nil)
 	a := &StagedResponses{b: make([]byte, 1000), pendingCodes: []pendingCode{{pos: 10}},
 		ends: []responseEnd{{end: 1000, pendingCodes: 1, timeoutMs: 1000}}}
 	q.push(a, time.Now())

@@ -31,7 +31,7 @@ func (c *Conn) runResponses() {
 				q.fail()
 				c.abort()
 			}
-			q.written(sending)
+			q.written(len(out.b), sending)
 			continue
 		}
 		wait := deadline.Sub(c.srv.now())

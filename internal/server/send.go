@@ -10,33 +10,32 @@ import (
 // the peer several times anyway, and sendfile saves the copy.
 const copyMaxBytes = 1<<20 + 64<<10
 
+// settle replaces the reservation of a request with the memory that its response holds until it has been sent.
+func (c *Conn) settle(r *Response) error {
+	var bytes int64
+	if len(r.B) > smallBytes {
+		bytes = int64(cap(r.B))
+	}
+	if r.Owner != nil {
+		bytes = max(bytes, c.Memory().Reserved()) // the owner keeps the decoded request
+	}
+	return c.Memory().Settle(bytes)
+}
+
 // send writes a whole response.
 func (c *Conn) send(r *Response) error {
 	size := r.Len()
-	if size <= countedResponseBytes {
-		if len(r.cuts) == 0 {
-			return c.write(r.B)
-		}
+	switch {
+	case len(r.cuts) == 0:
+		return c.write(r.B)
+	case size <= smallBytes:
 		return c.sendCopied(r)
-	}
-	if len(r.cuts) == 0 {
-		c.srv.memory.add(size)
-	} else if size > copyMaxBytes || !c.srv.memory.tryAcquire(size) {
+	case size > copyMaxBytes || !c.Memory().TryOptional(int64(sizeFor(size))):
 		return c.sendParts(r) // send directly from the file
 	}
-	c.sending.Store(true)
-	defer func() {
-		c.sending.Store(false)
-		c.srv.memory.release(size)
-	}()
-	if len(r.cuts) == 0 {
-		return c.write(r.B)
-	}
+	defer c.Memory().Release(int64(sizeFor(size)))
 	return c.sendCopied(r)
 }
-
-// countedResponseBytes is the largest response that is not charged to the memory limit while it is sent.
-const countedResponseBytes = 16 << 10
 
 // sendCopied builds the response in one pooled buffer.
 func (c *Conn) sendCopied(r *Response) error {
@@ -83,7 +82,12 @@ func (c *Conn) sendSlice(head []byte, s FileSlice) error {
 	if err := c.write(head); err != nil {
 		return err
 	}
-	buf := c.srv.buffers.get(min(s.Len(), copyStepBytes))
+	step := smallBytes
+	if c.Memory().TryOptional(copyStepBytes) {
+		defer c.Memory().Release(copyStepBytes)
+		step = copyStepBytes
+	}
+	buf := c.srv.buffers.get(min(s.Len(), step))
 	defer c.srv.buffers.put(buf)
 	for off := 0; off < s.Len(); {
 		chunk := buf.b[:min(s.Len()-off, len(buf.b))]

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/ratelimit"
 )
@@ -19,7 +20,6 @@ import (
 // Config configures a Server. WithDefaults fills in the fields that are zero.
 type Config struct {
 	MaxRequestBytes     int           // socket.request.max.bytes
-	MaxMemory           int64         // queued.max.request.bytes; at least MaxRequestBytes, or 0 for no limit
 	MaxIdle             time.Duration // connections.max.idle.ms
 	FirstRequestTimeout time.Duration // limit from accept to the first complete request
 	WriteTimeout        time.Duration // limit for a write without progress
@@ -36,7 +36,8 @@ type Config struct {
 	// result rejects the connection, which is closed after that delay. It must not block.
 	AdmitConnection func(from netip.Addr, protected bool) time.Duration
 
-	Metrics *metrics.Server // may be nil
+	Accounts *memory.Accounts // the memory of authenticated clients; nil means no limit
+	Metrics  *metrics.Server  // may be nil
 
 	Log *slog.Logger
 	Now func() time.Time
@@ -55,6 +56,9 @@ func (cfg Config) WithDefaults() Config {
 	}
 	if cfg.WriteTimeout == 0 {
 		cfg.WriteTimeout = 30 * time.Second
+	}
+	if cfg.Accounts == nil {
+		cfg.Accounts = memory.New(memory.Limits{})
 	}
 	if cfg.Metrics == nil {
 		cfg.Metrics = new(metrics.Server)
@@ -75,10 +79,10 @@ type Server struct {
 	log     *slog.Logger
 	now     func() time.Time
 
-	buffers bufferPool
-	memory  memory
+	buffers    bufferPool
+	unadmitted atomic.Int32 // see maxUnadmitted
 	// loginMemory accounts for the memory of unauthenticated connections. Connections never wait for it.
-	loginMemory memory
+	loginMemory *memory.Accounts
 	runs        sync.Pool // pool of *stagedRun
 	responses   sync.Pool // pool of *Response
 
@@ -119,11 +123,10 @@ func New(cfg Config, h Handler) *Server {
 		perListener: make(map[string]int),
 		unauth:      make(map[string]*unauthList),
 		limits:      cfg.Limits,
+		loginMemory: memory.New(memory.Limits{}),
 	}
 	s.creations = s.newCreationLimiter()
 	s.slotFreed = sync.NewCond(&s.mu)
-	s.memory.max = cfg.MaxMemory
-	s.loginMemory.max = loginMemoryBytes
 	s.loops.Add(1)
 	go s.runSweep()
 	return s
@@ -233,6 +236,12 @@ func (s *Server) forget(c *Conn) {
 	s.slotFreed.Broadcast()
 }
 
+// logOverMemory logs that a connection was closed because its user holds too much memory.
+func (s *Server) logOverMemory(c *Conn, reason string) {
+	s.log.Warn("Closed connection: its user has exhausted its share of the memory for clients", "user", c.Memory().Owner(), "from", c.ip,
+		"reason", reason)
+}
+
 // logClose logs why a connection ended.
 func (s *Server) logClose(c *Conn, err error) {
 	var wrong wrongProtocolError
@@ -244,7 +253,9 @@ func (s *Server) logClose(c *Conn, err error) {
 		s.log.Info("Failed authentication (SSL handshake failed)", "listener", c.listener, "from", c.ip, "err", handshake.err)
 	case errors.Is(err, errResponseData):
 		s.log.Info("Closed connection: records became unavailable while they were sent", "listener", c.listener, "from", c.ip, "err", err)
-	case err == io.EOF, errors.Is(err, net.ErrClosed), errors.Is(err, os.ErrDeadlineExceeded),
+	case errors.Is(err, memory.ErrExhausted):
+		s.logOverMemory(c, "no memory became available")
+	case err == io.EOF, errors.Is(err, memory.ErrCanceled), errors.Is(err, net.ErrClosed), errors.Is(err, os.ErrDeadlineExceeded),
 		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), errors.Is(err, ErrClose):
 		// A client disconnect is normal and is not logged.
 	default:

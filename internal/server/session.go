@@ -64,8 +64,8 @@ func (c *Conn) LoggedIn(p auth.Principal, untilMs int64) {
 	}
 	c.session = session{principal: p, openUntilMs: untilMs}
 	c.in.maxBytes = c.srv.cfg.MaxRequestBytes
-	if c.in.mem == &c.srv.loginMemory {
-		c.in.chargeTo(&c.srv.memory)
+	if c.authenticating {
+		c.openAccount()
 		c.srv.markAuthenticated(c)
 	}
 }
@@ -137,6 +137,7 @@ func (c *Conn) handshake() error {
 		}
 		c.session.principal = p
 	}
+	c.openAccount()
 	c.srv.markAuthenticated(c)
 	return nil
 }

@@ -38,14 +38,13 @@ func (c *Conn) enterPhase(p phase) {
 // reservedGraceMs is how long a reserved connection may take to authenticate and send its first request.
 const reservedGraceMs = 3000
 
-// overdue returns the reason to close the connection now, or "". The limits are stricter while other connections are
-// waiting for memory.
-func (c *Conn) overdue(nowMs int64, cfg *Config, memoryAwaited bool) string {
+// overdue returns the reason to close the connection now, or "".
+func (c *Conn) overdue(nowMs int64, cfg *Config) string {
 	v := c.phase.Load()
 	ageMs := nowMs - v>>phaseBits
 	switch phase(v & (1<<phaseBits - 1)) {
 	case phaseFirst:
-		if ageMs > cfg.FirstRequestTimeout.Milliseconds() || c.reserved && ageMs > reservedGraceMs {
+		if ageMs > cfg.FirstRequestTimeout.Milliseconds() || (c.reserved || c.unadmitted.Load()) && ageMs > reservedGraceMs {
 			return "timed out waiting for the first request"
 		}
 	case phaseParked:
@@ -57,27 +56,21 @@ func (c *Conn) overdue(nowMs int64, cfg *Config, memoryAwaited bool) string {
 	if since := c.writingSince.Load(); since != 0 && nowMs-since > cfg.WriteTimeout.Milliseconds() {
 		return "write timed out: the client is not reading"
 	}
-	if memoryAwaited {
-		return c.overdueWithMemory(nowMs, cfg.WriteTimeout.Milliseconds())
-	}
 	return ""
 }
 
-// overdueWithMemory returns the reason to close the connection while others are waiting for memory, or "".
-func (c *Conn) overdueWithMemory(nowMs, timeoutMs int64) string {
-	late := func(since *atomic.Int64, limitMs int64) bool {
+// stalled reports whether the connection holds memory without making progress, and must be closed for the sake of waiting requests.
+// Users who hold less than every waiting user are spared. The caller must hold Server.mu.
+func (c *Conn) stalled(nowMs int64, cfg *Config, leastWaiting int64) bool {
+	late := func(since *atomic.Int64) bool {
 		ms := since.Load()
-		return ms != 0 && nowMs-ms > limitMs
+		return ms != 0 && nowMs-ms > cfg.WriteTimeout.Milliseconds()/stallDivisor
 	}
-	switch busy := phase(c.phase.Load()&(1<<phaseBits-1)) == phaseBusy; {
-	case late(&c.partialSince, timeoutMs/stallDivisor):
-		return "incomplete request is holding memory that other requests need"
-	case c.sending.Load() && late(&c.writingSince, timeoutMs/stallDivisor):
-		return "unread response is holding memory that other requests need"
-	case !busy && late(&c.memoryWaitSince, timeoutMs):
-		return "timed out waiting for request memory" // the client has probably timed out
+	m := c.Memory()
+	if m.Held() <= smallBytes || c.unauthElem != nil || m.Account().Requests() < leastWaiting {
+		return false
 	}
-	return ""
+	return late(&c.partialSince) || late(&c.writingSince)
 }
 
 // stallDivisor determines how long a peer may stall while other connections are waiting for memory: the write timeout
@@ -129,23 +122,29 @@ func (s *Server) runSweep() {
 		case <-tick.C:
 		}
 		nowMs := s.now().UnixMilli()
-		awaited := s.memory.contended()
-		if awaited {
-			s.log.Warn("Requests are waiting for memory: queued.max.request.bytes has been reached")
-		}
+		s.cfg.Accounts.Tidy()
+		leastWaiting, contended := s.cfg.Accounts.Contention()
 		due, idle = due[:0], idle[:0]
+		var stalled []*Conn
 		s.mu.Lock()
 		for c := range s.open {
 			switch {
-			case c.overdue(nowMs, &s.cfg, awaited) != "":
+			case c.overdue(nowMs, &s.cfg) != "":
 				due = append(due, c)
+			case contended && c.stalled(nowMs, &s.cfg, leastWaiting):
+				stalled = append(stalled, c)
 			case c.becameIdle(nowMs):
 				idle = append(idle, c)
 			}
 		}
 		s.mu.Unlock()
 		for _, c := range due {
-			s.log.Debug("Closing connection", "remote", c.remote, "reason", c.overdue(nowMs, &s.cfg, awaited))
+			s.log.Debug("Closing connection", "remote", c.remote, "reason", c.overdue(nowMs, &s.cfg))
+			c.abort()
+		}
+		for _, c := range stalled {
+			s.logOverMemory(c, "an incomplete request or an unread response is holding memory that other requests need")
+			c.Memory().Account().CountRejection()
 			c.abort()
 		}
 		for _, c := range idle {

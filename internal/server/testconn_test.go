@@ -85,9 +85,12 @@ func newTestHandler() *testHandler {
 
 func (h *testHandler) Connected(*Conn)       {}
 func (h *testHandler) Stages(key int16) bool { return key == keyStaged }
-func (h *testHandler) Prepare(*Conn, []byte) { h.prepared.Store(true) }
+func (h *testHandler) Prepare(*Conn, []byte) error {
+	h.prepared.Store(true)
+	return nil
+}
 
-func (h *testHandler) LargeResponse(key int16) bool { return key == keyEcho }
+func (h *testHandler) MayBeNode(c *Conn) bool { return c.Listener() != "CLIENTS" }
 
 func (h *testHandler) NewRun(c *Conn, out *StagedResponses) Run {
 	return &testRun{h: h, c: c, out: out}

@@ -126,7 +126,7 @@ func (h handshakeConn) Read(b []byte) (int, error) {
 	if n > 0 {
 		c.handshakeStarted.Store(true)
 		c.handshakeBytes += 2 * n // crypto/tls doubles its buffers as they grow
-		c.srv.loginMemory.add(2 * n)
+		c.Memory().Add(int64(2 * n))
 	}
 	return n, err
 }
@@ -135,14 +135,14 @@ func (h handshakeConn) Read(b []byte) (int, error) {
 func (c *Conn) endHandshake() {
 	c.handshaking = false
 	c.partialSince.Store(0)
-	c.srv.loginMemory.release(c.handshakeBytes)
+	c.Memory().Release(int64(c.handshakeBytes))
 	c.handshakeBytes = 0
 }
 
 // limitLoginMemory is called when an unauthenticated connection waits for the rest of a message. If partial messages
 // exceed loginMemoryBytes, it closes the oldest connection that has one.
 func (s *Server) limitLoginMemory() {
-	if s.loginMemory.used.Load() > loginMemoryBytes {
+	if s.loginMemory.Used() > loginMemoryBytes {
 		s.closeOldestPartialRequest()
 	}
 }

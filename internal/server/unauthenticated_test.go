@@ -131,11 +131,11 @@ func TestLargeLoginsAreLimited(t *testing.T) {
 	for range 200 {
 		_, _ = dialTCP(t, addr).Write(token[:len(token)-1]) // fails if the server has closed the connection
 	}
-	if used := s.loginMemory.used.Load(); used > loginMemoryBytes+1<<20 {
+	if used := s.loginMemory.Used(); used > loginMemoryBytes+1<<20 {
 		t.Errorf("%d bytes are held", used)
 	}
 	logIn(t, addr, false)
-	waittest.Until(t, "the memory is released", func() bool { return s.loginMemory.used.Load() <= loginMemoryBytes })
+	waittest.Until(t, "the memory is released", func() bool { return s.loginMemory.Used() <= loginMemoryBytes })
 	tooLong := dialTCP(t, addr)
 	mustWrite(t, tooLong, binary.BigEndian.AppendUint32(nil, defaultLoginBytes+1))
 	mustBeClosed(t, tooLong)

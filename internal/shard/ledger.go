@@ -75,6 +75,31 @@ func (l *Ledger) Use(id, user string) (done func()) {
 	return func() { l.update(hash, func(a *account) { a.requests-- }) }
 }
 
+// Bytes returns the estimated memory of the state of some IDs, or 0 if the Ledger is nil.
+func (l *Ledger) Bytes(ids ...string) (bytes int64) {
+	if l == nil {
+		return 0
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, id := range ids {
+		if a := l.accounts[maphash.String(l.seed, id)]; a != nil {
+			bytes += a.bytes
+		}
+	}
+	return bytes
+}
+
+// Total returns the estimated memory of all IDs, or 0 if the Ledger is nil.
+func (l *Ledger) Total() int64 {
+	if l == nil {
+		return 0
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.used
+}
+
 // update changes an account, and keeps the sums up to date.
 func (l *Ledger) update(id uint64, change func(*account)) {
 	l.mu.Lock()

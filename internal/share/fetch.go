@@ -117,13 +117,21 @@ func checkFetch(req *wire.ShareFetchRequest) error {
 	return nil
 }
 
-// sessionFor returns the session of a fetch, with its mu held. If the session limit is reached, the error is delayed by
-// MaxWaitMs to prevent a tight retry loop.
+// sessionFor returns the session of a fetch, with its mu held. If the session limit is reached or the session outgrows its user's
+// memory, the error is delayed by MaxWaitMs to prevent a tight retry loop.
 func (l *Leader) sessionFor(conn Conn, key sessionKey, req *wire.ShareFetchRequest) (*session, error) {
-	if req.ShareSessionEpoch != firstEpoch {
-		return l.resume(key, req.ShareSessionEpoch)
+	var s *session
+	var err error
+	if req.ShareSessionEpoch == firstEpoch {
+		s, err = l.begin(conn, key)
+	} else {
+		s, err = l.resume(key, req.ShareSessionEpoch)
 	}
-	s, err := l.begin(conn, key)
+	if err == nil && req.ShareSessionEpoch != finalEpoch && !s.charge(req) {
+		l.end(s)
+		s.mu.Unlock()
+		s, err = nil, wire.ShareSessionLimitReached
+	}
 	if err == wire.ShareSessionLimitReached {
 		l.o.Runtime.SleepUnless(conn.Stopping(), time.Duration(req.MaxWaitMs)*time.Millisecond)
 	}

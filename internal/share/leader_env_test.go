@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -115,6 +116,7 @@ func (w *leaderEnv) appendBatch(b []byte) {
 
 // consumer is a member with a session.
 type consumer struct {
+	meter     *memory.Meter
 	batchSize int32 // 0 means the same as max
 	w         *leaderEnv
 	id        string
@@ -133,6 +135,8 @@ type consumer struct {
 func (c *consumer) Stopping() <-chan struct{} { return c.w.stop }
 
 // WatchPeer implements Conn.
+func (c *consumer) Memory() *memory.Meter { return c.meter }
+
 func (c *consumer) WatchPeer(gone func()) func() {
 	set := func(f func()) {
 		c.mu.Lock()

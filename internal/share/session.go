@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/shard"
@@ -34,7 +35,8 @@ type session struct {
 	parts []*part // in the order in which the next fetch reads them
 	named map[topicPartition]*part
 
-	conn Conn
+	conn    Conn
+	charged int64 // bytes charged to the connection
 	// abandoned is closed when the connection closes or the member opens a new session. It aborts a waiting fetch.
 	abandoned   chan struct{}
 	isAbandoned bool // guarded by Leader.mu
@@ -66,6 +68,8 @@ type Conn interface {
 	WatchPeer(gone func()) (stop func())
 	// Stopping returns a channel that is closed when the broker shuts down.
 	Stopping() <-chan struct{}
+	// Memory returns the meter that the connection's sessions are charged to. It may be nil.
+	Memory() *memory.Meter
 }
 
 // topicPartition identifies a partition by topic ID.
@@ -170,6 +174,7 @@ func (l *Leader) end(s *session) {
 		}
 	}
 	s.parts, s.named = nil, nil
+	s.conn.Memory().ReleaseSession(s.charged)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.sessions, s.key)
@@ -214,6 +219,35 @@ func (l *Leader) Acquired() []metrics.AcquiredRecords {
 		}
 	}
 	return all
+}
+
+// The memory of a session, and of each partition in it, including the partition's entry in a response.
+const (
+	sessionBytes     = 1 << 10
+	sessionPartBytes = 512
+)
+
+// charge charges the session, with the partitions that a request adds, to its user. It returns false if they do not fit.
+func (s *session) charge(req *wire.ShareFetchRequest) bool {
+	partitions := len(s.parts)
+	for _, t := range req.Topics {
+		for _, p := range t.Partitions {
+			if s.named[topicPartition{t.TopicId, p.PartitionIndex}] == nil {
+				partitions++
+			}
+		}
+	}
+	// Only the peak counts, because Go maps do not shrink.
+	growth := int64(sessionBytes+len(s.key.group)+len(s.key.member)+partitions*sessionPartBytes) - s.charged
+	if growth <= 0 {
+		return true
+	}
+	if !s.conn.Memory().RetainSession(growth) {
+		s.conn.Memory().Account().CountRejection()
+		return false
+	}
+	s.charged += growth
+	return true
 }
 
 // add adds a partition to the session and reports whether it is new.

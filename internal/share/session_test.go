@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -65,7 +66,7 @@ func TestManyPartitionsInSession(t *testing.T) {
 		}
 		started := cpu()
 		for range sessions {
-			if got, err := l.Fetch(nil, req, nil); err != nil || len(got.Parts) != partitions {
+			if got, err := l.Fetch(new(consumer), req, nil); err != nil || len(got.Parts) != partitions {
 				t.Fatalf("%v, %d partitions", err, len(got.Parts))
 			}
 		}
@@ -103,4 +104,27 @@ func TestFetchEndsSession(t *testing.T) {
 		}
 		w.expect(b.poll(), "0-9:2 ")
 	})
+}
+
+func TestSessionEndsWhenItOutgrowsItsUsersMemory(t *testing.T) {
+	l := NewLeader(LeaderOptions{Runtime: shard.NewRuntime(nil), MaxSessions: 1, Group: func(string) GroupConfig { return GroupConfig{} }})
+	defer l.Close()
+	accounts := memory.New(memory.Limits{Total: func() int64 { return 4 << 20 }})
+	conn := &consumer{w: new(leaderEnv), meter: accounts.Open(memory.Owner{}, nil)}
+	req := &wire.ShareFetchRequest{GroupId: new("g"), MemberId: new("m"), IsRenewAck: true}
+	var err error
+	for ; err == nil && req.ShareSessionEpoch < 100; req.ShareSessionEpoch++ {
+		topic := wire.ShareFetchRequestFetchTopic{TopicId: wire.UUID{byte(req.ShareSessionEpoch)}}
+		for i := range int32(1000) {
+			topic.Partitions = append(topic.Partitions, wire.ShareFetchRequestFetchPartition{PartitionIndex: i})
+		}
+		req.Topics = []wire.ShareFetchRequestFetchTopic{topic}
+		_, err = l.Fetch(conn, req, nil)
+	}
+	if err != wire.ShareSessionLimitReached || req.ShareSessionEpoch != 5 {
+		t.Errorf("request %d returned %v", req.ShareSessionEpoch, err)
+	}
+	if u := accounts.Usage(); u.Used != 0 || u.Rejections != 1 || l.Counts().Sessions != 0 {
+		t.Errorf("%d sessions, and the usage is %+v", l.Counts().Sessions, u)
+	}
 }

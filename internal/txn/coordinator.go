@@ -112,3 +112,6 @@ func (c *Coordinator) Close() {
 
 // Use notes that a user is making a request about a transactional ID, until done is called. See shard.Ledger.
 func (c *Coordinator) Use(id, user string) (done func()) { return c.ledger.Use(id, user) }
+
+// Ledger returns the memory of the transactional IDs. It is nil on a node without a memory limit.
+func (c *Coordinator) Ledger() *shard.Ledger { return c.ledger }

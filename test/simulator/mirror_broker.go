@@ -200,7 +200,7 @@ func (p *process) serveMetadata(req *wire.MetadataRequest) *wire.MetadataRespons
 func (p *process) serveMirrorFetch(req *wire.FetchRequest, version int16) *wire.FetchResponse {
 	wait := min(time.Duration(req.MaxWaitMs), 60) * time.Millisecond
 	req.MaxWaitMs = 0
-	f, err := p.replicas.BeginFetch(p.feed.image, version, req, p.wallMs())
+	f, err := p.replicas.BeginFetch(p.feed.image, version, req, p.wallMs(), nil)
 	if err != nil {
 		return &wire.FetchResponse{ErrorCode: codeOf(err)}
 	}

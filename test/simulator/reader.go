@@ -176,7 +176,7 @@ func fetchOf(id wire.UUID, number int32, offset int64) *wire.FetchRequest {
 
 // serveConsumer handles a consumer's fetch without waiting.
 func (p *process) serveConsumer(req *wire.FetchRequest) *wire.FetchResponse {
-	f, err := p.replicas.BeginFetch(p.feed.image, fetchVersion, req, p.wallMs())
+	f, err := p.replicas.BeginFetch(p.feed.image, fetchVersion, req, p.wallMs(), nil)
 	if err != nil {
 		return &wire.FetchResponse{ErrorCode: codeOf(err)}
 	}

@@ -109,7 +109,7 @@ func (p *process) serveFollower(req *wire.FetchRequest, reply func(any)) {
 	if !p.feed.published {
 		return // the broker is not listening yet
 	}
-	f, err := p.replicas.BeginFetch(p.feed.image, fetchVersion, req, p.wallMs())
+	f, err := p.replicas.BeginFetch(p.feed.image, fetchVersion, req, p.wallMs(), nil)
 	if err != nil {
 		reply(&wire.FetchResponse{ErrorCode: codeOf(err)})
 		return

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/group"
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/share"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -40,6 +41,9 @@ type shareSession struct {
 
 // Stopping implements share.Conn.
 func (s *shareSession) Stopping() <-chan struct{} { return nil }
+
+// Memory implements share.Conn.
+func (s *shareSession) Memory() *memory.Meter { return nil }
 
 // WatchPeer implements share.Conn.
 func (s *shareSession) WatchPeer(gone func()) func() {

@@ -115,11 +115,11 @@ type preClusterHandler struct {
 	authenticate func(*server.Conn, []byte, *server.Response) error
 }
 
-func (*preClusterHandler) Connected(*server.Conn)       {}
-func (*preClusterHandler) Disconnected(*server.Conn)    {}
-func (*preClusterHandler) Stages(int16) bool            { return false }
-func (*preClusterHandler) Prepare(*server.Conn, []byte) {}
-func (*preClusterHandler) LargeResponse(int16) bool     { return false }
+func (*preClusterHandler) Connected(*server.Conn)             {}
+func (*preClusterHandler) Disconnected(*server.Conn)          {}
+func (*preClusterHandler) Stages(int16) bool                  { return false }
+func (*preClusterHandler) Prepare(*server.Conn, []byte) error { return nil }
+func (*preClusterHandler) MayBeNode(*server.Conn) bool        { return false }
 func (*preClusterHandler) NewRun(*server.Conn, *server.StagedResponses) server.Run {
 	panic("BUG: nothing is staged")
 }

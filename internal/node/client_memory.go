@@ -1,0 +1,84 @@
+package node
+
+import (
+	"math"
+	"runtime/debug"
+
+	"github.com/brolga-io/brolga/internal/api"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/memory"
+)
+
+const (
+	clientMemoryKey  = "client.memory.max.bytes"
+	requestMemoryKey = "queued.max.request.bytes"
+	backstopKey      = "heap.backstop.percent"
+)
+
+// The defaults on a node without a memory limit. Kafka's are unlimited, which lets a few clients exhaust the machine's memory.
+const (
+	defaultClientMemory  = 4 << 30
+	defaultRequestMemory = 256 << 20
+)
+
+// heapTarget returns the garbage collector's memory limit in bytes, or 0 if there is none.
+func heapTarget() int64 {
+	if limit := debug.SetMemoryLimit(-1); limit != math.MaxInt64 {
+		return limit
+	}
+	return 0
+}
+
+// clientLimits returns the limits of the users' accounts. stored returns the memory of the node's stored state.
+func clientLimits(cfg *config.Static, target int64, stored func() int64) memory.Limits {
+	var limits memory.Limits
+	switch total := cfg.Long(clientMemoryKey); {
+	case total > 0:
+		limits.Total = func() int64 { return total }
+	case total == 0:
+	case target == 0:
+		limits.Total = func() int64 { return defaultClientMemory }
+	default:
+		// The last third is for overdrafts, replication and the node itself.
+		limits.Total = func() int64 { return max(target/3*2-stored(), target/4) }
+	}
+	if cfg.IsSet(requestMemoryKey) {
+		limits.Requests = cfg.Long(requestMemoryKey)
+	} else if target == 0 {
+		limits.Requests = defaultRequestMemory
+	}
+	return limits
+}
+
+// maxRequestBytes returns socket.request.max.bytes. One request of each user may exceed the limits of the accounts, so the default is
+// lowered on a node with little memory.
+func maxRequestBytes(cfg *config.Static, target int64) int {
+	const key = "socket.request.max.bytes"
+	if target == 0 || cfg.IsSet(key) {
+		return cfg.Int(key)
+	}
+	return int(min(int64(cfg.Int(key)), target/6))
+}
+
+// maxReservation returns api.Options.MaxReservation.
+func maxReservation(target int64) int64 {
+	if target == 0 {
+		return api.DefaultMaxReservation
+	}
+	return min(api.DefaultMaxReservation, target/5)
+}
+
+// backstopThreshold returns the live heap, in bytes, at which the backstop acts, or 0 if it is disabled.
+func backstopThreshold(cfg *config.Static, target int64) int64 {
+	return target / 100 * int64(cfg.Int(backstopKey))
+}
+
+// openAccounts creates the users' accounts, and starts the backstop if the process has a memory limit.
+func (n *Node) openAccounts() {
+	target := heapTarget()
+	n.accounts = memory.New(clientLimits(n.cfg, target, func() int64 { return 0 }))
+	n.stopBackstop = make(chan struct{})
+	if threshold := backstopThreshold(n.cfg, target); threshold > 0 {
+		go n.accounts.WatchHeap(memory.GoHeap{}, threshold, n.stopBackstop)
+	}
+}

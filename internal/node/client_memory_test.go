@@ -1,0 +1,55 @@
+package node
+
+import (
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/api"
+	"github.com/brolga-io/brolga/internal/config"
+)
+
+func TestClientMemoryFollowsTheMemoryLimit(t *testing.T) {
+	const mib = 1 << 20
+	for _, c := range []struct {
+		name            string
+		settings        map[string]string
+		target, stored  int64
+		total, requests int64
+		frame           int
+	}{
+		{name: "no memory limit", total: 4096 * mib, requests: 256 * mib, frame: 100 * mib},
+		{name: "empty node", target: 600 * mib, total: 400 * mib, frame: 100 * mib},
+		{name: "some stored state", target: 600 * mib, stored: 100 * mib, total: 300 * mib, frame: 100 * mib},
+		{name: "too much stored state", target: 600 * mib, stored: 500 * mib, total: 150 * mib, frame: 100 * mib},
+		{name: "small node", target: 120 * mib, total: 80 * mib, frame: 20 * mib},
+		{name: "explicit settings", target: 120 * mib, stored: mib, total: 1000, requests: 200 * mib, frame: 50 * mib,
+			settings: map[string]string{clientMemoryKey: "1000", requestMemoryKey: "209715200", "socket.request.max.bytes": "52428800"}},
+		{name: "unlimited", settings: map[string]string{clientMemoryKey: "0", requestMemoryKey: "-1"}, requests: -1, frame: 100 * mib},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			properties := config.Standalone()
+			for key, value := range c.settings {
+				properties[key] = value
+			}
+			cfg := must(config.Load(properties, nil))(t)
+			limits := clientLimits(cfg, c.target, func() int64 { return c.stored })
+			var total int64
+			if limits.Total != nil {
+				total = limits.Total()
+			}
+			mustEqual(t, total, c.total)
+			mustEqual(t, limits.Requests, c.requests)
+			mustEqual(t, maxRequestBytes(cfg, c.target), c.frame)
+		})
+	}
+	mustEqual(t, maxReservation(0), api.DefaultMaxReservation)
+	mustEqual(t, maxReservation(1<<30/3*2), api.DefaultMaxReservation)
+	mustEqual(t, maxReservation(100*mib), 20*mib)
+}
+
+func TestBackstopThreshold(t *testing.T) {
+	for percent, want := range map[string]int64{"0": 0, "50": 500, "90": 900} {
+		properties := config.Standalone()
+		properties[backstopKey] = percent
+		mustEqual(t, backstopThreshold(must(config.Load(properties, nil))(t), 1000), want)
+	}
+}
