@@ -36,8 +36,13 @@ type Conn struct {
 	ip         netip.Addr        // address used for per-IP limits
 	firstBytes [lengthBytes]byte // first bytes of a request, read before a buffer is allocated
 
-	handshaking    bool // a TLS handshake is in progress; owned by the connection's goroutine
-	handshakeBytes int  // bytes charged for the handshake
+	// The TLS handshake; owned by the connection's goroutine.
+	handshaking       bool
+	handshakeAnswered bool          // the server has sent its first message
+	handshakeSlot     chan struct{} // the slots of which the connection holds one, or nil
+	handshakeBytes    int           // bytes charged for the handshake
+	queued            atomic.Bool   // the handshake is waiting for a slot
+	queuedMs          atomic.Int64  // total time of its earlier waits
 
 	meter          atomic.Pointer[memory.Meter] // see account.go
 	authenticating bool                         // the meter belongs to Server.loginMemory

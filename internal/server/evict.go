@@ -78,6 +78,7 @@ func (c *Conn) idleConn(nowMs int64) (idleConn, bool) {
 	least := int64(idleMs)
 	if i.phase == phaseFirst {
 		least = firstRequestGraceMs
+		i.since = nowMs - c.clientTimeMs(nowMs-i.since)
 	}
 	return i, i.phase != phaseBusy && nowMs-i.since >= least && !c.closing.Load() && !c.responsesWait()
 }

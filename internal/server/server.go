@@ -137,6 +137,7 @@ func (s *Server) Serve(name string, l net.Listener) { s.ServeSecured(name, l, Se
 
 // ServeSecured is like Serve, for a listener with TLS or authentication.
 func (s *Server) ServeSecured(name string, l net.Listener, security Security) {
+	security.handshakes = newHandshakeSlots()
 	s.mu.Lock()
 	s.listeners = append(s.listeners, l)
 	if s.security == nil {

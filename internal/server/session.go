@@ -30,7 +30,8 @@ type Security struct {
 	// MaxLoginBytes limits the size of requests before authentication (sasl.server.max.receive.size); 0 means 512 KiB.
 	MaxLoginBytes int
 
-	preset *auth.Principal // see AttachAs
+	preset     *auth.Principal // see AttachAs
+	handshakes *handshakeSlots
 }
 
 // session is the principal of a connection and the time until which it is valid.

@@ -2,7 +2,6 @@ package server
 
 import (
 	"container/list"
-	"net"
 	"time"
 )
 
@@ -73,7 +72,7 @@ func (s *Server) hasUnauthSlotLocked(listener string) bool {
 		if c.closing.Load() {
 			return false // s.slotFreed is signaled once that connection has closed
 		}
-		left := c.acceptedMs + authGraceMs - now.UnixMilli()
+		left := authGraceMs - c.clientTimeMs(now.UnixMilli()-c.acceptedMs)
 		if !c.receivedData() {
 			left -= authGraceMs - silentGraceMs
 		}
@@ -104,39 +103,6 @@ func (s *Server) signalSlotFreed() {
 // receivedData reports whether any data has been received from the client.
 func (c *Conn) receivedData() bool {
 	return c.used.Load() || c.partialSince.Load() != 0 || c.handshakeStarted.Load()
-}
-
-// handshakeConn wraps the socket underneath TLS. During the handshake it charges received bytes to the memory limit,
-// because crypto/tls buffers messages until they are complete.
-type handshakeConn struct {
-	net.Conn
-	c *Conn
-}
-
-func (h handshakeConn) Read(b []byte) (int, error) {
-	c := h.c
-	if !c.handshaking {
-		return h.Conn.Read(b)
-	}
-	if c.handshakeBytes > 0 {
-		c.partialSince.Store(c.srv.now().UnixMilli())
-		c.srv.limitLoginMemory()
-	}
-	n, err := h.Conn.Read(b)
-	if n > 0 {
-		c.handshakeStarted.Store(true)
-		c.handshakeBytes += 2 * n // crypto/tls doubles its buffers as they grow
-		c.Memory().Add(int64(2 * n))
-	}
-	return n, err
-}
-
-// endHandshake releases the memory charged for the handshake.
-func (c *Conn) endHandshake() {
-	c.handshaking = false
-	c.partialSince.Store(0)
-	c.Memory().Release(int64(c.handshakeBytes))
-	c.handshakeBytes = 0
 }
 
 // limitLoginMemory is called when an unauthenticated connection waits for the rest of a message. If partial messages
