@@ -28,7 +28,7 @@ func (c *call) findGroup() (*cluster, *sampler.Group, *sampler.Ends, error) {
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	s := g.Get(c.pathValue("group"))
+	s := k.CurrentGroups(c, g, c.pathValue("group")).Get(c.pathValue("group"))
 	if s == nil {
 		return nil, nil, nil, &failure.Error{
 			Status: 404, Code: kerr.GroupIDNotFound.Message, Message: "Group not found: " + wording.Clip(c.pathValue("group"), 200) + ".",

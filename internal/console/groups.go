@@ -45,11 +45,28 @@ func (c *call) listGroups(q view.GroupQuery) (view.GroupPage, error) {
 	sortGroups(rows, q.Sort, q.Desc)
 	page := view.GroupPage{Total: len(g.Names), Matched: len(rows), States: states, AsOf: view.Millis(g.At.UnixMilli())}
 	page.Groups = pageOf(rows, q.Offset, q.Limit)
+	shown := c.refreshRows(k, g, e, page.Groups)
 	if q.Sort != "timeBehind" {
-		c.addTimesBehind(k, g, page.Groups)
+		c.addTimesBehind(k, shown, page.Groups)
 	}
 	c.addSparklines(k, page.Groups)
 	return page, nil
+}
+
+// refreshRows brings the rows of one page up to date, and returns their groups.
+func (c *call) refreshRows(k *cluster, g *sampler.Groups, e *sampler.Ends, rows []view.GroupRow) *sampler.Groups {
+	var names []string
+	for _, row := range rows {
+		names = append(names, row.Name)
+	}
+	shown, fresh := k.CurrentGroups(c, g, names...), k.Freshness()
+	for i, name := range names {
+		if s := shown.Get(name); s != g.Get(name) {
+			rows[i] = groupRow(s, e, k.History.TrendOf(name))
+			markGroupRow(fresh, s, &rows[i])
+		}
+	}
+	return shown
 }
 
 // topicGroups returns the groups that use a topic, with their lag in it.

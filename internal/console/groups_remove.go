@@ -29,6 +29,7 @@ func (c *call) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) {
 	if err != nil {
 		return view.BulkResult{}, err
 	}
+	g = k.CurrentGroups(c, g, names...)
 	lines := map[string]*command{} // by tool
 	problems := map[string]error{}
 	var free []string

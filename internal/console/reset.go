@@ -34,9 +34,12 @@ func (c *call) resetGroup(in view.Reset) (view.ResetResult, error) {
 	if err != nil {
 		return view.ResetResult{}, err
 	}
-	s := g.Get(c.pathValue("group"))
+	s := k.CurrentGroups(c, g, c.pathValue("group")).Get(c.pathValue("group"))
 	if s == nil {
 		s = &sampler.Group{Name: c.pathValue("group"), State: "Empty", Commits: map[sampler.TopicPartition]sampler.Commit{}}
+	}
+	if err := s.Problem(); err != nil && !failure.Denied(err) {
+		return view.ResetResult{}, err // its offsets may be out of date
 	}
 	partitions, err := c.resetPartitions(k, s, in)
 	if err != nil {
@@ -245,9 +248,12 @@ func (r *reset) offsetsOfGroup() (map[sampler.TopicPartition]int64, error) {
 	if err != nil {
 		return nil, err
 	}
-	other := g.Get(r.in.FromGroup)
+	other := r.k.CurrentGroups(r.c, g, r.in.FromGroup).Get(r.in.FromGroup)
 	if other == nil {
 		return nil, failure.Invalid("fromGroup", "Group not found.")
+	}
+	if err := other.Problem(); err != nil {
+		return nil, err
 	}
 	want := map[sampler.TopicPartition]int64{}
 	for _, p := range r.partitions {

@@ -68,6 +68,7 @@ type Cluster struct {
 	chartsWatchedUntil atomic.Int64    // Unix time in nanoseconds
 	controller         controllerWatch // used only by the Meta poller
 	completeGroups     *Groups         // latest complete list; used only by the Groups poller
+	viewedGroups       viewedGroups
 	sampleNow          chan struct{}
 
 	ctx     context.Context

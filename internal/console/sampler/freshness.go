@@ -141,7 +141,7 @@ func (f *Freshness) GroupList() Staleness {
 
 // Commits returns the staleness of a group's state, members and committed offsets.
 func (f *Freshness) Commits(g *Group) Staleness {
-	if g.unavailable() || f.broker(g.Coordinator).Stale || f.age(f.k.Groups.SampledAt()).Stale {
+	if g.unavailable() || f.broker(g.Coordinator).Stale || f.age(f.k.Groups.SampledAt()).Stale || g.skipped && f.age(g.At).Stale {
 		return Staleness{true, g.At}
 	}
 	return Staleness{}

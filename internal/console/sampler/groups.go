@@ -18,7 +18,6 @@ type Groups struct {
 	At     time.Time
 	Groups map[string]*Group
 	Names  []string // sorted
-	next   int      // index of the first group in the next round
 
 	// Incomplete is set if a coordinator is unavailable. Its groups are then carried over from the previous snapshot, or
 	// missing if they have never been listed.
@@ -43,7 +42,10 @@ type Group struct {
 	At           time.Time // when Members and Commits were requested
 	Progress     GroupProgress
 	err          error
-	unlisted     bool // carried over from the previous snapshot
+	unlisted     bool      // carried over from the previous snapshot
+	skipped      bool      // listed, but not described in this poll
+	viewed       bool      // a page has recently shown it
+	asked        time.Time // of the latest poll that tried to describe it
 }
 
 // Problem returns the error of the latest request for the group, or nil.
@@ -78,38 +80,19 @@ const RedriveGroupPrefix = "sent-back."
 // RedriveProtocolType is the protocol type with which a redrive joins such a group to lock it.
 const RedriveProtocolType = "brolga-redrive"
 
-// groupsPerRound is the maximum number of groups that are described in one poll.
-const groupsPerRound = 300
-
-// fetchGroups lists all groups and describes up to groupsPerRound of them, in round-robin order.
+// fetchGroups lists all groups and describes those that are due.
 func (k *Cluster) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error) {
 	g := &Groups{At: k.Now(), Groups: map[string]*Group{}}
 	if err := k.listGroups(ctx, g, prev); err != nil {
 		return nil, err
 	}
 	g.Names = slices.Sorted(maps.Keys(g.Groups))
-	round := g.Names
-	if len(round) > groupsPerRound {
-		from := 0
-		if prev != nil {
-			from = prev.next % len(round)
-		}
-		round = append(slices.Clone(round[from:]), round[:from]...)[:groupsPerRound]
-		g.next = from + groupsPerRound
-	}
-	// DESCRIBE on the cluster lists all groups, including those that the user cannot describe.
-	round = slices.DeleteFunc(slices.Clone(round), func(name string) bool {
-		err := k.Denials.Recent(GroupDenial(name), g.At)
-		if err != nil {
-			g.Groups[name].err = err
-		}
-		return err != nil || g.Groups[name].unlisted
-	})
-	k.addMembers(ctx, g, round)
 	ends := k.Ends.Newest.Load()
-	k.addCommits(ctx, g, prev, round)
-	for _, name := range round {
-		k.Denials.Record(GroupDenial(name), g.At, g.Groups[name].err)
+	for round := range slices.Chunk(k.dueGroups(g), groupsPerRound) {
+		k.describeGroups(ctx, g, prev, round)
+		if k.Now().Sub(g.At) > groupPollTime {
+			break
+		}
 	}
 	g.trackProgress(prev, ends)
 	return g, nil

@@ -86,7 +86,7 @@ func (h *History) groups(e *Ends, g *Groups) {
 		}
 		gh := h.byGroup[name]
 		if gh == nil {
-			if len(h.byGroup) >= maxHistoryGroups {
+			if !h.hasRoom(s, len(g.Groups)) {
 				continue
 			}
 			gh = &groupHistory{}
@@ -99,6 +99,15 @@ func (h *History) groups(e *Ends, g *Groups) {
 			delete(h.byGroup, name)
 		}
 	}
+}
+
+// hasRoom reports whether to start the history of a group. If not all groups fit, the active ones come first, and those that
+// someone opens have room of their own.
+func (h *History) hasRoom(s *Group, groups int) bool {
+	if s.viewed && s.isActive() {
+		return len(h.byGroup) < 2*maxHistoryGroups
+	}
+	return len(h.byGroup) < maxHistoryGroups && (groups <= maxHistoryGroups || s.isActive())
 }
 
 func (gh *groupHistory) add(at time.Time, s *Group, e *Ends) {

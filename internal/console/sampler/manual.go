@@ -93,8 +93,7 @@ func (k *Cluster) LoadGroups(ctx context.Context, names ...string) (*Groups, err
 	g.Names = slices.Sorted(maps.Keys(g.Groups))
 	listed := slices.DeleteFunc(slices.Clone(g.Names), func(name string) bool { return g.Groups[name].unlisted })
 	for round := range slices.Chunk(listed, groupsPerRound) {
-		k.addMembers(ctx, g, round)
-		k.addCommits(ctx, g, nil, round)
+		k.describeGroups(ctx, g, nil, round)
 	}
 	k.Groups.Newest.Store(g)
 	return g, nil
