@@ -113,7 +113,7 @@ func (d *Dirs) selectDirty(budget int) (logs []*commitlog.Log) {
 	for dd, candidates := range waiting {
 		selected := d.mostUrgent(candidates, budget)
 		if budget == flushBudget && dd != nil && dd.journal.Load() != nil {
-			dd.journal.toFlush.Store(&selected)
+			dd.journal.toFlush.Store(&pacedFlush{logs: selected})
 			continue
 		}
 		for _, l := range selected {

@@ -20,6 +20,9 @@ type Waiter interface {
 const (
 	// maxJournaledBytes is the most that one log adds to a frame. Above that, a sync of its own is cheaper than a second copy.
 	maxJournaledBytes = 64 << 10
+	// maxDeferredBytes is how much of a log may wait for the background flush before the log is synced directly. Otherwise a few busy
+	// logs would each write megabytes at every flush, and the journal's syncs would queue behind them.
+	maxDeferredBytes = 256 << 10
 	// maxFrameBytes is the size at which a round ends its frame and starts another.
 	maxFrameBytes = 4 << 20
 	// directSyncThreads is the number of logs per directory that are synced concurrently.
@@ -125,7 +128,7 @@ func (d *Dirs) commit(dd *dataDir, round []commitRequest) {
 	frameBytes := 0
 	for _, r := range round {
 		_, copied := g.copied[r.log]
-		if !copied && j != nil {
+		if !copied && j != nil && r.log.UnflushedBytes() < maxDeferredBytes {
 			var tail commitlog.Tail
 			tail, copied = r.log.CopyTail(g.buf, func(t commitlog.Tail, batches []byte) bool {
 				frameBytes += len(batches)

@@ -26,11 +26,18 @@ const (
 type dirJournal struct {
 	atomic.Pointer[journal.Journal]                            // nil while the directory has no journal
 	listed                          atomic.Bool                // the recovery point checkpoint gets journalRow
-	toFlush                         atomic.Pointer[[]dirtyLog] // the flusher replaces the list, and only flushPaced modifies it
+	toFlush                         atomic.Pointer[pacedFlush] // the flusher replaces the list, and only flushPaced modifies it
 
 	ticks    int
 	unsynced []string // logs of the full file that have not been synced yet; nil if no file is full
 	warned   bool     // the lack of space has been logged
+}
+
+// pacedFlush is a periodic flush that is spread evenly over the flush interval.
+type pacedFlush struct {
+	logs    []dirtyLog
+	flushed int           // how many of the logs
+	elapsed time.Duration // counted in ticks, so that a late tick causes no burst
 }
 
 // SetJournal sets whether SyncSoon uses a journal in each directory. Journals are created and removed in the background, and
@@ -152,10 +159,16 @@ func (d *Dirs) maintainJournal(dd *dataDir, j *journal.Journal) error {
 // flushPaced does one tick's share of the periodic flush. A burst of writes, whether from the flusher or from the kernel's own
 // writeback, would delay the journal's syncs and so every acknowledgement.
 func (d *Dirs) flushPaced(dd *dataDir) error {
-	logs := dd.journal.toFlush.Load()
-	for n := 1 + flushBudget*journalTick/d.cfg.FlushInterval; n > 0 && logs != nil && len(*logs) > 0; n-- {
-		l := (*logs)[0].Log
-		*logs = (*logs)[1:]
+	f := dd.journal.toFlush.Load()
+	if f == nil {
+		return nil
+	}
+	f.elapsed += journalTick
+	due := min(len(f.logs), 1+int(time.Duration(len(f.logs))*f.elapsed/d.cfg.FlushInterval))
+	for f.flushed < due {
+		l := f.logs[f.flushed].Log
+		f.logs[f.flushed] = dirtyLog{} // it may be deleted before the list is replaced
+		f.flushed++
 		if d.dirOf(l) != dd {
 			continue
 		}

@@ -85,6 +85,46 @@ func TestJournalSyncsManyLogsOnce(t *testing.T) {
 	}
 }
 
+// The journal's syncs wait for whatever else is being written, so a busy log must not save up its writes for the periodic flush.
+func TestBusyLogIsSyncedInSmallSteps(t *testing.T) {
+	w := newTestEnv(t)
+	w.cfg.JournalBytes = func(string) int64 { return 8 << 20 }
+	d, l := w.openJournaled()
+	var most int64
+	for range 1000 {
+		w.fill(l, 10)
+		most = max(most, l.UnflushedBytes())
+		w.commit(d, l)
+	}
+	if most < maxDeferredBytes/2 || most > maxDeferredBytes+maxJournaledBytes {
+		t.Errorf("up to %d bytes were waiting for a sync of the log", most)
+	}
+}
+
+func TestPeriodicFlushIsSpreadOverItsInterval(t *testing.T) {
+	const count = 25
+	w := newTestEnv(t)
+	d, first := w.openJournaled()
+	logs := []*commitlog.Log{first}
+	for i := range int32(count - 1) {
+		logs = append(logs, w.create(d, tp("many", i), id(2)))
+		w.fill(logs[i+1], 1)
+	}
+	d.selectDirty(flushBudget)
+	for tick := 1; tick <= int(d.cfg.FlushInterval/journalTick); tick++ {
+		d.StepJournals()
+		flushed := 0
+		for _, l := range logs {
+			if l.UnflushedBytes() == 0 {
+				flushed++
+			}
+		}
+		if want := min(count, 1+tick/2); flushed != want {
+			t.Fatalf("%d logs were flushed after %d ticks, want %d", flushed, tick, want)
+		}
+	}
+}
+
 func TestJournalIsRemoved(t *testing.T) {
 	for name, end := range map[string]func(*testEnv, *Dirs){
 		"by a clean shutdown": func(w *testEnv, d *Dirs) { w.close(d, true) },
