@@ -177,6 +177,16 @@ bench-workload: build
 	$(GO) build -o bin/bench ./bench
 	bin/bench workload $(if $(REPORT),-report $(REPORT)) $(ARGS)
 
+## bench-scale: time a probe's writes while three nodes create, restart, expire and delete 50,000 partitions; ARGS="-partitions 10000"
+bench-scale: build
+	$(GO) build -o bin/bench ./bench
+	bin/bench scale $(ARGS)
+
+## bench-steady: chart latency, memory and descriptors of brolga and Kafka over 30 minutes each (make deps); REPORT=directory
+bench-steady: build
+	$(GO) build -o bin/bench ./bench
+	bin/bench steady -report $(or $(REPORT),bin) $(ARGS)
+
 ## bench-guard: fail if a benchmark has regressed against bench/baseline.json
 bench-guard: build
 	$(GO) build -o bin/bench ./bench

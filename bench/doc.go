@@ -4,6 +4,8 @@
 //	bench workload [-cases LIST] [-report DIR]      compare clusters under real clients (make bench-workload)
 //	bench [-brolga bin/brolga] [-pairs 5] [name …]  compare with the baseline broker (make bench)
 //	bench kafka [-pairs 5] [-warm 1m] [name …]      compare with Apache Kafka (make bench-kafka)
+//	bench scale [-partitions 50000] [-replicas 3]   time a probe's writes during routine operations (make bench-scale)
+//	bench steady [-duration 30m] [-report DIR]      chart brolga and Kafka under a steady load (make bench-steady)
 //	bench guard                                     check for regressions (make bench-guard)
 //	bench guard -record [-pairs 5]                  print a new baseline.json
 //	bench baseline -addr HOST:PORT -dir DIR         run the baseline broker (a follower with -leader)
@@ -35,5 +37,5 @@
 // warmed up first, and each measurement uses a new topic. Startup and failure rows begin with empty directories.
 //
 // The guard subcommand compares selected rows with the ratios in baseline.json. It fails if a row is significantly
-// worse in two of three rounds.
+// worse in two of three rounds, or if log.durability=fsync multiplies the p99 latency of a topic with few partitions.
 package main

@@ -110,7 +110,7 @@ func guard(args []string) error {
 			}
 		}
 	}
-	return errors.Join(failed...)
+	return errors.Join(append(failed, guardFsync(o))...)
 }
 
 // printBaseline measures the guarded rows and prints their median ratios in the format of baseline.json.

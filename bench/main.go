@@ -24,6 +24,10 @@ func main() {
 		err = compareKafka(args[1:])
 	case len(args) > 0 && args[0] == "workload":
 		err = runWorkload(args[1:])
+	case len(args) > 0 && args[0] == "scale":
+		err = runScale(args[1:])
+	case len(args) > 0 && args[0] == "steady":
+		err = runSteady(args[1:])
 	default:
 		err = table(args)
 	}

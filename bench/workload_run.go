@@ -49,6 +49,7 @@ const coresPerNode = 2
 
 func codecs() map[string]kgo.CompressionCodec {
 	return map[string]kgo.CompressionCodec{
+		"none": kgo.NoCompression(),
 		"gzip": kgo.GzipCompression(), "lz4": kgo.Lz4Compression(), "snappy": kgo.SnappyCompression(), "zstd": kgo.ZstdCompression(),
 	}
 }
@@ -64,11 +65,11 @@ func parseWorkloadOptions(args []string) (*workloadOptions, error) {
 	flags.StringVar(&o.bootstrap, "bootstrap-server", "", "measure this existing cluster, using a temporary topic and group")
 	flags.StringVar(&o.commandConfig, "command-config", "", "client properties file with the TLS and SASL settings for -bootstrap-server")
 	brokers := flags.String("brokers", "brolga,brolga-fsync,kafka", "brokers to start and measure, in this order")
-	cases := flags.String("cases", "300x5000,300x10000,300x20000,3000x5000", "list of PARTITIONSxRATE, with rates in records per second")
+	cases := flags.String("cases", "6x5000,300x5000,300x10000,300x20000,3000x5000", "list of PARTITIONSxRATE, with rates in records per second")
 	flags.IntVar(&o.nodes, "nodes", 0, "brokers to start, which is also the replication factor (default 3 with six or more cores, else 1)")
 	flags.IntVar(&o.runs, "runs", 3, "runs of each case")
 	flags.BoolVar(&o.tls, "tls", false, "connect to the started brokers over TLS")
-	flags.StringVar(&o.compression, "compression", "lz4", "producer compression: gzip, lz4, snappy or zstd")
+	flags.StringVar(&o.compression, "compression", "lz4", "producer compression: none, gzip, lz4, snappy or zstd")
 	flags.DurationVar(&o.linger, "linger", 10*time.Millisecond, "producer linger time")
 	flags.DurationVar(&o.warm, "warm", 3*time.Minute, "warm-up of a started Kafka; other clusters get at most 5s")
 	flags.DurationVar(&o.duration, "duration", time.Minute, "duration of each run")
@@ -120,7 +121,7 @@ func (o *workloadOptions) parseCases(list string) error {
 func (o *workloadOptions) validate() error {
 	switch _, known := codecs()[o.compression]; {
 	case !known:
-		return fmt.Errorf("invalid compression %q: must be gzip, lz4, snappy or zstd", o.compression)
+		return fmt.Errorf("invalid compression %q: must be none, gzip, lz4, snappy or zstd", o.compression)
 	case o.nodes <= 0 || o.runs <= 0 || o.duration <= 0 || o.maxP99 <= 0:
 		return errors.New("-nodes, -runs, -duration and -max-p99 must be positive")
 	case o.commandConfig != "" && o.bootstrap == "":
