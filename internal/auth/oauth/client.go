@@ -3,7 +3,6 @@ package oauth
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -12,15 +11,19 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // Client is an HTTP client for an identity provider.
 type Client struct{ http http.Client }
 
-const (
-	maxResponseBytes = 1 << 20
-	defaultTimeout   = 10 * time.Second
-)
+const defaultTimeout = 10 * time.Second
+
+// Limit bounds the responses of an identity provider. The limit is below the 1 MiB at which package oauth2 silently truncates them.
+func Limit(next http.RoundTripper) http.RoundTripper {
+	return web.LimitedTransport{Next: next, MaxBytes: 1_000_000, System: "the identity provider", Advice: "check its URL"}
+}
 
 // NewClient returns a client. connect is sasl.login.connect.timeout.ms and read is sasl.login.read.timeout.ms, measured
 // from the end of the request; both default to 10 s if 0. A nil conf trusts the certificates of the operating system.
@@ -33,7 +36,7 @@ func NewClient(connect, read time.Duration, conf *tls.Config) *Client {
 	}
 	return &Client{http.Client{
 		Timeout: orDefault(connect) + orDefault(read),
-		Transport: &http.Transport{
+		Transport: Limit(&http.Transport{
 			Proxy:                 http.ProxyFromEnvironment,
 			DialContext:           (&net.Dialer{Timeout: orDefault(connect)}).DialContext,
 			TLSHandshakeTimeout:   orDefault(connect),
@@ -41,7 +44,7 @@ func NewClient(connect, read time.Duration, conf *tls.Config) *Client {
 			TLSClientConfig:       conf,
 			ForceAttemptHTTP2:     true,
 			DisableKeepAlives:     true, // requests are minutes apart
-		},
+		}),
 		// A redirect could lead to an address that was not configured.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
@@ -77,14 +80,12 @@ func (c *Client) do(req *http.Request) ([]byte, error) {
 		return nil, err
 	}
 	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes+1))
+	body, err := io.ReadAll(resp.Body)
 	switch {
 	case err != nil:
 		return nil, err
 	case resp.StatusCode != http.StatusOK:
 		return nil, &statusError{resp.StatusCode, oauthError(body)}
-	case len(body) > maxResponseBytes:
-		return nil, errors.New("the response is too large")
 	}
 	return body, nil
 }

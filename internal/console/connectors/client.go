@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"runtime/debug"
 	"strconv"
 	"strings"
 	"time"
@@ -137,7 +138,6 @@ const (
 	timeout = 15 * time.Second
 	// validationTimeout applies to requests with a configuration, which a plug-in may test against an external system.
 	validationTimeout = time.Minute
-	maxResponse       = 64 << 20
 )
 
 func (c Cluster) do(ctx context.Context, r Request, into any) (err error) {
@@ -161,12 +161,16 @@ func (c Cluster) do(ctx context.Context, r Request, into any) (err error) {
 	if c.User != "" {
 		req.SetBasicAuth(c.User, c.Password)
 	}
-	resp, err := http.DefaultClient.Do(req)
+	client := http.Client{Transport: web.LimitedTransport{
+		MaxBytes: min(64<<20, debug.SetMemoryLimit(-1)/32), System: "Kafka Connect",
+		Advice: "check its URL, or raise the console's memory limit, which allows up to 64 MiB",
+	}}
+	resp, err := client.Do(req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse))
+	b, err := io.ReadAll(resp.Body)
 	if err != nil {
 		return err
 	}

@@ -48,10 +48,10 @@ type metricsSource struct {
 
 func newMetricsSource(secure *tls.Config) *metricsSource {
 	return &metricsSource{urls: map[int32]string{}, http: http.Client{Timeout: dialTimeout,
-		Transport: &http.Transport{
+		Transport: web.LimitedTransport{MaxBytes: 32 << 20, System: "the metrics endpoint", Advice: "check its URL", Next: &http.Transport{
 			DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, TLSClientConfig: secure, IdleConnTimeout: 2 * time.Minute,
 			MaxIdleConnsPerHost: 1,
-		},
+		}},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
 }
 
@@ -155,8 +155,7 @@ func (s *metricsSource) read(ctx context.Context, address string) (Samples, erro
 	if resp.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("%s: %s", address, resp.Status)
 	}
-	const limit = 32 << 20
-	return parseSamples(io.LimitReader(resp.Body, limit))
+	return parseSamples(resp.Body)
 }
 
 // parseSamples parses the Prometheus text format.

@@ -102,20 +102,18 @@ type checkedTransport struct{ next http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
 func (t checkedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
-	resp, err := t.next.RoundTrip(req)
+	resp, err := schemaclient.Limit(t.next, maxResponseBytes).RoundTrip(req)
 	if err != nil {
 		return nil, err
 	}
 	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes+1))
+	body, err := io.ReadAll(resp.Body)
 	var rejection struct {
 		Code int `json:"error_code"`
 	}
 	switch {
 	case err != nil:
 		return nil, err
-	case len(body) > maxResponseBytes:
-		return nil, fmt.Errorf("the response is larger than %d MiB", maxResponseBytes>>20)
 	case resp.StatusCode >= http.StatusBadRequest:
 		if json.Unmarshal(body, &rejection) != nil || rejection.Code == 0 {
 			body = fmt.Appendf(nil, `{"message":"HTTP status %d"}`, resp.StatusCode)

@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/auth/oauth"
 	"github.com/brolga-io/brolga/internal/web"
 )
 
@@ -85,10 +85,7 @@ func isWebURL(s string) bool {
 func isPlainURL(s string) bool { return isWebURL(s) && !strings.ContainsAny(s, "?#") }
 
 // Limits for each request to the provider.
-const (
-	requestTimeout   = 10 * time.Second
-	maxResponseBytes = 1 << 20
-)
+const requestTimeout = 10 * time.Second
 
 func (c Config) httpClient() (*http.Client, error) {
 	secure := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: auth.PublicRoots()}
@@ -103,23 +100,8 @@ func (c Config) httpClient() (*http.Client, error) {
 	}
 	return &http.Client{
 		Timeout:   requestTimeout,
-		Transport: limitedTransport{&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: secure, DisableKeepAlives: true}},
+		Transport: oauth.Limit(&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: secure, DisableKeepAlives: true}),
 		// A redirect could send the client secret to another host.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}, nil
-}
-
-// limitedTransport truncates responses to maxResponseBytes.
-type limitedTransport struct{ next http.RoundTripper }
-
-// RoundTrip implements http.RoundTripper.
-func (t limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	resp, err := t.next.RoundTrip(r)
-	if err == nil {
-		resp.Body = struct {
-			io.Reader
-			io.Closer
-		}{io.LimitReader(resp.Body, maxResponseBytes), resp.Body}
-	}
-	return resp, err
 }

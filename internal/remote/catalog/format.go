@@ -13,6 +13,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -46,6 +47,8 @@ const (
 
 	// maxDescriptorBytes limits a descriptor before and after compression. It allows for millions of partitions.
 	maxDescriptorBytes = 1 << 30
+	// decodedExpansion estimates the memory of a decoded descriptor for each of its uncompressed bytes.
+	decodedExpansion = 4
 	// maxExpansion exceeds the highest ratio that Snappy can achieve.
 	maxExpansion   = 32
 	partitionBytes = 16 + 4 + 16 + 3*4 + 2*8 + 4 + 8 + 1 + 8
@@ -288,6 +291,9 @@ func decodeDescriptor(b []byte) (*Descriptor, error) {
 	n, err := snappy.DecodedLen(compressed)
 	if err != nil || n > min(maxDescriptorBytes, maxExpansion*len(compressed)) || h.Partitions > n/partitionBytes {
 		return nil, damaged("the descriptor has an invalid length")
+	}
+	if err := objstore.CheckMemory("a backup's descriptor", int64(len(b))+decodedExpansion*int64(n)); err != nil {
+		return nil, err
 	}
 	var body decoder
 	if body.b, err = snappy.Decode(nil, compressed); err != nil {

@@ -37,7 +37,7 @@ func (v *Verifier) marked(ctx context.Context, storageID wire.UUID) (map[remotel
 		if o, ok := remotelog.ParseObject(storageID, remotelog.DataPrefix(storageID)+strings.TrimPrefix(marker.Name, prefix)); ok {
 			marked[o] = true
 		}
-		return nil
+		return objstore.CheckMemory("the list of markers", 100*int64(len(marked)))
 	})
 	if err == nil {
 		v.markers[storageID] = marked

@@ -109,6 +109,9 @@ func get(ctx context.Context, store objstore.Store, name string, size int64, dec
 	if size <= 0 || size > maxDescriptorBytes {
 		return nil, fmt.Errorf("%w: %s has %d bytes", ErrDamaged, name, size)
 	}
+	if err := objstore.CheckMemory(name, 2*size); err != nil {
+		return nil, err
+	}
 	b = make([]byte, size)
 	for range readAttempts {
 		switch err = store.Get(ctx, name, 0, b); {

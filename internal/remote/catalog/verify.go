@@ -177,7 +177,7 @@ func (w *walker) sizes(ctx context.Context, store objstore.Store, storageID wire
 		if o, ok := remotelog.ParseObject(storageID, listed.Name); ok {
 			sizes[o] = listed.Size
 		}
-		return nil
+		return objstore.CheckMemory("the list of objects", 100*int64(len(sizes)))
 	})
 	if err == nil {
 		w.listed[storageID] = sizes

@@ -184,7 +184,7 @@ func (c *Collector) sweep(ctx context.Context, state metadata.Storage, m *marks,
 		case len(candidates) < maxCandidates:
 			candidates[o] = candidate{now, state.Generation}
 		}
-		return nil
+		return objstore.CheckMemory("the list of garbage", 100*int64(len(expired))) // a store may repeat an object
 	})
 	return candidates, expired, err
 }

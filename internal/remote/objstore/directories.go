@@ -17,7 +17,7 @@ func Directories(ctx context.Context, s Store) (names []string, err error) {
 		if name, _, ok := strings.Cut(o.Name, "/"); ok && name != "" && !seen[name] {
 			seen[name], names = true, append(names, name)
 		}
-		return nil
+		return CheckMemory("the list of directories", int64(len(names))*maxKeyBytes)
 	}
 	switch s := s.(type) {
 	case *Dir:

@@ -8,6 +8,8 @@ package objstore
 import (
 	"context"
 	"errors"
+	"fmt"
+	"runtime/debug"
 	"time"
 )
 
@@ -50,6 +52,15 @@ var (
 	ErrUnreachable   = errors.New("the store is unreachable")
 	ErrTimeout       = errors.New("the request timed out")
 )
+
+// CheckMemory returns an error if something whose size the store dictates would need more than half of the garbage collector's
+// memory limit. The error does not mean that an object is damaged.
+func CheckMemory(what string, bytes int64) error {
+	if limit := debug.SetMemoryLimit(-1) / 2; bytes > limit {
+		return fmt.Errorf("%s in the object store needs more than %d MiB of memory; raise this process's memory limit", what, limit>>20)
+	}
+	return nil
+}
 
 // DefaultTimeout is the timeout of a request if the options specify none.
 const DefaultTimeout = 30 * time.Second

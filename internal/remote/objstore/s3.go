@@ -20,6 +20,8 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/encrypt"
+
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // S3Options configures a store on an S3-compatible server.
@@ -59,6 +61,7 @@ const (
 	s3Attempts = 3
 	// idleConnections is enough to reuse the connections of all concurrent downloads and uploads.
 	idleConnections = 128
+	maxKeyBytes     = 1024 // as in Amazon S3
 )
 
 // NewS3 returns a store on an S3-compatible server. It does not contact the server or look for credentials.
@@ -77,7 +80,7 @@ func NewS3(o S3Options) (*S3, error) {
 	}
 	s.transport.MaxIdleConnsPerHost = idleConnections
 	s.transport.ResponseHeaderTimeout = 0 // every request has its own deadline
-	options.Transport = s.transport
+	options.Transport = limited(s.transport, "the object store")
 	if o.PathStyle != nil {
 		options.BucketLookup = minio.BucketLookupDNS
 		if *o.PathStyle {
@@ -94,6 +97,12 @@ func NewS3(o S3Options) (*S3, error) {
 	}
 	s.client.SetS3EnableDualstack(false) // VPC interface endpoints do not always resolve the dual-stack names
 	return s, nil
+}
+
+// limited bounds all responses except the ranges of objects, which are read into the caller's buffer. A page of a listing has up
+// to 1,000 keys.
+func limited(next http.RoundTripper, system string) http.RoundTripper {
+	return web.LimitedTransport{Next: next, MaxBytes: 2 << 20, System: system, Advice: "check its address and any proxy in front of it"}
 }
 
 // Close closes the idle connections.
@@ -216,6 +225,9 @@ func (s *S3) listOnce(ctx context.Context, prefix string, options minio.ListObje
 		if o.Err != nil {
 			return o.Err, s.wrap(ctx, "list", prefix, o.Err)
 		}
+		if len(o.Key) > maxKeyBytes {
+			return nil, s.wrap(ctx, "list", prefix, fmt.Errorf("the store lists a key of more than %d bytes; check its address", maxKeyBytes))
+		}
 		timer.Stop()
 		if name, ok := strings.CutPrefix(o.Key, s.prefix); ok && name != "" {
 			if err := fn(Object{Name: name, Size: o.Size, Modified: o.LastModified}); err != nil {
@@ -236,7 +248,7 @@ func (s *S3) wrap(ctx context.Context, verb, name string, err error) error {
 	var network net.Error
 	switch {
 	case errors.As(err, &response):
-		err = fmt.Errorf("%s: %s", response.Code, strings.TrimSuffix(response.Error(), "."))
+		err = fmt.Errorf("%.100s: %.1000s", response.Code, strings.TrimSuffix(response.Error(), "."))
 		if kind := classify(&response); kind != nil {
 			err = fmt.Errorf("%w (%w)", kind, err)
 		}
@@ -276,7 +288,7 @@ func newCredentials(o *S3Options) *credentials.Credentials {
 	if o.AccessKeyID != "" {
 		return credentials.NewStaticV4(o.AccessKeyID, o.SecretAccessKey, "")
 	}
-	role := &credentials.IAM{Region: o.Region, Client: &http.Client{Timeout: roleTimeout}}
+	role := &credentials.IAM{Region: o.Region, Client: &http.Client{Timeout: roleTimeout, Transport: limited(nil, "the IAM service")}}
 	return credentials.New(&providerChain{providers: []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}, role}})
 }
 

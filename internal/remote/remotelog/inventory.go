@@ -98,7 +98,7 @@ func (v *Inventory) load(ctx context.Context) error {
 			sizes[o] = listed.Size
 			objects = append(objects, o)
 		}
-		return nil
+		return objstore.CheckMemory("the list of objects", 400*int64(len(objects)))
 	})
 	if err == nil {
 		v.sizes, v.objects = sizes, objects

@@ -7,6 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 )
 
 // run holds all the batches that a log has for the offsets [from, to). The zero value stands for no run.
@@ -196,6 +197,9 @@ func (r *repairer) salvage(o Object, base, end int64) (*remains, error) {
 	v := r.o.Inventory
 	if err := v.load(r.ctx); err != nil || v.sizes[o] == 0 {
 		return new(remains), err
+	}
+	if err := objstore.CheckMemory(o.Name(r.storageID), v.sizes[o]); err != nil {
+		return nil, err
 	}
 	// Corruption in transit must not be taken for a loss, so two downloads have to agree.
 	data := make([]byte, v.sizes[o])

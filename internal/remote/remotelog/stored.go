@@ -5,6 +5,7 @@ import (
 	"iter"
 
 	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 )
 
 // StoredSegment is a segment's object, as a manifest describes it.
@@ -45,6 +46,9 @@ func (s StoredSegment) Download(ctx context.Context) ([]byte, error) {
 }
 
 func (s StoredSegment) download(ctx context.Context) (data []byte, f *footer, err error) {
+	if err := objstore.CheckMemory(s.e.Name(s.log.storageID), int64(s.Size())); err != nil {
+		return nil, nil, err
+	}
 	data = make([]byte, s.Size())
 	err = s.log.s.store.download(ctx, s.e.Name(s.log.storageID), 0, data, func(b []byte) (err error) {
 		f, err = s.verify(b)

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"runtime/debug"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/sr"
@@ -52,9 +53,10 @@ func New(o Options) (*Client, error) {
 		}
 		o.Transport = t
 	}
+	transport := Limit(o.Transport, min(256<<20, debug.SetMemoryLimit(-1)/16)) // the tools list all schemas
 	opts := []sr.ClientOpt{
 		sr.URLs(urls...), sr.UserAgent(cmp.Or(o.UserAgent, "brolga")), sr.BearerToken(o.BearerToken),
-		sr.HTTPClient(&http.Client{Transport: o.Transport, Timeout: o.Timeout}), sr.PreReq(setCacheControl),
+		sr.HTTPClient(&http.Client{Transport: transport, Timeout: o.Timeout}), sr.PreReq(setCacheControl),
 	}
 	if o.Login != nil {
 		password, _ := o.Login.Password()
@@ -65,6 +67,11 @@ func New(o Options) (*Client, error) {
 		return nil, fmt.Errorf("failed to create the schema registry client: %w", err)
 	}
 	return &Client{Client: rest, now: o.Now, cache: map[cacheKey]cacheEntry{}}, nil
+}
+
+// Limit bounds the responses of a schema registry. next may be nil.
+func Limit(next http.RoundTripper, maxBytes int64) http.RoundTripper {
+	return web.LimitedTransport{Next: next, MaxBytes: maxBytes, System: "the schema registry", Advice: "check its URL"}
 }
 
 type currentKey struct{}
