@@ -102,7 +102,8 @@ var brolgaKeys = []Def{
 		Importance: Low, Own: true,
 		Doc: "Interval in milliseconds at which mirrors copy topic configs. New topics and partitions are found at least as often."},
 	{Name: "mirror.fetch.memory.bytes", Type: Long, Default: "268435456", Rule: Rule{Kind: AtLeast, Min: 1 << 20}, Importance: Low, Own: true,
-		Doc: "Memory for the fetch responses of all mirrors on this broker. A larger record batch is copied while no other is in memory."},
+		Doc: "Memory for the fetch responses of all mirrors on this broker. A larger record batch is copied while no other is in memory. " +
+			"Under a memory limit, both are limited to a quarter of the garbage collector's target."},
 	{Name: "mirror.offsets.interval.ms", Type: Long, Default: "5000", Rule: Rule{Kind: Between, Min: 10, Max: 3600000},
 		Importance: Low, Own: true,
 		Doc: "Interval in milliseconds at which mirrors read the source's group offsets and log start offsets."},

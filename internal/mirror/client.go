@@ -118,10 +118,15 @@ func (c *client) withAny(f func(*link) error) (failure error) {
 	return failure
 }
 
-// withEach calls f concurrently for the addresses, and returns the error of each.
+// withEach calls f concurrently for the addresses, and returns the error of each. The links share an allowance.
 func (c *client) withEach(addresses []string, f func(i int, l *link) error) []error {
+	shared := c.m.newAllowance()
 	return c.m.each(len(addresses), func(i int) error {
-		return c.with(addresses[i], func(l *link) error { return f(i, l) })
+		return c.with(addresses[i], func(l *link) error {
+			defer l.share(l.allowance)
+			l.share(shared)
+			return f(i, l)
+		})
 	})
 }
 
@@ -140,6 +145,7 @@ type view struct {
 	clusterID string
 	addresses []string
 	topics    map[string]*sourceTopic
+	bytes     int // what the response took from its allowance
 }
 
 type sourceTopic struct {
@@ -237,6 +243,7 @@ func (l *link) metadata(names []string) (*view, error) {
 		brokers[b.NodeId] = addressOf(b.Host, b.Port)
 	}
 	v := &view{clusterID: l.clusterID, addresses: slices.Compact(slices.Sorted(maps.Values(brokers))), topics: map[string]*sourceTopic{}}
+	v.bytes = l.held
 	for i := range resp.Topics {
 		t := &resp.Topics[i]
 		if t.Name == nil || metadata.InvalidTopicNameReason(*t.Name) != "" {
@@ -317,6 +324,7 @@ func compacted(configs map[string]string) bool {
 
 func (c *client) configs(names []string) map[string]topicConfigs {
 	result := map[string]topicConfigs{}
+	kept := c.m.newAllowance()
 	var err error
 	for chunk := range slices.Chunk(names, namesPerRequest) {
 		var req wire.DescribeConfigsRequest
@@ -328,11 +336,19 @@ func (c *client) configs(names []string) map[string]topicConfigs {
 		if err == nil {
 			err = c.withAny(func(l *link) error { return l.call(&req, describeConfigsVersion, &resp) })
 		}
-		for _, name := range chunk {
-			result[name] = topicConfigs{err: cmp.Or(err, errOmitted)}
-		}
 		for i := 0; err == nil && i < len(resp.Results); i++ {
-			result[resp.Results[i].ResourceName] = configsOf(&resp.Results[i])
+			name, configs := resp.Results[i].ResourceName, configsOf(&resp.Results[i])
+			size := elementBytes + len(name)
+			for _, value := range configs.values {
+				size += len(value)
+			}
+			err = kept.take(size)
+			result[name] = configs
+		}
+		for _, name := range chunk {
+			if _, answered := result[name]; !answered || err != nil {
+				result[name] = topicConfigs{err: cmp.Or(err, errOmitted)}
+			}
 		}
 	}
 	return result

@@ -28,6 +28,7 @@ type sourceGroup struct {
 	subscribed []string
 	hidden     bool
 	err        error
+	bytes      int // what keep has counted
 }
 
 // consumed returns the topics that the group's members may be reading.
@@ -57,6 +58,10 @@ func (c *client) listGroups(addresses, expected []string) ([]*sourceGroup, error
 	responses := make([]wire.ListGroupsResponse, len(addresses))
 	errs := c.withEach(addresses, func(i int, l *link) error {
 		err := l.call(&wire.ListGroupsRequest{}, listGroupsVersion, &responses[i])
+		if err != nil {
+			responses[i] = wire.ListGroupsResponse{}
+		}
+		l.held = 0 // the response is kept, so it is not returned to the allowance
 		return cmp.Or(err, sourceError(responses[i].ErrorCode))
 	})
 	if err := cmp.Or(errs...); err != nil {
@@ -105,13 +110,13 @@ func (c *client) readGroups(groups []*sourceGroup, wanted func(name string) bool
 	addresses := sortedKeys(byAddress)
 	errs := c.withEach(addresses, func(i int, l *link) error {
 		for chunk := range slices.Chunk(byAddress[addresses[i]], perRequest) {
-			if err := l.describeGroups(chunk); err != nil {
+			if err := cmp.Or(l.describeGroups(chunk), l.keep(chunk)); err != nil {
 				return err
 			}
 			chunk = slices.DeleteFunc(slices.Clone(chunk), func(g *sourceGroup) bool {
 				return g.err != nil || g.kind == "share" || !wanted(g.name) && !g.hidden
 			})
-			if err := l.fetchOffsets(chunk, stable); err != nil {
+			if err := cmp.Or(l.fetchOffsets(chunk, stable), l.keep(chunk)); err != nil {
 				return err
 			}
 		}
@@ -122,6 +127,29 @@ func (c *client) readGroups(groups []*sourceGroup, wanted func(name string) bool
 			g.err = cmp.Or(err, g.err)
 		}
 	}
+}
+
+// keep replaces the last response in the allowance with what it has added to the groups. Groups that do not fit lose their data.
+func (l *link) keep(groups []*sourceGroup) (err error) {
+	l.release()
+	for _, g := range groups {
+		size := 16*(len(g.subscribed)+len(g.unstable)) + 64*len(g.offsets)
+		for _, topic := range g.subscribed {
+			size += len(topic)
+		}
+		for i, o := range g.offsets {
+			size += len(o.Metadata)
+			if i == 0 || o.Topic != g.offsets[i-1].Topic {
+				size += len(o.Topic)
+			}
+		}
+		if err = cmp.Or(err, l.allowance.take(size-g.bytes)); err != nil {
+			g.subscribed, g.offsets = nil, nil
+			g.unstable, g.err = nil, err
+		}
+		g.bytes = size
+	}
+	return err
 }
 
 // awaited holds the groups that a response must cover.
@@ -179,9 +207,17 @@ func (l *link) describeClassicGroups(groups awaited) error {
 		}
 		for _, member := range d.Members {
 			var subscription wire.ConsumerProtocolSubscription
+			var tooLarge error
 			r := wire.NewReader(member.MemberMetadata)
+			r.ChargeElements(func(n int) error {
+				tooLarge = l.chargeElements(n)
+				return tooLarge
+			})
 			r.Int16() // every version starts like version 0
 			subscription.Decode(r, 0)
+			if tooLarge != nil {
+				return tooLarge
+			}
 			g.subscribed = append(g.subscribed, subscription.Topics...)
 			g.hidden = g.hidden || r.Err() != nil // only a stable group has its members' metadata
 		}
@@ -292,6 +328,9 @@ func (l *link) fetchOffsetsSingly(groups []*sourceGroup, stable []wire.OffsetFet
 			for _, p := range t.Partitions {
 				g.addOffset(t.Name, p)
 			}
+		}
+		if err := l.keep([]*sourceGroup{g}); err != nil {
+			return err
 		}
 		l.obey(resp.ThrottleTimeMs)
 	}

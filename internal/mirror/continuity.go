@@ -52,7 +52,7 @@ func (l *link) compare(tasks []*task) ([]comparison, error) {
 		case t.start >= end && t.start < t.end && t.start > 0:
 			cursors = append(cursors, headerAt(t, t.start, &result.first))
 		case len(tail) > 0:
-			cursors = append(cursors, tailCursor(t, tail, result))
+			cursors = append(cursors, tailCursor(t, tail, l.allowance.limit, result))
 		}
 	}
 	if err := l.scan(cursors); err != nil {
@@ -98,7 +98,7 @@ func (l *link) checkIDs(tasks []*task) error {
 }
 
 // tailCursor compares the source with the last batches of a copy.
-func tailCursor(t *task, tail [][]byte, result *comparison) *cursor {
+func tailCursor(t *task, tail [][]byte, limit int64, result *comparison) *cursor {
 	first, _ := batch.ParseHeader(tail[0]) // the log has parsed it
 	c := &cursor{task: t, at: max(first.BaseOffset, t.start), until: t.local.Log().EndOffset()}
 	for _, b := range tail {
@@ -112,7 +112,7 @@ func tailCursor(t *task, tail [][]byte, result *comparison) *cursor {
 		}
 		for _, theirs := range batches {
 			for _, ours := range tail {
-				matched, err := compareBatches(ours, theirs)
+				matched, err := compareBatches(ours, theirs, limit)
 				if err != nil {
 					return err
 				}
@@ -137,8 +137,8 @@ func diverged(offset int64) error {
 }
 
 // compareBatches returns a fatal error if two batches contradict each other, and reports whether they share a record. Compaction
-// removes records from a batch, but keeps its offsets and its producer.
-func compareBatches(ours, theirs []byte) (matched bool, _ error) {
+// removes records from a batch, but keeps its offsets and its producer. Neither is decompressed to more than limit bytes.
+func compareBatches(ours, theirs []byte, limit int64) (matched bool, _ error) {
 	a, errA := batch.ParseHeader(ours)
 	b, errB := batch.ParseHeader(theirs)
 	switch {
@@ -154,10 +154,11 @@ func compareBatches(ours, theirs []byte) (matched bool, _ error) {
 		a.ProducerEpoch != b.ProducerEpoch, a.IsControl() != b.IsControl(), a.IsTransactional() != b.IsTransactional():
 		return false, diverged(max(a.BaseOffset, b.BaseOffset))
 	}
-	left, errA := batch.NewReader(ours, batch.OutputCap(len(ours)))
-	right, errB := batch.NewReader(theirs, batch.OutputCap(len(theirs)))
+	left, errA := batch.NewReader(ours, min(limit, batch.OutputCap(len(ours))))
+	right, errB := batch.NewReader(theirs, min(limit, batch.OutputCap(len(theirs))))
 	if err := cmp.Or(errA, errB); err != nil {
-		return false, err
+		return false, fmt.Errorf("failed to compare the source's batch at offset %d, which may use %d MiB under this broker's memory limit: %w",
+			b.BaseOffset, limit>>20, err)
 	}
 	for more := left.Next() && right.Next(); more; {
 		switch x, y := left.Record(), right.Record(); {

@@ -23,6 +23,7 @@ type copier struct {
 	cancel    context.CancelFunc
 	client    *client
 	throttle  *throttle
+	allowance *allowance // shared by the fetchers
 	refreshed time.Time
 	image     *metadata.Image // the image that led was derived from
 	led       []*progress
@@ -129,6 +130,7 @@ func (t *task) leader() controller.MirrorLeader {
 
 func newCopier(m *Manager, id identity) *copier {
 	c := &copier{m: m, identity: id, client: m.newClient(id), throttle: newThrottle(m.o.Sched), fetchers: map[route]*fetcher{}}
+	c.allowance = m.newAllowance()
 	c.ctx, c.cancel = context.WithCancel(m.ctx)
 	return c
 }

@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"net"
 	"os"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -405,4 +406,28 @@ func TestUnreplicatedRecordsDelayOffsetsAndPromotion(t *testing.T) {
 	p.set(nil)
 	dest.run("promote", topics(), done)
 	dest.expectOffset("g", "t", 1)
+}
+
+// The test is not parallel, because it changes the memory limit of the process.
+func TestOversizedMetadataIsReportedUntilItShrinks(t *testing.T) {
+	source := newCluster(t)
+	before := debug.SetMemoryLimit(256 << 20)
+	dest := newCluster(t)
+	debug.SetMemoryLimit(before)
+	source.createTopic("t", 1)
+	source.produce("t", "a")
+	p := newProxy(t, source.BootstrapServers())
+	dest.install(p.listener.Addr().String())
+	dest.run("create", everything(), done)
+	dest.expect("t", "0:a")
+	p.set(func(req, resp wire.Message) {
+		if r, ok := resp.(*wire.MetadataResponse); ok && req.(*wire.MetadataRequest).Topics == nil {
+			r.Topics = slices.Repeat([]wire.MetadataResponseTopic{{Name: new("other")}}, 300_000)
+		}
+	})
+	dest.expectStatus("responses need more than 32 MiB of memory: raise this broker's memory limit")
+	p.set(nil)
+	source.createTopic("u", 1)
+	source.produce("u", "b")
+	dest.expect("u", "0:b")
 }

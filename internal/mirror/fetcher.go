@@ -120,6 +120,7 @@ func (f *fetcher) step() (err error) {
 			return err
 		}
 		f.link.abandoned = f.abandoned
+		f.link.share(f.copier.allowance)
 		f.session.reset()
 		for _, t := range f.tasks {
 			t.continuous = false

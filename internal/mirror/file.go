@@ -38,8 +38,8 @@ type Source struct {
 	Addresses []string
 	// Topics and Groups are regular expressions for the names that may be copied.
 	Topics, Groups []string
-	// Connect returns a connection that is opened by its first request. For buffer, which may be nil, see peer.Options.
-	Connect func(address string, buffer func(size int) ([]byte, error)) (Conn, error)
+	// Connect returns a connection that is opened by its first request. For buffer and charge, see peer.Options.
+	Connect func(address string, buffer func(size int) ([]byte, error), charge func(elements int) error) (Conn, error)
 }
 
 // Files reads connection files from mirror.config.dir.
@@ -55,8 +55,6 @@ const (
 	connectTimeout = 5 * time.Second
 	// requestTimeout is how long a connection may be silent, unless the file sets request.timeout.ms.
 	requestTimeout = 10 * time.Second
-	// maxElements limits the memory of a decoded response, whose elements can be much larger than their encoding.
-	maxElements = 4 << 20
 )
 
 var errSessionEnded = errors.New("the connection's session has ended")
@@ -108,7 +106,7 @@ func (f Files) parse(name string, text []byte) (*Source, error) {
 	}
 	o := peer.Options{
 		ClientID: cmp.Or(props["client.id"], "brolga-mirror-"+name), SoftwareName: wire.AdminSoftwareName, Negotiate: true, Repeatable: true,
-		ConnectTimeout: connectTimeout, RequestTimeout: requestTimeout, MaxElements: maxElements,
+		ConnectTimeout: connectTimeout, RequestTimeout: requestTimeout,
 	}
 	if value, set := props["request.timeout.ms"]; set {
 		ms, err := strconv.ParseInt(strings.TrimSpace(value), 10, 32)
@@ -117,13 +115,13 @@ func (f Files) parse(name string, text []byte) (*Source, error) {
 		}
 		o.RequestTimeout = millis(ms)
 	}
-	s.Connect = func(address string, buffer func(int) ([]byte, error)) (Conn, error) {
+	s.Connect = func(address string, buffer func(int) ([]byte, error), charge func(int) error) (Conn, error) {
 		dial, err := f.dialer(props, o.ClientID)
 		if err != nil {
 			return nil, fmt.Errorf("invalid %s.properties: %w", name, err)
 		}
 		own := o
-		own.Buffer = buffer
+		own.Buffer, own.Charge = buffer, charge
 		return newSingleConn(own, address, dial), nil
 	}
 	return s, nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/replica"
+	"github.com/brolga-io/brolga/internal/web"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -39,6 +40,9 @@ type link struct {
 	abandoned func() bool
 	// giveBack returns the memory of the last response, or is nil.
 	giveBack func()
+	// held is what the last response has taken from the allowance, in bytes.
+	allowance *allowance
+	held      int
 }
 
 // connect opens a link with the current connection file. An empty id.clusterID accepts any cluster. If budgeted is set, each response
@@ -48,12 +52,12 @@ func (m *Manager) connect(id identity, address string, budgeted bool) (*link, er
 	if err != nil {
 		return nil, err
 	}
-	l := &link{m: m}
-	var buffer func(int) ([]byte, error)
+	l := &link{m: m, allowance: m.newAllowance()}
+	buffer := l.allocate
 	if budgeted {
 		buffer = l.buffer
 	}
-	if l.conn, err = source.Connect(address, buffer); err != nil {
+	if l.conn, err = source.Connect(address, buffer, l.chargeElements); err != nil {
 		return nil, err
 	}
 	m.locked(func() { m.links = append(m.links, l) })
@@ -86,13 +90,42 @@ func (l *link) identify(id identity, address string) error {
 
 func (l *link) buffer(size int) (b []byte, err error) {
 	l.release()
+	if limit := 2 * l.allowance.limit; int64(size) > limit {
+		return nil, tooLarge(limit)
+	}
 	b, l.giveBack, err = l.m.memory.take(l.m.ctx, size)
 	return b, err
 }
 
+func (l *link) allocate(size int) ([]byte, error) {
+	if err := l.charge(size); err != nil {
+		return nil, err
+	}
+	return make([]byte, size), nil
+}
+
+// charge takes n bytes from the allowance until release.
+func (l *link) charge(n int) error {
+	l.held += n
+	return l.allowance.take(n)
+}
+
+func (l *link) chargeElements(n int) error { return l.charge(n * elementBytes) }
+
+// share makes the link use another allowance.
+func (l *link) share(a *allowance) {
+	l.release()
+	l.allowance = a
+}
+
 // release invalidates the byte slices of the last response.
 func (l *link) release() {
-	if l != nil && l.giveBack != nil {
+	if l == nil {
+		return
+	}
+	l.allowance.used.Add(-int64(l.held))
+	l.held = 0
+	if l.giveBack != nil {
 		l.giveBack()
 		l.giveBack = nil
 	}
@@ -109,6 +142,9 @@ func (l *link) call(req wire.Request, version int16, resp wire.Message) error {
 	err := l.conn.RoundTrip(req, version, resp)
 	if err != nil {
 		l.close()
+	}
+	if errors.Is(err, peer.ErrSize) && l.clusterID != "" { // before that, the cause is the wrong protocol
+		return fmt.Errorf("%w; %s", err, sizeAdvice)
 	}
 	return err
 }
@@ -242,6 +278,9 @@ func (l *link) admin(operation string, arguments, result any) error {
 		return err
 	}
 	if err := resp.Err(); err != nil {
+		return err
+	}
+	if err := l.chargeElements(web.CountJSONValues(resp.Body)); err != nil {
 		return err
 	}
 	return json.Unmarshal(resp.Body, result)

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"math"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -26,16 +28,23 @@ import (
 type Config struct {
 	// MemoryBytes limits the fetch responses in memory.
 	MemoryBytes int64
+	// ResponseBytes is the limit of an allowance. It is 1 GiB if 0.
+	ResponseBytes int64
 	// Quiet is how long the source must be unchanged before a promotion.
 	DiscoveryInterval, OffsetsInterval, Quiet time.Duration
 }
 
 // ConfigOf returns the settings in a broker's configuration.
 func ConfigOf(c *config.Static) Config {
-	return Config{
+	settings := Config{
 		MemoryBytes: c.Long("mirror.fetch.memory.bytes"), DiscoveryInterval: millis(c.Long("mirror.discovery.interval.ms")),
 		OffsetsInterval: millis(c.Long("mirror.offsets.interval.ms")), Quiet: millis(c.Long("mirror.promote.quiet.ms")),
 	}
+	if target := debug.SetMemoryLimit(-1); target != math.MaxInt64 {
+		settings.MemoryBytes = min(settings.MemoryBytes, target/4)
+		settings.ResponseBytes = target / 8
+	}
+	return settings
 }
 
 func millis(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }
@@ -103,6 +112,7 @@ var errClosed = wire.Errorf(wire.NotCoordinator, "The broker is shutting down. R
 func New(o Options) *Manager {
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	o.Metrics = cmp.Or(o.Metrics, new(metrics.Mirror))
+	o.Config.ResponseBytes = cmp.Or(o.Config.ResponseBytes, defaultResponseBytes)
 	m := &Manager{
 		o: o, memory: newMemory(o.Config.MemoryBytes), operations: make(chan struct{}, maxOperations), idle: make(chan struct{}),
 		changed: make(chan struct{}), copiers: map[string]*copier{}, coordinators: map[string]*coordinator{},

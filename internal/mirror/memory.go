@@ -2,8 +2,10 @@ package mirror
 
 import (
 	"context"
+	"fmt"
 	"math/bits"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sync/semaphore"
 )
@@ -40,3 +42,33 @@ func (m *memory) take(ctx context.Context, n int) (b []byte, release func(), err
 
 // fetchBytes returns the size to ask for. It leaves room for other fetchers, and for the response's headers in the same buffer.
 func (m *memory) fetchBytes() int32 { return int32(min(m.limit/4, 16<<20) / 16 * 15) }
+
+const (
+	defaultResponseBytes = 1 << 30
+	// elementBytes estimates the memory of a decoded struct or string, and of what is derived from it.
+	elementBytes = 128
+)
+
+// allowance limits the memory of the responses that some links hold together, and of what has been kept of earlier ones. It fails
+// instead of waiting, because a source decides when a response ends.
+type allowance struct {
+	limit int64
+	used  atomic.Int64
+}
+
+func (m *Manager) newAllowance() *allowance { return &allowance{limit: m.o.Config.ResponseBytes} }
+
+// take counts n bytes, even if it fails.
+func (a *allowance) take(n int) error {
+	if a.used.Add(int64(n)) > a.limit {
+		return tooLarge(a.limit)
+	}
+	return nil
+}
+
+const sizeAdvice = "allow the mirror's principal to describe fewer topics and groups in the source"
+
+func tooLarge(limit int64) error {
+	return fmt.Errorf("the source's responses need more than %d MiB of memory: raise this broker's memory limit (GOMEMLIMIT), or %s",
+		limit>>20, sizeAdvice)
+}

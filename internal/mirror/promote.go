@@ -232,7 +232,7 @@ func (p *promotion) checkExpired(source *sourceTopic, name partitionName, offset
 // its controller keeps serving the end offsets that it had.
 func (p *promotion) outdated(s *snapshot, def *metadata.Mirror, v *view) []issue {
 	image := p.m.image.Load()
-	errs := p.source.withEach(v.addresses, func(_ int, l *link) error {
+	agrees := func(_ int, l *link) error {
 		other, err := l.metadata(nil)
 		if err != nil {
 			return err
@@ -245,11 +245,14 @@ func (p *promotion) outdated(s *snapshot, def *metadata.Mirror, v *view) []issue
 			}
 		}
 		return nil
-	})
-	if err := cmp.Or(errs...); err != nil {
-		p.source.next++
-		p.quiet = nil
-		return failedTo("confirm the end offsets", err)
+	}
+	together := max(1, int(p.m.o.Config.ResponseBytes)/(2*v.bytes+1)) // every broker sends all the metadata
+	for addresses := range slices.Chunk(v.addresses, together) {
+		if err := cmp.Or(p.source.withEach(addresses, agrees)...); err != nil {
+			p.source.next++
+			p.quiet = nil
+			return failedTo("confirm the end offsets", err)
+		}
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func TestCompareBatchesAllowsOnlyCompaction(t *testing.T) {
 		"other boundaries": {build(10, "a cde"), false, true},
 	} {
 		batch.SetLeaderEpoch(c.theirs, 99)
-		if matched, err := compareBatches(build(10, "a cd"), c.theirs); matched != c.matched || isFatal(err) != c.differs {
+		if matched, err := compareBatches(build(10, "a cd"), c.theirs, defaultResponseBytes); matched != c.matched || isFatal(err) != c.differs {
 			t.Errorf("%s: got %v, %v", name, matched, err)
 		}
 	}
@@ -68,7 +68,7 @@ func FuzzFetchedRecords(f *testing.F) {
 					t.Errorf("part %d accepts %+v after offset %d", i, h, next)
 				}
 				next = h.NextOffset()
-				_, _ = compareBatches(build(5, "ab"), raw)
+				_, _ = compareBatches(build(5, "ab"), raw, defaultResponseBytes)
 				return nil
 			})
 			if err != nil {
@@ -89,8 +89,9 @@ func (scriptedConn) Close() error                                  { return nil 
 
 func scriptedClient(connect func(address string) scriptedConn) *client {
 	m := &Manager{ctx: context.Background(), memory: newMemory(1 << 20)}
+	m.o.Config.ResponseBytes = defaultResponseBytes
 	m.o.Source = func(string) (*Source, error) {
-		return &Source{Addresses: []string{"a:1"}, Connect: func(address string, _ func(int) ([]byte, error)) (Conn, error) {
+		return &Source{Addresses: []string{"a:1"}, Connect: func(address string, _ func(int) ([]byte, error), _ func(int) error) (Conn, error) {
 			return connect(address), nil
 		}}, nil
 	}
@@ -190,7 +191,7 @@ func openFile(name, text string) error {
 		File: func(string) ([]byte, error) { return []byte(text), nil }, Env: func(string) (string, bool) { return "", false },
 	}}.Load(name)
 	if err == nil {
-		_, err = source.Connect("a:1", nil)
+		_, err = source.Connect("a:1", nil, nil)
 	}
 	return err
 }

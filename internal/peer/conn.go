@@ -101,7 +101,7 @@ func (c *Conn) exchange(nc net.Conn, h *wire.RequestHeader, resp wire.Message) e
 	if c.in.rest() > 0 {
 		return fmt.Errorf("%w: unexpected data after the response", errResponse)
 	}
-	return decodeResponse(frame, h, resp, c.o.MaxElements)
+	return decodeResponse(frame, h, resp, c.o.Charge)
 }
 
 // connect returns the open connection, or dials after the backoff.

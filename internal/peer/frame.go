@@ -47,7 +47,7 @@ func (f *frameReader) next(r io.Reader) ([]byte, error) {
 	}
 	n := int(int32(binary.BigEndian.Uint32(f.buf)))
 	if n < 4 || n > f.maxBytes {
-		return nil, fmt.Errorf("%w: size %d is out of range (maximum %d)", errResponse, n, f.maxBytes)
+		return nil, fmt.Errorf("%w: size %d is %w (maximum %d)", errResponse, n, ErrSize, f.maxBytes)
 	}
 	if f.borrow != nil && frameSizeBytes+n > len(f.buf) {
 		return f.readBorrowed(r, n)
@@ -96,9 +96,9 @@ func (f *frameReader) rest() int { return f.have - f.at }
 func (f *frameReader) reset() { f.at, f.have = 0, 0 }
 
 // decodeResponse decodes the header and body of a response.
-func decodeResponse(frame []byte, h *wire.RequestHeader, resp wire.Message, maxElements int) error {
+func decodeResponse(frame []byte, h *wire.RequestHeader, resp wire.Message, charge func(int) error) error {
 	r := wire.NewReader(frame)
-	r.LimitElements(maxElements)
+	r.ChargeElements(charge)
 	id, err := wire.DecodeResponseHeader(r, h.APIKey, h.APIVersion)
 	switch {
 	case err != nil:

@@ -23,7 +23,7 @@ func FuzzResponse(f *testing.F) {
 				t.Fatalf("response of %d bytes", len(frame))
 			}
 			h := wire.RequestHeader{APIKey: wire.APIKeyFetch, APIVersion: 17, CorrelationID: 1}
-			_ = decodeResponse(frame, &h, &wire.FetchResponse{}, 0)
+			_ = decodeResponse(frame, &h, &wire.FetchResponse{}, nil)
 		}
 	})
 }

@@ -113,5 +113,5 @@ func (x *exchange) roundTrip(req wire.Request, version int16, resp wire.Message)
 	if err != nil {
 		return err
 	}
-	return decodeResponse(frame, &h, resp, 0)
+	return decodeResponse(frame, &h, resp, nil)
 }

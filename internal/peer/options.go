@@ -15,6 +15,8 @@ var (
 	ErrNoAddress = errors.New("the node's address is unknown")
 	// ErrConnect means that a dial failed; nothing was sent.
 	ErrConnect = errors.New("failed to connect")
+	// ErrSize means that a response is larger than MaxResponseBytes, or too short to be one.
+	ErrSize = errors.New("out of range")
 	// errResponse means that a response violates the protocol.
 	errResponse = errors.New("invalid response")
 )
@@ -49,8 +51,8 @@ type Options struct {
 	MinBackoff, MaxBackoff time.Duration
 	// MaxResponseBytes limits the size of a response.
 	MaxResponseBytes int
-	// MaxElements limits the total length of the arrays in a response to a Conn, unless it is 0.
-	MaxElements int
+	// Charge, if not nil, can reject a response to a Conn while it is decoded. See wire.Reader.ChargeElements.
+	Charge func(elements int) error
 	// Buffer, if not nil, provides the memory for each response to a Conn that exceeds a few kilobytes. It may block. The Conn does
 	// not retain the memory, but the decoded response refers to it.
 	Buffer func(size int) ([]byte, error)

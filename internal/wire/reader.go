@@ -20,6 +20,7 @@ type Reader struct {
 	aliasStrings bool
 	// elements counts the elements of all arrays read so far. maxElements limits it, unless it is 0.
 	elements, maxElements int
+	charge                func(elements int) error
 }
 
 // NewReader returns a Reader of b. The []byte values it returns alias b.
@@ -40,6 +41,10 @@ func (r *Reader) AliasStrings() {
 
 // LimitElements limits the total number of array elements in the input to n. Reset removes the limit.
 func (r *Reader) LimitElements(n int) { r.maxElements = n }
+
+// ChargeElements calls charge with the length of each array of structs or strings before the array is allocated. An error ends the
+// decoding, and Err returns it. charge may be nil, and Reset removes it.
+func (r *Reader) ChargeElements(charge func(elements int) error) { r.charge = charge }
 
 // Elements returns the sum of the array lengths read so far.
 func (r *Reader) Elements() int { return r.elements }

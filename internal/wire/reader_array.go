@@ -15,7 +15,7 @@ func extend[T any](s []T, count int) []T {
 	return larger
 }
 
-// sized returns s with length n. Use it only when arrayLength has verified that the input holds all n elements.
+// sized returns s with length n. Use it only when numbersLength or arrayLength has verified that the input holds all n elements.
 func sized[T any](s []T, n int) []T {
 	if s == nil || n > cap(s) {
 		return make([]T, n)
@@ -24,7 +24,7 @@ func sized[T any](s []T, n int) []T {
 }
 
 func (r *Reader) int8s(s []int8, flexible, nullable bool) []int8 {
-	n := r.arrayLength(flexible, nullable, 1)
+	n := r.numbersLength(flexible, nullable, 1)
 	if n == nullLength {
 		return nil
 	}
@@ -36,7 +36,7 @@ func (r *Reader) int8s(s []int8, flexible, nullable bool) []int8 {
 }
 
 func (r *Reader) int16s(s []int16, flexible, nullable bool) []int16 {
-	n := r.arrayLength(flexible, nullable, 2)
+	n := r.numbersLength(flexible, nullable, 2)
 	if n == nullLength {
 		return nil
 	}
@@ -48,7 +48,7 @@ func (r *Reader) int16s(s []int16, flexible, nullable bool) []int16 {
 }
 
 func (r *Reader) int32s(s []int32, flexible, nullable bool) []int32 {
-	n := r.arrayLength(flexible, nullable, 4)
+	n := r.numbersLength(flexible, nullable, 4)
 	if n == nullLength {
 		return nil
 	}
@@ -60,7 +60,7 @@ func (r *Reader) int32s(s []int32, flexible, nullable bool) []int32 {
 }
 
 func (r *Reader) int64s(s []int64, flexible, nullable bool) []int64 {
-	n := r.arrayLength(flexible, nullable, 8)
+	n := r.numbersLength(flexible, nullable, 8)
 	if n == nullLength {
 		return nil
 	}
@@ -72,7 +72,7 @@ func (r *Reader) int64s(s []int64, flexible, nullable bool) []int64 {
 }
 
 func (r *Reader) uuids(s []UUID, flexible, nullable bool) []UUID {
-	n := r.arrayLength(flexible, nullable, 16)
+	n := r.numbersLength(flexible, nullable, 16)
 	if n == nullLength {
 		return nil
 	}

@@ -109,9 +109,21 @@ func (r *Reader) compactLength() int {
 	return int(int64(r.UVarint()) - 1)
 }
 
-// arrayLength reads the length of an array and checks it against the remaining bytes. It
-// returns nullLength for null and 0 for an error.
+// arrayLength is numbersLength for an array of structs or strings, which can need much more memory than their encoding.
 func (r *Reader) arrayLength(flexible, nullable bool, minElementBytes int) int {
+	n := r.numbersLength(flexible, nullable, minElementBytes)
+	if n > 0 && r.charge != nil {
+		if r.err = r.charge(n); r.err != nil {
+			r.off = len(r.buf)
+			return 0
+		}
+	}
+	return n
+}
+
+// numbersLength reads the length of an array and checks it against the remaining bytes. It
+// returns nullLength for null and 0 for an error.
+func (r *Reader) numbersLength(flexible, nullable bool, minElementBytes int) int {
 	var n int
 	if flexible {
 		n = r.compactLength()

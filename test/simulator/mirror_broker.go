@@ -79,7 +79,7 @@ func (p *process) mirrorSource(string) (*mirror.Source, error) {
 		return nil, errRefused
 	}
 	return &mirror.Source{Addresses: []string{"node:1", "node:2", "node:3"}, Topics: []string{".*"}, Groups: []string{".*"},
-		Connect: func(address string, _ func(int) ([]byte, error)) (mirror.Conn, error) {
+		Connect: func(address string, _ func(int) ([]byte, error), _ func(int) error) (mirror.Conn, error) {
 			id, err := strconv.Atoi(strings.TrimPrefix(address, "node:"))
 			return &sourceConn{p: p, source: source, id: int32(id)}, err
 		}}, nil
