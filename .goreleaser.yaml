@@ -48,6 +48,10 @@ archives:
       - { src: docker-compose*.yml, info: *root }
       - { src: Dockerfile.binary, dst: Dockerfile, info: *root }
       - { src: deploy/image/install.sh, info: *root }
+      - src: deploy/package/logrotate.conf
+        dst: /etc/logrotate.d/brolga
+        type: config|noreplace
+        file_info: { mode: 0o644 }
       - { src: deploy/package/*.service, info: *root }
       - { src: deploy/package/*.properties, info: *root }
       - { src: deploy/package/console.env, info: *root }
@@ -75,6 +79,7 @@ nfpms:
       postinstall: deploy/package/postinstall.sh
       preremove: deploy/package/preremove.sh
       postremove: deploy/package/postremove.sh
+    recommends: [logrotate]
     deb:
       predepends: [passwd]
     overrides:

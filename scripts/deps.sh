@@ -223,6 +223,7 @@ install_compose() {
 install_release() {
   "$root/scripts/goreleaser.sh" install
   program debootstrap debootstrap
+  program logrotate logrotate
   program qemu-aarch64 --no-install-recommends qemu-user # the recommended package registers binfmt handlers
   install_python
   install_console

@@ -237,7 +237,7 @@ func (s *Logins) fail(c *server.Conn, err error, rejected *auth.LoginError) {
 		s.Metrics.AuthenticationFailures.Inc()
 	}
 	if s.Log != nil {
-		details := []any{"listener", c.Listener(), "from", from}
+		details := []any{"listener", c.Listener(), "from", from, slog.Group(logging.AuditKey, "verdict", "Refused", "host", hostText(from))}
 		if rejected != nil && rejected.Reason != nil {
 			details = append(details, "err", rejected.Reason)
 		}

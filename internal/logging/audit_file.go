@@ -59,7 +59,7 @@ func OpenAuditFile(path string, node int32, log *slog.Logger) (*AuditFile, error
 	}}
 	lines := newRepeatHandler(slog.NewJSONHandler(f, options))
 	changes := slog.NewJSONHandler(changeWriter{f}, options)
-	lines.lines.field = "repeated"
+	lines.lines.field, lines.lines.summary = "repeated", "suppressed"
 	f.repeats, f.events = lines.lines, slog.New(auditHandler{lines, changes}).With("node", node)
 	f.done.Go(f.run)
 	return f, nil

@@ -20,7 +20,7 @@ const (
 
 // repeatHandler keeps a repeated line from flooding the log. After the first few occurrences it only counts the line,
 // and logs the count once a minute. Lines are equal only if they differ in nothing but their time, so no information is
-// lost. DEBUG and TRACE lines are always written.
+// lost, except for rejections beyond denialsShown. DEBUG and TRACE lines are always written.
 type repeatHandler struct {
 	slog.Handler
 	lines *repeats
@@ -33,23 +33,29 @@ type repeats struct {
 	// field is the attribute for the repeat count in machine-readable logs. If it is empty, the count is part of the
 	// message.
 	field string
+	// summary is the message that stands for the suppressed rejections of an origin.
+	summary string
 
-	mu    sync.Mutex
-	began time.Time
-	seen  map[uint64]*repeated
-	armed bool // true if a timer is set to end the window
+	mu      sync.Mutex
+	began   time.Time
+	seen    map[uint64]*repeated
+	denials map[origin]int // the rejections that were not repeats
+	armed   bool           // true if a timer is set to end the window
 }
 
 // repeated tracks the occurrences of one line.
 type repeated struct {
 	shown   int
 	counted int
+	from    origin // zero unless the line is a rejection
 	handler slog.Handler
 	last    slog.Record // last counted record
 }
 
 func newRepeatHandler(next slog.Handler) *repeatHandler {
-	return &repeatHandler{Handler: next, lines: &repeats{seed: maphash.MakeSeed(), seen: map[uint64]*repeated{}}}
+	return &repeatHandler{Handler: next, lines: &repeats{
+		seed: maphash.MakeSeed(), seen: map[uint64]*repeated{}, denials: map[origin]int{}, summary: "A denial or failed login that is not shown",
+	}}
 }
 
 // WithGroup implements slog.Handler.
@@ -98,31 +104,39 @@ func (l *repeats) shouldWrite(h *repeatHandler, r slog.Record) bool {
 		sum = l.add(sum, a.Key, a.Value.Resolve().String())
 		return true
 	})
+	from := deniedOrigin(r)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.armed && r.Time.Sub(l.began) >= repeatsWindow {
 		clear(l.seen) // no counts are pending, or a timer would be armed
+		clear(l.denials)
 		l.began = r.Time
 	}
 	line := l.seen[sum]
 	switch {
+	case from != origin{} && (line == nil || line.shown < repeatsShown) && l.suppressLocked(h, from, r):
+		return false
 	case line == nil && len(l.seen) >= maxRepeats:
 		return true
 	case line == nil:
-		line = new(repeated)
+		line = &repeated{from: from}
 		l.seen[sum] = line
 	}
 	if line.shown < repeatsShown {
 		line.shown++
 		return true
 	}
+	l.countLocked(h, line, r)
+	return false
+}
+
+func (l *repeats) countLocked(h *repeatHandler, line *repeated, r slog.Record) {
 	line.counted++
 	line.handler, line.last = h.Handler, r
 	if !l.armed {
 		l.armed = true
 		time.AfterFunc(min(repeatsWindow, repeatsWindow-r.Time.Sub(l.began)), l.end)
 	}
-	return false
 }
 
 // end ends the window and logs the repeat counts. Lines that were suppressed remain suppressed in the next window.
@@ -130,6 +144,7 @@ func (l *repeats) end() {
 	l.mu.Lock()
 	now := time.Now()
 	var pending []repeated
+	clear(l.denials)
 	for sum, line := range l.seen {
 		if line.counted == 0 {
 			delete(l.seen, sum)
@@ -137,6 +152,9 @@ func (l *repeats) end() {
 		}
 		pending = append(pending, *line)
 		line.counted = 0
+		if line.from != (origin{}) {
+			l.denials[line.from]++ // its count is a line of the next window
+		}
 	}
 	l.began = now
 	if l.armed = len(pending) > 0; l.armed {

@@ -83,3 +83,41 @@ func TestAuditFile(t *testing.T) {
 		t.Errorf("a directory that is not there: %v", err)
 	}
 }
+
+// TestUserWithoutACLsCannotFillTheAuditFile sends different requests to every API, and then makes a change as another user.
+func TestUserWithoutACLsCannotFillTheAuditFile(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "audit.json")
+	n := start(t, t.TempDir(), withLogins(standardAuthorizer, "super.users=User:alice", "audit.log.file="+path)...)
+	bob := n.raw()
+	bob.authenticate("bob", "pw")
+	for i := range 500 {
+		bob.roundTrip(createRequest(small(fmt.Sprint(i, strings.Repeat("\x01", 20_000)))), 7, &wire.CreateTopicsResponse{})
+	}
+	// An empty request needs no permission in many APIs, and must not count as a change.
+	for _, key := range []int16{
+		wire.APIKeyCreateTopics, wire.APIKeyDeleteTopics, wire.APIKeyCreatePartitions, wire.APIKeyDeleteRecords, wire.APIKeyDeleteGroups,
+		wire.APIKeyOffsetCommit, wire.APIKeyOffsetDelete, wire.APIKeyCreateAcls, wire.APIKeyDeleteAcls, wire.APIKeyAlterConfigs,
+		wire.APIKeyIncrementalAlterConfigs, wire.APIKeyAlterClientQuotas, wire.APIKeyAlterUserScramCredentials, wire.APIKeyElectLeaders,
+		wire.APIKeyAlterPartitionReassignments, wire.APIKeyAlterReplicaLogDirs, wire.APIKeyUpdateFeatures, wire.APIKeyWriteTxnMarkers,
+	} {
+		api, _ := wire.LookupAPI(key)
+		bob.roundTrip(wire.NewRequest(key), api.MinVersion, wire.NewResponse(key))
+	}
+	alice := n.raw()
+	alice.authenticate("alice", "pw")
+	alice.roundTrip(createRequest(small("t")), 7, &wire.CreateTopicsResponse{})
+	n.stop()
+	events := auditEvents(t, path)
+	if !slices.Contains(events, "change User:alice SASL_PLAINTEXT t") {
+		t.Error("the change is missing")
+	}
+	events = slices.DeleteFunc(events, func(e string) bool { return !strings.Contains(e, "User:bob") })
+	const want = 1 + 100 + 1 // the login, the first rejections and the count
+	if last := events[len(events)-1]; len(events) != want || !strings.HasPrefix(last, "suppressed User:bob 9") {
+		t.Errorf("%d events, want %d; the last is %.100q", len(events), want, last)
+	}
+	if info, err := os.Stat(path); err != nil || info.Size() > 1<<20 {
+		t.Errorf("the file has %d bytes", info.Size())
+	}
+}

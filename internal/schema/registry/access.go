@@ -248,7 +248,7 @@ func (s *Server) verify(a attempt) (*login, error) {
 		s.logins.forget(a.digest)
 		logging.AuditRejectedLogin(s.o.Audit, auditClient(User{}, a.from), a.scheme, a.name)
 		s.o.Log.Info("Failed authentication at the schema registry", "scheme", a.scheme, "user", limit.Truncate(a.name, 100),
-			"host", a.from.String())
+			"host", a.from.String(), slog.Group(logging.AuditKey, "verdict", "Refused"))
 		return nil, accessError(err)
 	}
 	defer a.end(err == nil, err)

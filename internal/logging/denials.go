@@ -1,0 +1,64 @@
+package logging
+
+import "log/slog"
+
+const (
+	// denialsShown is the number of rejections that are written for one origin within repeatsWindow. The others are counted.
+	denialsShown = 100
+	// maxHosts limits the origins that are tracked before further hosts share one. Principals are always tracked, so that
+	// clients that cannot log in do not hide them.
+	maxHosts = 200
+)
+
+// origin is a principal, or the host of a client that has none.
+type origin struct{ field, name string }
+
+// deniedOrigin returns the origin of a record about a denied request, a failed change or a refused login, and otherwise zero.
+func deniedOrigin(r slog.Record) origin {
+	var principal, host string
+	var denied bool
+	var visit func(a slog.Attr) bool
+	visit = func(a slog.Attr) bool {
+		switch a.Key {
+		case "principal":
+			principal = a.Value.String()
+		case "host":
+			host = a.Value.String()
+		case "verdict", "outcome":
+			word := a.Value.String()
+			denied = word == string(Denied) || word == string(Failed) || word == "Refused"
+		case AuditKey:
+			for _, field := range a.Value.Group() {
+				visit(field)
+			}
+		}
+		return true
+	}
+	r.Attrs(visit)
+	switch {
+	case !denied:
+		return origin{}
+	case principal == "" || principal == "User:ANONYMOUS":
+		return origin{"host", host}
+	}
+	return origin{"principal", Clip(principal)}
+}
+
+// suppressLocked counts a rejection as a repeat of its origin's summary if the origin has had its share of lines, and reports whether
+// it has. Any client can cause rejections that all differ, so combining equal lines is not enough.
+func (l *repeats) suppressLocked(h *repeatHandler, from origin, r slog.Record) bool {
+	if from.field == "host" && l.denials[from] == 0 && len(l.denials) >= maxHosts {
+		from.name = "*"
+	}
+	if l.denials[from]++; l.denials[from] <= denialsShown {
+		return false
+	}
+	summary := slog.NewRecord(r.Time, r.Level, l.summary, 0)
+	summary.AddAttrs(slog.String(from.field, from.name))
+	sum := l.add(0, from.field, from.name)
+	if l.seen[sum] == nil {
+		l.seen[sum] = new(repeated)
+	}
+	l.countLocked(h, l.seen[sum], summary)
+	return true
+}
