@@ -260,8 +260,8 @@ mutants:
 	$(GO) run ./test/mutation $(MUTANTS)
 
 ## amplification: search every API and route for small inputs that use much memory; SEED=n selects other inputs
-amplification:
-	BROLGA_TEST_FULL=1 BROLGA_AMPLIFICATION_SEED=$(SEED) $(GO) test -tags integration -count 1 -timeout 90m ./test/amplification
+amplification: build
+	BROLGA_TEST_FULL=1 BROLGA_AMPLIFICATION_SEED=$(SEED) $(GO) test -tags integration -count 1 -timeout 120m ./test/amplification
 
 ## mutants-keys: ignore each configuration key in turn and check that its tests fail; KEYS="key..." selects some
 mutants-keys:

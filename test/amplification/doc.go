@@ -9,8 +9,12 @@
 // transactional IDs. If a request stores anything, an administrator then calls every API and route that displays data, and the node
 // is killed and must start again.
 //
+// The concurrent tests let one user load such a node with many connections, while another must be served: the worst request of each
+// API, responses that are not read, requests that never end, idle connections and growing sessions. They run again without the
+// accounts of clients, which leaves only the heap backstop, and in a container with a real memory limit.
+//
 //	go test -tags integration ./test/amplification                      # a sample
-//	BROLGA_TEST_FULL=1 go test -tags integration ./test/amplification   # every combination
+//	BROLGA_TEST_FULL=1 go test -tags integration ./test/amplification   # every combination; needs make build and Docker
 //
 // BROLGA_AMPLIFICATION_SEED selects other sizes, characters and regular expressions.
 package amplification

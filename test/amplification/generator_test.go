@@ -3,6 +3,7 @@
 package amplification
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -29,6 +30,8 @@ type generator struct {
 	index int
 	// distinct says whether the elements of the inflated list differ.
 	distinct bool
+	// length is that of the inflated list, or 0 for a few thousand.
+	length int
 }
 
 func newGenerator(s shape, known map[string]any) *generator {
@@ -58,7 +61,7 @@ func (g *generator) each(site string, element func()) {
 		element()
 		return
 	}
-	for g.index = range pick(g, 2000, 4000) {
+	for g.index = range cmp.Or(g.length, pick(g, 2000, 4000)) {
 		element()
 	}
 	g.index = 0

@@ -174,7 +174,7 @@ func kafkaTargets(n *node) (all []target) {
 	for _, key := range slices.Sorted(maps.Keys(newest)) {
 		api, _ := wire.LookupAPI(key)
 		all = append(all, target{
-			name: api.Name, displays: displays.MatchString(api.Name),
+			name: api.Name, key: key, displays: displays.MatchString(api.Name),
 			variants: slices.Compact([]int{int(newest[key]), int(api.MinVersion)}), // old versions have names instead of IDs
 			prepare:  func(n *node, _ string) { n.acquire(key) },
 			build: func(g *generator) input {

@@ -34,12 +34,12 @@ const (
 	patience = 5 * time.Second
 )
 
-// TestMain runs a node if the first argument is "server". It reports its memory on descriptor 3 for each line of its input.
+// TestMain runs a node if the first argument is "server". It reports its memory on its output for each line of its input.
 func TestMain(m *testing.M) {
 	if len(os.Args) < 2 || os.Args[1] != "server" {
 		os.Exit(m.Run())
 	}
-	reports := os.NewFile(3, "reports")
+	reports := os.Stdout
 	go func() {
 		for in := bufio.NewScanner(os.Stdin); in.Scan(); {
 			if in.Text() == "collect" {
@@ -78,6 +78,10 @@ type node struct {
 	baseline int
 	// doing describes the current input, for failures.
 	doing string
+	// overrides are further settings, which take precedence.
+	overrides []string
+	// image, if set, runs the node in a container, which limits its memory instead of ulimit.
+	image string
 }
 
 func newNode(t *testing.T, dir string) *node {
@@ -87,9 +91,26 @@ func newNode(t *testing.T, dir string) *node {
 	return n
 }
 
+// launcher returns the command that runs this program with 1 GiB of memory.
+func (n *node) launcher() []string {
+	program := must(os.Executable())
+	if n.image == "" {
+		return []string{"sh", "-c", `ulimit -d 1048576; exec "$@"`, "sh", program}
+	}
+	return []string{
+		"docker", "run", "--rm", "--interactive", "--name", n.containerName(), "--memory", "1g", "--memory-swap", "1g", "--network", "host",
+		"--no-healthcheck", "--user", fmt.Sprint(os.Getuid()), "--volume", program + ":/node:ro", "--volume", n.dir + ":" + n.dir,
+		n.image, "/node",
+	}
+}
+
+func (n *node) containerName() string {
+	return "brolga-amplification-" + strings.ReplaceAll(n.kafka, ":", "-")
+}
+
 func (n *node) start() {
-	args := []string{"-c", `ulimit -d 1048576; exec "$@"`, "sh", must(os.Executable()), "server"}
-	for _, setting := range []string{
+	args := append(n.launcher(), "server")
+	for _, setting := range append([]string{
 		"log.dirs=" + n.dir, "listeners=SASL_PLAINTEXT://" + n.kafka, "inter.broker.listener.name=SASL_PLAINTEXT",
 		"console.listener=http://" + n.console, "schema.registry.listener=http://" + n.registry, "metrics.listener=none",
 		"sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol=PLAIN", "super.users=User:admin",
@@ -98,17 +119,17 @@ func (n *node) start() {
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "group.initial.rebalance.delay.ms=0",
 		"offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1", "share.coordinator.state.topic.num.partitions=1",
 		"group.streams.initial.rebalance.delay.ms=0", "telemetry.enable=true",
-	} {
+	}, n.overrides...) {
 		args = append(args, "--override", setting)
 	}
 	reports, sink, err := os.Pipe()
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	n.process = exec.Command("sh", args...)
+	n.process = exec.Command(args[0], args[1:]...)
 	n.process.Env = append(os.Environ(), "GOGC=100", "GOMEMLIMIT=")
 	n.process.Stderr = &n.stderr
-	n.process.ExtraFiles = []*os.File{sink}
+	n.process.Stdout = sink
 	n.commands = must(n.process.StdinPipe())
 	n.reports = reports
 	n.sessions = map[string]string{}
@@ -132,6 +153,9 @@ func (n *node) until(what string, done func() bool) {
 
 func (n *node) kill() {
 	if n.process != nil {
+		if n.image != "" {
+			exec.Command("docker", "rm", "--force", "--volumes", n.containerName()).Run()
+		}
 		n.process.Process.Kill()
 		n.process.Wait()
 		n.reports.Close()
@@ -141,10 +165,16 @@ func (n *node) kill() {
 
 func (n *node) report() (allocated, heap int) {
 	if _, err := fmt.Fscanln(n.reports, &allocated, &heap); err != nil {
+		process := n.process
 		n.kill()
-		n.t.Fatalf("%s: the node has ended: %.3000s", n.doing, n.stderr.String())
+		n.t.Fatalf("%s: the node has ended (%v): %.3000s", n.doing, process.ProcessState, crash(n.stderr.String()))
 	}
 	return allocated, heap
+}
+
+// crash returns the part of a node's log that explains its end.
+func crash(log string) string {
+	return log[max(0, strings.Index(log, "fatal error:"), strings.Index(log, "panic:")):]
 }
 
 // allocated returns the bytes that the node has allocated since it started.
@@ -188,20 +218,38 @@ func (n *node) ask(user string, req wire.Request, version int16, resp wire.Messa
 	}
 	defer conn.Close()
 	conn.SetDeadline(time.Now().Add(patience))
-	return exchange(conn, &wire.SaslHandshakeRequest{Mechanism: "PLAIN"}, 1, nil) &&
-		exchange(conn, &wire.SaslAuthenticateRequest{AuthBytes: []byte("\x00" + user + "\x00pw")}, 1, nil) &&
-		exchange(conn, req, version, resp)
+	return authenticate(conn, user) && exchange(conn, req, version, resp)
 }
 
-func exchange(conn net.Conn, req wire.Request, version int16, resp wire.Message) bool {
+func authenticate(conn net.Conn, user string) bool {
+	return exchange(conn, &wire.SaslHandshakeRequest{Mechanism: "PLAIN"}, 1, nil) &&
+		exchange(conn, &wire.SaslAuthenticateRequest{AuthBytes: []byte("\x00" + user + "\x00pw")}, 1, nil)
+}
+
+func headerOf(req wire.Request, version int16) wire.RequestHeader {
 	header := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: version}
 	if reflect.ValueOf(req).Elem().FieldByName("GroupId").IsValid() { // coordinators store the client ID
 		header.ClientID = new(strings.Repeat("c", 10_000))
 	}
-	frame := req.Append(header.Append(make([]byte, 4)), version)
+	return header
+}
+
+func frameOf(req wire.Request, version int16) []byte { return encode(headerOf(req, version), req) }
+
+func encode(header wire.RequestHeader, req wire.Request) []byte {
+	frame := req.Append(header.Append(make([]byte, 4)), header.APIVersion)
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
+	return frame
+}
+
+func exchange(conn net.Conn, req wire.Request, version int16, resp wire.Message) bool {
+	return roundTrip(conn, headerOf(req, version), req, resp)
+}
+
+func roundTrip(conn net.Conn, header wire.RequestHeader, req wire.Request, resp wire.Message) bool {
+	version := header.APIVersion
 	var size uint32
-	if _, err := conn.Write(frame); err != nil || binary.Read(conn, binary.BigEndian, &size) != nil {
+	if _, err := conn.Write(encode(header, req)); err != nil || binary.Read(conn, binary.BigEndian, &size) != nil {
 		return false
 	}
 	body := make([]byte, size)
@@ -275,6 +323,11 @@ func (n *node) provision() {
 	if n.http("tenant", "POST", root+"/subjects/own-key/versions", []byte(`{"schema":"\"int\""}`)) != http.StatusOK {
 		n.t.Fatal("failed to register a schema")
 	}
+	n.stop()
+}
+
+// stop shuts the node down cleanly.
+func (n *node) stop() {
 	n.process.Process.Signal(syscall.SIGTERM)
 	n.process.Wait()
 	n.kill()

@@ -37,7 +37,8 @@ const partitionBytes = 64 << 10
 // target is an API or a route.
 type target struct {
 	name     string
-	displays bool // it only reads
+	key      int16 // of a Kafka API
+	displays bool  // it only reads
 	variants []int
 	// parsesSchemas is set if the variants are the schema languages.
 	parsesSchemas bool

@@ -226,7 +226,8 @@ func (s *S3) listOnce(ctx context.Context, prefix string, options minio.ListObje
 			return o.Err, s.wrap(ctx, "list", prefix, o.Err)
 		}
 		if len(o.Key) > maxKeyBytes {
-			return nil, s.wrap(ctx, "list", prefix, fmt.Errorf("the store lists a key of more than %d bytes; check its address", maxKeyBytes))
+			err := fmt.Errorf("the store lists a key of more than %d bytes; check its address", maxKeyBytes)
+			return nil, s.wrap(ctx, "list", prefix, err)
 		}
 		timer.Stop()
 		if name, ok := strings.CutPrefix(o.Key, s.prefix); ok && name != "" {
