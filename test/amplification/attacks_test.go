@@ -17,7 +17,7 @@ var scenarios = map[string]scenario{
 	"unread_Produce":    func(n *node) attack { return unread(stranger, 1, emptyPartitions(n, 240_000), 9) },
 	"pipelined_Produce": func(n *node) attack { return unread(stranger, 100, emptyPartitions(n, 20_000), 9) },
 	"pipelined_records": func(n *node) attack {
-		req := n.produceRequest(500_000).(*wire.ProduceRequest)
+		req := n.produceRequest(500_000)
 		req.Acks = -1
 		return unread("tenant", 20, req, 9)
 	},

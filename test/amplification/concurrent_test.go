@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// stranger has no ACLs. neighbor has the tenant's, and must be served whatever those two do.
+	// stranger has no ACLs. neighbor has a topic and a group of its name, and must be served whatever the others do.
 	stranger, neighbor = "stranger", "neighbor"
 	// withoutAccounts leaves only the heap backstop to protect the node.
 	withoutAccounts = "queued.max.request.bytes=1099511627776"
@@ -89,11 +89,14 @@ func newTemplate(t *testing.T) *node {
 	var acls wire.CreateAclsRequest
 	for _, resource := range []int8{topic, group} {
 		acls.Creations = append(acls.Creations, wire.CreateAclsRequestAclCreation{
-			ResourceType: resource, ResourceName: own, ResourcePatternType: prefixed,
+			ResourceType: resource, ResourceName: neighbor, ResourcePatternType: prefixed,
 			Principal: "User:" + neighbor, Host: "*", Operation: all, PermissionType: allow,
 		})
 	}
 	n.ask("admin", &acls, 1, nil)
+	create := n.plain(wire.APIKeyCreateTopics).(*wire.CreateTopicsRequest)
+	create.Topics[0].Name = neighbor
+	n.ask("admin", create, 7, nil)
 	n.provision()
 	return n
 }
@@ -177,8 +180,9 @@ func (n *node) serveNeighbor(large bool) error {
 	}
 	defer conn.Close()
 	produce := func(bytes int) bool {
-		var resp wire.ProduceResponse
-		return exchange(conn, n.produceRequest(bytes), 9, &resp) && resp.Responses[0].PartitionResponses[0].ErrorCode == wire.None
+		req, resp := n.produceRequest(bytes), new(wire.ProduceResponse)
+		req.TopicData[0].Name = neighbor
+		return exchange(conn, req, 9, resp) && resp.Responses[0].PartitionResponses[0].ErrorCode == wire.None
 	}
 	for _, step := range []struct {
 		name string
@@ -186,12 +190,13 @@ func (n *node) serveNeighbor(large bool) error {
 	}{
 		{"login", func() bool { return authenticate(conn, neighbor) }},
 		{"Metadata", func() bool {
-			var resp wire.MetadataResponse
-			return exchange(conn, n.plain(wire.APIKeyMetadata), 9, &resp) && resp.Topics[0].ErrorCode == wire.None
+			req, resp := &wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{{Name: new(neighbor)}}}, new(wire.MetadataResponse)
+			return exchange(conn, req, 9, resp) && resp.Topics[0].ErrorCode == wire.None
 		}},
 		{"OffsetCommit", func() bool {
 			req, resp := n.plain(wire.APIKeyOffsetCommit).(*wire.OffsetCommitRequest), new(wire.OffsetCommitResponse)
-			req.GroupId, req.GenerationIdOrMemberEpoch = own+"-neighbor", -1
+			req.GroupId, req.GenerationIdOrMemberEpoch = neighbor, -1
+			req.Topics[0].Name = neighbor
 			header := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: 2} // without the long client ID, the request is small
 			return roundTrip(conn, header, req, resp) && resp.Topics[0].Partitions[0].ErrorCode == wire.None
 		}},
@@ -208,8 +213,8 @@ func (n *node) serveNeighbor(large bool) error {
 }
 
 // produceRequest returns a request with one record of about the given size.
-func (n *node) produceRequest(bytes int) wire.Request {
+func (n *node) produceRequest(bytes int) *wire.ProduceRequest {
 	g := newGenerator(shape{}, maps.Clone(n.known))
 	g.known["Headers.Key"] = strings.Repeat("k", bytes)
-	return g.request(wire.APIKeyProduce)
+	return g.request(wire.APIKeyProduce).(*wire.ProduceRequest)
 }

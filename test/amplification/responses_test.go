@@ -42,7 +42,8 @@ func TestEndlessResponsesAreRejected(t *testing.T) {
 			return err
 		}},
 		{"the object store", "<ListBucketResult>", "<Contents><Key>k</Key></Contents>", func(ctx context.Context, address string) error {
-			store, err := objstore.NewS3(objstore.S3Options{Bucket: "bucket", Endpoint: address, Region: "r", AccessKeyID: "a", SecretAccessKey: "s"})
+			o := objstore.S3Options{Bucket: "bucket", Endpoint: address, Region: "r", AccessKeyID: "a", SecretAccessKey: "s"}
+			store, err := objstore.NewS3(o)
 			if err != nil {
 				return err
 			}
