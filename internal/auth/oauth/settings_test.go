@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 func withDefaults(values map[string]string) Settings {
@@ -82,7 +83,7 @@ func TestConfiguredValuesReachOptions(t *testing.T) {
 		}
 	}
 	const ms = time.Millisecond
-	transport := tokens.Client.http.Transport.(*http.Transport)
+	transport := tokens.Client.http.Transport.(web.LimitedTransport).Next.(*http.Transport)
 	equal("connect timeout", transport.TLSHandshakeTimeout, 5*ms)
 	equal("read timeout", transport.ResponseHeaderTimeout, 6*ms)
 	equal("total timeout", tokens.Client.http.Timeout, 11*ms)
