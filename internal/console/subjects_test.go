@@ -194,7 +194,7 @@ func TestRegistryURLCannotReadOtherServices(t *testing.T) {
 	w := newTestEnv(t)
 	for url, want := range map[string]string{
 		other.URL + "/redirect": "redirect", other.URL + "/error": "HTTP status 500", other.URL + "/object": "not a list of subjects",
-		other.URL + "/huge": "larger than 16 MiB", other.URL: "not JSON", "http://169.254.169.254": "link-local",
+		other.URL + "/huge": "exceeds the limit of 16777216 bytes", other.URL: "not JSON", "http://169.254.169.254": "link-local",
 		"file:///etc/passwd": "in the form", other.URL + "/admin?x=": "in the form",
 	} {
 		in := view.NewCluster{Name: "x", BootstrapServers: w.fake.ListenAddrs(), SchemaRegistry: &view.NewSchemaRegistry{URL: url}}
