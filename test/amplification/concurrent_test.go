@@ -24,7 +24,7 @@ const (
 	// stranger has no ACLs. neighbor has a topic and a group of its name, and must be served whatever the others do.
 	stranger, neighbor = "stranger", "neighbor"
 	// withoutAccounts leaves only the heap backstop to protect the node.
-	withoutAccounts = "queued.max.request.bytes=1099511627776"
+	withoutAccounts = "client.memory.max.bytes=0"
 )
 
 // attack is what one user does with many connections at once.
