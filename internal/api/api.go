@@ -33,7 +33,7 @@ import (
 type Options struct {
 	// Accounts is charged for forwarded requests. It should be the server's, and nil means no limit.
 	Accounts *memory.Accounts
-	// MaxReservation is the most memory, in bytes, that decoding and handling one request may take. A value below
+	// MaxReservation is roughly the most memory, in bytes, that one request should take. A value below
 	// DefaultMaxReservation lowers the limits on the size of requests in proportion.
 	MaxReservation int64
 

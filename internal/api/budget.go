@@ -29,10 +29,12 @@ const (
 	// elementCost and byteCost estimate the memory of a request, its handler and its response.
 	elementCost = 512
 	byteCost    = 4
+	// fetchElementCost is higher, because a fetch keeps the state of each partition until its response has been sent.
+	fetchElementCost = 1024
 	// smallRequestBytes is the size up to which a request needs no reservation.
 	smallRequestBytes = 4 << 10
 	// largeReservation is the reservation above which the state of a fetch is not reused.
-	largeReservation = 8 << 20
+	largeReservation = 16 << 20
 	// DefaultMaxReservation is the default of Options.MaxReservation, and the least with which all the limits above apply in full.
 	DefaultMaxReservation = 128 << 20
 

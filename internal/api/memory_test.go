@@ -65,7 +65,7 @@ func TestOnlyLargeRequestsWaitForMemory(t *testing.T) {
 		{"Produce of many partitions", wideProduce("small", 1000, records("a")), 9, 100 << 10, true},
 		{"Produce of more partitions than a run keeps", wideProduce("small", 10_000, records("a")), 9, 1 << 20, true},
 		{"small Fetch", wideFetch("small", 10), 12, 0, false},
-		{"Fetch that fits, though its worst case does not", wideFetch("small", 1000), 12, 2 << 20, false},
+		{"Fetch that fits, though its worst case does not", wideFetch("small", 1000), 12, 3 << 20, false},
 		{"large Fetch", wideFetch("small", 1000), 12, 100 << 10, true},
 		{"Metadata of a small topic", metadata("small"), 9, 0, false},
 		{"Metadata of a large topic", metadata("wide"), 9, 0, true},
@@ -154,7 +154,7 @@ func TestLongPollsEndSoonWhileMemoryIsScarce(t *testing.T) {
 func TestFetchSessionsAreCharged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
-		b.clientMemory.Store(5 << 20)
+		b.clientMemory.Store(12 << 20)
 		c, req := b.client(), wideFetch("unknown", 2000)
 		req.SessionEpoch = 0
 		open := func() bool {

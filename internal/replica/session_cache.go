@@ -18,8 +18,8 @@ const sessionEvictionMs = 120_000
 // Additional consumers fetch without a session.
 const maxCachedPartitions = 250_000
 
-// sessionPartBytes is the memory of one partition in a session.
-const sessionPartBytes = 400
+// sessionPartBytes is the memory of one partition in a session, including its entry in a response.
+const sessionPartBytes = 1024
 
 // cacheable reports whether the topics of a request may be stored in a session. Names longer than any valid topic name
 // are not cached.

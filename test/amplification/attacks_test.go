@@ -56,8 +56,13 @@ var scenarios = map[string]scenario{
 	"unfinished_large": func(*node) attack { return unfinished(100, 100_000_000, 20_000_000) },
 	"unfinished_small": func(*node) attack { return unfinished(2000, 1_000_000, 990_000) },
 	"idle_connections": func(n *node) attack {
-		req := emptyPartitions(n, 2000) // a connection may keep the buffers of its last request
-		return attack{user: stranger, connections: 10_000, run: func(conn net.Conn, _ int) { exchange(conn, req, 9, nil) }}
+		req := emptyPartitions(n, 2000)  // a connection may keep the buffers of its last request
+		turns := make(chan struct{}, 20) // all at once would be an attack on the CPU, which only quotas divide
+		return attack{user: stranger, connections: 10_000, completes: true, run: func(conn net.Conn, _ int) {
+			turns <- struct{}{}
+			defer func() { <-turns }()
+			exchange(conn, req, 9, nil)
+		}}
 	},
 	"share_sessions": func(n *node) attack {
 		partitions := make([]wire.ShareFetchRequestFetchPartition, 100_000)
