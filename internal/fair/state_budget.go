@@ -1,0 +1,189 @@
+package fair
+
+import (
+	"math"
+	"net/netip"
+	"runtime/debug"
+	"sync"
+	"sync/atomic"
+)
+
+// StateOwner is who stored state counts against.
+type StateOwner struct {
+	prefix, name string
+	host         netip.Addr
+}
+
+// ByUser returns the owner of an authenticated user's state.
+func ByUser(name string) StateOwner { return StateOwner{prefix: "User:", name: name} }
+
+// ByHost returns the owner of the state of the anonymous clients on a host.
+func ByHost(host netip.Addr) StateOwner { return StateOwner{host: host} }
+
+// ByTopic returns the owner of a topic's producer state.
+func ByTopic(name string) StateOwner { return StateOwner{prefix: "topic ", name: name} }
+
+// ByKind returns the owner of a kind of state whose creator is not known, such as "partitions".
+func ByKind(description string) StateOwner { return StateOwner{name: description} }
+
+// String describes the owner as in Usage.Largest.
+func (o StateOwner) String() string {
+	if o.host.IsValid() {
+		return "host " + o.host.String()
+	}
+	return o.prefix + o.name
+}
+
+// Growth is the way in which a request adds to stored state.
+type Growth int
+
+// Kinds of growth, from the first to be rejected to the last.
+const (
+	Create Growth = iota // a new group, transactional ID, producer, schema or partition
+	Extend               // a new part of one that exists, such as a member of a group
+	Update               // a larger value of a part that exists
+)
+
+const (
+	// ownPerFree is how many bytes an owner may hold for each byte that it leaves free. A single owner stops at seven eighths of
+	// the capacity, and a larger owner always stops before a smaller one.
+	ownPerFree = 7
+	// overdraftDivisor is the ratio of the capacity to the overdraft.
+	overdraftDivisor = 8
+)
+
+// StateBudget limits the memory of the state that a node keeps indefinitely, and divides it among owners. It never evicts anything.
+//
+// State that is loaded or replicated is added without being admitted, and can leave nothing free. So that this does not stop
+// everybody, small owners and existing state can grow into an overdraft, which releases pay back. Admitted state therefore stays
+// below nine eighths of the capacity, regardless of the number of owners.
+//
+// Sizes are in bytes. A StateBudget is safe for concurrent use. A nil StateBudget has no limit, and counts nothing.
+type StateBudget struct {
+	capacity int64
+	used     atomic.Int64 // written under mu
+
+	mu         sync.Mutex
+	owners     map[StateOwner]holding
+	overdrawn  int64
+	rejections int64
+}
+
+type holding struct{ bytes, overdrawn int64 }
+
+// NewStateBudget returns a budget, which is nil if the capacity is 0.
+func NewStateBudget(capacity int64) *StateBudget {
+	if capacity == 0 {
+		return nil
+	}
+	return &StateBudget{capacity: capacity, owners: map[StateOwner]holding{}}
+}
+
+// DefaultStateCapacity returns half of the garbage collector's target, or 0 if the process has no memory limit.
+func DefaultStateCapacity() int64 {
+	if target := debug.SetMemoryLimit(-1); target != math.MaxInt64 {
+		return target / 2
+	}
+	return 0
+}
+
+// Add counts state that an owner has stored, or released if bytes is negative.
+func (b *StateBudget) Add(owner StateOwner, bytes int64) {
+	if b == nil || bytes == 0 {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	h := b.owners[owner]
+	h.bytes += bytes
+	if bytes < 0 {
+		h.overdrawn = max(0, h.overdrawn+bytes)
+	}
+	b.setLocked(owner, h)
+}
+
+func (b *StateBudget) setLocked(owner StateOwner, h holding) {
+	old := b.owners[owner]
+	b.used.Add(h.bytes - old.bytes)
+	b.overdrawn += h.overdrawn - old.overdrawn
+	b.owners[owner] = h
+	if h == (holding{}) {
+		delete(b.owners, owner)
+	}
+}
+
+// Admit reports whether an owner may store bytes more, and counts a rejection if not. Call Add once they are stored.
+func (b *StateBudget) Admit(owner StateOwner, bytes int64, kind Growth) bool {
+	if b == nil || bytes <= 0 {
+		return true
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	h := b.owners[owner]
+	switch {
+	case bytes <= b.roomLocked(h):
+		h.overdrawn = 0
+	case b.mayOverdrawLocked(h, bytes, kind):
+		h.overdrawn += bytes
+	default:
+		b.rejections++
+		return false
+	}
+	b.setLocked(owner, h)
+	return true
+}
+
+func (b *StateBudget) roomLocked(h holding) int64 {
+	free := b.capacity - b.used.Load()
+	return free - (free+h.bytes)/(ownPerFree+1)
+}
+
+// mayOverdrawLocked compares what an owner would have with what it would leave of the overdraft, so that some is left for the next.
+func (b *StateBudget) mayOverdrawLocked(h holding, bytes int64, kind Growth) bool {
+	left := b.capacity/overdraftDivisor - b.overdrawn - bytes
+	switch kind {
+	case Update:
+		return h.overdrawn+bytes <= left
+	case Extend:
+		return h.overdrawn+bytes <= left/2
+	default:
+		return max(h.bytes, h.overdrawn)+bytes <= left/8
+	}
+}
+
+// Share returns what an owner holds, and how much more Admit would certainly allow, which may be negative.
+func (b *StateBudget) Share(owner StateOwner) (bytes, room int64) {
+	if b == nil {
+		return 0, math.MaxInt64
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	h := b.owners[owner]
+	return h.bytes, b.roomLocked(h)
+}
+
+// Used returns what all owners hold. It takes no lock.
+func (b *StateBudget) Used() int64 {
+	if b == nil {
+		return 0
+	}
+	return b.used.Load()
+}
+
+// Usage returns a snapshot. Its cost is proportional to the number of owners.
+func (b *StateBudget) Usage() Usage {
+	if b == nil {
+		return Usage{}
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	u := Usage{Used: b.used.Load(), Capacity: b.capacity, Rejections: b.rejections}
+	var largest StateOwner
+	for owner, h := range b.owners {
+		if h.bytes > u.LargestUsed {
+			largest, u.LargestUsed = owner, h.bytes
+		}
+	}
+	u.Largest = largest.String()
+	return u
+}
