@@ -27,7 +27,10 @@ func (m *machine) Snapshot() any {
 			s.Meta = string(gs.meta.Append(nil, groupMetadataVersion))
 		}
 		for topic, partitions := range gs.offsets {
-			s.Offsets[topic] = maps.Clone(partitions)
+			s.Offsets[topic] = map[int32]committedOffset{}
+			for partition, c := range partitions {
+				s.Offsets[topic][partition] = *c
+			}
 		}
 		s.Pending = fmt.Sprint(gs.pending)
 		if gs.consumer != nil {

@@ -68,7 +68,7 @@ func (m *machine) expireGroup(id string, nowMs int64, batch *tombstones) {
 			continue
 		}
 		for partition, c := range partitions {
-			if gs.pending.has(topic, partition) || !m.expired(g, &c, nowMs) {
+			if gs.pending.has(topic, partition) || !m.expired(g, c, nowMs) {
 				kept++
 			} else if !batch.offset(id, topic, partition) {
 				return

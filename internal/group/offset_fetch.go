@@ -229,7 +229,7 @@ func (m *machine) fetchAll(groupID string, stable bool) *wire.OffsetFetchRespons
 			if stable && m.unstable(groupID, name, partition) {
 				topic.Partitions = append(topic.Partitions, noOffset(partition, wire.UnstableOffsetCommit, new(string)))
 			} else if c := committed[name][partition]; sameTopic(c.topicID, now.ID) {
-				topic.Partitions = append(topic.Partitions, fetchedOffset(partition, c))
+				topic.Partitions = append(topic.Partitions, fetchedOffset(partition, *c))
 			}
 		}
 		if len(topic.Partitions) > 0 {

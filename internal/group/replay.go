@@ -94,13 +94,13 @@ func (s *state) setOffset(gs *groupState, topic string, partition int32, recordO
 	}
 	partitions := gs.offsets[topic]
 	if partitions == nil {
-		partitions = map[int32]committedOffset{}
+		partitions = map[int32]*committedOffset{}
 		gs.offsets[topic] = partitions
 	}
 	if _, known := partitions[partition]; !known {
 		s.offsets++
 	}
-	partitions[partition] = c
+	partitions[partition] = &c
 }
 
 func (s *state) removeOffset(recordOffset int64, key *wire.OffsetCommitKey) {

@@ -31,8 +31,9 @@ type groupState struct {
 	pending  pendingOffsets
 }
 
-// offsets are the committed offsets of one group, by topic and partition.
-type offsets map[string]map[int32]committedOffset
+// offsets are the committed offsets of one group, by topic and partition. The values are pointers because a map has room for at
+// least eight, and many topics have one partition.
+type offsets map[string]map[int32]*committedOffset
 
 // committedOffset is one committed offset.
 type committedOffset struct {
@@ -58,6 +59,8 @@ func (s *state) group(id string) *groupState {
 
 // find returns the offset committed for a partition.
 func (o offsets) find(topic string, partition int32) (committedOffset, bool) {
-	c, ok := o[topic][partition]
-	return c, ok
+	if c := o[topic][partition]; c != nil {
+		return *c, true
+	}
+	return committedOffset{}, false
 }
