@@ -178,6 +178,15 @@ groups:
           description: "Delete topics, reduce their retention or enlarge the disk."
           runbook: "docs/operate/runbook.md#brolgadisklow"
 
+      - alert: BrolgaMemoryLimit
+        expr: brolga_health_finding{finding="memory_limit"} > 0
+        for: 1m
+        labels: {severity: warning, finding: memory_limit}
+        annotations:
+          summary: "{{ $labels.instance }} is near a memory limit, or has rejected requests because of one"
+          description: "Run brolga doctor, which names the limit, the user or topic that uses the most, and a remedy."
+          runbook: "docs/operate/runbook.md#brolgamemorylimit"
+
       - alert: BrolgaUploadsLagging
         expr: brolga_health_finding{finding="uploads_lagging"} > 0
         for: 5m

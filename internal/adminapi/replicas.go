@@ -13,4 +13,6 @@ type ReplicaStatus struct {
 	Problems []health.ReplicaProblem `json:"problems"`
 	// Mirrors is set by the broker that coordinates mirrors. It does not name the topics that the caller may not describe.
 	Mirrors []health.MirrorProblem `json:"mirrors,omitempty"`
+	// Memory lists the memory limits of the node that need attention.
+	Memory []health.MemoryProblem `json:"memory,omitempty"`
 }

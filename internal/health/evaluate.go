@@ -44,6 +44,7 @@ func Evaluate(o Observations) Report {
 	replicas, _ := use(e, "replicas", o.Replicas, ReplicaCorrupt, CoordinatorFailed, RebuildBlocked, LostRecords, SchemasLost)
 	mirrors, _ := use(e, "mirrors", o.Mirrors,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale)
+	memory, _ := use(e, "memory limits", o.Memory, MemoryLimit)
 	certificates, _ := use(e, "certificates", o.Certificates, CertificateExpired, CertificateExpiring)
 	groups, _ := use(e, "consumer groups", o.Groups, GroupStalled, LagGrowing)
 	blocked, _ := use(e, "transactions", o.Blocked, GroupBlocked)
@@ -63,6 +64,7 @@ func Evaluate(o Observations) Report {
 		}
 		e.checkPartitions(partitions.Degraded)
 		e.checkLogDirs(dirs)
+		e.checkMemory(memory)
 		e.checkReplicas(replicas)
 		e.checkSchemas(replicas)
 		e.checkObjectStores(stores, dirs)

@@ -45,6 +45,12 @@ func mirror(name Name, topic string) func(*Observations) {
 	return func(o *Observations) { o.Mirrors = Current([]MirrorProblem{{name, "old", topic, "why"}}, now) }
 }
 
+func memory(rejected bool) func(*Observations) {
+	p := MemoryProblem{Node: 2, Setting: "the.setting", Remedy: "Raise it.", Used: 82 << 20, Capacity: 100 << 20,
+		Largest: "User:job", LargestUsed: 70 << 20, Rejected: rejected}
+	return func(o *Observations) { o.Memory = Current([]MemoryProblem{p}, now) }
+}
+
 func restore(r Restore) func(*Observations) {
 	return func(o *Observations) { o.ObjectStores.Value[0].Restore = r }
 }
@@ -70,6 +76,8 @@ var faults = []struct {
 	}, "Brokers 2, 3 are down; no quorum of controllers.", "kafka3:9092"},
 	{func(o *Observations) { o.Brokers.Value.Unreachable = fail(o, 1, FailedTimeout).Failure }, "No broker is reachable.", "frozen"},
 	{func(o *Observations) { o.Quorum.Value.Voters[1] = NewVoter(100, -1, 5) }, "Controller 100 is down or lagging.", "2 of its 3 voters"},
+	{memory(false), "Node 2 is near a memory limit.", "the.setting, with 82.0 MiB of 100 MiB in use, most (70.0 MiB) by User:job."},
+	{memory(true), "Node 2 is at a memory limit.", "has rejected requests"},
 	{func(o *Observations) { degrade(o, 1, 1, 2) }, "1 under-replicated partition.", "broker 3 are missing from the ISR of t-0"},
 	{func(o *Observations) { degrade(o, 1, 1) }, "1 partition below min.insync.replicas; 1 under-replicated partition.", "acks=all"},
 	{func(o *Observations) { degrade(o, 1, 1, 2); o.Partitions.Value.Degraded[0].Internal = true },

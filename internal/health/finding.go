@@ -34,6 +34,7 @@ const (
 	BrokerFenced        Name = "broker_fenced"
 	UnderReplicated     Name = "under_replicated"
 	DiskLow             Name = "disk_low"
+	MemoryLimit         Name = "memory_limit"
 	UploadsLagging      Name = "uploads_lagging"
 	StorageGCSuspended  Name = "storage_gc_suspended"
 	BackupOverdue       Name = "backup_overdue"
@@ -62,7 +63,7 @@ func Names() []Name {
 	return []Name{
 		ClusterUnreachable, CertificateExpired, BrokerDown, NoQuorum, BrokerIsolated, BrokerUnreachable, LogDirOffline, DiskFull,
 		OfflinePartitions, UnderMinISR, ReplicaCorrupt, CoordinatorFailed, SchemasLost, RemoteDataLost, StorageUnavailable,
-		ControllerDown, BrokerFenced, RebuildBlocked, UnderReplicated, LostRecords, DiskLow, UploadsLagging, StorageGCSuspended,
+		ControllerDown, BrokerFenced, RebuildBlocked, UnderReplicated, LostRecords, DiskLow, MemoryLimit, UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy, CertificateExpiring,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale,
 		GroupBlocked, GroupStalled, LagGrowing, ConnectorFailed, ConnectUnreachable,

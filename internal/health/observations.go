@@ -26,6 +26,7 @@ type Observations struct {
 	ObjectStores Sample[[]ObjectStore]
 	Replicas     Sample[[]ReplicaProblem]
 	Mirrors      Sample[[]MirrorProblem]
+	Memory       Sample[[]MemoryProblem]
 	Certificates Sample[[]Certificate]
 	Groups       Sample[[]Group]
 	Blocked      Sample[[]BlockedGroup]

@@ -27,6 +27,7 @@ type Registry struct {
 	Server     Server
 	Clients    ClientTelemetry
 	Health     Source[[]Finding]
+	Memory     Source[[]MemoryLimit]
 	Quotas     Source[[]QuotaResource]
 	// SchemaRegistry has no function unless the node runs one.
 	SchemaRegistry Source[SchemaRegistryCounts]
@@ -103,6 +104,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	c.r.Clients.collect(out)
 	collectQuotas(out, &c.r.Quotas)
 	collectFindings(out, &c.r.Health)
+	collectMemoryLimits(out, &c.r.Memory)
 	collectSchemaRegistry(out, &c.r.SchemaRegistry)
 }
 

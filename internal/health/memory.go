@@ -1,0 +1,56 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// MemoryProblem is a memory limit of a node that is nearly reached, or that has recently rejected requests. Sizes are in bytes.
+type MemoryProblem struct {
+	Node     int32  `json:"node"`
+	Limit    string `json:"limit"` // the label of the limit's metrics
+	Setting  string `json:"setting"`
+	Remedy   string `json:"remedy"`
+	Used     int64  `json:"used"`
+	Capacity int64  `json:"capacity"`
+	// Largest describes the user, host, topic or kind of state that uses the most. It may be empty.
+	Largest     string `json:"largest,omitempty"`
+	LargestUsed int64  `json:"largestUsed,omitempty"`
+	// Rejected is set if the limit has rejected requests. The sizes are then from that time.
+	Rejected bool `json:"rejected,omitempty"`
+}
+
+// Cause describes the problem in one sentence.
+func (p MemoryProblem) Cause() string {
+	state := "is near"
+	if p.Rejected {
+		state = "has rejected requests because of"
+	}
+	cause := fmt.Sprintf("Node %d %s %s, with %s of %s in use", p.Node, state, p.Setting, FormatBytes(p.Used), FormatBytes(p.Capacity))
+	if p.Largest != "" {
+		cause += fmt.Sprintf(", most (%s) by %s", FormatBytes(p.LargestUsed), p.Largest)
+	}
+	return cause + "."
+}
+
+func (e *evaluation) checkMemory(problems []MemoryProblem) {
+	if len(problems) == 0 {
+		return
+	}
+	var ids []int32
+	var causes, remedies []string
+	state := " near a memory limit"
+	for _, p := range problems {
+		if !slices.Contains(ids, p.Node) {
+			ids = append(ids, p.Node)
+		}
+		if p.Rejected {
+			state = " at a memory limit"
+		}
+		causes = append(causes, p.Cause())
+		remedies = append(remedies, p.Remedy)
+	}
+	e.add(Finding{Name: MemoryLimit, Count: len(problems), Brokers: ids, Summary: nodesAre("node", ids) + state,
+		Cause: sentences(causes), Remedy: strings.Join(distinct(remedies), " ")})
+}
