@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/pattern"
 	"github.com/brolga-io/brolga/internal/server"
@@ -98,9 +99,11 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 	if most := a.scaled(maxDecodedBytes); size > most && !member {
 		return fmt.Errorf("request of %d bytes exceeds the limit for API key %d (%d bytes)", size, c.Header.APIKey, most)
 	}
-	cost := func(elements int) int64 {
-		return min(int64(elements)*elementCost+int64(size)*byteCost, a.MaxReservation)
+	perElement := int64(elementCost)
+	if c.Header.APIKey == wire.APIKeyFetch {
+		perElement = fetchElementCost
 	}
+	cost := func(elements int) int64 { return int64(elements)*perElement + int64(size)*byteCost }
 	// Reserving the worst case of one element per byte would make ordinary requests wait, so decoding starts with a guess.
 	before, body := c.memory.Reserved(), *r
 	for guess := min(size/bytesPerElement, limit); ; guess = min(4*guess, limit) {
@@ -156,12 +159,12 @@ func (c *Call) memoryOwner() memory.Owner {
 	return owner
 }
 
-// stateOwner returns the user that a coordinator charges for what the request stores, or "" without authentication.
-func (c *Call) stateOwner() string {
+// stateOwner returns who a coordinator charges for what the request stores.
+func (c *Call) stateOwner() fair.StateOwner {
 	if p := c.principal(); !p.Is(auth.Anonymous) {
-		return p.Name
+		return fair.ByUser(p.Name)
 	}
-	return ""
+	return fair.ByHost(c.Conn.RemoteAddr().Addr().Unmap())
 }
 
 // namedPartitions is the set of partitions seen so far in a request.

@@ -127,8 +127,8 @@ func (r *produceRun) appendRecordErrors(b []byte, t *produceTopic, index int32, 
 		return r.appendMessage(r.appendLength(b, 0), err.Error())
 	}
 	if errors.Is(err, replica.ErrTooManyProducers) {
-		return r.appendMessage(r.appendLength(b, 0), "The broker has no memory left for more producer IDs in this topic. Reuse producers, "+
-			"lower producer.id.expiration.ms, or raise the broker's memory limit.")
+		return r.appendMessage(r.appendLength(b, 0), "The broker has no memory left for more producer IDs in this topic "+
+			"(stored.state.max.bytes). Reuse producers, lower producer.id.expiration.ms, or raise the limit.")
 	}
 	if errors.Is(err, replica.ErrSchemaValidation) { // the cause may contain internal addresses
 		return r.appendMessage(r.appendLength(b, 0), "The topic requires schema validation, but the broker's schema registry is "+

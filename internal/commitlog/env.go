@@ -1,6 +1,9 @@
 package commitlog
 
-import "github.com/brolga-io/brolga/internal/vfs"
+import (
+	"github.com/brolga-io/brolga/internal/fair"
+	"github.com/brolga-io/brolga/internal/vfs"
+)
 
 // Env is shared by all logs of a process.
 type Env struct {
@@ -16,8 +19,8 @@ type Env struct {
 	// MaxProducerIDs limits the number of producer IDs tracked per log; 0 means 100,000. The least recently used IDs
 	// are evicted first.
 	MaxProducerIDs int
-	// Producers, if set, limits the producer IDs of all logs together.
-	Producers *ProducerBudget
+	// Stored, if set, limits the memory of the producer IDs of all logs.
+	Stored *fair.StateBudget
 
 	// LowerRecoveryPoint, if set, is called before a log is truncated below its recovery point, and must persist the
 	// new recovery point. Otherwise a crash after the truncation would look like a loss of flushed data.

@@ -31,7 +31,7 @@ var (
 	ErrUnverifiedTxn = errors.New("transaction has not been verified with the coordinator")
 	// ErrTooManyTransactions indicates that the number of open transactions has reached half of Env.MaxProducerIDs.
 	ErrTooManyTransactions = errors.New("too many open transactions")
-	// ErrTooManyProducers indicates a new producer ID for which Env.Producers has no room.
+	// ErrTooManyProducers indicates a new producer ID for which Env.Stored has no room.
 	ErrTooManyProducers = errors.New("too many producer IDs")
 	// ErrUnexpectedOffset indicates that fetched batches start below the follower's log end offset.
 	ErrUnexpectedOffset = errors.New("append offset is below the log end offset")

@@ -141,6 +141,9 @@ var brolgaKeys = []Def{
 		Doc: "Secret access key that belongs to storage.s3.access.key.id."},
 	{Name: "storage.url", Type: String, Null: true, Importance: High, Own: true,
 		Doc: "Object store for tiered storage and backups, the same on all brokers: s3://bucket/prefix or file:///directory."},
+	{Name: "stored.state.max.bytes", Type: Long, Default: "-1", Rule: Rule{Kind: AtLeast, Min: -1}, Importance: Medium, Own: true,
+		Doc: "Memory for groups, transactional and producer IDs, partitions, configs and schemas; -1 is a third of the memory limit, " +
+			"and 0 is unlimited."},
 	{Name: "telemetry.enable", Type: Boolean, Default: "false", Importance: Low, Own: true,
 		Doc: "Whether to offer the client telemetry APIs (KIP-714) even without a subscription, so that running clients notice the first one."},
 	{Name: "telemetry.max.series", Type: Int, Default: "50000", Rule: Rule{Kind: AtLeast, Min: 100}, Importance: Low, Own: true,

@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/quota"
@@ -44,10 +45,8 @@ type Options struct {
 	SharedShutdownMs int64
 	// Crashed is set if this node's broker did not shut down cleanly, so its files may be a copy of a running node.
 	Crashed bool
-	// ReplicaCapacity limits the memory of the replicas on this node's own broker, in bytes. 0 means no limit.
-	ReplicaCapacity int64
-	// ConfigCapacity limits the memory of dynamic configs, in bytes. 0 means no limit.
-	ConfigCapacity int64
+	// Stored, if set, limits the memory of dynamic configs and of the replicas on this node's own broker. See ChargeMetadata.
+	Stored *fair.StateBudget
 	// Metrics may be nil.
 	Metrics *metrics.Controller
 	// Active, if not nil, is called on the loop whenever this node becomes the active controller, after the log is

@@ -3,12 +3,48 @@ package controller
 import (
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // replicaBytes is the memory of a replica that has been written to, with its metadata.
-const replicaBytes = 8 << 10
+const replicaBytes = 6 << 10
+
+// The metadata does not record who has created a partition or a config.
+func replicasOwner() fair.StateOwner { return fair.ByKind("partitions") }
+func configsOwner() fair.StateOwner  { return fair.ByKind("topic and group configs") }
+
+// ChargeMetadata enters a change of the configs, and of the replicas on a node, in that node's budget, which may be nil.
+func ChargeMetadata(b *fair.StateBudget, node int32, delta *metadata.Delta) {
+	if b == nil {
+		return
+	}
+	hosted := func(t *metadata.Topic, id int32) int64 {
+		if int(id) < t.PartitionCount() && slices.Contains(t.Partition(id).Replicas, node) {
+			return 1
+		}
+		return 0
+	}
+	var added int64
+	for _, t := range delta.CreatedTopics {
+		for id := range int32(t.PartitionCount()) {
+			added += hosted(t, id)
+		}
+	}
+	for _, t := range delta.DeletedTopics {
+		for id := range int32(t.PartitionCount()) {
+			added -= hosted(t, id)
+		}
+	}
+	for _, change := range delta.ChangedTopics {
+		for _, id := range change.Partitions {
+			added += hosted(change.New, id) - hosted(change.Old, id)
+		}
+	}
+	b.Add(replicasOwner(), added*replicaBytes)
+	b.Add(configsOwner(), delta.To.ConfigBytes()-delta.From.ConfigBytes())
+}
 
 // admitPartitions checks new partitions against the memory limit, and charges them to the caller's quota.
 func (d *decision) admitPartitions(added []assignment) *apiError {
@@ -20,8 +56,9 @@ func (d *decision) admitPartitions(added []assignment) *apiError {
 
 // checkReplicaMemory rejects partitions that this node's own broker could not hold. The memory of other nodes is not known.
 func (d *decision) checkReplicaMemory(added []assignment) *apiError {
-	limit := int(d.ReplicaCapacity / replicaBytes)
-	if limit == 0 || d.image.PartitionCount()+len(d.records)+len(added) <= limit {
+	// The budget lags behind the controller's image, so the growth is measured from what it has been charged.
+	charged, room := d.Stored.Share(replicasOwner())
+	if int64(d.image.PartitionCount()+len(d.records)+len(added))*replicaBytes-charged <= room {
 		return nil
 	}
 	n := 0
@@ -40,9 +77,9 @@ func (d *decision) checkReplicaMemory(added []assignment) *apiError {
 			return true
 		})
 	}
-	if *d.localReplicas+d.newLocalReplicas+n > limit {
-		return reject(wire.PolicyViolation, "Broker %d has memory for at most %d partitions. Delete unused topics, or raise its memory limit.",
-			d.NodeID, limit)
+	if !d.Stored.Admit(replicasOwner(), int64(*d.localReplicas+d.newLocalReplicas+n)*replicaBytes-charged, fair.Create) {
+		return reject(wire.PolicyViolation, "Broker %d has no memory for %d more partitions (stored.state.max.bytes). "+
+			"Delete unused topics, or raise the limit.", d.NodeID, n)
 	}
 	return nil
 }
@@ -53,7 +90,7 @@ const usualTopicConfigBytes = 4 << 10
 // admitConfigs rejects an alteration that would exceed the memory for configs. Broker configs, and the usual configs of a topic,
 // are always admitted, so that a user who has used up that memory cannot obstruct administrators or other teams.
 func (d *decision) admitConfigs(a *alteration) *apiError {
-	if d.ConfigCapacity == 0 || a.resource.Type == metadata.BrokerResource {
+	if d.Stored == nil || a.resource.Type == metadata.BrokerResource {
 		return nil
 	}
 	bytes := a.resource.ConfigBytes(a.after())
@@ -61,9 +98,10 @@ func (d *decision) admitConfigs(a *alteration) *apiError {
 	if growth <= 0 || a.resource.Type == metadata.TopicResource && bytes <= usualTopicConfigBytes {
 		return nil
 	}
-	if d.image.ConfigBytes()+d.newConfigBytes+growth > d.ConfigCapacity {
-		return reject(wire.PolicyViolation, "Node %d has no memory for more configs. Delete unused topic or group configs, "+
-			"or raise its memory limit.", d.NodeID)
+	charged, _ := d.Stored.Share(configsOwner())
+	if !d.Stored.Admit(configsOwner(), d.image.ConfigBytes()+d.newConfigBytes+growth-charged, fair.Create) {
+		return reject(wire.PolicyViolation, "Node %d has no memory for more configs (stored.state.max.bytes). "+
+			"Delete unused topic or group configs, or raise the limit.", d.NodeID)
 	}
 	d.newConfigBytes += growth
 	return nil

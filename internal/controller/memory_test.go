@@ -4,12 +4,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
 func TestPartitionsMustFitIntoMemory(t *testing.T) {
-	f := newFixtureWith(t, func(o *Options) { o.ReplicaCapacity = 10 * replicaBytes })
+	f := newFixtureWith(t, func(o *Options) { o.Stored = fair.NewStateBudget(12 * replicaBytes) })
 	f.start(1)
 	f.create("t", 4, 1)
 	created, err := f.c.CreateTopics(Caller{}, &wire.CreateTopicsRequest{Topics: []wire.CreateTopicsRequestCreatableTopic{
@@ -28,7 +29,7 @@ func TestPartitionsMustFitIntoMemory(t *testing.T) {
 }
 
 func TestConfigsMustFitIntoMemory(t *testing.T) {
-	f := newFixtureWith(t, func(o *Options) { o.ConfigCapacity = 40_000 })
+	f := newFixtureWith(t, func(o *Options) { o.Stored = fair.NewStateBudget(46_000) })
 	f.start(1)
 	create := func(name string, entries int, want wire.ErrorCode) {
 		t.Helper()

@@ -52,7 +52,7 @@ func (c *Coordinator) ConsumerGroupHeartbeat(
 			func(m *machine, t *shard.Operation) heartbeatResult { return m.consumerHeartbeat(t, h) })
 		switch {
 		case code != wire.None:
-			return heartbeatError(code, "")
+			return heartbeatError(code, c.ledger.Explain(req.GroupId))
 		case result.resp != nil:
 			return result.resp
 		}

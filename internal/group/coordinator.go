@@ -3,6 +3,7 @@ package group
 import (
 	"log/slog"
 
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -15,8 +16,8 @@ const offsetsTopic = "__consumer_offsets"
 type Options struct {
 	Runtime *shard.Runtime
 	Config  Config
-	// Capacity limits the memory of the state, in bytes. 0 means no limit.
-	Capacity int64
+	// Stored, if set, limits the memory of the state.
+	Stored *fair.StateBudget
 	// Topics returns the latest metadata image. It is called from any goroutine.
 	Topics func() Topics
 	// ConsumerGroup returns the settings of a consumer group. It is called from
@@ -65,7 +66,7 @@ func New(o Options) *Coordinator {
 		o.Metrics = new(metrics.Group)
 	}
 	c := &Coordinator{opts: o}
-	c.ledger = shard.NewLedger(shard.LedgerOptions{Capacity: o.Capacity, Extra: extraBytes, Now: o.Runtime.Now, Log: o.Log})
+	c.ledger = shard.NewLedger(shard.LedgerOptions{Budget: o.Stored, IDs: "groups", IDBytes: groupBytes, Extra: extraBytes})
 	c.partitions = shard.NewPartitions(shard.PartitionsOptions[*machine]{
 		Ledger: c.ledger, Runtime: o.Runtime, Count: o.Partitions, Alive: o.Alive, CommitTimeoutMs: o.Config.OffsetCommitTimeoutMs,
 		New: func(number int32) *machine { return newMachine(number, &c.opts) },

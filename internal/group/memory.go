@@ -3,12 +3,17 @@ package group
 import (
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // The memory of a group besides the text of its records, for shard.Ledger.
 const (
+	// groupBytes covers a group and the indexes of its offsets.
+	groupBytes = 1 << 10
+	// membershipBytes covers the tables of a group that has had members.
+	membershipBytes = 2 << 10
 	// subscriptionBytes covers a topic name's entries in the indexes of a group and its partition.
 	subscriptionBytes = 300
 	// memberBytes covers a member or a pending member, with its timers.
@@ -18,7 +23,9 @@ const (
 )
 
 // Use notes that a user is making a request about a group, until done is called. See shard.Ledger.
-func (c *Coordinator) Use(groupID, user string) (done func()) { return c.ledger.Use(groupID, user) }
+func (c *Coordinator) Use(groupID string, user fair.StateOwner) (done func()) {
+	return c.ledger.Use(groupID, user)
+}
 
 // Ledger returns the memory of the groups. It is nil on a node without a memory limit.
 func (c *Coordinator) Ledger() *shard.Ledger { return c.ledger }
@@ -26,6 +33,9 @@ func (c *Coordinator) Ledger() *shard.Ledger { return c.ledger }
 // extraBytes returns the memory of the records that are much larger in decoded form. Replay reports invalid ones.
 func extraBytes(r shard.Record) int64 {
 	switch wire.NewReader(r.Key).Int16() {
+	case new(wire.GroupMetadataKey).RecordType(), new(wire.ConsumerGroupMetadataKey).RecordType(),
+		new(wire.ShareGroupMetadataKey).RecordType(), new(wire.StreamsGroupMetadataKey).RecordType():
+		return membershipBytes
 	case new(wire.ConsumerGroupMemberMetadataKey).RecordType():
 		var member wire.ConsumerGroupMemberMetadataValue
 		_ = decodeValue(&member, r.Value)

@@ -5,12 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/fair"
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
 func TestSharePartitionsMustFitIntoMemory(t *testing.T) {
-	withEnv(t, func(o *Options) { o.Capacity = 100 << 10 }, func(w *testEnv) {
+	withEnv(t, func(o *Options) { o.Stored = fair.NewStateBudget(100 << 10) }, func(w *testEnv) {
 		a := w.newShareMember("g", "a", "t", "large")
 		w.shareHeartbeat(2*time.Second, a)
 		w.topics.put("large", 3, 1000)
@@ -23,7 +25,7 @@ func TestSharePartitionsMustFitIntoMemory(t *testing.T) {
 }
 
 func TestAssignmentsOfLaterTopicsMustFitIntoMemory(t *testing.T) {
-	withEnv(t, func(o *Options) { o.Capacity = 50 << 10 }, func(w *testEnv) {
+	withEnv(t, func(o *Options) { o.Stored = fair.NewStateBudget(50 << 10) }, func(w *testEnv) {
 		wantCode(t, "join", w.newConsumer("g", "a", "large").heartbeat(), wire.None)
 		w.topics.put("large", 3, 9000)
 		w.c.topicsChanged(w.topics.Version(), []string{"large"})
@@ -33,7 +35,7 @@ func TestAssignmentsOfLaterTopicsMustFitIntoMemory(t *testing.T) {
 }
 
 func TestAssignmentWaitsForAFreeSlot(t *testing.T) {
-	withEnv(t, func(o *Options) { o.Capacity = 1 << 20 }, func(w *testEnv) {
+	withEnv(t, func(o *Options) { o.Stored = fair.NewStateBudget(1 << 20) }, func(w *testEnv) {
 		w.newConsumer("g", "a", "t").heartbeat()
 		for _, busy := range []int{maxAssigning, 0} {
 			shard.Execute(w.c.partitions, "g", func(m *machine, _ *shard.Operation) bool {
@@ -55,10 +57,20 @@ func TestAssignmentWaitsForAFreeSlot(t *testing.T) {
 }
 
 func TestPendingMembersDoNotBlockOtherGroups(t *testing.T) {
-	withEnv(t, func(o *Options) { o.Capacity = 100 << 20 }, func(w *testEnv) {
+	withEnv(t, func(o *Options) { o.Stored = fair.NewStateBudget(100 << 20) }, func(w *testEnv) {
 		for i := range maxPendingJoinsTotal {
 			w.c.JoinGroup(Client{ID: "c"}, 9, w.newClient(fmt.Sprint(i%2), "c").joinRequest())
 		}
 		wantCode(t, "join", w.newClient("new", "c").join().result().ErrorCode, wire.MemberIdRequired)
+	})
+}
+
+func TestMirroredOffsetsAreNeverRejected(t *testing.T) {
+	budget := fair.NewStateBudget(100)
+	withEnv(t, func(o *Options) { o.Stored = budget }, func(w *testEnv) {
+		w.mirror(metadata.Mirroring, metadata.Mirror{Version: 1})
+		if r := w.storeMirrored("g", 1, 1, 10, false); r.err != nil || w.committed("g", "t", 0) != 10 || budget.Used() < 100 {
+			t.Errorf("got %+v with %d bytes in use", r, budget.Used())
+		}
 	})
 }

@@ -38,6 +38,7 @@ var errStaleSnapshot = wire.Errorf(wire.InvalidUpdateVersion, "The mirror has a 
 // StoreMirrored commits the offsets that do not belong to local consumers. If it leaves any out, it returns the reason.
 func (c *Coordinator) StoreMirrored(q MirroredOffsets) (skipped string, _ error) {
 	result, code := shard.Execute(c.partitions, q.Group, func(m *machine, t *shard.Operation) mirroredResult {
+		t.Copied = true
 		result := m.storeMirrored(t, &q)
 		if result.err != nil || q.DryRun {
 			t.Records = nil

@@ -26,15 +26,14 @@ func (c *Coordinator) ShareGroupHeartbeat(client Client, req *wire.ShareGroupHea
 		return m.shareHeartbeat(t, h)
 	})
 	if code != wire.None {
-		return rejectShare(code, "")
+		return rejectShare(code, "%s", c.ledger.Explain(req.GroupId))
 	}
 	return resp
 }
 
 func rejectShare(code wire.ErrorCode, format string, args ...any) *wire.ShareGroupHeartbeatResponse {
 	resp := &wire.ShareGroupHeartbeatResponse{ErrorCode: code}
-	if format != "" {
-		message := fmt.Sprintf(format, args...)
+	if message := fmt.Sprintf(format, args...); message != "" {
 		resp.ErrorMessage = &message
 	}
 	return resp

@@ -24,7 +24,7 @@ func (c *Coordinator) StreamsGroupHeartbeat(
 	result, code := shard.Execute(c.partitions, req.GroupId,
 		func(m *machine, t *shard.Operation) streamsResult { return m.streamsHeartbeat(t, h) })
 	if code != wire.None {
-		return rejectStreams(code, ""), nil
+		return rejectStreams(code, "%s", c.ledger.Explain(req.GroupId)), nil
 	}
 	return result.resp, result.missing
 }

@@ -35,8 +35,7 @@ func rejectStreams(code wire.ErrorCode, format string, args ...any) *wire.Stream
 	resp := &wire.StreamsGroupHeartbeatResponse{}
 	resp.SetDefaults()
 	resp.ErrorCode = code
-	if format != "" {
-		message := fmt.Sprintf(format, args...)
+	if message := fmt.Sprintf(format, args...); message != "" {
 		message = message[:min(len(message), wire.MaxStringLength)]
 		resp.ErrorMessage = &message
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/metrics"
 )
 
@@ -27,8 +28,8 @@ type Config struct {
 	RecoveryThreads        int // per directory; 0 means 2
 	MoveThreads            int // concurrent moves between directories; 0 means one per directory
 	ProducerIDExpirationMs int64
-	// ProducerCapacity limits the memory of producer state, in bytes; 0 means no limit.
-	ProducerCapacity int64
+	// Stored, if set, limits the memory of producer state.
+	Stored *fair.StateBudget
 	// LateTransactionMs is how long a transaction may stay open before it is reported as hanging; 0 means no limit.
 	LateTransactionMs int64
 

@@ -45,7 +45,7 @@ func newDirs(cfg Config, fsys vfs.FS, now func() int64) *Dirs {
 		ProducerIDExpirationMs: cfg.ProducerIDExpirationMs, LowerRecoveryPoint: d.lowerRecoveryPoint, Dirty: d.markDirty,
 		Rolled: d.markRolled, DeleteDue: d.markDeleteDue, MakeDir: d.createDir, VerifyFiles: true, SaveStartOffset: d.saveStartOffsetOf,
 		Truncating: d.truncateJournal, DeferIndexes: d.overBudget.Load}
-	d.env.Producers = commitlog.NewProducerBudget(cfg.ProducerCapacity)
+	d.env.Stored = cfg.Stored
 	if cfg.ProducerIDExpirationMs > 0 {
 		d.idExpirationMs.Store(cfg.ProducerIDExpirationMs)
 		d.env.ProducerIDExpiration = d.idExpirationMs.Load

@@ -46,6 +46,7 @@ func (n *Node) build() error {
 	n.buildBroker()
 	n.buildMirrors()
 	n.buildServers()
+	n.watchMemory()
 	n.connectMetrics()
 	return nil
 }
@@ -78,8 +79,8 @@ func (n *Node) buildBroker() {
 	n.buildShareGroups()
 	n.buildShareLeader()
 	n.groups = group.New(group.Options{
-		Capacity: partOfMemory(4),
-		Runtime:  n.runtime, Config: groupConfig(n.cfg), Topics: func() group.Topics {
+		Stored:  n.stored,
+		Runtime: n.runtime, Config: groupConfig(n.cfg), Topics: func() group.Topics {
 			return group.TopicsOf(n.publisher.Image())
 		}, ConsumerGroup: n.consumerGroupConfig, ShareGroup: n.shareGroupConfig, ShareStates: n.sharePersister, ListOffsets: n.listOffsets,
 		Partitions: n.offsetsPartitions, MaxMessageBytes: n.offsetsMaxMessageBytes, NewUUID: bootstrap.NewUUID,

@@ -85,8 +85,7 @@ func (n *Node) openController(plan bootstrap.Plan) (err error) {
 		Runtime: n.runtime, MetadataLog: n.quorum, Quorum: n.quorum, NodeID: n.cfg.NodeID(), ClusterID: n.clusterID, Static: n.cfg,
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), NewUUID: bootstrap.NewUUID, Bootstrap: first,
 		Crashed:          n.dirs != nil && n.dirs.Crashed(), // preflight opens no data directories
-		ReplicaCapacity:  partOfMemory(3),
-		ConfigCapacity:   partOfMemory(10),
+		Stored:           n.stored,
 		SharedShutdownMs: clusterStopDelay.Milliseconds(),
 		Probe:            n.probes.Begin, Active: n.becameActive, Metrics: &n.metrics.Controller, Log: n.logger(logging.Controller),
 	})

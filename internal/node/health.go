@@ -30,6 +30,7 @@ func (n *Node) Health() health.Report {
 		Certificates: health.Current(n.Certificates(), now), ObjectStores: health.Current(n.storeHealth(image, now), now)}
 	status := n.replicaStatus()
 	o.Replicas, o.Mirrors = health.Current(status.Problems, now), health.Current(status.Mirrors, now)
+	o.Memory = health.Current(status.Memory, now)
 	if o.Quorum.Value.Leader < 0 {
 		o.Brokers.At, o.Partitions.At = time.Time{}, time.Time{} // the metadata is no longer being updated
 	}
@@ -79,6 +80,7 @@ func (n *Node) partitionHealth(image *metadata.Image) health.Partitions {
 }
 
 func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
+	status.Memory = n.memory.check()
 	if !n.isBroker() {
 		return status
 	}

@@ -39,6 +39,7 @@ var logKeys = []keyCheck{
 		_, body := n.get("/metrics")
 		mustEqual(t, strings.Contains(body, name) && strings.Contains(body, "brolga_log_dir_usable_bytes{"), true)
 	}, "metrics.listener=http://127.0.0.1:0")},
+	{"stored.state.max.bytes", withNode("1000", rejectsTopic(wire.PolicyViolation))},
 	{"cordoned.log.dirs", rejects("/none", "All entries in cordoned.log.dirs must be present in log.dirs")},
 	{"cordoned.log.dirs", withNode("DIR/b", func(t *testing.T, n *testNode) {
 		dirs := n.dirs.Dirs()

@@ -22,6 +22,7 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/logdir"
@@ -65,6 +66,9 @@ type Node struct {
 	listeners, controllerListeners []boundListener
 	security                       *security.Listeners
 	audit                          *logging.AuditFile // nil without audit.log.file
+
+	stored *fair.StateBudget // nil without a limit
+	memory *memoryWatch
 
 	space    *diskspace.Guard
 	dirs     *logdir.Dirs
@@ -145,7 +149,7 @@ type Node struct {
 func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	n := &Node{
 		cfg: cfg, o: o.withDefaults(), log: o.Log, failed: make(chan error, 1), heartbeatWanted: make(chan struct{}, 1),
-		metrics: metrics.New(time.Now), durability: newDurability(),
+		metrics: metrics.New(time.Now), durability: newDurability(), stored: newStateBudget(cfg),
 	}
 	n.space = diskspace.New(diskspace.Options{
 		FS: &vfs.RetryFS{FS: n.o.FS, Waiting: n.logStorageRetry}, Space: n.o.Space,

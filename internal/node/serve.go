@@ -104,6 +104,9 @@ func (n *Node) Close() error {
 	if n.stopBackstop != nil {
 		defer close(n.stopBackstop)
 	}
+	if n.memory != nil {
+		n.memory.stop()
+	}
 	if n.metricsHTTP != nil {
 		n.metricsHTTP.Close()
 	}

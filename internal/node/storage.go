@@ -52,7 +52,7 @@ func (n *Node) logDirConfig() logdir.Config {
 		Dirs: n.cfg.LogDirs(), NodeID: n.cfg.NodeID(), ClusterID: id.ClusterID, Format: id.MayFormat,
 		Log: n.logConfig(), RecoveryThreads: n.cfg.Int("num.recovery.threads.per.data.dir"),
 		ProducerIDExpirationMs:  n.cfg.Long("producer.id.expiration.ms"),
-		ProducerCapacity:        partOfMemory(4),
+		Stored:                  n.stored,
 		LateTransactionMs:       n.cfg.Long("transaction.max.timeout.ms") + lateTransactionBufferMs,
 		RetentionInterval:       time.Duration(n.cfg.Long("log.retention.check.interval.ms")) * time.Millisecond,
 		FirstRetention:          time.Duration(n.cfg.Long("log.initial.task.delay.ms")) * time.Millisecond,

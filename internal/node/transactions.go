@@ -1,8 +1,6 @@
 package node
 
 import (
-	"math"
-	"runtime/debug"
 	"strconv"
 	"time"
 
@@ -42,8 +40,8 @@ func (n *Node) buildTransactions() {
 	n.producerIDs = txn.NewProducerIDs(n.allocateProducerIDs)
 	n.txnSender = &txnSender{n, newBrokerConns(n, txnRequestTimeout)}
 	n.transactions = txn.New(txn.Options{
-		Capacity: partOfMemory(10),
-		Runtime:  n.runtime, Config: transactionConfig(n.cfg), Image: n.publisher.Image, Partitions: n.transactionPartitions,
+		Stored:  n.stored,
+		Runtime: n.runtime, Config: transactionConfig(n.cfg), Image: n.publisher.Image, Partitions: n.transactionPartitions,
 		IDs: n.producerIDs, Sender: n.txnSender, Alive: n.alive, Log: n.logger(logging.Txn),
 	})
 	n.orphans = txn.NewOrphans(txn.OrphanOptions{
@@ -91,12 +89,4 @@ func (s *txnSender) AddPartitionsToTxn(broker int32, req *wire.AddPartitionsToTx
 func verifyBackoff(cfg *config.Static) (pause, timeout time.Duration) {
 	ms := func(key string) time.Duration { return time.Duration(cfg.Int(key)) * time.Millisecond }
 	return ms("add.partitions.to.txn.retry.backoff.ms"), ms("add.partitions.to.txn.retry.backoff.max.ms")
-}
-
-// partOfMemory divides the garbage collector's memory limit. It returns 0 if there is none.
-func partOfMemory(divisor int64) int64 {
-	if limit := debug.SetMemoryLimit(-1); limit != math.MaxInt64 {
-		return limit / divisor
-	}
-	return 0
 }

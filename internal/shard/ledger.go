@@ -1,75 +1,75 @@
 package shard
 
 import (
-	"cmp"
 	"errors"
 	"hash/maphash"
-	"log/slog"
 	"sync"
-	"time"
+	"unique"
 
 	"github.com/brolga-io/brolga/internal/fair"
-	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// ErrFull fails a request that would add to a coordinator's state beyond the limit of its Ledger.
+// ErrFull fails a request that would add to a coordinator's state beyond what its Ledger admits.
 var ErrFull = errors.New("the coordinator has no memory left for this user")
 
-// Ledger limits the memory of one coordinator's state on this broker, and divides it among users. Without it, a user could store
-// more groups or transactional IDs than the broker can load again. Requests that do not add to the state always succeed, and so
-// do loading and timers.
+// Ledger enters the memory of one coordinator's state in the node's budget. Without it, a user could store more groups or
+// transactional IDs than the broker can load again. Requests that do not add to the state always succeed, and so do loading and timers.
 //
 // The state is estimated from the live records of the coordinator's compacted topic, whose keys start with a type and the ID of a
 // group or transaction. The records do not name a user, so an ID belongs to the first user who uses it after it was loaded.
 //
 // A Ledger is safe for concurrent use. A nil Ledger has no limit.
 type Ledger struct {
-	o        LedgerOptions
-	seed     maphash.Seed
-	warnings *ratelimit.Limiter
+	o    LedgerOptions
+	seed maphash.Seed
+	idle unique.Handle[fair.StateOwner] // owns the IDs whose user is not known
 
 	mu       sync.Mutex
-	used     int64
-	users    map[string]int64
-	accounts map[uint64]*account // by the hash of the ID
+	accounts map[uint64]account // by the hash of the ID
+	used     int64              // the sum of the accounts
 }
 
 // LedgerOptions configures a Ledger.
 type LedgerOptions struct {
-	Capacity int64
+	Budget *fair.StateBudget
+	// IDs says what the IDs are, such as "groups".
+	IDs string
+	// IDBytes is the memory of an ID besides its records.
+	IDBytes int64
 	// Extra, if set, returns the memory of a record that is not proportional to its length.
 	Extra func(Record) int64
-	Now   func() time.Time
-	Log   *slog.Logger
 }
 
 // account is the memory of one ID.
 type account struct {
-	user     string // "" if it is unknown or anonymous
+	owner    unique.Handle[fair.StateOwner]
 	bytes    int64
-	requests int
+	requests int32
+	rejected bool // since requests was last 0
 }
 
-// NewLedger returns a Ledger, which is nil if the capacity is 0.
+// NewLedger returns a Ledger, which is nil if the budget is.
 func NewLedger(o LedgerOptions) *Ledger {
-	if o.Capacity == 0 {
+	if o.Budget == nil {
 		return nil
 	}
-	return &Ledger{
-		o: o, seed: maphash.MakeSeed(), warnings: ratelimit.New(o.Now, 1/time.Minute.Seconds(), 0),
-		users: map[string]int64{}, accounts: map[uint64]*account{},
-	}
+	idle := fair.ByKind(o.IDs + " that no client has used since they were loaded")
+	return &Ledger{o: o, seed: maphash.MakeSeed(), idle: unique.Make(idle), accounts: map[uint64]account{}}
 }
 
 // Use notes that an authorized user is making a request about an ID, until done is called.
-func (l *Ledger) Use(id, user string) (done func()) {
-	if l == nil || user == "" {
+func (l *Ledger) Use(id string, user fair.StateOwner) (done func()) {
+	if l == nil {
 		return func() {}
 	}
 	hash := maphash.String(l.seed, id)
 	l.update(hash, func(a *account) {
-		a.user = cmp.Or(a.user, user)
+		if a.owner == l.idle {
+			a.owner = unique.Make(user)
+			l.o.Budget.Add(user, l.cost(a.bytes))
+			l.o.Budget.Add(l.idle.Value(), -l.cost(a.bytes))
+		}
 		a.requests++
 	})
 	return func() { l.update(hash, func(a *account) { a.requests-- }) }
@@ -83,9 +83,7 @@ func (l *Ledger) Bytes(ids ...string) (bytes int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, id := range ids {
-		if a := l.accounts[maphash.String(l.seed, id)]; a != nil {
-			bytes += a.bytes
-		}
+		bytes += l.accounts[maphash.String(l.seed, id)].bytes
 	}
 	return bytes
 }
@@ -100,47 +98,58 @@ func (l *Ledger) Total() int64 {
 	return l.used
 }
 
-// update changes an account, and keeps the sums up to date.
+// Explain returns the error message for a request that has failed while it uses an ID, or "" if the Ledger is not the reason.
+func (l *Ledger) Explain(id string) string {
+	if l == nil {
+		return ""
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.accounts[maphash.String(l.seed, id)].rejected {
+		return ""
+	}
+	return "The coordinator has no memory left for this user (stored.state.max.bytes). Delete unused groups, or raise the limit."
+}
+
+// cost returns the memory of an ID whose entries have bytes.
+func (l *Ledger) cost(bytes int64) int64 {
+	if bytes == 0 {
+		return 0
+	}
+	return l.o.IDBytes + bytes
+}
+
+// update changes an account.
 func (l *Ledger) update(id uint64, change func(*account)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	a := l.accounts[id]
-	if a == nil {
-		a = new(account)
-		l.accounts[id] = a
+	a, exists := l.accounts[id]
+	if !exists {
+		a.owner = l.idle
 	}
-	l.used -= a.bytes
-	l.users[a.user] -= a.bytes
-	change(a)
-	l.used += a.bytes
-	l.users[a.user] += a.bytes
-	if l.users[a.user] == 0 {
-		delete(l.users, a.user)
-	}
+	before := a.bytes
+	change(&a)
+	l.used += a.bytes - before
+	a.rejected = a.rejected && a.requests > 0
+	l.accounts[id] = a
 	if a.bytes == 0 && a.requests == 0 {
 		delete(l.accounts, id)
 	}
 }
 
-// admits reports whether an ID may grow by bytes, if its limit is raised by margin.
-func (l *Ledger) admits(id uint64, bytes, margin int64) bool {
+// admits reports whether an ID may grow by bytes. kind applies if the ID has state already.
+func (l *Ledger) admits(id uint64, bytes int64, kind fair.Growth) (admitted bool) {
 	if bytes <= 0 {
 		return true
 	}
-	l.mu.Lock()
-	room, user := l.o.Capacity-l.used, ""
-	if a := l.accounts[id]; a != nil && a.user != "" {
-		user = a.user
-		room = fair.Room(l.o.Capacity, l.used, l.users[user])
-	}
-	room += margin
-	warn := bytes > room && l.warnings.Allow()
-	l.mu.Unlock()
-	if warn {
-		l.o.Log.Warn("The coordinator has no memory left for a user; requests that add to its state fail with COORDINATOR_NOT_AVAILABLE. "+
-			"Delete unused groups, reuse transactional IDs, or raise the memory limit", "user", user, "capacity", l.o.Capacity)
-	}
-	return bytes <= room
+	l.update(id, func(a *account) {
+		if a.bytes == 0 {
+			kind = fair.Create
+		}
+		admitted = l.o.Budget.Admit(a.owner.Value(), l.cost(a.bytes+bytes)-l.cost(a.bytes), kind)
+		a.rejected = a.rejected || !admitted
+	})
+	return admitted
 }
 
 // entry is the memory of a record, or of soft state.
@@ -149,9 +158,12 @@ type entry struct {
 	bytes int64
 }
 
+// pendingBytes is the additional memory of a record while its transaction is open.
+const pendingBytes = 300
+
 // entryOf returns the hash of a record's key, and its memory. Sizes are rounded, so that replacing a record rarely counts as growth.
 func (l *Ledger) entryOf(r Record) (uint64, entry) {
-	const overhead, factor, step = 400, 3, 256
+	const overhead, factor, step = 240, 3, 256
 	var key wire.Reader
 	key.Reset(r.Key)
 	key.Int16()
@@ -160,6 +172,9 @@ func (l *Ledger) entryOf(r Record) (uint64, entry) {
 	e := entry{id: maphash.Bytes(l.seed, id[:min(length, len(id))])}
 	if r.Value != nil {
 		e.bytes = overhead + factor*int64((len(r.Key)+len(r.Value))/step*step)
+		if r.Txn.Kind == InTransaction {
+			e.bytes += pendingBytes
+		}
 		if l.o.Extra != nil {
 			e.bytes += l.o.Extra(r)
 		}
@@ -172,7 +187,10 @@ type entries map[uint64]entry
 
 func (l *Ledger) set(all entries, key uint64, e entry) {
 	if growth := e.bytes - all[key].bytes; growth != 0 {
-		l.update(e.id, func(a *account) { a.bytes += growth })
+		l.update(e.id, func(a *account) {
+			l.o.Budget.Add(a.owner.Value(), l.cost(a.bytes+growth)-l.cost(a.bytes))
+			a.bytes += growth
+		})
 	}
 	all[key] = e
 	if e.bytes == 0 {
@@ -203,7 +221,7 @@ func (m *metered) Replay(offset int64, r Record) error {
 	l, producer := m.ledger, r.Txn.ProducerID
 	if r.Txn.Kind == Commits {
 		for key, e := range m.pending[producer] {
-			l.set(m.live, key, e)
+			l.set(m.live, key, entry{e.id, e.bytes - pendingBytes})
 		}
 	}
 	if r.Txn.Ends() {
@@ -242,8 +260,7 @@ func (m *metered) admits(records []Record) bool {
 	if m == nil {
 		return true
 	}
-	// Updates get a margin, so that a user at its share can still rebalance its groups and finish its transactions.
-	margin := m.ledger.o.Capacity / 16
+	kind := fair.Update
 	var growth entry
 	replaced := map[uint64]int64{} // a request can repeat a key
 	for _, r := range records {
@@ -256,12 +273,12 @@ func (m *metered) admits(records []Record) bool {
 			before = m.entriesFor(r)[key].bytes
 		}
 		if e.bytes > 0 && m.live[key].bytes == 0 {
-			margin = 0
+			kind = fair.Extend
 		}
 		replaced[key] = e.bytes
 		growth = entry{e.id, growth.bytes + e.bytes - before}
 	}
-	return m.ledger.admits(growth.id, growth.bytes, margin)
+	return m.ledger.admits(growth.id, growth.bytes, kind)
 }
 
 // HasLedger reports whether a Ledger limits the state.
@@ -274,7 +291,7 @@ func (ts *Operations) Fits(records ...Record) bool { return ts.metered.admits(re
 // Admits reports whether the soft state of an ID may grow by bytes.
 func (ts *Operations) Admits(id string, bytes int) bool {
 	m := ts.metered
-	return m == nil || m.ledger.admits(maphash.String(m.ledger.seed, id), int64(bytes), 0)
+	return m == nil || m.ledger.admits(maphash.String(m.ledger.seed, id), int64(bytes), fair.Extend)
 }
 
 // SetSoftBytes enters the memory of an ID that is not in any record in the Ledger.

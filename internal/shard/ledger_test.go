@@ -1,9 +1,10 @@
 package shard
 
 import (
-	"log/slog"
+	"strings"
 	"testing"
-	"time"
+
+	"github.com/brolga-io/brolga/internal/fair"
 )
 
 type statelessMachine struct{}
@@ -13,8 +14,9 @@ func (statelessMachine) Loaded(int64)               {}
 func (statelessMachine) Unloaded(error)             {}
 
 func TestLedgerDividesMemoryAndReleasesIt(t *testing.T) {
-	const recordBytes = 400
-	l := NewLedger(LedgerOptions{Capacity: 8 * recordBytes, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
+	const recordBytes = 240
+	budget := fair.NewStateBudget(5*recordBytes + 100)
+	l := NewLedger(LedgerOptions{Budget: budget})
 	m := newMetered(statelessMachine{}, l)
 	value, open := []byte("v"), Txn{Kind: InTransaction, ProducerID: 7}
 	for i, step := range []struct {
@@ -36,27 +38,31 @@ func TestLedgerDividesMemoryAndReleasesIt(t *testing.T) {
 		{"mallory", "a", Record{Value: []byte("replaced")}, false, 5},
 		{"mallory", "b", Record{}, false, 4},
 	} {
-		done := l.Use(step.id, step.user)
+		done := l.Use(step.id, fair.ByUser(step.user))
 		step.record.Key = []byte("\x00\x01\x00\x01" + step.id)
 		admitted := m.admits([]Record{step.record})
 		if admitted {
 			m.Replay(0, step.record)
 		}
 		done()
-		if admitted == step.refused || l.used != step.records*recordBytes {
-			t.Fatalf("step %d: admitted is %t, and %d bytes are used", i, admitted, l.used)
+		want := step.records * recordBytes
+		if step.record.Txn == open {
+			want += pendingBytes
+		}
+		if admitted == step.refused || budget.Used() != want {
+			t.Fatalf("step %d: admitted is %t, and %d bytes are used", i, admitted, budget.Used())
 		}
 	}
 	m.Unloaded(ErrNotLeader)
-	if l.used != 0 || len(l.accounts) != 0 {
-		t.Errorf("%d bytes and %d accounts remain", l.used, len(l.accounts))
+	if budget.Used() != 0 || len(l.accounts) != 0 {
+		t.Errorf("%d bytes and %d accounts remain", budget.Used(), len(l.accounts))
 	}
 }
 
 func TestUserAtItsShareCanUpdateItsState(t *testing.T) {
-	l := NewLedger(LedgerOptions{Capacity: 64_000, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
+	l := NewLedger(LedgerOptions{Budget: fair.NewStateBudget(64_000)})
 	m := newMetered(statelessMachine{}, l)
-	defer l.Use("g", "alice")()
+	defer l.Use("g", fair.ByUser("alice"))()
 	record := func(key byte, size int, txn Txn) []Record {
 		return []Record{{Key: []byte{0, 1, 0, 1, 'g', key}, Value: make([]byte, size), Txn: txn}}
 	}
@@ -68,5 +74,23 @@ func TestUserAtItsShareCanUpdateItsState(t *testing.T) {
 	}
 	if m.admits(record(0, 3000, Txn{})) {
 		t.Error("an update exceeded the margin")
+	}
+}
+
+func TestLoadedIDBelongsToItsFirstUser(t *testing.T) {
+	budget := fair.NewStateBudget(1 << 20)
+	l := NewLedger(LedgerOptions{Budget: budget, IDs: "groups", IDBytes: 1000})
+	m := newMetered(statelessMachine{}, l)
+	m.Replay(0, Record{Key: []byte{0, 1, 0, 1, 'g'}, Value: []byte("v")})
+	loaded := budget.Usage()
+	l.Use("g", fair.ByUser("alice"))()
+	l.Use("g", fair.ByUser("bob"))()
+	used := budget.Usage()
+	if !strings.HasPrefix(loaded.Largest, "groups that") || used.Largest != "User:alice" || used.LargestUsed != 1240 || used.Used != 1240 {
+		t.Errorf("got %+v, and then %+v", loaded, used)
+	}
+	m.Unloaded(ErrNotLeader)
+	if budget.Used() != 0 {
+		t.Errorf("%d bytes remain", budget.Used())
 	}
 }

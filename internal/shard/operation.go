@@ -19,6 +19,8 @@ type Operation struct {
 	Records []Record
 	// Waiting is a request that a Then callback will respond to. The operation itself only reports failures to it.
 	Waiting Failer
+	// Copied exempts the records from the Ledger's limit because, like replicated ones, they have been accepted elsewhere.
+	Copied bool
 
 	operations *Operations
 	responses  []Response
@@ -148,7 +150,7 @@ func (ts *Operations) Decision(f Failer, fn func(t *Operation)) Decide {
 			return Result{}
 		}
 		ts.uncommitted++
-		if f != nil && !ts.metered.admits(t.Records) {
+		if f != nil && !t.Copied && !ts.metered.admits(t.Records) {
 			t.done(ErrFull) // like a rejected append
 			return Result{}
 		}

@@ -3,6 +3,7 @@ package txn
 import (
 	"log/slog"
 
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -44,8 +45,8 @@ type Sender interface {
 type Options struct {
 	Runtime *shard.Runtime
 	Config  Config
-	// Capacity limits the memory of the state, in bytes. 0 means no limit.
-	Capacity int64
+	// Stored, if set, limits the memory of the state.
+	Stored *fair.StateBudget
 	// Image returns the latest metadata image.
 	Image func() *metadata.Image
 	// Partitions returns the number of partitions of __transaction_state or, before the topic
@@ -68,6 +69,9 @@ type Coordinator struct {
 	markers    *markerChannel
 }
 
+// idBytes is the memory of a transactional ID besides its record, for shard.Ledger.
+const idBytes = 220
+
 // New returns a Coordinator that leads no partition yet.
 func New(o Options) *Coordinator {
 	if o.Log == nil {
@@ -75,7 +79,7 @@ func New(o Options) *Coordinator {
 	}
 	c := &Coordinator{o: o}
 	c.markers = newMarkerChannel(o.Runtime, o.Sender)
-	c.ledger = shard.NewLedger(shard.LedgerOptions{Capacity: o.Capacity, Now: o.Runtime.Now, Log: o.Log})
+	c.ledger = shard.NewLedger(shard.LedgerOptions{Budget: o.Stored, IDs: "transactional IDs", IDBytes: idBytes})
 	c.partitions = shard.NewPartitions(shard.PartitionsOptions[*machine]{
 		Ledger: c.ledger, Runtime: o.Runtime, Count: o.Partitions, Alive: o.Alive, CommitTimeoutMs: o.Config.CommitTimeoutMs,
 		New: func(number int32) *machine { return newMachine(number, &c.o, c.markers) },
@@ -111,7 +115,9 @@ func (c *Coordinator) Close() {
 }
 
 // Use notes that a user is making a request about a transactional ID, until done is called. See shard.Ledger.
-func (c *Coordinator) Use(id, user string) (done func()) { return c.ledger.Use(id, user) }
+func (c *Coordinator) Use(id string, user fair.StateOwner) (done func()) {
+	return c.ledger.Use(id, user)
+}
 
 // Ledger returns the memory of the transactional IDs. It is nil on a node without a memory limit.
 func (c *Coordinator) Ledger() *shard.Ledger { return c.ledger }

@@ -108,7 +108,7 @@ func (m *machine) resume(t *shard.Operation, q *initRequest, tx *transaction) {
 
 func (m *machine) initNew(t *shard.Operation, q *initRequest) {
 	switch {
-	case len(m.ids) >= maxIDs:
+	case len(m.ids) >= maxIDs && !m.HasLedger(): // a ledger limits each user instead
 		if m.limitWarnings.Allow() {
 			m.log.Warn("The partition has reached its transactional ID limit; new IDs are rejected with COORDINATOR_NOT_AVAILABLE. Make "+
 				"applications reuse their transactional.id, or lower transactional.id.expiration.ms", "limit", maxIDs, "transactionalId", q.id)

@@ -15,7 +15,8 @@ const (
 	// waitMs is how long a request waits for the previous transaction to complete. Clients would
 	// retry, but some treat CONCURRENT_TRANSACTIONS as fatal.
 	waitMs = 1_000
-	// maxIDs limits the number of transactional IDs per partition, because each uses memory until it expires.
+	// maxIDs limits the number of transactional IDs per partition, because each uses memory until it expires. It applies only
+	// without Options.Stored.
 	maxIDs = 100_000
 	// maxWaiting limits the requests that wait for one transactional ID.
 	maxWaiting = 100

@@ -52,23 +52,27 @@ func longName(user string, i int) string {
 // TestFilledNodeServesAndRestarts lets one user store as much as the node accepts.
 func TestFilledNodeServesAndRestarts(t *testing.T) {
 	harness.NightlyOnly(t)
+	for what, store := range stores {
+		t.Run(what, func(t *testing.T) { fillAndRestart(t, what, store) }) // any of them fills the whole budget
+	}
+}
+
+func fillAndRestart(t *testing.T, what string, store func(n *node, user string, i int) bool) {
 	n := newNode(t, t.TempDir())
 	n.start()
 	n.provision()
 	n.start()
-	for what, store := range stores {
-		n.doing = "storing " + what
-		n.until(n.doing+" works", func() bool { return store(n, "tenant", 0) })
-		count := 1
-		for ; store(n, "tenant", count); count++ {
-			if count > 2000 {
-				t.Fatalf("%s are not limited", what)
-			}
+	n.doing = "storing " + what
+	n.until(n.doing+" works", func() bool { return store(n, "tenant", 0) })
+	count := 1
+	for ; store(n, "tenant", count); count++ {
+		if count > 5000 {
+			t.Fatalf("%s are not limited", what)
 		}
-		t.Logf("%d %s, %d MiB in total", count, what, n.retained()>>20)
-		if count < 10 || !store(n, "admin", count) || !store(n, "tenant", 0) {
-			t.Errorf("after %d %s, another user cannot add one, or the tenant cannot use its first", count, what)
-		}
+	}
+	t.Logf("%d %s, %d MiB in total", count, what, n.retained()>>20)
+	if count < 10 || !store(n, "admin", count) || !store(n, "tenant", 0) {
+		t.Errorf("after %d %s, another user cannot add one, or the tenant cannot use its first", count, what)
 	}
 	n.doing = "restarting"
 	n.kill()
@@ -76,7 +80,7 @@ func TestFilledNodeServesAndRestarts(t *testing.T) {
 	for what, store := range stores {
 		n.until("another user can add "+what, func() bool { return store(n, "admin", 0) })
 	}
-	if heap := n.retained(); heap > 250<<20 {
+	if heap := n.retained(); heap > 1<<30/3 { // the default of stored.state.max.bytes
 		t.Errorf("the heap has %d MiB", heap>>20)
 	}
 }

@@ -229,6 +229,15 @@ func TestAlertsForDisks(t *testing.T) {
 	s.fires("BrolgaDiskFull", "BrolgaDiskFillingUp", "KafkaLogDirectoryOffline")
 }
 
+func TestAlertForMemoryLimit(t *testing.T) {
+	s := alertSite(t, 1)
+	s.start()
+	s.brolga("topics --create --topic t --partitions 100")
+	s.watch()
+	s.restart(s.Node(1), "stored.state.max.bytes=700000")
+	s.fires("BrolgaMemoryLimit")
+}
+
 func TestAlertForFileDescriptors(t *testing.T) {
 	s := alertSite(t, 1)
 	s.start()

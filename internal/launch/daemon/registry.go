@@ -65,7 +65,7 @@ func (n *instance) serveRegistry() error {
 	o := registry.Options{
 		Client: []kgo.Opt{kgo.SeedBrokers(advertised), kgo.Dialer(n.dialAs(principal, advertised))},
 		Hosts:  slices.Clone(n.cfg.List("console.allowed.hosts")), TLS: n.Security().WebTLS(security.SchemaRegistry),
-		ReplicationFactor: n.registryReplicas, MaxConns: n.MaxWebConns(), Log: n.log, Audit: n.AuditLog(),
+		ReplicationFactor: n.registryReplicas, MaxConns: n.MaxWebConns(), Log: n.log, Audit: n.AuditLog(), Stored: n.StoredState(),
 	}
 	for _, e := range n.Image().Broker(n.cfg.NodeID()).Endpoints {
 		o.Hosts = append(o.Hosts, e.Host)

@@ -27,6 +27,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/config/cmdline"
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/schema/registry"
 	"github.com/brolga-io/brolga/internal/schema/registry/clusterauth"
@@ -234,6 +235,13 @@ func (s *standaloneRegistry) options(u unread, listeners []web.Address, log *slo
 		return o, errors.New("Invalid value for configuration kafkastore.topic.min.replication.factor: expected a positive number")
 	}
 	o.ReplicationFactor = func(liveBrokers int) int { return max(fewest, min(replicas, liveBrokers)) }
+	capacity, err := strconv.ParseInt(cmp.Or(u.take("stored.state.max.bytes"), "-1"), 10, 64)
+	if err != nil || capacity < -1 || capacity == 0 {
+		return o, errors.New("Invalid value for configuration stored.state.max.bytes: expected a positive number or -1")
+	}
+	if capacity > 0 {
+		o.Stored = fair.NewStateBudget(capacity)
+	}
 	access, err := takeRegistryAccess(u)
 	if err != nil {
 		return o, err

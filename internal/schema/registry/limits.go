@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/netip"
-	"runtime/debug"
+	"strings"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/fair"
@@ -23,7 +23,7 @@ const (
 	// changes are being prepared or written.
 	maxParsers = 4
 	maxWriters = 4
-	// maxStoredBytes limits the memory of all schemas and settings, which every node holds.
+	// maxStoredBytes limits the memory of all schemas and settings in a process without a memory limit.
 	maxStoredBytes = 512 << 20
 	// maxContextsPerUser is a tenth of the contexts for which the cluster reserves IDs.
 	maxContextsPerUser = 1000
@@ -65,8 +65,17 @@ func newBudgets(maxConns int) budgets {
 	}
 }
 
-// defaultCapacity leaves most of the process's memory for requests, caches and a broker.
-func defaultCapacity() int64 { return min(maxStoredBytes, debug.SetMemoryLimit(-1)/5) }
+func defaultBudget() *fair.StateBudget {
+	return fair.NewStateBudget(cmp.Or(fair.DefaultStateCapacity(), maxStoredBytes))
+}
+
+// stateOwner converts a result of call.owner, so that a user's schemas and groups count together.
+func stateOwner(owner string) fair.StateOwner {
+	if owner == "" {
+		return fair.ByKind("schemas")
+	}
+	return fair.ByUser(strings.TrimPrefix(owner, "User:"))
+}
 
 // withSlot runs f while a client holds one unit of a semaphore.
 func withSlot(ctx context.Context, slots *fair.Semaphore[client], who client, f func() error) error {
@@ -88,18 +97,14 @@ func (c *call) checkSize(scope string, records store.Records) error {
 			return fail(codeTooLarge, "The schema or configuration is too large: the limit is %d bytes.", maxRecordBytes)
 		}
 	}
-	_, used := c.store.Size()
 	own := c.store.UsageOf(c.owner())
-	total, added := c.store.Growth(records)
+	added := c.store.Growth(records)
 	switch {
-	case total > 0 && used+total > c.o.Capacity:
-		return fail(codeNotPermitted, "The schema registry is full (%d MiB). Permanently delete subjects that are no longer needed.",
-			c.o.Capacity>>20)
+	case !c.o.Stored.Admit(stateOwner(c.owner()), added.Bytes, fair.Create):
+		return fail(codeNotPermitted, "%s has used up its share of the memory (stored.state.max.bytes). Permanently delete subjects "+
+			"that are no longer needed, or raise the limit.", cmp.Or(c.owner(), "The schema registry"))
 	case c.owner() == "" || c.effectiveMode(scope) == modeImport: // an administrator is importing the schemas of all users
 		return nil
-	case added.Bytes > 0 && added.Bytes > fair.Room(c.o.Capacity, used, own.Bytes):
-		return fail(codeNotPermitted, "%s has used up its share of the schema registry (%d MiB). Permanently delete subjects that "+
-			"it no longer needs.", c.owner(), own.Bytes>>20)
 	case added.Contexts > 0 && own.Contexts >= maxContextsPerUser:
 		return fail(codeNotPermitted, "%s has created %d contexts, which is the limit. Use an existing one.", c.owner(), own.Contexts)
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/schema/registry"
 )
@@ -17,7 +18,7 @@ import (
 func TestOneUserCannotFillTheRegistry(t *testing.T) {
 	t.Parallel()
 	k := startCluster(t)
-	small := func(o *registry.Options) { o.Authenticate, o.Capacity = checkPassword, 1<<20 }
+	small := func(o *registry.Options) { o.Authenticate, o.Stored = checkPassword, fair.NewStateBudget(640<<10) }
 	large := body(`{"type":"int","x":"` + strings.Repeat("x", 100_000) + `"}`)
 	mallory := k.registry(small).as("mallory", "pw")
 	for i := range 4 {

@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/registry/store"
@@ -78,8 +79,8 @@ type Options struct {
 	TLS func() *tls.Config
 	// MaxConns limits the connections to the listener.
 	MaxConns int
-	// Capacity limits the memory of the stored schemas and settings. The default depends on the memory limit of the process.
-	Capacity int64
+	// Stored limits the memory of the stored schemas and settings. By default, the registry has a budget of its own.
+	Stored *fair.StateBudget
 
 	Now func() time.Time
 	Log *slog.Logger
@@ -107,7 +108,7 @@ type Server struct {
 // New returns a registry that neither listens nor has connected to the cluster yet.
 func New(o Options) (*Server, error) {
 	o.Topic = cmp.Or(o.Topic, Topic)
-	o.Capacity = cmp.Or(o.Capacity, defaultCapacity())
+	o.Stored = cmp.Or(o.Stored, defaultBudget())
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Compatibility = strings.ToUpper(cmp.Or(o.Compatibility, "BACKWARD")); !isLevel(o.Compatibility) {
 		return nil, fmt.Errorf("invalid compatibility level %s: expected one of %s", o.Compatibility, levelNames)
@@ -122,6 +123,7 @@ func New(o Options) (*Server, error) {
 		o: o, store: store.New(), logins: newLogins(o.Now), origins: http.NewCrossOriginProtection(),
 		budgets: newBudgets(o.MaxConns), routes: routes(),
 	}
+	s.store.Charged = func(owner string, bytes int64) { o.Stored.Add(stateOwner(owner), bytes) }
 	s.store.Skipped = func(offset int64, err error) {
 		o.Log.Warn("The schema registry skipped a record that it cannot decode", "topic", o.Topic, "offset", offset, "err", err)
 	}

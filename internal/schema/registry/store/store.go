@@ -25,6 +25,8 @@ import (
 type Store struct {
 	// Skipped is called for a record that cannot be decoded.
 	Skipped func(offset int64, err error)
+	// Charged is called, under the lock, when the memory of an owner changes by bytes.
+	Charged func(owner string, bytes int64)
 
 	generation atomic.Uint64
 
@@ -57,7 +59,7 @@ type context struct {
 
 // New returns an empty store.
 func New() *Store {
-	s := &Store{Skipped: func(int64, error) {}}
+	s := &Store{Skipped: func(int64, error) {}, Charged: func(string, int64) {}}
 	s.Reset()
 	return s
 }
@@ -74,6 +76,9 @@ func (s *Store) Reset() {
 	s.referrers = map[key]map[key]bool{}
 	s.spellings = map[key][]string{}
 	s.halfDeleted = map[key]bool{}
+	for owner, u := range s.usage {
+		s.Charged(owner, -u.Bytes)
+	}
 	s.bytes = 0
 	s.usage = map[string]Usage{}
 	s.charges = map[key]charge{}

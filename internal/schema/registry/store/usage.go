@@ -63,6 +63,7 @@ func (s *Store) account(c charge, sign int) {
 	u.Bytes += int64(sign) * c.Bytes
 	u.Contexts += sign * c.Contexts
 	s.bytes += int64(sign) * c.Bytes
+	s.Charged(c.owner, int64(sign)*c.Bytes)
 	s.usage[c.owner] = u
 	if u.Bytes == 0 {
 		delete(s.usage, c.owner)
@@ -86,21 +87,20 @@ func (s *Store) UsageOf(owner string) Usage {
 	return s.usage[owner]
 }
 
-// Growth returns the bytes that records would add to the store, and what they would add to the usage of their owner.
-func (s *Store) Growth(records Records) (total int64, own Usage) {
+// Growth returns what records would add to the usage of their owner.
+func (s *Store) Growth(records Records) (own Usage) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for _, r := range records {
 		k, _ := decodeKey(string(r.Key)) // this package has encoded it
 		c, replaced := chargeOf(k, string(r.Value)), s.charges[k]
-		total += c.Bytes - replaced.Bytes
 		own.Bytes += c.Bytes
 		own.Contexts += c.Contexts
 		if replaced.owner == c.owner {
 			own.Bytes -= replaced.Bytes
 		}
 	}
-	return total, own
+	return own
 }
 
 // OwnedBy adds an owner, which may be "", to the values of new records, and returns them.
