@@ -15,11 +15,8 @@ const replicaBytes = 6 << 10
 func replicasOwner() fair.StateOwner { return fair.ByKind("partitions") }
 func configsOwner() fair.StateOwner  { return fair.ByKind("topic and group configs") }
 
-// ChargeMetadata enters a change of the configs, and of the replicas on a node, in that node's budget, which may be nil.
+// ChargeMetadata enters a change of the configs, and of the replicas on a node, in that node's budget.
 func ChargeMetadata(b *fair.StateBudget, node int32, delta *metadata.Delta) {
-	if b == nil {
-		return
-	}
 	hosted := func(t *metadata.Topic, id int32) int64 {
 		if int(id) < t.PartitionCount() && slices.Contains(t.Partition(id).Replicas, node) {
 			return 1

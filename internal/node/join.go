@@ -51,7 +51,10 @@ func (n *Node) join(ctx context.Context) error {
 			n.assigner.Step, n.logEnds.Step, n.logIneffectiveConfigs, n.diskUsage.Step, n.orphans.Apply, n.discardProducerIDs,
 		}
 	}
-	n.publisher.steps = append(n.publisher.steps, n.chargeMetadata, n.quotas.Apply, bootstrap.RestoreStep(n.bootstrapOptions(), n.identity, n.fail))
+	n.publisher.steps = append(n.publisher.steps, n.quotas.Apply, bootstrap.RestoreStep(n.bootstrapOptions(), n.identity, n.fail))
+	if n.stored != nil {
+		n.publisher.steps = append(n.publisher.steps, n.chargeMetadata)
+	}
 	if n.remote != nil {
 		n.publisher.steps = append(n.publisher.steps, n.remote.Apply)
 	}

@@ -191,6 +191,7 @@ func TestStandaloneRegistryRejectsSettingsThatItCannotHonor(t *testing.T) {
 		"ssl.client.authentication=REQUIRED":          "https",
 		"kafkastore.bootstrap.servers=":               "Set kafkastore.bootstrap.servers",
 		"schema.compatibility.level=backwards":        "invalid compatibility level",
+		"stored.state.max.bytes=0":                    "positive number or -1",
 		"kafkastore.topic.replication.factor=three":   "positive number",
 		"kafkastore.bootstrap.servers=kafka:nineties": "Invalid value",
 	} {
