@@ -79,13 +79,16 @@ func NewStateBudget(capacity int64) *StateBudget {
 	return &StateBudget{capacity: capacity, owners: map[StateOwner]holding{}}
 }
 
-// DefaultStateCapacity returns half of the garbage collector's target, or 0 if the process has no memory limit.
-func DefaultStateCapacity() int64 {
+// HeapTarget returns the garbage collector's memory limit in bytes, or 0 if the process has none.
+func HeapTarget() int64 {
 	if target := debug.SetMemoryLimit(-1); target != math.MaxInt64 {
-		return target / 2
+		return target
 	}
 	return 0
 }
+
+// DefaultStateCapacity returns half of HeapTarget.
+func DefaultStateCapacity() int64 { return HeapTarget() / 2 }
 
 // Add counts state that an owner has stored, or released if bytes is negative.
 func (b *StateBudget) Add(owner StateOwner, bytes int64) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/fair"
 )
@@ -62,6 +63,7 @@ type Accounts struct {
 	mu      sync.Mutex
 	byOwner map[Owner]*Account
 	waiting []*Account // the accounts that have waits
+	blamed  blame
 }
 
 // Account is the memory of one user. A nil Account has no limit.
@@ -164,6 +166,25 @@ func (a *Account) Release(n int64) {
 func (a *Account) CountRejection() {
 	if a != nil {
 		a.all.rejections.Add(1)
+		a.blame()
+	}
+}
+
+// blame remembers the largest user that a limit has recently acted against. By the time of a report, its connections may be gone.
+type blame struct {
+	owner Owner
+	bytes int64
+	until time.Time
+}
+
+const blameTime = 5 * time.Second
+
+func (a *Account) blame() {
+	s, now := a.all, time.Now()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if bytes := a.total(); bytes >= s.blamed.bytes || now.After(s.blamed.until) {
+		s.blamed = blame{owner: a.owner, bytes: bytes, until: now.Add(blameTime)}
 	}
 }
 
@@ -193,23 +214,23 @@ func (s *Accounts) Usage() fair.Usage {
 	return u
 }
 
-// largest returns the user who holds the most, or "" if there is none.
+// largest returns the user who holds the most or has just been stopped for it, or "" if there is none.
 func (s *Accounts) largest() (owner string, bytes int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if a := s.largestLocked(); a != nil {
-		return a.owner.String(), a.total()
+	var most blame
+	if time.Now().Before(s.blamed.until) {
+		most = s.blamed
 	}
-	return "", 0
-}
-
-func (s *Accounts) largestLocked() (largest *Account) {
 	for _, a := range s.byOwner {
-		if largest == nil || a.total() > largest.total() {
-			largest = a
+		if total := a.total(); total > most.bytes {
+			most = blame{owner: a.owner, bytes: total}
 		}
 	}
-	return largest
+	if most.bytes == 0 {
+		return "", 0
+	}
+	return most.owner.String(), most.bytes
 }
 
 // wait is a request that is waiting for memory.

@@ -139,6 +139,7 @@ func (s *Accounts) shed(excess int64) bool {
 		if excess <= 0 {
 			break
 		}
+		h.account.blame()
 		h.abort()
 		s.heap.closed.Add(1)
 		excess -= h.bytes

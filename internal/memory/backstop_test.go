@@ -93,7 +93,7 @@ func TestBackstopClosesTheLargestConnectionsOfTheLargestUser(t *testing.T) {
 		if want := []string{"first", "second"}; !slices.Equal(w.closed, want) {
 			t.Errorf("closed %q, want %q", w.closed, want)
 		}
-		if u := w.HeapUsage(); u.Rejections != 2 || u.Used > 151*mib || u.Capacity != 640*mib {
+		if u := w.HeapUsage(); u.Rejections != 2 || u.Used > 151*mib || u.Capacity != 640*mib || u.Largest != "alice" {
 			t.Errorf("the usage is %+v", u)
 		}
 		if !w.meter("alice").TryReserve(300 * mib) {

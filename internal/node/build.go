@@ -9,6 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cluster/membership"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -134,11 +135,11 @@ func (n *Node) buildServers() {
 		o.Tiering, o.Backups, o.TopicRestorer = n.tiering, n.backups, n.topicRestorer
 	}
 	n.openAccounts()
-	o.Accounts, o.MaxReservation = n.accounts, maxReservation(heapTarget())
+	o.Accounts, o.MaxReservation = n.accounts, maxReservation(fair.HeapTarget())
 	n.api = api.New(o)
 	cfg := server.Config{
 		Now:             n.o.Clock.Now,
-		MaxRequestBytes: maxRequestBytes(n.cfg, heapTarget()),
+		MaxRequestBytes: maxRequestBytes(n.cfg, fair.HeapTarget()),
 		Accounts:        n.accounts,
 		MaxIdle:         time.Duration(n.cfg.Long("connections.max.idle.ms")) * time.Millisecond,
 		Log:             n.logger(logging.Server),

@@ -1,11 +1,9 @@
 package node
 
 import (
-	"math"
-	"runtime/debug"
-
 	"github.com/brolga-io/brolga/internal/api"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/memory"
 )
 
@@ -13,6 +11,10 @@ const (
 	clientMemoryKey  = "client.memory.max.bytes"
 	requestMemoryKey = "queued.max.request.bytes"
 	backstopKey      = "heap.backstop.percent"
+
+	clientMemoryRemedy = "Check that application for leaked connections and for requests or responses that it does not finish. " +
+		"If its load is as intended, raise the node's memory limit or that setting."
+	backstopRemedy = "Raise the node's memory limit, or stop the application that uses the most."
 )
 
 // The defaults on a node without a memory limit. Kafka's are unlimited, which lets a few clients exhaust the machine's memory.
@@ -20,14 +22,6 @@ const (
 	defaultClientMemory  = 4 << 30
 	defaultRequestMemory = 256 << 20
 )
-
-// heapTarget returns the garbage collector's memory limit in bytes, or 0 if there is none.
-func heapTarget() int64 {
-	if limit := debug.SetMemoryLimit(-1); limit != math.MaxInt64 {
-		return limit
-	}
-	return 0
-}
 
 // clientLimits returns the limits of the users' accounts. stored returns the memory of the node's stored state.
 func clientLimits(cfg *config.Static, target int64, stored func() int64) memory.Limits {
@@ -48,6 +42,15 @@ func clientLimits(cfg *config.Static, target int64, stored func() int64) memory.
 		limits.Requests = defaultRequestMemory
 	}
 	return limits
+}
+
+// clientMemorySetting returns the setting that the requests of clients reach first.
+func clientMemorySetting(cfg *config.Static, target int64) string {
+	limits := clientLimits(cfg, target, func() int64 { return 0 })
+	if limits.Requests > 0 && (limits.Total == nil || limits.Requests < limits.Total()) {
+		return requestMemoryKey
+	}
+	return clientMemoryKey
 }
 
 // maxRequestBytes returns socket.request.max.bytes. One request of each user may exceed the limits of the accounts, so the default is
@@ -75,8 +78,8 @@ func backstopThreshold(cfg *config.Static, target int64) int64 {
 
 // openAccounts creates the users' accounts, and starts the backstop if the process has a memory limit.
 func (n *Node) openAccounts() {
-	target := heapTarget()
-	n.accounts = memory.New(clientLimits(n.cfg, target, func() int64 { return 0 }))
+	target := fair.HeapTarget()
+	n.accounts = memory.New(clientLimits(n.cfg, target, n.stored.Used))
 	n.stopBackstop = make(chan struct{})
 	if threshold := backstopThreshold(n.cfg, target); threshold > 0 {
 		go n.accounts.WatchHeap(memory.GoHeap{}, threshold, n.stopBackstop)

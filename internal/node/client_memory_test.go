@@ -1,10 +1,13 @@
 package node
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/api"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 func TestClientMemoryFollowsTheMemoryLimit(t *testing.T) {
@@ -52,4 +55,18 @@ func TestBackstopThreshold(t *testing.T) {
 		properties[backstopKey] = percent
 		mustEqual(t, backstopThreshold(must(config.Load(properties, nil))(t), 1000), want)
 	}
+}
+
+func TestRejectedConnectionsAreReported(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir(), clientMemoryKey+"=500000", "metrics.listener=http://127.0.0.1:0")
+	defer n.stop()
+	for range 50 {
+		defer n.raw().c.Close()
+	}
+	waittest.Until(t, "the limit is reported", func() bool { return n.Health().Find(health.MemoryLimit) != nil })
+	mustBeOneLine(t, n.Health().Find(health.MemoryLimit).Cause, clientMemoryKey, "host 127.0.0.1")
+	mustEqual(t, strings.Contains(n.text.String(), clientMemoryRemedy), true)
+	_, body := n.get("/metrics")
+	mustEqual(t, strings.Contains(body, `brolga_memory_limit_capacity_bytes{limit="clients"} 400000`), true)
 }

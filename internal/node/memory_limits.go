@@ -36,6 +36,10 @@ type memoryLimit struct {
 func (n *Node) memoryLimits() []memoryLimit {
 	return []memoryLimit{
 		{name: "stored_state", setting: storedStateKey, remedy: storedStateRemedy, usage: n.stored.Usage},
+		// These two follow the load, so a brief peak is not worth a report.
+		{name: "clients", setting: clientMemorySetting(n.cfg, fair.HeapTarget()), remedy: clientMemoryRemedy, grace: time.Minute,
+			usage: n.accounts.Usage},
+		{name: "heap", setting: backstopKey, remedy: backstopRemedy, grace: time.Minute, usage: n.accounts.HeapUsage},
 	}
 }
 
@@ -98,6 +102,7 @@ func (w *memoryWatch) check() (problems []health.MemoryProblem) {
 			if now.Sub(l.rejectedAt) >= rejectionReportedFor {
 				l.loggedAt = time.Time{}
 			}
+			u.Used = max(u.Used, u.LargestUsed) // the largest owner may have been disconnected since
 			l.rejectedAt, l.rejected = now, u
 		}
 		high := !l.highSince.IsZero() && now.Sub(l.highSince) >= l.grace
