@@ -71,7 +71,7 @@ func (l *Log) isJournaled(offset int64) bool {
 // deleted: recovery precedes the journal's replay, and would discard the producer state of those records if the log ended below its
 // start offset or its last snapshot.
 func (l *Log) syncSegmentsLocked() error {
-	if l.journaled.Load() == 0 || l.end.Load() == l.recoveryPoint.Load() {
+	if !l.mustSyncSegments() {
 		return nil
 	}
 	for point := l.recoveryPoint.Load(); ; {
@@ -89,4 +89,9 @@ func (l *Log) syncSegmentsLocked() error {
 		}
 		point = job.end
 	}
+}
+
+// mustSyncSegments reports whether syncSegmentsLocked has anything to do.
+func (l *Log) mustSyncSegments() bool {
+	return l.journaled.Load() != 0 && l.end.Load() != l.recoveryPoint.Load()
 }

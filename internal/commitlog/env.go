@@ -57,6 +57,10 @@ type Env struct {
 	// DeleteDue, if set, is called with the earliest time at which RemoveDeleted can remove the files of a deleted
 	// segment. It is called with the log locked and must not call back into the log.
 	DeleteDue func(l *Log, atMs int64)
+
+	// Stopping, if set, reports whether the owner is shutting down. EnforceRetention then leaves the remaining files for its next call,
+	// which may be after a restart.
+	Stopping func() bool
 }
 
 // reportDeleteDueLocked notifies the owner of the next time that RemoveDeleted should be called.

@@ -164,7 +164,8 @@ func (l *Log) switchDirLocked(dir string, list []*segment) {
 	l.readHints.clear()
 	l.flush = flushState{truncations: l.flush.truncations, sinceSnapshot: l.flush.sinceSnapshot}
 	l.recoveryPoint.Store(l.end.Load())
-	l.deletedSegments = nil // their files are removed with the old directory
+	// The files of these segments are removed with the old directory.
+	l.deletedSegments, l.expired = nil, nil
 }
 
 func (f *Future) path(name string) string { return filepath.Join(f.dir, name) }

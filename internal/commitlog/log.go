@@ -72,6 +72,9 @@ type Log struct {
 	tailSize  int64
 	published int64
 
+	// retentionMu serializes EnforceRetention, so that segments are renamed in order. It is acquired before layoutMu.
+	retentionMu sync.Mutex
+
 	// layoutMu is held while sealed segments and their files are replaced or removed. It is acquired before syncing and
 	// mu. Appends do not acquire it.
 	layoutMu sync.RWMutex
@@ -108,7 +111,8 @@ type loadedState struct {
 	guards          map[int64]verificationGuard // keyed by producer ID
 	staged          staged
 	flush           flushState
-	snapshots       []int64 // offsets of the producer snapshots on disk, ascending
+	snapshots       []int64    // offsets of the producer snapshots on disk, ascending
+	expired         []*segment // removed from the log by retention, but not renamed yet; ascending
 	deletedSegments []deletedSegment
 	recovery        Recovery
 	tier            *tierState // nil unless the log is tiered

@@ -199,6 +199,9 @@ func (l *Log) checkPrefixFits(s *prefixSegment) error {
 	if err := l.checkWritableLocked(); err != nil {
 		return err
 	}
+	if len(l.expired) > 0 {
+		return ErrSegmentsChanged // their files may have the name of s
+	}
 	if list := l.segmentList(); l.tier == nil || len(list) == 0 || list[0].base != s.end || l.needsRemoteStateLocked() {
 		return ErrSegmentsChanged
 	}

@@ -46,7 +46,8 @@ func (l *Log) replayProducers(ps *producers, from int64) error {
 	return nil
 }
 
-// producersBefore returns the latest readable producer snapshot at or before offset, and the offset of that snapshot.
+// producersBefore returns the latest readable producer snapshot at or before offset, and the offset of that snapshot. It
+// ignores those before the first segment.
 func (l *Log) producersBefore(offset int64) (*producers, int64, error) {
 	entries, err := l.env.FS.ReadDir(l.Dir())
 	if err != nil {
@@ -56,6 +57,9 @@ func (l *Log) producersBefore(offset int64) (*producers, int64, error) {
 		off, suffix, ok := parseOffsetName(entries[i].Name())
 		if !ok || suffix != snapshotSuffix || off > offset {
 			continue
+		}
+		if list := l.segmentList(); len(list) > 0 && off < list[0].base {
+			break // the markers that followed the snapshot may have been deleted, which would leave its transactions open forever
 		}
 		b, err := vfs.ReadFile(l.env.FS, l.path(off, snapshotSuffix), maxSnapshotFile)
 		if err != nil {

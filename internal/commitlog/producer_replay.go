@@ -40,10 +40,6 @@ func (l *Log) ReplayAt(offset int64) (*ProducerReplay, error) {
 		return nil, err
 	}
 	list := l.segmentList()
-	if len(list) > 0 && from < list[0].base {
-		// The markers that followed the snapshot may have been deleted, which would leave its transactions open forever.
-		ps, from = newProducers(l.env.maxProducers()), Unknown
-	}
 	r := replay{l: l, ps: ps, from: from}
 	for i := max(segmentFor(list, from), 0); i < len(list) && max(list[i].base, from) < offset; i++ {
 		if err := r.segmentBefore(list[i], offset); err != nil {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 )
 
 // deletedSegment is a deleted segment. Its files have the suffix .deleted and are removed at atMs.
@@ -15,8 +16,40 @@ type deletedSegment struct {
 // EnforceRetention deletes the oldest segments according to retention.ms, retention.bytes and
 // the log start offset, but none that reaches beyond highWatermark. Their files stay under a
 // .deleted name until RemoveDeleted removes them after file.delete.delay.ms. In a tiered log, only
-// the log start offset applies.
+// the log start offset applies. Appends and reads wait only for a fixed number of file operations.
 func (l *Log) EnforceRetention(nowMs, highWatermark int64) (done RetentionResult, err error) {
+	l.retentionMu.Lock()
+	defer l.retentionMu.Unlock()
+	if err := l.prepareRetention(nowMs, highWatermark); err != nil {
+		return done, err
+	}
+	if done, err = l.expire(nowMs, highWatermark); err != nil {
+		return done, err
+	}
+	for more := true; more && err == nil; {
+		more, err = l.renameExpired(nowMs)
+	}
+	return done, err
+}
+
+// prepareRetention loads the indexes of the segments that can be deleted, and syncs them, without holding a lock.
+func (l *Log) prepareRetention(nowMs, highWatermark int64) error {
+	if err := l.Load(); err != nil {
+		return err
+	}
+	list := l.segments.Load()
+	old, end, err := l.deletable(nowMs, highWatermark, new(RetentionResult))
+	if err != nil && list == l.segments.Load() { // otherwise a segment may have been replaced while it was read
+		return l.mapClosedError(err)
+	}
+	if len(old) == 0 || end <= l.recoveryPoint.Load() && !l.mustSyncSegments() {
+		return nil
+	}
+	return l.Sync()
+}
+
+// expire takes the segments that can be deleted out of the log, and leaves their files to renameExpired.
+func (l *Log) expire(nowMs, highWatermark int64) (done RetentionResult, err error) {
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
 	l.mu.Lock()
@@ -27,24 +60,27 @@ func (l *Log) EnforceRetention(nowMs, highWatermark int64) (done RetentionResult
 	if err := l.commitLocked(); err != nil {
 		return done, err
 	}
-	for {
-		old, err := l.deletableLocked(nowMs, highWatermark, &done)
-		if err != nil || len(old) == 0 || l.blockedByPinLocked() {
-			return done, err
-		}
-		if err := l.deleteOldestLocked(len(old), nowMs); err != nil {
-			return done, err
-		}
-		done.Deleted = append(done.Deleted, old...)
+	old, end, err := l.deletable(nowMs, highWatermark, &done)
+	if point := l.recoveryPoint.Load(); err == nil && end > point {
+		// Sync skips expired segments. If a power failure left an unsynced one below the recovery point, it would look corrupt.
+		old, _, err = l.deletable(nowMs, point, &done)
 	}
+	if err != nil || len(old) == 0 || l.blockedByPinLocked() {
+		return done, err
+	}
+	if err := l.expireOldestLocked(len(old)); err != nil {
+		return done, err
+	}
+	done.Deleted = old
+	return done, nil
 }
 
 // clockSkewMs is how far a producer's clock may run ahead before its timestamps are considered to be in the future.
 const clockSkewMs = 5_000
 
-// deletableLocked returns the oldest segments that can be deleted. If a future timestamp blocks further deletion, it
-// sets done.Future.
-func (l *Log) deletableLocked(nowMs, highWatermark int64, done *RetentionResult) (old []OldSegment, err error) {
+// deletable returns the oldest segments that can be deleted, and the offset after them. If a future timestamp blocks further
+// deletion, it sets done.Future. The result is reliable only while layoutMu and mu are held.
+func (l *Log) deletable(nowMs, highWatermark int64, done *RetentionResult) (old []OldSegment, end int64, err error) {
 	cfg := l.Config()
 	list := l.segmentList()
 	var total int64
@@ -52,32 +88,33 @@ func (l *Log) deletableLocked(nowMs, highWatermark int64, done *RetentionResult)
 		total += s.size.Load()
 	}
 	for i, s := range list {
-		next := l.next
+		next := l.end.Load()
 		if i+1 < len(list) {
 			next = list[i+1].base
 		}
 		if next > highWatermark || s.size.Load() == 0 && i == len(list)-1 {
-			return old, nil
+			return old, end, nil
 		}
 		total -= s.size.Load()
 		candidate := OldSegment{BaseOffset: s.base, Size: s.size.Load(), Left: total}
-		if err := l.checkRetentionLocked(&candidate, s, cfg, next, nowMs); err != nil {
-			return old, err
+		if err := l.checkRetention(&candidate, s, cfg, next, nowMs); err != nil {
+			return old, end, err
 		}
 		if candidate.Breach == NoBreach {
 			// nowMs was read when the check started, and records may have been appended since.
 			if candidate.LargestTimestamp > max(nowMs, l.env.Now())+clockSkewMs {
 				done.Future = &candidate
 			}
-			return old, nil
+			return old, end, nil
 		}
 		old = append(old, candidate)
+		end = next
 	}
-	return old, nil
+	return old, end, nil
 }
 
-// checkRetentionLocked determines whether and why s can be deleted. next is the offset after s.
-func (l *Log) checkRetentionLocked(candidate *OldSegment, s *segment, cfg *Config, next, nowMs int64) (err error) {
+// checkRetention determines whether and why s can be deleted. next is the offset after s.
+func (l *Log) checkRetention(candidate *OldSegment, s *segment, cfg *Config, next, nowMs int64) (err error) {
 	switch {
 	case next <= l.start.Load():
 		candidate.Breach, candidate.Limit = StartOffsetBreach, l.start.Load()
@@ -120,9 +157,9 @@ func (l *Log) largestTimestamp(s *segment) (ts int64, ofFile bool, err error) {
 	return fi.ModTime().UnixMilli(), true, nil
 }
 
-// deleteOldestLocked removes the first n segments from the log. If that is all of them, it first rolls an empty segment
+// expireOldestLocked removes the first n segments from the log. If that is all of them, it first rolls an empty segment
 // to preserve the log end offset.
-func (l *Log) deleteOldestLocked(n int, nowMs int64) error {
+func (l *Log) expireOldestLocked(n int) error {
 	if err := l.persistProducersLocked(n); err != nil {
 		return err
 	}
@@ -151,12 +188,51 @@ func (l *Log) deleteOldestLocked(n int, nowMs int64) error {
 	if err := l.saveManifestLocked(); err != nil {
 		return err
 	}
-	for _, s := range list[:n] {
-		if err := l.deleteLaterLocked(s, nowMs); err != nil {
-			return l.failLocked("delete segment in", err)
-		}
-	}
+	l.expired = append(l.expired, list[:n]...)
+	// Their snapshots are renamed with them. The next roll would otherwise remove them all under mu.
+	l.snapshots = slices.DeleteFunc(l.snapshots, l.isExpiredLocked)
 	return nil
+}
+
+// isExpiredLocked reports whether an expired segment starts at offset.
+func (l *Log) isExpiredLocked(offset int64) bool {
+	i := segmentFor(l.expired, offset)
+	return i >= 0 && l.expired[i].base == offset
+}
+
+// renameExpired renames the files of the oldest expired segment, and reports whether it did.
+func (l *Log) renameExpired(nowMs int64) (renamed bool, err error) {
+	// The lock keeps the directory from being closed or moved, and a truncation from reusing the names.
+	l.layoutMu.RLock()
+	defer l.layoutMu.RUnlock()
+	l.mu.Lock()
+	err = l.checkWritableLocked()
+	expired := l.expired
+	l.mu.Unlock()
+	if err != nil || len(expired) == 0 || l.env.Stopping != nil && l.env.Stopping() {
+		return false, err
+	}
+	s := expired[0]
+	if err := l.renameDeleted(s); err != nil {
+		return false, l.fail("delete segment in", err)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	expired[0] = nil
+	l.expired = expired[1:]
+	l.scheduleRemovalLocked(s, nowMs)
+	return true, nil
+}
+
+// reclaimExpiredLocked returns the expired segments, whose files and snapshots the caller must remove.
+func (l *Log) reclaimExpiredLocked() []*segment {
+	expired := l.expired
+	l.expired = nil
+	for _, s := range expired {
+		l.snapshots = append(l.snapshots, s.base)
+	}
+	slices.Sort(l.snapshots)
+	return expired
 }
 
 // persistProducersLocked ensures that a durable snapshot covers the producers whose last batches are in the first n
@@ -177,15 +253,8 @@ func (l *Log) persistProducersLocked(n int) error {
 	return l.syncSegmentsLocked()
 }
 
-// deleteLaterLocked renames the files of s and schedules their removal. Readers that have them open are unaffected.
-func (l *Log) deleteLaterLocked(s *segment, nowMs int64) error {
-	if err := l.renameDeleted(s); err != nil {
-		return err
-	}
-	return l.scheduleRemovalLocked(s, nowMs)
-}
-
-// renameDeleted renames the files of a segment that is no longer in the list. The caller holds layoutMu.
+// renameDeleted renames the files of a segment that is no longer in the list, and the snapshot at its start. Readers that have them
+// open are unaffected. The caller holds layoutMu.
 func (l *Log) renameDeleted(s *segment) error {
 	l.closeSegment(s)
 	for i, suffix := range segmentSuffixes {
@@ -202,28 +271,16 @@ func (l *Log) renameDeleted(s *segment) error {
 			return err
 		}
 	}
-	return nil
+	return l.renameIfExists(l.path(s.base, snapshotSuffix), l.path(s.base, snapshotSuffix+deletedSuffix))
 }
 
-// scheduleRemovalLocked renames the snapshot at the start of s, and schedules the removal of all renamed files.
-func (l *Log) scheduleRemovalLocked(s *segment, nowMs int64) error {
-	keep := l.snapshots[:0]
-	for _, off := range l.snapshots {
-		if off != s.base {
-			keep = append(keep, off)
-			continue
-		}
-		if err := l.renameIfExists(l.path(off, snapshotSuffix), l.path(off, snapshotSuffix+deletedSuffix)); err != nil {
-			return err
-		}
-	}
-	l.snapshots = keep
+// scheduleRemovalLocked schedules the removal of the renamed files of s.
+func (l *Log) scheduleRemovalLocked(s *segment, nowMs int64) {
 	l.flush.dirDirty = true
 	l.deletedSegments = append(l.deletedSegments, deletedSegment{base: s.base, atMs: nowMs + l.Config().FileDeleteDelayMs})
 	if len(l.deletedSegments) == 1 {
 		l.reportDeleteDueLocked()
 	}
-	return nil
 }
 
 func (l *Log) renameIfExists(from, to string) error {
@@ -273,6 +330,11 @@ func (l *Log) removeDeletedFiles(due []deletedSegment) error {
 // AdvanceStartOffset raises the log start offset, as DeleteRecords requires. It never lowers it. The next
 // EnforceRetention deletes the segments below the new start offset.
 func (l *Log) AdvanceStartOffset(offset int64) error {
+	if offset > max(l.start.Load(), l.recoveryPoint.Load()) && l.mustSyncSegments() {
+		if err := l.Sync(); err != nil { // otherwise moveStartLocked syncs, and appends wait
+			return err
+		}
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err := l.checkWritableLocked(); err != nil {

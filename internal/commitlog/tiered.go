@@ -316,12 +316,11 @@ func (l *Log) evictOldest(below int64) (*segment, error) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err == nil {
-		err = l.scheduleRemovalLocked(list[0], l.env.Now())
-	}
 	if err != nil {
 		return nil, l.failLocked("evict segment in", err)
 	}
+	l.snapshots = slices.DeleteFunc(l.snapshots, func(offset int64) bool { return offset == list[0].base })
+	l.scheduleRemovalLocked(list[0], l.env.Now())
 	return list[0], nil
 }
 
@@ -329,6 +328,9 @@ func (l *Log) evictOldest(below int64) (*segment, error) {
 func (l *Log) evictableLocked(below int64) (bool, error) {
 	if err := l.checkWritableLocked(); err != nil || l.tier == nil || l.needsRemoteStateLocked() {
 		return false, err
+	}
+	if len(l.expired) > 0 {
+		return false, nil // older files must go first, or a crash would leave a hole
 	}
 	list := l.segmentList()
 	return len(list) > 1 && list[1].base <= min(below, l.tier.remoteEnd, l.recoveryPoint.Load()) && !l.blockedByPinLocked(), nil

@@ -5,6 +5,7 @@ import (
 	"io"
 	"io/fs"
 	"math"
+	"slices"
 )
 
 // noTruncation means that nothing was truncated since the last compaction.
@@ -209,7 +210,7 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 	if err := l.commitLocked(); err != nil {
 		return err
 	}
-	list := l.segmentList()
+	list := slices.Concat(l.reclaimExpiredLocked(), l.segmentList())
 	from := offset
 	if len(list) > 0 {
 		from = min(from, list[0].base) // segments that survive a crash are verified again

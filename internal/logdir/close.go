@@ -3,6 +3,8 @@ package logdir
 import (
 	"errors"
 	"sync"
+
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Close stops the background work and closes all logs. If clean is set, it first syncs all logs, and finally writes a
@@ -47,6 +49,9 @@ func (d *Dirs) CloseUntil(late func() bool) error {
 	}
 	return errors.Join(errs...)
 }
+
+// stopping reports whether Close is waiting for the background work to end.
+func (d *Dirs) stopping() bool { return sched.Closed(d.stop) }
 
 func (d *Dirs) closeDir(dd *dataDir, late func() bool) error {
 	partitions := d.inDir(dd)

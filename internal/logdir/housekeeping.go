@@ -100,7 +100,7 @@ func (d *Dirs) Retain(nowMs int64) {
 	late := int32(0)
 	for _, dd := range d.dirs {
 		for _, p := range d.inDir(dd) {
-			if dd.offline() {
+			if dd.offline() || d.stopping() {
 				break
 			}
 			if p.log == nil || p.log.Unused() {

@@ -44,7 +44,7 @@ func newDirs(cfg Config, fsys vfs.FS, now func() int64) *Dirs {
 	d.env = commitlog.Env{FS: fsys, Now: now, FDs: commitlog.NewFDCache(d.cfg.MaxOpenFiles),
 		ProducerIDExpirationMs: cfg.ProducerIDExpirationMs, LowerRecoveryPoint: d.lowerRecoveryPoint, Dirty: d.markDirty,
 		Rolled: d.markRolled, DeleteDue: d.markDeleteDue, MakeDir: d.createDir, VerifyFiles: true, SaveStartOffset: d.saveStartOffsetOf,
-		Truncating: d.truncateJournal, DeferIndexes: d.overBudget.Load}
+		Truncating: d.truncateJournal, DeferIndexes: d.overBudget.Load, Stopping: d.stopping}
 	d.env.Stored = cfg.Stored
 	if cfg.ProducerIDExpirationMs > 0 {
 		d.idExpirationMs.Store(cfg.ProducerIDExpirationMs)

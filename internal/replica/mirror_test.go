@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -173,14 +174,19 @@ func TestMirrorStopOfAnEmptiedLog(t *testing.T) {
 		inMirrorLab(t, func(t *testing.T, l *lab) {
 			l.mirror(0, 0, "a")
 			l.must(l.part(2, "t").log.Sync())
+			const checkpoint = "/t-0/leader-epoch-checkpoint"
+			disk := l.brokers[2].logs.mem
+			outdated, err := vfs.ReadFile(disk, checkpoint, 1<<10)
+			l.must(err)
 			l.beginStop()
 			l.finishStop(1, 1)
 			l.wantProduceError(nil)
-			_, err := l.part(1, "t").DeleteRecords(3)
+			_, err = l.part(1, "t").DeleteRecords(3)
 			l.must(err)
 			time.Sleep(time.Second)
 			_, err = l.part(2, "t").log.EnforceRetention(testNowMs, 3)
 			l.must(err)
+			l.must(vfs.WriteFile(disk, checkpoint, outdated)) // retention has synced the log
 			l.kill(2)
 			l.change("t", metadata.NoLeader, 1)
 			l.kill(1)
