@@ -195,3 +195,25 @@ func TestEvictionWaitsForExpiredFiles(t *testing.T) {
 		t.Errorf("nothing was evicted after retention: %v", err)
 	}
 }
+
+func TestTruncationLeavesUnlinkingToRemoveDeleted(t *testing.T) {
+	w, l := hourly(t)
+	deleted := func() (n int) {
+		entries, err := l.readDir()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, e := range entries {
+			if isLeftover(e.Name()) {
+				n++
+			}
+		}
+		return n
+	}
+	if err := l.TruncateFullyAndStartAt(100); err != nil || deleted() != 6 {
+		t.Fatalf("%d files await removal: %v", deleted(), err)
+	}
+	if err := l.RemoveDeleted(w.nowMs); err != nil || deleted() != 0 {
+		t.Errorf("%d files are left: %v", deleted(), err)
+	}
+}

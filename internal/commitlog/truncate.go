@@ -167,13 +167,19 @@ func (l *Log) afterTruncateLocked(s *segment, end int64) error {
 	return nil
 }
 
-// removeSegments removes the files of truncated segments, newest first, so that a crash leaves
-// no gap.
+// removeSegments removes the files of truncated segments, newest first, so that a crash leaves no gap. The caller holds mu.
 func (l *Log) removeSegments(list []*segment) error {
-	for i := len(list) - 1; i >= 0; i-- {
-		l.closeSegment(list[i])
+	for _, s := range slices.Backward(list) {
+		l.closeSegment(s)
+		// Unlinking a file takes time in proportion to its size, so a log that is in use leaves that to RemoveDeleted.
+		if l.loaded.Load() {
+			if err := l.renameIfExists(l.path(s.base, logSuffix), l.path(s.base, logSuffix+deletedSuffix)); err != nil {
+				return err
+			}
+			l.scheduleRemovalLocked(s, l.env.Now())
+		}
 		for _, suffix := range segmentSuffixes {
-			if err := l.removeIfExists(l.path(list[i].base, suffix)); err != nil {
+			if err := l.removeIfExists(l.path(s.base, suffix)); err != nil {
 				return err
 			}
 		}
