@@ -55,6 +55,7 @@ type Dirs struct {
 	cleanerState cleanerState // state left by the previous cleaners
 
 	steps       *steps       // replaces the goroutines; nil unless Config.Stepped
+	retiring    atomic.Int32 // number of running calls to retire
 	lateTxns    atomic.Int32 // see LateTransactions
 	futures     *futures
 	createQueue createQueue

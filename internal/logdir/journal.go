@@ -149,6 +149,10 @@ func (d *Dirs) maintainJournal(dd *dataDir, j *journal.Journal) error {
 	if later > 0 {
 		return nil
 	}
+	// syncJournaled skips a log that is being deleted, but a crash would bring it back until its rename is durable.
+	if d.retiring.Load() > 0 || dd.offline() {
+		return nil
+	}
 	state.unsynced = nil
 	if err := d.writeRecoveryPoints(dd); err != nil {
 		return err

@@ -1,44 +1,64 @@
 package logdir
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"math"
 	"path/filepath"
+	"syscall"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
+
+// Deletion identifies a partition to delete.
+type Deletion struct {
+	commitlog.TopicPartition
+	TopicID UUID
+}
 
 // Delete removes a partition. Its directory is renamed durably, and deleted after file.delete.delay.ms. topicID must
 // match the partition's topic ID. Deleting a partition that does not exist is not an error.
 func (d *Dirs) Delete(tp commitlog.TopicPartition, topicID UUID) error {
 	defer d.lockPartition(tp)()
-	id, err := d.TopicID(tp)
+	if err := d.checkDeletion(Deletion{tp, topicID}); err != nil {
+		return err
+	}
+	return d.retire([]commitlog.TopicPartition{tp}, deleteSuffix)
+}
+
+// DeleteAll is like Delete for several distinct partitions, with a fixed number of syncs per data directory. It skips those that have
+// another topic ID. An error does not stop the others from being deleted; the first one is returned. DeleteAll and MarkStray must not
+// run concurrently for the same partitions.
+func (d *Dirs) DeleteAll(deletions []Deletion) (first error) {
+	var tps []commitlog.TopicPartition
+	for _, x := range deletions {
+		defer d.lockPartition(x.TopicPartition)()
+		if err := d.checkDeletion(x); err == nil {
+			tps = append(tps, x.TopicPartition)
+		} else if !errors.Is(err, ErrWrongTopicID) {
+			first = cmp.Or(first, err)
+		}
+	}
+	return cmp.Or(first, d.retire(tps, deleteSuffix))
+}
+
+// checkDeletion returns ErrWrongTopicID if the partition exists with another topic ID.
+func (d *Dirs) checkDeletion(x Deletion) error {
+	id, err := d.TopicID(x.TopicPartition)
 	if errors.Is(err, ErrUnknownPartition) {
 		return nil
 	}
-	if err != nil {
-		return err
+	if err == nil && id != x.TopicID && id != (UUID{}) {
+		return fmt.Errorf("%s has topic ID %s, expected %s: %w", x.TopicPartition, FormatID(id), FormatID(x.TopicID), ErrWrongTopicID)
 	}
-	if id != topicID && id != (UUID{}) {
-		return fmt.Errorf("%s has topic ID %s, expected %s: %w", tp, FormatID(id), FormatID(topicID), ErrWrongTopicID)
-	}
-	name, p, delay, err := d.retire(tp, deleteSuffix)
-	if err != nil || p == nil {
-		return err
-	}
-	// Until it is removed, the renamed directory explains why the journal has entries for a partition that does not exist.
-	if err := d.forgetJournaled(p.dir, tp); err != nil {
-		return err
-	}
-	p.dir.removeLater(name, d.now()+delay)
-	return nil
+	return err
 }
 
 // MarkStray marks the directories of unassigned or damaged partitions as stray, so that the partitions can be created
 // again. A stray directory is never deleted automatically; that is left to the operator. Each call writes a checkpoint,
-// so pass all partitions at once. An error does not stop the others from being marked.
+// so pass all partitions at once, without repeating any. An error does not stop the others from being marked.
 func (d *Dirs) MarkStray(tps ...commitlog.TopicPartition) error {
 	// The high watermarks go first. After a crash, checkReplaced would take one without a log for lost data.
 	affected := map[*dataDir]bool{}
@@ -59,82 +79,129 @@ func (d *Dirs) MarkStray(tps ...commitlog.TopicPartition) error {
 			}
 		}
 	}
+	var single []commitlog.TopicPartition
 	for _, tp := range tps {
-		errs = append(errs, d.markStray(tp))
-	}
-	return errors.Join(errs...)
-}
-
-func (d *Dirs) markStray(tp commitlog.TopicPartition) error {
-	defer d.lockPartition(tp)()
-	d.mu.RLock()
-	_, duplicate := d.duplicates[tp]
-	d.mu.RUnlock()
-	if duplicate {
-		return d.markDuplicatesStray(tp, nil)
-	}
-	if log, err := d.Get(tp); err == nil {
-		err = syncIfJournaled(log)
-		if err == nil {
-			err = d.forgetJournaled(d.dirOf(log), tp)
+		defer d.lockPartition(tp)()
+		d.mu.RLock()
+		_, duplicate := d.duplicates[tp]
+		d.mu.RUnlock()
+		if duplicate {
+			errs = append(errs, d.markDuplicatesStray(tp, nil))
+			continue
 		}
-		d.Report(log, err)
+		if log, err := d.Get(tp); err == nil {
+			err = syncIfJournaled(log)
+			if err == nil {
+				err = d.forgetJournaled(d.dirOf(log), tp)
+			}
+			d.Report(log, err)
+		}
+		single = append(single, tp)
 	}
-	_, _, _, err := d.retire(tp, straySuffix)
-	return err
+	return errors.Join(append(errs, d.retire(single, straySuffix))...)
 }
 
-// retire closes the log and renames its directory. A partition in an offline directory is only unregistered, so that it
-// can be created elsewhere; it reappears when the directory comes back online.
-func (d *Dirs) retire(tp commitlog.TopicPartition, suffix string) (name string, p *partition, delayMs int64, err error) {
+// retire closes the logs of the partitions, whose locks the caller holds, and durably renames their directories. It returns the first
+// error. A partition in an offline directory is only unregistered, so that it can be created elsewhere; it reappears when the directory
+// comes back online. journal/DESIGN.md explains the order of the steps.
+func (d *Dirs) retire(tps []commitlog.TopicPartition, suffix string) (first error) {
+	d.retiring.Add(1)
+	defer d.retiring.Add(-1)
+	byDir := map[*dataDir][]*partition{}
 	d.mu.Lock()
-	p = d.partitions[tp]
-	if p == nil {
-		d.mu.Unlock()
-		return "", nil, 0, nil
-	}
-	if p.dir.offline() {
-		d.setLocked(tp, nil)
-		d.mu.Unlock()
-		return "", nil, 0, fmt.Errorf("%s: %w", tp, ErrOffline)
-	}
-	d.setLocked(tp, nil)
-	d.mu.Unlock()
-	p.dir.addCount(-1)
-	p.dir.markStale(tp)
-	if f := d.futures.of(tp); f != nil {
-		d.cancelMove(f)
-	}
-
-	delayMs = d.cfg.logConfig(tp).FileDeleteDelayMs
-	if p.log != nil {
-		delayMs = p.log.Config().FileDeleteDelayMs
-		p.log.Close(false)
-		d.forgetDirty(p.log)
-	}
-	if p.cleanedTo() != commitlog.Unknown {
-		// A new partition with the same name must not inherit the cleaner checkpoint.
-		if err := d.writeCleanerCheckpoint(p.dir); err != nil {
-			d.fail(p.dir, err)
-			return "", nil, 0, err
+	for _, tp := range tps {
+		if p := d.partitions[tp]; p != nil {
+			d.setLocked(tp, nil)
+			byDir[p.dir] = append(byDir[p.dir], p)
 		}
 	}
-	if d.cancelCreateDir(p) {
-		return "", nil, 0, nil
+	d.mu.Unlock()
+	for _, dd := range d.dirs {
+		partitions := byDir[dd]
+		if len(partitions) == 0 {
+			continue
+		}
+		if dd.offline() {
+			first = cmp.Or(first, fmt.Errorf("%s: %w", partitions[0].tp, ErrOffline))
+			continue
+		}
+		err := d.closeRetired(dd, partitions)
+		if err == nil {
+			err = d.renameRetired(dd, partitions, suffix)
+		}
+		if err != nil {
+			d.fail(dd, err)
+			first = cmp.Or(first, err)
+		}
 	}
-	name = retiredName(tp, d.cfg.NewID(), suffix)
-	err = d.fs.Rename(filepath.Join(p.dir.path, tp.String()), filepath.Join(p.dir.path, name))
-	if err == nil {
-		err = d.fs.SyncDir(p.dir.path)
+	return first
+}
+
+// closeRetired closes the logs of unregistered partitions of dd.
+func (d *Dirs) closeRetired(dd *dataDir, partitions []*partition) error {
+	compacted := false
+	for _, p := range partitions {
+		dd.addCount(-1)
+		dd.markStale(p.tp)
+		if f := d.futures.of(p.tp); f != nil {
+			d.cancelMove(f)
+		}
+		if p.log != nil {
+			p.log.Close(false)
+			d.forgetDirty(p.log)
+		}
+		compacted = compacted || p.cleanedTo() != commitlog.Unknown
 	}
-	if errors.Is(err, fs.ErrNotExist) {
-		return "", nil, 0, d.forgetJournaled(p.dir, tp) // the directory was removed manually
+	if compacted {
+		return d.writeCleanerCheckpoint(dd) // a new partition with the same name must not inherit its entry
 	}
-	if err != nil {
-		d.fail(p.dir, err)
-		return "", nil, 0, err
+	return nil
+}
+
+// renameRetired durably renames the directories of closed partitions of dd, and then discards their journal entries.
+func (d *Dirs) renameRetired(dd *dataDir, partitions []*partition, suffix string) (tooLong error) {
+	var logs []string
+	var renamed []removedDir
+	for _, p := range partitions {
+		logs = append(logs, p.tp.String())
+		if d.cancelCreateDir(p) {
+			continue
+		}
+		name := retiredName(p.tp, d.cfg.NewID(), suffix)
+		err := d.fs.Rename(filepath.Join(dd.path, p.tp.String()), filepath.Join(dd.path, name))
+		if errors.Is(err, fs.ErrNotExist) {
+			continue // the directory was removed manually
+		}
+		if errors.Is(err, syscall.ENAMETOOLONG) {
+			tooLong = err // dd stays online, so the others must still be renamed
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		cfg := d.cfg.logConfig(p.tp)
+		if p.log != nil {
+			cfg = p.log.Config()
+		}
+		renamed = append(renamed, removedDir{name: name, atMs: d.now() + cfg.FileDeleteDelayMs})
 	}
-	return name, p, delayMs, nil
+	if len(renamed) > 0 {
+		if err := d.fs.SyncDir(dd.path); err != nil {
+			return err
+		}
+	}
+	// Until it is removed, a renamed directory explains why the journal has entries for a partition that does not exist.
+	if j := dd.journal.Load(); j != nil {
+		if err := j.Discard(logs); err != nil {
+			return err
+		}
+	}
+	if suffix == deleteSuffix {
+		for _, r := range renamed {
+			dd.removeLater(r.name, r.atMs)
+		}
+	}
+	return tooLong
 }
 
 // removeDue removes the deleted partitions of dd whose delay has elapsed.
@@ -152,6 +219,9 @@ func (d *Dirs) removeDue(dd *dataDir, nowMs int64) {
 	dd.removed = rest
 	dd.mu.Unlock()
 	for _, x := range due {
+		if d.stopping() {
+			return // the next start finds the others
+		}
 		if err := d.fs.RemoveAll(filepath.Join(dd.path, x.name)); err != nil {
 			d.fail(dd, err)
 			return

@@ -34,6 +34,7 @@ func (s *Set) apply(img *metadata.Image, d *metadata.Delta) (recovering []*Parti
 	for _, t := range d.DeletedTopics {
 		s.drop(t)
 	}
+	s.deleteLogs()
 	repointed := s.applyPointers(img, d.RemoteLogs)
 	if s.configs.outdated(d) {
 		s.configs.reset()
@@ -56,6 +57,7 @@ func (s *Set) apply(img *metadata.Image, d *metadata.Delta) (recovering []*Parti
 	for _, c := range d.ChangedTopics {
 		s.update(img, c.New, c.Partitions)
 	}
+	s.deleteLogs()
 	for _, p := range repointed {
 		if !p.Gone() {
 			p.followPointer()
@@ -188,15 +190,24 @@ func (s *Set) drop(t *metadata.Topic) {
 	}
 }
 
-// removeReplica removes a replica from this broker. It notifies all waiting requests and then deletes the replica's files.
+// removeReplica removes a replica from this broker. It notifies all waiting requests, and leaves the files to deleteLogs.
 func (s *Set) removeReplica(p *Partition) {
 	// removed is set first, so that the fetches that endRole wakes look the partition up again.
 	p.removed.Store(true)
 	p.endRole(ErrUnknownPartition, nil)
 	s.fetchers.assign(p)
-	if err := s.o.Logs.Delete(p.id(), p.topic.ID); err != nil {
-		s.log.Error("Failed to delete replica", "topic", p.topic.Name, "partition", p.number, "err", err)
+	s.deletions = append(s.deletions, logdir.Deletion{TopicPartition: p.id(), TopicID: p.topic.ID})
+}
+
+// deleteLogs deletes the logs of the removed replicas together, so that later metadata does not wait for a sync for each.
+func (s *Set) deleteLogs() {
+	if len(s.deletions) == 0 {
+		return
 	}
+	if err := s.o.Logs.DeleteAll(s.deletions); err != nil {
+		s.log.Error("Failed to delete replicas", "partitions", len(s.deletions), "err", err)
+	}
+	s.deletions = nil
 }
 
 // dirAssignment returns the directory assignment of this broker's replica. The first image reflects the state before this

@@ -123,10 +123,17 @@ func (l *labLogs) CancelRebuild(log *commitlog.Log) {
 }
 
 func (l *labLogs) FinishRebuild(tp commitlog.TopicPartition, log *commitlog.Log) error {
-	return errors.Join(log.Close(true), l.Delete(tp, wire.UUID{}), l.mem.Rename(log.Dir(), "/"+tp.String()))
+	return errors.Join(log.Close(true), l.delete(tp), l.mem.Rename(log.Dir(), "/"+tp.String()))
 }
 
-func (l *labLogs) Delete(tp commitlog.TopicPartition, _ [16]byte) error {
+func (l *labLogs) DeleteAll(deletions []logdir.Deletion) (err error) {
+	for _, x := range deletions {
+		err = errors.Join(err, l.delete(x.TopicPartition))
+	}
+	return err
+}
+
+func (l *labLogs) delete(tp commitlog.TopicPartition) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if log := l.open[tp]; log != nil {

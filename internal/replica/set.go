@@ -19,14 +19,14 @@ import (
 )
 
 // Logs is the log directory layer of this broker; *logdir.Dirs implements it. Only Apply calls
-// Create and Delete, one at a time.
+// Create and DeleteAll, one at a time.
 type Logs interface {
 	// Create returns the log of a replica, creating it if necessary. home is the replica's directory assignment in the
 	// metadata.
 	Create(tp commitlog.TopicPartition, topicID [16]byte, home logdir.DirAssignment, cfg *commitlog.Config) (*commitlog.Log, error)
-	// Delete removes a replica that the committed metadata no longer assigns to this broker. Its files are deleted
+	// DeleteAll removes replicas that the committed metadata no longer assigns to this broker. Their files are deleted
 	// asynchronously.
-	Delete(tp commitlog.TopicPartition, topicID [16]byte) error
+	DeleteAll(deletions []logdir.Deletion) error
 	// HighWatermark returns the high watermark that was checkpointed before the broker started.
 	HighWatermark(tp commitlog.TopicPartition) (int64, bool)
 	// Salvage opens the intact prefix of a log that Create reported as corrupt.
@@ -139,6 +139,8 @@ type Set struct {
 	first    bool // the first image is being applied
 	// recovering holds the partitions whose recovery starts when applyMu is released.
 	recovering []*Partition
+	// deletions holds the removed replicas whose logs deleteLogs has yet to delete. It is guarded by applyMu.
+	deletions []logdir.Deletion
 
 	// mu guards the two maps. It is separate from applyMu, so that lookups continue while Apply opens logs.
 	mu     sync.RWMutex

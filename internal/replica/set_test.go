@@ -20,10 +20,11 @@ type testLogs struct {
 	broken     map[string]bool // topics whose logs cannot be opened
 	watermarks map[commitlog.TopicPartition]int64
 
-	mu      sync.Mutex
-	deleted []string
-	reports []error
-	unsaved error // error returned by SaveStartOffsets
+	mu          sync.Mutex
+	deleted     []string
+	deleteCalls int
+	reports     []error
+	unsaved     error // error returned by SaveStartOffsets
 }
 
 func (l *testLogs) Salvage(commitlog.TopicPartition) (*commitlog.Log, commitlog.Recovery, error) {
@@ -41,10 +42,13 @@ func (l *testLogs) Create(tp commitlog.TopicPartition, id [16]byte, _ logdir.Dir
 	return commitlog.Open(dir, commitlog.Options{Env: l.env, Config: cfg, RecoveryPoint: commitlog.Unknown, LogStartOffset: commitlog.Unknown})
 }
 
-func (l *testLogs) Delete(tp commitlog.TopicPartition, _ [16]byte) error {
+func (l *testLogs) DeleteAll(deletions []logdir.Deletion) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.deleted = append(l.deleted, tp.String())
+	for _, x := range deletions {
+		l.deleted = append(l.deleted, x.String())
+	}
+	l.deleteCalls++
 	return nil
 }
 
@@ -210,6 +214,16 @@ func TestPartitionsAreAddedAndRemoved(t *testing.T) {
 	}
 	if w.set.TopicByName([]byte("u")) != nil || w.set.TopicByID(id("u")) != nil {
 		t.Error("deleted topic was found")
+	}
+}
+
+func TestLogsOfOneDeltaAreDeletedTogether(t *testing.T) {
+	w := newTestEnv(t)
+	w.topic("t", 1)
+	w.topic("u", 1)
+	w.apply(&wire.RemoveTopicRecord{TopicId: id("t")}, &wire.RemoveTopicRecord{TopicId: id("u")})
+	if len(w.logs.deleted) != 2 || w.logs.deleteCalls != 1 {
+		t.Errorf("deleted %v in %d calls", w.logs.deleted, w.logs.deleteCalls)
 	}
 }
 

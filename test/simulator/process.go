@@ -288,12 +288,3 @@ func (r replicaLogs) Create(
 	log.SetConfig(cfg)
 	return log, nil
 }
-
-// Delete implements replica.Logs.
-func (r replicaLogs) Delete(tp commitlog.TopicPartition, topicID [16]byte) error {
-	err := r.Dirs.Delete(tp, topicID)
-	if errors.Is(err, logdir.ErrUnknownPartition) || errors.Is(err, logdir.ErrWrongTopicID) {
-		return nil
-	}
-	return err
-}

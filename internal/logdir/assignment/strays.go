@@ -21,6 +21,7 @@ type strays struct {
 	recovered func() bool
 	done      bool
 	unknown   []commitlog.TopicPartition // the logs to mark as stray
+	moved     []logdir.Deletion          // the logs to delete
 }
 
 // NewStrays returns a handler for the logs in dirs whose partitions are no longer assigned to the broker. recovered
@@ -41,7 +42,10 @@ func (s *strays) Step(image *metadata.Image, _ *metadata.Delta) {
 	if err := s.dirs.MarkStray(s.unknown...); err != nil && !errors.Is(err, logdir.ErrOffline) {
 		s.log.Error("Failed to mark logs as stray", "err", err)
 	}
-	s.unknown = nil
+	if err := s.dirs.DeleteAll(s.moved); err != nil && !errors.Is(err, logdir.ErrOffline) {
+		s.log.Error("Failed to delete the logs of reassigned partitions", "err", err)
+	}
+	s.unknown, s.moved = nil, nil
 }
 
 // handleStray deletes a log if the committed metadata assigns its partition, with the same topic ID, to other brokers.
@@ -72,14 +76,11 @@ func (s *strays) handleStray(image *metadata.Image, tp commitlog.TopicPartition)
 	}
 	if known && id != (logdir.UUID{}) && !s.recovered() {
 		s.log.Info("Deleting the log of a partition that was reassigned to other brokers", "topic", tp.Topic, "partition", tp.Partition)
-		err = s.dirs.Delete(tp, id)
+		s.moved = append(s.moved, logdir.Deletion{TopicPartition: tp, TopicID: id})
 	} else {
 		s.log.Warn("Marking log as stray: the metadata does not assign its partition to this "+
 			"broker", "topic", tp.Topic, "partition", tp.Partition)
 		s.unknown = append(s.unknown, tp)
-	}
-	if err != nil && !errors.Is(err, logdir.ErrOffline) {
-		s.log.Error("Failed to remove stray log", "topic", tp.Topic, "partition", tp.Partition, "err", err)
 	}
 }
 

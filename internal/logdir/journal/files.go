@@ -21,7 +21,7 @@ var ErrCanceled = errors.New("canceled by a shutdown")
 func Create(fsys vfs.FS, dir string, size int64, salt [16]byte, stop <-chan struct{}) (*Journal, error) {
 	j := &Journal{fs: fsys, dir: dir, salt: salt, fileBytes: size / 2 / blockBytes * blockBytes, writing: make(chan struct{}, 1),
 		pending: make([]byte, frameHeaderSize), spare: make([]byte, frameHeaderSize),
-		position: blockBytes, next: 1, first: 1, current: map[string]int64{}}
+		position: blockBytes, next: 1, first: 1, current: map[string]int64{}, discarded: map[string]bool{}}
 	j.saved = checkpoint{Active: true, Salt: salt, FileBytes: j.fileBytes, First: 1, Synced: 1}
 	j.synced.Store(1)
 	if err := j.createFiles(stop); err != nil {

@@ -11,8 +11,8 @@ import (
 
 // Journal is a journal that is open for writing. Logs are identified by the names of their directories, of at most 255 bytes.
 //
-// Add, Commit and Truncate are safe for concurrent use. The other methods may run concurrently with them, but not with each other.
-// After a failed write or sync, all further writes return that error.
+// Add, Commit, Truncate and Discard are safe for concurrent use. The other methods may run concurrently with them, but not with each
+// other. After a failed write or sync, all further writes return that error.
 type Journal struct {
 	fs        vfs.FS
 	dir       string
@@ -41,6 +41,8 @@ type Journal struct {
 	// These maps hold the end offsets of the logs that have entries in the current file, in the other file while it is live, and in
 	// the file that was released last.
 	current, full, released map[string]int64
+	// discarded holds the logs in those maps whose last entry is a durable truncation to offset 0.
+	discarded map[string]bool
 }
 
 // switchAt is the position from which a file counts as full. A frame that does not fit in the remainder extends the file.
@@ -56,6 +58,7 @@ func (j *Journal) Add(log string, from, end int64, batches []byte) bool {
 	}
 	j.pending = appendEntry(j.pending, log, from, end, batches)
 	j.current[log] = max(j.current[log], end)
+	delete(j.discarded, log)
 	return true
 }
 
@@ -65,20 +68,43 @@ func (j *Journal) Commit() error { return j.write(false) }
 // Truncate durably discards the batches of a log that contain or follow offset. It must be called before the log is truncated, and
 // with offset 0 before another log takes its name. It works in a full journal, and does no I/O if there are no such batches.
 func (j *Journal) Truncate(log string, offset int64) error {
-	j.mu.Lock()
-	// The released file counts because an outdated checkpoint file would make it live again.
-	needed := offset < max(j.current[log], j.full[log], j.released[log])
-	if needed {
-		j.pending = appendEntry(j.pending, log, offset, offset, nil)
-	}
-	j.mu.Unlock()
-	if !needed {
-		return nil
-	}
-	if err := j.write(false); err != nil {
+	_, err := j.truncate([]string{log}, offset)
+	return err
+}
+
+// Discard is like Truncate with offset 0, for any number of closed logs at the cost of one. Until a name is used again, truncating it
+// needs no further I/O.
+func (j *Journal) Discard(logs []string) error {
+	truncated, err := j.truncate(logs, 0)
+	if err != nil {
 		return err
 	}
-	return j.write(true)
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, log := range truncated {
+		j.discarded[log] = true
+	}
+	return nil
+}
+
+// truncate implements Truncate for several logs, and returns those that needed an entry.
+func (j *Journal) truncate(logs []string, offset int64) (truncated []string, err error) {
+	j.mu.Lock()
+	for _, log := range logs {
+		// The released file counts because an outdated checkpoint file would make it live again.
+		if offset < max(j.current[log], j.full[log], j.released[log]) && !j.discarded[log] {
+			j.pending = appendEntry(j.pending, log, offset, offset, nil)
+			truncated = append(truncated, log)
+		}
+	}
+	j.mu.Unlock()
+	if len(truncated) == 0 {
+		return nil, nil
+	}
+	if err := j.write(false); err != nil {
+		return nil, err
+	}
+	return truncated, j.write(true)
 }
 
 // ConfirmIfIdle writes an empty frame if no other has been written since the last call. An invalid last frame is taken for a torn
@@ -161,6 +187,7 @@ func (j *Journal) Release() error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.released, j.full = j.full, nil
+	maps.DeleteFunc(j.discarded, func(log string, _ bool) bool { return j.current[log] == 0 && j.released[log] == 0 })
 	return nil
 }
 
