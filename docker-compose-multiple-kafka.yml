@@ -9,6 +9,7 @@ services:
     build: .
     pull_policy: never # the image is not published; the first start builds it
     hostname: kafka1
+    stop_grace_period: 5m
     container_name: kafka1
     ports:
       - "${DOCKER_HOST_IP:-127.0.0.1}:9092:9092"
@@ -33,6 +34,7 @@ services:
     build: .
     pull_policy: never
     hostname: kafka2
+    stop_grace_period: 5m
     container_name: kafka2
     ports:
       - "${DOCKER_HOST_IP:-127.0.0.1}:9093:9093"
@@ -56,6 +58,7 @@ services:
     build: .
     pull_policy: never
     hostname: kafka3
+    stop_grace_period: 5m
     container_name: kafka3
     ports:
       - "${DOCKER_HOST_IP:-127.0.0.1}:9094:9094"

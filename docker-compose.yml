@@ -8,6 +8,7 @@ services:
     build: .
     pull_policy: never # the image is not published; the first start builds it
     hostname: kafka1
+    stop_grace_period: 5m
     container_name: kafka1
     ports:
       - "${DOCKER_HOST_IP:-127.0.0.1}:9092:9092"

@@ -146,6 +146,7 @@ func (c *Cluster) Close() error {
 	errs := make([]error, len(c.members))
 	var stopping sync.WaitGroup
 	for i, m := range c.members {
+		m.disposable.Store(true)
 		stopping.Go(func() { errs[i] = m.stop() })
 	}
 	stopping.Wait()

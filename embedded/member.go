@@ -26,6 +26,7 @@ type member struct {
 	schemas     *validation.Validator // nil without a schema registry
 	registryURL string
 	run         atomic.Pointer[run] // nil while the node is stopped
+	disposable  atomic.Bool         // the data is about to be deleted
 }
 
 // run is a node from the call that starts it until the call that stops it.
@@ -43,7 +44,7 @@ func (m *member) start(clusterID string) {
 	m.run.Store(r)
 	go func() {
 		defer close(r.done)
-		o := node.Options{Log: m.log, Listen: listen, ClusterID: clusterID, Faults: m.faults}
+		o := node.Options{Log: m.log, Listen: listen, ClusterID: clusterID, Faults: m.faults, Disposable: m.disposable.Load}
 		if m.schemas != nil {
 			o.Schemas = m.schemas
 		}

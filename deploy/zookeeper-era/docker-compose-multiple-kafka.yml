@@ -21,6 +21,7 @@ services:
     container_name: tp-docker-kafka-kafka1-1
     pull_policy: never
     hostname: kafka1
+    stop_grace_period: 5m
     ports:
       - "${DOCKER_HOST_IP:-127.0.0.1}:9092:9092"
     environment:
@@ -38,6 +39,7 @@ services:
     container_name: tp-docker-kafka-kafka2-1
     pull_policy: never
     hostname: kafka2
+    stop_grace_period: 5m
     ports:
       - "${DOCKER_HOST_IP:-127.0.0.1}:9093:9093"
     environment:
@@ -55,6 +57,7 @@ services:
     container_name: tp-docker-kafka-kafka3-1
     pull_policy: never
     hostname: kafka3
+    stop_grace_period: 5m
     ports:
       - "${DOCKER_HOST_IP:-127.0.0.1}:9094:9094"
     environment:

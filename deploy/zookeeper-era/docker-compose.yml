@@ -21,6 +21,7 @@ services:
     container_name: tp-docker-kafka-kafka1-1
     pull_policy: never
     hostname: kafka1
+    stop_grace_period: 5m
     ports:
       - "${DOCKER_HOST_IP:-127.0.0.1}:9092:9092"
       - "${DOCKER_HOST_IP:-127.0.0.1}:9999:9999"

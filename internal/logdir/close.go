@@ -2,21 +2,15 @@ package logdir
 
 import (
 	"errors"
-	"sync"
+	"fmt"
 
 	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Close stops the background work and closes all logs. If clean is set, it first syncs all logs, and finally writes a
-// clean shutdown file to each online directory.
+// clean shutdown file to each online directory. That has no time limit; see Config.OnProgress. A directory with an unsynced log gets no
+// such file, and is recovered on the next start.
 func (d *Dirs) Close(clean bool) error {
-	return d.CloseUntil(func() bool { return !clean })
-}
-
-// CloseUntil is like Close, for callers with a deadline: once late returns true, no further logs are synced. late must
-// be safe for concurrent use. A directory with an unsynced log gets no clean shutdown file and is recovered on the next
-// start.
-func (d *Dirs) CloseUntil(late func() bool) error {
 	d.mu.Lock()
 	if d.closed {
 		d.mu.Unlock()
@@ -37,7 +31,7 @@ func (d *Dirs) CloseUntil(late func() bool) error {
 	d.cleanerMu.Unlock()
 	var errs []error
 	for _, dd := range d.dirs {
-		if err := d.closeDir(dd, func() bool { return dd.offline() || late() }); err != nil {
+		if err := d.closeDir(dd, clean && !dd.offline()); err != nil {
 			errs = append(errs, err)
 		}
 		if j := dd.journal.Load(); j != nil {
@@ -53,29 +47,21 @@ func (d *Dirs) CloseUntil(late func() bool) error {
 // stopping reports whether Close is waiting for the background work to end.
 func (d *Dirs) stopping() bool { return sched.Closed(d.stop) }
 
-func (d *Dirs) closeDir(dd *dataDir, late func() bool) error {
-	partitions := d.inDir(dd)
-	clean := !late()
+func (d *Dirs) closeDir(dd *dataDir, clean bool) error {
 	if clean {
 		if err := d.checkpoint(dd); err != nil {
 			d.fail(dd, err)
-			clean = false
 		}
 	}
-	unsynced, err := d.closeLogs(partitions, func() bool { return !clean || late() })
-	if err != nil || !clean {
+	if err := d.closeLogs(dd, clean); err != nil || !clean {
 		return err
 	}
-	if unsynced == 0 {
-		dd.journal.listed.Store(false)
+	if cause := dd.failure.Load(); cause != nil {
+		return fmt.Errorf("failed to sync the logs in %s: %w", dd.path, *cause)
 	}
+	dd.journal.listed.Store(false)
 	if err := d.writeRecoveryPoints(dd); err != nil {
 		return err
-	}
-	if unsynced > 0 {
-		d.cfg.Logger.Warn("Shutdown timed out before all logs were synced; the remaining logs will be recovered on the next start",
-			"dir", dd.path, "partitions", unsynced)
-		return nil
 	}
 	if j := dd.journal.Swap(nil); j != nil {
 		if err := j.Remove(); err != nil {
@@ -91,39 +77,15 @@ func (d *Dirs) closeDir(dd *dataDir, late func() bool) error {
 	return writeCleanShutdown(d.fs, dd.path, epoch)
 }
 
-// closeLogs closes logs concurrently, so that the file system can batch their metadata commits. It returns the number
-// of logs that were not synced.
-func (d *Dirs) closeLogs(partitions []*partition, late func() bool) (unsynced int, err error) {
-	work := make(chan *partition)
-	var wg sync.WaitGroup
-	var mu sync.Mutex
-	var errs []error
-	threads := max(syncAllThreads, d.cfg.RecoveryThreads)
-	if d.cfg.Stepped {
-		threads = 1
-	}
-	for range threads {
-		wg.Go(func() {
-			for p := range work {
-				clean, unloaded := !late(), !p.log.Loaded()
-				err := p.log.Close(clean)
-				mu.Lock()
-				if err != nil {
-					errs = append(errs, err)
-				}
-				if !clean && !unloaded {
-					unsynced++
-				}
-				mu.Unlock()
-			}
-		})
-	}
-	for _, p := range partitions {
-		if p.log != nil {
-			work <- p
+// closeLogs closes the logs of dd concurrently, so that the file system can batch their metadata commits.
+func (d *Dirs) closeLogs(dd *dataDir, clean bool) error {
+	partitions := d.inDir(dd)
+	errs := make([]error, len(partitions)) // a failure must not keep the other logs open
+	_ = d.withProgress("Syncing and closing logs", dd, len(partitions), max(syncAllThreads, d.cfg.RecoveryThreads), func(i int) error {
+		if log := partitions[i].log; log != nil {
+			errs[i] = log.Close(clean && !dd.offline())
 		}
-	}
-	close(work)
-	wg.Wait()
-	return unsynced, errors.Join(errs...)
+		return nil
+	})
+	return errors.Join(errs...)
 }

@@ -1,45 +1,59 @@
 package logdir
 
 import (
+	"errors"
+	"log/slog"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestCloseUntil verifies that after the deadline, Close stops syncing and does not mark the shutdown as clean, but
-// loses nothing in the page cache. Unloaded partitions do not count as unsynced.
-func TestCloseUntil(t *testing.T) {
-	const partitions = 6
-	for _, c := range []struct {
-		name   string
-		checks int64 // number of syncs before the deadline expires
-		clean  bool
-	}{
-		{"zero timeout", 0, false},
-		{"timeout expires during close", 5, false},
-		{"time enough", 1000, true},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			w := newTestEnv(t)
-			d := w.open()
-			for i := range int32(partitions) {
-				w.fill(w.create(d, tp("a", i), id(1)), 3)
-			}
-			var checks atomic.Int64
-			if err := d.CloseUntil(func() bool { return checks.Add(1) > c.checks }); err != nil {
-				t.Fatal(err)
-			}
-			if w.exists("data/"+cleanShutdownName) != c.clean {
-				t.Errorf("clean shutdown file exists: %v", !c.clean)
-			}
-			d = w.open()
-			for i := range int32(partitions) {
-				w.end(d, tp("a", i), 3)
-			}
-			w.close(d, true)
-		})
+// TestCloseSyncsEveryLog verifies that a slow disk does not end a clean shutdown, and that the progress is reported.
+func TestCloseSyncsEveryLog(t *testing.T) {
+	const partitions = 20
+	w := newTestEnv(t)
+	var uptime, progress atomic.Int64
+	var text strings.Builder
+	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
+		if op == vfs.OpSync {
+			uptime.Add(int64(time.Second))
+		}
+		return nil
+	})
+	w.cfg.Uptime = func() time.Duration { return time.Duration(uptime.Load()) }
+	w.cfg.Logger = slog.New(slog.NewTextHandler(&text, nil))
+	w.cfg.OnProgress = func() { progress.Add(1) }
+	d := w.open()
+	for i := range int32(partitions) {
+		w.fill(w.create(d, tp("a", i), id(1)), 3)
+	}
+	w.close(d, true)
+	if progress.Load() != partitions || !strings.Contains(text.String(), "Syncing and closing logs") {
+		t.Errorf("progress was reported %d times, and the log is %q", progress.Load(), &text)
+	}
+	w.loseUnsynced()
+	d = w.open()
+	if !d.Dirs()[0].Clean {
+		t.Error("the shutdown was not clean")
+	}
+	for i := range int32(partitions) {
+		w.end(d, tp("a", i), 3)
+	}
+	w.close(d, true)
+}
+
+func TestCloseReportsUnsyncedLogs(t *testing.T) {
+	for _, file := range []string{highWatermarkName, ".log"} {
+		w := newTestEnv(t)
+		w.fs = vfs.NewErrorFS(w.mem, vfs.FailNth(vfs.OpSync, 1, func(name string) bool { return strings.Contains(name, file) }, errDisk))
+		d := w.open()
+		w.fill(w.create(d, tp("a", 0), id(1)), 3)
+		if err := d.Close(true); !errors.Is(err, errDisk) || w.exists("data/"+cleanShutdownName) {
+			t.Errorf("after a failed sync of %s: %v", file, err)
+		}
 	}
 }
 

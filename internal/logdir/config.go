@@ -69,8 +69,10 @@ type Config struct {
 
 	// OnFailure is called once for each directory that goes offline, on any goroutine.
 	OnFailure func(Failure)
-	Logger    *slog.Logger
-	NewID     func() UUID // returns a random ID
+	// OnProgress, if set, is called whenever SyncLoaded or Close has finished with a log, on any goroutine. It must not block.
+	OnProgress func()
+	Logger     *slog.Logger
+	NewID      func() UUID // returns a random ID
 	// Stepped prevents Open from starting goroutines. The owner, a deterministic simulation, calls the Step methods
 	// instead.
 	Stepped bool

@@ -216,7 +216,7 @@ func (d *Dirs) syncEach(logs []*commitlog.Log) {
 	defer d.syncMu.Unlock()
 	for _, l := range logs {
 		select {
-		case <-d.stop: // Close syncs the remaining logs, time permitting
+		case <-d.stop: // Close syncs the remaining logs
 			return
 		default:
 		}

@@ -34,7 +34,7 @@ func (d *Dirs) SyncAll() error {
 func (d *Dirs) SyncLoaded() {
 	for _, dd := range d.dirs {
 		all := d.inDir(dd)
-		err := d.syncConcurrently(len(all), func(i int) error {
+		err := d.withProgress("Syncing logs", dd, len(all), syncAllThreads, func(i int) error {
 			if l := all[i].log; l != nil && l.Loaded() {
 				if err := l.Sync(); !isClosed(err) { // a closed log has been deleted, or replaced by a synced one
 					return err

@@ -39,6 +39,11 @@ type Options struct {
 	// Seeding, if not nil, reports whether the initial resources are still being created. The node serves requests, but is not ready.
 	Seeding func() bool
 
+	// Disposable, if not nil, reports whether the data will be deleted after Close, which then does not sync the logs.
+	Disposable func() bool
+	// OnProgress is passed to logdir.Config.OnProgress.
+	OnProgress func()
+
 	// ClusterID is the configured cluster ID, or "".
 	ClusterID string
 	// AutoFormatted means that the caller formats empty directories at every start, as a container does.

@@ -93,7 +93,7 @@ func connectionLimits(cfg *config.Effective) server.Limits {
 }
 
 // Close stops serving clients and then stops the other components in reverse startup order. The clean-shutdown file is
-// written last, and only if all logs were synced in time.
+// written last, and only if all logs were synced. That has no time limit, so Close blocks while a disk hangs.
 func (n *Node) Close() error {
 	begin := time.Now()
 	n.space.Stop() // writes that are waiting for disk space would block the shutdown
@@ -154,9 +154,8 @@ func (n *Node) Close() error {
 	n.audit.Close()
 	n.space.Close()
 	if n.dirs != nil {
-		until := max(syncDeadline, time.Since(begin)+minSyncTime)
-		late := func() bool { return time.Since(begin) > until }
-		errs = append(errs, n.dirs.CloseUntil(late), n.metadata.Close())
+		disposable := n.o.Disposable != nil && n.o.Disposable()
+		errs = append(errs, n.dirs.Close(!disposable), n.metadata.Close())
 	}
 	n.log.Info(fmt.Sprintf("[KafkaServer id=%d] shut down completed", n.cfg.NodeID()), logging.LoggerKey, "kafka.server.KafkaServer")
 	return errors.Join(errs...)

@@ -8,8 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/sched"
 )
 
-// Close must finish within the time that package daemon allows after a signal. Each step has a deadline measured from
-// the start of the shutdown, so a slow step leaves less time for the following ones.
+// The steps of Close that wait for clients or other nodes have deadlines, measured from the start of the shutdown, so a slow step
+// leaves less time for the following ones. The logs are synced afterwards.
 const (
 	// handoverTimeout is how long a broker waits for others to take over its leaderships.
 	handoverTimeout = 900 * time.Millisecond
@@ -20,11 +20,6 @@ const (
 	// controllerDeadline is how long a controller keeps running so that other brokers can complete their
 	// controlled shutdown.
 	controllerDeadline = 1300 * time.Millisecond
-	// syncDeadline is the deadline after which no further log is synced.
-	syncDeadline = 1300 * time.Millisecond
-	// minSyncTime is the minimum time for syncing logs. The last broker of a cluster needs it, because its leadership
-	// handover always times out.
-	minSyncTime = 200 * time.Millisecond
 	// clusterStopDelay is how long the controller delays a broker's shutdown to detect a shutdown of the whole cluster,
 	// whose nodes are signaled one after another.
 	clusterStopDelay = 200 * time.Millisecond

@@ -64,7 +64,7 @@ func (n *Node) logDirConfig() logdir.Config {
 		Replicated:              !n.cfg.IsStandalone(),
 		MaxOpenFiles:            n.descriptors.files,
 		Machine:                 n.o.Machine, OnFailure: n.directoryFailed, FlushTimes: &n.metrics.Log.Flush,
-		Logger: n.logger(logging.Logs), NewID: newID, Admit: n.space.Admit, JournalBytes: n.journalBytes,
+		Logger: n.logger(logging.Logs), NewID: newID, Admit: n.space.Admit, JournalBytes: n.journalBytes, OnProgress: n.o.OnProgress,
 	}
 }
 

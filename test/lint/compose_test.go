@@ -46,3 +46,15 @@ func TestTutorialComposeFiles(t *testing.T) {
 		}
 	}
 }
+
+// Docker kills a container after 10 seconds by default, which may not be enough to sync the logs.
+func TestComposeFilesLetBrokersSync(t *testing.T) {
+	for _, dir := range []string{"", "deploy/zookeeper-era/"} {
+		for _, name := range []string{"docker-compose.yml", "docker-compose-multiple-kafka.yml"} {
+			text := readTracked(t, dir+name)
+			if got, want := strings.Count(text, "stop_grace_period: 5m"), strings.Count(text, "hostname: kafka"); got == 0 || got != want {
+				t.Errorf("%s%s sets the grace period of %d of %d brokers", dir, name, got, want)
+			}
+		}
+	}
+}

@@ -6,8 +6,9 @@
 //
 // # Invariants
 //
-// A process has at most one node at a time. After a signal it exits within two seconds, even if a disk hangs. A
-// configuration error is reported on standard error without a stack trace, with exit code 1.
+// A process has at most one node at a time. After a signal it syncs its logs for as long as that makes progress. If a
+// disk hangs or a second signal arrives, it exits with code 1. A configuration error is reported on standard
+// error without a stack trace, also with exit code 1.
 //
 // # Concurrency
 //

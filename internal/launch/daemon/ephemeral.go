@@ -56,6 +56,7 @@ func runEphemeral(args []string, s Options, stdout, stderr io.Writer) int {
 	}
 	// The parent's exit closes its pipes, and the next log line must not terminate this process before it has cleaned up.
 	signal.Ignore(syscall.SIGPIPE)
+	s.ephemeral = true
 	s.Signals = make(chan os.Signal, 2)
 	signal.Notify(s.Signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 	defer signal.Stop(s.Signals)

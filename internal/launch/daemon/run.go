@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,7 +16,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"syscall"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/apply"
 	"github.com/brolga-io/brolga/internal/cli/native"
@@ -25,6 +25,7 @@ import (
 	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/node"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/version"
 )
 
@@ -54,8 +55,9 @@ type Options struct {
 	AutoFormatted bool
 
 	// faults is not exported, because only an ephemeral server may set it.
-	faults *fault.Injector
-	file   *apply.File // applied at startup; may be nil
+	faults    *fault.Injector
+	file      *apply.File // applied at startup; may be nil
+	ephemeral bool
 }
 
 // RunWith is Run with Options.
@@ -90,6 +92,7 @@ func serve(cfg *config.Static, s Options, logTo, stderr io.Writer, ready func(*i
 	defer signal.Stop(s.Signals)
 	o := node.Options{Log: log, Listen: s.Listen, ClusterID: strings.TrimSpace(os.Getenv("CLUSTER_ID")), AutoFormatted: s.AutoFormatted}
 	o.Faults = s.faults
+	o.Disposable = func() bool { return s.ephemeral }
 	o.Space = diskspace.FromEnv(os.Getenv, func(message string) { log.Warn(message) })
 	stopFaults, err := enableFaults(os.Getenv(faultsVariable), &o)
 	if err != nil {
@@ -124,7 +127,14 @@ func runOnce(cfg *config.Static, o node.Options, s Options, ready func(*instance
 	var seeding atomic.Bool
 	seeding.Store(s.file != nil)
 	o.Seeding = seeding.Load
-	n, err := startUntil(cfg, o, s.Signals)
+	progress := make(chan struct{}, 1)
+	o.OnProgress = func() { sched.Notify(progress) }
+	afterFailure := shutdown{stallTimeout: stallTimeout, progress: progress}
+	afterSignal := afterFailure
+	if !s.ephemeral { // an ephemeral server also signals itself
+		afterSignal.signals = s.Signals
+	}
+	n, err := startUntil(cfg, o, s.Signals, afterSignal)
 	if err != nil {
 		return err
 	}
@@ -142,10 +152,8 @@ func runOnce(cfg *config.Static, o node.Options, s Options, ready func(*instance
 	select {
 	case err = <-seedFailed:
 	case got := <-s.Signals:
-		log.Info(fmt.Sprintf("Terminating process due to signal %s", signalName(got)), logging.LoggerKey,
-			"org.apache.kafka.common.utils.LoggingSignalHandler")
-		_, err = closeWithin(stopTimeout, log, shutDown)
-		return err
+		logSignal(log, got)
+		return afterSignal.await(shutDown)
 	case err = <-n.Failed():
 		if node.Restarts(err) {
 			log.Info("Restarting", "reason", err)
@@ -153,9 +161,9 @@ func runOnce(cfg *config.Static, o node.Options, s Options, ready func(*instance
 		}
 		log.Error("Shutting down after a fatal error", "err", err)
 	}
-	ended, closeErr := closeWithin(failedStopTimeout, log, shutDown)
+	closeErr := afterFailure.await(shutDown)
 	switch {
-	case node.Restarts(err) && !ended:
+	case node.Restarts(err) && errors.Is(closeErr, errUnclean):
 		return fmt.Errorf("Failed to restart the node (%v): its disk is not responding. Start the node again when the disk has "+
 			"recovered", err)
 	case closeErr != nil && !errors.Is(err, node.ErrRestart):
@@ -164,9 +172,9 @@ func runOnce(cfg *config.Static, o node.Options, s Options, ready func(*instance
 	return err
 }
 
-// startUntil starts a node. A signal cancels a start that waits for other nodes, and is put back into the channel. If a
-// disk blocks the start, the start is abandoned.
-func startUntil(cfg *config.Static, o node.Options, signals chan os.Signal) (*instance, error) {
+// startUntil starts a node. A signal cancels the start, and startUntil then waits for the node to close. The error is
+// context.Canceled if it closed cleanly.
+func startUntil(cfg *config.Static, o node.Options, signals <-chan os.Signal, stop shutdown) (*instance, error) {
 	type start struct {
 		n   *instance
 		err error
@@ -181,18 +189,25 @@ func startUntil(cfg *config.Static, o node.Options, signals chan os.Signal) (*in
 	select {
 	case s := <-started:
 		return s.n, s.err
-	case s := <-signals:
-		signals <- s // does not block: the channel is buffered
+	case got := <-signals:
+		logSignal(o.Log, got)
 		cancel()
 	}
-	late := time.NewTimer(stopTimeout)
-	defer late.Stop()
-	select {
-	case s := <-started:
-		return s.n, s.err
-	case <-late.C:
-		return nil, context.Canceled
-	}
+	err := stop.await(func() error {
+		s := <-started
+		switch {
+		case node.Restarts(s.err):
+			return nil
+		case s.err != nil:
+			return s.err
+		}
+		return s.n.Close()
+	})
+	return nil, cmp.Or(err, context.Canceled)
+}
+
+func logSignal(log *slog.Logger, s os.Signal) {
+	log.Info("Terminating process due to signal "+signalName(s), logging.LoggerKey, "org.apache.kafka.common.utils.LoggingSignalHandler")
 }
 
 // usage is printed after an invalid command line.

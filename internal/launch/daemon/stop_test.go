@@ -1,10 +1,9 @@
 package daemon
 
 import (
-	"context"
 	"errors"
 	"os"
-	"strings"
+	"path/filepath"
 	"sync"
 	"syscall"
 	"testing"
@@ -14,38 +13,50 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/node"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestCloseWithin verifies that closeWithin returns the result of Close or reports a timeout.
-func TestCloseWithin(t *testing.T) {
+func TestShutdownLastsWhileThereIsProgress(t *testing.T) {
+	const step = stallTimeout - time.Second
 	failed := errors.New("closing failed")
 	for _, c := range []struct {
-		name  string
-		takes time.Duration
-		want  error
-		late  bool
+		name     string
+		logs     int           // each takes one step
+		last     time.Duration // the time from the last log to the end of Close
+		signalAt time.Duration // 0 for no second signal
+		want     error
+		took     time.Duration
 	}{
-		{"in time", stopTimeout - time.Millisecond, nil, false},
-		{"in time, with an error", time.Millisecond, failed, false},
-		{"late", stopTimeout + time.Millisecond, nil, true},
+		{name: "slow", logs: 100, took: 100 * step},
+		{name: "failed", logs: 1, want: failed, took: step},
+		{name: "stalled", logs: 2, last: time.Hour, want: errUnclean, took: 2*step + stallTimeout},
+		{name: "second signal", logs: 2, signalAt: time.Second, want: errUnclean, took: time.Second},
+		{name: "copy of the first signal", logs: 2, signalAt: time.Millisecond, took: 2 * step},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				text := &logText{}
+				progress, signals := make(chan struct{}, 1), make(chan os.Signal, 1)
+				if c.signalAt > 0 {
+					time.AfterFunc(c.signalAt, func() { signals <- syscall.SIGTERM })
+				}
 				begin := time.Now()
-				_, err := closeWithin(stopTimeout, logging.New(text, logging.Options{}), func() error {
-					time.Sleep(c.takes)
-					return c.want
+				err := shutdown{stallTimeout: stallTimeout, progress: progress, signals: signals}.await(func() error {
+					for range c.logs {
+						time.Sleep(step)
+						sched.Notify(progress)
+					}
+					time.Sleep(c.last)
+					if c.want == failed {
+						return failed
+					}
+					return nil
 				})
-				if took := time.Since(begin); took != min(c.takes, stopTimeout) {
-					t.Errorf("it took %v", took)
+				if took := time.Since(begin); !errors.Is(err, c.want) || took != c.took {
+					t.Errorf("ended with %v after %v", err, took)
 				}
-				if late := strings.Contains(text.String(), "WARN Shutdown timed out"); err != c.want || late != c.late {
-					t.Errorf("%v, and the log is %q", err, text)
-				}
-				time.Sleep(c.takes) // do not wait at the end of the test
+				time.Sleep(2 * time.Hour) // lets an abandoned Close finish
 			})
 		})
 	}
@@ -93,7 +104,8 @@ func hangingOptions(t *testing.T) (*config.Static, *hangingFS, node.Options) {
 // TestStopWhileTheDiskHangs verifies that SIGTERM stops a process with a hung disk, both during and after startup.
 func TestStopWhileTheDiskHangs(t *testing.T) {
 	t.Parallel()
-	const most = stopTimeout + waittest.Timeout // the disk hangs forever, so any limit proves that shutdown does not wait for it
+	stop := shutdown{stallTimeout: 200 * time.Millisecond}
+	const most = waittest.Timeout // the disk hangs forever, so any limit proves that shutdown does not wait for it
 	t.Run("while it starts", func(t *testing.T) {
 		t.Parallel()
 		cfg, h, o := hangingOptions(t)
@@ -104,7 +116,7 @@ func TestStopWhileTheDiskHangs(t *testing.T) {
 			signals <- syscall.SIGTERM
 		}()
 		began := time.Now()
-		if _, err := startUntil(cfg, o, signals); !errors.Is(err, context.Canceled) || time.Since(began) > most {
+		if _, err := startUntil(cfg, o, signals, stop); !errors.Is(err, errUnclean) || time.Since(began) > most {
 			t.Errorf("ended with %v after %v", err, time.Since(began))
 		}
 	})
@@ -118,11 +130,26 @@ func TestStopWhileTheDiskHangs(t *testing.T) {
 		end := h.hang()
 		closed := make(chan struct{})
 		began := time.Now()
-		ended, err := closeWithin(stopTimeout, o.Log, func() error { defer close(closed); return n.Close() })
-		if ended || err != nil || time.Since(began) > most {
-			t.Errorf("ended %v with %v after %v", ended, err, time.Since(began))
+		err = stop.await(func() error { defer close(closed); return n.Close() })
+		if !errors.Is(err, errUnclean) || time.Since(began) > most {
+			t.Errorf("ended with %v after %v", err, time.Since(began))
 		}
 		end()
 		<-closed
 	})
+}
+
+func TestOnlyAPermanentNodeSyncsItsLogs(t *testing.T) {
+	t.Parallel()
+	for _, disposable := range []bool{false, true} {
+		cfg, _, o := hangingOptions(t)
+		o.Disposable = func() bool { return disposable }
+		signals := make(chan os.Signal, 1)
+		if err := runOnce(cfg, o, Options{Signals: signals}, func(*instance) { signals <- syscall.SIGTERM }); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := os.Stat(filepath.Join(cfg.LogDirs()[0], ".kafka_cleanshutdown")); (err != nil) != disposable {
+			t.Errorf("disposable: %v, clean shutdown file: %v", disposable, err)
+		}
+	}
 }

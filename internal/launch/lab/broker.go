@@ -20,7 +20,7 @@ import (
 // Timeouts for starting and stopping a broker.
 const (
 	startTimeout = 60 * time.Second
-	stopTimeout  = 30 * time.Second
+	stopTimeout  = 5 * time.Minute
 )
 
 // readyLine is part of the line that a node prints when it is ready.

@@ -157,6 +157,7 @@ func runLab(o Options, stdout io.Writer) error {
 	}
 	printWelcome(stdout, l, page != nil)
 	<-signals
+	signal.Stop(signals) // a second signal ends this process at once
 	fmt.Fprintln(stdout, "\nStopping the brokers …")
 	if page != nil {
 		page()

@@ -54,7 +54,7 @@ spec:
     spec:
       serviceAccountName: {{ include "brolga.serviceAccount" . | quote }}
       automountServiceAccountToken: {{ and $broker (or .Values.rack.enabled (not (empty (include "brolga.readsServices" .)))) }}
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 300
       {{- include "brolga.podSpec" . | nindent 6 }}
       {{- include "brolga.placement" $set.values | trim | nindent 6 }}
       {{- $peers := dict "matchLabels" (fromYaml $selector) }}
