@@ -73,24 +73,27 @@ func (l *Log) notBefore(s *segment, ts int64) (offset int64, late bool, err erro
 			return 0, false, err
 		}
 		ix.mu.Lock()
-		late = ix.max.timestamp >= ts
+		if ix.max.timestamp < ts {
+			ix.mu.Unlock()
+			return s.base, false, nil // without opening the index file
+		}
 		e, ok, err := ix.times.find(l, s.base, ts-1)
 		ix.mu.Unlock()
 		if err != nil {
 			return 0, false, l.storage("read index in", err)
 		}
-		if !late || !ok {
-			return s.base, late, nil
+		if !ok {
+			return s.base, true, nil
 		}
 		right, err := l.timeEntryMatches(s, e)
 		if err != nil || right {
-			return s.base + int64(e.rel) + 1, late, err
+			return s.base + int64(e.rel) + 1, true, err
 		}
 		if err := l.reindex(s); err != nil {
 			return 0, false, err
 		}
 	}
-	return s.base, late, nil
+	return s.base, true, nil
 }
 
 // timeEntryMatches reports whether e has the same timestamp as the batch at its offset. Staged batches are not checked.
