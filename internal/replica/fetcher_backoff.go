@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // backoff implements exponential backoff. The first retries are quick, because most failures are caused by a role
@@ -12,6 +13,11 @@ type backoff struct {
 	max      time.Duration
 	attempts int
 	until    time.Time
+
+	// These fields describe the current series of failures of a partition; see warnIfLasting.
+	since  time.Time
+	code   wire.ErrorCode // the leader's last error, or wire.None if the failure was local
+	warned bool
 }
 
 const firstBackoff = 10 * time.Millisecond
@@ -32,7 +38,7 @@ func (b *backoff) delay(wait time.Duration) {
 	b.attempts, b.until = max(b.attempts, 1), time.Now().Add(wait)
 }
 
-func (b *backoff) reset() { b.attempts, b.until = 0, time.Time{} }
+func (b *backoff) reset() { *b = backoff{max: b.max} }
 
 func (b *backoff) expired() bool { return b.attempts == 0 || !time.Now().Before(b.until) }
 

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
@@ -192,15 +193,43 @@ func (f *fetcher) failPart(fp *followedPartition, err error) {
 func (f *fetcher) backOff(fp *followedPartition, err error) {
 	r := fp.p.remote.Load()
 	starting := r != nil && r.restored && errors.Is(err, ErrNotLeader) // the leader is waiting for the store
-	if fp.backoff.attempts == quietFailures && !starting {
-		f.s.log.Warn("Failed to replicate partition; retrying", "topic", fp.p.topic.Name,
-			"partition", fp.p.number, "epoch", fp.role.epoch, "broker", f.key.leader, "err", err)
+	if !starting {
+		f.warnIfLasting(fp, err)
 	}
 	if fp.backoff.attempts >= quietFailures {
 		f.stallRebuild(fp, err)
 	}
 	fp.backoff.fail()
 	f.pause(fp)
+}
+
+// quietPeriod is how long a partition may fail without a warning. Brokers disagree about a large topic while they create or delete it.
+const quietPeriod = 10 * time.Second
+
+// warnIfLasting logs a series of failures once it has lasted for quietPeriod. The same message covers all partitions for which the leader
+// keeps returning the same error.
+func (f *fetcher) warnIfLasting(fp *followedPartition, err error) {
+	b := &fp.backoff
+	if b.since.IsZero() {
+		b.since = time.Now()
+	}
+	b.code, _ = errors.AsType[wire.ErrorCode](err)
+	if b.warned || time.Since(b.since) < quietPeriod {
+		return
+	}
+	b.warned = true
+	names := []string{fp.p.id().String()}
+	if b.code != wire.None {
+		for _, other := range f.parts {
+			if o := &other.backoff; o.code == b.code && o.attempts >= quietFailures && !o.warned {
+				o.warned = true
+				names = append(names, other.p.id().String())
+			}
+		}
+	}
+	slices.Sort(names)
+	f.s.log.Warn("Failed to replicate partitions; retrying", "count", len(names), "partitions", firstOf(names), "broker", f.key.leader,
+		"err", err)
 }
 
 // pause removes a partition from the session until its backoff expires.
@@ -210,7 +239,7 @@ func (f *fetcher) pause(fp *followedPartition) {
 	f.paused = append(f.paused, fp)
 }
 
-// quietFailures is the number of consecutive failures of a partition that are not logged, because brokers briefly
+// quietFailures is the number of consecutive failures of a partition that have no consequences, because brokers briefly
 // disagree about leadership during an election.
 const quietFailures = 4
 

@@ -219,7 +219,8 @@ func TestRecoverFromAnOutdatedController(t *testing.T) {
 		for _, topic := range []string{"unknown", "moved"} {
 			kept := slices.ContainsFunc(slices.Collect(maps.Keys(brokers[1].contents(dataDir))),
 				regexp.MustCompile(topic+`-0\.\w+-stray/0+\.log$`).MatchString)
-			if reported := c.log.matching(regexp.MustCompile("node 5 WARN Marking log as stray.*topic=" + topic)); !kept || len(reported) != 1 {
+			reported := c.log.matching(regexp.MustCompile("node 5 WARN Marking logs as stray.*topic=" + topic))
+			if !kept || len(reported) != 1 {
 				t.Errorf("the log of %s: kept %t, reported %d times", topic, kept, len(reported))
 			}
 		}

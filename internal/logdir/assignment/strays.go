@@ -3,6 +3,7 @@ package assignment
 import (
 	"errors"
 	"log/slog"
+	"maps"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
@@ -39,6 +40,7 @@ func (s *strays) Step(image *metadata.Image, _ *metadata.Delta) {
 	for _, tp := range s.dirs.All() {
 		s.handleStray(image, tp)
 	}
+	s.logByTopic()
 	if err := s.dirs.MarkStray(s.unknown...); err != nil && !errors.Is(err, logdir.ErrOffline) {
 		s.log.Error("Failed to mark logs as stray", "err", err)
 	}
@@ -46,6 +48,24 @@ func (s *strays) Step(image *metadata.Image, _ *metadata.Delta) {
 		s.log.Error("Failed to delete the logs of reassigned partitions", "err", err)
 	}
 	s.unknown, s.moved = nil, nil
+}
+
+// logByTopic logs one message for each topic with logs to mark as stray or to delete.
+func (s *strays) logByTopic() {
+	unknown, moved := map[string]int{}, map[string]int{}
+	for _, tp := range s.unknown {
+		unknown[tp.Topic]++
+	}
+	for _, x := range s.moved {
+		moved[x.Topic]++
+	}
+	for _, topic := range slices.Sorted(maps.Keys(unknown)) {
+		s.log.Warn("Marking logs as stray: the metadata does not assign their partitions to this broker", "topic", topic,
+			"partitions", unknown[topic])
+	}
+	for _, topic := range slices.Sorted(maps.Keys(moved)) {
+		s.log.Info("Deleting the logs of partitions that were reassigned to other brokers", "topic", topic, "partitions", moved[topic])
+	}
 }
 
 // handleStray deletes a log if the committed metadata assigns its partition, with the same topic ID, to other brokers.
@@ -75,11 +95,8 @@ func (s *strays) handleStray(image *metadata.Image, tp commitlog.TopicPartition)
 		return
 	}
 	if known && id != (logdir.UUID{}) && !s.recovered() {
-		s.log.Info("Deleting the log of a partition that was reassigned to other brokers", "topic", tp.Topic, "partition", tp.Partition)
 		s.moved = append(s.moved, logdir.Deletion{TopicPartition: tp, TopicID: id})
 	} else {
-		s.log.Warn("Marking log as stray: the metadata does not assign its partition to this "+
-			"broker", "topic", tp.Topic, "partition", tp.Partition)
 		s.unknown = append(s.unknown, tp)
 	}
 }
