@@ -45,6 +45,28 @@ func TestCloseSyncsEveryLog(t *testing.T) {
 	w.close(d, true)
 }
 
+func TestRecoveryReportsItsProgress(t *testing.T) {
+	const partitions = 20
+	w := newTestEnv(t)
+	d := w.open()
+	for i := range int32(partitions) {
+		w.fill(w.create(d, tp("a", i), id(1)), 3)
+	}
+	w.abandon(d)
+	var progress atomic.Int64
+	var text strings.Builder
+	w.cfg.Stepped = true
+	w.cfg.OnProgress = func() { progress.Add(1) }
+	w.cfg.Uptime = func() time.Duration { return time.Duration(progress.Load()) * time.Second }
+	w.cfg.Logger = slog.New(slog.NewTextHandler(&text, nil))
+	w.must(w.open().SyncAll())
+	for _, step := range []string{"Recovering logs after an unclean shutdown", "Syncing recovered logs"} {
+		if !strings.Contains(text.String(), step+`" dir=data done=15 total=20`) || strings.Contains(text.String(), "done=16") {
+			t.Errorf("the log is %s", &text)
+		}
+	}
+}
+
 func TestCloseReportsUnsyncedLogs(t *testing.T) {
 	for _, file := range []string{highWatermarkName, ".log"} {
 		w := newTestEnv(t)

@@ -69,7 +69,8 @@ type Config struct {
 
 	// OnFailure is called once for each directory that goes offline, on any goroutine.
 	OnFailure func(Failure)
-	// OnProgress, if set, is called whenever SyncLoaded or Close has finished with a log, on any goroutine. It must not block.
+	// OnProgress, if set, is called whenever Open, SyncAll, SyncLoaded or Close has finished with a log. It must be safe for concurrent
+	// use, and must not block.
 	OnProgress func()
 	Logger     *slog.Logger
 	NewID      func() UUID // returns a random ID

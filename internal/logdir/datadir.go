@@ -5,6 +5,7 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -30,8 +31,9 @@ type dataDir struct {
 
 	recoveryPoints, startOffsets, watermarks, cleaned offsets // checkpoints read at startup; nil after Open
 
-	live   []commitlog.TopicPartition // partitions found at startup; nil after Open
-	copies []foundCopy                // future replicas found at startup
+	live    []commitlog.TopicPartition // partitions found at startup; nil after Open
+	deleted map[string]bool            // names of the deleted partitions found at startup; nil after Open
+	copies  []foundCopy                // future replicas found at startup
 
 	commits groupCommit
 	journal dirJournal
@@ -117,6 +119,7 @@ func (dd *dataDir) list(fsys vfs.FS, cfg *Config) (live []commitlog.TopicPartiti
 	if err != nil {
 		return nil, err
 	}
+	dd.deleted = map[string]bool{}
 	for _, e := range entries {
 		if !e.IsDir() {
 			continue
@@ -126,6 +129,7 @@ func (dd *dataDir) list(fsys vfs.FS, cfg *Config) (live []commitlog.TopicPartiti
 			live = append(live, tp)
 		case deleteDir:
 			dd.removed = append(dd.removed, removedDir{name: e.Name()})
+			dd.deleted[strings.TrimSuffix(e.Name(), filepath.Ext(e.Name()))] = true
 		case futureDir:
 			dd.copies = append(dd.copies, foundCopy{tp: tp, name: e.Name()})
 		case retiredDir:

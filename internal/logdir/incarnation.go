@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/vfs"
@@ -140,7 +139,7 @@ func (d *Dirs) checkPresent(dd *dataDir, tp commitlog.TopicPartition, end int64)
 
 // wasRetired reports whether a killed process may have deleted a partition after its last checkpoint.
 func (dd *dataDir) wasRetired(tp commitlog.TopicPartition) bool {
-	return !dd.clean && slices.ContainsFunc(dd.removed, func(r removedDir) bool { return strings.HasPrefix(r.name, tp.String()+".") })
+	return !dd.clean && dd.deleted[tp.String()]
 }
 
 // lostRecords reports whether a partition has definitely lost records. That is the case if it is damaged, if it ends

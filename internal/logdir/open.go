@@ -1,11 +1,11 @@
 package logdir
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
@@ -151,38 +151,24 @@ func (d *Dirs) findLogs(dd *dataDir) error {
 
 // openLogs opens the partitions of a directory in parallel.
 func (d *Dirs) openLogs(dd *dataDir, journaled *journal.Contents) error {
-	work := make(chan *partition)
-	errs := make(chan error, d.cfg.RecoveryThreads)
-	var wg sync.WaitGroup
-	for range d.cfg.RecoveryThreads {
-		wg.Go(func() {
-			for p := range work {
-				if err := d.openLog(p, journaled); err != nil {
-					select {
-					case errs <- err:
-					default:
-					}
-				}
-			}
-		})
+	message := "Loading logs"
+	if !dd.clean && len(dd.live) > 0 {
+		message = "Recovering logs after an unclean shutdown"
+		d.cfg.Logger.Info(message, "dir", dd.path, "total", len(dd.live))
 	}
-	for _, tp := range dd.live {
-		work <- d.partitions[tp]
-	}
-	close(work)
-	wg.Wait()
+	errs := make([]error, len(dd.live)) // every partition needs a log or an error
+	_ = d.withProgress(message, dd, len(dd.live), d.cfg.RecoveryThreads, func(i int) error {
+		errs[i] = d.openLog(d.partitions[dd.live[i]], journaled)
+		return nil
+	})
 	dd.markUnknownStale(func(tp commitlog.TopicPartition) bool { return d.partitions[tp] != nil && d.partitions[tp].dir == dd })
 	dd.recoveryPoints = nil
 	dd.startOffsets = nil
 	dd.watermarks = nil
 	dd.cleaned = nil
 	dd.live = nil
-	select {
-	case err := <-errs:
-		return err
-	default:
-		return nil
-	}
+	dd.deleted = nil
+	return cmp.Or(errs...)
 }
 
 func (dd *dataDir) newPartition(tp commitlog.TopicPartition) *partition {

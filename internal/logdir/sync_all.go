@@ -61,15 +61,15 @@ func (d *Dirs) syncDir(dd *dataDir) error {
 	if err := d.fs.SyncDir(dd.path); err != nil {
 		return err
 	}
-	if err := d.syncLogs(tails); err != nil {
+	if err := d.syncLogs(dd, tails); err != nil {
 		return err
 	}
 	return d.writeRecoveryPoints(dd)
 }
 
 // syncLogs syncs logs and their directories concurrently.
-func (d *Dirs) syncLogs(logs []*commitlog.Log) error {
-	return d.syncConcurrently(len(logs), func(i int) error {
+func (d *Dirs) syncLogs(dd *dataDir, logs []*commitlog.Log) error {
+	return d.withProgress("Syncing recovered logs", dd, len(logs), syncAllThreads, func(i int) error {
 		if err := d.fs.SyncDir(logs[i].Dir()); err != nil {
 			return err
 		}
