@@ -3,6 +3,7 @@ package commitlog
 import (
 	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"math"
 )
 
 // Env is shared by all logs of a process.
@@ -16,7 +17,8 @@ type Env struct {
 	ProducerIDExpirationMs int64
 	// ProducerIDExpiration, if set, overrides ProducerIDExpirationMs with a value that may change at run time.
 	ProducerIDExpiration func() int64
-	// MaxProducerIDs limits the number of producer IDs tracked per log; 0 means 100,000. The least recently used IDs
+	// MaxProducerIDs limits the number of producer IDs tracked per log; 0 means 100,000, or none if Stored is set.
+	// The least recently used IDs
 	// are evicted first.
 	MaxProducerIDs int
 	// Stored, if set, limits the memory of the producer IDs of all logs.
@@ -86,8 +88,11 @@ func (e *Env) producerExpiration() int64 {
 }
 
 func (e *Env) maxProducers() int {
-	if e.MaxProducerIDs == 0 {
-		return defaultMaxProducers
+	switch {
+	case e.MaxProducerIDs != 0:
+		return e.MaxProducerIDs
+	case e.Stored != nil:
+		return math.MaxInt32 // the budget rejects new producers instead
 	}
-	return e.MaxProducerIDs
+	return defaultMaxProducers
 }
