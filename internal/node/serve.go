@@ -111,12 +111,14 @@ func (n *Node) Close() error {
 		n.metricsHTTP.Close()
 	}
 	approved := false
+	var extra time.Duration
 	if n.serving.Load() && n.registrar != nil && usesControlledShutdown(n.cfg) {
-		approved = n.registrar.ControlledShutdown(handoverTimeout)
+		extra = time.Duration(n.publisher.Image().PartitionCount()) * handoverPerPartition
+		approved = n.registrar.ControlledShutdown(handoverTimeout + extra)
 	}
-	n.stopServer(max(minRequestGrace, requestsDeadline-time.Since(begin)))
+	n.stopServer(max(minRequestGrace, requestsDeadline+extra-time.Since(begin)))
 	if approved && n.isController() {
-		membership.AwaitOtherShutdowns(n.publisher, n.cfg.NodeID(), controllerDeadline-time.Since(begin))
+		membership.AwaitOtherShutdowns(n.publisher, n.cfg.NodeID(), controllerDeadline+extra-time.Since(begin))
 	}
 	if !n.serving.Load() {
 		closeAll(n.listeners)
