@@ -98,7 +98,7 @@ func (s *scaleRun) measure() error {
 		{"Restart it, until it is in sync", false, func(ctx context.Context) error { return s.startNode(ctx, last) }},
 		{"Shut down another node", true, func(ctx context.Context) error { return s.stopNode(ctx, last-1, syscall.SIGTERM) }},
 		{"Restart it, until it is in sync", false, func(ctx context.Context) error { return s.startNode(ctx, last-1) }},
-		{"Expire all records", false, s.expire},
+		{"Expire the records of a tenth", false, s.expire},
 		{"Delete", false, s.delete},
 	} {
 		ctx, cancel := context.WithTimeout(context.Background(), scaleStepTimeout)
@@ -176,8 +176,10 @@ func (s *scaleRun) startNode(ctx context.Context, i int) error {
 	return s.awaitPartitions(ctx, s.inSync)
 }
 
+// expire leaves out most topics, because emptying a partition takes several syncs, and a broker empties one at a time.
 func (s *scaleRun) expire(ctx context.Context) error {
-	responses, err := s.admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Name: "retention.ms", Value: new("1")}}, s.topics...)
+	topics := s.topics[:max(1, len(s.topics)/10)]
+	responses, err := s.admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Name: "retention.ms", Value: new("1")}}, topics...)
 	for _, r := range responses {
 		err = errors.Join(err, r.Err)
 	}
@@ -185,8 +187,8 @@ func (s *scaleRun) expire(ctx context.Context) error {
 		return err
 	}
 	return waittest.Poll(ctx, scaleStepTimeout, scalePoll, func() error {
-		starts, err := s.admin.ListStartOffsets(ctx, s.topics...)
-		left := len(s.topics) * perTopic
+		starts, err := s.admin.ListStartOffsets(ctx, topics...)
+		left := len(topics) * perTopic
 		starts.Each(func(o kadm.ListedOffset) {
 			if o.Err == nil && o.Offset > 0 {
 				left--
