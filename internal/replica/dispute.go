@@ -98,8 +98,11 @@ func (p *Partition) reviewFollowers() {
 			r.deposedMs, released = never, true
 		}
 	}
+	// The high watermark also waits for a replica outside the ISR for as long as that may rejoin it.
+	watermark := p.watermark.Load()
+	behind := watermark != unknownOffset && watermark < p.seenEnd
 	p.mu.Unlock()
-	if released {
+	if released || behind {
 		p.advance()
 	}
 	p.reviewISR()

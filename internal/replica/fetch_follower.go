@@ -81,17 +81,29 @@ func (f *Fetch) readRound(begin time.Time, expired bool) (done, updated bool, le
 	return done, updated, left
 }
 
+// newLogsPerResponse limits the partitions whose first records are in one response. The follower creates files for each of them before
+// it fetches again, and until then it acknowledges nothing in any partition.
+const newLogsPerResponse = 100
+
 // readChanged reads the changed partitions. updated is true if any of them has a new high watermark or log start offset.
 func (f *Fetch) readChanged() (bytes int, urgent, updated bool) {
 	clear(f.Results)
 	f.Results = f.Results[:0]
+	newLogs := 0
 	for _, w := range f.entries {
 		fp := w.part
 		f.Results = append(f.Results, FetchResult{
 			Part: fp, Preferred: noReplica, HighWatermark: unknownOffset, LastStable: unknownOffset, LogStart: unknownOffset,
 		})
 		r := &f.Results[len(f.Results)-1]
-		r.Err = f.readForFollower(r, w, f.maxBytes-bytes, bytes == 0)
+		limit := f.maxBytes - bytes
+		if fp.offset == 0 && newLogs == newLogsPerResponse {
+			limit = 0
+		}
+		r.Err = f.readForFollower(r, w, limit, bytes == 0)
+		if fp.offset == 0 && r.Bytes > 0 {
+			newLogs++
+		}
 		urgent = urgent || r.Err != nil || r.Diverging
 		updated = updated || r.HighWatermark != fp.sentWatermark || r.LogStart != fp.sentLogStart
 		bytes += r.Bytes

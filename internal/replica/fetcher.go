@@ -109,9 +109,12 @@ func (f *fetcher) runFetcher() {
 // prepare builds the next request. If there is nothing to fetch or the fetcher is backing off, it returns how long to
 // wait instead.
 func (f *fetcher) prepare() (send bool, wait time.Duration) {
-	f.applyCommands()
+	more := f.applyCommands()
 	f.checkWaiting()
 	rest := f.resumePaused()
+	if more {
+		rest = time.Millisecond
+	}
 	if next := f.admitThrottled(); next > 0 && (rest == 0 || next < rest) {
 		rest = next
 	}
@@ -133,11 +136,18 @@ func (f *fetcher) prepare() (send bool, wait time.Duration) {
 	return false, wait
 }
 
-// applyCommands processes the commands queued by Apply.
-func (f *fetcher) applyCommands() {
+// commandsPerFetch limits the commands that are processed between two fetches. Following a partition opens its log, and the leader
+// waits for this follower in the partitions that are already in the session.
+const commandsPerFetch = 500
+
+// applyCommands processes the next commands queued by Apply, and reports whether there are more.
+func (f *fetcher) applyCommands() (more bool) {
 	f.mu.Lock()
 	commands := f.inbox
 	f.inbox = nil
+	if more = len(commands) > commandsPerFetch; more {
+		commands, f.inbox = commands[:commandsPerFetch], commands[commandsPerFetch:]
+	}
 	f.mu.Unlock()
 	for _, o := range commands {
 		fp := f.parts[o.p.key()]
@@ -158,6 +168,7 @@ func (f *fetcher) applyCommands() {
 			}
 		}
 	}
+	return more
 }
 
 // add starts following a partition.
