@@ -19,9 +19,15 @@ func TestWatermarkAdvancesWhenABrokerIsFencedAfterLeavingTheISR(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 		l.apply(l.without(id("t"), l.state("t"), 3))
 		time.Sleep(100 * time.Millisecond)
+		// The leader proposes to add the broker again, but the controller has already fenced it.
+		p := l.part(1, "t")
+		p.mu.Lock()
+		proposal := p.pending
+		p.mu.Unlock()
+		p.handleChangeResult(proposal, wire.IneligibleReplica)
 		l.fence(3)
 		time.Sleep(100 * time.Millisecond)
-		if hw := l.part(1, "t").HighWatermark(); hw != 2 {
+		if hw := p.HighWatermark(); hw != 2 {
 			t.Errorf("the high watermark is %d", hw)
 		}
 	}, 1, 2, 3)
