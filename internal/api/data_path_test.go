@@ -48,7 +48,7 @@ func (m *memLogs) Create(tp commitlog.TopicPartition, id [16]byte, _ logdir.DirA
 	return commitlog.Open(dir, commitlog.Options{Env: m.env, Config: cfg, RecoveryPoint: commitlog.Unknown, LogStartOffset: commitlog.Unknown})
 }
 
-func (m *memLogs) Delete(commitlog.TopicPartition, [16]byte) error { return nil }
+func (m *memLogs) DeleteAll([]logdir.Deletion) error { return nil }
 
 func (*memLogs) Salvage(commitlog.TopicPartition) (*commitlog.Log, commitlog.Recovery, error) {
 	return nil, commitlog.Recovery{}, errors.New("there is nothing left")

@@ -102,8 +102,7 @@ var brolgaKeys = []Def{
 		Importance: Low, Own: true,
 		Doc: "Interval in milliseconds at which mirrors copy topic configs. New topics and partitions are found at least as often."},
 	{Name: "mirror.fetch.memory.bytes", Type: Long, Default: "268435456", Rule: Rule{Kind: AtLeast, Min: 1 << 20}, Importance: Low, Own: true,
-		Doc: "Memory for the fetch responses of all mirrors on this broker. A larger record batch is copied while no other is in memory. " +
-			"Under a memory limit, both are limited to a quarter of the garbage collector's target."},
+		Doc: "Memory for the fetch responses of all mirrors on this broker, at most a sixth of its memory limit."},
 	{Name: "mirror.offsets.interval.ms", Type: Long, Default: "5000", Rule: Rule{Kind: Between, Min: 10, Max: 3600000},
 		Importance: Low, Own: true,
 		Doc: "Interval in milliseconds at which mirrors read the source's group offsets and log start offsets."},
@@ -142,8 +141,7 @@ var brolgaKeys = []Def{
 	{Name: "storage.url", Type: String, Null: true, Importance: High, Own: true,
 		Doc: "Object store for tiered storage and backups, the same on all brokers: s3://bucket/prefix or file:///directory."},
 	{Name: "stored.state.max.bytes", Type: Long, Default: "-1", Rule: Rule{Kind: AtLeast, Min: -1}, Importance: Medium, Own: true,
-		Doc: "Memory for groups, transactional and producer IDs, partitions, configs and schemas; -1 is a third of the memory limit, " +
-			"and 0 is unlimited."},
+		Doc: "Memory for groups, transactional and producer IDs, partitions and schemas; -1 is a third of the memory limit, 0 is unlimited."},
 	{Name: "telemetry.enable", Type: Boolean, Default: "false", Importance: Low, Own: true,
 		Doc: "Whether to offer the client telemetry APIs (KIP-714) even without a subscription, so that running clients notice the first one."},
 	{Name: "telemetry.max.series", Type: Int, Default: "50000", Rule: Rule{Kind: AtLeast, Min: 100}, Importance: Low, Own: true,

@@ -28,6 +28,7 @@ var configSubjects = map[string][]string{
 	"Transactions": {"transaction", "producer.", "max.transaction", "add.partitions.to.txn."},
 	"Cluster": {"controller.", "quorum.", "metadata.", "process.", "internal.metadata.", "config.providers",
 		"node.", "broker.", "initial.", "sasl.mechanism.controller.", "unstable.", "controlled.", "server."},
+	"Memory": {"client.memory.", "heap.", "stored.state."},
 	"Quotas": {"quota.", "alter.log.dirs.replication.quota.", "client.quota.", "quota",
 		"leader.replication.throttled.rate", "follower.replication.throttled.rate"},
 	"Console and metrics": {"console.", "metrics.", "profiler.", "kafka.metrics.", "metric.", "log.format", "client.metrics.",
