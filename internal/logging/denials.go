@@ -11,12 +11,15 @@ const (
 )
 
 // origin is a principal, or the host of a client that has none.
-type origin struct{ field, name string }
+type origin struct {
+	field, name string
+	change      bool // attempted changes have an allowance of their own, so that denied reads cannot hide them
+}
 
 // deniedOrigin returns the origin of a record about a denied request, a failed change or a refused login, and otherwise zero.
 func deniedOrigin(r slog.Record) origin {
 	var principal, host string
-	var denied bool
+	var denied, change bool
 	var visit func(a slog.Attr) bool
 	visit = func(a slog.Attr) bool {
 		switch a.Key {
@@ -25,6 +28,7 @@ func deniedOrigin(r slog.Record) origin {
 		case "host":
 			host = a.Value.String()
 		case "verdict", "outcome":
+			change = change || a.Key == "outcome"
 			word := a.Value.String()
 			denied = word == string(Denied) || word == string(Failed) || word == "Refused"
 		case AuditKey:
@@ -39,9 +43,9 @@ func deniedOrigin(r slog.Record) origin {
 	case !denied:
 		return origin{}
 	case principal == "" || principal == "User:ANONYMOUS":
-		return origin{"host", host}
+		return origin{"host", host, change}
 	}
-	return origin{"principal", Clip(principal)}
+	return origin{"principal", Clip(principal), change}
 }
 
 // suppressLocked counts a rejection as a repeat of its origin's summary if the origin has had its share of lines, and reports whether

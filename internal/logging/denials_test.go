@@ -55,6 +55,13 @@ func TestDenialsAreCountedForEachOrigin(t *testing.T) {
 		"logins": {func(log *slog.Logger, i int) {
 			AuditRejectedLogin(log, Client{Host: "h"}, "PLAIN", fmt.Sprint(i))
 		}, "h", denialsShown + 1},
+		"reads and changes": {func(log *slog.Logger, i int) {
+			if i < flood-10 {
+				log.Info("decision", "verdict", "Denied", "principal", "User:eve", "name", i)
+			} else {
+				deny(log, "User:eve", i)
+			}
+		}, "User:eve", denialsShown + 11},
 		"changes": {func(log *slog.Logger, i int) {
 			AuditChange(log, Client{Principal: "User:eve"}, fmt.Sprint(i), []Outcome{Denied, Succeeded}[i%2])
 		}, "User:eve", flood/2 + denialsShown + 1},
