@@ -76,7 +76,7 @@ func (d *decision) checkReplicaMemory(added []assignment) *apiError {
 	}
 	if !d.Stored.Admit(replicasOwner(), int64(*d.localReplicas+d.newLocalReplicas+n)*replicaBytes-charged, fair.Create) {
 		return reject(wire.PolicyViolation, "Broker %d has no memory for %d more partitions (stored.state.max.bytes). "+
-			"Delete unused topics, or raise the limit.", d.NodeID, n)
+			"Run brolga doctor to see what uses it, or raise the limit.", d.NodeID, n)
 	}
 	return nil
 }

@@ -150,7 +150,7 @@ func (b *StateBudget) mayOverdrawLocked(h holding, bytes int64, kind Growth) boo
 	case Extend:
 		return h.overdrawn+bytes <= left/2
 	default:
-		return max(h.bytes, h.overdrawn)+bytes <= left/8
+		return h.bytes <= b.capacity/overdraftDivisor/2 && h.overdrawn+bytes <= left/4
 	}
 }
 

@@ -48,8 +48,13 @@ func TestCopiedStateDoesNotStopSmallOwnersOrUpdates(t *testing.T) {
 		b.Add(ByTopic(fmt.Sprint("mirrored", i)), testCapacity/20)
 	}
 	large := ByTopic("mirrored0")
+	b.Add(large, testCapacity/20)
+	b.Add(ByKind("partitions"), testCapacity/30)
+	if !b.Admit(ByKind("partitions"), 100, Create) {
+		t.Error("an owner of ordinary size cannot add anything")
+	}
 	wantAbout(t, "large owner", fill(b, large, Create), 0)
-	wantAbout(t, "small owner", fill(b, ByTopic("local"), Create), testCapacity/72)
+	wantAbout(t, "small owner", fill(b, ByTopic("local"), Create), testCapacity/40)
 	b.Add(ByTopic("local"), -b.owners[ByTopic("local")].bytes)
 	wantAbout(t, "extensions", fill(b, large, Extend), testCapacity/24)
 	wantAbout(t, "updates", fill(b, large, Update), testCapacity/16-testCapacity/24)
@@ -60,7 +65,7 @@ func TestCopiedStateDoesNotStopSmallOwnersOrUpdates(t *testing.T) {
 		}
 		b.Add(large, 100)
 	}
-	wantAbout(t, "small owner afterwards", fill(b, ByTopic("local"), Create), testCapacity/144)
+	wantAbout(t, "small owner afterwards", fill(b, ByTopic("local"), Create), testCapacity/80)
 }
 
 func TestManyOwnersCannotExceedTheOverdraft(t *testing.T) {

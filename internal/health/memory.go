@@ -17,6 +17,8 @@ type MemoryProblem struct {
 	// Largest describes the user, host, topic or kind of state that uses the most. It may be empty.
 	Largest     string `json:"largest,omitempty"`
 	LargestUsed int64  `json:"largestUsed,omitempty"`
+	// Failover is what the node would take over if another broker stopped.
+	Failover int64 `json:"failover,omitempty"`
 	// Rejected is set if the limit has rejected requests. The sizes are then from that time.
 	Rejected bool `json:"rejected,omitempty"`
 }
@@ -30,6 +32,9 @@ func (p MemoryProblem) Cause() string {
 	cause := fmt.Sprintf("Node %d %s %s, with %s of %s in use", p.Node, state, p.Setting, FormatBytes(p.Used), FormatBytes(p.Capacity))
 	if p.Largest != "" {
 		cause += fmt.Sprintf(", most (%s) by %s", FormatBytes(p.LargestUsed), p.Largest)
+	}
+	if p.Failover > 0 && !p.Rejected {
+		cause += fmt.Sprintf(", and would take over about %s more if another broker stopped", FormatBytes(p.Failover))
 	}
 	return cause + "."
 }

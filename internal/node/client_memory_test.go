@@ -65,7 +65,8 @@ func TestRejectedConnectionsAreReported(t *testing.T) {
 		defer n.raw().c.Close()
 	}
 	waittest.Until(t, "the limit is reported", func() bool { return n.Health().Find(health.MemoryLimit) != nil })
-	mustBeOneLine(t, n.Health().Find(health.MemoryLimit).Cause, clientMemoryKey, "host 127.0.0.1")
+	mustBeOneLine(t, n.Health().Find(health.MemoryLimit).Cause, clientMemoryKey)
+	mustBeOneLine(t, n.Health().Find(health.MemoryLimit).Cause, "host 127.0.0.1")
 	mustEqual(t, strings.Contains(n.text.String(), clientMemoryRemedy), true)
 	_, body := n.get("/metrics")
 	mustEqual(t, strings.Contains(body, `brolga_memory_limit_capacity_bytes{limit="clients"} 400000`), true)

@@ -30,12 +30,14 @@ type memoryLimit struct {
 	// grace is how long the usage must stay above memoryWarningPercent to be reported.
 	grace time.Duration
 	usage func() fair.Usage
+	// failover, if set, returns the bytes that the failure of another broker would add.
+	failover func() int64
 }
 
 // memoryLimits lists the memory limits of the node. Each gets metrics, log lines and the finding health.MemoryLimit.
 func (n *Node) memoryLimits() []memoryLimit {
 	return []memoryLimit{
-		{name: "stored_state", setting: storedStateKey, remedy: storedStateRemedy, usage: n.stored.Usage},
+		{name: "stored_state", setting: storedStateKey, remedy: storedStateRemedy, usage: n.stored.Usage, failover: n.failoverState},
 		// These two follow the load, so a brief peak is not worth a report.
 		{name: "clients", setting: clientMemorySetting(n.cfg, fair.HeapTarget()), remedy: clientMemoryRemedy, grace: time.Minute,
 			usage: n.accounts.Usage},
@@ -92,7 +94,11 @@ func (w *memoryWatch) check() (problems []health.MemoryProblem) {
 	now := w.clock.Now()
 	for _, l := range w.limits {
 		u := l.usage()
-		if u.Capacity == 0 || u.Used < u.Capacity/100*memoryWarningPercent {
+		var failover int64
+		if l.failover != nil && u.Capacity > 0 {
+			failover = l.failover()
+		}
+		if u.Capacity == 0 || u.Used+failover < u.Capacity/100*memoryWarningPercent {
 			l.highSince = time.Time{}
 		} else if l.highSince.IsZero() {
 			l.highSince = now
@@ -115,6 +121,7 @@ func (w *memoryWatch) check() (problems []health.MemoryProblem) {
 		p := health.MemoryProblem{
 			Node: w.node, Limit: l.name, Setting: l.setting, Remedy: l.remedy,
 			Used: u.Used, Capacity: u.Capacity, Largest: u.Largest, LargestUsed: u.LargestUsed, Rejected: rejected,
+			Failover: failover,
 		}
 		if (rejects || high) && now.Sub(l.loggedAt) >= memoryLogInterval {
 			l.loggedAt = now

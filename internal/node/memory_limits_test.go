@@ -53,3 +53,12 @@ func TestMemoryWatchReportsLastingUsageAndRejections(t *testing.T) {
 		}
 	})
 }
+
+func TestMemoryWatchLeavesRoomForAFailover(t *testing.T) {
+	w := newMemoryWatch(1, sched.SystemClock{}, slog.New(slog.DiscardHandler), []memoryLimit{{
+		usage: func() fair.Usage { return fair.Usage{Used: 600, Capacity: 1000} }, failover: func() int64 { return 300 },
+	}})
+	problems := w.check()
+	mustEqual(t, len(problems), 1)
+	mustBeOneLine(t, problems[0].Cause(), "would take over about 300 bytes more")
+}

@@ -28,3 +28,18 @@ func (n *Node) StoredState() *fair.StateBudget { return n.stored }
 func (n *Node) chargeMetadata(_ *metadata.Image, delta *metadata.Delta) {
 	controller.ChargeMetadata(n.stored, n.cfg.NodeID(), delta)
 }
+
+// failoverState estimates the memory of the groups and transactional IDs that this broker would take over from one that fails. It
+// assumes that they are spread evenly.
+func (n *Node) failoverState() int64 {
+	active := 0
+	for b := range n.publisher.Image().Brokers() {
+		if b.Active() {
+			active++
+		}
+	}
+	if n.groups == nil || active < 2 {
+		return 0
+	}
+	return (n.groups.Ledger().Total() + n.transactions.Ledger().Total()) / int64(active-1)
+}

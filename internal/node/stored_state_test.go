@@ -14,15 +14,16 @@ import (
 
 // stateClient adds one piece of stored state with each request.
 type stateClient struct {
-	n    *testNode
-	send func(req wire.Request, version int16, resp wire.Message)
+	n        *testNode
+	send     func(req wire.Request, version int16, resp wire.Message)
+	metadata string // of committed offsets
 }
 
 // newStateClient creates the topic t and waits for the coordinators.
 func newStateClient(n *testNode, partitions int32) stateClient {
 	raw := n.raw()
 	n.t.Cleanup(func() { raw.c.Close() })
-	c := stateClient{n, func(req wire.Request, version int16, resp wire.Message) { raw.roundTrip(req, version, resp) }}
+	c := stateClient{n: n, send: func(req wire.Request, version int16, resp wire.Message) { raw.roundTrip(req, version, resp) }}
 	c.create("t", partitions)
 	waittest.Until(n.t, "the coordinators are ready", func() bool {
 		for kind := range int8(2) {
@@ -47,7 +48,8 @@ func (c stateClient) initProducer(id string) wire.ErrorCode {
 func (c stateClient) commit(group string, partitions int32) wire.ErrorCode {
 	topic := wire.OffsetCommitRequestTopic{Name: "t"}
 	for p := range partitions {
-		topic.Partitions = append(topic.Partitions, wire.OffsetCommitRequestPartition{PartitionIndex: p, CommittedOffset: 1})
+		topic.Partitions = append(topic.Partitions, wire.OffsetCommitRequestPartition{PartitionIndex: p, CommittedOffset: 1,
+			CommittedMetadata: &c.metadata})
 	}
 	req, resp := new(wire.OffsetCommitRequest), new(wire.OffsetCommitResponse)
 	req.SetDefaults()
@@ -198,6 +200,10 @@ func TestEstimatesMatchTheHeap(t *testing.T) {
 		{"topic", 200, 1, func(c stateClient, i int) wire.ErrorCode {
 			c.create(name(i), 1)
 			return c.produce(name(i), 1, 0).ErrorCode
+		}},
+		{"offset with metadata", 400, 50, func(c stateClient, i int) wire.ErrorCode {
+			c.metadata = strings.Repeat("m", 180)
+			return c.commit(name(i), 50)
 		}},
 		{"group with one offset", 3000, 1, func(c stateClient, i int) wire.ErrorCode { return c.commit(name(i), 1) }},
 		{"classic group", 1500, 1, func(c stateClient, i int) wire.ErrorCode { return c.joinClassic(name(i)) }},

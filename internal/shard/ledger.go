@@ -163,7 +163,8 @@ const pendingBytes = 300
 
 // entryOf returns the hash of a record's key, and its memory. Sizes are rounded, so that replacing a record rarely counts as growth.
 func (l *Ledger) entryOf(r Record) (uint64, entry) {
-	const overhead, factor, step = 240, 3, 256
+	const overhead, factor, step = 240, 3, 32
+	const shortBytes = 96 // overhead includes the key and value of an ordinary offset
 	var key wire.Reader
 	key.Reset(r.Key)
 	key.Int16()
@@ -171,7 +172,7 @@ func (l *Ledger) entryOf(r Record) (uint64, entry) {
 	id := r.Key[len(r.Key)-key.Remaining():]
 	e := entry{id: maphash.Bytes(l.seed, id[:min(length, len(id))])}
 	if r.Value != nil {
-		e.bytes = overhead + factor*int64((len(r.Key)+len(r.Value))/step*step)
+		e.bytes = overhead + factor*int64(max(0, len(r.Key)+len(r.Value)-shortBytes)/step*step)
 		if r.Txn.Kind == InTransaction {
 			e.bytes += pendingBytes
 		}
