@@ -73,9 +73,8 @@ type Account struct {
 	balance
 
 	// Guarded by Accounts.mu.
-	meters   map[*Meter]struct{}
-	waits    []*wait
-	received int // how many of the first waits are for requests that have been received
+	meters map[*Meter]struct{}
+	waits  []*wait // oldest first
 }
 
 // New returns the accounts of a node.
@@ -127,15 +126,36 @@ const (
 	// Sessions and larger buffers are given up first, because a connection can work without them.
 	optionalMargin = 1
 	ordinaryMargin = 4
-	// Connections and finished responses cannot wait, so they may use part of what a user's waiting requests leave free.
+	// Small charges pass a user's large ones.
+	smallMargin = 6
+	// Finished responses cannot wait, so they may use part of what a user's waiting requests leave free.
 	urgentMargin = 9
+	// Requests also leave this fraction of the user's connections and sessions free, so that a busy user can still connect.
+	retainedMargin = 12
+	// That is the least that any charge leaves for the other users.
+	lastMargin = 16
 )
+
+// smallChargeBytes is the largest charge to which smallMargin applies.
+const smallChargeBytes = 128 << 10
+
+// marginFor returns the margin of a charge that can wait.
+func marginFor(n int64) int64 {
+	if n <= smallChargeBytes {
+		return smallMargin
+	}
+	return ordinaryMargin
+}
 
 // fits reports whether the user's requests may grow by n bytes.
 func (a *Account) fits(n, margin int64) bool {
 	// One measurement of the heap includes garbage. That is enough to delay a request, but not to close a connection.
 	r := a.room(margin != urgentMargin || a.all.heap.overloaded.Load())
-	return r.forRequests-n >= (r.ownRequests+n)/margin
+	keep := (r.ownRequests + n) / margin
+	if margin != urgentMargin && r.forRetained-n < keep+a.retained.Load()/retainedMargin {
+		return false
+	}
+	return r.forRequests-n >= keep
 }
 
 // Retain charges n bytes for a session, which may outlive its connection. It returns false instead if the user's connections and
@@ -146,7 +166,9 @@ func (a *Account) retain(n, margin int64) bool {
 	a.retained.Add(n)
 	a.all.retained.Add(n)
 	r := a.room(a.all.heap.overloaded.Load())
-	if r.forRetained >= a.retained.Load()/margin+r.ownRequests/urgentMargin {
+	// The user's own requests do not count against its connections, because they can be made to wait.
+	retained := a.retained.Load()
+	if r.forRetained+r.ownRequests >= retained/margin && r.forRetained >= (retained+r.ownRequests)/lastMargin {
 		return true
 	}
 	a.Release(n)
@@ -238,20 +260,17 @@ type wait struct {
 	meter  *Meter
 	bytes  int64
 	result chan error
+	since  time.Time
+	// received is set if the request already holds its bytes.
+	received bool
 }
 
-// enqueueLocked adds a wait. A request that has been received goes first, because finishing it frees memory.
-func (s *Accounts) enqueueLocked(w *wait, received bool) {
+func (s *Accounts) enqueueLocked(w *wait) {
 	a := w.meter.account
 	if len(a.waits) == 0 {
 		s.waiting = append(s.waiting, a)
 	}
-	at := len(a.waits)
-	if received {
-		at = a.received
-		a.received++
-	}
-	a.waits = slices.Insert(a.waits, at, w)
+	a.waits = append(a.waits, w)
 	s.waiters.Add(1)
 }
 
@@ -259,9 +278,6 @@ func (s *Accounts) enqueueLocked(w *wait, received bool) {
 func (s *Accounts) finishLocked(a *Account, i int, err error) {
 	a.waits[i].result <- err
 	a.waits = slices.Delete(a.waits, i, i+1)
-	if i < a.received {
-		a.received--
-	}
 	if len(a.waits) == 0 {
 		s.waiting = slices.DeleteFunc(s.waiting, func(other *Account) bool { return other == a })
 	}
@@ -285,7 +301,7 @@ func (s *Accounts) grantLocked() {
 	var next *Account
 	for _, a := range slices.Backward(s.waiting) { // finishLocked may remove a
 		for i := 0; i < min(len(a.waits), maxOvertaken); {
-			if w := a.waits[i]; a.fits(w.bytes, ordinaryMargin) {
+			if w := a.waits[i]; a.fits(w.bytes, marginFor(w.bytes)) {
 				w.meter.add(w.bytes)
 				s.finishLocked(a, i, nil)
 			} else {
@@ -296,11 +312,24 @@ func (s *Accounts) grantLocked() {
 			next = a
 		}
 	}
-	if next != nil && s.overdrawLocked(next.waits[0].meter) {
-		next.waits[0].meter.add(next.waits[0].bytes)
-		s.finishLocked(next, 0, nil)
+	if next == nil {
+		return
+	}
+	i := next.mostUrgentLocked()
+	if w := next.waits[i]; s.overdrawLocked(w.meter) {
+		w.meter.add(w.bytes)
+		s.finishLocked(next, i, nil)
 		s.grantLocked()
 	}
+}
+
+// mostUrgentLocked returns the index of the wait that gets the next overdraft. Finishing a request that has been received frees
+// memory, so it may overtake those that have not waited for long.
+func (a *Account) mostUrgentLocked() int {
+	if time.Since(a.waits[0].since) > time.Second {
+		return 0
+	}
+	return max(0, slices.IndexFunc(a.waits, func(w *wait) bool { return w.received }))
 }
 
 // overdrawn reports whether one of the user's requests has an overdraft.

@@ -76,9 +76,45 @@ func TestBusyUserCanStillConnect(t *testing.T) {
 	if connections < 500 {
 		t.Errorf("only %d connections were admitted", connections)
 	}
-	if bob := s.meter("bob"); !bob.Admit(16<<10) || !bob.TryReserve(8*mib) {
+	if bob := s.meter("bob"); !bob.Admit(16<<10) || !bob.TryReserve(4*mib) {
 		t.Error("nothing is left for another user")
 	}
+}
+
+func TestBusyUserWithManyConnectionsCanStillConnect(t *testing.T) {
+	s := withTotal(100 * mib)
+	s.meter("alice").Admit(70 * mib)
+	for s.meter("alice").TryReserve(smallChargeBytes) {
+	}
+	if !s.meter("alice").Admit(mib) {
+		t.Errorf("no connection is admitted with %d MiB in use", s.Used()/mib)
+	}
+}
+
+// Long polls end and return all the time, and each of them has been received.
+func TestReceivedRequestsDoNotStarveOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, end := withTotal(20*mib), time.Now().Add(10*time.Second)
+		var polls sync.WaitGroup
+		defer polls.Wait()
+		for range 100 {
+			polls.Go(func() {
+				for m := s.meter("alice"); time.Now().Before(end) && m.Reserve(mib) == nil; m.EndOverdraft() {
+					time.Sleep(100 * time.Millisecond)
+					m.Shrink(0)
+				}
+			})
+		}
+		time.Sleep(time.Second)
+		for size, most := range map[int64]time.Duration{32 << 10: 0, mib: time.Second, 50 * mib: 2 * time.Second} {
+			m, begin := s.meter("alice"), time.Now()
+			if err := m.Acquire(size); err != nil || time.Since(begin) > most {
+				t.Errorf("%d bytes: %v after %v", size, err, time.Since(begin))
+			}
+			m.Release(size)
+			m.Close()
+		}
+	})
 }
 
 func TestSessionsLeaveRoomForConnectionsAndRequests(t *testing.T) {

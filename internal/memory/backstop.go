@@ -63,6 +63,10 @@ const (
 	minCapacityDivisor = 32
 	// substantialBytes is the least memory for which the backstop closes a connection.
 	substantialBytes = 128 << 10
+	// An excess of the threshold divided by criticalDivisor reaches the garbage collector's target, with the default threshold. Small
+	// connections are then closed too, and are assumed to hold unchargedFactor times their charge.
+	criticalDivisor = 9
+	unchargedFactor = 2
 
 	// Bounds of the pause between two full collections while the heap is above the threshold.
 	minRecheck = 100 * time.Millisecond
@@ -85,7 +89,9 @@ func (s *Accounts) WatchHeap(heap Heap, threshold int64, stop <-chan struct{}) {
 		s.heap.overloaded.Store(excess > 0)
 		s.wake()
 		if excess > 0 {
-			if s.shed(excess) {
+			// Far above the threshold, the memory may be spread over so many connections that none holds much.
+			critical := excess > threshold/criticalDivisor
+			if s.shed(excess, substantialBytes) || critical && s.shed(excess/unchargedFactor, 0) {
 				backoff.Reset()
 			}
 			if !sched.SleepUnless(stop, backoff.Next()) {
@@ -110,9 +116,10 @@ func (s *Accounts) measure(heap Heap) int64 {
 	return live - threshold
 }
 
-// shed closes the largest connections of the user who holds the most, until they add up to excess bytes. It reports whether it has
-// closed any. A user who holds less than clients always keep is not the cause, and is left alone.
-func (s *Accounts) shed(excess int64) bool {
+// shed closes the largest connections of the user who holds the most, until they add up to excess bytes. It considers only those
+// with at least least bytes, and reports whether it has closed any. A user who holds less than clients always keep is not the cause, and is
+// left alone.
+func (s *Accounts) shed(excess, least int64) bool {
 	type holder struct {
 		*Meter
 		bytes int64
@@ -124,7 +131,7 @@ func (s *Accounts) shed(excess int64) bool {
 		var holders []holder
 		var sum int64
 		for m := range a.meters {
-			if bytes := m.requests.Load() + m.sessions.Load(); bytes >= substantialBytes && m.abort != nil && !m.canceled {
+			if bytes := m.requests.Load() + m.retained.Load(); bytes >= least && m.abort != nil && !m.canceled {
 				holders = append(holders, holder{m, bytes})
 				sum += bytes
 			}

@@ -102,6 +102,21 @@ func TestBackstopClosesTheLargestConnectionsOfTheLargestUser(t *testing.T) {
 	})
 }
 
+func TestBackstopClosesSmallConnectionsAsALastResort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := watch(t)
+		w.connect("bob", "bob", 16<<10, 16<<10)
+		for range 10_000 {
+			w.connect("alice", "alice", 16<<10, 80<<10)
+		}
+		w.heap.cycle()
+		time.Sleep(time.Second)
+		if live := w.heap.Live(); live > 711*mib || len(w.closed) > 5000 || slices.Contains(w.closed, "bob") {
+			t.Errorf("%d MiB are live after closing %d connections", live/mib, len(w.closed))
+		}
+	})
+}
+
 func TestBackstopDelaysWhatWouldExceedTheThreshold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := watch(t)

@@ -23,7 +23,7 @@ type Meter struct {
 	account  *Account
 	abort    func()
 	requests atomic.Int64
-	sessions atomic.Int64 // retained memory that closing the connection frees
+	retained atomic.Int64 // for the connection and the sessions that end with it
 
 	connection int64 // retained for the connection itself
 	reserved   int64 // the part of requests that ends with the current request
@@ -51,7 +51,7 @@ func (m *Meter) Close() {
 	}
 	m.Shrink(0)
 	m.EndOverdraft()
-	m.account.Release(m.connection)
+	m.ReleaseSession(m.connection)
 	m.connection = 0
 	m.account.all.mu.Lock()
 	defer m.account.all.mu.Unlock()
@@ -76,10 +76,14 @@ func (m *Meter) Owner() Owner {
 
 // Admit charges n bytes for the connection itself. It returns false if they do not fit.
 func (m *Meter) Admit(n int64) bool {
+	if m == nil {
+		return true
+	}
 	if !m.account.retain(n, ordinaryMargin) {
 		return false
 	}
 	m.connection += n
+	m.retained.Add(n)
 	return true
 }
 
@@ -89,7 +93,7 @@ func (m *Meter) RetainSession(n int64) bool {
 		return false
 	}
 	if m != nil {
-		m.sessions.Add(n)
+		m.retained.Add(n)
 	}
 	return true
 }
@@ -97,7 +101,7 @@ func (m *Meter) RetainSession(n int64) bool {
 // ReleaseSession returns n bytes from RetainSession.
 func (m *Meter) ReleaseSession(n int64) {
 	if m != nil {
-		m.sessions.Add(-n)
+		m.retained.Add(-n)
 		m.account.Release(n)
 	}
 }
@@ -174,17 +178,17 @@ func (m *Meter) acquire(n int64, received bool) error {
 		m.Add(n)
 		return nil
 	}
-	if m.try(n, ordinaryMargin) {
+	if m.try(n, marginFor(n)) {
 		return nil
 	}
 	s := m.account.all
-	w := &wait{meter: m, bytes: n, result: make(chan error, 1)}
+	w := &wait{meter: m, bytes: n, result: make(chan error, 1), since: time.Now(), received: received}
 	s.mu.Lock()
 	if m.canceled {
 		s.mu.Unlock()
 		return ErrCanceled
 	}
-	s.enqueueLocked(w, received)
+	s.enqueueLocked(w)
 	s.grantLocked()
 	s.mu.Unlock()
 
@@ -245,7 +249,7 @@ func (m *Meter) TryReserve(n int64) bool {
 	if m == nil {
 		return true
 	}
-	ok := !m.Overdrawn() && m.try(n, ordinaryMargin)
+	ok := !m.Overdrawn() && m.try(n, marginFor(n))
 	if ok {
 		m.reserved += n
 	}
