@@ -52,7 +52,6 @@ func (s *Server) start(nc net.Conn, listener string, security *Security) {
 	c := newConn(s, nc, listener, security)
 	if reason := s.admit(c); reason != "" {
 		s.logRejected(listener, c.ip, reason)
-		c.endUnadmitted()
 		c.Memory().Close()
 		if err := nc.Close(); err != nil {
 			s.log.Debug("Failed to close rejected connection", "remote", c.remote, "err", err)

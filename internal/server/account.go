@@ -15,7 +15,7 @@ const (
 )
 
 // maxUnadmitted limits the connections that exceed their user's memory and stay open until their first request, which shows whether
-// they belong to another node.
+// they belong to another node. A further one displaces the oldest, so that silent connections cannot keep a node out.
 const maxUnadmitted = 256
 
 // OwnerOf returns the user whom a client is charged to.
@@ -46,8 +46,9 @@ func (c *Conn) openAccount() {
 		return
 	}
 	c.unadmitted.Store(true)
-	if c.srv.unadmitted.Add(1) > maxUnadmitted {
-		c.abort()
+	place := c.srv.unadmittedCount.Add(1) % maxUnadmitted
+	if oldest := c.srv.unadmitted[place].Swap(c); oldest != nil && oldest.unadmitted.Load() {
+		oldest.abort()
 	}
 }
 
@@ -69,19 +70,10 @@ func (c *Conn) identify(request []byte) error {
 	c.identified = true
 	if sentByNode(request) && c.srv.handler.MayBeNode(c) {
 		c.setMeter(nil)
-		c.endUnadmitted()
+		c.unadmitted.Store(false)
 	}
 	if c.unadmitted.Load() {
 		return memory.ErrExhausted
 	}
 	return nil
-}
-
-// endUnadmitted frees the connection's place among the unadmitted ones, and reports whether it had one.
-func (c *Conn) endUnadmitted() bool {
-	had := c.unadmitted.Swap(false)
-	if had {
-		c.srv.unadmitted.Add(-1)
-	}
-	return had
 }

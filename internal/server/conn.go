@@ -285,7 +285,7 @@ func (c *Conn) abort() {
 // end tears down the connection when its goroutine exits. err is the cause.
 func (c *Conn) end(err error) {
 	defer c.srv.conns.Done()
-	if c.endUnadmitted() {
+	if c.unadmitted.Load() {
 		c.Memory().Account().CountRejection()
 		err = memory.ErrExhausted
 	}

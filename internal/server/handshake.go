@@ -1,6 +1,7 @@
 package server
 
 import (
+	"errors"
 	"io"
 	"net"
 	"runtime"
@@ -20,6 +21,15 @@ func newHandshakeSlots() *handshakeSlots {
 	return &handshakeSlots{opening: make(chan struct{}, n), answered: make(chan struct{}, n)}
 }
 
+// These count as Conn.handshakeBytes does, at twice the bytes received. A handshake beyond the usual size queues again for each read, so
+// that a client cannot keep its slot by sending more.
+const (
+	usualHandshakeBytes = 8 << 10
+	maxHandshakeBytes   = 256 << 10
+)
+
+var errHandshakeSize = errors.New("the handshake exceeds 128 KiB")
+
 // handshakeConn wraps the socket underneath TLS. During the handshake, the connection holds a slot from the end of a read until it writes
 // or has to wait for the client. It also charges the received bytes, because crypto/tls buffers messages
 // until they are complete.
@@ -33,8 +43,11 @@ func (h handshakeConn) Read(b []byte) (int, error) {
 	if !c.handshaking {
 		return h.Conn.Read(b)
 	}
-	if c.handshakeSlot != nil && peek(c.socket) != hasData {
+	if c.handshakeSlot != nil && (c.handshakeBytes > usualHandshakeBytes || peek(c.socket) != hasData) {
 		c.releaseHandshakeSlot()
+	}
+	if c.handshakeBytes > maxHandshakeBytes {
+		return 0, errHandshakeSize
 	}
 	if c.handshakeBytes > 0 {
 		c.partialSince.Store(c.srv.now().UnixMilli())

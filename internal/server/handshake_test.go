@@ -106,3 +106,15 @@ func TestAbandonedHandshakesAreSkipped(t *testing.T) {
 		t.Errorf("%d handshakes were computed, want %d", begun, g.slots)
 	}
 }
+
+// The records have one byte each, and announce a ClientHello that they never complete.
+func TestEndlessHandshakeIsClosed(t *testing.T) {
+	s, _ := startTLS(t, Config{FirstRequestTimeout: time.Hour}, newTestHandler())
+	var records []byte
+	for _, b := range append([]byte{1, 0, 0xff, 0xff}, make([]byte, 60_000)...) {
+		records = append(records, 22, 3, 1, 0, 1, b)
+	}
+	c := dialTCP(t, s.listeners[0].Addr().String())
+	_, _ = c.Write(records) // the server may close the connection first
+	mustBeClosed(t, c)
+}

@@ -67,6 +67,7 @@ func TestResponsesHaveBoundedMemory(t *testing.T) {
 		for range 6 {
 			c := l.dial()
 			go func() { _, _ = c.Write(request) }()
+			synctest.Wait()
 		}
 		synctest.Wait()
 		if !s.contended() {
@@ -152,12 +153,16 @@ func TestNodesAreNotCharged(t *testing.T) {
 			mustWrite(t, c, request(clientID, 0))
 			mustBeClosed(t, c)
 		}
+		for range 2 * maxUnadmitted {
+			l.dial() // and send nothing
+		}
+		synctest.Wait()
 		before := s.cfg.Accounts.Used()
 		for range 3 {
 			mustWrite(t, l.dial(), request(wire.NodeClientPrefix+"2-fetcher", 1<<20)) // the response stays unread
 		}
 		synctest.Wait()
-		if u := s.cfg.Accounts.Usage(); u.Used != before || u.Rejections != 2 || s.unadmitted.Load() != 0 {
+		if u := s.cfg.Accounts.Usage(); u.Used != before || u.Rejections < 2 {
 			t.Errorf("the usage is %+v, and was %d before", u, before)
 		}
 	})

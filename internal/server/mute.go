@@ -26,7 +26,7 @@ func (c *Conn) serveMute() error {
 	c.muted = nil
 	c.in.park()
 	c.Memory().EndOverdraft()
-	if !c.pause(m.duration, m.lifted, c.in.pending() > 0) {
+	if !c.pause(m.duration, m.lifted) {
 		return net.ErrClosed
 	}
 	return nil
@@ -35,14 +35,14 @@ func (c *Conn) serveMute() error {
 // Delay blocks until d has passed or lifted is closed. Only the handler may call it, from Prepare or Serve. If the connection is
 // closed or the server stops in the meantime, the request is neither staged nor answered.
 func (c *Conn) Delay(d time.Duration, lifted <-chan struct{}) {
-	if !c.pause(d, lifted, true) {
+	if !c.pause(d, lifted) {
 		c.abort()
 	}
 }
 
 // pause returns false if the connection must be closed. The connection counts as idle meanwhile, so a long throttle time
-// cannot tie up a file descriptor or request memory that other clients need.
-func (c *Conn) pause(d time.Duration, lifted <-chan struct{}, holdsMemory bool) bool {
+// cannot tie up a file descriptor that other clients need.
+func (c *Conn) pause(d time.Duration, lifted <-chan struct{}) bool {
 	aborted := make(chan struct{})
 	c.paused.Store(&aborted)
 	defer c.paused.Store(nil)
@@ -51,10 +51,6 @@ func (c *Conn) pause(d time.Duration, lifted <-chan struct{}, holdsMemory bool) 
 	}
 	c.nowMs = c.srv.now().UnixMilli()
 	c.enterPhase(phaseParked)
-	if holdsMemory {
-		c.partialSince.Store(c.nowMs)
-		defer c.partialSince.Store(0)
-	}
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {

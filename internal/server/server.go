@@ -79,8 +79,9 @@ type Server struct {
 	log     *slog.Logger
 	now     func() time.Time
 
-	buffers    bufferPool
-	unadmitted atomic.Int32 // see maxUnadmitted
+	buffers         bufferPool
+	unadmitted      [maxUnadmitted]atomic.Pointer[Conn]
+	unadmittedCount atomic.Uint32
 	// loginMemory accounts for the memory of unauthenticated connections. Connections never wait for it.
 	loginMemory *memory.Accounts
 	runs        sync.Pool // pool of *stagedRun
