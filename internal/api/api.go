@@ -4,6 +4,7 @@ import (
 	"hash/maphash"
 	"log/slog"
 	"maps"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -156,6 +157,7 @@ type API struct {
 	heartbeats       heartbeatConns
 	markerConns      latestCoordinatorConns
 	pinned           *fair.Semaphore[memory.Owner] // threads; see work.go
+	decoders         *fair.Semaphore[memory.Owner] // see decoderSlot
 	metadataRepeats  metadataRepeats
 	streamsCreations topicCreations
 	denials          denialLog
@@ -202,6 +204,8 @@ func New(o Options) *API {
 	}
 	a.flows = flow.NewTracker(flow.DefaultMemory, time.Now())
 	a.pinned = fair.NewSemaphore[memory.Owner](maxPinned, maxPinnedPerClient)
+	cores := int64(runtime.GOMAXPROCS(0))
+	a.decoders = fair.NewSemaphore[memory.Owner](2*cores, cores)
 	a.metadataRepeats.seed = maphash.MakeSeed()
 	a.sorted = slices.SortedFunc(maps.Values(a.rows), func(x, y *served) int { return int(x.key) - int(y.key) })
 	a.produceRow = a.rows[wire.APIKeyProduce]

@@ -12,6 +12,7 @@ package api
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/server"
@@ -38,7 +39,7 @@ func apiVersions(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		resp.ErrorCode = wire.RebootstrapRequired
 	default:
 		st := stateOf(c.Conn)
-		st.softwareName, st.softwareVersion = req.ClientSoftwareName, req.ClientSoftwareVersion
+		st.softwareName, st.softwareVersion = clipSoftware(req.ClientSoftwareName), clipSoftware(req.ClientSoftwareVersion)
 		a.fillApiVersions(c, resp)
 	}
 	c.row.countError(resp.ErrorCode)
@@ -141,6 +142,9 @@ func (a *API) unsupportedApiVersions(c *Call, out *server.Response) error {
 	out.B = resp.Append(out.B, 0)
 	return nil
 }
+
+// clipSoftware limits what a connection keeps of a software name or version.
+func clipSoftware(s string) string { return strings.Clone(s[:min(len(s), 256)]) }
 
 // validSoftware checks a client's software name or version: letters, digits, and, except at
 // either end, dots and dashes (KIP-511).

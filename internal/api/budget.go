@@ -17,7 +17,8 @@ import (
 
 // An array element of a few bytes is decoded into a struct and gets its own row in the response, so a request can
 // expand greatly. The number of elements in a request is therefore limited, and large requests reserve memory in their
-// user's account before they are decoded. Small requests wait only if they need a regular expression or have a large response.
+// user's account before they are decoded. A small request with few elements waits only if it needs a regular expression or
+// has a large response.
 const (
 	// maxElements limits the total number of array elements in a client's request. Inter-node requests and Metadata use
 	// Kafka's limit for a single array instead.
@@ -32,8 +33,10 @@ const (
 	byteCost    = 4
 	// fetchElementCost is higher, because a fetch keeps the state of each partition until its response has been sent.
 	fetchElementCost = 1024
-	// smallRequestBytes is the size up to which a request needs no reservation.
+	// smallRequestBytes is the size up to which a request is decoded before it has a reservation. It needs none at all if its elements
+	// cost at most freeRequestBytes.
 	smallRequestBytes = 4 << 10
+	freeRequestBytes  = 16 << 10
 	// largeReservation is the reservation above which the state of a fetch is not reused.
 	largeReservation = 16 << 20
 	// DefaultMaxReservation is the default of Options.MaxReservation, and the least with which all the limits above apply in full.
@@ -83,8 +86,15 @@ func (a *API) isNodeListener(name string) bool {
 // decode reserves the memory of a request and decodes it. The reservation lasts until the response has been built.
 func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 	size := r.Remaining()
+	perElement := int64(elementCost)
+	if c.Header.APIKey == wire.APIKeyFetch {
+		perElement = fetchElementCost
+	}
 	if size <= smallRequestBytes {
 		req.Decode(r, c.Version)
+		if bytes := int64(r.Elements()) * perElement; bytes > freeRequestBytes && r.Err() == nil {
+			return c.reserve(bytes)
+		}
 		return r.Err()
 	}
 	limit := a.elementLimit(c)
@@ -98,10 +108,6 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 	member := c.Header.APIKey == wire.APIKeyJoinGroup || c.Header.APIKey == wire.APIKeySyncGroup
 	if most := a.scaled(maxDecodedBytes); size > most && !member {
 		return fmt.Errorf("request of %d bytes exceeds the limit for API key %d (%d bytes)", size, c.Header.APIKey, most)
-	}
-	perElement := int64(elementCost)
-	if c.Header.APIKey == wire.APIKeyFetch {
-		perElement = fetchElementCost
 	}
 	cost := func(elements int) int64 { return int64(elements)*perElement + int64(size)*byteCost }
 	// Reserving the worst case of one element per byte would make ordinary requests wait, so decoding starts with a guess.
@@ -139,6 +145,24 @@ func (c *Call) reserve(bytes int64) error {
 func (c *Call) reserveForPattern() (release func(), err error) {
 	before := c.memory.Reserved()
 	return func() { c.memory.Shrink(before) }, c.reserve(pattern.MaxBytes)
+}
+
+// setClientID remembers the client ID of a connection. A long one is charged twice, because the data flow may keep an earlier one.
+func setClientID(conn *server.Conn, id *string) error {
+	const freeBytes = 512
+	st := stateOf(conn)
+	if id != nil && len(*id) > max(freeBytes, st.longestClientID) {
+		if !conn.Open() {
+			return nil // it is kept only to save allocations
+		}
+		if !conn.Memory().Admit(2 * int64(len(*id)-st.longestClientID)) {
+			conn.Memory().Account().CountRejection()
+			return memory.ErrExhausted
+		}
+		st.longestClientID = len(*id)
+	}
+	st.clientID = id
+	return nil
 }
 
 // limitWait returns how long a fetch may wait for records. Waiting fetches must not block their user's other requests for long.

@@ -93,6 +93,7 @@ func (c *Call) Host() string {
 // connState holds per-connection information about the client.
 type connState struct {
 	clientID        *string // from the last request; shared between requests
+	longestClientID int     // the length that has been charged
 	softwareName    string  // from ApiVersions 3 and later
 	softwareVersion string
 	heartbeatSource *brokerIncarnation // the broker process whose heartbeats use this connection, or nil

@@ -2,10 +2,12 @@ package api
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -14,6 +16,8 @@ import (
 func (b *dataBroker) exhaust(left int64) (release func()) {
 	b.clientMemory.Store(64 << 20)
 	share, overdraft := b.accounts.Open(memory.Owner{}, nil), b.accounts.Open(memory.Owner{}, nil)
+	for share.TryReserve(1 << 20) {
+	}
 	for share.TryReserve(4 << 10) {
 	}
 	if err := overdraft.Reserve(1 << 20); err != nil {
@@ -65,7 +69,8 @@ func TestOnlyLargeRequestsWaitForMemory(t *testing.T) {
 		{"Produce of many partitions", wideProduce("small", 1000, records("a")), 9, 100 << 10, true},
 		{"Produce of more partitions than a run keeps", wideProduce("small", 10_000, records("a")), 9, 1 << 20, true},
 		{"small Fetch", wideFetch("small", 10), 12, 0, false},
-		{"Fetch that fits, though its worst case does not", wideFetch("small", 1000), 12, 3 << 20, false},
+		{"small Fetch of many partitions", wideFetch("small", 100), 12, 0, true},
+		{"Fetch that fits, though its worst case does not", wideFetch("small", 1000), 12, 6 << 20, false},
 		{"large Fetch", wideFetch("small", 1000), 12, 100 << 10, true},
 		{"Metadata of a small topic", metadata("small"), 9, 0, false},
 		{"Metadata of a large topic", metadata("wide"), 9, 0, true},
@@ -144,9 +149,47 @@ func TestLongPollsEndSoonWhileMemoryIsScarce(t *testing.T) {
 			return time.Since(begin)
 		}
 		plentiful := poll()
-		defer b.exhaust(1 << 20)()
+		defer b.exhaust(6 << 20)()
 		if scarce := poll(); plentiful != 5*time.Second || scarce != shortPollMs*time.Millisecond {
 			t.Errorf("the fetches took %v and %v", plentiful, scarce)
+		}
+	})
+}
+
+func TestLongNamesOfAConnectionAreChargedOrClipped(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, long := newDataBroker(t), strings.Repeat("x", 30_000)
+		c := b.client()
+		synctest.Wait()
+		before := b.accounts.Used()
+		header := wire.RequestHeader{APIKey: wire.APIKeyApiVersions, APIVersion: 3, ClientID: &long}
+		frame := (&wire.ApiVersionsRequest{ClientSoftwareName: long, ClientSoftwareVersion: long}).Append(header.Append(nil), 3)
+		c.write(append(wire.AppendInt32(nil, int32(len(frame))), frame...))
+		c.readResponse(new(wire.ApiVersionsResponse), wire.APIKeyApiVersions, 3)
+		synctest.Wait()
+		if charged := b.accounts.Used() - before; charged < 60_000 || len(clipSoftware(long)) != 256 {
+			t.Errorf("%d bytes were charged", charged)
+		}
+	})
+}
+
+func TestBatchesAreDecompressedInTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newDataBroker(t)
+		b.topic("compacted", 1, "cleanup.policy", "compact")
+		b.topic("plain", 1)
+		var taken int64
+		for b.api.decoders.TryAcquire(memory.Owner{}, 1) {
+			taken++
+		}
+		time.AfterFunc(time.Second, func() { b.api.decoders.Release(memory.Owner{}, taken) })
+		begin := time.Now()
+		for i, topic := range []string{"plain", "compacted"} {
+			compressed, err := batch.Recompress(nil, records("a"), batch.Zstd, batch.DefaultLevel)
+			result := b.client().produce(9, produceTo(topic, 0, acksAll, compressed))
+			if waited := time.Since(begin); err != nil || result.ErrorCode != wire.None || waited != time.Duration(i)*time.Second {
+				t.Errorf("%s: %v, %v after %v", topic, err, result.ErrorCode, waited)
+			}
 		}
 	})
 }

@@ -119,12 +119,14 @@ func (r *produceRun) Stage(frame []byte) error {
 	if r.api.listenerKind(r.conn.Listener()) != wire.BrokerListener {
 		return errListener
 	}
+	if err := r.recordClient(); err != nil {
+		return err
+	}
 	limited := r.quotas.table != nil
 	if limited && r.mustHold(len(frame)) || q.elements > reserved && !r.tryReserve() || q.transactional != nil && !r.prepared() {
 		return server.ErrNotReady
 	}
 	defer r.clearPrepared()
-	r.recordClient()
 	r.count++
 	r.api.produceRow.received(r.api.Metrics, q.version)
 	if q.acks == acksNone {
@@ -179,15 +181,15 @@ func (r *produceRun) reserve(frame []byte) error {
 }
 
 // recordClient remembers the client ID.
-func (r *produceRun) recordClient() {
+func (r *produceRun) recordClient() error {
 	st, id := stateOf(r.conn), r.req.clientID
 	switch {
 	case id == nil:
 		st.clientID = nil
 	case st.clientID == nil || *st.clientID != string(id):
-		s := string(id)
-		st.clientID = &s
+		return setClientID(r.conn, new(string(id)))
 	}
+	return nil
 }
 
 // promisedAcks returns the effective acks of the request. Transactional requests always use acks=all: the coordinator

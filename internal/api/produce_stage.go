@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"errors"
 
 	"github.com/brolga-io/brolga/internal/auth"
@@ -27,6 +28,7 @@ func (r *produceRun) stagePart(t *produceTopic, j int) (*replica.Partition, erro
 		return nil, err
 	}
 	o := replica.StageOptions{NowMs: r.conn.NowMs(), AllAcks: q.acks == acksAll, RejectZstd: q.version < 7, Schemas: r.api.Schemas}
+	o.Decoder = (*decoderSlot)(r)
 	if q.transactional != nil {
 		if err := r.transactional(part, p.records, &o); err != nil {
 			return nil, err
@@ -34,6 +36,17 @@ func (r *produceRun) stagePart(t *produceTopic, j int) (*replica.Partition, erro
 	}
 	return part, part.Stage(p.records, o, &r.at)
 }
+
+// decoderSlot is a run's turn to decompress a batch. More decoders than cores would add only memory.
+type decoderSlot produceRun
+
+// Lock implements sync.Locker.
+func (s *decoderSlot) Lock() {
+	_ = s.api.decoders.Acquire(context.Background(), s.conn.Memory().Owner(), 1) // it fails only if the context ends
+}
+
+// Unlock implements sync.Locker.
+func (s *decoderSlot) Unlock() { s.api.decoders.Release(s.conn.Memory().Owner(), 1) }
 
 // check rejects batches that are invalid regardless of the partition's state.
 func (q *produceRequest) check(t *produceTopic, j int) error {

@@ -36,7 +36,7 @@ func (r *produceRun) mustHold(size int) bool {
 		return false
 	}
 	st.hasProduced = true
-	r.recordClient()
+	_ = r.recordClient() // Stage reports the error
 	l := r.limit(quota.Produce)
 	wait := l.Join(size)
 	if wait > 0 {

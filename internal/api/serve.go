@@ -44,7 +44,9 @@ func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error
 	if err := c.Header.Decode(&c.reader); err != nil {
 		return err
 	}
-	stateOf(conn).clientID = c.Header.ClientID
+	if err := setClientID(conn, c.Header.ClientID); err != nil {
+		return err
+	}
 	c.Version = c.Header.APIVersion
 	r, err := a.rowFor(c)
 	if err != nil {

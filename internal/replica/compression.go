@@ -36,6 +36,12 @@ func (c *compression) needsRecompression(b []byte) bool {
 	return err == nil && h.Codec() != c.codec
 }
 
+// isCompressed reports whether the unvalidated batch b is compressed.
+func isCompressed(b []byte) bool {
+	h, err := batch.ParseHeader(b)
+	return err == nil && h.Codec() != batch.None
+}
+
 // apply recompresses the validated batch b with the topic's codec. As in Kafka, a batch that already uses that codec is
 // left unchanged, regardless of its level. The caller must check the size of the result.
 func (c *compression) apply(b []byte, info *batch.Info) ([]byte, error) {

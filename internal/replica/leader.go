@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
@@ -19,6 +20,8 @@ type StageOptions struct {
 	Guarded, FromZero bool
 	// Schemas validates the batch if the topic requires registered schemas. It is nil for the broker's own records.
 	Schemas SchemaValidator
+	// Decoder, if not nil, is held while the batch is decompressed, which can take megabytes however small the batch is.
+	Decoder sync.Locker
 }
 
 // SchemaValidator checks the schema IDs of a batch whose structure is valid. It may block briefly. It returns a
@@ -90,23 +93,31 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 		return ErrDiskFull
 	}
 	cfg := p.log.Config()
+	recompresses := l.compression != nil && l.compression.needsRecompression(b)
+	decodes := o.Decoder != nil && (recompresses || cfg.Compact && isCompressed(b))
+	if decodes {
+		o.Decoder.Lock()
+	}
 	var info batch.Info
 	err = batch.ValidateTo(&info, b, &batch.ValidateOptions{
 		MaxBytes:       int(cfg.MaxMessageBytes),
 		RequireKeys:    cfg.Compact,
 		RejectZstd:     o.RejectZstd,
-		Deep:           l.compression != nil && l.compression.needsRecompression(b),
+		Deep:           recompresses,
 		MaxRecordBytes: int(cfg.MaxRecordBytes),
 		LogAppendTime:  cfg.LogAppendTime,
 		NowMs:          o.NowMs,
 		BeforeMaxMs:    cfg.TimestampBeforeMaxMs,
 		AfterMaxMs:     cfg.TimestampAfterMaxMs,
 	})
-	if err == nil && l.schemas != nil && o.Schemas != nil {
-		err = p.validateSchemas(o.Schemas, l, b)
-	}
 	if err == nil && l.compression != nil {
 		b, err = l.compression.apply(b, &info)
+	}
+	if decodes {
+		o.Decoder.Unlock()
+	}
+	if err == nil && l.schemas != nil && o.Schemas != nil {
+		err = p.validateSchemas(o.Schemas, l, b)
 	}
 	if err != nil {
 		return err
