@@ -109,3 +109,37 @@ func TestFirstRecordsOfManyPartitionsDoNotDelayOthers(t *testing.T) {
 		})
 	}, 1, 2)
 }
+
+func TestEmptyingALongLogDoesNotDelayOtherPartitions(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		const records = maxSegmentsInFetcher + 3
+		l.topic("old", 1, 2)
+		l.topic("other", 1, 2)
+		for range records - 2 {
+			l.mustProduce(1, "old", "a")
+			l.roll("old")
+		}
+		l.disconnect(2, 1)
+		l.change("old", 1, 1)
+		l.mustProduce(1, "old", "b", "c")
+		l.must(l.part(1, "old").log.AdvanceStartOffset(records))
+		// Occupying the workers stands for a slow disk.
+		slow, follower := make(chan struct{}), l.part(2, "old")
+		for range maxStateDownloads {
+			follower.goDownload(func() { <-slow })
+		}
+		l.reconnect()
+		time.Sleep(5 * time.Second)
+		l.mustProduce(1, "other", "d")
+		time.Sleep(time.Second)
+		if hw, segments := l.part(1, "other").HighWatermark(), follower.log.SegmentCount(); hw != 1 || segments <= maxSegmentsInFetcher {
+			t.Errorf("the other high watermark is %d, and the fetcher has left %d segments", hw, segments)
+		}
+		close(slow)
+		l.mustProduce(1, "old", "e")
+		time.Sleep(5 * time.Second)
+		if got := l.values(2, "old"); len(got) != 1 || follower.log.StartOffset() != records || len(l.state("old").ISR) != 2 {
+			t.Errorf("the follower has %v from offset %d, and the ISR is %v", got, follower.log.StartOffset(), l.state("old").ISR)
+		}
+	}, 1, 2)
+}

@@ -36,7 +36,9 @@ func (f *fetcher) outOfRange(fp *followedPartition, d *wire.FetchResponsePartiti
 		return
 	}
 	if d.LogStartOffset > fp.offset {
-		f.restartLog(fp, leaderStart(d))
+		if !f.emptiesInBackground(fp, leaderStart(d)) {
+			f.restartLog(fp, leaderStart(d))
+		}
 		return
 	}
 	end, err := f.leaderEnd(fp)
@@ -48,6 +50,38 @@ func (f *fetcher) outOfRange(fp *followedPartition, d *wire.FetchResponsePartiti
 	default:
 		f.truncate(fp, end, d)
 	}
+}
+
+// maxSegmentsInFetcher is the number of segments that a fetcher removes itself. Its other partitions wait meanwhile.
+const maxSegmentsInFetcher = 16
+
+// emptiesInBackground pauses the partition while a long log is emptied outside the fetcher, and reports whether it does. The partition
+// then resumes at the new end of its log.
+func (f *fetcher) emptiesInBackground(fp *followedPartition, start commitlog.LogStart) bool {
+	if fp.download != nil && fp.download.done.Load() {
+		fp.download = nil
+		return false
+	}
+	if fp.download == nil {
+		log, epoch := fp.log(), fp.role.epoch
+		if fp.state != stateReplicating || log.SegmentCount() <= maxSegmentsInFetcher {
+			return false
+		}
+		p, from := fp.p, fp.offset
+		job := new(stateDownload)
+		fp.download = job
+		p.goDownload(func() {
+			defer job.done.Store(true)
+			// After an error, the leader rejects the old position again, and restartLog repeats this and handles the error.
+			if end, _, err := log.RestartForLeader(epoch, start); err == nil {
+				f.s.log.Info("Truncated follower log to match the leader", "topic", p.topic.Name, "partition", p.number,
+					"epoch", epoch, "from", from, "to", end, "committedRecordsLost", false)
+			}
+		})
+	}
+	fp.backoff.delay(downloadPoll)
+	f.pause(fp)
+	return true
 }
 
 // leaderStart returns the start of the leader's log, from a response that rejects the follower's position.
