@@ -81,12 +81,14 @@ func (c *call) topicGroups(q view.GroupQuery) (view.GroupPage, error) {
 	}
 	q.Topic = t.Name
 	rows, states := k.groupRows(g, e, q)
-	for i := range rows {
-		if rows[i].Lag >= 0 {
-			rows[i].Lag = view.Int64(g.Groups[rows[i].Name].Lag(e, t.Name))
+	first := rows[:min(len(rows), pageSize)]
+	shown := c.refreshRows(k, g, e, first)
+	for i, row := range rows {
+		if row.Lag >= 0 {
+			rows[i].Lag = view.Int64(cmp.Or(shown.Get(row.Name), g.Get(row.Name)).Lag(e, t.Name))
 		}
 	}
-	c.addTimesBehind(k, g, rows[:min(len(rows), pageSize)])
+	c.addTimesBehind(k, shown, first)
 	sortGroups(rows, q.Sort, q.Desc)
 	return view.GroupPage{Total: len(rows), Matched: len(rows), States: states, AsOf: view.Millis(g.At.UnixMilli()),
 		Groups: pageOf(rows, q.Offset, q.Limit)}, nil

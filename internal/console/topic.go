@@ -34,6 +34,9 @@ func (c *call) topic() (view.Topic, error) {
 		e = k.Ends.Newest.Load()
 	}
 	readers := readersByTopic(g, e)
+	if r := readers[t.Name]; r != nil && len(r.names) <= pageSize {
+		readers = readersByTopic(k.CurrentGroups(c, g, r.names...), e)
+	}
 	v := view.Topic{TopicRow: topicRow(t, e, d, readers), ID: topicID(t.ID), AsOf: view.Millis(m.At.UnixMilli())}
 	if r := readers[t.Name]; r != nil {
 		v.GroupNames = r.names

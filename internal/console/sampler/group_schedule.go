@@ -126,7 +126,9 @@ func (k *Cluster) CurrentGroups(ctx context.Context, g *Groups, names ...string)
 			skipped = append(skipped, name)
 		}
 		current.Groups[name] = s
+		current.Names = append(current.Names, name)
 	}
+	slices.Sort(current.Names)
 	for round := range slices.Chunk(skipped, groupsPerRound) {
 		k.describeGroups(ctx, current, g, round)
 	}
