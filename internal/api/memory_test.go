@@ -197,7 +197,7 @@ func TestBatchesAreDecompressedInTurns(t *testing.T) {
 func TestFetchSessionsAreCharged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
-		b.clientMemory.Store(12 << 20)
+		b.clientMemory.Store(10 << 20)
 		c, req := b.client(), wideFetch("unknown", 2000)
 		req.SessionEpoch = 0
 		open := func() bool {
