@@ -85,6 +85,18 @@ func (l *Log) RestartForLeader(epoch int32, start LogStart) (end int64, lastEpoc
 	return l.truncateForLeader(epoch, func() error { return l.restartLocked(start) })
 }
 
+// SkipToLeader is like RestartForLeader, but does nothing unless the log ends before start. It therefore never removes a record that the
+// leader still has, however late it is called. skipped reports whether it has emptied the log.
+func (l *Log) SkipToLeader(epoch int32, start LogStart) (skipped bool, err error) {
+	_, _, err = l.truncateForLeader(epoch, func() error {
+		if skipped = l.next < start.Offset; !skipped {
+			return nil
+		}
+		return l.restartLocked(start)
+	})
+	return skipped && err == nil, err
+}
+
 func (l *Log) truncateForLeader(epoch int32, cut func() error) (end int64, lastEpoch int32, err error) {
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()

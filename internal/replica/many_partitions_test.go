@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -140,6 +141,21 @@ func TestEmptyingALongLogDoesNotDelayOtherPartitions(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		if got := l.values(2, "old"); len(got) != 1 || follower.log.StartOffset() != records || len(l.state("old").ISR) != 2 {
 			t.Errorf("the follower has %v from offset %d, and the ISR is %v", got, follower.log.StartOffset(), l.state("old").ISR)
+		}
+	}, 1, 2)
+}
+
+func TestLateEmptyingKeepsNewRecords(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 1, 2)
+		l.mustProduce(1, "t", "a", "b")
+		l.awaitIdle("t")
+		p := l.part(2, "t")
+		for _, start := range []int64{1, 2} {
+			skipped, err := p.log.SkipToLeader(p.follow.Load().epoch, commitlog.LogStart{Offset: start, Epoch: -1})
+			if got := l.values(2, "t"); skipped || err != nil || len(got) != 2 {
+				t.Errorf("start %d: skipped %v, %v; the follower has %v", start, skipped, err, got)
+			}
 		}
 	}, 1, 2)
 }

@@ -17,6 +17,8 @@ type stateDownload struct {
 	err   error
 	// starts is set if the download itself starts a restored log, in which case only done is used.
 	starts bool
+	// empties is set if it is no download, but the work of emptiesInBackground. Again, only done is used.
+	empties bool
 }
 
 // downloadPoll is how long a partition is paused between checks of its download.

@@ -58,26 +58,37 @@ const maxSegmentsInFetcher = 16
 // emptiesInBackground pauses the partition while a long log is emptied outside the fetcher, and reports whether it does. The partition
 // then resumes at the new end of its log.
 func (f *fetcher) emptiesInBackground(fp *followedPartition, start commitlog.LogStart) bool {
-	if fp.download != nil && fp.download.done.Load() {
-		fp.download = nil
+	log, p := fp.log(), fp.p
+	if fp.state != stateReplicating || log.SegmentCount() <= maxSegmentsInFetcher {
 		return false
 	}
-	if fp.download == nil {
-		log, epoch := fp.log(), fp.role.epoch
-		if fp.state != stateReplicating || log.SegmentCount() <= maxSegmentsInFetcher {
-			return false
+	epoch, from := fp.role.epoch, fp.offset
+	job := &stateDownload{empties: true}
+	fp.download = job
+	p.goDownload(func() {
+		defer job.done.Store(true)
+		// By now, another fetcher may have taken over the partition.
+		skipped, err := log.SkipToLeader(epoch, start)
+		if skipped {
+			f.s.log.Info("Truncated follower log to match the leader", "topic", p.topic.Name, "partition", p.number,
+				"epoch", epoch, "from", from, "to", start.Offset, "committedRecordsLost", false)
+		} else if !errors.Is(err, commitlog.ErrStaleEpoch) {
+			_ = p.report(err) // a failed log also fails the next fetch
 		}
-		p, from := fp.p, fp.offset
-		job := new(stateDownload)
-		fp.download = job
-		p.goDownload(func() {
-			defer job.done.Store(true)
-			// After an error, the leader rejects the old position again, and restartLog repeats this and handles the error.
-			if end, _, err := log.RestartForLeader(epoch, start); err == nil {
-				f.s.log.Info("Truncated follower log to match the leader", "topic", p.topic.Name, "partition", p.number,
-					"epoch", epoch, "from", from, "to", end, "committedRecordsLost", false)
-			}
-		})
+	})
+	fp.backoff.delay(downloadPoll)
+	f.pause(fp)
+	return true
+}
+
+// awaitEmptied keeps the partition paused while its log is being emptied, because reading its position would block the fetcher.
+func (f *fetcher) awaitEmptied(fp *followedPartition) (paused bool) {
+	switch {
+	case fp.download == nil || !fp.download.empties:
+		return false
+	case fp.download.done.Load():
+		fp.download = nil
+		return false
 	}
 	fp.backoff.delay(downloadPoll)
 	f.pause(fp)
