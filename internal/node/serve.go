@@ -111,14 +111,14 @@ func (n *Node) Close() error {
 		n.metricsHTTP.Close()
 	}
 	approved := false
-	var extra time.Duration
 	if n.serving.Load() && n.registrar != nil && usesControlledShutdown(n.cfg) {
-		extra = time.Duration(n.publisher.Image().PartitionCount()) * handoverPerPartition
+		extra := time.Duration(n.publisher.Image().PartitionCount()) * handoverPerPartition
 		approved = n.registrar.ControlledShutdown(handoverTimeout + extra)
+		begin = begin.Add(max(0, time.Since(begin)-handoverTimeout)) // a long handover postpones the other deadlines
 	}
-	n.stopServer(max(minRequestGrace, requestsDeadline+extra-time.Since(begin)))
+	n.stopServer(max(minRequestGrace, requestsDeadline-time.Since(begin)))
 	if approved && n.isController() {
-		membership.AwaitOtherShutdowns(n.publisher, n.cfg.NodeID(), controllerDeadline+extra-time.Since(begin))
+		membership.AwaitOtherShutdowns(n.publisher, n.cfg.NodeID(), controllerDeadline-time.Since(begin))
 	}
 	if !n.serving.Load() {
 		closeAll(n.listeners)

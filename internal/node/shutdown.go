@@ -13,7 +13,7 @@ import (
 const (
 	// handoverTimeout is how long a broker waits for others to take over its leaderships.
 	handoverTimeout = 900 * time.Millisecond
-	// handoverPerPartition extends all the deadlines, because the controller writes a record for each partition of the broker.
+	// handoverPerPartition extends that, because the controller writes a record for each partition of the broker.
 	handoverPerPartition = 200 * time.Microsecond
 	// requestsDeadline is the deadline for in-flight requests.
 	requestsDeadline = 1100 * time.Millisecond
