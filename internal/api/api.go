@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"hash/maphash"
 	"log/slog"
 	"maps"
@@ -37,6 +38,8 @@ type Options struct {
 	// MaxReservation is roughly the most memory, in bytes, that one request should take. A value below
 	// DefaultMaxReservation lowers the limits on the size of requests in proportion.
 	MaxReservation int64
+	// Decoders is the number of produced batches that one user can have decompressed at a time; 0 means one for each core.
+	Decoders int
 
 	BrokerID int32
 	// ClusterID is the cluster ID in this node's data directories.
@@ -158,6 +161,7 @@ type API struct {
 	markerConns      latestCoordinatorConns
 	pinned           *fair.Semaphore[memory.Owner] // threads; see work.go
 	decoders         *fair.Semaphore[memory.Owner] // see decoderSlot
+	searches         *fair.Semaphore[memory.Owner] // see searchLocally
 	metadataRepeats  metadataRepeats
 	streamsCreations topicCreations
 	denials          denialLog
@@ -204,8 +208,10 @@ func New(o Options) *API {
 	}
 	a.flows = flow.NewTracker(flow.DefaultMemory, time.Now())
 	a.pinned = fair.NewSemaphore[memory.Owner](maxPinned, maxPinnedPerClient)
-	cores := int64(runtime.GOMAXPROCS(0))
-	a.decoders = fair.NewSemaphore[memory.Owner](2*cores, cores)
+	decoders := int64(cmp.Or(a.Decoders, runtime.GOMAXPROCS(0)))
+	a.decoders = fair.NewSemaphore[memory.Owner](2*decoders, decoders)
+	searches := max(decoders, minSearches)
+	a.searches = fair.NewSemaphore[memory.Owner](2*searches, searches)
 	a.metadataRepeats.seed = maphash.MakeSeed()
 	a.sorted = slices.SortedFunc(maps.Values(a.rows), func(x, y *served) int { return int(x.key) - int(y.key) })
 	a.produceRow = a.rows[wire.APIKeyProduce]

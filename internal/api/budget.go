@@ -90,12 +90,16 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 	if c.Header.APIKey == wire.APIKeyFetch {
 		perElement = fetchElementCost
 	}
+	c.memory.SetPolling(c.Header.APIKey == wire.APIKeyFetch || c.Header.APIKey == wire.APIKeyShareFetch)
+	defer c.memory.SetPolling(false)
+	body := *r
 	if size <= smallRequestBytes {
 		req.Decode(r, c.Version)
-		if bytes := int64(r.Elements()) * perElement; bytes > freeRequestBytes && r.Err() == nil {
-			return c.reserve(bytes)
+		bytes := int64(r.Elements()) * perElement
+		if bytes <= freeRequestBytes || r.Err() != nil || c.memory.TryReserve(bytes) {
+			return r.Err()
 		}
-		return r.Err()
+		return c.decodeWhenReserved(bytes, r, body, req)
 	}
 	limit := a.elementLimit(c)
 	if c.memory == nil {
@@ -111,16 +115,15 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 	}
 	cost := func(elements int) int64 { return int64(elements)*perElement + int64(size)*byteCost }
 	// Reserving the worst case of one element per byte would make ordinary requests wait, so decoding starts with a guess.
-	before, body := c.memory.Reserved(), *r
+	before := c.memory.Reserved()
 	for guess := min(size/bytesPerElement, limit); ; guess = min(4*guess, limit) {
-		if err := c.reserve(cost(guess)); err != nil {
-			return err
-		}
-		*r = body
-		r.LimitElements(guess)
-		req.Decode(r, c.Version)
-		if r.Elements() <= guess || guess == limit {
+		body.LimitElements(guess)
+		err := c.decodeWhenReserved(cost(guess), r, body, req)
+		if err == nil {
 			break
+		}
+		if r.Elements() <= guess || guess == limit {
+			return err
 		}
 		c.memory.Shrink(before)
 	}
@@ -129,6 +132,19 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 	} else {
 		c.memory.Shrink(before + cost(r.Elements()))
 	}
+	return nil
+}
+
+// decodeWhenReserved reserves bytes, and then decodes body with r. While it waits, req holds nothing from an earlier attempt.
+func (c *Call) decodeWhenReserved(bytes int64, r *wire.Reader, body wire.Reader, req wire.Request) error {
+	*r = body
+	if !c.memory.TryReserve(bytes) {
+		reflect.ValueOf(req).Elem().SetZero()
+		if err := c.reserve(bytes); err != nil {
+			return err
+		}
+	}
+	req.Decode(r, c.Version)
 	return r.Err()
 }
 

@@ -62,8 +62,7 @@ func (a *API) listOffsets(c *Call, req *wire.ListOffsetsRequest) *wire.ListOffse
 			} else if l := a.offsetLookup(c, req, t.Name, q, result); l.p != nil && l.p.NeedsStore(q.Timestamp) {
 				remote = append(remote, l)
 			} else if l.p != nil {
-				l.p.Log().AwaitDescriptors()
-				l.respond(l.p.OffsetFor(l.query))
+				a.searchLocally(c, &l, q.Timestamp)
 			}
 		}
 		resp.Topics = append(resp.Topics, topic)
@@ -72,6 +71,19 @@ func (a *API) listOffsets(c *Call, req *wire.ListOffsetsRequest) *wire.ListOffse
 		a.lookUpRemote(c, req, remote)
 	}
 	return resp
+}
+
+// minSearches is the least number of searches that a user can run at a time. They may wait for the disk.
+const minSearches = 4
+
+// searchLocally looks up an offset in the local log. A search by timestamp decompresses a batch, so those take turns.
+func (a *API) searchLocally(c *Call, l *offsetLookup, timestamp int64) {
+	if timestamp >= 0 || timestamp == replica.MaxTimestamp {
+		_ = a.searches.Acquire(context.Background(), c.memory.Owner(), 1) // it fails only if the context ends
+		defer a.searches.Release(c.memory.Owner(), 1)
+	}
+	l.p.Log().AwaitDescriptors()
+	l.respond(l.p.OffsetFor(l.query))
 }
 
 // offsetLookup is the lookup for one partition of a ListOffsets request.

@@ -70,7 +70,7 @@ func TestOnlyLargeRequestsWaitForMemory(t *testing.T) {
 		{"Produce of more partitions than a run keeps", wideProduce("small", 10_000, records("a")), 9, 1 << 20, true},
 		{"small Fetch", wideFetch("small", 10), 12, 0, false},
 		{"small Fetch of many partitions", wideFetch("small", 100), 12, 0, true},
-		{"Fetch that fits, though its worst case does not", wideFetch("small", 1000), 12, 6 << 20, false},
+		{"Fetch that fits, though its worst case does not", wideFetch("small", 1000), 12, 18 << 20, false},
 		{"large Fetch", wideFetch("small", 1000), 12, 100 << 10, true},
 		{"Metadata of a small topic", metadata("small"), 9, 0, false},
 		{"Metadata of a large topic", metadata("wide"), 9, 0, true},
@@ -149,7 +149,7 @@ func TestLongPollsEndSoonWhileMemoryIsScarce(t *testing.T) {
 			return time.Since(begin)
 		}
 		plentiful := poll()
-		defer b.exhaust(6 << 20)()
+		defer b.exhaust(18 << 20)()
 		if scarce := poll(); plentiful != 5*time.Second || scarce != shortPollMs*time.Millisecond {
 			t.Errorf("the fetches took %v and %v", plentiful, scarce)
 		}

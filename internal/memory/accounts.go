@@ -125,6 +125,8 @@ func (a *Account) room(measured bool) room {
 const (
 	// Sessions and larger buffers are given up first, because a connection can work without them.
 	optionalMargin = 1
+	// Long polls stop early, because idle consumers would otherwise keep the user's producers waiting.
+	pollMargin     = 2
 	ordinaryMargin = 4
 	// Small charges pass a user's large ones.
 	smallMargin = 6
@@ -259,6 +261,7 @@ func (s *Accounts) largest() (owner string, bytes int64) {
 type wait struct {
 	meter  *Meter
 	bytes  int64
+	margin int64
 	result chan error
 	since  time.Time
 	// received is set if the request already holds its bytes.
@@ -301,7 +304,7 @@ func (s *Accounts) grantLocked() {
 	var next *Account
 	for _, a := range slices.Backward(s.waiting) { // finishLocked may remove a
 		for i := 0; i < min(len(a.waits), maxOvertaken); {
-			if w := a.waits[i]; a.fits(w.bytes, marginFor(w.bytes)) {
+			if w := a.waits[i]; a.fits(w.bytes, w.margin) {
 				w.meter.add(w.bytes)
 				s.finishLocked(a, i, nil)
 			} else {

@@ -117,6 +117,17 @@ func TestReceivedRequestsDoNotStarveOthers(t *testing.T) {
 	})
 }
 
+func TestLongPollsLeaveRoomForOtherRequests(t *testing.T) {
+	s := withTotal(300 * mib)
+	polls := s.meter("alice")
+	polls.SetPolling(true)
+	for polls.TryReserve(64 << 10) {
+	}
+	if got := s.fill("alice"); got != 40 {
+		t.Errorf("other requests got %d MiB, want 40", got)
+	}
+}
+
 func TestSessionsLeaveRoomForConnectionsAndRequests(t *testing.T) {
 	s := withTotal(100 * mib)
 	m := s.meter("alice")

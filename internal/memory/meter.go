@@ -27,7 +27,8 @@ type Meter struct {
 
 	connection int64 // retained for the connection itself
 	reserved   int64 // the part of requests that ends with the current request
-	canceled   bool  // guarded by Accounts.mu
+	polling    bool
+	canceled   bool // guarded by Accounts.mu
 }
 
 // Open returns a meter for the account of owner. The backstop calls abort, if it is not nil, to close the connection.
@@ -171,18 +172,18 @@ func (m *Meter) overdraft() *atomic.Pointer[Meter] {
 }
 
 // Acquire charges n bytes for receiving a request. It waits for them, and returns ErrExhausted after 30 seconds.
-func (m *Meter) Acquire(n int64) error { return m.acquire(n, false) }
+func (m *Meter) Acquire(n int64) error { return m.acquire(n, marginFor(n), false) }
 
-func (m *Meter) acquire(n int64, received bool) error {
+func (m *Meter) acquire(n, margin int64, received bool) error {
 	if m == nil || m.Overdrawn() {
 		m.Add(n)
 		return nil
 	}
-	if m.try(n, marginFor(n)) {
+	if m.try(n, margin) {
 		return nil
 	}
 	s := m.account.all
-	w := &wait{meter: m, bytes: n, result: make(chan error, 1), since: time.Now(), received: received}
+	w := &wait{meter: m, bytes: n, margin: margin, result: make(chan error, 1), since: time.Now(), received: received}
 	s.mu.Lock()
 	if m.canceled {
 		s.mu.Unlock()
@@ -235,10 +236,27 @@ func (m *Meter) Reserved() int64 {
 	return m.reserved
 }
 
+// SetPolling sets whether the current request may keep its reservation while it waits for records.
+func (m *Meter) SetPolling(polling bool) {
+	if m != nil {
+		m.polling = polling
+	}
+}
+
+func (m *Meter) reserveMargin(n int64) int64 {
+	if m.polling {
+		return pollMargin
+	}
+	return marginFor(n)
+}
+
 // Reserve adds n bytes to the reservation. It waits for them, and returns ErrExhausted after 30 seconds.
 func (m *Meter) Reserve(n int64) error {
-	err := m.acquire(n, true)
-	if m != nil && err == nil {
+	if m == nil {
+		return nil
+	}
+	err := m.acquire(n, m.reserveMargin(n), true)
+	if err == nil {
 		m.reserved += n
 	}
 	return err
@@ -249,7 +267,7 @@ func (m *Meter) TryReserve(n int64) bool {
 	if m == nil {
 		return true
 	}
-	ok := !m.Overdrawn() && m.try(n, marginFor(n))
+	ok := !m.Overdrawn() && m.try(n, m.reserveMargin(n))
 	if ok {
 		m.reserved += n
 	}

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"runtime"
+
 	"github.com/brolga-io/brolga/internal/api"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/fair"
@@ -69,6 +71,15 @@ func maxReservation(target int64) int64 {
 		return api.DefaultMaxReservation
 	}
 	return min(api.DefaultMaxReservation, target/5)
+}
+
+// decoders returns api.Options.Decoders. Recompressing one batch can take 64 MiB, and twice that while its buffer grows.
+func decoders(target int64) int {
+	const targetPerDecoder = 192 << 20
+	if target == 0 {
+		return 0
+	}
+	return min(runtime.GOMAXPROCS(0), int(max(1, target/targetPerDecoder)))
 }
 
 // backstopThreshold returns the live heap, in bytes, at which the backstop acts, or 0 if it is disabled.

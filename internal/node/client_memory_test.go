@@ -44,6 +44,7 @@ func TestClientMemoryFollowsTheMemoryLimit(t *testing.T) {
 			mustEqual(t, maxRequestBytes(cfg, c.target), c.frame)
 		})
 	}
+	mustEqual(t, decoders(170*mib), 1)
 	mustEqual(t, maxReservation(0), api.DefaultMaxReservation)
 	mustEqual(t, maxReservation(1<<30/3*2), api.DefaultMaxReservation)
 	mustEqual(t, maxReservation(100*mib), 20*mib)

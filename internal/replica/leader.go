@@ -94,7 +94,7 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 	}
 	cfg := p.log.Config()
 	recompresses := l.compression != nil && l.compression.needsRecompression(b)
-	decodes := o.Decoder != nil && (recompresses || cfg.Compact && isCompressed(b))
+	decodes := o.Decoder != nil && (recompresses || (cfg.Compact || l.schemas != nil) && isCompressed(b))
 	if decodes {
 		o.Decoder.Lock()
 	}
@@ -110,14 +110,14 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 		BeforeMaxMs:    cfg.TimestampBeforeMaxMs,
 		AfterMaxMs:     cfg.TimestampAfterMaxMs,
 	})
+	if err == nil && l.schemas != nil && o.Schemas != nil {
+		err = p.validateSchemas(o.Schemas, l, b)
+	}
 	if err == nil && l.compression != nil {
 		b, err = l.compression.apply(b, &info)
 	}
 	if decodes {
 		o.Decoder.Unlock()
-	}
-	if err == nil && l.schemas != nil && o.Schemas != nil {
-		err = p.validateSchemas(o.Schemas, l, b)
 	}
 	if err != nil {
 		return err
