@@ -162,7 +162,7 @@ func Decompress(codec Codec, src []byte, maxOutput int64) ([]byte, error) {
 		if len(out) == cap(out) {
 			// Doubling allocates twice the output in total; append would allocate five times as
 			// much.
-			out = slices.Grow(out, len(out))
+			out = slices.Grow(out, int(min(int64(len(out)), maxOutput+1-int64(len(out)))))
 		}
 		n, err := d.Read(out[len(out):cap(out)])
 		out = out[:len(out)+n]

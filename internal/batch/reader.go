@@ -98,3 +98,43 @@ func cutRecord(b []byte) (body, rest []byte, ok bool) {
 	end := i + int(n)
 	return b[i:end:end], b[end:], true
 }
+
+// FindRecord returns the offset and timestamp of the first record in batch b that satisfies match. Unlike a Reader, it does not keep the
+// decompressed records, which can be thousands of times larger than b. It stops without a result at a malformed record.
+func FindRecord(b []byte, match func(offset, timestamp int64) bool) (offset, timestamp int64, found bool) {
+	h, raw, _, err := Next(b)
+	if err != nil || h.Count <= 0 || !h.Codec().Valid() {
+		return 0, 0, false
+	}
+	records := raw[HeaderSize:]
+	next := func(r *recordInfo) bool {
+		body, rest, ok := cutRecord(records)
+		records = rest
+		return ok && walkRecord(body, r)
+	}
+	if h.Codec() != None {
+		w, err := openWindow(h.Codec(), records, OutputCap(len(b)))
+		if err != nil {
+			return 0, 0, false
+		}
+		defer w.close()
+		next = func(r *recordInfo) bool {
+			ok, err := w.scan(r, 0)
+			return ok && err == nil
+		}
+	}
+	var r recordInfo
+	for range h.Count {
+		if !next(&r) || r.offsetDelta < 0 || r.offsetDelta > h.LastOffsetDelta {
+			break
+		}
+		offset, timestamp = h.BaseOffset+int64(r.offsetDelta), h.BaseTimestamp+r.timestampDelta
+		if h.LogAppendTime() {
+			timestamp = h.MaxTimestamp
+		}
+		if match(offset, timestamp) {
+			return offset, timestamp, true
+		}
+	}
+	return 0, 0, false
+}

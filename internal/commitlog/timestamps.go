@@ -223,14 +223,9 @@ func (l *Log) searchTime(s *segment, from, size int64, match func(ts int64) bool
 
 // firstMatch returns the first matching record in a batch. A batch that cannot be decompressed is skipped.
 func firstMatch(b []byte, from int64, match func(ts int64) bool) (TimestampedOffset, bool) {
-	r, err := batch.NewReader(b, batch.OutputCap(len(b)))
-	if err != nil {
-		return TimestampedOffset{}, false
-	}
-	for r.Next() {
-		if rec := r.Record(); rec.Offset >= from && match(rec.Timestamp) {
-			return TimestampedOffset{Offset: rec.Offset, Timestamp: rec.Timestamp, LeaderEpoch: r.Header().PartitionLeaderEpoch}, true
-		}
+	offset, timestamp, found := batch.FindRecord(b, func(offset, timestamp int64) bool { return offset >= from && match(timestamp) })
+	if h, err := batch.ParseHeader(b); found && err == nil {
+		return TimestampedOffset{Offset: offset, Timestamp: timestamp, LeaderEpoch: h.PartitionLeaderEpoch}, true
 	}
 	return TimestampedOffset{}, false
 }
