@@ -5,6 +5,8 @@ import "log/slog"
 const (
 	// denialsShown is the number of rejections that are written for one origin within repeatsWindow. The others are counted.
 	denialsShown = 100
+	// failedChangesShown is the same for attempted changes, whose events list the resources and can be large.
+	failedChangesShown = 25
 	// maxHosts limits the origins that are tracked before further hosts share one. Principals are always tracked, so that
 	// clients that cannot log in do not hide them.
 	maxHosts = 200
@@ -54,7 +56,11 @@ func (l *repeats) suppressLocked(h *repeatHandler, from origin, r slog.Record) b
 	if from.field == "host" && l.denials[from] == 0 && len(l.denials) >= maxHosts {
 		from.name = "*"
 	}
-	if l.denials[from]++; l.denials[from] <= denialsShown {
+	shown := denialsShown
+	if from.change {
+		shown = failedChangesShown
+	}
+	if l.denials[from]++; l.denials[from] <= shown {
 		return false
 	}
 	summary := slog.NewRecord(r.Time, r.Level, l.summary, 0)

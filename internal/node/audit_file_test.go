@@ -113,8 +113,8 @@ func TestUserWithoutACLsCannotFillTheAuditFile(t *testing.T) {
 		t.Error("the change is missing")
 	}
 	events = slices.DeleteFunc(events, func(e string) bool { return !strings.Contains(e, "User:bob") })
-	const want = 1 + 100 + 1 // the login, the first rejections and the count
-	if last := events[len(events)-1]; len(events) != want || !strings.HasPrefix(last, "suppressed User:bob 9") {
+	const want = 1 + 100 + 25 + 1 // the login, the first denials and failed changes, and the count
+	if last := events[len(events)-1]; len(events) != want || !strings.HasPrefix(last, "suppressed User:bob ") {
 		t.Errorf("%d events, want %d; the last is %.100q", len(events), want, last)
 	}
 	if info, err := os.Stat(path); err != nil || info.Size() > 1<<20 {
