@@ -6,7 +6,7 @@ const (
 	// denialsShown is the number of rejections that are written for one origin within repeatsWindow. The others are counted.
 	denialsShown = 100
 	// failedChangesShown is the same for attempted changes, whose events list the resources and can be large.
-	failedChangesShown = 25
+	failedChangesShown = 50
 	// maxHosts limits the origins that are tracked before further hosts share one. Principals are always tracked, so that
 	// clients that cannot log in do not hide them.
 	maxHosts = 200

@@ -113,7 +113,7 @@ func TestUserWithoutACLsCannotFillTheAuditFile(t *testing.T) {
 		t.Error("the change is missing")
 	}
 	events = slices.DeleteFunc(events, func(e string) bool { return !strings.Contains(e, "User:bob") })
-	const want = 1 + 100 + 25 + 1 // the login, the first denials and failed changes, and the count
+	const want = 1 + 100 + 50 + 1 // the login, the first denials and failed changes, and the count
 	if last := events[len(events)-1]; len(events) != want || !strings.HasPrefix(last, "suppressed User:bob ") {
 		t.Errorf("%d events, want %d; the last is %.100q", len(events), want, last)
 	}
