@@ -65,7 +65,8 @@ func parseWorkloadOptions(args []string) (*workloadOptions, error) {
 	flags.StringVar(&o.bootstrap, "bootstrap-server", "", "measure this existing cluster, using a temporary topic and group")
 	flags.StringVar(&o.commandConfig, "command-config", "", "client properties file with the TLS and SASL settings for -bootstrap-server")
 	brokers := flags.String("brokers", "brolga,brolga-fsync,kafka", "brokers to start and measure, in this order")
-	cases := flags.String("cases", "6x5000,300x5000,300x10000,300x20000,3000x5000", "list of PARTITIONSxRATE, with rates in records per second")
+	cases := flags.String("cases", "6x5000,300x5000,300x10000,300x20000,3000x5000",
+		"list of PARTITIONSxRATE, with rates in records per second")
 	flags.IntVar(&o.nodes, "nodes", 0, "brokers to start, which is also the replication factor (default 3 with six or more cores, else 1)")
 	flags.IntVar(&o.runs, "runs", 3, "runs of each case")
 	flags.BoolVar(&o.tls, "tls", false, "connect to the started brokers over TLS")

@@ -205,8 +205,10 @@ func TestFetchSessionsAreCharged(t *testing.T) {
 			c.roundTrip(req, 12, &resp)
 			return resp.SessionId != 0
 		}
-		if !open() || !open() || open() {
-			t.Error("exactly two sessions should fit")
+		for i, fits := range []bool{true, true, false} {
+			if open() != fits {
+				t.Errorf("session %d should fit: %v", i, fits)
+			}
 		}
 		time.Sleep(3 * time.Minute)
 		if !open() {

@@ -29,7 +29,8 @@ func TestProducerBudgetRejectsOnlyNewProducers(t *testing.T) {
 		}
 		l = w.open()
 	}
-	if _, err := l.Append(0, produced(21, 0, 0, 1, w.nowMs), AppendCheck{Origin: Replication}); err != nil || budget.Used() != 21*producerBytes {
+	replicated := produced(21, 0, 0, 1, w.nowMs)
+	if _, err := l.Append(0, replicated, AppendCheck{Origin: Replication}); err != nil || budget.Used() != 21*producerBytes {
 		t.Fatalf("%d bytes are charged after replicating: %v", budget.Used(), err)
 	}
 	expireIdle(l, 1)

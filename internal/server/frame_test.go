@@ -32,7 +32,8 @@ func TestFrameBufferSplitsAnyStream(t *testing.T) {
 			stream = append(binary.BigEndian.AppendUint32(stream, uint32(size)), frame...)
 		}
 		limit := rapid.SampledFrom([]int64{0, 1}).Draw(t, "limit") // with 1, the buffers are as small as possible
-		in := frameBuffer{pool: &bufferPool{}, mem: memory.New(memory.Limits{Requests: limit}).Open(memory.Owner{}, nil), minBytes: minFrameBytes, maxBytes: 1 << 20}
+		meter := memory.New(memory.Limits{Requests: limit}).Open(memory.Owner{}, nil)
+		in := frameBuffer{pool: &bufferPool{}, mem: meter, minBytes: minFrameBytes, maxBytes: 1 << 20}
 		got := 0
 		for len(stream) > 0 {
 			space := in.free()

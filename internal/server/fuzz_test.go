@@ -34,7 +34,8 @@ func FuzzFrames(f *testing.F) {
 	f.Fuzz(func(t *testing.T, stream, cuts []byte, parks bool) {
 		const maxBytes = 1 << 20
 		want, wantOK := splitFrames(stream, maxBytes)
-		in := frameBuffer{pool: &bufferPool{}, mem: memory.New(memory.Limits{}).Open(memory.Owner{}, nil), minBytes: minFrameBytes, maxBytes: maxBytes}
+		meter := memory.New(memory.Limits{}).Open(memory.Owner{}, nil)
+		in := frameBuffer{pool: &bufferPool{}, mem: meter, minBytes: minFrameBytes, maxBytes: maxBytes}
 		var got [][]byte
 		gotOK := true
 		for rest := stream; len(rest) > 0 && gotOK; {
