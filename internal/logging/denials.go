@@ -5,8 +5,6 @@ import "log/slog"
 const (
 	// denialsShown is the number of rejections that are written for one origin within repeatsWindow. The others are counted.
 	denialsShown = 100
-	// failedChangesShown is the same for attempted changes, whose events list the resources and can be large.
-	failedChangesShown = 50
 	// maxHosts limits the origins that are tracked before further hosts share one. Principals are always tracked, so that
 	// clients that cannot log in do not hide them.
 	maxHosts = 200
@@ -56,11 +54,7 @@ func (l *repeats) suppressLocked(h *repeatHandler, from origin, r slog.Record) b
 	if from.field == "host" && l.denials[from] == 0 && len(l.denials) >= maxHosts {
 		from.name = "*"
 	}
-	shown := denialsShown
-	if from.change {
-		shown = failedChangesShown
-	}
-	if l.denials[from]++; l.denials[from] <= shown {
+	if l.denials[from]++; l.denials[from] <= denialsShown {
 		return false
 	}
 	summary := slog.NewRecord(r.Time, r.Level, l.summary, 0)

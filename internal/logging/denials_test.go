@@ -49,7 +49,7 @@ func TestDenialsAreCountedForEachOrigin(t *testing.T) {
 		origin   string
 		maxLines int
 	}{
-		"different": {func(log *slog.Logger, i int) { deny(log, "User:eve", i) }, "User:eve", failedChangesShown + 1},
+		"different": {func(log *slog.Logger, i int) { deny(log, "User:eve", i) }, "User:eve", denialsShown + 1},
 		"repeated":  {func(log *slog.Logger, i int) { deny(log, "User:eve", i/10) }, "User:eve", denialsShown + denialsShown/repeatsShown + 1},
 		"anonymous": {func(log *slog.Logger, i int) { deny(log, "User:ANONYMOUS", i) }, "h", denialsShown + 1},
 		"logins": {func(log *slog.Logger, i int) {

@@ -113,11 +113,11 @@ func TestUserWithoutACLsCannotFillTheAuditFile(t *testing.T) {
 		t.Error("the change is missing")
 	}
 	events = slices.DeleteFunc(events, func(e string) bool { return !strings.Contains(e, "User:bob") })
-	const want = 1 + 100 + 50 + 1 // the login, the first denials and failed changes, and the count
+	const want = 1 + 100 + 100 + 1 // the login, the first denials and failed changes, and the count
 	if last := events[len(events)-1]; len(events) != want || !strings.HasPrefix(last, "suppressed User:bob ") {
 		t.Errorf("%d events, want %d; the last is %.100q", len(events), want, last)
 	}
-	if info, err := os.Stat(path); err != nil || info.Size() > 1<<20 {
+	if info, err := os.Stat(path); err != nil || info.Size() > 2<<20 {
 		t.Errorf("the file has %d bytes", info.Size())
 	}
 }
