@@ -167,7 +167,8 @@ func (a *Account) Retain(n int64) bool { return a == nil || a.retain(n, optional
 func (a *Account) retain(n, margin int64) bool {
 	a.retained.Add(n)
 	a.all.retained.Add(n)
-	r := a.room(a.all.heap.overloaded.Load())
+	// A user with few connections is not why the heap is full, and may be the one who deletes something.
+	r := a.room(a.all.heap.overloaded.Load() && a.retained.Load() > smallAccountBytes)
 	// The user's own requests do not count against its connections, because they can be made to wait.
 	retained := a.retained.Load()
 	if r.forRetained+r.ownRequests >= retained/margin && r.forRetained >= (retained+r.ownRequests)/lastMargin {

@@ -150,6 +150,18 @@ func TestBackstopIgnoresGarbage(t *testing.T) {
 	})
 }
 
+func TestOthersCanConnectWhileTheBackstopActs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := watch(t)
+		w.meter("alice").Add(700 * mib) // a request that is slow to end
+		w.heap.add(700*mib, 0)
+		w.heap.cycle()
+		if bob := w.meter("bob"); !bob.Admit(16<<10) || bob.Admit(2*mib) {
+			t.Error("exactly a few connections must be admitted")
+		}
+	})
+}
+
 func TestBackstopSparesClientsThatAreNotTheCause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := watch(t)
