@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/launch/daemon"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
 	"github.com/brolga-io/brolga/test/harness"
@@ -37,7 +38,7 @@ const (
 // TestMain runs a node if the first argument is "server". It reports its memory on its output for each line of its input.
 func TestMain(m *testing.M) {
 	if len(os.Args) < 2 || os.Args[1] != "server" {
-		os.Exit(m.Run())
+		proctest.Main(m)
 	}
 	reports := os.Stdout
 	go func() {
