@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/cli"
-	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/brolga/log"
 	"github.com/brolga-io/brolga/internal/cli/native"
-	"github.com/brolga-io/brolga/internal/cli/ops"
+	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/cluster/recovery"
 	"github.com/brolga-io/brolga/internal/peer"
@@ -18,7 +18,7 @@ import (
 
 // logCommand returns `brolga log`.
 func logCommand(env *process.Env) *cobra.Command {
-	cmd := ops.LogCommand(env, func(out io.Writer, dir string, dryRun bool) (bool, error) {
+	cmd := log.Command(env, func(out io.Writer, dir string, dryRun bool) (bool, error) {
 		return recovery.Host{Stdout: out, FS: vfs.OS, Now: time.Now}.RecoverOnlyVoter(dir, dryRun)
 	})
 	cmd.GroupID = cli.Operations
@@ -27,7 +27,7 @@ func logCommand(env *process.Env) *cobra.Command {
 
 // quorumCommand returns `brolga quorum`.
 func quorumCommand(env *process.Env) *cobra.Command {
-	var local inspect.LocalArgs
+	var local nodeinfo.LocalArgs
 	var stopped bool
 	cmd := native.New(env, native.Spec{
 		Use: "recover [server.properties]", Short: "Make a surviving controller the only voter",
@@ -63,8 +63,8 @@ brolga quorum recover server.properties --other-voters-stopped`,
 	return family
 }
 
-func recoverQuorum(c *native.Call, local *inspect.LocalArgs) error {
-	cfg, err := inspect.LoadLocal(c.Env, local)
+func recoverQuorum(c *native.Call, local *nodeinfo.LocalArgs) error {
+	cfg, err := nodeinfo.LoadLocal(c.Env, local)
 	if err != nil {
 		return err
 	}

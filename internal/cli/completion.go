@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -129,7 +129,7 @@ func valuesOf(env *process.Env, option string, args []string) ([]cobra.Completio
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
-	a, err := admin.New(&quiet, props, bootstrap)
+	a, err := adminclient.New(&quiet, props, bootstrap)
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}

@@ -1,12 +1,22 @@
 // Package cli assembles the command tree of the brolga binary.
 //
-// families.go lists brolga's own commands, which are built with package native; the tests in cmd/brolga enforce their conventions.
-// table.go lists Kafka's tools, which have Kafka's options, messages and exit codes. Both kinds are implemented in one package per
-// family: topics, groups, configs, acls, tokens, clientmetrics, transactions, reassign, cluster, messages, schemas, dumplog,
-// backup, balance, doctor, mirror, roles and ops. Families do not import each other. They share admin (the admin client and output
-// formatting), client (connections), inspect (the cluster and the local node, for brolga's own commands), backupstore (access
-// to backups), joptsimple and argparse (option parsers), java (Java formats and exceptions) and process (streams and
-// signals). Package clitest provides test fixtures.
+// # Layout
+//
+//   - brolga/ has brolga's own commands, the native commands: brolga/topic implements `brolga topic`, and brolga/records implements
+//     `brolga produce`, `consume` and `redrive`. families.go lists them, and the tests in cmd/brolga enforce their conventions.
+//   - kafka/ has Kafka's tools, with Kafka's options, messages and exit codes: kafka/topics implements kafka-topics. table.go lists them.
+//
+// Those packages do not import each other. They share these:
+//
+//   - native: connection flags, profiles, output, prompts and help of the native commands. native/action connects a command and
+//     confirms its changes, and native/flagtype parses flag values.
+//   - nodeinfo: the configuration, processes, endpoints and reachability of a node, for the native commands.
+//   - backupstore: access to backups in an object store.
+//   - client: connections from Java client properties.
+//   - adminclient: an admin client with the retries and messages of Java's.
+//   - joptsimple, argparse and java: the option parsers, formats and exceptions of Kafka's tools.
+//   - process: standard streams, signals and exit codes.
+//   - clitest: test fixtures.
 //
 // # Invariants
 //

@@ -3,38 +3,44 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/brolga-io/brolga/internal/cli/backup"
-	"github.com/brolga-io/brolga/internal/cli/balance"
-	"github.com/brolga-io/brolga/internal/cli/cluster"
-	"github.com/brolga-io/brolga/internal/cli/declare"
-	"github.com/brolga-io/brolga/internal/cli/doctor"
-	"github.com/brolga-io/brolga/internal/cli/mirror"
+	"github.com/brolga-io/brolga/internal/cli/brolga/acl"
+	"github.com/brolga-io/brolga/internal/cli/brolga/apply"
+	"github.com/brolga-io/brolga/internal/cli/brolga/backup"
+	"github.com/brolga-io/brolga/internal/cli/brolga/cluster"
+	"github.com/brolga-io/brolga/internal/cli/brolga/config"
+	"github.com/brolga-io/brolga/internal/cli/brolga/doctor"
+	"github.com/brolga-io/brolga/internal/cli/brolga/group"
+	"github.com/brolga-io/brolga/internal/cli/brolga/health"
+	"github.com/brolga-io/brolga/internal/cli/brolga/mirror"
+	"github.com/brolga-io/brolga/internal/cli/brolga/records"
+	"github.com/brolga-io/brolga/internal/cli/brolga/role"
+	"github.com/brolga-io/brolga/internal/cli/brolga/schema"
+	"github.com/brolga-io/brolga/internal/cli/brolga/secure"
+	"github.com/brolga-io/brolga/internal/cli/brolga/topic"
+	"github.com/brolga-io/brolga/internal/cli/brolga/user"
+	kafkacluster "github.com/brolga-io/brolga/internal/cli/kafka/cluster"
 	"github.com/brolga-io/brolga/internal/cli/native"
-	"github.com/brolga-io/brolga/internal/cli/ops"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/cli/roles"
-	"github.com/brolga-io/brolga/internal/cli/schemas"
-	"github.com/brolga-io/brolga/internal/cli/tasks"
 )
 
 // families returns brolga's own commands by their section of the help.
 func families(env *process.Env) map[string][]*cobra.Command {
 	return map[string][]*cobra.Command{
 		everyday: {
-			tasks.TopicCommand(env), tasks.ProduceCommand(env), tasks.ConsumeCommand(env), tasks.GroupCommand(env),
-			tasks.RedriveCommand(env), schemas.Command(env),
+			topic.Command(env), records.ProduceCommand(env), records.ConsumeCommand(env), group.Command(env),
+			records.RedriveCommand(env), schema.Command(env),
 		},
 		access: {
-			tasks.UserCommand(env), tasks.ACLCommand(env), roles.Command(env), ops.SecureCommand(env),
+			user.Command(env), acl.Command(env), role.Command(env), secure.Command(env),
 		},
 		declarative: {
-			declare.ApplyCommand(env), declare.DiffCommand(env), declare.ExportCommand(env),
+			apply.ApplyCommand(env), apply.DiffCommand(env), apply.ExportCommand(env),
 		},
 		Operations: {
-			withKafkaTool(env, balance.Command(env), cluster.Subcommands()),
-			withKafkaTool(env, backup.StorageCommand(env), cluster.StorageSubcommands()),
+			withKafkaTool(env, cluster.Command(env), kafkacluster.Subcommands()),
+			withKafkaTool(env, backup.StorageCommand(env), kafkacluster.StorageSubcommands()),
 			backup.Command(env), backup.RestoreCommand(env), mirror.Command(env),
-			doctor.Command(env), ops.HealthCommand(env), ops.ConfigCommand(env),
+			doctor.Command(env), health.Command(env), config.Command(env),
 		},
 		setup: {
 			completionCommand(env), versionCommand(env),

@@ -2,24 +2,34 @@ package cli
 
 import (
 	"go/build"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 )
 
-func TestToolFamiliesDoNotImportEachOther(t *testing.T) {
-	families := []string{
-		"acls", "backup", "balance", "clientmetrics", "cluster", "configs", "doctor", "dumplog", "groups", "messages", "mirror", "ops",
-		"reassign", "roles", "schemas", "tasks", "tokens", "topics", "transactions",
+func TestCommandsDoNotImportEachOther(t *testing.T) {
+	shared, err := filepath.Glob("*/*.go")
+	if err != nil {
+		t.Fatal(err)
 	}
-	for _, dir := range append([]string{"admin", "inspect", "native"}, families...) {
+	nested, err := filepath.Glob("*/*/*.go")
+	if err != nil || len(nested) == 0 {
+		t.Fatalf("found no commands: %v", err)
+	}
+	dirs := map[string]bool{}
+	for _, file := range append(shared, nested...) {
+		dirs[filepath.Dir(file)] = true
+	}
+	for dir := range dirs {
 		pkg, err := build.ImportDir(dir, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, path := range slices.Concat(pkg.Imports, pkg.TestImports) {
-			if _, name, _ := strings.Cut(path, "/internal/cli/"); slices.Contains(families, name) {
-				t.Errorf("%s imports %s, want shared code in admin or inspect", dir, name)
+			_, name, _ := strings.Cut(path, "/internal/cli/")
+			if strings.HasPrefix(name, "brolga/") || strings.HasPrefix(name, "kafka/") {
+				t.Errorf("%s imports %s, want shared code outside brolga/ and kafka/", dir, name)
 			}
 		}
 	}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
@@ -36,7 +36,7 @@ func (t tool) watched() tool {
 	const watchFor = 15 * time.Second
 	run := t.run
 	t.run = func(env *process.Env, args []string) int {
-		return inspect.WatchOutage(env, args, watchFor, func() int { return run(env, args) })
+		return nodeinfo.WatchOutage(env, args, watchFor, func() int { return run(env, args) })
 	}
 	return t
 }

@@ -4,19 +4,19 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/cli/acls"
-	"github.com/brolga-io/brolga/internal/cli/clientmetrics"
-	"github.com/brolga-io/brolga/internal/cli/cluster"
-	"github.com/brolga-io/brolga/internal/cli/configs"
-	"github.com/brolga-io/brolga/internal/cli/dumplog"
-	"github.com/brolga-io/brolga/internal/cli/groups"
-	"github.com/brolga-io/brolga/internal/cli/messages"
-	"github.com/brolga-io/brolga/internal/cli/ops"
+	"github.com/brolga-io/brolga/internal/cli/kafka/acls"
+	"github.com/brolga-io/brolga/internal/cli/kafka/clientmetrics"
+	"github.com/brolga-io/brolga/internal/cli/kafka/cluster"
+	"github.com/brolga-io/brolga/internal/cli/kafka/configs"
+	"github.com/brolga-io/brolga/internal/cli/kafka/dumplog"
+	"github.com/brolga-io/brolga/internal/cli/kafka/groups"
+	"github.com/brolga-io/brolga/internal/cli/kafka/messages"
+	"github.com/brolga-io/brolga/internal/cli/kafka/reassign"
+	"github.com/brolga-io/brolga/internal/cli/kafka/server"
+	"github.com/brolga-io/brolga/internal/cli/kafka/tokens"
+	"github.com/brolga-io/brolga/internal/cli/kafka/topics"
+	"github.com/brolga-io/brolga/internal/cli/kafka/transactions"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/cli/reassign"
-	"github.com/brolga-io/brolga/internal/cli/tokens"
-	"github.com/brolga-io/brolga/internal/cli/topics"
-	"github.com/brolga-io/brolga/internal/cli/transactions"
 	"github.com/brolga-io/brolga/internal/schema"
 )
 
@@ -51,8 +51,8 @@ func tools() []tool {
 			run: groups.RunApplicationReset},
 		{name: "kafka-get-offsets", about: "print partition offsets", run: topics.RunGetOffsets},
 		{name: "kafka-storage", about: "format and inspect log directories", run: cluster.RunStorage, extended: true},
-		{name: "kafka-server-start", about: "start a broker from a properties file", run: ops.RunServerStart},
-		{name: "kafka-server-stop", about: "stop the brokers on this host", run: ops.RunServerStop},
+		{name: "kafka-server-start", about: "start a broker from a properties file", run: server.RunStart},
+		{name: "kafka-server-stop", about: "stop the brokers on this host", run: server.RunStop},
 		{name: "kafka-configs", about: "describe and alter configs, quotas and credentials", run: configs.Run},
 		{name: "kafka-acls", about: "list, add and remove ACLs", run: acls.Run},
 		{name: "kafka-delegation-tokens", about: "create, renew, expire and describe delegation tokens", run: tokens.Run},

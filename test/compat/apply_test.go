@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestApplyWorksWithKafka repeats the main path of the tests in internal/cli/declare against Apache Kafka.
+// TestApplyWorksWithKafka repeats the main path of the tests in internal/cli/brolga/apply against Apache Kafka.
 func TestApplyWorksWithKafka(t *testing.T) {
 	harness.NightlyOnly(t)
 	harness.NotInProfile(t, "it does not use brolga's broker")

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
@@ -74,7 +74,7 @@ type Call struct {
 	Cmd               *cobra.Command
 	JSON, DryRun, Yes bool
 	// Target is the selected cluster.
-	Target inspect.ConnectionArgs
+	Target nodeinfo.ConnectionArgs
 	// Defaulted is true if Target is DefaultServer because nothing has selected a cluster.
 	Defaulted bool
 	// Timeout is the time to wait for a response.

@@ -19,7 +19,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/client"
-	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
@@ -31,7 +31,7 @@ func (c *Call) Reachable() error {
 	if c.reached || c.unresolved != nil {
 		return c.unresolved
 	}
-	err := inspect.Reachable(c.Target.Servers, c.Target.Props)
+	err := nodeinfo.Reachable(c.Target.Servers, c.Target.Props)
 	c.reached = err == nil
 	return c.withOrigin(err)
 }
@@ -89,7 +89,7 @@ func (c *Call) Admin() (*kadm.Client, error) {
 }
 
 // Open is Kafka for a connection that knows the cluster's brokers.
-func (c *Call) Open(opts ...kgo.Opt) (*inspect.ClusterView, error) {
+func (c *Call) Open(opts ...kgo.Opt) (*nodeinfo.ClusterView, error) {
 	view, err := c.Target.Open(c.Env, append(adminapi.ClientOptions(), opts...)...)
 	if err != nil {
 		return nil, c.withOrigin(err)
@@ -112,7 +112,7 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 		return c.registryAt(given)
 	}
 	hasDefault := func() bool {
-		return c.Defaulted && inspect.Probe(context.Background(), strings.TrimPrefix(client.DefaultRegistry, "http://"), nil).Connected
+		return c.Defaulted && nodeinfo.Probe(context.Background(), strings.TrimPrefix(client.DefaultRegistry, "http://"), nil).Connected
 	}
 	admin, err := c.Admin()
 	if err != nil {
@@ -167,7 +167,7 @@ func (c *Call) registryAt(address string) (*schemaclient.Client, error) {
 
 // exposesPassword reports whether credentials for u would cross the network unencrypted, or u has its own.
 func exposesPassword(u *url.URL) bool {
-	return u.User != nil || u.Scheme != "https" && !inspect.Loopback(net.JoinHostPort(u.Hostname(), "0"))
+	return u.User != nil || u.Scheme != "https" && !nodeinfo.Loopback(net.JoinHostPort(u.Hostname(), "0"))
 }
 
 // builtInRegistry finds a registry in the configuration of the brokers.
@@ -216,7 +216,7 @@ func registryAddress(ctx context.Context, admin *kadm.Client, broker kadm.Broker
 		return "", err
 	case address.IsWildcard():
 		address.Host = broker.Host
-	case address.IsLoopback() && !inspect.IsOwnHost(broker.Host):
+	case address.IsLoopback() && !nodeinfo.IsOwnHost(broker.Host):
 		return "", fmt.Errorf("it only accepts connections from the host of broker %d", broker.NodeID)
 	}
 	return address.String(), nil

@@ -18,7 +18,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/cli/client"
-	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 )
@@ -106,7 +106,7 @@ func (c *Call) Resolve(local bool) error {
 	if props[serversKey] == "" && !local {
 		props[serversKey], c.Defaulted = DefaultServer, true
 	}
-	c.Target = inspect.ConnectionArgs{Servers: props[serversKey], CommandConfig: file, Props: props}
+	c.Target = nodeinfo.ConnectionArgs{Servers: props[serversKey], CommandConfig: file, Props: props}
 	c.registryProps = maps.Clone(props)
 	if foreignRegistry {
 		maps.DeleteFunc(c.registryProps, func(key, _ string) bool { return !c.allowedForAnyRegistry(key) })

@@ -1,0 +1,105 @@
+package adminclient
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/java"
+)
+
+// TopicPartition identifies a partition.
+type TopicPartition struct {
+	Topic     string
+	Partition int32
+}
+
+// String formats the partition as topic-partition.
+func (tp TopicPartition) String() string { return fmt.Sprintf("%s-%d", tp.Topic, tp.Partition) }
+
+// ComparePartitions orders partitions by topic, then by number.
+func ComparePartitions(a, b TopicPartition) int {
+	return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+}
+
+// SortedPartitions returns the keys of m in the order of ComparePartitions.
+func SortedPartitions[V any](m map[TopicPartition]V) []TopicPartition {
+	tps := make([]TopicPartition, 0, len(m))
+	for tp := range m {
+		tps = append(tps, tp)
+	}
+	slices.SortFunc(tps, ComparePartitions)
+	return tps
+}
+
+// The timestamps with a special meaning in ListOffsets.
+const (
+	LatestOffset                = -1
+	EarliestOffset              = -2
+	MaxTimestampOffset          = -3
+	EarliestLocalOffset         = -4
+	LatestTieredOffset          = -5
+	EarliestPendingUploadOffset = -6
+)
+
+// ListedOffset is the result for a partition. The offset is -1 if there is none.
+type ListedOffset struct {
+	Offset int64
+	Err    error
+}
+
+// ListOffsets returns each partition's offset for a timestamp, which is in Unix milliseconds or a
+// special value such as LatestOffset. The error of a single partition is in its ListedOffset.
+func (a *Client) ListOffsets(partitions []TopicPartition, timestamp int64) (map[TopicPartition]ListedOffset, error) {
+	return a.ListOffsetsAt(partitions, timestamp, 0)
+}
+
+// ListOffsetsAt is like ListOffsets, with an isolation level. For level 1, read_committed, the
+// latest offset is the last stable offset.
+func (a *Client) ListOffsetsAt(partitions []TopicPartition, timestamp int64, isolation int8) (map[TopicPartition]ListedOffset, error) {
+	offsets := make(map[TopicPartition]ListedOffset, len(partitions))
+	if len(partitions) == 0 {
+		return offsets, nil
+	}
+	req := kmsg.NewPtrListOffsetsRequest()
+	req.ReplicaID, req.IsolationLevel = -1, isolation
+	req.TimeoutMillis = int32(a.Timeout.Milliseconds())
+	for topic, ids := range ByTopic(partitions) {
+		rt := kmsg.NewListOffsetsRequestTopic()
+		rt.Topic = topic
+		for _, id := range ids {
+			rp := kmsg.NewListOffsetsRequestTopicPartition()
+			rp.Partition = id
+			rp.Timestamp = timestamp
+			rp.MaxNumOffsets = 1
+			rp.CurrentLeaderEpoch = -1
+			rt.Partitions = append(rt.Partitions, rp)
+		}
+		req.Topics = append(req.Topics, rt)
+	}
+	err := CallEach(a, "listOffsets", req, func(_ kgo.BrokerMetadata, resp *kmsg.ListOffsetsResponse) {
+		for _, rt := range resp.Topics {
+			for _, rp := range rt.Partitions {
+				o := ListedOffset{rp.Offset, java.BrokerError(rp.ErrorCode, nil)}
+				if len(rp.OldStyleOffsets) > 0 {
+					o.Offset = rp.OldStyleOffsets[0]
+				}
+				offsets[TopicPartition{rt.Topic, rp.Partition}] = o
+			}
+		}
+	})
+	return offsets, err
+}
+
+// ByTopic groups partition numbers by topic, keeping their order.
+func ByTopic(partitions []TopicPartition) map[string][]int32 {
+	m := map[string][]int32{}
+	for _, tp := range partitions {
+		m[tp.Topic] = append(m[tp.Topic], tp.Partition)
+	}
+	return m
+}

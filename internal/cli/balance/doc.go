@@ -1,3 +1,0 @@
-// Package balance implements the balancing subcommands of brolga cluster: rebalance, decommission, maintenance,
-// replication-factor, recommission, status, throttle and cancel.
-package balance

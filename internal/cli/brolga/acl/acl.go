@@ -1,0 +1,333 @@
+package acl
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/native/action"
+	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/console/wording"
+)
+
+// Command returns brolga acl.
+func Command(env *process.Env) *cobra.Command {
+	return native.Family("acl", "List, create and delete access rules", aclList(env), aclCreate(env), aclDelete(env))
+}
+
+// aclResourceFlags are the flags that name resources.
+var aclResourceFlags = []struct {
+	flag     string
+	resource view.ACLResource
+	noun     string
+}{
+	{"topic", "TOPIC", "topic"}, {"group", "GROUP", "group"}, {"transactional-id", "TRANSACTIONAL_ID", "transactional ID"},
+	{"delegation-token", "DELEGATION_TOKEN", "delegation token"}, {"token-owner", "USER", "principal that owns delegation tokens"},
+}
+
+// aclFlags describes ACLs to create, or selects existing ones.
+type aclFlags struct {
+	principal, host                             string
+	names                                       map[view.ACLResource][]string
+	operations                                  []view.ACLOperation
+	cluster, prefixed, deny, producer, consumer bool
+}
+
+func (f *aclFlags) register(env *process.Env, cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.Var(&flagtype.ParsedFlag{Parse: f.setPrincipal}, "principal", "user `name`, or a principal such as User:alice or Role:billing")
+	f.names = map[view.ACLResource][]string{}
+	for _, r := range aclResourceFlags {
+		flags.Var(&flagtype.ParsedFlag{Parse: func(name string) error {
+			names := []string{name}
+			if r.flag == "topic" { // other names may contain commas
+				names = strings.Split(name, ",")
+			}
+			f.names[r.resource] = append(f.names[r.resource], names...)
+			return nil
+		}}, r.flag, "`name` of a "+r.noun+", or * for the wildcard; can be repeated")
+	}
+	flags.BoolVar(&f.cluster, "cluster", false, "the cluster itself")
+	flags.Var(&flagtype.ParsedFlag{Parse: f.addOperations}, "operation", "comma-separated `operations`, such as read,describe")
+	flags.StringVar(&f.host, "host", "", "IP `address` of the client")
+	flags.BoolVar(&f.deny, "deny", false, "rules that deny access")
+	native.CompleteFlag(env, cmd, "principal", native.Users)
+	native.CompleteFlag(env, cmd, "topic", native.Topics)
+	native.CompleteFlag(env, cmd, "group", native.Groups)
+	operations := strings.ToLower(strings.Join(view.ACLOperation("").Values(), " "))
+	native.CompleteFlag(env, cmd, "operation", native.OneOf(strings.Fields(operations)...))
+}
+
+func (f *aclFlags) registerForChange(env *process.Env, cmd *cobra.Command) {
+	f.register(env, cmd)
+	cmd.Flags().BoolVar(&f.prefixed, "prefixed", false, "the names are prefixes")
+	cmd.Flags().BoolVar(&f.producer, "producer", false, "what a producer needs: write, describe and create on the topics")
+	cmd.Flags().BoolVar(&f.consumer, "consumer", false, "what a consumer needs: read and describe on the topics, and read on the group")
+}
+
+func (f *aclFlags) setPrincipal(text string) error {
+	kind, _, qualified := strings.Cut(text, ":")
+	switch {
+	case f.principal != "":
+		return errors.New("only one principal can be given")
+	case !qualified:
+		text = "User:" + text
+	case kind != "User" && strings.EqualFold(kind, "User"):
+		return errors.New("the type is case-sensitive: write User")
+	}
+	f.principal = text
+	return nil
+}
+
+func (f *aclFlags) addOperations(list string) error {
+	for text := range strings.SplitSeq(list, ",") {
+		operation, err := flagtype.Choose(text, view.ACLOperation("").Values())
+		if err != nil {
+			return err
+		}
+		f.operations = append(f.operations, view.ACLOperation(operation))
+	}
+	return nil
+}
+
+func (f *aclFlags) pattern() view.ACLPattern {
+	if f.prefixed {
+		return view.PatternPrefixed
+	}
+	return view.PatternLiteral
+}
+
+func (f *aclFlags) permission() view.ACLPermission {
+	if f.deny {
+		return view.PermissionDeny
+	}
+	return view.PermissionAllow
+}
+
+func (f *aclFlags) isPreset() bool { return f.producer || f.consumer }
+
+func (f *aclFlags) checkPreset(c *native.Call) error {
+	switch {
+	case !f.isPreset():
+		return nil
+	case len(f.names["GROUP"]) > 1 || len(f.names["TRANSACTIONAL_ID"]) > 1:
+		return native.Usagef("--producer and --consumer take at most one --group and one --transactional-id")
+	case f.consumer && len(f.names["GROUP"]) == 0:
+		return native.Usagef("--consumer requires --group")
+	}
+	preset := action.Given(c, "producer", "consumer")[0]
+	return cmp.Or(action.AtLeastOne("principal")(c), action.AtLeastOne("topic")(c),
+		action.Excludes(preset, "operation", "deny", "cluster", "delegation-token", "token-owner")(c))
+}
+
+// described returns the ACLs of the preset, or else one for each resource and operation.
+func (f *aclFlags) described(c action.Call) (acls []view.ACL, _ error) {
+	if f.isPreset() {
+		return c.Cluster.PresetACLs(view.ACLPreset{
+			Producer: f.producer, Consumer: f.consumer, Principal: f.principal, Host: f.host, Pattern: f.pattern(),
+			Topics: f.names["TOPIC"], Group: cmp.Or(f.names["GROUP"]...), TransactionalID: cmp.Or(f.names["TRANSACTIONAL_ID"]...),
+		})
+	}
+	names := maps.Clone(f.names)
+	if f.cluster {
+		names["CLUSTER"] = []string{auth.ClusterName}
+	}
+	for _, resource := range slices.Sorted(maps.Keys(names)) {
+		kind, err := kmsg.ParseACLResourceType(string(resource))
+		if err != nil {
+			return nil, err
+		}
+		for _, operation := range f.operations {
+			if !slices.ContainsFunc(adminclient.ACLOperations(kind),
+				func(valid auth.Operation) bool { return valid.String() == string(operation) }) {
+				return nil, native.Usagef("%s has no effect on a resource of type %s, whose operations are %v",
+					operation, resource, adminclient.ACLOperations(kind))
+			}
+			for _, name := range names[resource] {
+				acls = append(acls, view.ACL{
+					Resource: resource, Pattern: f.pattern(), Name: name, Principal: f.principal, Host: f.host, Operation: operation,
+					Permission: f.permission(),
+				})
+			}
+		}
+	}
+	return acls, nil
+}
+
+// selects reports whether an ACL has exactly the values of the flags that were given, other than --deny.
+func (f *aclFlags) selects(a view.ACL) bool {
+	onResource := f.cluster && a.Resource == "CLUSTER" || a.Pattern == f.pattern() && slices.Contains(f.names[a.Resource], a.Name)
+	if !f.cluster && len(f.names) == 0 {
+		onResource = !f.prefixed || a.Pattern == view.PatternPrefixed
+	}
+	return onResource && (f.principal == "" || a.Principal == f.principal) && (f.host == "" || a.Host == f.host) &&
+		(len(f.operations) == 0 || slices.Contains(f.operations, a.Operation))
+}
+
+// impliedBy lists the operations whose ALLOW rules also allow another operation.
+var impliedBy = map[view.ACLOperation][]view.ACLOperation{
+	"DESCRIBE": {"READ", "WRITE", "DELETE", "ALTER"}, "DESCRIBE_CONFIGS": {"ALTER_CONFIGS"},
+}
+
+// covers is like selects, but also accepts an ACL whose wildcards or prefix include those values.
+func (f *aclFlags) covers(a view.ACL) bool {
+	for _, name := range f.names[a.Resource] {
+		prefixed := a.Pattern == view.PatternPrefixed
+		if prefixed && strings.HasPrefix(name, a.Name) || !prefixed && a.Name == auth.Wildcard {
+			a.Name, a.Pattern = name, view.PatternLiteral
+		}
+	}
+	if a.Principal == "User:"+auth.Wildcard {
+		a.Principal = f.principal
+	}
+	network, _ := netip.ParsePrefix(a.Host) // an invalid prefix contains nothing
+	address, _ := netip.ParseAddr(f.host)
+	if a.Host == auth.Wildcard || network.Contains(address) {
+		a.Host = f.host
+	}
+	for _, wanted := range f.operations {
+		implied := a.Permission == view.PermissionAllow && slices.Contains(impliedBy[wanted], a.Operation)
+		if implied || a.Operation == "ALL" {
+			a.Operation = wanted
+		}
+	}
+	return f.selects(a)
+}
+
+var aclHeader = []string{"PRINCIPAL", "PERMISSION", "OPERATION", "RESOURCE", "NAME", "PATTERN", "HOST"}
+
+func aclCells(a view.ACL) []any {
+	return []any{a.Principal, a.Permission, a.Operation, a.Resource, a.Name, a.Pattern, a.Host}
+}
+
+func aclList(env *process.Env) *cobra.Command {
+	var f aclFlags
+	cmd := native.New(env, native.Spec{
+		Use: "list", Aliases: []string{"ls"}, Short: "List ACLs", Connect: native.Cluster,
+		Long: "List all ACLs, or those that match the flags, including through a prefix or a wildcard. The ACLs of a user's roles " +
+			"and groups are listed under those principals.",
+		Example: "brolga acl list\nbrolga acl list --topic orders\nbrolga acl list --principal alice --json",
+		Run: action.Connected(func(c action.Call, _ []string) error {
+			acls, err := c.Cluster.ACLs()
+			if err != nil {
+				return err
+			}
+			acls = slices.DeleteFunc(acls, func(a view.ACL) bool { return !f.covers(a) || f.deny && a.Permission != view.PermissionDeny })
+			var rows [][]string
+			for _, a := range acls {
+				rows = append(rows, action.Row(aclCells(a)...))
+			}
+			return c.Print(acls, func() { c.List(aclHeader, rows, "No ACLs were found.") })
+		}),
+	})
+	f.register(env, cmd)
+	return cmd
+}
+
+type createdACL struct {
+	view.ACL
+	Existed bool `json:"existed"`
+}
+
+func aclCreate(env *process.Env) *cobra.Command {
+	var f aclFlags
+	cmd := native.New(env, native.Spec{
+		Use: "create", Short: "Allow or deny access", Connect: native.Cluster, Effect: native.Changes,
+		Long: "Create the ACLs that a producer or a consumer needs, or one ACL for each given operation and resource. They allow " +
+			"access from all hosts, unless --deny or --host is given. ACLs that already exist are left as they are.",
+		Example: "brolga acl create --principal shop --producer --topic orders\n" +
+			"brolga acl create --principal billing --consumer --topic orders --group billing\n" +
+			"brolga acl create --principal alice --operation read,describe-configs --topic sales. --prefixed",
+		Run: action.Connected(func(c action.Call, _ []string) error {
+			acls, err := f.described(c)
+			if err != nil {
+				return err
+			}
+			result, err := c.Cluster.CreateACLs(acls)
+			if err != nil {
+				return err
+			}
+			ch := action.ChangeOf(result.Done, aclHeader...)
+			for _, a := range result.ACLs {
+				ch.Changed = ch.Changed || !a.Exists
+				ch.Add(createdACL{a.ACL, a.Exists}, aclCells(a.ACL)...)
+			}
+			return c.Report(ch)
+		}, action.AtLeastOne("principal"), action.AtLeastOne("producer", "consumer", "operation"), f.checkPreset,
+			action.AtLeastOne(resourceFlags()...)),
+	})
+	f.registerForChange(env, cmd)
+	return cmd
+}
+
+func resourceFlags() (flags []string) {
+	for _, r := range aclResourceFlags {
+		flags = append(flags, r.flag)
+	}
+	return append(flags, "cluster")
+}
+
+func aclDelete(env *process.Env) *cobra.Command {
+	var f aclFlags
+	var ifExists bool
+	cmd := native.New(env, native.Spec{
+		Use: "delete", Short: "Delete ACLs", Connect: native.Cluster, Effect: native.Destroys,
+		Long: "Delete the ACLs that have exactly the given values. Flags that are left out match everything, except that rules " +
+			"that deny access are deleted only with --deny. Without --host, the rules for all hosts are deleted.",
+		Example: "brolga acl delete --principal shop --producer --topic orders\n\n# Everything that a user has been allowed\n" +
+			"brolga acl delete --principal alice --dry-run",
+		Run: action.Connected(func(c action.Call, _ []string) error { return deleteACLs(c, &f, ifExists) },
+			action.AtLeastOne(append(resourceFlags(), "principal")...), f.checkPreset),
+	})
+	f.registerForChange(env, cmd)
+	cmd.Flags().BoolVar(&ifExists, "if-exists", false, "succeed if no ACL matches")
+	return cmd
+}
+
+func deleteACLs(c action.Call, f *aclFlags, ifExists bool) error {
+	acls, err := c.Cluster.ACLs()
+	if err != nil {
+		return err
+	}
+	acls = slices.DeleteFunc(acls, func(a view.ACL) bool { return !f.selects(a) || a.Permission != f.permission() })
+	if f.isPreset() {
+		preset, err := f.described(c)
+		if err != nil {
+			return err
+		}
+		acls = slices.DeleteFunc(acls, func(a view.ACL) bool {
+			a.Host = preset[0].Host // selects has checked the host
+			return !slices.Contains(preset, a)
+		})
+	}
+	switch {
+	case len(acls) == 0 && ifExists:
+		return c.Report(&action.Change{Message: "There is nothing to delete."})
+	case len(acls) == 0:
+		return errors.New("no ACL matches. Rules for a prefix need --prefixed, and rules that deny access need --deny")
+	}
+	return c.Execute("Delete "+wording.Count(len(acls), "ACL")+"?", func(dryRun bool) (*action.Change, error) {
+		n, err := c.Cluster.DeleteACLs(acls)
+		if err != nil && n > 0 {
+			err = fmt.Errorf("only %d of %d ACLs were deleted: %w", n, len(acls), err)
+		}
+		ch := &action.Change{Message: wording.Count(n, "ACL") + action.Tense(dryRun, " will be deleted.", " deleted."),
+			Changed: n > 0, Header: aclHeader}
+		for _, a := range acls {
+			ch.Add(a, aclCells(a)...)
+		}
+		return ch, err
+	})
+}

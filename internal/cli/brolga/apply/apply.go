@@ -1,0 +1,214 @@
+// Package apply implements `brolga apply`, `diff` and `export`, the command line of package apply.
+package apply
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/apply"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// planFlags are the flags that apply and diff share.
+type planFlags struct {
+	files   []string
+	prune   []string
+	options apply.Options
+}
+
+// result is the JSON output of apply and diff.
+type result struct {
+	Changes  []*apply.Change         `json:"changes"`
+	Notes    []string                `json:"notes"`
+	Unlisted map[apply.Kind][]string `json:"unlisted"`
+	DryRun   bool                    `json:"dryRun"`
+}
+
+func resultOf(p *apply.Plan, dryRun bool) result {
+	return result{p.Changes, p.Notes, p.Unlisted, dryRun}
+}
+
+// ApplyCommand returns `brolga apply`.
+func ApplyCommand(env *process.Env) *cobra.Command {
+	var f planFlags
+	return f.command(env, native.Spec{
+		Use: "apply FILE", Short: "Make the cluster match a YAML file", Effect: native.Destroys, Run: f.apply,
+		Long: `Creates and updates the topics, configs, users, roles, ACLs, quotas and schemas in FILE ("-" is standard input):
+
+  topics:
+    - name: orders
+      partitions: 6
+      configs:
+        retention.ms: 604800000
+
+The whole file is validated before anything changes, and applying it again changes nothing. Nothing is deleted
+without --prune. Deletions, and changes that could discard records, need confirmation.
+To see the format of the other sections, run brolga export or read docs/use/apply.md.`,
+		Example: "brolga apply cluster.yaml\n# Also delete the ACLs and quotas that are not in the file\n" +
+			"brolga apply cluster.yaml --prune acls,quotas",
+	})
+}
+
+// DiffCommand returns `brolga diff`.
+func DiffCommand(env *process.Env) *cobra.Command {
+	var f planFlags
+	return f.command(env, native.Spec{
+		Use: "diff FILE", Short: "Show how the cluster differs from a YAML file", Run: f.diff,
+		Long: `Validates FILE and shows what brolga apply would change. The exit code is 0 if nothing would change, and 3 if
+something would. The cluster validates each change, which requires the same permissions as making it.`,
+		Example: "brolga diff cluster.yaml\n# Also report the topics that are not in the file\nbrolga diff cluster.yaml --prune topics",
+	})
+}
+
+func (f *planFlags) command(env *process.Env, spec native.Spec) *cobra.Command {
+	spec.Args, spec.Complete, spec.Connect = cobra.MaximumNArgs(1), []native.Names{native.Files}, native.ClusterAndRegistry
+	cmd := native.New(env, spec)
+	flags := cmd.Flags()
+	flags.StringArrayVarP(&f.files, "file", "f", nil, "the `file`, as an alternative to the argument")
+	flags.StringSliceVar(&f.prune, "prune", nil, "delete these `kinds` of resources if the file omits them: "+strings.Join(prunable(), ", "))
+	flags.BoolVar(&f.options.ResetPasswords, "reset-passwords", false, "set the passwords of existing users without comparing them")
+	native.CompleteFlag(env, cmd, "prune", native.OneOf(prunable()...))
+	return cmd
+}
+
+func kindNames() []string {
+	var names []string
+	for _, kind := range apply.Kinds() {
+		names = append(names, string(kind))
+	}
+	return names
+}
+
+func prunable() []string {
+	return slices.DeleteFunc(kindNames(), func(name string) bool { return name == string(apply.Schemas) })
+}
+
+func parseKinds(flag string, names, valid []string) ([]apply.Kind, error) {
+	var kinds []apply.Kind
+	for _, name := range names {
+		if !slices.Contains(valid, name) {
+			return nil, native.Usagef("invalid value %q for --%s: expected one or more of %s", name, flag, strings.Join(valid, ","))
+		}
+		kinds = append(kinds, apply.Kind(name))
+	}
+	return kinds, nil
+}
+
+func load(c *native.Call, path string) (*apply.File, error) {
+	lookupEnv := func(name string) (string, bool) { return c.Getenv(name), c.Getenv(name) != "" }
+	if path == "-" {
+		return apply.Read(c.Env.Stdin, "stdin", lookupEnv)
+	}
+	return apply.Load(path, lookupEnv)
+}
+
+// plan compares the file with the cluster and prints the differences.
+func (f *planFlags) plan(c *native.Call, args []string) (_ *apply.Plan, err error) {
+	paths := slices.Concat(args, f.files)
+	if len(paths) != 1 {
+		return nil, native.Usagef("specify exactly one file")
+	}
+	f.options.Prune, err = parseKinds("prune", f.prune, prunable())
+	if err != nil {
+		return nil, err
+	}
+	file, err := load(c, paths[0])
+	if err != nil {
+		return nil, unchanged(err)
+	}
+	cluster := apply.Cluster{Timeout: c.Timeout}
+	cluster.Kafka, err = c.Kafka()
+	if err == nil && file.HasSchemas() {
+		cluster.Registry, err = c.Registry()
+	}
+	if err != nil {
+		return nil, err
+	}
+	plan, err := apply.NewPlan(c.Context(), file, cluster, f.options)
+	if err != nil {
+		return nil, unchanged(err)
+	}
+	if !c.JSON || c.Env.Console { // a prompt needs the plan, which then goes to standard error
+		printPlan(c.Env, plan)
+	}
+	return plan, nil
+}
+
+// unchanged starts each problem on its own line, where editors and CI systems recognize its position.
+func unchanged(err error) error {
+	return errors.Join(errors.New("the file cannot be applied, and nothing was changed:"), err)
+}
+
+func (f *planFlags) diff(c *native.Call, args []string) error {
+	plan, err := f.plan(c, args)
+	if err != nil {
+		return err
+	}
+	if err := c.Result(resultOf(plan, true)); err != nil || len(plan.Changes) == 0 {
+		return err
+	}
+	return native.Exit(native.ExitDifferences)
+}
+
+func (f *planFlags) apply(c *native.Call, args []string) error {
+	plan, err := f.plan(c, args)
+	if err != nil {
+		return err
+	}
+	proceed := len(plan.Changes) > 0
+	if risky := len(plan.Risky()); risky > 0 || c.DryRun {
+		proceed, err = c.Confirm(fmt.Sprintf("Apply %s, including %d marked as destructive?", changes(len(plan.Changes)), risky))
+	}
+	if proceed {
+		err = plan.Execute(c.Context())
+		applied := len(slices.DeleteFunc(slices.Clone(plan.Changes), func(c *apply.Change) bool { return !c.Applied }))
+		if err != nil {
+			err = fmt.Errorf("%w\nApplied %d of %s; repeat the command with --dry-run to see what remains", err, applied, changes(len(plan.Changes)))
+		} else if !c.JSON {
+			c.Env.Outf("Applied %s.\n", changes(applied))
+		}
+	}
+	return cmp.Or(c.Result(resultOf(plan, c.DryRun)), err)
+}
+
+func changes(n int) string {
+	if n == 1 {
+		return "1 change"
+	}
+	return fmt.Sprintf("%d changes", n)
+}
+
+func printPlan(env *process.Env, plan *apply.Plan) {
+	signs := map[apply.Action]string{apply.Create: "+", apply.Update: "~", apply.Delete: "-"}
+	for _, change := range plan.Changes {
+		env.Outf("%s %s %s\n", signs[change.Action], change.Resource, native.Escape(change.Name))
+		for _, detail := range change.Details {
+			env.Outf("    %s\n", native.Escape(detail))
+		}
+		if change.Risk != "" {
+			env.Outf("    DESTRUCTIVE: %s\n", change.Risk)
+		}
+	}
+	if len(plan.Changes) == 0 {
+		env.Outln("No changes.")
+	}
+	for _, note := range plan.Notes {
+		env.Outln("Note: " + native.Escape(note))
+	}
+	for _, kind := range apply.Kinds() {
+		const shown = 3
+		names := plan.Unlisted[kind]
+		if len(names) > shown {
+			names = append(names[:shown:shown], fmt.Sprintf("and %d more", len(names)-shown))
+		}
+		if len(names) > 0 {
+			env.Outf("Not in the file, and kept without --prune %s: %s\n", kind, native.Escape(strings.Join(names, "; ")))
+		}
+	}
+}

@@ -1,0 +1,140 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/health"
+)
+
+// brokerCells returns the cells for the columns BROKER, RACK and STATE.
+func brokerCells(b adminapi.Broker) string {
+	state := cmp.Or(b.Mode, "in service")
+	if !b.Online {
+		state = strings.TrimSuffix("down, "+b.Mode, ", ")
+	}
+	return fmt.Sprintf("%d\t%s\t%s", b.ID, cmp.Or(b.Rack, "-"), state)
+}
+
+// change returns "before -> after", or one value if they are the same.
+func change[T comparable](before, after T) string {
+	if before == after {
+		return fmt.Sprint(before)
+	}
+	return fmt.Sprint(before, " -> ", after)
+}
+
+func (b *balancing) printPlan(p *adminapi.BalancePlan) {
+	rows := []string{"BROKER\tRACK\tSTATE\tREPLICAS\tLEADERS"}
+	if p.Kind.IsJob() {
+		rows[0] += "\tDISK USE"
+	}
+	for _, broker := range p.Brokers {
+		before, after := broker.Before, broker.After
+		row := brokerCells(broker.Broker) + "\t" + change(before.Replicas, after.Replicas) + "\t" + change(before.Leaders, after.Leaders)
+		if p.Kind.IsJob() {
+			row += "\t" + change(health.FormatBytes(before.Bytes), health.FormatBytes(after.Bytes))
+		}
+		rows = append(rows, row)
+	}
+	native.PrintRows(b.env, rows)
+	b.env.Outln("")
+	if b.verbose && len(p.Moves) > 0 {
+		b.printMoves(p.Moves, func(m adminapi.Move) string { return health.FormatBytes(m.Bytes) })
+		if more := p.Partitions - len(p.Moves); more > 0 {
+			b.env.Outf("and %d more\n", more)
+		}
+		b.env.Outln("")
+	}
+	b.env.Outln(strings.Join(p.Steps, "\n"))
+	for _, warning := range p.Warnings {
+		b.env.Outln("Warning: " + warning)
+	}
+}
+
+func (b *balancing) printMoves(moves []adminapi.Move, size func(adminapi.Move) string) {
+	rows := []string{"PARTITION\tFROM\tTO\tCOPY"}
+	for _, m := range moves {
+		rows = append(rows, fmt.Sprintf("%s-%d\t%s\t%s\t%s", m.Topic, m.Partition, adminclient.JoinIDs(m.From, ","),
+			adminclient.JoinIDs(m.To, ","), size(m)))
+	}
+	native.PrintRows(b.env, rows)
+}
+
+// printModes prints the outcome of an operation that is not a job.
+func (b *balancing) printModes(o adminapi.PlanOptions, s *adminapi.BalanceStatus) {
+	b.env.Outln("")
+	for _, id := range o.Targets {
+		leaders := 0
+		if i := slices.IndexFunc(s.Brokers, func(b adminapi.BrokerStatus) bool { return b.ID == id }); i >= 0 {
+			leaders = s.Brokers[i].Leaders
+		}
+		if o.Kind == adminapi.Maintenance {
+			b.env.Outf("Broker %d is in maintenance and leads %s. To end the maintenance: %s %[1]d --end %[4]s\n",
+				id, adminapi.Count(leaders, "partition"), adminclient.BrolgaCommand("cluster maintenance"), b.cli.ConnectionFlags())
+		} else {
+			b.env.Outf("Broker %d is in service and leads %s.\n", id, adminapi.Count(leaders, "partition"))
+		}
+	}
+}
+
+func progressText(j *adminapi.BalanceJob) string {
+	done := float64(j.Moved+j.Skipped) / float64(max(j.Partitions, 1))
+	if j.Bytes > 0 {
+		done = float64(j.CopiedBytes) / float64(j.Bytes)
+	}
+	text := fmt.Sprintf("%d%%: %s of %s, %d of %s", min(int(100*done), 99), health.FormatBytes(j.CopiedBytes), health.FormatBytes(j.Bytes),
+		j.Moved+j.Skipped, adminapi.Count(j.Partitions, "partition"))
+	if j.RemainingSeconds >= 0 {
+		text += ", about " + health.FormatDuration(time.Duration(j.RemainingSeconds)*time.Second) + " remaining"
+	}
+	return strings.TrimSpace(text + ". " + j.Message)
+}
+
+func outcomeText(j *adminapi.BalanceJob) string {
+	verb := "completed in"
+	if j.State == adminapi.Canceled {
+		verb = "was canceled after"
+	}
+	return strings.TrimSpace(fmt.Sprintf("The %s %s %s: %d of %s moved, %s copied. %s", j.Title(), verb,
+		health.FormatDuration(time.Duration(j.EndedMs-j.StartedMs)*time.Millisecond), j.Moved, adminapi.Count(j.Partitions, "partition"),
+		health.FormatBytes(j.CopiedBytes), j.Message))
+}
+
+// maxPrintedMoves limits the moves in progress that the status lists.
+const maxPrintedMoves = 20
+
+func (b *balancing) printStatus(s *adminapi.BalanceStatus) {
+	rows := []string{"BROKER\tRACK\tSTATE\tREPLICAS\tLEADERS"}
+	for _, broker := range s.Brokers {
+		rows = append(rows, fmt.Sprintf("%s\t%d\t%d", brokerCells(broker.Broker), broker.Replicas, broker.Leaders))
+	}
+	native.PrintRows(b.env, rows)
+	b.env.Outln("")
+	switch j := s.Job; {
+	case running(s):
+		b.env.Outf("The %s is running, throttled to %s/s per broker.\n%s\n", j.Title(), health.FormatBytes(j.Throttle), progressText(j))
+		if len(j.Moving) > 0 {
+			b.env.Outln("")
+			b.printMoves(j.Moving[:min(len(j.Moving), maxPrintedMoves)], func(m adminapi.Move) string {
+				return health.FormatBytes(m.CopiedBytes) + " of " + health.FormatBytes(m.Bytes)
+			})
+			if more := len(j.Moving) - maxPrintedMoves; more > 0 {
+				b.env.Outf("and %d more\n", more)
+			}
+		}
+	case j != nil:
+		b.env.Outln("No operation is running. " + outcomeText(j))
+	default:
+		b.env.Outln("No operation is running.")
+	}
+	if s.Automatic {
+		b.env.Outln(strings.TrimSpace("Automatic balancing is enabled. " + s.AutomaticMessage))
+	}
+}

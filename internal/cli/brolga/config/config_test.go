@@ -1,0 +1,121 @@
+package config
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
+)
+
+func TestMain(m *testing.M) { proctest.Main(m) }
+
+// jsonSettings runs `brolga config --json` and returns the settings by name.
+func jsonSettings(t *testing.T, change func(*process.Env), args ...string) map[string]nodeinfo.Setting {
+	t.Helper()
+	code, out, errs := clitest.RunOwnCommand(t, runConfig, change, append([]string{"--json"}, args...)...)
+	if code != 0 {
+		t.Fatalf("exit %d: %s", code, errs)
+	}
+	var list []nodeinfo.Setting
+	if err := json.Unmarshal([]byte(out), &list); err != nil {
+		t.Fatal(err)
+	}
+	settings := map[string]nodeinfo.Setting{}
+	for _, s := range list {
+		settings[s.Name] = s
+	}
+	return settings
+}
+
+func checkSetting(t *testing.T, s nodeinfo.Setting, value, source, from string) {
+	t.Helper()
+	if s.Text() != value || s.Source != source || s.From != from {
+		t.Errorf("%s is %s from %s %s, want %s from %s %s", s.Name, s.Text(), s.Source, s.From, value, source, from)
+	}
+}
+
+func TestConfigFromFile(t *testing.T) {
+	file := clitest.WriteProperties(t, "process.roles=broker,controller\nnode.id=7\nlog.retention.hours=5\nnum.partitions=2\n"+
+		"config.providers=env\nconfig.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n"+
+		"broker.rack=${env:BROLGA_TEST_RACK}\n"+
+		"ssl.key.password=geheim\nsome.plugin.secret=geheim\nlog.dirs=/data\n")
+	t.Setenv("BROLGA_TEST_RACK", "r7")
+	all := jsonSettings(t, nil, file, "--override", "num.partitions=9")
+	checkSetting(t, all["broker.rack"], "r7", nodeinfo.FromFile, file)
+	checkSetting(t, all["log.retention.hours"], "5", nodeinfo.FromFile, file)
+	checkSetting(t, all["broker.id"], "7", nodeinfo.FromFile, file)
+	checkSetting(t, all["num.partitions"], "9", nodeinfo.FromCommandLine, "")
+	checkSetting(t, all["log.retention.bytes"], "-1", nodeinfo.FromDefault, "")
+	checkSetting(t, all["ssl.key.password"], "[hidden]", nodeinfo.FromFile, file)
+	checkSetting(t, all["some.plugin.secret"], "[hidden]", nodeinfo.FromFile, file)
+	checkSetting(t, all["ssl.keystore.key"], "null", nodeinfo.FromDefault, "")
+	if want := len(config.BrokerDefs()); len(all) < want/2 {
+		t.Errorf("%d keys of %d", len(all), want)
+	}
+	_, text, _ := clitest.RunOwnCommand(t, runConfig, nil, file, "--changed", "--name", "log.*.hours", "--name", "secret")
+	if strings.Count(text, "\n") != 3 || strings.Contains(text, "geheim") || !strings.Contains(text, "(unknown, ignored)") {
+		t.Errorf("changed: %s", text)
+	}
+}
+
+func TestConfigFromContainerEnvironment(t *testing.T) {
+	inContainer := func(env *process.Env) {
+		env.ContainerConfig = func() (config.Properties, map[string]string, error) {
+			return config.Properties{"process.roles": "broker,controller", "node.id": "1", "num.partitions": "4"},
+				map[string]string{"num.partitions": "KAFKA_NUM_PARTITIONS"}, nil
+		}
+	}
+	all := jsonSettings(t, inContainer)
+	checkSetting(t, all["num.partitions"], "4", nodeinfo.FromEnvironment, "KAFKA_NUM_PARTITIONS")
+	checkSetting(t, all["node.id"], "1", nodeinfo.FromDefault, "")
+	if !strings.Contains(all["node.id"].Note, "image") {
+		t.Errorf("%+v", all["node.id"])
+	}
+}
+
+func TestConfigReportsErrorsWithoutUsage(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		args []string
+		want string
+	}{
+		{[]string{filepath.Join(t.TempDir(), "missing")}, "File not found"},
+		{[]string{clitest.WriteProperties(t, "node.id=1\n")}, `Missing required configuration "process.roles"`},
+		{[]string{"--bootstrap-server", "localhost:1"}, "No broker is reachable: localhost:1 refuses connections"},
+		{[]string{"--bootstrap-server", "no.such.host.invalid:1"}, "unknown host no.such.host.invalid"},
+	} {
+		code, out, errs := clitest.RunOwnCommand(t, runConfig, nil, c.args...)
+		if code != 1 || out != "" || strings.Count(errs, "\n") != 1 || !strings.Contains(errs, c.want) {
+			t.Errorf("%v: exit %d, %q, %q", c.args, code, out, errs)
+		}
+	}
+}
+
+func TestConfigFromRunningBroker(t *testing.T) {
+	t.Parallel()
+	b := clitest.StartBroker(t, 1)
+	for _, entity := range [][]string{{"--entity-default", "log.retention.ms=123456"}, {"--entity-name=1", "log.cleaner.threads=2"}} {
+		clitest.RunBrolga(t, "kafka-configs", "--bootstrap-server", b.Bootstrap, "--alter", "--entity-type", "brokers",
+			entity[0], "--add-config", entity[1])
+	}
+	all := jsonSettings(t, nil, "--bootstrap-server", b.Bootstrap)
+	checkSetting(t, all["log.retention.ms"], "123456", nodeinfo.FromAllBrokers, "")
+	checkSetting(t, all["log.cleaner.threads"], "2", nodeinfo.FromBroker, "")
+	checkSetting(t, all["log.retention.bytes"], "-1", nodeinfo.FromDefault, "")
+	if s := all["log.dirs"]; s.Source != nodeinfo.FromFile || filepath.Base(s.From) != "server.properties" {
+		t.Errorf("%+v", s) // the source is found by inspecting the broker's process
+	}
+	code, _, errs := clitest.RunOwnCommand(t, runConfig, nil, "--bootstrap-server", b.Bootstrap, "--broker", "5")
+	if code != 1 || !strings.Contains(errs, "Broker 5 not found") {
+		t.Errorf("exit %d, %s", code, errs)
+	}
+}
+
+func runConfig(env *process.Env, args []string) int { return native.Run(env, Command(env), args) }

@@ -1,0 +1,183 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/health"
+)
+
+// Severities of findings. A serious finding means that records can be lost or that clients are failing.
+const (
+	serious = "serious"
+	warning = "warning"
+	unknown = "unknown"
+)
+
+// finding is a current or imminent problem. Name, Cause and Remedy are set for findings of the health model.
+type finding struct {
+	Name    health.Name `json:"name,omitempty"`
+	Level   string      `json:"level"`
+	What    string      `json:"what"`
+	Cause   string      `json:"cause,omitempty"`
+	Remedy  string      `json:"remedy,omitempty"`
+	Brokers []int32     `json:"brokers,omitempty"` // affected brokers; empty means all
+	Fix     []string    `json:"fix"`               // shell commands; lines that start with # are comments
+}
+
+// doctor holds the state of one invocation of `brolga doctor`.
+type doctor struct {
+	env         *process.Env
+	cli         *native.Call
+	local       nodeinfo.LocalArgs
+	connection  nodeinfo.ConnectionArgs
+	connectURLs string
+
+	observed       health.Observations
+	extraFixes     map[health.Name][]string // commands to add to findings of the health model
+	partitions     []*partitionView
+	topics         []string
+	maxConnections map[int32]int // max.connections by broker
+
+	report struct {
+		About     string         `json:"about"`
+		Health    string         `json:"health,omitempty"`
+		Backup    string         `json:"backup,omitempty"`
+		Listeners []*clientRoute `json:"listeners"`
+		Findings  []*finding     `json:"findings"`
+	}
+}
+
+// Command returns `brolga doctor`. The exit code is 1 if there is a serious finding.
+func Command(env *process.Env) *cobra.Command {
+	d := doctor{env: env, maxConnections: map[int32]int{}, extraFixes: map[health.Name][]string{}}
+	d.report.Listeners, d.report.Findings = []*clientRoute{}, []*finding{}
+	cmd := native.New(env, native.Spec{
+		Use:   "doctor [server.properties]",
+		Short: "Diagnose outages, connection problems, unsafe settings and resource limits",
+		Long: `Checks a running brolga or Apache Kafka cluster, or a configuration file before startup:
+
+  health        brokers, controller quorum, partitions, disks, backups, certificates, blocked groups
+  connectivity  whether the advertised listeners are reachable from this machine
+  safety        replication, leader election, controllers, data directories, clocks, security
+  capacity      memory, file descriptors, connections, partitions
+
+Without arguments, it checks the cluster of the current profile or at localhost:9092. If there is
+neither, it checks whether brolga server could start with its defaults.
+In the container of a running broker, it checks both the configuration and the cluster.
+Each finding includes a remedy. The exit code is 1 if any finding is serious.`,
+		Example: `brolga doctor --bootstrap-server localhost:9092
+brolga doctor server.properties`,
+		Args: d.local.Args, Complete: []native.Names{native.Files}, Connect: native.Cluster,
+		ReportsOutages: true,
+		Local: func(c *native.Call, args []string) bool {
+			selected := c.Getenv("BROLGA_BOOTSTRAP_SERVER")+c.Getenv("BROLGA_PROFILE") != ""
+			return len(args)+len(d.local.Overrides) > 0 || env.ContainerConfig != nil && !selected
+		},
+		Run: func(c *native.Call, _ []string) error {
+			d.cli, d.env, d.connection = c, c.Env, c.Target
+			// Any property besides the address shows that the user means a cluster.
+			if c.Defaulted && len(c.Target.Props) == 1 && !nodeinfo.Probe(context.Background(), native.DefaultServer, nil).Connected {
+				c.Env.Errln("No broker responds at " + native.DefaultServer + ", so this checks the default configuration instead.")
+				d.connection.Servers = ""
+			}
+			return d.run()
+		},
+	})
+	d.local.Register(cmd)
+	cmd.Flags().StringVar(&d.connectURLs, "connect-url", "", "comma-separated `URLs` of Kafka Connect clusters to check")
+	return cmd
+}
+
+func (d *doctor) run() error {
+	diagnose := d.diagnoseLocal
+	if d.connection.Given() {
+		diagnose = d.diagnoseCluster
+	}
+	if err := diagnose(); err != nil {
+		return err
+	}
+	d.addHealthFindings()
+	slices.SortStableFunc(d.report.Findings, func(a, b *finding) int { return strings.Compare(a.Level, b.Level) })
+	if err := d.print(); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(d.report.Findings, func(f *finding) bool { return f.Level == serious }) {
+		return native.Exit(native.ExitFailure)
+	}
+	return nil
+}
+
+// addFinding adds a finding to the report. If several brokers have the same problem, it is
+// reported once.
+func (d *doctor) addFinding(level string, brokers []int32, what string, fix ...string) {
+	for _, f := range d.report.Findings {
+		if f.What == what {
+			f.Brokers = append(f.Brokers, brokers...)
+			return
+		}
+	}
+	d.report.Findings = append(d.report.Findings, &finding{Level: level, What: what, Brokers: brokers, Fix: fix})
+}
+
+func (d *doctor) print() error {
+	if d.cli.JSON {
+		return d.cli.Result(d.report)
+	}
+	d.env.Outln(d.report.About)
+	if d.report.Health != "" {
+		d.env.Outln(d.report.Health)
+	}
+	if d.report.Backup != "" && !strings.Contains(d.report.Health, strings.TrimSuffix(d.report.Backup[1:], ".")) {
+		d.env.Outln(d.report.Backup) // unless the summary has it as a finding
+	}
+	d.printRoutes()
+	if len(d.report.Findings) == 0 {
+		d.env.Outln("\nNo problems found.")
+		return nil
+	}
+	for _, f := range d.report.Findings {
+		d.env.Outf("\n%-8s %s", strings.ToUpper(f.Level), f.What)
+		if len(f.Brokers) > 0 && f.Cause == "" {
+			d.env.Outf(" (%s)", brokersText(f.Brokers))
+		}
+		d.env.Outln("")
+		if f.Cause != "" {
+			d.env.Outf("         Cause:  %s\n         Remedy: %s\n", f.Cause, f.Remedy)
+		}
+		for _, command := range f.Fix {
+			d.env.Outln("         " + command)
+		}
+	}
+	return nil
+}
+
+func brokersText(ids []int32) string {
+	if len(ids) == 1 {
+		return fmt.Sprintf("broker %d", ids[0])
+	}
+	return "brokers " + adminclient.JoinIDs(ids, ", ")
+}
+
+// tool is like brolgaCommand, and adds the options that connect to the same cluster.
+func (d *doctor) tool(name string) string {
+	if strings.HasPrefix(name, "cluster ") && d.cli.Target.Given() { // not one of Kafka's tools
+		return adminclient.BrolgaCommand(name) + " " + d.cli.ConnectionFlags()
+	}
+	command := adminclient.BrolgaCommand(name) + " --bootstrap-server " + d.connection.Servers
+	if d.connection.CommandConfig != "" {
+		command += " --command-config " + d.connection.CommandConfig
+	} else if cmp.Or(d.connection.Props["security.protocol"], "PLAINTEXT") != "PLAINTEXT" {
+		command += " --command-config client.properties" // Kafka's tools do not read profiles
+	}
+	return command
+}

@@ -1,0 +1,100 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
+	"github.com/brolga-io/brolga/internal/console/connectors"
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/health"
+)
+
+// observe samples the cluster in the same way as the console. It returns a bootstrap server that
+// responds, or "".
+func (d *doctor) observe() (string, error) {
+	o, err := d.connection.SamplerOptions()
+	if err != nil {
+		return "", err
+	}
+	if o.Connect, err = connectors.ParseList(d.connectURLs); err != nil {
+		return "", fmt.Errorf("Invalid value for --connect-url: %w", err)
+	}
+	k, err := sampler.Open(context.Background(), "doctor", o, slog.New(slog.DiscardHandler), time.Now)
+	if err != nil {
+		return "", err
+	}
+	defer k.Close()
+	d.observed = k.Diagnose(context.Background())
+	return k.RespondingBootstrap(), nil
+}
+
+// skipUnavailableBrokers excludes the brokers that cannot respond from all further checks, which
+// would time out and misreport their advertised addresses.
+func (d *doctor) skipUnavailableBrokers(t *nodeinfo.ClusterView) {
+	for i := range d.observed.Brokers.Value.List {
+		b := &d.observed.Brokers.Value.List[i]
+		if b.Failure == nil {
+			continue
+		}
+		if b.ID == t.Self {
+			b.SeenByController = true // the broker responds at the bootstrap address
+		}
+		at := slices.Index(t.Cluster.IDs(), b.ID)
+		if at >= 0 && (!b.SeenByController || b.Failure.Kind == health.FailedCertificate) {
+			t.Cluster.Nodes, t.Fenced = slices.Delete(t.Cluster.Nodes, at, at+1), append(t.Fenced, b.ID)
+			t.Only = t.SeedBrokers()[0]
+		}
+	}
+}
+
+// addCertificate adds a certificate to the observations, unless the broker's is already among them.
+func (d *doctor) addCertificate(c health.Certificate) {
+	all := &d.observed.Certificates
+	if !slices.ContainsFunc(all.Value, func(o health.Certificate) bool { return o.Broker == c.Broker && o.NotAfter.Equal(c.NotAfter) }) {
+		*all = health.Current(append(all.Value, c), d.observed.Now)
+	}
+}
+
+// addHealthFindings evaluates the health model and puts its findings before all others.
+func (d *doctor) addHealthFindings() {
+	report := health.Evaluate(d.observed)
+	if d.connection.Given() {
+		d.report.Health, d.report.Backup = report.Summary, report.Backup
+	}
+	var findings []*finding
+	for _, h := range report.Findings {
+		if slices.ContainsFunc(d.report.Findings, func(f *finding) bool { return f.Name == h.Name }) {
+			continue // checkRoute has already reported this broker in more detail
+		}
+		f := &finding{Name: h.Name, Level: warning, What: h.Title(), Cause: h.Cause, Remedy: h.Remedy, Brokers: h.Brokers, Fix: []string{}}
+		switch h.Name.Severity() {
+		case health.Critical:
+			f.Level = serious
+		case health.Unknown:
+			f.Level = unknown
+		case health.Warning:
+		}
+		if h.Command != nil && d.connection.Given() {
+			f.Fix = append(f.Fix, d.tool(strings.TrimPrefix(h.Command[0], "kafka-"))+" "+shellWords(h.Command[1:]))
+		}
+		f.Fix = append(f.Fix, d.extraFixes[h.Name]...)
+		findings = append(findings, f)
+	}
+	d.report.Findings = append(findings, d.report.Findings...)
+}
+
+// shellWords joins arguments for a POSIX shell. Group IDs can contain any character.
+func shellWords(words []string) string {
+	quoted := slices.Clone(words)
+	for i, w := range words {
+		if strings.Trim(w, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-") != "" || w == "" {
+			quoted[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
+		}
+	}
+	return strings.Join(quoted, " ")
+}

@@ -1,0 +1,122 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strings"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
+	"github.com/brolga-io/brolga/internal/config"
+)
+
+// clientRoute is an advertised listener of a broker, with the result of connecting to it.
+type clientRoute struct {
+	Listener string `json:"listener"`
+	Protocol string `json:"protocol"`
+	Broker   int32  `json:"broker"`
+	Address  string `json:"address"`
+	// Reached is true if clients on this machine can use the address. Result describes the outcome of the probe.
+	Reached bool   `json:"reached"`
+	Result  string `json:"result"`
+
+	used bool // doctor is connected through this listener
+	path *nodeinfo.ProbeResult
+}
+
+// routesOf returns the advertised listeners of a configuration. host
+// replaces an empty host name.
+func routesOf(cfg *config.Static, host string) []*clientRoute {
+	var routes []*clientRoute
+	for _, l := range cfg.AdvertisedListeners() {
+		if l.Host == "" {
+			l.Host = host
+		}
+		routes = append(routes, &clientRoute{Listener: l.Name, Protocol: l.Protocol.String(), Broker: cfg.NodeID(),
+			Address: net.JoinHostPort(l.Host, fmt.Sprint(l.Port))})
+	}
+	return routes
+}
+
+// followRoutes probes all addresses concurrently with the given client properties.
+func followRoutes(routes []*clientRoute, props client.Props) {
+	var all sync.WaitGroup
+	for _, r := range routes {
+		own := props
+		if !strings.EqualFold(r.Protocol, protocolOf(props)) {
+			own = nil
+		}
+		all.Go(func() { r.path = nodeinfo.Probe(context.Background(), r.Address, own) })
+	}
+	all.Wait()
+}
+
+func protocolOf(props client.Props) string {
+	if p := props["security.protocol"]; p != "" {
+		return p
+	}
+	return "PLAINTEXT"
+}
+
+// explain sets Reached and Result from the result of the probe.
+func (r *clientRoute) explain(clusterID string) {
+	p := r.path
+	r.Result = p.Failure
+	switch {
+	case p.Failure != "":
+	case !p.SpeaksKafka:
+		r.Reached = true
+		r.Result = "accepts connections (use --command-config with security.protocol=" + r.Protocol + " for a full check)"
+	case p.ClusterID != clusterID:
+		r.Result = "belongs to a different cluster (" + p.ClusterID + ")"
+	case p.Node >= 0 && p.Node != r.Broker:
+		r.Result = fmt.Sprintf("belongs to broker %d", p.Node)
+	default:
+		r.Reached, r.Result = true, "reachable"+p.ResolvedText()
+	}
+}
+
+func (d *doctor) printRoutes() {
+	if len(d.report.Listeners) == 0 {
+		return
+	}
+	rows := [][]string{{"LISTENER", "PROTOCOL", "BROKER", "ADVERTISED ADDRESS", "STATUS"}}
+	for _, r := range d.report.Listeners {
+		rows = append(rows, []string{r.Listener, r.Protocol, fmt.Sprint(r.Broker), r.Address, r.Result})
+	}
+	width := make([]int, len(rows[0]))
+	for _, row := range rows {
+		for i, cell := range row {
+			width[i] = max(width[i], len(cell))
+		}
+	}
+	d.env.Outln("")
+	for _, row := range rows {
+		for i, cell := range row[:len(row)-1] {
+			d.env.Outf("%-*s  ", width[i], cell)
+		}
+		d.env.Outln(row[len(row)-1])
+	}
+}
+
+// unreachableBrokers returns the brokers whose advertised addresses cannot be reached from here. If
+// there are any, later requests go to the bootstrap broker.
+func unreachableBrokers(t *nodeinfo.ClusterView) map[int32]bool {
+	lost := map[int32]bool{}
+	var routes []*clientRoute
+	for _, n := range t.Cluster.Nodes {
+		r := unnamedRoute(n)
+		r.Protocol = protocolOf(t.Props)
+		routes = append(routes, r)
+	}
+	followRoutes(routes, t.Props)
+	for _, r := range routes {
+		if !r.path.SpeaksKafka {
+			t.Only = t.SeedBrokers()[0]
+			lost[r.Broker] = true
+		}
+	}
+	return lost
+}

@@ -1,0 +1,169 @@
+package group
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/native/action"
+	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+// Command returns brolga group.
+func Command(env *process.Env) *cobra.Command {
+	return native.Family("group", "Inspect, reset and delete consumer, share and streams groups",
+		groupList(env), groupDescribe(env), groupResetOffsets(env), groupDeleteOffsets(env), groupDelete(env))
+}
+
+type groupSummary struct {
+	Name  string `json:"name"`
+	Type  string `json:"type"`
+	State string `json:"state"`
+	// MemberCount is nil if it is unknown. Lag is also nil if the group has no offsets.
+	MemberCount *int64 `json:"memberCount"`
+	Lag         *int64 `json:"lag"`
+	Error       string `json:"error,omitempty"`
+}
+
+func summarizeGroup(g console.GroupState) groupSummary {
+	s := groupSummary{Name: g.Name, Type: cmp.Or(g.Type, "classic"), State: g.State, MemberCount: new(int64(g.Members)),
+		Lag: action.Known(g.Lag)}
+	switch {
+	case g.Problem != nil:
+		s.MemberCount, s.Error = nil, g.Problem.Error()
+	case g.LagUnknown:
+		s.Error = "The lag is unknown, because a partition is unavailable."
+	}
+	return s
+}
+
+func groupList(env *process.Env) *cobra.Command {
+	var kind, topic string
+	cmd := native.New(env, native.Spec{
+		Use: "list", Aliases: []string{"ls"}, Short: "List groups with their state and lag", Connect: native.Cluster,
+		Example: "brolga group list\nbrolga group list --topic orders --json",
+		Run:     action.Connected(func(c action.Call, _ []string) error { return listGroups(c, kind, topic) }),
+	})
+	flagtype.ChoiceFlag(env, cmd, &kind, "type", "only groups of this `type`", "classic", "consumer", "share", "streams")
+	cmd.Flags().StringVar(&topic, "topic", "", "only groups that read this `topic`; the lag still covers all their topics")
+	native.CompleteFlag(env, cmd, "topic", native.Topics)
+	return cmd
+}
+
+func listGroups(c action.Call, kind, topic string) error {
+	if topic != "" { // a mistyped name must not look like a topic without readers
+		if _, err := c.Cluster.Topic(topic); err != nil {
+			return err
+		}
+	}
+	groups, complete, err := c.Cluster.Groups()
+	if err != nil {
+		return err
+	}
+	var all []groupSummary
+	var rows [][]string
+	for _, g := range groups {
+		if action.HasCode(g.Problem, kerr.GroupIDNotFound) { // deleted after it was listed
+			continue
+		}
+		s := summarizeGroup(g)
+		mayRead := g.Problem != nil || slices.ContainsFunc(g.Offsets, func(o view.GroupOffset) bool { return o.Topic == topic })
+		if kind != "" && s.Type != kind || topic != "" && !mayRead {
+			continue
+		}
+		if s.Error != "" && !action.HasCode(g.Problem, kerr.GroupAuthorizationFailed) &&
+			!action.HasCode(g.Problem, kerr.TopicAuthorizationFailed) {
+			complete = false
+		}
+		all = append(all, s)
+		rows = append(rows, action.Row(s.Name, s.Type, s.State, s.MemberCount, s.Lag, s.Error))
+	}
+	err = c.Print(all, func() {
+		c.List([]string{"GROUP", "TYPE", "STATE", "MEMBERS", "LAG", "NOTE"}, rows, "No groups were found.")
+	})
+	if !complete {
+		return errors.New("the list is incomplete, because a coordinator or a partition is unavailable; run brolga doctor to find out why")
+	}
+	return err
+}
+
+type groupDetails struct {
+	groupSummary
+	Coordinator int32         `json:"coordinator"`
+	Assignor    string        `json:"assignor"`
+	Offsets     []groupOffset `json:"offsets"`
+	Members     []groupMember `json:"members"`
+}
+
+type groupOffset struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Committed *int64 `json:"committedOffset"`
+	End       *int64 `json:"endOffset"`
+	Lag       *int64 `json:"lag"`
+	Note      string `json:"note,omitempty"`
+}
+
+type groupMember struct {
+	ID         string                 `json:"id"`
+	InstanceID string                 `json:"instanceId,omitempty"`
+	ClientID   string                 `json:"clientId"`
+	Host       string                 `json:"host"`
+	Assignment []view.TopicPartitions `json:"assignment"`
+}
+
+func groupDescribe(env *process.Env) *cobra.Command {
+	return native.New(env, native.Spec{
+		Use: "describe GROUP", Short: "Show the offsets, lag and members of a group", Connect: native.Cluster,
+		Args: cobra.ExactArgs(1), Complete: []native.Names{native.Groups},
+		Long: "Show the offsets, lag and members of a group. A partition without a committed offset has no lag, which is shown as a " +
+			"hyphen, or as null in JSON. For a share group, the committed offset is the start offset.",
+		Example: "brolga group describe billing\nbrolga group describe billing --json",
+		Run:     action.Connected(func(c action.Call, args []string) error { return describeGroup(c, args[0]) }),
+	})
+}
+
+func describeGroup(c action.Call, name string) error {
+	g, err := c.Cluster.Group(name)
+	if err != nil {
+		return err
+	}
+	d := groupDetails{groupSummary: summarizeGroup(g), Coordinator: g.Coordinator, Assignor: g.Assignor}
+	var offsets, members [][]string
+	for _, o := range g.Offsets {
+		v := groupOffset{o.Topic, o.Partition, (*int64)(o.Committed), action.Known(o.End), (*int64)(o.Lag), o.Problem}
+		d.Offsets = append(d.Offsets, v)
+		offsets = append(offsets, action.Row(v.Topic, v.Partition, v.Committed, v.End, v.Lag, v.Note))
+	}
+	for _, m := range g.MemberList {
+		var assigned []string
+		for _, a := range m.Assignment {
+			assigned = append(assigned, strings.Join(action.Row(a.Topic, a.Partitions), ":"))
+		}
+		d.Members = append(d.Members, groupMember{m.ID, m.InstanceID, m.ClientID, m.Host, m.Assignment})
+		members = append(members, action.Row(m.ID, m.ClientID, m.Host, cmp.Or(strings.Join(assigned, " "), "-")))
+	}
+	err = c.Print(d, func() {
+		c.Table([]string{"GROUP", "TYPE", "STATE", "MEMBERS", "LAG"}, [][]string{action.Row(d.Name, d.Type, d.State, d.MemberCount, d.Lag)})
+		if len(offsets) > 0 {
+			c.Env.Outln("")
+			c.TrimmedTable([]string{"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "NOTE"}, offsets)
+		}
+		if len(members) > 0 {
+			c.Env.Outln("")
+			c.Table([]string{"MEMBER", "CLIENT-ID", "HOST", "PARTITIONS"}, members)
+		}
+	})
+	if d.Error != "" {
+		return errors.New(d.Error)
+	}
+	return err
+}

@@ -1,0 +1,181 @@
+package group
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/csv"
+	"fmt"
+	"maps"
+	"math"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/native/action"
+	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+type offsetChange struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	// Before and After are nil if there is no committed offset.
+	Before *int64 `json:"before"`
+	After  *int64 `json:"after"`
+	Note   string `json:"note,omitempty"`
+	Error  string `json:"error,omitempty"`
+}
+
+func groupResetOffsets(env *process.Env) *cobra.Command {
+	var in view.Reset
+	var to, shift *int64
+	var file string
+	targets := map[string]view.ResetTo{
+		"to-earliest": view.ResetEarliest, "to-latest": view.ResetLatest, "to-offset": view.ResetOffset, "to-time": view.ResetTime,
+		"shift-by": view.ResetShift, "to-group": view.ResetGroup, "from-file": view.ResetPlan,
+	}
+	targetFlags := slices.Sorted(maps.Keys(targets))
+	cmd := native.New(env, native.Spec{
+		Use: "reset-offsets GROUP", Aliases: []string{"reset", "seek"}, Short: "Make a group read records again, or skip them",
+		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Groups},
+		Long: "Change the offsets of a group whose members have been stopped. Without --topic, this covers all partitions with a " +
+			"committed offset, except for the repartition topics of a streams group.\n\n" + flagtype.TimeHelp,
+		Example: "brolga group reset-offsets billing --to-earliest --dry-run\n\n# Read the last two hours again\n" +
+			"brolga group reset-offsets billing --to-time 2h\n\n# Skip one record in partition 3\n" +
+			"brolga group reset-offsets billing --topic orders:3 --shift-by 1",
+		Run: action.Connected(func(c action.Call, args []string) (err error) {
+			in.To, in.Offset, in.Shift = targets[action.Given(c.Call, targetFlags...)[0]], (*view.Int64)(to), (*view.Int64)(shift)
+			if file != "" {
+				if in.Offsets, err = readOffsets(file); err != nil {
+					return err
+				}
+			}
+			return resetGroup(c, args[0], in)
+		}, action.ExactlyOne(targetFlags...), action.AtMostOne("from-file", "topic")),
+	})
+	flags := cmd.Flags()
+	flags.Var(flagtype.TopicScope(&in.Scope), "topic", "only this `topic`, or some of its partitions as in orders:0,2; can be repeated")
+	flags.Bool("to-earliest", false, "move to the oldest records")
+	flags.Bool("to-latest", false, "move to the end, skipping all unread records")
+	flags.Var(flagtype.Offset(&to), "to-offset", "move to this `offset` in each partition")
+	flags.Var(flagtype.Instant(env, &in.Timestamp), "to-time", "move to the first record at or after this `time`")
+	flags.Var(flagtype.Number(&shift, math.MinInt64, math.MaxInt64), "shift-by", "move by this `number` of offsets; negative to go back")
+	flags.StringVar(&in.FromGroup, "to-group", "", "copy the offsets of this `group`")
+	flags.StringVar(&file, "from-file", "", "CSV `file` with lines of the form topic,partition,offset")
+	native.CompleteFlag(env, cmd, "topic", native.Topics)
+	native.CompleteFlag(env, cmd, "to-group", native.Groups)
+	return cmd
+}
+
+func readOffsets(path string) (plan []view.PlannedOffset, _ error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	lines := csv.NewReader(bytes.NewReader(text))
+	lines.FieldsPerRecord, lines.TrimLeadingSpace = 3, true
+	all, err := lines.ReadAll()
+	if err != nil {
+		return nil, fmt.Errorf("invalid file %s: %w", path, err)
+	}
+	for _, fields := range all {
+		partition, badPartition := strconv.ParseUint(fields[1], 10, 31)
+		at, badOffset := strconv.ParseUint(fields[2], 10, 63)
+		if badPartition != nil || badOffset != nil {
+			return nil, fmt.Errorf("invalid line %q in %s: expected topic,partition,offset", strings.Join(fields, ","), path)
+		}
+		plan = append(plan, view.PlannedOffset{Topic: fields[0], Partition: int32(partition), Offset: view.Int64(at)})
+	}
+	return plan, nil
+}
+
+func resetGroup(c action.Call, group string, in view.Reset) error {
+	notes := map[string]string{}
+	return c.Execute("Reset the offsets of group "+group+"?", func(bool) (*action.Change, error) {
+		result, err := c.Cluster.ResetGroup(group, in)
+		ch := action.ChangeOf(result.Done, "TOPIC", "PARTITION", "BEFORE", "AFTER", "NOTE")
+		if result.Blocked != "" {
+			ch.Errors = []string{result.Blocked}
+		}
+		in = view.Reset{To: view.ResetPlan} // the second step commits exactly what the first has shown
+		for _, p := range result.Partitions {
+			in.Offsets = append(in.Offsets, view.PlannedOffset{Topic: p.Topic, Partition: p.Partition, Offset: p.After})
+			name := action.PartitionName(p.Topic, p.Partition)
+			notes[name] = cmp.Or(p.Note, notes[name])
+			v := offsetChange{p.Topic, p.Partition, (*int64)(p.Before), action.Known(p.After), notes[name], p.Problem}
+			if p.Problem != "" {
+				v.After = v.Before
+			}
+			ch.Changed = ch.Changed || flagtype.ValueOr(v.Before, -1) != flagtype.ValueOr(v.After, -1)
+			ch.Add(v, v.Topic, v.Partition, v.Before, v.After, v.Note)
+			ch.Fail(name, p.Problem)
+		}
+		return ch, err
+	})
+}
+
+func groupDeleteOffsets(env *process.Env) *cobra.Command {
+	var scope []view.TopicPartitions
+	cmd := native.New(env, native.Spec{
+		Use: "delete-offsets GROUP", Short: "Delete the offsets of topics that a group no longer reads",
+		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Groups},
+		Example: "brolga group delete-offsets billing --topic old-orders",
+		Run: action.Connected(func(c action.Call, args []string) error { return deleteOffsets(c, args[0], scope) },
+			action.AtLeastOne("topic")),
+	})
+	cmd.Flags().Var(flagtype.TopicScope(&scope), "topic", "the `topic`, or some of its partitions as in orders:0,2; can be repeated")
+	native.CompleteFlag(env, cmd, "topic", native.Topics)
+	return cmd
+}
+
+func deleteOffsets(c action.Call, group string, scope []view.TopicPartitions) error {
+	g, err := c.Cluster.Group(group)
+	if err != nil {
+		return err
+	}
+	committed := map[string]*int64{}
+	for _, o := range g.Offsets {
+		committed[action.PartitionName(o.Topic, o.Partition)] = (*int64)(o.Committed)
+	}
+	return c.Execute("Delete these offsets of group "+group+"?", func(bool) (*action.Change, error) {
+		ch := action.ChangeOf(view.Done{}, "TOPIC", "PARTITION", "BEFORE", "AFTER")
+		for _, part := range scope {
+			result, err := c.Cluster.DeleteGroupOffsets(group, view.DeleteOffsets(part))
+			if err != nil {
+				ch.Fail(part.Topic, err.Error())
+			}
+			ch.Say(result.Message)
+			for _, p := range result.Partitions {
+				name := action.PartitionName(p.Topic, p.Partition)
+				v := offsetChange{Topic: p.Topic, Partition: p.Partition, Before: committed[name], Error: p.Problem}
+				if !p.OK {
+					v.After = v.Before
+				}
+				ch.Changed = ch.Changed || p.OK
+				ch.Add(v, v.Topic, v.Partition, v.Before, v.After)
+				ch.Fail(name, p.Problem)
+			}
+		}
+		return ch, nil
+	})
+}
+
+func groupDelete(env *process.Env) *cobra.Command {
+	var ifExists bool
+	cmd := native.New(env, native.Spec{
+		Use: "delete GROUP...", Short: "Delete groups and their offsets",
+		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Groups},
+		Long:    "Delete groups and their offsets. If one of them does not exist or has members, nothing is deleted.",
+		Example: "brolga group delete billing\nbrolga group delete billing shipping --if-exists --yes",
+		Run: action.Connected(func(c action.Call, args []string) error {
+			return c.DeleteAll("Group", "offsets", args, ifExists, c.Cluster.DeleteGroups)
+		}),
+	})
+	cmd.Flags().BoolVar(&ifExists, "if-exists", false, "ignore groups that do not exist")
+	return cmd
+}

@@ -1,0 +1,2 @@
+// Package health implements `brolga health`, the health check of one node.
+package health

@@ -1,0 +1,168 @@
+package health
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// Command returns `brolga health`, which requests /readyz from a node's metrics.listener. It exits with 0 if the node is
+// ready for clients, and otherwise prints the reason to stderr and exits with 1. Containers use it as their health
+// check, so the default address comes from KAFKA_METRICS_LISTENER.
+//
+// With --watch, it keeps polling for the given duration, provided that the previous health check also succeeded.
+// Starting a process in a container is far more expensive than an HTTP request. This lets a container engine with a
+// two-second interval detect changes promptly while starting only about one process per minute on a healthy node.
+func Command(env *process.Env) *cobra.Command {
+	var watch time.Duration
+	cmd := native.New(env, native.Spec{
+		Use: "health [URL]", Short: "Exit with 0 if the local node is ready for clients",
+		Long: `Asks a node's metrics listener whether the node is ready for clients, and prints the reason if it is not. The
+default URL is $KAFKA_METRICS_LISTENER or http://localhost:9404. Profiles do not apply. To check a whole cluster, use brolga doctor.`,
+		Example: `brolga health
+brolga health http://broker-2:9404`,
+		Args: cobra.MaximumNArgs(1),
+		Run: func(c *native.Call, args []string) error {
+			if c.Cmd.Flags().Changed("watch") && watch <= 0 {
+				return native.Usagef("--watch must be positive")
+			}
+			err := checkHealth(c.Env, args, watch)
+			result := map[string]any{"ready": err == nil}
+			if err != nil {
+				result["reason"] = err.Error()
+			}
+			return cmp.Or(err, c.Result(result))
+		},
+	})
+	cmd.Flags().DurationVar(&watch, "watch", 0, "if the previous check succeeded too, keep checking for this long, such as 1m")
+	return cmd
+}
+
+func checkHealth(env *process.Env, args []string, watch time.Duration) error {
+	address := "http://localhost:9404"
+	if a := env.Getenv("KAFKA_METRICS_LISTENER"); a != "" {
+		address = a
+	}
+	if len(args) == 1 {
+		address = args[0]
+	}
+	check := func() error {
+		const timeout = 5 * time.Second
+		ctx, cancel := context.WithTimeout(context.Background(), timeout)
+		defer cancel()
+		err := checkReady(ctx, dialAddress(address))
+		if len(args) == 0 && errors.Is(err, syscall.ECONNREFUSED) && checkReady(ctx, consoleAddress(env)) == nil {
+			return nil // the container runs only the console
+		}
+		if len(args) == 0 && errors.Is(err, syscall.ECONNREFUSED) && env.Getenv("SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS") != "" {
+			return checkReady(ctx, registryAddress(env))
+		}
+		return err
+	}
+	err := check()
+	if watch > 0 {
+		err = watchHealth(err, watch, check)
+	}
+	return err
+}
+
+// watchHealth repeats check for the watch duration or until it fails, provided that the previous health check also
+// succeeded.
+func watchHealth(err error, watch time.Duration, check func() error) error {
+	last, this := filepath.Join(os.TempDir(), "brolga-was-healthy"), containerStart()
+	if before, _ := os.ReadFile(last); err == nil && string(before) == this {
+		const limit = 5 * time.Second
+		pause := min(limit, watch/4)
+		for end := time.Now().Add(watch); err == nil && time.Now().Before(end); err = check() {
+			time.Sleep(pause)
+		}
+	}
+	// If the file cannot be written, every health check is a single request.
+	if err == nil {
+		_ = os.WriteFile(last, []byte(this), 0o600)
+	} else {
+		_ = os.Remove(last)
+	}
+	return err
+}
+
+// containerStart returns a string that identifies the current run of a container, based on the start time of PID 1.
+func containerStart() string {
+	stat, _ := os.ReadFile("/proc/1/stat")
+	_, fields, _ := strings.Cut(string(stat), ") ")
+	const started = 22 - 3 // see proc_pid_stat(5); fields are counted from the one after the name
+	if f := strings.Fields(fields); len(f) > started {
+		return "since " + f[started]
+	}
+	return "since ever"
+}
+
+// dialAddress replaces the wildcard address 0.0.0.0 with localhost.
+func dialAddress(address string) string {
+	return strings.Replace(address, "//0.0.0.0:", "//localhost:", 1)
+}
+
+// consoleAddress returns the address of the container's console, which also serves /readyz.
+func consoleAddress(env *process.Env) string {
+	if a := env.Getenv("KAFKA_CONSOLE_LISTENER"); a != "" {
+		return dialAddress(a)
+	}
+	port := env.Getenv("SERVER_PORT")
+	if port == "" {
+		port = "8080"
+	}
+	return "http://localhost:" + port + env.Getenv("SERVER_SERVLET_CONTEXT_PATH")
+}
+
+// registryAddress returns the address of a container that runs only the schema registry, which also serves /readyz.
+func registryAddress(env *process.Env) string {
+	if first, _, _ := strings.Cut(env.Getenv("SCHEMA_REGISTRY_LISTENERS"), ","); first != "" {
+		return dialAddress(strings.TrimSpace(first))
+	}
+	if port := env.Getenv("SCHEMA_REGISTRY_PORT"); port != "" && !strings.Contains(port, ":") {
+		return "http://localhost:" + port
+	}
+	return "http://localhost:8081"
+}
+
+// healthClient skips certificate verification. A node's certificate rarely covers localhost, and the request contains
+// nothing sensitive.
+//
+//nolint:gosec // see above
+var healthClient = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
+
+func checkReady(ctx context.Context, address string) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(address, "/")+"/readyz", nil)
+	if err != nil {
+		return fmt.Errorf("Invalid address %s: expected http://host:port", address)
+	}
+	resp, err := healthClient.Do(req)
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		return fmt.Errorf("The node is unreachable at %s (%w). Check that it is running and that this is its metrics.listener",
+			address, syscall.ECONNREFUSED)
+	}
+	if err != nil {
+		return fmt.Errorf("The node is unreachable: %w", err)
+	}
+	defer resp.Body.Close()
+	const limit = 1 << 10
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, limit)) // a partial body is still useful
+	if resp.StatusCode != http.StatusOK {
+		return fmt.Errorf("The node is not ready: %s", strings.TrimSpace(string(body)))
+	}
+	return nil
+}

@@ -1,0 +1,139 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
+	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/metadata"
+)
+
+// checkDestination looks for name conflicts, missing capacity and weaker access control.
+func (a *assessment) checkDestination() {
+	const subject = "destination"
+	status, mirrored, err := a.copies()
+	if adminapi.IsUnsupported(err) {
+		a.add(blocker, subject, "It does not support mirroring.", "Check --bootstrap-server, or upgrade brolga.")
+		return
+	}
+	existing, topicsErr := a.destination.topics()
+	if errors.Is(err, errNoMirror) {
+		err = nil
+	}
+	if err := cmp.Or(err, topicsErr, a.checkFeatureLevel()); err != nil {
+		a.require(subject, err, "Grant DESCRIBE on the destination cluster.")
+		return
+	}
+	for _, topic := range status.Detached {
+		delete(mirrored, topic.Topic)
+	}
+	taken := map[string]string{} // names that differ only in periods and underscores also collide
+	for name := range existing {
+		taken[strings.ReplaceAll(name, ".", "_")] = name
+	}
+	uncopied := where(a.selected, func(topic *assessedTopic) bool { return mirrored[topic.Topic].Topic == "" })
+	for _, topic := range uncopied {
+		if other, ok := taken[strings.ReplaceAll(topic.Topic, ".", "_")]; ok {
+			a.add(blocker, "topic "+topic.Topic, "It conflicts with the destination's topic "+other+".", "Delete that topic, or exclude this one.")
+		}
+	}
+	for name, topic := range mirrored {
+		if topic.State == adminapi.MirrorStopped {
+			a.add(warning, "topic "+name, "It has already been promoted or failed over, and is no longer copied.",
+				"To start again, delete the copy and the mirror.")
+		}
+	}
+	a.unchecked("capacity", a.checkCapacity(uncopied))
+	a.unchecked("access", a.checkAccess())
+}
+
+func (a *assessment) checkFeatureLevel() error {
+	disabled, err := call(a.destination, "read the feature levels", func(ctx context.Context) (bool, error) {
+		return nodeinfo.OwnFormatsDisabled(ctx, a.destination.conn)
+	})
+	if disabled {
+		a.add(blocker, "destination", "Mirroring is disabled.", metadata.OwnFormatsRequired("mirroring"))
+	}
+	return err
+}
+
+func (a *assessment) checkCapacity(topics []*assessedTopic) error {
+	const subject = "capacity"
+	brokers, mostReplicas := len(a.destination.brokers), 0
+	var needed, free int64
+	for _, topic := range topics {
+		if topic.Bytes == nil {
+			a.add(warning, subject, "Not checked, because the sizes are unknown.", "Compare the disk usage of the source with the free space.")
+			return nil
+		}
+		replicas := topic.detail.Partitions.NumReplicas()
+		mostReplicas = max(mostReplicas, replicas)
+		needed += *topic.Bytes * int64(min(replicas, brokers))
+	}
+	if mostReplicas > brokers {
+		a.add(warning, subject, fmt.Sprintf("Topics have up to %d replicas, but the destination has %s.", mostReplicas,
+			adminapi.Count(brokers, "broker")), "Add brokers to keep the same durability.")
+	}
+	dirs, err := a.destination.logDirs()
+	if err != nil {
+		return err
+	}
+	dirs.Each(func(d kadm.DescribedLogDir) { free += max(0, d.UsableBytes) })
+	summary := fmt.Sprintf("The replicas need %s, and the destination has %s free.", health.FormatBytes(needed), health.FormatBytes(free))
+	const remedy = "Add disks or brokers, or create the mirror with --config remote.storage.enable=true."
+	switch {
+	case needed > free:
+		a.add(blocker, subject, summary, remedy)
+	case needed > free/5*4:
+		a.add(warning, subject, summary, remedy)
+	default:
+		a.add(note, subject, summary, "")
+	}
+	return nil
+}
+
+func (a *assessment) checkAccess() error {
+	const subject = "access"
+	originals, sourceErr := a.source.acls()
+	copies, err := a.destination.acls()
+	switch {
+	case errors.Is(err, kerr.SecurityDisabled):
+		a.add(warning, subject, "The destination has no authorizer, so every client could read the copies.",
+			"Set authorizer.class.name on its nodes, and run brolga mirror copy-access.")
+		return nil
+	case err != nil || errors.Is(sourceErr, kerr.SecurityDisabled):
+		return err
+	}
+	var names []string
+	for _, topic := range a.selected {
+		names = append(names, topic.Topic)
+	}
+	applies := func(entry acl) bool { return sourceErr == nil && entry.covers(kmsg.ACLResourceTypeTopic, names) }
+	for _, entry := range where(without(where(copies, acl.allows), originals), applies) {
+		a.add(warning, subject, "The destination's ACL "+entry.String()+" would apply to the copies.", "Delete it unless that is intended.")
+	}
+	for _, entry := range where(without(where(originals, acl.denies), copies), applies) {
+		a.add(warning, subject, "The destination lacks the ACL "+entry.String()+".", "Run brolga mirror copy-access before create.")
+	}
+	for _, broker := range a.destination.brokers {
+		entries, err := a.view.BrokerConfigs(broker, nodeinfo.AllowEveryoneKey)
+		if err != nil {
+			return err
+		}
+		if len(entries) > 0 && strings.EqualFold(adminclient.TextOrNull(entries[0].Value), "true") {
+			a.add(warning, subject, "In the destination, everyone may use topics that have no ACLs.", "Set "+nodeinfo.AllowEveryoneKey+"=false.")
+			break
+		}
+	}
+	return sourceErr
+}

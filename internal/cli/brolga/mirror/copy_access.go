@@ -1,0 +1,195 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
+)
+
+// accessPlan lists the changes that copy-access makes in the destination.
+type accessPlan struct {
+	CreateACLs   []acl    `json:"createAcls,omitempty"`
+	DeleteACLs   []acl    `json:"deleteAcls,omitempty"`
+	SetQuotas    []quota  `json:"setQuotas,omitempty"`
+	DeleteQuotas []quota  `json:"deleteQuotas,omitempty"`
+	Notes        []string `json:"notes"`
+}
+
+func (t *tool) copyAccess([]string) error {
+	plan := &accessPlan{Notes: []string{"Cluster ACLs, SCRAM credentials, delegation tokens and role members are not copied."}}
+	if err := plan.compareACLs(t.source, t.destination); err != nil {
+		return err
+	}
+	if err := plan.compareQuotas(t.source, t.destination); err != nil {
+		return err
+	}
+	if !t.prune && len(plan.DeleteACLs)+len(plan.DeleteQuotas) > 0 {
+		plan.Notes = append(plan.Notes, fmt.Sprintf("Keeping %s and %s that only the destination has. To delete them, add --prune.",
+			adminapi.Count(len(plan.DeleteACLs), "ACL"), adminapi.Count(len(plan.DeleteQuotas), "quota")))
+		plan.DeleteACLs, plan.DeleteQuotas = nil, nil
+	}
+	if len(plan.DeleteACLs) > 0 {
+		plan.Notes = append(plan.Notes, "Warning: applications that have already moved may need the deleted ACLs. With "+
+			nodeinfo.AllowEveryoneKey+"=true, a resource without ACLs is open to everyone.")
+	}
+	if err := t.applyAccess(plan); err != nil {
+		return err
+	}
+	return t.cli.Result(plan)
+}
+
+// applyAccess prints a plan, and applies it once it is confirmed.
+func (t *tool) applyAccess(plan *accessPlan) error {
+	changes := slices.Concat(describeEach("Create ACL: ", plan.CreateACLs), describeEach("Delete ACL: ", plan.DeleteACLs),
+		describeEach("Set quota: ", plan.SetQuotas), describeEach("Delete quota: ", plan.DeleteQuotas))
+	t.env.Outln(strings.Join(slices.Concat(changes, plan.Notes), "\n"))
+	switch {
+	case len(changes) == 0:
+		t.env.Outln("There is nothing to change.")
+		return nil
+	case t.cli.DryRun:
+		t.env.Outln(dryRunText)
+		return nil
+	}
+	if proceed, err := t.cli.Confirm("Apply these changes to the destination?"); !proceed {
+		return err
+	}
+	if err := plan.apply(t.destination); err != nil {
+		return fmt.Errorf("%w\nSome changes may have been applied. Fix the cause and run the command again.", err)
+	}
+	t.env.Outf("Applied %s.\n", adminapi.Count(len(changes), "change"))
+	return nil
+}
+
+func describeEach[T fmt.Stringer](prefix string, items []T) (lines []string) {
+	for _, item := range items {
+		lines = append(lines, prefix+printable(item.String()))
+	}
+	return lines
+}
+
+func (p *accessPlan) compareACLs(source, destination *cluster) error {
+	wanted, err := source.acls()
+	if errors.Is(err, kerr.SecurityDisabled) {
+		p.Notes = append(p.Notes, "The source has no authorizer, so no ACLs are created or deleted.")
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	existing, err := destination.acls()
+	if errors.Is(err, kerr.SecurityDisabled) {
+		return errors.New("The source has an authorizer, but the destination has none. Set authorizer.class.name on its nodes first.")
+	}
+	p.CreateACLs, p.DeleteACLs = without(wanted, existing), without(existing, wanted)
+	if err != nil {
+		return err
+	}
+	return p.checkRoles(source, destination)
+}
+
+// checkRoles looks for entries that would have another effect in the destination, because they name a group or a role.
+func (p *accessPlan) checkRoles(source, destination *cluster) error {
+	entries := where(p.CreateACLs, func(a acl) bool {
+		return strings.HasPrefix(a.Principal, "Role:") || strings.HasPrefix(a.Principal, "Group:")
+	})
+	if len(entries) == 0 {
+		return nil
+	}
+	there, sourceErr := source.roleMembers()
+	if adminapi.IsUnsupported(sourceErr) {
+		p.Notes = append(p.Notes, describeEach("Warning: Apache Kafka ignores groups and roles, but the destination enforces ", entries)...)
+		return nil
+	}
+	here, localErr := destination.roleMembers()
+	if err := cmp.Or(sourceErr, localErr); err != nil {
+		return err
+	}
+	for _, a := range entries {
+		missing, extra := without(there[a.Principal], here[a.Principal]), without(here[a.Principal], there[a.Principal])
+		if a.denies() && len(missing) > 0 {
+			return fmt.Errorf("%q would not apply to %q in the destination. Add these members with brolga role add first.", a, missing)
+		}
+		if a.allows() && len(extra) > 0 {
+			p.Notes = append(p.Notes, fmt.Sprintf("Warning: in the destination, %q also applies to %q.", a, extra))
+		}
+	}
+	return nil
+}
+
+// roleMembers returns the members of a brolga cluster's roles, by the role's principal.
+func (c *cluster) roleMembers() (map[string][]string, error) {
+	return call(c, "list the roles", func(ctx context.Context) (map[string][]string, error) {
+		listed, err := adminapi.Call[adminapi.Roles](ctx, c.conn, adminapi.RoleListOperation, nil)
+		if err != nil {
+			return nil, err
+		}
+		members := map[string][]string{}
+		for _, role := range listed.Roles {
+			members["Role:"+role.Name] = role.Members
+		}
+		return members, nil
+	})
+}
+
+func (p *accessPlan) compareQuotas(source, destination *cluster) error {
+	wanted, err := source.quotas()
+	if errors.Is(err, errors.ErrUnsupported) {
+		p.Notes = append(p.Notes, "Kafka before 2.6 cannot list quotas, so none are set or deleted. Set them with kafka-configs.")
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	existing, err := destination.quotas()
+	if err != nil {
+		return err
+	}
+	for _, name := range sortedKeys(wanted) {
+		q := wanted[name]
+		old, exists := existing[name]
+		if exists {
+			q.Replaces = &old.Value
+		}
+		if !exists || old.Value != q.Value {
+			p.SetQuotas = append(p.SetQuotas, q)
+		}
+		delete(existing, name)
+	}
+	for _, name := range sortedKeys(existing) {
+		p.DeleteQuotas = append(p.DeleteQuotas, existing[name])
+	}
+	return nil
+}
+
+// apply creates DENY entries first and deletes them last, so that an interruption never leaves an ALLOW without its exceptions.
+func (p *accessPlan) apply(c *cluster) error {
+	const perRequest = 100
+	for _, step := range []struct {
+		change  func([]acl) error
+		entries []acl
+	}{
+		{c.createACLs, where(p.CreateACLs, acl.denies)},
+		{c.createACLs, where(p.CreateACLs, acl.allows)},
+		{c.deleteACLs, where(p.DeleteACLs, acl.allows)},
+		{c.deleteACLs, where(p.DeleteACLs, acl.denies)},
+	} {
+		for entries := range slices.Chunk(step.entries, perRequest) {
+			if err := step.change(entries); err != nil {
+				return err
+			}
+		}
+	}
+	if err := c.alterQuotas(p.SetQuotas, false); err != nil {
+		return err
+	}
+	return c.alterQuotas(p.DeleteQuotas, true)
+}

@@ -1,0 +1,481 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/sched"
+)
+
+// The exit codes of verify.
+const (
+	exitDifferent  = 1
+	exitIncomplete = 2
+)
+
+// verification is a run of verify.
+type verification struct {
+	*tool
+	findings
+	mirrors *adminapi.MirrorStatus
+	copied  map[string]*copiedTopic
+	groups  []string // those with offsets for the topics
+	records atomic.Int64
+}
+
+// copiedTopic is a topic that exists in both clusters.
+type copiedTopic struct {
+	adminapi.MirrorTopic
+	original, copy kadm.TopicDetail
+	configs        topicConfigs     // of the source
+	source, local  map[int32]bounds // source holds the fixed ends
+	equal          atomic.Int64     // partitions whose records were all compared and are equal
+}
+
+func (c *copiedTopic) mirroring() bool { return c.State == adminapi.MirrorMirroring }
+
+func (c *copiedTopic) behind() bool {
+	for p, wanted := range c.source {
+		if got, ok := c.local[p]; ok && (got.end < wanted.logEnd || got.stable < wanted.stable) {
+			return true
+		}
+	}
+	return false
+}
+
+func (t *tool) verify([]string) error {
+	v := &verification{tool: t}
+	if err := v.settle(v.compareTopics); err != nil {
+		return err
+	}
+	if len(v.copied) == 0 && len(v.all) == 0 {
+		return errors.New("The mirror has no topics, so nothing was compared.")
+	}
+	v.compareRecords()
+	v.addError("group offsets", v.compareGroups())
+	if !t.skipACLs {
+		v.compareACLs()
+	}
+	v.markVerified()
+	return v.conclude()
+}
+
+// settle repeats a comparison while it finds something that the mirror may still copy, and keeps its last findings.
+func (v *verification) settle(compare func(*findings) (pending bool, err error)) error {
+	ctx, cancel := context.WithTimeout(context.Background(), v.timeout)
+	defer cancel()
+	notice := time.AfterFunc(8*time.Second, func() { v.env.Errf("Waiting for up to %s for the mirror to catch up.\n", v.timeout) })
+	defer notice.Stop()
+	backoff := sched.Backoff{Min: 100 * time.Millisecond, Max: 2 * time.Second}
+	for {
+		var found findings
+		pending, err := compare(&found)
+		if err != nil || !pending || sched.Sleep(ctx, backoff.Next()) != nil {
+			v.all = append(v.all, found.all...)
+			return err
+		}
+	}
+}
+
+// addError records the outcome of a comparison, unless it is nil.
+func (f *findings) addError(subject string, err error) {
+	switch {
+	case errors.As(err, new(mismatch)):
+		f.add(difference, subject, err.Error(), "")
+	case err != nil:
+		f.add(incomplete, subject, err.Error(), "")
+	}
+}
+
+// compareTopics compares which topics exist, their partition counts and their configs. It sets v.mirrors and v.copied.
+func (v *verification) compareTopics(found *findings) (pending bool, err error) {
+	status, mirrored, err := v.copies()
+	if err != nil {
+		return false, err
+	}
+	originals, sourceErr := v.source.topics()
+	copies, localErr := v.destination.topics()
+	if err := cmp.Or(sourceErr, localErr); err != nil {
+		return false, err
+	}
+	for _, expr := range v.topics {
+		if f := new(filter).require([]string{expr}); f.err != nil || !slices.ContainsFunc(sortedKeys(mirrored), f.matches) {
+			found.add(incomplete, "--topics", fmt.Sprintf("No topic of the mirror matches %q.", expr), "")
+		}
+	}
+	v.mirrors, v.copied = status, map[string]*copiedTopic{}
+	for _, m := range status.Mirrors {
+		var absent []string
+		for _, topic := range v.selectedTopics().matchingTopics(originals) {
+			if _, ok := mirrored[topic.Topic]; !ok {
+				absent = append(absent, topic.Topic)
+			}
+		}
+		unselected, err := v.unselected(m.Name, absent)
+		if err != nil {
+			return false, err
+		}
+		for _, name := range without(absent, unselected.Topics) {
+			found.add(difference, "topic "+name, "It matches mirror "+m.Name+", but the destination lists no copy.",
+				"Check brolga mirror status for a conflict, and that both you and the mirror's principal may describe the topic.")
+			pending = pending || m.State == adminapi.MirrorMirroring
+		}
+	}
+	for name, topic := range mirrored {
+		c := &copiedTopic{MirrorTopic: topic, original: originals[name], copy: copies[name]}
+		before := len(found.all)
+		err := v.compareTopic(c, found)
+		if err == nil {
+			v.copied[name] = c
+		}
+		found.addError("topic "+name, err)
+		pending = pending || c.mirroring() && (err == nil && len(found.all) > before || c.copy.Topic == "")
+	}
+	return pending, nil
+}
+
+// unselected returns those names that a mirror is not meant to copy. Only the brokers know all its filters.
+func (v *verification) unselected(mirror string, names []string) (all adminapi.MirrorNames, _ error) {
+	for part := range slices.Chunk(names, adminapi.MaxMirrorCandidates) {
+		status, err := v.query(adminapi.MirrorQuery{Name: mirror, CoordinatorOnly: true, Candidates: part})
+		if err != nil {
+			return all, err
+		}
+		all.Topics = append(all.Topics, status.Unselected.Topics...)
+		all.Groups = append(all.Groups, status.Unselected.Groups...)
+	}
+	return all, nil
+}
+
+// compareTopic returns an error if the topic's records cannot be compared.
+func (v *verification) compareTopic(c *copiedTopic, found *findings) error {
+	switch {
+	case c.original.Topic == "":
+		if _, err := v.source.topics(c.Topic); err != nil { // only a request by name reveals a missing permission
+			return err
+		}
+		return mismatch("It does not exist in the source.")
+	case c.copy.Topic == "":
+		return errors.New("The destination does not list it.")
+	case wasRecreated(c.original, c.MirrorTopic):
+		return mismatch("It was deleted and re-created in the source.")
+	}
+	subject := "topic " + c.Topic
+	if c.Cause != "" && c.State != adminapi.MirrorStopped {
+		found.add(incomplete, subject, "Mirroring has failed: "+c.Cause, "")
+	}
+	if there, here := len(c.original.Partitions), len(c.copy.Partitions); there != here {
+		found.addError(subject, mismatchf("It has %s in the source and %d in the destination.", adminapi.Count(there, "partition"), here))
+	}
+	original, sourceErr := v.source.configs(c.Topic)
+	local, localErr := v.destination.configs(c.Topic)
+	if err := cmp.Or(sourceErr, localErr); err != nil {
+		return err
+	}
+	c.configs = original
+	mirrored := config.MirroredValues(original.values)
+	for _, key := range sortedKeys(mirrored) {
+		if there, here := mirrored[key], local.values[key]; there != here {
+			found.addError(subject, mismatchf("%s is %s in the source and %s in the destination.", key, there, here))
+		}
+	}
+	return nil
+}
+
+// compareRecords fixes the source's end offsets, waits until they have been copied, and compares every partition.
+func (v *verification) compareRecords() {
+	topics := slices.Collect(maps.Values(v.copied))
+	inParallel(topics, func(c *copiedTopic) {
+		var err error
+		c.source, err = v.source.fullBounds(c.Topic)
+		v.addError("topic "+c.Topic, err)
+	})
+	awaited := func(c *copiedTopic) bool { return c.mirroring() && c.behind() }
+	v.addError("records", v.settle(func(found *findings) (bool, error) {
+		inParallel(where(topics, func(c *copiedTopic) bool { return c.local == nil || awaited(c) }), func(c *copiedTopic) {
+			var err error
+			c.local, err = v.destination.bounds(c.Topic)
+			found.addError("topic "+c.Topic, err)
+		})
+		return slices.ContainsFunc(topics, awaited), nil
+	}))
+	var partitions []adminclient.TopicPartition
+	for _, c := range topics {
+		for p := range c.source {
+			if _, ok := c.local[p]; ok {
+				partitions = append(partitions, adminclient.TopicPartition{Topic: c.Topic, Partition: p})
+			}
+		}
+	}
+	inParallel(partitions, func(p adminclient.TopicPartition) {
+		err := v.comparePartition(v.copied[p.Topic], p.Partition)
+		if err == nil {
+			v.copied[p.Topic].equal.Add(1)
+		}
+		v.addError("partition "+p.String(), err)
+	})
+}
+
+func (v *verification) comparePartition(topic *copiedTopic, partition int32) error {
+	source, local := topic.source[partition], topic.local[partition]
+	c := comparison{
+		source: partitionLog{v.source, topic.original, partition}, copy: partitionLog{v.destination, topic.copy, partition},
+		configs: topic.configs, now: v.env.Now, maxKeys: maxKeys,
+	}
+	subject := "partition " + c.source.String()
+	stopped := topic.State == adminapi.MirrorStopped || topic.State == adminapi.MirrorStopping
+	if stopped {
+		stop, err := stopOffset(topic.MirrorTopic, partition)
+		if err != nil {
+			return err
+		}
+		local.end, local.stable = stop, stop
+		if source.logEnd > stop {
+			v.addError(subject, mismatchf("The source has offsets %d to %d, which come after the mirror stopped.", stop, source.logEnd-1))
+		}
+	}
+	c.span = bounds{start: source.start, stable: min(source.stable, local.stable), end: min(source.logEnd, local.end)}
+	err := c.run()
+	v.records.Add(c.compared)
+	uncompared := local.start < min(c.span.start, local.end)
+	if uncompared && (stopped || topic.Unverified != "") {
+		v.add(note, subject, fmt.Sprintf("The source no longer has the offsets below %d, so they were not compared.", c.span.start), "")
+	}
+	if c.expired {
+		v.add(note, subject, "The destination has already deleted some of the source's oldest records, as the retention settings allow.", "")
+	}
+	switch {
+	case err != nil:
+		return err
+	case !stopped && (local.end < source.logEnd || local.stable < source.stable):
+		return explainLag(c.source, source, local, topic.State)
+	case uncompared && !stopped && topic.Unverified != "" && !v.acceptDeleted && !isRepartitionTopic(topic.Topic):
+		return errors.New("It stays unverified, because the copy has records that the source has deleted or lost. To keep them, fail " +
+			"the topic over. If the source was meant to delete them, add --accept-deleted, and the mirror deletes them too.")
+	case source.stable < source.end && local.stable < source.end:
+		v.add(note, subject, fmt.Sprintf("A transaction is open, so committed records were compared up to offset %d.", source.stable), "")
+	}
+	if local.end <= source.end {
+		return nil
+	}
+	current, err := c.source.bounds()
+	if err == nil && current.end < local.end {
+		return mismatchf("The source ends at offset %d, but the copy at %d.", current.end, local.end)
+	}
+	return err
+}
+
+// explainLag returns the reason why a copy has not reached the offsets that its source had when the comparison began.
+func explainLag(log partitionLog, source, local bounds, state string) error {
+	all, err := log.cluster.fullBounds(log.topic.Topic)
+	switch current := all[log.partition]; {
+	case err != nil:
+	case current.logEnd < source.logEnd:
+		return fmt.Errorf("The source has lost the offsets %d to %d during the comparison. Run verify again.", current.logEnd, source.logEnd-1)
+	case current.end < source.logEnd:
+		return fmt.Errorf("%w Bring its followers back in sync.", log.checkReplicated(current))
+	}
+	return fmt.Errorf("The copy has only reached offset %d of %d. The topic is %s.", local.stable, source.logEnd, state)
+}
+
+// compareGroups compares the offsets that mirrored groups have for the topics.
+func (v *verification) compareGroups() error {
+	listed, sourceErr := v.source.groups()
+	local, localErr := v.destination.groups()
+	if err := cmp.Or(sourceErr, localErr); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(v.mirrors.Detached, func(t adminapi.MirrorTopic) bool { return v.copied[t.Topic] != nil }) {
+		v.add(note, "group offsets", "They were not compared for the topics of deleted mirrors.", "")
+	}
+	awaited := map[string]kadm.Offsets{} // a group's topics can belong to several mirrors
+	maps.Copy(listed, local)             // the source does not list a group that the principal may not describe
+	names := where(listed.Groups(), func(name string) bool { return !isShareGroup(listed[name]) })
+	for _, m := range v.mirrors.Mirrors {
+		unselected, err := v.unselected(m.Name, names)
+		if err != nil {
+			return err
+		}
+		for _, group := range without(names, unselected.Groups) {
+			offsets, err := v.sourceOffsets(m, group)
+			v.addError("group "+group, err)
+			if len(offsets) > 0 {
+				maps.Copy(offsets, awaited[group])
+				awaited[group] = offsets
+			}
+		}
+	}
+	v.groups = sortedKeys(awaited)
+	for _, group := range where(v.groups, func(group string) bool { return hasMembers(local[group]) }) {
+		v.add(note, "group "+group, "It has members in the destination, so its offsets were not compared.", "")
+		delete(awaited, group)
+	}
+	return v.settle(func(found *findings) (pending bool, err error) {
+		for group, offsets := range awaited {
+			found.addError("group "+group, v.compareGroup(group, offsets, found))
+			if len(offsets) == 0 {
+				delete(awaited, group)
+			}
+			offsets.Each(func(o kadm.Offset) { pending = pending || v.copied[o.Topic].mirroring() && !v.copied[o.Topic].behind() })
+		}
+		return pending, nil
+	})
+}
+
+// sourceOffsets returns a group's offsets for the compared topics of a mirror, and reports any that only the destination has.
+func (v *verification) sourceOffsets(m adminapi.Mirror, group string) (kadm.Offsets, error) {
+	local, localErr := v.destination.committed(group, false)
+	offsets, sourceErr := v.source.committed(group, false)
+	if err := cmp.Or(localErr, sourceErr); err != nil {
+		return nil, err
+	}
+	unrelated := func(name string, _ map[int32]kadm.Offset) bool {
+		return v.copied[name] == nil || !slices.ContainsFunc(m.Topics, func(t adminapi.MirrorTopic) bool { return t.Topic == name })
+	}
+	maps.DeleteFunc(offsets, unrelated)
+	maps.DeleteFunc(local, unrelated)
+	offsets.Each(func(o kadm.Offset) { local.Delete(o.Topic, o.Partition) })
+	if len(local) > 0 {
+		v.add(note, "group "+group, "It has offsets for "+listTopics(sortedKeys(local))+" that the source does not have.",
+			"They have expired there, or were committed in the destination. Check that its consumers should resume at them.")
+	}
+	return offsets, nil
+}
+
+// compareGroup removes the offsets that have been copied from awaited, and reports the others. The group may be running, so any offset
+// from the awaited one to the source's current one counts.
+func (v *verification) compareGroup(group string, awaited kadm.Offsets, found *findings) error {
+	copied, localErr := v.destination.committed(group, false)
+	current, sourceErr := v.source.committed(group, false)
+	if err := cmp.Or(localErr, sourceErr); err != nil {
+		return err
+	}
+	for _, first := range awaited.Sorted() {
+		topic := v.copied[first.Topic]
+		last, remains := current.Lookup(first.Topic, first.Partition)
+		got, exists := copied.Lookup(first.Topic, first.Partition)
+		lowest := min(first.At, last.At)
+		if exists && got.At < lowest && got.At >= topic.source[first.Partition].end { // the mirror caps offsets beyond the end
+			ends, err := v.source.bounds(first.Topic)
+			if err != nil {
+				return err
+			}
+			lowest = min(lowest, ends[first.Partition].end)
+		}
+		if exists && first == last && got.At == last.At && got.Metadata != last.Metadata {
+			found.addError("group "+group, mismatchf("The offsets for %s-%d have different metadata.", first.Topic, first.Partition))
+			continue
+		}
+		if !remains || exists && lowest <= got.At && got.At <= max(first.At, last.At) {
+			awaited.Delete(first.Topic, first.Partition)
+			continue
+		}
+		kind, here := difference, "missing"
+		if exists {
+			here = fmt.Sprint(got.At)
+		}
+		if topic.mirroring() && (first.At != last.At || topic.behind()) && got.At <= lowest {
+			kind = incomplete
+		}
+		found.add(kind, "group "+group,
+			fmt.Sprintf("The offset for %s-%d is %d in the source and %s in the destination.", first.Topic, first.Partition, last.At, here),
+			"This is expected if the group has moved. Otherwise, see brolga mirror status for skipped groups and delayed offsets.")
+	}
+	return nil
+}
+
+// compareACLs compares the entries for the topics and their groups. Without --topics, the source's other entries must also exist,
+// except those for other topics.
+func (v *verification) compareACLs() {
+	const subject = "ACLs"
+	originals, sourceErr := v.source.acls()
+	copies, localErr := v.destination.acls()
+	switch {
+	case errors.Is(sourceErr, kerr.SecurityDisabled):
+		return
+	case sourceErr == nil && errors.Is(localErr, kerr.SecurityDisabled):
+		v.add(difference, subject, "The source has an authorizer, but the destination has none.", "Set authorizer.class.name.")
+		return
+	case sourceErr != nil || localErr != nil:
+		v.add(incomplete, subject, cmp.Or(sourceErr, localErr).Error(), "Use a principal with DESCRIBE on the cluster, or add --skip-acls.")
+		return
+	}
+	topics := sortedKeys(v.copied)
+	applies := func(a acl) bool {
+		return a.covers(kmsg.ACLResourceTypeTopic, topics) || a.covers(kmsg.ACLResourceTypeGroup, v.groups)
+	}
+	for _, a := range without(originals, copies) {
+		if applies(a) || len(v.topics) == 0 && a.Resource != kmsg.ACLResourceTypeTopic {
+			v.add(difference, subject, "Only the source has "+a.String()+".", "Run brolga mirror copy-access.")
+		}
+	}
+	stopped := where(topics, func(name string) bool { return v.copied[name].State == adminapi.MirrorStopped })
+	for _, a := range where(without(copies, originals), applies) {
+		if a.allows() && a.Operation == kmsg.ACLOperationWrite && a.covers(kmsg.ACLResourceTypeTopic, stopped) {
+			v.add(note, subject, "Only the destination has "+a.String()+", as is usual once producers have moved.", "")
+			continue
+		}
+		v.add(difference, subject, "Only the destination has "+a.String()+".", "If that is intended, add --skip-acls.")
+	}
+}
+
+// markVerified allows the promotion of unverified topics whose records are equal.
+func (v *verification) markVerified() {
+	for _, m := range v.mirrors.Mirrors {
+		for _, topic := range m.Topics {
+			c := v.copied[topic.Topic]
+			if c == nil || c.Unverified == "" || c.State == adminapi.MirrorStopped || int(c.equal.Load()) != len(c.copy.Partitions) {
+				continue
+			}
+			r, err := v.change(adminapi.MirrorVerifiedOperation,
+				adminapi.VerifiedMirror{Name: m.Name, Topics: []string{c.Topic}, StartedAt: v.mirrors.MetadataOffset})
+			if err == nil && !r.Done {
+				err = errors.New(strings.Join(describeEach("", r.Obstacles), "; "))
+			}
+			if err != nil {
+				v.add(incomplete, "topic "+c.Topic, "Its records are equal, but it remains unverified: "+err.Error(),
+					"Run verify again, as a principal with ALTER on the destination cluster.")
+				continue
+			}
+			v.add(note, "topic "+c.Topic, "It is now verified.", "")
+		}
+	}
+}
+
+func (v *verification) conclude() error {
+	result, text, code := "equal", "No differences were found.", 0
+	if v.count(incomplete) > 0 {
+		result, text, code = "incomplete", "The comparison is incomplete.", exitIncomplete
+	}
+	if n := v.count(difference); n > 0 {
+		result, text, code = "different", "Found "+adminapi.Count(n, "difference")+".", exitDifferent
+	}
+	if v.cli.JSON {
+		err := v.cli.Result(map[string]any{
+			"result": result, "topics": len(v.copied), "records": v.records.Load(), "groups": len(v.groups), "findings": v.sorted(),
+		})
+		if err != nil {
+			return err
+		}
+	} else {
+		v.print(v.env)
+		v.env.Outf("Compared %s in %s, and %s. %s\n", adminapi.Count(int(v.records.Load()), "record"),
+			adminapi.Count(len(v.copied), "topic"), adminapi.Count(len(v.groups), "group"), text)
+	}
+	return &process.ExitError{Code: code}
+}

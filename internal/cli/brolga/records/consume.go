@@ -1,0 +1,205 @@
+package records
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"strings"
+	"syscall"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/term"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/native/action"
+	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/console/filter"
+	"github.com/brolga-io/brolga/internal/console/wording"
+)
+
+// selectionFlags adds the flags that consume and redrive share.
+func selectionFlags(env *process.Env, cmd *cobra.Command, in *console.Selection) {
+	flags := cmd.Flags()
+	flags.Var(&flagtype.ParsedFlag{Parse: func(text string) error {
+		_, err := filter.Compile(text)
+		if in.Filter != "" {
+			text = "(" + in.Filter + ") && (" + text + ")"
+		}
+		in.Filter = text
+		return err
+	}}, "filter", "only records that match this `expression` in the console's filter language")
+	flags.StringVar(&in.Search, "search", "", "only records with this `text` in the key, the value or a header, ignoring case")
+	flags.VarP(flagtype.PartitionList(&in.Partitions), "partition", "p", "only these `partitions`, such as 0,2")
+	flags.VarP(flagtype.Offset(&in.Offset), "offset", "o", "start at this `offset` in each partition")
+	flags.Var(flagtype.Offset(&in.UntilOffset), "until-offset", "stop before this `offset` in each partition")
+	flags.Var(flagtype.Instant(env, &in.Since), "since", "only records with a timestamp at or after this `time`")
+	flags.Var(flagtype.Instant(env, &in.Until), "until", "only records with a timestamp before this `time`")
+	flags.BoolVar(&in.Raw, "raw", false, "use the stored bytes of keys and values instead of decoding them")
+	flagtype.ChoiceFlag(env, cmd, &in.KeyDeserializer, "key-deserializer", "`format` of the keys", in.KeyDeserializer.Values()...)
+	flagtype.ChoiceFlag(env, cmd, &in.ValueDeserializer, "value-deserializer", "`format` of the values", in.ValueDeserializer.Values()...)
+}
+
+func reader(c action.Call, topic string, in console.Selection) (*console.Reader, error) {
+	if in.Since != nil && in.Until != nil && *in.Since > *in.Until ||
+		flagtype.ValueOr(in.Offset, 0) > flagtype.ValueOr(in.UntilOffset, math.MaxInt64) {
+		return nil, native.Usagef("the range ends before it starts")
+	}
+	if err := action.Excludes("raw", "key-deserializer", "value-deserializer")(c.Call); err != nil {
+		return nil, err
+	}
+	in.Topic, in.Warn = topic, c.Warn
+	return c.Cluster.Reader(in)
+}
+
+// consumer is an invocation of brolga consume.
+type consumer struct {
+	selection        console.Selection
+	count, tail      *int64
+	follow, terminal bool
+	group, isolation string
+	format           *kgo.RecordFormatter // nil to print only the values
+
+	action.Call
+	in          *console.Reader
+	encoder     *json.Encoder
+	line        []byte
+	printed     int64
+	undecodable int
+}
+
+// ConsumeCommand returns brolga consume.
+func ConsumeCommand(env *process.Env) *cobra.Command {
+	s := &consumer{isolation: "read_committed"}
+	if out, ok := env.Stdout.(*os.File); ok {
+		s.terminal = term.IsTerminal(int(out.Fd()))
+	}
+	cmd := native.New(env, native.Spec{
+		Use: "consume TOPIC", Short: "Print, search or follow the records of a topic", Connect: native.ClusterAndRegistry, Stream: true,
+		Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
+		Long: "Print the values of a topic, from the oldest record to the newest, and exit. Avro, Protobuf, JSON Schema and other " +
+			"formats are decoded as in the console. --json prints whole records, which brolga produce can write back exactly.\n\n" +
+			"Without --group, no offsets are committed. With --group, reading continues at the group's offsets and commits new ones, " +
+			"also for records that the filter skips. The group must have no members, unless --follow is given, which joins it. " +
+			"A record is committed once it has been written to standard output, so use --count instead of a pipe to head.\n\n" + flagtype.TimeHelp,
+		Example: "brolga consume orders\n\n# The last ten records, and then new ones\nbrolga consume orders --tail 10 --follow\n\n" +
+			"brolga consume orders --since 2h --filter 'value.total > 100' --json\nbrolga consume orders -p 0 --offset 42 --count 1\n" +
+			`brolga consume orders --format '%p:%o %k %v\n'`,
+		Run: action.Connected(s.run, action.AtMostOne("json", "format"), action.Excludes("follow", "until", "until-offset"),
+			action.Excludes("group", "partition", "offset", "until-offset", "since", "until", "tail")),
+	})
+	flags := cmd.Flags()
+	flags.BoolVarP(&s.follow, "follow", "f", false, "wait for new records instead of exiting at the end")
+	flags.VarP(flagtype.Number(&s.count, 1, math.MaxInt64), "count", "n", "exit after this `number` of records")
+	flags.Var(flagtype.Offset(&s.tail), "tail", "start with this `number` of the newest records; 0 with --follow prints only new ones")
+	selectionFlags(env, cmd, &s.selection)
+	flags.Var(&flagtype.ParsedFlag{Parse: s.setFormat}, "format",
+		"`template` for each record: %k key, %v value, %p partition, %o offset, %d timestamp, %h{%k=%v } headers, \\n line break")
+	flags.StringVarP(&s.group, "group", "g", "", "continue at the offsets of this consumer `group`, and commit new ones")
+	flagtype.ChoiceFlag(env, cmd, &s.isolation, "isolation", "isolation `level`", "read_committed", "read_uncommitted")
+	native.CompleteFlag(env, cmd, "group", native.Groups)
+	return cmd
+}
+
+func (s *consumer) setFormat(template string) (err error) {
+	if !strings.Contains(template, "%") {
+		return errors.New(`expected a template such as '%k %v\n'; for JSON, use --json`)
+	}
+	s.format, err = kgo.NewRecordFormatter(template)
+	return err
+}
+
+func (s *consumer) run(c action.Call, args []string) (err error) {
+	s.Call, s.selection.Uncommitted = c, s.isolation == "read_uncommitted"
+	s.selection.KeepUndecodable = s.group != "" // print stops at them
+	s.encoder = json.NewEncoder(c.Stdout)       // PrintJSONLine would copy each record
+	s.encoder.SetEscapeHTML(false)
+	if s.in, err = reader(c, args[0], s.selection); err != nil {
+		return err
+	}
+	if s.tail != nil {
+		if err := s.in.KeepLast(*s.tail); err != nil {
+			return err
+		}
+	}
+	switch {
+	case s.group == "":
+		err = s.in.Read(s.follow, s.print)
+	case s.follow:
+		err = s.joinGroup(args[0])
+	default:
+		err = s.catchUpGroup()
+	}
+	switch err = cmp.Or(c.Flush(), err); {
+	case errors.Is(err, syscall.EPIPE): // as in brolga consume orders | head
+		return native.Exit(process.SignalExit(syscall.SIGPIPE))
+	case err != nil:
+		return err
+	case s.printed == 0 && c.Env.Console:
+		c.Env.Errln("No records were found. To wait for new ones, add --follow.")
+	}
+	return cmp.Or(s.in.Finish(), s.decodingError())
+}
+
+func (s *consumer) decodingError() error {
+	if s.undecodable == 0 {
+		return nil
+	}
+	return fmt.Errorf("failed to decode %s; if the stored bytes are what you want, add --raw", wording.Count(s.undecodable, "record"))
+}
+
+// failed reports whether a key or a value should have been decoded, but was not. Without a registry, data that appears to have a
+// schema may well be in some other format, so it is enough that a JSON record says so.
+func (s *consumer) failed(d console.Decoded) bool {
+	absent := errors.Is(d.NoRegistry, native.ErrNoRegistry) && !errors.Is(d.NoRegistry, native.ErrRegistryUnusable)
+	return d.Problem != "" && !(absent && s.JSON && s.group == "")
+}
+
+func (s *consumer) print(r *kgo.Record) (more bool, err error) {
+	if err := s.Context().Err(); err != nil {
+		return false, err
+	}
+	key, value := console.Decoded{Text: r.Key}, console.Decoded{Text: r.Value}
+	if !s.selection.Raw {
+		value = s.in.Decode(r, false)
+	}
+	if !s.selection.Raw && (s.JSON || s.format != nil || s.group != "" && s.selection.Filter+s.selection.Search != "") {
+		key = s.in.Decode(r, true)
+	}
+	if s.failed(key) || s.failed(value) {
+		s.undecodable++
+		if s.group != "" {
+			return false, fmt.Errorf("the group stays at offset %d of partition %d: %w", r.Offset, r.Partition, s.decodingError())
+		}
+	}
+	s.printed++
+	more = s.printed != flagtype.ValueOr(s.count, 0)
+	switch {
+	case s.JSON:
+		return more, s.encoder.Encode(toJSON(r, key, value))
+	case s.format != nil:
+		shown := *r
+		shown.Key, shown.Value = orNull(key.Text), orNull(value.Text)
+		s.line = s.format.AppendRecord(s.line[:0], &shown)
+	default:
+		s.line = append(append(s.line[:0], orNull(value.Text)...), '\n')
+	}
+	if s.terminal { // a record must not be able to control the terminal
+		s.line = []byte(native.EscapeText(string(s.line)))
+	}
+	_, err = s.Stdout.Write(s.line)
+	return more, err
+}
+
+// orNull returns what kafka-console-consumer prints for a key or a value.
+func orNull(b []byte) []byte {
+	if b == nil {
+		return []byte("null")
+	}
+	return b
+}

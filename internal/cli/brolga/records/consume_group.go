@@ -1,0 +1,109 @@
+package records
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// catchUpGroup reads from a group's offsets to the end. It does not join the group, because a member could not tell whether the
+// topic has been read completely.
+func (s *consumer) catchUpGroup() error {
+	if err := s.in.Resume(s.group); err != nil {
+		return err
+	}
+	err := s.in.Read(false, s.print)
+	committed := s.commit(func(ctx context.Context) error { return s.in.Commit(ctx, s.group) })
+	return cmp.Or(err, committed)
+}
+
+// joinGroup reads as a member of the group.
+func (s *consumer) joinGroup(topic string) error {
+	isolation := kgo.ReadCommitted()
+	if s.selection.Uncommitted {
+		isolation = kgo.ReadUncommitted()
+	}
+	member, err := s.Kafka(
+		kgo.ConsumerGroup(s.group), kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(isolation), kgo.FetchMaxBytes(8<<20),
+		kgo.Balancers(kgo.RangeBalancer(), kgo.CooperativeStickyBalancer()), // those of the Java consumer
+		kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(), kgo.MetadataMaxAge(10*time.Second),
+		kgo.KeepControlRecords(), // committing past a transaction marker lets the lag reach 0
+	)
+	if err != nil {
+		return err
+	}
+	for more, warned := true, false; more; member.AllowRebalance() {
+		const maxUncommitted = 5000
+		fetches := member.PollRecords(s.Context(), maxUncommitted)
+		if err := s.Context().Err(); err != nil {
+			return err
+		}
+		for _, e := range fetches.Errors() {
+			switch {
+			case errors.Is(e.Err, kerr.UnknownTopicID):
+				return fmt.Errorf("topic %s was deleted while it was being read", topic)
+			case !rejoins(e.Err):
+				return e.Err
+			case !warned:
+				s.Warn(fmt.Sprintf("Lost the membership of group %s; rejoining (%v).", s.group, errors.Unwrap(e.Err)))
+				warned = true
+			}
+		}
+		warned = warned && fetches.NumRecords() == 0
+		s.noteResets(fetches, member.CommittedOffsets()[topic])
+		records, done := fetches.Records(), 0
+		for ; more && done < len(records); done++ {
+			if r := records[done]; !r.Attrs.IsControl() && s.in.Matches(r) {
+				if more, err = s.print(r); err != nil {
+					break
+				}
+			}
+		}
+		committed := s.commit(func(ctx context.Context) error { return member.CommitRecords(ctx, records[:done]...) })
+		if err := cmp.Or(err, committed); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rejoins reports whether an outage has ended the group session. The client then joins again, and continues at the committed offsets.
+func rejoins(err error) bool {
+	_, session := errors.AsType[*kgo.ErrGroupSession](err)
+	_, network := errors.AsType[net.Error](err)
+	return session && (network || kgo.IsRetryableBrokerErr(err) || kerr.IsRetriable(err) || errors.Is(err, kerr.UnknownMemberID))
+}
+
+// noteResets reports the offsets that the client has skipped because the log no longer has them, or that it repeats.
+func (s *consumer) noteResets(fetches kgo.Fetches, committed map[int32]kgo.EpochOffset) {
+	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
+		at := committed[p.Partition].Offset // 0 without a commit
+		if at > 0 && at < p.LogStartOffset && len(p.Records) > 0 && p.Records[0].Offset >= p.LogStartOffset {
+			s.in.Missed(p.Partition, at, p.LogStartOffset)
+		}
+		if len(p.Records) > 0 && p.Records[0].Offset < at {
+			s.Warn(fmt.Sprintf("The group's offset %d is out of range in partition %d, so reading restarts at offset %d.",
+				at, p.Partition, p.Records[0].Offset))
+		}
+	})
+}
+
+// commit calls send only if everything that was printed has reached standard output.
+func (s *consumer) commit(send func(context.Context) error) error {
+	err := s.Flush()
+	if err == nil {
+		ctx, cancel := context.WithTimeout(s.Env.UntilGraceExpires(), s.Timeout)
+		defer cancel()
+		err = send(ctx)
+	}
+	if err != nil {
+		return fmt.Errorf("the latest offsets of group %s were not committed: %w", s.group, err)
+	}
+	return nil
+}

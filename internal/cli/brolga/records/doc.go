@@ -1,0 +1,2 @@
+// Package records implements `brolga produce`, `brolga consume` and `brolga redrive`.
+package records

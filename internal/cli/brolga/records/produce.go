@@ -1,0 +1,205 @@
+package records
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/native/action"
+	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/console/wording"
+)
+
+// The formats of the input.
+const (
+	inputLines = "lines"
+	inputJSON  = "json"
+)
+
+// producer is an invocation of brolga produce.
+type producer struct {
+	input, separator, keyMessage, valueMessage   string
+	key, value                                   []byte // nil unless given
+	valueFile                                    string
+	headers                                      []kgo.RecordHeader
+	partition                                    *int64
+	keySchema, valueSchema                       *view.RecordSchema
+	options                                      sampler.ProducerOptions
+	tombstone, repartition, newTimestamps, force bool
+
+	action.Call
+	out        *console.Producer
+	warnedKeys bool
+}
+
+// ProduceCommand returns brolga produce.
+func ProduceCommand(env *process.Env) *cobra.Command {
+	p := &producer{options: sampler.ProducerOptions{Compression: "none", Acks: "all"}}
+	cmd := native.New(env, native.Spec{
+		Use: "produce TOPIC", Short: "Write records to a topic", Connect: native.ClusterAndRegistry, Effect: native.Changes,
+		Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
+		Long: "Write one record for each line of standard input to an existing topic. Keys are assigned to partitions as by the Java " +
+			"producer. The command stops at the first line that is invalid or rejected, and says how many records it has written.\n\n" +
+			`With --input json, each line is a record such as {"key": "k", "value": "v"}, optionally with headers, a partition and a ` +
+			"timestamp. The output of brolga consume --json is recognized without that flag, and is reproduced byte for byte.",
+		Example: "brolga produce orders --key alice --value paid --header source=cli\n\n# Lines of the form key:value\n" +
+			"brolga produce orders --key-separator : < orders.txt\n\n# Serialize JSON with the latest schema of orders-value\n" +
+			"brolga produce orders --value-schema latest < orders.jsonl\n\n# Delete a key from a compacted topic\n" +
+			"brolga produce customers --key alice --tombstone",
+		Run: action.Connected(p.run, action.AtMostOne("key", "key-separator"),
+			action.AtMostOne("value", "value-file", "tombstone", "key-separator"),
+			action.AtMostOne("partition", "repartition"), p.checkFlags, p.readValueFile),
+	})
+	literal := func(into *[]byte) pflag.Value {
+		return &flagtype.ParsedFlag{Parse: func(text string) error {
+			if *into != nil {
+				return errors.New("it can be given only once")
+			}
+			*into = []byte(text)
+			return nil
+		}}
+	}
+	addHeader := func(name, value string) {
+		p.headers = append(p.headers, kgo.RecordHeader{Key: name, Value: []byte(value)})
+	}
+	flags := cmd.Flags()
+	flags.VarP(literal(&p.key), "key", "k", "`key` of all records")
+	flags.Var(literal(&p.value), "value", "write one record with this `value` instead of reading standard input")
+	flags.StringVar(&p.valueFile, "value-file", "", "write one record whose value is this whole `file`, or - for standard input")
+	flags.StringVar(&p.separator, "key-separator", "", "`text` between the key and the value in each line; \\t is a tab")
+	flags.BoolVar(&p.tombstone, "tombstone", false, "write a null value for --key, or else for each key on standard input")
+	flags.VarP(flagtype.Pairs(addHeader), "header", "H", "header for all records as `name=value`; can be repeated")
+	flags.VarP(flagtype.Number(&p.partition, 0, math.MaxInt32), "partition", "p", "write all records to this `partition`")
+	flagtype.ChoiceFlag(env, cmd, &p.input, "input", "`format` of standard input", inputLines, inputJSON)
+	flags.BoolVar(&p.repartition, "repartition", false, "ignore the partitions in JSON records")
+	flags.BoolVar(&p.newTimestamps, "new-timestamps", false, "ignore the timestamps in JSON records")
+	flags.Var(schemaFlag(&p.valueSchema), "value-schema", "serialize JSON values with this `schema`: latest, an ID, or SUBJECT[:VERSION]")
+	flags.Var(schemaFlag(&p.keySchema), "key-schema", "serialize JSON keys with this `schema`")
+	flags.StringVar(&p.valueMessage, "value-message", "", "full `name` of the Protobuf message of the values (default: the first)")
+	flags.StringVar(&p.keyMessage, "key-message", "", "full `name` of the Protobuf message of the keys")
+	flagtype.ChoiceFlag(env, cmd, &p.options.Compression, "compression", "compression `codec`", view.Compression("").Values()...)
+	flagtype.ChoiceFlag(env, cmd, &p.options.Acks, "acks", "the `replicas` that must have a record", "all", "leader")
+	flags.BoolVar(&p.force, "force", false, "allow writing to the schema registry's topic")
+	native.CompleteFlag(env, cmd, "value-schema", native.Subjects)
+	native.CompleteFlag(env, cmd, "key-schema", native.Subjects)
+	return cmd
+}
+
+func schemaFlag(into **view.RecordSchema) pflag.Value {
+	return &flagtype.ParsedFlag{Parse: func(text string) error {
+		colon := strings.LastIndexByte(text, ':') // the name of a subject in a context also has colons
+		subject, last := text[:max(0, colon)], text[colon+1:]
+		switch n, err := strconv.Atoi(last); {
+		case last == "latest":
+			*into = &view.RecordSchema{Subject: subject}
+		case err != nil:
+			*into = &view.RecordSchema{Subject: text}
+		case n < 1:
+			return errors.New("IDs and versions start at 1")
+		case colon < 0:
+			*into = &view.RecordSchema{ID: n}
+		default:
+			*into = &view.RecordSchema{Subject: subject, Version: n}
+		}
+		return nil
+	}}
+}
+
+func (p *producer) checkFlags(c *native.Call) error {
+	if p.keyMessage != "" && p.keySchema == nil || p.valueMessage != "" && p.valueSchema == nil {
+		return native.Usagef("--key-message requires --key-schema, and --value-message requires --value-schema")
+	}
+	if forLines := action.Given(c, "value", "value-file", "key-separator", "tombstone"); p.input == inputJSON && len(forLines) > 0 {
+		return native.Usagef("--%s cannot be combined with JSON records; to treat them as text, add --input lines", forLines[0])
+	}
+	if forJSON := action.Given(c, "repartition", "new-timestamps"); p.input == inputLines && len(forJSON) > 0 {
+		return native.Usagef("--%s requires --input json", forJSON[0])
+	}
+	return nil
+}
+
+type writtenRange struct {
+	Partition int32 `json:"partition"`
+	Records   int64 `json:"records"`
+	// The offsets are nil in a dry run.
+	First *int64 `json:"firstOffset"`
+	Last  *int64 `json:"lastOffset"`
+}
+
+func (p *producer) run(c action.Call, args []string) (err error) {
+	p.Call, p.separator = c, strings.ReplaceAll(p.separator, `\t`, "\t")
+	if p.keySchema != nil {
+		p.keySchema.Message = p.keyMessage
+	}
+	if p.valueSchema != nil {
+		p.valueSchema.Message = p.valueMessage
+	}
+	if p.out, err = c.Cluster.Producer(args[0], p.options, p.keySchema, p.valueSchema); err != nil {
+		return err
+	}
+	defer p.out.Close()
+	if len(p.out.Warnings) > 0 && !p.force {
+		return fmt.Errorf("%s To write to it anyway, add --force.", strings.Join(p.out.Warnings, " "))
+	}
+	var result view.Produced
+	if p.value != nil || p.tombstone && p.key != nil {
+		r := &kgo.Record{Value: p.value, Partition: console.AnyPartition}
+		if err = p.prepare(r); err == nil {
+			_, err = p.out.Write(c.Env.UntilGraceExpires(), []*kgo.Record{r}, &result)
+		}
+	} else {
+		err = p.copyInput(&result)
+	}
+	ch, total := &action.Change{Changed: result.Written > 0}, 0
+	for _, w := range result.Partitions {
+		ch.Add(writtenRange{w.Partition, int64(w.Count), action.Known(w.First), action.Known(w.Last)})
+		total += int(w.Count)
+	}
+	ch.Message = fmt.Sprintf("%s %s to %s", wording.Count(total, "record"), action.Tense(c.DryRun, "will be written", "written"), args[0])
+	if total == 1 && !c.DryRun {
+		ch.Message += fmt.Sprintf(" at offset %d of partition %d", result.Partitions[0].First, result.Partitions[0].Partition)
+	}
+	ch.Message += "."
+	if err != nil {
+		ch.Errors = []string{err.Error()}
+	}
+	return cmp.Or(err, c.Report(ch))
+}
+
+// prepare applies the flags to a record.
+func (p *producer) prepare(r *kgo.Record) error {
+	if p.key != nil {
+		r.Key = p.key
+	}
+	if p.repartition || p.partition != nil {
+		r.Partition = int32(flagtype.ValueOr(p.partition, console.AnyPartition))
+	}
+	if p.newTimestamps || r.Timestamp.IsZero() {
+		r.Timestamp = p.Env.Now()
+	}
+	r.Headers = append(r.Headers, p.headers...)
+	kept := p.partition == nil && r.Partition != console.AnyPartition
+	if kept && int(r.Partition) >= p.out.Partitions() {
+		return fmt.Errorf("the topic has no partition %d; to choose partitions by key, add --repartition", r.Partition)
+	}
+	if err := p.out.Prepare(r); err != nil {
+		return err
+	}
+	if kept && !p.warnedKeys && r.Key != nil && p.out.PartitionOf(r.Key) != r.Partition {
+		p.warnedKeys = true
+		p.Warn("The records keep their partitions, although the Java producer would choose others for their keys. See --repartition.")
+	}
+	return nil
+}

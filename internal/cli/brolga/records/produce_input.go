@@ -1,0 +1,157 @@
+package records
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/sync/semaphore"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+const (
+	// maxLineBytes leaves room for the largest record in base64.
+	maxLineBytes = 2 * sampler.MaxBatchBytes
+	// readAheadBytes and readAheadRecords limit the records that have been read, but not written.
+	readAheadBytes   = 4 << 20
+	readAheadRecords = 20_000
+)
+
+// inputRecord is a record with the number of its line, and its share of readAheadBytes.
+type inputRecord struct {
+	*kgo.Record
+	line  int
+	bytes int64
+}
+
+// copyInput writes whatever has been read whenever the previous write has finished. A typed line is therefore sent at once, and
+// a file in large batches.
+func (p *producer) copyInput(result *view.Produced) error {
+	if p.Env.Console {
+		p.Env.Errln("Type one record per line. Press Ctrl-D to finish.")
+	}
+	ctx, cancel := context.WithCancel(p.Context())
+	defer cancel()
+	queue, memory := make(chan inputRecord, readAheadRecords), semaphore.NewWeighted(readAheadBytes)
+	var readErr error // valid once queue is closed
+	go func() {
+		defer close(queue)
+		readErr = p.readInput(ctx, queue, memory)
+	}()
+	for ctx.Err() == nil {
+		select {
+		case <-ctx.Done():
+		case first, more := <-queue:
+			if !more {
+				return cmp.Or(readErr, ctx.Err()) // Ctrl-C also ends the command that feeds the pipe
+			}
+			records, lines, size := []*kgo.Record{first.Record}, []int{first.line}, first.bytes
+			for range len(queue) {
+				next := <-queue
+				records, lines, size = append(records, next.Record), append(lines, next.line), size+next.bytes
+			}
+			if failed, err := p.out.Write(p.Env.UntilGraceExpires(), records, result); err != nil {
+				return fmt.Errorf("line %d is the first that was not acknowledged: %w", lines[failed], err)
+			}
+			memory.Release(size)
+		}
+	}
+	return ctx.Err()
+}
+
+func (p *producer) readInput(ctx context.Context, queue chan<- inputRecord, memory *semaphore.Weighted) error {
+	lines := bufio.NewScanner(p.Env.Stdin)
+	lines.Buffer(make([]byte, 64<<10), maxLineBytes)
+	line := 1
+	for ; lines.Scan() && lines.Err() == nil; line++ { // after an error, Scan returns the incomplete last line
+		if p.input == inputJSON && len(bytes.TrimSpace(lines.Bytes())) == 0 {
+			continue
+		}
+		r, err := p.parseLine(lines.Bytes())
+		if err == nil {
+			err = p.prepare(r)
+		}
+		if err != nil {
+			return fmt.Errorf("line %d: %w", line, err)
+		}
+		size := int64(min(len(lines.Bytes()), readAheadBytes))
+		if err := memory.Acquire(ctx, size); err != nil {
+			return err
+		}
+		select {
+		case queue <- inputRecord{r, line, size}:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	switch err := lines.Err(); {
+	case errors.Is(err, bufio.ErrTooLong):
+		return fmt.Errorf("line %d is longer than %d MiB", line, maxLineBytes>>20)
+	case err != nil:
+		return fmt.Errorf("failed to read line %d: %w", line, err)
+	}
+	return nil
+}
+
+func (p *producer) parseLine(line []byte) (*kgo.Record, error) {
+	if p.input == "" {
+		var err error
+		if p.input, err = detectInput(line); err != nil {
+			return nil, err
+		}
+		if p.input == inputJSON {
+			p.Env.Errln("Reading records in the format of brolga consume --json.")
+		}
+		if err := p.checkFlags(p.Call.Call); err != nil {
+			return nil, err
+		}
+	}
+	if p.input == inputJSON {
+		key, value := p.out.Encoders()
+		return fromJSON(line, key, value)
+	}
+	r := &kgo.Record{Value: append([]byte{}, line...), Partition: console.AnyPartition}
+	switch {
+	case p.tombstone && len(line) == 0:
+		return nil, errors.New("the key is empty")
+	case p.tombstone:
+		r.Key, r.Value = r.Value, nil
+	case p.separator != "":
+		var found bool
+		if r.Key, r.Value, found = bytes.Cut(r.Value, []byte(p.separator)); !found {
+			return nil, fmt.Errorf("the key separator %q is missing", p.separator)
+		}
+	}
+	return r, nil
+}
+
+// readValueFile reads --value-file before the command connects, so that Ctrl-C still ends it at once.
+func (p *producer) readValueFile(c *native.Call) (err error) {
+	if p.valueFile == "" {
+		return nil
+	}
+	in := c.Env.Stdin
+	if p.valueFile != "-" {
+		file, err := os.Open(p.valueFile)
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		in = file
+	}
+	p.value, err = io.ReadAll(io.LimitReader(in, sampler.MaxBatchBytes+1))
+	if len(p.value) > sampler.MaxBatchBytes {
+		return fmt.Errorf("the value is larger than %d MiB", sampler.MaxBatchBytes>>20)
+	}
+	return err
+}

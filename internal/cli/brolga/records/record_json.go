@@ -1,0 +1,234 @@
+package records
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"math"
+	"regexp"
+	"slices"
+	"sync"
+	"time"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/console/schemas"
+	"github.com/brolga-io/brolga/internal/console/serde"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+// jsonRecord is a line that consume --json prints and produce reads. T is *string for printing, and json.RawMessage for
+// reading, when a key or a value can be any JSON.
+type jsonRecord[T any] struct {
+	Topic     string `json:"topic"`
+	Partition *int32 `json:"partition"`
+	Offset    *int64 `json:"offset"`
+	Timestamp *int64 `json:"timestamp"`
+
+	Key         T         `json:"key"`
+	KeyEncoding string    `json:"keyEncoding,omitempty"`
+	KeyOriginal *original `json:"keyOriginal,omitempty"`
+	KeyError    string    `json:"keyError,omitempty"`
+
+	Value         T         `json:"value"`
+	ValueEncoding string    `json:"valueEncoding,omitempty"`
+	ValueOriginal *original `json:"valueOriginal,omitempty"`
+	ValueError    string    `json:"valueError,omitempty"`
+
+	Headers []jsonHeader `json:"headers"`
+}
+
+// original has the bytes of a key or a value that was decoded. Encoding the text again would not always restore them.
+type original struct {
+	Bytes        []byte             `json:"base64"`
+	Deserializer string             `json:"deserializer"`
+	Schema       *view.RecordSchema `json:"schema,omitempty"`
+	// Exact is the text with the branches of Avro unions, if that differs. It is used to serialize the data with another schema.
+	Exact string `json:"exact,omitempty"`
+	// TextCRC reveals an edit of the decoded text, which producing Bytes would silently drop.
+	TextCRC uint32 `json:"textCrc"`
+}
+
+func (o *original) hasSchema() bool { return o != nil && o.Schema != nil }
+
+type jsonHeader struct {
+	Name          *string `json:"name"`
+	NameEncoding  string  `json:"nameEncoding,omitempty"`
+	Value         *string `json:"value"`
+	ValueEncoding string  `json:"valueEncoding,omitempty"`
+}
+
+const encodingBase64 = "base64"
+
+func toJSON(r *kgo.Record, key, value console.Decoded) *jsonRecord[*string] {
+	j := &jsonRecord[*string]{
+		Topic: r.Topic, Partition: &r.Partition, Offset: &r.Offset, Timestamp: new(r.Timestamp.UnixMilli()),
+		KeyOriginal: originalOf(r.Key, key), KeyError: key.Problem, ValueOriginal: originalOf(r.Value, value), ValueError: value.Problem,
+		Headers: make([]jsonHeader, len(r.Headers)),
+	}
+	j.Key, j.KeyEncoding = encodeBytes(key.Text)
+	j.Value, j.ValueEncoding = encodeBytes(value.Text)
+	for i, h := range r.Headers {
+		j.Headers[i].Name, j.Headers[i].NameEncoding = encodeBytes([]byte(h.Key))
+		j.Headers[i].Value, j.Headers[i].ValueEncoding = encodeBytes(h.Value)
+	}
+	return j
+}
+
+func originalOf(raw []byte, d console.Decoded) *original {
+	if d.Deserializer == "" {
+		return nil
+	}
+	o := &original{Bytes: raw, Deserializer: d.Deserializer, Schema: d.Schema, TextCRC: crc32.ChecksumIEEE(d.Text)}
+	if d.Exact != nil {
+		if exact := d.Exact(); !bytes.Equal(exact, d.Text) {
+			o.Exact = string(exact)
+		}
+	}
+	return o
+}
+
+func encodeBytes(b []byte) (text *string, encoding string) {
+	switch {
+	case b == nil:
+		return nil, ""
+	case serde.IsText(b):
+		return new(string(b)), ""
+	}
+	return new(base64.StdEncoding.EncodeToString(b)), encodingBase64
+}
+
+func decodeBytes(text *string, encoding string) ([]byte, error) {
+	switch {
+	case encoding != "" && encoding != encodingBase64:
+		return nil, fmt.Errorf("unknown encoding %q: expected base64", encoding)
+	case text == nil:
+		return nil, nil
+	case encoding == "":
+		return []byte(*text), nil
+	}
+	return base64.StdEncoding.DecodeString(*text)
+}
+
+// detectInput returns the format of an input by its first line, or an error if the user has to choose.
+func detectInput(line []byte) (string, error) {
+	if string(bytes.TrimSpace(line)) == "{" {
+		return "", native.Usagef("each line would become a record; use jq -c to put JSON on one line, or --value-file, or --input lines")
+	}
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(line, &fields) // other text has no fields
+	count := func(names ...string) int {
+		return len(slices.DeleteFunc(names, func(name string) bool { return fields[name] == nil }))
+	}
+	all := []string{"topic", "partition", "offset", "timestamp", "key", "value", "headers"}
+	switch {
+	case count(all...) == len(all):
+		return inputJSON, nil
+	case count("value") > 0 && count("key", "headers", "partition", "valueEncoding", "valueOriginal") > 0:
+		return "", native.Usagef("this looks like a whole record; add --input json if it is, or --input lines to write it as a value")
+	}
+	return inputLines, nil
+}
+
+// escapes matches the escape sequences of JSON. The group is half of a surrogate pair without its other half.
+var escapes = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)\\(?:ud[89ab]..\\ud[c-f]..|(ud[89a-f]..)|.)`)
+})
+
+// isUnicode reports whether a line of JSON can be decoded without replacing characters.
+func isUnicode(line []byte) bool {
+	if bytes.Contains(line, []byte(`\ud`)) || bytes.Contains(line, []byte(`\uD`)) {
+		if slices.ContainsFunc(escapes().FindAllSubmatch(line, -1), func(match [][]byte) bool { return match[1] != nil }) {
+			return false
+		}
+	}
+	return utf8.Valid(line)
+}
+
+// fromJSON parses a line. The parts that have a schema are returned as text, to be serialized.
+func fromJSON(line []byte, keySchema, valueSchema *schemas.Encoder) (*kgo.Record, error) {
+	var j jsonRecord[json.RawMessage]
+	in := json.NewDecoder(bytes.NewReader(line))
+	in.DisallowUnknownFields()
+	switch err := in.Decode(&j); {
+	case err != nil:
+		return nil, fmt.Errorf(`%w; expected a record such as {"key": "k", "value": "v", "headers": [{"name": "n", "value": "v"}]}`, err)
+	case len(bytes.TrimSpace(line[in.InputOffset():])) > 0:
+		return nil, errors.New("there is more text after the record")
+	case !isUnicode(line):
+		return nil, errors.New("invalid Unicode; use base64 for binary data")
+	case j.Value == nil:
+		return nil, errors.New(`the record has no value; for a tombstone, write "value": null`)
+	case (keySchema == nil) != (valueSchema == nil) && j.KeyOriginal.hasSchema() && j.ValueOriginal.hasSchema():
+		return nil, errors.New("give both --key-schema and --value-schema, because the original schema IDs may be another registry's")
+	case j.Partition != nil && *j.Partition < 0:
+		return nil, errors.New("the partition is negative")
+	}
+	r := &kgo.Record{Partition: *cmp.Or(j.Partition, new(int32(console.AnyPartition)))}
+	if j.Timestamp != nil {
+		const none, latest = -1, math.MaxInt64 / int64(time.Millisecond) // the client library counts in nanoseconds
+		if *j.Timestamp < none || *j.Timestamp > latest {
+			return nil, errors.New("the timestamp must be Unix time in milliseconds")
+		}
+		r.Timestamp = time.UnixMilli(*j.Timestamp)
+	}
+	var err error
+	if r.Key, err = partBytes("key", j.Key, j.KeyEncoding, j.KeyOriginal, keySchema); err != nil {
+		return nil, err
+	}
+	if r.Value, err = partBytes("value", j.Value, j.ValueEncoding, j.ValueOriginal, valueSchema); err != nil {
+		return nil, err
+	}
+	for _, h := range j.Headers {
+		name, badName := decodeBytes(h.Name, h.NameEncoding)
+		value, badValue := decodeBytes(h.Value, h.ValueEncoding)
+		if h.Name == nil {
+			badName = errors.New("it has no name")
+		}
+		if err := cmp.Or(badName, badValue); err != nil {
+			return nil, fmt.Errorf("invalid header: %w", err)
+		}
+		r.Headers = append(r.Headers, kgo.RecordHeader{Key: string(name), Value: value})
+	}
+	return r, nil
+}
+
+// partBytes returns the bytes of a key or a value. JSON other than a string or null stands for its own text.
+func partBytes(part string, field json.RawMessage, encoding string, was *original, schema *schemas.Encoder) ([]byte, error) {
+	var text *string
+	if field != nil && json.Unmarshal(field, &text) != nil {
+		text = new(string(field))
+	}
+	b, err := decodeBytes(text, encoding)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("invalid %s: %w", part, err)
+	case b == nil || was == nil:
+		return b, nil
+	case schema != nil:
+		return was.textFor(schema, part, b)
+	case crc32.ChecksumIEEE(b) != was.TextCRC || was.Bytes == nil:
+		return nil, fmt.Errorf("the %[1]s was edited after it was decoded; serialize it with --%[1]s-schema, or remove %[1]sOriginal to "+
+			"write it as text", part)
+	}
+	return was.Bytes, nil
+}
+
+// textFor returns the JSON to serialize in place of the original bytes.
+func (o *original) textFor(schema *schemas.Encoder, part string, text []byte) ([]byte, error) {
+	switch {
+	case !o.hasSchema() || string(o.Schema.Type) != string(schema.Type()):
+	case o.Schema.Message != schema.Message():
+		return nil, fmt.Errorf("the %[1]s is a message of type %[2]s, not %[3]s; see --%[1]s-message", part, o.Schema.Message, schema.Message())
+	case o.Exact != "" && crc32.ChecksumIEEE(text) == o.TextCRC:
+		return []byte(o.Exact), nil
+	}
+	return text, nil
+}

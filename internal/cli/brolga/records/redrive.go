@@ -1,0 +1,102 @@
+package records
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/native/action"
+	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/console/wording"
+)
+
+// redriveCount is the number of dead letters with one outcome.
+type redriveCount struct {
+	// Outcome is redriven, alreadyRedriven or failed.
+	Outcome string `json:"outcome"`
+	Records int64  `json:"records"`
+	Topic   string `json:"topic,omitempty"`
+	Error   string `json:"error,omitempty"`
+}
+
+// RedriveCommand returns brolga redrive.
+func RedriveCommand(env *process.Env) *cobra.Command {
+	var selection console.Selection
+	var in view.Redrive
+	var untracked bool
+	cmd := native.New(env, native.Spec{
+		Use: "redrive TOPIC", Short: "Send dead letters back to their original topics", Connect: native.ClusterAndRegistry,
+		Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
+		Long: "Send the records of a dead letter topic back to the topics that their headers name. The headers of Kafka Connect, " +
+			"Kafka Streams, Spring and share groups are understood. The dead letters are not deleted.\n\n" +
+			"Records that this command or the console has already redriven are skipped. They are tracked in the offsets of the group " +
+			"sent-back.TOPIC, which expire like those of any unused group. Only one redrive of a topic can run at a time.\n\n" + flagtype.TimeHelp,
+		Example: "brolga redrive orders-dlq --dry-run\nbrolga redrive orders-dlq --since 2h --search TimeoutException\n\n# One record\n" +
+			"brolga redrive orders-dlq --filter 'partition == 0 && offset == 42' --yes",
+		Run: action.Connected(func(c action.Call, args []string) error {
+			letters, err := reader(c, args[0], selection)
+			if err != nil {
+				return err
+			}
+			return c.Execute("Redrive these records?", func(dryRun bool) (*action.Change, error) {
+				end, err := letters.Redrive(in, untracked, redriveProgress(c))
+				if errors.Is(err, console.ErrUntrackable) {
+					err = fmt.Errorf("%w\nWith --untracked, the records are sent anyway, and may be sent twice.", err)
+				}
+				if errors.Is(err, context.Canceled) && !dryRun {
+					err = errors.New("the redrive was interrupted; run the command again to continue")
+				}
+				if err != nil && dryRun {
+					return nil, err
+				}
+				ch := redriveChange(end, dryRun && !c.DryRun)
+				if err != nil {
+					ch.Errors = append(ch.Errors, err.Error())
+				}
+				return ch, nil
+			})
+		}),
+	})
+	selectionFlags(env, cmd, &selection)
+	cmd.Flags().BoolVar(&in.Again, "again", false, "include records that have already been redriven")
+	cmd.Flags().BoolVar(&in.ByKey, "repartition", false, "choose partitions by key instead of using the original ones")
+	cmd.Flags().BoolVar(&in.IgnoreTimestamps, "ignore-timestamps", false, "accept an original record that is newer than its dead letter")
+	cmd.Flags().BoolVar(&untracked, "untracked", false, "continue even if the redriven records cannot be tracked")
+	return cmd
+}
+
+func redriveProgress(c action.Call) func(view.RedriveProgress) {
+	const interval = 5 * time.Second
+	last := c.Env.Now()
+	return func(p view.RedriveProgress) {
+		if now := c.Env.Now(); now.Sub(last) >= interval {
+			last = now
+			c.Env.Errf("%s %d of at most %d records.\n", action.Tense(c.Cluster.DryRun, "Checked", "Processed"), p.Seen, p.Total)
+		}
+	}
+}
+
+func redriveChange(end view.RedriveEnd, beforeConfirmation bool) *action.Change {
+	ch := action.ChangeOf(end.Done, "RECORDS", "DESTINATION")
+	ch.Changed = end.Sent > 0
+	for _, t := range end.Targets {
+		ch.Add(redriveCount{Outcome: "redriven", Records: int64(t.Count), Topic: t.Name}, t.Count, t.Name)
+	}
+	if end.Before > 0 {
+		ch.Results = append(ch.Results, redriveCount{Outcome: "alreadyRedriven", Records: int64(end.Before)})
+	}
+	for _, r := range end.Reasons {
+		ch.Add(redriveCount{Outcome: "failed", Records: int64(r.Count), Error: r.Name}, r.Count, "None: "+r.Name)
+		if !beforeConfirmation || end.Sent == 0 { // a record that cannot be redriven must not hold up the others
+			ch.Fail(wording.Count(int(r.Count), "record"), r.Name)
+		}
+	}
+	return ch
+}

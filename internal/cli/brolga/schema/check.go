@@ -1,0 +1,217 @@
+package schema
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/schema"
+	"github.com/brolga-io/brolga/internal/schema/schemaclient"
+)
+
+const maxCheckedRecords = 1_000_000
+
+type checkFlags struct {
+	schemaFlags
+	topic   string
+	records int
+	key     bool
+}
+
+// checkResult is the output of `brolga schema check`.
+type checkResult struct {
+	Subject    string   `json:"subject"`
+	NewSubject bool     `json:"newSubject"` // the subject has no versions
+	Level      string   `json:"compatibilityLevel,omitempty"`
+	Compatible bool     `json:"compatible"`
+	Reasons    []string `json:"reasons,omitempty"`
+
+	// Set with --topic:
+	Topic   string               `json:"topic,omitempty"`
+	Records *schemaclient.Report `json:"records,omitempty"`
+	Groups  []string             `json:"groups,omitempty"`
+}
+
+func (t *tool) checkCommand() *cobra.Command {
+	var f checkFlags
+	cmd := t.command(native.Spec{
+		Use: "check [SUBJECT] FILE [--topic TOPIC]", Short: "Check a schema against a subject's versions and a topic's records",
+		Long: `Checks whether the registry would accept the schema in FILE, without registering it.
+
+With --topic, it also reports which of the topic's most recent records a consumer with this schema could not
+read, and which groups consume the topic. SUBJECT then defaults to TOPIC-value, or TOPIC-key with --key.
+
+The exit code is 1 if the schema is incompatible or a record is unreadable.`,
+		Args: cobra.RangeArgs(1, 2),
+		Example: `brolga schema check orders-value order-v2.avsc
+brolga schema check order-v2.avsc --topic orders`,
+		Complete: []native.Names{subjectOrFile, native.Files},
+	}, func(args []string) error {
+		switch flags := t.cli.Cmd.Flags(); {
+		case f.topic == "" && len(args) == 1:
+			return native.Usagef("Specify a subject or --topic.")
+		case f.topic == "" && (flags.Changed("records") || flags.Changed("key")):
+			return native.Usagef("--records and --key require --topic.")
+		case f.records < 1 || f.records > maxCheckedRecords:
+			return native.Usagef("--records must be between 1 and %d.", maxCheckedRecords)
+		case len(args) == 1:
+			args = []string{schema.TopicSubject(f.topic, f.key), args[0]}
+		}
+		return t.check(args[0], args[1], f)
+	})
+	f.add(cmd)
+	cmd.Flags().StringVar(&f.topic, "topic", "", "check the records of this `topic`")
+	cmd.Flags().IntVar(&f.records, "records", 1000, "`number` of records to check")
+	cmd.Flags().BoolVar(&f.key, "key", false, "check keys instead of values")
+	native.CompleteFlag(t.env, cmd, "topic", native.Topics)
+	return cmd
+}
+
+// subjectOrFile completes the first argument, which is usually the file if --topic is given.
+func subjectOrFile(ctx context.Context, c *native.Call) ([]string, error) {
+	if c.Cmd.Flags().Changed("topic") {
+		return native.Files(ctx, c)
+	}
+	return native.Subjects(ctx, c)
+}
+
+func (t *tool) check(subject, path string, f checkFlags) error {
+	d, err := t.readSchema(path, f.schemaFlags)
+	if err != nil {
+		return err
+	}
+	inSubject := d
+	inSubject.Subject = subject // references are relative to its context
+	parsed, err := t.registry.Parse(t.ctx, inSubject)
+	if err != nil {
+		return fmt.Errorf("Invalid %s schema in %s: %w", d.Type, path, err)
+	}
+	result := checkResult{Subject: subject, Topic: f.topic}
+	if err := t.checkCompatibility(d, &result); err != nil {
+		return err
+	}
+	if f.topic != "" {
+		if err := t.checkRecords(parsed, f, &result); err != nil {
+			return err
+		}
+	}
+	if t.cli.JSON {
+		err = t.cli.Result(result)
+	} else {
+		result.print(t.env)
+	}
+	if !result.Compatible || result.Records != nil && result.Records.Unreadable > 0 {
+		return native.Exit(native.ExitFailure)
+	}
+	return err
+}
+
+func (t *tool) checkCompatibility(d schemaclient.Definition, r *checkResult) error {
+	if _, err := t.registry.SubjectVersions(t.ctx, r.Subject); err != nil {
+		r.NewSubject, r.Compatible = true, true
+		if schemaclient.IsNotFound(err) {
+			return nil
+		}
+		return err
+	}
+	var response sr.CheckCompatibilityResult
+	path := "/compatibility" + schemaclient.SubjectPath(r.Subject) + "/versions"
+	if err := t.registry.Do(sr.WithParams(t.ctx, sr.Verbose), http.MethodPost, path, d, &response); err != nil {
+		return err
+	}
+	r.Compatible, r.Reasons = response.Is, response.Messages
+	if config := t.registry.Compatibility(sr.WithParams(t.ctx, sr.DefaultToGlobal), r.Subject)[0]; config.Err == nil {
+		r.Level = config.Level.String()
+	}
+	return nil
+}
+
+func (t *tool) checkRecords(reader *schema.Schema, f checkFlags, r *checkResult) error {
+	view, err := t.cli.Open()
+	if err != nil {
+		return err
+	}
+	cluster := view.Client
+	cluster.Timeout = t.cli.TimeoutOr(15 * time.Second)
+	records, err := lastRecords(t.ctx, cluster, f.topic, f.records)
+	if err != nil {
+		return fmt.Errorf("Failed to read topic %s: %w", f.topic, err)
+	}
+	checker := schemaclient.Checker{Client: t.registry, Reader: reader, Key: f.key}
+	for _, record := range records {
+		if err := checker.Add(t.ctx, record); err != nil {
+			return err
+		}
+	}
+	r.Records = &checker.Report
+	ctx, cancel := context.WithTimeout(t.ctx, cluster.Timeout)
+	defer cancel()
+	r.Groups, err = schemaclient.ConsumerGroups(ctx, kadm.NewClient(cluster.Client.Client), f.topic)
+	return err
+}
+
+func (r *checkResult) print(env *process.Env) {
+	level := ""
+	if r.Level != "" {
+		level = " (" + r.Level + ")"
+	}
+	switch {
+	case r.NewSubject:
+		env.Outf("Subject %s has no versions, so any valid schema is compatible.\n", r.Subject)
+	case r.Compatible:
+		env.Outf("The schema is compatible with subject %s%s.\n", r.Subject, level)
+	default:
+		env.Outf("The schema is not compatible with subject %s%s:\n", r.Subject, level)
+		for _, reason := range r.Reasons {
+			if text := describeReason(reason); text != "" {
+				env.Outln("  " + text)
+			}
+		}
+	}
+	if r.Records == nil {
+		return
+	}
+	switch checked := count(r.Records.Checked, "record"); {
+	case r.Records.Checked == 0:
+		env.Outf("Topic %s has no records.\n", r.Topic)
+	case r.Records.Unreadable == 0:
+		env.Outf("It can read the last %s of topic %s.\n", checked, r.Topic)
+	default:
+		env.Outf("It cannot read %d of the last %s of topic %s:\n", r.Records.Unreadable, checked, r.Topic)
+	}
+	for _, p := range r.Records.Problems {
+		written := ""
+		if p.SchemaID != "" {
+			written = " written with schema " + p.SchemaID
+		}
+		env.Outf("  %s%s: %s\n", count(p.Count, "record"), written, p.Reason)
+		for _, e := range p.Examples {
+			env.Outf("    partition %d, offset %d: %s\n", e.Partition, e.Offset, e.Data)
+		}
+	}
+	env.Outf("Groups that consume %s: %s\n", r.Topic, cmp.Or(strings.Join(r.Groups, ", "), "none"))
+}
+
+// describeReason returns the readable part of one of Confluent's verbose compatibility messages, or "" if it has none.
+func describeReason(reason string) string {
+	if _, text, ok := strings.Cut(reason, "description:"); ok && strings.HasPrefix(reason, "{errorType:") {
+		text, _, _ = strings.Cut(strings.TrimSuffix(text, "}"), ", additionalInfo:")
+		return strings.TrimSuffix(strings.TrimLeft(text, `'"`), "'")
+	}
+	if version, ok := strings.CutPrefix(reason, "{oldSchemaVersion:"); ok {
+		return "(compared with version " + strings.Trim(version, " }") + ")"
+	}
+	if strings.HasPrefix(reason, "{oldSchema:") || strings.HasPrefix(reason, "{validateFields:") {
+		return ""
+	}
+	return reason
+}

@@ -1,0 +1,2 @@
+// Package secure implements `brolga secure`, which sets up and checks TLS and authentication.
+package secure

@@ -1,0 +1,2 @@
+// Package topic implements `brolga topic`, which lists, describes, creates, changes and deletes topics.
+package topic

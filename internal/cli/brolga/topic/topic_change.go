@@ -1,0 +1,240 @@
+package topic
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brolga-io/brolga/internal/apply"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/native/action"
+	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+func topicCreate(env *process.Env) *cobra.Command {
+	var partitions, replicas *int64
+	var ifNotExists bool
+	configs := map[string]string{}
+	cmd := native.New(env, native.Spec{
+		Use: "create TOPIC...", Short: "Create topics", Connect: native.Cluster, Effect: native.Changes, Args: cobra.MinimumNArgs(1),
+		Example: "brolga topic create orders --partitions 6\nbrolga topic create customers -r 3 -c cleanup.policy=compact --if-not-exists",
+		Run: action.Connected(func(c action.Call, args []string) error {
+			ch := &action.Change{}
+			for _, name := range args {
+				done, err := c.Cluster.CreateTopic(view.NewTopic{
+					Name: name, Partitions: int32(flagtype.ValueOr(partitions, -1)), ReplicationFactor: int16(flagtype.ValueOr(replicas,
+						-1)), Configs: configs,
+				})
+				result := action.NamedResult{Name: name}
+				if ifNotExists && action.HasCode(err, kerr.TopicAlreadyExists) {
+					done.Message = "Topic " + name + " already exists, and was left as it is."
+				} else if err != nil {
+					result.Error = err.Error()
+				}
+				ch.Changed = ch.Changed || err == nil
+				ch.Add(result)
+				ch.Fail(name, result.Error)
+				ch.Say(done.Message)
+				ch.Warnings = slices.Compact(append(ch.Warnings, done.Warnings...))
+			}
+			return c.Report(ch)
+		}),
+	})
+	flags := cmd.Flags()
+	flags.VarP(flagtype.Number(&partitions, 1, math.MaxInt32), "partitions", "p", "`number` of partitions (default: the brokers' setting)")
+	flags.VarP(flagtype.Number(&replicas, 1, math.MaxInt16), "replication-factor", "r", "`number` of replicas (default: the brokers' setting)")
+	flags.VarP(flagtype.Pairs(func(name, value string) { configs[name] = value }), "config", "c",
+		"topic config as `name=value`; can be repeated")
+	flags.BoolVar(&ifNotExists, "if-not-exists", false, "succeed if the topic exists, without changing it")
+	native.CompleteFlag(env, cmd, "config", topicConfigNames)
+	return cmd
+}
+
+func topicConfigNames(context.Context, *native.Call) (names []string, _ error) {
+	for _, def := range config.TopicDefs() {
+		if !def.Internal {
+			names = append(names, def.Name)
+		}
+	}
+	return names, nil
+}
+
+type configChange struct {
+	Name string `json:"name"`
+	// Before is nil if it is unknown, and After if the default applies.
+	Before *string `json:"before"`
+	After  *string `json:"after"`
+}
+
+func topicAlter(env *process.Env) *cobra.Command {
+	in := view.ConfigChange{Set: map[string]string{}}
+	cmd := native.New(env, native.Spec{
+		Use: "alter TOPIC", Aliases: []string{"alter-config"}, Short: "Change the configs of a topic",
+		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
+		Long: "Change the configs of a topic. Other configs keep their values. Confirmation is needed only for a change that can " +
+			"discard records, such as a shorter retention.",
+		Example: "brolga topic alter orders --set retention.ms=86400000\n\n# Return to the brokers' default\n" +
+			"brolga topic alter orders --unset max.message.bytes",
+		Run: action.Connected(func(c action.Call, args []string) error { return alterTopic(c, args[0], in) }, action.AtLeastOne("set", "unset")),
+	})
+	cmd.Flags().Var(flagtype.Pairs(func(name, value string) { in.Set[name] = value }), "set", "config as `name=value`; can be repeated")
+	cmd.Flags().StringSliceVar(&in.Unset, "unset", nil, "`names` of configs that return to their defaults")
+	native.CompleteFlag(env, cmd, "set", topicConfigNames)
+	native.CompleteFlag(env, cmd, "unset", topicConfigNames)
+	return cmd
+}
+
+func alterTopic(c action.Call, topic string, in view.ConfigChange) error {
+	current, err := c.Cluster.TopicConfigs(topic) // ALTER_CONFIGS implies the permission for this
+	if err != nil {
+		return err
+	}
+	byName, before := map[string]view.Config{}, map[string]string{}
+	for _, entry := range current.Configs {
+		byName[entry.Name] = entry
+		if entry.Value != nil {
+			before[entry.Name] = *entry.Value
+		}
+	}
+	kafka, err := c.Kafka()
+	if err != nil {
+		return err
+	}
+	risks, err := apply.Cluster{Kafka: kafka, Timeout: c.Timeout}.Discards(c.Context(), topic, in.Set)
+	if err != nil {
+		return err
+	}
+	for _, name := range in.Unset {
+		entry, exists := byName[name]
+		if !exists { // brokers ignore this mistake
+			return fmt.Errorf("topic %s has no config %s", topic, name)
+		}
+		if entry.Source == "topic" && apply.AffectsRetention(name) {
+			risks = append(risks, "the default of "+name+" applies, which may discard records")
+		}
+	}
+	return c.Execute("Change the configs of topic "+topic+"?", func(bool) (*action.Change, error) {
+		done, err := c.Cluster.ChangeTopicConfigs(topic, in)
+		ch := action.ChangeOf(done, "CONFIG", "BEFORE", "AFTER")
+		for _, name := range slices.Sorted(maps.Keys(in.Set)) {
+			ch.Changed = ch.Changed || byName[name].Source != "topic" || before[name] != in.Set[name]
+			ch.Add(configChange{name, byName[name].Value, new(in.Set[name])}, name, before[name], cmp.Or(in.Set[name], `""`))
+		}
+		for _, name := range in.Unset {
+			ch.Changed = ch.Changed || byName[name].Source == "topic"
+			ch.Add(configChange{name, byName[name].Value, nil}, name, before[name], "(default)")
+		}
+		for _, risk := range risks {
+			ch.Warnings = append(ch.Warnings, strings.ToUpper(risk[:1])+risk[1:]+".")
+		}
+		ch.Harmless = len(ch.Warnings) == 0
+		return ch, err
+	})
+}
+
+func topicAddPartitions(env *process.Env) *cobra.Command {
+	var total *int64
+	cmd := native.New(env, native.Spec{
+		Use: "add-partitions TOPIC", Short: "Increase the partition count of a topic",
+		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
+		Long: "Increase the partition count of a topic. This cannot be undone, and new records of a key may go to a different " +
+			"partition than its earlier ones.",
+		Example: "brolga topic add-partitions orders --total 12",
+		Run: action.Connected(func(c action.Call, args []string) error {
+			return c.Execute("Add partitions to topic "+args[0]+"?", func(bool) (*action.Change, error) {
+				done, err := c.Cluster.AddPartitions(args[0], int(*total))
+				ch := action.ChangeOf(done)
+				ch.Changed = true
+				ch.Add(action.NamedResult{Name: args[0]})
+				return ch, err
+			})
+		}, action.AtLeastOne("total")),
+	})
+	cmd.Flags().Var(flagtype.Number(&total, 1, math.MaxInt32), "total", "new `number` of partitions, including the existing ones")
+	return cmd
+}
+
+type deletedRange struct {
+	Partition int32  `json:"partition"`
+	Before    int64  `json:"startOffsetBefore"`
+	After     int64  `json:"startOffsetAfter"`
+	Error     string `json:"error,omitempty"`
+}
+
+func topicDeleteRecords(env *process.Env) *cobra.Command {
+	var in view.DeleteRecords
+	var before *int64
+	cmd := native.New(env, native.Spec{
+		Use: "delete-records TOPIC", Short: "Delete the oldest records of a topic",
+		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
+		Long: "Delete the oldest records of a topic. Records that arrive while the command asks for confirmation are kept.\n\n" +
+			flagtype.TimeHelp,
+		Example: "brolga topic delete-records orders --before-time 7d\nbrolga topic delete-records orders -p 0 --before-offset 1000\n" +
+			"brolga topic delete-records orders --all --dry-run",
+		Run: action.Connected(func(c action.Call, args []string) error { return deleteRecords(c, args[0], in, before) },
+			action.ExactlyOne("all", "before-time", "before-offset")),
+	})
+	flags := cmd.Flags()
+	flags.BoolVar(&in.All, "all", false, "delete all records")
+	flags.Var(flagtype.Instant(env, &in.Timestamp), "before-time", "delete up to the first record at or after this `time`")
+	flags.Var(flagtype.Offset(&before), "before-offset", "delete the records below this `offset` in each partition")
+	flags.VarP(flagtype.PartitionList(&in.Partitions), "partition", "p", "only these `partitions`, such as 0,2")
+	return cmd
+}
+
+func deleteRecords(c action.Call, topic string, in view.DeleteRecords, before *int64) error {
+	if before != nil && len(in.Partitions) == 0 {
+		t, err := c.Cluster.Topic(topic)
+		if err != nil {
+			return err
+		}
+		for _, p := range t.PartitionList {
+			in.Partitions = append(in.Partitions, p.Partition)
+		}
+	}
+	if before != nil {
+		for _, p := range in.Partitions {
+			in.Offsets = append(in.Offsets, view.BeforeOffset{Partition: p, Offset: view.Int64(*before)})
+		}
+	}
+	return c.Execute("Delete these records from topic "+topic+"?", func(bool) (*action.Change, error) {
+		result, err := c.Cluster.DeleteRecords(topic, in)
+		ch := action.ChangeOf(result.Done, "PARTITION", "START", "NEW-START")
+		in = view.DeleteRecords{} // the second step deletes exactly what the first has shown
+		for _, p := range result.Partitions {
+			in.Offsets = append(in.Offsets, view.BeforeOffset{Partition: p.Partition, Offset: p.To})
+			if p.Problem != "" {
+				p.To = p.From
+			}
+			ch.Changed = ch.Changed || p.To > p.From
+			ch.Add(deletedRange{p.Partition, int64(p.From), int64(p.To), p.Problem}, p.Partition, p.From, p.To)
+			ch.Fail(action.PartitionName(topic, p.Partition), p.Problem)
+		}
+		return ch, err
+	})
+}
+
+func topicDelete(env *process.Env) *cobra.Command {
+	var ifExists bool
+	cmd := native.New(env, native.Spec{
+		Use: "delete TOPIC...", Short: "Delete topics and their records",
+		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Topics},
+		Long:    "Delete topics and their records. The names are not patterns. If one of them is wrong, nothing is deleted.",
+		Example: "brolga topic delete orders\nbrolga topic delete orders payments --if-exists --yes",
+		Run: action.Connected(func(c action.Call, args []string) error {
+			return c.DeleteAll("Topic", "records", args, ifExists, c.Cluster.DeleteTopics)
+		}),
+	})
+	cmd.Flags().BoolVar(&ifExists, "if-exists", false, "ignore topics that do not exist")
+	return cmd
+}

@@ -1,0 +1,2 @@
+// Package user implements `brolga user`, which manages SCRAM users.
+package user

@@ -1,0 +1,198 @@
+package user
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/native/action"
+	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+// passwordVariable differs from BROLGA_SASL_PASSWORD, so that a new user never gets the administrator's password by accident.
+const passwordVariable = "BROLGA_USER_PASSWORD"
+
+const passwordHelp = "The password comes from --password-file, or else from $" + passwordVariable + ", or else from a prompt. No flag " +
+	"takes the password itself, because other users of a machine can see command lines."
+
+// Command returns brolga user.
+func Command(env *process.Env) *cobra.Command {
+	return native.Family("user", "Manage users and their SCRAM passwords",
+		userList(env), userCreate(env), userSetPassword(env), userDelete(env))
+}
+
+func userList(env *process.Env) *cobra.Command {
+	return native.New(env, native.Spec{
+		Use: "list", Aliases: []string{"ls"}, Short: "List the users that have SCRAM credentials", Connect: native.Cluster,
+		Example: "brolga user list",
+		Run: action.Connected(func(c action.Call, _ []string) error {
+			list, err := c.Cluster.Users()
+			if err != nil {
+				return err
+			}
+			var rows [][]string
+			for _, u := range list.Users {
+				rows = append(rows, action.Row(u.Name, mechanismsOf(u.Credentials)))
+			}
+			return c.Print(list.Users, func() { c.List([]string{"USER", "MECHANISMS"}, rows, "No user has SCRAM credentials.") })
+		}),
+	})
+}
+
+func mechanismsOf(credentials []view.ScramCredential) string {
+	var names []string
+	for _, credential := range credentials {
+		names = append(names, string(credential.Mechanism))
+	}
+	return strings.Join(names, ", ")
+}
+
+// credentialsOf returns nil if the user does not exist.
+func credentialsOf(list view.UserList, user string) []view.ScramCredential {
+	if i := slices.IndexFunc(list.Users, func(u view.User) bool { return u.Name == user }); i >= 0 {
+		return list.Users[i].Credentials
+	}
+	return nil
+}
+
+type passwordFlags struct {
+	file      string
+	mechanism view.ScramMechanism
+}
+
+func (f *passwordFlags) register(env *process.Env, cmd *cobra.Command, mechanismUsage string) {
+	cmd.Flags().StringVar(&f.file, "password-file", "", "`file` with the user's password, or - for standard input")
+	flagtype.ChoiceFlag(env, cmd, &f.mechanism, "mechanism", mechanismUsage, auth.ScramSHA512, auth.ScramSHA256)
+}
+
+func userCreate(env *process.Env) *cobra.Command {
+	var f passwordFlags
+	var ifNotExists bool
+	cmd := native.New(env, native.Spec{
+		Use: "create USER", Short: "Create a user", Connect: native.Cluster, Effect: native.Changes, Args: cobra.ExactArgs(1),
+		Long:    "Create a user who logs in with SCRAM. Use brolga acl create to grant permissions.\n\n" + passwordHelp,
+		Example: "brolga user create alice\nbrolga user create shop --password-file shop.password",
+		Run: action.Connected(func(c action.Call, args []string) error {
+			user := args[0]
+			list, err := c.Cluster.Users()
+			switch exists := credentialsOf(list, user) != nil; {
+			case err != nil:
+				return err
+			case exists && ifNotExists:
+				return c.Report(&action.Change{Message: "User " + user + " already exists, and was left as it is."})
+			case exists:
+				return fmt.Errorf("user %s already exists; to change the password, use brolga user set-password", user)
+			}
+			mechanism := cmp.Or(f.mechanism, cmp.Or(list.Mechanisms...), auth.ScramSHA512)
+			message := fmt.Sprintf("User %s %s created with %s.", user, action.Tense(c.DryRun, "will be", "was"), mechanism)
+			return setPassword(c, user, f.file, []view.ScramCredential{{Mechanism: mechanism}}, message)
+		}),
+	})
+	f.register(env, cmd, "`mechanism`, by default the strongest that is enabled")
+	cmd.Flags().BoolVar(&ifNotExists, "if-not-exists", false, "succeed if the user exists, without changing the password")
+	return cmd
+}
+
+func userSetPassword(env *process.Env) *cobra.Command {
+	var f passwordFlags
+	cmd := native.New(env, native.Spec{
+		Use: "set-password USER", Short: "Change the password of a user", Connect: native.Cluster, Effect: native.Changes,
+		Args: cobra.ExactArgs(1), Complete: []native.Names{native.Users},
+		Long:    "Change the password for all mechanisms that a user has, so that the old password no longer works.\n\n" + passwordHelp,
+		Example: "brolga user set-password alice\nbrolga user set-password shop --password-file shop.password",
+		Run: action.Connected(func(c action.Call, args []string) error {
+			list, err := c.Cluster.Users()
+			if err != nil {
+				return err
+			}
+			credentials := credentialsOf(list, args[0])
+			if credentials == nil {
+				return fmt.Errorf("user %s does not exist; use brolga user create", args[0])
+			}
+			if f.mechanism != "" && !slices.ContainsFunc(credentials, func(v view.ScramCredential) bool { return v.Mechanism == f.mechanism }) {
+				credentials = append(credentials, view.ScramCredential{Mechanism: f.mechanism})
+			}
+			message := fmt.Sprintf("The password of %s %s set for %s.", args[0], action.Tense(c.DryRun, "will be", "was"), mechanismsOf(credentials))
+			return setPassword(c, args[0], f.file, credentials, message)
+		}),
+	})
+	f.register(env, cmd, "`mechanism` to add to those that the user has")
+	return cmd
+}
+
+func setPassword(c action.Call, user, file string, credentials []view.ScramCredential, message string) error {
+	password, err := newPassword(c, user, file)
+	if err != nil {
+		return err
+	}
+	ch := &action.Change{Message: message, Changed: true}
+	ch.Add(action.NamedResult{Name: user})
+	for i, credential := range credentials { // Kafka rejects two changes to a user in one request
+		done, err := c.Cluster.SetPassword(user, password, credential)
+		if err != nil && i > 0 {
+			return fmt.Errorf("the password was set for %s, but not for %s: %w", mechanismsOf(credentials[:i]), credential.Mechanism, err)
+		}
+		if err != nil {
+			return err
+		}
+		ch.Warnings = append(ch.Warnings, done.Warnings...)
+	}
+	return c.Report(ch)
+}
+
+// newPassword asks twice for a password that is typed.
+func newPassword(c action.Call, user, file string) (string, error) {
+	password, err := c.Secret(file, passwordVariable, "New password for "+user)
+	if err != nil || file != "" || c.Getenv(passwordVariable) != "" {
+		return password, err
+	}
+	repeated, err := c.Secret("", passwordVariable, "Repeat the password")
+	if err == nil && repeated != password {
+		err = errors.New("the passwords differ")
+	}
+	return password, err
+}
+
+func userDelete(env *process.Env) *cobra.Command {
+	var ifExists bool
+	cmd := native.New(env, native.Spec{
+		Use: "delete USER...", Short: "Delete users", Connect: native.Cluster, Effect: native.Destroys,
+		Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Users},
+		Long: "Delete all SCRAM credentials of users. Their ACLs, roles and quotas remain, and would apply to a new user with the " +
+			"same name.",
+		Example: "brolga user delete alice",
+		Run: action.Connected(func(c action.Call, args []string) error {
+			return c.DeleteAll("User", "credentials", args, ifExists, func(names []string, ifExists bool) (view.BulkResult, error) {
+				return deleteUsers(c, names, ifExists)
+			})
+		}),
+	})
+	cmd.Flags().BoolVar(&ifExists, "if-exists", false, "ignore users that do not exist")
+	return cmd
+}
+
+func deleteUsers(c action.Call, names []string, ifExists bool) (result view.BulkResult, _ error) {
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		_, err := c.Cluster.DeleteUser(name)
+		item := view.ItemResult{Name: name, OK: err == nil}
+		switch missing := action.HasCode(err, kerr.ResourceNotFound); {
+		case missing && ifExists:
+			continue
+		case missing:
+			item.Problem = "User not found."
+		case err != nil:
+			item.Problem = err.Error()
+		}
+		result.Results = append(result.Results, item)
+	}
+	return result, nil
+}

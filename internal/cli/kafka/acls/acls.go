@@ -1,0 +1,297 @@
+package acls
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/joptsimple"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// Run runs kafka-acls, which adds, lists and removes access control entries.
+func Run(env *process.Env, args []string) int {
+	o := newACLOptions()
+	if err := o.parse(env, args); err != nil {
+		return o.parser.Stop(env, err)
+	}
+	err := o.run(env)
+	var u *joptsimple.UsageError
+	switch {
+	case err == nil:
+		return 0
+	case errors.As(err, &u):
+		return o.parser.Stop(env, err)
+	}
+	env.Outln("Error while executing ACL command: " + err.Error())
+	env.Outln(java.ExceptionLine(err) + "\n")
+	return 1
+}
+
+func (o *aclOptions) run(env *process.Env) error {
+	props, err := client.LoadPropsOption(o.set, o.commandConfig)
+	if err != nil {
+		return err
+	}
+	t := &aclTool{aclOptions: o, env: env}
+	if err := t.open(props); err != nil {
+		return err
+	}
+	defer t.close()
+	switch {
+	case o.set.Has(o.add):
+		return t.addRules()
+	case o.set.Has(o.remove):
+		return t.removeRules()
+	}
+	return t.listRules()
+}
+
+// aclTool holds the state of one invocation of kafka-acls.
+type aclTool struct {
+	*aclOptions
+	env    *process.Env
+	admin  *adminclient.Client      // connected to the brokers or to the active controller
+	quorum *adminclient.Controllers // set with --bootstrap-controller
+	// replies reads replies to prompts from standard input. It is created on first use.
+	replies *bufio.Scanner
+}
+
+func (t *aclTool) open(props client.Props) error {
+	if t.set.Has(t.bootstrap) {
+		address, err := t.set.Value(t.bootstrap)
+		if err == nil {
+			t.admin, err = adminclient.New(t.env, props, address)
+		}
+		return err
+	}
+	address, err := t.set.Value(t.controller)
+	if err != nil {
+		return err
+	}
+	if t.quorum, err = adminclient.OpenControllers(t.env, props, address); err != nil {
+		return err
+	}
+	if t.admin, err = t.quorum.Active(); err != nil {
+		t.quorum.Close()
+	}
+	return err
+}
+
+func (t *aclTool) close() {
+	if t.quorum != nil {
+		t.quorum.Close()
+		return
+	}
+	t.admin.Close()
+}
+
+func (t *aclTool) addRules() error {
+	pattern, err := t.pattern()
+	if err != nil {
+		return err
+	}
+	if pattern != kmsg.ACLResourcePatternTypeLiteral && pattern != kmsg.ACLResourcePatternTypePrefixed {
+		return joptsimple.Usage("A '--resource-pattern-type' value of '%s' is not valid when adding acls.", pattern)
+	}
+	rules, err := t.rules()
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(rules, func(r aclRules) bool { return len(r.entries) == 0 }) {
+		return joptsimple.Usage("You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.")
+	}
+	for _, r := range rules {
+		if err := t.addTo(r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *aclTool) addTo(r aclRules) error {
+	there, err := t.describe(&r.aclPattern)
+	if err != nil {
+		return err
+	}
+	var missing []aclEntry
+	for _, e := range r.entries {
+		if slices.ContainsFunc(there, func(old aclRules) bool { return old.aclPattern == r.aclPattern && slices.Contains(old.entries, e) }) {
+			t.env.Outf("Acl (pattern=%s, entry=%s) already exists.\n", r.aclPattern, e)
+			continue
+		}
+		missing = append(missing, e)
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	t.env.Outf("Adding ACLs for resource `%s`: \n %s\n\n", r.aclPattern, joinACLs(missing))
+	req := kmsg.NewPtrCreateACLsRequest()
+	for _, e := range missing {
+		c := kmsg.NewCreateACLsRequestCreation()
+		c.ResourceType, c.ResourceName, c.ResourcePatternType = r.kind, r.name, r.pattern
+		c.Principal = e.principal
+		c.Host = e.host
+		c.Operation = kmsg.ACLOperation(e.operation)
+		c.PermissionType = e.permission
+		req.Creations = append(req.Creations, c)
+	}
+	resp, err := adminclient.Call[*kmsg.CreateACLsResponse](t.admin, "createAcls", req)
+	if err != nil {
+		return java.ExecutionFailed(err)
+	}
+	for _, result := range resp.Results {
+		if err := java.BrokerError(result.ErrorCode, result.ErrorMessage); err != nil {
+			return java.ExecutionFailed(err)
+		}
+	}
+	return nil
+}
+
+func (t *aclTool) removeRules() error {
+	rules, err := t.rules()
+	if err != nil {
+		return err
+	}
+	for _, r := range rules {
+		question := fmt.Sprintf("Are you sure you want to delete all ACLs for resource filter `%s`? (y/n)", r.aclPattern)
+		if len(r.entries) > 0 {
+			question = fmt.Sprintf("Are you sure you want to remove ACLs: \n %s\n from resource filter `%s`? (y/n)",
+				joinACLs(r.entries), r.aclPattern)
+		}
+		if !t.confirmed(question) {
+			continue
+		}
+		if err := t.removeFrom(r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// confirmed prompts the user for confirmation. With --force, it returns true without prompting.
+func (t *aclTool) confirmed(question string) bool {
+	if t.set.Has(t.force) {
+		return true
+	}
+	t.env.Outln(question)
+	if t.replies == nil {
+		t.replies = bufio.NewScanner(t.env.Stdin)
+	}
+	return t.replies.Scan() && strings.EqualFold(t.replies.Text(), "y")
+}
+
+func (t *aclTool) removeFrom(r aclRules) error {
+	req := kmsg.NewPtrDeleteACLsRequest()
+	filter := func() *kmsg.DeleteACLsRequestFilter {
+		f := kmsg.NewDeleteACLsRequestFilter()
+		f.ResourceType, f.ResourceName, f.ResourcePatternType = r.kind, &r.name, r.pattern
+		f.Operation, f.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
+		req.Filters = append(req.Filters, f)
+		return &req.Filters[len(req.Filters)-1]
+	}
+	for _, e := range r.entries {
+		f := filter()
+		f.Principal = &e.principal
+		f.Host = &e.host
+		f.Operation = kmsg.ACLOperation(e.operation)
+		f.PermissionType = e.permission
+	}
+	if len(r.entries) == 0 {
+		filter()
+	}
+	resp, err := adminclient.Call[*kmsg.DeleteACLsResponse](t.admin, "deleteAcls", req)
+	if err != nil {
+		return java.ExecutionFailed(err)
+	}
+	for _, result := range resp.Results {
+		if err := java.BrokerError(result.ErrorCode, result.ErrorMessage); err != nil {
+			return java.ExecutionFailed(err)
+		}
+	}
+	return nil
+}
+
+func (t *aclTool) listRules() error {
+	patterns, err := t.patterns(false)
+	if err != nil {
+		return err
+	}
+	principals, err := t.principals(t.principal)
+	if err != nil {
+		return err
+	}
+	var all []aclRules
+	if len(patterns) == 0 {
+		all, err = t.describe(nil)
+	}
+	for i := range patterns {
+		some, failed := t.describe(&patterns[i])
+		err = cmp.Or(err, failed)
+		for _, r := range some {
+			if !slices.ContainsFunc(all, func(old aclRules) bool { return old.aclPattern == r.aclPattern }) {
+				all = append(all, r)
+			}
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if len(principals) == 0 {
+		t.print(all, "")
+		return nil
+	}
+	for _, p := range principals {
+		t.env.Outln("ACLs for principal `" + p + "`")
+		t.print(all, p)
+	}
+	return nil
+}
+
+// print lists the entries of one principal, or of all principals if principal is empty.
+func (t *aclTool) print(all []aclRules, principal string) {
+	for _, r := range all {
+		entries := slices.DeleteFunc(slices.Clone(r.entries), func(e aclEntry) bool { return principal != "" && e.principal != principal })
+		if len(entries) > 0 {
+			t.env.Outf("Current ACLs for resource `%s`:\n%s\n\n", r.aclPattern, joinACLs(entries))
+		}
+	}
+}
+
+// describe returns the ACLs that match a pattern, or all ACLs if p is nil.
+func (t *aclTool) describe(p *aclPattern) ([]aclRules, error) {
+	req := kmsg.NewPtrDescribeACLsRequest()
+	req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
+	req.Operation, req.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
+	if p != nil {
+		req.ResourceType, req.ResourceName, req.ResourcePatternType = p.kind, &p.name, p.pattern
+	}
+	resp, err := adminclient.Call[*kmsg.DescribeACLsResponse](t.admin, "describeAcls", req)
+	if err == nil {
+		err = java.BrokerError(resp.ErrorCode, resp.ErrorMessage)
+	}
+	if err != nil {
+		return nil, java.ExecutionFailed(err)
+	}
+	all := make([]aclRules, 0, len(resp.Resources))
+	for _, r := range resp.Resources {
+		rules := aclRules{aclPattern: aclPattern{r.ResourceType, r.ResourceName, r.ResourcePatternType}}
+		for _, a := range r.ACLs {
+			rules.entries = append(rules.entries, aclEntry{a.Principal, a.Host, aclOperation(a.Operation), a.PermissionType})
+		}
+		slices.SortFunc(rules.entries, compareACLs)
+		all = append(all, rules)
+	}
+	slices.SortFunc(all, func(a, b aclRules) int {
+		return cmp.Or(cmp.Compare(a.kind, b.kind), strings.Compare(a.name, b.name), cmp.Compare(a.pattern, b.pattern))
+	})
+	return all, nil
+}

@@ -1,0 +1,141 @@
+package configs
+
+import (
+	"crypto/pbkdf2"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/sha512"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/java"
+)
+
+// scramSaltBytes is the length of a generated salt. The tool salts the password itself, so the password is never sent
+// to the cluster (KIP-554).
+const scramSaltBytes = 24
+
+var scramValue = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:iterations=(-?[0-9]*),)?password=(.*)$`) })
+
+func (t *configsTool) alterSCRAM(user string, set, remove []string, values map[string]string) error {
+	req := kmsg.NewPtrAlterUserSCRAMCredentialsRequest()
+	for _, mechanism := range remove {
+		d := kmsg.NewAlterUserSCRAMCredentialsRequestDeletion()
+		d.Name, d.Mechanism = user, scramNumber(mechanism)
+		req.Deletions = append(req.Deletions, d)
+	}
+	for _, mechanism := range set {
+		u, err := scramUpsertion(user, mechanism, values[mechanism])
+		if err != nil {
+			return err
+		}
+		req.Upsertions = append(req.Upsertions, u)
+	}
+	resp, err := adminclient.Call[*kmsg.AlterUserSCRAMCredentialsResponse](t.admin, "alterUserScramCredentials", req)
+	if err != nil {
+		return java.ExecutionFailed(err)
+	}
+	for _, r := range resp.Results {
+		if err := java.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
+			return java.ExecutionFailed(err)
+		}
+	}
+	return nil
+}
+
+func scramNumber(name string) int8 { return int8(1 + slices.Index(scramNames(), name)) }
+
+// minScramIterations is the lowest iteration count that Kafka accepts, and the default.
+const minScramIterations = 4096
+
+// scramUpsertion parses "iterations=8192,password=secret" and salts the password.
+func scramUpsertion(user, mechanism, value string) (u kmsg.AlterUserSCRAMCredentialsRequestUpsertion, err error) {
+	m := scramValue().FindStringSubmatch(value)
+	if m == nil {
+		return u, java.IllegalArgument("Invalid credential property " + strings.ReplaceAll(mechanism, "-", "_") + "=" + value)
+	}
+	iterations := minScramIterations
+	if m[1] != "" && m[1] != "-1" {
+		if iterations, err = strconv.Atoi(m[1]); err != nil {
+			return u, java.NumberFormat(m[1])
+		}
+	}
+	if iterations < minScramIterations {
+		return u, java.IllegalArgument(fmt.Sprintf("Iterations %d is less than the minimum %d required for %s",
+			iterations, minScramIterations, mechanism))
+	}
+	if m[2] == "" { // an empty password would let anyone authenticate
+		return u, java.ExecutionFailed(&java.Exception{
+			Class: java.ErrorsPackage + "UnacceptableCredentialException", Text: "Password must not be empty",
+		})
+	}
+	u = kmsg.NewAlterUserSCRAMCredentialsRequestUpsertion()
+	u.Name, u.Mechanism, u.Iterations = user, scramNumber(mechanism), int32(iterations)
+	u.Salt = make([]byte, scramSaltBytes)
+	_, _ = rand.Read(u.Salt) // crypto/rand.Read never returns an error
+	if mechanism == "SCRAM-SHA-256" {
+		u.SaltedPassword, err = pbkdf2.Key(sha256.New, m[2], u.Salt, iterations, sha256.Size)
+	} else {
+		u.SaltedPassword, err = pbkdf2.Key(sha512.New, m[2], u.Salt, iterations, sha512.Size)
+	}
+	return u, err
+}
+
+func (t *configsTool) describeUsersOrClients() error {
+	if err := t.describeQuotas(); err != nil {
+		return err
+	}
+	if slices.Contains(t.types, entityClients) || slices.Contains(t.names, "") {
+		return nil
+	}
+	req := kmsg.NewPtrDescribeUserSCRAMCredentialsRequest()
+	for _, name := range t.names {
+		u := kmsg.NewDescribeUserSCRAMCredentialsRequestUser()
+		u.Name = name
+		req.Users = append(req.Users, u)
+	}
+	resp, err := adminclient.Call[*kmsg.DescribeUserSCRAMCredentialsResponse](t.admin, "describeUserScramCredentials", req)
+	if err == nil {
+		err = java.BrokerError(resp.ErrorCode, resp.ErrorMessage)
+	}
+	if err != nil {
+		return java.ExecutionFailed(err)
+	}
+	for _, r := range resp.Results {
+		t.printSCRAM(r)
+	}
+	return nil
+}
+
+// printSCRAM prints a user's SCRAM credentials. Like Kafka's tool, it skips users that have none.
+func (t *configsTool) printSCRAM(r kmsg.DescribeUserSCRAMCredentialsResponseResult) {
+	const resourceNotFound = 91
+	if r.ErrorCode == resourceNotFound {
+		return
+	}
+	if err := java.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
+		class := java.ExceptionClass(err)
+		t.env.Outln("Error retrieving SCRAM credential configs for user-principal '" + r.User + "': " +
+			class[strings.LastIndexByte(class, '.')+1:] + ": " + err.Error())
+		return
+	}
+	slices.SortFunc(r.CredentialInfos, func(a, b kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo) int {
+		return int(b.Mechanism) - int(a.Mechanism) // the order in Kafka's recorded output
+	})
+	infos := make([]string, len(r.CredentialInfos))
+	for i, c := range r.CredentialInfos {
+		name := "UNKNOWN"
+		if n := int(c.Mechanism) - 1; n >= 0 && n < len(scramNames()) {
+			name = scramNames()[n]
+		}
+		infos[i] = fmt.Sprintf("%s=iterations=%d", name, c.Iterations)
+	}
+	t.env.Outln("SCRAM credential configs for user-principal '" + r.User + "' are " + strings.Join(infos, ", "))
+}

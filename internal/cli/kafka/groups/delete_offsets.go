@@ -1,0 +1,143 @@
+package groups
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// deleteGroupOffsets implements --delete-offsets.
+func (t *groupsTool) deleteGroupOffsets() error {
+	group, err := t.set.Value(t.group)
+	if err != nil {
+		return err
+	}
+	partitions, outcome, err := offsetsToDelete(t.Client, t.set.All(t.topic))
+	if err != nil {
+		return err
+	}
+	deleteAndReport(t.Client, group, partitions, outcome)
+	return nil
+}
+
+// deleteAndReport deletes committed offsets, adds the results to outcome and prints it.
+func deleteAndReport(a *adminclient.Client, group string, partitions []adminclient.TopicPartition,
+	outcome map[adminclient.TopicPartition]error) {
+	top := deleteCommits(a, group, partitions, outcome)
+	switch {
+	case top == nil:
+		a.Env.Outln("Request succeeded for deleting offsets from group " + group + ".")
+	case java.HasCode(top, wire.InvalidGroupId), java.HasCode(top, wire.GroupIdNotFound),
+		java.HasCode(top, wire.GroupAuthorizationFailed), java.HasCode(top, wire.NonEmptyGroup):
+		printGroupsError(a.Env, top.Error())
+	case java.HasCode(top, wire.GroupSubscribedToTopic), java.HasCode(top, wire.TopicAuthorizationFailed),
+		java.HasCode(top, wire.UnknownTopicOrPartition):
+		printGroupsError(a.Env, "Encountered some partition-level error, see the follow-up details.")
+	default:
+		printGroupsError(a.Env, "Encountered some unknown error: "+java.ExceptionLine(top))
+	}
+	printDeleted(a.Env, outcome)
+}
+
+// offsetsToDelete parses the values of --topic. A topic that does not exist is reported as an error of
+// partition -1.
+func offsetsToDelete(a *adminclient.Client, args []string) ([]adminclient.TopicPartition, map[adminclient.TopicPartition]error, error) {
+	outcome := map[adminclient.TopicPartition]error{}
+	var partitions []adminclient.TopicPartition
+	var whole []string
+	for _, arg := range args {
+		if !strings.Contains(arg, ":") {
+			whole = append(whole, arg)
+			continue
+		}
+		listed, err := parseTopicPartitions(arg)
+		if err != nil {
+			return nil, nil, err
+		}
+		partitions = append(partitions, listed...)
+	}
+	if len(whole) > 0 {
+		resp, err := a.Metadata("describeTopics", whole)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, topic := range resp.Topics {
+			if err := java.BrokerError(topic.ErrorCode, nil); err != nil {
+				outcome[adminclient.TopicPartition{Topic: *topic.Topic, Partition: -1}] = java.ExecutionFailed(err)
+			}
+			for _, p := range topic.Partitions {
+				partitions = append(partitions, adminclient.TopicPartition{Topic: *topic.Topic, Partition: p.Partition})
+			}
+		}
+	}
+	slices.SortFunc(partitions, adminclient.ComparePartitions)
+	return slices.Compact(partitions), outcome, nil
+}
+
+// deleteCommits deletes committed offsets. It returns the request-level error or, if there is none, the first partition
+// error.
+func deleteCommits(a *adminclient.Client, group string, partitions []adminclient.TopicPartition,
+	outcome map[adminclient.TopicPartition]error) error {
+	req := kmsg.NewPtrOffsetDeleteRequest()
+	req.Group = group
+	for topic, ids := range adminclient.ByTopic(partitions) {
+		rt := kmsg.NewOffsetDeleteRequestTopic()
+		rt.Topic = topic
+		for _, id := range ids {
+			rp := kmsg.NewOffsetDeleteRequestTopicPartition()
+			rp.Partition = id
+			rt.Partitions = append(rt.Partitions, rp)
+		}
+		req.Topics = append(req.Topics, rt)
+	}
+	resp, err := adminclient.Call[*kmsg.OffsetDeleteResponse](a, a.CoordinatorCall("deleteConsumerGroupOffsets"), req)
+	if err == nil {
+		err = java.BrokerError(resp.ErrorCode, nil)
+	}
+	if err != nil {
+		for _, tp := range partitions {
+			outcome[tp] = java.ExecutionFailed(err)
+		}
+		return err
+	}
+	var first error
+	for _, rt := range resp.Topics {
+		for _, rp := range rt.Partitions {
+			err := java.BrokerError(rp.ErrorCode, nil)
+			outcome[adminclient.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = nil
+			if err != nil {
+				outcome[adminclient.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = java.ExecutionFailed(err)
+			}
+			first = cmp.Or(first, err)
+		}
+	}
+	return first
+}
+
+func printDeleted(env *process.Env, outcome map[adminclient.TopicPartition]error) {
+	tab := &table{columns: []tableColumn{{"TOPIC", 15}, {"PARTITION", 10}, {"STATUS", 15}}}
+	for _, tp := range adminclient.SortedPartitions(outcome) {
+		partition, status := "-", "Successful"
+		if tp.Partition >= 0 {
+			partition = strconv.Itoa(int(tp.Partition))
+		}
+		if err := outcome[tp]; err != nil {
+			status = "Error: " + err.Error()
+		}
+		tab.add(tp.Topic, partition, status)
+	}
+	tab.fit(0)
+	env.Outf("\n%s", tab.header())
+	for _, row := range tab.rows {
+		env.Outf("\n%s", tab.format(row))
+	}
+	env.Outln("")
+}

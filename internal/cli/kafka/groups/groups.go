@@ -1,0 +1,164 @@
+package groups
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp/syntax"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/joptsimple"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// RunConsumerGroups runs kafka-consumer-groups. Like Kafka's tool, it exits with 0 even if the
+// cluster rejected the request.
+func RunConsumerGroups(env *process.Env, args []string) int {
+	o := newGroupsOptions()
+	if err := o.parse(env, args); err != nil {
+		return o.parser.Stop(env, err)
+	}
+	if o.set.Has(o.validateRegex) {
+		return validateRegex(env, o)
+	}
+	err := runGroups(env, o)
+	var wrong *joptsimple.UsageError
+	var exit *process.ExitError
+	switch {
+	case err == nil:
+		return 0
+	case errors.As(err, &wrong) || errors.As(err, &exit):
+		return o.parser.Stop(env, err)
+	case java.ExceptionClass(err) == "java.lang.IllegalArgumentException":
+		return o.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
+	}
+	printGroupsError(env, "Executing consumer group command failed due to "+err.Error())
+	env.Errln(java.ExceptionLine(err))
+	return 0
+}
+
+func printGroupsError(env *process.Env, text string) { env.Outf("\nError: %s\n", text) }
+
+func validateRegex(env *process.Env, o *groupsOptions) int {
+	pattern, err := o.set.Value(o.validateRegex)
+	if err != nil {
+		return o.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
+	}
+	_, err = syntax.Parse(pattern, syntax.Perl)
+	var wrong *syntax.Error
+	if errors.As(err, &wrong) {
+		env.Outf("The regular expression `%s` is invalid: %s.\n", pattern, wrong.Code)
+		return 0
+	}
+	env.Outf("The regular expression `%s` is valid.\n", pattern)
+	return 0
+}
+
+// groupsTool holds the state of one invocation of kafka-consumer-groups.
+type groupsTool struct {
+	*adminclient.Client
+	*groupsOptions
+}
+
+func runGroups(env *process.Env, o *groupsOptions) error {
+	t, err := openGroups(env, o)
+	if err != nil {
+		return err
+	}
+	defer t.Close()
+	switch {
+	case o.set.Has(o.list):
+		return t.listGroups()
+	case o.set.Has(o.describe):
+		return t.describeGroups()
+	case o.set.Has(o.delete):
+		return t.deleteGroups()
+	case o.set.Has(o.reset):
+		return t.resetOffsets()
+	default:
+		return t.deleteGroupOffsets()
+	}
+}
+
+func openGroups(env *process.Env, o *groupsOptions) (*groupsTool, error) {
+	props, err := client.LoadPropsOption(o.set, o.commandConfig)
+	if err != nil {
+		return nil, err
+	}
+	bootstrap, err := o.set.Value(o.bootstrap)
+	if err != nil {
+		return nil, err
+	}
+	a, err := adminclient.New(env, props, bootstrap)
+	if err != nil {
+		return nil, err
+	}
+	ms, err := o.set.Number(o.timeoutMs)
+	if err != nil {
+		a.Close()
+		return nil, err
+	}
+	a.Timeout = time.Duration(ms) * time.Millisecond
+	return &groupsTool{a, o}, nil
+}
+
+// chosenGroups returns the groups given with --group, or all groups.
+func (t *groupsTool) chosenGroups() ([]string, error) {
+	if t.set.Has(t.allGroups) {
+		return t.groupIDs()
+	}
+	return t.set.All(t.group), nil
+}
+
+func (t *groupsTool) deleteGroups() error {
+	groups, err := t.chosenGroups()
+	if err != nil {
+		return err
+	}
+	var deleted, failed []string
+	for i, g := range groups {
+		if slices.Contains(groups[:i], g) {
+			continue
+		}
+		if err := deleteGroup(t.Client, g); err != nil {
+			failed = append(failed, fmt.Sprintf("* Group '%s' could not be deleted due to: %s", g, java.ExceptionLine(err)))
+		} else {
+			deleted = append(deleted, "'"+g+"'")
+		}
+	}
+	if len(failed) == 0 {
+		t.Env.Outln("Deletion of requested consumer groups (" + strings.Join(deleted, ", ") + ") was successful.")
+		return nil
+	}
+	printGroupsError(t.Env, "Deletion of some consumer groups failed:")
+	for _, line := range failed {
+		t.Env.Outln(line)
+	}
+	if len(deleted) > 0 {
+		t.Env.Outln("\nThese consumer groups were deleted successfully: " + strings.Join(deleted, ", "))
+	}
+	return nil
+}
+
+// deleteGroup deletes one group. Deleting groups one by one keeps an unreachable coordinator from hiding the results of
+// the others.
+func deleteGroup(a *adminclient.Client, group string) error {
+	req := kmsg.NewPtrDeleteGroupsRequest()
+	req.Groups = []string{group}
+	var rejected error
+	err := adminclient.CallEach(a, a.CoordinatorCall("deleteConsumerGroups"), req,
+		func(_ kgo.BrokerMetadata, resp *kmsg.DeleteGroupsResponse) {
+			for _, r := range resp.Groups {
+				rejected = java.BrokerError(r.ErrorCode, nil)
+			}
+		})
+	return cmp.Or(err, rejected)
+}

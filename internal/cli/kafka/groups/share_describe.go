@@ -1,0 +1,223 @@
+package groups
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/java"
+)
+
+// shareGroup is a share group as described by its coordinator.
+type shareGroup struct {
+	kmsg.ShareGroupDescribeResponseGroup
+	coordinator kgo.BrokerMetadata
+}
+
+func (t *shareGroupsTool) describeGroup(group string) (*shareGroup, error) {
+	described, err := t.describeShareGroups([]string{group})
+	if err != nil {
+		return nil, err
+	}
+	return described[0], nil
+}
+
+// describeShareGroups describes groups in the given order, with one request per coordinator.
+func (t *shareGroupsTool) describeShareGroups(groups []string) ([]*shareGroup, error) {
+	req := kmsg.NewPtrShareGroupDescribeRequest()
+	req.GroupIDs = groups
+	results := map[string]*shareGroup{}
+	err := adminclient.CallEach(t.Client, t.CoordinatorCall("describeShareGroups"), req,
+		func(meta kgo.BrokerMetadata, resp *kmsg.ShareGroupDescribeResponse) {
+			for _, g := range resp.Groups {
+				results[g.GroupID] = &shareGroup{g, meta}
+			}
+		})
+	if err != nil {
+		return nil, err
+	}
+	described := make([]*shareGroup, len(groups))
+	for i, id := range groups {
+		g := results[id]
+		if g == nil {
+			return nil, missingFromResponse(id)
+		}
+		if err := java.BrokerError(g.ErrorCode, g.ErrorMessage); err != nil {
+			return nil, err
+		}
+		described[i] = g
+	}
+	return described, nil
+}
+
+// sharePartition is a share group's position in a partition. Unknown values are -1.
+type sharePartition struct {
+	start, lag int64
+	epoch      int32
+}
+
+func (t *shareGroupsTool) startOffsets(group string) (map[adminclient.TopicPartition]sharePartition, error) {
+	offsets, err := t.startOffsetsOf([]string{group})
+	return offsets[group], err
+}
+
+// startOffsetsOf returns the start offsets of several groups, with one request per coordinator.
+func (t *shareGroupsTool) startOffsetsOf(groups []string) (map[string]map[adminclient.TopicPartition]sharePartition, error) {
+	req := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
+	for _, group := range groups {
+		rg := kmsg.NewDescribeShareGroupOffsetsRequestGroup()
+		rg.GroupID = group
+		req.Groups = append(req.Groups, rg)
+	}
+	offsets := map[string]map[adminclient.TopicPartition]sharePartition{}
+	var failed error
+	err := adminclient.CallEach(t.Client, t.CoordinatorCall("listShareGroupOffsets"), req,
+		func(_ kgo.BrokerMetadata, resp *kmsg.DescribeShareGroupOffsetsResponse) {
+			for _, g := range resp.Groups {
+				failed = cmp.Or(failed, java.BrokerError(g.ErrorCode, g.ErrorMessage))
+				of := map[adminclient.TopicPartition]sharePartition{}
+				for _, rt := range g.Topics {
+					for _, p := range rt.Partitions {
+						if p.ErrorCode == 0 {
+							lag := p.Lag
+							if resp.Version < 1 {
+								lag = -1
+							}
+							of[adminclient.TopicPartition{Topic: rt.Topic, Partition: p.Partition}] = sharePartition{p.StartOffset, lag,
+								p.LeaderEpoch}
+						}
+					}
+				}
+				offsets[g.GroupID] = of
+			}
+		})
+	return offsets, cmp.Or(err, failed)
+}
+
+func (t *shareGroupsTool) describeGroups() error {
+	groups, err := t.chosenGroups()
+	if err != nil {
+		return err
+	}
+	if groups = slices.Compact(slices.Sorted(slices.Values(groups))); len(groups) == 0 {
+		return nil
+	}
+	described, err := t.describeShareGroups(groups)
+	if err != nil {
+		return java.ExecutionFailed(err)
+	}
+	var offsets map[string]map[adminclient.TopicPartition]sharePartition
+	if !t.set.Has(t.members) && !t.set.Has(t.state) {
+		if offsets, err = t.startOffsetsOf(groups); err != nil {
+			return err
+		}
+	}
+	for _, d := range described {
+		switch {
+		case t.set.Has(t.members):
+			t.printMembers(d)
+		case t.set.Has(t.state):
+			t.printState(d)
+		default:
+			t.printOffsets(d, offsets[d.GroupID])
+		}
+	}
+	return nil
+}
+
+// warnAboutState prints a warning about a group's state. It returns false if the group does not exist.
+func (t *shareGroupsTool) warnAboutState(d *shareGroup) bool {
+	switch d.GroupState {
+	case "Dead":
+		printGroupsError(t.Env, "Share group '"+d.GroupID+"' does not exist.")
+		return false
+	case "Empty":
+		t.Env.Errln("\nShare group '" + d.GroupID + "' has no active members.")
+	}
+	return true
+}
+
+func (t *shareGroupsTool) printOffsets(d *shareGroup, offsets map[adminclient.TopicPartition]sharePartition) {
+	if len(offsets) == 0 {
+		t.Env.Outln("\nShare group '" + d.GroupID + "' has no offset information.")
+		return
+	}
+	tab := &table{
+		columns: []tableColumn{{"GROUP", 15}, {"TOPIC", 15}, {"PARTITION", 10}, {"LEADER-EPOCH", 13}, {"START-OFFSET", 13}, {"LAG", 0}},
+	}
+	for _, tp := range adminclient.SortedPartitions(offsets) {
+		o := offsets[tp]
+		tab.add(d.GroupID, tp.Topic, strconv.Itoa(int(tp.Partition)), epochText(o.epoch), knownText(o.start), knownText(o.lag))
+	}
+	tab.fit(0, 1)
+	if !t.set.Has(t.verbose) {
+		tab.drop(3)
+	}
+	t.print(tab)
+}
+
+func knownText(n int64) string {
+	if n < 0 {
+		return "-"
+	}
+	return strconv.FormatInt(n, 10)
+}
+
+func (t *shareGroupsTool) print(tab *table) {
+	t.Env.Outf("\n%s", tab.header())
+	for _, row := range tab.rows {
+		t.Env.Outf("\n%s", tab.format(row))
+	}
+	t.Env.Outln("")
+}
+
+func (t *shareGroupsTool) printMembers(d *shareGroup) {
+	if !t.warnAboutState(d) || len(d.Members) == 0 {
+		return
+	}
+	tab := &table{
+		columns: []tableColumn{
+			{"GROUP", 15}, {"CONSUMER-ID", 15}, {"HOST", 15}, {"CLIENT-ID", 15}, {"#PARTITIONS", 12}, {"MEMBER-EPOCH", 13}, {"ASSIGNMENT", 0},
+		},
+	}
+	members := slices.Clone(d.Members)
+	slices.SortFunc(members, func(a, b kmsg.ShareGroupDescribeResponseGroupMember) int {
+		return strings.Compare(a.MemberID, b.MemberID)
+	})
+	for _, m := range members {
+		var assigned []adminclient.TopicPartition
+		for _, tp := range m.Assignment.TopicPartitions {
+			assigned = appendPartitions(assigned, tp.Topic, tp.Partitions)
+		}
+		tab.add(d.GroupID, m.MemberID, m.ClientHost, m.ClientID, strconv.Itoa(len(assigned)), strconv.Itoa(int(m.MemberEpoch)),
+			assignmentText(assigned))
+	}
+	tab.fit(0, 1, 2, 3)
+	if !t.set.Has(t.verbose) {
+		tab.drop(5)
+	}
+	t.print(tab)
+}
+
+func (t *shareGroupsTool) printState(d *shareGroup) {
+	t.warnAboutState(d)
+	tab := &table{
+		columns: []tableColumn{
+			{"GROUP", 15}, {"COORDINATOR (ID)", 25}, {"STATE", 15}, {"GROUP-EPOCH", 12}, {"ASSIGNMENT-EPOCH", 17}, {"#MEMBERS", 0},
+		},
+	}
+	tab.add(d.GroupID, fmt.Sprintf("%s:%d  (%d)", d.coordinator.Host, d.coordinator.Port, d.coordinator.NodeID), d.GroupState,
+		strconv.Itoa(int(d.GroupEpoch)), strconv.Itoa(int(d.AssignmentEpoch)), strconv.Itoa(len(d.Members)))
+	tab.fit(0, 1)
+	if !t.set.Has(t.verbose) {
+		tab.drop(4)
+		tab.drop(3)
+	}
+	t.print(tab)
+}

@@ -1,0 +1,101 @@
+package groups
+
+import (
+	"cmp"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+func (t *shareGroupsTool) resetter() *offsetResetter {
+	return &offsetResetter{t.Client, &t.resetOptions, func(group string) (map[adminclient.TopicPartition]committed, error) {
+		starts, err := t.startOffsets(group)
+		if err != nil {
+			return nil, err
+		}
+		offsets := map[adminclient.TopicPartition]committed{}
+		for tp, p := range starts {
+			if p.start >= 0 {
+				offsets[tp] = committed{p.start, p.epoch}
+			}
+		}
+		return offsets, nil
+	}}
+}
+
+// resetOffsets runs --reset-offsets. It rejects a group with active members, as the broker would.
+func (t *shareGroupsTool) resetOffsets() error {
+	group, err := t.set.Value(t.group)
+	if err != nil {
+		return err
+	}
+	d, err := t.describeGroup(group)
+	switch {
+	case java.HasCode(err, wire.GroupIdNotFound):
+	case err != nil:
+		return process.Terse(err.Error())
+	case d.GroupState != "Empty" && d.GroupState != "Dead":
+		return process.Terse("Share group '" + group + "' is not empty.")
+	}
+	r := t.resetter()
+	partitions, err := t.partitionsToReset(r, group)
+	if err != nil {
+		return err
+	}
+	if err := r.checkPartitions(partitions); err != nil {
+		return err
+	}
+	offsets, err := r.newOffsets(group, partitions)
+	if err != nil {
+		return err
+	}
+	if t.set.Has(t.execute) {
+		if err := t.alterOffsets(group, offsets); err != nil {
+			return err
+		}
+	}
+	var results []resetResult
+	if len(offsets) > 0 {
+		results = append(results, resetResult{group, offsets})
+	}
+	r.report(results)
+	return nil
+}
+
+func (t *shareGroupsTool) partitionsToReset(r *offsetResetter, group string) ([]adminclient.TopicPartition, error) {
+	if t.set.Has(t.topic) {
+		return r.partitionsOfTopics(t.set.All(t.topic))
+	}
+	offsets, err := t.startOffsets(group)
+	return adminclient.SortedPartitions(offsets), err
+}
+
+func (t *shareGroupsTool) alterOffsets(group string, offsets map[adminclient.TopicPartition]int64) error {
+	req := kmsg.NewPtrAlterShareGroupOffsetsRequest()
+	req.GroupID = group
+	for topic, ids := range adminclient.ByTopic(adminclient.SortedPartitions(offsets)) {
+		rt := kmsg.NewAlterShareGroupOffsetsRequestTopic()
+		rt.Topic = topic
+		for _, id := range ids {
+			rp := kmsg.NewAlterShareGroupOffsetsRequestTopicPartition()
+			rp.Partition, rp.StartOffset = id, offsets[adminclient.TopicPartition{Topic: topic, Partition: id}]
+			rt.Partitions = append(rt.Partitions, rp)
+		}
+		req.Topics = append(req.Topics, rt)
+	}
+	resp, err := adminclient.Call[*kmsg.AlterShareGroupOffsetsResponse](t.Client, t.CoordinatorCall("alterShareGroupOffsets"), req)
+	if err != nil {
+		return err
+	}
+	err = java.BrokerError(resp.ErrorCode, resp.ErrorMessage)
+	for _, rt := range resp.Topics {
+		for _, rp := range rt.Partitions {
+			err = cmp.Or(err, java.BrokerError(rp.ErrorCode, rp.ErrorMessage))
+		}
+	}
+	return err
+}

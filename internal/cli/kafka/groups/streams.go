@@ -1,0 +1,193 @@
+package groups
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/joptsimple"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// RunStreamsGroups runs kafka-streams-groups (KIP-1071). Like Kafka's tool, it exits with 1 if a command fails as a
+// whole, but with 0 if it only reports errors for individual groups or partitions.
+func RunStreamsGroups(env *process.Env, args []string) int {
+	o := newStreamsGroupsOptions()
+	var err error
+	if o.set, err = o.parser.Parse(args); err != nil {
+		env.Errln(err.Error())
+		return 1
+	}
+	if err = o.check(env, args); err == nil {
+		err = o.run(env)
+	}
+	var usage *joptsimple.UsageError
+	var option *joptsimple.OptionError
+	var exit *process.ExitError
+	switch {
+	case err == nil:
+		return 0
+	case errors.As(err, &usage) || errors.As(err, &option) || errors.As(err, &exit):
+		return o.parser.Stop(env, err)
+	case java.ExceptionClass(err) == "java.lang.IllegalArgumentException":
+		return o.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
+	}
+	message, _, _ := strings.Cut(err.Error(), "\n")
+	printGroupsError(env, "Executing streams group command failed due to "+message)
+	env.Errln(java.ExceptionLine(err))
+	return 1
+}
+
+// streamsGroupsTool holds the state of one invocation of kafka-streams-groups.
+type streamsGroupsTool struct {
+	*adminclient.Client
+	*streamsGroupsOptions
+}
+
+var streamsGroupStates = []string{"Dead", "Empty", "Assigning", "Reconciling", "Stable", "NotReady"}
+
+func (o *streamsGroupsOptions) run(env *process.Env) error {
+	a, err := openAdmin(env, o.set, o.bootstrap, o.commandConfig, o.timeoutMs)
+	if err != nil {
+		return err
+	}
+	defer a.Close()
+	t := &streamsGroupsTool{a, o}
+	switch {
+	case o.set.Has(o.list):
+		return printGroupsOfType(a, "streams", streamsGroupStates, o.set, o.state)
+	case o.set.Has(o.describe):
+		return t.describeGroups()
+	case o.set.Has(o.delete):
+		return t.deleteGroups()
+	case o.set.Has(o.reset):
+		return t.resetOffsets()
+	default:
+		return t.deleteGroupOffsets()
+	}
+}
+
+// chosenGroups returns the groups given with --group, or all streams groups.
+func (t *streamsGroupsTool) chosenGroups() ([]string, error) {
+	if t.set.Has(t.allGroups) {
+		return groupIDsOfType(t.Client, "streams")
+	}
+	return t.set.All(t.group), nil
+}
+
+// deleteGroups deletes empty streams groups and, with --delete-all-internal-topics, the internal topics of those that
+// were deleted.
+func (t *streamsGroupsTool) deleteGroups() error {
+	groups, err := t.chosenGroups()
+	if err != nil {
+		return err
+	}
+	listings, err := groupsOfType(t.Client, "streams", nil)
+	if err != nil {
+		return runtimeFailed(err)
+	}
+	var deleted, failed []string
+	internal, deletedInternal := 0, map[string][]string{}
+	for _, g := range slices.Compact(slices.Sorted(slices.Values(groups))) {
+		var topics []string
+		err := streamsDeletable(g, listings)
+		if err == nil && t.set.Has(t.deleteAllInternal) {
+			topics = t.internalTopics(g) // the topology is deleted with the group
+			internal += len(topics)
+		}
+		if err == nil {
+			err = deleteGroup(t.Client, g)
+		}
+		if err != nil {
+			failed = append(failed, fmt.Sprintf("* Group '%s' could not be deleted due to: %s", g, java.ExceptionLine(err)))
+			continue
+		}
+		deleted = append(deleted, g)
+		if len(topics) > 0 {
+			deletedInternal[g] = topics
+		}
+	}
+	topicFailures := t.deleteInternalTopics(deletedInternal)
+	if len(failed) == 0 {
+		t.Env.Outln("Deletion of requested streams groups (" + quoteGroups(deleted) + ") was successful.")
+	} else {
+		printGroupsError(t.Env, "Deletion of some streams groups failed:\n"+strings.Join(failed, "\n"))
+		if len(deleted) > 0 {
+			t.Env.Outln("\nThese streams groups were deleted successfully: " + quoteGroups(deleted) + ".")
+		}
+	}
+	switch {
+	case internal == 0 || len(deleted) == 0:
+	case len(topicFailures) > 0:
+		t.Env.Outln("Deletion of some associated internal topics failed:\n" + strings.Join(topicFailures, "\n"))
+	default:
+		t.Env.Outln("Deletion of associated internal topics of the streams groups (" +
+			quoteGroups(slices.Sorted(maps.Keys(deletedInternal))) + ") was successful.")
+	}
+	return nil
+}
+
+func quoteGroups(groups []string) string { return "'" + strings.Join(groups, "', '") + "'" }
+
+func streamsDeletable(group string, listings []groupListing) error {
+	i := slices.IndexFunc(listings, func(l groupListing) bool { return l.id == group })
+	if i < 0 {
+		return java.IllegalArgument("Group '" + group + "' does not exist or is not a streams group.")
+	}
+	return checkEmpty("Streams", listings[i])
+}
+
+// deleteInternalTopics deletes the topics of each group. It returns a line for each group with a failure.
+func (t *streamsGroupsTool) deleteInternalTopics(byGroup map[string][]string) (failures []string) {
+	for _, g := range slices.Sorted(maps.Keys(byGroup)) {
+		failed, first := t.DeleteTopics(byGroup[g])
+		for _, topic := range slices.Sorted(maps.Keys(failed)) {
+			t.Env.Outln("Failed to delete internal topic: " + topic)
+		}
+		if first != nil {
+			failures = append(failures,
+				fmt.Sprintf("* Internal topics of the streams group '%s' could not be deleted due to: %s", g, java.ExceptionLine(first)))
+		}
+	}
+	return failures
+}
+
+// internalTopics returns the repartition and changelog topics of a group that are safe to delete. It omits source topics
+// that also serve as changelogs, and reports and omits topics whose names Kafka Streams would not have generated.
+func (t *streamsGroupsTool) internalTopics(group string) []string {
+	d, err := describeStreamsGroup(t.Client, group, false)
+	if err != nil {
+		err = java.ExecutionFailed(err)
+		printGroupsError(t.Env, "Retrieving internal topics failed due to "+err.Error())
+		t.Env.Errln(java.ExceptionLine(err))
+		return nil
+	}
+	inputs := d.inputTopics()
+	var topics []string
+	for _, s := range d.Topology.Subtopologies {
+		for _, info := range slices.Concat(s.RepartitionSourceTopics, s.StateChangelogTopics) {
+			switch {
+			case inputs[info.Topic] || slices.Contains(topics, info.Topic):
+			case isInternalTopicName(info.Topic, group):
+				topics = append(topics, info.Topic)
+			default:
+				printGroupsError(t.Env, "The internal topic '"+info.Topic+"' is not inferred as internal and thus will not be deleted "+
+					"with the group '"+group+"'.")
+			}
+		}
+	}
+	return topics
+}
+
+// isInternalTopicName reports whether Kafka Streams generates names like this one for an application's repartition,
+// changelog and foreign-key join topics.
+func isInternalTopicName(topic, application string) bool {
+	const suffixes = `-(changelog|repartition|subscription-(registration|response)-topic|` +
+		`KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\d+-topic)$`
+	return strings.HasPrefix(topic, application+"-") && regexp.MustCompile(suffixes).MatchString(topic)
+}

@@ -1,0 +1,318 @@
+package groups
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/joptsimple"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// streamsGroup is a streams group as described by its coordinator. Topology is never nil.
+type streamsGroup struct {
+	kmsg.StreamsGroupDescribeResponseGroup
+	coordinator string // "host:port (id)"
+}
+
+// describeStreamsGroup describes a group, optionally with the description of its processors (KIP-1331). It finds the
+// coordinator itself, because the client library does not route this request.
+func describeStreamsGroup(a *adminclient.Client, group string, withProcessors bool) (*streamsGroup, error) {
+	var d *streamsGroup
+	err := a.Retry(a.CoordinatorCall("describeStreamsGroups"), func(ctx context.Context) error {
+		c := kadm.NewClient(a.Client.Client).FindGroupCoordinators(ctx, group)[group]
+		if c.Err != nil {
+			return c.Err
+		}
+		req := kmsg.NewPtrStreamsGroupDescribeRequest()
+		req.Groups, req.IncludeTopologyDescription = []string{group}, withProcessors
+		resp, err := req.RequestWith(ctx, a.Broker(int(c.NodeID)))
+		if err != nil {
+			return err
+		}
+		if len(resp.Groups) != 1 {
+			return missingFromResponse(group)
+		}
+		d = &streamsGroup{resp.Groups[0], fmt.Sprintf("%s:%d (%d)", c.Host, c.Port, c.NodeID)}
+		if err := kerr.ErrorForCode(d.ErrorCode); kerr.IsRetriable(err) {
+			return err
+		}
+		return nil
+	})
+	switch {
+	case err != nil:
+		return nil, err
+	case d.ErrorCode != 0:
+		return nil, java.BrokerError(d.ErrorCode, d.ErrorMessage)
+	case d.Topology == nil:
+		return nil, illegalState("Topology information is missing")
+	}
+	return d, nil
+}
+
+// inputTopics returns the source topics of all subtopologies, without repartition topics.
+func (d *streamsGroup) inputTopics() map[string]bool {
+	topics := map[string]bool{}
+	for _, s := range d.Topology.Subtopologies {
+		for _, topic := range s.SourceTopics {
+			topics[topic] = true
+		}
+	}
+	return topics
+}
+
+// activePartitions returns the sorted source and repartition partitions that the members' active tasks read.
+func (d *streamsGroup) activePartitions() []adminclient.TopicPartition {
+	sources := map[string][]string{}
+	for _, s := range d.Topology.Subtopologies {
+		sources[s.SubtopologyID] = slices.Clone(s.SourceTopics)
+		for _, info := range s.RepartitionSourceTopics {
+			sources[s.SubtopologyID] = append(sources[s.SubtopologyID], info.Topic)
+		}
+	}
+	var partitions []adminclient.TopicPartition
+	for _, m := range d.Members {
+		for _, tasks := range m.Assignment.ActiveTasks {
+			for _, topic := range sources[tasks.SubtopologyID] {
+				partitions = appendPartitions(partitions, topic, tasks.Partitions)
+			}
+		}
+	}
+	slices.SortFunc(partitions, adminclient.ComparePartitions)
+	return slices.Compact(partitions)
+}
+
+func (t *streamsGroupsTool) describeGroups() error {
+	groups, err := t.chosenGroups()
+	if err != nil {
+		return err
+	}
+	var result error
+	for _, group := range groups {
+		d, err := describeStreamsGroup(t.Client, group, t.set.Has(t.topology))
+		if err != nil {
+			return java.ExecutionFailed(err)
+		}
+		switch {
+		case t.set.Has(t.topology):
+			if !t.printTopology(d) {
+				result = &process.ExitError{Code: 1}
+			}
+		case t.set.Has(t.state):
+			t.printState(d)
+		case len(d.Members) == 0: // Kafka's tool prints neither members nor offsets
+		case t.set.Has(t.members):
+			t.printMembers(d)
+		default:
+			if err := t.printOffsets(d); err != nil {
+				return err
+			}
+		}
+	}
+	return result
+}
+
+func (t *streamsGroupsTool) printState(d *streamsGroup) {
+	switch d.State {
+	case "Dead":
+		printGroupsError(t.Env, "Streams group '"+d.Group+"' does not exist.")
+	case "Empty":
+		printGroupsError(t.Env, "Streams group '"+d.Group+"' has no active members.")
+	}
+	assignor := ""
+	if d.AssignorName != nil {
+		assignor = *d.AssignorName
+	}
+	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"COORDINATOR (ID)", 25}, {"ASSIGNOR", 15}, {"STATE", 25},
+		{"GROUP-EPOCH", 15}, {"TARGET-ASSIGNMENT-EPOCH", 25}, {"#MEMBERS", 0}}}
+	tab.add(d.Group, d.coordinator, assignor, d.State, fmt.Sprint(d.Epoch), fmt.Sprint(d.AssignmentEpoch), strconv.Itoa(len(d.Members)))
+	tab.fit(0, 1, 2)
+	if !t.set.Has(t.verbose) {
+		tab.drop(5)
+		tab.drop(4)
+	}
+	tab.print(t.Env)
+}
+
+func (t *streamsGroupsTool) printMembers(d *streamsGroup) {
+	verbose := t.set.Has(t.verbose)
+	// Kafka's tool has no separator between these two columns.
+	epochAndMember := func(epoch, member string) string {
+		if !verbose {
+			return member
+		}
+		return joptsimple.Pad(epoch, 15) + member
+	}
+	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"TARGET-ASSIGNMENT-EPOCH", 25},
+		{epochAndMember("TOPOLOGY-EPOCH", "MEMBER"), len(epochAndMember("", "")) + 15},
+		{"MEMBER-PROTOCOL", 15}, {"MEMBER-EPOCH", 15}, {"PROCESS", 15}, {"CLIENT-ID", 15}, {"ASSIGNMENTS", 0}}}
+	for _, m := range d.Members {
+		protocol, tasks := "streams", tasksText("", m.Assignment)
+		if m.IsClassic {
+			protocol = "classic"
+		}
+		if verbose {
+			tasks += tasksText("TARGET-", m.TargetAssignment)
+		}
+		tab.add(d.Group, fmt.Sprint(d.AssignmentEpoch), epochAndMember(fmt.Sprint(d.Topology.Epoch), m.MemberID), protocol,
+			fmt.Sprint(m.MemberEpoch), m.ProcessID, m.ClientID, tasks)
+	}
+	tab.fit(0, 2, 5, 6)
+	if !verbose {
+		tab.drop(4)
+		tab.drop(3)
+		tab.drop(1)
+	}
+	tab.print(t.Env)
+}
+
+// tasksText formats an assignment as "ACTIVE: 0:[0,1]; 1:[2]; STANDBY: 1:[0]; ".
+func tasksText(prefix string, a kmsg.StreamsAssignment) string {
+	var b strings.Builder
+	role := func(name string, tasks []kmsg.TaskIDs) {
+		if len(tasks) > 0 {
+			b.WriteString(prefix + name + ": ")
+		}
+		for _, ids := range tasks {
+			fmt.Fprintf(&b, "%s:[%s]; ", ids.SubtopologyID, adminclient.JoinIDs(ids.Partitions, ","))
+		}
+	}
+	role("ACTIVE", a.ActiveTasks)
+	role("STANDBY", a.StandbyTasks)
+	role("WARMUP", a.WarmupTasks)
+	return b.String()
+}
+
+// printOffsets prints the lag of the active tasks' partitions. Without a committed offset, all records count as lag.
+func (t *streamsGroupsTool) printOffsets(d *streamsGroup) error {
+	partitions := d.activePartitions()
+	// A task number may exceed the partition count of one of its subtopology's topics, if these are not copartitioned.
+	existing, err := t.Leaders(partitions)
+	if err != nil {
+		return err
+	}
+	partitions = slices.DeleteFunc(partitions, func(tp adminclient.TopicPartition) bool { _, ok := existing[tp]; return !ok })
+	r := t.resetter()
+	starts, err := r.offsetsAt(partitions, adminclient.EarliestOffset)
+	if err != nil {
+		return err
+	}
+	ends, err := r.offsetsAt(partitions, adminclient.LatestOffset)
+	if err != nil {
+		return err
+	}
+	commits, err := committedOffsets(t.Client, d.Group)
+	if err != nil {
+		return err
+	}
+	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"TOPIC", 15}, {"PARTITION", 10}, {"CURRENT-OFFSET", 15}, {"LEADER-EPOCH", 15},
+		{"LOG-END-OFFSET", 15}, {"OFFSET-LAG", 15}}}
+	for _, tp := range partitions {
+		position, offset, epoch := starts[tp], "-", "-"
+		if c, ok := commits[tp]; ok {
+			position, offset, epoch = c.offset, fmt.Sprint(c.offset), epochText(c.epoch)
+		}
+		tab.add(d.Group, tp.Topic, fmt.Sprint(tp.Partition), offset, epoch, fmt.Sprint(ends[tp]), fmt.Sprint(ends[tp]-position))
+	}
+	tab.fit(0, 1)
+	if !t.set.Has(t.verbose) {
+		tab.columns[6].width = 0
+		tab.drop(5)
+		tab.drop(4)
+		tab.drop(3)
+	}
+	tab.print(t.Env)
+	return nil
+}
+
+// Values of TopologyDescriptionStatus in StreamsGroupDescribe.
+const (
+	descriptionNotStored = 1
+	descriptionError     = 2
+	descriptionAvailable = 3
+)
+
+// printTopology prints the processors of a group. It returns false if the broker has no description of them.
+func (t *streamsGroupsTool) printTopology(d *streamsGroup) bool {
+	switch status := d.TopologyDescriptionStatus; {
+	case status == descriptionAvailable && d.TopologyDescription != nil:
+		t.Env.Outln(topologyText(d.TopologyDescription))
+		return true
+	case status == descriptionNotStored:
+		printGroupsError(t.Env, "No topology description is stored for streams group '"+d.Group+"'.")
+	case status == descriptionError:
+		printGroupsError(t.Env, "The broker failed to fetch the topology description for streams group '"+d.Group+
+			"'. See the broker logs for details.")
+	default:
+		printGroupsError(t.Env, "No topology description is available for streams group '"+d.Group+"' (status: NOT_REQUESTED).")
+	}
+	return false
+}
+
+// topologyText formats a topology like Topology.describe in Kafka Streams.
+func topologyText(d *kmsg.StreamsGroupDescribeResponseGroupTopologyDescription) string {
+	var b strings.Builder
+	b.WriteString("Topologies:\n")
+	for _, s := range d.Subtopologies {
+		writeSubtopology(&b, s.SubtopologyID, s.Nodes)
+	}
+	for i, g := range d.GlobalStores {
+		title := fmt.Sprintf("%d for global store (will not generate tasks)", len(d.Subtopologies)+i)
+		writeSubtopology(&b, title, []kmsg.TopologyDescriptionNode{g.Source, g.Processor})
+	}
+	return b.String()
+}
+
+// Values of NodeType in a topology description. Any other node is printed as a processor.
+const (
+	sourceNode = 1
+	sinkNode   = 3
+)
+
+func writeSubtopology(b *strings.Builder, title string, nodes []kmsg.TopologyDescriptionNode) {
+	predecessors := map[string]map[string]bool{}
+	for _, n := range nodes {
+		for _, next := range n.Successors {
+			if predecessors[next] == nil {
+				predecessors[next] = map[string]bool{}
+			}
+			predecessors[next][n.Name] = true
+		}
+	}
+	list := func(names []string) string {
+		return strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", ")
+	}
+	edge := func(arrow string, names []string) {
+		if len(names) == 0 {
+			names = []string{"none"}
+		}
+		fmt.Fprintf(b, "      %s %s\n", arrow, list(names))
+	}
+	fmt.Fprintf(b, "   Sub-topology: %s\n", title)
+	for _, n := range nodes {
+		switch n.NodeType {
+		case sourceNode:
+			fmt.Fprintf(b, "    Source: %s (topics: [%s])\n", n.Name, list(n.SourceTopics))
+		case sinkNode:
+			fmt.Fprintf(b, "    Sink: %s (topic: %s)\n", n.Name, adminclient.TextOrNull(n.SinkTopic))
+		default:
+			fmt.Fprintf(b, "    Processor: %s (stores: [%s])\n", n.Name, list(n.Stores))
+		}
+		if n.NodeType != sinkNode {
+			edge("-->", n.Successors)
+		}
+		if n.NodeType != sourceNode {
+			edge("<--", slices.Collect(maps.Keys(predecessors[n.Name])))
+		}
+	}
+	b.WriteString("\n")
+}

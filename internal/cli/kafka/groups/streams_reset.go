@@ -1,0 +1,159 @@
+package groups
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/joptsimple"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+func (t *streamsGroupsTool) resetter() *offsetResetter {
+	return &offsetResetter{t.Client, &t.resetOptions, func(group string) (map[adminclient.TopicPartition]committed, error) {
+		return committedOffsets(t.Client, group)
+	}}
+}
+
+// resetOffsets runs --reset-offsets.
+func (t *streamsGroupsTool) resetOffsets() error {
+	groups, err := t.chosenGroups()
+	if err != nil {
+		return err
+	}
+	var results []resetResult
+	for _, group := range slices.Compact(slices.Sorted(slices.Values(groups))) {
+		offsets, err := t.resetGroup(group)
+		if err != nil {
+			return err
+		}
+		results = append(results, resetResult{group, offsets})
+	}
+	if t.set.Has(t.export) {
+		t.resetter().exportReset(results)
+		return nil
+	}
+	const format = "\n%-30s %-30s %-10v %-15v"
+	if len(results) > 0 {
+		t.Env.Outf(format, "GROUP", "TOPIC", "PARTITION", "NEW-OFFSET")
+	}
+	for _, r := range results {
+		for _, tp := range adminclient.SortedPartitions(r.offsets) {
+			t.Env.Outf(format, r.group, tp.Topic, tp.Partition, r.offsets[tp])
+		}
+	}
+	t.Env.Outln("")
+	return nil
+}
+
+// resetGroup computes a group's new offsets. With --execute, it commits them and then deletes the selected internal
+// topics. It changes nothing if the group has members.
+func (t *streamsGroupsTool) resetGroup(group string) (map[adminclient.TopicPartition]int64, error) {
+	d, err := describeStreamsGroup(t.Client, group, false)
+	exists := err == nil
+	switch {
+	case java.HasCode(err, wire.GroupIdNotFound):
+	case err != nil:
+		return nil, runtimeFailed(err)
+	case d.State != "Empty" && d.State != "Dead":
+		printGroupsError(t.Env, "Assignments can only be reset if the group '"+group+"' is inactive, but the current state is "+d.State+".")
+		return nil, nil
+	}
+	partitions, err := t.partitionsToReset(group)
+	if err != nil {
+		return nil, err
+	}
+	offsets, err := t.resetter().newOffsets(group, partitions)
+	if errors.Is(err, errNoScenario) {
+		return nil, t.scenarioRequired(t.reset)
+	}
+	if err != nil || !t.set.Has(t.execute) {
+		return offsets, err
+	}
+	if err := commitOffsets(t.Client, group, offsets); err != nil {
+		return nil, err
+	}
+	if exists {
+		t.deleteTopicsAfterReset(group)
+	}
+	return offsets, nil
+}
+
+func (t *streamsGroupsTool) deleteTopicsAfterReset(group string) {
+	topics := t.set.All(t.deleteInternal)
+	if t.set.Has(t.deleteAllInternal) {
+		topics = t.internalTopics(group)
+	}
+	switch _, err := t.DeleteTopics(topics); {
+	case java.HasCode(err, wire.UnknownTopicOrPartition):
+		printGroupsError(t.Env, "Deleting internal topics for group '"+group+"' failed because the topics do not exist.")
+	case err != nil:
+		printGroupsError(t.Env, fmt.Sprintf("Deleting internal topics for group '%s' failed due to %s", group, java.ExceptionLine(err)))
+		t.Env.Errln(java.ExceptionLine(java.ExecutionFailed(err)))
+	}
+}
+
+func (t *streamsGroupsTool) partitionsToReset(group string) ([]adminclient.TopicPartition, error) {
+	switch {
+	case t.set.Has(t.allTopics):
+		return t.committedInputs(group)
+	case t.set.Has(t.topic):
+		return t.selectedPartitions(group)
+	case t.set.Has(t.fromFile):
+		return nil, nil
+	}
+	return nil, joptsimple.Usage("One of the reset scopes should be defined: --all-input-topics, --input-topic.")
+}
+
+// selectedPartitions returns the partitions given with --input-topic. Unless the group has committed offsets for all of
+// them, it prints an error and returns none.
+func (t *streamsGroupsTool) selectedPartitions(group string) ([]adminclient.TopicPartition, error) {
+	r := t.resetter()
+	partitions, err := r.partitionsOfTopics(t.set.All(t.topic))
+	if err != nil {
+		return nil, err
+	}
+	if err := r.checkPartitions(partitions); err != nil {
+		return nil, err
+	}
+	commits, err := committedOffsets(t.Client, group)
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(partitions, func(tp adminclient.TopicPartition) bool { _, ok := commits[tp]; return !ok }) {
+		printGroupsError(t.Env, "One or more topics are not part of the group '"+group+"'.")
+		return nil, nil
+	}
+	return partitions, nil
+}
+
+// committedInputs returns the partitions of a group's input topics that have a committed offset.
+func (t *streamsGroupsTool) committedInputs(group string) ([]adminclient.TopicPartition, error) {
+	d, err := describeStreamsGroup(t.Client, group, false)
+	if err != nil {
+		return nil, runtimeFailed(err)
+	}
+	commits, err := committedOffsets(t.Client, group)
+	inputs := d.inputTopics()
+	return slices.DeleteFunc(adminclient.SortedPartitions(commits), func(tp adminclient.TopicPartition) bool { return !inputs[tp.Topic] }), err
+}
+
+// deleteGroupOffsets implements --delete-offsets.
+func (t *streamsGroupsTool) deleteGroupOffsets() error {
+	group := t.set.All(t.group)[0]
+	var partitions []adminclient.TopicPartition
+	var err error
+	outcome := map[adminclient.TopicPartition]error{}
+	if t.set.Has(t.allTopics) {
+		partitions, err = t.committedInputs(group)
+	} else {
+		partitions, outcome, err = offsetsToDelete(t.Client, t.set.All(t.topic))
+	}
+	if err != nil {
+		return err
+	}
+	deleteAndReport(t.Client, group, partitions, outcome)
+	return nil
+}

@@ -1,0 +1,296 @@
+package messages
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// consoleConsumer consumes records for kafka-console-consumer.
+type consoleConsumer struct {
+	env       *process.Env
+	plan      *consumerPlan
+	conf      *consumerConfig
+	client    *client.Client
+	opened    chan struct{} // closed once client is set, because callbacks may run earlier
+	positions *positions
+
+	stop       context.CancelFunc // stops the background goroutines
+	background sync.WaitGroup
+}
+
+func openConsoleConsumer(env *process.Env, plan *consumerPlan) (*consoleConsumer, error) {
+	stopped := env.UntilStopped()
+	c := &consoleConsumer{env: env, plan: plan, opened: make(chan struct{}), positions: newPositions()}
+	var err error
+	if c.conf, err = newConsumerConfig(env, plan.props); err != nil {
+		return nil, err
+	}
+	if n := len(plan.topic); n > math.MaxInt16 {
+		return nil, client.FieldTooLong("The topic name", n)
+	}
+	opts, err := c.subscription()
+	if err != nil {
+		return nil, err
+	}
+	c.client, err = client.New(env, "Consumer", plan.props, append(c.conf.opts, opts...)...)
+	if err != nil {
+		return nil, &java.Exception{
+			Class: "org.apache.kafka.common.KafkaException", Text: "Failed to construct kafka consumer\n" + err.Error(), Cause: err,
+		}
+	}
+	close(c.opened)
+	var ctx context.Context
+	ctx, c.stop = context.WithCancel(stopped)
+	if plan.topic != "" && plan.partition == nil {
+		c.background.Add(1)
+		go c.runTopicWatch(ctx)
+	}
+	return c, nil
+}
+
+// runTopicWatch logs warnings while the topic does not exist. Its Metadata requests create the topic if the cluster
+// allows auto-creation.
+func (c *consoleConsumer) runTopicWatch(ctx context.Context) {
+	defer c.background.Done()
+	w := &topicWaiter{Client: c.client, create: c.conf.autoCreate}
+	_ = w.wait(ctx, c.plan.topic)
+}
+
+// subscription returns the options for consuming either a single partition without a group, or topics in a group.
+func (c *consoleConsumer) subscription() ([]kgo.Opt, error) {
+	if c.plan.partition != nil {
+		at := kgo.NewOffset().At(c.plan.startOffset)
+		switch c.plan.startOffset {
+		case adminclient.EarliestOffset:
+			at = kgo.NewOffset().AtStart()
+		case adminclient.LatestOffset:
+			at = kgo.NewOffset().AtEnd()
+		}
+		return []kgo.Opt{kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{c.plan.topic: {*c.plan.partition: at}})}, nil
+	}
+	opts, err := groupOptions(c.plan.props)
+	if err != nil {
+		return nil, err
+	}
+	if c.conf.autoCommit {
+		opts = append(opts, kgo.AdjustFetchOffsetsFn(c.startPositions),
+			kgo.OnPartitionsRevoked(c.revoked), kgo.OnPartitionsLost(c.lost))
+	}
+	if c.plan.topic != "" {
+		return append(opts, kgo.ConsumeTopics(c.plan.topic)), nil
+	}
+	if _, err := regexp.Compile(c.plan.include); err != nil {
+		return nil, &java.Exception{Class: "java.util.regex.PatternSyntaxException", Text: err.Error()}
+	}
+	return append(opts, kgo.ConsumeRegex(), kgo.ConsumeTopics("^(?:"+c.plan.include+")$"),
+		kgo.ConsumeExcludeTopics("^__consumer_offsets$", "^__transaction_state$", "^__share_group_state$")), nil
+}
+
+// startPositions looks up where partitions without a committed offset start, so that this
+// position can be committed before the first record arrives.
+func (c *consoleConsumer) startPositions(
+	ctx context.Context, offsets map[string]map[int32]kgo.Offset,
+) (map[string]map[int32]kgo.Offset, error) {
+	<-c.opened
+	var unknown []adminclient.TopicPartition
+	for topic, partitions := range offsets {
+		for id, at := range partitions {
+			if o := at.EpochOffset(); o.Offset >= 0 {
+				c.positions.set(topic, id, o)
+			} else {
+				unknown = append(unknown, adminclient.TopicPartition{Topic: topic, Partition: id})
+			}
+		}
+	}
+	timestamp := c.conf.reset.EpochOffset().Offset
+	if len(unknown) == 0 || timestamp != adminclient.LatestOffset && timestamp != adminclient.EarliestOffset {
+		return offsets, nil
+	}
+	a := &adminclient.Client{Client: c.client, Timeout: adminclient.DefaultAPITimeout}
+	listed, err := a.ListOffsetsAt(unknown, timestamp, c.conf.isolation)
+	if err != nil {
+		// Leave the lookup to the client library, which performs it later.
+		return offsets, nil
+	}
+	for _, tp := range unknown {
+		if o := listed[tp]; o.Err == nil && o.Offset >= 0 {
+			offsets[tp.Topic][tp.Partition] = kgo.NewOffset().At(o.Offset)
+			c.positions.set(tp.Topic, tp.Partition, kgo.EpochOffset{Epoch: -1, Offset: o.Offset})
+		}
+	}
+	return offsets, nil
+}
+
+func (c *consoleConsumer) revoked(ctx context.Context, cl *kgo.Client, partitions map[string][]int32) {
+	<-c.opened
+	c.positions.commit(ctx, cl, c.env, c.client.Name)
+	c.positions.forget(partitions)
+}
+
+func (c *consoleConsumer) lost(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
+	<-c.opened
+	c.positions.forget(partitions)
+}
+
+// consume returns the number of records printed and the error that ended the loop, if any.
+func (c *consoleConsumer) consume(o *consumerOptions) (int, error) {
+	limit := int64(-1)
+	if o.set.Has(o.maxMessages) {
+		n, err := o.set.Number(o.maxMessages)
+		if err != nil {
+			return 0, err
+		}
+		limit = n
+	}
+	committed := c.env.Now()
+	idleSince := committed
+	for count := 0; ; {
+		if limit != -1 && int64(count) >= limit {
+			return count, nil
+		}
+		records, err := c.poll(committed.Add(c.conf.interval), idleSince.Add(c.plan.timeout))
+		if err != nil {
+			return count, c.loopError(err)
+		}
+		if len(records) > 0 {
+			idleSince = c.env.Now()
+		}
+		for _, r := range records {
+			count++
+			c.positions.advance(r)
+			if err := c.print(r); err != nil {
+				return count, err
+			}
+			if int64(count) == limit {
+				break
+			}
+		}
+		if c.outputClosed() {
+			return count, nil
+		}
+		if now := c.env.Now(); c.commits() && now.Sub(committed) >= c.conf.interval {
+			c.positions.commit(c.env.UntilGraceExpires(), c.client.Client, c.env, c.client.Name)
+			committed = now
+		}
+		if c.plan.partition == nil {
+			c.client.AllowRebalance()
+		}
+	}
+}
+
+func (c *consoleConsumer) commits() bool { return c.conf.autoCommit && c.plan.partition == nil }
+
+// loopError logs an error that ends the loop but does not make the tool fail.
+func (c *consoleConsumer) loopError(err error) error {
+	var stopped *process.SignalError
+	if errors.As(err, &stopped) {
+		return err
+	}
+	c.env.LogException("ERROR", "Error processing message, terminating consumer process: ", consoleConsumerLogger, err)
+	return nil
+}
+
+// errPollPause means that poll returned because it is time to commit.
+var errPollPause = errors.New("time to commit")
+
+// poll returns when records arrive, a signal is received, the timeout expires or the next commit is due.
+func (c *consoleConsumer) poll(nextCommit, deadline time.Time) ([]*kgo.Record, error) {
+	ctx, cancel := context.WithCancelCause(c.env.UntilStopped())
+	defer cancel(nil)
+	watched := make(chan struct{})
+	go func() {
+		defer close(watched)
+		c.runPollWatch(ctx, cancel, nextCommit, deadline)
+	}()
+	fetches := c.client.PollRecords(ctx, c.conf.pollRecords)
+	cause := context.Cause(ctx)
+	cancel(nil)
+	<-watched
+	if records := fetches.Records(); len(records) > 0 {
+		return records, nil
+	}
+	if cause == nil || errors.Is(cause, errPollPause) {
+		return nil, pollError(fetches)
+	}
+	return nil, cause
+}
+
+// pollError returns the first non-retriable error.
+func pollError(fetches kgo.Fetches) error {
+	for _, e := range fetches.Errors() {
+		var k *kerr.Error
+		var session *kgo.ErrGroupSession
+		var lost *kgo.ErrDataLoss
+		var rejected *java.Exception
+		switch {
+		case errors.As(e.Err, &rejected):
+			return rejected
+		case errors.Is(e.Err, context.Canceled), errors.Is(e.Err, context.DeadlineExceeded), errors.As(e.Err, &lost):
+		case errors.As(e.Err, &k):
+			if !k.Retriable && (!errors.As(e.Err, &session) || endsMembership(k)) {
+				return java.BrokerError(k.Code, nil)
+			}
+		case errors.As(e.Err, &session):
+		default:
+			return &java.Exception{
+				Class: "org.apache.kafka.common.KafkaException", Text: fmt.Sprintf("%s-%d: %v", e.Topic, e.Partition, e.Err), Cause: e.Err,
+			}
+		}
+	}
+	return nil
+}
+
+// endsMembership reports whether an error is fatal to group membership. After any other error, the library rejoins
+// automatically.
+func endsMembership(k *kerr.Error) bool {
+	return slices.Contains([]*kerr.Error{kerr.GroupAuthorizationFailed, kerr.TopicAuthorizationFailed, kerr.InvalidGroupID,
+		kerr.FencedInstanceID, kerr.GroupMaxSizeReached, kerr.InconsistentGroupProtocol, kerr.UnsupportedVersion,
+		kerr.InvalidSessionTimeout, kerr.UnsupportedAssignor, kerr.SaslAuthenticationFailed}, k)
+}
+
+func (c *consoleConsumer) runPollWatch(ctx context.Context, cancel context.CancelCauseFunc, nextCommit, deadline time.Time) {
+	var idle, commit <-chan time.Time
+	if c.plan.timeout > 0 {
+		timer := time.NewTimer(max(deadline.Sub(c.env.Now()), 0))
+		defer timer.Stop()
+		idle = timer.C
+	}
+	if c.commits() {
+		timer := time.NewTimer(max(nextCommit.Sub(c.env.Now()), 0))
+		defer timer.Stop()
+		commit = timer.C
+	}
+	select {
+	case <-ctx.Done():
+	case <-idle:
+		cancel(java.TimedOut(""))
+	case <-commit:
+		cancel(errPollPause)
+	}
+}
+
+// close commits, leaves the group and stops the background goroutines.
+func (c *consoleConsumer) close() {
+	c.stop()
+	if c.commits() {
+		ctx, cancel := context.WithTimeout(c.env.UntilGraceExpires(), 5*time.Second)
+		c.positions.commit(ctx, c.client.Client, c.env, c.client.Name)
+		cancel()
+	}
+	c.client.Close()
+	c.background.Wait()
+}

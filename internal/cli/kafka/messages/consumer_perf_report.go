@@ -1,0 +1,137 @@
+package messages
+
+import (
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// consumerPerfReport keeps the statistics of kafka-consumer-perf-test, for the whole run and
+// since the last line of --show-detailed-stats.
+type consumerPerfReport struct {
+	*consumerPerfPlan
+	env     *process.Env
+	joining *joinClock
+	start   time.Time
+
+	records, bytes         int64
+	lastRecords, lastBytes int64
+	lastReport             time.Time
+	interval               time.Duration
+}
+
+func newConsumerPerfReport(env *process.Env, plan *consumerPerfPlan, joining *joinClock) *consumerPerfReport {
+	return &consumerPerfReport{consumerPerfPlan: plan, env: env, joining: joining, start: joining.start, lastReport: env.Now(),
+		interval: time.Duration(min(plan.intervalMs, int64(1<<62)/int64(time.Millisecond))) * time.Millisecond}
+}
+
+// record counts a record that a poll returned at the given time.
+func (r *consumerPerfReport) record(bytes int, now time.Time) {
+	r.records++
+	r.bytes += int64(bytes)
+	if now.Sub(r.lastReport) < r.interval {
+		return
+	}
+	joinMs := r.joining.sinceLastCall()
+	if r.details {
+		r.printWindow(now, joinMs)
+	}
+	r.lastReport, r.lastRecords, r.lastBytes = now, r.records, r.bytes
+}
+
+const bytesPerMB = 1 << 20
+
+func (r *consumerPerfReport) printWindow(now time.Time, joinMs int64) {
+	elapsedMs := now.UnixMilli() - r.lastReport.UnixMilli()
+	mb := float64(r.bytes-r.lastBytes) / bytesPerMB
+	records := float64(r.records - r.lastRecords)
+	fetchMs := elapsedMs - joinMs
+	fetchMBPerSecond, fetchPerSecond := 0.0, 0.0
+	if fetchMs > 0 {
+		fetchMBPerSecond, fetchPerSecond = 1000*mb/float64(fetchMs), 1000*records/float64(fetchMs)
+	}
+	r.env.Outf("%s, 0, %s, %s, %d, %s, %d, %d, %s, %s\n", r.dates.Format(now),
+		java.Fixed(float64(r.bytes)/bytesPerMB, 4), java.Fixed(1000*mb/float64(elapsedMs), 4), r.records,
+		java.Fixed(1000*records/float64(elapsedMs), 4),
+		joinMs, fetchMs, java.Fixed(fetchMBPerSecond, 4), java.Fixed(fetchPerSecond, 4))
+	_ = r.env.Flush()
+}
+
+func (r *consumerPerfReport) printTotal(end time.Time) {
+	elapsedMs, joinMs := end.UnixMilli()-r.start.UnixMilli(), r.joining.total()
+	fetchMs := elapsedMs - joinMs
+	mb, records := float64(r.bytes)/bytesPerMB, float64(r.records)
+	seconds, fetchSeconds := float64(elapsedMs)/1000, float64(fetchMs)/1000
+	r.env.Outf("%s, %s, %s, %s, %d, %s, %d, %d, %s, %s\n", r.dates.Format(r.start), r.dates.Format(end),
+		java.Fixed(mb, 4), java.Fixed(mb/seconds, 4), r.records, java.Fixed(records/seconds, 4),
+		joinMs, fetchMs, java.Fixed(mb/fetchSeconds, 4), java.Fixed(records/fetchSeconds, 4))
+}
+
+func (r *consumerPerfReport) warnAboutTimeout() {
+	r.env.Outf("WARNING: Exiting before consuming the expected number of records: timeout (%d ms) exceeded. "+
+		"You can use the --timeout option to increase the timeout.\n", r.timeoutMs)
+}
+
+// joinClock measures how long a consumer has no partitions. The client library calls it from
+// its own goroutine.
+type joinClock struct {
+	env   *process.Env
+	start time.Time
+
+	mu      sync.Mutex
+	since   time.Time
+	held    map[adminclient.TopicPartition]bool
+	totalMs int64
+	roundMs int64
+}
+
+func newJoinClock(env *process.Env) *joinClock {
+	now := env.Now()
+	return &joinClock{env: env, start: now, since: now, held: map[adminclient.TopicPartition]bool{}}
+}
+
+func (j *joinClock) assigned(partitions map[string][]int32) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if len(j.held) == 0 {
+		ms := j.env.Now().UnixMilli() - j.since.UnixMilli()
+		j.totalMs += ms
+		j.roundMs += ms
+	}
+	for topic, ids := range partitions {
+		for _, id := range ids {
+			j.held[adminclient.TopicPartition{Topic: topic, Partition: id}] = true
+		}
+	}
+}
+
+func (j *joinClock) revoked(partitions map[string][]int32) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for topic, ids := range partitions {
+		for _, id := range ids {
+			delete(j.held, adminclient.TopicPartition{Topic: topic, Partition: id})
+		}
+	}
+	if len(j.held) == 0 {
+		j.since = j.env.Now()
+	}
+}
+
+func (j *joinClock) total() int64 {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.totalMs
+}
+
+// sinceLastCall returns the time without partitions since the last call.
+func (j *joinClock) sinceLastCall() int64 {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	ms := j.roundMs
+	j.roundMs = 0
+	return ms
+}

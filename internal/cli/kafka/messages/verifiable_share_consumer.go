@@ -1,0 +1,290 @@
+package messages
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/argparse"
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// RunVerifiableShareConsumer runs kafka-verifiable-share-consumer (KIP-932).
+func RunVerifiableShareConsumer(env *process.Env, args []string) int {
+	p := newVerifiableShareConsumerArgs()
+	return argparse.Run(p.Parser, env, args, p.plan, runVerifiableShareConsumer)
+}
+
+// verifiableShareConsumer holds the state of one invocation of kafka-verifiable-share-consumer.
+type verifiableShareConsumer struct {
+	*verifiableShareConsumerPlan
+	env    *process.Env
+	events *eventWriter
+	client *client.Client
+
+	acknowledged int64
+	// renewed holds the records that are redelivered without a fetch. next holds, for each of them, the pattern index
+	// of its next acknowledgement.
+	renewed []*kgo.Record
+	next    map[recordPosition]int
+
+	mu       sync.Mutex
+	rejected map[partitionEvent]error // acknowledgements rejected by the broker since the last flush
+}
+
+type recordPosition struct {
+	partitionEvent
+	offset int64
+}
+
+func runVerifiableShareConsumer(env *process.Env, plan *verifiableShareConsumerPlan) error {
+	env.UntilStopped()
+	c := &verifiableShareConsumer{
+		verifiableShareConsumerPlan: plan, env: env, events: &eventWriter{env: env}, next: map[recordPosition]int{},
+		rejected: map[partitionEvent]error{},
+	}
+	opts, err := shareOptions(plan.props)
+	if err != nil {
+		return shareNotConstructed(err)
+	}
+	a, err := adminclient.New(env, maps.Clone(plan.props), plan.props["bootstrap.servers"])
+	if err != nil {
+		return err
+	}
+	defer a.Close()
+	c.events.write("startup_complete", nil)
+	if err = c.setReset(a); err == nil {
+		// Creating the client joins the group, so its offset reset strategy must already be set.
+		opts = append(opts, kgo.ConsumeTopics(plan.topic), kgo.ShareAckCallback(c.onAcknowledged))
+		if c.client, err = client.New(env, "ShareConsumer", plan.props, opts...); err != nil {
+			return shareNotConstructed(err)
+		}
+		err = c.consume()
+	}
+	return c.end(err)
+}
+
+// end closes the client. As in Kafka's tool, an error is logged but the exit code is 0.
+func (c *verifiableShareConsumer) end(err error) error {
+	if errors.Is(err, context.Canceled) && c.env.Stopped() != nil { // the signal arrived during a request
+		err = context.Cause(c.env.UntilStopped())
+	}
+	var stopped *process.SignalError
+	interrupted := errors.As(err, &stopped)
+	switch {
+	case interrupted:
+		c.events.write("shutdown_requested", nil)
+	case err != nil:
+		c.env.LogException("ERROR", "Error during processing, terminating share consumer process: ",
+			"org.apache.kafka.tools.VerifiableShareConsumer", err)
+	}
+	if c.client != nil {
+		c.client.Close()
+	}
+	c.events.write("shutdown_complete", nil)
+	if interrupted {
+		return &process.ExitError{Code: process.SignalExit(stopped.Signal)}
+	}
+	c.events.write("shutdown_requested", nil)
+	return nil
+}
+
+// setReset configures the group's offset reset strategy.
+func (c *verifiableShareConsumer) setReset(a *adminclient.Client) error {
+	if c.reset == "" {
+		return nil
+	}
+	if c.reset != "earliest" && c.reset != "latest" {
+		return java.IllegalArgument("Unknown auto offset reset strategy: " + c.reset)
+	}
+	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
+	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeGroupConfig, c.props["group.id"]
+	resource.Configs = []kmsg.IncrementalAlterConfigsRequestResourceConfig{
+		{Name: "share.auto.offset.reset", Op: kmsg.IncrementalAlterConfigOpSet, Value: &c.reset},
+	}
+	if err := a.AlterConfigs(resource); err != nil {
+		return err
+	}
+	c.events.write("offset_reset_strategy_set", struct {
+		Strategy string `json:"offsetResetStrategy"`
+	}{c.reset})
+	return nil
+}
+
+func (c *verifiableShareConsumer) consume() error {
+	for c.maxMessages < 0 || c.acknowledged < c.maxMessages {
+		records := c.renewed
+		c.renewed = nil
+		if len(records) == 0 {
+			stopped := c.env.UntilStopped()
+			ctx, cancel := context.WithTimeout(stopped, perfPoll)
+			fetches := c.client.PollRecords(ctx, 0)
+			cancel()
+			if stopped.Err() != nil {
+				return context.Cause(stopped)
+			}
+			if records = fetches.Records(); len(records) == 0 {
+				if err := pollError(fetches); err != nil {
+					return err
+				}
+				continue
+			}
+		}
+		if err := c.received(records); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sharedEvent holds the offsets of a partition in the records_consumed and offsets_acknowledged events.
+type sharedEvent struct {
+	partitionEvent
+	Count   int     `json:"count"`
+	Offsets []int64 `json:"offsets"`
+}
+
+// ackCounts counts acknowledgements by type. The fields are in the iteration order of Java's HashMap.
+type ackCounts struct {
+	Accept  int `json:"ACCEPT,omitempty"`
+	Reject  int `json:"REJECT,omitempty"`
+	Renew   int `json:"RENEW,omitempty"`
+	Release int `json:"RELEASE,omitempty"`
+}
+
+func (n *ackCounts) add(status kgo.AckStatus) {
+	switch status {
+	case kgo.AckAccept:
+		n.Accept++
+	case kgo.AckReject:
+		n.Reject++
+	case kgo.AckRenew:
+		n.Renew++
+	case kgo.AckRelease:
+		n.Release++
+	}
+}
+
+// received prints the polled records and acknowledges them. Acknowledgements are sent immediately in every mode; the
+// modes of Kafka's tool differ only in which Java client call sends them.
+func (c *verifiableShareConsumer) received(records []*kgo.Record) error {
+	offsets, counts := map[partitionEvent][]int64{}, map[partitionEvent]*ackCounts{}
+	for _, r := range records {
+		p := partitionEvent{r.Topic, r.Partition}
+		if c.verbose {
+			c.events.write("record_data", recordEvent(r))
+		}
+		if counts[p] == nil {
+			counts[p] = &ackCounts{}
+		}
+		status := c.outcome(recordPosition{p, r.Offset})
+		c.client.MarkAcks(status, r)
+		offsets[p] = append(offsets[p], r.Offset)
+		if status == kgo.AckRenew {
+			c.renewed = append(c.renewed, r)
+		}
+		counts[p].add(status)
+	}
+	c.events.write("records_consumed", struct {
+		Count      int           `json:"count"`
+		Partitions []sharedEvent `json:"partitions"`
+	}{len(records), sharedEvents(offsets)})
+	if err := c.client.FlushAcks(c.env.UntilGraceExpires()); err != nil {
+		return err
+	}
+	c.results(offsets, counts)
+	return nil
+}
+
+// outcome returns the acknowledgement type for a record: the pattern entry selected by its offset or, after a renewal,
+// the next entry.
+func (c *verifiableShareConsumer) outcome(at recordPosition) kgo.AckStatus {
+	if len(c.pattern) == 0 {
+		return kgo.AckAccept
+	}
+	i, again := c.next[at]
+	if !again {
+		i = int(at.offset % int64(len(c.pattern)))
+	}
+	delete(c.next, at)
+	if c.pattern[i] == kgo.AckRenew {
+		c.next[at] = (i + 1) % len(c.pattern)
+	}
+	return c.pattern[i]
+}
+
+// onAcknowledged records the acknowledgements that the broker rejected.
+func (c *verifiableShareConsumer) onAcknowledged(_ *kgo.Client, results kgo.ShareAckResults) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, r := range results {
+		if r.Err != nil {
+			c.rejected[partitionEvent{r.Topic, r.Partition}] = r.Err
+		}
+	}
+}
+
+// results prints one event for all accepted acknowledgements, and one for each partition whose acknowledgements were
+// rejected.
+func (c *verifiableShareConsumer) results(offsets map[partitionEvent][]int64, counts map[partitionEvent]*ackCounts) {
+	c.mu.Lock()
+	rejected := c.rejected
+	c.rejected = map[partitionEvent]error{}
+	c.mu.Unlock()
+	type event struct {
+		Count      int           `json:"count"`
+		Partitions []sharedEvent `json:"partitions"`
+		Error      string        `json:"error,omitempty"`
+		Success    bool          `json:"success"`
+		Types      *ackCounts    `json:"ackTypeCounts,omitempty"`
+	}
+	for p, err := range rejected {
+		if known, ok := java.AsBrokerError(err); ok {
+			err = known
+		}
+		if taken := offsets[p]; len(taken) > 0 {
+			c.events.write("offsets_acknowledged", event{
+				Count: len(taken), Partitions: sharedEvents(map[partitionEvent][]int64{p: taken}), Error: err.Error(),
+			})
+			delete(offsets, p)
+		}
+	}
+	if len(offsets) == 0 {
+		return
+	}
+	e := event{Partitions: sharedEvents(offsets), Success: true}
+	if len(c.pattern) > 0 {
+		e.Types = &ackCounts{}
+	}
+	for p, taken := range offsets {
+		e.Count += len(taken)
+		if n := counts[p]; e.Types != nil {
+			e.Types.Accept += n.Accept
+			e.Types.Reject += n.Reject
+			e.Types.Renew += n.Renew
+			e.Types.Release += n.Release
+		}
+	}
+	c.events.write("offsets_acknowledged", e)
+	c.acknowledged += int64(e.Count)
+}
+
+func sharedEvents(offsets map[partitionEvent][]int64) []sharedEvent {
+	events := make([]sharedEvent, 0, len(offsets))
+	for p, of := range offsets {
+		events = append(events, sharedEvent{p, len(of), of})
+	}
+	slices.SortFunc(events, func(a, b sharedEvent) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	})
+	return events
+}

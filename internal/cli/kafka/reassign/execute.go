@@ -1,0 +1,224 @@
+package reassign
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+const existingReassignment = "Cannot execute because there is an existing partition assignment.  Use --additional to override this and " +
+	"create a new partition assignment in addition to the existing one. The --additional flag can also be used to change the throttle by " +
+	"resubmitting the current reassignment."
+
+// runExecute starts the reassignments in a file.
+func (t *reassignTool) runExecute() error {
+	m, err := t.readMoves()
+	if err == nil {
+		err = m.checkExecutable()
+	}
+	if err != nil {
+		return err
+	}
+	current, err := reassignments(t.admin, nil)
+	if err != nil {
+		return err
+	}
+	if len(current) > 0 && !t.set.Has(t.additional) {
+		return process.Terse(existingReassignment)
+	}
+	replicas, err := t.currentReplicas(m)
+	if err != nil {
+		return err
+	}
+	if err := t.printCurrent("Current partition replica assignment\n\n%s\n\n"+
+		"Save this to use as the --reassignment-json-file option during rollback\n", replicas); err != nil {
+		return err
+	}
+	if err := t.setThrottles(m, current, replicas); err != nil {
+		return err
+	}
+	errs, err := alterReassignments(t.admin, m.replicas, !t.set.Has(t.sameReplicaQty))
+	if err != nil {
+		return err
+	}
+	if len(errs) > 0 {
+		return process.Terse("Error reassigning partition(s):\n" + partitionErrors(errs))
+	}
+	t.env.Outf("Successfully started partition reassignment%s for %s\n",
+		plural(len(m.partitions)), joinPartitions(slices.Clone(m.partitions), ","))
+	return t.startDirMoves(m.dirs)
+}
+
+// currentReplicas returns the current replicas after checking that the brokers and partitions
+// in the file exist.
+func (t *reassignTool) currentReplicas(m *moves) (map[adminclient.TopicPartition][]int32, error) {
+	cluster, err := t.admin.DescribeCluster(adminclient.ClusterQuery{})
+	if err != nil {
+		return nil, java.ExecutionFailed(err)
+	}
+	for _, tp := range m.partitions {
+		for _, id := range m.replicas[tp] {
+			if !slices.Contains(cluster.IDs(), id) {
+				return nil, adminCommandFailed(fmt.Sprintf("Unknown broker id %d", id))
+			}
+		}
+	}
+	all, err := replicasOf(t.admin, m.topics())
+	if err == nil {
+		err = mustHaveTopics(m.topics(), all)
+	}
+	if err != nil {
+		return nil, err
+	}
+	found := map[adminclient.TopicPartition][]int32{}
+	var missing []adminclient.TopicPartition
+	for _, tp := range m.partitions {
+		if replicas, known := all[tp]; known {
+			found[tp] = replicas
+		} else {
+			missing = append(missing, tp)
+		}
+	}
+	if len(missing) > 0 {
+		text := "Unable to find partition: " + joinPartitions(missing, ", ")
+		return nil, java.ExecutionFailed(java.BrokerError(int16(wire.UnknownTopicOrPartition), &text))
+	}
+	return found, nil
+}
+
+// printCurrent prints the current assignment, including log directories, so that it can be
+// restored.
+func (t *reassignTool) printCurrent(format string, replicas map[adminclient.TopicPartition][]int32) error {
+	var all []partitionReplica
+	for tp, ids := range replicas {
+		for _, id := range ids {
+			all = append(all, partitionReplica{tp, id})
+		}
+	}
+	dirs, err := replicaDirs(t.admin, all)
+	if err != nil {
+		return err
+	}
+	names := map[partitionReplica]string{}
+	for r, at := range dirs {
+		if at.current != "" {
+			names[r] = at.current
+		}
+	}
+	t.env.Outf(format, assignmentJSON(replicas, names))
+	return nil
+}
+
+const retryDirMove = 100 * time.Millisecond
+
+// startDirMoves starts the moves between log directories. It retries on brokers that do not host the replica yet.
+func (t *reassignTool) startDirMoves(dirs map[partitionReplica]string) error {
+	timeoutMs, err := t.set.Number(t.timeout)
+	if err != nil {
+		return err
+	}
+	pending := maps.Clone(dirs)
+	giveUp := t.env.Now().Add(time.Duration(timeoutMs) * time.Millisecond)
+	for len(pending) > 0 {
+		begun, err := alterReplicaDirs(t.admin, pending)
+		if err != nil {
+			return err
+		}
+		for _, r := range begun {
+			t.env.Outf("Successfully started moving log directory to %s for replica %s-%d with broker %d \n", pending[r], r.Topic,
+				r.Partition, r.broker)
+			delete(pending, r)
+		}
+		if len(pending) > 0 && !t.env.Now().Before(giveUp) {
+			return process.Terse(fmt.Sprintf("Timed out before log directory move%s could be started for: %s",
+				plural(len(pending)), joinReplicas(pending)))
+		}
+		if len(pending) > 0 {
+			_ = sched.Sleep(context.Background(), retryDirMove)
+		}
+	}
+	return nil
+}
+
+func plural(n int) string {
+	if n == 1 {
+		return ""
+	}
+	return "s"
+}
+
+func joinReplicas(dirs map[partitionReplica]string) string {
+	list := slices.SortedFunc(maps.Keys(dirs), compareReplicas)
+	names := make([]string, len(list))
+	for i, r := range list {
+		names[i] = r.String()
+	}
+	return strings.Join(names, ",")
+}
+
+// runCancel cancels the in-progress reassignments that are listed in a file.
+func (t *reassignTool) runCancel() error {
+	m, err := t.readMoves()
+	if err != nil {
+		return err
+	}
+	current, err := reassignments(t.admin, slices.Clone(m.partitions))
+	if err != nil {
+		return err
+	}
+	stop := map[adminclient.TopicPartition][]int32{}
+	for tp, r := range current {
+		if len(r.adding) > 0 || len(r.removing) > 0 {
+			stop[tp] = nil
+		}
+	}
+	if len(stop) == 0 {
+		t.env.Outln("None of the specified partition reassignments are active.")
+	} else {
+		errs, err := alterReassignments(t.admin, stop, true)
+		if err != nil {
+			return err
+		}
+		if len(errs) > 0 {
+			return process.Terse(fmt.Sprintf("Error cancelling partition reassignment%s for:\n%s", plural(len(errs)), partitionErrors(errs)))
+		}
+		t.env.Outf("Successfully cancelled partition reassignment%s for: %s\n", plural(len(stop)),
+			joinPartitions(adminclient.SortedPartitions(stop), ","))
+	}
+	if err := t.cancelDirMoves(m); err != nil {
+		return err
+	}
+	if t.set.Has(t.preserveThrottles) {
+		return nil
+	}
+	return t.clearThrottles(m)
+}
+
+// cancelDirMoves cancels moves between log directories by moving each replica to its current directory.
+func (t *reassignTool) cancelDirMoves(m *moves) error {
+	dirs, err := replicaDirs(t.admin, m.dirReplicas())
+	if err != nil {
+		return err
+	}
+	back := map[partitionReplica]string{}
+	for _, r := range m.dirReplicas() {
+		if at := dirs[r]; at.current != "" && at.future != "" {
+			back[r] = at.current
+		}
+	}
+	if len(back) == 0 {
+		// Kafka's tool does not print a newline here.
+		t.env.Outf("None of the specified partition moves are active.")
+		return nil
+	}
+	return t.startDirMoves(back)
+}

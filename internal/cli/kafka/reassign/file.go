@@ -1,0 +1,184 @@
+package reassign
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/java"
+)
+
+// partitionReplica is the replica of a partition on one broker.
+type partitionReplica struct {
+	adminclient.TopicPartition
+	broker int32
+}
+
+func (r partitionReplica) String() string { return fmt.Sprintf("%s-%d", r.TopicPartition, r.broker) }
+
+// moves is the content of a reassignment file: the replicas of each partition, in the order of
+// the file, and the log directories that it specifies.
+type moves struct {
+	partitions []adminclient.TopicPartition
+	replicas   map[adminclient.TopicPartition][]int32
+	dirs       map[partitionReplica]string
+	duplicates []string
+}
+
+const anyLogDir = "any"
+
+func readText(path string) (string, error) {
+	raw, err := os.ReadFile(path)
+	if err != nil {
+		return "", &java.Exception{Class: "java.io.IOException", Text: "Unable to read file " + path, Cause: err}
+	}
+	return string(raw), nil
+}
+
+// versionedJSON parses an object whose version, if present, must be 1.
+func versionedJSON(text string) (java.JSONFields, error) {
+	js, ok := java.ParseJSON(text)
+	if !ok {
+		return nil, adminOperationFailed("The input string is not a valid JSON")
+	}
+	fields, err := js.Object()
+	if err != nil {
+		return nil, err
+	}
+	if raw, set := fields["version"]; set {
+		version, err := java.JSONValue{Raw: raw}.Int32()
+		if err != nil {
+			return nil, err
+		}
+		if version != 1 {
+			return nil, adminOperationFailed(fmt.Sprintf("Not supported version field value %d", version))
+		}
+	}
+	return fields, nil
+}
+
+func parseMoves(text string) (*moves, error) {
+	fields, err := versionedJSON(text)
+	if err != nil {
+		return nil, err
+	}
+	m := &moves{replicas: map[adminclient.TopicPartition][]int32{}, dirs: map[partitionReplica]string{}}
+	list, set := fields["partitions"]
+	if !set {
+		return m, nil
+	}
+	items, err := java.JSONValue{Raw: list}.Array()
+	if err != nil {
+		return nil, err
+	}
+	for _, item := range items {
+		if err := m.add(item); err != nil {
+			return nil, err
+		}
+	}
+	return m, nil
+}
+
+func (m *moves) add(item java.JSONValue) error {
+	tp, err := readTopicPartition(item)
+	if err != nil {
+		return err
+	}
+	fields, err := item.Object()
+	if err != nil {
+		return err
+	}
+	listed, err := fields.Field("replicas")
+	if err != nil {
+		return err
+	}
+	replicas, err := listed.Int32s()
+	if err != nil {
+		return err
+	}
+	if raw, set := fields["log_dirs"]; set {
+		dirs, err := java.JSONValue{Raw: raw}.Texts()
+		if err != nil {
+			return err
+		}
+		if len(dirs) != len(replicas) {
+			return adminCommandFailed(fmt.Sprintf("Size of replicas list [%s] is different from size of log dirs list [%s] for partition %s",
+				adminclient.JoinIDs(replicas, ", "), strings.Join(dirs, ", "), tp))
+		}
+		for i, dir := range dirs {
+			if dir != anyLogDir {
+				m.dirs[partitionReplica{tp, replicas[i]}] = dir
+			}
+		}
+	}
+	if _, duplicates := m.replicas[tp]; duplicates {
+		m.duplicates = append(m.duplicates, tp.String())
+	} else {
+		m.partitions = append(m.partitions, tp)
+	}
+	m.replicas[tp] = replicas
+	return nil
+}
+
+// checkExecutable performs the additional validation for --execute.
+func (m *moves) checkExecutable() error {
+	if len(m.partitions) == 0 {
+		return adminCommandFailed("Partition reassignment list cannot be empty")
+	}
+	var duplicates []string
+	for _, tp := range m.partitions {
+		if len(m.replicas[tp]) == 0 {
+			return adminCommandFailed("Partition replica list cannot be empty")
+		}
+		if ids := repeated(m.replicas[tp]); len(ids) > 0 {
+			duplicates = append(duplicates, fmt.Sprintf("%s contains multiple entries for %s", tp, adminclient.JoinIDs(ids, ",")))
+		}
+	}
+	if len(m.duplicates) > 0 {
+		return adminCommandFailed("Partition reassignment contains duplicate topic partitions: " +
+			strings.Join(slices.Compact(m.duplicates), ","))
+	}
+	if len(duplicates) > 0 {
+		return adminCommandFailed("Partition replica lists may not contain duplicate entries: " + strings.Join(duplicates, ". "))
+	}
+	return nil
+}
+
+// repeated returns the values that occur more than once.
+func repeated[T comparable](list []T) []T {
+	var duplicates []T
+	for i, v := range list {
+		if slices.Contains(list[:i], v) && !slices.Contains(duplicates, v) {
+			duplicates = append(duplicates, v)
+		}
+	}
+	return duplicates
+}
+
+// assignmentJSON formats partitions as a reassignment file.
+func assignmentJSON(replicas map[adminclient.TopicPartition][]int32, dirs map[partitionReplica]string) string {
+	type entry struct {
+		Topic     string   `json:"topic"`
+		Partition int32    `json:"partition"`
+		Replicas  []int32  `json:"replicas"`
+		LogDirs   []string `json:"log_dirs"`
+	}
+	all := struct {
+		Version    int     `json:"version"`
+		Partitions []entry `json:"partitions"`
+	}{1, []entry{}}
+	for _, tp := range adminclient.SortedPartitions(replicas) {
+		e := entry{tp.Topic, tp.Partition, replicas[tp], []string{}}
+		for _, id := range replicas[tp] {
+			dir, known := dirs[partitionReplica{tp, id}]
+			if !known {
+				dir = anyLogDir
+			}
+			e.LogDirs = append(e.LogDirs, dir)
+		}
+		all.Partitions = append(all.Partitions, e)
+	}
+	return adminclient.JSON(all)
+}

@@ -1,0 +1,214 @@
+package reassign
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// Run runs kafka-reassign-partitions.
+func Run(env *process.Env, args []string) int {
+	o := newReassignOptions()
+	var err error
+	if o.set, err = o.parser.Parse(args); err != nil {
+		env.Errln(err.Error()) // like Kafka's tool, without the table of options
+		return 1
+	}
+	if err := o.check(env, args); err != nil {
+		return o.parser.Stop(env, err)
+	}
+	err = (&reassignTool{reassignOptions: o, env: env}).run()
+	var short *process.TerseError
+	switch {
+	case err == nil:
+		return 0
+	case errors.As(err, &short):
+		env.Outln(err.Error())
+	default:
+		env.Outln("Error: " + err.Error())
+		env.Outln(java.ExceptionLine(err))
+		env.Outf("%s\n", java.CauseLine(err))
+	}
+	return 1
+}
+
+// reassignTool holds the state of one invocation of kafka-reassign-partitions.
+type reassignTool struct {
+	*reassignOptions
+	env   *process.Env
+	admin *adminclient.Client
+}
+
+func (t *reassignTool) run() error {
+	props, err := client.LoadPropsOption(t.set, t.commandConfig)
+	if err != nil {
+		return err
+	}
+	props.OrDefault("client.id", "reassign-partitions-tool")
+	if t.set.Has(t.controller) {
+		servers, err := t.set.Value(t.controller)
+		if err != nil {
+			return err
+		}
+		quorum, err := adminclient.OpenControllers(t.env, props, servers)
+		if err != nil {
+			return err
+		}
+		defer quorum.Close()
+		if t.admin, err = quorum.Active(); err != nil {
+			return err
+		}
+	} else {
+		servers, err := t.set.Value(t.bootstrap)
+		if err != nil {
+			return err
+		}
+		if t.admin, err = adminclient.New(t.env, props, servers); err != nil {
+			return err
+		}
+		defer t.admin.Close()
+	}
+	switch t.action {
+	case t.verify:
+		return t.runVerify()
+	case t.generate:
+		return t.runGenerate()
+	case t.execute:
+		return t.runExecute()
+	case t.cancel:
+		return t.runCancel()
+	}
+	return t.runList()
+}
+
+func (t *reassignTool) runList() error {
+	current, err := reassignments(t.admin, nil)
+	if err != nil {
+		return err
+	}
+	if len(current) == 0 {
+		t.env.Outln("No partition reassignments found.")
+		return nil
+	}
+	t.env.Outln("Current partition reassignments:")
+	for _, tp := range adminclient.SortedPartitions(current) {
+		r := current[tp]
+		line := fmt.Sprintf("%s: replicas: %s.", tp, adminclient.JoinIDs(r.replicas, ","))
+		if len(r.adding) > 0 {
+			line += " adding: " + adminclient.JoinIDs(r.adding, ",") + "."
+		}
+		if len(r.removing) > 0 {
+			line += " removing: " + adminclient.JoinIDs(r.removing, ",") + "."
+		}
+		t.env.Outln(line)
+	}
+	return nil
+}
+
+// readMoves reads the file given with --reassignment-json-file.
+func (t *reassignTool) readMoves() (*moves, error) {
+	text, err := t.readFile(t.file)
+	if err != nil {
+		return nil, err
+	}
+	return parseMoves(text)
+}
+
+func (m *moves) topics() []string {
+	var topics []string
+	for _, tp := range m.partitions {
+		topics = append(topics, tp.Topic)
+	}
+	return sortedCompact(topics)
+}
+
+func (m *moves) dirReplicas() []partitionReplica {
+	var list []partitionReplica
+	for r := range m.dirs {
+		list = append(list, r)
+	}
+	slices.SortFunc(list, compareReplicas)
+	return list
+}
+
+// runVerify prints the progress of each partition and replica. When all are done, it removes
+// the throttles.
+func (t *reassignTool) runVerify() error {
+	m, err := t.readMoves()
+	if err != nil {
+		return err
+	}
+	current, err := reassignments(t.admin, nil)
+	if err != nil {
+		return err
+	}
+	replicas, err := replicasOf(t.admin, m.topics())
+	if err != nil {
+		return err
+	}
+	t.env.Outln(partitionStates(m, current, replicas))
+	dirs, err := replicaDirs(t.admin, m.dirReplicas())
+	if err != nil {
+		return err
+	}
+	text, moving := dirStates(m, dirs)
+	t.env.Outln(text)
+	if len(current) > 0 || moving || t.set.Has(t.preserveThrottles) {
+		return nil
+	}
+	return t.clearThrottles(m)
+}
+
+func partitionStates(m *moves, current map[adminclient.TopicPartition]reassignment,
+	replicas map[adminclient.TopicPartition][]int32) string {
+	lines := []string{"Status of partition reassignment:"}
+	for _, tp := range adminclient.SortedPartitions(m.replicas) {
+		target := m.replicas[tp]
+		_, active := current[tp]
+		switch {
+		case active:
+			lines = append(lines, fmt.Sprintf("Reassignment of partition %s is still in progress.", tp))
+		case slices.Equal(target, replicas[tp]):
+			lines = append(lines, fmt.Sprintf("Reassignment of partition %s is completed.", tp))
+		default:
+			lines = append(lines, fmt.Sprintf("There is no active reassignment of partition %s, but replica set is %s rather than %s.",
+				tp, adminclient.JoinIDs(replicas[tp], ","), adminclient.JoinIDs(target, ",")))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// dirStates returns the progress of the moves between log directories, and whether any is not
+// finished.
+func dirStates(m *moves, dirs map[partitionReplica]replicaDir) (text string, moving bool) {
+	var lines []string
+	for _, r := range m.dirReplicas() {
+		target := m.dirs[r]
+		at, known := dirs[r]
+		switch {
+		case !known || at.current == "":
+			lines = append(lines,
+				fmt.Sprintf("Partition %s is not found in any live log dir on broker %d. There is likely an offline log directory on the broker.",
+					r.TopicPartition, r.broker))
+		case at.future == target:
+			moving = true
+			lines = append(lines, fmt.Sprintf("Reassignment of replica %s is still in progress.", r))
+		case at.future != "":
+			moving = true
+			lines = append(lines, fmt.Sprintf("Partition %s on broker %d is being moved to log dir %s instead of %s.", r.TopicPartition,
+				r.broker, at.future, target))
+		case at.current == target:
+			lines = append(lines, fmt.Sprintf("Reassignment of replica %s completed successfully.", r))
+		default:
+			lines = append(lines, fmt.Sprintf("Partition %s on broker %d is not being moved from log dir %s to %s.", r.TopicPartition,
+				r.broker, at.current, target))
+		}
+	}
+	return strings.Join(lines, "\n"), moving
+}

@@ -1,0 +1,275 @@
+package reassign
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/joptsimple"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+const (
+	replicaVerificationAbout  = "Validate that all replicas for a set of topics have the same data."
+	replicaVerificationLogger = "org.apache.kafka.tools.ReplicaVerificationTool"
+)
+
+// replicaVerificationOptions are the options of kafka-replica-verification.
+type replicaVerificationOptions struct {
+	parser *joptsimple.Parser
+	set    *joptsimple.OptionSet
+
+	brokers, fetchSize, maxWait, topics, time, interval *joptsimple.Option
+}
+
+func newReplicaVerificationOptions() *replicaVerificationOptions {
+	p := joptsimple.NewParser()
+	o := &replicaVerificationOptions{parser: p}
+	o.brokers = p.Accepts("broker-list",
+		"REQUIRED: The list of hostname and port of the server to connect to.").WithRequired("hostname:port,...,hostname:port")
+	o.fetchSize = p.Accepts("fetch-size", "The fetch size of each request.").WithRequired("bytes").OfType("Integer").DefaultsTo("1048576")
+	o.maxWait = p.Accepts("max-wait-ms",
+		"The max amount of time each fetch request waits.").WithRequired("ms").OfType("Integer").DefaultsTo("1000")
+	o.topics = p.Accepts("topics-include",
+		"List of topics to verify replica consistency.").WithRequired("Java regex (String)").DefaultsTo(".*")
+	o.time = p.Accepts("time", "Timestamp for getting the initial offsets.").WithRequired("timestamp/-1(latest)/-2(earliest)").
+		OfType("Long").DefaultsTo("-1")
+	o.interval = p.Accepts("report-interval-ms", "The reporting interval.").WithRequired("ms").OfType("Long").DefaultsTo("30000")
+	return o
+}
+
+// RunReplicaVerification runs kafka-replica-verification.
+func RunReplicaVerification(env *process.Env, args []string) int {
+	env.Log("WARN", "This tool is deprecated and may be removed in a future major release.", replicaVerificationLogger)
+	o := newReplicaVerificationOptions()
+	var err error
+	o.set, err = o.parser.Read(env, args, replicaVerificationAbout)
+	if err == nil {
+		err = joptsimple.RequireOptions(o.set, o.brokers)
+	}
+	if err == nil {
+		err = o.verify(env)
+	}
+	var wrong *joptsimple.UsageError
+	var exit *process.ExitError
+	switch {
+	case err == nil:
+		return 0
+	case errors.As(err, &wrong), errors.As(err, &exit):
+		return o.parser.Stop(env, err)
+	}
+	return env.FailCaused(err)
+}
+
+func (o *replicaVerificationOptions) verify(env *process.Env) error {
+	servers, err := o.set.Value(o.brokers)
+	if err == nil {
+		err = client.ValidateBootstrap(servers)
+	}
+	if err != nil {
+		return err
+	}
+	v := &replicaVerifier{env: env, offsets: map[adminclient.TopicPartition]int64{}, replicas: map[int32][]adminclient.TopicPartition{},
+		ids: map[string][16]byte{}, lastReport: env.Now()}
+	for opt, n := range map[*joptsimple.Option]*int64{o.fetchSize: &v.fetchBytes, o.maxWait: &v.maxWaitMs, o.interval: &v.intervalMs} {
+		if *n, err = o.set.Number(opt); err != nil {
+			return err
+		}
+	}
+	if v.admin, err = adminclient.New(env, client.Props{}, servers); err != nil {
+		return err
+	}
+	defer v.admin.Close()
+	if err := o.choose(v); err != nil {
+		return err
+	}
+	env.Outf("%s: verification process is started\n", v.clock(env.Now()))
+	_ = env.Flush()
+	return v.run()
+}
+
+// choose determines which replicas to compare and the offsets to start from.
+func (o *replicaVerificationOptions) choose(v *replicaVerifier) error {
+	pattern, err := o.set.Value(o.topics)
+	if err != nil {
+		return err
+	}
+	filter, err := adminclient.NewTopicFilter(pattern)
+	if err != nil {
+		return err
+	}
+	resp, err := v.admin.Metadata("listTopics", nil)
+	if err != nil {
+		return java.ExecutionFailed(err)
+	}
+	var partitions []adminclient.TopicPartition
+	for _, t := range resp.Topics {
+		if t.Topic == nil || !filter.Matches(*t.Topic) {
+			continue
+		}
+		v.ids[*t.Topic] = t.TopicID
+		for _, p := range t.Partitions {
+			tp := adminclient.TopicPartition{Topic: *t.Topic, Partition: p.Partition}
+			partitions = append(partitions, tp)
+			for _, id := range p.Replicas {
+				v.replicas[id] = append(v.replicas[id], tp)
+			}
+		}
+	}
+	if len(partitions) == 0 {
+		v.env.Log("ERROR", "No topics found. [topics-include] if specified, is either filtering out all topics or there is no topic.",
+			replicaVerificationLogger)
+		return &process.ExitError{Code: 1}
+	}
+	timestamp, err := o.set.Number(o.time)
+	if err != nil {
+		return err
+	}
+	listed, err := v.admin.ListOffsets(partitions, timestamp)
+	if err != nil {
+		return err
+	}
+	for _, tp := range partitions {
+		if err := listed[tp].Err; err != nil {
+			return err
+		}
+		v.offsets[tp] = listed[tp].Offset
+	}
+	return nil
+}
+
+// replicaVerifier reads all replicas in parallel and compares them. It fetches from followers
+// like a consumer (KIP-392), so it only sees records below their high watermark.
+type replicaVerifier struct {
+	env                               *process.Env
+	admin                             *adminclient.Client
+	fetchBytes, maxWaitMs, intervalMs int64
+	ids                               map[string][16]byte
+	replicas                          map[int32][]adminclient.TopicPartition // by broker
+	offsets                           map[adminclient.TopicPartition]int64   // offset up to which the replicas are identical
+	lastReport                        time.Time
+}
+
+func (v *replicaVerifier) clock(at time.Time) string { return at.Format("2006-01-02 15:04:05,000") }
+
+func (v *replicaVerifier) run() error {
+	for {
+		fetched, err := v.fetchAll(v.env.UntilStopped())
+		if err != nil {
+			return err
+		}
+		if err := v.compare(fetched); err != nil {
+			return err
+		}
+	}
+}
+
+// fetchAll sends one fetch request to each broker. A signal ends the wait and the tool.
+func (v *replicaVerifier) fetchAll(ctx context.Context) (map[adminclient.TopicPartition][]fetchedReplica, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	fetched := map[adminclient.TopicPartition][]fetchedReplica{}
+	var mu sync.Mutex
+	var all sync.WaitGroup
+	for id, partitions := range v.replicas {
+		all.Go(func() {
+			resp, err := v.admin.Broker(int(id)).RetriableRequest(ctx, v.request(partitions))
+			mu.Lock()
+			defer mu.Unlock()
+			if err != nil {
+				v.collectNone(fetched, id, partitions, err)
+			} else {
+				v.collect(fetched, id, resp.(*kmsg.FetchResponse))
+			}
+		})
+	}
+	done := make(chan struct{})
+	go func() { all.Wait(); close(done) }()
+	defer func() { cancel(); <-done }()
+	select {
+	case <-ctx.Done():
+		return nil, v.env.Stopped()
+	case <-done:
+		return fetched, nil
+	}
+}
+
+func (v *replicaVerifier) request(partitions []adminclient.TopicPartition) kmsg.Request {
+	req := kmsg.NewPtrFetchRequest()
+	req.MaxWaitMillis = int32(v.maxWaitMs)
+	req.MinBytes = 1
+	req.MaxBytes = 0x7fffffff
+	req.SessionEpoch = -1
+	slices.SortFunc(partitions, adminclient.ComparePartitions)
+	for _, tp := range partitions {
+		if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != tp.Topic {
+			t := kmsg.NewFetchRequestTopic()
+			t.Topic, t.TopicID = tp.Topic, v.ids[tp.Topic]
+			req.Topics = append(req.Topics, t)
+		}
+		p := kmsg.NewFetchRequestTopicPartition()
+		p.Partition, p.FetchOffset, p.PartitionMaxBytes = tp.Partition, v.offsets[tp], int32(v.fetchBytes)
+		t := &req.Topics[len(req.Topics)-1]
+		t.Partitions = append(t.Partitions, p)
+	}
+	return req
+}
+
+func (v *replicaVerifier) collect(fetched map[adminclient.TopicPartition][]fetchedReplica, broker int32, resp *kmsg.FetchResponse) {
+	for _, t := range resp.Topics {
+		topic := t.Topic
+		for name, id := range v.ids {
+			if topic == "" && id == t.TopicID {
+				topic = name
+			}
+		}
+		for _, p := range t.Partitions {
+			tp := adminclient.TopicPartition{Topic: topic, Partition: p.Partition}
+			fetched[tp] = append(fetched[tp], fetchedReplica{broker, p.HighWatermark, java.BrokerError(p.ErrorCode, nil), p.RecordBatches})
+		}
+	}
+}
+
+func (v *replicaVerifier) collectNone(
+	fetched map[adminclient.TopicPartition][]fetchedReplica, broker int32, partitions []adminclient.TopicPartition, err error,
+) {
+	for _, tp := range partitions {
+		fetched[tp] = append(fetched[tp], fetchedReplica{broker: broker, err: err})
+	}
+}
+
+// compare advances each partition's offset as far as its replicas are identical.
+func (v *replicaVerifier) compare(fetched map[adminclient.TopicPartition][]fetchedReplica) error {
+	worst, worstLag := adminclient.TopicPartition{}, int64(-1)
+	for _, tp := range adminclient.SortedPartitions(fetched) {
+		replicas := fetched[tp]
+		slices.SortFunc(replicas, func(a, b fetchedReplica) int { return cmp.Compare(a.broker, b.broker) })
+		next, err := v.agree(tp, replicas, v.offsets[tp])
+		if err != nil {
+			return err
+		}
+		v.offsets[tp] = next
+		highest := int64(-1)
+		for _, r := range replicas {
+			highest = max(highest, r.highWatermark)
+		}
+		if lag := highest - next; lag > worstLag {
+			worst, worstLag = tp, lag
+		}
+	}
+	now := v.env.Now()
+	if now.Sub(v.lastReport).Milliseconds() > v.intervalMs {
+		v.env.Outf("%s: max lag is %d for partition %s at offset %d among %d partitions\n",
+			v.clock(now), worstLag, worst, v.offsets[worst], len(v.offsets))
+		_ = v.env.Flush()
+		v.lastReport = now
+	}
+	return nil
+}

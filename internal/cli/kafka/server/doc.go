@@ -1,0 +1,2 @@
+// Package server implements kafka-server-start and kafka-server-stop.
+package server

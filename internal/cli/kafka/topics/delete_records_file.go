@@ -1,0 +1,105 @@
+package topics
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"strconv"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/java"
+)
+
+// recordsFile is the content of --offset-json-file: for each partition, the offset before
+// which records are deleted, or -1 for all records.
+type recordsFile struct {
+	partitions []adminclient.TopicPartition
+	before     map[adminclient.TopicPartition]int64
+}
+
+func readRecordsFile(path string) (*recordsFile, error) {
+	raw, err := os.ReadFile(path)
+	if err != nil {
+		if errors.Is(err, fs.ErrNotExist) {
+			err = &java.Exception{Class: "java.io.IOException", Text: "Unable to read file " + path, Cause: err}
+		}
+		return nil, err
+	}
+	root, ok := java.ParseJSON(string(raw))
+	if !ok {
+		return nil, adminOperation("The input string is not a valid JSON")
+	}
+	top, err := root.Object()
+	if err != nil {
+		return nil, err
+	}
+	if raw, given := top["version"]; given {
+		version, err := java.JSONValue{Raw: raw}.Int32()
+		if err != nil {
+			return nil, err
+		}
+		if version != 1 {
+			return nil, adminOperation("Not supported version field value " + strconv.Itoa(int(version)))
+		}
+	}
+	partitions, given := top["partitions"]
+	if !given {
+		return nil, adminOperation("Missing partitions field")
+	}
+	return parseRecords(java.JSONValue{Raw: partitions})
+}
+
+func parseRecords(list java.JSONValue) (*recordsFile, error) {
+	items, err := list.Array()
+	if err != nil {
+		return nil, err
+	}
+	file := &recordsFile{before: map[adminclient.TopicPartition]int64{}}
+	var twice []string
+	for _, item := range items {
+		tp, offset, err := parseRecordsEntry(item)
+		if err != nil {
+			return nil, err
+		}
+		if _, seen := file.before[tp]; seen {
+			twice = append(twice, tp.String())
+			continue
+		}
+		file.partitions = append(file.partitions, tp)
+		file.before[tp] = offset
+	}
+	if len(twice) > 0 {
+		return nil, &java.Exception{Class: "org.apache.kafka.tools.AdminCommandFailedException",
+			Text: "Offset json file contains duplicate topic partitions: " + strings.Join(twice, ",")}
+	}
+	return file, nil
+}
+
+func parseRecordsEntry(item java.JSONValue) (tp adminclient.TopicPartition, offset int64, err error) {
+	entry, err := item.Object()
+	if err != nil {
+		return tp, 0, err
+	}
+	v, err := entry.Field("topic")
+	if err == nil {
+		tp.Topic, err = v.Text()
+	}
+	if err == nil {
+		v, err = entry.Field("partition")
+	}
+	if err == nil {
+		tp.Partition, err = v.Int32()
+	}
+	if err == nil {
+		v, err = entry.Field("offset")
+	}
+	if err == nil {
+		offset, err = v.Int64()
+	}
+	return tp, offset, err
+}
+
+func adminOperation(text string) error {
+	return &java.Exception{Class: "org.apache.kafka.tools.AdminOperationException", Text: text}
+}

@@ -1,0 +1,158 @@
+package action
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+// Change is the plan or the outcome of a command that changes something.
+type Change struct {
+	DryRun   bool     `json:"dryRun"`
+	Changed  bool     `json:"changed"`
+	Message  string   `json:"message"`
+	Warnings []string `json:"warnings"`
+	// Results has an element for each topic, partition, group or ACL.
+	Results []any `json:"results"`
+	// Errors describes the parts that failed. Any error makes the exit code 1.
+	Errors []string `json:"errors"`
+
+	Header   []string // nil if the message says it all
+	rows     [][]string
+	Harmless bool // the plan needs no confirmation
+}
+
+// ChangeOf starts a Change with the message and warnings of an operation. header names the columns of its table.
+func ChangeOf(done view.Done, header ...string) *Change {
+	return &Change{Message: done.Message, Warnings: done.Warnings, Header: header}
+}
+
+// Add appends a result for --json and the corresponding table row.
+func (ch *Change) Add(result any, cells ...any) {
+	ch.Results = append(ch.Results, result)
+	ch.rows = append(ch.rows, Row(cells...))
+}
+
+// Fail notes the problem of one part, unless it is empty.
+func (ch *Change) Fail(part, problem string) {
+	if problem != "" {
+		ch.Errors = append(ch.Errors, part+": "+problem)
+	}
+}
+
+// Say appends a line to the message.
+func (ch *Change) Say(sentence string) { ch.Message = strings.TrimSpace(ch.Message + "\n" + sentence) }
+
+func (ch *Change) err() error {
+	if len(ch.Errors) == 0 {
+		return nil
+	}
+	return errors.New(strings.Join(ch.Errors, "\n"))
+}
+
+// NamedResult is the result for a topic, a group or a user.
+type NamedResult struct {
+	Name  string `json:"name"`
+	Error string `json:"error,omitempty"`
+}
+
+// DeleteAll deletes things of a kind, such as "Topic", with their contents.
+func (c Call) DeleteAll(kind, contents string, names []string, ifExists bool, remove func([]string, bool) (view.BulkResult, error)) error {
+	question := fmt.Sprintf("Permanently delete %s, including all %s?", strings.Join(names, ", "), contents)
+	nothing := &Change{Message: "There is nothing to delete.", Harmless: true}
+	return c.Execute(question, func(dryRun bool) (*Change, error) {
+		if len(names) == 0 {
+			return nothing, nil
+		}
+		result, err := remove(names, ifExists)
+		ch := &Change{Warnings: result.Warnings}
+		names = nil // anything that is created after the plan has not been confirmed
+		for _, r := range result.Results {
+			names = append(names, r.Name)
+			ch.Add(NamedResult{r.Name, r.Problem})
+			ch.Fail(r.Name, r.Problem)
+			if r.OK {
+				ch.Changed = true
+				ch.Say(fmt.Sprintf("%s %s %s deleted.", kind, r.Name, Tense(dryRun, "will be", "was")))
+			}
+		}
+		if len(names) == 0 {
+			return nothing, err
+		}
+		return ch, err
+	})
+}
+
+// PartitionName returns a name such as orders-2.
+func PartitionName(topic string, partition int32) string {
+	return fmt.Sprintf("%s-%d", topic, partition)
+}
+
+// Tense selects the wording for a plan or for an outcome.
+func Tense(dryRun bool, future, past string) string {
+	if dryRun {
+		return future
+	}
+	return past
+}
+
+// show prints a change as text.
+func (c Call) show(ch *Change) {
+	if ch.Header != nil && len(ch.rows) > 0 {
+		c.TrimmedTable(ch.Header, ch.rows)
+	}
+	for line := range strings.Lines(ch.Message) {
+		c.Env.Outln(native.Escape(strings.TrimSuffix(line, "\n")))
+	}
+	for _, warning := range ch.Warnings {
+		c.Warn(warning)
+	}
+}
+
+// Report prints the result of a command and returns its errors.
+func (c Call) Report(ch *Change) error {
+	ch.DryRun, ch.Changed = c.DryRun, ch.Changed && !c.DryRun
+	err := c.Print(ch, func() { c.show(ch) })
+	if c.DryRun {
+		c.Env.Errln("Dry run: nothing was changed.")
+	}
+	return cmp.Or(ch.err(), err)
+}
+
+// Execute calls step in a dry run and then, if the plan has no errors and is confirmed, again to make the change.
+func (c Call) Execute(question string, step func(dryRun bool) (*Change, error)) error {
+	c.Cluster.DryRun = true
+	plan, err := step(true)
+	switch {
+	case err != nil:
+		return err
+	case c.DryRun:
+		return c.Report(plan)
+	case plan.err() != nil:
+		return fmt.Errorf("%w\nNothing was changed.", plan.err())
+	}
+	asks := !plan.Harmless && !c.Yes
+	if asks {
+		c.show(plan)
+		if proceed, err := c.Confirm(question); !proceed {
+			return err
+		}
+	}
+	c.Cluster.DryRun = false
+	outcome, err := step(false)
+	if err != nil {
+		return err
+	}
+	outcome.Warnings = slices.DeleteFunc(outcome.Warnings, func(w string) bool { return slices.Contains(plan.Warnings, w) })
+	if asks && !c.JSON {
+		outcome.Header = nil // the user has just seen the table and the warnings
+	} else {
+		outcome.Warnings = append(plan.Warnings, outcome.Warnings...)
+	}
+	return c.Report(outcome)
+}

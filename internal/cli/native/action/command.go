@@ -1,0 +1,162 @@
+package action
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/pflag"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/console/wording"
+)
+
+// Call is an invocation with its connection.
+type Call struct {
+	*native.Call
+	Cluster *console.Client
+}
+
+// Connected returns a Run function that validates the flags with checks before it connects.
+func Connected(run func(c Call, args []string) error, checks ...func(*native.Call) error) func(*native.Call, []string) error {
+	return func(c *native.Call, args []string) error {
+		for _, check := range append([]func(*native.Call) error{rejectEmptyFlags}, checks...) {
+			if err := check(c); err != nil {
+				return err
+			}
+		}
+		options, err := c.KafkaOptions()
+		if err != nil {
+			return err
+		}
+		cluster, err := console.NewClient(c.Context(), console.ClientOptions{
+			Kafka: options, Registry: c.Registry, Timeout: c.Timeout, Now: c.Env.Now,
+		})
+		if err != nil {
+			return err
+		}
+		defer cluster.Close()
+		cluster.DryRun = c.DryRun
+		return run(Call{c, cluster}, args)
+	}
+}
+
+// rejectEmptyFlags keeps an unset shell variable from widening a selection to everything.
+func rejectEmptyFlags(c *native.Call) (err error) {
+	c.Cmd.Flags().Visit(func(f *pflag.Flag) {
+		values := []string{f.Value.String()}
+		if list, ok := f.Value.(pflag.SliceValue); ok {
+			values = list.GetSlice()
+		}
+		if (len(values) == 0 || slices.Contains(values, "")) && f.Name != "key" && f.Name != "value" {
+			err = native.Usagef("--%s is empty", f.Name)
+		}
+	})
+	return err
+}
+
+// Given returns those of the flags that are in effect.
+func Given(c *native.Call, flags ...string) []string {
+	return slices.DeleteFunc(slices.Clone(flags), func(name string) bool {
+		f := c.Cmd.Flag(name)
+		return !f.Changed || f.Value.Type() == "bool" && f.Value.String() == "false"
+	})
+}
+
+// AtLeastOne requires one or more of the flags.
+func AtLeastOne(flags ...string) func(*native.Call) error {
+	return func(c *native.Call) error {
+		switch {
+		case len(Given(c, flags...)) > 0:
+			return nil
+		case len(flags) == 1:
+			return native.Usagef("--%s is required", flags[0])
+		}
+		return native.Usagef("one of --%s is required", strings.Join(flags, ", --"))
+	}
+}
+
+// AtMostOne rejects any two of the flags together.
+func AtMostOne(flags ...string) func(*native.Call) error {
+	return func(c *native.Call) error {
+		if set := Given(c, flags...); len(set) > 1 {
+			return native.Usagef("--%s cannot be combined with --%s", set[0], set[1])
+		}
+		return nil
+	}
+}
+
+// ExactlyOne requires one of the flags and rejects a second.
+func ExactlyOne(flags ...string) func(*native.Call) error {
+	return func(c *native.Call) error { return cmp.Or(AtLeastOne(flags...)(c), AtMostOne(flags...)(c)) }
+}
+
+// Excludes rejects flag together with any of the others.
+func Excludes(flag string, others ...string) func(*native.Call) error {
+	return func(c *native.Call) (err error) {
+		for _, other := range others {
+			err = cmp.Or(err, AtMostOne(flag, other)(c))
+		}
+		return err
+	}
+}
+
+// Warn prints a warning on standard error.
+func (c Call) Warn(text string) { c.Env.Errln("Warning: " + native.Escape(text)) }
+
+// List prints a table, or a note on standard error if it has no rows.
+func (c Call) List(header []string, rows [][]string, ifEmpty string) {
+	if len(rows) == 0 {
+		c.Env.Errln(ifEmpty)
+		return
+	}
+	c.TrimmedTable(header, rows)
+}
+
+// TrimmedTable prints a table, and omits a last column that is empty in all rows.
+func (c Call) TrimmedTable(header []string, rows [][]string) {
+	last := len(header) - 1
+	if !slices.ContainsFunc(rows, func(row []string) bool { return row[last] != "" }) {
+		header = header[:last]
+	}
+	c.Table(header, rows)
+}
+
+// Row formats the cells of a table. A nil number is shown as a hyphen.
+func Row(cells ...any) []string {
+	texts := make([]string, len(cells))
+	for i, cell := range cells {
+		switch v := cell.(type) {
+		case *int64:
+			texts[i] = "-"
+			if v != nil {
+				texts[i] = strconv.FormatInt(*v, 10)
+			}
+		case []int32:
+			texts[i] = strings.ReplaceAll(wording.IDs(v), " ", "")
+		default:
+			texts[i] = fmt.Sprint(v)
+		}
+	}
+	return texts
+}
+
+// Known returns nil for the console's -1.
+func Known(n view.Int64) *int64 {
+	if n < 0 {
+		return nil
+	}
+	return new(int64(n))
+}
+
+// HasCode reports whether a broker rejected an operation with this error code.
+func HasCode(err error, code *kerr.Error) bool {
+	e, ok := errors.AsType[*console.CommandError](err)
+	return ok && e.Code == code.Message
+}

@@ -1,0 +1,319 @@
+package nodeinfo
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/web"
+)
+
+// NodeAccess derives a node's access rules from its configuration.
+type NodeAccess struct {
+	About string
+	get   config.Lookup
+	isSet func(key string) bool // needed because get also returns defaults
+	// Certificate returns the certificate of a listener, or nil if it is not accessible from this host.
+	Certificate func(listener, address string) (*x509.Certificate, error)
+}
+
+// ConsoleEndpoint is the name of the console's entry in the report.
+const ConsoleEndpoint = "console"
+
+// registryListener is the key of the schema registry, which has the same users as the console.
+const registryListener = "schema.registry.listener"
+
+// Endpoint is a network endpoint of a node.
+type Endpoint struct {
+	Name      string `json:"name"`
+	Address   string `json:"address"` // as configured
+	HostPort  string `json:"-"`
+	Encrypted bool   `json:"encrypted"`
+	Foreign   bool   `json:"-"`              // the endpoint belongs to another node
+	Access    string `json:"access"`         // description of who has access
+	Open      string `json:"open,omitempty"` // why the endpoint is exposed, or "" if it is not
+}
+
+// AllowEveryoneKey is the configuration key that opens resources without ACLs to all users.
+const AllowEveryoneKey = "allow.everyone.if.no.acl.found"
+
+// NewLocalAccess describes a node from its local configuration.
+func NewLocalAccess(cfg *LocalConfig) NodeAccess {
+	n := NodeAccess{About: fmt.Sprintf("Node %d, as configured by %s", cfg.NodeID(), cfg.About)}
+	super, everyone, _ := cfg.Authorizer()
+	n.get = func(key string) (string, bool) {
+		switch key { // the authorizer's keys are not part of the server's config definitions
+		case "super.users":
+			return super, true
+		case AllowEveryoneKey:
+			return strconv.FormatBool(everyone), true
+		}
+		return cfg.Lookup(key)
+	}
+	n.isSet = cfg.IsSet
+	n.Certificate = n.storedCertificate
+	return n
+}
+
+// NewRemoteAccess describes a running broker with this configuration.
+func NewRemoteAccess(broker adminclient.Node, values map[string]string) NodeAccess {
+	return NodeAccess{
+		About: fmt.Sprintf("Broker %d at %s", broker.ID, net.JoinHostPort(broker.Host, fmt.Sprint(broker.Port))),
+		get: func(key string) (string, bool) {
+			v, ok := values[key]
+			return v, ok
+		},
+		isSet: func(key string) bool { return values[key] != "" },
+		Certificate: func(_, address string) (*x509.Certificate, error) {
+			if Loopback(address) && !Loopback(net.JoinHostPort(broker.Host, "0")) {
+				return nil, nil // a loopback listener is reachable only from the broker's host
+			}
+			return peerCertificate(broker.Host, address)
+		},
+	}
+}
+
+// value returns the value of key, preferring the listener-specific override if listener is not empty.
+func (n *NodeAccess) value(listener, key string) string {
+	if listener != "" {
+		if v, ok := n.get("listener.name." + strings.ToLower(listener) + "." + key); ok {
+			return v
+		}
+	}
+	v, _ := n.get(key)
+	return v
+}
+
+// AuthorizationSummary describes in one sentence what authenticated users may do.
+func (n *NodeAccess) AuthorizationSummary() string {
+	if n.value("", "authorizer.class.name") == "" {
+		return "All clients that can connect have full access: authorizer.class.name is not set."
+	}
+	super := "Super users"
+	if names := n.value("", "super.users"); names != "" {
+		super = strings.ReplaceAll(names, ";", ", ")
+	}
+	switch n.value("", AllowEveryoneKey) {
+	case "true":
+		return super + " have full access; other users have full access to resources that have no ACLs."
+	case "unknown":
+		return super + " have full access; other users may have full access to resources that have no ACLs: the broker hides the value " +
+			"of " + AllowEveryoneKey + "."
+	}
+	return super + " have full access; the authorizer grants others what ACLs allow them."
+}
+
+// Endpoints returns a node's listeners, its console and metrics endpoints and, for a broker-only node, its controllers.
+func (n *NodeAccess) Endpoints() []Endpoint {
+	var all []Endpoint
+	node := config.NodeAuth{
+		DenyByDefault: n.value("", "authorizer.class.name") != "" && n.value("", AllowEveryoneKey) != "true",
+		UsersFile:     n.value("", "console.users.file") != "",
+	}
+	node.AllowAnonymous = strings.EqualFold(n.value("", "console.allow.anonymous"), "true")
+	controllers := config.SplitList(strings.ToUpper(n.value("", "controller.listener.names")))
+	for _, l := range config.SplitList(n.value("", "listeners")) {
+		name, address, _ := strings.Cut(l, "://")
+		all = append(all, n.listener(name, address))
+		if !slices.Contains(controllers, strings.ToUpper(name)) {
+			node.Listeners = append(node.Listeners, n.authentication(name))
+		}
+	}
+	for _, name := range controllers {
+		l := n.authentication(name)
+		l.Controller = true
+		node.Listeners = append(node.Listeners, l)
+	}
+	access := node.Console()
+	if len(controllers) > 0 && !strings.Contains(n.value("", "process.roles"), "controller") {
+		all = append(all, n.controllers(controllers[0], access.Secured)...)
+	}
+	for _, key := range []string{"console.listener", "metrics.listener", registryListener} {
+		if where := n.value("", key); where != "" && where != web.Off {
+			mode := access.Mode
+			if key == "console.listener" && n.value("", "console.oidc.issuer.url") != "" {
+				mode = config.ConsoleLocked
+				if access.TokenListener != "" {
+					mode = config.ConsoleClusterLogin
+				}
+			}
+			all = append(all, n.web(key, where, mode, key == registryListener && access.TokenListener != ""))
+		}
+	}
+	return all
+}
+
+// protocol returns the security protocol of a listener.
+func (n *NodeAccess) protocol(listener string) string {
+	for _, pair := range config.SplitList(n.value("", "listener.security.protocol.map")) {
+		if name, protocol, _ := strings.Cut(pair, ":"); strings.EqualFold(strings.TrimSpace(name), listener) {
+			return strings.ToUpper(strings.TrimSpace(protocol))
+		}
+	}
+	if name := strings.ToUpper(listener); slices.Contains([]string{"SSL", "SASL_SSL", "SASL_PLAINTEXT"}, name) {
+		return name
+	}
+	return "PLAINTEXT"
+}
+
+// ownClientAuth returns the listener-specific ssl.client.auth, for listeners that ignore the global value.
+func (n *NodeAccess) ownClientAuth(listener string) string {
+	if n.isSet("listener.name." + strings.ToLower(listener) + ".ssl.client.auth") {
+		return n.value(listener, "ssl.client.auth")
+	}
+	return ""
+}
+
+func (n *NodeAccess) authentication(name string) config.ListenerAuth {
+	protocol := n.protocol(name)
+	l := config.ListenerAuth{
+		Name: name, SASL: strings.HasPrefix(protocol, "SASL_"), Mechanisms: config.SplitList(n.value(name, "sasl.enabled.mechanisms")),
+	}
+	switch protocol {
+	case "SSL":
+		l.ClientAuth = n.value(name, "ssl.client.auth")
+	case "SASL_SSL":
+		l.ClientAuth = n.ownClientAuth(name)
+	}
+	return l
+}
+
+func (n *NodeAccess) listener(name, address string) Endpoint {
+	e := Endpoint{Name: name, Address: address, HostPort: address, Encrypted: strings.HasSuffix(n.protocol(name), "SSL")}
+	local, l := Loopback(address), n.authentication(name)
+	const jwks = "sasl.oauthbearer.jwks.endpoint.url"
+	tokens := l.SASL && slices.Contains(l.Mechanisms, auth.OAuthBearer)
+	switch {
+	case tokens && n.value(name, jwks)+n.value(name, "oauthbearer."+jwks) == "" && l.ClientAuth != "required":
+		e.Access = "anyone, as any user (unsigned tokens)"
+		if !local {
+			e.Open = "OAUTHBEARER tokens are not verified; set " + jwks
+		}
+	case l.SASL:
+		credential := "a password"
+		if tokens {
+			credential = map[bool]string{true: "a token", false: "a password or a token"}[len(l.Mechanisms) == 1]
+		}
+		e.Access = "users with " + credential + " (" + n.value(name, "sasl.enabled.mechanisms") + ")"
+		if !local && !e.Encrypted {
+			e.Open = "records and credentials are sent unencrypted; use SASL_SSL"
+		}
+	case l.ClientAuth == "required":
+		e.Access = "clients with a certificate"
+	case local:
+		e.Access = "anyone on this host"
+	default:
+		e.Access, e.Open = "anyone", "no authentication is required; run `brolga secure` to generate credentials and certificates"
+	}
+	return e
+}
+
+// controllers describes a broker's controllers if it connects to them without authentication. A loopback address does
+// not prove that they are protected, because they may listen on all interfaces.
+func (n *NodeAccess) controllers(listener string, secured bool) []Endpoint {
+	if l := n.authentication(listener); l.SASL || l.ClientAuth == "required" {
+		return nil
+	}
+	var all []Endpoint
+	quorum := cmp.Or(n.value("", "controller.quorum.voters"), n.value("", "controller.quorum.bootstrap.servers"))
+	for _, entry := range config.SplitList(quorum) {
+		address := entry[strings.Index(entry, "@")+1:]
+		e := Endpoint{Name: "controller", Address: address, HostPort: address, Encrypted: n.protocol(listener) == "SSL", Foreign: true}
+		e.Access = "anyone who can connect"
+		if secured || !Loopback(address) {
+			e.Open = "the broker connects to the controller or ZooKeeper stand-in at " + address + " without authentication, " +
+				"so any client that reaches it can change topics, ACLs and users; use controllers with a secured listener"
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
+// web describes the console or metrics endpoint. tokens is true if it accepts bearer tokens.
+func (n *NodeAccess) web(key, where string, mode config.ConsoleMode, tokens bool) Endpoint {
+	name := strings.ReplaceAll(strings.TrimSuffix(key, ".listener"), ".", "")
+	address, err := web.ParseAddressWithPath(where)
+	if err != nil {
+		return Endpoint{Name: name, Address: where, Access: "unknown", Open: "invalid value for " + key + ": " + err.Error()}
+	}
+	e := Endpoint{Name: name, Address: where, HostPort: address.HostPort(), Encrypted: address.TLS, Access: "anyone on this host"}
+	local, isConsole := address.IsLoopback(), name == ConsoleEndpoint || key == registryListener
+	switch {
+	case tokens && mode != config.ConsoleAnonymous:
+		e.Access = "users with a token or, if enabled, a password"
+	case isConsole && mode == config.ConsoleLocked:
+		e.Access = "no one (locked until a login method is configured)"
+		return e
+	case name == ConsoleEndpoint && n.value("", "console.oidc.issuer.url") != "":
+		e.Access = "cluster users with single sign-on or, if enabled, a password"
+	case isConsole && mode == config.ConsoleClusterLogin:
+		e.Access = "cluster users with a password"
+	case isConsole && mode == config.ConsoleUsersFile:
+		e.Access = "users in console.users.file"
+	case e.Encrypted && n.ownClientAuth(name) == "required":
+		e.Access = "clients with a certificate"
+	case local:
+	case key == registryListener:
+		e.Access, e.Open = "anyone", "anyone who can connect can change schemas; set console.users.file, or set "+key+" to a loopback address"
+	case isConsole:
+		e.Access, e.Open = "anyone", "anyone who can connect can view and change the cluster; set console.users.file, or set "+key+
+			" to a loopback address"
+	default:
+		e.Access, e.Open = "anyone", "/metrics exposes the names of topics and groups; set "+key+
+			" to a loopback address, or to https with listener.name.metrics.ssl.client.auth=required"
+	}
+	if !local && !e.Encrypted && e.Open == "" {
+		e.Open = "passwords are sent unencrypted; set " + key + " to an https address"
+	}
+	return e
+}
+
+// storedCertificate loads the certificate that is configured for a listener.
+func (n *NodeAccess) storedCertificate(listener, _ string) (*x509.Certificate, error) {
+	found, err := auth.LoadTLS(func(key string) (string, bool) {
+		return n.get("listener.name." + strings.ToLower(listener) + "." + key)
+	}, os.ReadFile)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := found.Server(); err != nil {
+		return nil, err
+	}
+	return found.Certificate(), nil
+}
+
+// peerCertificate returns the certificate that a running broker presents in the TLS handshake.
+func peerCertificate(host, address string) (*x509.Certificate, error) {
+	bound, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	if ip := net.ParseIP(bound); bound != "" && (ip == nil || !ip.IsUnspecified()) {
+		host = bound
+	}
+	var shown *x509.Certificate
+	conn, err := tls.DialWithDialer(&net.Dialer{Timeout: probeStepTimeout}, "tcp", net.JoinHostPort(host, port), &tls.Config{
+		ServerName: host, InsecureSkipVerify: true, //nolint:gosec // nothing is sent; only the certificate's end is of interest
+		VerifyConnection: func(s tls.ConnectionState) error {
+			shown = s.PeerCertificates[0]
+			return nil
+		},
+	})
+	if err == nil {
+		conn.Close()
+	}
+	if shown == nil {
+		return nil, errors.Join(errors.New("the broker presented no certificate"), err)
+	}
+	return shown, nil
+}

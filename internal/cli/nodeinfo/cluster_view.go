@@ -1,0 +1,238 @@
+package nodeinfo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// ConnectionArgs holds the options for connecting to a cluster. They have the same names as in Kafka's tools.
+type ConnectionArgs struct {
+	Servers, CommandConfig string
+	// Props, if not nil, are used instead of the file CommandConfig.
+	Props client.Props
+	// BrokerLost makes WatchOutage look for the cause even if the command has failed quickly.
+	BrokerLost bool
+}
+
+// Given reports whether --bootstrap-server was specified.
+func (a *ConnectionArgs) Given() bool { return a.Servers != "" }
+
+// ClusterView is a connection to a running brolga or Kafka cluster together with its list of brokers, for use by
+// brolga's own commands.
+type ClusterView struct {
+	*adminclient.Client
+	Props   client.Props
+	Cluster *adminclient.Cluster // live brokers
+	Fenced  []int32              // brokers that are registered but fenced
+	Self    int32                // the broker at the bootstrap address, -1 if unknown
+}
+
+// ReadProps reads the file given with --command-config.
+func (a *ConnectionArgs) ReadProps() (client.Props, error) {
+	if a.Props != nil {
+		return maps.Clone(a.Props), nil
+	}
+	if a.CommandConfig == "" {
+		return client.Props{}, nil
+	}
+	props, err := client.ReadProps(a.CommandConfig)
+	if err != nil {
+		return nil, fmt.Errorf("Failed to read %s: %w", a.CommandConfig, err)
+	}
+	return props, nil
+}
+
+// Open connects to the cluster. Its errors are suitable for printing to the user.
+func (a *ConnectionArgs) Open(env *process.Env, opts ...kgo.Opt) (*ClusterView, error) {
+	props, err := a.ReadProps()
+	if err != nil {
+		return nil, err
+	}
+	if err := Reachable(a.Servers, props); err != nil {
+		return nil, err
+	}
+	props.OrDefault("default.api.timeout.ms", "10000")
+	quiet := *env
+	quiet.Stderr = io.Discard // suppress per-attempt warnings; the error below reports the failure
+	client, err := adminclient.New(&quiet, props, a.Servers, opts...)
+	if err != nil {
+		return nil, err
+	}
+	t := &ClusterView{Client: client, Props: props, Self: -1}
+	if !strings.Contains(a.Servers, ",") {
+		t.Only = t.SeedBrokers()[0] // query only the bootstrap broker, because other brokers may be down
+		defer func() { t.Only = nil }()
+	}
+	if t.Cluster, err = t.DescribeCluster(adminclient.ClusterQuery{}); err != nil {
+		t.Close()
+		return nil, fmt.Errorf("Connected to %s, but failed to describe the cluster: %w", a.Servers, err)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), probeStepTimeout)
+	defer cancel()
+	if id, ok := identifyBroker(ctx, t.SeedBrokers()[0], t.Cluster.IDs()); ok {
+		t.Self = id
+	}
+	if all, err := t.DescribeCluster(adminclient.ClusterQuery{Fenced: true}); err == nil { // since Kafka 4.0
+		for _, n := range all.Nodes {
+			if n.Fenced {
+				t.Fenced = append(t.Fenced, n.ID)
+			}
+		}
+	}
+	return t, nil
+}
+
+// Reachable returns nil if a Kafka broker responds at any of the addresses.
+func Reachable(servers string, props client.Props) error {
+	security, err := client.SecurityOptions(props, nil)
+	if err != nil {
+		return err
+	}
+	timeout, err := props.Millis("default.api.timeout.ms", 8*time.Second)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	addresses := strings.Split(servers, ",")
+	results := make(chan *ProbeResult, len(addresses))
+	for _, address := range addresses { // concurrently, so that a dead broker does not delay every command
+		go func() { results <- tryBroker(ctx, strings.TrimSpace(address), security, timeout) }()
+	}
+	var reasons []string
+	summary := "No broker is reachable"
+	for range addresses {
+		p := <-results
+		if p.SpeaksKafka {
+			return nil
+		}
+		if p.rejected {
+			summary = "Authentication failed"
+		}
+		reasons = append(reasons, p.address+" "+p.Failure)
+	}
+	slices.Sort(reasons)
+	return fmt.Errorf("%s: %s", summary, strings.Join(reasons, "; "))
+}
+
+// IsOwnHost reports whether a host name or address belongs to this machine.
+func IsOwnHost(host string) bool {
+	ips, _ := net.LookupHost(host) // an unknown host has no addresses
+	return slices.ContainsFunc(ips, ownAddress)
+}
+
+// ChooseBroker returns wanted if that broker exists. If wanted is negative, it returns the broker at the bootstrap
+// address.
+func (t *ClusterView) ChooseBroker(wanted int32) (int32, error) {
+	ids := t.Cluster.IDs()
+	if t.Self >= 0 && (wanted < 0 || wanted == t.Self) {
+		t.Only = t.SeedBrokers()[0] // its advertised address may be unreachable
+		return t.Self, nil
+	}
+	for _, id := range ids {
+		if id == wanted {
+			return id, nil
+		}
+	}
+	if wanted >= 0 {
+		return 0, fmt.Errorf("Broker %d not found. Available brokers: %s", wanted, adminclient.JoinIDs(ids, ", "))
+	}
+	if len(ids) == 0 {
+		return 0, errors.New("The cluster has no live brokers")
+	}
+	return ids[0], nil
+}
+
+// LocalPort returns the port of a broker that runs on this host or in this container, or 0 for a remote broker. It also
+// considers the bootstrap address, because the advertised address may be wrong.
+func (t *ClusterView) LocalPort(broker int32) int {
+	var addresses []string
+	if broker == t.Self {
+		addresses = strings.Split(t.Props["bootstrap.servers"], ",")[:1]
+	}
+	for _, n := range t.Cluster.Nodes {
+		if n.ID == broker {
+			addresses = append(addresses, net.JoinHostPort(n.Host, fmt.Sprint(n.Port)))
+		}
+	}
+	for _, address := range addresses {
+		host, _, _ := net.SplitHostPort(strings.TrimSpace(address))
+		if IsOwnHost(host) {
+			return PortOf(strings.TrimSpace(address))
+		}
+	}
+	return 0
+}
+
+// LocalServerArgs returns the command-line arguments of a broker that runs on this host, or nil.
+func (t *ClusterView) LocalServerArgs(broker int32) *LocalArgs {
+	if port := t.LocalPort(broker); port > 0 {
+		if p := ListenerProcess(port); p != nil {
+			return serverArguments(p.PID)
+		}
+	}
+	return nil
+}
+
+// identifyBroker determines which broker is at the other end of a connection. It relies on the fact that a broker can
+// describe only its own configuration.
+func identifyBroker(ctx context.Context, b *kgo.Broker, ids []int32) (int32, bool) {
+	for _, id := range ids {
+		resp, err := b.Request(ctx, describeConfigsRequest(id, "node.id"))
+		if err != nil {
+			return 0, false
+		}
+		for _, r := range resp.(*kmsg.DescribeConfigsResponse).Resources {
+			if r.ErrorCode == 0 {
+				return id, true
+			}
+		}
+	}
+	return 0, false
+}
+
+func describeConfigsRequest(broker int32, names ...string) *kmsg.DescribeConfigsRequest {
+	req := kmsg.NewPtrDescribeConfigsRequest()
+	resource := kmsg.NewDescribeConfigsRequestResource()
+	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeBroker, fmt.Sprint(broker)
+	resource.ConfigNames = names
+	req.IncludeSynonyms = true
+	req.Resources = append(req.Resources, resource)
+	return req
+}
+
+// BrokerConfigs returns the effective configuration of a running broker.
+func (t *ClusterView) BrokerConfigs(broker int32, names ...string) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
+	target := *t.Client
+	if target.Only != nil && broker != t.Self {
+		target.Only = t.Broker(int(broker))
+	}
+	resp, err := adminclient.Call[*kmsg.DescribeConfigsResponse](&target, "describeConfigs", describeConfigsRequest(broker, names...))
+	if err != nil {
+		return nil, err
+	}
+	if len(resp.Resources) == 0 {
+		return nil, fmt.Errorf("Broker %d returned no configuration", broker)
+	}
+	r := resp.Resources[0]
+	if err := java.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
+		return nil, err
+	}
+	adminclient.SortConfigs(r.Configs)
+	return r.Configs, nil
+}

@@ -1,0 +1,203 @@
+package nodeinfo
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/config"
+)
+
+// LocalArgs are the arguments of `brolga server`: a file and overrides.
+type LocalArgs struct {
+	File      string
+	Overrides []string
+}
+
+// Register adds --override to cmd.
+func (a *LocalArgs) Register(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&a.Overrides, "override", nil, "`key=value` that overrides the file, as in brolga server; may be repeated")
+}
+
+// Args validates the positional arguments of a command, and takes the file, if any, from them.
+func (a *LocalArgs) Args(_ *cobra.Command, args []string) error {
+	if len(args) > 1 {
+		return fmt.Errorf("Expected at most one configuration file, got %d: %s", len(args), strings.Join(args, " "))
+	}
+	if len(args) == 1 {
+		a.File = args[0]
+	}
+	return nil
+}
+
+// ServerArgs returns the equivalent arguments of `brolga server`.
+func (a *LocalArgs) ServerArgs() []string {
+	var args []string
+	if a.File != "" {
+		args = append(args, a.File)
+	}
+	for _, o := range a.Overrides {
+		args = append(args, "--override", o)
+	}
+	return args
+}
+
+// LocalConfig is the configuration that a server on this host would start with.
+type LocalConfig struct {
+	*config.Static
+	About string // the file name, or a description of the source if there is no file
+	Given bool   // false if only defaults apply: no file, container environment or overrides
+	// source and from record where each key is set.
+	source, From map[string]string
+	raw          config.Properties // before config.providers are resolved
+	unknown      []string
+}
+
+// LoadLocal reads the file, or a container's environment variables, and applies the overrides.
+func LoadLocal(env *process.Env, a *LocalArgs) (*LocalConfig, error) {
+	c := &LocalConfig{Given: true, source: map[string]string{}, From: map[string]string{}}
+	props, args, err := c.properties(env, a)
+	if err != nil {
+		return nil, err
+	}
+	c.raw = maps.Clone(props)
+	for _, o := range a.Overrides {
+		key, _, _ := strings.Cut(o, "=")
+		c.source[key], c.From[key] = FromCommandLine, ""
+	}
+	if env.ServerConfig != nil && args != nil {
+		c.Static, err = env.ServerConfig(args)
+	} else {
+		c.Static, err = config.LoadFrom(props, a.Overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
+	}
+	if err != nil {
+		return nil, fmt.Errorf("Invalid configuration in %s: %w", c.About, err)
+	}
+	c.unknown = c.Unknown()
+	for key, other := range map[string]string{"node.id": "broker.id", "broker.id": "node.id"} { // the two keys are synonyms
+		if c.source[key] == "" {
+			c.source[key], c.From[key] = c.source[other], c.From[other]
+		}
+	}
+	return c, nil
+}
+
+// properties returns the configuration before overrides are applied, and the equivalent server arguments. The arguments
+// are nil if the configuration comes from the container environment.
+func (c *LocalConfig) properties(env *process.Env, a *LocalArgs) (config.Properties, []string, error) {
+	if a.File != "" {
+		props, err := readPropertiesFile(a.File)
+		c.About = a.File
+		for key := range props {
+			c.source[key], c.From[key] = FromFile, a.File
+		}
+		return props, a.ServerArgs(), err
+	}
+	if env.ContainerConfig != nil {
+		props, variables, err := env.ContainerConfig()
+		if err != nil {
+			return nil, nil, fmt.Errorf("Invalid container environment: %w", err)
+		}
+		if props != nil {
+			c.About = "the container environment"
+			for key, variable := range variables {
+				c.source[key], c.From[key] = FromEnvironment, variable
+			}
+			return props, nil, nil
+		}
+	}
+	c.About, c.Given = "the built-in defaults", len(a.Overrides) > 0
+	return config.Standalone(), a.ServerArgs(), nil
+}
+
+func readPropertiesFile(name string) (config.Properties, error) {
+	f, err := os.Open(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("File not found: %s", name)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("Failed to read the configuration: %w", err)
+	}
+	defer f.Close()
+	props, err := config.Parse(f)
+	if err != nil {
+		return nil, fmt.Errorf("Failed to read %s: %w", name, err)
+	}
+	return props, nil
+}
+
+// Settings returns all keys, including those with a listener prefix.
+func (c *LocalConfig) Settings() []Setting {
+	var names []string
+	for _, d := range config.BrokerDefs() {
+		if !d.DynamicOnly {
+			names = append(names, d.Name)
+		}
+	}
+	for key := range c.Set() {
+		names = append(names, key)
+	}
+	names = append(names, c.unknown...)
+	slices.Sort(names)
+	var all []Setting
+	for _, name := range slices.Compact(names) {
+		all = append(all, c.setting(name))
+	}
+	return all
+}
+
+func (c *LocalConfig) setting(name string) Setting {
+	s := Setting{Name: name, Source: FromDefault}
+	if slices.Contains(c.unknown, name) {
+		// An unknown key may be a plug-in's password.
+		s.Source = c.source[name]
+		s.From = c.From[name]
+		s.Sensitive = true
+		s.Note = "unknown, ignored"
+		return s
+	}
+	s.describe()
+	_, _, base := config.SplitListenerPrefix(name)
+	d, _ := config.Broker(base)
+	s.Sensitive = d.Sensitive()
+	if v, _, ok := c.Get(name); ok && !s.Sensitive {
+		s.Value = &v
+	}
+	if !c.IsSet(name) {
+		return s
+	}
+	s.Source, s.From = c.source[name], c.From[name]
+	if w := c.raw[name]; s.Source == FromFile && strings.Contains(w, "${") {
+		s.Note = "resolved from " + w
+	}
+	if s.Source == "" { // set by brolga for a node without a file, or by the container image
+		s.Source, s.Note = FromDefault, "standalone mode"
+		if c.Given {
+			s.Note = "container image"
+		}
+	}
+	return s
+}
+
+// AddSources adds the file or variable to a running broker's static settings where they match
+// this configuration.
+func (c *LocalConfig) AddSources(running []Setting) {
+	for i := range running {
+		s := &running[i]
+		if s.Source != fromStatic || c.source[s.Name] == "" {
+			continue
+		}
+		if v, _, ok := c.Get(s.Name); s.Sensitive || ok && s.Value != nil && v == *s.Value {
+			s.Source, s.From = c.source[s.Name], c.From[s.Name]
+		} else if ok {
+			s.Note = c.About + " sets " + v + ", which takes effect after a restart"
+		}
+	}
+}

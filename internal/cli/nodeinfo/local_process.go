@@ -1,0 +1,194 @@
+package nodeinfo
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/cli/adminclient"
+)
+
+// LocalProcess describes a brolga or Kafka server process on this host. It is available only on Linux, for processes of
+// the same user.
+type LocalProcess struct {
+	PID             int
+	Files, MaxFiles int
+	Memory          int64
+	// MemoryLimit is the cgroup's memory limit, or the host's total memory if there is no limit.
+	MemoryLimit int64
+	InCgroup    bool
+}
+
+// ListenerProcess finds the process that listens on a TCP port. It returns nil if the process
+// is not visible.
+func ListenerProcess(port int) *LocalProcess {
+	sockets := SocketsOf(port, listening)
+	if len(sockets) == 0 {
+		return nil
+	}
+	links, _ := filepath.Glob("/proc/[0-9]*/fd/*") // a constant pattern is never malformed
+	for _, link := range links {
+		if to, err := os.Readlink(link); err == nil && to == "socket:["+sockets[0]+"]" {
+			pid, _ := strconv.Atoi(strings.Split(link, "/")[2])
+			return describeProcess(pid)
+		}
+	}
+	return nil
+}
+
+// Socket states in /proc/net/tcp.
+const (
+	Established = "01"
+	listening   = "0A"
+)
+
+// SocketsOf returns the inodes of the sockets with this local port and state.
+func SocketsOf(port int, in string) []string {
+	const state, inode = 3, 9
+	var found []string
+	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
+		text, _ := os.ReadFile(table)
+		for _, line := range strings.Split(string(text), "\n") {
+			f := strings.Fields(line)
+			if len(f) > inode && f[state] == in && strings.HasSuffix(f[1], fmt.Sprintf(":%04X", port)) {
+				found = append(found, f[inode])
+			}
+		}
+	}
+	return found
+}
+
+func describeProcess(pid int) *LocalProcess {
+	p := &LocalProcess{PID: pid}
+	dir := fmt.Sprintf("/proc/%d/", pid)
+	open, _ := os.ReadDir(dir + "fd")
+	p.Files = len(open)
+	p.MaxFiles = int(ProcField(dir+"limits", "Max open files"))
+	const kib = 1024
+	p.Memory = ProcField(dir+"status", "VmRSS:") * kib
+	p.MemoryLimit = ProcField("/proc/meminfo", "MemTotal:") * kib
+	group, _ := os.ReadFile(dir + "cgroup")
+	_, path, _ := strings.Cut(strings.TrimSpace(string(group)), "0::")
+	for _, file := range []string{
+		"/sys/fs/cgroup" + path + "/memory.max", "/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes",
+	} {
+		text, err := os.ReadFile(file)
+		if limit, bad := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil && bad == nil && limit < p.MemoryLimit {
+			p.MemoryLimit, p.InCgroup = limit, true
+			break
+		}
+	}
+	return p
+}
+
+// serverArguments returns the arguments of a server process of brolga or Kafka. It returns nil
+// for other processes.
+func serverArguments(pid int) *LocalArgs {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
+	words := strings.Split(strings.TrimSuffix(string(text), "\x00"), "\x00")
+	begin := slices.IndexFunc(words, func(w string) bool {
+		return w == "server" || w == "kafka.Kafka" || strings.HasPrefix(filepath.Base(w), "kafka-server-start")
+	})
+	if begin < 0 {
+		return nil
+	}
+	a := new(LocalArgs)
+	for rest := words[begin+1:]; len(rest) > 0; rest = rest[1:] {
+		value, inline := strings.CutPrefix(rest[0], "--override=")
+		switch {
+		case inline:
+			a.Overrides = append(a.Overrides, value)
+		case rest[0] == "--override" && len(rest) > 1:
+			a.Overrides = append(a.Overrides, rest[1])
+			rest = rest[1:]
+		case (rest[0] == "--apply" || rest[0] == "--topic") && len(rest) > 1:
+			rest = rest[1:]
+		case !strings.HasPrefix(rest[0], "-"):
+			a.File = rest[0]
+		}
+	}
+	if a.File != "" && !filepath.IsAbs(a.File) {
+		dir, _ := os.Readlink(fmt.Sprintf("/proc/%d/cwd", pid)) // on error, the resulting path will not exist
+		a.File = filepath.Join(dir, a.File)
+	}
+	return a
+}
+
+// SetCommands returns the commands that change a server setting, either by editing its file or by restarting it with
+// different arguments.
+func (a *LocalArgs) SetCommands(key, value string) []string {
+	if a == nil {
+		return []string{SetInFile("", key, value)}
+	}
+	overridden := func(o string) bool { return strings.HasPrefix(o, key+"=") }
+	if a.File != "" && !slices.ContainsFunc(a.Overrides, overridden) {
+		return []string{SetInFile(a.File, key, value)}
+	}
+	words := []string{adminclient.BrolgaCommand("server")}
+	if a.File != "" {
+		words = append(words, a.File)
+	}
+	for _, o := range append(slices.DeleteFunc(slices.Clone(a.Overrides), overridden), key+"="+value) {
+		words = append(words, "--override", o)
+	}
+	return []string{strings.Join(words, " ")}
+}
+
+// ProcField returns the first number after name in a /proc file, or 0.
+func ProcField(file, name string) int64 {
+	text, _ := os.ReadFile(file)
+	_, rest, _ := strings.Cut(string(text), name)
+	if f := strings.Fields(rest); len(f) > 0 {
+		n, _ := strconv.ParseInt(f[0], 10, 64)
+		return n
+	}
+	return 0
+}
+
+// PortOf returns the port of a host:port, or 0.
+func PortOf(address string) int {
+	_, port, _ := net.SplitHostPort(address)
+	n, _ := strconv.Atoi(port)
+	return n
+}
+
+// ownAddress reports whether address is an IP address of this host.
+func ownAddress(address string) bool {
+	ip := net.ParseIP(address)
+	if ip == nil || ip.IsLoopback() {
+		return ip != nil
+	}
+	own, _ := net.InterfaceAddrs()
+	for _, a := range own {
+		if n, ok := a.(*net.IPNet); ok && n.IP.Equal(ip) {
+			return true
+		}
+	}
+	return false
+}
+
+// ServedByBroker reports whether a server process of brolga or Kafka on this host listens on the port of an address.
+func ServedByBroker(address string) bool {
+	p := ListenerProcess(PortOf(address))
+	return p != nil && (serverArguments(p.PID) != nil || runsThisExecutable(p.PID))
+}
+
+// runsThisExecutable reports whether another process runs brolga. In a container, a broker has the name of one of many entry points.
+func runsThisExecutable(pid int) bool {
+	own, ownErr := os.Stat("/proc/self/exe")
+	other, err := os.Stat(fmt.Sprintf("/proc/%d/exe", pid))
+	return pid != os.Getpid() && ownErr == nil && err == nil && os.SameFile(own, other)
+}
+
+// SetInFile returns the command that sets a key in a properties file by appending a line,
+// since the last value of a key wins.
+func SetInFile(file, key, value string) string {
+	if file == "" {
+		file = "server.properties"
+	}
+	return `printf '\n` + key + "=" + strings.ReplaceAll(value, "%", "%%") + `\n' >> ` + file
+}

@@ -1,0 +1,181 @@
+package nodeinfo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/client"
+)
+
+// probeStepTimeout is the timeout for each step of a probe. Clients wait longer, but a broker that is this slow is
+// unhealthy anyway.
+const probeStepTimeout = 3 * time.Second
+
+// ProbeResult records the outcome of each step of connecting to an address.
+type ProbeResult struct {
+	address     string
+	Resolved    []string // IP addresses of the host name
+	Connected   bool
+	SpeaksKafka bool // the peer responded to a Metadata request
+	rejected    bool // TLS or SASL authentication failed
+	ClusterID   string
+	brokers     []int32 // broker IDs in the Metadata response
+	Node        int32   // ID of the broker at this address; -1 if unknown
+	Failure     string  // why the probe failed, as a predicate such as "refuses connections"
+}
+
+// Probe resolves an address, connects to it and requests the cluster metadata. If props is nil, the security protocol
+// is unknown and probe stops after connecting.
+func Probe(ctx context.Context, address string, props client.Props) *ProbeResult {
+	p := &ProbeResult{address: address, Node: -1}
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		p.Failure = "is not a valid host:port address"
+		return p
+	}
+	step, cancel := context.WithTimeout(ctx, probeStepTimeout)
+	defer cancel()
+	if p.Resolved, err = net.DefaultResolver.LookupHost(step, host); err != nil {
+		p.Failure = "cannot be resolved: unknown host " + host
+		return p
+	}
+	conn, err := new(net.Dialer).DialContext(step, "tcp", address)
+	if err != nil {
+		p.Failure = notConnected(err, port)
+		return p
+	}
+	conn.Close()
+	p.Connected = true
+	if props == nil {
+		return p
+	}
+	security, err := client.SecurityOptions(props, nil)
+	if err == nil {
+		err = p.fetchMetadata(ctx, security, probeStepTimeout, true)
+	}
+	p.explain(err)
+	return p
+}
+
+// tryBroker is a Probe with a single connection. A TLS listener would log one that is only opened as a failed authentication.
+func tryBroker(ctx context.Context, address string, security []kgo.Opt, timeout time.Duration) *ProbeResult {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return Probe(ctx, address, nil)
+	}
+	p := &ProbeResult{address: address}
+	err = p.fetchMetadata(ctx, security, timeout, false)
+	_, unresolved := errors.AsType[*net.DNSError](err)
+	switch failed, _ := errors.AsType[*net.OpError](err); {
+	case unresolved:
+		p.Failure = "cannot be resolved: unknown host " + host
+	case failed != nil && failed.Op == "dial":
+		p.Failure = notConnected(err, port)
+	case errors.Is(err, os.ErrDeadlineExceeded), err != nil && ctx.Err() != nil:
+		p.Failure = "did not respond in time: it may be overloaded or behind a firewall, or another program may be using the port"
+	default:
+		p.explain(err)
+	}
+	return p
+}
+
+// explain records why an open connection was unusable, unless err is nil.
+func (p *ProbeResult) explain(err error) {
+	if err == nil {
+		return
+	}
+	p.rejected = true
+	switch rejection := client.AuthenticationError(err); {
+	case errors.Is(err, kerr.SaslAuthenticationFailed):
+		p.Failure = "rejected the credentials (" + rejection.Text + "): check the user, the password and the SASL mechanism"
+	case errors.Is(err, kerr.UnsupportedSaslMechanism), errors.Is(err, kerr.IllegalSaslState):
+		p.Failure = "does not accept this SASL mechanism: choose another one, or connect without SASL"
+	case rejection != nil:
+		p.Failure = "did not complete a TLS connection (" + client.RootCause(err) + "): check the certificate authority and the host name"
+	default:
+		p.rejected = false
+		p.Failure = "accepts connections but does not respond like a Kafka broker (" + client.RootCause(err) +
+			"): it may require TLS or SASL (security.protocol does not match), or another program may be using the port"
+	}
+}
+
+func notConnected(err error, port string) string {
+	var timeout net.Error
+	switch {
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return "refuses connections: nothing is listening on port " + port
+	case errors.As(err, &timeout) && timeout.Timeout():
+		return fmt.Sprintf("did not respond within %v: it may be on another network or behind a firewall", probeStepTimeout)
+	}
+	return "is unreachable: " + client.RootCause(err)
+}
+
+// fetchMetadata sends a Metadata request, which all Kafka versions support, and optionally identifies the broker.
+func (p *ProbeResult) fetchMetadata(ctx context.Context, security []kgo.Opt, step time.Duration, identify bool) error {
+	overhead := min(max(step, time.Second), 15*time.Minute) // the range that the library accepts
+	cl, err := kgo.NewClient(append(slices.Clip(security), kgo.SeedBrokers(p.address), kgo.DisableClientMetrics(),
+		kgo.WithContext(ctx), kgo.DialTimeout(probeStepTimeout), kgo.RequestTimeoutOverhead(overhead), kgo.RequestRetries(0))...)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	ctx, cancel := context.WithTimeout(ctx, 2*step)
+	defer cancel()
+	seed := cl.SeedBrokers()[0]
+	req := kmsg.NewPtrMetadataRequest()
+	req.Topics = []kmsg.MetadataRequestTopic{}
+	resp, err := seed.Request(ctx, req)
+	if err != nil {
+		return err
+	}
+	meta := resp.(*kmsg.MetadataResponse)
+	p.SpeaksKafka = true
+	if meta.ClusterID != nil {
+		p.ClusterID = *meta.ClusterID
+	}
+	for _, b := range meta.Brokers {
+		p.brokers = append(p.brokers, b.NodeID)
+	}
+	if !identify {
+		return nil
+	}
+	if id, ok := identifyBroker(ctx, seed, p.brokers); ok {
+		p.Node = id
+	}
+	return nil
+}
+
+// ResolvedText lists the IP addresses of a host name.
+func (p *ProbeResult) ResolvedText() string {
+	host, _, _ := net.SplitHostPort(p.address)
+	if len(p.Resolved) == 0 || len(p.Resolved) == 1 && p.Resolved[0] == host {
+		return ""
+	}
+	return " (" + strings.Join(p.Resolved, ", ") + ")"
+}
+
+// IsLocal reports whether the address belongs to this machine.
+func (p *ProbeResult) IsLocal() bool {
+	return slices.ContainsFunc(p.Resolved, ownAddress)
+}
+
+// Loopback reports whether an address only works on the broker's own machine.
+func Loopback(address string) bool {
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		return false
+	}
+	ip := net.ParseIP(host)
+	return strings.EqualFold(host, "localhost") || ip != nil && ip.IsLoopback()
+}

@@ -1,2 +1,0 @@
-// Package roles implements `brolga role`, which manages the members of roles and explains authorization decisions.
-package roles

@@ -1,2 +1,0 @@
-// Package schemas implements `brolga schema`, a command-line client for any schema registry that has Confluent's REST API.
-package schemas
