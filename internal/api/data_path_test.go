@@ -22,6 +22,7 @@ import (
 	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/txn"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -89,7 +90,7 @@ type dataBroker struct {
 
 const listenerName = "PLAINTEXT"
 
-func newDataBroker(t testing.TB) *dataBroker { return newDataBrokerOn(t, vfs.NewMem()) }
+func newDataBroker(t testing.TB) *dataBroker { return newDataBrokerOn(t, vfstest.NewMem()) }
 
 func newDataBrokerOn(t testing.TB, fs vfs.FS) *dataBroker {
 	return newDataBrokerWith(t, fs, replica.FetchLimits{})

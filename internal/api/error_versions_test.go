@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/brolga-io/brolga/internal/server"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -120,7 +120,7 @@ func TestTypedHandlersDowngradeNestedErrorCodes(t *testing.T) {
 func TestOldProduceAndFetchVersionsGetNoStorageError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var broken atomic.Bool
-		fs := vfs.NewErrorFS(vfs.NewMem(), func(vfs.Op, string) error {
+		fs := vfstest.NewErrorFS(vfstest.NewMem(), func(vfstest.Op, string) error {
 			if broken.Load() {
 				return syscall.EIO
 			}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -66,7 +66,7 @@ func FuzzDataPath(f *testing.F) {
 			f.Add(key, version, req.Append(nil, version))
 		}
 	}
-	b := newDataBrokerWith(f, vfs.NewMem(), replica.FetchLimits{MaxWait: time.Millisecond})
+	b := newDataBrokerWith(f, vfstest.NewMem(), replica.FetchLimits{MaxWait: time.Millisecond})
 	b.topic("t", 1)
 	f.Fuzz(func(t *testing.T, key, version int16, body []byte) {
 		h := wire.RequestHeader{APIKey: key, APIVersion: version, CorrelationID: 1}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -269,8 +269,8 @@ func TestLostLeadershipEndsWaitingProduces(t *testing.T) {
 func TestProduceToAFailingDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var broken atomic.Bool
-		disk := vfs.NewErrorFS(vfs.NewMem(), func(op vfs.Op, _ string) error {
-			if op == vfs.OpWrite && broken.Load() {
+		disk := vfstest.NewErrorFS(vfstest.NewMem(), func(op vfstest.Op, _ string) error {
+			if op == vfstest.OpWrite && broken.Load() {
 				return errors.New("disk gone")
 			}
 			return nil

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/quorum"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -19,7 +19,7 @@ func (l leaderRole) Resign()          {}
 // with the current leader in the response.
 func TestUpdateRaftVoter(t *testing.T) {
 	role := make(leaderRole, 1)
-	q, err := quorum.Open(quorum.Options{FS: vfs.NewMem(), Dir: "meta", NodeID: 1, DirectoryID: wire.UUID{5}, Role: role})
+	q, err := quorum.Open(quorum.Options{FS: vfstest.NewMem(), Dir: "meta", NodeID: 1, DirectoryID: wire.UUID{5}, Role: role})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +76,7 @@ func TestUpdateRaftVoter(t *testing.T) {
 // quorum.
 func TestUpdateRaftVoterOfALearner(t *testing.T) {
 	role := make(leaderRole, 1)
-	q, err := quorum.Open(quorum.Options{FS: vfs.NewMem(), Dir: "meta", NodeID: 1, DirectoryID: wire.UUID{5}, Role: role})
+	q, err := quorum.Open(quorum.Options{FS: vfstest.NewMem(), Dir: "meta", NodeID: 1, DirectoryID: wire.UUID{5}, Role: role})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -41,7 +41,7 @@ func newTieredBroker(t *testing.T, partitions int, value string) *tieredBroker {
 	}
 	storage, uploader := remotelog.New(remotelog.Options{Store: store, CacheBytes: 2 << 20}), remotelog.New(remotelog.Options{Store: store})
 	t.Cleanup(storage.Close)
-	b.dataBroker = newDataBrokerWith(t, vfs.NewMem(), replica.FetchLimits{}, func(o *replica.Options) {
+	b.dataBroker = newDataBrokerWith(t, vfstest.NewMem(), replica.FetchLimits{}, func(o *replica.Options) {
 		o.Storage = storage
 		o.AdvanceRemoteStart = func(*replica.Partition, int64) error {
 			time.Sleep(time.Duration(b.latency.Load()))

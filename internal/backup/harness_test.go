@@ -27,7 +27,7 @@ import (
 	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -99,7 +99,7 @@ func (c *cluster) start(id int32) (stop func()) {
 		Dirs: []string{"/data"}, NodeID: id, ClusterID: "backupAAAAAAAAAAAAAAAA", Format: true, Stepped: true,
 		NewID: func() logdir.UUID { return logdir.UUID{0: 1, 6: 0x40, 8: 0x80, 15: 1} },
 		Log:   replica.LogConfig(config.ResolveTopic(nil, c.static.Lookup)),
-	}, vfs.NewMem(), func() int64 { return time.Now().UnixMilli() }))
+	}, vfstest.NewMem(), func() int64 { return time.Now().UnixMilli() }))
 	b.replicas = replica.NewSet(replica.Options{
 		BrokerID: id, Logs: dirs, RandomInt32: func() int32 { return 1 }, Storage: b.storage,
 		Settings: func(image *metadata.Image, topic string) config.TopicSettings {

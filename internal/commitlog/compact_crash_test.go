@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // compactRun tracks one run of a compaction script, including every record it has appended.
@@ -188,7 +188,7 @@ func (f *compactRun) recovered(w *testEnv, what string) *Log {
 }
 
 // verify opens the log after a power loss and checks that it is still usable.
-func (f *compactRun) verify(mem *vfs.Mem, what string) {
+func (f *compactRun) verify(mem *vfstest.Mem, what string) {
 	f.t.Helper()
 	w := *f.testEnv
 	w.mem = mem
@@ -348,14 +348,14 @@ func (f *compactRun) losePower(op int) {
 	for what, disk := range disksAfter(op, 2) {
 		f.verify(f.mem.CrashClone(disk), what)
 	}
-	base := f.mem.CrashClone(vfs.CrashOptions{KeepChange: func(vfs.Change) bool { return true }})
+	base := f.mem.CrashClone(vfstest.CrashOptions{KeepChange: func(vfstest.Change) bool { return true }})
 	if hasSwap(f.t, base) {
 		f.losePowerAgain(base, op)
 	}
 }
 
 // losePowerAgain simulates another power loss at every operation of the recovery.
-func (f *compactRun) losePowerAgain(base *vfs.Mem, op int) {
+func (f *compactRun) losePowerAgain(base *vfstest.Mem, op int) {
 	f.t.Helper()
 	w := *f.testEnv
 	w.mem = base
@@ -372,7 +372,7 @@ func (f *compactRun) losePowerAgain(base *vfs.Mem, op int) {
 	again.point()
 }
 
-func hasSwap(t testing.TB, mem *vfs.Mem) bool {
+func hasSwap(t testing.TB, mem *vfstest.Mem) bool {
 	t.Helper()
 	entries, err := mem.ReadDir(testDir)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"iter"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // crashChecker checks, before each mutating file operation, the state that a killed process or a power failure would leave on
@@ -16,8 +17,8 @@ type crashChecker struct {
 }
 
 // on returns the file system for the scenario.
-func (k *crashChecker) on(mem *vfs.Mem) vfs.FS {
-	return vfs.NewErrorFS(mem, func(op vfs.Op, _ string) error {
+func (k *crashChecker) on(mem *vfstest.Mem) vfs.FS {
+	return vfstest.NewErrorFS(mem, func(op vfstest.Op, _ string) error {
 		if op.Changes() {
 			k.point()
 		}
@@ -38,15 +39,15 @@ func (k *crashChecker) point() {
 
 // disksAfter returns possible states of the disk after a power failure: the three extremes,
 // and random ones with truncated writes or missing sectors.
-func disksAfter(op, random int) iter.Seq2[string, vfs.CrashOptions] {
-	all := func(vfs.Change) bool { return true }
+func disksAfter(op, random int) iter.Seq2[string, vfstest.CrashOptions] {
+	all := func(vfstest.Change) bool { return true }
 	whole := func(_ string, _ int64, n int) int { return n }
 	cut := func(string, int64) bool { return true }
-	return func(yield func(string, vfs.CrashOptions) bool) {
+	return func(yield func(string, vfstest.CrashOptions) bool) {
 		at := fmt.Sprintf("operation %d, ", op)
-		if !yield(at+"nothing kept", vfs.CrashOptions{}) ||
-			!yield(at+"entries kept", vfs.CrashOptions{KeepChange: all}) ||
-			!yield(at+"all kept", vfs.CrashOptions{KeepChange: all, KeepWrite: whole, KeepTruncate: cut}) {
+		if !yield(at+"nothing kept", vfstest.CrashOptions{}) ||
+			!yield(at+"entries kept", vfstest.CrashOptions{KeepChange: all}) ||
+			!yield(at+"all kept", vfstest.CrashOptions{KeepChange: all, KeepWrite: whole, KeepTruncate: cut}) {
 			return
 		}
 		for seed := range random {
@@ -58,4 +59,4 @@ func disksAfter(op, random int) iter.Seq2[string, vfs.CrashOptions] {
 }
 
 // keepRandomWrites keeps a random part of the unsynced data.
-func keepRandomWrites(op, seed uint64) vfs.CrashOptions { return vfs.RandomCrash(op<<8 + seed) }
+func keepRandomWrites(op, seed uint64) vfstest.CrashOptions { return vfstest.RandomCrash(op<<8 + seed) }

@@ -6,15 +6,15 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // Regression tests for bugs found by the random crash scripts.
 
 // losePower simulates a power loss in which no unsynced data survives.
-func (w *testEnv) losePower() { w.setFS(w.mem.CrashClone(vfs.CrashOptions{})) }
+func (w *testEnv) losePower() { w.setFS(w.mem.CrashClone(vfstest.CrashOptions{})) }
 
-func (w *testEnv) setFS(mem *vfs.Mem) {
+func (w *testEnv) setFS(mem *vfstest.Mem) {
 	w.mem = mem
 	env := *w.env
 	env.FS, env.FDs = mem, NewFDCache(64)
@@ -160,7 +160,7 @@ func TestRestoredSegmentKeepsTxnIndex(t *testing.T) {
 	checks := 0
 	k := crashChecker{onCrashPoint: func(op int) {
 		after := *w
-		after.setFS(w.mem.CrashClone(vfs.CrashOptions{KeepChange: func(c vfs.Change) bool {
+		after.setFS(w.mem.CrashClone(vfstest.CrashOptions{KeepChange: func(c vfstest.Change) bool {
 			return !strings.HasSuffix(c.Name, logSuffix)
 		}}))
 		again := after.open(recoveryPoint(4))
@@ -228,7 +228,7 @@ func TestEmptiedLogKeepsItsStart(t *testing.T) {
 func TestFailedSyncIsFinal(t *testing.T) {
 	w := newTestEnv(t)
 	isLog := func(name string) bool { return strings.HasSuffix(name, logSuffix) }
-	w.env.FS = vfs.NewErrorFS(w.mem, vfs.FailNth(vfs.OpSync, 2, isLog, errPowerLoss))
+	w.env.FS = vfstest.NewErrorFS(w.mem, vfstest.FailNth(vfstest.OpSync, 2, isLog, errPowerLoss))
 	l := w.open(recoveryPoint(0))
 	w.append(l, 1, records(1, 10, w.nowMs))
 	w.sync(l)

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // scriptSteps is the number of operations in a random script.
@@ -238,7 +238,7 @@ func (f *randomRun) losePower(op int) {
 	}
 }
 
-func (f *randomRun) afterPowerLoss(mem *vfs.Mem, op int, what string) {
+func (f *randomRun) afterPowerLoss(mem *vfstest.Mem, op int, what string) {
 	f.t.Helper()
 	if op%8 == 0 {
 		f.verify(mem, what)
@@ -256,7 +256,7 @@ func (f *randomRun) afterPowerLoss(mem *vfs.Mem, op int, what string) {
 }
 
 // losePowerAgain checks one possible disk state at each operation of a recovery.
-func (f *randomRun) losePowerAgain(base *vfs.Mem, op int) {
+func (f *randomRun) losePowerAgain(base *vfstest.Mem, op int) {
 	f.t.Helper()
 	w := *f.testEnv
 	w.mem = base

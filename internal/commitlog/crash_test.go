@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // crashRun tracks one run of a script and the durability guarantees given so far.
@@ -134,7 +134,7 @@ func (f *crashRun) script() error {
 }
 
 // verify opens the log after a power failure and checks every durability guarantee.
-func (f *crashRun) verify(mem *vfs.Mem, what string) {
+func (f *crashRun) verify(mem *vfstest.Mem, what string) {
 	f.t.Helper()
 	w := *f.testEnv
 	w.mem = mem

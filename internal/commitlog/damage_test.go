@@ -16,6 +16,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 const (
@@ -206,7 +207,7 @@ func checkAcceptedLoss(w *testEnv, want []string) error {
 		return plan.Lost[0].From <= h.BaseOffset && h.BaseOffset < plan.Lost[0].To ||
 			slices.ContainsFunc(plan.Aborted, func(t AbortedTxn) bool { return t.FirstOffset == h.BaseOffset })
 	})
-	l, err := w.withDisk(w.mem.CrashClone(vfs.CrashOptions{})).tryOpen(recoveryPoint(damageEnd))
+	l, err := w.withDisk(w.mem.CrashClone(vfstest.CrashOptions{})).tryOpen(recoveryPoint(damageEnd))
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // openWithSegments returns a log with a cache of eight descriptors, and n segments of one record each.
@@ -151,9 +151,9 @@ func TestSyncOfManySegmentsKeepsFewFilesOpen(t *testing.T) {
 			w := newTestEnv(t)
 			var most int32
 			synced := map[string]bool{}
-			w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
+			w.env.FS = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
 				most = max(most, w.env.FDs.files.Load())
-				synced[name] = synced[name] || op == vfs.OpSync
+				synced[name] = synced[name] || op == vfstest.OpSync
 				return nil
 			})
 			l := w.openWithSegments(segments)

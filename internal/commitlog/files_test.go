@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 func TestNames(t *testing.T) {
@@ -62,18 +63,18 @@ func TestTopicPartitionNames(t *testing.T) {
 func TestPartitionMetadata(t *testing.T) {
 	const id = "AAAAAAAAAAAAAAAAAAAAAQ"
 	for _, durable := range []bool{true, false} {
-		m := vfs.NewMem()
+		m := vfstest.NewMem()
 		if err := WritePartitionMetadata(m, "", id, durable); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := ReadPartitionMetadata(m, ""); err != nil || got != id {
 			t.Errorf("%q %v", got, err)
 		}
-		if _, err := ReadPartitionMetadata(m.CrashClone(vfs.CrashOptions{}), ""); (err == nil) != durable {
+		if _, err := ReadPartitionMetadata(m.CrashClone(vfstest.CrashOptions{}), ""); (err == nil) != durable {
 			t.Errorf("durable %v: after a crash: %v", durable, err)
 		}
 	}
-	m := vfs.NewMem()
+	m := vfstest.NewMem()
 	if _, err := ReadPartitionMetadata(m, ""); !errors.Is(err, fs.ErrNotExist) {
 		t.Error(err)
 	}

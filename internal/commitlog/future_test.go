@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"pgregory.net/rapid"
 )
 
@@ -314,8 +314,8 @@ func TestFutureFails(t *testing.T) {
 	l := w.open()
 	w.append(l, 0, records(3, 100, w.nowMs))
 	broken := errors.New("input/output error")
-	w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-		if op == vfs.OpSync && strings.HasPrefix(name, "other/") {
+	w.env.FS = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+		if op == vfstest.OpSync && strings.HasPrefix(name, "other/") {
 			return broken
 		}
 		return nil

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 const testDir = "data/t-0"
@@ -13,14 +13,14 @@ const testDir = "data/t-0"
 // testEnv holds the file system, clock and configuration for the logs in a test.
 type testEnv struct {
 	t     testing.TB
-	mem   *vfs.Mem
+	mem   *vfstest.Mem
 	env   *Env
 	cfg   Config
 	nowMs int64
 }
 
 func newTestEnv(t testing.TB) *testEnv {
-	w := &testEnv{t: t, mem: vfs.NewMem(), cfg: DefaultConfig(), nowMs: 1_700_000_000_000}
+	w := &testEnv{t: t, mem: vfstest.NewMem(), cfg: DefaultConfig(), nowMs: 1_700_000_000_000}
 	if err := w.mem.MkdirAll(testDir, 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -115,4 +115,4 @@ func readAll(t testing.TB, l *Log, offset int64, maxBytes int) []byte {
 }
 
 // crashNothingKept simulates a crash that discards all unsynced data.
-var crashNothingKept vfs.CrashOptions
+var crashNothingKept vfstest.CrashOptions

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 func purgedTo(w *testEnv, l *Log) int64 {
@@ -39,7 +39,7 @@ func TestPurgesSurviveAPowerFailure(t *testing.T) {
 			_, _, err = l.ReplicatePurgedTo(3, all[2*size:], 0, c.leaders)
 			w.must(err)
 			w.must(l.Sync()) // does not write the manifest
-			w.mem = w.mem.CrashClone(vfs.CrashOptions{})
+			w.mem = w.mem.CrashClone(vfstest.CrashOptions{})
 			w.env.FS = w.mem
 			if got := purgedTo(w, w.open(recoveryPoint(4))); got != c.want {
 				t.Errorf("purged up to offset %d, want %d", got, c.want)

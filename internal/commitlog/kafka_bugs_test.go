@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 var errPowerLoss = errors.New("power loss")
@@ -20,24 +21,24 @@ var errPowerLoss = errors.New("power loss")
 var errDisk = errors.New("input/output error")
 
 // failing makes the nth operation op on a file with this suffix fail.
-func (w *testEnv) failing(op vfs.Op, nth int64, suffix string) {
-	w.env.FS = vfs.NewErrorFS(w.mem, vfs.FailNth(op, nth, func(name string) bool { return strings.HasSuffix(name, suffix) }, errDisk))
+func (w *testEnv) failing(op vfstest.Op, nth int64, suffix string) {
+	w.env.FS = vfstest.NewErrorFS(w.mem, vfstest.FailNth(op, nth, func(name string) bool { return strings.HasSuffix(name, suffix) }, errDisk))
 }
 
 // TestKAFKA10778NoAppendAfterFailedWrite verifies that nothing is appended or acknowledged after a failed write or
 // fsync, even if the disk recovers.
 func TestKAFKA10778NoAppendAfterFailedWrite(t *testing.T) {
 	for name, c := range map[string]struct {
-		op     vfs.Op
+		op     vfstest.Op
 		nth    int64
 		suffix string
 	}{
-		"write":      {vfs.OpWrite, 3, logSuffix},
-		"fsync":      {vfs.OpSync, 1, logSuffix},
-		"sync dir":   {vfs.OpSyncDir, 1, ""},
-		"new file":   {vfs.OpOpen, 2, logSuffix},
-		"snapshot":   {vfs.OpWrite, 1, snapshotSuffix},
-		"checkpoint": {vfs.OpRename, 1, epochCheckpointName + vfs.TempSuffix},
+		"write":      {vfstest.OpWrite, 3, logSuffix},
+		"fsync":      {vfstest.OpSync, 1, logSuffix},
+		"sync dir":   {vfstest.OpSyncDir, 1, ""},
+		"new file":   {vfstest.OpOpen, 2, logSuffix},
+		"snapshot":   {vfstest.OpWrite, 1, snapshotSuffix},
+		"checkpoint": {vfstest.OpRename, 1, epochCheckpointName + vfs.TempSuffix},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t)
@@ -86,7 +87,7 @@ func TestKAFKA10778NoAppendAfterFailedWrite(t *testing.T) {
 // TestStagedBatchesOfAFailedLog verifies that no staged batch is reported as stored if the write fails.
 func TestStagedBatchesOfAFailedLog(t *testing.T) {
 	w := newTestEnv(t)
-	w.failing(vfs.OpWrite, 1, logSuffix)
+	w.failing(vfstest.OpWrite, 1, logSuffix)
 	l := w.open()
 	for range 2 {
 		if _, err := l.Stage(0, records(1, 1, w.nowMs), AppendCheck{}); err != nil {
@@ -207,7 +208,7 @@ func TestKAFKA16541EpochCheckpointSurvivesPowerLoss(t *testing.T) {
 	for stopAt := int64(1); ; stopAt++ {
 		w := newTestEnv(t)
 		ops := int64(0)
-		w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
+		w.env.FS = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, _ string) error {
 			if !op.Changes() {
 				return nil
 			}
@@ -219,7 +220,7 @@ func TestKAFKA16541EpochCheckpointSurvivesPowerLoss(t *testing.T) {
 		synced, err := changeEpochs(w)
 		for _, keep := range []bool{false, true} {
 			crashed := *w
-			crashed.mem = w.mem.CrashClone(vfs.CrashOptions{KeepChange: func(vfs.Change) bool { return keep },
+			crashed.mem = w.mem.CrashClone(vfstest.CrashOptions{KeepChange: func(vfstest.Change) bool { return keep },
 				KeepWrite: func(_ string, _ int64, n int) int { return n / 3 }})
 			crashed.env = &Env{FS: crashed.mem, Now: w.env.Now, FDs: NewFDCache(8)}
 			l := crashed.open(recoveryPoint(synced))
@@ -253,7 +254,7 @@ func changeEpochs(w *testEnv) (synced int64, err error) {
 // the transaction index.
 func TestKAFKA7866FailedTransactionIndexWriteReusesNoOffsets(t *testing.T) {
 	w := newTestEnv(t)
-	w.failing(vfs.OpWrite, 1, txnSuffix)
+	w.failing(vfstest.OpWrite, 1, txnSuffix)
 	l := w.open()
 	o := batch.NoProducer()
 	o.ProducerID, o.ProducerEpoch, o.BaseSequence, o.Transactional = 1, 0, 0, true
@@ -382,7 +383,7 @@ func TestWholeLogExpired(t *testing.T) {
 		}
 		ops := 0
 		crashed := *w
-		l.env = &Env{Now: w.env.Now, FDs: w.env.FDs, FS: vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
+		l.env = &Env{Now: w.env.Now, FDs: w.env.FDs, FS: vfstest.NewErrorFS(w.mem, func(op vfstest.Op, _ string) error {
 			if op.Changes() {
 				if ops++; ops >= stopAt {
 					return errPowerLoss
@@ -391,10 +392,10 @@ func TestWholeLogExpired(t *testing.T) {
 			return nil
 		})}
 		_, err := l.EnforceRetention(w.nowMs+5000, 5)
-		for _, keep := range []func(vfs.Change) bool{nil, func(c vfs.Change) bool {
-			return c.Op == vfs.ChangeRename
-		}, func(vfs.Change) bool { return true }} {
-			crashed.mem = w.mem.CrashClone(vfs.CrashOptions{KeepChange: keep})
+		for _, keep := range []func(vfstest.Change) bool{nil, func(c vfstest.Change) bool {
+			return c.Op == vfstest.ChangeRename
+		}, func(vfstest.Change) bool { return true }} {
+			crashed.mem = w.mem.CrashClone(vfstest.CrashOptions{KeepChange: keep})
 			crashed.env = &Env{FS: crashed.mem, Now: w.env.Now, FDs: NewFDCache(8)}
 			l, oerr := crashed.tryOpen(recoveryPoint(5))
 			if oerr != nil || l.EndOffset() != 5 {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // abort appends a transaction of one record and its abort marker.
@@ -58,8 +58,8 @@ func TestReadCommittedIsConsistent(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-				if armed && !changed && op == vfs.OpRead && strings.HasSuffix(name, logSuffix) && l.layoutMu.TryLock() {
+			w.env.FS = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+				if armed && !changed && op == vfstest.OpRead && strings.HasSuffix(name, logSuffix) && l.layoutMu.TryLock() {
 					l.layoutMu.Unlock()
 					run()
 				}
@@ -142,8 +142,8 @@ func TestCloseDuringRead(t *testing.T) {
 	for _, replaced := range []bool{false, true} {
 		w := newTestEnv(t)
 		var during func()
-		w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
-			if fn := during; fn != nil && op == vfs.OpOpen {
+		w.env.FS = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, _ string) error {
+			if fn := during; fn != nil && op == vfstest.OpOpen {
 				during = nil
 				fn()
 			}

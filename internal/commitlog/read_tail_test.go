@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestTailReadDoesNotScan verifies that a tailing reader gets new batches without scanning the file, even after the
@@ -13,8 +13,8 @@ import (
 func TestTailReadDoesNotScan(t *testing.T) {
 	w := newTestEnv(t)
 	var reads atomic.Int64
-	w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
-		if op == vfs.OpRead {
+	w.env.FS = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, _ string) error {
+		if op == vfstest.OpRead {
 			reads.Add(1)
 		}
 		return nil

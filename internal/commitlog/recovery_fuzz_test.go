@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // FuzzRecovery fuzzes all files of a two-segment log, including the segment names. The log must either open or be
@@ -56,7 +57,7 @@ func FuzzPartitionMetadata(f *testing.F) {
 	f.Add([]byte("topic_id:AAAAAAAAAAAAAAAAAAAAAQ\r\nversion:0"))
 	f.Add([]byte("version: 1\n"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		mem := vfs.NewMem()
+		mem := vfstest.NewMem()
 		if err := errors.Join(mem.MkdirAll("d", 0o755), vfs.WriteFile(mem, "d/"+partitionMetadataName, b)); err != nil {
 			t.Fatal(err)
 		}

@@ -3,7 +3,7 @@ package commitlog
 import (
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // expiring returns an unsynced log of n segments with one record each, of which all but the last two exceed retention.ms.
@@ -49,10 +49,10 @@ func TestRetentionBlocksClientsForAFixedNumberOfOperations(t *testing.T) {
 			w := newTestEnv(t)
 			var watched *Log
 			run := 0
-			w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
+			w.env.FS = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, _ string) error {
 				if watched == nil || !blocksClients(watched) {
 					run = 0
-				} else if op != vfs.OpClose {
+				} else if op != vfstest.OpClose {
 					run++
 				}
 				longest = max(longest, run)
@@ -75,8 +75,8 @@ func TestRetentionBlocksClientsForAFixedNumberOfOperations(t *testing.T) {
 func TestAdvancingTheStartOffsetSyncsWithoutBlockingClients(t *testing.T) {
 	w := newTestEnv(t)
 	var watched *Log
-	w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-		if watched != nil && op == vfs.OpSync && blocksClients(watched) {
+	w.env.FS = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+		if watched != nil && op == vfstest.OpSync && blocksClients(watched) {
 			t.Errorf("%s is synced under a lock", name)
 		}
 		return nil
@@ -123,7 +123,7 @@ func TestPowerLossWhileExpiredFilesRemain(t *testing.T) {
 			w := newTestEnv(t)
 			var l *Log
 			var k crashChecker
-			reopen := func(disk vfs.CrashOptions, what string) *Log {
+			reopen := func(disk vfstest.CrashOptions, what string) *Log {
 				after := *w
 				after.env = &Env{VerifyFiles: true, FS: w.mem.CrashClone(disk), Now: w.env.Now, FDs: NewFDCache(16)}
 				again, err := after.tryOpen(recoveryPoint(l.recoveryPoint.Load()))

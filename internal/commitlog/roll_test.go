@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestPowerLossKeepsFirstSegment verifies that a power loss never loses the first segment while keeping a later
@@ -20,7 +20,7 @@ func TestPowerLossKeepsFirstSegment(t *testing.T) {
 		t.Fatal("too few segments")
 	}
 	for i, base := range w.bases()[:2] {
-		disk := w.mem.CrashClone(vfs.CrashOptions{KeepChange: func(c vfs.Change) bool {
+		disk := w.mem.CrashClone(vfstest.CrashOptions{KeepChange: func(c vfstest.Change) bool {
 			return filepath.Base(c.Name) != logFileName(base)
 		}})
 		_, gone := disk.Stat(filepath.Join(testDir, logFileName(base)))

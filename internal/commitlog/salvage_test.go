@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestSalvageKeepsEveryByte interrupts a salvage with a power failure at each step and salvages again. Together, the
@@ -23,10 +24,10 @@ func TestSalvageKeepsEveryByte(t *testing.T) {
 	for _, base := range w.bases() {
 		want = append(want, w.get(logFileName(base))...)
 	}
-	var crashes []*vfs.Mem
-	w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
+	var crashes []*vfstest.Mem
+	w.env.FS = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, _ string) error {
 		if op.Changes() {
-			crashes = append(crashes, w.mem.CrashClone(vfs.RandomCrash(uint64(len(crashes)))))
+			crashes = append(crashes, w.mem.CrashClone(vfstest.RandomCrash(uint64(len(crashes)))))
 		}
 		return nil
 	})

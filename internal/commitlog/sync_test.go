@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // hookedFS calls a function before a directory is synced.
@@ -69,8 +70,8 @@ func TestAppendsContinueWhileDeletedFilesAreRemoved(t *testing.T) {
 	_, err := l.Evict(16)
 	w.must(err)
 	removals := 0
-	w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-		if op != vfs.OpRemove {
+	w.env.FS = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+		if op != vfstest.OpRemove {
 			return nil
 		}
 		if removals++; !l.mu.TryLock() {

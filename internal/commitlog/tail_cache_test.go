@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 func TestReadersOfTheTailDoNotReadTheFile(t *testing.T) {
-	mem, reads := vfs.NewMem(), 0
-	fsys := vfs.NewErrorFS(mem, func(op vfs.Op, _ string) error {
-		if op == vfs.OpRead {
+	mem, reads := vfstest.NewMem(), 0
+	fsys := vfstest.NewErrorFS(mem, func(op vfstest.Op, _ string) error {
+		if op == vfstest.OpRead {
 			reads++
 		}
 		return nil

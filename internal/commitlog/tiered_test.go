@@ -11,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // The history of the tests in this file has 20 records in segments of four. Producer 7 writes only offset 0. Producer 9
@@ -73,7 +74,7 @@ func (w *testEnv) evicted() *Log {
 }
 
 // withDisk returns an environment with the given disk.
-func (w *testEnv) withDisk(mem *vfs.Mem) *testEnv {
+func (w *testEnv) withDisk(mem *vfstest.Mem) *testEnv {
 	other := *w
 	other.mem, other.env = mem, &Env{VerifyFiles: true, FS: mem, Now: w.env.Now, FDs: NewFDCache(16)}
 	return &other
@@ -194,8 +195,8 @@ func TestAppendsContinueDuringEviction(t *testing.T) {
 	l := w.writeHistory(w.open(), historyEnd)
 	w.must(errors.Join(l.AttachRemote(0, 16), l.Sync()))
 	syncs := 0
-	w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-		if op != vfs.OpSync && op != vfs.OpSyncDir {
+	w.env.FS = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+		if op != vfstest.OpSync && op != vfstest.OpSyncDir {
 			return nil
 		}
 		if syncs++; !l.mu.TryLock() {
@@ -473,7 +474,7 @@ func TestReadRacesWithEviction(t *testing.T) {
 	w.must(err)
 	want, _ := held.Bytes()
 	w.must(l.Quiesce())
-	w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
+	w.env.FS = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
 		if name == l.path(0, logSuffix) {
 			w.env.FS = w.mem
 			_, err := l.Evict(8)

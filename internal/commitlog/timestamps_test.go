@@ -3,15 +3,15 @@ package commitlog
 import (
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 func TestTimestampLookupReadsNoOlderSegment(t *testing.T) {
 	w := newTestEnv(t)
 	w.cfg.SegmentMs, w.cfg.IndexIntervalBytes = 5, 1
 	counting, ops := false, 0
-	w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
-		if counting && (op == vfs.OpOpen || op == vfs.OpRead) {
+	w.env.FS = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, _ string) error {
+		if counting && (op == vfstest.OpOpen || op == vfstest.OpRead) {
 			ops++
 		}
 		return nil

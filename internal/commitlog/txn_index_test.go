@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestReadCommittedWithoutAbortsOpensNoIndex verifies that a read_committed reader opens no index files if no transaction was
@@ -16,8 +17,8 @@ func TestReadCommittedWithoutAbortsOpensNoIndex(t *testing.T) {
 	w := newTestEnv(t)
 	w.cfg.SegmentBytes = 400
 	opened := 0
-	w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-		if op == vfs.OpOpen && strings.HasSuffix(name, txnSuffix) {
+	w.env.FS = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+		if op == vfstest.OpOpen && strings.HasSuffix(name, txnSuffix) {
 			opened++
 		}
 		return nil

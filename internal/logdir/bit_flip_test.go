@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // observation is the observable state of the only partition in a data directory.
@@ -78,7 +79,7 @@ func newFlipEnv(t *testing.T, clean bool) *testEnv {
 var errDetected = errors.New("detected")
 
 // observe opens a data directory and returns its observable state.
-func (w *testEnv) observe(mem *vfs.Mem) (observation, *commitlog.Log, error) {
+func (w *testEnv) observe(mem *vfstest.Mem) (observation, *commitlog.Log, error) {
 	d, err := Open(w.cfg, mem, w.now)
 	if err != nil {
 		return observation{}, nil, fmt.Errorf("%w: %w", errDetected, err)
@@ -179,7 +180,7 @@ func kindOf(name string) string {
 }
 
 // files returns all files in the directory with their content.
-func files(t *testing.T, mem *vfs.Mem, dir string) map[string][]byte {
+func files(t *testing.T, mem *vfstest.Mem, dir string) map[string][]byte {
 	t.Helper()
 	entries, err := mem.ReadDir(dir)
 	if err != nil {
@@ -208,7 +209,7 @@ func TestFlippedBytes(t *testing.T) {
 	for _, clean := range []bool{true, false} {
 		t.Run(fmt.Sprint("clean ", clean), func(t *testing.T) {
 			w := newFlipEnv(t, clean)
-			whole := vfs.CrashOptions{KeepChange: func(vfs.Change) bool { return true },
+			whole := vfstest.CrashOptions{KeepChange: func(vfstest.Change) bool { return true },
 				KeepWrite: func(_ string, _ int64, n int) int { return n }, KeepTruncate: func(string, int64) bool { return true }}
 			base := w.mem.CrashClone(whole)
 			was, _, err := w.observe(base.CrashClone(whole))

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -21,7 +22,7 @@ const cleanerBackoff = 7 * time.Second
 // cleanerEnv is a set of data directories whose cleaner is triggered by the test.
 type cleanerEnv struct {
 	t     testing.TB
-	mem   *vfs.Mem
+	mem   *vfstest.Mem
 	fs    vfs.FS
 	cfg   Config
 	log   commitlog.Config
@@ -35,7 +36,7 @@ type cleanerEnv struct {
 }
 
 func newCleanerEnv(t testing.TB) *cleanerEnv {
-	w := &cleanerEnv{t: t, mem: vfs.NewMem(), tick: make(chan time.Time), log: commitlog.DefaultConfig()}
+	w := &cleanerEnv{t: t, mem: vfstest.NewMem(), tick: make(chan time.Time), log: commitlog.DefaultConfig()}
 	w.fs = w.mem
 	w.nowMs.Store(1_700_000_000_000)
 	w.log.Compact, w.log.Delete, w.log.SegmentBytes = true, false, 1<<20

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestCloseSyncsEveryLog verifies that a slow disk does not end a clean shutdown, and that the progress is reported.
@@ -17,8 +17,8 @@ func TestCloseSyncsEveryLog(t *testing.T) {
 	w := newTestEnv(t)
 	var uptime, progress atomic.Int64
 	var text strings.Builder
-	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
-		if op == vfs.OpSync {
+	w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, _ string) error {
+		if op == vfstest.OpSync {
 			uptime.Add(int64(time.Second))
 		}
 		return nil
@@ -70,7 +70,8 @@ func TestRecoveryReportsItsProgress(t *testing.T) {
 func TestCloseReportsUnsyncedLogs(t *testing.T) {
 	for _, file := range []string{highWatermarkName, ".log"} {
 		w := newTestEnv(t)
-		w.fs = vfs.NewErrorFS(w.mem, vfs.FailNth(vfs.OpSync, 1, func(name string) bool { return strings.Contains(name, file) }, errDisk))
+		w.fs = vfstest.NewErrorFS(w.mem, vfstest.FailNth(vfstest.OpSync, 1,
+			func(name string) bool { return strings.Contains(name, file) }, errDisk))
 		d := w.open()
 		w.fill(w.create(d, tp("a", 0), id(1)), 3)
 		if err := d.Close(true); !errors.Is(err, errDisk) || w.exists("data/"+cleanShutdownName) {
@@ -84,8 +85,8 @@ func TestFlusherStopsOnClose(t *testing.T) {
 	w := newTestEnv(t)
 	var syncs atomic.Int64
 	var d *Dirs
-	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-		if op == vfs.OpSync && strings.HasPrefix(name, "data/a-") && strings.HasSuffix(name, ".log") && syncs.Add(1) == 1 {
+	w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+		if op == vfstest.OpSync && strings.HasPrefix(name, "data/a-") && strings.HasSuffix(name, ".log") && syncs.Add(1) == 1 {
 			close(d.stop)
 		}
 		return nil

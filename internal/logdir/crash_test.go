@@ -10,7 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // guarantee holds the durability guarantees given for a partition.
@@ -54,7 +54,7 @@ func newCrashRun(t testing.TB, seed uint64) *crashRun {
 }
 
 func (f *crashRun) intercept() {
-	f.fs = vfs.NewErrorFS(f.mem, func(op vfs.Op, _ string) error {
+	f.fs = vfstest.NewErrorFS(f.mem, func(op vfstest.Op, _ string) error {
 		if op.Changes() && !f.checking {
 			f.checking = true
 			f.ops++
@@ -208,7 +208,7 @@ func (f *crashRun) losePower() {
 			want.synced = want.end
 		}
 	}
-	f.mem = f.mem.CrashClone(vfs.CrashOptions{})
+	f.mem = f.mem.CrashClone(vfstest.CrashOptions{})
 	f.intercept()
 	f.begin()
 	for i := range int32(3) {
@@ -251,12 +251,12 @@ func (f *crashRun) script(steps int) {
 func (f *crashRun) checkCrash() {
 	f.t.Helper()
 	f.rotation++
-	disk := vfs.CrashOptions{}
+	disk := vfstest.CrashOptions{}
 	switch f.rotation % 3 {
 	case 1:
-		disk.KeepChange = func(vfs.Change) bool { return true }
+		disk.KeepChange = func(vfstest.Change) bool { return true }
 	case 2:
-		disk = vfs.RandomCrash(uint64(f.ops))
+		disk = vfstest.RandomCrash(uint64(f.ops))
 	}
 	what := fmt.Sprintf("operation %d, disk %d", f.ops, f.rotation%3)
 	d, err := Open(f.cfg, f.mem.CrashClone(disk), f.now)

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 const many = 3 * syncCreatesPerSecond
@@ -22,8 +22,8 @@ func TestDirectoriesAreCreatedInBackground(t *testing.T) {
 		var hold atomic.Bool
 		hold.Store(true)
 		gate := make(chan struct{})
-		w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-			if op == vfs.OpMkdir && hold.Load() && strings.HasSuffix(name, fmt.Sprint("a-", syncCreatesPerSecond)) {
+		w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+			if op == vfstest.OpMkdir && hold.Load() && strings.HasSuffix(name, fmt.Sprint("a-", syncCreatesPerSecond)) {
 				hold.Store(false)
 				<-gate
 			}
@@ -118,8 +118,8 @@ func TestDirectoryCreationFails(t *testing.T) {
 	for _, byUse := range []bool{true, false} {
 		w := newTestEnv(t)
 		var broken atomic.Bool
-		w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
-			if broken.Load() && op == vfs.OpMkdir {
+		w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, _ string) error {
+			if broken.Load() && op == vfstest.OpMkdir {
 				return errDisk
 			}
 			return nil

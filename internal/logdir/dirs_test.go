@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestCleanRestart verifies that partitions and their records survive a clean restart.
@@ -113,7 +114,7 @@ func TestCleanShutdownFile(t *testing.T) {
 		w.fill(w.create(d, tp("a", 0), id(1)), 10)
 		w.close(d, true)
 		ops := 0
-		w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
+		w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, _ string) error {
 			if op.Changes() {
 				if ops++; ops >= stopAt {
 					return errDisk
@@ -130,7 +131,7 @@ func TestCleanShutdownFile(t *testing.T) {
 		if d != nil {
 			w.abandon(d)
 		}
-		marked := w.mem.CrashClone(vfs.CrashOptions{})
+		marked := w.mem.CrashClone(vfstest.CrashOptions{})
 		if _, serr := marked.Stat("data/.kafka_cleanshutdown"); serr == nil && d != nil && len(w.fails) == 0 {
 			t.Fatalf("operation %d: clean shutdown file reappeared after logs were opened", stopAt)
 		}
@@ -280,7 +281,7 @@ func TestFromKafka(t *testing.T) {
 	}
 }
 
-func copyTree(t *testing.T, m *vfs.Mem, from, to string) {
+func copyTree(t *testing.T, m *vfstest.Mem, from, to string) {
 	t.Helper()
 	err := filepath.WalkDir(from, func(path string, e os.DirEntry, err error) error {
 		if err != nil {

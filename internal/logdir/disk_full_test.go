@@ -9,15 +9,15 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 func TestCompactionWithoutSpaceIsPostponed(t *testing.T) {
 	w := newCleanerEnv(t)
 	w.log.SegmentBytes = 20_000
 	var full atomic.Bool
-	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-		if full.Load() && op == vfs.OpWrite && commitlog.IsCompactionOutput(name) && strings.Contains(name, "large") {
+	w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+		if full.Load() && op == vfstest.OpWrite && commitlog.IsCompactionOutput(name) && strings.Contains(name, "large") {
 			return syscall.ENOSPC
 		}
 		return nil

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // withDuplicate returns a test environment with two copies of partition a-0. The copy in directory one has topic ID 1
@@ -17,7 +17,7 @@ func withDuplicate(t *testing.T, newID UUID) *testEnv {
 	w.fill(l, 5)
 	w.close(d, true)
 	fs, broken := w.fs, true
-	w.failUnder("one", vfs.OpReadDir, &broken)
+	w.failUnder("one", vfstest.OpReadDir, &broken)
 	d = w.open()
 	w.fill(w.create(d, tp("a", 0), newID), 3)
 	d.Close(true)

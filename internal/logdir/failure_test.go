@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // failUnder makes every operation of the given type below path fail while *armed is true.
-func (w *testEnv) failUnder(path string, op vfs.Op, armed *bool) {
-	w.fs = vfs.NewErrorFS(w.mem, func(got vfs.Op, name string) error {
+func (w *testEnv) failUnder(path string, op vfstest.Op, armed *bool) {
+	w.fs = vfstest.NewErrorFS(w.mem, func(got vfstest.Op, name string) error {
 		if *armed && got == op && strings.HasPrefix(name, path) {
 			return errDisk
 		}
@@ -25,7 +25,7 @@ func (w *testEnv) failUnder(path string, op vfs.Op, armed *bool) {
 func TestDirectoryFailure(t *testing.T) {
 	w := newTestEnv(t, "one", "two")
 	armed := false
-	w.failUnder("one", vfs.OpSync, &armed)
+	w.failUnder("one", vfstest.OpSync, &armed)
 	d := w.open()
 	logs := map[string]*commitlog.Log{}
 	for i := range int32(4) {
@@ -83,7 +83,7 @@ func TestDirectoryFailure(t *testing.T) {
 func TestReport(t *testing.T) {
 	w := newTestEnv(t)
 	armed := false
-	w.failUnder("data/a-0/", vfs.OpWrite, &armed)
+	w.failUnder("data/a-0/", vfstest.OpWrite, &armed)
 	d := w.open()
 	l := w.create(d, tp("a", 0), id(1))
 	w.fill(l, 1)
@@ -109,7 +109,7 @@ func TestUnreadableDirectory(t *testing.T) {
 	w.fill(w.create(d, tp("a", 1), id(1)), 3)
 	w.close(d, true)
 	armed := true
-	w.failUnder("one", vfs.OpReadDir, &armed)
+	w.failUnder("one", vfstest.OpReadDir, &armed)
 	d = w.open()
 	if len(w.fails) != 1 || w.fails[0].Dir != "one" {
 		t.Fatalf("%+v", w.fails)
@@ -126,8 +126,8 @@ func TestUnreadableDirectory(t *testing.T) {
 func TestNamesThatAreTooLong(t *testing.T) {
 	w := newTestEnv(t, "one")
 	long := strings.Repeat("x", 249)
-	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-		if op == vfs.OpMkdir && strings.Contains(name, "short-limit") {
+	w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+		if op == vfstest.OpMkdir && strings.Contains(name, "short-limit") {
 			return syscall.ENAMETOOLONG
 		}
 		return nil

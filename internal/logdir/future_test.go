@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // newMoveEnv creates two data directories with a partition in the first.
@@ -224,7 +224,7 @@ func crashDuringMove(t *testing.T, power bool, at int64) (crashed bool) {
 		d.Flush()
 		(&housekeeper{d: d, lastRetention: w.now()}).runOnce(w.now())
 		var steps atomic.Int64
-		d.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
+		d.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
 			if !op.Changes() || steps.Add(1) < at {
 				return nil
 			}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // synced is a Waiter that delivers the result of SyncSoon on a channel.
@@ -19,8 +19,8 @@ func TestGroupCommit(t *testing.T) {
 	w := newTestEnv(t)
 	var syncs atomic.Int32
 	entered, proceed := make(chan struct{}, 100), make(chan struct{})
-	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-		if op == vfs.OpSync && parentOf(name) == "data/t-0" {
+	w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+		if op == vfstest.OpSync && parentOf(name) == "data/t-0" {
 			syncs.Add(1)
 			entered <- struct{}{}
 			<-proceed
@@ -75,7 +75,7 @@ func parentOf(name string) string {
 func TestGroupCommitFails(t *testing.T) {
 	w := newTestEnv(t)
 	armed := false
-	w.failUnder("data/t-0", vfs.OpSync, &armed)
+	w.failUnder("data/t-0", vfstest.OpSync, &armed)
 	d := w.open()
 	l := w.create(d, tp("t", 0), id(1))
 	w.fill(l, 1)

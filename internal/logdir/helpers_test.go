@@ -14,12 +14,13 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/logdir/journal"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // testEnv holds the disk, clock and broker configuration for a test.
 type testEnv struct {
 	t     testing.TB
-	mem   *vfs.Mem
+	mem   *vfstest.Mem
 	fs    vfs.FS
 	cfg   Config
 	nowMs atomic.Int64
@@ -31,7 +32,7 @@ func newTestEnv(t testing.TB, dirs ...string) *testEnv {
 	if len(dirs) == 0 {
 		dirs = []string{"data"}
 	}
-	w := &testEnv{t: t, mem: vfs.NewMem()}
+	w := &testEnv{t: t, mem: vfstest.NewMem()}
 	w.fs = w.mem
 	w.nowMs.Store(1_795_400_000_000)
 	lc := commitlog.DefaultConfig()
@@ -67,7 +68,7 @@ func (w *testEnv) abandon(d *Dirs) {
 
 // loseUnsynced simulates a power failure that loses all unsynced data.
 func (w *testEnv) loseUnsynced() {
-	w.mem = w.mem.CrashClone(vfs.CrashOptions{})
+	w.mem = w.mem.CrashClone(vfstest.CrashOptions{})
 	w.fs = w.mem
 }
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // Limits on the cost of an idle partition, set slightly above the measured values.
@@ -20,7 +20,7 @@ const (
 func TestIdlePartitionCost(t *testing.T) {
 	w := newTestEnv(t)
 	var ops atomic.Int64
-	w.fs = vfs.NewErrorFS(w.mem, func(_ vfs.Op, name string) error {
+	w.fs = vfstest.NewErrorFS(w.mem, func(_ vfstest.Op, name string) error {
 		if strings.HasPrefix(name, "data/a-") {
 			ops.Add(1)
 		}

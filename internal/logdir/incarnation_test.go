@@ -3,7 +3,7 @@ package logdir
 import (
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestPreviousBrokerEpochAfterAKill verifies the previous broker epoch for each combination of shutdown type and
@@ -107,8 +107,8 @@ func (w *testEnv) failOnce(dir string) {
 func TestRegisteredFails(t *testing.T) {
 	w := newTestEnv(t, "a", "b")
 	w.close(w.open(), true)
-	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-		if op == vfs.OpSync && parentOf(name) == "b" {
+	w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+		if op == vfstest.OpSync && parentOf(name) == "b" {
 			return errDisk
 		}
 		return nil

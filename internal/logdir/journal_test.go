@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/logdir/journal"
 	"github.com/brolga-io/brolga/internal/sched"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // commit requests durability for logs and waits for it.
@@ -59,8 +59,8 @@ func (w *testEnv) must(err error) {
 func TestJournalSyncsManyLogsOnce(t *testing.T) {
 	w := newTestEnv(t)
 	syncs := 0
-	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
-		if op == vfs.OpSync {
+	w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, _ string) error {
+		if op == vfstest.OpSync {
 			syncs++
 		}
 		return nil
@@ -209,7 +209,7 @@ func TestJournalFillsTheTailOfACompactedSegment(t *testing.T) {
 func TestRecordsThatTheJournalRestoresAreNotReportedAsLost(t *testing.T) {
 	w := newTestEnv(t)
 	w.openJournaled()
-	w.fs = w.mem.CrashClone(vfs.CrashOptions{KeepSector: func(_ string, sector int64) bool { return sector > 0 }})
+	w.fs = w.mem.CrashClone(vfstest.CrashOptions{KeepSector: func(_ string, sector int64) bool { return sector > 0 }})
 	d := w.open()
 	w.end(d, tp("t", 0), 6)
 	if lost, err := w.get(d, tp("t", 0)).ReleaseSalvaged(true); len(lost) > 0 || err != nil {
@@ -308,7 +308,7 @@ func TestJournalKeepsTheProducersOfDeletedRecords(t *testing.T) {
 }
 
 func TestJournalFailureAcknowledgesNothing(t *testing.T) {
-	for _, op := range []vfs.Op{vfs.OpWrite, vfs.OpSync} {
+	for _, op := range []vfstest.Op{vfstest.OpWrite, vfstest.OpSync} {
 		w := newTestEnv(t)
 		armed := false
 		w.failUnder("data/.brolga_journal", op, &armed)
@@ -353,7 +353,7 @@ func TestJournalRacesWithTruncation(t *testing.T) {
 			d.SyncSoon(l, done)
 			return errors.Join(err, <-done, <-done)
 		}))
-		after, err := Open(w.cfg, w.mem.CrashClone(vfs.CrashOptions{}), w.now)
+		after, err := Open(w.cfg, w.mem.CrashClone(vfstest.CrashOptions{}), w.now)
 		w.must(err)
 		for i, l := range logs {
 			w.end(after, tp("t", int32(i)), l.EndOffset())

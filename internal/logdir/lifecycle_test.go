@@ -10,16 +10,17 @@ import (
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestOneOfSeveralDirectoriesFails verifies that all operations on the partitions of a failed directory, including
 // reads, report it as offline. Other partitions keep working, and new ones are created on the remaining disks.
 func TestOneOfSeveralDirectoriesFails(t *testing.T) {
-	for _, op := range []vfs.Op{vfs.OpWrite, vfs.OpSync, vfs.OpRead} {
+	for _, op := range []vfstest.Op{vfstest.OpWrite, vfstest.OpSync, vfstest.OpRead} {
 		t.Run(fmt.Sprint("op ", op), func(t *testing.T) {
 			w := newCleanerEnv(t)
 			var broken atomic.Bool
-			w.fs = vfs.NewErrorFS(w.mem, func(got vfs.Op, name string) error {
+			w.fs = vfstest.NewErrorFS(w.mem, func(got vfstest.Op, name string) error {
 				if broken.Load() && got == op && strings.HasPrefix(name, "d1/") {
 					return errDisk
 				}
@@ -47,12 +48,12 @@ func TestOneOfSeveralDirectoriesFails(t *testing.T) {
 			broken.Store(true)
 			l := logs[lost[0]]
 			switch op {
-			case vfs.OpWrite:
+			case vfstest.OpWrite:
 				_, err := l.Append(1, record("k"), commitlog.AppendCheck{})
 				w.d.Report(l, err)
-			case vfs.OpSync:
+			case vfstest.OpSync:
 				w.d.Flush()
-			case vfs.OpRead:
+			case vfstest.OpRead:
 				_, err := l.Read(0, 1000, 1, true)
 				w.d.Report(l, err)
 			}

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestDirectoryAssignment verifies how the metadata determines the placement of a partition that is not in any online directory.
@@ -44,7 +44,7 @@ func TestDirectoryAssignment(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t, "one", "two", "three")
 			w.close(w.open(), true)
-			w.failUnder("one", vfs.OpReadDir, &c.offline)
+			w.failUnder("one", vfstest.OpReadDir, &c.offline)
 			d := w.open()
 			d.SetCordoned(c.cordoned)
 			_, err := d.Create(tp("a", 0), id(1), c.home(d), nil)

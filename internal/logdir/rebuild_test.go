@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // beginRebuild returns a replacement with n records for partition t-0.
@@ -25,11 +25,11 @@ func (w *testEnv) beginRebuild(d *Dirs, n int) *commitlog.Log {
 // old log or the complete new one, and that the new log never inherits the old cleaner checkpoint.
 func TestRebuildSurvivesCrashes(t *testing.T) {
 	w := newTestEnv(t)
-	var crashes []*vfs.Mem
+	var crashes []*vfstest.Mem
 	recording := false
-	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
+	w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, _ string) error {
 		if recording && op.Changes() {
-			crashes = append(crashes, w.mem.CrashClone(vfs.CrashOptions{}), w.mem.CrashClone(vfs.RandomCrash(uint64(len(crashes)))))
+			crashes = append(crashes, w.mem.CrashClone(vfstest.CrashOptions{}), w.mem.CrashClone(vfstest.RandomCrash(uint64(len(crashes)))))
 		}
 		return nil
 	})
@@ -44,7 +44,7 @@ func TestRebuildSurvivesCrashes(t *testing.T) {
 	}
 	recording = false
 	w.end(d, tp("t", 0), 8)
-	crashes = append(crashes, w.mem.CrashClone(vfs.CrashOptions{}))
+	crashes = append(crashes, w.mem.CrashClone(vfstest.CrashOptions{}))
 	w.abandon(d)
 
 	var end int64
@@ -114,8 +114,8 @@ func TestBackgroundWorkDuringRebuild(t *testing.T) {
 	w := newTestEnv(t)
 	w.cfg.Stepped, w.cfg.Cleaner, w.cfg.Log.Compact = true, DefaultCleanerConfig(), true
 	var during func()
-	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-		if during != nil && op == vfs.OpSyncDir && name == "data" && w.exists("data/"+replacedName) && !w.exists("data/t-0") {
+	w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+		if during != nil && op == vfstest.OpSyncDir && name == "data" && w.exists("data/"+replacedName) && !w.exists("data/t-0") {
 			during()
 		}
 		return nil

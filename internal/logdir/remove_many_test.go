@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // createJournaled creates n partitions of topic "wide", each with one synced record and two that are only in the journal.
@@ -48,8 +49,8 @@ func TestRemovingPartitionsTakesAFixedNumberOfSyncs(t *testing.T) {
 		count := func(partitions int32) (syncs int) {
 			w := newTestEnv(t)
 			counting := false
-			w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
-				if counting && (op == vfs.OpSync || op == vfs.OpSyncDir) {
+			w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, _ string) error {
+				if counting && (op == vfstest.OpSync || op == vfstest.OpSyncDir) {
 					syncs++
 				}
 				return nil
@@ -89,8 +90,8 @@ func TestDeleteAllSkipsOtherTopics(t *testing.T) {
 // full file, and its background work runs during the deletion.
 func TestPowerLossWhileDeletingPartitions(t *testing.T) {
 	w := newTestEnv(t)
-	var before func(vfs.Op, string)
-	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
+	var before func(vfstest.Op, string)
+	w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
 		if f := before; f != nil && op.Changes() {
 			before = nil // its own operations are not crash points
 			f(op, name)
@@ -111,13 +112,13 @@ func TestPowerLossWhileDeletingPartitions(t *testing.T) {
 		w.commit(d, l)
 	}
 	point, deleted := 0, false
-	before = func(op vfs.Op, name string) {
-		if op == vfs.OpRename && name == "data/wide-0" {
+	before = func(op vfstest.Op, name string) {
+		if op == vfstest.OpRename && name == "data/wide-0" {
 			d.StepJournals()
 		}
 		point++
 		for seed := range 3 {
-			disk := w.mem.CrashClone(vfs.RandomCrash(uint64(point<<8 + seed)))
+			disk := w.mem.CrashClone(vfstest.RandomCrash(uint64(point<<8 + seed)))
 			w.checkAfterDeletion(disk, deleted, fmt.Sprintf("operation %d, seed %d", point, seed))
 		}
 	}
@@ -129,7 +130,7 @@ func TestPowerLossWhileDeletingPartitions(t *testing.T) {
 		w.must(l.Sync())
 	}
 	d.removeDue(d.dirs[0], math.MaxInt64)
-	before(vfs.OpSync, "")
+	before(vfstest.OpSync, "")
 }
 
 // checkAfterDeletion checks that each partition of "wide" is either complete, or gone, or has only the record of the new topic.

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestReplacedFilesAreNotComplete verifies that the broker reports no previous epoch after files were deleted or
@@ -75,8 +76,8 @@ func TestStraysDoNotMakeDirectoryIncomplete(t *testing.T) {
 	for limit, finished := 0, false; !finished; limit++ {
 		w := newTestEnv(t)
 		left := -1 // the number of changes until the process is killed
-		w.fs = vfs.NewErrorFS(w.fs, func(op vfs.Op, _ string) error {
-			if left == 0 && op != vfs.OpClose {
+		w.fs = vfstest.NewErrorFS(w.fs, func(op vfstest.Op, _ string) error {
+			if left == 0 && op != vfstest.OpClose {
 				return errors.New("killed")
 			}
 			if left > 0 && op.Changes() {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestStartOffsetsSurviveKill verifies that deleted records do not reappear after a kill or power loss, even if the
@@ -50,8 +50,8 @@ func TestStartOffsetsSurviveKill(t *testing.T) {
 func TestStartOffsetsAreSavedInOneFile(t *testing.T) {
 	w := newTestEnv(t, "d1", "d2")
 	renames := 0
-	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-		if op == vfs.OpRename && strings.Contains(name, logStartName) {
+	w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+		if op == vfstest.OpRename && strings.Contains(name, logStartName) {
 			renames++
 		}
 		return nil
@@ -88,8 +88,8 @@ func TestStartOffsetsAreSavedInOneFile(t *testing.T) {
 func TestStartOffsetCheckpointFails(t *testing.T) {
 	w := newTestEnv(t)
 	broken := false
-	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-		if broken && op == vfs.OpSync && strings.Contains(name, logStartName) {
+	w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+		if broken && op == vfstest.OpSync && strings.Contains(name, logStartName) {
 			return errDisk
 		}
 		return nil

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestSyncAll verifies that after SyncAll, everything written by a crashed process survives a power failure, including
@@ -35,8 +35,8 @@ func TestSyncAllFails(t *testing.T) {
 	d := w.open()
 	w.fill(w.create(d, tp("t", 0), id(1)), 3)
 	w.abandon(d)
-	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-		if op == vfs.OpSync && parentOf(name) == "data/t-0" {
+	w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+		if op == vfstest.OpSync && parentOf(name) == "data/t-0" {
 			return errDisk
 		}
 		return nil

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestNoLogWithoutTopicID verifies that a log with synced records always has its topic ID after a power loss. Unsynced
@@ -20,8 +20,8 @@ func TestNoLogWithoutTopicID(t *testing.T) {
 				d.Flush()
 			}
 			lost := func(name string) bool { return strings.HasSuffix(name, "partition.metadata") }
-			crashed := w.mem.CrashClone(vfs.CrashOptions{
-				KeepChange: func(c vfs.Change) bool { return !lost(c.Name) },
+			crashed := w.mem.CrashClone(vfstest.CrashOptions{
+				KeepChange: func(c vfstest.Change) bool { return !lost(c.Name) },
 				KeepWrite: func(name string, _ int64, n int) int {
 					if lost(name) {
 						return 0

@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -99,7 +100,7 @@ func TestDirectoryBrokenAtStart(t *testing.T) {
 	errIO := errors.New("input/output error")
 	for what, c := range map[string]struct {
 		breaks, repairs func(t *testing.T, b *brokenDir)
-		fails           vfs.Op
+		fails           vfstest.Op
 		of              string // the failing files and their error
 	}{
 		"a file in its place": {
@@ -114,10 +115,10 @@ func TestDirectoryBrokenAtStart(t *testing.T) {
 			breaks:  func(t *testing.T, b *brokenDir) { rename(t, meta(b), meta(b)+"2"); write(t, meta(b), "vers") },
 			repairs: func(t *testing.T, b *brokenDir) { rename(t, meta(b)+"2", meta(b)) },
 		},
-		"its identity cannot be read": {fails: vfs.OpOpen, of: "meta.properties"},
-		"it cannot be locked":         {fails: vfs.OpLock},
-		"it cannot be listed":         {fails: vfs.OpReadDir},
-		"a checkpoint cannot be read": {fails: vfs.OpOpen, of: "recovery-point-offset-checkpoint"},
+		"its identity cannot be read": {fails: vfstest.OpOpen, of: "meta.properties"},
+		"it cannot be locked":         {fails: vfstest.OpLock},
+		"it cannot be listed":         {fails: vfstest.OpReadDir},
+		"a checkpoint cannot be read": {fails: vfstest.OpOpen, of: "recovery-point-offset-checkpoint"},
 	} {
 		t.Run(what, func(t *testing.T) {
 			t.Parallel()
@@ -126,7 +127,7 @@ func TestDirectoryBrokenAtStart(t *testing.T) {
 			if c.breaks != nil {
 				c.breaks(t, b)
 			} else {
-				fs = vfs.NewErrorFS(vfs.OS, func(op vfs.Op, name string) error {
+				fs = vfstest.NewErrorFS(vfs.OS, func(op vfstest.Op, name string) error {
 					if op == c.fails && strings.HasPrefix(name, b.bad) && strings.Contains(name, c.of) {
 						return errIO
 					}

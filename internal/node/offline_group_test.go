@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -23,7 +24,7 @@ func TestFailedDirectoryResignsCoordinator(t *testing.T) {
 	t.Parallel()
 	b := newBrokenDir(t)
 	var broken atomic.Bool
-	b.start(t, vfs.NewErrorFS(vfs.OS, func(_ vfs.Op, name string) error {
+	b.start(t, vfstest.NewErrorFS(vfs.OS, func(_ vfstest.Op, name string) error {
 		if broken.Load() && strings.HasPrefix(name, b.bad) {
 			return errors.New("input/output error")
 		}

@@ -10,13 +10,14 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 const crashDir = "parent/data"
 
 // crash is the state of a data directory after a power loss.
 type crash struct {
-	files   *vfs.Mem
+	files   *vfstest.Mem
 	at      string // the operation that was about to run
 	started bool   // Start had returned
 	acked   bool   // the creation of the topic "acked" had been acknowledged
@@ -62,17 +63,17 @@ func TestFirstStartSurvivesPowerLoss(t *testing.T) {
 func crashesOfFirstStart(t *testing.T) (all []crash, clusterID string) {
 	var mu sync.Mutex
 	var started, acked atomic.Bool
-	m := vfs.NewMem()
+	m := vfstest.NewMem()
 	record := func(at string) {
 		mu.Lock()
 		defer mu.Unlock()
 		c := crash{at: at, started: started.Load(), acked: acked.Load()}
-		for _, o := range []vfs.CrashOptions{{}, vfs.RandomCrash(uint64(len(all)))} {
+		for _, o := range []vfstest.CrashOptions{{}, vfstest.RandomCrash(uint64(len(all)))} {
 			c.files = m.CrashClone(o)
 			all = append(all, c)
 		}
 	}
-	r, err := startOn(t, vfs.NewErrorFS(m, func(op vfs.Op, name string) error {
+	r, err := startOn(t, vfstest.NewErrorFS(m, func(op vfstest.Op, name string) error {
 		if op.Changes() {
 			record(fmt.Sprint(op, " ", name))
 		}

@@ -9,14 +9,14 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
 // TestLinger verifies that a leader batches the records appended within the linger time.
 func TestLinger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := aloneOptions(t, vfs.NewMem())
+		o := aloneOptions(t, vfstest.NewMem())
 		o.Linger = 25 * time.Millisecond
 		n := mustOpen(t, o)
 		epoch := n.role.wait()
@@ -57,7 +57,7 @@ func TestElectionBackoff(t *testing.T) {
 	stands := func(backoff time.Duration) (times int64) {
 		synctest.Test(t, func(t *testing.T) {
 			others := &discardTransport{}
-			o := aloneOptions(t, vfs.NewMem())
+			o := aloneOptions(t, vfstest.NewMem())
 			o.Voters, o.Transport, o.ElectionBackoff = testMembers(3), others, backoff
 			n := mustOpen(t, o)
 			time.Sleep(5 * time.Minute)
@@ -88,7 +88,7 @@ func TestRetention(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				o := aloneOptions(t, vfs.NewMem())
+				o := aloneOptions(t, vfstest.NewMem())
 				smallSegments(&o)
 				o.Retention = c.limit
 				var want []string
@@ -122,7 +122,7 @@ func TestRetention(t *testing.T) {
 func TestDeleteDelay(t *testing.T) {
 	for _, delay := range []int64{0, 90_000} {
 		synctest.Test(t, func(t *testing.T) {
-			fs := vfs.NewMem()
+			fs := vfstest.NewMem()
 			o := aloneOptions(t, fs)
 			smallSegments(&o)
 			o.DeleteDelayMs = delay
@@ -159,7 +159,7 @@ func TestDeleteDelay(t *testing.T) {
 // TestSmallBatches verifies that a proposal larger than the maximum batch size is rejected.
 func TestSmallBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := aloneOptions(t, vfs.NewMem())
+		o := aloneOptions(t, vfstest.NewMem())
 		o.MaxBatchBytes = 200
 		n := mustOpen(t, o)
 		epoch := n.role.wait()

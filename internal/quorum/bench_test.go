@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // BenchmarkFirstCommit measures the first start of a single voter in an empty directory, up to its first commit. The
@@ -78,7 +79,7 @@ func BenchmarkCommit(b *testing.B) {
 
 // BenchmarkCommitInMemory is like BenchmarkCommit, but uses an in-memory file system to isolate the CPU cost.
 func BenchmarkCommitInMemory(b *testing.B) {
-	n := mustOpen(b, aloneOptions(b, vfs.NewMem()))
+	n := mustOpen(b, aloneOptions(b, vfstest.NewMem()))
 	epoch := n.role.wait()
 	b.ReportAllocs()
 	for b.Loop() {

@@ -11,12 +11,13 @@ import (
 	"testing/synctest"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // flipFixture creates a single voter's directory with every type of file: segments, two snapshots, the hard state, and
 // the log's auxiliary files.
-func flipFixture(t *testing.T, clean bool) (base *vfs.Mem, o Options, want []string) {
-	mem := vfs.NewMem()
+func flipFixture(t *testing.T, clean bool) (base *vfstest.Mem, o Options, want []string) {
+	mem := vfstest.NewMem()
 	o = aloneOptions(t, mem)
 	smallSegments(&o)
 	for range 2 {
@@ -39,11 +40,11 @@ func flipFixture(t *testing.T, clean bool) (base *vfs.Mem, o Options, want []str
 }
 
 // keepAll returns crash options that preserve all writes, as after a process kill.
-func keepAll() vfs.CrashOptions { return crashKinds(0)["everything survives"] }
+func keepAll() vfstest.CrashOptions { return crashKinds(0)["everything survives"] }
 
 // recoverFrom opens a directory, waits until the node is the leader, and returns its records. It returns an error if
 // the node fails at or shortly after startup.
-func recoverFrom(t *testing.T, o Options, mem *vfs.Mem) (epoch int32, values []string, err error) {
+func recoverFrom(t *testing.T, o Options, mem *vfstest.Mem) (epoch int32, values []string, err error) {
 	o.FS = mem
 	n, err := openNode(t, o)
 	if err != nil {
@@ -62,7 +63,7 @@ func recoverFrom(t *testing.T, o Options, mem *vfs.Mem) (epoch int32, values []s
 }
 
 // filesOf returns the files of a metadata directory.
-func filesOf(t *testing.T, mem *vfs.Mem) map[string][]byte {
+func filesOf(t *testing.T, mem *vfstest.Mem) map[string][]byte {
 	t.Helper()
 	entries, err := mem.ReadDir(metadataDir)
 	if err != nil {
@@ -133,7 +134,7 @@ func flipEach(t *testing.T, clean bool) {
 // mistaken for a torn write.
 func TestSyncedOffsetIsPersisted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		mem := vfs.NewMem()
+		mem := vfstest.NewMem()
 		n := mustOpen(t, aloneOptions(t, mem))
 		epoch, many := n.role.wait(), make([]string, maxSyncedOffsetLag/4)
 		for range 6 {

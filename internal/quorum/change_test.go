@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
@@ -37,7 +37,7 @@ func (c *cluster) newcomer(nodeID byte) (*node, Member) {
 	dir := testDir(nodeID)
 	m := Member{RaftID: JoinedRaftID(dir), NodeID: int32(nodeID), DirectoryID: dir}
 	voters := c.options(c.ids[0]).Voters
-	o := Options{FS: vfs.NewMem(), Dir: metadataDir, NodeID: m.NodeID, DirectoryID: dir, RaftID: m.RaftID,
+	o := Options{FS: vfstest.NewMem(), Dir: metadataDir, NodeID: m.NodeID, DirectoryID: dir, RaftID: m.RaftID,
 		Voters: voters, Logger: quiet(c.t)}
 	o.Transport = &link{net: c.net, self: m.RaftID, dir: dir}
 	n := mustOpen(c.t, o)
@@ -89,7 +89,7 @@ func TestControllersJoinAndLeave(t *testing.T) {
 			t.Fatalf("members %+v", members)
 		}
 		// The new voter and one of the other two remaining voters form a majority.
-		c.crash(leader.id(), vfs.CrashOptions{})
+		c.crash(leader.id(), vfstest.CrashOptions{})
 		c.nodes[m.RaftID] = n
 		next, newer := c.leader()
 		next.fill(newer, 10, 1)
@@ -127,7 +127,7 @@ func TestLeaderIsRemovedWhileItWrites(t *testing.T) {
 		c.tune = func(o *Options) {
 			id := InitialRaftID(o.NodeID)
 			stalls[id] = &stallInjector{}
-			o.FS = vfs.NewErrorFS(c.disks[id], stalls[id].inject)
+			o.FS = vfstest.NewErrorFS(c.disks[id], stalls[id].inject)
 		}
 		for _, id := range c.ids {
 			c.start(id)
@@ -190,7 +190,7 @@ func TestRejectedChanges(t *testing.T) {
 		}
 	})
 	synctest.Test(t, func(t *testing.T) {
-		n := mustOpen(t, aloneOptions(t, vfs.NewMem()))
+		n := mustOpen(t, aloneOptions(t, vfstest.NewMem()))
 		n.role.wait()
 		if err := runChange(func(done func(error)) { n.q.Remove(n.id(), done) }); !errors.Is(err, ErrLastVoter) {
 			t.Errorf("of the last voter: %v", err)
@@ -225,7 +225,7 @@ func TestConfigurationIsKept(t *testing.T) {
 			want = append(want, leader.fill(epoch, len(want), 10)...)
 			leader.snapshot()
 			id := leader.id()
-			c.crash(id, vfs.CrashOptions{})
+			c.crash(id, vfstest.CrashOptions{})
 			c.start(id)
 			c.converge()
 			check()
@@ -264,7 +264,7 @@ func TestDirectoriesAreShared(t *testing.T) {
 // A sole leader runs no timer. Adding a second voter restarts it.
 func TestSoleVoterDoesNotTick(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := aloneOptions(t, vfs.NewMem())
+		o := aloneOptions(t, vfstest.NewMem())
 		o.Transport = &link{net: newNetwork(1), self: 2, dir: o.DirectoryID}
 		n := mustOpen(t, o)
 		epoch := n.role.wait()
@@ -339,7 +339,7 @@ func TestFormerSoleVoterRestartsInLargerQuorum(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		id := first.id()
-		c.crash(id, vfs.CrashOptions{})
+		c.crash(id, vfstest.CrashOptions{})
 		next, newer := c.leader()
 		want = append(want, next.fill(newer, 3, 3)...)
 		back := c.start(id)

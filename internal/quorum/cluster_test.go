@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 	"go.etcd.io/raft/v3/raftpb"
 )
@@ -84,7 +84,7 @@ func TestLeaderDies(t *testing.T) {
 			want = append(want, value)
 			id := leader.id()
 			died := time.Now()
-			c.crash(id, vfs.CrashOptions{})
+			c.crash(id, vfstest.CrashOptions{})
 			next, newer := c.leader()
 			if newer <= epoch {
 				t.Fatalf("epoch %d after epoch %d", newer, epoch)
@@ -189,7 +189,7 @@ func TestFollowersRestart(t *testing.T) {
 		for round := range 6 {
 			leader, epoch := c.leader()
 			f := c.followers(leader)[round%2]
-			c.crash(f.id(), vfs.CrashOptions{})
+			c.crash(f.id(), vfstest.CrashOptions{})
 			for i := range 5 {
 				v := strconv.Itoa(10*round + i)
 				leader.write(epoch, v)
@@ -211,7 +211,7 @@ func TestAllVotersCrash(t *testing.T) {
 		}
 		want := leader.values()
 		for _, id := range c.ids {
-			c.crash(id, vfs.CrashOptions{})
+			c.crash(id, vfstest.CrashOptions{})
 		}
 		for _, id := range c.ids {
 			c.start(id)
@@ -260,8 +260,8 @@ func TestWipedVoterIsIgnored(t *testing.T) {
 		leader.write(epoch, "a")
 		c.converge()
 		wiped := c.followers(leader)[0].id()
-		c.crash(wiped, vfs.CrashOptions{})
-		c.disks[wiped] = vfs.NewMem()
+		c.crash(wiped, vfstest.CrashOptions{})
+		c.disks[wiped] = vfstest.NewMem()
 		c.tune = func(o *Options) {
 			if InitialRaftID(o.NodeID) == wiped {
 				o.DirectoryID = testDir(99)
@@ -275,7 +275,7 @@ func TestWipedVoterIsIgnored(t *testing.T) {
 			t.Errorf("the wiped voter's message was accepted: %v", err)
 		}
 		// A single remaining voter must not form a majority with the wiped one.
-		c.crash(leader.id(), vfs.CrashOptions{})
+		c.crash(leader.id(), vfstest.CrashOptions{})
 		time.Sleep(10 * time.Second)
 		for _, n := range c.nodes {
 			if e, _ := n.role.leads(); e != 0 {
@@ -379,8 +379,8 @@ func TestFailedWriteEndsTheRole(t *testing.T) {
 		c.tune = func(o *Options) {
 			id, on := InitialRaftID(o.NodeID), new(bool)
 			broken[id] = on
-			o.FS = vfs.NewErrorFS(c.disks[id], func(op vfs.Op, _ string) error {
-				if *on && op == vfs.OpWrite {
+			o.FS = vfstest.NewErrorFS(c.disks[id], func(op vfstest.Op, _ string) error {
+				if *on && op == vfstest.OpWrite {
 					return full
 				}
 				return nil

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 const firstLogName = metadataDir + "/00000000000000000000.log"
@@ -14,7 +15,7 @@ const firstLogName = metadataDir + "/00000000000000000000.log"
 // A flipped bit anywhere in the synced log must be detected at startup, not only when raft reads the entry.
 func TestCorruptEntriesAreRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fs := vfs.NewMem()
+		fs := vfstest.NewMem()
 		n := mustOpen(t, aloneOptions(t, fs))
 		for _, text := range []string{"a", "b", "c"} {
 			n.write(n.role.wait(), text)

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 var errFrozen = errors.New("the machine is dead")
@@ -26,7 +26,7 @@ type failingFS struct {
 	failed bool
 }
 
-func (f *failingFS) inject(op vfs.Op, _ string) error {
+func (f *failingFS) inject(op vfstest.Op, _ string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.failed {
@@ -39,8 +39,8 @@ func (f *failingFS) inject(op vfs.Op, _ string) error {
 		return nil
 	}
 	f.failed = true
-	if f.torn && op == vfs.OpWrite {
-		return vfs.ErrTorn
+	if f.torn && op == vfstest.OpWrite {
+		return vfstest.ErrTorn
 	}
 	return errFrozen
 }
@@ -52,17 +52,17 @@ func (f *failingFS) hasFailed() bool {
 }
 
 // crashKinds returns crash options that simulate a power failure, a killed process, and cases in between.
-func crashKinds(seed uint64) map[string]vfs.CrashOptions {
+func crashKinds(seed uint64) map[string]vfstest.CrashOptions {
 	r := rand.New(rand.NewPCG(seed, 2))
-	return map[string]vfs.CrashOptions{
+	return map[string]vfstest.CrashOptions{
 		"nothing unsynced survives": {},
 		"everything survives": {
-			KeepChange:   func(vfs.Change) bool { return true },
+			KeepChange:   func(vfstest.Change) bool { return true },
 			KeepWrite:    func(_ string, _ int64, n int) int { return n },
 			KeepTruncate: func(string, int64) bool { return true },
 		},
 		"some survives": {
-			KeepChange:   func(vfs.Change) bool { return r.IntN(2) == 0 },
+			KeepChange:   func(vfstest.Change) bool { return r.IntN(2) == 0 },
 			KeepWrite:    func(_ string, _ int64, n int) int { return r.IntN(n + 1) },
 			KeepTruncate: func(string, int64) bool { return r.IntN(2) == 0 },
 		},
@@ -168,10 +168,10 @@ func TestSoleVoterIsKilledAtEveryOperation(t *testing.T) {
 // killAloneAt kills a sole voter at the given file operation. It returns true if the scenario completed before that
 // operation.
 func killAloneAt(t *testing.T, at int, torn bool) bool {
-	disk, f := vfs.NewMem(), &failingFS{armed: true, left: at, torn: torn}
+	disk, f := vfstest.NewMem(), &failingFS{armed: true, left: at, torn: torn}
 	o := aloneOptions(t, nil)
 	smallSegments(&o)
-	o.FS = vfs.NewErrorFS(disk, f.inject)
+	o.FS = vfstest.NewErrorFS(disk, f.inject)
 	var l voterHistory
 	for range 2 {
 		l.live(t, o, 9)
@@ -224,7 +224,7 @@ func killFollowerAt(t *testing.T, at int, kind string, snapshots int) bool {
 		smallSegments(o)
 		id := InitialRaftID(o.NodeID)
 		fuses[id] = &failingFS{left: at}
-		o.FS = vfs.NewErrorFS(c.disks[id], fuses[id].inject)
+		o.FS = vfstest.NewErrorFS(c.disks[id], fuses[id].inject)
 	}
 	for _, id := range c.ids {
 		c.start(id)
@@ -268,7 +268,7 @@ func killFollowerAt(t *testing.T, at int, kind string, snapshots int) bool {
 // Corruption of synced data must not be treated as a torn write.
 func TestCorruptLogIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fs := vfs.NewMem()
+		fs := vfstest.NewMem()
 		n := mustOpen(t, aloneOptions(t, fs))
 		n.fill(n.role.wait(), 0, 10)
 		n.close()

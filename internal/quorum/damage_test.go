@@ -11,10 +11,11 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // rewrite changes a file in place.
-func rewrite(t *testing.T, mem *vfs.Mem, name string, change func([]byte) []byte) {
+func rewrite(t *testing.T, mem *vfstest.Mem, name string, change func([]byte) []byte) {
 	t.Helper()
 	b, err := vfs.ReadFile(mem, name, 1<<20)
 	if err == nil {
@@ -32,7 +33,7 @@ func flipNearEnd(b []byte) []byte {
 
 func TestLastAcknowledgedBatchIsNeverDropped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		mem := vfs.NewMem()
+		mem := vfstest.NewMem()
 		n := mustOpen(t, aloneOptions(t, mem))
 		defer n.close()
 		n.write(n.role.wait(), "a")
@@ -43,7 +44,7 @@ func TestLastAcknowledgedBatchIsNeverDropped(t *testing.T) {
 			"torn":    func(b []byte) []byte { return b[:len(b)-1] },
 			"missing": func(b []byte) []byte { return b[:size] },
 		} {
-			after := mem.CrashClone(vfs.CrashOptions{}) // a power failure that keeps only what was synced
+			after := mem.CrashClone(vfstest.CrashOptions{}) // a power failure that keeps only what was synced
 			rewrite(t, after, firstLogName, change)
 			if _, err := Inspect(after, metadataDir); !errors.Is(err, ErrLostEntries) {
 				t.Errorf("%s: Inspect() = %v", name, err)
@@ -90,7 +91,7 @@ func TestRecoveryFromEveryDamagedFile(t *testing.T) {
 // With the next batch's epoch, an entry would make the intact voters appear to have diverged.
 func TestPlausibleCorruptEpochIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		mem := vfs.NewMem()
+		mem := vfstest.NewMem()
 		for range 2 {
 			n := mustOpen(t, aloneOptions(t, mem))
 			n.write(n.role.wait(), "a")
@@ -109,7 +110,7 @@ func TestPlausibleCorruptEpochIsRejected(t *testing.T) {
 func TestRunningVoterStopsInsteadOfServingDamage(t *testing.T) {
 	for _, snapshot := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			mem := vfs.NewMem()
+			mem := vfstest.NewMem()
 			n := mustOpen(t, aloneOptions(t, mem))
 			defer n.q.Close()
 			n.write(n.role.wait(), "a")
@@ -142,7 +143,7 @@ func (o *slowObserver) Snapshot(id SnapshotID, read func(func([]byte) error) err
 
 func TestPinnedSnapshotIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		mem := vfs.NewMem()
+		mem := vfstest.NewMem()
 		n := mustOpen(t, aloneOptions(t, mem))
 		defer n.close()
 		advance := func(value string) {

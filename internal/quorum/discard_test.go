@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
@@ -56,7 +57,7 @@ func (b voteTarget) vote(candidate, term uint64) bool {
 // log was deleted.
 func TestVoteSurvivesDiscard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := voteTarget{t: t, net: newNetwork(1), fs: vfs.NewMem()}
+		b := voteTarget{t: t, net: newNetwork(1), fs: vfstest.NewMem()}
 		one, two := InitialRaftID(1), InitialRaftID(2)
 		if !b.vote(one, 5) {
 			t.Fatal("no vote in a new term")
@@ -79,7 +80,7 @@ func TestDiscardIsKilledAtEveryOperation(t *testing.T) {
 	for at := 1; ; at++ {
 		for kind, crash := range crashKinds(uint64(at)) {
 			synctest.Test(t, func(t *testing.T) {
-				disk := vfs.NewMem()
+				disk := vfstest.NewMem()
 				b := voteTarget{t: t, net: newNetwork(1), fs: disk}
 				if !b.vote(InitialRaftID(1), 5) {
 					t.Fatal("no vote in a new term")
@@ -91,7 +92,7 @@ func TestDiscardIsKilledAtEveryOperation(t *testing.T) {
 					}
 				}
 				f := &failingFS{armed: true, left: at}
-				if err := discard(vfs.NewErrorFS(disk, f.inject), metadataDir, 0); err == nil {
+				if err := discard(vfstest.NewErrorFS(disk, f.inject), metadataDir, 0); err == nil {
 					return
 				}
 				operations = at
@@ -132,7 +133,7 @@ func isDiscarding(t *testing.T, fsys vfs.FS) bool {
 
 // An initial voter's hard state is deleted too, because it gets a new raft ID if it is added again.
 func TestDiscardDeletesInitialVoterState(t *testing.T) {
-	fs := vfs.NewMem()
+	fs := vfstest.NewMem()
 	writeFive(t, fs, mismatchedSnapshots["other epoch"], 0)
 	if err := discard(fs, metadataDir, 0); err != nil {
 		t.Fatal(err)
@@ -232,7 +233,7 @@ func TestObserverBecomesMemberAtImageOffset(t *testing.T) {
 		mustChange(t, func(done func(error)) { leader.q.AddLearner(m, done) })
 		n.close()
 		o := n.opts
-		o.Source, o.Transport, o.Role, o.FS = &linkSource{c: c, closed: make(chan struct{})}, nil, nil, vfs.NewMem()
+		o.Source, o.Transport, o.Role, o.FS = &linkSource{c: c, closed: make(chan struct{})}, nil, nil, vfstest.NewMem()
 		ob := mustOpen(t, o)
 		c.awaitMirror(ob, leader)
 		var first int64

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
@@ -76,7 +76,7 @@ func TestRaft477RemovedVoterHasNoVote(t *testing.T) {
 			t.Errorf("the leader of epoch %d now leads %d", epoch, e)
 		}
 		id := leader.id()
-		c.crash(id, vfs.CrashOptions{})
+		c.crash(id, vfstest.CrashOptions{})
 		time.Sleep(10 * time.Second)
 		for _, n := range c.nodes {
 			if e, _ := n.role.leads(); e != 0 {
@@ -193,7 +193,7 @@ func (x *exchange) fault() {
 	pause()
 	id := x.ids[x.rand.IntN(len(x.ids))]
 	if x.disks[id] != nil {
-		x.crash(id, vfs.CrashOptions{})
+		x.crash(id, vfstest.CrashOptions{})
 		pause()
 		x.start(id)
 	}

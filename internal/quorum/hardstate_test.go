@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -18,7 +18,7 @@ func testHardState() hardState {
 }
 
 func TestHardStateRoundTrip(t *testing.T) {
-	fs := vfs.NewMem()
+	fs := vfstest.NewMem()
 	if err := fs.MkdirAll("d", 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func TestHardStateRoundTrip(t *testing.T) {
 	if err := want.save(fs, "d"); err != nil {
 		t.Fatal(err)
 	}
-	got, found, err := loadHardState(fs.CrashClone(vfs.CrashOptions{}), "d")
+	got, found, err := loadHardState(fs.CrashClone(vfstest.CrashOptions{}), "d")
 	if err != nil || found != false && !reflect.DeepEqual(got, want) {
 		t.Fatalf("got %+v, found %v (%v)", got, found, err)
 	}
@@ -37,7 +37,7 @@ func TestHardStateRoundTrip(t *testing.T) {
 	if err := fs.SyncDir("."); err != nil {
 		t.Fatal(err)
 	}
-	got, found, err = loadHardState(fs.CrashClone(vfs.CrashOptions{}), "d")
+	got, found, err = loadHardState(fs.CrashClone(vfstest.CrashOptions{}), "d")
 	if err != nil || !found || !reflect.DeepEqual(got, want) {
 		t.Fatalf("got %+v, found %v (%v) after a crash, want %+v", got, found, err, want)
 	}
@@ -57,7 +57,7 @@ func TestCorruptHardStateIsRejected(t *testing.T) {
 			t.Fatalf("truncation at %d was not detected", i)
 		}
 	}
-	fs := vfs.NewMem()
+	fs := vfstest.NewMem()
 	f, err := fs.Open(hardStateName, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		t.Fatal(err)

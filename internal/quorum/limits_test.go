@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 )
@@ -39,17 +39,17 @@ func TestUncommittedRecordsAreBounded(t *testing.T) {
 // stallInjector is a file system that can block certain operations.
 type stallInjector struct {
 	only string // block only files with this suffix
-	ops  []vfs.Op
+	ops  []vfstest.Op
 
 	mu   sync.Mutex
 	held chan struct{}
 }
 
-func (s *stallInjector) inject(op vfs.Op, name string) error {
+func (s *stallInjector) inject(op vfstest.Op, name string) error {
 	s.mu.Lock()
 	held := s.held
 	s.mu.Unlock()
-	if held != nil && strings.HasSuffix(name, s.only) && (slices.Contains(s.ops, op) || s.ops == nil && op == vfs.OpSync) {
+	if held != nil && strings.HasSuffix(name, s.only) && (slices.Contains(s.ops, op) || s.ops == nil && op == vfstest.OpSync) {
 		<-held
 	}
 	return nil
@@ -67,14 +67,14 @@ func (s *stallInjector) hold(on bool) {
 }
 
 // stallable starts controllers whose disks can be blocked.
-func stallable(t *testing.T, size int, ops ...vfs.Op) (*cluster, map[uint64]*stallInjector) {
+func stallable(t *testing.T, size int, ops ...vfstest.Op) (*cluster, map[uint64]*stallInjector) {
 	cryptotest.SetGlobalRandom(t, 7)
 	c := newCluster(t, size, 7)
 	stalls := map[uint64]*stallInjector{}
 	c.tune = func(o *Options) {
 		id := InitialRaftID(o.NodeID)
 		stalls[id] = &stallInjector{ops: ops}
-		o.FS = vfs.NewErrorFS(c.disks[id], stalls[id].inject)
+		o.FS = vfstest.NewErrorFS(c.disks[id], stalls[id].inject)
 	}
 	for _, id := range c.ids {
 		c.start(id)
@@ -83,10 +83,11 @@ func stallable(t *testing.T, size int, ops ...vfs.Op) (*cluster, map[uint64]*sta
 }
 
 // hangs lists the types of operations that can hang.
-var hangs = map[string][]vfs.Op{
-	"fsync": {vfs.OpSync},
-	"write": {vfs.OpWrite},
-	"all":   {vfs.OpOpen, vfs.OpRead, vfs.OpWrite, vfs.OpSync, vfs.OpRename, vfs.OpSyncDir, vfs.OpStat, vfs.OpSize},
+var hangs = map[string][]vfstest.Op{
+	"fsync": {vfstest.OpSync},
+	"write": {vfstest.OpWrite},
+	"all": {vfstest.OpOpen, vfstest.OpRead, vfstest.OpWrite, vfstest.OpSync, vfstest.OpRename, vfstest.OpSyncDir,
+		vfstest.OpStat, vfstest.OpSize},
 }
 
 // A follower with a hung disk does not delay commits. A leader with a hung disk resigns within five seconds; the others
@@ -150,8 +151,8 @@ func TestSlowDisksOnAllVoters(t *testing.T) {
 		c := newCluster(t, 3, 7)
 		var slow atomic.Bool
 		c.tune = func(o *Options) {
-			o.FS = vfs.NewErrorFS(c.disks[InitialRaftID(o.NodeID)], func(op vfs.Op, _ string) error {
-				if slow.Load() && op == vfs.OpSync {
+			o.FS = vfstest.NewErrorFS(c.disks[InitialRaftID(o.NodeID)], func(op vfstest.Op, _ string) error {
+				if slow.Load() && op == vfstest.OpSync {
 					time.Sleep(2500 * time.Millisecond)
 				}
 				return nil
@@ -217,7 +218,7 @@ func TestNoLeaderWithoutItsOwnVote(t *testing.T) {
 // Uncached entries are read with the mutex held. If such a read hangs, the node must still detect the stall, and its
 // followers must still receive new entries.
 func TestStalledRead(t *testing.T) {
-	c, stalls := stallable(t, 3, vfs.OpRead)
+	c, stalls := stallable(t, 3, vfstest.OpRead)
 	defer func() {
 		for _, n := range c.nodes {
 			n.q.Close()

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
@@ -23,16 +24,16 @@ type recorder struct {
 	ops []string
 }
 
-func (r *recorder) inject(op vfs.Op, name string) error {
+func (r *recorder) inject(op vfstest.Op, name string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	name = name[strings.LastIndexByte(name, '/')+1:]
 	switch op {
-	case vfs.OpWrite:
+	case vfstest.OpWrite:
 		r.ops = append(r.ops, "write "+name)
-	case vfs.OpRename:
+	case vfstest.OpRename:
 		r.ops = append(r.ops, "rename "+name)
-	case vfs.OpSync:
+	case vfstest.OpSync:
 		r.ops = append(r.ops, "sync "+name)
 	}
 	return nil
@@ -65,7 +66,7 @@ func openTestDisk(t *testing.T, fs vfs.FS) *disk {
 // the two writes would lose the term.
 func TestTermIsWrittenBeforeItsEntries(t *testing.T) {
 	var r recorder
-	d := openTestDisk(t, vfs.NewErrorFS(vfs.NewMem(), r.inject))
+	d := openTestDisk(t, vfstest.NewErrorFS(vfstest.NewMem(), r.inject))
 	r.ops = nil
 	if err := d.execute(appendWork{msg: appendMessage(7, entryOf(1, 7, raftpb.EntryNormal, dataBatch("a")))}); err != nil {
 		t.Fatal(err)
@@ -80,7 +81,7 @@ func TestTermIsWrittenBeforeItsEntries(t *testing.T) {
 // A change of the commit index alone must not cause a hard state write.
 func TestCommitIsNotWrittenAlone(t *testing.T) {
 	var r recorder
-	d := openTestDisk(t, vfs.NewErrorFS(vfs.NewMem(), r.inject))
+	d := openTestDisk(t, vfstest.NewErrorFS(vfstest.NewMem(), r.inject))
 	if err := errors.Join(d.execute(appendWork{msg: appendMessage(7)}), d.sync()); err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +98,7 @@ func TestCommitIsNotWrittenAlone(t *testing.T) {
 
 // Storage.Entries enforces the size limit for raft messages.
 func TestEntriesAreBounded(t *testing.T) {
-	fs := vfs.NewMem()
+	fs := vfstest.NewMem()
 	writeFive(t, fs, snapshotHeader{ID: SnapshotID{EndOffset: 2, Epoch: 1}, Index: 2}, 0)
 	q, err := openCore(t, fs)
 	if err != nil {
@@ -124,7 +125,7 @@ func TestEntriesAreBounded(t *testing.T) {
 
 // Entries that a crashed process left unsynced count as stored after a restart, so they must be synced on open.
 func TestUnsyncedTailIsSyncedAtOpen(t *testing.T) {
-	fs := vfs.NewMem()
+	fs := vfstest.NewMem()
 	d := openTestDisk(t, fs)
 	work := appendWork{msg: appendMessage(1, entryOf(1, 1, raftpb.EntryNormal, dataBatch("a", "b")))}
 	if err := d.execute(work); err != nil {
@@ -134,7 +135,7 @@ func TestUnsyncedTailIsSyncedAtOpen(t *testing.T) {
 	if end := again.log.EndOffset(); end != 2 {
 		t.Fatalf("the log ends at %d", end)
 	}
-	after := openTestDisk(t, fs.CrashClone(vfs.CrashOptions{}))
+	after := openTestDisk(t, fs.CrashClone(vfstest.CrashOptions{}))
 	if end := after.log.EndOffset(); end != 2 {
 		t.Fatalf("the log ends at %d after the machine died", end)
 	}
@@ -183,7 +184,7 @@ func openCore(t *testing.T, fs vfs.FS) (*Quorum, error) {
 func TestInterruptedRestartIsFinished(t *testing.T) {
 	for name, header := range mismatchedSnapshots {
 		t.Run(name, func(t *testing.T) {
-			fs := vfs.NewMem()
+			fs := vfstest.NewMem()
 			writeFive(t, fs, header, header.ID.EndOffset)
 			for range 2 {
 				q, err := openCore(t, fs)
@@ -204,7 +205,7 @@ func TestInterruptedRestartIsFinished(t *testing.T) {
 func TestSnapshotLogMismatchIsRejected(t *testing.T) {
 	for name, header := range mismatchedSnapshots {
 		t.Run(name, func(t *testing.T) {
-			fs := vfs.NewMem()
+			fs := vfstest.NewMem()
 			writeFive(t, fs, header, 0)
 			if _, err := openCore(t, fs); !errors.Is(err, ErrLostEntries) {
 				t.Fatalf("opened: %v", err)
@@ -215,7 +216,7 @@ func TestSnapshotLogMismatchIsRejected(t *testing.T) {
 
 // A data directory written by Apache Kafka is rejected, because users who migrate may try to reuse it.
 func TestApacheKafkaDirectoryIsRejected(t *testing.T) {
-	fs := vfs.NewMem()
+	fs := vfstest.NewMem()
 	err := errors.Join(fs.MkdirAll(metadataDir, 0o755), vfs.WriteFile(fs, filepath.Join(metadataDir, "quorum-state"), []byte("{}")))
 	if err != nil {
 		t.Fatal(err)
@@ -227,7 +228,7 @@ func TestApacheKafkaDirectoryIsRejected(t *testing.T) {
 
 // An installation that was interrupted before the snapshot was renamed leaves the log unchanged.
 func TestRestartInterruptedBeforeFirstStep(t *testing.T) {
-	fs := vfs.NewMem()
+	fs := vfstest.NewMem()
 	writeFive(t, fs, snapshotHeader{ID: SnapshotID{EndOffset: 4, Epoch: 1}, Index: 4}, 60)
 	q, err := openCore(t, fs)
 	if err != nil {
@@ -241,7 +242,7 @@ func TestRestartInterruptedBeforeFirstStep(t *testing.T) {
 
 // A snapshot that matches the log does not cause a truncation.
 func TestSnapshotInsideTheLog(t *testing.T) {
-	fs := vfs.NewMem()
+	fs := vfstest.NewMem()
 	d := openTestDisk(t, fs)
 	m := appendMessage(2)
 	for i := range uint64(5) {
@@ -293,12 +294,12 @@ func TestFetchedSnapshotIsCompared(t *testing.T) {
 // earlier entries are committed.
 func TestLeadsOnlyWhenTheOldLogIsCommitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fs := vfs.NewMem()
+		fs := vfstest.NewMem()
 		n := mustOpen(t, aloneOptions(t, fs))
 		epoch := n.role.wait()
 		want := n.fill(epoch, 0, 5)
 		stall := &stallInjector{only: ".log"}
-		o := aloneOptions(t, vfs.NewErrorFS(fs.CrashClone(vfs.CrashOptions{}), stall.inject))
+		o := aloneOptions(t, vfstest.NewErrorFS(fs.CrashClone(vfstest.CrashOptions{}), stall.inject))
 		o.Role = newTestRole()
 		q, err := Open(o)
 		if err != nil {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/peer"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -166,7 +166,7 @@ func (w *memNetwork) kill(id uint64) {
 	delete(w.conns, id)
 	network := w.network[id]
 	w.mu.Unlock()
-	w.c.disks[id] = w.c.disks[id].CrashClone(vfs.CrashOptions{})
+	w.c.disks[id] = w.c.disks[id].CrashClone(vfstest.CrashOptions{})
 	delete(w.c.nodes, id)
 	network.Close()
 	// Close in the background, because the leadership transfer has to time out.

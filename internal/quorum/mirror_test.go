@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -89,14 +90,14 @@ func TestObserverFollows(t *testing.T) {
 	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		leader.fill(epoch, 0, 20)
-		ob := c.observer(vfs.NewMem())
+		ob := c.observer(vfstest.NewMem())
 		c.awaitMirror(ob, leader)
 		leader.fill(epoch, 20, 20)
 		c.awaitMirror(ob, leader)
 		if id, e := ob.q.Leader(); id != leader.opts.NodeID || e != epoch {
 			t.Errorf("leader %d in epoch %d", id, e)
 		}
-		c.crash(leader.id(), vfs.CrashOptions{})
+		c.crash(leader.id(), vfstest.CrashOptions{})
 		next, newer := c.leader()
 		next.fill(newer, 40, 5)
 		c.awaitMirror(ob, next)
@@ -117,7 +118,7 @@ func TestFeedOfADeletedCopyRequestsARestart(t *testing.T) {
 	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		leader.fill(epoch, 0, 20)
-		ob := c.observer(vfs.NewMem())
+		ob := c.observer(vfstest.NewMem())
 		c.awaitMirror(ob, leader)
 		synctest.Wait()
 		if err := ob.q.wipe(); err != nil {
@@ -142,7 +143,7 @@ func TestObserverRestarts(t *testing.T) {
 	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		leader.fill(epoch, 0, 20)
-		disk := vfs.NewMem()
+		disk := vfstest.NewMem()
 		ob := c.observer(disk)
 		c.awaitMirror(ob, leader)
 		ob.close()
@@ -152,7 +153,7 @@ func TestObserverRestarts(t *testing.T) {
 			t.Errorf("only %d after a clean restart", ob.q.HighWatermark())
 		}
 		c.awaitMirror(ob, leader)
-		disk = disk.CrashClone(vfs.CrashOptions{})
+		disk = disk.CrashClone(vfstest.CrashOptions{})
 		ob.close()
 		c.awaitMirror(c.observer(disk), leader)
 	})
@@ -170,7 +171,7 @@ func TestObserverBeginsWithASnapshot(t *testing.T) {
 			}
 		}
 		leader.fill(epoch, 150, 5)
-		disk := vfs.NewMem()
+		disk := vfstest.NewMem()
 		ob := c.observer(disk)
 		c.awaitMirror(ob, leader)
 		if len(ob.q.Snapshots()) != 1 {
@@ -185,7 +186,7 @@ func TestObserverBeginsWithASnapshot(t *testing.T) {
 func TestObserverTakesSnapshots(t *testing.T) {
 	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
-		disk := vfs.NewMem()
+		disk := vfstest.NewMem()
 		ob := c.observer(disk)
 		for i := range 3 {
 			leader.fill(epoch, i*50, 50)
@@ -204,14 +205,14 @@ func TestObserverOfAnotherLogStops(t *testing.T) {
 			withThreeVoters(t, func(t *testing.T, c *cluster) {
 				leader, epoch := c.leader()
 				leader.fill(epoch, 0, 40)
-				disk := vfs.NewMem()
+				disk := vfstest.NewMem()
 				ob := c.observer(disk)
 				c.awaitMirror(ob, leader)
 				want := ob.values()
 				ob.close()
 				for _, id := range c.ids { // wipe the disks of all controllers
 					c.stop(id)
-					c.disks[id] = vfs.NewMem()
+					c.disks[id] = vfstest.NewMem()
 				}
 				for _, id := range c.ids {
 					c.start(id)
@@ -259,7 +260,7 @@ func TestObserverRejectsInvalidBatches(t *testing.T) {
 				leader, epoch := c.leader()
 				leader.write(epoch, "a")
 				dir := testDir(20)
-				ob := mustOpen(t, Options{FS: vfs.NewMem(), Dir: metadataDir, NodeID: 20, DirectoryID: dir, RaftID: JoinedRaftID(dir),
+				ob := mustOpen(t, Options{FS: vfstest.NewMem(), Dir: metadataDir, NodeID: 20, DirectoryID: dir, RaftID: JoinedRaftID(dir),
 					Source: &badSource{linkSource{c: c, closed: make(chan struct{})}, corrupt}, Logger: quiet(t)})
 				time.Sleep(3 * time.Second)
 				if ob.q.HighWatermark() != 0 && name != "half a batch" || ob.failure() != nil {
@@ -272,7 +273,7 @@ func TestObserverRejectsInvalidBatches(t *testing.T) {
 
 // Only an observer may delete its copy of the log, and only if Options.Disposable is set.
 func TestLostVoterIsNotWiped(t *testing.T) {
-	disk := vfs.NewMem()
+	disk := vfstest.NewMem()
 	n := mustOpen(t, aloneOptions(t, disk))
 	n.write(n.role.wait(), "a")
 	n.close()

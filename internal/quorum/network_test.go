@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
@@ -166,7 +166,7 @@ type cluster struct {
 	t     testing.TB
 	net   *network
 	ids   []uint64
-	disks map[uint64]*vfs.Mem
+	disks map[uint64]*vfstest.Mem
 	nodes map[uint64]*node // running controllers only
 	// tune changes the options of every controller that is started.
 	tune func(o *Options)
@@ -175,12 +175,12 @@ type cluster struct {
 }
 
 func newCluster(t testing.TB, size int, seed uint64) *cluster {
-	c := &cluster{t: t, net: newNetwork(seed), disks: map[uint64]*vfs.Mem{}, nodes: map[uint64]*node{},
+	c := &cluster{t: t, net: newNetwork(seed), disks: map[uint64]*vfstest.Mem{}, nodes: map[uint64]*node{},
 		dirs: map[uint64]wire.UUID{}}
 	for i := 1; i <= size; i++ {
 		id := InitialRaftID(int32(i))
 		c.ids = append(c.ids, id)
-		c.disks[id] = vfs.NewMem()
+		c.disks[id] = vfstest.NewMem()
 	}
 	return c
 }
@@ -236,7 +236,7 @@ func (c *cluster) stop(id uint64) {
 
 // crash kills a controller. Any remaining goroutines of the old instance can use only the old file system and cannot
 // send messages.
-func (c *cluster) crash(id uint64, o vfs.CrashOptions) {
+func (c *cluster) crash(id uint64, o vfstest.CrashOptions) {
 	n := c.nodes[id]
 	c.net.put(id, nil)
 	c.disks[id] = c.disks[id].CrashClone(o)

@@ -9,13 +9,14 @@ import (
 	"testing/synctest"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // Files written by a later release must be rejected with an explanatory error and left unchanged, even by observers,
 // which may delete corrupt files.
 func TestNewerFormatIsNotModified(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fs := vfs.NewMem()
+		fs := vfstest.NewMem()
 		n := mustOpen(t, aloneOptions(t, fs))
 		n.write(n.role.wait(), "a")
 		n.close()

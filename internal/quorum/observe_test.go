@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // watcher is an Observer that records the snapshots and batches that it receives.
@@ -79,7 +79,7 @@ func (w *watcher) check(t testing.TB, want []string) {
 
 func TestObserverFollowsTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := mustOpen(t, aloneOptions(t, vfs.NewMem()))
+		n := mustOpen(t, aloneOptions(t, vfstest.NewMem()))
 		early := &watcher{}
 		stop := n.q.Observe(0, early)
 		epoch := n.role.wait()
@@ -108,7 +108,7 @@ func TestObserverFollowsTheLog(t *testing.T) {
 
 func TestObserverBeginsWithTheSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := mustOpen(t, aloneOptions(t, vfs.NewMem()))
+		n := mustOpen(t, aloneOptions(t, vfstest.NewMem()))
 		epoch := n.role.wait()
 		want := n.fill(epoch, 0, 5)
 		id := n.snapshot()
@@ -126,7 +126,7 @@ func TestObserverBeginsWithTheSnapshot(t *testing.T) {
 
 func TestFailedObserverIsNotifiedAndRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := mustOpen(t, aloneOptions(t, vfs.NewMem()))
+		n := mustOpen(t, aloneOptions(t, vfstest.NewMem()))
 		broken := errors.New("cannot apply")
 		w := &watcher{reject: func(b Batch) error {
 			if b.BaseOffset == 3 {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 	"go.etcd.io/raft/v3/raftpb"
 )
@@ -51,7 +52,7 @@ func (c *cluster) commit(values ...string) {
 
 // wipe gives a stopped controller an empty disk with a new directory ID.
 func (c *cluster) wipe(id uint64) {
-	c.disks[id], c.dirs[id] = vfs.NewMem(), wire.UUID{0: 0x77, 1: byte(id), 2: c.dirs[id][2] + 1}
+	c.disks[id], c.dirs[id] = vfstest.NewMem(), wire.UUID{0: 0x77, 1: byte(id), 2: c.dirs[id][2] + 1}
 }
 
 // mustHaveRejoined checks that all controllers are voters with their current directories and contain the given values.
@@ -123,17 +124,17 @@ func TestLaggingVoterAcceptsReadmittedLeader(t *testing.T) {
 
 // A voter that has lost committed entry "b" must not vote while the only other voter with that entry is down.
 func TestVoterWithLostStateDoesNotVote(t *testing.T) {
-	for name, forget := range map[string]func(c *cluster, id uint64, old *vfs.Mem){
-		"new disk":                 func(c *cluster, id uint64, _ *vfs.Mem) { c.wipe(id) },
-		"new disk with the old id": func(c *cluster, id uint64, _ *vfs.Mem) { c.disks[id] = vfs.NewMem() },
-		"old copy":                 func(c *cluster, id uint64, old *vfs.Mem) { c.disks[id] = old },
+	for name, forget := range map[string]func(c *cluster, id uint64, old *vfstest.Mem){
+		"new disk":                 func(c *cluster, id uint64, _ *vfstest.Mem) { c.wipe(id) },
+		"new disk with the old id": func(c *cluster, id uint64, _ *vfstest.Mem) { c.disks[id] = vfstest.NewMem() },
+		"old copy":                 func(c *cluster, id uint64, old *vfstest.Mem) { c.disks[id] = old },
 	} {
 		t.Run(name, func(t *testing.T) {
 			staticQuorum(t, 3, func(c *cluster) {
 				complete, behind, victim := c.ids[0], c.ids[1], c.ids[2]
-				old := c.disks[victim].CrashClone(vfs.CrashOptions{})
+				old := c.disks[victim].CrashClone(vfstest.CrashOptions{})
 				c.commit("all have it")
-				c.crash(behind, vfs.CrashOptions{})
+				c.crash(behind, vfstest.CrashOptions{})
 				c.commit("b")
 				c.stopAll(complete, victim)
 				forget(c, victim, old)
@@ -189,9 +190,9 @@ func TestHeartbeatRevealsLostEntries(t *testing.T) {
 		leader, _ := c.leader()
 		victim, down := c.followers(leader)[0].id(), c.followers(leader)[1].id()
 		c.stop(down)
-		old := c.disks[victim].CrashClone(vfs.CrashOptions{})
+		old := c.disks[victim].CrashClone(vfstest.CrashOptions{})
 		c.commit("forgotten")
-		c.crash(victim, vfs.CrashOptions{})
+		c.crash(victim, vfstest.CrashOptions{})
 		c.disks[victim] = old
 		n := c.start(victim)
 		if time.Sleep(400 * time.Millisecond); !n.q.Rejoining() {
@@ -241,12 +242,12 @@ func TestTwoWipedVotersNeverOverwriteTheThird(t *testing.T) {
 func TestHistoriesWithEqualTermsAreNotMerged(t *testing.T) {
 	staticQuorum(t, 3, func(c *cluster) {
 		c.stopAll(c.ids...)
-		copies := []*vfs.Mem{c.disks[c.ids[0]].CrashClone(vfs.CrashOptions{}), c.disks[c.ids[1]].CrashClone(vfs.CrashOptions{})}
+		copies := []*vfstest.Mem{c.disks[c.ids[0]].CrashClone(vfstest.CrashOptions{}), c.disks[c.ids[1]].CrashClone(vfstest.CrashOptions{})}
 		c.startAll(c.ids...)
 		c.commit("first history")
 		_, epoch := c.leader()
 		for _, id := range c.ids {
-			c.crash(id, vfs.CrashOptions{})
+			c.crash(id, vfstest.CrashOptions{})
 		}
 		c.disks[c.ids[0]], c.disks[c.ids[1]] = copies[0], copies[1]
 		c.startAll(c.ids[:2]...)
@@ -351,14 +352,14 @@ func TestRecoveryIsRepeatableAfterACrash(t *testing.T) {
 		c.stopAll(c.ids...)
 		survivor, original := c.ids[2], c.disks[c.ids[2]]
 		for limit, crashed := 0, true; crashed; limit++ {
-			disk, ops := original.CrashClone(vfs.CrashOptions{}), 0
-			crashed = recoverDisk(vfs.NewErrorFS(disk, func(vfs.Op, string) error {
+			disk, ops := original.CrashClone(vfstest.CrashOptions{}), 0
+			crashed = recoverDisk(vfstest.NewErrorFS(disk, func(vfstest.Op, string) error {
 				if ops++; ops > limit {
 					return errUnreachable
 				}
 				return nil
 			})) != nil
-			c.disks[survivor] = disk.CrashClone(vfs.RandomCrash(uint64(limit)))
+			c.disks[survivor] = disk.CrashClone(vfstest.RandomCrash(uint64(limit)))
 			if crashed {
 				if err := recoverDisk(c.disks[survivor]); err != nil {
 					t.Fatalf("after %d operations: %v", limit, err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 func testHeader(end int64) snapshotHeader {
@@ -53,12 +54,12 @@ func TestSnapshotRoundTrip(t *testing.T) {
 		"several blocks": {big, big, "a", big, big, "b"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			fs := vfs.NewMem()
+			fs := vfstest.NewMem()
 			header := testHeader(40)
 			if err := writeSnapshot(fs, ".", header, adder(values...)); err != nil {
 				t.Fatal(err)
 			}
-			h, got := collect(t, fs.CrashClone(vfs.CrashOptions{}), ".", header.ID)
+			h, got := collect(t, fs.CrashClone(vfstest.CrashOptions{}), ".", header.ID)
 			if !reflect.DeepEqual(h, header) || !slices.Equal(got, values) {
 				t.Fatalf("%d values, header %+v; want %d, %+v", len(got), h, len(values), header)
 			}
@@ -74,7 +75,7 @@ func TestSnapshotUsesKafkaFormat(t *testing.T) {
 }
 
 func checkKafkaFormat(t *testing.T, mode Mode, want ...string) {
-	fs := vfs.NewMem()
+	fs := vfstest.NewMem()
 	header := testHeader(40)
 	header.Mode = mode
 	if err := writeSnapshot(fs, ".", header, adder("a", "b")); err != nil {
@@ -113,7 +114,7 @@ func checkKafkaFormat(t *testing.T, mode Mode, want ...string) {
 
 // A snapshot with any changed or missing byte is rejected.
 func TestCorruptSnapshotIsRejected(t *testing.T) {
-	fs := vfs.NewMem()
+	fs := vfstest.NewMem()
 	header := testHeader(40)
 	if err := writeSnapshot(fs, ".", header, adder("a", "b")); err != nil {
 		t.Fatal(err)
@@ -162,7 +163,7 @@ func TestSnapshotNames(t *testing.T) {
 }
 
 func TestListSnapshotsRemovesHalfWrittenOnes(t *testing.T) {
-	fs := vfs.NewMem()
+	fs := vfstest.NewMem()
 	for _, end := range []int64{50, 40} {
 		if err := writeSnapshot(fs, ".", testHeader(end), adder("a")); err != nil {
 			t.Fatal(err)
@@ -184,7 +185,7 @@ func TestListSnapshotsRemovesHalfWrittenOnes(t *testing.T) {
 }
 
 func FuzzSnapshotFile(f *testing.F) {
-	fs := vfs.NewMem()
+	fs := vfstest.NewMem()
 	header := testHeader(40)
 	if err := writeSnapshot(fs, ".", header, adder("a", "b")); err != nil {
 		f.Fatal(err)
@@ -195,7 +196,7 @@ func FuzzSnapshotFile(f *testing.F) {
 	}
 	f.Add(seed)
 	f.Fuzz(func(t *testing.T, b []byte) {
-		fs := vfs.NewMem()
+		fs := vfstest.NewMem()
 		file, err := fs.Open(header.ID.String(), os.O_CREATE|os.O_RDWR, 0o644)
 		if err != nil {
 			t.Fatal(err)
@@ -210,7 +211,7 @@ func FuzzSnapshotFile(f *testing.F) {
 }
 
 func FuzzSnapshotHeader(f *testing.F) {
-	fs := vfs.NewMem()
+	fs := vfstest.NewMem()
 	header := testHeader(40)
 	if err := writeSnapshot(fs, ".", header, adder()); err != nil {
 		f.Fatal(err)

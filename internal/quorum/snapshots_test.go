@@ -14,6 +14,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
@@ -54,7 +55,7 @@ func (n *node) fill(epoch int32, from, count int) (values []string) {
 
 func TestSnapshotsReplaceTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fs := vfs.NewMem()
+		fs := vfstest.NewMem()
 		o := aloneOptions(t, fs)
 		smallSegments(&o)
 		var want []string
@@ -94,7 +95,7 @@ func TestSnapshotsReplaceTheLog(t *testing.T) {
 
 func TestSnapshotPositions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := mustOpen(t, aloneOptions(t, vfs.NewMem()))
+		n := mustOpen(t, aloneOptions(t, vfstest.NewMem()))
 		epoch := n.role.wait()
 		n.write(epoch, "a", "b", "c")
 		end := n.write(epoch, "d")
@@ -130,7 +131,7 @@ func TestSnapshotPositions(t *testing.T) {
 // If the latest snapshot is corrupt, the node recovers from the previous snapshot and the log after it.
 func TestCorruptSnapshotFallsBackToPrevious(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fs := vfs.NewMem()
+		fs := vfstest.NewMem()
 		o := aloneOptions(t, fs)
 		smallSegments(&o)
 		n := mustOpen(t, o)
@@ -168,7 +169,7 @@ func TestCorruptSnapshotFallsBackToPrevious(t *testing.T) {
 
 func TestReadSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fs := vfs.NewMem()
+		fs := vfstest.NewMem()
 		n := mustOpen(t, aloneOptions(t, fs))
 		n.fill(n.role.wait(), 0, 50)
 		id := n.snapshot()
@@ -205,7 +206,7 @@ func TestLaggingVoterGetsASnapshot(t *testing.T) {
 		want := leader.fill(epoch, 0, 10)
 		c.converge()
 		timeout := c.followers(leader)[0].id()
-		c.crash(timeout, vfs.CrashOptions{})
+		c.crash(timeout, vfstest.CrashOptions{})
 		for range keptSnapshots + 1 {
 			want = append(want, leader.fill(epoch, len(want), 15)...)
 			leader.snapshot()
@@ -218,7 +219,7 @@ func TestLaggingVoterGetsASnapshot(t *testing.T) {
 			t.Fatalf("the late voter holds %v", got)
 		}
 		// The voter can then restart and become the leader.
-		c.crash(timeout, vfs.CrashOptions{})
+		c.crash(timeout, vfstest.CrashOptions{})
 		n = c.start(timeout)
 		c.converge()
 		expect(t, n.values(), want)
@@ -249,7 +250,7 @@ func TestFailedSnapshotFetch(t *testing.T) {
 		want := leader.fill(epoch, 0, 10)
 		c.converge()
 		timeout := c.followers(leader)[0].id()
-		c.crash(timeout, vfs.CrashOptions{})
+		c.crash(timeout, vfstest.CrashOptions{})
 		for range keptSnapshots + 1 {
 			want = append(want, leader.fill(epoch, len(want), 30)...)
 			for _, n := range c.nodes {
@@ -261,7 +262,7 @@ func TestFailedSnapshotFetch(t *testing.T) {
 		for len(n.partFiles()) == 0 {
 			time.Sleep(time.Millisecond)
 		}
-		c.crash(leader.id(), vfs.CrashOptions{})
+		c.crash(leader.id(), vfstest.CrashOptions{})
 		next, newer := c.leader()
 		want = append(want, next.fill(newer, len(want), 3)...)
 		c.start(leader.id())
@@ -276,7 +277,7 @@ func TestDroppedSnapshotMessageIsRetriedImmediately(t *testing.T) {
 		c.tune = smallSegments
 		leader, epoch := c.leader()
 		timeout := c.followers(leader)[0].id()
-		c.crash(timeout, vfs.CrashOptions{})
+		c.crash(timeout, vfstest.CrashOptions{})
 		var want []string
 		for range keptSnapshots + 1 {
 			want = append(want, leader.fill(epoch, len(want), 30)...)
@@ -343,7 +344,7 @@ func TestSnapshotOverADivergentTail(t *testing.T) {
 		c.net.isolate(old.id(), c.ids, false)
 		c.converge()
 		expect(t, old.values(), want)
-		c.crash(old.id(), vfs.CrashOptions{})
+		c.crash(old.id(), vfstest.CrashOptions{})
 		c.start(old.id())
 		c.converge()
 		expect(t, c.nodes[old.id()].values(), want)

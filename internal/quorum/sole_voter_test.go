@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 func TestSoleVoterLeadsAndCommits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
-		n := mustOpen(t, aloneOptions(t, vfs.NewMem()))
+		n := mustOpen(t, aloneOptions(t, vfstest.NewMem()))
 		epoch := n.role.wait()
 		if epoch != 1 || time.Since(start) != 0 {
 			t.Fatalf("leads in epoch %d after %v; a lone voter waits for no tick", epoch, time.Since(start))
@@ -34,7 +34,7 @@ func TestSoleVoterLeadsAndCommits(t *testing.T) {
 
 func TestSoleVoterRestarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fs := vfs.NewMem()
+		fs := vfstest.NewMem()
 		var want []string
 		for i := range 5 {
 			n := mustOpen(t, aloneOptions(t, fs))
@@ -55,15 +55,15 @@ func TestSoleVoterRestarts(t *testing.T) {
 // preserves only synced data.
 func TestSoleVoterRecoversFromCrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fs := vfs.NewMem()
+		fs := vfstest.NewMem()
 		n := mustOpen(t, aloneOptions(t, fs))
 		epoch := n.role.wait()
 		for _, v := range []string{"a", "b", "c"} {
 			n.write(epoch, v)
 		}
-		all := func(vfs.Change) bool { return true }
+		all := func(vfstest.Change) bool { return true }
 		whole := func(_ string, _ int64, n int) int { return n }
-		for name, crash := range map[string]vfs.CrashOptions{
+		for name, crash := range map[string]vfstest.CrashOptions{
 			"machine": {},
 			"process": {KeepChange: all, KeepWrite: whole, KeepTruncate: func(string, int64) bool { return true }},
 		} {
@@ -80,7 +80,7 @@ func TestSoleVoterRecoversFromCrash(t *testing.T) {
 
 func TestAppendErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fs := vfs.NewMem()
+		fs := vfstest.NewMem()
 		n := mustOpen(t, aloneOptions(t, fs))
 		n.role.wait()
 		n.close()
@@ -113,7 +113,7 @@ func TestAppendErrors(t *testing.T) {
 // TestShardOverTheQuorum verifies that a shard on top of the quorum commits a write and recovers it after a restart.
 func TestShardOverTheQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fs := vfs.NewMem()
+		fs := vfstest.NewMem()
 		for i := range 3 {
 			rt := shard.NewRuntime(nil)
 			m := &listMachine{}
@@ -165,7 +165,7 @@ func (m *listMachine) Unloaded(error) { m.values = nil }
 
 func TestSoleVoterStatus(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := mustOpen(t, aloneOptions(t, vfs.NewMem()))
+		n := mustOpen(t, aloneOptions(t, vfstest.NewMem()))
 		end := n.write(n.role.wait(), "a")
 		st := n.q.Status()
 		if st.LeaderID != 1 || st.LeaderEpoch != 1 || st.HighWatermark != end || len(st.Voters) != 1 || len(st.Learners) != 0 {
@@ -182,7 +182,7 @@ func TestSoleVoterStatus(t *testing.T) {
 // A directory with a different node ID or directory ID must be rejected, because its votes belong to another voter.
 func TestForeignDirectoryIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fs := vfs.NewMem()
+		fs := vfstest.NewMem()
 		n := mustOpen(t, aloneOptions(t, fs))
 		n.role.wait()
 		n.close()
@@ -202,7 +202,7 @@ func TestForeignDirectoryIsRejected(t *testing.T) {
 // A voter must not start with a log whose hard state is missing.
 func TestMissingHardStateIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fs := vfs.NewMem()
+		fs := vfstest.NewMem()
 		n := mustOpen(t, aloneOptions(t, fs))
 		n.write(n.role.wait(), "a")
 		n.close()

@@ -6,13 +6,13 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // The listener opens before the quorum starts, and the sender logs any other rejection as an error.
 func TestMessageBeforeStartIsRetried(t *testing.T) {
-	o := aloneOptions(t, vfs.NewMem())
+	o := aloneOptions(t, vfstest.NewMem())
 	o.Role = newTestRole()
 	q, err := Open(o)
 	if err != nil {

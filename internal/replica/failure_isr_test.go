@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -117,7 +117,7 @@ func TestKIP903EmptyDiskDuringAlterPartition(t *testing.T) {
 			return nil
 		})
 		l.brokers[2].starts = nil
-		l.brokers[2].start(vfs.NewMem(), nil)
+		l.brokers[2].start(vfstest.NewMem(), nil)
 		l.awaitIdle("t")
 	}, 1, 2)
 }

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestNoLostFollowerWakeups races appends against follower fetches. A fetch that missed an append would block for its
@@ -19,7 +19,7 @@ func TestNoLostFollowerWakeups(t *testing.T) {
 		for id := range int32(3) {
 			b := &labBroker{lab: l, id: id + 1, applied: l.image, cfg: ReplicationConfig{WaitMax: time.Hour, LagTimeMax: 3 * time.Hour}}
 			l.brokers[id+1] = b
-			b.start(vfs.NewMem(), nil)
+			b.start(vfstest.NewMem(), nil)
 		}
 		const topics, batches = 4, 100
 		for i := range topics {
@@ -62,7 +62,7 @@ func TestFollowersWaitIsMeasured(t *testing.T) {
 		for id := range int32(2) {
 			b := &labBroker{lab: l, id: id + 1, applied: l.image, cfg: ReplicationConfig{WaitMax: time.Second, LagTimeMax: time.Hour}}
 			l.brokers[id+1] = b
-			b.start(vfs.NewMem(), nil)
+			b.start(vfstest.NewMem(), nil)
 		}
 		l.topic("idle", 1, 2)
 		time.Sleep(time.Minute)

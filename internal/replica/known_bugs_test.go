@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -285,8 +285,8 @@ func TestKIP207OffsetNotAvailable(t *testing.T) {
 func TestKAFKA10778AppendAfterAnError(t *testing.T) {
 	w := newTestEnv(t)
 	broken := false
-	w.logs.env.FS = vfs.NewErrorFS(w.logs.env.FS, func(op vfs.Op, name string) error {
-		if broken && op == vfs.OpWrite && strings.HasSuffix(name, ".log") {
+	w.logs.env.FS = vfstest.NewErrorFS(w.logs.env.FS, func(op vfstest.Op, name string) error {
+		if broken && op == vfstest.OpWrite && strings.HasSuffix(name, ".log") {
 			return errors.New("input/output error")
 		}
 		return nil

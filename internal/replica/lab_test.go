@@ -15,7 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -61,7 +61,7 @@ type labBroker struct {
 // labLogs holds the logs of a broker.
 type labLogs struct {
 	env        *commitlog.Env
-	mem        *vfs.Mem
+	mem        *vfstest.Mem
 	watermarks map[commitlog.TopicPartition]int64
 	starts     map[commitlog.TopicPartition]int64 // log start offsets of the previous process
 	flushed    int64                              // recovery point of each log; 0 if unknown
@@ -176,7 +176,7 @@ func newLab(t testing.TB, fsync bool, ids ...int32) *lab {
 	for _, id := range ids {
 		b := &labBroker{lab: l, id: id, applied: metadata.Empty()}
 		l.brokers[id] = b
-		b.start(vfs.NewMem(), nil)
+		b.start(vfstest.NewMem(), nil)
 	}
 	t.Cleanup(l.close)
 	return l
@@ -192,7 +192,7 @@ func (l *lab) close() {
 }
 
 // start starts a broker process and registers it.
-func (b *labBroker) start(mem *vfs.Mem, watermarks map[commitlog.TopicPartition]int64) {
+func (b *labBroker) start(mem *vfstest.Mem, watermarks map[commitlog.TopicPartition]int64) {
 	b.logs = &labLogs{mem: mem, flushed: b.flushed, watermarks: watermarks, starts: b.starts,
 		open:  map[commitlog.TopicPartition]*commitlog.Log{},
 		saved: maps.Clone(b.starts),
@@ -498,7 +498,7 @@ func (l *lab) restart(broker int32, power bool) {
 	})
 	mem := b.logs.mem
 	if power {
-		mem = mem.CrashClone(vfs.CrashOptions{})
+		mem = mem.CrashClone(vfstest.CrashOptions{})
 	}
 	b.start(mem, marks)
 	l.electIfNone()

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -165,7 +165,7 @@ func (l *lab) must(err error) {
 func (l *lab) wipe(broker int32) {
 	b := l.brokers[broker]
 	b.starts = nil
-	b.start(vfs.NewMem(), nil)
+	b.start(vfstest.NewMem(), nil)
 	l.electIfNone()
 }
 

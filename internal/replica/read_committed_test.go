@@ -8,7 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -35,8 +35,8 @@ func consume(t testing.TB, s *Set, topic string, offset int64, isolation int8, c
 func TestRetentionDuringReadCommittedFetch(t *testing.T) {
 	w := newTestEnv(t)
 	var during atomic.Pointer[func()]
-	w.logs.env.FS = vfs.NewErrorFS(w.logs.env.FS, func(op vfs.Op, name string) error {
-		if op == vfs.OpRead && strings.HasSuffix(name, ".log") {
+	w.logs.env.FS = vfstest.NewErrorFS(w.logs.env.FS, func(op vfstest.Op, name string) error {
+		if op == vfstest.OpRead && strings.HasSuffix(name, ".log") {
 			if fn := during.Swap(nil); fn != nil {
 				(*fn)()
 			}

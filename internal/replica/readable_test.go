@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestReadableOfABrokenLog verifies that Readable returns an epoch along with an error only if the leader has lost
@@ -12,8 +12,8 @@ import (
 func TestReadableOfABrokenLog(t *testing.T) {
 	w := newTestEnv(t)
 	broken := false
-	w.logs.env.FS = vfs.NewErrorFS(w.logs.env.FS, func(op vfs.Op, _ string) error {
-		if broken && op != vfs.OpClose {
+	w.logs.env.FS = vfstest.NewErrorFS(w.logs.env.FS, func(op vfstest.Op, _ string) error {
+		if broken && op != vfstest.OpClose {
 			return errors.New("input/output error")
 		}
 		return nil

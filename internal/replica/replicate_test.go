@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 func inLab(t *testing.T, fn func(t *testing.T, l *lab), ids ...int32) {
@@ -131,7 +131,7 @@ func TestPreviousLeaderIsAwaitedForSessionTimeout(t *testing.T) {
 				lab: l, id: id, applied: metadata.Empty(), cfg: ReplicationConfig{LagTimeMax: time.Second, SessionTimeout: 9 * time.Second},
 			}
 			l.brokers[id] = b
-			b.start(vfs.NewMem(), nil)
+			b.start(vfstest.NewMem(), nil)
 		}
 		l.topic("t", 1, 2)
 		l.mustProduce(1, "t", "a")

@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -78,7 +78,7 @@ const testNowMs = 1_000_000
 func newTestEnv(t testing.TB) *testEnv {
 	w := &testEnv{t: t, image: metadata.Empty()}
 	w.logs = &testLogs{
-		env:    &commitlog.Env{FS: vfs.NewMem(), Now: func() int64 { return testNowMs }, FDs: commitlog.NewFDCache(64)},
+		env:    &commitlog.Env{FS: vfstest.NewMem(), Now: func() int64 { return testNowMs }, FDs: commitlog.NewFDCache(64)},
 		broken: map[string]bool{}, watermarks: map[commitlog.TopicPartition]int64{},
 	}
 	w.restart()

@@ -9,7 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 func shardNow() int64 { return testNowMs }
@@ -140,8 +140,8 @@ func TestLargeCoordinatorBatch(t *testing.T) {
 func TestShardLogOnAFailingDisk(t *testing.T) {
 	w := newTestEnv(t)
 	fail := false
-	w.logs.env.FS = vfs.NewErrorFS(vfs.NewMem(), func(op vfs.Op, _ string) error {
-		if fail && op == vfs.OpWrite {
+	w.logs.env.FS = vfstest.NewErrorFS(vfstest.NewMem(), func(op vfstest.Op, _ string) error {
+		if fail && op == vfstest.OpWrite {
 			return errors.New("disk gone")
 		}
 		return nil
@@ -163,8 +163,8 @@ func TestShardLogOnAFailingDisk(t *testing.T) {
 func TestShardLogReportsReadErrors(t *testing.T) {
 	w := newTestEnv(t)
 	reads, failAt := 0, 0
-	w.logs.env.FS = vfs.NewErrorFS(vfs.NewMem(), func(op vfs.Op, _ string) error {
-		if op == vfs.OpRead {
+	w.logs.env.FS = vfstest.NewErrorFS(vfstest.NewMem(), func(op vfstest.Op, _ string) error {
+		if op == vfstest.OpRead {
 			if reads++; reads == failAt {
 				return errors.New("unreadable sector")
 			}

@@ -14,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -27,8 +27,8 @@ type leaderEnv struct {
 	states  *fakeStates
 	dead    *fakeDeadLetters
 	stop    chan struct{}
-	deleted bool                          // the topic has been deleted
-	inject  *atomic.Pointer[vfs.Injector] // called before each file operation, if set
+	deleted bool                              // the topic has been deleted
+	inject  *atomic.Pointer[vfstest.Injector] // called before each file operation, if set
 }
 
 var testTopic = wire.UUID{1}
@@ -39,12 +39,12 @@ const topicName = "t"
 func withLeader(t *testing.T, f func(w *leaderEnv)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		fs, conf := vfs.NewMem(), commitlog.DefaultConfig()
+		fs, conf := vfstest.NewMem(), commitlog.DefaultConfig()
 		if err := fs.MkdirAll("/t-0", 0o755); err != nil {
 			t.Fatal(err)
 		}
-		inject := new(atomic.Pointer[vfs.Injector])
-		files := vfs.NewErrorFS(fs, func(op vfs.Op, name string) error {
+		inject := new(atomic.Pointer[vfstest.Injector])
+		files := vfstest.NewErrorFS(fs, func(op vfstest.Op, name string) error {
 			if fn := inject.Load(); fn != nil {
 				return (*fn)(op, name)
 			}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestRetentionDuringReadCommittedShareFetch starts retention while a fetch is reading the segment.
@@ -25,8 +25,8 @@ func TestRetentionDuringReadCommittedShareFetch(t *testing.T) {
 		w.produce(1)
 
 		done := make(chan error, 1)
-		var retain vfs.Injector = func(op vfs.Op, name string) error {
-			if op != vfs.OpRead || !strings.HasSuffix(name, ".log") {
+		var retain vfstest.Injector = func(op vfstest.Op, name string) error {
+			if op != vfstest.OpRead || !strings.HasSuffix(name, ".log") {
 				return nil
 			}
 			w.inject.Store(nil)

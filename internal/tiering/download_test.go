@@ -20,7 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -80,7 +80,7 @@ func (b *broker) changeStorage(req *wire.ChangeStorageRequest) (*wire.DocumentRe
 
 // restored uploads n batches to the source, and returns the records that restore them as partition 0 of a topic.
 func (b *broker) restored(name string, id wire.UUID, n int64, configs string, replicas ...int32) []wire.Record {
-	mem := vfs.NewMem()
+	mem := vfstest.NewMem()
 	must(0, mem.MkdirAll("/t-0", 0o755))
 	env := &commitlog.Env{FS: mem, Now: func() int64 { return time.Now().UnixMilli() }, FDs: commitlog.NewFDCache(16)}
 	src := must(commitlog.Open("/t-0", commitlog.Options{Env: env, Config: new(commitlog.DefaultConfig())}))

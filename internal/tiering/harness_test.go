@@ -22,7 +22,7 @@ import (
 	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -69,7 +69,7 @@ func runWith(t *testing.T, settings string, first []wire.Record, test func(b *br
 		b := &broker{t: t, image: metadata.Empty(), store: objstoretest.New(), source: objstoretest.New(), metrics: metrics.New(time.Now)}
 		b.static = must(config.Load(config.Standalone(), strings.Fields("storage.url=file:///unused "+settings)))
 		b.store.Inject, b.store.Sleep = b.inject, sleep
-		mem := vfs.NewMem()
+		mem := vfstest.NewMem()
 		dirs := must(logdir.Open(logdir.Config{
 			Dirs: []string{"/data"}, NodeID: 1, ClusterID: "tieringAAAAAAAAAAAAAAA", Format: true, Stepped: true,
 			NewID: func() logdir.UUID { return logdir.UUID{0: 1, 6: 0x40, 8: 0x80, 15: 1} },

@@ -4,16 +4,15 @@
 // # Implementations
 //
 //   - [OS] is the real file system.
-//   - [Mem] is an in-memory file system that can simulate a power failure. Only synced data is guaranteed to survive;
-//     the test decides what happens to the rest.
-//   - [ErrorFS] injects errors into the operations that a test selects.
 //   - [RetryFS] retries operations while file descriptors or memory are exhausted, which is not a disk failure.
 //   - [Watch] detects an unresponsive disk.
 //   - [Overlay] is a copy-on-write view for dry runs.
 //
+// Package vfstest has the in-memory and fault-injecting implementations.
+//
 // # Invariants
 //
-// The storage packages must not rely on anything surviving a crash that Mem does not preserve.
+// The storage packages must not rely on anything surviving a crash that vfstest.Mem does not preserve.
 //
 // # Concurrency
 //

@@ -1,4 +1,4 @@
-package vfs
+package vfs_test
 
 import (
 	"bytes"
@@ -7,12 +7,15 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestWriteAtv writes more buffers than one system call accepts, including empty ones.
 func TestWriteAtv(t *testing.T) {
 	for _, n := range []int{1, 2, 1024, 3000} {
-		f, err := OS.Open(filepath.Join(t.TempDir(), "f"), os.O_CREATE|os.O_RDWR, 0o644)
+		f, err := vfs.OS.Open(filepath.Join(t.TempDir(), "f"), os.O_CREATE|os.O_RDWR, 0o644)
 		must(t, err)
 		var bufs [][]byte
 		var want []byte
@@ -21,14 +24,14 @@ func TestWriteAtv(t *testing.T) {
 			bufs = append(bufs, b)
 			want = append(want, b...)
 		}
-		got, err := WriteAtv(f, bufs, 7)
+		got, err := vfs.WriteAtv(f, bufs, 7)
 		must(t, err)
 		if got != len(want) {
 			t.Errorf("%d buffers: wrote %d of %d", n, got, len(want))
 		}
 		read := make([]byte, len(want))
 		if len(want) > 0 {
-			must(t, ReadFull(f, read, 7))
+			must(t, vfs.ReadFull(f, read, 7))
 		}
 		if !bytes.Equal(read, want) {
 			t.Errorf("%d buffers: content differs", n)
@@ -38,18 +41,18 @@ func TestWriteAtv(t *testing.T) {
 }
 
 func TestWriteAtvReportsErrors(t *testing.T) {
-	f, err := OS.Open("/dev/full", os.O_RDWR, 0)
+	f, err := vfs.OS.Open("/dev/full", os.O_RDWR, 0)
 	if err != nil {
 		t.Skip("no /dev/full")
 	}
 	defer f.Close()
-	if _, err := WriteAtv(f, [][]byte{{1}, {2}}, 0); err == nil {
+	if _, err := vfs.WriteAtv(f, [][]byte{{1}, {2}}, 0); err == nil {
 		t.Error("writing to a full device succeeded")
 	}
 }
 
 func TestWriteAtvDoesNotAllocate(t *testing.T) {
-	f, err := OS.Open(filepath.Join(t.TempDir(), "f"), os.O_CREATE|os.O_RDWR, 0o644)
+	f, err := vfs.OS.Open(filepath.Join(t.TempDir(), "f"), os.O_CREATE|os.O_RDWR, 0o644)
 	must(t, err)
 	defer f.Close()
 	bufs := make([][]byte, 50)
@@ -57,7 +60,7 @@ func TestWriteAtvDoesNotAllocate(t *testing.T) {
 		bufs[i] = make([]byte, 100)
 	}
 	if n := testing.AllocsPerRun(50, func() {
-		if _, err := WriteAtv(f, bufs, 0); err != nil {
+		if _, err := vfs.WriteAtv(f, bufs, 0); err != nil {
 			t.Fatal(err)
 		}
 	}); n > 0 {
@@ -66,24 +69,24 @@ func TestWriteAtvDoesNotAllocate(t *testing.T) {
 }
 
 func TestReadFullOfShortFile(t *testing.T) {
-	m := NewMem()
+	m := vfstest.NewMem()
 	write(t, m, "f", "abc", false)
 	f, err := m.Open("f", os.O_RDONLY, 0)
 	must(t, err)
 	for _, off := range []int64{0, 2, 3, 100} {
-		if err := ReadFull(f, make([]byte, 4), off); !errors.Is(err, io.ErrUnexpectedEOF) {
+		if err := vfs.ReadFull(f, make([]byte, 4), off); !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Errorf("at %d: %v", off, err)
 		}
 	}
-	if _, err := ReadFile(m, "f", 2); !errors.Is(err, ErrTooLarge) {
+	if _, err := vfs.ReadFile(m, "f", 2); !errors.Is(err, vfs.ErrTooLarge) {
 		t.Errorf("limit: %v", err)
 	}
 }
 
 func TestErrorFS(t *testing.T) {
 	boom := errors.New("boom")
-	m := NewMem()
-	e := NewErrorFS(m, FailNth(OpWrite, 2, func(name string) bool { return name == "f" }, boom))
+	m := vfstest.NewMem()
+	e := vfstest.NewErrorFS(m, vfstest.FailNth(vfstest.OpWrite, 2, func(name string) bool { return name == "f" }, boom))
 	f, err := e.Open("f", os.O_CREATE|os.O_RDWR, 0o644)
 	must(t, err)
 	if _, err := f.WriteAt([]byte("ab"), 0); err != nil {
@@ -95,10 +98,10 @@ func TestErrorFS(t *testing.T) {
 	if _, err := f.WriteAt([]byte("ef"), 2); err != nil {
 		t.Error(err)
 	}
-	torn := NewErrorFS(m, FailNth(OpWrite, 1, nil, ErrTorn))
+	torn := vfstest.NewErrorFS(m, vfstest.FailNth(vfstest.OpWrite, 1, nil, vfstest.ErrTorn))
 	g, err := torn.Open("g", os.O_CREATE|os.O_RDWR, 0o644)
 	must(t, err)
-	if n, err := g.WriteAt([]byte("12345678"), 0); n != 4 || !errors.Is(err, ErrTorn) {
+	if n, err := g.WriteAt([]byte("12345678"), 0); n != 4 || !errors.Is(err, vfstest.ErrTorn) {
 		t.Error(n, err)
 	}
 	if got := content(t, m, "g"); got != "1234" {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 )
 
 // Overlay is a copy-on-write view of another FS, for dry runs: reads see the base and the changes made through the
@@ -35,8 +36,8 @@ type overlayNode struct {
 	entries map[string]*overlayNode // entries looked up so far; nil marks a removed entry
 
 	size   int64
-	kept   int64    // length of the prefix that comes from origin
-	writes []dataOp // oldest first, all within size
+	kept   int64          // length of the prefix that comes from origin
+	writes []overlayWrite // oldest first, all within size
 }
 
 func (n *overlayNode) set(name string, child *overlayNode) {
@@ -48,7 +49,7 @@ func (n *overlayNode) set(name string, child *overlayNode) {
 
 func (n *overlayNode) truncate(size int64) {
 	n.size, n.kept = size, min(n.kept, size)
-	n.writes = slices.DeleteFunc(n.writes, func(w dataOp) bool { return w.off >= size })
+	n.writes = slices.DeleteFunc(n.writes, func(w overlayWrite) bool { return w.off >= size })
 	for i, w := range n.writes {
 		n.writes[i].data = w.data[:min(int64(len(w.data)), size-w.off)]
 	}
@@ -57,7 +58,7 @@ func (n *overlayNode) truncate(size int64) {
 // childLocked returns an entry of dir, or nil if there is none.
 func (o *Overlay) childLocked(dir *overlayNode, name string) (*overlayNode, error) {
 	if !dir.dir {
-		return nil, pathError("stat", dir.origin, syscall.ENOTDIR)
+		return nil, overlayError("stat", dir.origin, syscall.ENOTDIR)
 	}
 	if child, known := dir.entries[name]; known || dir.origin == "" {
 		return child, nil
@@ -89,7 +90,7 @@ func (o *Overlay) walkLocked(name string, mkdir bool) (*overlayNode, error) {
 		case err != nil:
 			return nil, err
 		case next == nil && !mkdir:
-			return nil, pathError("open", name, fs.ErrNotExist)
+			return nil, overlayError("open", name, fs.ErrNotExist)
 		case next == nil:
 			next = &overlayNode{dir: true}
 			n.set(part, next)
@@ -118,9 +119,9 @@ func (o *Overlay) Open(name string, flag int, _ fs.FileMode) (File, error) {
 		n = &overlayNode{}
 		err = o.setLocked(name, n)
 	case err == nil && flag&os.O_EXCL != 0:
-		err = pathError("open", name, fs.ErrExist)
+		err = overlayError("open", name, fs.ErrExist)
 	case err == nil && n.dir:
-		err = pathError("open", name, syscall.EISDIR)
+		err = overlayError("open", name, syscall.EISDIR)
 	}
 	if err != nil {
 		return nil, err
@@ -143,7 +144,7 @@ func (o *Overlay) MkdirAll(path string, _ fs.FileMode) error {
 	defer o.mu.Unlock()
 	n, err := o.walkLocked(path, true)
 	if err == nil && !n.dir {
-		return pathError("mkdir", path, syscall.ENOTDIR)
+		return overlayError("mkdir", path, syscall.ENOTDIR)
 	}
 	return err
 }
@@ -168,7 +169,7 @@ func (o *Overlay) Remove(name string) error {
 		return err
 	}
 	if entries, err := o.ReadDir(name); err == nil && len(entries) > 0 {
-		return pathError("remove", name, syscall.ENOTEMPTY)
+		return overlayError("remove", name, syscall.ENOTEMPTY)
 	}
 	return o.RemoveAll(name)
 }
@@ -192,7 +193,7 @@ func (o *Overlay) ReadDir(dir string) ([]fs.DirEntry, error) {
 		return nil, err
 	}
 	if !n.dir {
-		return nil, pathError("readdir", dir, syscall.ENOTDIR)
+		return nil, overlayError("readdir", dir, syscall.ENOTDIR)
 	}
 	all := map[string]fs.DirEntry{}
 	if n.origin != "" {
@@ -207,7 +208,7 @@ func (o *Overlay) ReadDir(dir string) ([]fs.DirEntry, error) {
 	for name, child := range n.entries {
 		delete(all, name)
 		if child != nil {
-			all[name] = fs.FileInfoToDirEntry(memInfo{name: name, size: child.size, dir: child.dir})
+			all[name] = fs.FileInfoToDirEntry(overlayInfo{name: name, size: child.size, dir: child.dir})
 		}
 	}
 	return slices.SortedFunc(maps.Values(all), func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) }), nil
@@ -221,7 +222,7 @@ func (o *Overlay) Stat(name string) (fs.FileInfo, error) {
 	if err != nil {
 		return nil, err
 	}
-	return memInfo{name: filepath.Base(name), size: n.size, dir: n.dir}, nil
+	return overlayInfo{name: filepath.Base(name), size: n.size, dir: n.dir}, nil
 }
 
 // SyncDir implements FS.
@@ -276,7 +277,7 @@ func (f *overlayFile) WriteAt(p []byte, off int64) (int, error) {
 	f.fs.mu.Lock()
 	defer f.fs.mu.Unlock()
 	if len(p) > 0 {
-		f.n.writes = append(f.n.writes, dataOp{off: off, data: slices.Clone(p)})
+		f.n.writes = append(f.n.writes, overlayWrite{off: off, data: slices.Clone(p)})
 		f.n.size = max(f.n.size, off+int64(len(p)))
 	}
 	return len(p), nil
@@ -301,4 +302,34 @@ func (f *overlayFile) ReadAt(p []byte, off int64) (int, error) {
 		return len(out), io.EOF
 	}
 	return len(out), nil
+}
+
+// overlayWrite is a write that is held in memory.
+type overlayWrite struct {
+	off  int64
+	data []byte
+}
+
+func overlayError(op, name string, err error) error {
+	return &fs.PathError{Op: op, Path: name, Err: err}
+}
+
+// overlayInfo implements fs.FileInfo. An Overlay does not track modification times.
+type overlayInfo struct {
+	name string
+	size int64
+	dir  bool
+}
+
+func (i overlayInfo) Name() string     { return i.name }
+func (i overlayInfo) Size() int64      { return i.size }
+func (overlayInfo) ModTime() time.Time { return time.Time{} }
+func (i overlayInfo) IsDir() bool      { return i.dir }
+func (overlayInfo) Sys() any           { return nil }
+
+func (i overlayInfo) Mode() fs.FileMode {
+	if i.dir {
+		return fs.ModeDir | 0o755
+	}
+	return 0o644
 }

@@ -1,4 +1,4 @@
-package vfs
+package vfs_test
 
 import (
 	"fmt"
@@ -8,10 +8,13 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // treeOf returns the content of every file and directory below dir.
-func treeOf(t *rapid.T, fsys FS, dir string) map[string]string {
+func treeOf(t *rapid.T, fsys vfs.FS, dir string) map[string]string {
 	entries, err := fsys.ReadDir(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -24,7 +27,7 @@ func treeOf(t *rapid.T, fsys FS, dir string) map[string]string {
 			maps.Copy(tree, treeOf(t, fsys, path))
 			continue
 		}
-		data, err := ReadFile(fsys, path, 1<<20)
+		data, err := vfs.ReadFile(fsys, path, 1<<20)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -34,13 +37,13 @@ func treeOf(t *rapid.T, fsys FS, dir string) map[string]string {
 }
 
 // randomChange returns an operation that can be applied to several file systems.
-func randomChange(t *rapid.T) func(FS) error {
+func randomChange(t *rapid.T) func(vfs.FS) error {
 	dirs, files := rapid.SampledFrom([]string{"/a", "/b", "/a/c"}), rapid.SampledFrom([]string{"x", "y"})
 	dir := dirs.Draw(t, "dir")
 	name, other := filepath.Join(dir, files.Draw(t, "file")), filepath.Join(dirs.Draw(t, "to"), files.Draw(t, "as"))
 	off, data := rapid.Int64Range(0, 12).Draw(t, "offset"), rapid.SliceOfN(rapid.Byte(), 1, 8).Draw(t, "data")
-	withFile := func(use func(File) error) func(FS) error {
-		return func(fsys FS) error {
+	withFile := func(use func(vfs.File) error) func(vfs.FS) error {
+		return func(fsys vfs.FS) error {
 			f, err := fsys.Open(name, os.O_CREATE|os.O_RDWR, 0o644)
 			if err != nil {
 				return err
@@ -49,28 +52,28 @@ func randomChange(t *rapid.T) func(FS) error {
 			return use(f)
 		}
 	}
-	write := withFile(func(f File) error { _, err := f.WriteAt(data, off); return err })
-	mkdir := func(fsys FS) error { return fsys.MkdirAll(dir, 0o755) }
-	changes := []func(FS) error{
+	write := withFile(func(f vfs.File) error { _, err := f.WriteAt(data, off); return err })
+	mkdir := func(fsys vfs.FS) error { return fsys.MkdirAll(dir, 0o755) }
+	changes := []func(vfs.FS) error{
 		write, write, write, mkdir, mkdir,
-		withFile(func(f File) error { return f.Truncate(off) }),
-		func(fsys FS) error { return WriteFileAtomic(fsys, name, data) },
-		func(fsys FS) error { return fsys.Rename(name, other) },
-		func(fsys FS) error { return fsys.Remove(name) },
-		func(fsys FS) error { return fsys.Remove(dir) },
-		func(fsys FS) error { return fsys.RemoveAll(dir) },
+		withFile(func(f vfs.File) error { return f.Truncate(off) }),
+		func(fsys vfs.FS) error { return vfs.WriteFileAtomic(fsys, name, data) },
+		func(fsys vfs.FS) error { return fsys.Rename(name, other) },
+		func(fsys vfs.FS) error { return fsys.Remove(name) },
+		func(fsys vfs.FS) error { return fsys.Remove(dir) },
+		func(fsys vfs.FS) error { return fsys.RemoveAll(dir) },
 	}
 	return changes[rapid.IntRange(0, len(changes)-1).Draw(t, "change")]
 }
 
 func TestOverlayBehavesLikeACopyAndLeavesItsBaseUnchanged(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		base, model := NewMem(), NewMem()
+		base, model := vfstest.NewMem(), vfstest.NewMem()
 		for range 20 {
 			change := randomChange(t)
 			_, _ = change(base), change(model)
 		}
-		before, overlay := treeOf(t, base, "/"), NewOverlay(base)
+		before, overlay := treeOf(t, base, "/"), vfs.NewOverlay(base)
 		for range 20 {
 			change := randomChange(t)
 			if got, want := change(overlay), change(model); (got == nil) != (want == nil) {

@@ -1,8 +1,11 @@
-package vfs
+package vfs_test
 
 import (
 	"os"
 	"testing"
+
+	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestWatchDetectsBlockedOperation verifies that a blocked operation is reported for as long as it blocks, regardless of other
@@ -10,14 +13,14 @@ import (
 func TestWatchDetectsBlockedOperation(t *testing.T) {
 	held := make(chan struct{})
 	entered := make(chan struct{})
-	w := NewWatch(NewErrorFS(NewMem(), func(op Op, name string) error {
-		if name == "slow" && (op == OpWrite || op == OpSync) {
+	w := vfs.NewWatch(vfstest.NewErrorFS(vfstest.NewMem(), func(op vfstest.Op, name string) error {
+		if name == "slow" && (op == vfstest.OpWrite || op == vfstest.OpSync) {
 			entered <- struct{}{}
 			<-held
 		}
 		return nil
 	}))
-	open := func(name string) File {
+	open := func(name string) vfs.File {
 		f, err := w.Open(name, os.O_CREATE|os.O_RDWR, 0o644)
 		if err != nil {
 			t.Fatal(err)
@@ -75,7 +78,7 @@ func TestWatchDetectsBlockedOperation(t *testing.T) {
 
 // TestWatchAllocatesNothing verifies that Watch adds no allocations to the append path.
 func TestWatchAllocatesNothing(t *testing.T) {
-	w := NewWatch(OS)
+	w := vfs.NewWatch(vfs.OS)
 	f, err := w.Open(t.TempDir()+"/f", os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		t.Fatal(err)
@@ -83,7 +86,7 @@ func TestWatchAllocatesNothing(t *testing.T) {
 	defer f.Close()
 	bufs := [][]byte{[]byte("ab"), []byte("cd")}
 	if n := testing.AllocsPerRun(100, func() {
-		if _, err := WriteAtv(f, bufs, 0); err != nil {
+		if _, err := vfs.WriteAtv(f, bufs, 0); err != nil {
 			t.Fatal(err)
 		}
 	}); n > 0 {

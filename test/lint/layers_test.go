@@ -136,18 +136,19 @@ func TestImportsMatchArchitecture(t *testing.T) {
 }
 
 // TestProductImportsNoTests verifies that nothing under cmd/ or internal/ imports test/, not even a test file, and that
-// test helpers under internal/, such as shard/shardtest, are imported only by tests.
+// test helpers under internal/, such as shard/shardtest, are imported only by tests and by the build with fault injection.
 func TestProductImportsNoTests(t *testing.T) {
 	for _, s := range sources(t) {
 		if !strings.HasPrefix(s.path, "cmd/") && !strings.HasPrefix(s.path, "internal/") {
 			continue
 		}
+		faultsOnly := len(s.syntax.Comments) > 0 && s.syntax.Comments[0].List[0].Text == "//go:build faults"
 		for _, imp := range s.syntax.Imports {
 			path, _ := strconv.Unquote(imp.Path.Value)
 			switch other, own := strings.CutPrefix(path, module+"/"); {
 			case own && strings.HasPrefix(other, "test/"):
 				t.Errorf("%s: imports %s; move the helper under internal/", s.at(imp), other)
-			case own && strings.HasSuffix(other, "test") && !s.test():
+			case own && strings.HasSuffix(other, "test") && !s.test() && !faultsOnly:
 				t.Errorf("%s: production code imports the test helper %s", s.at(imp), other)
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 func fullDisk(w *simulation, rng *rand.Rand) bool {
@@ -32,8 +32,8 @@ func groundlessDispute(w *simulation, rng *rand.Rand) bool {
 func (w *simulation) rollBackVolume() {
 	rng := w.rng("rollback")
 	n := w.anyNode(rng)
-	snapshot := n.mem.CrashClone(vfs.CrashOptions{
-		KeepChange: func(vfs.Change) bool { return true }, KeepWrite: func(_ string, _ int64, n int) int { return n },
+	snapshot := n.mem.CrashClone(vfstest.CrashOptions{
+		KeepChange: func(vfstest.Change) bool { return true }, KeepWrite: func(_ string, _ int64, n int) int { return n },
 	})
 	w.runUntil(w.now() + 3*time.Second)
 	w.heal()

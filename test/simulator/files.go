@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 var (
@@ -27,13 +28,13 @@ type files struct {
 
 func newFiles(p *process) *files {
 	f := &files{p: p}
-	f.FS = vfs.NewErrorFS(p.node.mem, f.inject)
+	f.FS = vfstest.NewErrorFS(p.node.mem, f.inject)
 	return f
 }
 
-func (f *files) inject(op vfs.Op, name string) error {
+func (f *files) inject(op vfstest.Op, name string) error {
 	switch {
-	case f.p.dead && op != vfs.OpClose:
+	case f.p.dead && op != vfstest.OpClose:
 		return errDead
 	case !op.Changes():
 		return nil
@@ -43,15 +44,15 @@ func (f *files) inject(op vfs.Op, name string) error {
 	case f.dieAt:
 		f.p.w.note("node %d crashes at file operation %d", f.p.node.id, f.ops)
 		f.p.die()
-		if f.torn && op == vfs.OpWrite {
-			return vfs.ErrTorn
+		if f.torn && op == vfstest.OpWrite {
+			return vfstest.ErrTorn
 		}
 		return errDead
 	case f.failAt:
 		f.p.w.note("node %d: I/O error at file operation %d", f.p.node.id, f.ops)
 		f.p.failedIO = true
-		if f.torn && op == vfs.OpWrite {
-			return vfs.ErrTorn
+		if f.torn && op == vfstest.OpWrite {
+			return vfstest.ErrTorn
 		}
 		return errIO
 	}
@@ -69,7 +70,7 @@ func (f *files) Lock(path string) (io.Closer, error) {
 
 func (f *files) unlock() {
 	for _, l := range f.locks {
-		_ = l.Close() // vfs.Mem never fails here
+		_ = l.Close() // vfstest.Mem never fails here
 	}
 	f.locks = nil
 }
@@ -77,7 +78,7 @@ func (f *files) unlock() {
 // losePower returns a machine's files after a power loss: all synced data, and a random subset of the rest. That subset
 // may be nothing, everything, individual operations (so a lost write before a surviving one leaves zeros), or torn
 // writes. The choice depends on file names and positions, not on call order.
-func losePower(mem *vfs.Mem, rng *rand.Rand) *vfs.Mem {
+func losePower(mem *vfstest.Mem, rng *rand.Rand) *vfstest.Mem {
 	salt, mode, keep := rng.Uint64(), rng.IntN(4), rng.Float64()
 	chance := func(name string, at, n int64) float64 {
 		h := salt ^ fnvOffset
@@ -91,8 +92,8 @@ func losePower(mem *vfs.Mem, rng *rand.Rand) *vfs.Mem {
 		return float64(h%(1<<20)) / (1 << 20)
 	}
 	kept := func(c float64) bool { return mode == 1 || mode > 1 && c < keep }
-	return mem.CrashClone(vfs.CrashOptions{
-		KeepChange: func(c vfs.Change) bool { return kept(chance(c.Name+">"+c.NewName, int64(c.Op), 0)) },
+	return mem.CrashClone(vfstest.CrashOptions{
+		KeepChange: func(c vfstest.Change) bool { return kept(chance(c.Name+">"+c.NewName, int64(c.Op), 0)) },
 		KeepWrite: func(name string, off int64, n int) int {
 			c := chance(name, off, int64(n))
 			switch {

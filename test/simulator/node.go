@@ -8,7 +8,7 @@ import (
 	"go.etcd.io/raft/v3"
 
 	"github.com/brolga-io/brolga/internal/logdir"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // dataDir is the data directory in each node's file system.
@@ -20,7 +20,7 @@ const clusterID = "simulatedAAAAAAAAAAAAA"
 type node struct {
 	w            *simulation
 	id           int32
-	mem          *vfs.Mem
+	mem          *vfstest.Mem
 	storage      *raft.MemoryStorage
 	rng          *rand.Rand
 	boots        int           // number of boots of the machine
@@ -43,7 +43,7 @@ func (w *simulation) addNode(id int32, of int) {
 
 // wipe replaces the node's data directory with an empty one.
 func (n *node) wipe() {
-	n.mem = vfs.NewMem()
+	n.mem = vfstest.NewMem()
 	n.boots++
 	id := logdir.UUID{15: byte(n.id), 14: byte(n.boots), 0: 1, 6: 0x40, 8: 0x80}
 	err := n.mem.MkdirAll(dataDir, 0o755)

@@ -17,7 +17,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -447,7 +447,7 @@ func TestDecommissionRemovesTheVoteOfTheActiveController(t *testing.T) {
 		b.mustHaveNumbers("t", 20)
 
 		// A new machine may reuse the ID.
-		leaving.files, leaving.disks = vfs.NewMem(), leaving.disks+1
+		leaving.files, leaving.disks = vfstest.NewMem(), leaving.disks+1
 		b.dynamic = false // format without initial controllers
 		b.must(leaving.format())
 		b.dynamic = true

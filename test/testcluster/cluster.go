@@ -18,7 +18,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 const (
@@ -81,7 +81,7 @@ func run(t *testing.T, c *Cluster, n int, f func(c *Cluster)) {
 		c.T, c.Begin, c.log = t, time.Now(), newJournal(time.Now())
 		c.rng, c.Net = rand.New(rand.NewPCG(c.Seed, 1)), NewNetwork(rand.New(rand.NewPCG(c.Seed, 2)), latency)
 		for id := 1; id <= n; id++ {
-			c.Members = append(c.Members, &Member{ID: int32(id), Host: fmt.Sprintf("10.0.0.%d", id), c: c, files: vfs.NewMem()})
+			c.Members = append(c.Members, &Member{ID: int32(id), Host: fmt.Sprintf("10.0.0.%d", id), c: c, files: vfstest.NewMem()})
 		}
 		for _, m := range c.Members {
 			if err := m.format(); err != nil {

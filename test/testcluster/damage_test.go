@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/test/torture/damage"
 )
 
@@ -39,7 +40,7 @@ func (m *Member) damage(k damage.Kind) string {
 }
 
 // exportDir copies a directory out of a member's file system.
-func exportDir(files *vfs.Mem, from, to string) error {
+func exportDir(files *vfstest.Mem, from, to string) error {
 	entries, err := files.ReadDir(from)
 	if err != nil {
 		return err
@@ -65,7 +66,7 @@ func exportDir(files *vfs.Mem, from, to string) error {
 }
 
 // load copies a directory into a member's file system, durably.
-func load(files *vfs.Mem, to, from string) error {
+func load(files *vfstest.Mem, to, from string) error {
 	return filepath.WalkDir(from, func(path string, e fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -82,7 +83,7 @@ func load(files *vfs.Mem, to, from string) error {
 	})
 }
 
-func writeDurably(files *vfs.Mem, name string, b []byte) error {
+func writeDurably(files *vfstest.Mem, name string, b []byte) error {
 	f, err := files.Open(name, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		return err
@@ -157,7 +158,7 @@ func TestUnrecoverableDamageAbortsStart(t *testing.T) {
 				t := w.c.T // the subtest for this seed
 				m := w.c.randomMember()
 				m.Stop()
-				good := m.files.CrashClone(vfs.CrashOptions{})
+				good := m.files.CrashClone(vfstest.CrashOptions{})
 				if m.damage(k) == "" {
 					return
 				}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // disk is a machine's file system as seen by one process. Once that process is dead, its operations have no effect, and
@@ -28,19 +29,19 @@ type disk struct {
 	open, mostOpen int
 }
 
-func newDisk(files *vfs.Mem) *disk {
+func newDisk(files *vfstest.Mem) *disk {
 	d := &disk{}
-	d.FS = vfs.NewErrorFS(files, d.before)
+	d.FS = vfstest.NewErrorFS(files, d.before)
 	return d
 }
 
 // before is called before each operation and blocks if syncs are slow. It delays only the syncs of logs and of Raft's
 // hard state. Other syncs are rare and may happen with a mutex held, and goroutines that wait for a mutex would stop
 // the bubble's clock.
-func (d *disk) before(op vfs.Op, name string) error {
+func (d *disk) before(op vfstest.Op, name string) error {
 	d.mu.Lock()
 	dead, wait, stalled := d.dead || d.broken != "" && strings.HasPrefix(name, d.broken), d.slow, d.stalled
-	sync := op == vfs.OpSync && (strings.HasSuffix(name, ".log") || strings.Contains(name, "raft-state"))
+	sync := op == vfstest.OpSync && (strings.HasSuffix(name, ".log") || strings.Contains(name, "raft-state"))
 	if sync && !dead && (wait > 0 || stalled != nil) {
 		d.held++
 	}
@@ -143,16 +144,16 @@ func (d *disk) die() {
 	d.locks = nil
 	d.mu.Unlock()
 	for _, l := range locks {
-		_ = l.Close() // vfs.Mem never fails here
+		_ = l.Close() // vfstest.Mem never fails here
 	}
 }
 
 // losePower returns the files after a power loss: all synced data and a random part of the unsynced data. Writes may be
 // torn at any byte.
-func losePower(files *vfs.Mem, rng *rand.Rand) *vfs.Mem {
+func losePower(files *vfstest.Mem, rng *rand.Rand) *vfstest.Mem {
 	keep := rng.Float64() // fraction of unsynced data that survives this power loss
-	return files.CrashClone(vfs.CrashOptions{
-		KeepChange: func(vfs.Change) bool { return rng.Float64() < keep },
+	return files.CrashClone(vfstest.CrashOptions{
+		KeepChange: func(vfstest.Change) bool { return rng.Float64() < keep },
 		KeepWrite: func(_ string, _ int64, n int) int {
 			switch r := rng.Float64(); {
 			case r < keep*0.9:

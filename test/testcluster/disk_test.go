@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // write writes a file and optionally syncs it.
@@ -30,7 +31,7 @@ func write(t *testing.T, fsys vfs.FS, name, text string, sync bool) {
 
 // TestDiskOfADeadProcess verifies that writes of a dead process have no effect, and the next process sees its files.
 func TestDiskOfADeadProcess(t *testing.T) {
-	files := vfs.NewMem()
+	files := vfstest.NewMem()
 	d := newDisk(files)
 	if _, err := d.Lock("lock"); err != nil {
 		t.Fatal(err)
@@ -53,7 +54,7 @@ func TestDiskOfADeadProcess(t *testing.T) {
 func TestPowerLossKeepsWhatWasSynced(t *testing.T) {
 	lost, kept := 0, 0
 	for seed := range uint64(50) {
-		files := vfs.NewMem()
+		files := vfstest.NewMem()
 		write(t, files, "synced", "yes", true)
 		if err := files.SyncDir("/"); err != nil {
 			t.Fatal(err)
@@ -77,7 +78,7 @@ func TestPowerLossKeepsWhatWasSynced(t *testing.T) {
 // TestSlowAndStalledSyncs verifies that slow syncs take simulated time.
 func TestSlowAndStalledSyncs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := newDisk(vfs.NewMem())
+		d := newDisk(vfstest.NewMem())
 		d.setSlow(time.Second)
 		begin := time.Now()
 		write(t, d, "a.log", "x", true)

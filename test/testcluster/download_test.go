@@ -23,7 +23,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // The source cluster has these topics, each with sourceRecords records in each of two partitions. Retention would delete those of
@@ -121,7 +121,7 @@ func runRestored(t *testing.T, dir string, lazy bool, overrides []string, f func
 		backup, err := catalog.Read(c.T.Context(), store, entry)
 		c.must(err)
 		for _, m := range c.Members {
-			m.files = vfs.NewMem()
+			m.files = vfstest.NewMem()
 			cfg, err := config.Load(config.Standalone(), m.settings())
 			c.must(err)
 			_, err = clusterrestore.Prepare(c.T.Context(), clusterrestore.Request{Config: cfg, FS: m.files, Store: store, SourceURL: "file://" + dir,

@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/test/faultsweep"
 )
 
@@ -86,7 +87,7 @@ func (r *sweepRow) begin() {
 		}
 	}
 	if failing, ok := ioFaults[r.fault]; ok {
-		r.victim.inject.Store(new(vfs.Injector(func(op vfs.Op, name string) error {
+		r.victim.inject.Store(new(vfstest.Injector(func(op vfstest.Op, name string) error {
 			if op == failing && (strings.TrimSuffix(name, vfs.TempSuffix) == r.file || path.Dir(name) == r.file) {
 				return syscall.EIO
 			}

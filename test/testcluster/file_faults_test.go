@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/test/faultsweep"
 )
 
@@ -34,7 +34,7 @@ var (
 		"term-single/__cluster_metadata-0:directory/delete", "kill-single/__cluster_metadata-0:directory/stale",
 		"term-all/plain-0:partition.metadata/delete", "power-single/data:journal-checkpoint/delete",
 	}
-	ioFaults = map[string]vfs.Op{"read-error": vfs.OpRead, "write-error": vfs.OpWrite}
+	ioFaults = map[string]vfstest.Op{"read-error": vfstest.OpRead, "write-error": vfstest.OpWrite}
 )
 
 // sweepState is the state of a cluster at the time of a fault. It is prepared once, and each row runs on a copy.
@@ -46,7 +46,7 @@ type sweepState struct {
 	all     bool // the other nodes stop with it
 	running bool // the fault happens after the victim has started again
 
-	disks     []*vfs.Mem
+	disks     []*vfstest.Mem
 	stoppedAt time.Time
 	histories map[string]faultsweep.History // by topic
 	versions  faultsweep.Versions

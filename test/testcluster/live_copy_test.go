@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // readTree adds the contents of the files below dir to all, by path.
@@ -139,8 +140,8 @@ func TestCopyOfRunningNodeReusesNoProducerID(t *testing.T) {
 	})
 }
 
-func mixFiles(c *Cluster, rng *rand.Rand, earlier, later map[string][]byte) *vfs.Mem {
-	files := vfs.NewMem()
+func mixFiles(c *Cluster, rng *rand.Rand, earlier, later map[string][]byte) *vfstest.Mem {
+	files := vfstest.NewMem()
 	names := slices.Concat(slices.Collect(maps.Keys(earlier)), slices.Collect(maps.Keys(later)))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {

@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/node"
 	"github.com/brolga-io/brolga/internal/quorum"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -41,20 +42,20 @@ type Member struct {
 	DescriptorLimit int
 
 	c          *Cluster
-	files      *vfs.Mem
+	files      *vfstest.Mem
 	disks      byte         // number of disks that were replaced
 	boots      int          // number of boots of the machine
 	generation atomic.Int64 // changes whenever a process starts or ends; odd while one is running
 	proc       *process     // nil if no process is running
 	resume     func()       // ends a stalled disk; nil if it is not stalled
 	// inject, if set, can fail the file operations of this and later processes.
-	inject atomic.Pointer[vfs.Injector]
+	inject atomic.Pointer[vfstest.Injector]
 }
 
 // process is one process of a node.
 type process struct {
 	m         *Member
-	files     *vfs.Mem
+	files     *vfstest.Mem
 	settings  []string
 	clusterID string
 	limit     int // see Member.DescriptorLimit
@@ -135,7 +136,7 @@ func (m *Member) start(mayExit bool) {
 	}
 	p := &process{m: m, files: m.files, disk: newDisk(m.files),
 		started: make(chan struct{}), ended: make(chan struct{}), mayExit: mayExit}
-	p.disk.FS = vfs.NewErrorFS(p.disk.FS, func(op vfs.Op, name string) error {
+	p.disk.FS = vfstest.NewErrorFS(p.disk.FS, func(op vfstest.Op, name string) error {
 		if inject := m.inject.Load(); inject != nil {
 			return (*inject)(op, name)
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestDamagedMetadataOfSingleNode flips a bit in the record that contains a text, after a kill. The node must stop without changing
@@ -51,7 +52,7 @@ func TestUnmountedMajorityAcknowledgesNothing(t *testing.T) {
 	runStoppable(t, &Cluster{observers: 1}, 4, func(c *Cluster) {
 		c.assignNumbers("t", 4, 1, 2)
 		c.Members[2].Kill()
-		unmounted, volumes := c.Members[:2], map[*Member]*vfs.Mem{}
+		unmounted, volumes := c.Members[:2], map[*Member]*vfstest.Mem{}
 		for _, m := range unmounted {
 			m.Kill()
 			volumes[m] = m.files

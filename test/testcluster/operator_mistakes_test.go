@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // mistake is an operator error.
@@ -24,7 +24,7 @@ type mistake struct {
 type incident struct {
 	*Cluster
 	victim  *Member
-	oldCopy *vfs.Mem // an earlier copy of the victim's disk
+	oldCopy *vfstest.Mem // an earlier copy of the victim's disk
 	// remedies maps a text in a node's exit error to the action that the error recommends.
 	remedies map[string]func(m *Member)
 	// mustExit maps the members that must fail to start to the files that they must leave unchanged.
@@ -43,7 +43,7 @@ var mistakes = []mistake{
 	}},
 	{"wiped disk with CLUSTER_ID", func(s *incident) { s.victim.wipe(); s.victim.ClusterID = clusterID }},
 	{"wiped and formatted as before", func(s *incident) {
-		s.victim.files = vfs.NewMem() // keep the same directory ID
+		s.victim.files = vfstest.NewMem() // keep the same directory ID
 		s.must(s.victim.format())
 	}},
 	{"deleted metadata log", func(s *incident) { s.victim.moveLogAway() }},
@@ -75,7 +75,7 @@ var mistakes = []mistake{
 	{"only itself as voter", func(s *incident) { s.listVoters(s.victim) }},
 	{"a voter missing", func(s *incident) { s.listVoters(s.victim, s.Members[int(s.victim.ID)%3]) }},
 	{"a voter too many", func(s *incident) { s.listVoters(append(slices.Clone(s.Members), &Member{ID: 7, Host: "10.0.0.7"})...) }},
-	{"duplicate node id", func(s *incident) { s.after = func() { s.runDuplicate(vfs.NewMem()) } }},
+	{"duplicate node id", func(s *incident) { s.after = func() { s.runDuplicate(vfstest.NewMem()) } }},
 	{"cloned disk", func(s *incident) {
 		clone := copyOf(s.victim.files)
 		s.after = func() { s.runDuplicate(clone) }
@@ -283,7 +283,7 @@ func (s *incident) checkUnchanged(m *Member) {
 
 // runDuplicate starts a second process with the victim's node ID on another machine. The duplicate must exit, and the
 // victim must keep running.
-func (s *incident) runDuplicate(files *vfs.Mem) {
+func (s *incident) runDuplicate(files *vfstest.Mem) {
 	dup := &Member{ID: s.victim.ID, Host: "10.0.0.9", c: s.Cluster, files: files, ClusterID: clusterID}
 	dup.start(true)
 	defer func() {

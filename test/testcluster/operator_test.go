@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -58,7 +59,7 @@ func (m *Member) mustExit(texts ...string) {
 }
 
 // wipe gives a stopped member an empty, unformatted disk.
-func (m *Member) wipe() { m.files, m.disks = vfs.NewMem(), m.disks+1 }
+func (m *Member) wipe() { m.files, m.disks = vfstest.NewMem(), m.disks+1 }
 
 // formatPlain simulates `kafka-storage format` without initial controllers.
 func (m *Member) formatPlain(id string) {

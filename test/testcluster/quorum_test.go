@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // runStoppable starts n members, which are allowed to exit, and calls f.
@@ -278,9 +279,9 @@ func (c *Cluster) assignNumbers(topic string, replicas ...int32) {
 // TestOnlyControllerLosesItsMetadata verifies that the brokers stop instead of following the empty controller, and that
 // a broker's copy of the metadata can repair the cluster.
 func TestOnlyControllerLosesItsMetadata(t *testing.T) {
-	for name, lose := range map[string]func(m *Member, old *vfs.Mem){
-		"new disk": func(m *Member, _ *vfs.Mem) { m.wipe(); m.ClusterID = clusterID },
-		"old copy": func(m *Member, old *vfs.Mem) { m.files = old },
+	for name, lose := range map[string]func(m *Member, old *vfstest.Mem){
+		"new disk": func(m *Member, _ *vfstest.Mem) { m.wipe(); m.ClusterID = clusterID },
+		"old copy": func(m *Member, old *vfstest.Mem) { m.files = old },
 	} {
 		t.Run(name, func(t *testing.T) {
 			runStoppable(t, &Cluster{observers: 3}, 4, func(c *Cluster) {

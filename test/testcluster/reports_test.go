@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/health"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // copiesOfRemovedRecords returns the suffixes of the files in which m keeps records that it removed from t-0.
@@ -152,7 +152,7 @@ func TestDurabilityChangedAtRunTime(t *testing.T) {
 		"enabled": {func(c *Cluster) { c.setDurability("fsync") }, true},
 		"enabled, but not synced yet": {func(c *Cluster) {
 			for _, m := range c.Members {
-				m.inject.Store(new(vfs.Injector(delayPartitionSyncs)))
+				m.inject.Store(new(vfstest.Injector(delayPartitionSyncs)))
 			}
 			c.setDurability("fsync")
 		}, false},
@@ -163,7 +163,7 @@ func TestDurabilityChangedAtRunTime(t *testing.T) {
 		}, false},
 		"disabled while syncing": {func(c *Cluster) {
 			for _, m := range c.Members {
-				m.inject.Store(new(vfs.Injector(delayPartitionSyncs)))
+				m.inject.Store(new(vfstest.Injector(delayPartitionSyncs)))
 			}
 			c.setDurability("fsync")
 			c.setDurability("os")
@@ -177,7 +177,7 @@ func TestDurabilityChangedAtRunTime(t *testing.T) {
 				c.produceValues("first", "last")
 				tc.change(c)
 				for _, m := range c.Members {
-					synced := m.files.CrashClone(vfs.CrashOptions{})
+					synced := m.files.CrashClone(vfstest.CrashOptions{})
 					m.LosePower()
 					m.files = synced
 					m.inject.Store(nil)
@@ -202,8 +202,8 @@ func TestDurabilityChangedAtRunTime(t *testing.T) {
 	}
 }
 
-func delayPartitionSyncs(op vfs.Op, name string) error {
-	if op == vfs.OpSync && name == firstSegment {
+func delayPartitionSyncs(op vfstest.Op, name string) error {
+	if op == vfstest.OpSync && name == firstSegment {
 		time.Sleep(time.Second) // simulated time
 	}
 	return nil

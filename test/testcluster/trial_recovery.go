@@ -1,7 +1,7 @@
 package testcluster
 
 import (
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/test/testcluster/dump"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
@@ -17,9 +17,9 @@ func (w *Workload) trialRecovery(m *Member, when string) {
 }
 
 // copyOf copies all written data, synced or not, as it would survive a process crash.
-func copyOf(files *vfs.Mem) *vfs.Mem {
-	return files.CrashClone(vfs.CrashOptions{
-		KeepChange:   func(vfs.Change) bool { return true },
+func copyOf(files *vfstest.Mem) *vfstest.Mem {
+	return files.CrashClone(vfstest.CrashOptions{
+		KeepChange:   func(vfstest.Change) bool { return true },
 		KeepWrite:    func(_ string, _ int64, n int) int { return n },
 		KeepTruncate: func(string, int64) bool { return true },
 	})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // replicaSet is partition 0 of topic t on three brokers. A fourth node is the only controller and always runs.
@@ -89,7 +90,7 @@ func (s *replicaSet) emptyShortComplete() {
 	s.produce(5)
 	s.stopInTurn(s.third, s.first)
 	s.forgetShutdown(s.third)
-	s.first.files = vfs.NewMem()
+	s.first.files = vfstest.NewMem()
 }
 
 func TestRequestedUncleanElectionChoosesTheLongestLog(t *testing.T) {
@@ -172,10 +173,10 @@ func TestAutomaticUncleanElectionAfterTheLeaderDies(t *testing.T) {
 // is complete.
 func TestReplacedDirectoryOfTheLastLeaderLosesNothing(t *testing.T) {
 
-	for name, mistake := range map[string]func(s *replicaSet, backup *vfs.Mem){
-		"restored":          func(s *replicaSet, backup *vfs.Mem) { s.first.files = backup },
-		"partition deleted": func(s *replicaSet, _ *vfs.Mem) { s.noError(s.first.files.RemoveAll(dataDir + "/t-0")) },
-		"segment truncated": func(s *replicaSet, _ *vfs.Mem) {
+	for name, mistake := range map[string]func(s *replicaSet, backup *vfstest.Mem){
+		"restored":          func(s *replicaSet, backup *vfstest.Mem) { s.first.files = backup },
+		"partition deleted": func(s *replicaSet, _ *vfstest.Mem) { s.noError(s.first.files.RemoveAll(dataDir + "/t-0")) },
+		"segment truncated": func(s *replicaSet, _ *vfstest.Mem) {
 			s.noError(vfs.WriteFile(s.first.files, dataDir+"/t-0/00000000000000000000.log", nil))
 		},
 	} {
@@ -184,7 +185,7 @@ func TestReplacedDirectoryOfTheLastLeaderLosesNothing(t *testing.T) {
 				withReplicaSet(t, nil, func(s *replicaSet) {
 					s.produce(5)
 					s.stopInTurn(s.first)
-					backup := s.first.files.CrashClone(vfs.CrashOptions{}) // with its clean-shutdown file
+					backup := s.first.files.CrashClone(vfstest.CrashOptions{}) // with its clean-shutdown file
 					s.Heal("t")
 					s.stopInTurn(s.second)
 					s.produce(5)

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/remote/catalog"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -50,7 +51,7 @@ func testRequest(t *testing.T, d *catalog.Descriptor) Request {
 	}
 	var last wire.UUID
 	return Request{
-		Config: nodeConfig(t), FS: vfs.NewMem(), Store: store, SourceURL: "s3://bucket/", Entry: entries[0], Backup: d,
+		Config: nodeConfig(t), FS: vfstest.NewMem(), Store: store, SourceURL: "s3://bucket/", Entry: entries[0], Backup: d,
 		NewUUID: func() wire.UUID { last[0]++; return last },
 	}
 }
@@ -106,7 +107,7 @@ func TestPrepareNeverOverwrites(t *testing.T) {
 	r := testRequest(t, testBackup(t))
 	r.Config = nodeConfig(t, "metadata.log.dir=/m")
 	for _, path := range []string{"/a/meta.properties", "/b/orders-0", "/m/__cluster_metadata-0", "/b/notes"} {
-		r.FS = vfs.NewMem()
+		r.FS = vfstest.NewMem()
 		if err := r.FS.MkdirAll(path, 0o750); err != nil {
 			t.Fatal(err)
 		}
@@ -160,11 +161,11 @@ func TestAClusterTakesOneHold(t *testing.T) {
 	r.Brokers = []int32{4, 5, 6, 7}
 	plans := map[wire.UUID]bool{}
 	for _, settings := range [][]string{member(4, "broker,controller", "x"), member(5, "broker,controller", "x"), member(7, "broker", "x")} {
-		r.FS, r.Config = vfs.NewMem(), nodeConfig(t, settings...)
+		r.FS, r.Config = vfstest.NewMem(), nodeConfig(t, settings...)
 		plans[mustPrepare(t, r).State().PlanId] = true
 	}
 	want(t, "plans and holds", []int{len(plans), holds(t, r)}, "[1 1]")
-	r.FS, r.Config = vfs.NewMem(), nodeConfig(t, member(4, "broker,controller", "y")...)
+	r.FS, r.Config = vfstest.NewMem(), nodeConfig(t, member(4, "broker,controller", "y")...)
 	mustPrepare(t, r)
 	want(t, "holds of two clusters", holds(t, r), "2")
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/remote/catalog"
 	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -111,7 +111,7 @@ func (f *fixture) append(topic string, partition int32, b []byte) {
 	f.t.Helper()
 	key := metadata.RemoteLogKey{TopicID: f.image().TopicByName(topic).ID, Partition: partition}
 	if f.logs[key] == nil {
-		env := &commitlog.Env{FS: vfs.NewMem(), Now: func() int64 { return 0 }, FDs: commitlog.NewFDCache(8)}
+		env := &commitlog.Env{FS: vfstest.NewMem(), Now: func() int64 { return 0 }, FDs: commitlog.NewFDCache(8)}
 		must(f.t, env.FS.MkdirAll("t-0", 0o755))
 		l, err := commitlog.Open("t-0", commitlog.Options{Env: env, Config: new(commitlog.DefaultConfig()), RecoveryPoint: commitlog.Unknown})
 		must(f.t, err)

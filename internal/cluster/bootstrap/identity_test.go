@@ -8,7 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestIdentifyStandaloneNode checks the identity of a node with the data directories a and b, for various contents of
@@ -29,7 +29,7 @@ func TestIdentifyStandaloneNode(t *testing.T) {
 		"logs without an identity":   {logs: true, wantErr: "contains logs"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			fsys := vfs.NewMem()
+			fsys := vfstest.NewMem()
 			cfg, err := config.Load(config.Standalone(), []string{"log.dirs=/a,/b"})
 			err = errors.Join(err, fsys.MkdirAll("/a", 0o750))
 			if c.formatted {

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/quorum"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -24,7 +25,7 @@ func restoringNode(t *testing.T, settings ...string) Options {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := Options{Config: cfg, FS: vfs.NewMem(), Log: slog.New(slog.DiscardHandler)}
+	o := Options{Config: cfg, FS: vfstest.NewMem(), Log: slog.New(slog.DiscardHandler)}
 	plan := clusterrestore.Plan{SourceClusterID: sourceClusterID, Records: []wire.Record{&wire.RestoreRecord{PlanId: wire.UUID{1}}}}
 	if err := plan.Write(o.FS, "/a"); err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/quorum"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -26,7 +27,7 @@ const (
 // fixture is the directories /a and /b of a stopped Kafka node with ID 1 and the topic t.
 type fixture struct {
 	testing.TB
-	fs       *vfs.Mem
+	fs       *vfstest.Mem
 	settings []string
 	segment  string // path of the active segment
 	end      int64
@@ -34,7 +35,7 @@ type fixture struct {
 }
 
 func newFixture(t testing.TB) *fixture {
-	f := &fixture{TB: t, fs: vfs.NewMem(), segment: firstSegment}
+	f := &fixture{TB: t, fs: vfstest.NewMem(), segment: firstSegment}
 	for _, dir := range []string{"/a", "/b"} {
 		f.write(dir+"/meta.properties", "#\nversion=1\nnode.id=1\ncluster.id=MkU3OEVBNTcwNTJENDM2Qg\n")
 	}

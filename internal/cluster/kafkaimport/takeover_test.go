@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/quorum"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -282,8 +283,8 @@ func TestCrashAtEveryOperation(t *testing.T) {
 	f.check(err)
 	errCrash := errors.New("crash")
 	for point := 1; ; point++ {
-		mem, seen := f.fs.CrashClone(vfs.CrashOptions{}), 0
-		err := f.start(vfs.NewErrorFS(mem, func(op vfs.Op, _ string) error {
+		mem, seen := f.fs.CrashClone(vfstest.CrashOptions{}), 0
+		err := f.start(vfstest.NewErrorFS(mem, func(op vfstest.Op, _ string) error {
 			if op.Changes() {
 				seen++
 			}
@@ -292,9 +293,9 @@ func TestCrashAtEveryOperation(t *testing.T) {
 			}
 			return nil
 		}))
-		outcomes := []*vfs.Mem{mem.CrashClone(vfs.CrashOptions{})}
+		outcomes := []*vfstest.Mem{mem.CrashClone(vfstest.CrashOptions{})}
 		for seed := range uint64(8) {
-			outcomes = append(outcomes, mem.CrashClone(vfs.RandomCrash(seed+8*uint64(point))))
+			outcomes = append(outcomes, mem.CrashClone(vfstest.RandomCrash(seed+8*uint64(point))))
 		}
 		for i, after := range append(outcomes, mem) {
 			t.Run(fmt.Sprint(point, "/", i), func(t *testing.T) { checkAfterCrash(t, f, after, want.image) })
@@ -306,7 +307,7 @@ func TestCrashAtEveryOperation(t *testing.T) {
 	}
 }
 
-func checkAfterCrash(t *testing.T, f *fixture, after *vfs.Mem, want *metadata.Image) {
+func checkAfterCrash(t *testing.T, f *fixture, after *vfstest.Mem, want *metadata.Image) {
 	kafka := vfs.NewOverlay(after)
 	if err := vfs.WriteFile(kafka, stateFile, []byte("{}")); err != nil {
 		t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // faultyDisk injects faults into file operations. A command has the form "OPERATIONS HOW PART", where HOW is "hang", a
@@ -23,7 +23,7 @@ type faultyDisk struct {
 }
 
 type diskFault struct {
-	ops  []vfs.Op
+	ops  []vfstest.Op
 	part string
 	hang bool
 	slow time.Duration
@@ -34,10 +34,10 @@ type diskFault struct {
 }
 
 // diskOperations maps the names in commands to operations.
-var diskOperations = map[string][]vfs.Op{
-	"read": {vfs.OpRead}, "write": {vfs.OpWrite, vfs.OpTruncate}, "sync": {vfs.OpSync}, "open": {vfs.OpOpen},
-	"syncdir": {vfs.OpSyncDir},
-	"dir":     {vfs.OpOpen, vfs.OpMkdir, vfs.OpRename, vfs.OpRemove, vfs.OpReadDir, vfs.OpStat, vfs.OpSyncDir},
+var diskOperations = map[string][]vfstest.Op{
+	"read": {vfstest.OpRead}, "write": {vfstest.OpWrite, vfstest.OpTruncate}, "sync": {vfstest.OpSync}, "open": {vfstest.OpOpen},
+	"syncdir": {vfstest.OpSyncDir},
+	"dir":     {vfstest.OpOpen, vfstest.OpMkdir, vfstest.OpRename, vfstest.OpRemove, vfstest.OpReadDir, vfstest.OpStat, vfstest.OpSyncDir},
 }
 
 var diskErrors = map[string]error{
@@ -95,8 +95,8 @@ func (d *faultyDisk) clear() int64 {
 	return f.hit.Load()
 }
 
-// before is a vfs.Injector.
-func (d *faultyDisk) before(op vfs.Op, name string) error {
+// before is a vfstest.Injector.
+func (d *faultyDisk) before(op vfstest.Op, name string) error {
 	f := d.fault.Load()
 	if f == nil || !slices.Contains(f.ops, op) ||
 		f.part != "all" && (f.part == "metadata") != strings.Contains(name, metadata.ClusterMetadataTopic) {

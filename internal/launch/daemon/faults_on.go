@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/node"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // faultsVariable is the environment variable that names the Unix socket for fault injection commands. Only test builds
@@ -64,7 +65,7 @@ func enableFaults(socket string, o *node.Options) (func(), error) {
 	}
 	m := &faultServer{listener: l, conns: map[net.Conn]struct{}{}}
 	m.running.Go(m.runAccept)
-	o.Clock, o.FS, o.Machine = &m.clock, vfs.NewErrorFS(vfs.OS, m.disk.before), vfs.MachineOf
+	o.Clock, o.FS, o.Machine = &m.clock, vfstest.NewErrorFS(vfs.OS, m.disk.before), vfs.MachineOf
 	return m.close, nil
 }
 

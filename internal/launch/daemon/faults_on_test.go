@@ -16,7 +16,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/node"
 	"github.com/brolga-io/brolga/internal/sched"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 // TestFaultyClock verifies that the wall clock jumps as requested while timers are unaffected.
@@ -69,7 +69,7 @@ func TestFaultyClock(t *testing.T) {
 // TestFaultyDisk verifies that file operations hang, slow down and fail on command, and then recover.
 func TestFaultyDisk(t *testing.T) {
 	var d faultyDisk
-	fsys := vfs.NewErrorFS(vfs.NewMem(), d.before)
+	fsys := vfstest.NewErrorFS(vfstest.NewMem(), d.before)
 	f, err := fsys.Open("f", os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		t.Fatal(err)

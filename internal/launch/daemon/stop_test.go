@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 func TestShutdownLastsWhileThereIsProgress(t *testing.T) {
@@ -69,7 +70,7 @@ type hangingFS struct {
 	blocked chan struct{} // capacity 1; receives an item when an operation hangs
 }
 
-func (h *hangingFS) before(vfs.Op, string) error {
+func (h *hangingFS) before(vfstest.Op, string) error {
 	h.mu.Lock()
 	held := h.held
 	h.mu.Unlock()
@@ -98,7 +99,7 @@ func hangingOptions(t *testing.T) (*config.Static, *hangingFS, node.Options) {
 		t.Fatal(err)
 	}
 	h := &hangingFS{blocked: make(chan struct{}, 1)}
-	return cfg, h, node.Options{Log: logging.New(&logText{}, logging.Options{}), FS: vfs.NewErrorFS(vfs.OS, h.before)}
+	return cfg, h, node.Options{Log: logging.New(&logText{}, logging.Options{}), FS: vfstest.NewErrorFS(vfs.OS, h.before)}
 }
 
 // TestStopWhileTheDiskHangs verifies that SIGTERM stops a process with a hung disk, both during and after startup.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 const mib = 1 << 20
@@ -20,13 +21,13 @@ const mib = 1 << 20
 type machine struct {
 	*testing.T
 	*Guard
-	mem *vfs.Mem
+	mem *vfstest.Mem
 	log bytes.Buffer
 }
 
 func onMachine(t *testing.T, f func(m *machine)) {
 	synctest.Test(t, func(t *testing.T) {
-		m := &machine{T: t, mem: vfs.NewMem()}
+		m := &machine{T: t, mem: vfstest.NewMem()}
 		m.mem.Mount("/one", 10*mib)
 		m.mem.Mount("/two", 10*mib)
 		m.start()
@@ -174,13 +175,13 @@ func TestWriteWaitsWithoutBallast(t *testing.T) {
 }
 
 func TestOnlySyncIsNotRepeated(t *testing.T) {
-	for _, op := range []vfs.Op{vfs.OpMkdir, vfs.OpOpen, vfs.OpWrite, vfs.OpRename, vfs.OpSync, vfs.OpSyncDir} {
+	for _, op := range []vfstest.Op{vfstest.OpMkdir, vfstest.OpOpen, vfstest.OpWrite, vfstest.OpRename, vfstest.OpSync, vfstest.OpSyncDir} {
 		onMachine(t, func(m *machine) {
 			m.Close()
 			m.newGuard()
-			m.o.FS = vfs.NewErrorFS(m.mem, vfs.FailNth(op, 1, nil, syscall.EDQUOT))
+			m.o.FS = vfstest.NewErrorFS(m.mem, vfstest.FailNth(op, 1, nil, syscall.EDQUOT))
 			m.check(m.FS().MkdirAll("/one/a/t-0", 0o755))
-			if err := vfs.WriteFileAtomic(m.FS(), "/one/a/t-0/x", []byte("x")); (err != nil) != (op == vfs.OpSync || op == vfs.OpSyncDir) {
+			if err := vfs.WriteFileAtomic(m.FS(), "/one/a/t-0/x", []byte("x")); (err != nil) != (op == vfstest.OpSync || op == vfstest.OpSyncDir) {
 				t.Errorf("operation %d: got %v", op, err)
 			}
 		})

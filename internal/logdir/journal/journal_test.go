@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 func must(t testing.TB, err error) {
@@ -29,8 +30,8 @@ func batchAt(offset int64) []byte {
 }
 
 // fill returns a journal with the given number of frames, each with two batches of log t-0.
-func fill(t testing.TB, frames int64) (*vfs.Mem, *Journal) {
-	mem := vfs.NewMem()
+func fill(t testing.TB, frames int64) (*vfstest.Mem, *Journal) {
+	mem := vfstest.NewMem()
 	must(t, mem.MkdirAll("d", 0o755))
 	j, err := Create(mem, "d", MinBytes, [16]byte{1, 2, 3}, nil)
 	must(t, err)

@@ -18,7 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/sched"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -54,7 +54,7 @@ func newCluster(t testing.TB) *cluster {
 	for i := range int32(3) {
 		c.apply(&wire.PartitionRecord{TopicId: topicID, PartitionId: i, Replicas: []int32{1}, Isr: []int32{1}, Leader: 1})
 	}
-	fs, cfg := vfs.NewMem(), commitlog.DefaultConfig()
+	fs, cfg := vfstest.NewMem(), commitlog.DefaultConfig()
 	must(t, fs.MkdirAll("t-0", 0o755))
 	var err error
 	c.src, err = commitlog.Open("t-0", commitlog.Options{Config: &cfg, RecoveryPoint: commitlog.Unknown,

@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -47,7 +48,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func newPartition(t testing.TB) *partition { return newPartitionIn(t, vfs.NewMem(), "t-0", 1<<20) }
+func newPartition(t testing.TB) *partition { return newPartitionIn(t, vfstest.NewMem(), "t-0", 1<<20) }
 
 func newPartitionIn(t testing.TB, fs vfs.FS, dir string, segmentBytes int64) *partition {
 	p := &partition{t: t, fs: fs, store: objstoretest.New(), key: metadata.RemoteLogKey{TopicID: wire.UUID{2}},

@@ -9,6 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
@@ -79,7 +80,7 @@ func TestMetadataFromSnapshots(t *testing.T) {
 	} {
 		h := &history.History{}
 		for node, of := range []map[string][]byte{whole, c.files} {
-			files := vfs.NewMem()
+			files := vfstest.NewMem()
 			if err := files.MkdirAll(logDir, 0o755); err != nil {
 				t.Fatal(err)
 			}

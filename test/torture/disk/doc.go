@@ -1,7 +1,7 @@
 // Package disk provides disks that can fail like real ones: ext4 file systems in sparse files, mounted through a loop
 // device. A disk can lose power (discarding unsynced data), return EIO for every access, fill up, or become read-only.
 //
-// Nothing is simulated; use vfs.Mem for torn and reordered writes. The package requires Linux and root, and Available
+// Nothing is simulated; use vfstest.Mem for torn and reordered writes. The package requires Linux and root, and Available
 // reports any missing prerequisite.
 //
 // # Invariants

@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/remote/catalog"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -43,7 +43,7 @@ func New(t testing.TB, store objstore.Store, storageID wire.UUID) *Cluster {
 		c.Partitions = append(c.Partitions,
 			catalog.Partition{Key: metadata.RemoteLogKey{TopicID: topicID, Partition: i}, Log: metadata.RemoteLog{LastEpoch: -1}})
 	}
-	fs, cfg := vfs.NewMem(), commitlog.DefaultConfig()
+	fs, cfg := vfstest.NewMem(), commitlog.DefaultConfig()
 	c.must(fs.MkdirAll("orders-0", 0o755))
 	var err error
 	c.src, err = commitlog.Open("orders-0", commitlog.Options{Config: &cfg, RecoveryPoint: commitlog.Unknown,

@@ -1,4 +1,4 @@
-package vfs
+package vfstest
 
 import (
 	"io"
@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/vfs"
 )
 
 // Mem is an in-memory file system that tracks which data has been synced, so that tests can simulate a power failure
@@ -84,7 +86,7 @@ func (m *Mem) parentLocked(name string) (*node, string) {
 }
 
 // Open implements FS.
-func (m *Mem) Open(name string, flag int, _ fs.FileMode) (File, error) {
+func (m *Mem) Open(name string, flag int, _ fs.FileMode) (vfs.File, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	p, base := m.parentLocked(name)
@@ -238,7 +240,7 @@ func (m *Mem) Lock(name string) (io.Closer, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.locks[clean(name)] {
-		return nil, pathError("lock", name, ErrLocked)
+		return nil, pathError("lock", name, vfs.ErrLocked)
 	}
 	m.locks[clean(name)] = true
 	return &memLock{m: m, name: clean(name)}, nil

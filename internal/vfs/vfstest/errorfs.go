@@ -1,4 +1,4 @@
-package vfs
+package vfstest
 
 import (
 	"errors"
@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"sync/atomic"
+
+	"github.com/brolga-io/brolga/internal/vfs"
 )
 
 // Op is a kind of file system operation, for ErrorFS.
@@ -47,12 +49,12 @@ type Injector func(op Op, name string) error
 
 // ErrorFS passes operations to another FS unless its Injector returns an error.
 type ErrorFS struct {
-	base   FS
+	base   vfs.FS
 	inject Injector
 }
 
 // NewErrorFS wraps base.
-func NewErrorFS(base FS, inject Injector) *ErrorFS { return &ErrorFS{base: base, inject: inject} }
+func NewErrorFS(base vfs.FS, inject Injector) *ErrorFS { return &ErrorFS{base: base, inject: inject} }
 
 // FailNth returns an Injector that fails only the nth operation (counting from 1) of kind op whose name satisfies
 // match. A nil match accepts every name.
@@ -74,7 +76,7 @@ func (e *ErrorFS) check(op Op, name string) error {
 }
 
 // Open implements FS.
-func (e *ErrorFS) Open(name string, flag int, perm fs.FileMode) (File, error) {
+func (e *ErrorFS) Open(name string, flag int, perm fs.FileMode) (vfs.File, error) {
 	if err := e.check(OpOpen, name); err != nil {
 		return nil, err
 	}
@@ -152,7 +154,7 @@ func (e *ErrorFS) Lock(name string) (io.Closer, error) {
 // errorFile is a file opened through an ErrorFS. It does not implement VectorWriter, so each buffer of a vectored write
 // is a separate operation.
 type errorFile struct {
-	File
+	vfs.File
 	fs *ErrorFS
 }
 

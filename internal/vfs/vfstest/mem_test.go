@@ -1,4 +1,4 @@
-package vfs
+package vfstest_test
 
 import (
 	"bytes"
@@ -11,9 +11,12 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
-func write(t testing.TB, fsys FS, name, data string, sync bool) {
+func write(t testing.TB, fsys vfs.FS, name, data string, sync bool) {
 	t.Helper()
 	f, err := fsys.Open(name, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
@@ -34,9 +37,9 @@ func write(t testing.TB, fsys FS, name, data string, sync bool) {
 	}
 }
 
-func content(t testing.TB, fsys FS, name string) string {
+func content(t testing.TB, fsys vfs.FS, name string) string {
 	t.Helper()
-	b, err := ReadFile(fsys, name, 1<<20)
+	b, err := vfs.ReadFile(fsys, name, 1<<20)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "(missing)"
 	}
@@ -56,22 +59,22 @@ func must(t testing.TB, err error) {
 // TestCrashKeepsWhatWasSynced covers the cases that determine whether a file exists after a
 // power loss, and with which content.
 func TestCrashKeepsWhatWasSynced(t *testing.T) {
-	m := NewMem()
+	m := vfstest.NewMem()
 	must(t, m.MkdirAll("d", 0o755))
 	must(t, m.SyncDir(""))
 	write(t, m, "d/entry-lost", "x", true)
-	c := m.CrashClone(CrashOptions{})
+	c := m.CrashClone(vfstest.CrashOptions{})
 	if got := content(t, c, "d/entry-lost"); got != "(missing)" {
 		t.Errorf("a synced file in an unsynced directory: %q", got)
 	}
 	must(t, m.SyncDir("d"))
 	write(t, m, "d/entry-lost", "y", false)
-	c = m.CrashClone(CrashOptions{})
+	c = m.CrashClone(vfstest.CrashOptions{})
 	if got := content(t, c, "d/entry-lost"); got != "x" {
 		t.Errorf("unsynced data: %q", got)
 	}
 	write(t, m, "d/entry-lost", "z", true)
-	c = m.CrashClone(CrashOptions{})
+	c = m.CrashClone(vfstest.CrashOptions{})
 	if got := content(t, c, "d/entry-lost"); got != "xyz" {
 		t.Errorf("synced data: %q", got)
 	}
@@ -81,35 +84,38 @@ func TestCrashKeepsWhatWasSynced(t *testing.T) {
 }
 
 func TestCrashOfRenameAndRemove(t *testing.T) {
-	m := NewMem()
+	m := vfstest.NewMem()
 	write(t, m, "a", "a", true)
 	write(t, m, "b", "b", true)
 	write(t, m, "c", "c", true)
 	must(t, m.SyncDir(""))
 	must(t, m.Rename("a", "b"))
 	must(t, m.Remove("c"))
-	lost := m.CrashClone(CrashOptions{})
+	lost := m.CrashClone(vfstest.CrashOptions{})
 	if a, b, c := content(t, lost, "a"), content(t, lost, "b"), content(t, lost, "c"); a+b+c != "abc" {
 		t.Errorf("nothing kept: %q %q %q", a, b, c)
 	}
-	kept := m.CrashClone(CrashOptions{KeepChange: func(c Change) bool { return c.Op == ChangeRename && c.NewName == "b" }})
+	kept := m.CrashClone(vfstest.CrashOptions{KeepChange: func(c vfstest.Change) bool {
+		return c.Op == vfstest.ChangeRename &&
+			c.NewName == "b"
+	}})
 	if a, b, c := content(t, kept, "a"), content(t, kept, "b"), content(t, kept, "c"); a != "(missing)" || b != "a" || c != "c" {
 		t.Errorf("rename kept: %q %q %q", a, b, c)
 	}
 	must(t, m.SyncDir(""))
-	synced := m.CrashClone(CrashOptions{})
+	synced := m.CrashClone(vfstest.CrashOptions{})
 	if a, b, c := content(t, synced, "a"), content(t, synced, "b"), content(t, synced, "c"); a != "(missing)" || b != "a" || c != "(missing)" {
 		t.Errorf("synced: %q %q %q", a, b, c)
 	}
 }
 
 func TestCrashWithTornWrites(t *testing.T) {
-	m := NewMem()
+	m := vfstest.NewMem()
 	write(t, m, "f", "0123", true)
 	must(t, m.SyncDir(""))
 	write(t, m, "f", "4567", false)
 	write(t, m, "f", "89ab", false)
-	torn := m.CrashClone(CrashOptions{KeepWrite: func(name string, off int64, n int) int {
+	torn := m.CrashClone(vfstest.CrashOptions{KeepWrite: func(name string, off int64, n int) int {
 		if name != "f" {
 			t.Errorf("name %q", name)
 		}
@@ -124,14 +130,14 @@ func TestCrashWithTornWrites(t *testing.T) {
 	f, err := m.Open("f", os.O_RDWR, 0)
 	must(t, err)
 	must(t, f.Truncate(2))
-	if got := content(t, m.CrashClone(CrashOptions{}), "f"); got != "0123" {
+	if got := content(t, m.CrashClone(vfstest.CrashOptions{}), "f"); got != "0123" {
 		t.Errorf("unsynced truncation: %q", got)
 	}
-	if got := content(t, m.CrashClone(CrashOptions{KeepTruncate: func(string, int64) bool { return true }}), "f"); got != "01" {
+	if got := content(t, m.CrashClone(vfstest.CrashOptions{KeepTruncate: func(string, int64) bool { return true }}), "f"); got != "01" {
 		t.Errorf("kept truncation: %q", got)
 	}
 	must(t, f.Sync())
-	if got := content(t, m.CrashClone(CrashOptions{}), "f"); got != "01" {
+	if got := content(t, m.CrashClone(vfstest.CrashOptions{}), "f"); got != "01" {
 		t.Errorf("synced truncation: %q", got)
 	}
 }
@@ -140,10 +146,10 @@ func TestCrashWithTornWrites(t *testing.T) {
 // point.
 func TestWriteFileAtomicAtEveryCrash(t *testing.T) {
 	for nth := int64(1); ; nth++ {
-		m := NewMem()
-		must(t, WriteFileAtomic(m, "f", []byte("old")))
+		m := vfstest.NewMem()
+		must(t, vfs.WriteFileAtomic(m, "f", []byte("old")))
 		ops := int64(0)
-		e := NewErrorFS(m, func(op Op, _ string) error {
+		e := vfstest.NewErrorFS(m, func(op vfstest.Op, _ string) error {
 			if op.Changes() {
 				if ops++; ops == nth {
 					return errors.New("stop here")
@@ -151,9 +157,9 @@ func TestWriteFileAtomicAtEveryCrash(t *testing.T) {
 			}
 			return nil
 		})
-		err := WriteFileAtomic(e, "f", []byte("new"))
+		err := vfs.WriteFileAtomic(e, "f", []byte("new"))
 		for _, keep := range []bool{false, true} {
-			c := m.CrashClone(CrashOptions{KeepChange: func(Change) bool { return keep },
+			c := m.CrashClone(vfstest.CrashOptions{KeepChange: func(vfstest.Change) bool { return keep },
 				KeepWrite: func(_ string, _ int64, n int) int { return n / 2 }})
 			got := content(t, c, "f")
 			if got != "new" && (got != "old" || err == nil) {
@@ -167,14 +173,14 @@ func TestWriteFileAtomicAtEveryCrash(t *testing.T) {
 }
 
 func TestLocks(t *testing.T) {
-	mem := NewMem()
+	mem := vfstest.NewMem()
 	dir := t.TempDir()
 	must(t, mem.MkdirAll(dir, 0o755))
 	path := filepath.Join(dir, ".lock")
-	for name, fsys := range map[string]FS{"os": OS, "mem": mem} {
+	for name, fsys := range map[string]vfs.FS{"os": vfs.OS, "mem": mem} {
 		l, err := fsys.Lock(path)
 		must(t, err)
-		if _, err := fsys.Lock(path); !errors.Is(err, ErrLocked) {
+		if _, err := fsys.Lock(path); !errors.Is(err, vfs.ErrLocked) {
 			t.Errorf("%s: %v", name, err)
 		}
 		must(t, l.Close())
@@ -189,7 +195,7 @@ func TestMemIsLikeOS(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp(t.TempDir(), "r")
 		must(t, err)
-		m := NewMem()
+		m := vfstest.NewMem()
 		must(t, m.MkdirAll(dir, 0o755))
 		names := rapid.SampledFrom([]string{"a", "b", "c", "d/a", "d/b", "d"})
 		for range rapid.IntRange(1, 25).Draw(rt, "ops") {
@@ -197,7 +203,7 @@ func TestMemIsLikeOS(t *testing.T) {
 			other := filepath.Join(dir, names.Draw(rt, "other"))
 			kind := rapid.IntRange(0, 7).Draw(rt, "kind")
 			size := rapid.Int64Range(0, 40).Draw(rt, "size")
-			a, aerr := step(OS, kind, name, other, size)
+			a, aerr := step(vfs.OS, kind, name, other, size)
 			b, berr := step(m, kind, name, other, size)
 			if errors.Is(aerr, syscall.ENOTDIR) {
 				continue // using a file as a directory is not supported
@@ -210,7 +216,7 @@ func TestMemIsLikeOS(t *testing.T) {
 }
 
 // step performs an operation and returns its visible result.
-func step(fsys FS, kind int, name, other string, size int64) (string, error) {
+func step(fsys vfs.FS, kind int, name, other string, size int64) (string, error) {
 	switch kind {
 	case 0:
 		return "", fsys.MkdirAll(name, 0o755)
@@ -252,7 +258,7 @@ func step(fsys FS, kind int, name, other string, size int64) (string, error) {
 		if err := f.Truncate(size); err != nil {
 			return "", err
 		}
-	} else if _, err := WriteAtv(f, [][]byte{[]byte("hello"), {}, []byte("world")}, size); err != nil {
+	} else if _, err := vfs.WriteAtv(f, [][]byte{[]byte("hello"), {}, []byte("world")}, size); err != nil {
 		return "", err
 	}
 	n, err := f.Size()
@@ -260,14 +266,14 @@ func step(fsys FS, kind int, name, other string, size int64) (string, error) {
 		return "", err
 	}
 	b := make([]byte, n)
-	err = ReadFull(f, b, 0)
+	err = vfs.ReadFull(f, b, 0)
 	return string(b), err
 }
 
 // TestCrashKeepsSectors verifies that a simulated power loss can drop sectors in the middle of a write.
 func TestCrashKeepsSectors(t *testing.T) {
-	m := NewMem()
-	if err := WriteFile(m, "f", bytes.Repeat([]byte{1}, SectorBytes)); err != nil {
+	m := vfstest.NewMem()
+	if err := vfs.WriteFile(m, "f", bytes.Repeat([]byte{1}, vfstest.SectorBytes)); err != nil {
 		t.Fatal(err)
 	}
 	f, err := m.Open("f", os.O_RDWR, 0)
@@ -277,16 +283,17 @@ func TestCrashKeepsSectors(t *testing.T) {
 	if err := errors.Join(f.Sync(), m.SyncDir("")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := f.WriteAt(bytes.Repeat([]byte{2}, 3*SectorBytes), SectorBytes/2); err != nil {
+	if _, err := f.WriteAt(bytes.Repeat([]byte{2}, 3*vfstest.SectorBytes), vfstest.SectorBytes/2); err != nil {
 		t.Fatal(err)
 	}
-	c := m.CrashClone(CrashOptions{KeepSector: func(_ string, sector int64) bool { return sector%2 == 1 }})
-	got, err := ReadFile(c, "f", 1<<20)
+	c := m.CrashClone(vfstest.CrashOptions{KeepSector: func(_ string, sector int64) bool { return sector%2 == 1 }})
+	got, err := vfs.ReadFile(c, "f", 1<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
 	part := func(b byte, n int) []byte { return bytes.Repeat([]byte{b}, n) }
-	want := slices.Concat(part(1, SectorBytes), part(2, SectorBytes), part(0, SectorBytes), part(2, SectorBytes/2))
+	want := slices.Concat(part(1, vfstest.SectorBytes), part(2, vfstest.SectorBytes), part(0, vfstest.SectorBytes),
+		part(2, vfstest.SectorBytes/2))
 	if !bytes.Equal(got, want) {
 		t.Fatalf("after the crash: % x", got)
 	}

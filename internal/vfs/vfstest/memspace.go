@@ -1,8 +1,10 @@
-package vfs
+package vfstest
 
 import (
 	"errors"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/vfs"
 )
 
 // memVolume is a subtree of a Mem with a limited size.
@@ -21,22 +23,22 @@ func (m *Mem) Mount(dir string, capacity int64) {
 
 // Space is the equivalent of the package-level Space function. It returns errors.ErrUnsupported for a name outside the
 // volumes created by Mount.
-func (m *Mem) Space(name string) (Usage, error) {
+func (m *Mem) Space(name string) (vfs.Usage, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if u, ok := m.usageLocked(name); ok {
 		return u, nil
 	}
-	return Usage{}, errors.ErrUnsupported
+	return vfs.Usage{}, errors.ErrUnsupported
 }
 
-func (m *Mem) usageLocked(name string) (Usage, bool) {
+func (m *Mem) usageLocked(name string) (vfs.Usage, bool) {
 	for i, v := range m.volumes {
 		if v.dir == "" || strings.HasPrefix(clean(name)+"/", v.dir+"/") {
-			return Usage{Volume: uint64(i), Total: v.capacity, Usable: max(0, v.capacity-m.findLocked(v.dir).bytes())}, true
+			return vfs.Usage{Volume: uint64(i), Total: v.capacity, Usable: max(0, v.capacity-m.findLocked(v.dir).bytes())}, true
 		}
 	}
-	return Usage{}, false
+	return vfs.Usage{}, false
 }
 
 // bytes returns the size of all files in a tree, which may be nil.
