@@ -10,11 +10,10 @@ import (
 // about 1.3 on a fast disk, and above 10 if the background flush writes in bursts.
 const maxFsyncSlowdown = 4
 
-// guardFsync compares the two durability modes on three nodes with six partitions. A run spans three background flushes. Only
-// the last of three runs counts, because creating the journals can slow the disk down for half a minute.
+// guardFsync compares the two durability modes on three nodes with six partitions. A run spans three background flushes.
 func guardFsync(o *options) error {
 	w, err := parseWorkloadOptions([]string{"-brolga", o.brolga, "-dir", o.dir, "-brokers", "brolga,brolga-fsync", "-nodes", "3",
-		"-cases", "6x5000", "-compression", "none", "-runs", "3", "-warm", "2s", "-duration", "15s", "-max-p99", "1m"})
+		"-cases", "6x5000", "-compression", "none", "-runs", "1", "-warm", "2s", "-duration", "15s", "-max-p99", "1m"})
 	if err != nil {
 		return err
 	}
@@ -30,7 +29,7 @@ func guardFsync(o *options) error {
 				return err
 			}
 		}
-		ratio := report.Runs[2*w.runs-1].Values[p99Ms] / report.Runs[w.runs-1].Values[p99Ms]
+		ratio := report.Runs[1].Values[p99Ms] / report.Runs[0].Values[p99Ms]
 		fmt.Printf("%-18s %-42s ratio %.2f, limit %d\n", "fsync-p99", "p99 with fsync ÷ default, 6 partitions", ratio, maxFsyncSlowdown)
 		if ratio <= maxFsyncSlowdown {
 			return nil

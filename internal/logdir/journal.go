@@ -22,6 +22,9 @@ const (
 	releaseBy = 0.8
 )
 
+// errJournalCanceled indicates that work on a journal was interrupted by a shutdown.
+var errJournalCanceled = errors.New("canceled by a shutdown")
+
 // dirJournal is the journal of a data directory and the state of its background work.
 type dirJournal struct {
 	atomic.Pointer[journal.Journal]                            // nil while the directory has no journal
@@ -81,7 +84,7 @@ func (d *Dirs) stepJournal(dd *dataDir) {
 	case j != nil:
 		err = d.removeJournal(dd, j)
 	}
-	if err != nil && !errors.Is(err, journal.ErrCanceled) {
+	if err != nil && !errors.Is(err, errJournalCanceled) {
 		d.fail(dd, err)
 	}
 }
@@ -99,7 +102,7 @@ func (d *Dirs) createJournal(dd *dataDir) error {
 	if err := d.writeStartOffsets(dd); err != nil {
 		return err
 	}
-	j, err := journal.Create(d.fs, dd.path, size, d.cfg.NewID(), d.stop)
+	j, err := journal.Create(d.fs, dd.path, size, d.cfg.NewID())
 	if err != nil {
 		return err
 	}
@@ -205,7 +208,7 @@ func (d *Dirs) removeJournal(dd *dataDir, j *journal.Journal) error {
 func (d *Dirs) syncJournaled(dd *dataDir, names []string, ends map[string]int64) error {
 	return d.syncConcurrently(len(names), func(i int) error {
 		if sched.Closed(d.stop) {
-			return journal.ErrCanceled
+			return errJournalCanceled
 		}
 		p := d.partitionAt(names[i])
 		if p == nil || p.log == nil || d.dirOf(p.log) != dd {

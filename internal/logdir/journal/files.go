@@ -6,31 +6,26 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
 // MinBytes is the size of the smallest journal.
 const MinBytes = 16 * blockBytes
 
-// ErrCanceled indicates that work on a journal was interrupted by a shutdown.
-var ErrCanceled = errors.New("canceled by a shutdown")
-
-// Create allocates a journal of size bytes, at least MinBytes, in a directory that has none. salt must be unpredictable. If stop is
-// closed first, Create removes its files and returns ErrCanceled.
-func Create(fsys vfs.FS, dir string, size int64, salt [16]byte, stop <-chan struct{}) (*Journal, error) {
+// Create allocates a journal of size bytes, at least MinBytes, in a directory that has none. salt must be unpredictable.
+func Create(fsys vfs.FS, dir string, size int64, salt [16]byte) (*Journal, error) {
 	j := &Journal{fs: fsys, dir: dir, salt: salt, fileBytes: size / 2 / blockBytes * blockBytes, writing: make(chan struct{}, 1),
 		pending: make([]byte, frameHeaderSize), spare: make([]byte, frameHeaderSize),
 		position: blockBytes, next: 1, first: 1, current: map[string]int64{}, discarded: map[string]bool{}}
 	j.saved = checkpoint{Active: true, Salt: salt, FileBytes: j.fileBytes, First: 1, Synced: 1}
 	j.synced.Store(1)
-	if err := j.createFiles(stop); err != nil {
+	if err := j.createFiles(); err != nil {
 		return nil, errors.Join(err, j.Remove())
 	}
 	return j, nil
 }
 
-func (j *Journal) createFiles(stop <-chan struct{}) error {
+func (j *Journal) createFiles() error {
 	if err := writeCheckpoint(j.fs, j.dir, checkpoint{}); err != nil {
 		return err
 	}
@@ -40,7 +35,7 @@ func (j *Journal) createFiles(stop <-chan struct{}) error {
 			return err
 		}
 		j.files[i] = f
-		if err := j.allocate(f, stop); err != nil {
+		if err := j.allocate(f); err != nil {
 			return err
 		}
 	}
@@ -50,25 +45,11 @@ func (j *Journal) createFiles(stop <-chan struct{}) error {
 	return writeCheckpoint(j.fs, j.dir, j.saved)
 }
 
-// allocate writes a whole file. After fallocate, the first sync of each block would also have to commit file system metadata.
-func (j *Journal) allocate(f vfs.File, stop <-chan struct{}) error {
-	// Large writes create large folios in the page cache, which make each later sync of one block expensive. Frequent syncs keep
-	// the allocation from delaying those of the logs.
-	const writeBytes, syncBytes = 32 << 10, 4 << 20
-	zeros := make([]byte, writeBytes)
-	for at := int64(0); at < j.fileBytes; at += writeBytes {
-		if sched.Closed(stop) {
-			return ErrCanceled
-		}
-		if _, err := f.WriteAt(zeros[:min(writeBytes, j.fileBytes-at)], at); err != nil {
-			return err
-		}
-		if (at+writeBytes)%syncBytes != 0 {
-			continue
-		}
-		if err := f.Datasync(); err != nil {
-			return err
-		}
+// allocate reserves the space of a file without writing it. Until a block has been used once, syncing it also commits file system
+// metadata, like any append. Filling the file with zeros would avoid that, but stalls other syncs for up to half a minute.
+func (j *Journal) allocate(f vfs.File) error {
+	if err := vfs.Allocate(f, j.fileBytes); err != nil {
+		return err
 	}
 	if _, err := f.WriteAt(encode(frameHeader{Salt: j.salt}), 0); err != nil {
 		return err

@@ -33,7 +33,7 @@ func batchAt(offset int64) []byte {
 func fill(t testing.TB, frames int64) (*vfstest.Mem, *Journal) {
 	mem := vfstest.NewMem()
 	must(t, mem.MkdirAll("d", 0o755))
-	j, err := Create(mem, "d", MinBytes, [16]byte{1, 2, 3}, nil)
+	j, err := Create(mem, "d", MinBytes, [16]byte{1, 2, 3})
 	must(t, err)
 	for from := int64(0); from < 4*frames; from += 4 {
 		if !j.Add("t-0", from, from+4, append(batchAt(from), batchAt(from+2)...)) {
