@@ -143,3 +143,14 @@ func TestRestoreIfEmptyKeepsRecords(t *testing.T) {
 	w.must(l.RestoreIfEmpty(3, 0, historyState(t, 10)))
 	wantOffsets(t, "with records", l, 0, 0, 3)
 }
+
+func TestSkipToRemoteKeepsRecordsThatAreNotRemote(t *testing.T) {
+	w := newTestEnv(t)
+	l := w.writeHistory(w.open(), 10)
+	for _, remoteEnd := range []int64{3, 10} {
+		if skipped, err := l.SkipToRemote(3, 0, historyState(t, remoteEnd)); skipped || err != nil {
+			t.Errorf("remote end %d: skipped %v, %v", remoteEnd, skipped, err)
+		}
+		wantOffsets(t, "not behind", l, 0, 0, 10)
+	}
+}

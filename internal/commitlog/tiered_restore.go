@@ -42,16 +42,27 @@ func (s *RemoteState) decode(maxProducers int) (epochs epochCache, ps *producers
 // If keep is set, segments with records that diverge from the remote log are renamed with the suffix ".lost" instead of
 // being deleted, and Restore returns how many there were.
 func (l *Log) Restore(epoch int32, start int64, state RemoteState, keep bool) (kept int, err error) {
-	return l.restore(epoch, start, state, keep, false)
+	return l.restore(epoch, start, state, keep, func() bool { return true })
 }
 
 // RestoreIfEmpty is like Restore, but does nothing if the log has any batches or has reached state.Offset.
 func (l *Log) RestoreIfEmpty(epoch int32, start int64, state RemoteState) error {
-	_, err := l.restore(epoch, start, state, false, true)
+	_, err := l.restore(epoch, start, state, false, func() bool { return l.next < state.Offset && l.Size() == 0 })
 	return err
 }
 
-func (l *Log) restore(epoch int32, start int64, state RemoteState, keep, ifEmpty bool) (kept int, err error) {
+// SkipToRemote is like Restore, but does nothing if the log has reached state.Offset. It therefore removes only records that are in
+// the remote log, however late it runs.
+func (l *Log) SkipToRemote(epoch int32, start int64, state RemoteState) (skipped bool, err error) {
+	_, err = l.restore(epoch, start, state, false, func() bool {
+		skipped = l.next < state.Offset
+		return skipped
+	})
+	return skipped && err == nil, err
+}
+
+// restore implements Restore if needed, which is called with mu held, returns true.
+func (l *Log) restore(epoch int32, start int64, state RemoteState, keep bool, needed func() bool) (kept int, err error) {
 	epochs, ps, err := state.decode(l.env.maxProducers())
 	if err != nil {
 		return 0, err
@@ -66,7 +77,7 @@ func (l *Log) restore(epoch int32, start int64, state RemoteState, keep, ifEmpty
 		return 0, err
 	}
 	// The caller's own check held no lock, and the log may have been started or appended to since.
-	if ifEmpty && (l.next >= state.Offset || l.Size() > 0) {
+	if !needed() {
 		return 0, nil
 	}
 	if l.tier == nil {

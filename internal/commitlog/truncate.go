@@ -188,9 +188,6 @@ func (l *Log) removeSegments(list []*segment) error {
 	return nil
 }
 
-// SegmentCount returns the number of local segments of a loaded log.
-func (l *Log) SegmentCount() int { return len(l.segmentList()) }
-
 // TruncateFullyAndStartAt removes all batches and starts the log again at offset. A tiered log restarts at its log start
 // offset if that is lower, so that no remote records are deleted.
 func (l *Log) TruncateFullyAndStartAt(offset int64) error {

@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
@@ -35,6 +36,7 @@ type fetchSchedule struct {
 	caughtUp      bool  // the last response brought the log up to the leader's high watermark, so it is not throttled
 	backoff       backoff
 	download      *stateDownload // keeps the partition paused until it is done; nil if there is none
+	emptied       *atomic.Bool   // set when the last job of emptyInBackground is done; nil if there was none
 }
 
 // fetchQueue names the fetcher's list that a partition is in.
@@ -249,8 +251,8 @@ func (f *fetcher) resumePaused() (next time.Duration) {
 	rest := f.paused[:0]
 	var ready []*followedPartition
 	for _, fp := range f.paused {
-		if fp.downloading() {
-			fp.backoff.delay(downloadPoll)
+		if fp.downloading() || fp.emptying() {
+			fp.backoff.delay(jobPoll)
 		}
 		if left := fp.backoff.left(); left > 0 {
 			rest = append(rest, fp)

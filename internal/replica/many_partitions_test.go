@@ -111,9 +111,9 @@ func TestFirstRecordsOfManyPartitionsDoNotDelayOthers(t *testing.T) {
 	}, 1, 2)
 }
 
-func TestEmptyingALongLogDoesNotDelayOtherPartitions(t *testing.T) {
+func TestEmptyingALogDoesNotDelayOtherPartitions(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
-		const records = maxSegmentsInFetcher + 3
+		const records = 5
 		l.topic("old", 1, 2)
 		l.topic("other", 1, 2)
 		for range records - 2 {
@@ -126,15 +126,15 @@ func TestEmptyingALongLogDoesNotDelayOtherPartitions(t *testing.T) {
 		l.must(l.part(1, "old").log.AdvanceStartOffset(records))
 		// Occupying the workers stands for a slow disk.
 		slow, follower := make(chan struct{}), l.part(2, "old")
-		for range maxStateDownloads {
-			follower.goDownload(func() { <-slow })
+		for range maxJobWorkers {
+			follower.topic.set.truncations.run(follower, func() { <-slow })
 		}
 		l.reconnect()
 		time.Sleep(5 * time.Second)
 		l.mustProduce(1, "other", "d")
 		time.Sleep(time.Second)
-		if hw, segments := l.part(1, "other").HighWatermark(), follower.log.SegmentCount(); hw != 1 || segments <= maxSegmentsInFetcher {
-			t.Errorf("the other high watermark is %d, and the fetcher has left %d segments", hw, segments)
+		if hw, end := l.part(1, "other").HighWatermark(), follower.log.EndOffset(); hw != 1 || end != records-2 {
+			t.Errorf("the other high watermark is %d, and the fetcher has moved the log end to %d", hw, end)
 		}
 		close(slow)
 		l.mustProduce(1, "old", "e")

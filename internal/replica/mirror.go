@@ -309,7 +309,7 @@ func (p *Partition) batchBefore(end int64) (h batch.Header, last []byte, _ error
 // batchAt returns the first batch with offsets between offset and end, if there is one.
 func (p *Partition) batchAt(offset, end int64) ([]byte, error) {
 	s := p.topic.set
-	for waited := time.Duration(0); ; waited += downloadPoll {
+	for waited := time.Duration(0); ; waited += jobPoll {
 		records, _, err := p.read(clientRead{offset: offset, end: end, minOne: true})
 		if err == nil {
 			b, err := records.Bytes()
@@ -319,7 +319,7 @@ func (p *Partition) batchAt(offset, end int64) ([]byte, error) {
 		if !errors.Is(err, ErrDownloading) || waited > lastBatchWait || s.ctx.Err() != nil {
 			return nil, err
 		}
-		s.o.Sched.SleepUnless(s.stop, downloadPoll)
+		s.o.Sched.SleepUnless(s.stop, jobPoll)
 	}
 }
 

@@ -11,27 +11,29 @@ import (
 // A restored partition is created with a manifest pointer. Each replica starts an empty log at the remote end offset. Unless the
 // topic is tiered, package tiering then downloads the remote log, and the controller removes the pointer.
 
-// maxStateDownloads limits the concurrent downloads of the state at which a log resumes.
-const maxStateDownloads = 32
+// maxJobWorkers limits the concurrent jobs of a jobQueue.
+const maxJobWorkers = 32
 
-// stateQueue holds the downloads that are waiting for a worker.
-type stateQueue struct {
+// jobQueue holds the jobs that are waiting for a worker.
+type jobQueue struct {
 	mu              sync.Mutex
 	internal, other []func()
 	workers         int
 }
 
-// goDownload runs fn, which blocks on the store, once a worker is free. Internal topics go first, because clients need the
-// coordinators before they can consume.
-func (p *Partition) goDownload(fn func()) {
-	q := &p.topic.set.stateDownloads
+// goDownload runs fn, which blocks on the store, once a worker is free.
+func (p *Partition) goDownload(fn func()) { p.topic.set.stateDownloads.run(p, fn) }
+
+// run calls fn, a job of p, once a worker is free. Internal topics go first, because clients need the coordinators before they can
+// consume.
+func (q *jobQueue) run(p *Partition, fn func()) {
 	q.mu.Lock()
 	if p.topic.Internal {
 		q.internal = append(q.internal, fn)
 	} else {
 		q.other = append(q.other, fn)
 	}
-	start := q.workers < maxStateDownloads
+	start := q.workers < maxJobWorkers
 	if start {
 		q.workers++
 	}
@@ -45,8 +47,8 @@ func (p *Partition) goDownload(fn func()) {
 	}
 }
 
-// next returns the next download, or nil if the worker must end.
-func (q *stateQueue) next() (fn func()) {
+// next returns the next job, or nil if the worker must end.
+func (q *jobQueue) next() (fn func()) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	switch {
@@ -56,7 +58,7 @@ func (q *stateQueue) next() (fn func()) {
 		fn, q.other = q.other[0], q.other[1:]
 	default:
 		q.internal, q.other = nil, nil
-		// The worker is uncounted in the critical section that finds the queue empty, so goDownload never relies on one that
+		// The worker is uncounted in the critical section that finds the queue empty, so run never relies on one that
 		// is ending.
 		q.workers--
 	}
@@ -115,7 +117,7 @@ func (f *fetcher) awaitRestored(fp *followedPartition) (paused bool) {
 			}
 		})
 	}
-	fp.backoff.delay(downloadPoll)
+	fp.backoff.delay(jobPoll)
 	f.pause(fp)
 	return true
 }

@@ -115,7 +115,8 @@ type Set struct {
 	ctx               context.Context // for calls to the store; cancelled by Close
 	cancel            context.CancelFunc
 	remoteLogDueMs    atomic.Int64 // see remoteFailure
-	stateDownloads    stateQueue
+	stateDownloads    jobQueue
+	truncations       jobQueue // separate, so that they never wait for the object store
 	running           sync.WaitGroup
 	isr               *isrManager
 	image             atomic.Pointer[metadata.Image] // the latest image passed to Apply

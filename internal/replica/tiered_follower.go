@@ -17,12 +17,10 @@ type stateDownload struct {
 	err   error
 	// starts is set if the download itself starts a restored log, in which case only done is used.
 	starts bool
-	// empties is set if it is no download, but the work of emptiesInBackground. Again, only done is used.
-	empties bool
 }
 
-// downloadPoll is how long a partition is paused between checks of its download.
-const downloadPoll = 20 * time.Millisecond
+// jobPoll is how long a partition is paused between checks of its background job.
+const jobPoll = 20 * time.Millisecond
 
 // errPointerBehind pauses a follower whose metadata does not yet cover the records that the leader has evicted.
 var errPointerBehind = errors.New("the leader's local log starts beyond the remote log")
@@ -82,7 +80,7 @@ func (f *fetcher) awaitDownload(fp *followedPartition, r *pointer, offset int64)
 			got.done.Store(true)
 		})
 	}
-	fp.backoff.delay(downloadPoll)
+	fp.backoff.delay(jobPoll)
 	f.pause(fp)
 }
 
@@ -93,19 +91,32 @@ func (fp *followedPartition) downloading() bool {
 
 // resumeFrom replaces the contents of the log by the downloaded state and continues to fetch from there.
 func (f *fetcher) resumeFrom(fp *followedPartition, start int64, state commitlog.RemoteState) {
-	p := fp.p
-	_, err := fp.log().Restore(fp.role.epoch, start, state, false)
-	switch {
-	case errors.Is(err, commitlog.ErrStaleEpoch):
-		return // the role has changed, and a command for the new role is queued
-	case err != nil:
-		f.failPart(fp, p.report(err))
+	log, p := fp.log(), fp.p
+	role, from := fp.role, fp.offset
+	rebuilding := fp.state.hasReplacement()
+	skip := func() error {
+		skipped, err := log.SkipToRemote(role.epoch, start, state)
+		if !skipped {
+			return err
+		}
+		if !rebuilding {
+			p.followWatermark(role, state.Offset, state.Offset) // only committed records are uploaded
+		}
+		f.s.log.Info("Skipped the records in remote storage; replicating the rest from the leader", "topic", p.topic.Name,
+			"partition", p.number, "epoch", role.epoch, "from", from, "to", state.Offset)
+		return nil
+	}
+	if fp.state == stateReplicating {
+		fp.caughtUp = false
+		f.emptyInBackground(fp, skip)
 		return
 	}
-	if !fp.state.hasReplacement() {
-		p.followWatermark(fp.role, state.Offset, state.Offset) // only committed records are uploaded
+	switch err := skip(); {
+	case errors.Is(err, commitlog.ErrStaleEpoch):
+		// The role has changed, and a command for the new role is queued.
+	case err != nil:
+		f.failPart(fp, p.report(err))
+	default:
+		f.restart(fp)
 	}
-	f.s.log.Info("Skipped the records in remote storage; replicating the rest from the leader", "topic", p.topic.Name,
-		"partition", p.number, "epoch", fp.role.epoch, "from", fp.offset, "to", state.Offset)
-	f.restart(fp)
 }

@@ -115,6 +115,32 @@ func TestFollowerThatWaitsForTheStoreDelaysNoOtherPartition(t *testing.T) {
 	}
 }
 
+func TestSkippingRemoteRecordsDelaysNoOtherPartition(t *testing.T) {
+	inTieredLab(t, func(t *testing.T, l *lab) {
+		l.topic("other", 1, 2)
+		l.disconnect(2, 1)
+		l.change("t", 1, 1)
+		l.mustProduce(1, "t", "f")
+		l.archive("t", 1)
+		// Occupying the workers stands for a slow disk.
+		slow, follower := make(chan struct{}), l.part(2, "t")
+		for range maxJobWorkers {
+			follower.topic.set.truncations.run(follower, func() { <-slow })
+		}
+		l.reconnect()
+		time.Sleep(5 * time.Second)
+		l.mustProduce(1, "other", "x")
+		time.Sleep(time.Second)
+		if hw, end := l.part(1, "other").HighWatermark(), follower.log.EndOffset(); hw != 1 || end != 5 {
+			t.Errorf("the other high watermark is %d, and the fetcher has moved the log end to %d", hw, end)
+		}
+		close(slow)
+		time.Sleep(5 * time.Second)
+		l.wantOffsets(2, 0, 6, 6)
+		l.wantISR(1, 2)
+	}, 1, 2)
+}
+
 func TestFollowerWaitsForAPointerThatCoversTheLeadersStart(t *testing.T) {
 	inTieredLab(t, func(t *testing.T, l *lab) {
 		l.disconnect(2, 1)

@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -36,9 +37,7 @@ func (f *fetcher) outOfRange(fp *followedPartition, d *wire.FetchResponsePartiti
 		return
 	}
 	if d.LogStartOffset > fp.offset {
-		if !f.emptiesInBackground(fp, leaderStart(d)) {
-			f.restartLog(fp, leaderStart(d))
-		}
+		f.skipToLeader(fp, leaderStart(d))
 		return
 	}
 	end, err := f.leaderEnd(fp)
@@ -52,48 +51,42 @@ func (f *fetcher) outOfRange(fp *followedPartition, d *wire.FetchResponsePartiti
 	}
 }
 
-// maxSegmentsInFetcher is the number of segments that a fetcher removes itself. Its other partitions wait meanwhile.
-const maxSegmentsInFetcher = 16
-
-// emptiesInBackground pauses the partition while a long log is emptied outside the fetcher, and reports whether it does. The partition
-// then resumes at the new end of its log.
-func (f *fetcher) emptiesInBackground(fp *followedPartition, start commitlog.LogStart) bool {
-	log, p := fp.log(), fp.p
-	if fp.state != stateReplicating || log.SegmentCount() <= maxSegmentsInFetcher {
-		return false
+// skipToLeader empties a log that ends before the leader's begins.
+func (f *fetcher) skipToLeader(fp *followedPartition, start commitlog.LogStart) {
+	if fp.state != stateReplicating {
+		f.restartLog(fp, start)
+		return
 	}
+	log, p := fp.log(), fp.p
 	epoch, from := fp.role.epoch, fp.offset
-	job := &stateDownload{empties: true}
-	fp.download = job
-	p.goDownload(func() {
-		defer job.done.Store(true)
-		// By now, another fetcher may have taken over the partition.
+	f.emptyInBackground(fp, func() error {
 		skipped, err := log.SkipToLeader(epoch, start)
 		if skipped {
 			f.s.log.Info("Truncated follower log to match the leader", "topic", p.topic.Name, "partition", p.number,
 				"epoch", epoch, "from", from, "to", start.Offset, "committedRecordsLost", false)
-		} else if !errors.Is(err, commitlog.ErrStaleEpoch) {
+		}
+		return err
+	})
+}
+
+// emptyInBackground pauses the partition while empty runs outside the fetcher, so that the fetcher's other partitions do not wait
+// for the disk. The partition then resumes at the new end of its log. Another fetcher may have taken it over by the time that
+// empty runs, so empty must check under the log's lock that the log is still behind.
+func (f *fetcher) emptyInBackground(fp *followedPartition, empty func() error) {
+	p, done := fp.p, new(atomic.Bool)
+	fp.emptied = done
+	f.s.truncations.run(p, func() {
+		defer done.Store(true)
+		if err := empty(); !errors.Is(err, commitlog.ErrStaleEpoch) {
 			_ = p.report(err) // a failed log also fails the next fetch
 		}
 	})
-	fp.backoff.delay(downloadPoll)
+	fp.backoff.delay(jobPoll)
 	f.pause(fp)
-	return true
 }
 
-// awaitEmptied keeps the partition paused while its log is being emptied, because reading its position would block the fetcher.
-func (f *fetcher) awaitEmptied(fp *followedPartition) (paused bool) {
-	switch {
-	case fp.download == nil || !fp.download.empties:
-		return false
-	case fp.download.done.Load():
-		fp.download = nil
-		return false
-	}
-	fp.backoff.delay(downloadPoll)
-	f.pause(fp)
-	return true
-}
+// emptying reports whether a job of emptyInBackground is pending. Reading the log's position would block the fetcher meanwhile.
+func (fp *followedPartition) emptying() bool { return fp.emptied != nil && !fp.emptied.Load() }
 
 // leaderStart returns the start of the leader's log, from a response that rejects the follower's position.
 func leaderStart(d *wire.FetchResponsePartitionData) commitlog.LogStart {
