@@ -2,6 +2,7 @@ package replica
 
 import (
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
@@ -255,10 +256,7 @@ func (s *Set) checkpointed(p *Partition) int64 {
 // reconfigureAll updates the config of every log after a default has changed.
 func (s *Set) reconfigureAll(img *metadata.Image) {
 	s.mu.RLock()
-	names := make([]string, 0, len(s.byName))
-	for name := range s.byName {
-		names = append(names, name)
-	}
+	names := slices.Collect(maps.Keys(s.byName))
 	s.mu.RUnlock()
 	for _, name := range names {
 		s.reconfigure(img, name)

@@ -102,14 +102,16 @@ func (c *Checkpoint) Pause() {
 		// advance raises the high watermark under p.mu, so it cannot pass End between the read and the installation of the
 		// mark.
 		p.mu.Lock()
-		switch l := p.lead.Load(); {
-		case l == nil:
-		case l.unreplicated:
-			// The high watermark may not have been determined yet, and no other leader can truncate this log.
-			m.Epoch, m.End, p.mark = l.epoch, m.Pin.End(), m
-		default:
-			// A new leader's high watermark may be lower than one that clients have already seen.
-			m.Epoch, m.End, p.mark = l.epoch, max(p.watermark.Load(), l.epochStart, m.Pin.Start), m
+		if l := p.lead.Load(); l != nil {
+			m.Epoch = l.epoch
+			if l.unreplicated {
+				// The high watermark may not have been determined yet, and no other leader can truncate this log.
+				m.End = m.Pin.End()
+			} else {
+				// A new leader's high watermark may be lower than one that clients have already seen.
+				m.End = max(p.watermark.Load(), l.epochStart, m.Pin.Start)
+			}
+			p.mark = m
 		}
 		m.Committed = m.Epoch >= 0 && m.End <= max(p.watermark.Load(), m.Pin.Start)
 		p.mu.Unlock()

@@ -176,14 +176,15 @@ func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
 	// Another replica may have the records that an operator gave up. It gets one chance, so that leadership cannot circle.
 	offersLoss := p.log.LossAccepted() && (!p.lossOffered || p.lossOfferedIn == l.epoch)
 	corrupt := p.needsRebuild() || offersLoss
-	if !p.mayResign() || !corrupt && p.admit(0) {
+	if !p.mayResign() || (!corrupt && p.admit(0)) {
 		return false
 	}
 	c := &isrChange{leaderEpoch: l.epoch, partitionEpoch: l.partitionEpoch, joining: noReplica, shrinks: true, resigns: true}
 	for i := range p.remotes {
 		r := &p.remotes[i]
 		switch {
-		case !slices.Contains(l.isr, r.id) || !r.intact() || r.full() && !corrupt:
+		case !slices.Contains(l.isr, r.id) || !r.intact():
+		case r.full() && !corrupt: // it could not accept writes either
 		case r.endOffset == unknownOffset:
 			return false // wait until the follower reports its condition in a fetch or leaves the ISR
 		case p.topic.set.eligible(r):
@@ -191,7 +192,7 @@ func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
 		}
 	}
 	// With fewer replicas than min.insync.replicas, writes would still fail, and this one would rejoin and be elected again.
-	if len(c.isr) == 0 || !corrupt && len(c.isr) < l.minISR {
+	if len(c.isr) == 0 || (!corrupt && len(c.isr) < l.minISR) {
 		return false
 	}
 	if offersLoss {

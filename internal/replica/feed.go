@@ -156,7 +156,8 @@ func (w *feedEntry) attach(p *Partition) {
 	w.leave()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	w.p, w.prev, w.next = p, nil, p.feedEntries
+	w.p = p
+	w.prev, w.next = nil, p.feedEntries
 	if w.next != nil {
 		w.next.prev = w
 	}

@@ -172,7 +172,8 @@ func (f *Fetch) choosePartitions(req *wire.FetchRequest, nowMs int64, account *m
 		count += len(req.Topics[i].Partitions)
 	}
 	if req.SessionEpoch == initialSessionEpoch && sessions.max > 0 && cacheable(req) {
-		if f.session = sessions.create(f.byID, count, nowMs, account); f.session != nil {
+		f.session = sessions.create(f.byID, count, nowMs, account)
+		if f.session != nil {
 			for i := range req.Topics {
 				t := &req.Topics[i]
 				for j := range t.Partitions {

@@ -71,13 +71,15 @@ func (f *Fetch) runFollower(stop <-chan struct{}) {
 // readRound reads the changed partitions. It returns done if the response should be sent now. Otherwise it reports
 // whether there are high watermark updates and how much longer the fetch may wait.
 func (f *Fetch) readRound(begin time.Time, expired bool) (done, updated bool, left time.Duration) {
-	f.entries, f.held, f.throttledBytes = f.session.feed.takeReady(f.entries), 0, 0
+	f.entries = f.session.feed.takeReady(f.entries)
+	f.held, f.throttledBytes = 0, 0
 	bytes, urgent, updated := f.readChanged()
 	left = f.set.followerWait(f.maxWait) - time.Since(begin)
 	if f.held > 0 && f.held < left {
 		left = f.held
 	}
-	done = urgent || bytes >= max(f.minBytes, 1) || expired || left <= 0 || !f.incremental && f.session.list.count == 0
+	noPartitions := !f.incremental && f.session.list.count == 0
+	done = urgent || bytes >= max(f.minBytes, 1) || expired || left <= 0 || noPartitions
 	return done, updated, left
 }
 
@@ -202,7 +204,7 @@ func (f *Fetch) checkFollowerPosition(r *FetchResult, p *Partition, l *leadershi
 	// An empty log without a stored epoch cannot be compared. If it is from a lost history, it would hide this leader's records below
 	// its start once it is elected, so it starts again unless it is known to have this history.
 	if fp.lastEpoch < 0 && fp.logStart >= fp.offset && fp.offset > r.LogStart && !p.sharesHistory(l, f.replica) {
-		r.Diverging, r.Epoch, r.EndOffset = true, -1, r.LogStart
+		r.setDiverging(-1, r.LogStart)
 		return nil
 	}
 	// The offset counts toward the high watermark only now that the follower is known to have this leader's records below it.
@@ -223,7 +225,7 @@ func (r *FetchResult) checkFollowerDivergence(p *Partition) error {
 		return r.checkDivergence(p)
 	}
 	if fp.lastEpoch != start.Epoch {
-		r.Diverging, r.Epoch, r.EndOffset = true, fp.lastEpoch, fp.offset-1
+		r.setDiverging(fp.lastEpoch, fp.offset-1)
 	}
 	return nil
 }
@@ -284,5 +286,6 @@ func (p *Partition) sharesHistory(l *leadership, id int32) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	r := find(p.remotes, id)
-	return slices.Contains(l.isr, id) || slices.Contains(l.elr, id) || r != nil && r.endOffset != unknownOffset
+	matched := r != nil && r.endOffset != unknownOffset
+	return slices.Contains(l.isr, id) || slices.Contains(l.elr, id) || matched
 }

@@ -54,7 +54,9 @@ func (fp *FetchPart) key() partKey {
 
 // update stores the parameters of the client's latest request.
 func (fp *FetchPart) update(p *wire.FetchRequestFetchPartition) {
-	fp.offset, fp.maxBytes, fp.leaderEpoch = p.FetchOffset, p.PartitionMaxBytes, p.CurrentLeaderEpoch
+	fp.offset = p.FetchOffset
+	fp.maxBytes = p.PartitionMaxBytes
+	fp.leaderEpoch = p.CurrentLeaderEpoch
 	fp.lastEpoch = p.LastFetchedEpoch
 	fp.logStart = p.LogStartOffset
 	fp.durable = p.DurableEndOffset

@@ -169,11 +169,13 @@ func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
 		return false, ErrOffsetOutOfRange
 	}
 	if f.rack != "" && r.lead != nil {
-		if r.Preferred = p.preferredReplica(f.rack, offset); r.Preferred != noReplica {
+		r.Preferred = p.preferredReplica(f.rack, offset)
+		if r.Preferred != noReplica {
 			return true, nil
 		}
 	}
-	if offset >= end || limit <= 0 && !first || f.complete {
+	responseFull := limit <= 0 && !first
+	if offset >= end || responseFull || f.complete {
 		return false, nil
 	}
 	limit = max(min(limit, int(r.Part.maxBytes)), 0)
@@ -195,7 +197,8 @@ func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
 	}
 	r.Part.recordRead(&r.Records)
 	r.Bytes = r.Records.Len()
-	return r.Bytes > 0 && r.Bytes < limit && r.Records.NextOffset < end || r.Records.InMemory(), nil
+	stoppedEarly := r.Bytes > 0 && r.Bytes < limit && r.Records.NextOffset < end
+	return stoppedEarly || r.Records.InMemory(), nil
 }
 
 // promptBytes is the part of a response that is sent without much delay even to a slow consumer.
@@ -216,9 +219,14 @@ func (r *FetchResult) checkDivergence(p *Partition) error {
 		return ErrOffsetOutOfRange
 	}
 	if epoch < fp.lastEpoch || endOffset < fp.offset {
-		r.Diverging, r.Epoch, r.EndOffset = true, epoch, endOffset
+		r.setDiverging(epoch, endOffset)
 	}
 	return nil
+}
+
+func (r *FetchResult) setDiverging(epoch int32, endOffset int64) {
+	r.Diverging = true
+	r.Epoch, r.EndOffset = epoch, endOffset
 }
 
 // checkRole checks that p can serve the fetch, either as the leader or, if the client supports it, as a follower

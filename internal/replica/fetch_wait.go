@@ -13,7 +13,8 @@ func (f *Fetch) Run(stop <-chan struct{}) {
 	bytes, urgent := f.readPartitions()
 	if f.downloading && bytes == 0 {
 		// A client that does not wait for new records still expects existing ones, as in Kafka.
-		f.minBytes, f.maxWait = max(f.minBytes, 1), max(f.maxWait, f.set.RemoteConfig().FetchWait)
+		f.minBytes = max(f.minBytes, 1)
+		f.maxWait = max(f.maxWait, f.set.RemoteConfig().FetchWait)
 	}
 	if !urgent && f.maxWait > 0 && bytes < f.minBytes {
 		bytes = f.waitForData(bytes, stop)

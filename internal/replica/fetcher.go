@@ -145,7 +145,8 @@ func (f *fetcher) applyCommands() (more bool) {
 	f.mu.Lock()
 	commands := f.inbox
 	f.inbox = nil
-	if more = len(commands) > commandsPerFetch; more {
+	more = len(commands) > commandsPerFetch
+	if more {
 		commands, f.inbox = commands[:commandsPerFetch], commands[commandsPerFetch:]
 	}
 	f.mu.Unlock()

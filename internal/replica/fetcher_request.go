@@ -3,6 +3,7 @@ package replica
 import (
 	"bytes"
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -84,7 +85,7 @@ func (f *fetcher) addToRequest(fp *followedPartition) {
 }
 
 // noHighWatermark is the default of a field that only the metadata quorum uses (KIP-1166).
-const noHighWatermark = 1<<63 - 1
+const noHighWatermark = math.MaxInt64
 
 func (f *fetcher) forgetPart(fp *followedPartition) {
 	req := &f.req

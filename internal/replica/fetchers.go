@@ -95,7 +95,7 @@ func (x *fetchers) assign(p *Partition) {
 	x.of[p] = f
 }
 
-// index hashes a partition to one of the fetchers for its leader.
+// index hashes a partition to one of the fetchers for its leader. It uses FNV-1a, without the low bits, which mix poorly.
 func (x *fetchers) index(p *Partition) int {
 	const prime = 16777619
 	h := uint32(2166136261)

@@ -109,7 +109,8 @@ func (f *fetcher) replicate(fp *followedPartition, d *wire.FetchResponsePartitio
 		}
 	}
 	if len(d.Records) > 0 && !p.admit(len(d.Records)) {
-		if d.Records = leadingMarkers(d.Records); len(d.Records) == 0 {
+		d.Records = leadingMarkers(d.Records)
+		if len(d.Records) == 0 {
 			defer f.pauseForSpace(fp)
 		}
 	}

@@ -94,7 +94,8 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 	}
 	cfg := p.log.Config()
 	recompresses := l.compression != nil && l.compression.needsRecompression(b)
-	decodes := o.Decoder != nil && (recompresses || (cfg.Compact || l.schemas != nil) && isCompressed(b))
+	readsRecords := cfg.Compact || l.schemas != nil
+	decodes := o.Decoder != nil && (recompresses || (readsRecords && isCompressed(b)))
 	if decodes {
 		o.Decoder.Lock()
 	}

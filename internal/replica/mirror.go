@@ -82,7 +82,8 @@ func (p *Partition) leadMirror(next *leadership, settings *topicConfig) *mirrorR
 		state = metadata.NewMirrorPartition(0)
 	}
 	m := &mirrorRole{MirrorPartition: state, state: t.State}
-	m.uploads = settings.RemoteStorage && !settings.RemoteCopyDisable && (settings.RemoteCopyLagMs == 0 || settings.RemoteCopyLagBytes == 0)
+	delaysUploads := settings.RemoteCopyLagMs != 0 && settings.RemoteCopyLagBytes != 0
+	m.uploads = settings.RemoteStorage && !settings.RemoteCopyDisable && !delaysUploads
 	var err error
 	switch old := p.lead.Load(); {
 	case old != nil && old.epoch == epoch && old.mirror != nil:
@@ -160,7 +161,7 @@ func (r *FetchResult) checkConsumerDivergence(p *Partition) error {
 		return r.checkDivergence(p)
 	}
 	if m.StopOffset >= 0 && m.StopOffset < fp.offset {
-		r.Diverging, r.Epoch, r.EndOffset = true, fp.lastEpoch, m.StopOffset
+		r.setDiverging(fp.lastEpoch, m.StopOffset)
 	}
 	return nil
 }

@@ -24,7 +24,8 @@ func (p *Partition) preferredReplica(rack string, offset int64) int32 {
 	for _, r := range p.remotes {
 		switch {
 		case !slices.Contains(l.isr, r.id) || r.endOffset < offset || r.logStart > offset || !s.inRack(r.id, rack):
-		case best.id == noReplica || r.endOffset > best.endOffset ||
+		case best.id == noReplica,
+			r.endOffset > best.endOffset,
 			r.endOffset == best.endOffset && r.caughtUpMs > best.caughtUpMs:
 			best = r
 		}

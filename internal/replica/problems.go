@@ -44,7 +44,7 @@ var errUnopenable = errors.New("the log cannot be opened; the broker's log names
 
 // Problems returns the replica's problems. It does not load the log.
 func (p *Partition) Problems() (found Problems) {
-	if p.unopenable || p.log != nil && p.log.Corrupt() && !p.log.Loaded() {
+	if p.unopenable || (p.log != nil && p.log.Corrupt() && !p.log.Loaded()) {
 		found.Corrupt = errUnopenable
 	}
 	if p.log == nil {

@@ -37,8 +37,8 @@ func (s *rebuildSlots) claim(p *Partition, space rebuildSpace) error {
 	}
 	switch {
 	case space.needed > afterOthers:
-		missing := (space.needed-afterOthers)>>20 + 1
-		return fmt.Errorf("not enough disk space for a second copy of the partition, which needs another %d MiB", missing)
+		missingMiB := (space.needed-afterOthers)/(1<<20) + 1
+		return fmt.Errorf("not enough disk space for a second copy of the partition, which needs another %d MiB", missingMiB)
 	case space.needed > now || len(s.running) >= maxRebuilds:
 		return errNotItsTurn
 	case s.running == nil:

@@ -71,7 +71,8 @@ func (r *remoteReplica) recordFetch(offset, end, nowMs int64) {
 	if offset != r.endOffset {
 		r.movedMs = nowMs
 	}
-	r.endOffset, r.fetchMs, r.fetchEnd = offset, nowMs, end
+	r.endOffset = offset
+	r.fetchMs, r.fetchEnd = nowMs, end
 	r.deposedMs = never
 }
 
@@ -153,9 +154,12 @@ func (p *Partition) recordFollowerFetch(lead *leadership, n *fetchReport) {
 	if r.logStart != n.logStart {
 		p.notifyStartMovedLocked()
 	}
-	r.logStart, r.brokerEpoch, r.feed = n.logStart, n.brokerEpoch, n.feed
+	r.logStart = n.logStart
+	r.brokerEpoch = n.brokerEpoch
+	r.feed = n.feed
 	joins := p.proposeJoinLocked(l, r)
-	review := (r.rebuilding() || r.full()) && slices.Contains(l.isr, r.id) || p.needsRebuild()
+	unfitInISR := (r.rebuilding() || r.full()) && slices.Contains(l.isr, r.id)
+	review := unfitInISR || p.needsRebuild()
 	p.mu.Unlock()
 	if joins {
 		p.topic.set.isr.enqueue(p)

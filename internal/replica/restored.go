@@ -68,8 +68,8 @@ func (q *jobQueue) next() (fn func()) {
 // restoredIn reports whether the partition's remote log is known to come from a backup.
 func (p *Partition) restoredIn(img *metadata.Image, log metadata.RemoteLog) bool {
 	r := img.Restore()
-	return img.RetentionSuspended(p.topic.ID) || img.Restoring(p.topic.ID, p.number) ||
-		!r.BackupID.IsZero() && !log.Empty() && log.Manifest.Generation <= r.SourceGeneration
+	manifestFromBackup := !r.BackupID.IsZero() && !log.Empty() && log.Manifest.Generation <= r.SourceGeneration
+	return img.RetentionSuspended(p.topic.ID) || img.Restoring(p.topic.ID, p.number) || manifestFromBackup
 }
 
 // unstarted reports whether the replica belongs to a restored partition, and has neither records nor reached the remote end.
@@ -124,7 +124,8 @@ func (f *fetcher) awaitRestored(fp *followedPartition) (paused bool) {
 
 // Elected is like Leads, but also returns true while a new leader is waiting for its remote log.
 func (p *Partition) Elected() (epoch int32, ok bool) {
-	if epoch, ok = p.Leads(); ok || p.remote.Load() == nil || p.Gone() {
+	epoch, ok = p.Leads()
+	if ok || p.remote.Load() == nil || p.Gone() {
 		return epoch, ok
 	}
 	if mp := p.topic.set.metadataOf(p); mp != nil && mp.Leader == p.topic.set.o.BrokerID {
@@ -213,8 +214,12 @@ func (s *shardLog) Prepared(retry func()) bool {
 	w := new(watcher)
 	// Notifications can be concurrent. Only the one that removes the watcher calls retry.
 	w.moved = func() {
-		if ready := prepared(); (ready || p.Gone() || p.follow.Load() != nil) && p.unwatch(w) && ready {
-			retry()
+		if prepared() {
+			if p.unwatch(w) {
+				retry()
+			}
+		} else if p.Gone() || p.follow.Load() != nil {
+			p.unwatch(w)
 		}
 	}
 	p.watch(w)

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"math"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -160,7 +161,7 @@ func (p *Partition) endRole(code wire.ErrorCode, next *followerRole) {
 	watchers := p.watchers
 	p.mu.Unlock()
 	// Await checks the role under mu, so no request can start to wait after this call has emptied the list.
-	p.finishProduces(1<<63-1, code)
+	p.finishProduces(math.MaxInt64, code)
 	notifyWatchers(watchers)
 }
 

@@ -14,7 +14,7 @@ import (
 func (s *Set) salvage(p *Partition, home logdir.DirAssignment, settings *topicConfig, cause error) (*commitlog.Log, error) {
 	s.o.ReplicaMetrics.Corruptions.Inc()
 	others := s.hasOtherEligibleLeader(p)
-	if !others && !(errors.Is(cause, commitlog.ErrNoSegments) && (p.toleratesDeletion(&settings.log) || p.wasUploaded(cause))) {
+	if !others && !p.mayRestartEmpty(&settings.log, cause) {
 		p.unopenable = true
 		return nil, cause
 	}
@@ -35,6 +35,11 @@ func (s *Set) salvage(p *Partition, home logdir.DirAssignment, settings *topicCo
 		err = log.TruncateFullyAndStartAt(lost.LostTo) // offsets must never be reused
 	}
 	return log, err
+}
+
+// mayRestartEmpty reports whether the only copy failed to open because it has no segments, and can do without them.
+func (p *Partition) mayRestartEmpty(cfg *commitlog.Config, cause error) bool {
+	return errors.Is(cause, commitlog.ErrNoSegments) && (p.toleratesDeletion(cfg) || p.wasUploaded(cause))
 }
 
 // acceptLossAdvice says how to repair a log that has no intact replica.
@@ -79,7 +84,8 @@ func (p *Partition) wasUploaded(cause error) bool {
 func (p *Partition) evictDamaged(cause error) bool {
 	damage, _ := errors.AsType[*commitlog.CorruptError](cause)
 	r, mp := p.remote.Load(), p.topic.set.metadataOf(p)
-	if r == nil || r.restored || mp == nil || len(mp.Replicas) > 1 || damage.End == 0 || damage.End > r.EndOffset {
+	onlyReplica := mp != nil && len(mp.Replicas) <= 1
+	if r == nil || r.restored || !onlyReplica || damage.End == 0 || damage.End > r.EndOffset {
 		return false
 	}
 	if _, err := p.log.Evict(damage.End); err != nil || p.log.LocalStartOffset() < damage.End {

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"math"
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/memory"
@@ -44,7 +45,7 @@ func nextSessionEpoch(epoch int32) int32 {
 	if epoch < 0 {
 		return finalSessionEpoch
 	}
-	if epoch == 1<<31-1 {
+	if epoch == math.MaxInt32 {
 		return 1
 	}
 	return epoch + 1

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -142,7 +143,8 @@ func (c *Sessions) createFollower(replica int32, brokerEpoch int64, delay time.D
 		c.removeLocked(oldest)
 	}
 	s := newFollowerSession(replica, brokerEpoch, delay)
-	s.id, s.createdMs, s.lastUsedMs = c.newIDLocked(), nowMs, nowMs
+	s.id = c.newIDLocked()
+	s.createdMs, s.lastUsedMs = nowMs, nowMs
 	c.byID[s.id] = s
 	c.ofFollowers++
 	return s
@@ -159,7 +161,7 @@ func (c *Sessions) consumersLocked() int { return len(c.byID) - c.ofFollowers }
 
 func (c *Sessions) newIDLocked() int32 {
 	for {
-		if id := c.random() & (1<<31 - 1); id != 0 && c.byID[id] == nil {
+		if id := c.random() & math.MaxInt32; id != 0 && c.byID[id] == nil {
 			return id
 		}
 	}

@@ -42,7 +42,8 @@ func (s *Session) park(r *FetchResult) {
 		return
 	}
 	s.list.remove(fp)
-	fp.idle, fp.idleIndex, fp.parked = &s.idle, len(s.idle.all), true
+	fp.parked = true
+	fp.idle, fp.idleIndex = &s.idle, len(s.idle.all)
 	s.idle.all = append(s.idle.all, fp)
 	p.idleFetches.pushBack(fp)
 }

@@ -151,12 +151,8 @@ type Set struct {
 
 // NewSet returns a set without partitions.
 func NewSet(o Options) *Set {
-	if o.FetchLimits.MaxBytes == 0 {
-		o.FetchLimits.MaxBytes = DefaultFetchMaxBytes
-	}
-	if o.FetchLimits.MaxWait == 0 {
-		o.FetchLimits.MaxWait = DefaultFetchMaxWait
-	}
+	orDefault(&o.FetchLimits.MaxBytes, DefaultFetchMaxBytes)
+	orDefault(&o.FetchLimits.MaxWait, DefaultFetchMaxWait)
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}

@@ -87,7 +87,8 @@ func (s *shardLog) build(recs []shard.Record) []byte {
 	o := batch.NoProducer()
 	o.Codec, o.Level = s.Codec, batch.DefaultLevel
 	if t.Kind == shard.InTransaction {
-		o.ProducerID, o.ProducerEpoch, o.Transactional = t.ProducerID, t.ProducerEpoch, true
+		o.Transactional = true
+		o.ProducerID, o.ProducerEpoch = t.ProducerID, t.ProducerEpoch
 	}
 	if s.builder == nil {
 		s.builder = batch.NewBuilder(o)

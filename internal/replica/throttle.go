@@ -60,12 +60,7 @@ func (p *Partition) applyThrottles(settings *topicConfig) {
 
 // matchesReplica reports whether a list of throttled replicas contains replica or the wildcard.
 func matchesReplica(list []string, replica string) bool {
-	for _, s := range list {
-		if s == replica || s == "*" {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(list, replica) || slices.Contains(list, "*")
 }
 
 // throttles reports whether the leader throttle applies to a replica. In-sync replicas are neither throttled nor

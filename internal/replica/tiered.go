@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"math"
 	"strconv"
 	"time"
 
@@ -35,7 +36,7 @@ func RemoteConfigOf(e *config.Effective) RemoteConfig {
 		ListOffsetsTimeout: duration("remote.list.offsets.request.timeout.ms"), StartAtRemoteEnd: atEnd == "true"}
 }
 
-const maxRemoteWaitMs = 1<<31 - 1
+const maxRemoteWaitMs = math.MaxInt32
 
 // RemoteConfig returns the current settings for tiered partitions.
 func (s *Set) RemoteConfig() RemoteConfig {
@@ -132,7 +133,7 @@ func (p *Partition) followPointer() {
 // Evict deletes the closed local segments that end at or below the given offset, but only those that the pointer covers
 // and that are below the last stable offset. The log start offset does not change.
 func (p *Partition) Evict(below int64) error {
-	if p.log == nil || p.Gone() || p.lead.Load() == nil && p.follow.Load() == nil {
+	if p.log == nil || p.Gone() || p.awaitsLeadership() {
 		return nil // the log may be about to be replaced
 	}
 	stable, err := p.log.LastStableOffset(p.HighWatermark())

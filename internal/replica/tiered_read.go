@@ -46,7 +46,8 @@ func (p *Partition) readRemote(q clientRead) (commitlog.Slice, []commitlog.Abort
 		switch {
 		case err == nil && records.Len() == 0 && records.NextOffset > q.offset:
 			// Compaction had removed the rest of the remote log's offsets (KAFKA-15388).
-			if q.offset = records.NextOffset; q.offset < q.end {
+			q.offset = records.NextOffset
+			if q.offset < q.end {
 				return p.read(q)
 			}
 			return commitlog.Slice{}, nil, nil

@@ -52,8 +52,11 @@ func (p *Partition) mayLead(epoch int32) bool {
 		p.postponeLeading(epoch)
 		return false
 	}
-	if r == nil || r.EndOffset == 0 && p.log.Unused() || p.load() != nil {
+	if r == nil || (r.EndOffset == 0 && p.log.Unused()) {
 		return true
+	}
+	if p.load() != nil {
+		return true // the log rejects all requests
 	}
 	if r.empty() && !p.continuesRemote(r) {
 		p.endRole(ErrNotLeader, nil)
@@ -112,7 +115,7 @@ func (p *Partition) scheduleRecovery() {
 // is resumed by requests, by the fetcher, and for an idle leader by the periodic scan of package tiering.
 func (p *Partition) ResumeRecovery() {
 	job, s := p.recovery.Load(), p.topic.set
-	if r := p.remote.Load(); job == nil || p.Gone() || r != nil && r.Stale() {
+	if r := p.remote.Load(); job == nil || p.Gone() || (r != nil && r.Stale()) {
 		return
 	}
 	// Many requests can arrive here at once. The one that wins the CompareAndSwap starts the only attempt.

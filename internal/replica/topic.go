@@ -3,6 +3,7 @@ package replica
 import (
 	"sync/atomic"
 
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -30,15 +31,7 @@ func (t *Topic) Partition(number int32) *Partition {
 	return parts[number]
 }
 
-// internalTopics are the topics that only coordinators write to.
-var internalTopics = [...]string{"__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata"}
-
 // IsInternal reports whether clients may not write to the topic.
 func IsInternal(name string) bool {
-	for _, n := range internalTopics {
-		if n == name {
-			return true
-		}
-	}
-	return false
+	return metadata.InternalTopic(name) || name == metadata.ClusterMetadataTopic
 }

@@ -46,7 +46,8 @@ func (p *Partition) await(n *fetchWait, r *FetchResult) bool {
 	if p.lead.Load() != r.lead || p.follow.Load() != r.follow || p.removed.Load() || p.watermark.Load() != n.seenEnd {
 		return false
 	}
-	n.p, n.prev, n.next = p, nil, p.fetches
+	n.p = p
+	n.prev, n.next = nil, p.fetches
 	if n.next != nil {
 		n.next.prev = n
 	}
