@@ -93,8 +93,11 @@ func (l *Log) maybeRollLocked(cfg *Config, h *batch.Header, lastOffset int64) er
 	ix := s.ix.Load()
 	size := s.size.Load() + l.staged.bytes
 	_, fits := relative(s.base, lastOffset)
-	full := size > 0 && (size+int64(h.Size()) > min(cfg.SegmentBytes, maxSegmentBytes) ||
-		l.segmentAge(ix, cfg, h.MaxTimestamp) > l.segmentMs(s.base, cfg) || ix.fullLocked(cfg.SegmentIndexBytes))
+	full := false
+	if size > 0 {
+		tooLarge := size+int64(h.Size()) > min(cfg.SegmentBytes, maxSegmentBytes)
+		full = tooLarge || l.segmentAge(ix, cfg, h.MaxTimestamp) > l.segmentMs(s.base, cfg) || ix.fullLocked(cfg.SegmentIndexBytes)
+	}
 	if fits && !full {
 		return nil
 	}
@@ -125,9 +128,11 @@ func (l *Log) segmentMs(base int64, cfg *Config) int64 {
 	if jitter <= 0 {
 		return segmentMs
 	}
-	x := uint64(base) * 0x9e3779b97f4a7c15
+	// The fraction is an FNV-1a hash of the directory, seeded with the base offset, so it is the same for every append.
+	const goldenRatio, fnvPrime = 0x9e3779b97f4a7c15, 0x100000001b3
+	hash := uint64(base) * goldenRatio
 	for _, c := range []byte(l.Dir()) {
-		x = (x ^ uint64(c)) * 0x100000001b3
+		hash = (hash ^ uint64(c)) * fnvPrime
 	}
-	return segmentMs - int64(x>>1)%jitter
+	return segmentMs - int64(hash>>1)%jitter // the shift keeps it non-negative
 }

@@ -1,6 +1,10 @@
 package commitlog
 
-import "github.com/brolga-io/brolga/internal/batch"
+import (
+	"math"
+
+	"github.com/brolga-io/brolga/internal/batch"
+)
 
 // batch filters one batch (Kafka's checkBatchRetention and MemoryRecords.filterTo).
 func (o *cleanedSegment) batch(h *batch.Header, raw []byte) error {
@@ -10,7 +14,7 @@ func (o *cleanedSegment) batch(h *batch.Header, raw []byte) error {
 	p.done.Records += int64(h.Count)
 	// Always retain the header of a segment's last batch, so that the end of the segment can be distinguished from a
 	// lost tail.
-	keepEmpty := p.remainingBytes == 0 || h.HasProducerID() && o.isProducerTail(h) || p.atEpochBoundary(h)
+	keepEmpty := p.remainingBytes == 0 || (h.HasProducerID() && o.isProducerTail(h)) || p.atEpochBoundary(h)
 	if h.IsControl() {
 		return o.control(h, raw, keepEmpty)
 	}
@@ -193,5 +197,5 @@ func saturatingAdd(a, b int64) int64 {
 	if s := a + b; b < 0 || s >= a {
 		return s
 	}
-	return 1<<63 - 1
+	return math.MaxInt64
 }

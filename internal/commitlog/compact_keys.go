@@ -52,7 +52,8 @@ func (m *keyMap) reset(maxKeys int64) {
 // release frees a large table.
 func (m *keyMap) release() {
 	if len(m.slots) > firstKeySlots {
-		m.slots, m.n, m.full = nil, 0, 0
+		m.slots = nil
+		m.n, m.full = 0, 0
 	}
 }
 
@@ -111,7 +112,8 @@ func (m *keyMap) find(key keyHash) *keySlot {
 		if s.next == 0 || s.keyHash == key {
 			return s
 		}
-		if i++; i == len(m.slots) {
+		i++
+		if i == len(m.slots) {
 			i = 0
 		}
 	}

@@ -45,7 +45,9 @@ func (p *compactionPass) eachBatch(src source, pos int64, visit func(h *batch.He
 			if err := visit(&h, raw); err != nil {
 				return p.decodeError(s, pos, err)
 			}
-			b, pos, next = b[h.Size():], pos+int64(h.Size()), h.NextOffset()
+			b = b[h.Size():]
+			pos += int64(h.Size())
+			next = h.NextOffset()
 		}
 		if pos == start && want == p.chunk {
 			return p.l.corrupt(s, pos, next, "incomplete batch")

@@ -223,7 +223,9 @@ const copyChunkBytes = 256 << 10
 // It returns ErrCorrupt, ErrStorage, ErrTruncated or the error from verified.
 func (l *Log) CopyVerified(s *Slice, dst []byte, verified func(n int) (more bool, err error)) error {
 	var v verification
-	for copied, intact, next := 0, 0, int64(0); copied < s.n; {
+	var intact int // bytes
+	var next int64 // the offset after them
+	for copied := 0; copied < s.n; {
 		chunk := dst[copied:min(copied+copyChunkBytes, s.n)]
 		switch err := s.copyAt(chunk, copied); {
 		case errors.Is(err, ErrTruncated):
@@ -235,8 +237,9 @@ func (l *Log) CopyVerified(s *Slice, dst []byte, verified func(n int) (more bool
 		}
 		copied += len(chunk)
 		n, end, reason := v.run(dst[intact:copied], s.seg.base, max(next, s.seg.base))
-		intact, next = intact+n, end
-		if reason != "" || copied == s.n && intact < s.n {
+		intact += n
+		next = end
+		if reason != "" || (copied == s.n && intact < s.n) {
 			return l.corrupt(s.seg, s.pos+int64(intact), max(next, s.FirstOffset), cmp.Or(reason, "invalid batch header"))
 		}
 		if more, err := verified(intact); !more || err != nil {

@@ -108,7 +108,8 @@ func (l *Log) correctEpochsLocked() error {
 		var disorder error
 		_, err = l.eachHeader(s, f.f, 0, s.size.Load(), func(h *batch.Header, pos int64) {
 			epoch := h.PartitionLeaderEpoch
-			if latest, _ := local.latest(); disorder == nil && epoch >= 0 && (epoch < latest || l.isFutureEpoch(epoch)) {
+			latest, _ := local.latest()
+			if disorder == nil && epoch >= 0 && (epoch < latest || l.isFutureEpoch(epoch)) {
 				disorder = l.corrupt(s, pos, h.BaseOffset, badEpoch(h))
 			}
 			local.assign(epoch, h.BaseOffset)

@@ -46,7 +46,9 @@ func (l *Log) readEpochsLocked(end int64) error {
 	entries, err := readEpochCheckpoint(l.env.FS, filepath.Join(l.Dir(), epochCheckpointName))
 	switch {
 	case err == nil:
-		l.epochs.entries, l.epochs.onDisk, l.epochs.dirty = entries, true, false
+		l.epochs.entries = entries
+		l.epochs.onDisk = true
+		l.epochs.dirty = false
 		l.epochs.truncateEnd(end)
 		if err := l.completeEpochsLocked(end); err != nil {
 			return err

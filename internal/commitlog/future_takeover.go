@@ -129,7 +129,8 @@ func (f *Future) removeObsolete(list []*segment) error {
 	}
 	for _, e := range entries {
 		offset, suffix, ok := parseOffsetName(e.Name())
-		stale := ok && (!isSegmentSuffix(suffix) || !bases[offset]) || strings.HasPrefix(e.Name(), epochCheckpointName)
+		ofCurrentSegment := isSegmentSuffix(suffix) && bases[offset]
+		stale := (ok && !ofCurrentSegment) || strings.HasPrefix(e.Name(), epochCheckpointName)
 		if !stale || IsLostFile(e.Name()) {
 			continue
 		}

@@ -187,7 +187,8 @@ func (l *Log) readTimeIndex(s *segment, r io.ReaderAt, ix *indexes, next, size i
 		return 0, err
 	}
 	if !ok {
-		x.onDisk, x.last, from = 0, timeEntry{timestamp: -1}, 0
+		x.onDisk, x.last = 0, timeEntry{timestamp: -1}
+		from = 0
 	}
 	return from, l.truncateIndex(&x.file, s.base, timeSuffix, int64(len(b)), int64(x.onDisk)*timeEntrySize)
 }

@@ -18,7 +18,9 @@ func (l *Log) loadCleanLocked() error {
 	}
 	last := list[len(list)-1]
 	ix, end, err := l.loadIndexes(last, last.size.Load())
-	if point := l.flushedLocked(); errors.Is(err, ErrCorrupt) && point != Unknown || err == nil && point > end {
+	point := l.flushedLocked()
+	lacksFlushed := err == nil && point > end
+	if lacksFlushed || (errors.Is(err, ErrCorrupt) && point != Unknown) {
 		return l.recoverLocked()
 	}
 	if err != nil {
@@ -45,7 +47,8 @@ func (l *Log) checkLastBatch(s *segment, ix *indexes) error {
 		return l.storage("open segment in", err)
 	}
 	defer h.release()
-	size, at, base := s.size.Load(), int64(-1), s.base
+	size := s.size.Load()
+	at, base := int64(-1), s.base // the position and offset of the last batch
 	_, err = l.eachHeader(s, h.f, int64(ix.offsets.last.pos), size, func(b *batch.Header, pos int64) { at, base = pos, b.BaseOffset })
 	if err != nil || at < 0 {
 		return err

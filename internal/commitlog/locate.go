@@ -122,7 +122,8 @@ func (l *Log) search(s *segment, r io.ReaderAt, offset, size int64) (found searc
 	}
 	found, err = scanTo(r, at, size, offset)
 	overshot := found.ok && found.pos == at && found.header.BaseOffset > offset
-	if at > 0 && (overshot || errors.Is(err, errBadHeader) && s.corrupt.Load() == nil) {
+	unexplained := errors.Is(err, errBadHeader) && s.corrupt.Load() == nil
+	if at > 0 && (overshot || unexplained) {
 		found, err = scanTo(r, 0, size, offset)
 		found.badIndex = true
 	}

@@ -237,7 +237,8 @@ func (l *Log) publish(end int64, seg *segment, size int64) {
 	if seg != nil {
 		seg.size.Store(size)
 	}
-	l.published, l.tailSeg, l.tailSize = end, seg, size
+	l.published = end
+	l.tailSeg, l.tailSize = seg, size
 	l.pub.Unlock()
 	// Reads check their offset against published. Storing end last ensures that a read at a new EndOffset is in range.
 	l.end.Store(end)

@@ -245,7 +245,8 @@ func (p *lossPlanner) isMisplaced(b *scannedBatch, limit int64) bool {
 	}
 	epoch, known := p.epochs.at(b.BaseOffset)
 	shifted := limit == math.MaxInt64 && b.BaseOffset > p.End && p.End+int64(b.LastOffsetDelta)+1 == p.flushed
-	return shifted || known && b.NextOffset() <= p.flushed && b.PartitionLeaderEpoch > max(epoch, p.epoch)
+	epochTooHigh := known && b.NextOffset() <= p.flushed && b.PartitionLeaderEpoch > max(epoch, p.epoch)
+	return shifted || epochTooHigh
 }
 
 // addBatch appends an intact batch to the last part.
@@ -260,7 +261,9 @@ func (p *lossPlanner) addBatch(s *segment, r io.ReaderAt, b *scannedBatch) error
 		part.pieces = append(part.pieces, lossPiece{from: b.pos})
 	}
 	part.pieces[len(part.pieces)-1].to = b.pos + int64(b.Size())
-	p.End, p.epoch, p.timestampMs = b.NextOffset(), max(p.epoch, b.PartitionLeaderEpoch), b.MaxTimestamp
+	p.End = b.NextOffset()
+	p.epoch = max(p.epoch, b.PartitionLeaderEpoch)
+	p.timestampMs = b.MaxTimestamp
 	if !b.HasProducerID() {
 		return nil
 	}

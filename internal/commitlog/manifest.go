@@ -59,7 +59,7 @@ func (l *Log) markManifestOutdatedLocked() {
 // markManifestOutdatedLocked.
 func (l *Log) saveManifest(always bool) error {
 	l.mu.Lock()
-	if err := l.failed; err != nil || !l.loaded.Load() || !always && !l.manifest.outdated {
+	if err := l.failed; err != nil || !l.loaded.Load() || (!always && !l.manifest.outdated) {
 		l.mu.Unlock()
 		return err
 	}
@@ -86,7 +86,7 @@ func (l *Log) prepareManifestLocked(m *manifest) (write func() error) {
 	state.outdated = l.env.VerifyFiles && m.tail < l.activeBase()
 	var b []byte
 	// Without a manifest, a compacted log would not know after a restart that nothing has been purged from it.
-	if l.env.VerifyFiles && (state.written != 0 || !m.trivial() || l.Config().Compact && l.next > 0) {
+	if l.env.VerifyFiles && (state.written != 0 || !m.trivial() || (l.Config().Compact && l.next > 0)) {
 		b = m.encode()
 	}
 	changed := b != nil && state.written != hashManifest(b)

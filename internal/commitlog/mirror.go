@@ -50,7 +50,8 @@ func (l *Log) adoptBatchesLocked(b []byte, epoch int32) ([]byte, error) {
 			return nil, fmt.Errorf("%w at offset %d: its producer ID is reserved", ErrInvalidBatch, h.BaseOffset)
 		}
 		batch.SetLeaderEpoch(b[at:], epoch)
-		for next < h.BaseOffset && (h.LastOffset()-next > math.MaxInt32 || at == 0 && previous != epoch) {
+		startsEpoch := at == 0 && previous != epoch
+		for next < h.BaseOffset && (h.LastOffset()-next > math.MaxInt32 || startsEpoch) {
 			fillers++
 			if fillers > maxGapFillers {
 				return nil, fmt.Errorf("%w: offset %d is implausibly far beyond the previous batch", ErrInvalidBatch, h.BaseOffset)

@@ -3,6 +3,7 @@ package commitlog
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -59,14 +60,7 @@ func parseOffsetName(name string) (offset int64, suffix string, ok bool) {
 	return offset, name[offsetDigits:], true
 }
 
-func isSegmentSuffix(suffix string) bool {
-	for _, s := range segmentSuffixes {
-		if s == suffix {
-			return true
-		}
-	}
-	return false
-}
+func isSegmentSuffix(suffix string) bool { return slices.Contains(segmentSuffixes[:], suffix) }
 
 // isLeftover reports whether a file was left behind by an interrupted operation and can be deleted. Files that belong
 // to other packages, such as KRaft snapshots, never match.

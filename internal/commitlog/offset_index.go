@@ -99,10 +99,13 @@ func (e offsetEntry) encode(b []byte) []byte {
 func validOffsetEntries(b []byte, size int64) (n int, last offsetEntry) {
 	for len(b) >= offsetEntrySize {
 		e := decodeOffsetEntry(b)
-		if e.rel > math.MaxInt32 || int64(e.pos) >= size || e.pos == 0 || n > 0 && (e.rel <= last.rel || e.pos <= last.pos) {
+		inRange := e.rel <= math.MaxInt32 && e.pos != 0 && int64(e.pos) < size
+		increases := n == 0 || (e.rel > last.rel && e.pos > last.pos)
+		if !inRange || !increases {
 			break
 		}
-		n, last = n+1, e
+		n++
+		last = e
 		b = b[offsetEntrySize:]
 	}
 	return n, last

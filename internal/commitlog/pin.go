@@ -32,14 +32,15 @@ func (l *Log) Pin() (*Pin, error) {
 	defer l.layoutMu.RUnlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	p := &Pin{Log: l, Start: max(0, l.opts.logStart)}
+	p := &Pin{Log: l, Start: max(0, l.opts.logStart), truncatedTo: noTruncation}
 	if !l.Unused() {
 		if err := l.checkWritableLocked(); err != nil {
 			return nil, err
 		}
 		p.Start = l.start.Load()
 	}
-	p.truncatedTo, p.next, l.pins = noTruncation, l.pins, p
+	p.next = l.pins
+	l.pins = p
 	return p, nil
 }
 

@@ -32,7 +32,8 @@ func (l *Log) ReadForReplica(offset int64, maxBytes int, maxOffset int64, minOne
 		version := l.purgeVersion.Load()
 		s, err := l.Read(offset, maxBytes, maxOffset, minOneBatch)
 		end := min(l.purgedTo.Load(), l.end.Load())
-		if err != nil || version%2 == 0 && version == l.purgeVersion.Load() {
+		noOverlap := version%2 == 0 && version == l.purgeVersion.Load()
+		if err != nil || noOverlap {
 			return s, PurgeState{End: end, Version: int32(version / 2)}, err
 		}
 		s.Release()

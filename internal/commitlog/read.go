@@ -37,9 +37,9 @@ func (l *Log) read(q readQuery) (Slice, error) {
 		// Retry if the segment was deleted before it could be opened; the log start offset has advanced by then. Also
 		// retry if the segment was truncated during the read, which can make it look corrupt, or if Prepend may have
 		// added the offset.
-		again := (errors.Is(err, fs.ErrNotExist) || err == ErrOffsetOutOfRange) && list != l.segments.Load() ||
-			errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load()
-		if again && attempt < maxRereads {
+		listChanged := (errors.Is(err, fs.ErrNotExist) || err == ErrOffsetOutOfRange) && list != l.segments.Load()
+		truncated := errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load()
+		if (listChanged || truncated) && attempt < maxRereads {
 			continue
 		}
 		return s, l.mapClosedError(err)
@@ -177,14 +177,17 @@ func (v *segmentView) readSegment(q *readQuery) (_ Slice, found bool, err error)
 		return Slice{}, false, v.l.corrupt(v.s, pos, q.offset, "batch offset is beyond the end of its segment")
 	}
 	to, next, err := v.endPosition(h.f, &first, pos, q)
-	if errors.Is(err, ErrCorrupt) || marked && err == nil && to > pos {
-		if to, next, err = v.intactPrefix(h.f, pos, first.BaseOffset, q.maxBytes); to > pos {
+	if errors.Is(err, ErrCorrupt) || (marked && err == nil && to > pos) {
+		to, next, err = v.intactPrefix(h.f, pos, first.BaseOffset, q.maxBytes)
+		if to > pos {
 			err = nil // return the intact prefix; the next read reports the error
 		}
 	} else if err == nil && !q.sizeOnly && v.s.needsVerification(pos) {
 		var intactTo, intactNext int64
-		if intactTo, intactNext, err = v.verifyLoaded(h.f, pos, to, first.BaseOffset); err != nil && intactTo > pos {
-			to, next, err = intactTo, intactNext, nil
+		intactTo, intactNext, err = v.verifyLoaded(h.f, pos, to, first.BaseOffset)
+		if err != nil && intactTo > pos {
+			to, next = intactTo, intactNext
+			err = nil
 		}
 	}
 	if err != nil {

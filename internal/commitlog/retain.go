@@ -209,7 +209,7 @@ func (l *Log) renameExpired(nowMs int64) (renamed bool, err error) {
 	err = l.checkWritableLocked()
 	expired := l.expired
 	l.mu.Unlock()
-	if err != nil || len(expired) == 0 || l.env.Stopping != nil && l.env.Stopping() {
+	if err != nil || len(expired) == 0 || (l.env.Stopping != nil && l.env.Stopping()) {
 		return false, err
 	}
 	s := expired[0]

@@ -89,9 +89,10 @@ func (l *Log) RestartForLeader(epoch int32, start LogStart) (end int64, lastEpoc
 // leader still has, however late it is called. skipped reports whether it has emptied the log.
 func (l *Log) SkipToLeader(epoch int32, start LogStart) (skipped bool, err error) {
 	_, _, err = l.truncateForLeader(epoch, func() error {
-		if skipped = l.next < start.Offset; !skipped {
+		if l.next >= start.Offset {
 			return nil
 		}
+		skipped = true
 		return l.restartLocked(start)
 	})
 	return skipped && err == nil, err

@@ -41,8 +41,10 @@ type lastBatch struct {
 // checkLastBatchConflict checks whether a batch or segment that cannot follow the last batch would be valid in its place. If so,
 // the offset or epoch of the last batch is corrupt, and that batch must be removed too.
 func (sc *scan) checkLastBatchConflict(offset int64, epoch int32) {
-	ahead := sc.next > offset || sc.last.epoch >= 0 && epoch >= 0 && sc.epoch > epoch
-	sc.last.suspect = sc.last.segment >= 0 && ahead && offset >= sc.last.next && (epoch < 0 || epoch >= sc.last.epoch)
+	epochAhead := sc.last.epoch >= 0 && epoch >= 0 && sc.epoch > epoch
+	conflicts := sc.next > offset || epochAhead
+	fitsInstead := offset >= sc.last.next && (epoch < 0 || epoch >= sc.last.epoch)
+	sc.last.suspect = sc.last.segment >= 0 && conflicts && fitsInstead
 }
 
 // run scans the log from position from in segment i, and truncates it at the first invalid batch or segment.
@@ -148,7 +150,8 @@ func (sc *scan) chunk(s *segment, r io.ReaderAt, pos, size int64) (n int64, reas
 		return 0, "incomplete batch header", nil
 	}
 	if h, err := batch.ParseHeader(b); err == nil && int64(h.Size()) > int64(len(b)) {
-		if sc.torn = int64(h.Size()) > size-pos; !sc.torn {
+		sc.torn = int64(h.Size()) > size-pos
+		if !sc.torn {
 			if b, err = sc.readAt(r, pos, int64(h.Size())); err != nil {
 				return 0, "", err
 			}

@@ -59,7 +59,7 @@ func (s *staged) add(b []byte) {
 
 func (s *staged) reset() {
 	clear(s.bufs)
-	s.bufs, s.bytes, s.aborted = s.bufs[:0], 0, s.aborted[:0]
+	*s = staged{bufs: s.bufs[:0], aborted: s.aborted[:0]}
 }
 
 // Stage assigns offsets to batch b and queues it for the next Commit.
@@ -99,7 +99,8 @@ func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error
 		if dup := l.duplicateLocked(&h, check.Origin); dup != nil {
 			return l.duplicateInfo(dup), nil
 		}
-		if (check.NotFirst || check.FromZero && h.BaseSequence > 0) && l.producers.byID[h.ProducerID] == nil {
+		mustBeKnown := check.NotFirst || (check.FromZero && h.BaseSequence > 0)
+		if mustBeKnown && l.producers.byID[h.ProducerID] == nil {
 			return AppendInfo{}, fmt.Errorf("unknown producer %d cannot start at sequence %d: "+
 				"%w", h.ProducerID, h.BaseSequence, ErrOutOfOrderSequence)
 		}
@@ -143,7 +144,8 @@ func (l *Log) checkEpochLocked(epoch int32) error {
 		return err
 	}
 	latest, _ := l.epochs.latest()
-	if latest = max(latest, l.fence.Load()); epoch < latest {
+	latest = max(latest, l.fence.Load())
+	if epoch < latest {
 		return fmt.Errorf("leader epoch %d is older than the current epoch %d: %w", epoch, latest, ErrStaleEpoch)
 	}
 	return nil

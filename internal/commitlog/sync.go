@@ -185,7 +185,7 @@ func (l *Log) collectDirtyLocked(job *syncJob, point int64) error {
 		}
 		job.files = append(job.files, h)
 		ix := s.ix.Load()
-		if ix == nil || active && l.env.DeferIndexes != nil && l.env.DeferIndexes() {
+		if ix == nil || (active && l.env.DeferIndexes != nil && l.env.DeferIndexes()) {
 			continue
 		}
 		if err := l.writeIndexes(s, ix, !active); err != nil {

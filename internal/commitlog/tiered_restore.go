@@ -235,7 +235,8 @@ func (l *Log) RepairState(state RemoteState) error {
 		return err
 	}
 	theirs, _ := epochs.latest()
-	if ours, ok := l.epochs.at(state.Offset - 1); ok && ours != theirs || state.Offset < l.localStart() || state.Offset > l.next {
+	ours, known := l.epochs.at(state.Offset - 1)
+	if (known && ours != theirs) || state.Offset < l.localStart() || state.Offset > l.next {
 		return fmt.Errorf("%w: it ends at offset %d in leader epoch %d", ErrRemoteState, state.Offset, theirs)
 	}
 	for _, e := range l.epochs.entries {

@@ -83,10 +83,13 @@ func validTimeEntries(b []byte, maxRel int64) (n int, last timeEntry) {
 	last = timeEntry{timestamp: -1}
 	for len(b) >= timeEntrySize {
 		e := decodeTimeEntry(b)
-		if e.rel > math.MaxInt32 || int64(e.rel) > maxRel || e.timestamp <= last.timestamp || n > 0 && e.rel <= last.rel {
+		inRange := e.rel <= math.MaxInt32 && int64(e.rel) <= maxRel
+		increases := e.timestamp > last.timestamp && (n == 0 || e.rel > last.rel)
+		if !inRange || !increases {
 			break
 		}
-		n, last = n+1, e
+		n++
+		last = e
 		b = b[timeEntrySize:]
 	}
 	return n, last

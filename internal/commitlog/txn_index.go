@@ -65,9 +65,10 @@ func decodeTxnIndex(b []byte, base int64) (out []AbortedTxn, ok bool) {
 			LastOffset:       int64(be.Uint64(b[18:])),
 			LastStableOffset: int64(be.Uint64(b[26:])),
 		}
-		if int16(be.Uint16(b)) < 0 || t.ProducerID < 0 || t.FirstOffset < 0 || t.LastOffset < base ||
-			t.FirstOffset > t.LastOffset || t.LastStableOffset < 0 ||
-			len(out) > 0 && t.LastOffset <= out[len(out)-1].LastOffset {
+		version := int16(be.Uint16(b))
+		negative := version < 0 || t.ProducerID < 0 || t.FirstOffset < 0 || t.LastStableOffset < 0
+		increases := len(out) == 0 || t.LastOffset > out[len(out)-1].LastOffset
+		if negative || t.LastOffset < max(base, t.FirstOffset) || !increases {
 			return nil, false
 		}
 		out = append(out, t)

@@ -70,7 +70,9 @@ func (l *Log) guardedLocked(leaderEpoch int32, h *batch.Header) bool {
 // dropGuardLocked removes the guard of the transaction that the marker ends. A marker with a bumped epoch does not
 // affect the guard of the next transaction.
 func (l *Log) dropGuardLocked(marker *batch.Header, bumped bool) {
-	if g, ok := l.guards[marker.ProducerID]; ok && (g.epoch < marker.ProducerEpoch || g.epoch == marker.ProducerEpoch && !bumped) {
+	g, ok := l.guards[marker.ProducerID]
+	ended := g.epoch < marker.ProducerEpoch || (g.epoch == marker.ProducerEpoch && !bumped)
+	if ok && ended {
 		delete(l.guards, marker.ProducerID)
 	}
 }

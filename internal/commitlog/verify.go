@@ -123,7 +123,8 @@ func (v *verification) segment(s *segment, size, end int64) error {
 		n, to, reason := v.run(b, s.base, next)
 		want = verifyBytes
 		if n == 0 && reason == "" { // the batch is larger than the buffer
-			if want = peekBatchSize(b); pos+want > size || want <= int64(len(b)) {
+			want = peekBatchSize(b)
+			if pos+want > size || want <= int64(len(b)) {
 				reason = "invalid batch header"
 			}
 		}
@@ -175,7 +176,9 @@ func (v *verification) run(b []byte, base, next int64) (n int, end int64, reason
 		case !batch.CheckCRC(raw):
 			return n, next, "CRC mismatch"
 		}
-		n, next, v.epoch = n+len(raw), h.NextOffset(), max(v.epoch, h.PartitionLeaderEpoch)
+		n += len(raw)
+		next = h.NextOffset()
+		v.epoch = max(v.epoch, h.PartitionLeaderEpoch)
 	}
 	return n, next, ""
 }
