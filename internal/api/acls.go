@@ -24,10 +24,8 @@ func (a *API) describeAcls(c *Call, req *wire.DescribeAclsRequest) *wire.Describ
 		return nil
 	}
 	resp := &wire.DescribeAclsResponse{}
-	resp.SetDefaults()
 	if a.Authorizer == nil {
-		message := "No Authorizer is configured on the broker"
-		resp.ErrorCode, resp.ErrorMessage = wire.SecurityDisabled, &message
+		resp.ErrorCode, resp.ErrorMessage = wire.SecurityDisabled, new("No Authorizer is configured on the broker")
 		return resp
 	}
 	f := metadata.ACLFilter{
@@ -65,8 +63,7 @@ const noAuthorizer = "No Authorizer is configured."
 // aclError returns the error code and message for a failed ACL change.
 func (a *API) aclError(err error) (wire.ErrorCode, *string) {
 	if a.Authorizer == nil {
-		message := noAuthorizer
-		return wire.SecurityDisabled, &message
+		return wire.SecurityDisabled, new(noAuthorizer)
 	}
 	return controllerError(err)
 }
@@ -87,7 +84,6 @@ func (a *API) createAcls(c *Call, req *wire.CreateAclsRequest) *wire.CreateAclsR
 		}
 	}
 	resp := &wire.CreateAclsResponse{}
-	resp.SetDefaults()
 	code, message := a.aclError(err)
 	for range req.Creations {
 		resp.Results = append(resp.Results, wire.CreateAclsResponseAclCreationResult{ErrorCode: code, ErrorMessage: message})
@@ -111,7 +107,6 @@ func (a *API) deleteAcls(c *Call, req *wire.DeleteAclsRequest) *wire.DeleteAclsR
 		}
 	}
 	resp := &wire.DeleteAclsResponse{}
-	resp.SetDefaults()
 	code, message := a.aclError(err)
 	for range req.Filters {
 		resp.FilterResults = append(resp.FilterResults, wire.DeleteAclsResponseDeleteAclsFilterResult{ErrorCode: code, ErrorMessage: message})

@@ -24,7 +24,8 @@ func (a *API) addPartitionsToTxn(c *Call, req *wire.AddPartitionsToTxnRequest) *
 		txn.Producer{ID: req.V3AndBelowProducerId, Epoch: req.V3AndBelowProducerEpoch}, req.V3AndBelowTopics)
 	code := wire.OperationNotAttempted
 	if !anyMissing {
-		if code = a.Transactions.AddPartitions(clientConn(c), add); code == txn.Stale {
+		code = a.Transactions.AddPartitions(clientConn(c), add)
+		if code == txn.Stale {
 			return nil
 		}
 	}
@@ -67,7 +68,8 @@ func (a *API) AddPartitionsForLeaders(req *wire.AddPartitionsToTxnRequest) *wire
 func addedResults(
 	topics []wire.AddPartitionsToTxnRequestAddPartitionsToTxnTopic, missing []bool, codes []wire.ErrorCode,
 ) []wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult {
-	results, k := make([]wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult, len(topics)), 0
+	results := make([]wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult, len(topics))
+	k := 0
 	for i := range topics {
 		results[i].Name = topics[i].Name
 		for _, number := range topics[i].Partitions {

@@ -45,7 +45,6 @@ func (a *API) alterConfigsAtController(c *Call, req *wire.AlterConfigsRequest) *
 		return resp
 	}
 	resp = &wire.AlterConfigsResponse{}
-	resp.SetDefaults()
 	code, message := controllerError(err)
 	for i := range req.Resources {
 		r := &req.Resources[i]
@@ -67,7 +66,8 @@ func (a *API) incrementalAlterConfigs(c *Call, req *wire.IncrementalAlterConfigs
 	}
 	stores := storeCheck{a: a, c: c}
 	// The results keep the order of the request, which alterWithLoggers relies on.
-	valid, rejected := wire.IncrementalAlterConfigsRequest{ValidateOnly: req.ValidateOnly}, map[int]*string{}
+	valid := wire.IncrementalAlterConfigsRequest{ValidateOnly: req.ValidateOnly}
+	rejected := map[int]*string{}
 	for i, r := range req.Resources {
 		changes := map[string]*string{}
 		for _, op := range r.Configs {
@@ -151,7 +151,6 @@ func (a *API) incrementalAlterAtController(c *Call, req *wire.IncrementalAlterCo
 		return resp
 	}
 	resp = &wire.IncrementalAlterConfigsResponse{}
-	resp.SetDefaults()
 	code, message := controllerError(err)
 	for i := range req.Resources {
 		r := &req.Resources[i]

@@ -39,7 +39,8 @@ func apiVersions(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		resp.ErrorCode = wire.RebootstrapRequired
 	default:
 		st := stateOf(c.Conn)
-		st.softwareName, st.softwareVersion = clipSoftware(req.ClientSoftwareName), clipSoftware(req.ClientSoftwareVersion)
+		st.softwareName = clipSoftware(req.ClientSoftwareName)
+		st.softwareVersion = clipSoftware(req.ClientSoftwareVersion)
 		a.fillApiVersions(c, resp)
 	}
 	c.row.countError(resp.ErrorCode)
@@ -100,7 +101,8 @@ func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 	keys := make([]wire.ApiVersionsResponseApiVersion, 0, len(a.rows))
 	for _, r := range a.sorted {
 		key := r.key
-		if !r.listeners.Has(kind) || key >= wire.PrivateAPIKeys && !node && !(admin && key == wire.APIKeyAdmin) {
+		visible := key < wire.PrivateAPIKeys || node || (admin && key == wire.APIKeyAdmin)
+		if !r.listeners.Has(kind) || !visible {
 			continue
 		}
 		if isTelemetryAPI(key) && (a.Telemetry == nil || !a.Telemetry.Advertised()) {
@@ -151,7 +153,7 @@ func clipSoftware(s string) string { return strings.Clone(s[:min(len(s), 256)]) 
 func validSoftware(s string) bool {
 	for i := range len(s) {
 		b := s[i]
-		alphanumeric := b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z' || b >= '0' && b <= '9'
+		alphanumeric := ('a' <= b && b <= 'z') || ('A' <= b && b <= 'Z') || ('0' <= b && b <= '9')
 		inner := (b == '-' || b == '.') && i > 0 && i < len(s)-1
 		if !alphanumeric && !inner {
 			return false

@@ -132,7 +132,8 @@ func (a *API) auditChange(c *Call, req wire.Request, resp wire.Message) {
 	for _, r := range spec.resources(c.Image, request, response) {
 		outcome, code := spec.outcome(response, r)
 		if !outcome.MayHaveChanged() {
-			if rejected++; rejected > maxLoggedDenials {
+			rejected++
+			if rejected > maxLoggedDenials {
 				continue
 			}
 		}
@@ -166,7 +167,8 @@ func (a *API) auditAdmin(c *Call, req *wire.AdminRequest, resp *wire.DocumentRes
 	outcome, truncated := outcomeOf(resp.ErrorCode), false
 	if resp.ErrorCode == wire.None && strings.HasPrefix(req.Operation, "mirror.") {
 		var dryRun bool
-		if outcome, dryRun = auditMirror(req, resp); dryRun {
+		outcome, dryRun = auditMirror(req, resp)
+		if dryRun {
 			return
 		}
 	}
@@ -267,7 +269,7 @@ func (s *changeAudit) resources(image *metadata.Image, request, response reflect
 // entryName returns the name of the resource that an entry of a request or a response concerns.
 func entryName(image *metadata.Image, entry reflect.Value) string {
 	text := func(v reflect.Value) string {
-		if v = reflect.Indirect(v); v.Kind() == reflect.String {
+		if v := reflect.Indirect(v); v.Kind() == reflect.String {
 			return v.String()
 		}
 		return ""

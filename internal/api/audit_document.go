@@ -50,7 +50,8 @@ func (w *auditWriter) document(message reflect.Value, lists []string, entries []
 }
 
 func (w *auditWriter) value(v reflect.Value) {
-	switch v = reflect.Indirect(v); {
+	v = reflect.Indirect(v)
+	switch {
 	case v.Kind() == reflect.Struct:
 		w.object(v)
 	case v.Kind() == reflect.Slice:
@@ -139,7 +140,7 @@ func (w *auditWriter) omits(name string, field reflect.Value) bool {
 func (w *auditWriter) isSecret(name string) bool {
 	_, _, key := config.SplitListenerPrefix(name)
 	def, known := config.Broker(key)
-	return !w.accepted || def.Sensitive() || w.brokerConfig && !known
+	return !w.accepted || def.Sensitive() || (w.brokerConfig && !known)
 }
 
 // auditEnums names the values of the protocol's enumerations, by field.
@@ -157,7 +158,8 @@ var auditEnums = map[string]map[int8]string{
 
 // enumName returns the name of an enumerated value, or its number.
 func enumName(field string, value int8, isACL bool) string {
-	switch field = strings.TrimSuffix(field, "Filter"); {
+	field = strings.TrimSuffix(field, "Filter")
+	switch {
 	case !isACL:
 	case value == 1:
 		return "ANY"

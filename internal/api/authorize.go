@@ -99,11 +99,12 @@ func (a *API) decide(c *Call, op auth.Operation, kind auth.ResourceType, name st
 	q := c.request(op, kind, name)
 	v := a.Authorizer.Decide(c.Image.ACLIndex(), &q)
 	if !v.Allowed && logDenied {
-		if c.logged++; c.logged <= maxLoggedDenials {
+		c.logged++
+		if c.logged <= maxLoggedDenials {
 			a.recordDenial(c, q)
 		}
 	}
-	if v.Allowed || logDenied && c.logged <= maxLoggedDenials {
+	if v.Allowed || (logDenied && c.logged <= maxLoggedDenials) {
 		a.logDecision(c.Conn.Listener(), c.Header.APIKey, &q, v)
 	}
 	return v.Allowed

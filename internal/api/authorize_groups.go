@@ -47,7 +47,6 @@ func authorizeOffsetCommit(a *API, c *Call, req *wire.OffsetCommitRequest) (*wir
 		return nil, finish
 	}
 	resp := &wire.OffsetCommitResponse{}
-	resp.SetDefaults()
 	finish(resp)
 	return resp, nil
 }
@@ -142,15 +141,7 @@ func authorizeFindCoordinator(
 		if may(req.Key) {
 			return nil, nil
 		}
-		resp := &wire.FindCoordinatorResponse{}
-		resp.SetDefaults()
-		row := noCoordinator(req.Key, code, code.Error())
-		resp.ErrorCode = row.ErrorCode
-		resp.ErrorMessage = row.ErrorMessage
-		resp.NodeId = row.NodeId
-		resp.Host = row.Host
-		resp.Port = row.Port
-		return resp, nil
+		return singleCoordinator(noCoordinator(req.Key, code, code.Error())), nil
 	}
 	kept, denied := splitAllowed(req.CoordinatorKeys, func(key *string) bool { return may(*key) })
 	req.CoordinatorKeys = kept
@@ -230,19 +221,21 @@ func authorizeConsumerGroupDescribe(
 		for i := range resp.Groups {
 			if g := &resp.Groups[i]; !a.canDescribeAssignedTopics(c, g) {
 				message := "The group has described topic(s) that the client is not authorized to describe."
-				hidden := wire.ConsumerGroupDescribeResponseDescribedGroup{}
-				hidden.SetDefaults()
-				hidden.GroupId, hidden.ErrorCode, hidden.ErrorMessage = g.GroupId, wire.TopicAuthorizationFailed, &message
-				*g = hidden
+				*g = noConsumerGroup(g.GroupId, wire.TopicAuthorizationFailed, &message)
 			}
 		}
 		for _, id := range denied {
-			row := wire.ConsumerGroupDescribeResponseDescribedGroup{}
-			row.SetDefaults()
-			row.GroupId, row.ErrorCode = id, wire.GroupAuthorizationFailed
-			resp.Groups = append(resp.Groups, row)
+			resp.Groups = append(resp.Groups, noConsumerGroup(id, wire.GroupAuthorizationFailed, nil))
 		}
 	}
+}
+
+// noConsumerGroup returns the error entry for a group that cannot be described.
+func noConsumerGroup(id string, code wire.ErrorCode, message *string) (g wire.ConsumerGroupDescribeResponseDescribedGroup) {
+	g.SetDefaults()
+	g.GroupId = id
+	g.ErrorCode, g.ErrorMessage = code, message
+	return g
 }
 
 // canDescribeAssignedTopics reports whether the client may describe all topics in the current and target assignments of a group.

@@ -77,11 +77,8 @@ func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.Metada
 	padded := false
 	if !all {
 		kept, no := splitAllowed(req.Topics, func(t *requestTopic) bool {
-			name := ""
-			if t.Name != nil {
-				name = *t.Name
-			}
-			if name = nameOf(c.Image, name, t.TopicId); name == "" {
+			name := nameOf(c.Image, stringOrEmpty(t.Name), t.TopicId)
+			if name == "" {
 				return true
 			}
 			if !a.checkTopicAccess(c, auth.Describe, name) {
@@ -91,9 +88,9 @@ func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.Metada
 			return !creates || a.hasClusterWideAccess(c, auth.Create) || a.checkTopicAccess(c, auth.Create, name)
 		})
 		req.Topics, denied = kept, no
-		if padded = len(kept) == 0 && c.Version == 0; padded { // an empty list would mean all
-			name := ""
-			req.Topics = []requestTopic{{Name: &name}}
+		padded = len(kept) == 0 && c.Version == 0 // an empty list would mean all
+		if padded {
+			req.Topics = []requestTopic{{Name: new("")}}
 		}
 	}
 	return nil, func(resp *wire.MetadataResponse) {
@@ -114,11 +111,7 @@ func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.Metada
 			}
 		}
 		for _, t := range denied {
-			row := wire.MetadataResponseTopic{}
-			row.SetDefaults()
-			row.Name, row.TopicId, row.ErrorCode = t.Name, t.TopicId, wire.TopicAuthorizationFailed
-			row.Partitions = []wire.MetadataResponsePartition{}
-			resp.Topics = append(resp.Topics, row)
+			resp.Topics = append(resp.Topics, noMetadataTopic(t.Name, t.TopicId, wire.TopicAuthorizationFailed))
 		}
 	}
 }
@@ -178,11 +171,7 @@ func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wir
 			}
 		}
 		for _, t := range denied {
-			row := wire.CreateTopicsResponseCreatableTopicResult{}
-			row.SetDefaults()
-			message := "Authorization failed."
-			row.Name, row.ErrorCode, row.ErrorMessage = t.Name, wire.TopicAuthorizationFailed, &message
-			resp.Topics = append(resp.Topics, row)
+			resp.Topics = append(resp.Topics, notCreated(t.Name, wire.TopicAuthorizationFailed, new("Authorization failed.")))
 		}
 	}
 }
@@ -190,11 +179,7 @@ func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wir
 func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wire.DeleteTopicsResponse, func(*wire.DeleteTopicsResponse)) {
 	names, deniedNames := splitAllowed(req.TopicNames, func(name *string) bool { return a.checkTopicAccess(c, auth.Delete, *name) })
 	topics, denied := splitAllowed(req.Topics, func(t *wire.DeleteTopicsRequestDeleteTopicState) bool {
-		name := ""
-		if t.Name != nil {
-			name = *t.Name
-		}
-		name = nameOf(c.Image, name, t.TopicId)
+		name := nameOf(c.Image, stringOrEmpty(t.Name), t.TopicId)
 		return name == "" || a.checkTopicAccess(c, auth.Delete, name)
 	})
 	req.TopicNames, req.Topics = names, topics

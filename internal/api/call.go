@@ -61,17 +61,20 @@ func (c *Call) partitionRows(n int) []wire.MetadataResponsePartition {
 
 // resetRows resets the buffer for the next response.
 func (c *Call) resetRows() {
-	if c.rows = c.rows[:0]; cap(c.rows) > maxKeptRows {
+	c.rows = c.rows[:0]
+	if cap(c.rows) > maxKeptRows {
 		c.rows = nil
 	}
 }
 
 // ClientID returns the client ID, "" if there is none.
-func (c *Call) ClientID() string {
-	if c.Header.ClientID == nil {
+func (c *Call) ClientID() string { return stringOrEmpty(c.Header.ClientID) }
+
+func stringOrEmpty(s *string) string {
+	if s == nil {
 		return ""
 	}
-	return *c.Header.ClientID
+	return *s
 }
 
 // addRemoteTime adds the time since begin to the request's remote time.

@@ -16,13 +16,17 @@ func (a *API) createTopics(c *Call, req *wire.CreateTopicsRequest) *wire.CreateT
 		return resp
 	}
 	resp = &wire.CreateTopicsResponse{}
-	resp.SetDefaults()
 	code, message := controllerError(err)
 	for i := range req.Topics {
-		row := wire.CreateTopicsResponseCreatableTopicResult{}
-		row.SetDefaults()
-		row.Name, row.ErrorCode, row.ErrorMessage = req.Topics[i].Name, code, message
-		resp.Topics = append(resp.Topics, row)
+		resp.Topics = append(resp.Topics, notCreated(req.Topics[i].Name, code, message))
 	}
 	return resp
+}
+
+// notCreated returns the error entry for a topic that was not created.
+func notCreated(name string, code wire.ErrorCode, message *string) (row wire.CreateTopicsResponseCreatableTopicResult) {
+	row.SetDefaults()
+	row.Name = name
+	row.ErrorCode, row.ErrorMessage = code, message
+	return row
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"encoding/binary"
 	"errors"
+	"math"
 )
 
 var errMalformed = errors.New("malformed request")
@@ -55,7 +56,7 @@ func (c *cursor) uvarint() uint32 {
 		return uint32(c.b[c.at-1])
 	}
 	v, n := binary.Uvarint(c.b[c.at:])
-	if n <= 0 || n > 5 || v > 1<<32-1 {
+	if n <= 0 || n > binary.MaxVarintLen32 || v > math.MaxUint32 {
 		c.next(-1)
 		return 0
 	}
@@ -83,7 +84,7 @@ const (
 
 // maxStringBytes is the maximum string length in non-flexible versions and, by Kafka's
 // rule, in the others too.
-const maxStringBytes = 1<<15 - 1
+const maxStringBytes = math.MaxInt16
 
 // nullableString reads a string; nil is null.
 func (c *cursor) nullableString() []byte {

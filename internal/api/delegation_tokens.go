@@ -94,7 +94,8 @@ func (a *API) createDelegationToken(c *Call, req *wire.CreateDelegationTokenRequ
 		code = wire.DelegationTokenRequestNotAllowed
 	case code == wire.None:
 		var resp *wire.CreateDelegationTokenResponse
-		if resp, code = changeTokens(a, c, req, (*controller.Controller).CreateDelegationToken); resp != nil {
+		resp, code = changeTokens(a, c, req, (*controller.Controller).CreateDelegationToken)
+		if resp != nil {
 			return resp
 		}
 	}

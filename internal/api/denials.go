@@ -7,7 +7,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-	"unicode/utf8"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
@@ -44,9 +43,13 @@ type denial struct {
 // add records a denial. It copies the strings that it keeps, which may point into a request buffer.
 func (l *denialLog) add(q auth.Request, apiKey int16, clientID string, nowMs int64) {
 	groups := q.Principal.Groups
-	name, principal := clipName(q.Name, maxLoggedName), clipName(q.Principal.Name, maxLoggedName)
-	inexact, console := name != q.Name || principal != q.Principal.Name, clientID == adminapi.ConsoleClientID
-	q.Name, q.Principal, clientID = name, auth.Principal{Type: q.Principal.Type, Name: principal}, clipName(clientID, maxDenialClientID)
+	name := clipName(q.Name, maxLoggedName)
+	principal := clipName(q.Principal.Name, maxLoggedName)
+	inexact := name != q.Name || principal != q.Principal.Name
+	console := clientID == adminapi.ConsoleClientID
+	q.Name = name
+	q.Principal = auth.Principal{Type: q.Principal.Type, Name: principal}
+	clientID = clipName(clientID, maxDenialClientID)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var d *denial
@@ -57,13 +60,16 @@ func (l *denialLog) add(q auth.Request, apiKey int16, clientID string, nowMs int
 	} else {
 		l.makeRoom(q.Principal)
 		q.Name, q.Principal.Name = strings.Clone(q.Name), strings.Clone(q.Principal.Name)
-		d, own = &denial{request: q, inexact: inexact, console: console, firstMs: nowMs}, l.byPrincipal[q.Principal]
+		d = &denial{request: q, inexact: inexact, console: console, firstMs: nowMs}
+		own = l.byPrincipal[q.Principal]
 		l.size++
 	}
 	if d.clientID != clientID {
 		d.clientID = strings.Clone(clientID)
 	}
-	d.count, d.lastMs, d.apiKey = d.count+1, nowMs, apiKey
+	d.count++
+	d.lastMs = nowMs
+	d.apiKey = apiKey
 	d.groups = groups
 	l.byPrincipal[d.request.Principal] = append(own, d)
 }
@@ -109,19 +115,12 @@ func (l *denialLog) recent(nowMs int64) []denial {
 
 // clipName returns at most limit bytes of s, without invalid UTF-8.
 func clipName(s string, limit int) string {
-	if s = s[:min(len(s), limit)]; !utf8.ValidString(s) {
-		return strings.ToValidUTF8(s, "?")
-	}
-	return s
+	return strings.ToValidUTF8(s[:min(len(s), limit)], "?")
 }
 
 // recordDenial adds a denied request of a call to the log.
 func (a *API) recordDenial(c *Call, q auth.Request) {
-	clientID := ""
-	if c.Header.ClientID != nil {
-		clientID = *c.Header.ClientID
-	}
-	a.denials.add(q, c.Header.APIKey, clientID, c.NowMs)
+	a.denials.add(q, c.Header.APIKey, c.ClientID(), c.NowMs)
 }
 
 // listDenials implements adminapi.DenialsOperation. It evaluates each denied request again, with the current ACLs.

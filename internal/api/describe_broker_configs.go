@@ -31,7 +31,8 @@ func (d configDescription) broker(name string) ([]configRow, error) {
 		value, source, set := broker.Get(def.Name)
 		if v, ok := stored[def.Name]; ok && source != config.SourceDynamicBroker {
 			// The key has no effect, but it is listed so that tools can delete it.
-			value, source, set = v, config.SourceDynamicBroker, true
+			value, set = v, true
+			source = config.SourceDynamicBroker
 		}
 		if url := d.a.RegistryURL.Load(); url != nil && def.Name == "schema.registry.listener" {
 			value = *url
@@ -117,7 +118,9 @@ func (d configDescription) custom(chainOf func(string) []config.Synonym, stored 
 			row = d.row(def, chain[0].Value, true)
 			row.Documentation = nil
 		}
-		row.Name, row.ReadOnly, row.ConfigSource = name, true, chainSource(chain)
+		row.Name = name
+		row.ReadOnly = true
+		row.ConfigSource = chainSource(chain)
 		d.synonyms(&row, chain)
 		rows = append(rows, row)
 	}

@@ -14,14 +14,10 @@ import (
 // Lists the entities that match every component of the filter. A strict filter matches only
 // entities without further components.
 func (a *API) describeClientQuotas(c *Call, req *wire.DescribeClientQuotasRequest) *wire.DescribeClientQuotasResponse {
-	resp := &wire.DescribeClientQuotasResponse{}
-	resp.SetDefaults()
 	if err := checkQuotaFilter(req.Components); err != nil {
-		message := err.Error()
-		resp.ErrorCode, resp.ErrorMessage, resp.Entries = errorCode(err), &message, nil
-		return resp
+		return &wire.DescribeClientQuotasResponse{ErrorCode: errorCode(err), ErrorMessage: new(err.Error())}
 	}
-	resp.ErrorMessage, resp.Entries = noMessage(), []wire.DescribeClientQuotasResponseEntryData{}
+	resp := &wire.DescribeClientQuotasResponse{ErrorMessage: noMessage(), Entries: []wire.DescribeClientQuotasResponseEntryData{}}
 	for q := range c.Image.ClientQuotas() {
 		if quotaMatches(q.Entity, req) {
 			resp.Entries = append(resp.Entries, quotaEntry(q))

@@ -26,7 +26,6 @@ const (
 // only dynamic values. Log levels are those of this process (loggers.go).
 func (a *API) describeConfigs(c *Call, req *wire.DescribeConfigsRequest) *wire.DescribeConfigsResponse {
 	resp := &wire.DescribeConfigsResponse{}
-	resp.SetDefaults()
 	var plain []configRow
 	for i := range req.Resources {
 		q := &req.Resources[i]
@@ -36,8 +35,7 @@ func (a *API) describeConfigs(c *Call, req *wire.DescribeConfigsRequest) *wire.D
 		}
 		configs, err := d.describe(q)
 		if err != nil {
-			message := err.Error()
-			row.ErrorCode, row.ErrorMessage = errorCode(err), &message
+			row.ErrorCode, row.ErrorMessage = errorCode(err), new(err.Error())
 			configs = []wire.DescribeConfigsResponseDescribeConfigsResourceResult{}
 		}
 		row.Configs = configs
@@ -110,7 +108,9 @@ func (d configDescription) topicRows(overrides map[string]string) []configRow {
 	rows := []configRow{}
 	for _, def := range config.TopicDefs() {
 		// A key that Kafka lacks is omitted unless it is in use, so that tools do not copy it to a Kafka cluster.
-		if _, set := overrides[def.Name]; d.wanted(def) && (!def.Own || set || len(d.keys) > 0) {
+		_, set := overrides[def.Name]
+		omitted := def.Own && !set && len(d.keys) == 0
+		if d.wanted(def) && !omitted {
 			rows = append(rows, d.topicRow(def, overrides))
 		}
 	}

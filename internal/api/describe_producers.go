@@ -10,7 +10,6 @@ import (
 // Every replica reports the producers of its own log. Idempotent producers are included.
 func (a *API) describeProducers(c *Call, req *wire.DescribeProducersRequest) *wire.DescribeProducersResponse {
 	resp := &wire.DescribeProducersResponse{}
-	resp.SetDefaults()
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		row := wire.DescribeProducersResponseTopicResponse{Name: t.Name}
@@ -34,8 +33,7 @@ func (a *API) producersOf(c *Call, topic string, number int32) wire.DescribeProd
 	}
 	if c.Image.TopicByName(topic) == nil {
 		row.ErrorCode = wire.UnknownTopicOrPartition
-		message := row.ErrorCode.Error()
-		row.ErrorMessage = &message
+		row.ErrorMessage = new(row.ErrorCode.Error())
 		return row
 	}
 	p, err := a.Replicas.Find(c.Image, topic, number)

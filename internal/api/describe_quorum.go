@@ -14,9 +14,7 @@ import (
 // The only partition is __cluster_metadata-0. Every other request gets UNKNOWN_TOPIC_OR_PARTITION for each of its
 // partitions.
 func (a *API) describeQuorum(c *Call, req *wire.DescribeQuorumRequest) *wire.DescribeQuorumResponse {
-	resp := &wire.DescribeQuorumResponse{}
-	resp.SetDefaults()
-	resp.ErrorMessage = noMessage()
+	resp := &wire.DescribeQuorumResponse{ErrorMessage: noMessage()}
 	if !requestsMetadataLog(req) {
 		for i := range req.Topics {
 			resp.Topics = append(resp.Topics, unknownQuorums(&req.Topics[i]))
@@ -26,10 +24,10 @@ func (a *API) describeQuorum(c *Call, req *wire.DescribeQuorumRequest) *wire.Des
 	status := a.Quorum()
 	p := wire.DescribeQuorumResponsePartitionData{ErrorMessage: noMessage()}
 	if status.LeaderID != a.BrokerID {
-		message := wire.NotLeaderOrFollower.Error()
-		p.ErrorCode, p.ErrorMessage = wire.NotLeaderOrFollower, &message
+		p.ErrorCode, p.ErrorMessage = wire.NotLeaderOrFollower, new(wire.NotLeaderOrFollower.Error())
 	} else {
-		p.LeaderId, p.LeaderEpoch, p.HighWatermark = status.LeaderID, status.LeaderEpoch, status.HighWatermark
+		p.LeaderId, p.LeaderEpoch = status.LeaderID, status.LeaderEpoch
+		p.HighWatermark = status.HighWatermark
 		p.CurrentVoters = quorumReplicas(status.Voters)
 		p.Observers = append(quorumReplicas(status.Learners), quorumReplicas(status.Observers)...)
 		resp.Nodes = quorumNodes(status, c.Image)

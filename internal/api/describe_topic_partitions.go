@@ -10,9 +10,7 @@ import (
 // DescribeTopicPartitions (key 75), version 0: describes topics with pagination (KIP-966). A response has at most
 // max.request.partition.size.limit partitions, regardless of the requested limit.
 func (a *API) describeTopicPartitions(c *Call, req *wire.DescribeTopicPartitionsRequest) *wire.DescribeTopicPartitionsResponse {
-	resp := &wire.DescribeTopicPartitionsResponse{}
-	resp.SetDefaults()
-	resp.Topics = []wire.DescribeTopicPartitionsResponseTopic{}
+	resp := &wire.DescribeTopicPartitionsResponse{Topics: []wire.DescribeTopicPartitionsResponseTopic{}}
 	page := &topicPage{c: c, view: brokerView{call: c}, resp: resp, remaining: a.partitionLimit(req)}
 	if req.Cursor != nil {
 		page.from, page.fromPartition = req.Cursor.TopicName, req.Cursor.PartitionIndex

@@ -13,15 +13,17 @@ import (
 func (a *API) describeTransactions(_ *Call, req *wire.DescribeTransactionsRequest) *wire.DescribeTransactionsResponse {
 	resp := &wire.DescribeTransactionsResponse{}
 	for _, id := range req.TransactionalIds {
-		row := wire.DescribeTransactionsResponseTransactionState{TransactionalId: id}
 		if id == "" {
-			row.ErrorCode = wire.InvalidRequest
+			row := wire.DescribeTransactionsResponseTransactionState{ErrorCode: wire.InvalidRequest}
 			resp.TransactionStates = append(resp.TransactionStates, row)
 			continue
 		}
 		d, code := a.Transactions.Describe(id)
-		row.ErrorCode, row.TransactionState, row.TransactionTimeoutMs = code, d.State, d.TimeoutMs
-		row.TransactionStartTimeMs, row.ProducerId, row.ProducerEpoch = d.StartMs, d.Producer.ID, d.Producer.Epoch
+		row := wire.DescribeTransactionsResponseTransactionState{
+			ErrorCode: code, TransactionalId: id, TransactionState: d.State,
+			TransactionTimeoutMs: d.TimeoutMs, TransactionStartTimeMs: d.StartMs,
+			ProducerId: d.Producer.ID, ProducerEpoch: d.Producer.Epoch,
+		}
 		for _, p := range d.Partitions {
 			if last := len(row.Topics) - 1; last < 0 || row.Topics[last].Topic != p.Topic {
 				row.Topics = append(row.Topics, wire.DescribeTransactionsResponseTopicData{Topic: p.Topic})

@@ -9,16 +9,15 @@ import "github.com/brolga-io/brolga/internal/wire"
 func (a *API) describeUserScramCredentials(
 	c *Call, req *wire.DescribeUserScramCredentialsRequest,
 ) *wire.DescribeUserScramCredentialsResponse {
-	resp := &wire.DescribeUserScramCredentialsResponse{}
-	resp.SetDefaults()
-	resp.ErrorMessage = noMessage()
+	resp := &wire.DescribeUserScramCredentialsResponse{ErrorMessage: noMessage()}
 	allUsers, credentials := scramCredentials(c)
 	requested := allUsers
 	count := make(map[string]int, len(req.Users))
 	if len(req.Users) > 0 {
 		requested = nil
 		for _, u := range req.Users {
-			if count[u.Name]++; count[u.Name] == 1 {
+			count[u.Name]++
+			if count[u.Name] == 1 {
 				requested = append(requested, u.Name)
 			}
 		}

@@ -15,9 +15,7 @@ func (a *API) electLeaders(c *Call, req *wire.ElectLeadersRequest) *wire.ElectLe
 		return resp
 	}
 	code, message := controllerError(err)
-	resp = &wire.ElectLeadersResponse{}
-	resp.SetDefaults()
-	resp.ErrorCode = code
+	resp = &wire.ElectLeadersResponse{ErrorCode: code}
 	for i := range req.TopicPartitions {
 		t := &req.TopicPartitions[i]
 		row := wire.ElectLeadersResponseReplicaElectionResult{Topic: t.Topic}

@@ -83,6 +83,5 @@ func controllerError(err error) (wire.ErrorCode, *string) {
 	if errors.As(err, &known) {
 		code = known
 	}
-	message := err.Error()
-	return code, &message
+	return code, new(err.Error())
 }

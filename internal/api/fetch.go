@@ -223,7 +223,9 @@ func (f *fetchCall) fill(c *Call) {
 
 func (f *fetchCall) fillPartition(c *Call, p *wire.FetchResponsePartitionData, r *replica.FetchResult) {
 	p.PartitionIndex = r.Part.Number
-	p.HighWatermark, p.LastStableOffset, p.LogStartOffset = r.HighWatermark, r.LastStable, r.LogStart
+	p.HighWatermark = r.HighWatermark
+	p.LastStableOffset = r.LastStable
+	p.LogStartOffset = r.LogStart
 	p.PreferredReadReplica = r.Preferred
 	if r.Diverging {
 		p.DivergingEpoch.Epoch, p.DivergingEpoch.EndOffset = r.Epoch, r.EndOffset

@@ -25,7 +25,6 @@ const maxMetadataWait = 500 * time.Millisecond
 // the same everywhere. Controllers themselves do not use it.
 func (a *API) fetchMetadata(c *Call, req *wire.FetchRequest) *wire.FetchResponse {
 	resp := &wire.FetchResponse{}
-	resp.SetDefaults()
 	switch {
 	case a.MetadataLog == nil:
 		resp.ErrorCode = wire.NotLeaderOrFollower
@@ -77,7 +76,9 @@ func replicaID(req *wire.FetchRequest) int32 {
 func metadataPart(log *quorum.Committed) wire.FetchResponsePartitionData {
 	var p wire.FetchResponsePartitionData
 	p.SetDefaults()
-	p.HighWatermark, p.LogStartOffset, p.Records = log.HighWatermark, log.LogStartOffset, log.Batches
+	p.HighWatermark = log.HighWatermark
+	p.LogStartOffset = log.LogStartOffset
+	p.Records = log.Batches
 	if log.Snapshot != nil {
 		p.SnapshotId = wire.FetchResponseSnapshotId{EndOffset: log.Snapshot.EndOffset, Epoch: log.Snapshot.Epoch}
 	}

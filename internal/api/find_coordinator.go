@@ -26,44 +26,52 @@ const (
 // __transaction_state in the same way, and share partitions (group:topicId:partition, for brokers only) use
 // __share_group_state. The first request creates the topic.
 func (a *API) findCoordinator(c *Call, req *wire.FindCoordinatorRequest) *wire.FindCoordinatorResponse {
-	resp := &wire.FindCoordinatorResponse{}
-	resp.SetDefaults()
 	if c.Version < 4 {
-		row := a.coordinatorOf(c, req.KeyType, req.Key)
-		resp.ErrorCode, resp.ErrorMessage = row.ErrorCode, row.ErrorMessage
-		resp.NodeId, resp.Host, resp.Port = row.NodeId, row.Host, row.Port
-		return resp
+		return singleCoordinator(a.coordinatorOf(c, req.KeyType, req.Key))
 	}
-	resp.Coordinators = make([]wire.FindCoordinatorResponseCoordinator, len(req.CoordinatorKeys))
+	resp := &wire.FindCoordinatorResponse{Coordinators: make([]wire.FindCoordinatorResponseCoordinator, len(req.CoordinatorKeys))}
 	for i, key := range req.CoordinatorKeys {
 		resp.Coordinators[i] = a.coordinatorOf(c, req.KeyType, key)
 	}
 	return resp
 }
 
+// singleCoordinator returns the response for versions below 4, whose request has only one key.
+func singleCoordinator(row wire.FindCoordinatorResponseCoordinator) *wire.FindCoordinatorResponse {
+	return &wire.FindCoordinatorResponse{
+		ErrorCode: row.ErrorCode, ErrorMessage: row.ErrorMessage, NodeId: row.NodeId, Host: row.Host, Port: row.Port,
+	}
+}
+
 func (a *API) coordinatorOf(c *Call, keyType int8, key string) wire.FindCoordinatorResponseCoordinator {
-	name, partitionFor, coordinates := metadata.OffsetsTopic, a.Groups.PartitionFor, a.Groups.Leads
+	var name string
+	var coordinator interface {
+		PartitionFor(key string) int32
+		Leads(partition int32) bool
+	}
 	switch keyType {
 	case coordinatorGroup:
+		name, coordinator = metadata.OffsetsTopic, a.Groups
 	case coordinatorTransaction:
-		name, partitionFor, coordinates = metadata.TransactionTopic, a.Transactions.PartitionFor, a.Transactions.Leads
+		name, coordinator = metadata.TransactionTopic, a.Transactions
 	case coordinatorShare:
 		if !share.ValidKey(key) {
 			return noCoordinator(key, wire.InvalidRequest, wire.InvalidRequest.Error())
 		}
-		name, partitionFor, coordinates = metadata.ShareStateTopic, a.ShareStates.PartitionFor, a.ShareStates.Leads
+		name, coordinator = metadata.ShareStateTopic, a.ShareStates
 	default:
 		return noCoordinator(key, wire.InvalidRequest, fmt.Sprintf("Unknown coordinator type %d.", keyType))
 	}
 	topic := c.Image.TopicByName(name)
 	if topic == nil {
-		if topic = a.createCoordinatorTopic(c, name); topic == nil {
-			return noCoordinator(key, wire.CoordinatorNotAvailable, wire.CoordinatorNotAvailable.Error())
-		}
+		topic = a.createCoordinatorTopic(c, name)
 	}
-	number := partitionFor(key)
+	if topic == nil {
+		return noCoordinator(key, wire.CoordinatorNotAvailable, wire.CoordinatorNotAvailable.Error())
+	}
+	number := coordinator.PartitionFor(key)
 	p := topic.Partition(number)
-	if p.Leader == a.BrokerID && !coordinates(number) {
+	if p.Leader == a.BrokerID && !coordinator.Leads(number) {
 		// The topic was just created for another client, and its partitions are not loaded yet. A client directed to
 		// the coordinator now would get NOT_COORDINATOR, which librdkafka reports to the application.
 		a.AwaitMetadata()

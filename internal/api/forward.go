@@ -51,7 +51,8 @@ var errBecameActive = errors.New("the active controller is in this process")
 func (a *API) sendEnvelope(c *Call, request []byte) ([]byte, error) {
 	from := forwarded{principal: c.principal(), broker: a.BrokerID}
 	if c.asBroker {
-		from.principal, from.onBehalfOf = auth.Principal{}, from.principal.Name // an empty principal stands for the envelope's sender
+		from.onBehalfOf = from.principal.Name
+		from.principal = auth.Principal{} // an empty principal stands for the envelope's sender
 	}
 	envelope := &wire.EnvelopeRequest{
 		RequestData:       request,

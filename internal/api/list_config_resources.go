@@ -16,7 +16,6 @@ import (
 // Topics and brokers are always listed, groups and client metrics only if they have configs.
 func (a *API) listConfigResources(c *Call, req *wire.ListConfigResourcesRequest) *wire.ListConfigResourcesResponse {
 	resp := &wire.ListConfigResourcesResponse{}
-	resp.SetDefaults()
 	kinds := req.ResourceTypes
 	switch {
 	case c.Version == 0:

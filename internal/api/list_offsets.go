@@ -48,7 +48,6 @@ func (a *API) listOffsets(c *Call, req *wire.ListOffsetsRequest) *wire.ListOffse
 	twice := duplicateOffsets(req)
 	var remote []offsetLookup
 	resp := &wire.ListOffsetsResponse{}
-	resp.SetDefaults()
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		topic := wire.ListOffsetsResponseListOffsetsTopicResponse{Name: t.Name,
@@ -94,7 +93,9 @@ type offsetLookup struct {
 }
 
 func (l *offsetLookup) respond(found replica.FoundOffset, err error) {
-	l.result.Offset, l.result.Timestamp, l.result.LeaderEpoch = found.Offset, found.Timestamp, found.LeaderEpoch
+	l.result.Offset = found.Offset
+	l.result.Timestamp = found.Timestamp
+	l.result.LeaderEpoch = found.LeaderEpoch
 	l.result.ErrorCode = errorCode(err)
 }
 

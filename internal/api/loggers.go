@@ -86,7 +86,6 @@ func (a *API) alterWithLoggers(c *Call, req *wire.IncrementalAlterConfigsRequest
 		others = a.incrementalAlterConfigs(c, &rest).Responses
 	}
 	resp := &wire.IncrementalAlterConfigsResponse{}
-	resp.SetDefaults()
 	for i := range req.Resources {
 		r := &req.Resources[i]
 		if r.ResourceType != resourceBrokerLogger {
@@ -102,8 +101,7 @@ func (a *API) alterWithLoggers(c *Call, req *wire.IncrementalAlterConfigsRequest
 		}
 		row := alteredRow{ErrorMessage: noMessage(), ResourceType: r.ResourceType, ResourceName: r.ResourceName}
 		if err != nil {
-			message := err.Error()
-			row.ErrorCode, row.ErrorMessage = errorCode(err), &message
+			row.ErrorCode, row.ErrorMessage = errorCode(err), new(err.Error())
 		}
 		resp.Responses = append(resp.Responses, row)
 	}

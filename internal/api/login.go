@@ -146,9 +146,7 @@ func (s *Logins) authenticate(c *server.Conn, r *wire.Reader, version int16, out
 
 // begin starts a SASL exchange. keepOpen is false if the connection must be closed.
 func (s *Logins) begin(c *server.Conn, req *wire.SaslHandshakeRequest, version int16) (resp *wire.SaslHandshakeResponse, keepOpen bool) {
-	resp = &wire.SaslHandshakeResponse{}
-	resp.SetDefaults()
-	resp.Mechanisms = []string{}
+	resp = &wire.SaslHandshakeResponse{Mechanisms: []string{}}
 	sasl := s.Of(c.Listener())
 	l := loginOf(c)
 	if sasl == nil || c.Open() && !l.expires {
@@ -183,9 +181,7 @@ func (s *Logins) begin(c *server.Conn, req *wire.SaslHandshakeRequest, version i
 
 // next performs the next step of a SASL exchange. keepOpen is false if the connection must be closed.
 func (s *Logins) next(c *server.Conn, req *wire.SaslAuthenticateRequest) (resp *wire.SaslAuthenticateResponse, keepOpen bool) {
-	resp = &wire.SaslAuthenticateResponse{}
-	resp.SetDefaults()
-	resp.AuthBytes = []byte{}
+	resp = &wire.SaslAuthenticateResponse{AuthBytes: []byte{}}
 	l := loginOf(c)
 	if l.mechanism == "" {
 		message := "SaslAuthenticate request received after successful authentication"
@@ -197,8 +193,7 @@ func (s *Logins) next(c *server.Conn, req *wire.SaslAuthenticateRequest) (resp *
 	}
 	reply, err := s.step(c, l, req.AuthBytes)
 	if err != nil {
-		message := err.Error()
-		resp.ErrorCode, resp.ErrorMessage = wire.SaslAuthenticationFailed, &message
+		resp.ErrorCode, resp.ErrorMessage = wire.SaslAuthenticationFailed, new(err.Error())
 		return resp, false
 	}
 	resp.AuthBytes = reply
@@ -335,7 +330,8 @@ func (s *Logins) unknownUsers(mechanism string) auth.UnknownUsers {
 	}
 	slices.SortStableFunc(sample, func(x, y auth.ScramCredential) int { return cmp.Or(x.Iterations-y.Iterations, len(x.Salt)-len(y.Salt)) })
 	for _, c := range sample {
-		fake.Iterations, fake.Salts = append(fake.Iterations, c.Iterations), append(fake.Salts, c.Salt)
+		fake.Iterations = append(fake.Iterations, c.Iterations)
+		fake.Salts = append(fake.Salts, c.Salt)
 	}
 	return fake
 }

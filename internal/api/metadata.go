@@ -48,10 +48,7 @@ func (a *API) metadataNamed(c *Call, req *wire.MetadataRequest) []wire.MetadataR
 	seen := make(map[metadataTopicKey]struct{}, len(req.Topics))
 	for i := range req.Topics {
 		q := &req.Topics[i]
-		key := metadataTopicKey{id: q.TopicId, null: q.Name == nil}
-		if q.Name != nil {
-			key.name = *q.Name
-		}
+		key := metadataTopicKey{name: stringOrEmpty(q.Name), id: q.TopicId, null: q.Name == nil}
 		if _, dup := seen[key]; dup {
 			continue
 		}
@@ -61,13 +58,8 @@ func (a *API) metadataNamed(c *Call, req *wire.MetadataRequest) []wire.MetadataR
 			out = append(out, a.metadataTopic(c, t, req))
 			continue
 		}
-		row := wire.MetadataResponseTopic{}
-		row.SetDefaults()
-		row.Name, row.TopicId, row.ErrorCode = q.Name, q.TopicId, code
-		if key.name != "" {
-			row.IsInternal = metadata.InternalTopic(key.name)
-		}
-		row.Partitions = []wire.MetadataResponsePartition{}
+		row := noMetadataTopic(q.Name, q.TopicId, code)
+		row.IsInternal = metadata.InternalTopic(key.name)
 		if code == wire.UnknownTopicOrPartition && !c.Image.ReservedByMirror(key.name) {
 			missing = append(missing, len(out))
 		}
@@ -154,5 +146,14 @@ func (a *API) metadataTopic(c *Call, t *metadata.Topic, req *wire.MetadataReques
 			row.Partitions[i].ErrorCode, row.Partitions[i].LeaderId = code, -1
 		}
 	}
+	return row
+}
+
+// noMetadataTopic returns the error entry for a topic that cannot be described.
+func noMetadataTopic(name *string, id wire.UUID, code wire.ErrorCode) (row wire.MetadataResponseTopic) {
+	row.SetDefaults()
+	row.Name, row.TopicId = name, id
+	row.ErrorCode = code
+	row.Partitions = []wire.MetadataResponsePartition{}
 	return row
 }

@@ -103,8 +103,11 @@ func (a *API) mirrorStatus(c *Call, q adminapi.MirrorQuery) (adminapi.MirrorStat
 	status.Detached = v.topics(status.Detached)
 	for i := range status.Mirrors {
 		m := &status.Mirrors[i]
-		m.Topics, m.Groups = v.topics(m.Topics), v.names(auth.Group, m.Groups)
-		m.OffsetObstacles, m.SkippedGroups, m.Conflicts = v.masked(m.OffsetObstacles), v.issues(m.SkippedGroups), v.issues(m.Conflicts)
+		m.Topics = v.topics(m.Topics)
+		m.Groups = v.names(auth.Group, m.Groups)
+		m.OffsetObstacles = v.masked(m.OffsetObstacles)
+		m.SkippedGroups = v.issues(m.SkippedGroups)
+		m.Conflicts = v.issues(m.Conflicts)
 		if s := &m.Settings; !a.isAllowed(c, auth.Alter, auth.Cluster, auth.ClusterName) { // filters contain names too
 			s.Topics, s.ExcludeTopics = v.filters(auth.Topic, s.Topics), v.filters(auth.Topic, s.ExcludeTopics)
 			s.Groups, s.ExcludeGroups = v.filters(auth.Group, s.Groups), v.filters(auth.Group, s.ExcludeGroups)

@@ -11,7 +11,6 @@ import "github.com/brolga-io/brolga/internal/wire"
 
 func (a *API) offsetForLeaderEpoch(c *Call, req *wire.OffsetForLeaderEpochRequest) *wire.OffsetForLeaderEpochResponse {
 	resp := &wire.OffsetForLeaderEpochResponse{}
-	resp.SetDefaults()
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		topic := wire.OffsetForLeaderEpochResponseOffsetForLeaderTopicResult{Topic: t.Topic}

@@ -28,8 +28,9 @@ func (a *API) listPermissions(c *Call, query adminapi.PermissionsQuery) (result 
 		q.Host = host.Unmap().WithZone("")
 	}
 	allowed := func(operations []uint, resource auth.ResourceType, name string) (bits int32) {
+		q.Resource, q.Name = resource, name
 		for _, op := range operations {
-			q.Operation, q.Resource, q.Name = auth.Operation(op), resource, name
+			q.Operation = auth.Operation(op)
 			if a.Authorizer == nil || a.Authorizer.Decide(c.Image.ACLIndex(), &q).Allowed {
 				bits |= 1 << op
 			}

@@ -96,9 +96,11 @@ func (a *API) NewRun(c *server.Conn, out *server.StagedResponses) server.Run {
 	if r == nil {
 		r = &produceRun{api: a}
 	}
-	r.conn, r.out, r.image = c, out, a.Image()
+	r.conn, r.out = c, out
+	r.image = a.Image()
 	r.mayWrite, r.mayTransact = writeDecision{}, writeDecision{}
-	r.begin, r.quotas.table = time.Now(), a.Quotas.Table()
+	r.begin = time.Now()
+	r.quotas.table = a.Quotas.Table()
 	if a.Faults != nil {
 		return faultRun{r}
 	}
@@ -123,7 +125,13 @@ func (r *produceRun) Stage(frame []byte) error {
 		return err
 	}
 	limited := r.quotas.table != nil
-	if limited && r.mustHold(len(frame)) || q.elements > reserved && !r.tryReserve() || q.transactional != nil && !r.prepared() {
+	if limited && r.mustHold(len(frame)) {
+		return server.ErrNotReady
+	}
+	if q.elements > reserved && !r.tryReserve() {
+		return server.ErrNotReady
+	}
+	if q.transactional != nil && !r.prepared() {
 		return server.ErrNotReady
 	}
 	defer r.clearPrepared()
@@ -311,7 +319,9 @@ func (r *produceRun) measure() {
 		row.api.Send.ObserveN(0, unanswered)
 		row.api.Total.ObserveN(st.prepareTime+local, unanswered)
 	}
-	r.count, r.errorCounts, st.prepareTime = 0, errorCounts{}, 0
+	r.count = 0
+	r.errorCounts = errorCounts{}
+	st.prepareTime = 0
 }
 
 // completeOrWait completes the response to an acks=all batch if the batch is committed, and otherwise leaves its error

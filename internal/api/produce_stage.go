@@ -124,7 +124,8 @@ func (r *produceRun) authorizeWrite(kind auth.ResourceType, name string) bool {
 	v := stateOf(r.conn).grants.decide(r.api.Authorizer, r.image.ACLIndex(), &q)
 	denials := last.denials
 	if !v.Allowed {
-		if denials++; denials <= maxLoggedDenials {
+		denials++
+		if denials <= maxLoggedDenials {
 			r.api.denials.add(q, wire.APIKeyProduce, string(r.req.clientID[:min(len(r.req.clientID), maxDenialClientID)]), r.conn.NowMs())
 		}
 	}

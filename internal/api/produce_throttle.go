@@ -61,11 +61,12 @@ func (r *produceRun) throttle(size int) int32 {
 	}
 	bytes := r.limit(quota.Produce)
 	wait := bytes.Charge(size)
-	r.quotas.time = (quota.Limit{})
+	r.quotas.time = quota.Limit{}
 	if r.req.acks != acksNone {
 		r.quotas.time = r.limit(quota.Request)
 	}
-	if wait = max(wait, r.chargeTime(true)); wait > 0 {
+	wait = max(wait, r.chargeTime(true))
+	if wait > 0 {
 		r.conn.Mute(wait, r.quotas.table.Replaced())
 	}
 	return int32(wait.Milliseconds())

@@ -161,6 +161,5 @@ func (a *API) voterError(err error) (wire.ErrorCode, *string) {
 	default: // another change is in progress, or the outcome of this one is unknown
 		code = wire.RequestTimedOut
 	}
-	message := err.Error()
-	return code, &message
+	return code, new(err.Error())
 }

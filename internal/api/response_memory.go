@@ -83,7 +83,8 @@ func allTopicsCost(c *Call) int64 {
 
 func metadataCost(c *Call, req *wire.MetadataRequest) (bytes int64) {
 	all := allTopicsCost(c)
-	if all <= smallResponseBytes || req.Topics == nil || c.Version == 0 && len(req.Topics) == 0 {
+	wantsAll := req.Topics == nil || (c.Version == 0 && len(req.Topics) == 0)
+	if all <= smallResponseBytes || wantsAll {
 		return all
 	}
 	for _, q := range req.Topics {

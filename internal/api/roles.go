@@ -139,7 +139,8 @@ func groupPrincipals(image *metadata.Image) func(principal string) bool {
 
 // conditionalACLs returns the ACLs with a permission that would apply to q with other groups or from another host.
 func conditionalACLs(image *metadata.Image, q *auth.Request, permission auth.Permission) (found []adminapi.ACL) {
-	own, appliesToGroup := image.ACLIndex().ACLPrincipals(q.Principal), groupPrincipals(image)
+	own := image.ACLIndex().ACLPrincipals(q.Principal)
+	appliesToGroup := groupPrincipals(image)
 	filter := metadata.ResourceACLs(q.Resource, q.Name)
 	for record := range image.ACLs() {
 		if !filter.Matches(record) || len(found) == maxConditionalACLs {

@@ -14,12 +14,11 @@ import (
 //
 // The response is sent when the acknowledgements are committed.
 func (a *API) shareAcknowledge(c *Call, req *wire.ShareAcknowledgeRequest) *wire.ShareAcknowledgeResponse {
-	resp := &wire.ShareAcknowledgeResponse{}
-	if resp.ErrorCode = a.checkShare(c, req.GroupId, req.MemberId); resp.ErrorCode != wire.None {
-		return resp
+	if code := a.checkShare(c, req.GroupId, req.MemberId); code != wire.None {
+		return &wire.ShareAcknowledgeResponse{ErrorCode: code}
 	}
 	results, lockMs, err := a.Shares.Acknowledge(req, func(topic string) bool { return a.checkTopicAccess(c, auth.Read, topic) })
-	resp.ErrorCode = errorCode(err)
+	resp := &wire.ShareAcknowledgeResponse{ErrorCode: errorCode(err)}
 	if err != nil {
 		return resp
 	}

@@ -28,10 +28,10 @@ func (a *API) shareGroupDescribe(c *Call, req *wire.ShareGroupDescribeRequest) *
 }
 
 // noShareGroup returns the error entry for a group that cannot be described.
-func noShareGroup(id string, code wire.ErrorCode, message *string) wire.ShareGroupDescribeResponseDescribedGroup {
-	g := wire.ShareGroupDescribeResponseDescribedGroup{}
+func noShareGroup(id string, code wire.ErrorCode, message *string) (g wire.ShareGroupDescribeResponseDescribedGroup) {
 	g.SetDefaults()
-	g.GroupId, g.ErrorCode, g.ErrorMessage = id, code, message
+	g.GroupId = id
+	g.ErrorCode, g.ErrorMessage = code, message
 	return g
 }
 

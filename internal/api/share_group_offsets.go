@@ -21,8 +21,7 @@ func (a *API) describeShareGroupOffsets(c *Call, req *wire.DescribeShareGroupOff
 }
 
 func noShareOffsets(group string, code wire.ErrorCode) wire.DescribeShareGroupOffsetsResponseGroup {
-	message := code.Error()
-	return wire.DescribeShareGroupOffsetsResponseGroup{GroupId: group, ErrorCode: code, ErrorMessage: &message}
+	return wire.DescribeShareGroupOffsetsResponseGroup{GroupId: group, ErrorCode: code, ErrorMessage: new(code.Error())}
 }
 
 func authorizeDescribeShareGroupOffsets(
@@ -50,7 +49,8 @@ func authorizeDescribeShareGroupOffsets(
 				return a.isAllowed(c, auth.Describe, auth.Topic, t.TopicName)
 			})
 			for _, t := range hidden[i] {
-				row, message := wire.DescribeShareGroupOffsetsResponseTopic{TopicName: t.TopicName}, wire.TopicAuthorizationFailed.Error()
+				row := wire.DescribeShareGroupOffsetsResponseTopic{TopicName: t.TopicName}
+				message := wire.TopicAuthorizationFailed.Error()
 				for _, p := range t.Partitions {
 					row.Partitions = append(row.Partitions, wire.DescribeShareGroupOffsetsResponsePartition{
 						PartitionIndex: p, Lag: -1, ErrorCode: wire.TopicAuthorizationFailed, ErrorMessage: &message,
@@ -94,7 +94,8 @@ func authorizeAlterShareGroupOffsets(
 			return // as in Kafka, a group-level error has no topic results
 		}
 		for _, t := range denied {
-			row, message := wire.AlterShareGroupOffsetsResponseTopic{TopicName: t.TopicName}, wire.TopicAuthorizationFailed.Error()
+			row := wire.AlterShareGroupOffsetsResponseTopic{TopicName: t.TopicName}
+			message := wire.TopicAuthorizationFailed.Error()
 			for _, p := range t.Partitions {
 				row.Partitions = append(row.Partitions, wire.AlterShareGroupOffsetsResponsePartition{
 					PartitionIndex: p.PartitionIndex, ErrorCode: wire.TopicAuthorizationFailed, ErrorMessage: &message,

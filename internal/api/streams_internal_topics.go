@@ -56,7 +56,8 @@ func (a *API) createAsClient(c *Call, topics []wire.CreateTopicsRequestCreatable
 		if c.Image.ReservedByMirror(t.Name) {
 			return "Topic " + t.Name + " is not created, because a mirror may copy it. If it is new, exclude it with brolga mirror update."
 		}
-		if partitions += int(t.NumPartitions); partitions > partitionsPerCreation && len(req.Topics) > 0 {
+		partitions += int(t.NumPartitions)
+		if partitions > partitionsPerCreation && len(req.Topics) > 0 {
 			break
 		}
 		req.Topics = append(req.Topics, t)

@@ -65,7 +65,8 @@ func (a *API) endThrottled(c *Call) {
 	if key := c.Header.APIKey; key == wire.APIKeySaslHandshake || key == wire.APIKeySaslAuthenticate {
 		return
 	}
-	if q.throttle = max(q.throttle, a.chargeTime(c, !q.reported)); q.throttle > 0 {
+	q.throttle = max(q.throttle, a.chargeTime(c, !q.reported))
+	if q.throttle > 0 {
 		c.Conn.Mute(q.throttle, q.table.Replaced())
 	}
 }

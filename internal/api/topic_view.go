@@ -22,7 +22,8 @@ func (v *brokerView) reachabilityError(id int32) wire.ErrorCode {
 	if s.known && s.id == id {
 		return s.code
 	}
-	s.known, s.id, s.code = true, id, wire.None
+	s.known, s.id = true, id
+	s.code = wire.None
 	if b := v.call.Image.Broker(id); b == nil || b.Fenced {
 		s.code = wire.LeaderNotAvailable
 	} else if _, ok := b.Endpoint(v.call.Conn.Listener()); !ok {

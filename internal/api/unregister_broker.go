@@ -10,7 +10,6 @@ func (a *API) unregisterBroker(c *Call, req *wire.UnregisterBrokerRequest) *wire
 		return resp
 	}
 	resp = &wire.UnregisterBrokerResponse{}
-	resp.SetDefaults()
 	resp.ErrorCode, resp.ErrorMessage = controllerError(err)
 	return resp
 }
