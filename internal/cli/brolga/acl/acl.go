@@ -149,11 +149,10 @@ func (f *aclFlags) described(c action.Call) (acls []view.ACL, _ error) {
 		if err != nil {
 			return nil, err
 		}
+		valid := adminclient.ACLOperations(kind)
 		for _, operation := range f.operations {
-			if !slices.ContainsFunc(adminclient.ACLOperations(kind),
-				func(valid auth.Operation) bool { return valid.String() == string(operation) }) {
-				return nil, native.Usagef("%s has no effect on a resource of type %s, whose operations are %v",
-					operation, resource, adminclient.ACLOperations(kind))
+			if !slices.ContainsFunc(valid, func(op auth.Operation) bool { return op.String() == string(operation) }) {
+				return nil, native.Usagef("%s has no effect on a resource of type %s, whose operations are %v", operation, resource, valid)
 			}
 			for _, name := range names[resource] {
 				acls = append(acls, view.ACL{
@@ -265,8 +264,12 @@ func aclCreate(env *process.Env) *cobra.Command {
 				ch.Add(createdACL{a.ACL, a.Exists}, aclCells(a.ACL)...)
 			}
 			return c.Report(ch)
-		}, action.AtLeastOne("principal"), action.AtLeastOne("producer", "consumer", "operation"), f.checkPreset,
-			action.AtLeastOne(resourceFlags()...)),
+		},
+			action.AtLeastOne("principal"),
+			action.AtLeastOne("producer", "consumer", "operation"),
+			f.checkPreset,
+			action.AtLeastOne(resourceFlags()...),
+		),
 	})
 	f.registerForChange(env, cmd)
 	return cmd
@@ -323,8 +326,8 @@ func deleteACLs(c action.Call, f *aclFlags, ifExists bool) error {
 		if err != nil && n > 0 {
 			err = fmt.Errorf("only %d of %d ACLs were deleted: %w", n, len(acls), err)
 		}
-		ch := &action.Change{Message: wording.Count(n, "ACL") + action.Tense(dryRun, " will be deleted.", " deleted."),
-			Changed: n > 0, Header: aclHeader}
+		message := wording.Count(n, "ACL") + action.Tense(dryRun, " will be deleted.", " deleted.")
+		ch := &action.Change{Message: message, Changed: n > 0, Header: aclHeader}
 		for _, a := range acls {
 			ch.Add(a, aclCells(a)...)
 		}

@@ -61,8 +61,8 @@ func (b *balancing) printPlan(p *adminapi.BalancePlan) {
 func (b *balancing) printMoves(moves []adminapi.Move, size func(adminapi.Move) string) {
 	rows := []string{"PARTITION\tFROM\tTO\tCOPY"}
 	for _, m := range moves {
-		rows = append(rows, fmt.Sprintf("%s-%d\t%s\t%s\t%s", m.Topic, m.Partition, adminclient.JoinIDs(m.From, ","),
-			adminclient.JoinIDs(m.To, ","), size(m)))
+		from, to := adminclient.JoinIDs(m.From, ","), adminclient.JoinIDs(m.To, ",")
+		rows = append(rows, fmt.Sprintf("%s-%d\t%s\t%s\t%s", m.Topic, m.Partition, from, to, size(m)))
 	}
 	native.PrintRows(b.env, rows)
 }

@@ -92,8 +92,8 @@ func (d *doctor) checkProcess(broker int32, p *nodeinfo.LocalProcess) {
 // checkConnections compares the number of connections to a listener on this machine with the
 // broker's limit.
 func (d *doctor) checkConnections(broker int32, port int) {
-	if n, limit := len(nodeinfo.SocketsOf(port, nodeinfo.Established)), d.maxConnections[broker]; limit > 0 &&
-		100*n/limit >= highUsagePercent {
+	n := len(nodeinfo.SocketsOf(port, nodeinfo.Established))
+	if limit := d.maxConnections[broker]; limit > 0 && 100*n/limit >= highUsagePercent {
 		d.addFinding(serious, []int32{broker}, fmt.Sprintf("%d connections are open, close to the limit of max.connections=%d", n, limit),
 			fmt.Sprintf("%s --alter --entity-type brokers --entity-name %d --add-config max.connections=%d", d.tool("configs"), broker, 2*limit))
 	}

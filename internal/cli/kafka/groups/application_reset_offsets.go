@@ -302,10 +302,11 @@ func parseApplicationPlan(text string) (positions, error) {
 		if err != nil {
 			return nil, java.NumberFormat(fields[1])
 		}
-		if plan[adminclient.TopicPartition{Topic: fields[0], Partition: int32(partition)}], err = strconv.ParseInt(fields[2], 10,
-			64); err != nil {
+		offset, err := strconv.ParseInt(fields[2], 10, 64)
+		if err != nil {
 			return nil, java.NumberFormat(fields[2])
 		}
+		plan[adminclient.TopicPartition{Topic: fields[0], Partition: int32(partition)}] = offset
 	}
 	return plan, nil
 }

@@ -29,8 +29,9 @@ func (t *groupsTool) deleteGroupOffsets() error {
 }
 
 // deleteAndReport deletes committed offsets, adds the results to outcome and prints it.
-func deleteAndReport(a *adminclient.Client, group string, partitions []adminclient.TopicPartition,
-	outcome map[adminclient.TopicPartition]error) {
+func deleteAndReport(
+	a *adminclient.Client, group string, partitions []adminclient.TopicPartition, outcome map[adminclient.TopicPartition]error,
+) {
 	top := deleteCommits(a, group, partitions, outcome)
 	switch {
 	case top == nil:
@@ -84,8 +85,9 @@ func offsetsToDelete(a *adminclient.Client, args []string) ([]adminclient.TopicP
 
 // deleteCommits deletes committed offsets. It returns the request-level error or, if there is none, the first partition
 // error.
-func deleteCommits(a *adminclient.Client, group string, partitions []adminclient.TopicPartition,
-	outcome map[adminclient.TopicPartition]error) error {
+func deleteCommits(
+	a *adminclient.Client, group string, partitions []adminclient.TopicPartition, outcome map[adminclient.TopicPartition]error,
+) error {
 	req := kmsg.NewPtrOffsetDeleteRequest()
 	req.Group = group
 	for topic, ids := range adminclient.ByTopic(partitions) {

@@ -154,11 +154,11 @@ func deleteGroup(a *adminclient.Client, group string) error {
 	req := kmsg.NewPtrDeleteGroupsRequest()
 	req.Groups = []string{group}
 	var rejected error
-	err := adminclient.CallEach(a, a.CoordinatorCall("deleteConsumerGroups"), req,
-		func(_ kgo.BrokerMetadata, resp *kmsg.DeleteGroupsResponse) {
-			for _, r := range resp.Groups {
-				rejected = java.BrokerError(r.ErrorCode, nil)
-			}
-		})
+	call := a.CoordinatorCall("deleteConsumerGroups")
+	err := adminclient.CallEach(a, call, req, func(_ kgo.BrokerMetadata, resp *kmsg.DeleteGroupsResponse) {
+		for _, r := range resp.Groups {
+			rejected = java.BrokerError(r.ErrorCode, nil)
+		}
+	})
 	return cmp.Or(err, rejected)
 }

@@ -225,8 +225,7 @@ func (t *offsetResetter) atTimestamp(partitions []adminclient.TopicPartition, at
 }
 
 // currentOffsets returns the committed offsets, using the log end offset for partitions without one.
-func (t *offsetResetter) currentOffsets(group string,
-	partitions []adminclient.TopicPartition) (map[adminclient.TopicPartition]int64, error) {
+func (t *offsetResetter) currentOffsets(group string, partitions []adminclient.TopicPartition) (positions, error) {
 	commits, err := t.current(group)
 	if err != nil {
 		return nil, err

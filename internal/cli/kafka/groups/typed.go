@@ -19,8 +19,9 @@ import (
 )
 
 // openAdmin creates a client from the given options. The caller must close it.
-func openAdmin(env *process.Env, set *joptsimple.OptionSet, bootstrap, commandConfig,
-	timeoutMs *joptsimple.Option) (*adminclient.Client, error) {
+func openAdmin(
+	env *process.Env, set *joptsimple.OptionSet, bootstrap, commandConfig, timeoutMs *joptsimple.Option,
+) (*adminclient.Client, error) {
 	props, err := client.LoadPropsOption(set, commandConfig)
 	if err != nil {
 		return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: java.ExceptionLine(err), Cause: err}

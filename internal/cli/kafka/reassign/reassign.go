@@ -165,8 +165,9 @@ func (t *reassignTool) runVerify() error {
 	return t.clearThrottles(m)
 }
 
-func partitionStates(m *moves, current map[adminclient.TopicPartition]reassignment,
-	replicas map[adminclient.TopicPartition][]int32) string {
+func partitionStates(
+	m *moves, current map[adminclient.TopicPartition]reassignment, replicas map[adminclient.TopicPartition][]int32,
+) string {
 	lines := []string{"Status of partition reassignment:"}
 	for _, tp := range adminclient.SortedPartitions(m.replicas) {
 		target := m.replicas[tp]
