@@ -24,6 +24,7 @@ func (a *API) describeAcls(c *Call, req *wire.DescribeAclsRequest) *wire.Describ
 		return nil
 	}
 	resp := &wire.DescribeAclsResponse{}
+	resp.SetDefaults()
 	if a.Authorizer == nil {
 		resp.ErrorCode, resp.ErrorMessage = wire.SecurityDisabled, new("No Authorizer is configured on the broker")
 		return resp
@@ -84,6 +85,7 @@ func (a *API) createAcls(c *Call, req *wire.CreateAclsRequest) *wire.CreateAclsR
 		}
 	}
 	resp := &wire.CreateAclsResponse{}
+	resp.SetDefaults()
 	code, message := a.aclError(err)
 	for range req.Creations {
 		resp.Results = append(resp.Results, wire.CreateAclsResponseAclCreationResult{ErrorCode: code, ErrorMessage: message})
@@ -107,6 +109,7 @@ func (a *API) deleteAcls(c *Call, req *wire.DeleteAclsRequest) *wire.DeleteAclsR
 		}
 	}
 	resp := &wire.DeleteAclsResponse{}
+	resp.SetDefaults()
 	code, message := a.aclError(err)
 	for range req.Filters {
 		resp.FilterResults = append(resp.FilterResults, wire.DeleteAclsResponseDeleteAclsFilterResult{ErrorCode: code, ErrorMessage: message})

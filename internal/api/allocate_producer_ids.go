@@ -7,6 +7,7 @@ func (a *API) allocateProducerIDs(c *Call, req *wire.AllocateProducerIdsRequest)
 	resp, err := a.controller(c).AllocateProducerIDs(c.caller(a), req)
 	if err != nil {
 		resp = &wire.AllocateProducerIdsResponse{}
+		resp.SetDefaults()
 		resp.ErrorCode, _ = controllerError(err)
 	}
 	return resp

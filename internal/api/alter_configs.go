@@ -45,6 +45,7 @@ func (a *API) alterConfigsAtController(c *Call, req *wire.AlterConfigsRequest) *
 		return resp
 	}
 	resp = &wire.AlterConfigsResponse{}
+	resp.SetDefaults()
 	code, message := controllerError(err)
 	for i := range req.Resources {
 		r := &req.Resources[i]
@@ -151,6 +152,7 @@ func (a *API) incrementalAlterAtController(c *Call, req *wire.IncrementalAlterCo
 		return resp
 	}
 	resp = &wire.IncrementalAlterConfigsResponse{}
+	resp.SetDefaults()
 	code, message := controllerError(err)
 	for i := range req.Resources {
 		r := &req.Resources[i]

@@ -12,6 +12,7 @@ func (a *API) alterPartition(c *Call, req *wire.AlterPartitionRequest) *wire.Alt
 	resp, err := a.controller(c).AlterPartition(c.caller(a), req)
 	if err != nil {
 		resp = &wire.AlterPartitionResponse{}
+		resp.SetDefaults()
 		resp.ErrorCode, _ = controllerError(err)
 	}
 	return resp

@@ -28,6 +28,7 @@ func (a *API) alterReplicaLogDirs(c *Call, req *wire.AlterReplicaLogDirsRequest)
 		}
 	}
 	resp := &wire.AlterReplicaLogDirsResponse{}
+	resp.SetDefaults()
 	inOrder := slices.SortedFunc(maps.Keys(paths), func(x, y topicPartition) int {
 		return cmp.Or(cmp.Compare(x.topic, y.topic), cmp.Compare(x.partition, y.partition))
 	})

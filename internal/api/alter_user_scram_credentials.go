@@ -11,6 +11,7 @@ func (a *API) alterUserScramCredentials(c *Call, req *wire.AlterUserScramCredent
 		return resp
 	}
 	resp = &wire.AlterUserScramCredentialsResponse{}
+	resp.SetDefaults()
 	code, message := controllerError(err)
 	seen := make(map[string]bool, len(req.Deletions)+len(req.Upsertions))
 	reject := func(user string) {

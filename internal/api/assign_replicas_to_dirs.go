@@ -7,6 +7,7 @@ func (a *API) assignReplicasToDirs(c *Call, req *wire.AssignReplicasToDirsReques
 	resp, err := a.controller(c).AssignReplicasToDirs(c.caller(a), req)
 	if err != nil {
 		resp = &wire.AssignReplicasToDirsResponse{}
+		resp.SetDefaults()
 		resp.ErrorCode, _ = controllerError(err)
 	}
 	return resp

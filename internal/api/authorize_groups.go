@@ -47,6 +47,7 @@ func authorizeOffsetCommit(a *API, c *Call, req *wire.OffsetCommitRequest) (*wir
 		return nil, finish
 	}
 	resp := &wire.OffsetCommitResponse{}
+	resp.SetDefaults()
 	finish(resp)
 	return resp, nil
 }

@@ -7,6 +7,7 @@ func (a *API) controllerRegistration(c *Call, req *wire.ControllerRegistrationRe
 	resp, err := a.controller(c).ControllerRegistration(c.caller(a), req)
 	if err != nil {
 		resp = &wire.ControllerRegistrationResponse{}
+		resp.SetDefaults()
 		resp.ErrorCode, resp.ErrorMessage = controllerError(err)
 	}
 	return resp

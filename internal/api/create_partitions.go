@@ -10,6 +10,7 @@ func (a *API) createPartitions(c *Call, req *wire.CreatePartitionsRequest) *wire
 		return resp
 	}
 	resp = &wire.CreatePartitionsResponse{}
+	resp.SetDefaults()
 	code, message := controllerError(err)
 	for i := range req.Topics {
 		resp.Results = append(resp.Results, wire.CreatePartitionsResponseCreatePartitionsTopicResult{

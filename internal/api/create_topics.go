@@ -16,6 +16,7 @@ func (a *API) createTopics(c *Call, req *wire.CreateTopicsRequest) *wire.CreateT
 		return resp
 	}
 	resp = &wire.CreateTopicsResponse{}
+	resp.SetDefaults()
 	code, message := controllerError(err)
 	for i := range req.Topics {
 		resp.Topics = append(resp.Topics, notCreated(req.Topics[i].Name, code, message))

@@ -16,6 +16,7 @@ import (
 // entry wins.
 func (a *API) deleteRecords(c *Call, req *wire.DeleteRecordsRequest) *wire.DeleteRecordsResponse {
 	resp := &wire.DeleteRecordsResponse{}
+	resp.SetDefaults()
 	var moved []*replica.Partition
 	topics := make(map[string]int) // index in resp.Topics
 	for i := range req.Topics {

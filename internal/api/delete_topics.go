@@ -13,6 +13,7 @@ func (a *API) deleteTopics(c *Call, req *wire.DeleteTopicsRequest) *wire.DeleteT
 		return resp
 	}
 	resp = &wire.DeleteTopicsResponse{}
+	resp.SetDefaults()
 	code, message := controllerError(err)
 	for i := range req.TopicNames {
 		resp.Responses = append(resp.Responses, wire.DeleteTopicsResponseDeletableTopicResult{

@@ -26,6 +26,7 @@ const (
 // only dynamic values. Log levels are those of this process (loggers.go).
 func (a *API) describeConfigs(c *Call, req *wire.DescribeConfigsRequest) *wire.DescribeConfigsResponse {
 	resp := &wire.DescribeConfigsResponse{}
+	resp.SetDefaults()
 	var plain []configRow
 	for i := range req.Resources {
 		q := &req.Resources[i]

@@ -39,6 +39,7 @@ type LogDirReplica struct {
 // Null topics mean all topics except, as in Kafka, the metadata log.
 func (a *API) describeLogDirs(c *Call, req *wire.DescribeLogDirsRequest) *wire.DescribeLogDirsResponse {
 	resp := &wire.DescribeLogDirsResponse{}
+	resp.SetDefaults()
 	for _, d := range a.LogDirs(wantedReplicas(req)) {
 		row := wire.DescribeLogDirsResponseDescribeLogDirsResult{
 			LogDir: d.Path, TotalBytes: d.TotalBytes, UsableBytes: d.UsableBytes, IsCordoned: d.Cordoned,

@@ -10,6 +10,7 @@ import (
 // Every replica reports the producers of its own log. Idempotent producers are included.
 func (a *API) describeProducers(c *Call, req *wire.DescribeProducersRequest) *wire.DescribeProducersResponse {
 	resp := &wire.DescribeProducersResponse{}
+	resp.SetDefaults()
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		row := wire.DescribeProducersResponseTopicResponse{Name: t.Name}

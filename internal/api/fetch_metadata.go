@@ -25,6 +25,7 @@ const maxMetadataWait = 500 * time.Millisecond
 // the same everywhere. Controllers themselves do not use it.
 func (a *API) fetchMetadata(c *Call, req *wire.FetchRequest) *wire.FetchResponse {
 	resp := &wire.FetchResponse{}
+	resp.SetDefaults()
 	switch {
 	case a.MetadataLog == nil:
 		resp.ErrorCode = wire.NotLeaderOrFollower

@@ -16,6 +16,7 @@ import (
 // Topics and brokers are always listed, groups and client metrics only if they have configs.
 func (a *API) listConfigResources(c *Call, req *wire.ListConfigResourcesRequest) *wire.ListConfigResourcesResponse {
 	resp := &wire.ListConfigResourcesResponse{}
+	resp.SetDefaults()
 	kinds := req.ResourceTypes
 	switch {
 	case c.Version == 0:

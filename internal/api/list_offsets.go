@@ -48,6 +48,7 @@ func (a *API) listOffsets(c *Call, req *wire.ListOffsetsRequest) *wire.ListOffse
 	twice := duplicateOffsets(req)
 	var remote []offsetLookup
 	resp := &wire.ListOffsetsResponse{}
+	resp.SetDefaults()
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		topic := wire.ListOffsetsResponseListOffsetsTopicResponse{Name: t.Name,

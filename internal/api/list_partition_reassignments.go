@@ -9,6 +9,7 @@ func (a *API) listPartitionReassignments(c *Call, req *wire.ListPartitionReassig
 		return resp
 	}
 	resp = &wire.ListPartitionReassignmentsResponse{}
+	resp.SetDefaults()
 	resp.ErrorCode, resp.ErrorMessage = controllerError(err)
 	return resp
 }

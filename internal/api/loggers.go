@@ -86,6 +86,7 @@ func (a *API) alterWithLoggers(c *Call, req *wire.IncrementalAlterConfigsRequest
 		others = a.incrementalAlterConfigs(c, &rest).Responses
 	}
 	resp := &wire.IncrementalAlterConfigsResponse{}
+	resp.SetDefaults()
 	for i := range req.Resources {
 		r := &req.Resources[i]
 		if r.ResourceType != resourceBrokerLogger {

@@ -11,6 +11,7 @@ import "github.com/brolga-io/brolga/internal/wire"
 
 func (a *API) offsetForLeaderEpoch(c *Call, req *wire.OffsetForLeaderEpochRequest) *wire.OffsetForLeaderEpochResponse {
 	resp := &wire.OffsetForLeaderEpochResponse{}
+	resp.SetDefaults()
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		topic := wire.OffsetForLeaderEpochResponseOffsetForLeaderTopicResult{Topic: t.Topic}

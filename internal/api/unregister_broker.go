@@ -10,6 +10,7 @@ func (a *API) unregisterBroker(c *Call, req *wire.UnregisterBrokerRequest) *wire
 		return resp
 	}
 	resp = &wire.UnregisterBrokerResponse{}
+	resp.SetDefaults()
 	resp.ErrorCode, resp.ErrorMessage = controllerError(err)
 	return resp
 }

@@ -15,6 +15,7 @@ func (a *API) updateFeatures(c *Call, req *wire.UpdateFeaturesRequest) *wire.Upd
 		return resp
 	}
 	resp = &wire.UpdateFeaturesResponse{}
+	resp.SetDefaults()
 	resp.ErrorCode, resp.ErrorMessage = controllerError(err)
 	return resp
 }
