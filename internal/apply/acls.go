@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // aclEntry is an entry of the acls section. It stands for one ACL per operation.
@@ -32,15 +32,28 @@ type aclScope struct {
 	Host        string `yaml:"host"`
 }
 
-type acl struct {
-	aclScope
-	operation string
+func scopeOf(a auth.ACL) aclScope {
+	return aclScope{
+		Principal: a.Principal, Permission: permissionNames.name(int8(a.Permission)), Host: a.Host,
+		Resource: resourceNames.name(int8(a.ResourceType)), Name: a.ResourceName, PatternType: patternNames.name(int8(a.PatternType)),
+	}
 }
 
-func (a acl) String() string {
-	text := fmt.Sprintf("%s %s to %s %s %s", a.Permission, a.Principal, a.operation, a.Resource, a.Name)
-	if a.PatternType != "literal" {
-		text += " (" + a.PatternType + ")"
+func (s aclScope) acl(operation string) auth.ACL {
+	return auth.ACL{
+		Principal: s.Principal, Permission: auth.Permission(permissionNames.number(s.Permission)), Host: s.Host,
+		ResourceType: auth.ResourceType(resourceNames.number(s.Resource)), ResourceName: s.Name,
+		PatternType: auth.PatternType(patternNames.number(s.PatternType)), Operation: auth.Operation(operationNames.number(operation)),
+	}
+}
+
+func operationOf(a auth.ACL) string { return operationNames.name(int8(a.Operation)) }
+
+func describeACL(a auth.ACL) string {
+	s := scopeOf(a)
+	text := fmt.Sprintf("%s %s to %s %s %s", s.Permission, s.Principal, operationOf(a), s.Resource, s.Name)
+	if a.PatternType != auth.Literal {
+		text += " (" + s.PatternType + ")"
 	}
 	if a.Host != auth.Wildcard {
 		text += " from " + a.Host
@@ -73,36 +86,15 @@ func parseACL(o *object) aclEntry {
 	return entry
 }
 
-func (s aclScope) checkEffective() error {
-	pattern := auth.PatternType(patternNames.number(s.PatternType))
-	a := auth.ACL{Principal: s.Principal, Host: s.Host, ResourceName: s.Name, PatternType: pattern}
-	return a.CheckEffective()
-}
-
 // acls returns all ACLs in sorted order. Without an authorizer, the error is kerr.SecurityDisabled.
-func (c Cluster) acls(ctx context.Context) ([]acl, error) {
-	req := &kmsg.DescribeACLsRequest{
-		ResourceType: kmsg.ACLResourceTypeAny, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
-		Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
+func (c Cluster) acls(ctx context.Context) ([]auth.ACL, error) {
+	all, err := c.admin().ACLs(ctx)
+	key := func(a auth.ACL) []string {
+		s := scopeOf(a)
+		return []string{s.Principal, s.Resource, s.Name, s.PatternType, s.Permission, s.Host, operationOf(a)}
 	}
-	resp, err := req.RequestWith(ctx, c)
-	if err != nil {
-		return nil, err
-	}
-	var all []acl
-	for _, r := range resp.Resources {
-		for _, a := range r.ACLs {
-			all = append(all, acl{operation: operationNames.name(int8(a.Operation)), aclScope: aclScope{
-				Principal: a.Principal, Permission: permissionNames.name(int8(a.PermissionType)), Host: a.Host,
-				Resource: resourceNames.name(int8(r.ResourceType)), Name: r.ResourceName, PatternType: patternNames.name(int8(r.ResourcePatternType)),
-			}})
-		}
-	}
-	key := func(a acl) []string {
-		return []string{a.Principal, a.Resource, a.Name, a.PatternType, a.Permission, a.Host, a.operation}
-	}
-	slices.SortFunc(all, func(a, b acl) int { return slices.Compare(key(a), key(b)) })
-	return all, brokerError(resp.ErrorCode, resp.ErrorMessage)
+	slices.SortFunc(all, func(a, b auth.ACL) int { return slices.Compare(key(a), key(b)) })
+	return all, err
 }
 
 func (p *Plan) planACLs(ctx context.Context) error {
@@ -115,112 +107,67 @@ func (p *Plan) planACLs(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
-	exists := map[acl]bool{}
+	exists := map[auth.ACL]bool{}
 	for _, a := range have {
 		exists[a] = true
 	}
-	lines := map[acl]int{}
-	missing, extra := map[string][]acl{}, map[string][]acl{} // by permission
-	var administrators []acl
+	lines := map[auth.ACL]int{}
+	missing, extra := map[auth.Permission][]auth.ACL{}, map[auth.Permission][]auth.ACL{}
+	var administrators []auth.ACL
 	for _, entry := range p.file.ACLs {
-		isNew := false
+		var ineffective error
 		for _, operation := range entry.Operations {
-			a := acl{entry.Scope, operation}
+			a := entry.Scope.acl(operation)
 			if !exists[a] && lines[a] == 0 {
 				missing[a.Permission] = append(missing[a.Permission], a)
-				isNew = true
+				ineffective = a.CheckEffective()
 			}
 			lines[a] = entry.line
 		}
-		if err := entry.Scope.checkEffective(); isNew && err != nil {
-			p.problems.addf(entry.line, "the ACL would never match: %w", err)
+		if ineffective != nil {
+			p.problems.addf(entry.line, "the ACL would never match: %w", ineffective)
 		}
 	}
 	for _, a := range have {
 		switch {
-		case lines[a] > 0 || !p.prunes(ACLs, a.String()):
-		case a.Permission == "allow" && a.Resource == "cluster" && (a.operation == "Alter" || a.operation == "All"):
+		case lines[a] > 0 || !p.prunes(ACLs, describeACL(a)):
+		case manage.GrantsACLChanges(a):
 			administrators = append(administrators, a)
 		default:
 			extra[a.Permission] = append(extra[a.Permission], a)
 		}
 	}
-	p.addACLs(addDenials, missing["deny"], lines, Change{Action: Create})
-	p.addACLs(addGrants, missing["allow"], lines, Change{Action: Create})
-	const revocation = "clients may lose access; with allow.everyone.if.no.acl.found=true, a resource without ACLs is open to everyone"
-	p.addACLs(deleteGrants, extra["allow"], lines, Change{Action: Delete, Risk: revocation})
-	const lockout = "this principal can no longer change ACLs, so you may lock yourself out; "
-	p.addACLs(deleteAdministrators, administrators, lines, Change{Action: Delete, Risk: lockout + revocation})
-	p.addACLs(deleteDenials, extra["deny"], lines, Change{Action: Delete, Risk: "clients may gain access"})
+	p.addACLs(addDenials, Create, missing[auth.Deny], lines)
+	p.addACLs(addGrants, Create, missing[auth.Allow], lines)
+	p.addACLs(deleteGrants, Delete, extra[auth.Allow], lines)
+	p.addACLs(deleteAdministrators, Delete, administrators, lines)
+	p.addACLs(deleteDenials, Delete, extra[auth.Deny], lines)
 	return nil
 }
 
 // addACLs changes ACLs in batches. One at a time, the first ACL of the cluster resource could lock out the client.
-func (p *Plan) addACLs(when phase, acls []acl, lines map[acl]int, template Change) {
-	send := p.cluster.createACLs
-	if template.Action == Delete {
-		send = p.cluster.deleteACLs
+func (p *Plan) addACLs(when phase, action Action, acls []auth.ACL, lines map[auth.ACL]int) {
+	send := p.cluster.admin().CreateACLs
+	if action == Delete {
+		send = p.cluster.admin().DeleteACLs
 	}
-	for batch := range slices.Chunk(acls, batchSize) {
+	for batch := range slices.Chunk(acls, manage.BatchSize) {
 		var changes []*Change
 		for _, a := range batch {
-			changes = append(changes, &Change{Action: template.Action, Resource: "ACL", Name: a.String(), Risk: template.Risk, Line: lines[a]})
+			change := &Change{Action: action, Resource: "ACL", Name: describeACL(a), Line: lines[a]}
+			if action == Delete {
+				change.Risk = riskText(manage.ACLDeletionRisks(a))
+			}
+			changes = append(changes, change)
 		}
 		p.steps = append(p.steps, step{when, changes, func(ctx context.Context) error {
-			results, err := send(ctx, batch)
-			for i := range min(len(results), len(changes)) {
-				changes[i].Applied = results[i] == nil
+			done, err := send(ctx, batch)
+			for i, a := range batch {
+				changes[i].Applied = slices.Contains(done, a)
 			}
-			return cmp.Or(err, cmp.Or(results...))
+			return err
 		}})
 	}
-}
-
-func (a acl) creation() kmsg.CreateACLsRequestCreation {
-	return kmsg.CreateACLsRequestCreation{
-		ResourceType: kmsg.ACLResourceType(resourceNames.number(a.Resource)), ResourceName: a.Name,
-		ResourcePatternType: kmsg.ACLResourcePatternType(patternNames.number(a.PatternType)), Principal: a.Principal, Host: a.Host,
-		Operation:      kmsg.ACLOperation(operationNames.number(a.operation)),
-		PermissionType: kmsg.ACLPermissionType(permissionNames.number(a.Permission)),
-	}
-}
-
-func (c Cluster) createACLs(ctx context.Context, acls []acl) (results []error, err error) {
-	req := kmsg.NewPtrCreateACLsRequest()
-	for _, a := range acls {
-		req.Creations = append(req.Creations, a.creation())
-	}
-	resp, err := req.RequestWith(ctx, c)
-	if err != nil {
-		return nil, err
-	}
-	for _, r := range resp.Results {
-		results = append(results, brokerError(r.ErrorCode, r.ErrorMessage))
-	}
-	return results, nil
-}
-
-func (c Cluster) deleteACLs(ctx context.Context, acls []acl) (results []error, err error) {
-	req := kmsg.NewPtrDeleteACLsRequest()
-	for _, a := range acls {
-		exact := a.creation()
-		req.Filters = append(req.Filters, kmsg.DeleteACLsRequestFilter{
-			ResourceType: exact.ResourceType, ResourceName: &a.Name, ResourcePatternType: exact.ResourcePatternType,
-			Principal: &a.Principal, Host: &a.Host, Operation: exact.Operation, PermissionType: exact.PermissionType,
-		})
-	}
-	resp, err := req.RequestWith(ctx, c)
-	if err != nil {
-		return nil, err
-	}
-	for _, r := range resp.Results {
-		result := brokerError(r.ErrorCode, r.ErrorMessage)
-		for _, match := range r.MatchingACLs {
-			result = cmp.Or(result, brokerError(match.ErrorCode, match.ErrorMessage))
-		}
-		results = append(results, result)
-	}
-	return results, nil
 }
 
 func (e *exporter) exportACLs(ctx context.Context) error {
@@ -229,11 +176,11 @@ func (e *exporter) exportACLs(ctx context.Context) error {
 		return nil
 	}
 	for i, a := range have {
-		if i == 0 || have[i-1].aclScope != a.aclScope {
-			e.ACLs = append(e.ACLs, aclEntry{Scope: a.aclScope})
+		if i == 0 || scopeOf(have[i-1]) != scopeOf(a) {
+			e.ACLs = append(e.ACLs, aclEntry{Scope: scopeOf(a)})
 		}
 		last := &e.ACLs[len(e.ACLs)-1]
-		last.Operations = append(last.Operations, a.operation)
+		last.Operations = append(last.Operations, operationOf(a))
 	}
 	return err
 }

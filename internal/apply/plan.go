@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
@@ -162,20 +163,29 @@ func (p *Plan) add(when phase, c *Change, run func(context.Context) error) {
 	p.steps = append(p.steps, step{when, []*Change{c}, run})
 }
 
+// sender sends a change, or only has the cluster validate it and returns its risks.
+type sender func(ctx context.Context, dryRun bool) (manage.Risks, error)
+
 // addValidated adds a change whose request has a validate-only mode. If the cluster rejects it, that is a problem of the
 // file. The result is an error only if the cluster is unavailable, in which case further requests would just time out too.
-func (p *Plan) addValidated(ctx context.Context, when phase, c *Change, send func(ctx context.Context, validateOnly bool) error) error {
+func (p *Plan) addValidated(ctx context.Context, when phase, c *Change, send sender) error {
 	if p.skips(c) {
 		return nil
 	}
-	err := send(ctx, true)
-	if r, ok := errors.AsType[rejection](err); ok && !r.code.Retriable {
+	risks, err := send(ctx, true)
+	if r, ok := errors.AsType[manage.Rejection](err); ok && !r.Code.Retriable {
 		p.problems.addf(c.Line, "cannot %s: %w", c, err)
 		return nil
 	}
-	p.add(when, c, func(ctx context.Context) error { return send(ctx, false) })
+	c.Risk = cmp.Or(riskText(risks), c.Risk)
+	p.add(when, c, func(ctx context.Context) error {
+		_, err := send(ctx, false)
+		return err
+	})
 	return err
 }
+
+func riskText(risks manage.Risks) string { return strings.Join(risks, "; ") }
 
 // prunes reports whether to delete a resource that the file omits, and records it as unlisted otherwise.
 func (p *Plan) prunes(kind Kind, name string) bool {

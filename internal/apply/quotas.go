@@ -9,8 +9,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/quota"
 )
 
@@ -71,7 +73,7 @@ func parseQuota(o *object) quotaEntry {
 
 // quotas returns all quotas by the text of their entities.
 func (c Cluster) quotas(ctx context.Context) (map[string]quotaEntry, error) {
-	resp, err := kmsg.NewPtrDescribeClientQuotasRequest().RequestWith(ctx, c)
+	resp, err := kmsg.NewPtrDescribeClientQuotasRequest().RequestWith(ctx, c.admin())
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +93,7 @@ func (c Cluster) quotas(ctx context.Context) (map[string]quotaEntry, error) {
 		}
 		all[q.Entity.String()] = q
 	}
-	return all, brokerError(resp.ErrorCode, resp.ErrorMessage)
+	return all, manage.BrokerError(resp.ErrorCode, resp.ErrorMessage)
 }
 
 func (p *Plan) planQuotas(ctx context.Context) error {
@@ -116,19 +118,18 @@ func (p *Plan) planQuotas(ctx context.Context) error {
 
 func (p *Plan) planQuota(ctx context.Context, want quotaEntry, have map[string]string) error {
 	change := &Change{Action: Update, Resource: "quota", Name: want.Entity.String(), Line: want.line}
-	var entry kmsg.AlterClientQuotasRequestEntry
+	var entry kadm.AlterClientQuotaEntry
 	for _, key := range sortedKeys(want.Limits) {
 		if have[key] != want.Limits[key] {
 			limit, _ := strconv.ParseFloat(want.Limits[key], 64) // parseQuota has validated it
-			entry.Ops = append(entry.Ops, kmsg.AlterClientQuotasRequestEntryOp{Key: key, Value: limit})
+			entry.Ops = append(entry.Ops, kadm.AlterClientQuotaOp{Key: key, Value: limit})
 			change.Details = append(change.Details, key+": "+cmp.Or(have[key], "(none)")+" -> "+want.Limits[key])
 		}
 	}
 	for _, key := range sortedKeys(have) {
 		if want.Limits[key] == "" && p.prunes(Quotas, key+" of "+change.Name) {
-			entry.Ops = append(entry.Ops, kmsg.AlterClientQuotasRequestEntryOp{Key: key, Remove: true})
+			entry.Ops = append(entry.Ops, kadm.AlterClientQuotaOp{Key: key, Remove: true})
 			change.Details = append(change.Details, key+": "+have[key]+" -> (none)")
-			change.Risk = "the removed limits will no longer apply"
 		}
 	}
 	switch {
@@ -143,21 +144,13 @@ func (p *Plan) planQuota(ctx context.Context, want quotaEntry, have map[string]s
 		switch *name {
 		case "":
 		case defaultEntity:
-			entry.Entity = append(entry.Entity, kmsg.AlterClientQuotasRequestEntryEntity{Type: kind})
+			entry.Entity = append(entry.Entity, kadm.ClientQuotaEntityComponent{Type: kind})
 		default:
-			entry.Entity = append(entry.Entity, kmsg.AlterClientQuotasRequestEntryEntity{Type: kind, Name: name})
+			entry.Entity = append(entry.Entity, kadm.ClientQuotaEntityComponent{Type: kind, Name: name})
 		}
 	}
-	return p.addValidated(ctx, changeQuotas, change, func(ctx context.Context, validateOnly bool) error {
-		req := &kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{entry}, ValidateOnly: validateOnly}
-		resp, err := req.RequestWith(ctx, p.cluster)
-		if err != nil {
-			return err
-		}
-		for _, result := range resp.Entries {
-			err = cmp.Or(err, brokerError(result.ErrorCode, result.ErrorMessage))
-		}
-		return err
+	return p.addValidated(ctx, changeQuotas, change, func(ctx context.Context, dryRun bool) (manage.Risks, error) {
+		return p.cluster.admin().AlterQuota(ctx, entry, dryRun)
 	})
 }
 

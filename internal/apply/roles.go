@@ -34,7 +34,7 @@ func parseRole(o *object) role {
 
 // roles returns the members of each role.
 func (c Cluster) roles(ctx context.Context) (map[string][]string, error) {
-	listed, err := adminapi.Call[adminapi.Roles](ctx, c, adminapi.RoleListOperation, nil)
+	listed, err := adminapi.Call[adminapi.Roles](ctx, c.admin(), adminapi.RoleListOperation, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +93,7 @@ func (p *Plan) addRoleChange(when phase, change *Change, q adminapi.RoleChange) 
 		change.Details = append(change.Details, "remove "+member)
 	}
 	p.add(when, change, func(ctx context.Context) error {
-		ctx, cancel := p.cluster.limit(ctx)
+		ctx, cancel := p.cluster.admin().Limit(ctx)
 		defer cancel()
 		_, err := adminapi.Call[adminapi.RoleChanged](ctx, p.cluster.Kafka, adminapi.RoleChangeOperation, q)
 		return err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
@@ -59,7 +60,7 @@ func isUserTopic(t kmsg.MetadataResponseTopic) bool {
 // topics returns the topics that the client may describe, without internal topics and without configs. The replication
 // factor is 0 if it differs between partitions.
 func (c Cluster) topics(ctx context.Context) (map[string]topic, error) {
-	resp, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, c)
+	resp, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, c.admin())
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +69,7 @@ func (c Cluster) topics(ctx context.Context) (map[string]topic, error) {
 		if !isUserTopic(t) {
 			continue
 		}
-		if err := brokerError(t.ErrorCode, nil); err != nil {
+		if err := manage.BrokerError(t.ErrorCode, nil); err != nil {
 			return nil, fmt.Errorf("failed to describe topic %s: %w", *t.Topic, err)
 		}
 		found := topic{Name: *t.Topic, Partitions: len(t.Partitions), id: t.TopicID}
@@ -86,7 +87,7 @@ func (c Cluster) topics(ctx context.Context) (map[string]topic, error) {
 
 // reassigning returns the topics that temporarily have both their old and their new replicas.
 func (c Cluster) reassigning(ctx context.Context) (map[string]bool, error) {
-	resp, err := kmsg.NewPtrListPartitionReassignmentsRequest().RequestWith(ctx, c)
+	resp, err := kmsg.NewPtrListPartitionReassignmentsRequest().RequestWith(ctx, c.admin())
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +95,7 @@ func (c Cluster) reassigning(ctx context.Context) (map[string]bool, error) {
 	for _, t := range resp.Topics {
 		all[t.Topic] = true
 	}
-	return all, brokerError(resp.ErrorCode, resp.ErrorMessage)
+	return all, manage.BrokerError(resp.ErrorCode, resp.ErrorMessage)
 }
 
 func (p *Plan) planTopics(ctx context.Context) error {
@@ -108,7 +109,7 @@ func (p *Plan) planTopics(ctx context.Context) error {
 			existing = append(existing, t.Name)
 		}
 	}
-	configs, err := p.cluster.configs(ctx, kmsg.ConfigResourceTypeTopic, existing...)
+	configs, err := p.cluster.admin().Configs(ctx, kmsg.ConfigResourceTypeTopic, existing...)
 	if err != nil {
 		return err
 	}
@@ -126,7 +127,7 @@ func (p *Plan) planTopics(ctx context.Context) error {
 	for _, name := range sortedKeys(have) {
 		// By convention, such names belong to tools such as Kafka Connect, whose state a file does not describe.
 		if !strings.HasPrefix(name, "_") && p.prunes(Topics, name) {
-			change := &Change{Action: Delete, Resource: "topic", Name: name, Risk: "all of its records will be deleted"}
+			change := &Change{Action: Delete, Resource: "topic", Name: name, Risk: manage.RiskTopicDeletion}
 			p.add(deleteTopics, change, func(ctx context.Context) error { return p.cluster.deleteTopic(ctx, have[name]) })
 		}
 	}
@@ -141,24 +142,13 @@ func (p *Plan) planTopicCreation(ctx context.Context, t topic) error {
 	if t.ReplicationFactor > 0 {
 		change.Details = append(change.Details, fmt.Sprint("replicationFactor: ", t.ReplicationFactor))
 	}
-	create := kmsg.CreateTopicsRequestTopic{
-		Topic: t.Name, NumPartitions: int32(cmp.Or(t.Partitions, -1)), ReplicationFactor: int16(cmp.Or(t.ReplicationFactor, -1)),
-	}
 	for _, key := range sortedKeys(t.Configs) {
-		create.Configs = append(create.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: new(t.Configs[key])})
 		change.Details = append(change.Details, key+": "+t.Configs[key])
 	}
-	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, validateOnly bool) error {
-		req := kmsg.NewPtrCreateTopicsRequest()
-		req.Topics, req.ValidateOnly = append(req.Topics, create), validateOnly
-		resp, err := req.RequestWith(ctx, p.cluster)
-		if err != nil {
-			return err
-		}
-		for _, result := range resp.Topics {
-			err = cmp.Or(err, brokerError(result.ErrorCode, result.ErrorMessage))
-		}
-		return err
+	create := manage.NewTopic{Name: t.Name, Partitions: int32(t.Partitions), ReplicationFactor: int16(t.ReplicationFactor), Configs: t.Configs}
+	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, dryRun bool) (manage.Risks, error) {
+		_, err := p.cluster.admin().CreateTopic(ctx, create, dryRun)
+		return nil, err
 	})
 }
 
@@ -166,18 +156,15 @@ func (t topic) update(details ...string) *Change {
 	return &Change{Action: Update, Resource: "topic", Name: t.Name, Details: details, Line: t.line}
 }
 
-func (p *Plan) planTopicUpdate(ctx context.Context, want, have topic, configs configSet) error {
+func (p *Plan) planTopicUpdate(ctx context.Context, want, have topic, configs manage.Configs) error {
 	p.checkReplicationFactor(ctx, want, have)
 	if c := p.compareConfigs(kmsg.ConfigResourceTypeTopic, want.Name, want.Configs, configs); len(c.details) > 0 {
 		change := want.update(c.describe()...)
-		if !p.options.CreateOnly { // otherwise, the change is only reported
-			reasons, err := p.cluster.Discards(ctx, want.Name, c.set)
-			if err != nil {
-				return err
-			}
-			change.Risk = c.risk(reasons)
+		change.Risk = c.pruningRisk()
+		send := func(ctx context.Context, dryRun bool) (manage.Risks, error) {
+			return p.cluster.admin().AlterConfigs(ctx, c.ConfigChange, dryRun)
 		}
-		if err := p.addValidated(ctx, changeTopics, change, c.send); err != nil {
+		if err := p.addValidated(ctx, changeTopics, change, send); err != nil {
 			return err
 		}
 	}
@@ -191,17 +178,8 @@ func (p *Plan) planTopicUpdate(ctx context.Context, want, have topic, configs co
 		return nil
 	}
 	change.Details[0] += " (new records of a key may go to another partition)"
-	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, validateOnly bool) error {
-		req := kmsg.NewPtrCreatePartitionsRequest()
-		req.Topics, req.ValidateOnly = []kmsg.CreatePartitionsRequestTopic{{Topic: want.Name, Count: int32(want.Partitions)}}, validateOnly
-		resp, err := req.RequestWith(ctx, p.cluster)
-		if err != nil {
-			return err
-		}
-		for _, result := range resp.Topics {
-			err = cmp.Or(err, brokerError(result.ErrorCode, result.ErrorMessage))
-		}
-		return err
+	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, dryRun bool) (manage.Risks, error) {
+		return nil, p.cluster.admin().AddPartitions(ctx, want.Name, int32(want.Partitions), dryRun)
 	})
 }
 
@@ -224,19 +202,8 @@ func (p *Plan) checkReplicationFactor(ctx context.Context, want, have topic) {
 
 // deleteTopic deletes by ID where possible, which spares a topic that was created again after the plan was made.
 func (c Cluster) deleteTopic(ctx context.Context, t topic) error {
-	req := kmsg.NewPtrDeleteTopicsRequest()
-	req.TopicNames, req.Topics = []string{t.Name}, []kmsg.DeleteTopicsRequestTopic{{TopicID: t.id}}
-	if t.id == [16]byte{} {
-		req.Topics[0].Topic = &t.Name
-	}
-	resp, err := req.RequestWith(ctx, c)
-	if err != nil {
-		return err
-	}
-	for _, result := range resp.Topics {
-		err = cmp.Or(err, brokerError(result.ErrorCode, result.ErrorMessage))
-	}
-	return err
+	results, err := c.admin().DeleteTopics(ctx, []string{t.Name}, map[string][16]byte{t.Name: t.id})
+	return cmp.Or(err, results[t.Name])
 }
 
 func (e *exporter) exportTopics(ctx context.Context) error {
@@ -244,7 +211,7 @@ func (e *exporter) exportTopics(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	configs, err := e.cluster.configs(ctx, kmsg.ConfigResourceTypeTopic, sortedKeys(have)...)
+	configs, err := e.cluster.admin().Configs(ctx, kmsg.ConfigResourceTypeTopic, sortedKeys(have)...)
 	if err != nil {
 		return err
 	}

@@ -15,12 +15,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/brolga-io/brolga/internal/auth/provision"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
-const (
-	defaultMechanism  = "SCRAM-SHA-512"
-	defaultIterations = 4096 // as in kafka-configs
-)
+const defaultMechanism = "SCRAM-SHA-512"
 
 // user is an entry of the users section.
 type user struct {
@@ -62,19 +62,12 @@ func parseUser(o *object) user {
 
 // credentials returns the iteration count of each SCRAM credential, by user and mechanism.
 func (c Cluster) credentials(ctx context.Context) (map[string]map[string]int32, error) {
-	// Both null and an empty list select all users, but Apache Kafka does not respond if it denies a request with null.
-	req := &kmsg.DescribeUserSCRAMCredentialsRequest{Users: []kmsg.DescribeUserSCRAMCredentialsRequestUser{}}
-	resp, err := req.RequestWith(ctx, c)
-	if err != nil {
-		return nil, err
-	}
-	err = brokerError(resp.ErrorCode, resp.ErrorMessage)
+	users, err := c.admin().Users(ctx)
 	all := map[string]map[string]int32{}
-	for _, result := range resp.Results {
-		err = cmp.Or(err, brokerError(result.ErrorCode, result.ErrorMessage))
-		all[result.User] = map[string]int32{}
-		for _, info := range result.CredentialInfos {
-			all[result.User][mechanismNames.name(info.Mechanism)] = info.Iterations
+	for name, credentials := range users {
+		all[name] = map[string]int32{}
+		for mechanism, iterations := range credentials {
+			all[name][mechanismNames.name(int8(mechanism))] = iterations
 		}
 	}
 	return all, err
@@ -120,6 +113,25 @@ func (p *Plan) planUsers(ctx context.Context) error {
 	return nil
 }
 
+// isBuiltIn reports whether a user is the one with which the nodes of `brolga secure` and the Helm chart authenticate.
+func isBuiltIn(name string) bool { return name == provision.NodeUser }
+
+func (p *Plan) planCredentialDeletion(ctx context.Context, name, mechanism string) error {
+	admin := p.cluster.admin()
+	switch risks, err := admin.UserDeletionRisks(ctx, name, scramMechanism(mechanism)); {
+	case slices.Contains(risks, manage.RiskOwnUser):
+		p.notef("User %s is not pruned, because this command authenticates as that user.", name)
+	case err != nil:
+		return err
+	case slices.Contains(risks, manage.RiskNodeUser):
+		p.notef("User %s is not pruned, because it has the ClusterAction permission and the nodes may depend on it.", name)
+	default:
+		change := &Change{Action: Delete, Resource: "user", Name: name, Risk: riskText(risks)}
+		p.add(deleteCredentials, change, func(ctx context.Context) error { return admin.DeleteCredential(ctx, name, scramMechanism(mechanism)) })
+	}
+	return nil
+}
+
 func (p *Plan) planCredentials(u user, have map[string]int32, outdated bool) {
 	for _, mechanism := range mechanismNames[1:] {
 		iterations, exists := have[mechanism]
@@ -132,26 +144,13 @@ func (p *Plan) planCredentials(u user, have map[string]int32, outdated bool) {
 		case u.password == "":
 			p.problems.addf(u.line, "user %s has no %s password in this cluster; add passwordEnv or passwordFile", u.Name, mechanism)
 		}
-		upsert := kadm.UpsertSCRAM{
-			User: u.Name, Mechanism: kadm.ScramMechanism(mechanismNames.number(mechanism)),
-			Iterations: max(iterations, defaultIterations), Password: u.password,
-		}
-		p.add(setCredentials, change, func(ctx context.Context) error {
-			return p.cluster.alterCredential(ctx, nil, []kadm.UpsertSCRAM{upsert})
-		})
+		upsert := kadm.UpsertSCRAM{User: u.Name, Mechanism: scramMechanism(mechanism), Iterations: iterations, Password: u.password}
+		p.add(setCredentials, change, func(ctx context.Context) error { return p.cluster.admin().SetCredential(ctx, upsert) })
 	}
 }
 
-func (c Cluster) alterCredential(ctx context.Context, deletions []kadm.DeleteSCRAM, upserts []kadm.UpsertSCRAM) error {
-	ctx, cancel := c.limit(ctx)
-	defer cancel()
-	altered, err := kadm.NewClient(c.Kafka).AlterUserSCRAMs(ctx, deletions, upserts)
-	for _, result := range altered {
-		if code, ok := errors.AsType[*kerr.Error](result.Err); ok {
-			return brokerError(code.Code, &result.ErrMessage)
-		}
-	}
-	return err
+func scramMechanism(name string) kadm.ScramMechanism {
+	return kadm.ScramMechanism(mechanismNames.number(name))
 }
 
 var errNoSCRAM = errors.New("this listener does not accept their SCRAM mechanisms")
@@ -179,14 +178,9 @@ func (p *Plan) isOutdated(ctx context.Context, u user, existing []string) (bool,
 	return false, result
 }
 
-func (c Cluster) saslMechanisms() []sasl.Mechanism {
-	mechanisms, _ := c.Kafka.OptValue(kgo.SASL).([]sasl.Mechanism)
-	return mechanisms
-}
-
 // authenticate opens another connection to the client's listener as a user.
 func (c Cluster) authenticate(ctx context.Context, u user, mechanism string) error {
-	if len(c.saslMechanisms()) == 0 {
+	if mechanisms, _ := c.Kafka.OptValue(kgo.SASL).([]sasl.Mechanism); len(mechanisms) == 0 {
 		return kerr.UnsupportedSaslMechanism
 	}
 	credentials := scram.Auth{User: u.Name, Pass: u.password}
@@ -203,7 +197,7 @@ func (c Cluster) authenticate(ctx context.Context, u user, mechanism string) err
 		return err
 	}
 	defer client.Close()
-	_, err = Cluster{Kafka: client, Timeout: c.Timeout}.Request(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
+	_, err = Cluster{Kafka: client, Timeout: c.Timeout}.admin().Request(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
 	return err
 }
 

@@ -3,43 +3,26 @@ package console
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // describeACLs returns all ACLs of the cluster. It requires DESCRIBE on the cluster.
 func (k *cluster) describeACLs(ctx context.Context) ([]auth.ACL, error) {
-	req := kmsg.NewPtrDescribeACLsRequest()
-	req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
-	req.Operation, req.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
-	resp, err := req.RequestWith(ctx, k.Client)
-	if err != nil {
-		return nil, err
-	}
-	if resp.ErrorCode == kerr.SecurityDisabled.Code {
+	all, err := k.manager().ACLs(ctx)
+	if errors.Is(err, kerr.SecurityDisabled) {
 		return nil, errNoAuthorizer()
 	}
-	if err := failure.OfBroker(resp.ErrorCode, resp.ErrorMessage); err != nil {
-		return nil, err
-	}
-	var all []auth.ACL
-	for _, r := range resp.Resources {
-		for _, a := range r.ACLs {
-			all = append(all, auth.ACL{
-				ResourceType: auth.ResourceType(r.ResourceType), PatternType: auth.PatternType(r.ResourcePatternType), ResourceName: r.ResourceName,
-				Principal: a.Principal, Host: a.Host, Operation: auth.Operation(a.Operation), Permission: auth.Permission(a.PermissionType),
-			})
-		}
-	}
-	return all, nil
+	return all, err
 }
 
 func errNoAuthorizer() error {
@@ -96,26 +79,9 @@ func checkEffective(a auth.ACL) error {
 
 // createACLs creates ACLs in one request and logs each one that was created.
 func (c *call) createACLs(k *cluster, acls ...auth.ACL) error {
-	req := kmsg.NewPtrCreateACLsRequest()
-	for _, a := range acls {
-		n := kmsg.NewCreateACLsRequestCreation()
-		n.ResourceType, n.ResourceName, n.ResourcePatternType = kmsg.ACLResourceType(a.ResourceType), a.ResourceName,
-			kmsg.ACLResourcePatternType(a.PatternType)
-		n.Principal = a.Principal
-		n.Host = a.Host
-		n.Operation = kmsg.ACLOperation(a.Operation)
-		n.PermissionType = kmsg.ACLPermissionType(a.Permission)
-		req.Creations = append(req.Creations, n)
-	}
-	resp, err := req.RequestWith(c, k.Client)
-	if err != nil {
-		return err
-	}
-	for i, r := range resp.Results[:min(len(resp.Results), len(acls))] {
-		if r.ErrorCode == 0 {
-			c.logChange(k, view.Event{Sentence: "ACL added: " + describeACL(acls[i]) + "."})
-		}
-		err = cmp.Or(err, failure.OfBroker(r.ErrorCode, r.ErrorMessage))
+	created, err := k.manager().CreateACLs(c, acls)
+	for _, a := range created {
+		c.logChange(k, view.Event{Sentence: "ACL added: " + describeACL(a) + "."})
 	}
 	return err
 }
@@ -123,6 +89,7 @@ func (c *call) createACLs(k *cluster, acls ...auth.ACL) error {
 func (c *call) removeACL(in view.ACL) (view.Done, error) {
 	k, a, done, err := c.aclChange("--remove", in)
 	if err != nil || c.dryRun {
+		done.Risks = riskSentences(manage.ACLDeletionRisks(a)...)
 		return done, err
 	}
 	removed, err := c.deleteACLs(k, a)
@@ -133,33 +100,12 @@ func (c *call) removeACL(in view.ACL) (view.Done, error) {
 }
 
 // deleteACLs deletes exactly these ACLs in one request, and returns how many of them it has deleted.
-func (c *call) deleteACLs(k *cluster, acls ...auth.ACL) (removed int, err error) {
-	req := kmsg.NewPtrDeleteACLsRequest()
-	for _, a := range acls {
-		f := kmsg.NewDeleteACLsRequestFilter()
-		f.ResourceType, f.ResourceName, f.ResourcePatternType = kmsg.ACLResourceType(a.ResourceType), &a.ResourceName,
-			kmsg.ACLResourcePatternType(a.PatternType)
-		f.Principal = &a.Principal
-		f.Host = &a.Host
-		f.Operation = kmsg.ACLOperation(a.Operation)
-		f.PermissionType = kmsg.ACLPermissionType(a.Permission)
-		req.Filters = append(req.Filters, f)
+func (c *call) deleteACLs(k *cluster, acls ...auth.ACL) (int, error) {
+	deleted, err := k.manager().DeleteACLs(c, acls)
+	for _, a := range deleted {
+		c.logChange(k, view.Event{Sentence: "ACL removed: " + describeACL(a) + "."})
 	}
-	resp, err := req.RequestWith(c, k.Client)
-	if err != nil {
-		return 0, err
-	}
-	for i, r := range resp.Results[:min(len(resp.Results), len(acls))] {
-		err = cmp.Or(err, failure.OfBroker(r.ErrorCode, r.ErrorMessage))
-		for _, match := range r.MatchingACLs {
-			err = cmp.Or(err, failure.OfBroker(match.ErrorCode, match.ErrorMessage))
-			if match.ErrorCode == 0 {
-				removed++
-				c.logChange(k, view.Event{Sentence: "ACL removed: " + describeACL(acls[i]) + "."})
-			}
-		}
-	}
-	return removed, err
+	return len(deleted), err
 }
 
 // aclChange validates an ACL and builds the response for adding or removing it. verb is --add or --remove.

@@ -189,14 +189,15 @@ func (c *call) changeBrokerConfigs(in view.ConfigChange) (view.Done, error) {
 	if err := checkConfigChange(in); err != nil {
 		return view.Done{}, err
 	}
-	if err := k.alterConfigs(c, kmsg.ConfigResourceTypeBroker, name, in, c.dryRun); err != nil {
+	risks, err := k.alterConfigs(c, kmsg.ConfigResourceTypeBroker, name, in, c.dryRun)
+	if err != nil {
 		return view.Done{}, err
 	}
 	who, entity := "broker "+name, []string{"--entity-type", "brokers", "--entity-name", name}
 	if name == "" {
 		who, entity = "all brokers", []string{"--entity-type", "brokers", "--entity-default"}
 	}
-	done := view.Done{DryRun: c.dryRun, Command: k.alterConfigsCommand(in, entity...).String(),
+	done := view.Done{DryRun: c.dryRun, Risks: risks, Command: k.alterConfigsCommand(in, entity...).String(),
 		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)}
 	if !c.dryRun {
 		done.Message = fmt.Sprintf("%s of %s changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)

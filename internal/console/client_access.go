@@ -1,11 +1,11 @@
 package console
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // ACLs returns all ACLs, sorted by resource.
@@ -57,12 +57,20 @@ func (cl *Client) DeleteACLs(in []view.ACL) (int, error) {
 		if c.dryRun {
 			return len(in), nil
 		}
-		acls := make([]auth.ACL, len(in))
-		for i, v := range in {
-			acls[i] = aclOf(v)
-		}
-		return c.deleteACLs(cl.k, acls...)
+		return c.deleteACLs(cl.k, aclsOf(in)...)
 	})
+}
+
+// ACLDeletionRisks returns the risks of DeleteACLs as sentences.
+func ACLDeletionRisks(in []view.ACL) []string {
+	return riskSentences(manage.ACLDeletionRisks(aclsOf(in)...)...)
+}
+
+func aclsOf(in []view.ACL) (acls []auth.ACL) {
+	for _, v := range in {
+		acls = append(acls, aclOf(v))
+	}
+	return acls
 }
 
 // Users returns the users that have SCRAM credentials, and the mechanisms that the cluster has enabled.
@@ -79,7 +87,7 @@ func (cl *Client) Users() (view.UserList, error) {
 func (cl *Client) SetPassword(user, password string, credential view.ScramCredential) (view.Done, error) {
 	return invoke(cl, "setPassword", nil, func(c *call) (view.Done, error) {
 		in := view.NewPassword{Name: user, Mechanism: credential.Mechanism, Password: password}
-		return c.setCredential(in, cmp.Or(credential.Iterations, defaultIterations))
+		return c.setCredential(in, credential.Iterations)
 	})
 }
 

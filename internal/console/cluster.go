@@ -2,10 +2,12 @@ package console
 
 import (
 	"context"
+	"strings"
 	"sync/atomic"
 
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/schemas"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // cluster is a sampled cluster plus the state that its requests share.
@@ -18,6 +20,17 @@ type cluster struct {
 	lastAlterAllowed atomic.Bool   // last result of requireClusterAlter, used by requireLabControl
 	// anonymous holds the views of unauthenticated users if the cluster has an authorizer but requires no login.
 	anonymous *userViews
+}
+
+// manager describes and changes resources with the permissions of the cluster's user.
+func (k *cluster) manager() manage.Cluster { return manage.Cluster{Kafka: k.Client} }
+
+// riskSentences words the risks of a change for view.Done.
+func riskSentences(risks ...string) (sentences []string) {
+	for _, risk := range risks {
+		sentences = append(sentences, strings.ToUpper(risk[:1])+risk[1:]+".")
+	}
+	return sentences
 }
 
 // perUser reports whether the cluster is only a template from which per-user views are created.

@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // resourceConfigs returns all configs of a resource.
@@ -67,41 +69,20 @@ func sourceName(s kmsg.ConfigSource) view.ConfigSource {
 	return "unknown"
 }
 
-// alterConfigs atomically sets and deletes configs of a resource.
-func (k *cluster) alterConfigs(ctx context.Context, kind kmsg.ConfigResourceType, name string, in view.ConfigChange, dryRun bool) error {
-	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	req.ValidateOnly = dryRun
-	r := kmsg.NewIncrementalAlterConfigsRequestResource()
-	r.ResourceType, r.ResourceName = kind, name
-	for _, key := range slices.Sorted(maps.Keys(in.Set)) {
-		value := in.Set[key]
-		r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{
-			Name: key, Op: kmsg.IncrementalAlterConfigOpSet, Value: &value,
-		})
-	}
-	for _, key := range in.Unset {
-		r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: kmsg.IncrementalAlterConfigOpDelete})
-	}
-	req.Resources = append(req.Resources, r)
-	for _, shard := range k.Client.RequestSharded(ctx, req) {
-		if shard.Err != nil {
-			return shard.Err
-		}
-		for _, r := range shard.Resp.(*kmsg.IncrementalAlterConfigsResponse).Resources {
-			if err := failure.OfBroker(r.ErrorCode, r.ErrorMessage); err != nil {
-				return withConfigField(err, in)
-			}
-		}
-	}
-	return nil
+// alterConfigs atomically sets and deletes configs of a resource. A dry run returns the risks.
+func (k *cluster) alterConfigs(
+	ctx context.Context, kind kmsg.ConfigResourceType, name string, in view.ConfigChange, dryRun bool,
+) (risks []string, _ error) {
+	found, err := k.manager().AlterConfigs(ctx, manage.ConfigChange{Kind: kind, Name: name, Set: in.Set, Unset: in.Unset}, dryRun)
+	return riskSentences(found...), withConfigField(err, in)
 }
 
 // withConfigField sets the field of a broker error to the config that its message mentions.
 func withConfigField(err error, in view.ConfigChange) error {
-	f, ok := err.(*failure.Error)
-	if !ok {
+	if !errors.As(err, new(manage.Rejection)) {
 		return err
 	}
+	f, _ := failure.Explain(err)
 	for _, key := range append(slices.Sorted(maps.Keys(in.Set)), in.Unset...) {
 		if strings.Contains(f.Message, key) {
 			f.Field = "configs." + key

@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // findGroup looks up the group named in the request path.
@@ -181,7 +182,7 @@ func (c *call) deleteGroup() (view.Done, error) {
 	}
 	r, err := k.Admin.DeleteGroup(c, s.Name)
 	if err == nil {
-		err = withBrokerMessage(r.Err, r.ErrMessage)
+		err = manage.WithMessage(r.Err, r.ErrMessage)
 	}
 	if err != nil {
 		return view.Done{}, err

@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // deleteGroups deletes several groups and continues past those that cannot be deleted. A dry run reports which
@@ -87,7 +88,7 @@ func (c *call) removeGroups(k *cluster, names []string, problems map[string]erro
 		case !ok:
 			problems[name] = failure.NotFound("The cluster returned no result for this group.")
 		case r.Err != nil:
-			problems[name] = withBrokerMessage(r.Err, r.ErrMessage)
+			problems[name] = manage.WithMessage(r.Err, r.ErrMessage)
 		default:
 			removed = append(removed, name)
 		}

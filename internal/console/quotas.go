@@ -152,26 +152,19 @@ func (c *call) changeQuotas(in view.QuotaChange) (view.Done, error) {
 	if len(removed) > 0 {
 		command, changes = command.add("--delete-config", strings.Join(removed, ",")), append(changes, strings.Join(removed, ", ")+" removed")
 	}
-	alter := k.Admin.AlterClientQuotas
-	if c.dryRun {
-		alter = k.Admin.ValidateAlterClientQuotas
+	risks, err := k.manager().AlterQuota(c, entry, c.dryRun)
+	if errors.Is(err, kerr.UnsupportedVersion) {
+		f, _ := failure.Explain(err)
+		err = failure.Invalid("", f.Message)
 	}
-	results, err := alter(c, []kadm.AlterClientQuotaEntry{entry})
 	if err != nil {
 		return view.Done{}, err
-	}
-	for _, r := range results {
-		if errors.Is(r.Err, kerr.InvalidRequest) || errors.Is(r.Err, kerr.UnsupportedVersion) {
-			return view.Done{}, failure.Invalid("", cmp.Or(r.ErrMessage, r.Err.Error()))
-		} else if r.Err != nil {
-			return view.Done{}, r.Err
-		}
 	}
 	message := "Quotas of " + strings.Join(subject, " with ") + " changed: " + strings.Join(changes, ", ") + "."
 	if !c.dryRun {
 		c.logChange(k, view.Event{Sentence: message})
 	}
-	return view.Done{DryRun: c.dryRun, Message: message, Command: command.String()}, nil
+	return view.Done{DryRun: c.dryRun, Message: message, Command: command.String(), Risks: riskSentences(risks...)}, nil
 }
 
 // maxQuotaName limits the names in a change, which the protocol could not encode at any length.

@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // listReassignments returns the ongoing reassignments of the given topics, or of all topics if none is given.
@@ -216,7 +217,7 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	for _, a := range responses.Sorted() {
 		row := view.PartitionResult{Topic: a.Topic, Partition: a.Partition, OK: a.Err == nil}
 		if a.Err != nil {
-			f, _ := failure.Explain(withBrokerMessage(a.Err, a.ErrMessage))
+			f, _ := failure.Explain(manage.WithMessage(a.Err, a.ErrMessage))
 			row.Problem = f.Message
 		} else {
 			started++

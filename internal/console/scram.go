@@ -1,9 +1,9 @@
 package console
 
 import (
-	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -21,34 +21,19 @@ func (c *call) listUsers() (view.UserList, error) {
 	if err != nil {
 		return view.UserList{}, err
 	}
-	req := kmsg.NewPtrDescribeUserSCRAMCredentialsRequest()
-	req.Users = []kmsg.DescribeUserSCRAMCredentialsRequestUser{} // if the list is null, Kafka sends no response to deny access
-	resp, err := req.RequestWith(c, k.Client)
-	if err == nil && resp.ErrorCode == 0 && len(resp.Results) == 0 { // other implementations take an empty list literally
-		resp, err = kmsg.NewPtrDescribeUserSCRAMCredentialsRequest().RequestWith(c, k.Client)
-	}
-	if err == nil {
-		err = failure.OfBroker(resp.ErrorCode, resp.ErrorMessage)
-	}
+	users, err := k.manager().Users(c)
 	if err != nil {
 		return view.UserList{}, err
 	}
 	list := view.UserList{Command: k.command("kafka-configs", "--describe", "--entity-type", "users").String()}
 	list.Mechanisms = k.enabledScramMechanisms(c)
-	for _, u := range resp.Results {
-		if err := failure.OfBroker(u.ErrorCode, u.ErrorMessage); err != nil {
-			return view.UserList{}, err
+	for _, name := range slices.Sorted(maps.Keys(users)) {
+		row := view.User{Name: name}
+		for _, m := range slices.Sorted(maps.Keys(users[name])) {
+			row.Credentials = append(row.Credentials, view.ScramCredential{Mechanism: view.ScramMechanism(m.String()), Iterations: users[name][m]})
 		}
-		row := view.User{Name: u.User}
-		for _, i := range u.CredentialInfos {
-			row.Credentials = append(row.Credentials, view.ScramCredential{
-				Mechanism: view.ScramMechanism(kadm.ScramMechanism(i.Mechanism).String()), Iterations: i.Iterations,
-			})
-		}
-		slices.SortFunc(row.Credentials, func(a, b view.ScramCredential) int { return cmp.Compare(a.Mechanism, b.Mechanism) })
 		list.Users = append(list.Users, row)
 	}
-	slices.SortFunc(list.Users, func(a, b view.User) int { return cmp.Compare(a.Name, b.Name) })
 	return list, nil
 }
 
@@ -106,17 +91,15 @@ func (k *cluster) saslMechanisms(ctx context.Context) (enabled []string) {
 	return enabled
 }
 
-// defaultIterations is the SCRAM iteration count. It matches the default of kafka-configs.
-const defaultIterations = 4096
-
 // passwordPlaceholder is the placeholder for a password in a displayed command line.
 const passwordPlaceholder = "PASSWORD"
 
 // setPassword creates a user or changes a user's password.
 func (c *call) setPassword(in view.NewPassword) (view.Done, error) {
-	return c.setCredential(in, defaultIterations)
+	return c.setCredential(in, 0)
 }
 
+// setCredential is setPassword with an iteration count, for which 0 selects the default.
 func (c *call) setCredential(in view.NewPassword, iterations int32) (view.Done, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -146,7 +129,7 @@ func (c *call) setCredential(in view.NewPassword, iterations int32) (view.Done, 
 		return done, nil
 	}
 	change := kadm.UpsertSCRAM{User: in.Name, Mechanism: mechanism, Iterations: iterations, Password: in.Password}
-	if err := alterUsers(k.Admin.AlterUserSCRAMs(c, nil, []kadm.UpsertSCRAM{change})); err != nil {
+	if err := k.manager().SetCredential(c, change); err != nil {
 		return view.Done{}, err
 	}
 	c.logChange(k, view.Event{Sentence: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism)})
@@ -168,21 +151,26 @@ func (c *call) deleteUser() (view.Done, error) {
 	if err != nil {
 		return view.Done{}, err
 	}
-	mechanisms := all[name].CredInfos
+	var mechanisms []kadm.ScramMechanism
+	for _, info := range all[name].CredInfos {
+		mechanisms = append(mechanisms, info.Mechanism)
+	}
 	if len(mechanisms) == 0 {
 		return view.Done{}, failure.NotFound("User not found: " + name + ".")
 	}
 	var commands []string // one per mechanism: Kafka rejects two changes to the same user in one request
-	for _, i := range mechanisms {
-		commands = append(commands, k.userCommand(name, "--delete-config", i.Mechanism.String()).String())
+	for _, m := range mechanisms {
+		commands = append(commands, k.userCommand(name, "--delete-config", m.String()).String())
 	}
 	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("User %s was deleted.", name),
 		Command: strings.Join(commands, " &&\n")}
 	if c.dryRun {
-		return done, nil
+		risks, err := k.manager().UserDeletionRisks(c, name, mechanisms...)
+		done.Risks = riskSentences(risks...)
+		return done, err
 	}
-	for _, i := range mechanisms {
-		if err := alterUsers(k.Admin.AlterUserSCRAMs(c, []kadm.DeleteSCRAM{{User: name, Mechanism: i.Mechanism}}, nil)); err != nil {
+	for _, m := range mechanisms {
+		if err := k.manager().DeleteCredential(c, name, m); err != nil {
 			return view.Done{}, err
 		}
 	}
@@ -196,13 +184,6 @@ func (c *call) recheckSessions(user string) {
 	if c.client == nil {
 		c.s.logins.Recheck(user)
 	}
-}
-
-func alterUsers(results kadm.AlteredUserSCRAMs, err error) error {
-	if err != nil {
-		return err
-	}
-	return results.Error()
 }
 
 func (k *cluster) userCommand(name string, words ...string) *command {

@@ -121,7 +121,7 @@ func (c *call) changeSharedSearch(k *cluster, topic searchTopic, name string, se
 	// A client that disconnects must not interrupt the write, or a committed change would not be logged.
 	writeCtx, cancelWrite := context.WithTimeout(context.WithoutCancel(c), searchWriteTimeout)
 	defer cancelWrite()
-	if err := writer.alterConfigs(writeCtx, kmsg.ConfigResourceTypeBroker, "", change, false); err != nil {
+	if _, err := writer.alterConfigs(writeCtx, kmsg.ConfigResourceTypeBroker, "", change, false); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(c, searchVisibleTimeout)

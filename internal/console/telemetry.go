@@ -208,7 +208,7 @@ func (c *call) deleteSubscription() (view.Done, error) {
 }
 
 func (c *call) changeSubscription(k *cluster, name string, change view.ConfigChange, outcome string, line *command) (view.Done, error) {
-	if err := k.alterConfigs(c, kmsg.ConfigResourceTypeClientMetrics, name, change, c.dryRun); err != nil {
+	if _, err := k.alterConfigs(c, kmsg.ConfigResourceTypeClientMetrics, name, change, c.dryRun); err != nil {
 		return view.Done{}, err
 	}
 	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Subscription %s was %s.", name, outcome), Command: line.String()}

@@ -92,7 +92,7 @@ func (k *cluster) setThrottle(ctx context.Context, m *sampler.Metadata, in view.
 		change := view.ConfigChange{
 			Set: map[string]string{leaderReplicas: strings.Join(from[topic], ","), followerReplicas: strings.Join(to[topic], ",")},
 		}
-		if err := k.alterConfigs(ctx, kmsg.ConfigResourceTypeTopic, topic, change, false); err != nil {
+		if _, err := k.alterConfigs(ctx, kmsg.ConfigResourceTypeTopic, topic, change, false); err != nil {
 			return err
 		}
 	}
@@ -103,7 +103,7 @@ func (k *cluster) setRates(ctx context.Context, brokers []int32, bytesPerSecond 
 	limit := strconv.FormatInt(bytesPerSecond, 10)
 	for _, id := range brokers {
 		change := view.ConfigChange{Set: map[string]string{leaderRate: limit, followerRate: limit}}
-		if err := k.alterConfigs(ctx, kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(id)), change, false); err != nil {
+		if _, err := k.alterConfigs(ctx, kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(id)), change, false); err != nil {
 			return err
 		}
 	}
@@ -150,7 +150,7 @@ func (c *call) changeThrottle(in view.NewThrottle) (view.Done, error) {
 		return done, nil
 	}
 	for _, name := range names {
-		if err := k.alterConfigs(c, kmsg.ConfigResourceTypeBroker, name, unset, false); err != nil {
+		if _, err := k.alterConfigs(c, kmsg.ConfigResourceTypeBroker, name, unset, false); err != nil {
 			return view.Done{}, err
 		}
 	}
@@ -183,7 +183,8 @@ func (k *cluster) clearThrottledReplicas(ctx context.Context) error {
 				if config.Source != kmsg.ConfigSourceDynamicTopicConfig {
 					continue
 				}
-				if err := k.alterConfigs(ctx, kmsg.ConfigResourceTypeTopic, topic, view.ConfigChange{Unset: []string{config.Name}}, false); err != nil {
+				unset := view.ConfigChange{Unset: []string{config.Name}}
+				if _, err := k.alterConfigs(ctx, kmsg.ConfigResourceTypeTopic, topic, unset, false); err != nil {
 					return err
 				}
 			}

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -19,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // topic returns a topic with the current state of its partitions.
@@ -136,11 +138,12 @@ func (c *call) changeTopicConfigs(in view.ConfigChange) (view.Done, error) {
 	if err := checkConfigChange(in); err != nil {
 		return view.Done{}, err
 	}
-	if err := k.alterConfigs(c, kmsg.ConfigResourceTypeTopic, t.Name, in, c.dryRun); err != nil {
+	risks, err := k.alterConfigs(c, kmsg.ConfigResourceTypeTopic, t.Name, in, c.dryRun)
+	if err != nil {
 		return view.Done{}, err
 	}
 	done := view.Done{Command: k.alterConfigsCommand(in, "--entity-type", "topics", "--entity-name", t.Name).String(), DryRun: c.dryRun,
-		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), t.Name)}
+		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), t.Name), Risks: risks}
 	done.Warnings = schemasWarning(risksSchemas, t.Name)
 	if !c.dryRun {
 		done.Message = fmt.Sprintf("%s of %s changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), t.Name)
@@ -161,16 +164,8 @@ func (c *call) addPartitions(in view.AddPartitions) (view.Done, error) {
 			fmt.Sprintf("Topic %s already has %s. The partition count can only be "+
 				"increased.", t.Name, wording.Count(len(t.Partitions), "partition")))
 	}
-	update := k.Admin.UpdatePartitions
-	if c.dryRun {
-		update = k.Admin.ValidateUpdatePartitions
-	}
-	responses, err := update(c, in.Total, t.Name)
-	if err != nil {
+	if err := k.manager().AddPartitions(c, t.Name, int32(min(in.Total, math.MaxInt32)), c.dryRun); err != nil {
 		return view.Done{}, err
-	}
-	if r := responses[t.Name]; r.Err != nil {
-		return view.Done{}, withBrokerMessage(r.Err, r.ErrMessage)
 	}
 	done := view.Done{Command: k.command("kafka-topics", "--alter", "--topic", t.Name, "--partitions", strconv.Itoa(in.Total)).String(),
 		DryRun: c.dryRun, Message: fmt.Sprintf("Topic %s will have %s.", t.Name, wording.Count(in.Total, "partition")),
@@ -268,16 +263,7 @@ func (c *call) topicProducers() (view.ProducerList, error) {
 	return list, nil
 }
 
-// withBrokerMessage adds the broker's error message, if there is one.
-func withBrokerMessage(err error, words string) error {
-	var kafka *kerr.Error
-	if errors.As(err, &kafka) && words != "" {
-		return failure.OfBroker(kafka.Code, &words)
-	}
-	return err
-}
-
 func electionProblem(r kadm.ElectLeadersResult) string {
-	f, _ := failure.Explain(withBrokerMessage(r.Err, r.ErrMessage))
+	f, _ := failure.Explain(manage.WithMessage(r.Err, r.ErrMessage))
 	return f.Message
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/sched"
 )
 
@@ -49,19 +50,13 @@ func (c *call) createTopic(in view.NewTopic) (view.Done, error) {
 	if err != nil {
 		return view.Done{}, err
 	}
-	if in.Partitions == 0 {
-		in.Partitions = -1
-	}
-	if in.ReplicationFactor == 0 {
-		in.ReplicationFactor = -1
-	}
 	if err := checkNewTopic(in); err != nil {
 		return view.Done{}, err
 	}
 	k.Collecting().Meta.Fresh(c, k.Now, sampler.LiveAge) // the collector must see the cluster without the topic first
-	made, err := k.sendCreate(c, in, c.dryRun)
+	made, err := k.manager().CreateTopic(c, manage.NewTopic(in), c.dryRun)
 	if err != nil {
-		return view.Done{}, err
+		return view.Done{}, withConfigField(err, view.ConfigChange{Set: in.Configs})
 	}
 	line := k.command("kafka-topics", "--create", "--topic", in.Name)
 	if in.Partitions > 0 {
@@ -121,27 +116,6 @@ func topicWarnings(in view.NewTopic) []string {
 	return all
 }
 
-func (k *cluster) sendCreate(ctx context.Context, in view.NewTopic, validate bool) (kmsg.CreateTopicsResponseTopic, error) {
-	req := kmsg.NewPtrCreateTopicsRequest()
-	req.ValidateOnly, req.TimeoutMillis = validate, 10_000
-	t := kmsg.NewCreateTopicsRequestTopic()
-	t.Topic, t.NumPartitions, t.ReplicationFactor = in.Name, in.Partitions, in.ReplicationFactor
-	for _, name := range slices.Sorted(maps.Keys(in.Configs)) {
-		value := in.Configs[name]
-		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: name, Value: &value})
-	}
-	req.Topics = append(req.Topics, t)
-	resp, err := req.RequestWith(ctx, k.Client)
-	if err != nil {
-		return kmsg.CreateTopicsResponseTopic{}, err
-	}
-	if len(resp.Topics) != 1 {
-		return kmsg.CreateTopicsResponseTopic{}, fmt.Errorf("CreateTopics returned %d topics, expected 1", len(resp.Topics))
-	}
-	r := resp.Topics[0]
-	return r, withConfigField(failure.OfBroker(r.ErrorCode, r.ErrorMessage), view.ConfigChange{Set: in.Configs})
-}
-
 // topicDefaults sends a validate-only CreateTopics request and returns the defaults from the response.
 func (c *call) topicDefaults() (view.TopicDefaults, error) {
 	k, err := c.findCluster()
@@ -152,7 +126,7 @@ func (c *call) topicDefaults() (view.TopicDefaults, error) {
 	if err != nil {
 		return view.TopicDefaults{}, err
 	}
-	made, err := k.sendCreate(c, view.NewTopic{Name: "brolga-console-" + newToken(8), Partitions: -1, ReplicationFactor: -1}, true)
+	made, err := k.manager().CreateTopic(c, manage.NewTopic{Name: "brolga-console-" + newToken(8)}, true)
 	if err != nil {
 		return view.TopicDefaults{}, err
 	}

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // findTopic looks up the cluster and the topic named in the request path.
@@ -49,20 +51,12 @@ func (c *call) deleteTopic() (view.Done, error) {
 	}
 	if c.dryRun {
 		done.Message = fmt.Sprintf("Topic %s and all its records will be permanently deleted.", t.Name)
+		done.Risks = riskSentences(manage.RiskTopicDeletion)
 		return done, nil
 	}
-	if err := c.removeTopic(k, t.Name); err != nil {
-		return view.Done{}, err
-	}
-	return done, nil
-}
-
-func (c *call) removeTopic(k *cluster, name string) error {
 	problems := map[string]error{}
-	if err := c.removeTopics(k, []string{name}, problems); err != nil {
-		return err
-	}
-	return problems[name]
+	err = c.removeTopics(k, []string{t.Name}, problems)
+	return done, cmp.Or(err, problems[t.Name])
 }
 
 // purgeTopic deletes all records in a topic.
@@ -94,6 +88,7 @@ func (c *call) bulkTopics(in view.BulkTopics) (view.BulkResult, error) {
 	for _, name := range in.Topics {
 		done, err := c.bulkOne(k, in, name)
 		result.Warnings = append(result.Warnings, done.Warnings...)
+		result.Risks = slices.Compact(slices.Sorted(slices.Values(append(result.Risks, done.Risks...))))
 		item := view.ItemResult{Name: name, OK: err == nil}
 		if err != nil {
 			failed++

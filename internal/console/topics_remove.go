@@ -6,13 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // deleteTopics deletes several topics with one request. A failure for one topic does not affect the others.
@@ -52,6 +51,9 @@ func (c *call) deleteTopics(k *cluster, topics []string) (view.BulkResult, error
 		Done: view.Done{DryRun: c.dryRun, Command: k.command("kafka-topics", "--delete", "--topic", topicPattern(names...)).String()},
 	}
 	result.Warnings = schemasWarning(losesSchemas, there...)
+	if c.dryRun && len(problems) < len(names) {
+		result.Risks = riskSentences(manage.RiskTopicDeletion)
+	}
 	if internal > 0 && c.dryRun {
 		result.Warnings = append(result.Warnings,
 			fmt.Sprintf("The selection includes %s used internally for committed offsets or transaction "+
@@ -75,29 +77,18 @@ func topicPattern(names ...string) string {
 
 // removeTopics deletes topics, waits for them to disappear from the metadata, and records the failures in problems.
 func (c *call) removeTopics(k *cluster, names []string, problems map[string]error) error {
-	req := kmsg.NewPtrDeleteTopicsRequest()
-	req.TimeoutMillis = 10_000
-	req.TopicNames = names
-	for _, name := range names {
-		t := kmsg.NewDeleteTopicsRequestTopic()
-		t.Topic = kmsg.StringPtr(name)
-		req.Topics = append(req.Topics, t)
-	}
-	resp, err := req.RequestWith(c, k.Client)
+	results, err := k.manager().DeleteTopics(c, names, nil)
 	if err != nil {
 		return err
 	}
 	var gone []string
-	for _, r := range resp.Topics {
-		if r.Topic == nil {
+	for _, name := range names {
+		if results[name] != nil {
+			problems[name] = results[name]
 			continue
 		}
-		if err := failure.OfBroker(r.ErrorCode, r.ErrorMessage); err != nil {
-			problems[*r.Topic] = err
-			continue
-		}
-		gone = append(gone, *r.Topic)
-		k.TopicConfigs.Invalidate(*r.Topic)
+		gone = append(gone, name)
+		k.TopicConfigs.Invalidate(name)
 	}
 	if len(gone) == 0 {
 		return nil

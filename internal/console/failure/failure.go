@@ -1,6 +1,7 @@
 package failure
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/rangeread"
 )
 
@@ -71,10 +73,15 @@ func TooMany(message string) error {
 // log instead of showing it to the user.
 func Explain(err error) (f *Error, ok bool) {
 	var own *Error
+	var rejection manage.Rejection
 	var kafka *kerr.Error
 	switch {
 	case errors.As(err, &own):
 		return own, true
+	case errors.As(err, &rejection):
+		f = ofKafka(rejection.Code)
+		f.Message = cmp.Or(wording.Clip(rejection.Message, 1000), f.Message)
+		return f, true
 	case errors.As(err, &kafka):
 		return ofKafka(kafka), true
 	case errors.Is(err, rangeread.ErrStalled):
@@ -147,15 +154,10 @@ func Denied(err error) bool {
 // OfBroker converts a Kafka error code to an error, using the broker's error message if there is one. It returns nil
 // for code 0.
 func OfBroker(code int16, words *string) error {
-	err := kerr.ErrorForCode(code)
-	var kafka *kerr.Error
-	if err == nil || !errors.As(err, &kafka) {
-		return err
+	if code == 0 {
+		return nil
 	}
-	f := ofKafka(kafka)
-	if words != nil && *words != "" {
-		f.Message = wording.Clip(*words, 1000)
-	}
+	f, _ := Explain(manage.BrokerError(code, words))
 	return f
 }
 

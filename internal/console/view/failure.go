@@ -20,6 +20,7 @@ type Done struct {
 	Command  string   `json:"command" doc:"Equivalent command line."`
 	DryRun   bool     `json:"dryRun" doc:"Whether the request was only validated and nothing was changed."`
 	Warnings []string `json:"warnings"`
+	Risks    []string `json:"risks,omitempty" doc:"How the change can destroy records or change access. Only a dry run has them."`
 }
 
 // DryRun is the query parameter that all mutating requests accept.

@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth/provision"
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/config/cmdline"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // secrets holds the directories at which Secrets are mounted. They determine the security protocol.
@@ -131,10 +132,8 @@ func (s secrets) connect(addresses ...string) (*kgo.Client, error) {
 
 // setPassword creates or replaces a user's SCRAM credential.
 func setPassword(ctx context.Context, client *kgo.Client, user, password string) error {
-	const iterations = 4096 // the default of kafka-configs
-	altered, err := kadm.NewClient(client).AlterUserSCRAMs(ctx, nil,
-		[]kadm.UpsertSCRAM{{User: user, Mechanism: kadm.ScramSha512, Iterations: iterations, Password: password}})
-	if err = cmp.Or(err, altered.Error()); err != nil {
+	credential := kadm.UpsertSCRAM{User: user, Mechanism: kadm.ScramSha512, Password: password}
+	if err := (manage.Cluster{Kafka: client}).SetCredential(ctx, credential); err != nil {
 		return fmt.Errorf("failed to set the password of user %s: %w", user, err)
 	}
 	return nil

@@ -9,12 +9,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/apply"
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/schema/registry"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
@@ -66,8 +66,9 @@ func (p Plan) Run(ctx context.Context, connect []kgo.Opt, schemas *registry.Serv
 		}
 	}
 	for _, t := range p.Topics {
-		if created, err := kadm.NewClient(client).CreateTopic(ctx, t.Partitions, -1, nil, t.Name); err != nil {
-			return fmt.Errorf("failed to create topic %q: %w %s", t.Name, err, created.ErrMessage)
+		topic := manage.NewTopic{Name: t.Name, Partitions: t.Partitions}
+		if _, err := (manage.Cluster{Kafka: client}).CreateTopic(ctx, topic, false); err != nil {
+			return fmt.Errorf("failed to create topic %q: %w", t.Name, err)
 		}
 	}
 	return nil

@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
@@ -327,7 +328,7 @@ func deleteACLs(c action.Call, f *aclFlags, ifExists bool) error {
 			err = fmt.Errorf("only %d of %d ACLs were deleted: %w", n, len(acls), err)
 		}
 		message := wording.Count(n, "ACL") + action.Tense(dryRun, " will be deleted.", " deleted.")
-		ch := &action.Change{Message: message, Changed: n > 0, Header: aclHeader}
+		ch := &action.Change{Message: message, Changed: n > 0, Header: aclHeader, Warnings: console.ACLDeletionRisks(acls)}
 		for _, a := range acls {
 			ch.Add(a, aclCells(a)...)
 		}

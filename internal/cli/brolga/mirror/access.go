@@ -1,7 +1,6 @@
 package mirror
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -9,11 +8,13 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
-// acl is an access control entry with its resource pattern.
+// acl is an auth.ACL in the form in which the commands print it.
 type acl struct {
 	Permission kmsg.ACLPermissionType      `json:"permission"`
 	Principal  string                      `json:"principal"`
@@ -43,25 +44,16 @@ func (a acl) covers(resource kmsg.ACLResourceType, names []string) bool {
 }
 
 // acls returns the ACLs except those of the cluster resource. Without an authorizer, the error is kerr.SecurityDisabled.
-func (c *cluster) acls() ([]acl, error) {
-	return call(c, "list the ACLs", func(ctx context.Context) ([]acl, error) {
-		req := kmsg.NewPtrDescribeACLsRequest()
-		req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
-		req.Operation, req.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
-		resp, err := req.RequestWith(ctx, c.conn)
-		if err != nil {
-			return nil, err
-		}
-		var all []acl
-		for _, r := range resp.Resources {
-			for _, a := range r.ACLs {
-				all = append(all, acl{a.PermissionType, a.Principal, a.Host, a.Operation, r.ResourceType, r.ResourcePatternType, r.ResourceName})
-			}
-		}
-		all = slices.DeleteFunc(all, func(a acl) bool { return a.Resource == kmsg.ACLResourceTypeCluster })
-		slices.SortFunc(all, func(a, b acl) int { return strings.Compare(a.String(), b.String()) })
-		return all, kerr.ErrorForCode(resp.ErrorCode)
-	})
+func (c *cluster) acls() (all []acl, _ error) {
+	found, err := call(c, "list the ACLs", c.manager.ACLs)
+	for _, a := range where(found, func(a auth.ACL) bool { return a.ResourceType != auth.Cluster }) {
+		all = append(all, acl{
+			Permission: kmsg.ACLPermissionType(a.Permission), Principal: a.Principal, Host: a.Host, Operation: kmsg.ACLOperation(a.Operation),
+			Resource: kmsg.ACLResourceType(a.ResourceType), Pattern: kmsg.ACLResourcePatternType(a.PatternType), Name: a.ResourceName,
+		})
+	}
+	slices.SortFunc(all, func(a, b acl) int { return strings.Compare(a.String(), b.String()) })
+	return all, err
 }
 
 // where returns the items that satisfy keep, as a new slice that is never nil.
@@ -78,47 +70,20 @@ func without[T comparable](a, b []T) []T {
 	return where(a, func(entry T) bool { return !excluded[entry] })
 }
 
-func (c *cluster) createACLs(entries []acl) error {
-	req := kmsg.NewPtrCreateACLsRequest()
+func (c *cluster) alterACLs(entries []acl, remove bool) error {
+	action, send := "create ACLs", c.manager.CreateACLs
+	if remove {
+		action, send = "delete ACLs", c.manager.DeleteACLs
+	}
+	var acls []auth.ACL
 	for _, a := range entries {
-		req.Creations = append(req.Creations, kmsg.CreateACLsRequestCreation{
-			ResourceType: a.Resource, ResourceName: a.Name, ResourcePatternType: a.Pattern,
-			Principal: a.Principal, Host: a.Host, Operation: a.Operation, PermissionType: a.Permission,
+		acls = append(acls, auth.ACL{
+			Permission: auth.Permission(a.Permission), Principal: a.Principal, Host: a.Host, Operation: auth.Operation(a.Operation),
+			ResourceType: auth.ResourceType(a.Resource), PatternType: auth.PatternType(a.Pattern), ResourceName: a.Name,
 		})
 	}
-	return c.do("create ACLs", func(ctx context.Context) error {
-		resp, err := req.RequestWith(ctx, c.conn)
-		if err != nil {
-			return err
-		}
-		for _, r := range resp.Results {
-			err = cmp.Or(err, brokerError(r.ErrorCode, r.ErrorMessage))
-		}
-		return err
-	})
-}
-
-func (c *cluster) deleteACLs(entries []acl) error {
-	req := kmsg.NewPtrDeleteACLsRequest()
-	for _, a := range entries {
-		req.Filters = append(req.Filters, kmsg.DeleteACLsRequestFilter{
-			ResourceType: a.Resource, ResourceName: &a.Name, ResourcePatternType: a.Pattern,
-			Principal: &a.Principal, Host: &a.Host, Operation: a.Operation, PermissionType: a.Permission,
-		})
-	}
-	return c.do("delete ACLs", func(ctx context.Context) error {
-		resp, err := req.RequestWith(ctx, c.conn)
-		if err != nil {
-			return err
-		}
-		for _, r := range resp.Results {
-			err = cmp.Or(err, brokerError(r.ErrorCode, r.ErrorMessage))
-			for _, m := range r.MatchingACLs {
-				err = cmp.Or(err, brokerError(m.ErrorCode, m.ErrorMessage))
-			}
-		}
-		return err
-	})
+	_, err := call(c, action, func(ctx context.Context) ([]auth.ACL, error) { return send(ctx, acls) })
+	return err
 }
 
 // quota is one limit of a quota entity.
@@ -165,12 +130,8 @@ func (c *cluster) quotas() (map[string]quota, error) {
 func (c *cluster) alterQuotas(quotas []quota, remove bool) error {
 	for _, q := range quotas {
 		entry := kadm.AlterClientQuotaEntry{Entity: q.entity, Ops: []kadm.AlterClientQuotaOp{{Key: q.Key, Value: q.Value, Remove: remove}}}
-		err := c.do("change the quota "+q.String(), func(ctx context.Context) error {
-			altered, err := c.admin.AlterClientQuotas(ctx, []kadm.AlterClientQuotaEntry{entry})
-			if err == nil && len(altered) > 0 && altered[0].Err != nil {
-				return fmt.Errorf("%w (%s)", altered[0].Err, altered[0].ErrMessage)
-			}
-			return err
+		_, err := call(c, "change the quota "+q.String(), func(ctx context.Context) (manage.Risks, error) {
+			return c.manager.AlterQuota(ctx, entry, false)
 		})
 		if err != nil {
 			return err

@@ -322,26 +322,14 @@ func (a *assessment) checkGroups() error {
 
 func (a *assessment) checkUsers() {
 	const remedy = "Create them in the destination with kafka-configs --alter --user NAME, and issue new delegation tokens."
-	users, err := call(a.source, "list the SCRAM users", func(ctx context.Context) (names []string, _ error) {
-		// With a null list, Kafka fails to build its response to an unauthorized request.
-		req := kmsg.DescribeUserSCRAMCredentialsRequest{Users: []kmsg.DescribeUserSCRAMCredentialsRequestUser{}}
-		resp, err := req.RequestWith(ctx, a.source.conn)
-		if err != nil {
-			return nil, err
-		}
-		for _, r := range resp.Results {
-			names = append(names, r.User)
-		}
-		slices.Sort(names)
-		return names, kerr.ErrorForCode(resp.ErrorCode)
-	})
+	users, err := call(a.source, "list the SCRAM users", a.source.manager.Users)
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):
 		a.add(warning, "users", "SCRAM credentials are not copied, and Kafka before 2.7 cannot list them.", remedy)
 	case err != nil:
 		a.unchecked("users", err)
 	case len(users) > 0:
-		a.add(warning, "users", "These SCRAM credentials are not copied: "+strings.Join(users, ", ")+".", remedy)
+		a.add(warning, "users", "These SCRAM credentials are not copied: "+strings.Join(sortedKeys(users), ", ")+".", remedy)
 	}
 	entries, err := a.source.acls()
 	if !errors.Is(err, kerr.SecurityDisabled) {

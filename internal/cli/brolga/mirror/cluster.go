@@ -24,6 +24,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/rangeread"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -34,6 +35,7 @@ type cluster struct {
 	id      string
 	conn    *adminclient.Client
 	admin   *kadm.Client
+	manager manage.Cluster
 	props   client.Props
 	brokers []int32
 }
@@ -69,7 +71,7 @@ func openSource(env *process.Env, file string) (*cluster, error) {
 
 // newCluster identifies the cluster of a connection, which it closes on failure.
 func newCluster(role string, conn *adminclient.Client, props client.Props) (*cluster, error) {
-	c := &cluster{role: role, conn: conn, admin: kadm.NewClient(conn.Client.Client), props: props}
+	c := &cluster{role: role, conn: conn, admin: kadm.NewClient(conn.Client.Client), manager: manage.Cluster{Kafka: conn.Client.Client}, props: props}
 	described, err := call(c, "list the brokers", c.admin.BrokerMetadata)
 	if err != nil {
 		conn.Close()
@@ -102,15 +104,6 @@ func call[T any](c *cluster, action string, try func(context.Context) (T, error)
 // do is call for a request without a result.
 func (c *cluster) do(action string, try func(context.Context) error) error {
 	_, err := call(c, action, func(ctx context.Context) (any, error) { return nil, try(ctx) })
-	return err
-}
-
-// brokerError returns the error for a code in a response, with the broker's explanation.
-func brokerError(code int16, message *string) error {
-	err := kerr.ErrorForCode(code)
-	if err != nil && message != nil && *message != "" {
-		return fmt.Errorf("%w (%s)", err, *message)
-	}
 	return err
 }
 
@@ -211,24 +204,10 @@ type topicConfigs struct {
 }
 
 func (c *cluster) configs(topic string) (topicConfigs, error) {
-	return call(c, "describe the configuration of "+topic, func(ctx context.Context) (topicConfigs, error) {
-		found := topicConfigs{values: map[string]string{}}
-		all, err := c.admin.DescribeTopicConfigs(ctx, topic)
-		if err != nil {
-			return found, err
-		}
-		described, err := all.On(topic, nil)
-		for _, entry := range described.Configs {
-			if entry.Value != nil {
-				found.values[entry.Key] = *entry.Value
-			}
-			if entry.Source == kmsg.ConfigSourceDynamicTopicConfig {
-				found.overrides = append(found.overrides, entry.Key)
-			}
-		}
-		slices.Sort(found.overrides)
-		return found, cmp.Or(err, described.Err)
+	all, err := call(c, "describe topic "+topic, func(ctx context.Context) (map[string]manage.Configs, error) {
+		return c.manager.Configs(ctx, kmsg.ConfigResourceTypeTopic, topic)
 	})
+	return topicConfigs{values: all[topic].Effective, overrides: sortedKeys(all[topic].Dynamic)}, err
 }
 
 // hasPolicy reports whether cleanup.policy includes "compact" or "delete".

@@ -174,16 +174,16 @@ func (p *accessPlan) compareQuotas(source, destination *cluster) error {
 func (p *accessPlan) apply(c *cluster) error {
 	const perRequest = 100
 	for _, step := range []struct {
-		change  func([]acl) error
+		remove  bool
 		entries []acl
 	}{
-		{c.createACLs, where(p.CreateACLs, acl.denies)},
-		{c.createACLs, where(p.CreateACLs, acl.allows)},
-		{c.deleteACLs, where(p.DeleteACLs, acl.allows)},
-		{c.deleteACLs, where(p.DeleteACLs, acl.denies)},
+		{remove: false, entries: where(p.CreateACLs, acl.denies)},
+		{remove: false, entries: where(p.CreateACLs, acl.allows)},
+		{remove: true, entries: where(p.DeleteACLs, acl.allows)},
+		{remove: true, entries: where(p.DeleteACLs, acl.denies)},
 	} {
 		for entries := range slices.Chunk(step.entries, perRequest) {
-			if err := step.change(entries); err != nil {
+			if err := c.alterACLs(entries, step.remove); err != nil {
 				return err
 			}
 		}

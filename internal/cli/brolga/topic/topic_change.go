@@ -7,12 +7,10 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/brolga-io/brolga/internal/apply"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
@@ -95,8 +93,9 @@ func topicAlter(env *process.Env) *cobra.Command {
 }
 
 func alterTopic(c action.Call, topic string, in view.ConfigChange) error {
-	current, err := c.Cluster.TopicConfigs(topic) // ALTER_CONFIGS implies the permission for this
-	if err != nil {
+	current, err := c.Cluster.TopicConfigs(topic)
+	hidden := action.HasCode(err, kerr.TopicAuthorizationFailed) // the user may still be allowed to change them
+	if err != nil && !hidden {
 		return err
 	}
 	byName, before := map[string]view.Config{}, map[string]string{}
@@ -106,21 +105,9 @@ func alterTopic(c action.Call, topic string, in view.ConfigChange) error {
 			before[entry.Name] = *entry.Value
 		}
 	}
-	kafka, err := c.Kafka()
-	if err != nil {
-		return err
-	}
-	risks, err := apply.Cluster{Kafka: kafka, Timeout: c.Timeout}.Discards(c.Context(), topic, in.Set)
-	if err != nil {
-		return err
-	}
 	for _, name := range in.Unset {
-		entry, exists := byName[name]
-		if !exists { // brokers ignore this mistake
+		if _, exists := byName[name]; !exists && !hidden { // brokers ignore this mistake
 			return fmt.Errorf("topic %s has no config %s", topic, name)
-		}
-		if entry.Source == "topic" && apply.AffectsRetention(name) {
-			risks = append(risks, "the default of "+name+" applies, which may discard records")
 		}
 	}
 	return c.Execute("Change the configs of topic "+topic+"?", func(bool) (*action.Change, error) {
@@ -131,11 +118,8 @@ func alterTopic(c action.Call, topic string, in view.ConfigChange) error {
 			ch.Add(configChange{name, byName[name].Value, new(in.Set[name])}, name, before[name], cmp.Or(in.Set[name], `""`))
 		}
 		for _, name := range in.Unset {
-			ch.Changed = ch.Changed || byName[name].Source == "topic"
+			ch.Changed = ch.Changed || hidden || byName[name].Source == "topic"
 			ch.Add(configChange{name, byName[name].Value, nil}, name, before[name], "(default)")
-		}
-		for _, risk := range risks {
-			ch.Warnings = append(ch.Warnings, strings.ToUpper(risk[:1])+risk[1:]+".")
 		}
 		ch.Harmless = len(ch.Warnings) == 0
 		return ch, err

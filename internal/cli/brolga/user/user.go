@@ -182,7 +182,8 @@ func userDelete(env *process.Env) *cobra.Command {
 
 func deleteUsers(c action.Call, names []string, ifExists bool) (result view.BulkResult, _ error) {
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-		_, err := c.Cluster.DeleteUser(name)
+		done, err := c.Cluster.DeleteUser(name)
+		result.Risks = append(result.Risks, done.Risks...)
 		item := view.ItemResult{Name: name, OK: err == nil}
 		switch missing := action.HasCode(err, kerr.ResourceNotFound); {
 		case missing && ifExists:

@@ -27,9 +27,9 @@ type Change struct {
 	Harmless bool // the plan needs no confirmation
 }
 
-// ChangeOf starts a Change with the message and warnings of an operation. header names the columns of its table.
+// ChangeOf starts a Change with the message, warnings and risks of an operation. header names the columns of its table.
 func ChangeOf(done view.Done, header ...string) *Change {
-	return &Change{Message: done.Message, Warnings: done.Warnings, Header: header}
+	return &Change{Message: done.Message, Warnings: slices.Concat(done.Warnings, done.Risks), Header: header}
 }
 
 // Add appends a result for --json and the corresponding table row.
@@ -70,7 +70,7 @@ func (c Call) DeleteAll(kind, contents string, names []string, ifExists bool, re
 			return nothing, nil
 		}
 		result, err := remove(names, ifExists)
-		ch := &Change{Warnings: result.Warnings}
+		ch := &Change{Warnings: slices.Concat(result.Warnings, result.Risks)}
 		names = nil // anything that is created after the plan has not been confirmed
 		for _, r := range result.Results {
 			names = append(names, r.Name)

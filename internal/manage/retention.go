@@ -1,13 +1,16 @@
-package apply
+package manage
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/config"
@@ -43,24 +46,54 @@ func discards(before, after map[string]string) []string {
 	return reasons
 }
 
-// Discards returns a phrase for each reason why setting configs of a topic would make the brokers remove records that they now keep.
-// It asks every live broker that has a replica, because each applies its own defaults.
-func (c Cluster) Discards(ctx context.Context, topic string, set map[string]string) ([]string, error) {
-	if !slices.ContainsFunc(sortedKeys(set), AffectsRetention) {
+// ConfigRisks returns the reasons why a change would make the brokers remove records that they now keep. If the user may not
+// describe the configs, the only risk is that the others are unknown.
+func (c Cluster) ConfigRisks(ctx context.Context, change ConfigChange) (risks Risks, _ error) {
+	if !slices.ContainsFunc(slices.Concat(slices.Collect(maps.Keys(change.Set)), change.Unset), affectsRetention) {
 		return nil, nil
 	}
-	views, err := c.replicaConfigs(ctx, topic)
-	var reasons []string
-	for _, view := range views {
-		reasons = append(reasons, discards(view.effective, configChange{set: set}.after(view.effective))...)
+	read, compare := c.replicaConfigs, discards
+	if change.Kind == kmsg.ConfigResourceTypeBroker {
+		read, compare = c.brokerConfigs, defaultsDiscard
 	}
-	slices.Sort(reasons)
-	return slices.Compact(reasons), err
+	views, err := read(ctx, change.Name)
+	if errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		return Risks{"it is unknown whether this change discards records, because you lack the DescribeConfigs permission"}, nil
+	}
+	for _, before := range views {
+		after := maps.Clone(before.Effective)
+		maps.Copy(after, change.Set)
+		risks = append(risks, compare(before.Effective, after)...)
+		for _, key := range change.Unset {
+			if _, isSet := before.Dynamic[key]; isSet && affectsRetention(key) {
+				risks = append(risks, "the default of "+key+" applies, which may discard records")
+			}
+		}
+	}
+	slices.Sort(risks)
+	return slices.Compact(risks), err
 }
 
-// replicaConfigs returns a topic's configs as each live broker with a replica sees them. If all of those are down, it returns the
-// view of any broker.
-func (c Cluster) replicaConfigs(ctx context.Context, topic string) (views []configSet, _ error) {
+// brokerConfigs returns the configs of a broker, or those of all live brokers if name is "".
+func (c Cluster) brokerConfigs(ctx context.Context, name string) ([]Configs, error) {
+	resp, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}).RequestWith(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	var ids []string
+	for _, b := range resp.Brokers {
+		ids = append(ids, strconv.Itoa(int(b.NodeID)))
+	}
+	if name != "" {
+		ids = []string{name}
+	}
+	all, err := c.Configs(ctx, kmsg.ConfigResourceTypeBroker, ids...)
+	return slices.Collect(maps.Values(all)), err
+}
+
+// replicaConfigs returns a topic's configs as each live broker with a replica sees them, because each applies its own defaults.
+// If all of those are down, it returns the view of any broker.
+func (c Cluster) replicaConfigs(ctx context.Context, topic string) (views []Configs, _ error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
 	resp, err := req.RequestWith(ctx, c)
@@ -82,7 +115,7 @@ func (c Cluster) replicaConfigs(ctx context.Context, topic string) (views []conf
 	if len(brokers) == 0 {
 		brokers = append(brokers, c)
 	}
-	ctx, cancel := c.limit(ctx)
+	ctx, cancel := c.Limit(ctx)
 	defer cancel()
 	for _, broker := range brokers {
 		found, err := describeConfigs(ctx, broker, kmsg.ConfigResourceTypeTopic, topic)
@@ -134,8 +167,8 @@ func defaultsDiscard(before, after map[string]string) []string {
 	return reasons
 }
 
-// AffectsRetention reports whether a topic or broker config has a part in deciding which records are kept.
-func AffectsRetention(key string) bool {
+// affectsRetention reports whether a topic or broker config has a part in deciding which records are kept.
+func affectsRetention(key string) bool {
 	parts := []string{"retention", "cleanup.policy", "compaction.lag", "remote.storage.enable", "unclean.leader.election.enable"}
 	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(key, part) })
 }

@@ -1,0 +1,83 @@
+package manage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// BatchSize is the largest number of resources that one request should name.
+const BatchSize = 500
+
+// Cluster sends requests with a client. A method's dryRun parameter makes the cluster validate the change without making it.
+type Cluster struct {
+	Kafka *kgo.Client
+	// Timeout limits each request, unless it is 0.
+	Timeout time.Duration
+}
+
+// Risks has a phrase for each way in which a change can destroy records or change access. It is empty for a harmless change.
+type Risks []string
+
+// Limit applies the timeout to a context.
+func (c Cluster) Limit(ctx context.Context) (context.Context, context.CancelFunc) {
+	if c.Timeout == 0 {
+		return context.WithCancel(ctx)
+	}
+	return context.WithTimeout(ctx, c.Timeout)
+}
+
+// timeoutMillis is how long a broker may wait for the controller.
+func (c Cluster) timeoutMillis() int32 {
+	return int32(cmp.Or(c.Timeout, 10*time.Second).Milliseconds())
+}
+
+// Request implements kmsg.Requestor. Unlike kadm, it never returns cached metadata.
+func (c Cluster) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	ctx, cancel := c.Limit(ctx)
+	defer cancel()
+	resp, err := c.Kafka.Request(ctx, req)
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = fmt.Errorf("no response to %s: %w", kmsg.NameForKey(req.Key()), err)
+	} else if _, closed := errors.AsType[*kgo.ErrFirstReadEOF](err); closed { // the library's message suspects the security settings
+		err = fmt.Errorf("the broker closed the connection, but may have executed %s: %w", kmsg.NameForKey(req.Key()), net.ErrClosed)
+	}
+	return resp, err
+}
+
+// Rejection is an error code in a response.
+type Rejection struct {
+	Code *kerr.Error
+	// Message is the broker's explanation, and may be empty.
+	Message string
+}
+
+func (r Rejection) Error() string {
+	return cmp.Or(r.Message, r.Code.Description) + " (" + r.Code.Message + ")"
+}
+func (r Rejection) Unwrap() error { return r.Code }
+
+// BrokerError returns the Rejection for an error code and its message, or nil for code 0.
+func BrokerError(code int16, message *string) error {
+	if code == 0 {
+		return nil
+	}
+	return Rejection{kerr.TypedErrorForCode(code), *cmp.Or(message, new(""))}
+}
+
+// WithMessage returns the Rejection for an error code and a message that kadm has returned separately. It keeps any other error.
+func WithMessage(err error, message string) error {
+	if code, ok := errors.AsType[*kerr.Error](err); ok {
+		return Rejection{code, message}
+	}
+	return err
+}
+
+var errOmitted = errors.New("the response omits a result, so the outcome is unknown")

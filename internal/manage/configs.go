@@ -1,0 +1,85 @@
+package manage
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Configs holds the configs of a topic or a broker.
+type Configs struct {
+	// Dynamic has those that a ConfigChange has set: on the topic itself or, for a broker, on it or on all brokers.
+	Dynamic   map[string]string
+	Effective map[string]string
+}
+
+// Configs describes topics or brokers, and fails unless it can describe all. The broker "" stands for the cluster-wide defaults.
+func (c Cluster) Configs(ctx context.Context, kind kmsg.ConfigResourceType, names ...string) (map[string]Configs, error) {
+	return describeConfigs(ctx, c, kind, names...)
+}
+
+func describeConfigs(ctx context.Context, c kmsg.Requestor, kind kmsg.ConfigResourceType, names ...string) (map[string]Configs, error) {
+	dynamic := []kmsg.ConfigSource{kmsg.ConfigSourceDynamicBrokerConfig, kmsg.ConfigSourceDynamicDefaultBrokerConfig}
+	if kind == kmsg.ConfigResourceTypeTopic {
+		dynamic = []kmsg.ConfigSource{kmsg.ConfigSourceDynamicTopicConfig}
+	}
+	all := map[string]Configs{}
+	for batch := range slices.Chunk(names, BatchSize) {
+		req := kmsg.NewPtrDescribeConfigsRequest()
+		for _, name := range batch {
+			req.Resources = append(req.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kind, ResourceName: name})
+		}
+		resp, err := req.RequestWith(ctx, c)
+		if err != nil || len(resp.Resources) != len(batch) {
+			return nil, cmp.Or(err, errOmitted)
+		}
+		for _, r := range resp.Resources {
+			if err := BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
+				return nil, fmt.Errorf("failed to describe the configs of %s: %w", cmp.Or(r.ResourceName, "the cluster"), err)
+			}
+			set := Configs{Dynamic: map[string]string{}, Effective: map[string]string{}}
+			for _, entry := range r.Configs {
+				if entry.Value != nil {
+					set.Effective[entry.Name] = *entry.Value
+				}
+				if slices.Contains(dynamic, entry.Source) {
+					set.Dynamic[entry.Name] = set.Effective[entry.Name]
+				}
+			}
+			all[r.ResourceName] = set
+		}
+	}
+	return all, nil
+}
+
+// ConfigChange is one atomic change of the configs of a resource. The broker "" stands for the cluster-wide defaults.
+type ConfigChange struct {
+	Kind  kmsg.ConfigResourceType
+	Name  string
+	Set   map[string]string
+	Unset []string
+}
+
+// AlterConfigs makes a change. A dry run returns its ConfigRisks.
+func (c Cluster) AlterConfigs(ctx context.Context, change ConfigChange, dryRun bool) (Risks, error) {
+	r := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: change.Kind, ResourceName: change.Name}
+	for _, key := range slices.Sorted(maps.Keys(change.Set)) {
+		r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Value: new(change.Set[key])})
+	}
+	for _, key := range change.Unset {
+		r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: kmsg.IncrementalAlterConfigOpDelete})
+	}
+	req := &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{r}, ValidateOnly: dryRun}
+	resp, err := req.RequestWith(ctx, c)
+	if err != nil || len(resp.Resources) != 1 {
+		return nil, cmp.Or(err, errOmitted)
+	}
+	if err := BrokerError(resp.Resources[0].ErrorCode, resp.Resources[0].ErrorMessage); err != nil || !dryRun {
+		return nil, err
+	}
+	return c.ConfigRisks(ctx, change)
+}

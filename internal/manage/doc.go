@@ -1,0 +1,12 @@
+// Package manage describes and changes the topics, configs, ACLs, quotas and SCRAM users of a cluster, for the console, the native
+// commands and apply. It also defines the Risks of those changes. The caller decides how to ask for confirmation.
+//
+// # Invariants
+//
+//   - Nothing is cached, and every request uses the caller's client, so the cluster authorizes each one as that caller.
+//   - A change succeeds only if the response has a result for it.
+//
+// # Concurrency
+//
+// A Cluster is safe for concurrent use.
+package manage
