@@ -22,9 +22,9 @@ type Change struct {
 	// Errors describes the parts that failed. Any error makes the exit code 1.
 	Errors []string `json:"errors"`
 
-	Header   []string // nil if the message says it all
+	Header   []string `json:"-"` // nil if the message says it all
 	rows     [][]string
-	Harmless bool // the plan needs no confirmation
+	Harmless bool `json:"-"` // the plan needs no confirmation
 }
 
 // ChangeOf starts a Change with the message, warnings and risks of an operation. header names the columns of its table.
