@@ -67,8 +67,11 @@ func (c Cluster) DeleteTopics(ctx context.Context, names []string, ids map[strin
 		return nil, err
 	}
 	for _, r := range resp.Topics {
-		name := cmp.Or(r.Topic, new(nameOf[r.TopicID])) // the result for an unknown ID has no name
-		results[*name] = BrokerError(r.ErrorCode, r.ErrorMessage)
+		name := nameOf[r.TopicID] // the result for an unknown ID has no name
+		if r.Topic != nil && *r.Topic != "" {
+			name = *r.Topic
+		}
+		results[name] = BrokerError(r.ErrorCode, r.ErrorMessage)
 	}
 	return results, nil
 }

@@ -71,7 +71,8 @@ func openSource(env *process.Env, file string) (*cluster, error) {
 
 // newCluster identifies the cluster of a connection, which it closes on failure.
 func newCluster(role string, conn *adminclient.Client, props client.Props) (*cluster, error) {
-	c := &cluster{role: role, conn: conn, admin: kadm.NewClient(conn.Client.Client), manager: manage.Cluster{Kafka: conn.Client.Client}, props: props}
+	c := &cluster{role: role, conn: conn, admin: kadm.NewClient(conn.Client.Client), props: props}
+	c.manager = manage.Cluster{Kafka: conn.Client.Client}
 	described, err := call(c, "list the brokers", c.admin.BrokerMetadata)
 	if err != nil {
 		conn.Close()
