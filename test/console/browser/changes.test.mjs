@@ -57,3 +57,27 @@ test("a validation error is shown on its field", { timeout: 180_000 }, async (t)
     await first.getByText("retention.ms", { exact: true }).waitFor();
   });
 });
+
+test("a shorter retention is saved only after its risk has been accepted", { timeout: 180_000 }, async (t) => {
+  await withPage(t, { axe: true }, async (page) => {
+    await visit(page, "topics/orders/config", "orders");
+    const saves = [];
+    page.on("request", (r) => r.method() === "PATCH" && !r.url().includes("dryRun") && saves.push(r.url()));
+    await page.getByRole("button", { name: "Change retention.bytes" }).click();
+    const dialog = page.getByRole("dialog");
+    const value = dialog.getByLabel("Value", { exact: true });
+    await value.fill("100 GiB");
+    await value.press("Enter"); // before the form's own dry run
+    await dialog.getByText("Lowering retention.bytes can discard existing records.").waitFor();
+    const set = dialog.getByRole("button", { name: "Set", exact: true });
+    assert.ok(await set.isDisabled());
+    assert.deepEqual(saves, []);
+    await dialog.getByLabel("I accept this risk").check();
+    await set.click();
+    await page.getByRole("table", { name: "Configs" }).getByText("100 GiB").waitFor();
+    await page.getByRole("button", { name: "Change retention.bytes" }).click();
+    await value.fill("-1");
+    await set.click(); // raising a limit needs no confirmation
+    await dialog.waitFor({ state: "detached" });
+  });
+});

@@ -76,6 +76,7 @@ test("quotas are edited and deleted", { timeout: 120_000 }, async (t) => {
     assert.equal(await dialog.getByLabel("Produce rate").inputValue(), "2 KiB");
     await dialog.getByLabel("Produce rate").fill("");
     await dialog.getByLabel("Mutation rate").fill("0.5");
+    await dialog.getByLabel("I accept this risk").check();
     await submit(dialog, "Save");
     await row(page, "Quotas", "importer").getByText("0.5/s").waitFor();
     await row(page, "Quota usage", "Produce rate").waitFor({ state: "hidden" });

@@ -88,6 +88,8 @@ export interface LoggedOut {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   /** Page that also ends the user's session with the identity provider. */
   url?: string;
 }
@@ -164,6 +166,8 @@ export interface Done {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
 }
 
 export interface Overview {
@@ -492,6 +496,8 @@ export interface BulkResult {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   results: ItemResult[];
 }
 
@@ -586,6 +592,8 @@ export interface DeletedRecords {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   partitions: DeletedRange[];
 }
 
@@ -677,6 +685,8 @@ export interface Elected {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   partitions: PartitionResult[];
 }
 
@@ -1089,6 +1099,8 @@ export interface Produced {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   written: number;
   failed: number;
   /** The first failure. */
@@ -1202,6 +1214,8 @@ export interface CopyEnd {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   /** Records scanned. */
   scanned: Int64;
   /** Records that matched the filter. */
@@ -1388,6 +1402,8 @@ export interface RedriveEnd {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   /** Records scanned so far. */
   seen: Int64;
   /** Upper bound on the number of records to scan. */
@@ -1725,6 +1741,8 @@ export interface ResetResult {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   partitions: ResetRow[];
   /** Records that will be consumed again. */
   reread: Int64;
@@ -1767,6 +1785,8 @@ export interface DeletedOffsets {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   partitions: PartitionResult[];
 }
 
@@ -1848,6 +1868,8 @@ export interface AbortedTransaction {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   /** Reason why the transaction cannot be aborted now. */
   blocked?: string;
   /** Per-partition results. Set only for a hanging transaction. */
@@ -2120,6 +2142,8 @@ export interface Reassigned {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   partitions: PartitionResult[];
 }
 
@@ -2221,6 +2245,8 @@ export interface BalancingPlan {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   /** Pass it to startBalancing. Empty if there is nothing to do. */
   id: string;
   steps: string[];
@@ -2412,6 +2438,8 @@ export interface RestorePlan {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   /** The plan, as brolga restore topic prints it. */
   facts: RestoreFact[];
   /** Why the restore would be rejected. */
@@ -2431,6 +2459,8 @@ export interface RestoreFinish {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   /** What retention will delete. Only a dry run sets it. */
   deletions: string[];
 }
@@ -2739,6 +2769,8 @@ export interface ConnectorResult {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   /** The configs that the worker validated, in the worker's order. */
   fields: ConnectorField[];
   /** Number of invalid configs. Only a dry run succeeds if there are any. */
@@ -2898,6 +2930,8 @@ export interface Registered {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   /** Absent in the dry run of a new version. */
   id?: number;
   version?: number;
@@ -3105,6 +3139,8 @@ export interface ACLPresetResult {
   /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
   acls: PresetACL[];
 }
 

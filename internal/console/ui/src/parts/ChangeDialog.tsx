@@ -4,7 +4,7 @@ import type { Done } from "../api/types.ts";
 import { toast } from "../lib/toast.ts";
 import { Command } from "./Command.tsx";
 import { Dialog, DialogButtons } from "./Dialog.tsx";
-import { Field } from "./Field.tsx";
+import { Check, Field } from "./Field.tsx";
 import { Note } from "./Status.tsx";
 
 /** A mutating API request. */
@@ -25,6 +25,8 @@ interface Props<T extends Done> {
   fields?: string[];
   /** A name that the user must type to confirm. */
   confirm?: string;
+  /** For a form whose change may be harmless or not: the user must accept the risks that the server finds on submission. */
+  checkRisks?: boolean;
   onClose: () => void;
   onDone?: (result: T) => void;
   /** Keeps the dialog open after success, so that onDone can close it. */
@@ -89,9 +91,15 @@ export function ChangeDialog<T extends Done = Done>(p: Props<T>) {
   const [busy, setBusy] = useState(false);
   const [typed, setTyped] = useState("");
   const [failed, setFailed] = useState<ApiError>();
+  const [found, setFound] = useState<string[]>();
+  const [accepted, setAccepted] = useState<string[]>([]);
   const mounted = useRef(true);
   const changeKey = p.change ? JSON.stringify(p.change) : "";
-  useEffect(() => setFailed(undefined), [changeKey]);
+  useEffect(() => {
+    setFailed(undefined);
+    setFound(undefined);
+    setAccepted([]);
+  }, [changeKey]);
   useEffect(() => {
     mounted.current = true;
     return () => {
@@ -101,13 +109,21 @@ export function ChangeDialog<T extends Done = Done>(p: Props<T>) {
   const latest = useDryRun<T>(p.change);
   const problem = failed ?? latest.error;
   const dryRun = { ...latest, error: problem };
-  const confirmed = !p.confirm || typed === p.confirm;
+  const risks = found ?? latest.result?.risks ?? [];
+  const accepts = (all: string[]) => all.every((risk) => accepted.includes(risk));
+  const confirmed = (!p.confirm || typed === p.confirm) && (!p.checkRisks || accepts(risks));
   const submit = async (e: FormEvent) => {
     e.preventDefault();
     if (!p.change || !confirmed || busy) return;
     setBusy(true);
     setFailed(undefined);
     try {
+      if (p.checkRisks) {
+        // The latest dry run may be that of an earlier value, or may have failed.
+        const now = (await request<T>(p.change.method, p.change.path, { dryRun: true }, p.change.body)).risks ?? [];
+        if (!mounted.current) return;
+        if (!accepts(now)) return setFound(now);
+      }
       const result = await request<T>(p.change.method, p.change.path, {}, p.change.body);
       toast(result.warnings.length > 0 ? "warning" : "good", [result.message, ...result.warnings].join(" "), result.command);
       p.onDone?.(result);
@@ -132,11 +148,14 @@ export function ChangeDialog<T extends Done = Done>(p: Props<T>) {
             {problem.message} {problem.hint}
           </Note>
         )}
-        {dryRun.result?.warnings.map((w) => (
+        {[...(dryRun.result?.warnings ?? []), ...risks].map((w) => (
           <Note key={w} level="warning">
             {w}
           </Note>
         ))}
+        {p.checkRisks && risks.length > 0 && (
+          <Check label="I accept this risk" checked={accepts(risks)} onChange={(on) => setAccepted(on ? risks : [])} />
+        )}
         <DialogButtons>
           {dryRun.result?.command && (
             <span>

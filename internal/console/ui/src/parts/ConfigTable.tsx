@@ -168,6 +168,7 @@ function EditConfig({ config: c, path, isSet, onClose, onDone }: EditProps) {
     <ChangeDialog
       title={c.name}
       action={unset ? "Unset" : "Set"}
+      checkRisks
       onClose={onClose}
       onDone={onDone}
       fields={[`configs.${c.name}`]}

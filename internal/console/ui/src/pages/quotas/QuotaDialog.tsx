@@ -52,6 +52,7 @@ export function QuotaDialog({ quota, onClose, onDone }: { quota?: Quota; onClose
     <ChangeDialog
       title={quota ? `Edit quotas of ${describeEntity(quota.entity)}` : "Add quota"}
       action="Save"
+      checkRisks
       onClose={onClose}
       onDone={onDone}
       change={complete ? { method: "POST", path: api(id, "/quotas"), body } : undefined}

@@ -37,6 +37,7 @@ export function BulkDialog({ action, topics, onClose, onDone }: Props) {
       title={`${names[action]} ${plural(topics.length, "topic")}`}
       action={names[action].split(" ")[0]!}
       danger={action !== "config"}
+      checkRisks={action === "config"}
       confirm={action === "config" ? undefined : topics.length === 1 ? topics[0] : String(topics.length)}
       onClose={onClose}
       change={action === "config" && !name ? undefined : { method: "POST", path: api(id, "/topics/bulk"), body }}
