@@ -22,10 +22,7 @@ import (
 // abortTransaction aborts an open transaction through its coordinator. A hanging transaction, which no coordinator
 // tracks, is aborted by writing the markers directly.
 func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransaction, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.AbortedTransaction{}, err
-	}
+	k := c.k
 	id, err := c.producerID()
 	if err != nil {
 		return view.AbortedTransaction{}, err

@@ -15,10 +15,7 @@ import (
 // access reports which principals may perform an operation on a resource, and why. It evaluates the cluster's ACLs with
 // the broker's authorizer code, which makes the same decisions as Kafka's StandardAuthorizer.
 func (c *call) access(q view.AccessQuery) (view.Access, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Access{}, err
-	}
+	k := c.k
 	a := accessCheck{resource: parseResource(q.Resource), name: q.Name, operation: parseOperation(q.Operation)}
 	if a.resource == auth.Cluster {
 		a.name = auth.ClusterName
@@ -31,6 +28,7 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 	case a.name == "":
 		return view.Access{}, failure.Invalid("name", "Resource name is required.")
 	}
+	var err error
 	if a.host, err = netip.ParseAddr(q.Host); q.Host != "" && err != nil {
 		return view.Access{}, failure.Invalid("host", "Invalid IP address.")
 	}

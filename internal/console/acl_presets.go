@@ -18,21 +18,17 @@ const maxPresetTopics = 100
 
 // addACLPreset creates the ACLs that a producer or consumer needs. Those that already exist are left as they are.
 func (c *call) addACLPreset(in view.ACLPreset) (view.ACLPresetResult, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.ACLPresetResult{}, err
-	}
 	acls, options, err := presetACLs(in)
 	if err != nil {
 		return view.ACLPresetResult{}, err
 	}
-	v, err := c.addMissingACLs(k, acls)
-	v.Command = k.command("kafka-acls", "--add").add(options...).String()
+	v, err := c.addMissingACLs(c.k, acls)
+	v.Command = c.k.command("kafka-acls", "--add").add(options...).String()
 	return v, err
 }
 
 // addMissingACLs creates those of a principal's ACLs that do not exist, and warns about any that a DENY overrides.
-func (c *call) addMissingACLs(k *cluster, acls []auth.ACL) (view.ACLPresetResult, error) {
+func (c *operation) addMissingACLs(k *cluster, acls []auth.ACL) (view.ACLPresetResult, error) {
 	existing, err := k.describeACLs(c)
 	if err != nil {
 		return view.ACLPresetResult{}, err

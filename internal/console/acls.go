@@ -32,15 +32,11 @@ func errNoAuthorizer() error {
 }
 
 func (c *call) listACLs(q view.ACLQuery) (view.ACLPage, error) {
-	k, err := c.findCluster()
+	all, err := c.k.describeACLs(c)
 	if err != nil {
 		return view.ACLPage{}, err
 	}
-	all, err := k.describeACLs(c)
-	if err != nil {
-		return view.ACLPage{}, err
-	}
-	page := view.ACLPage{Total: len(all), Command: k.command("kafka-acls", "--list").String()}
+	page := view.ACLPage{Total: len(all), Command: c.k.command("kafka-acls", "--list").String()}
 	search := strings.ToLower(q.Search)
 	var matched []view.ACL
 	for _, a := range all {
@@ -78,7 +74,7 @@ func checkEffective(a auth.ACL) error {
 }
 
 // createACLs creates ACLs in one request and logs each one that was created.
-func (c *call) createACLs(k *cluster, acls ...auth.ACL) error {
+func (c *operation) createACLs(k *cluster, acls ...auth.ACL) error {
 	created, err := k.manager().CreateACLs(c, acls)
 	for _, a := range created {
 		c.logChange(k, view.Event{Sentence: "ACL added: " + describeACL(a) + "."})
@@ -100,7 +96,7 @@ func (c *call) removeACL(in view.ACL) (view.Done, error) {
 }
 
 // deleteACLs deletes exactly these ACLs in one request, and returns how many of them it has deleted.
-func (c *call) deleteACLs(k *cluster, acls ...auth.ACL) (int, error) {
+func (c *operation) deleteACLs(k *cluster, acls ...auth.ACL) (int, error) {
 	deleted, err := k.manager().DeleteACLs(c, acls)
 	for _, a := range deleted {
 		c.logChange(k, view.Event{Sentence: "ACL removed: " + describeACL(a) + "."})
@@ -110,22 +106,18 @@ func (c *call) deleteACLs(k *cluster, acls ...auth.ACL) (int, error) {
 
 // aclChange validates an ACL and builds the response for adding or removing it. verb is --add or --remove.
 func (c *call) aclChange(verb string, in view.ACL) (*cluster, auth.ACL, view.Done, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return nil, auth.ACL{}, view.Done{}, err
-	}
 	a, err := parseACL(in)
 	if err != nil {
 		return nil, a, view.Done{}, err
 	}
 	done := view.Done{
-		DryRun: c.dryRun, Command: k.aclCommand(verb, a).String(),
+		DryRun: c.dryRun, Command: c.k.aclCommand(verb, a).String(),
 		Message: "The ACL was " + map[string]string{"--add": "added", "--remove": "removed"}[verb] + ".",
 	}
 	if c.dryRun {
 		done.Message = describeACL(a) + "."
 	}
-	return k, a, done, nil
+	return c.k, a, done, nil
 }
 
 // describeACL returns a human-readable description of an ACL.

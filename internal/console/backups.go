@@ -124,9 +124,7 @@ type backupState struct {
 }
 
 func (c *call) findBackups() (s backupState, err error) {
-	if s.k, err = c.findCluster(); err != nil {
-		return s, err
-	}
+	s.k = c.k
 	if s.m, err = s.k.Metadata(c); err != nil {
 		return s, err
 	}

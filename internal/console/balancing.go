@@ -33,10 +33,7 @@ func balancerError(err error) error {
 }
 
 func (c *call) balancing() (view.Balancing, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Balancing{}, err
-	}
+	k := c.k
 	s, err := k.balancer().Status(c)
 	if errors.Is(err, wire.UnsupportedVersion) {
 		return view.Balancing{Unsupported: err.Error()}, nil
@@ -116,11 +113,8 @@ func (k *cluster) balancingCommand(in view.BalancingQuery) string {
 }
 
 func (c *call) planBalancing(in view.BalancingQuery) (view.BalancingPlan, error) {
-	k, err := c.findCluster()
-	if err == nil {
-		err = checkBalancingQuery(in)
-	}
-	if err != nil {
+	k := c.k
+	if err := checkBalancingQuery(in); err != nil {
 		return view.BalancingPlan{}, err
 	}
 	kind := adminapi.BalanceKind(in.Kind)
@@ -150,11 +144,8 @@ func (c *call) planBalancing(in view.BalancingQuery) (view.BalancingPlan, error)
 const maxBalancingID = 64
 
 func (c *call) startBalancing(in view.StartBalancing) (view.Done, error) {
-	k, err := c.findCluster()
-	if err == nil {
-		err = checkBalancingQuery(in.Query)
-	}
-	switch {
+	k := c.k
+	switch err := checkBalancingQuery(in.Query); {
 	case err != nil:
 		return view.Done{}, err
 	case in.Plan == "" || len(in.Plan) > maxBalancingID:
@@ -187,10 +178,8 @@ func (c *call) startBalancing(in view.StartBalancing) (view.Done, error) {
 }
 
 func (c *call) changeBalancing(in view.ChangeBalancing) (view.Done, error) {
-	k, err := c.findCluster()
+	k := c.k
 	switch {
-	case err != nil:
-		return view.Done{}, err
 	case in.Job == "" || len(in.Job) > maxBalancingID:
 		return view.Done{}, failure.Invalid("job", "Specify the ID of the running operation.")
 	case !in.Cancel && in.Throttle < adminapi.MinThrottle:
@@ -204,6 +193,7 @@ func (c *call) changeBalancing(in view.ChangeBalancing) (view.Done, error) {
 		return done, nil
 	}
 	var s *adminapi.BalanceStatus
+	var err error
 	if in.Cancel {
 		s, err = k.balancer().Cancel(c, in.Job)
 	} else {

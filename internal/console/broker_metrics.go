@@ -21,15 +21,11 @@ func (t *routeTable) brokerMetrics() {
 const requestMetrics = "kafka_network_requestmetrics_"
 
 func (c *call) brokerMetrics() (view.BrokerMetrics, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.BrokerMetrics{}, err
-	}
 	id, err := c.brokerID()
 	if err != nil {
 		return view.BrokerMetrics{}, err
 	}
-	m := k.AllBrokerMetrics(c)
+	m := c.k.AllBrokerMetrics(c)
 	if m == nil || m.Brokers[id] == nil {
 		return view.BrokerMetrics{}, nil
 	}

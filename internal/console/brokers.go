@@ -14,10 +14,7 @@ import (
 )
 
 func (c *call) listBrokers() (view.BrokerList, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.BrokerList{}, err
-	}
+	k := c.k
 	k.AwaitSamples(c)
 	m, err := k.Metadata(c)
 	if err != nil {
@@ -112,22 +109,18 @@ func (c *call) broker() (view.Broker, error) {
 
 // findBroker looks up the broker named in the request path.
 func (c *call) findBroker() (*cluster, *sampler.Metadata, int32, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return nil, nil, 0, err
-	}
 	id, err := c.brokerID()
 	if err != nil {
 		return nil, nil, 0, err
 	}
-	m, err := k.Metadata(c)
+	m, err := c.k.Metadata(c)
 	if err != nil {
 		return nil, nil, 0, err
 	}
 	if _, ok := m.Broker(id); !ok {
 		return nil, nil, 0, failure.NotFound(fmt.Sprintf("Broker %d does not exist.", id))
 	}
-	return k, m, id, nil
+	return c.k, m, id, nil
 }
 
 func (c *call) brokerPartitions(q view.BrokerPartitionQuery) (view.BrokerPartitions, error) {
@@ -166,8 +159,7 @@ func inRole(p sampler.Partition, id int32, role string) bool {
 // the cluster-wide defaults.
 func (c *call) brokerResource() (*cluster, string, error) {
 	if c.pathValue("broker") == "default" {
-		k, err := c.findCluster()
-		return k, "", err
+		return c.k, "", nil
 	}
 	k, _, id, err := c.findBroker()
 	return k, fmt.Sprint(id), err

@@ -2,7 +2,6 @@ package console
 
 import (
 	"bytes"
-	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
@@ -19,18 +18,14 @@ import (
 
 // call is one API request or one subscription update. For a subscription update, w and r are nil.
 type call struct {
-	context.Context
+	operation
 	s         *Server
 	w         http.ResponseWriter
 	r         *http.Request
-	identity  identity
 	pathValue func(name string) string
-	dryRun    bool
 	route     *route
 	body      []byte
 	memory    *lease
-	trail     *auditTrail
-	client    *Client // nil unless a command makes the call
 }
 
 // readBody decodes a JSON body. Unknown fields are errors, because they would otherwise be
@@ -111,18 +106,9 @@ func (c *call) respondError(err error) {
 	_ = ignoreDisconnect(writeAll(c.w, b))
 }
 
-// explainError converts an error to its user-facing form. The cause of an unexpected error is logged under a random ID
-// and is not sent to the client.
+// explainError is explain for the topic and the group that the request names.
 func (c *call) explainError(err error) (*failure.Error, view.Problem) {
-	f, ok := failure.Explain(err)
-	f = c.nameMissingACL(f)
-	c.trail.failed(f)
-	p := f.Problem()
-	if !ok {
-		p.ID = newToken(6)
-		c.s.log.Error("Console request failed", "id", p.ID, "route", c.route.ID, "err", err)
-	}
-	return f, p
+	return c.explain(err, c.requestedTopic(), c.pathValue("group"))
 }
 
 func writeAll(w http.ResponseWriter, b []byte) error {
@@ -137,12 +123,9 @@ func newToken(n int) string {
 	return hex.EncodeToString(b)
 }
 
-// findCluster returns the caller's view of the cluster named in the request path.
-func (c *call) findCluster() (*cluster, error) {
-	if c.client != nil {
-		return c.client.k, nil
-	}
-	k, err := c.viewOf(c.s.clusters.find(c.pathValue("cluster")))
+// findCluster returns the caller's current view of a cluster.
+func (c *call) findCluster(id string) (*cluster, error) {
+	k, err := c.viewOf(c.s.clusters.find(id))
 	if err != nil {
 		return nil, err
 	}

@@ -12,10 +12,7 @@ import (
 
 // clusterHistory returns the charts of the overview.
 func (c *call) clusterHistory(q view.HistoryQuery) (view.ClusterHistory, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.ClusterHistory{}, err
-	}
+	k := c.k
 	period, err := historyPeriod(q)
 	if err != nil {
 		return view.ClusterHistory{}, err
@@ -36,7 +33,7 @@ func (c *call) clusterHistory(q view.HistoryQuery) (view.ClusterHistory, error) 
 
 // groupHistory returns the charts of a group.
 func (c *call) groupHistory(q view.HistoryQuery) (view.GroupHistory, error) {
-	k, s, _, err := c.findGroup()
+	s, _, err := c.findGroup(c.pathValue("group"))
 	if err != nil {
 		return view.GroupHistory{}, err
 	}
@@ -44,7 +41,7 @@ func (c *call) groupHistory(q view.HistoryQuery) (view.GroupHistory, error) {
 	if err != nil {
 		return view.GroupHistory{}, err
 	}
-	return c.groupCharts(k, period, s.Name)[s.Name], nil
+	return c.groupCharts(c.k, period, s.Name)[s.Name], nil
 }
 
 func historyPeriod(q view.HistoryQuery) (time.Duration, error) {

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -14,7 +15,6 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/schemas"
-	"github.com/brolga-io/brolga/internal/console/spec"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
 
@@ -37,7 +37,6 @@ type Client struct {
 	DryRun bool
 
 	ctx      context.Context
-	s        *Server
 	k        *cluster
 	timeout  time.Duration
 	registry func() (*schemas.Registry, error)
@@ -54,7 +53,7 @@ func NewClient(ctx context.Context, o ClientOptions) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	cl := &Client{ctx: ctx, s: &Server{log: k.Log, now: o.Now}, k: &cluster{Cluster: k}, timeout: o.Timeout}
+	cl := &Client{ctx: ctx, k: &cluster{Cluster: k}, timeout: o.Timeout}
 	cl.registry = sync.OnceValues(func() (*schemas.Registry, error) {
 		client, err := o.Registry()
 		if err != nil {
@@ -68,31 +67,25 @@ func NewClient(ctx context.Context, o ClientOptions) (*Client, error) {
 // Close closes the connections.
 func (cl *Client) Close() { cl.k.Close() }
 
-// pathValues are the names that the path of an HTTP request would have.
-type pathValues map[string]string
-
-// newCall returns a call without a timeout. routeID selects the permissions that an authorization error names.
-func (cl *Client) newCall(routeID string, path pathValues) *call {
-	return &call{
-		Context: cl.ctx, s: cl.s, client: cl, dryRun: cl.DryRun, route: &route{Route: spec.Route{ID: routeID}},
-		pathValue: func(name string) string { return path[name] },
-	}
+// operation returns an operation without a timeout.
+func (cl *Client) operation(t target) *operation {
+	return &operation{Context: cl.ctx, k: cl.k, dryRun: cl.DryRun, target: t, log: cl.k.Log}
 }
 
-// invoke loads the group or the topic in path, and runs a handler within the timeout.
-func invoke[R any](cl *Client, routeID string, path pathValues, handler func(*call) (R, error)) (result R, err error) {
+// invoke loads the group or the topic of the target, and calls run within the timeout.
+func invoke[R any](cl *Client, t target, run func(*operation) (R, error)) (result R, err error) {
 	ctx, cancel := context.WithTimeout(cl.ctx, cl.timeout)
 	defer cancel()
-	c := cl.newCall(routeID, path)
+	c := cl.operation(t)
 	c.Context = ctx
 	switch {
-	case path["group"] != "":
-		_, err = cl.loadGroups(c, path["group"])
-	case path["topic"] != "":
-		_, err = cl.k.LoadTopics(c, path["topic"])
+	case t.group != "":
+		_, err = cl.loadGroups(c, t.group)
+	case t.topic != "":
+		_, err = cl.k.LoadTopics(c, t.topic)
 	}
 	if err == nil {
-		result, err = handler(c)
+		result, err = run(c)
 	}
 	return result, c.commandError(err)
 }
@@ -107,7 +100,7 @@ type CommandError struct {
 func (e *CommandError) Error() string { return e.Message }
 
 // commandError words an error for a terminal.
-func (c *call) commandError(err error) error {
+func (c *operation) commandError(err error) error {
 	if err == nil || errors.Is(err, context.Canceled) || errors.As(err, new(*CommandError)) {
 		return err
 	}
@@ -115,7 +108,6 @@ func (c *call) commandError(err error) error {
 	if f.Cause != nil {
 		return f.Cause
 	}
-	f = c.nameMissingACL(f)
-	reword := strings.NewReplacer("Check the Overview page", "Run brolga doctor", "the console", "this client")
-	return &CommandError{Code: f.Code, Message: reword.Replace(strings.TrimSpace(f.Message + " " + f.Hint))}
+	f = c.target.nameMissingACL(f)
+	return &CommandError{Code: f.Code, Message: strings.TrimSpace(f.Message + " " + cmp.Or(f.CommandHint, f.Hint))}
 }

@@ -10,7 +10,7 @@ import (
 
 // ACLs returns all ACLs, sorted by resource.
 func (cl *Client) ACLs() ([]view.ACL, error) {
-	return invoke(cl, "listAcls", nil, func(c *call) ([]view.ACL, error) {
+	return invoke(cl, target{route: "listAcls"}, func(c *operation) ([]view.ACL, error) {
 		acls, err := cl.k.describeACLs(c)
 		all := aclViews(acls)
 		slices.SortFunc(all, compareACLs)
@@ -28,7 +28,7 @@ func aclViews(acls []auth.ACL) []view.ACL {
 
 // PresetACLs returns the ACLs that a producer or a consumer needs.
 func (cl *Client) PresetACLs(in view.ACLPreset) ([]view.ACL, error) {
-	return invoke(cl, "addAclPreset", nil, func(*call) ([]view.ACL, error) {
+	return invoke(cl, target{route: "addAclPreset"}, func(*operation) ([]view.ACL, error) {
 		acls, _, err := presetACLs(in)
 		return aclViews(acls), err
 	})
@@ -36,7 +36,7 @@ func (cl *Client) PresetACLs(in view.ACLPreset) ([]view.ACL, error) {
 
 // CreateACLs creates those of a principal's ACLs that do not exist.
 func (cl *Client) CreateACLs(in []view.ACL) (view.ACLPresetResult, error) {
-	return invoke(cl, "addAcl", nil, func(c *call) (view.ACLPresetResult, error) {
+	return invoke(cl, target{route: "addAcl"}, func(c *operation) (view.ACLPresetResult, error) {
 		var acls []auth.ACL
 		for _, v := range in {
 			a, err := parseACL(v)
@@ -53,7 +53,7 @@ func (cl *Client) CreateACLs(in []view.ACL) (view.ACLPresetResult, error) {
 
 // DeleteACLs deletes ACLs that ACLs has returned, and returns how many it has deleted, even after an error.
 func (cl *Client) DeleteACLs(in []view.ACL) (int, error) {
-	return invoke(cl, "removeAcl", nil, func(c *call) (int, error) {
+	return invoke(cl, target{route: "removeAcl"}, func(c *operation) (int, error) {
 		if c.dryRun {
 			return len(in), nil
 		}
@@ -75,7 +75,7 @@ func aclsOf(in []view.ACL) (acls []auth.ACL) {
 
 // Users returns the users that have SCRAM credentials, and the mechanisms that the cluster has enabled.
 func (cl *Client) Users() (view.UserList, error) {
-	return invoke(cl, "listUsers", nil, func(c *call) (view.UserList, error) {
+	return invoke(cl, target{route: "listUsers"}, func(c *operation) (view.UserList, error) {
 		if _, err := cl.k.LoadTopics(c); err != nil { // for the brokers, whose configs have the mechanisms
 			return view.UserList{}, err
 		}
@@ -85,7 +85,7 @@ func (cl *Client) Users() (view.UserList, error) {
 
 // SetPassword creates or replaces one credential of a user. An iteration count of 0 selects the default.
 func (cl *Client) SetPassword(user, password string, credential view.ScramCredential) (view.Done, error) {
-	return invoke(cl, "setPassword", nil, func(c *call) (view.Done, error) {
+	return invoke(cl, target{route: "setPassword"}, func(c *operation) (view.Done, error) {
 		in := view.NewPassword{Name: user, Mechanism: credential.Mechanism, Password: password}
 		return c.setCredential(in, credential.Iterations)
 	})
@@ -93,5 +93,5 @@ func (cl *Client) SetPassword(user, password string, credential view.ScramCreden
 
 // DeleteUser deletes all SCRAM credentials of a user.
 func (cl *Client) DeleteUser(user string) (view.Done, error) {
-	return invoke(cl, "deleteUser", pathValues{"user": user}, (*call).deleteUser)
+	return invoke(cl, target{route: "deleteUser"}, func(c *operation) (view.Done, error) { return c.deleteCredentials(user) })
 }

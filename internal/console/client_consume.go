@@ -42,7 +42,7 @@ type Selection struct {
 // Reader reads a Selection, up to the end offsets at the time of its creation unless it follows the topic.
 type Reader struct {
 	cl         *Client
-	c          *call
+	c          *operation
 	in         Selection
 	p          *queryPlan
 	s          *scan
@@ -63,9 +63,8 @@ func (cl *Client) Reader(in Selection) (*Reader, error) {
 	if in.Since != nil { // only a query with an end time checks the timestamp of each record
 		q.Position, q.Timestamp, q.Until = view.PositionTime, in.Since, cmp.Or(in.Until, new(view.Int64(math.MaxInt64)))
 	}
-	path := pathValues{"topic": in.Topic}
-	p, err := invoke(cl, "", path, func(c *call) (*queryPlan, error) {
-		p, err := c.planStrictQuery(q)
+	p, err := invoke(cl, target{topic: in.Topic}, func(c *operation) (*queryPlan, error) {
+		p, err := c.planStrictQuery(in.Topic, q)
 		if err != nil {
 			return nil, err
 		}
@@ -74,7 +73,7 @@ func (cl *Client) Reader(in Selection) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Reader{cl: cl, c: cl.newCall("", path), in: in, p: p, warned: map[string]bool{}}
+	r := &Reader{cl: cl, c: cl.operation(target{topic: in.Topic}), in: in, p: p, warned: map[string]bool{}}
 	p.decoder.schemas.Wait, p.decoder.schemas.Locate = cl.timeout, r.locateRegistry
 	p.patience, p.decoder.raw = cl.timeout, in.Raw
 	p.exact, p.decoder.schemas.Strict = true, true
@@ -145,7 +144,7 @@ func (r *Reader) KeepLast(n int64) error {
 
 // Resume starts at the committed offsets of a consumer group, which must have no members.
 func (r *Reader) Resume(group string) error {
-	s, err := invoke(r.cl, "", pathValues{"group": group}, func(*call) (*sampler.Group, error) {
+	s, err := invoke(r.cl, target{group: group}, func(*operation) (*sampler.Group, error) {
 		s := cmp.Or(r.cl.k.Groups.Newest.Load().Get(group), &sampler.Group{})
 		switch {
 		case s.Kind == kindShare:
@@ -185,7 +184,7 @@ func (r *Reader) Commit(ctx context.Context, group string) error {
 	for _, problem := range failed {
 		err = cmp.Or(err, problem)
 	}
-	return r.cl.newCall("resetGroup", pathValues{"group": group, "topic": r.in.Topic}).commandError(err)
+	return r.cl.operation(target{route: "resetGroup", group: group, topic: r.in.Topic}).commandError(err)
 }
 
 // RecordFunc receives a record, and reports whether it wants another one.
@@ -361,7 +360,7 @@ func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
 // called again after a dry run, and then covers the same offsets. Unless untracked is set, it fails with ErrUntrackable instead of
 // sending records that a later redrive would send again. The counts are valid even after an error.
 func (r *Reader) Redrive(in view.Redrive, untracked bool, progress func(view.RedriveProgress)) (end view.RedriveEnd, err error) {
-	c := r.cl.newCall("redrive", pathValues{"topic": r.in.Topic})
+	c := r.cl.operation(target{route: "redrive", topic: r.in.Topic})
 	j := &redriveJob{c: c, p: r.p, in: in, budget: noBudget, mustTrack: !untracked}
 	j.send = func(e view.RedriveEvent) error {
 		if e.End != nil {

@@ -18,7 +18,7 @@ type GroupState struct {
 }
 
 // loadGroups loads the named groups, and fails if the state of one of them is unknown.
-func (cl *Client) loadGroups(c *call, names ...string) (*sampler.Groups, error) {
+func (cl *Client) loadGroups(c *operation, names ...string) (*sampler.Groups, error) {
 	g, err := cl.k.LoadGroups(c, names...)
 	if err != nil {
 		return nil, err
@@ -32,12 +32,12 @@ func (cl *Client) loadGroups(c *call, names ...string) (*sampler.Groups, error) 
 }
 
 func (cl *Client) groupProblem(s *sampler.Group) error {
-	return cl.newCall("getGroup", pathValues{"group": s.Name}).commandError(s.Problem())
+	return cl.operation(target{route: "getGroup", group: s.Name}).commandError(s.Problem())
 }
 
 // Groups returns the groups that the user may list, sorted by name. complete is false if a coordinator is unavailable.
 func (cl *Client) Groups() (all []GroupState, complete bool, err error) {
-	all, err = invoke(cl, "listGroups", nil, func(c *call) ([]GroupState, error) {
+	all, err = invoke(cl, target{route: "listGroups"}, func(c *operation) ([]GroupState, error) {
 		g, err := cl.k.LoadGroups(c)
 		if err != nil {
 			return nil, err
@@ -50,8 +50,8 @@ func (cl *Client) Groups() (all []GroupState, complete bool, err error) {
 
 // Group returns one group.
 func (cl *Client) Group(name string) (GroupState, error) {
-	return invoke(cl, "getGroup", pathValues{"group": name}, func(c *call) (GroupState, error) {
-		if _, _, _, err := c.findGroup(); err != nil {
+	return invoke(cl, target{route: "getGroup", group: name}, func(c *operation) (GroupState, error) {
+		if _, _, err := c.findGroup(name); err != nil {
 			return GroupState{}, err
 		}
 		all, err := cl.groupStates(c, cl.k.Groups.Newest.Load())
@@ -63,7 +63,7 @@ func (cl *Client) Group(name string) (GroupState, error) {
 }
 
 // groupStates requests the end offsets after the committed ones, so that no group appears to be ahead of a log.
-func (cl *Client) groupStates(c *call, g *sampler.Groups) (all []GroupState, _ error) {
+func (cl *Client) groupStates(c *operation, g *sampler.Groups) (all []GroupState, _ error) {
 	var topics []string
 	for _, s := range g.Groups {
 		topics = append(topics, s.Topics()...)
@@ -98,7 +98,7 @@ func (cl *Client) groupStates(c *call, g *sampler.Groups) (all []GroupState, _ e
 
 // ResetGroup changes the offsets of a group without members. Partitions can fail individually.
 func (cl *Client) ResetGroup(group string, in view.Reset) (view.ResetResult, error) {
-	return invoke(cl, "resetGroup", pathValues{"group": group}, func(c *call) (view.ResetResult, error) {
+	return invoke(cl, target{route: "resetGroup", group: group}, func(c *operation) (view.ResetResult, error) {
 		if in.FromGroup != "" {
 			g, err := cl.loadGroups(c, group, in.FromGroup)
 			if err != nil {
@@ -116,7 +116,7 @@ func (cl *Client) ResetGroup(group string, in view.Reset) (view.ResetResult, err
 		if isNew && len(in.Scope)+len(in.Offsets) == 0 {
 			return view.ResetResult{}, failure.NotFound("Group " + group + " does not exist. To create it, select its topics.")
 		}
-		result, err := c.resetGroup(in)
+		result, err := c.resetGroup(group, in)
 		if slices.ContainsFunc(result.Partitions, func(p view.ResetRow) bool { return p.Before == nil && p.End > p.Start }) {
 			result.Warnings = append(result.Warnings, "The record counts leave out the partitions that had no committed offset.")
 		}
@@ -129,14 +129,13 @@ func (cl *Client) ResetGroup(group string, in view.Reset) (view.ResetResult, err
 
 // DeleteGroupOffsets deletes the offsets of a group in one topic. Partitions can fail individually.
 func (cl *Client) DeleteGroupOffsets(group string, in view.DeleteOffsets) (view.DeletedOffsets, error) {
-	return invoke(cl, "deleteGroupOffsets", pathValues{"group": group, "topic": in.Topic}, func(c *call) (view.DeletedOffsets, error) {
-		return c.deleteGroupOffsets(in)
-	})
+	t := target{route: "deleteGroupOffsets", group: group, topic: in.Topic}
+	return invoke(cl, t, func(c *operation) (view.DeletedOffsets, error) { return c.deleteGroupOffsets(group, in) })
 }
 
 // DeleteGroups deletes groups, which can fail individually. If ifExists is set, missing ones are left out.
 func (cl *Client) DeleteGroups(names []string, ifExists bool) (view.BulkResult, error) {
-	return invoke(cl, "deleteGroups", nil, func(c *call) (view.BulkResult, error) {
+	return invoke(cl, target{route: "deleteGroups"}, func(c *operation) (view.BulkResult, error) {
 		g, err := cl.loadGroups(c, names...)
 		if err != nil {
 			return view.BulkResult{}, err

@@ -27,7 +27,7 @@ type Producer struct {
 	// Warnings has the reasons not to write to this topic.
 	Warnings []string
 
-	c          *call
+	c          *operation
 	topic      *sampler.Topic
 	key, value *schemas.Encoder // nil without a schema
 	writer     *batchWriter
@@ -37,10 +37,9 @@ type Producer struct {
 
 // Producer checks that the topic exists and may be written to. key and value select schemas, and may be nil.
 func (cl *Client) Producer(topic string, options sampler.ProducerOptions, key, value *view.RecordSchema) (*Producer, error) {
-	path := pathValues{"topic": topic}
-	return invoke(cl, "produceMessages", path, func(c *call) (_ *Producer, err error) {
-		p := &Producer{c: cl.newCall("produceMessages", path), Warnings: schemasWarning(altersSchemas, topic)}
-		if _, _, p.topic, err = c.findTopic(); err != nil {
+	return invoke(cl, target{route: "produceMessages", topic: topic}, func(c *operation) (_ *Producer, err error) {
+		p := &Producer{c: cl.operation(c.target), Warnings: schemasWarning(altersSchemas, topic)}
+		if _, p.topic, err = cl.k.findTopic(c, topic); err != nil {
 			return nil, err
 		}
 		if err := cl.k.checkTopic(c, auth.Write, topic); err != nil {
@@ -70,7 +69,7 @@ func (cl *Client) Producer(topic string, options sampler.ProducerOptions, key, v
 }
 
 // encoder returns nil if in is nil. The default subject is that of the topic.
-func (cl *Client) encoder(c *call, in *view.RecordSchema, key bool) (*schemas.Encoder, error) {
+func (cl *Client) encoder(c *operation, in *view.RecordSchema, key bool) (*schemas.Encoder, error) {
 	if in == nil {
 		return nil, nil
 	}
@@ -78,7 +77,7 @@ func (cl *Client) encoder(c *call, in *view.RecordSchema, key bool) (*schemas.En
 	if err != nil {
 		return nil, &CommandError{Code: failure.CodeNotAvailable, Message: err.Error()}
 	}
-	subject, selected := registry.SubjectOf(c.pathValue("topic"), key), *in
+	subject, selected := registry.SubjectOf(c.target.topic, key), *in
 	selected.Subject = cmp.Or(selected.Subject, subject)
 	return registry.Encoder(c, selected, subject)
 }

@@ -9,7 +9,7 @@ import (
 
 // Topics returns the topics that the user may describe, sorted by name.
 func (cl *Client) Topics() ([]*sampler.Topic, error) {
-	return invoke(cl, "listTopics", nil, func(c *call) (all []*sampler.Topic, _ error) {
+	return invoke(cl, target{route: "listTopics"}, func(c *operation) (all []*sampler.Topic, _ error) {
 		m, err := cl.k.LoadTopics(c)
 		if err != nil {
 			return nil, err
@@ -23,7 +23,7 @@ func (cl *Client) Topics() ([]*sampler.Topic, error) {
 
 // Topic returns a topic with the replicas and offsets of its partitions. Rates, sizes and groups are not set.
 func (cl *Client) Topic(name string) (view.Topic, error) {
-	return invoke(cl, "getTopic", nil, func(c *call) (view.Topic, error) {
+	return invoke(cl, target{route: "getTopic"}, func(c *operation) (view.Topic, error) {
 		e, err := cl.k.LoadEnds(c, name)
 		if err != nil {
 			return view.Topic{}, err
@@ -42,34 +42,40 @@ func (cl *Client) Topic(name string) (view.Topic, error) {
 
 // TopicConfigs returns the effective configs of a topic.
 func (cl *Client) TopicConfigs(topic string) (view.ConfigList, error) {
-	return invoke(cl, "getTopicConfigs", pathValues{"topic": topic}, (*call).topicConfigs)
+	return invoke(cl, target{route: "getTopicConfigs", topic: topic}, func(c *operation) (view.ConfigList, error) {
+		return c.topicConfigs(topic)
+	})
 }
 
 // CreateTopic creates a topic, and waits briefly for its leaders.
 func (cl *Client) CreateTopic(in view.NewTopic) (view.Done, error) {
-	return invoke(cl, "createTopic", pathValues{"topic": in.Name}, func(c *call) (view.Done, error) { return c.createTopic(in) })
+	return invoke(cl, target{route: "createTopic", topic: in.Name}, func(c *operation) (view.Done, error) { return c.createTopic(in) })
 }
 
 // ChangeTopicConfigs sets and removes configs of a topic atomically.
 func (cl *Client) ChangeTopicConfigs(topic string, in view.ConfigChange) (view.Done, error) {
-	return invoke(cl, "changeTopicConfigs", pathValues{"topic": topic}, func(c *call) (view.Done, error) { return c.changeTopicConfigs(in) })
+	return invoke(cl, target{route: "changeTopicConfigs", topic: topic}, func(c *operation) (view.Done, error) {
+		return c.changeTopicConfigs(topic, in)
+	})
 }
 
 // AddPartitions increases the partition count of a topic to total.
 func (cl *Client) AddPartitions(topic string, total int) (view.Done, error) {
-	return invoke(cl, "addPartitions", pathValues{"topic": topic}, func(c *call) (view.Done, error) {
-		return c.addPartitions(view.AddPartitions{Total: total})
+	return invoke(cl, target{route: "addPartitions", topic: topic}, func(c *operation) (view.Done, error) {
+		return c.addPartitions(topic, view.AddPartitions{Total: total})
 	})
 }
 
 // DeleteRecords advances the log start offsets of a topic. Partitions can fail individually.
 func (cl *Client) DeleteRecords(topic string, in view.DeleteRecords) (view.DeletedRecords, error) {
-	return invoke(cl, "deleteRecords", pathValues{"topic": topic}, func(c *call) (view.DeletedRecords, error) { return c.deleteRecords(in) })
+	return invoke(cl, target{route: "deleteRecords", topic: topic}, func(c *operation) (view.DeletedRecords, error) {
+		return c.deleteRecords(topic, in)
+	})
 }
 
 // DeleteTopics deletes topics, which can fail individually. If ifExists is set, missing ones are left out.
 func (cl *Client) DeleteTopics(names []string, ifExists bool) (view.BulkResult, error) {
-	return invoke(cl, "bulkTopics", nil, func(c *call) (view.BulkResult, error) {
+	return invoke(cl, target{route: "bulkTopics"}, func(c *operation) (view.BulkResult, error) {
 		m, err := cl.k.LoadTopics(c, names...)
 		if err != nil {
 			return view.BulkResult{}, err

@@ -137,10 +137,7 @@ func (c *call) tryCluster(in view.NewCluster) (string, error) {
 }
 
 func (c *call) removeCluster() (view.Done, error) {
-	k := c.find(c.pathValue("cluster"))
-	if k == nil {
-		return view.Done{}, failure.NotFound("Cluster not found.")
-	}
+	k := c.k
 	if k.Source != view.SourceAdded {
 		return view.Done{}, failure.Forbidden("Only clusters that were added in the console can be removed.")
 	}

@@ -12,10 +12,7 @@ import (
 
 // connect returns the addresses and code examples for connecting a client to the cluster.
 func (c *call) connect() (view.Connect, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Connect{}, err
-	}
+	k := c.k
 	m, err := k.Metadata(c)
 	if err != nil {
 		return view.Connect{}, err

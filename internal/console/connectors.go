@@ -37,14 +37,10 @@ func (t *routeTable) connectors() {
 // connectClusters returns the Connect clusters of the cluster in the request path. It requires ALTER on the cluster,
 // or a permission in the users file, because Connect performs no authorization of its own.
 func (c *call) connectClusters() (*cluster, []connectors.Cluster, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return nil, nil, err
-	}
 	if !c.s.logins.AllowsConnectors(c.identity.session) {
 		return nil, nil, failure.Forbidden("You need the option connectors in the console's users file to view and manage connectors.")
 	}
-	return k, k.Connect, c.requireClusterAlter("You need ALTER on the cluster to view and manage connectors.")
+	return c.k, c.k.Connect, c.requireClusterAlter("You need ALTER on the cluster to view and manage connectors.")
 }
 
 func (c *call) findConnectCluster() (*cluster, connectors.Cluster, error) {

@@ -80,7 +80,7 @@ func resendCommand(k *cluster, from, to string, ref view.RecordRef) string {
 // copyMessages copies the records that match a query to another topic, in order and with an optional rate limit. It
 // streams progress events.
 func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error) error {
-	p, err := c.planStrictQuery(in.MessageQuery)
+	p, err := c.planStrictQuery(c.pathValue("topic"), in.MessageQuery)
 	if err != nil {
 		return err
 	}

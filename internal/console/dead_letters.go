@@ -22,7 +22,9 @@ func (t *routeTable) deadLetters() {
 }
 
 func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, error) {
-	p, err := c.planQuery(view.MessageQuery{Position: view.PositionNewest, Search: q.Search, Cursor: q.Cursor, Deserializers: q.Deserializers})
+	p, err := c.planQuery(c.pathValue("topic"), view.MessageQuery{
+		Position: view.PositionNewest, Search: q.Search, Cursor: q.Cursor, Deserializers: q.Deserializers,
+	})
 	if err != nil {
 		return view.DeadLetterPage{}, err
 	}

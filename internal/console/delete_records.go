@@ -13,7 +13,7 @@ import (
 )
 
 // deleteTargets returns the current and the new start offset of each partition.
-func (c *call) deleteTargets(k *cluster, t *sampler.Topic, in view.DeleteRecords) (to, from map[int32]int64, err error) {
+func (c *operation) deleteTargets(k *cluster, t *sampler.Topic, in view.DeleteRecords) (to, from map[int32]int64, err error) {
 	ways := 0
 	for _, given := range []bool{in.All, in.Timestamp != nil, len(in.Offsets) > 0} {
 		if given {
@@ -54,7 +54,7 @@ func (c *call) deleteTargets(k *cluster, t *sampler.Topic, in view.DeleteRecords
 }
 
 // deleteBefore sets each new start offset to the offset of the first record at or after timestamp.
-func (c *call) deleteBefore(k *cluster, topic string, timestamp int64, to, from map[int32]int64) error {
+func (c *operation) deleteBefore(k *cluster, topic string, timestamp int64, to, from map[int32]int64) error {
 	if timestamp < 0 {
 		return failure.Invalid("timestamp", "The timestamp must not be before 1970.")
 	}

@@ -43,14 +43,10 @@ type mergedDenials struct {
 // listDenials returns the recent denials of all brokers and of the active controller. It uses the caller's own
 // connections and caches nothing, so the nodes authorize every request.
 func (c *call) listDenials(q view.DenialQuery) (view.DenialList, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.DenialList{}, err
-	}
-	if k.Unrestricted {
+	if c.k.Unrestricted {
 		return view.DenialList{}, errNoAuthorizer()
 	}
-	all, err := c.collectDenials(k)
+	all, err := c.collectDenials(c.k)
 	if err != nil {
 		return view.DenialList{}, err
 	}

@@ -12,7 +12,8 @@
 // Most handlers only read data cached by package sampler, which polls each cluster and publishes immutable snapshots.
 // It polls more often while a page is open. Data that only one page needs, such as transactions, is fetched on demand.
 //
-// The commands of brolga topic, group, acl, user, produce, consume and redrive call the same handlers through Client.
+// The commands of brolga topic, group, acl, user, produce, consume and redrive use Client. It calls the methods of operation,
+// which call embeds. Package manage sends the requests that change topics, configs, ACLs, quotas and users.
 //
 // # Invariants
 //

@@ -11,14 +11,10 @@ import (
 )
 
 func (c *call) listEvents(q view.EventQuery) (view.EventPage, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.EventPage{}, err
-	}
 	if q.Limit <= 0 || q.Limit > pageSize {
 		q.Limit = 100
 	}
-	return k.Store.Events(c.viewer(k), k.Now(), q), nil
+	return c.k.Store.Events(c.viewer(c.k), c.k.Now(), q), nil
 }
 
 // viewer returns what the caller may see of a cluster's history now.
@@ -31,7 +27,7 @@ func (c *call) viewer(k *cluster) *history.Viewer {
 	return v
 }
 
-func (c *call) author() history.Author {
+func (c *operation) author() history.Author {
 	if c.identity.name == "" {
 		return history.Author{Address: c.identity.ip.String()}
 	}
@@ -40,14 +36,14 @@ func (c *call) author() history.Author {
 
 // logChange logs a change that the caller made, and adds it to the events. For a change that the collector observes, use
 // logObservedChange.
-func (c *call) logChange(k *cluster, e view.Event) {
-	k.Store.AddChange(c.s.now(), c.author(), e)
+func (c *operation) logChange(k *cluster, e view.Event) {
+	k.Store.AddChange(k.Now(), c.author(), e)
 	c.audit(k, e.Sentence)
 }
 
 // logObservedChange logs a change to topics or groups, and names the caller in the event that the collector records for it.
-func (c *call) logObservedChange(k *cluster, change history.Change, sentence string, names ...string) {
-	k.Store.Attribute(c.s.now(), c.author(), change, names)
+func (c *operation) logObservedChange(k *cluster, change history.Change, sentence string, names ...string) {
+	k.Store.Attribute(k.Now(), c.author(), change, names)
 	c.audit(k, sentence)
 	switch collector := k.Collector; {
 	case collector == nil: // the caller refreshes k
@@ -58,7 +54,7 @@ func (c *call) logObservedChange(k *cluster, change history.Change, sentence str
 	}
 }
 
-func (c *call) audit(k *cluster, sentence string) {
+func (c *operation) audit(k *cluster, sentence string) {
 	k.Changes.Add(1)
 	c.trail.changed(sentence)
 	k.Log.Info("Changed through the console", "change", wording.Clip(sentence, 256), "user", c.identity.name, "address", c.identity.address)

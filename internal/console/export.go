@@ -46,7 +46,7 @@ type exportedHeader struct {
 
 // exportMessages downloads all records that match a query, without truncating them.
 func (c *call) exportMessages(q view.ExportQuery) error {
-	p, err := c.planQuery(q.MessageQuery)
+	p, err := c.planQuery(c.pathValue("topic"), q.MessageQuery)
 	if err != nil {
 		return err
 	}

@@ -49,13 +49,15 @@ func (c *call) sampleRecord(in view.FilterCheck) (*filter.Record, error) {
 	if in.Offset == nil || in.Topic == "" {
 		return nil, nil
 	}
-	one := *c
-	one.pathValue = func(name string) string { return map[string]string{"cluster": in.Cluster, "topic": in.Topic}[name] }
-	k, _, t, err := one.findTopic()
+	k, err := c.findCluster(in.Cluster)
 	if err != nil {
 		return nil, err
 	}
-	r, err := one.readRecord(k, t, in.Partition, int64(*in.Offset))
+	_, t, err := k.findTopic(c, in.Topic)
+	if err != nil {
+		return nil, err
+	}
+	r, err := c.readRecord(k, t, in.Partition, int64(*in.Offset))
 	if err != nil {
 		return nil, err
 	}

@@ -29,10 +29,7 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 	if len(search.Search) > adminapi.MaxFlowSearchBytes {
 		return v, failure.Invalid("q", "The search text is too long.")
 	}
-	k, err := c.findCluster()
-	if err != nil {
-		return v, err
-	}
+	k := c.k
 	m, err := k.Metadata(c)
 	if err != nil {
 		return v, err

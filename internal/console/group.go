@@ -19,27 +19,23 @@ import (
 	"github.com/brolga-io/brolga/internal/manage"
 )
 
-// findGroup looks up the group named in the request path.
-func (c *call) findGroup() (*cluster, *sampler.Group, *sampler.Ends, error) {
-	k, err := c.findCluster()
+// findGroup returns the current state of a group, and the offsets needed to compute its lag.
+func (c *operation) findGroup(name string) (*sampler.Group, *sampler.Ends, error) {
+	g, e, err := c.latestGroups(c.k)
 	if err != nil {
-		return nil, nil, nil, err
+		return nil, nil, err
 	}
-	g, e, err := c.latestGroups(k)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	s := k.CurrentGroups(c, g, c.pathValue("group")).Get(c.pathValue("group"))
+	s := c.k.CurrentGroups(c, g, name).Get(name)
 	if s == nil {
-		return nil, nil, nil, &failure.Error{
-			Status: 404, Code: kerr.GroupIDNotFound.Message, Message: "Group not found: " + wording.Clip(c.pathValue("group"), 200) + ".",
-		}
+		message := "Group not found: " + wording.Clip(name, 200) + "."
+		return nil, nil, &failure.Error{Status: 404, Code: kerr.GroupIDNotFound.Message, Message: message}
 	}
-	return k, s, e, nil
+	return s, e, nil
 }
 
 func (c *call) group() (view.Group, error) {
-	k, s, e, err := c.findGroup()
+	k := c.k
+	s, e, err := c.findGroup(c.pathValue("group"))
 	if err != nil {
 		return view.Group{}, err
 	}
@@ -167,7 +163,8 @@ func memberViews(s *sampler.Group, e *sampler.Ends) []view.Member {
 }
 
 func (c *call) deleteGroup() (view.Done, error) {
-	k, s, _, err := c.findGroup()
+	k := c.k
+	s, _, err := c.findGroup(c.pathValue("group"))
 	if err != nil {
 		return view.Done{}, err
 	}
@@ -199,8 +196,9 @@ func nonEmptyGroup(s *sampler.Group) error {
 		Hint:    "Stop the consumers first. Their next commit would overwrite the change."}
 }
 
-func (c *call) deleteGroupOffsets(in view.DeleteOffsets) (view.DeletedOffsets, error) {
-	k, s, _, err := c.findGroup()
+func (c *operation) deleteGroupOffsets(group string, in view.DeleteOffsets) (view.DeletedOffsets, error) {
+	k := c.k
+	s, _, err := c.findGroup(group)
 	if err != nil {
 		return view.DeletedOffsets{}, err
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // latestGroups returns the groups, and the offsets needed to compute their lag.
-func (c *call) latestGroups(k *cluster) (*sampler.Groups, *sampler.Ends, error) {
+func (c *operation) latestGroups(k *cluster) (*sampler.Groups, *sampler.Ends, error) {
 	k.AwaitSamples(c)
 	g := k.Groups.Fresh(c, k.Now, sampler.LiveAge)
 	if g == nil {
@@ -24,16 +24,13 @@ func (c *call) latestGroups(k *cluster) (*sampler.Groups, *sampler.Ends, error) 
 }
 
 // noResponseYet returns the error used until the cluster has responded for the first time.
-func (c *call) noResponseYet() error {
+func (c *operation) noResponseYet() error {
 	return &failure.Error{Status: 503, Code: failure.CodeOffline, Message: "The cluster has not responded " +
 		"yet.", Hint: "Try again in a moment."}
 }
 
 func (c *call) listGroups(q view.GroupQuery) (view.GroupPage, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.GroupPage{}, err
-	}
+	k := c.k
 	g, e, err := c.latestGroups(k)
 	if err != nil {
 		return view.GroupPage{}, err
@@ -204,15 +201,11 @@ func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[st
 }
 
 func (c *call) exportGroups(q view.GroupQuery) error {
-	k, err := c.findCluster()
+	g, e, err := c.latestGroups(c.k)
 	if err != nil {
 		return err
 	}
-	g, e, err := c.latestGroups(k)
-	if err != nil {
-		return err
-	}
-	rows, _ := k.groupRows(g, e, q)
+	rows, _ := c.k.groupRows(g, e, q)
 	sortGroups(rows, q.Sort, q.Desc)
 	w := c.newCSV("groups")
 	_ = w.Write([]string{"group", "type", "state", "protocol", "coordinator", "members", "topics", "lag"})

@@ -16,11 +16,8 @@ import (
 
 // deleteGroups deletes several groups and continues past those that cannot be deleted. A dry run reports which
 // deletions would fail.
-func (c *call) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.BulkResult{}, err
-	}
+func (c *operation) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) {
+	k := c.k
 	const maxGroups = 5000
 	names := slices.Compact(slices.Sorted(slices.Values(in.Groups)))
 	if len(names) == 0 || len(names) > maxGroups {
@@ -75,7 +72,7 @@ func (c *call) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) {
 }
 
 // removeGroups deletes groups with one request per coordinator and records the failures in problems.
-func (c *call) removeGroups(k *cluster, names []string, problems map[string]error) error {
+func (c *operation) removeGroups(k *cluster, names []string, problems map[string]error) error {
 	responses, err := k.Admin.DeleteGroups(c, names...)
 	if err != nil && len(responses) == 0 {
 		return err

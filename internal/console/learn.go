@@ -57,10 +57,7 @@ const tourMessages = 1000
 
 // learnFacts returns the cluster state that the UI uses to mark the steps of the tour as completed.
 func (c *call) learnFacts(q view.LearnQuery) (view.LearnFacts, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.LearnFacts{}, err
-	}
+	k := c.k
 	m, err := k.Metadata(c)
 	if err != nil {
 		return view.LearnFacts{}, err
@@ -151,14 +148,7 @@ func (c *call) addCounts(k *cluster, t *sampler.Topic, e *sampler.Ends, key stri
 }
 
 func (c *call) countMessages(t *sampler.Topic, key string) ([]view.PartitionTally, error) {
-	one := *c
-	one.pathValue = func(name string) string {
-		if name == "topic" {
-			return t.Name
-		}
-		return c.pathValue(name)
-	}
-	p, err := one.planQuery(view.MessageQuery{})
+	p, err := c.planQuery(t.Name, view.MessageQuery{})
 	if err != nil {
 		return nil, err
 	}

@@ -35,8 +35,9 @@ type queryPlan struct {
 }
 
 // planQuery determines where a query starts and ends in each available partition.
-func (c *call) planQuery(q view.MessageQuery) (*queryPlan, error) {
-	k, _, t, err := c.findTopic()
+func (c *operation) planQuery(topic string, q view.MessageQuery) (*queryPlan, error) {
+	k := c.k
+	_, t, err := k.findTopic(c, topic)
 	if err != nil {
 		return nil, err
 	}
@@ -75,8 +76,8 @@ func (c *call) planQuery(q view.MessageQuery) (*queryPlan, error) {
 
 // planStrictQuery is planQuery for operations that write what they read, and therefore must not
 // skip a partition.
-func (c *call) planStrictQuery(q view.MessageQuery) (*queryPlan, error) {
-	p, err := c.planQuery(q)
+func (c *operation) planStrictQuery(topic string, q view.MessageQuery) (*queryPlan, error) {
+	p, err := c.planQuery(topic, q)
 	if err != nil {
 		return nil, err
 	}
@@ -165,7 +166,7 @@ func compile(expression, search string) (*filter.Program, error) {
 }
 
 // setOffsets determines the offsets for the requested position.
-func (c *call) setOffsets(p *queryPlan) error {
+func (c *operation) setOffsets(p *queryPlan) error {
 	q := p.query
 	p.cursor = cursor{Forward: q.Position != view.PositionNewest && q.Position != "", At: map[int32]int64{}, Stop: map[int32]int64{}}
 	switch q.Position {
@@ -212,7 +213,7 @@ func (c *call) setOffsets(p *queryPlan) error {
 	return nil
 }
 
-func (c *call) offsetsForTime(p *queryPlan, timestamp int64) map[sampler.TopicPartition]sampler.ListedOffset {
+func (c *operation) offsetsForTime(p *queryPlan, timestamp int64) map[sampler.TopicPartition]sampler.ListedOffset {
 	want := map[sampler.TopicPartition]int64{}
 	for number := range p.bounds {
 		want[sampler.TopicPartition{Topic: p.topic.Name, Partition: number}] = timestamp

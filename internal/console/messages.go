@@ -17,7 +17,7 @@ import (
 
 // listMessages returns one page of records.
 func (c *call) listMessages(q view.MessageQuery) (view.MessagePage, error) {
-	p, err := c.planQuery(q)
+	p, err := c.planQuery(c.pathValue("topic"), q)
 	if err != nil {
 		return view.MessagePage{}, err
 	}
@@ -65,7 +65,7 @@ func addCursors(page *view.MessagePage, p *queryPlan, s *scan) {
 
 // scanMessages searches a topic, streaming matching records and progress events.
 func (c *call) scanMessages(q view.MessageQuery, write func(view.ScanEvent) error) error {
-	p, err := c.planQuery(q)
+	p, err := c.planQuery(c.pathValue("topic"), q)
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (c *call) findMessage() (*kgo.Record, error) {
 }
 
 // readRecord fetches the record at an offset, which may be a control record.
-func (c *call) readRecord(k *cluster, t *sampler.Topic, partition int32, offset int64) (*kgo.Record, error) {
+func (c *operation) readRecord(k *cluster, t *sampler.Topic, partition int32, offset int64) (*kgo.Record, error) {
 	if partition < 0 || int(partition) >= len(t.Partitions) {
 		return nil, failure.NotFound("Partition not found.")
 	}

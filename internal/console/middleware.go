@@ -44,10 +44,15 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 	h.Set("Cache-Control", "no-store")
-	c := &call{Context: r.Context(), s: s, w: w, r: r, route: &route{}}
+	c := s.newCall(&route{}, w, r)
 	if err := s.admit(c); err != nil {
 		c.respondError(err)
 	}
+}
+
+func (s *Server) newCall(rt *route, w http.ResponseWriter, r *http.Request) *call {
+	op := operation{Context: r.Context(), target: target{route: rt.ID}, log: s.log}
+	return &call{operation: op, s: s, w: w, r: r, route: rt, pathValue: r.PathValue}
 }
 
 // admit validates the Host header and dispatches a request to a health endpoint, the UI or the API.
@@ -107,7 +112,8 @@ func (s *Server) serveAPI(c *call, path string) error {
 
 // serveRoute is the handler that the mux calls for every route.
 func (s *Server) serveRoute(rt *route, w http.ResponseWriter, r *http.Request) {
-	c := &call{Context: r.Context(), s: s, w: w, r: r, route: rt, pathValue: r.PathValue, memory: &lease{pool: s.memory}}
+	c := s.newCall(rt, w, r)
+	c.memory = &lease{pool: s.memory}
 	defer c.memory.end()
 	c.trail = new(auditTrail)
 	defer c.auditRequest()

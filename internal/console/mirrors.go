@@ -20,22 +20,18 @@ func (t *routeTable) mirrors() {
 }
 
 func (c *call) mirrors() (v view.Mirrors, _ error) {
-	k, err := c.findCluster()
+	m, err := c.k.Metadata(c)
 	if err != nil {
 		return v, err
 	}
-	m, err := k.Metadata(c)
-	if err != nil {
-		return v, err
-	}
-	status, _, err := callAnyBroker[adminapi.MirrorStatus](c, k, m, adminapi.MirrorStatusOperation)
+	status, _, err := callAnyBroker[adminapi.MirrorStatus](c, c.k, m, adminapi.MirrorStatusOperation)
 	if f, ok := errors.AsType[*failure.Error](err); ok && f.Status == http.StatusNotImplemented {
 		return view.Mirrors{Unsupported: true}, nil
 	} else if err != nil {
 		return v, err
 	}
 	for _, mirror := range status.Mirrors {
-		v.Mirrors = append(v.Mirrors, k.mirrorView(&mirror))
+		v.Mirrors = append(v.Mirrors, c.k.mirrorView(&mirror))
 	}
 	return v, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
@@ -14,15 +15,22 @@ import (
 // outageGrace is how long a request may wait during an outage. It outlasts a controller failover and the first health probe.
 const outageGrace = 7500 * time.Millisecond
 
-// serveUnlessOutage calls the route's handler. If that waits or fails while something that it depends on is down, the error names
-// the cause.
+// serveUnlessOutage finds the cluster in the path and calls the route's handler. If that waits or fails while something that it
+// depends on is down, the error names the cause.
 func (c *call) serveUnlessOutage() error {
-	// The context is replaced first, because find may start goroutines that use it.
+	// The context is replaced first, because findCluster may start goroutines that use it.
 	ctx, cancel := context.WithCancelCause(c.Context)
 	defer cancel(nil)
 	c.Context = ctx
-	k := c.find(c.pathValue("cluster"))
-	if k == nil || c.route.Form == spec.SSE { // event streams report the cluster's health themselves
+	if !strings.Contains(c.route.Path, "{cluster}") {
+		return c.route.serve(c)
+	}
+	k, err := c.findCluster(c.pathValue("cluster"))
+	if err != nil {
+		return err
+	}
+	c.k = k
+	if c.route.Form == spec.SSE { // event streams report the cluster's health themselves
 		return c.route.serve(c)
 	}
 	needs := []health.Name{health.NoQuorum}
@@ -35,7 +43,7 @@ func (c *call) serveUnlessOutage() error {
 		}
 	})
 	defer watchdog.Stop()
-	err := c.withOutage(c.route.serve(c))
+	err = c.withOutage(c.route.serve(c))
 	if err == nil || ctx.Err() != nil {
 		return err
 	}

@@ -10,10 +10,7 @@ import (
 
 // overview returns the cluster's health and totals, mostly from cached samples.
 func (c *call) overview() (view.Overview, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Overview{}, err
-	}
+	k := c.k
 	report := c.evaluateHealth(k)
 	m, err := k.Metadata(c)
 	if err != nil {

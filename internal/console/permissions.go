@@ -123,22 +123,18 @@ func describedOperations(errorCode int16, authorized int32) operations {
 
 // permissions returns the operations whose controls the UI disables.
 func (c *call) permissions(q view.PermissionQuery) (view.Permissions, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Permissions{}, err
-	}
-	onCluster := k.authorizedOperations(c, auth.Cluster, "")
+	onCluster := c.k.authorizedOperations(c, auth.Cluster, "")
 	// Without DESCRIBE, brokers report no operations at all. Only ALTER implies DESCRIBE.
 	v := view.Permissions{DeniedOnCluster: onCluster.denied(auth.Describe, auth.Alter)}
 	if onCluster.allows(auth.Describe) {
 		v.DeniedOnCluster = onCluster.denied(auth.Alter, auth.Create, auth.DescribeConfigs, auth.AlterConfigs, auth.ClusterAction)
 	}
 	if q.Topic != "" {
-		v.DeniedOnTopic = k.authorizedOperations(c, auth.Topic, q.Topic).
+		v.DeniedOnTopic = c.k.authorizedOperations(c, auth.Topic, q.Topic).
 			denied(auth.Read, auth.Write, auth.Delete, auth.Alter, auth.DescribeConfigs, auth.AlterConfigs)
 	}
 	if q.Group != "" {
-		v.DeniedOnGroup = k.authorizedOperations(c, auth.Group, q.Group).denied(auth.Describe, auth.Read, auth.Delete)
+		v.DeniedOnGroup = c.k.authorizedOperations(c, auth.Group, q.Group).denied(auth.Describe, auth.Read, auth.Delete)
 	}
 	return v, nil
 }
@@ -185,25 +181,25 @@ var routeOperations = []requiredOperations{
 
 // nameMissingACL replaces the message of a broker's authorization error, which names neither the
 // operation nor the resource. Other errors are returned unchanged.
-func (c *call) nameMissingACL(f *failure.Error) *failure.Error {
+func (t target) nameMissingACL(f *failure.Error) *failure.Error {
 	if f.NamesACL || !strings.HasSuffix(f.Code, "_AUTHORIZATION_FAILED") {
 		return f
 	}
 	var needs requiredOperations
-	if i := slices.IndexFunc(routeOperations, func(r requiredOperations) bool { return slices.Contains(r.routes, c.route.ID) }); i >= 0 {
+	if i := slices.IndexFunc(routeOperations, func(r requiredOperations) bool { return slices.Contains(r.routes, t.route) }); i >= 0 {
 		needs = routeOperations[i]
 	}
 	var operation, resource string
 	switch f.Code {
 	case kerr.TopicAuthorizationFailed.Message:
 		operation, resource = needs.topic, "the topic"
-		if name := c.requestedTopic(); name != "" {
-			resource = "topic " + name
+		if t.topic != "" {
+			resource = "topic " + t.topic
 		}
 	case kerr.GroupAuthorizationFailed.Message:
 		operation, resource = needs.group, "the group"
-		if name := c.pathValue("group"); name != "" {
-			resource = "group " + name
+		if t.group != "" {
+			resource = "group " + t.group
 		}
 	case kerr.ClusterAuthorizationFailed.Message:
 		operation, resource = needs.cluster, "the cluster"
@@ -218,10 +214,8 @@ func (c *call) nameMissingACL(f *failure.Error) *failure.Error {
 }
 
 // itemProblem returns the error message for one topic or group of a bulk request.
-func (c *call) itemProblem(name string, err error) string {
-	item := *c
-	item.body, item.pathValue = nil, func(string) string { return name }
-	_, p := item.explainError(err)
+func (c *operation) itemProblem(name string, err error) string {
+	_, p := c.explain(err, name, name)
 	return p.Message
 }
 

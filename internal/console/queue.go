@@ -18,7 +18,8 @@ const maxQueuePartitions = 200
 
 // queue returns the number of acquired, released and archived records in each partition of a share group.
 func (c *call) queue() (view.Queue, error) {
-	k, s, _, err := c.findGroup()
+	k := c.k
+	s, _, err := c.findGroup(c.pathValue("group"))
 	if err != nil {
 		return view.Queue{}, err
 	}

@@ -9,15 +9,11 @@ func (k *cluster) quorumCommand() string {
 }
 
 func (c *call) quorum() (view.Quorum, error) {
-	k, err := c.findCluster()
+	resp, p, err := c.k.DescribeQuorum(c)
 	if err != nil {
 		return view.Quorum{}, err
 	}
-	resp, p, err := k.DescribeQuorum(c)
-	if err != nil {
-		return view.Quorum{}, err
-	}
-	v := view.Quorum{Leader: p.LeaderID, LeaderEpoch: p.LeaderEpoch, HighWatermark: view.Int64(p.HighWatermark), Command: k.quorumCommand()}
+	v := view.Quorum{Leader: p.LeaderID, LeaderEpoch: p.LeaderEpoch, HighWatermark: view.Int64(p.HighWatermark), Command: c.k.quorumCommand()}
 	end := int64(0)
 	for _, s := range p.CurrentVoters {
 		if s.ReplicaID == p.LeaderID {

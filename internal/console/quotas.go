@@ -73,11 +73,7 @@ func compareQuotaEntities(a, b view.QuotaEntity) int {
 }
 
 func (c *call) listQuotas() (view.QuotaList, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.QuotaList{}, err
-	}
-	all, err := k.Admin.DescribeClientQuotas(c, false, nil)
+	all, err := c.k.Admin.DescribeClientQuotas(c, false, nil)
 	if err != nil {
 		return view.QuotaList{}, err
 	}
@@ -102,7 +98,7 @@ func (c *call) listQuotas() (view.QuotaList, error) {
 	slices.SortFunc(list.Quotas, func(a, b view.Quota) int { return compareQuotaEntities(a.Entity, b.Entity) })
 	var commands []string // the tool lists one combination of entity types at a time
 	for _, types := range [][]string{{"users", "clients"}, {"users"}, {"clients"}, {"ips"}} {
-		describe := k.command("kafka-configs", "--describe")
+		describe := c.k.command("kafka-configs", "--describe")
 		for _, t := range types {
 			describe = describe.add("--entity-type", t)
 		}
@@ -114,15 +110,11 @@ func (c *call) listQuotas() (view.QuotaList, error) {
 
 // changeQuotas applies a change. A dry run has the controller validate it.
 func (c *call) changeQuotas(in view.QuotaChange) (view.Done, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Done{}, err
-	}
 	var (
 		entry                 kadm.AlterClientQuotaEntry
 		subject, set, removed []string
 	)
-	command := k.command("kafka-configs", "--alter")
+	command := c.k.command("kafka-configs", "--alter")
 	for _, p := range quotaParts(&in.Entity) {
 		switch name := *p.name; {
 		case name == nil:
@@ -152,7 +144,7 @@ func (c *call) changeQuotas(in view.QuotaChange) (view.Done, error) {
 	if len(removed) > 0 {
 		command, changes = command.add("--delete-config", strings.Join(removed, ",")), append(changes, strings.Join(removed, ", ")+" removed")
 	}
-	risks, err := k.manager().AlterQuota(c, entry, c.dryRun)
+	risks, err := c.k.manager().AlterQuota(c, entry, c.dryRun)
 	if errors.Is(err, kerr.UnsupportedVersion) {
 		f, _ := failure.Explain(err)
 		err = failure.Invalid("", f.Message)
@@ -162,7 +154,7 @@ func (c *call) changeQuotas(in view.QuotaChange) (view.Done, error) {
 	}
 	message := "Quotas of " + strings.Join(subject, " with ") + " changed: " + strings.Join(changes, ", ") + "."
 	if !c.dryRun {
-		c.logChange(k, view.Event{Sentence: message})
+		c.logChange(c.k, view.Event{Sentence: message})
 	}
 	return view.Done{DryRun: c.dryRun, Message: message, Command: command.String(), Risks: riskSentences(risks...)}, nil
 }
@@ -194,11 +186,7 @@ const (
 )
 
 func (c *call) quotaUsage() (view.QuotaUsage, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.QuotaUsage{}, err
-	}
-	m, err := k.Metadata(c)
+	m, err := c.k.Metadata(c)
 	if err != nil {
 		return view.QuotaUsage{}, err
 	}
@@ -209,7 +197,7 @@ func (c *call) quotaUsage() (view.QuotaUsage, error) {
 	for i, b := range m.Brokers {
 		if b.Online {
 			requests.Go(func() {
-				reports[i], errs[i] = sampler.CallBroker[adminapi.QuotaUsage](ctx, k.Cluster, b, adminapi.QuotaUsageOperation, nil)
+				reports[i], errs[i] = sampler.CallBroker[adminapi.QuotaUsage](ctx, c.k.Cluster, b, adminapi.QuotaUsageOperation, nil)
 			})
 		}
 	}

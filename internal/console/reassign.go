@@ -46,10 +46,7 @@ func (k *cluster) listReassignments(ctx context.Context, topics ...string) ([]ka
 }
 
 func (c *call) reassignments() (view.Reassignments, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Reassignments{}, err
-	}
+	k := c.k
 	moves, err := k.listReassignments(c)
 	if err != nil {
 		return view.Reassignments{}, err
@@ -94,11 +91,7 @@ func reassignmentView(m kadm.ListPartitionReassignmentsResponse, d *sampler.LogD
 // planReassignment proposes the moves that spread topics evenly across brokers and racks. Topics that are spread evenly
 // already do not move. Unlike planBalancing, it works with any Kafka cluster.
 func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Plan{}, err
-	}
-	m, err := k.Metadata(c)
+	m, err := c.k.Metadata(c)
 	if err != nil {
 		return view.Plan{}, err
 	}
@@ -106,7 +99,7 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 		return view.Plan{}, failure.Invalid("topics", "Select at least one topic.")
 	}
 	const sizesAge = 5 * time.Second
-	d := k.LogDirs.Fresh(c, k.Now, sizesAge)
+	d := c.k.LogDirs.Fresh(c, c.k.Now, sizesAge)
 	var cluster planner.Input
 	if cluster.Brokers, err = chooseBrokers(m, d, in.Brokers); err != nil {
 		return view.Plan{}, err
@@ -180,10 +173,7 @@ func chooseBrokers(m *sampler.Metadata, d *sampler.LogDirs, chosen []int32) ([]p
 
 // reassign starts reassignments, or cancels those in progress.
 func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Reassigned{}, err
-	}
+	k := c.k
 	m, err := k.Metadata(c)
 	if err != nil {
 		return view.Reassigned{}, err

@@ -35,13 +35,13 @@ func (c *call) redrive(in view.Redrive, write func(view.RedriveEvent) error) err
 		}
 	}
 	in.Records = distinct
-	p, err := c.planStrictQuery(view.MessageQuery{
+	p, err := c.planStrictQuery(c.pathValue("topic"), view.MessageQuery{
 		Position: view.PositionOldest, Search: in.Search, Isolation: view.ReadCommitted, Deserializers: in.Deserializers,
 	})
 	if err != nil {
 		return err
 	}
-	j := &redriveJob{c: c, p: p, in: in, send: write, budget: longBudget}
+	j := &redriveJob{c: &c.operation, p: p, in: in, send: write, budget: longBudget}
 	return j.run()
 }
 
@@ -107,7 +107,7 @@ func (j *redriveJob) run() (err error) {
 
 // redriveJob is a redrive in progress.
 type redriveJob struct {
-	c        *call
+	c        *operation
 	p        *queryPlan
 	in       view.Redrive
 	send     func(view.RedriveEvent) error
@@ -199,7 +199,7 @@ func (j *redriveJob) add(r *kgo.Record) error {
 			return err
 		}
 	}
-	if now := j.c.s.now(); now.Sub(j.reported) >= reportEvery {
+	if now := j.p.k.Now(); now.Sub(j.reported) >= reportEvery {
 		j.reported = now
 		progress := j.now()
 		return j.send(view.RedriveEvent{Progress: &progress})
@@ -244,7 +244,7 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 	if err := j.denied[t.Name]; err != nil {
 		return nil, err
 	}
-	back := &kgo.Record{Topic: t.Name, Key: r.Key, Value: r.Value, Headers: deadletter.Without(r.Headers), Timestamp: j.c.s.now()}
+	back := &kgo.Record{Topic: t.Name, Key: r.Key, Value: r.Value, Headers: deadletter.Without(r.Headers), Timestamp: j.p.k.Now()}
 	if lacksPayload(r, o) {
 		original, err := j.original(r, o)
 		if err != nil {
@@ -396,7 +396,7 @@ func (j *redriveJob) untrackable(err error) error {
 func (j *redriveJob) count(l letter) {
 	const maxTargets = 100
 	j.progress.Sent++
-	if _, known := j.targets[l.back.Topic]; known || len(j.targets) < maxTargets || j.c.client != nil {
+	if _, known := j.targets[l.back.Topic]; known || len(j.targets) < maxTargets || j.budget == noBudget {
 		j.targets[l.back.Topic]++
 	}
 }

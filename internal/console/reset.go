@@ -21,12 +21,9 @@ import (
 
 // resetGroup changes the committed offsets of a group. With dryRun it only returns the old and
 // new ones. The group does not have to exist.
-func (c *call) resetGroup(in view.Reset) (view.ResetResult, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.ResetResult{}, err
-	}
-	if c.pathValue("group") == "" {
+func (c *operation) resetGroup(group string, in view.Reset) (view.ResetResult, error) {
+	k := c.k
+	if group == "" {
 		return view.ResetResult{}, failure.Invalid("", "Group name is required.")
 	}
 	k.AwaitRefresh(c, k.Groups, k.Meta)
@@ -34,9 +31,9 @@ func (c *call) resetGroup(in view.Reset) (view.ResetResult, error) {
 	if err != nil {
 		return view.ResetResult{}, err
 	}
-	s := k.CurrentGroups(c, g, c.pathValue("group")).Get(c.pathValue("group"))
+	s := k.CurrentGroups(c, g, group).Get(group)
 	if s == nil {
-		s = &sampler.Group{Name: c.pathValue("group"), State: "Empty", Commits: map[sampler.TopicPartition]sampler.Commit{}}
+		s = &sampler.Group{Name: group, State: "Empty", Commits: map[sampler.TopicPartition]sampler.Commit{}}
 	}
 	if err := s.Problem(); err != nil && !failure.Denied(err) {
 		return view.ResetResult{}, err // its offsets may be out of date
@@ -65,7 +62,7 @@ func (c *call) resetGroup(in view.Reset) (view.ResetResult, error) {
 
 // reset is a reset in progress.
 type reset struct {
-	c          *call
+	c          *operation
 	k          *cluster
 	s          *sampler.Group
 	in         view.Reset
@@ -76,7 +73,7 @@ type reset struct {
 }
 
 // resetPartitions returns the partitions whose offsets will change.
-func (c *call) resetPartitions(k *cluster, s *sampler.Group, in view.Reset) ([]sampler.TopicPartition, error) {
+func (c *operation) resetPartitions(k *cluster, s *sampler.Group, in view.Reset) ([]sampler.TopicPartition, error) {
 	m, err := k.Metadata(c)
 	if err != nil {
 		return nil, err
@@ -189,7 +186,7 @@ func (r *reset) targetOffsets() (map[sampler.TopicPartition]int64, error) {
 		if in.DurationMs == nil || *in.DurationMs < 0 {
 			return nil, failure.Invalid("durationMs", "A duration is required.")
 		}
-		return r.offsetsForTime(max(0, r.c.s.now().UnixMilli()-int64(*in.DurationMs)))
+		return r.offsetsForTime(max(0, r.k.Now().UnixMilli()-int64(*in.DurationMs)))
 	case view.ResetGroup:
 		return r.offsetsOfGroup()
 	case view.ResetPlan:
@@ -321,8 +318,7 @@ func (r *reset) commit(v *view.ResetResult) error {
 			if errors.Is(err, kerr.TopicAuthorizationFailed) {
 				err = failure.NeedOnTopic("READ", row.Topic)
 			}
-			f, _ := r.c.explainError(err)
-			v.Partitions[i].Problem = f.Message
+			v.Partitions[i].Problem = r.c.itemProblem(r.s.Name, err)
 			failed++
 			v.Skip -= max(0, row.Change)
 			v.Reread -= max(0, -row.Change)

@@ -20,15 +20,11 @@ import (
 )
 
 func (c *call) listRoles() (view.RoleList, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.RoleList{}, err
-	}
-	all, err := adminapi.Call[adminapi.Roles](c, k.Client, adminapi.RoleListOperation, nil)
+	all, err := adminapi.Call[adminapi.Roles](c, c.k.Client, adminapi.RoleListOperation, nil)
 	if err != nil {
 		return view.RoleList{}, roleProblem(err)
 	}
-	list := view.RoleList{Command: k.brolgaCommand("role", "list").String()}
+	list := view.RoleList{Command: c.k.brolgaCommand("role", "list").String()}
 	for _, r := range all.Roles {
 		list.Roles = append(list.Roles, view.AccessRole(r))
 	}
@@ -79,22 +75,18 @@ func (c *call) deleteRole() (view.Done, error) {
 
 // applyRoleChange makes a change. verb is the equivalent subcommand of brolga role.
 func (c *call) applyRoleChange(q adminapi.RoleChange, verb, sentence string) (view.Done, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Done{}, err
-	}
 	if err := auth.CheckRoleName(q.Role); err != nil {
 		return view.Done{}, failure.Invalid("name", fmt.Sprintf("Invalid role: %v.", err))
 	}
-	line := k.brolgaCommand(slices.Concat([]string{"role", verb, q.Role}, q.Add, q.Remove)...)
+	line := c.k.brolgaCommand(slices.Concat([]string{"role", verb, q.Role}, q.Add, q.Remove)...)
 	done := view.Done{DryRun: c.dryRun, Message: sentence, Command: line.String()}
 	if c.dryRun {
 		return done, nil
 	}
-	if _, err := adminapi.Call[adminapi.RoleChanged](c, k.Client, adminapi.RoleChangeOperation, q); err != nil {
+	if _, err := adminapi.Call[adminapi.RoleChanged](c, c.k.Client, adminapi.RoleChangeOperation, q); err != nil {
 		return view.Done{}, roleProblem(err)
 	}
-	c.logChange(k, view.Event{Sentence: sentence})
+	c.logChange(c.k, view.Event{Sentence: sentence})
 	return done, nil
 }
 

@@ -107,6 +107,11 @@ func changeWithoutBody[A any](fn func(*call) (A, error)) endpoint {
 	return e
 }
 
+// withName adapts an operation whose first argument is a name in the path.
+func withName[B, A any](wildcard string, fn func(*operation, string, B) (A, error)) func(*call, B) (A, error) {
+	return func(c *call, body B) (A, error) { return fn(&c.operation, c.pathValue(wildcard), body) }
+}
+
 // ndjson returns an endpoint that streams its response as one JSON object per line.
 func ndjson[B, E any](changes bool, fn func(*call, B, func(E) error) error) endpoint {
 	e := endpoint{form: spec.NDJSON, body: typeOf[B](), response: typeOf[E](), changes: changes}

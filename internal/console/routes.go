@@ -89,10 +89,13 @@ func (t *routeTable) topic() {
 	t.post(c+"/clone", "cloneTopic", "Create an empty topic with the same settings as this one.", change((*call).cloneTopic))
 	t.post(c+"/purge", "purgeTopic", "Delete all records in a topic.", changeWithoutBody((*call).purgeTopic))
 	t.get(c+"/configs", "getTopicConfigs", "Get a topic's effective configs, with their sources and "+
-		"documentation.", noInput((*call).topicConfigs))
-	t.patch(c+"/configs", "changeTopicConfigs", "Set and unset topic configs atomically.", change((*call).changeTopicConfigs))
-	t.post(c+"/partitions", "addPartitions", "Increase the number of partitions.", change((*call).addPartitions))
-	t.post(c+"/delete-records", "deleteRecords", "Delete the records before an offset or timestamp.", change((*call).deleteRecords))
+		"documentation.", noInput(func(c *call) (view.ConfigList, error) { return c.topicConfigs(c.pathValue("topic")) }))
+	t.patch(c+"/configs", "changeTopicConfigs", "Set and unset topic configs atomically.",
+		change(withName("topic", (*operation).changeTopicConfigs)))
+	t.post(c+"/partitions", "addPartitions", "Increase the number of partitions.",
+		change(withName("topic", (*operation).addPartitions)))
+	t.post(c+"/delete-records", "deleteRecords", "Delete the records before an offset or timestamp.",
+		change(withName("topic", (*operation).deleteRecords)))
 	t.post(c+"/elect-leaders", "electLeaders", "Trigger a preferred or unclean leader election.", change((*call).electLeaders))
 	t.get(c+"/groups", "getTopicGroups", "List the groups that consume a topic.", withQuery((*call).topicGroups))
 	t.get(c+"/producers", "getTopicProducers", "List the topic's active idempotent and transactional producers.",
@@ -140,9 +143,9 @@ func (t *routeTable) groups() {
 	t.get(c+"/{group}/topology", "getGroupTopology", "Get the topology of a streams group, with each task's owner, standbys and lag.",
 		noInput((*call).topology))
 	t.post(c+"/{group}/reset", "resetGroup", "Reset a group's offsets. With dryRun, preview the old and new offsets.",
-		change((*call).resetGroup))
+		change(withName("group", (*operation).resetGroup)))
 	t.post(c+"/{group}/delete-offsets", "deleteGroupOffsets", "Delete a group's committed offsets for a topic.",
-		change((*call).deleteGroupOffsets))
+		change(withName("group", (*operation).deleteGroupOffsets)))
 }
 
 func (t *routeTable) transactions() {

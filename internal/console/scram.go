@@ -16,17 +16,13 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-func (c *call) listUsers() (view.UserList, error) {
-	k, err := c.findCluster()
+func (c *operation) listUsers() (view.UserList, error) {
+	users, err := c.k.manager().Users(c)
 	if err != nil {
 		return view.UserList{}, err
 	}
-	users, err := k.manager().Users(c)
-	if err != nil {
-		return view.UserList{}, err
-	}
-	list := view.UserList{Command: k.command("kafka-configs", "--describe", "--entity-type", "users").String()}
-	list.Mechanisms = k.enabledScramMechanisms(c)
+	list := view.UserList{Command: c.k.command("kafka-configs", "--describe", "--entity-type", "users").String()}
+	list.Mechanisms = c.k.enabledScramMechanisms(c)
 	for _, name := range slices.Sorted(maps.Keys(users)) {
 		row := view.User{Name: name}
 		for _, m := range slices.Sorted(maps.Keys(users[name])) {
@@ -96,15 +92,14 @@ const passwordPlaceholder = "PASSWORD"
 
 // setPassword creates a user or changes a user's password.
 func (c *call) setPassword(in view.NewPassword) (view.Done, error) {
-	return c.setCredential(in, 0)
+	done, err := c.setCredential(in, 0)
+	c.recheckSessions(in.Name, err)
+	return done, err
 }
 
 // setCredential is setPassword with an iteration count, for which 0 selects the default.
-func (c *call) setCredential(in view.NewPassword, iterations int32) (view.Done, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Done{}, err
-	}
+func (c *operation) setCredential(in view.NewPassword, iterations int32) (view.Done, error) {
+	k := c.k
 	enabled := k.enabledScramMechanisms(c)
 	if in.Mechanism == "" && len(enabled) > 0 {
 		in.Mechanism = enabled[0]
@@ -133,17 +128,18 @@ func (c *call) setCredential(in view.NewPassword, iterations int32) (view.Done, 
 		return view.Done{}, err
 	}
 	c.logChange(k, view.Event{Sentence: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism)})
-	c.recheckSessions(in.Name)
 	return done, nil
 }
 
-// deleteUser deletes all SCRAM credentials of a user. The user's ACLs are not removed.
 func (c *call) deleteUser() (view.Done, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Done{}, err
-	}
-	name := c.pathValue("user")
+	done, err := c.deleteCredentials(c.pathValue("user"))
+	c.recheckSessions(c.pathValue("user"), err)
+	return done, err
+}
+
+// deleteCredentials deletes all SCRAM credentials of a user. The user's ACLs are not removed.
+func (c *operation) deleteCredentials(name string) (view.Done, error) {
+	k := c.k
 	all, err := k.Admin.DescribeUserSCRAMs(c, name)
 	if err == nil {
 		err = all[name].Err
@@ -175,13 +171,12 @@ func (c *call) deleteUser() (view.Done, error) {
 		}
 	}
 	c.logChange(k, view.Event{Sentence: fmt.Sprintf("User %s was deleted.", name)})
-	c.recheckSessions(name)
 	return done, nil
 }
 
-// recheckSessions ends the console sessions of a user whose credentials are no longer valid.
-func (c *call) recheckSessions(user string) {
-	if c.client == nil {
+// recheckSessions ends the console sessions of a user whose credentials a change has made invalid, unless it failed with err.
+func (c *call) recheckSessions(user string, err error) {
+	if err == nil && !c.dryRun {
 		c.s.logins.Recheck(user)
 	}
 }

@@ -57,10 +57,7 @@ func errTooManySearches() error {
 // authorizeSearches returns the cluster and the topic in the path. If users have their own permissions, the caller must have
 // READ on the topic, because searches can quote the contents of records.
 func (c *call) authorizeSearches() (*cluster, searchTopic, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return nil, searchTopic{}, err
-	}
+	k := c.k
 	name, perUser := c.pathValue("topic"), k.Login != nil || k.Visit != nil || k.Collector != nil
 	if perUser {
 		if _, _, _, err := c.findTopic(); err != nil {

@@ -27,11 +27,7 @@ func (c *call) storage(q view.StorageQuery) (v view.Storage, err error) {
 	if len(q.Topic) > maxTopicName {
 		return v, failure.Invalid("topic", "The topic name is too long.")
 	}
-	k, err := c.findCluster()
-	if err != nil {
-		return v, err
-	}
-	m, err := k.Metadata(c)
+	m, err := c.k.Metadata(c)
 	if err != nil {
 		return v, err
 	}
@@ -44,7 +40,7 @@ func (c *call) storage(q view.StorageQuery) (v view.Storage, err error) {
 		errs[i] = errors.New("the broker is down or fenced")
 		if b.Online {
 			calls.Go(func() error {
-				statuses[i], errs[i] = sampler.CallBroker[adminapi.StorageStatus](ctx, k.Cluster, b, adminapi.StorageStatusOperation,
+				statuses[i], errs[i] = sampler.CallBroker[adminapi.StorageStatus](ctx, c.k.Cluster, b, adminapi.StorageStatusOperation,
 					adminapi.StorageStatusQuery{Topic: q.Topic})
 				return nil
 			})

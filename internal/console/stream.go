@@ -345,7 +345,8 @@ func (c *call) subscriptionData(s view.Subscription) (json.RawMessage, error) {
 
 // forSubscription returns a call with the parameters of a subscription.
 func (c *call) forSubscription(s view.Subscription) *call {
-	return &call{Context: c.Context, s: c.s, identity: c.identity, route: c.route, memory: c.memory, pathValue: func(name string) string {
+	op := operation{Context: c.Context, target: c.target, log: c.log, identity: c.identity}
+	return &call{operation: op, s: c.s, route: c.route, memory: c.memory, pathValue: func(name string) string {
 		switch name {
 		case "cluster":
 			return s.Cluster
@@ -366,10 +367,17 @@ func (c *call) forSubscription(s view.Subscription) *call {
 	}}
 }
 
-func (c *call) subscriptionView(s view.Subscription) (any, error) {
+func (c *call) subscriptionView(s view.Subscription) (_ any, err error) {
 	switch s.Kind {
 	case view.SubClusters:
 		return c.listClusters()
+	case view.SubLab:
+		return c.labStatus()
+	}
+	if c.k, err = c.findCluster(s.Cluster); err != nil {
+		return nil, err
+	}
+	switch s.Kind {
 	case view.SubOverview:
 		return c.overview()
 	case view.SubTopics:
@@ -392,8 +400,6 @@ func (c *call) subscriptionView(s view.Subscription) (any, error) {
 		return c.listEvents(valueOrZero(s.Events))
 	case view.SubLearn:
 		return c.learnFacts(valueOrZero(s.Learn))
-	case view.SubLab:
-		return c.labStatus()
 	case view.SubTransactions:
 		return c.listTransactions(valueOrZero(s.Transactions))
 	case view.SubTransaction:

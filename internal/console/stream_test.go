@@ -152,7 +152,7 @@ func TestEverySubscriptionKindMatchesItsRoute(t *testing.T) {
 		t.Fatal(err)
 	}
 	producer := view.Int64(id)
-	c := &call{Context: t.Context(), s: w.s, memory: &lease{pool: w.s.memory}, route: &route{}}
+	c := &call{operation: operation{Context: t.Context(), log: w.s.log}, s: w.s, memory: &lease{pool: w.s.memory}, route: &route{}}
 	for _, kind := range view.SubKind("").Values() {
 		b, err := c.subscriptionData(view.Subscription{
 			Name: "x", Kind: view.SubKind(kind), Cluster: "fake", Topic: "t", Group: "g", Broker: &one, Producer: &producer,
@@ -179,7 +179,8 @@ func (s *slowReader) SetWriteDeadline(time.Time) error { return nil }
 // TestSlowReader verifies that a slow client is notified of missed updates and that nothing is queued for it.
 func TestSlowReader(t *testing.T) {
 	w := &slowReader{ResponseRecorder: *httptest.NewRecorder(), now: time.UnixMilli(0)}
-	c := &call{Context: t.Context(), w: w, route: &route{}, s: &Server{now: func() time.Time { return w.now }, clusters: &clusters{}},
+	c := &call{operation: operation{Context: t.Context()}, w: w, route: &route{},
+		s:      &Server{now: func() time.Time { return w.now }, clusters: &clusters{}},
 		memory: &lease{pool: fair.NewSemaphore[string](requestMemory, userMemory)}}
 	ch := &pushStream{
 		c: c, out: newEventWriter(c), subs: []*subscription{{Subscription: view.Subscription{Name: "x", Kind: view.SubClusters}, changes: -1}},

@@ -77,11 +77,7 @@ func (c *call) registryOf(k *cluster) (*registryAccess, error) {
 
 // findSubject returns the registry and the subject in the request path, which is "" for the routes without one.
 func (c *call) findSubject() (*registryAccess, string, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return nil, "", err
-	}
-	a, err := c.registryOf(k)
+	a, err := c.registryOf(c.k)
 	if err != nil {
 		return nil, "", err
 	}
@@ -121,9 +117,9 @@ func (a *registryAccess) withTopics(rows []view.SubjectRow) []view.SubjectRow {
 
 func (c *call) listSubjects(q view.SubjectQuery) (view.SubjectPage, error) {
 	var page view.SubjectPage
-	k, err := c.findCluster()
-	if err != nil || k.registry == nil {
-		return page, err
+	k := c.k
+	if k.registry == nil {
+		return page, nil
 	}
 	a, err := c.registryOf(k)
 	if err != nil {

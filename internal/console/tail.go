@@ -71,8 +71,11 @@ func (o dedicatedTail) send(e view.TailEvent) error {
 }
 
 // follow runs a tail. It returns an error only if the tail could not be started.
-func (c *call) follow(q view.TailQuery, out tailOutput) error {
-	p, err := c.planQuery(view.MessageQuery{
+func (c *call) follow(q view.TailQuery, out tailOutput) (err error) {
+	if c.k, err = c.findCluster(c.pathValue("cluster")); err != nil { // a stream restarts a tail with the same call
+		return err
+	}
+	p, err := c.planQuery(c.pathValue("topic"), view.MessageQuery{
 		Position: view.PositionNewest, Partitions: q.Partitions, Filter: q.Filter, Search: q.Search, Isolation: q.Isolation, Fields: q.Fields,
 		Deserializers: q.Deserializers,
 	})
@@ -212,7 +215,11 @@ func (t *tail) poll(ctx context.Context) (time.Duration, error) {
 
 // fetch reads every partition once. If any partitions fail, it returns one of their errors.
 func (t *tail) fetch(ctx context.Context) error {
-	k, _, topic, err := t.c.findTopic() // the user's permissions may have changed
+	k, err := t.c.findCluster(t.c.pathValue("cluster")) // the user's permissions may have changed
+	if err != nil {
+		return err
+	}
+	_, topic, err := k.findTopic(t.c, t.topic)
 	if err != nil {
 		return err
 	}

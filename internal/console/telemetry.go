@@ -40,18 +40,15 @@ func (t *routeTable) telemetry() {
 }
 
 func (c *call) telemetry(q view.TelemetryQuery) (view.Telemetry, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Telemetry{}, err
-	}
 	if len(q.Search) > maxSubscriptionBytes {
 		return view.Telemetry{}, failure.Invalid("q", "The search text is too long.")
 	}
-	v := view.Telemetry{Command: k.command("kafka-client-metrics", "--describe").String()}
-	if v.Subscriptions, err = k.subscriptions(c); err != nil {
+	v := view.Telemetry{Command: c.k.command("kafka-client-metrics", "--describe").String()}
+	var err error
+	if v.Subscriptions, err = c.k.subscriptions(c); err != nil {
 		return view.Telemetry{}, err
 	}
-	return v, k.addTelemetryClients(c, q.Search, &v)
+	return v, c.k.addTelemetryClients(c, q.Search, &v)
 }
 
 // subscriptions returns the client metrics subscriptions, sorted by name.
@@ -140,21 +137,17 @@ func telemetryClient(broker int32, c adminapi.TelemetryClient) view.TelemetryCli
 }
 
 func (c *call) clientSeries(q view.ClientSeriesQuery) (view.ClientSeries, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.ClientSeries{}, err
-	}
 	if q.InstanceID == "" || len(q.Principal)+len(q.Address)+len(q.InstanceID) > maxSubscriptionBytes {
 		return view.ClientSeries{}, failure.Invalid("instanceId", "Select a client.")
 	}
-	m, err := k.Metadata(c)
+	m, err := c.k.Metadata(c)
 	if err != nil {
 		return view.ClientSeries{}, err
 	}
 	if !slices.ContainsFunc(m.Brokers, func(b sampler.Broker) bool { return b.ID == q.Broker && b.Online }) {
 		return view.ClientSeries{}, failure.NotFound(fmt.Sprintf("Broker %d is not online.", q.Broker))
 	}
-	result, err := adminapi.Call[adminapi.TelemetrySeries](c, k.Client.Broker(int(q.Broker)), adminapi.TelemetrySeriesOperation,
+	result, err := adminapi.Call[adminapi.TelemetrySeries](c, c.k.Client.Broker(int(q.Broker)), adminapi.TelemetrySeriesOperation,
 		adminapi.TelemetryInstance{Principal: q.Principal, Address: q.Address, InstanceID: q.InstanceID})
 	if rejected := (*wire.Error)(nil); errors.As(err, &rejected) {
 		err = failure.OfBroker(int16(rejected.Code), &rejected.Message)
@@ -170,10 +163,6 @@ func (c *call) clientSeries(q view.ClientSeriesQuery) (view.ClientSeries, error)
 }
 
 func (c *call) saveSubscription(in view.MetricsSubscription) (view.Done, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Done{}, err
-	}
 	metrics, match := strings.Join(in.Metrics, ","), strings.Join(in.Match, ",")
 	switch {
 	case in.Name == "":
@@ -190,21 +179,17 @@ func (c *call) saveSubscription(in view.MetricsSubscription) (view.Done, error) 
 		delete(change.Set, "match")
 		change.Unset = []string{"match"}
 	}
-	line := k.command("kafka-client-metrics", "--alter", "--name", in.Name, "--metrics", metrics, "--interval", text(in.IntervalMs))
-	return c.changeSubscription(k, in.Name, change, "saved", line.add("--match", match))
+	line := c.k.command("kafka-client-metrics", "--alter", "--name", in.Name, "--metrics", metrics, "--interval", text(in.IntervalMs))
+	return c.changeSubscription(c.k, in.Name, change, "saved", line.add("--match", match))
 }
 
 func (c *call) deleteSubscription() (view.Done, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Done{}, err
-	}
 	name := c.pathValue("subscription")
 	if len(name) > maxSubscriptionBytes {
 		return view.Done{}, failure.NotFound("Subscription not found.")
 	}
 	change := view.ConfigChange{Unset: []string{"interval.ms", "match", "metrics"}}
-	return c.changeSubscription(k, name, change, "deleted", k.command("kafka-client-metrics", "--delete", "--name", name))
+	return c.changeSubscription(c.k, name, change, "deleted", c.k.command("kafka-client-metrics", "--delete", "--name", name))
 }
 
 func (c *call) changeSubscription(k *cluster, name string, change view.ConfigChange, outcome string, line *command) (view.Done, error) {

@@ -33,11 +33,7 @@ func (t *routeTable) throttles() {
 
 // throttle returns the lowest replication throttle set on any broker, and the brokers that have a throttle.
 func (c *call) throttle() (view.Throttle, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Throttle{}, err
-	}
-	m, err := k.Metadata(c)
+	m, err := c.k.Metadata(c)
 	if err != nil {
 		return view.Throttle{}, err
 	}
@@ -47,7 +43,7 @@ func (c *call) throttle() (view.Throttle, error) {
 			names = append(names, strconv.Itoa(int(b.ID)))
 		}
 	}
-	all, err := k.DescribeConfigs(c, kmsg.ConfigResourceTypeBroker, names, []string{leaderRate, followerRate})
+	all, err := c.k.DescribeConfigs(c, kmsg.ConfigResourceTypeBroker, names, []string{leaderRate, followerRate})
 	if err != nil {
 		return view.Throttle{}, err
 	}
@@ -113,10 +109,7 @@ func (k *cluster) setRates(ctx context.Context, brokers []int32, bytesPerSecond 
 // changeThrottle changes the rate on the brokers that have a throttle. A rate of 0 removes the throttle from those
 // brokers and from all topics.
 func (c *call) changeThrottle(in view.NewThrottle) (view.Done, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Done{}, err
-	}
+	k := c.k
 	now, err := c.throttle()
 	switch {
 	case err != nil:

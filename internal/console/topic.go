@@ -122,16 +122,17 @@ func partitionView(t *sampler.Topic, number int32, e *sampler.Ends, d *sampler.L
 	return v
 }
 
-func (c *call) topicConfigs() (view.ConfigList, error) {
-	k, _, t, err := c.findTopic()
+func (c *operation) topicConfigs(topic string) (view.ConfigList, error) {
+	_, t, err := c.k.findTopic(c, topic)
 	if err != nil {
 		return view.ConfigList{}, err
 	}
-	return k.resourceConfigs(c, kmsg.ConfigResourceTypeTopic, t.Name)
+	return c.k.resourceConfigs(c, kmsg.ConfigResourceTypeTopic, t.Name)
 }
 
-func (c *call) changeTopicConfigs(in view.ConfigChange) (view.Done, error) {
-	k, _, t, err := c.findTopic()
+func (c *operation) changeTopicConfigs(topic string, in view.ConfigChange) (view.Done, error) {
+	k := c.k
+	_, t, err := k.findTopic(c, topic)
 	if err != nil {
 		return view.Done{}, err
 	}
@@ -154,8 +155,9 @@ func (c *call) changeTopicConfigs(in view.ConfigChange) (view.Done, error) {
 }
 
 // addPartitions increases a topic's partition count, which changes the mapping of keys to partitions.
-func (c *call) addPartitions(in view.AddPartitions) (view.Done, error) {
-	k, _, t, err := c.findTopic()
+func (c *operation) addPartitions(topic string, in view.AddPartitions) (view.Done, error) {
+	k := c.k
+	_, t, err := k.findTopic(c, topic)
 	if err != nil {
 		return view.Done{}, err
 	}

@@ -45,11 +45,8 @@ func checkTopicName(name string) error {
 }
 
 // createTopic creates a topic. With dryRun the controller only validates it.
-func (c *call) createTopic(in view.NewTopic) (view.Done, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Done{}, err
-	}
+func (c *operation) createTopic(in view.NewTopic) (view.Done, error) {
+	k := c.k
 	if err := checkNewTopic(in); err != nil {
 		return view.Done{}, err
 	}
@@ -118,15 +115,11 @@ func topicWarnings(in view.NewTopic) []string {
 
 // topicDefaults sends a validate-only CreateTopics request and returns the defaults from the response.
 func (c *call) topicDefaults() (view.TopicDefaults, error) {
-	k, err := c.findCluster()
+	m, err := c.k.Metadata(c)
 	if err != nil {
 		return view.TopicDefaults{}, err
 	}
-	m, err := k.Metadata(c)
-	if err != nil {
-		return view.TopicDefaults{}, err
-	}
-	made, err := k.manager().CreateTopic(c, manage.NewTopic{Name: "brolga-console-" + newToken(8)}, true)
+	made, err := c.k.manager().CreateTopic(c, manage.NewTopic{Name: "brolga-console-" + newToken(8)}, true)
 	if err != nil {
 		return view.TopicDefaults{}, err
 	}
@@ -153,11 +146,7 @@ func (c *call) topicDefaults() (view.TopicDefaults, error) {
 
 // cloneTopic creates a topic with the partitions, replicas and configs of another one.
 func (c *call) cloneTopic(in view.CloneTopic) (view.Done, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Done{}, err
-	}
-	m, err := k.Metadata(c)
+	m, err := c.k.Metadata(c)
 	if err != nil {
 		return view.Done{}, err
 	}
@@ -165,7 +154,7 @@ func (c *call) cloneTopic(in view.CloneTopic) (view.Done, error) {
 	if err != nil {
 		return view.Done{}, err
 	}
-	configs, err := k.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{t.Name}, nil)
+	configs, err := c.k.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{t.Name}, nil)
 	if failure.Denied(err) {
 		err = failure.NeedOnTopic("DESCRIBE_CONFIGS", t.Name)
 	}

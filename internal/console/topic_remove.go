@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,25 +18,27 @@ import (
 	"github.com/brolga-io/brolga/internal/manage"
 )
 
-// findTopic looks up the cluster and the topic named in the request path.
-func (c *call) findTopic() (*cluster, *sampler.Metadata, *sampler.Topic, error) {
-	k, err := c.findCluster()
+// findTopic returns a topic and the metadata in which it was found.
+func (k *cluster) findTopic(ctx context.Context, name string) (*sampler.Metadata, *sampler.Topic, error) {
+	m, err := k.Metadata(ctx)
 	if err != nil {
-		return nil, nil, nil, err
+		return nil, nil, err
 	}
-	m, err := k.Metadata(c)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	t, err := m.Topic(c.pathValue("topic"))
+	t, err := m.Topic(name)
 	if err != nil {
 		// The topic may be newer than the cached metadata.
-		k.AwaitRefresh(c, k.Meta)
+		k.AwaitRefresh(ctx, k.Meta)
 		if m = k.Meta.Newest.Load(); m != nil {
-			t, err = m.Topic(c.pathValue("topic"))
+			t, err = m.Topic(name)
 		}
 	}
-	return k, m, t, err
+	return m, t, err
+}
+
+// findTopic looks up the topic named in the request path.
+func (c *call) findTopic() (*cluster, *sampler.Metadata, *sampler.Topic, error) {
+	m, t, err := c.k.findTopic(c, c.pathValue("topic"))
+	return c.k, m, t, err
 }
 
 func (c *call) deleteTopic() (view.Done, error) {
@@ -61,15 +64,11 @@ func (c *call) deleteTopic() (view.Done, error) {
 
 // purgeTopic deletes all records in a topic.
 func (c *call) purgeTopic() (view.DeletedRecords, error) {
-	return c.deleteRecords(view.DeleteRecords{All: true})
+	return c.deleteRecords(c.pathValue("topic"), view.DeleteRecords{All: true})
 }
 
 // bulkTopics applies an action to several topics in sequence, continuing after errors.
 func (c *call) bulkTopics(in view.BulkTopics) (view.BulkResult, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.BulkResult{}, err
-	}
 	const maxTopics = 1000
 	switch {
 	case len(in.Topics) == 0:
@@ -80,13 +79,13 @@ func (c *call) bulkTopics(in view.BulkTopics) (view.BulkResult, error) {
 		return view.BulkResult{}, failure.Invalid("action", "The action must be delete, purge or config.")
 	}
 	if in.Action == view.ActionDelete {
-		return c.deleteTopics(k, in.Topics)
+		return c.deleteTopics(c.k, in.Topics)
 	}
 	var result view.BulkResult
 	result.DryRun = c.dryRun
 	failed := 0
 	for _, name := range in.Topics {
-		done, err := c.bulkOne(k, in, name)
+		done, err := c.bulkOne(in, name)
 		result.Warnings = append(result.Warnings, done.Warnings...)
 		result.Risks = slices.Compact(slices.Sorted(slices.Values(append(result.Risks, done.Risks...))))
 		item := view.ItemResult{Name: name, OK: err == nil}
@@ -108,24 +107,18 @@ func (c *call) bulkTopics(in view.BulkTopics) (view.BulkResult, error) {
 	return result, nil
 }
 
-func (c *call) bulkOne(k *cluster, in view.BulkTopics, name string) (view.Done, error) {
-	one := *c
-	one.pathValue = func(v string) string {
-		if v == "topic" {
-			return name
-		}
-		return c.pathValue(v)
-	}
+func (c *call) bulkOne(in view.BulkTopics, name string) (view.Done, error) {
 	if in.Action == view.ActionPurge {
-		done, err := one.purgeTopic()
+		done, err := c.deleteRecords(name, view.DeleteRecords{All: true})
 		return done.Done, err
 	}
-	return one.changeTopicConfigs(view.ConfigChange{Set: in.Set, Unset: in.Unset})
+	return c.changeTopicConfigs(name, view.ConfigChange{Set: in.Set, Unset: in.Unset})
 }
 
 // deleteRecords advances the log start offsets of a topic's partitions.
-func (c *call) deleteRecords(in view.DeleteRecords) (view.DeletedRecords, error) {
-	k, _, t, err := c.findTopic()
+func (c *operation) deleteRecords(topic string, in view.DeleteRecords) (view.DeletedRecords, error) {
+	k := c.k
+	_, t, err := k.findTopic(c, topic)
 	if err != nil {
 		return view.DeletedRecords{}, err
 	}

@@ -14,10 +14,7 @@ import (
 // listTopics returns a page of topics from cached data. Only the cleanup policies of the listed topics may require a
 // request to the cluster.
 func (c *call) listTopics(q view.TopicQuery) (view.TopicPage, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.TopicPage{}, err
-	}
+	k := c.k
 	m, err := k.Metadata(c)
 	if err != nil {
 		return view.TopicPage{}, err
@@ -179,15 +176,11 @@ func sortTopics(rows []view.TopicRow, by view.TopicSort, desc bool) {
 }
 
 func (c *call) exportTopics(q view.TopicQuery) error {
-	k, err := c.findCluster()
+	m, err := c.k.Metadata(c)
 	if err != nil {
 		return err
 	}
-	m, err := k.Metadata(c)
-	if err != nil {
-		return err
-	}
-	rows, _ := k.topicRows(m, q)
+	rows, _ := c.k.topicRows(m, q)
 	w := c.newCSV("topics")
 	_ = w.Write([]string{
 		"topic", "partitions", "replication factor", "under-replicated", "offline", "records", "bytes", "records per second", "groups", "lag",

@@ -15,7 +15,7 @@ import (
 )
 
 // deleteTopics deletes several topics with one request. A failure for one topic does not affect the others.
-func (c *call) deleteTopics(k *cluster, topics []string) (view.BulkResult, error) {
+func (c *operation) deleteTopics(k *cluster, topics []string) (view.BulkResult, error) {
 	m, err := k.Metadata(c)
 	if err != nil {
 		return view.BulkResult{}, err
@@ -76,7 +76,7 @@ func topicPattern(names ...string) string {
 }
 
 // removeTopics deletes topics, waits for them to disappear from the metadata, and records the failures in problems.
-func (c *call) removeTopics(k *cluster, names []string, problems map[string]error) error {
+func (c *operation) removeTopics(k *cluster, names []string, problems map[string]error) error {
 	results, err := k.manager().DeleteTopics(c, names, nil)
 	if err != nil {
 		return err

@@ -16,14 +16,14 @@ const maxTopologyTasks = 10_000
 
 // topology returns the topology of a streams group with the owner, standbys and lag of each task.
 func (c *call) topology() (view.Topology, error) {
-	k, s, e, err := c.findGroup()
+	s, e, err := c.findGroup(c.pathValue("group"))
 	if err != nil {
 		return view.Topology{}, err
 	}
 	if s.Kind != kindStreams {
 		return view.Topology{}, failure.Invalid("group", "The group is not a streams group.")
 	}
-	meta := k.Meta.Newest.Load()
+	meta := c.k.Meta.Newest.Load()
 	if s.Topology == nil && s.Problem() != nil {
 		return view.Topology{}, s.Problem()
 	}
@@ -32,7 +32,7 @@ func (c *call) topology() (view.Topology, error) {
 	}
 	v := topologyView(s, meta, e)
 	var row view.GroupRow
-	markGroupRow(k.Freshness(), s, &row)
+	markGroupRow(c.k.Freshness(), s, &row)
 	v.StaleSince = row.StaleSince
 	return v, nil
 }

@@ -24,10 +24,7 @@ func (c *call) latestTransactions(k *cluster) (*sampler.Transactions, error) {
 }
 
 func (c *call) listTransactions(q view.TransactionQuery) (view.TransactionPage, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.TransactionPage{}, err
-	}
+	k := c.k
 	t, err := c.latestTransactions(k)
 	if err != nil {
 		return view.TransactionPage{}, err
@@ -154,10 +151,7 @@ func (c *call) producerID() (int64, error) {
 
 // transaction returns the details of a producer's open transaction, or of its last transaction if none is open.
 func (c *call) transaction() (view.Transaction, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.Transaction{}, err
-	}
+	k := c.k
 	id, err := c.producerID()
 	if err != nil {
 		return view.Transaction{}, err

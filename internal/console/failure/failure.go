@@ -36,6 +36,8 @@ type Error struct {
 	Message string
 	Field   string
 	Hint    string
+	// CommandHint replaces Hint in the output of a command, unless it is empty.
+	CommandHint string
 	// NamesACL is set if Message already names the missing permission.
 	NamesACL bool
 	// Cause is the unexpected error behind CodeInternal. It must not be sent to a browser.
@@ -86,13 +88,15 @@ func Explain(err error) (f *Error, ok bool) {
 		return ofKafka(kafka), true
 	case errors.Is(err, rangeread.ErrStalled):
 		return &Error{Status: http.StatusGatewayTimeout, Code: CodeTimedOut,
-			Message: "The broker returned no records. The object store may be slow or unavailable.", Hint: "Check the Overview page."}, true
+			Message: "The broker returned no records. The object store may be slow or unavailable.",
+			Hint:    "Check the Overview page.", CommandHint: "Run brolga doctor."}, true
 	case errors.Is(err, rangeread.ErrThrottled):
 		return &Error{Status: http.StatusServiceUnavailable, Code: CodeTimedOut,
-			Message: "The broker is throttling the console.", Hint: "Check the quotas of your user."}, true
+			Message: "The broker is throttling these requests.", Hint: "Check the quotas of your user."}, true
 	case errors.Is(err, context.DeadlineExceeded):
 		return &Error{Status: http.StatusGatewayTimeout, Code: CodeTimedOut,
-			Message: "The request to the cluster timed out.", Hint: "A broker may be offline. Check the Overview page."}, true
+			Message: "The request to the cluster timed out.",
+			Hint:    "A broker may be offline. Check the Overview page.", CommandHint: "A broker may be offline. Run brolga doctor."}, true
 	case errors.Is(err, context.Canceled):
 		return &Error{Status: http.StatusServiceUnavailable, Code: CodeTimedOut, Message: "The request was canceled."}, true
 	case Unsupported(err):
@@ -100,7 +104,8 @@ func Explain(err error) (f *Error, ok bool) {
 			Message: "The brokers in this cluster do not support this request."}, true
 	case Unreachable(err):
 		return &Error{Status: http.StatusBadGateway, Code: CodeOffline, Message: "The cluster is unreachable: " + reachProblem(err),
-			Hint: "Check that the brokers are running and that the console can reach their advertised addresses."}, true
+			Hint:        "Check that the brokers are running and that the console can reach their advertised addresses.",
+			CommandHint: "Check that the brokers are running and that this client can reach their advertised addresses."}, true
 	}
 	return &Error{Status: http.StatusInternalServerError, Code: CodeInternal, Cause: err,
 		Message: "Internal console error.", Hint: "Search the server log for this error ID to find the cause."}, false
