@@ -140,8 +140,12 @@ func leastPrivilege(s shell) {
 		brolga acl create --principal writer --operation read --topic own-dlq
 		brolga acl create --principal writer --operation describe --group sent-back.own-dlq
 		brolga acl create --principal reader --operation read --topic own --group own
+		brolga acl create --principal writer --operation alter-configs --topic own
+		brolga acl create --principal writer --operation describe-configs --topic own --deny
 		brolga user create reader; brolga user create writer`)
 	s.soonExits(0, "as writer produce own --value v", "1 record written")
+	s.exits(1, "as writer topic alter own --set retention.ms=-1", "unknown whether this change discards.*--yes")
+	s.exits(0, "as writer topic alter own --set retention.ms=-1 -y", "1 config of own changed")
 	s.exits(1, "as writer redrive own-dlq -y", "READ on group sent-back.own-dlq")
 	s.prints("as reader consume own; as reader consume own -g own", "v v")
 	s.exits(0, "as reader group reset-offsets own --to-earliest -y; as reader group list", "LAG own classic Empty 0 1$")

@@ -146,6 +146,7 @@ func TestKafka(t *testing.T) {
 
 func runScenarios(s shell) {
 	s.exits(1, "brolga group describe typo", "not found")
+	s.exits(1, "brolga group describe 'the console'", "not found: the console")
 	for _, command := range []string{"consume typo", "produce typo --value v", "redrive typo -y", "topic describe typo"} {
 		s.exits(1, "brolga "+command, "Topic typo does not exist")
 	}
