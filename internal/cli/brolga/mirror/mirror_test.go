@@ -161,12 +161,12 @@ func TestDenyEntriesAreCreatedFirstAndDeletedLast(t *testing.T) {
 		switch r := r.(type) {
 		case *kmsg.CreateACLsRequest:
 			seen <- fmt.Sprint("+", r.Creations[0].PermissionType)
+			return &kmsg.CreateACLsResponse{Version: r.Version, Results: make([]kmsg.CreateACLsResponseResult, 1)}, nil, true
 		case *kmsg.DeleteACLsRequest:
 			seen <- fmt.Sprint("-", r.Filters[0].PermissionType)
-		default:
-			return nil, nil, false
+			return &kmsg.DeleteACLsResponse{Version: r.Version, Results: make([]kmsg.DeleteACLsResponseResult, 1)}, nil, true
 		}
-		return r.ResponseKind(), nil, true
+		return nil, nil, false
 	})
 	entries := []acl{{Permission: kmsg.ACLPermissionTypeAllow}, {Permission: kmsg.ACLPermissionTypeDeny}}
 	plan := accessPlan{CreateACLs: entries, DeleteACLs: entries}
