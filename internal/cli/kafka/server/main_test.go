@@ -1,0 +1,9 @@
+package server
+
+import (
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/launch/proctest"
+)
+
+func TestMain(m *testing.M) { proctest.Main(m) }
