@@ -8,16 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
+	"maps"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 )
-
-// maxFileBytes limits the file and each file that it refers to.
-const maxFileBytes = 32 << 20
 
 // Kind is a kind of resource, and the name of its section in the file.
 type Kind string
@@ -36,10 +32,11 @@ const (
 // Kinds returns all kinds of resources.
 func Kinds() []Kind { return []Kind{Configs, Topics, Users, Roles, ACLs, Quotas, Schemas} }
 
-// File is a validated file, including the passwords and schemas that it refers to.
+// File holds the validated resources of one or more YAML files, including the passwords and schemas that they refer to.
 type File struct {
 	name     string
-	sections map[Kind]int // the line of each section that is present
+	sources  sources
+	sections map[Kind]int // the first line of each section that is present
 	document
 }
 
@@ -65,72 +62,60 @@ func (f *File) Digest() string {
 
 func (f *File) has(kind Kind) bool { return f.sections[kind] > 0 }
 
-// Load reads and validates a file of at most 32 MiB. Paths in it are relative to its directory, and lookupEnv, such as
-// os.LookupEnv, provides passwords. The error lists all problems, each on a line of the form "path:line: message".
-func Load(path string, lookupEnv func(string) (string, bool)) (*File, error) {
-	in, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer in.Close()
-	return Read(in, path, lookupEnv)
-}
-
-// Read is like Load for a file that is already open, such as standard input.
-func Read(in io.Reader, path string, lookupEnv func(string) (string, bool)) (*File, error) {
-	text, err := readLimited(in)
-	if err != nil {
-		return nil, fmt.Errorf("failed to read %s: %w", path, err)
-	}
-	p := &parser{problems: problems{file: path}, lookupEnv: lookupEnv}
-	p.readFile = func(name string) ([]byte, error) {
-		if !filepath.IsAbs(name) {
-			name = filepath.Join(filepath.Dir(path), name)
-		}
-		f, err := os.Open(name)
-		if err != nil {
-			return nil, err
-		}
-		defer f.Close()
-		return readLimited(f)
-	}
-	return p.parse(text)
-}
-
-func readLimited(in io.Reader) ([]byte, error) {
-	text, err := io.ReadAll(io.LimitReader(in, maxFileBytes+1))
-	if len(text) > maxFileBytes {
-		return nil, fmt.Errorf("the file is larger than %d MiB", maxFileBytes>>20)
-	}
-	return text, err
-}
-
-func (p *parser) parse(text []byte) (*File, error) {
-	root := p.root(text)
-	if root == nil {
-		return nil, p.err()
-	}
+func (p *parser) parse(files ...source) (*File, error) {
 	p.defined = map[string]int{}
-	f := &File{name: p.file, sections: map[Kind]int{}}
-	top := p.object(root, "the file")
-	for _, kind := range Kinds() {
-		if n := top.take(string(kind)); n != nil {
-			f.sections[kind] = n.Line
+	f := &File{sections: map[Kind]int{}}
+	base := 1
+	for _, file := range files {
+		file.base = base
+		base += len(file.text) + 2 // more than it has lines
+		p.source = file
+		p.sources = append(p.sources, file)
+		if root := p.root(file.text); root != nil {
+			f.add(p.object(root, "the file"))
 		}
 	}
-	f.Configs = top.settings("configs", checkClusterConfig)
-	f.Topics = entries(top, "topics", "a topic", parseTopic)
-	f.Users = entries(top, "users", "a user", parseUser)
-	f.Roles = entries(top, "roles", "a role", parseRole)
-	f.ACLs = entries(top, "acls", "an ACL", parseACL)
-	f.Quotas = entries(top, "quotas", "a quota", parseQuota)
-	f.Schemas = entries(top, "schemas", "a schema", parseSchema)
 	p.linkSchemas(f.Schemas)
-	top.rejectUnknown()
 	if err := p.err(); err != nil {
 		return nil, err
 	}
+	f.sources = p.sources
+	f.name = f.sources.String()
 	return f, nil
+}
+
+// add adds the sections of one YAML file.
+func (f *File) add(top *object) {
+	for _, kind := range Kinds() {
+		if n := top.take(string(kind)); n != nil && !f.has(kind) {
+			f.sections[kind] = n.Line
+		}
+	}
+	configs := top.settings("configs", checkClusterConfig)
+	for _, key := range sortedKeys(configs) {
+		section := object{parser: top.parser, node: top.take("configs")}
+		section.define("config", key)
+	}
+	if f.Configs == nil {
+		f.Configs = configs
+	} else {
+		maps.Copy(f.Configs, configs)
+	}
+	f.Topics = append(f.Topics, entries(top, "topics", "a topic", parseTopic)...)
+	f.Users = append(f.Users, entries(top, "users", "a user", parseUser)...)
+	f.Roles = append(f.Roles, entries(top, "roles", "a role", parseRole)...)
+	f.ACLs = append(f.ACLs, entries(top, "acls", "an ACL", parseACL)...)
+	f.Quotas = append(f.Quotas, entries(top, "quotas", "a quota", parseQuota)...)
+	f.Schemas = append(f.Schemas, entries(top, "schemas", "a schema", parseSchema)...)
+	top.rejectUnknown()
+}
+
+// renumber adds base to the lines of n and of the nodes below it.
+func renumber(n *yaml.Node, base int) {
+	n.Line += base
+	for _, child := range n.Content {
+		renumber(child, base)
+	}
 }
 
 // root returns the only document in text, or nil after reporting why there is none.
@@ -143,10 +128,11 @@ func (p *parser) root(text []byte) *yaml.Node {
 		if err == nil {
 			err = doc.Decode(new(any)) // rejects duplicate keys, and aliases that are cyclic or expand excessively
 		}
+		renumber(&doc, p.source.base)
 		switch {
 		case errors.Is(err, io.EOF):
 			if root == nil {
-				p.addf(1, "the file is empty")
+				p.addf(p.source.base+1, "the file is empty")
 			}
 			return root
 		case err != nil:
@@ -176,14 +162,14 @@ func (p *parser) addSyntaxError(err error) {
 		if _, err := fmt.Sscanf(message, "line %d:", &line); err == nil {
 			_, message, _ = strings.Cut(message, ": ")
 		}
-		p.addf(line, "invalid YAML: %s", message)
+		p.addf(p.source.base+line, "invalid YAML: %s", message)
 	}
 }
 
 // problems collects errors with their positions, so that the user can fix all of them at once.
 type problems struct {
-	file  string
-	found []problem
+	sources sources
+	found   []problem
 }
 
 type problem struct {
@@ -199,7 +185,7 @@ func (p *problems) err() error {
 	slices.SortStableFunc(p.found, func(a, b problem) int { return cmp.Compare(a.line, b.line) })
 	var all []error
 	for _, f := range p.found {
-		all = append(all, fmt.Errorf("%s: %w", position(p.file, f.line), f.err))
+		all = append(all, fmt.Errorf("%s: %w", position(p.sources.locate(f.line)), f.err))
 	}
 	return errors.Join(all...)
 }

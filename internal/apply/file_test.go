@@ -7,15 +7,15 @@ import (
 )
 
 func parseText(text string) (*File, error) {
-	p := &parser{problems: problems{file: "f"}}
+	p := &parser{}
 	p.lookupEnv = func(name string) (string, bool) { return map[string]string{"SET": "s3cret"}[name], name == "SET" }
-	p.readFile = func(name string) ([]byte, error) {
+	p.readFile = func(_, name string) ([]byte, error) {
 		if text, ok := map[string]string{"pw": "s3cret\n", "empty": "\n"}[name]; ok {
 			return []byte(text), nil
 		}
 		return nil, fs.ErrNotExist
 	}
-	return p.parse([]byte(text))
+	return p.parse(source{name: "f", text: []byte(text)})
 }
 
 var mistakes = map[string]string{

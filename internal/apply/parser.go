@@ -2,9 +2,12 @@ package apply
 
 import (
 	"maps"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -13,7 +16,10 @@ import (
 type parser struct {
 	problems
 	lookupEnv func(string) (string, bool)
-	readFile  func(string) ([]byte, error)
+	readFile  func(dir, path string) ([]byte, error)
+	variables map[string]string
+	warn      func(string)   // nil once it has been called
+	source    source         // the file that is being parsed
 	defined   map[string]int // the line of each resource
 }
 
@@ -115,7 +121,7 @@ func (o *object) require(fields ...string) {
 func (o *object) define(resource, name string) {
 	key := resource + " " + name
 	if line, ok := o.defined[key]; ok && name != "" {
-		o.reject("", "%s is already defined on line %d", key, line)
+		o.reject("", "%s is already defined on %s", key, o.sources.describe(line))
 	}
 	o.defined[key] = o.node.Line
 }
@@ -130,9 +136,43 @@ func (o *object) scalar(n *yaml.Node, field string) string {
 	case !strings.HasPrefix(n.ShortTag(), "!!") || n.ShortTag() == "!!binary":
 		o.addf(n.Line, "%s has the unsupported YAML tag %s", field, n.ShortTag())
 	default:
-		return n.Value
+		return o.expand(n)
 	}
 	return ""
+}
+
+// variable matches ${NAME}, and $${NAME}, which stands for that text itself.
+var variable = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\$?\$\{[^}]*\}?`) })
+
+// expand substitutes the variables in a scalar. The YAML has been parsed by now, so a value cannot add fields or entries.
+func (p *parser) expand(n *yaml.Node) string {
+	if len(p.variables) == 0 {
+		if p.warn != nil && strings.Contains(n.Value, "${") {
+			p.warn(position(p.sources.locate(n.Line)) + ": ${...} is taken literally. To substitute a variable, add --env NAME.")
+			p.warn = nil
+		}
+		return n.Value
+	}
+	return variable().ReplaceAllStringFunc(n.Value, func(text string) string {
+		if strings.HasPrefix(text, "$$") {
+			return text[1:]
+		}
+		name, closed := strings.CutSuffix(text[len("${"):], "}")
+		if !closed || p.variables[name] == "" {
+			p.addf(n.Line, "%s has no value; name the variable with --env, or write $%[1]s for the text itself", text)
+		}
+		return p.variables[name]
+	})
+}
+
+// referredFile reads a file that the current one names, and also returns its path.
+func (p *parser) referredFile(name string) (path string, text []byte, err error) {
+	path = name
+	if !filepath.IsAbs(name) {
+		path = filepath.Join(p.source.dir, name)
+	}
+	text, err = p.readFile(p.source.dir, path)
+	return path, text, err
 }
 
 func (o *object) text(field string) string {

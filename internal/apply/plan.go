@@ -44,6 +44,8 @@ type Change struct {
 	Details  []string `json:"details,omitempty"`
 	// Risk says what the change destroys. A change with a risk requires confirmation.
 	Risk string `json:"risk,omitempty"`
+	// File is the YAML file that has the resource, if there are several.
+	File string `json:"file,omitempty"`
 	// Line is the resource's line in the file, or 0 if the file omits it.
 	Line int `json:"line,omitempty"`
 	// Applied is set once the cluster has accepted the change.
@@ -102,7 +104,7 @@ type Plan struct {
 // needs no other permissions. As with Load, the error lists all problems with their lines.
 func NewPlan(ctx context.Context, f *File, c Cluster, o Options) (*Plan, error) {
 	p := &Plan{Changes: []*Change{}, Notes: []string{}, Unlisted: map[Kind][]string{}, file: f, cluster: c, options: o}
-	p.problems.file = f.name
+	p.problems.sources = f.sources
 	if err := o.check(f); err != nil {
 		return nil, err
 	}
@@ -130,6 +132,13 @@ func NewPlan(ctx context.Context, f *File, c Cluster, o Options) (*Plan, error) 
 	}
 	for _, s := range p.steps {
 		p.Changes = append(p.Changes, s.changes...)
+	}
+	for _, change := range p.Changes {
+		name, line := f.sources.locate(change.Line)
+		change.Line = line
+		if len(f.sources) > 1 && line > 0 {
+			change.File = name
+		}
 	}
 	return p, nil
 }
@@ -210,7 +219,7 @@ func (p *Plan) Execute(ctx context.Context) error {
 	for _, s := range p.steps {
 		if err := s.run(ctx); err != nil {
 			failed := s.changes[max(0, slices.IndexFunc(s.changes, func(c *Change) bool { return !c.Applied }))]
-			return fmt.Errorf("%s: failed to %s: %w", position(p.file.name, failed.Line), failed, err)
+			return fmt.Errorf("%s: failed to %s: %w", position(cmp.Or(failed.File, p.file.name), failed.Line), failed, err)
 		}
 		for _, c := range s.changes {
 			c.Applied = true

@@ -23,6 +23,7 @@ type schemaEntry struct {
 	Metadata      string      `yaml:"metadata,omitempty"` // JSON, like RuleSet
 	RuleSet       string      `yaml:"ruleSet,omitempty"`
 
+	file string // the path that Schema was read from, or ""
 	line int
 }
 
@@ -51,7 +52,8 @@ func parseSchema(o *object) *schemaEntry {
 		o.reject("file", `a schema requires either the field "file" or the field "schema"`)
 	}
 	if file := o.text("file"); file != "" {
-		text, err := o.readFile(file)
+		path, text, err := o.referredFile(file)
+		s.file = path
 		if err != nil {
 			o.reject("file", "failed to read the schema: %w", err)
 		} else if len(text) == 0 {
@@ -65,6 +67,10 @@ func parseSchema(o *object) *schemaEntry {
 	}
 	if s.Compatibility != "" {
 		o.define("the compatibility of subject", s.Subject)
+	}
+	// The order of a subject's versions must not depend on the names of files.
+	if first := o.defined["subject "+s.Subject]; first < o.source.base {
+		o.define("subject", s.Subject)
 	}
 	o.define("for subject "+s.Subject+", label", s.Label)
 	return s
@@ -126,7 +132,7 @@ func (p *parser) link(ref *reference, all []*schemaEntry, from int) {
 		if i < from {
 			ref.entry = candidate
 		} else {
-			p.addf(ref.line, "a schema must come after those that it references; move the entry on line %d up", candidate.line)
+			p.addf(ref.line, "a schema must come after those that it references; move the entry on %s up", p.sources.describe(candidate.line))
 		}
 		return
 	}

@@ -195,6 +195,9 @@ func (s schemaPlanner) planEntry(ctx context.Context, entry *schemaEntry) error 
 	if len(state.versions)+len(state.pending) > 0 {
 		change.Action, change.Details = Update, []string{"add a version"}
 	}
+	if entry.file != "" {
+		change.Details = append(change.Details, "file: "+entry.file)
+	}
 	state.pending = append(state.pending, parsed)
 	s.add(registerSchemas, change, func(ctx context.Context) error {
 		d, _ := s.definition(entry, refs)

@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,7 +28,7 @@ func Unattended(ctx context.Context, f *File, c Cluster, o Options, log *slog.Lo
 	}
 	if risky := plan.Risky(); len(risky) > 0 {
 		return fmt.Errorf("%s: cannot %s without confirmation: %s; make this change with brolga apply",
-			position(f.name, risky[0].Line), risky[0], risky[0].Risk)
+			position(cmp.Or(risky[0].File, f.name), risky[0].Line), risky[0], risky[0].Risk)
 	}
 	for _, note := range plan.Notes {
 		log.Warn(note, "file", f.name)

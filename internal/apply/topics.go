@@ -40,7 +40,7 @@ func parseTopic(o *object) topic {
 	}
 	key := "topic " + strings.ReplaceAll(t.Name, ".", "_")
 	if line, ok := o.defined[key]; ok && t.Name != "" {
-		o.reject("name", `topic %s is already defined on line %d (Kafka treats "." and "_" in topic names as equal)`, t.Name, line)
+		o.reject("name", `topic %s is already defined on %s (Kafka treats "." and "_" in topic names as equal)`, t.Name, o.sources.describe(line))
 	}
 	o.defined[key] = t.line
 	return t

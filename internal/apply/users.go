@@ -28,6 +28,7 @@ type user struct {
 	Mechanisms []string `yaml:"mechanisms,flow"`
 
 	password string // "" if the file does not manage it
+	file     string // the password's, or ""
 	line     int
 }
 
@@ -51,7 +52,8 @@ func parseUser(o *object) user {
 			o.reject("passwordEnv", "the environment variable %s is empty or not set", variable)
 		}
 	case file != "":
-		text, err := o.readFile(file)
+		path, text, err := o.referredFile(file)
+		u.file = path
 		u.password = strings.TrimRight(string(text), "\r\n") // echo and most editors add a newline
 		if err != nil || u.password == "" {
 			o.reject("passwordFile", "failed to read the password: %w", cmp.Or(err, fmt.Errorf("%s is empty", file)))
@@ -136,6 +138,9 @@ func (p *Plan) planCredentials(u user, have map[string]int32, outdated bool) {
 	for _, mechanism := range mechanismNames[1:] {
 		iterations, exists := have[mechanism]
 		change := &Change{Action: Create, Resource: "user", Name: u.Name, Details: []string{"password for " + mechanism}, Line: u.line}
+		if u.file != "" {
+			change.Details = append(change.Details, "passwordFile: "+u.file)
+		}
 		switch {
 		case exists && outdated: // also for a mechanism that the file omits, or the old password would remain valid
 			change.Action = Update

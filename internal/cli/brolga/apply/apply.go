@@ -17,9 +17,11 @@ import (
 
 // planFlags are the flags that apply and diff share.
 type planFlags struct {
-	files   []string
-	prune   []string
-	options apply.Options
+	files       []string
+	prune       []string
+	allowedDirs []string
+	variables   []string
+	options     apply.Options
 }
 
 // result is the JSON output of apply and diff.
@@ -38,7 +40,7 @@ func resultOf(p *apply.Plan, dryRun bool) result {
 func ApplyCommand(env *process.Env) *cobra.Command {
 	var f planFlags
 	return f.command(env, native.Spec{
-		Use: "apply FILE", Short: "Make the cluster match a YAML file", Effect: native.Destroys, Run: f.apply,
+		Use: "apply FILE...", Short: "Make the cluster match YAML files", Effect: native.Destroys, Run: f.apply,
 		Long: `Creates and updates the topics, configs, users, roles, ACLs, quotas and schemas in FILE ("-" is standard input):
 
   topics:
@@ -49,9 +51,13 @@ func ApplyCommand(env *process.Env) *cobra.Command {
 
 The whole file is validated before anything changes, and applying it again changes nothing. Nothing is deleted
 without --prune. Deletions, and changes that could discard records, need confirmation.
-To see the format of the other sections, run brolga export or read docs/use/apply.md.`,
+To see the format of the other sections, run brolga export or read docs/use/apply.md.
+
+Several files are applied as one, and a directory stands for all .yaml and .yml files in its tree. A file can refer
+only to the schemas and passwords in and below its own directory, unless you add --allow-dir.`,
 		Example: "brolga apply cluster.yaml\n# Also delete the ACLs and quotas that are not in the file\n" +
-			"brolga apply cluster.yaml --prune acls,quotas",
+			"brolga apply cluster.yaml --prune acls,quotas\n# All files in a directory, with prod in place of ${STAGE}\n" +
+			"brolga apply kafka/ --env STAGE=prod",
 	})
 }
 
@@ -59,7 +65,7 @@ To see the format of the other sections, run brolga export or read docs/use/appl
 func DiffCommand(env *process.Env) *cobra.Command {
 	var f planFlags
 	return f.command(env, native.Spec{
-		Use: "diff FILE", Short: "Show how the cluster differs from a YAML file", Run: f.diff,
+		Use: "diff FILE...", Short: "Show how the cluster differs from YAML files", Run: f.diff,
 		Long: `Validates FILE and shows what brolga apply would change. The exit code is 0 if nothing would change, and 3 if
 something would. The cluster validates each change, which requires the same permissions as making it.`,
 		Example: "brolga diff cluster.yaml\n# Also report the topics that are not in the file\nbrolga diff cluster.yaml --prune topics",
@@ -67,10 +73,14 @@ something would. The cluster validates each change, which requires the same perm
 }
 
 func (f *planFlags) command(env *process.Env, spec native.Spec) *cobra.Command {
-	spec.Args, spec.Complete, spec.Connect = cobra.MaximumNArgs(1), []native.Names{native.Files}, native.ClusterAndRegistry
+	spec.Args = cobra.ArbitraryArgs
+	spec.Complete = []native.Names{native.Files}
+	spec.Connect = native.ClusterAndRegistry
 	cmd := native.New(env, spec)
 	flags := cmd.Flags()
-	flags.StringArrayVarP(&f.files, "file", "f", nil, "the `file`, as an alternative to the argument")
+	flags.StringArrayVarP(&f.files, "file", "f", nil, "a `file` or directory, as an alternative to an argument")
+	flags.StringArrayVar(&f.allowedDirs, "allow-dir", nil, "also read schemas and passwords from the tree of this `directory`")
+	flags.StringArrayVar(&f.variables, "env", nil, "replace ${NAME} with the environment variable of this `name`, or use NAME=VALUE")
 	flags.StringSliceVar(&f.prune, "prune", nil, "delete these `kinds` of resources if the file omits them: "+strings.Join(prunable(), ", "))
 	flags.BoolVar(&f.options.ResetPasswords, "reset-passwords", false, "set the passwords of existing users without comparing them")
 	native.CompleteFlag(env, cmd, "prune", native.OneOf(prunable()...))
@@ -100,25 +110,40 @@ func parseKinds(flag string, names, valid []string) ([]apply.Kind, error) {
 	return kinds, nil
 }
 
-func load(c *native.Call, path string) (*apply.File, error) {
-	lookupEnv := func(name string) (string, bool) { return c.Getenv(name), c.Getenv(name) != "" }
-	if path == "-" {
-		return apply.Read(c.Env.Stdin, "stdin", lookupEnv)
+func (f *planFlags) loader(c *native.Call) (*apply.Loader, error) {
+	variables := map[string]string{}
+	for _, text := range f.variables {
+		name, value, given := strings.Cut(text, "=")
+		if !given {
+			value = c.Getenv(name)
+		}
+		if value == "" {
+			return nil, native.Usagef("the variable %s of --env is empty or not set", name)
+		}
+		variables[name] = value
 	}
-	return apply.Load(path, lookupEnv)
+	return &apply.Loader{
+		Stdin: c.Env.Stdin, AllowedDirs: f.allowedDirs, Variables: variables,
+		LookupEnv: func(name string) (string, bool) { return c.Getenv(name), c.Getenv(name) != "" },
+		Warn:      func(text string) { c.Env.Errln("Warning: " + native.Escape(text)) },
+	}, nil
 }
 
 // plan compares the file with the cluster and prints the differences.
 func (f *planFlags) plan(c *native.Call, args []string) (_ *apply.Plan, err error) {
 	paths := slices.Concat(args, f.files)
-	if len(paths) != 1 {
-		return nil, native.Usagef("specify exactly one file")
+	if len(paths) == 0 {
+		return nil, native.Usagef("specify a file or a directory")
 	}
 	f.options.Prune, err = parseKinds("prune", f.prune, prunable())
 	if err != nil {
 		return nil, err
 	}
-	file, err := load(c, paths[0])
+	loader, err := f.loader(c)
+	if err != nil {
+		return nil, err
+	}
+	file, err := loader.Load(paths...)
 	if err != nil {
 		return nil, unchanged(err)
 	}

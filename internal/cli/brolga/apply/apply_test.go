@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -265,4 +266,26 @@ func TestReferencesSurviveOtherVersionNumbers(t *testing.T) {
 	other := startAnother(t)
 	other.run("apply -", exported, 0, "Applied 5 changes")
 	other.run("export", "", 0, strings.ReplaceAll(exported, "label: v2", "label: v1"))
+}
+
+func TestDirectoryWithVariablesAndSchemaFiles(t *testing.T) {
+	c := start(t)
+	top := t.TempDir()
+	err := os.CopyFS(top, fstest.MapFS{
+		"kafka/a.yaml":   {Data: []byte("topics:\n- name: ${STAGE}-a\nusers: [{name: shop, passwordFile: password}]")},
+		"kafka/b.yaml":   {Data: []byte("topics:\n\n- name: b\nschemas: [{subject: b-value, file: ../schemas/b.avsc}]")},
+		"kafka/password": {Data: []byte("s3cret")},
+		"schemas/b.avsc": {Data: []byte(`"int"`)},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	line := "apply " + top + "/kafka --env STAGE"
+	c.run(line, "", 2, "STAGE of --env is empty or not set")
+	c.variables["STAGE"] = "prod"
+	c.unchangedBy(line, "", 1, "b.yaml:4: failed to read the schema", "--allow-dir")
+	line += " --allow-dir " + top + "/schemas"
+	c.run(line+" --dry-run --json", "", 0, `"file": "`+top+`/kafka/b.yaml",`+"\n"+`      "line": 3`)
+	c.run(line, "", 0, "+ topic prod-a", "file: "+top+"/schemas/b.avsc", "passwordFile: "+top+"/kafka/password")
+	c.run(line+" --prune topics", "", 0, "No changes.")
 }
