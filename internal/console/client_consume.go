@@ -33,6 +33,7 @@ type Selection struct {
 	// KeepUndecodable selects the records that might match the filter if they could be decoded.
 	KeepUndecodable bool
 	// Offset and UntilOffset apply to each partition. Like Since and Until, the first is inclusive and the second exclusive.
+	// A negative Offset counts back from the end.
 	Offset, UntilOffset *int64
 	Since, Until        *view.Int64 // Unix time in milliseconds
 	// Warn receives what the user should know about the records, as soon as it is known.
@@ -49,6 +50,7 @@ type Reader struct {
 	noRegistry error
 	resumed    map[int32]int64 // the committed offsets that Resume has found
 	warned     map[string]bool
+	positions  []rangeread.Position // where poll continues
 }
 
 // Reader validates a selection. It fails if a selected partition is unavailable.
@@ -112,6 +114,9 @@ func (r *Reader) warn(text string) {
 // seek advances the start of a partition.
 func (r *Reader) seek(partition int32, offset int64) {
 	b := r.p.bounds[partition]
+	if offset < 0 {
+		offset = clamp(b.End+offset, b)
+	}
 	if clamp(offset, b) != offset {
 		r.warn(fmt.Sprintf("Offset %d is outside partition %d, which starts at %d and ends at %d.", offset, partition, b.Start, b.End))
 	}
@@ -160,7 +165,7 @@ func (r *Reader) Resume(group string) error {
 	r.resumed = map[int32]int64{}
 	for partition := range r.p.bounds {
 		if commit, ok := s.Commits[sampler.TopicPartition{Topic: r.in.Topic, Partition: partition}]; ok {
-			r.seek(partition, commit.Offset)
+			r.seek(partition, max(0, commit.Offset))
 			r.resumed[partition] = commit.Offset
 		}
 	}
@@ -190,28 +195,48 @@ func (r *Reader) Commit(ctx context.Context, group string) error {
 // RecordFunc receives a record, and reports whether it wants another one.
 type RecordFunc func(*kgo.Record) (more bool, err error)
 
-// Read passes on the selected records. Those of a partition are in offset order, and partitions are merged by timestamp. With
-// follow, it then waits for new records. Call Finish afterward.
-func (r *Reader) Read(follow bool, each RecordFunc) error {
-	var own error // is returned as it is
-	pass := func(record *kgo.Record) error {
-		var more bool
-		if more, own = each(record); !more {
-			r.s.stopped = "limit"
+// Read passes on the selected records of one reader after the other. Those of a partition are in offset order, and a topic's
+// partitions are merged by timestamp. With follow, it then waits for new records in all topics. Call Finish on each reader afterward.
+func (cl *Client) Read(readers []*Reader, follow bool, each RecordFunc) error {
+	var topics []string
+	for _, r := range readers {
+		topics = append(topics, r.in.Topic)
+	}
+	// Each reader has loaded only its own topic, and the others would appear to have been deleted.
+	if _, err := cl.k.LoadTopics(cl.ctx, topics...); err != nil {
+		return readers[0].c.commandError(err)
+	}
+	more := true
+	for _, r := range readers {
+		if !follow {
+			r.warnOfOpenTransactions()
 		}
-		return own
+		var own error // is returned as it is
+		err := r.s.run(r.c, func(record *kgo.Record) error {
+			if more, own = each(record); !more {
+				r.s.stopped = "limit"
+			}
+			return own
+		})
+		switch {
+		case own != nil:
+			return own
+		case err != nil || !more:
+			return r.explain(err)
+		}
 	}
-	if !follow {
-		r.warnOfOpenTransactions()
+	if follow {
+		return cl.follow(readers, each)
 	}
-	err := r.s.run(r.c, pass)
-	if err == nil && follow {
-		err = r.follow(pass)
-	}
-	if err != nil && own == nil && errors.Is(r.s.fetch.Topic.Refresh(r.c), kerr.UnknownTopicID) {
+	return nil
+}
+
+// explain words an error of a fetch.
+func (r *Reader) explain(err error) error {
+	if err != nil && errors.Is(r.s.fetch.Topic.Refresh(r.c), kerr.UnknownTopicID) {
 		return fmt.Errorf("topic %s was deleted while it was being read", r.in.Topic)
 	}
-	return cmp.Or(own, r.c.commandError(err))
+	return r.c.commandError(err)
 }
 
 func (r *Reader) warnOfOpenTransactions() {
@@ -231,61 +256,85 @@ func (r *Reader) warnOfOpenTransactions() {
 	}
 }
 
-// follow continues a finished scan without an end.
-func (r *Reader) follow(each func(*kgo.Record) error) error {
+// follow continues finished scans without an end.
+func (cl *Client) follow(readers []*Reader, each RecordFunc) error {
 	const idleWait, partitionCheckInterval = 250 * time.Millisecond, 3 * time.Second
-	s := r.s
-	for _, warning := range s.warnings() {
-		r.warn(warning)
-	}
-	var positions []rangeread.Position
-	for _, p := range s.readers {
-		positions = append(positions, rangeread.Position{Partition: p.partition, Offset: p.next})
+	for _, r := range readers {
+		r.s.fetch.MaxWait = 0
+		for _, warning := range r.s.warnings() {
+			r.warn(warning)
+		}
+		for _, p := range r.s.readers {
+			r.positions = append(r.positions, rangeread.Position{Partition: p.partition, Offset: p.next})
+		}
 	}
 	check := time.NewTicker(partitionCheckInterval)
 	defer check.Stop()
-	for s.stopped == "" {
+	for wait := time.Duration(0); ; {
 		select {
 		case <-check.C:
-			positions = r.addNewPartitions(positions)
+			cl.k.AwaitRefresh(cl.ctx, cl.k.Meta)
+			for _, r := range readers {
+				r.addNewPartitions()
+			}
 		default:
 		}
-		results := s.fetch.Read(r.c, positions)
-		if err := r.c.Err(); err != nil {
-			return err
-		}
-		s.fetch.MaxWait = idleWait
-		for i, at := range positions {
-			got := results[at.Partition]
-			if errors.Is(got.Err, rangeread.ErrDeleted) {
-				r.Missed(at.Partition, at.Offset, got.Next)
-			} else if got.Err != nil {
-				return failure.OfPartition(r.in.Topic, at.Partition, got.Err)
+		// An idle topic or leader must not slow down a busy one, so only one fetch waits, and only after a round without records.
+		readers[0].s.fetch.MaxWait = wait
+		wait = idleWait
+		for _, r := range readers {
+			advanced, err := r.poll(each)
+			if err != nil || r.s.stopped != "" {
+				return err
 			}
-			if got.Next > at.Offset {
-				positions[i].Offset, s.fetch.MaxWait = got.Next, 0 // an idle leader must not slow down a busy one
-			}
-			for _, record := range got.Records {
-				if s.stopped != "" || !r.Matches(record) {
-					continue
-				}
-				if err := each(record); err != nil {
-					return err
-				}
+			if advanced {
+				wait = 0
 			}
 		}
 	}
-	return nil
 }
 
-func (r *Reader) addNewPartitions(positions []rangeread.Position) []rangeread.Position {
-	if len(r.in.Partitions) > 0 || r.s.fetch.Topic.Refresh(r.c) != nil { // the next fetch reports a deleted topic
-		return positions
+// poll fetches once from each partition, and reports whether any of them had new offsets.
+func (r *Reader) poll(each RecordFunc) (advanced bool, err error) {
+	results := r.s.fetch.Read(r.c, r.positions)
+	if err := r.c.Err(); err != nil {
+		return false, err
 	}
-	for len(positions) < len(r.cl.k.Meta.Newest.Load().Topics[r.in.Topic].Partitions) {
-		positions = append(positions, rangeread.Position{Partition: int32(len(positions))})
+	for i, at := range r.positions {
+		got := results[at.Partition]
+		if errors.Is(got.Err, rangeread.ErrDeleted) {
+			r.Missed(at.Partition, at.Offset, got.Next)
+		} else if got.Err != nil {
+			return false, r.explain(failure.OfPartition(r.in.Topic, at.Partition, got.Err))
+		}
+		if got.Next > at.Offset {
+			r.positions[i].Offset = got.Next
+			advanced = true
+		}
+		for _, record := range got.Records {
+			if !r.Matches(record) {
+				continue
+			}
+			if more, err := each(record); err != nil || !more {
+				r.s.stopped = "limit"
+				return advanced, err
+			}
+		}
 	}
-	return positions
+	return advanced, nil
+}
+
+func (r *Reader) addNewPartitions() {
+	topic := r.cl.k.Meta.Newest.Load().Topics[r.in.Topic]
+	if len(r.in.Partitions) > 0 || topic == nil || len(topic.Partitions) <= len(r.positions) {
+		return
+	}
+	if r.s.fetch.Topic.Refresh(r.c) != nil { // the next fetch reports a deleted topic
+		return
+	}
+	for len(r.positions) < len(topic.Partitions) {
+		r.positions = append(r.positions, rangeread.Position{Partition: int32(len(r.positions))})
+	}
 }
 
 // Missed notes that the offsets [from, to) were deleted before they could be read.
@@ -356,12 +405,12 @@ func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
 	return Decoded{Text: p.Text, Problem: p.problem}
 }
 
-// Redrive sends the selected dead letters back to their topics. The Records and Search of in must be empty. It can be
-// called again after a dry run, and then covers the same offsets. Unless untracked is set, it fails with ErrUntrackable instead of
-// sending records that a later redrive would send again. The counts are valid even after an error.
-func (r *Reader) Redrive(in view.Redrive, untracked bool, progress func(view.RedriveProgress)) (end view.RedriveEnd, err error) {
+// Redrive sends the selected dead letters to the topic to or, if that is "", back to their own. The Records and Search of in must be
+// empty. It can be called again after a dry run, and then covers the same offsets. Unless untracked is set, it fails with
+// ErrUntrackable instead of sending records that a later redrive would send again. The counts are valid even after an error.
+func (r *Reader) Redrive(in view.Redrive, to string, untracked bool, progress func(view.RedriveProgress)) (end view.RedriveEnd, err error) {
 	c := r.cl.operation(target{route: "redrive", topic: r.in.Topic})
-	j := &redriveJob{c: c, p: r.p, in: in, budget: noBudget, mustTrack: !untracked}
+	j := &redriveJob{c: c, p: r.p, in: in, to: to, budget: noBudget, mustTrack: !untracked}
 	j.send = func(e view.RedriveEvent) error {
 		if e.End != nil {
 			end = *e.End

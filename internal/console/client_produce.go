@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"context"
 	"math/rand/v2"
 	"slices"
@@ -27,16 +26,15 @@ type Producer struct {
 	// Warnings has the reasons not to write to this topic.
 	Warnings []string
 
-	c          *operation
-	topic      *sampler.Topic
-	key, value *schemas.Encoder // nil without a schema
-	writer     *batchWriter
-	online     []int32 // the partitions for records without a key
-	unkeyed    int     // bytes, from a random start
+	c       *operation
+	topic   *sampler.Topic
+	writer  *batchWriter
+	online  []int32 // the partitions for records without a key
+	unkeyed int     // bytes, from a random start
 }
 
-// Producer checks that the topic exists and may be written to. key and value select schemas, and may be nil.
-func (cl *Client) Producer(topic string, options sampler.ProducerOptions, key, value *view.RecordSchema) (*Producer, error) {
+// Producer checks that the topic exists and may be written to.
+func (cl *Client) Producer(topic string, options sampler.ProducerOptions) (*Producer, error) {
 	return invoke(cl, target{route: "produceMessages", topic: topic}, func(c *operation) (_ *Producer, err error) {
 		p := &Producer{c: cl.operation(c.target), Warnings: schemasWarning(altersSchemas, topic)}
 		if _, p.topic, err = cl.k.findTopic(c, topic); err != nil {
@@ -54,12 +52,6 @@ func (cl *Client) Producer(topic string, options sampler.ProducerOptions, key, v
 			return nil, failure.OfPartition(topic, 0, kerr.LeaderNotAvailable)
 		}
 		p.unkeyed = rand.IntN(len(p.online)) * stickyBytes
-		if p.key, err = cl.encoder(c, key, true); err != nil {
-			return nil, err
-		}
-		if p.value, err = cl.encoder(c, value, false); err != nil {
-			return nil, err
-		}
 		if p.writer, err = newBatchWriter(cl.k, options, cl.timeout); err != nil {
 			return nil, err
 		}
@@ -68,25 +60,11 @@ func (cl *Client) Producer(topic string, options sampler.ProducerOptions, key, v
 	})
 }
 
-// encoder returns nil if in is nil. The default subject is that of the topic.
-func (cl *Client) encoder(c *operation, in *view.RecordSchema, key bool) (*schemas.Encoder, error) {
-	if in == nil {
-		return nil, nil
-	}
-	registry, err := cl.registry()
-	if err != nil {
-		return nil, &CommandError{Code: failure.CodeNotAvailable, Message: err.Error()}
-	}
-	subject, selected := registry.SubjectOf(c.target.topic, key), *in
-	selected.Subject = cmp.Or(selected.Subject, subject)
-	return registry.Encoder(c, selected, subject)
-}
+// Registry returns the schema registry, or the error of ClientOptions.Registry.
+func (cl *Client) Registry() (*schemas.Registry, error) { return cl.registry() }
 
 // Close closes the producer's connections.
 func (p *Producer) Close() { p.writer.close() }
-
-// Encoders returns the serializers of the keys and the values. Each is nil without a schema.
-func (p *Producer) Encoders() (key, value *schemas.Encoder) { return p.key, p.value }
 
 // Partitions returns the partition count of the topic.
 func (p *Producer) Partitions() int { return len(p.topic.Partitions) }
@@ -94,17 +72,10 @@ func (p *Producer) Partitions() int { return len(p.topic.Partitions) }
 // PartitionOf returns the partition that the Java producer selects for a serialized key.
 func (p *Producer) PartitionOf(key []byte) int32 { return partitionOf(key, len(p.topic.Partitions)) }
 
-// Prepare serializes a record with the schemas, and sets its topic and, unless it has one, its partition.
+// Prepare sets the topic of a serialized record and, unless it has one, its partition.
 func (p *Producer) Prepare(r *kgo.Record) (err error) {
 	r.Topic = p.topic.Name
-	if p.key != nil {
-		err = p.key.Encode(r, true)
-	}
-	if p.value != nil && err == nil {
-		err = p.value.Encode(r, false)
-	}
 	switch {
-	case err != nil:
 	case r.Partition != AnyPartition:
 		_, err = choosePartitions(p.topic, []int32{r.Partition})
 	case r.Key != nil:

@@ -110,6 +110,7 @@ type redriveJob struct {
 	c        *operation
 	p        *queryPlan
 	in       view.Redrive
+	to       string // the destination of all records, or "" for their original topics
 	send     func(view.RedriveEvent) error
 	writer   *batchWriter // nil in a dry run
 	log      *redriveLog
@@ -225,18 +226,15 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 		return nil, failure.Invalid("", "The record is a transaction marker.")
 	}
 	o := deadletter.Of(r.Headers)
-	if o == nil {
-		return nil, failure.Invalid("", "The record has no header that identifies its original topic.")
-	}
-	t, err := j.originalTopic(o)
+	t, err := j.destination(o)
 	if err != nil {
 		return nil, err
 	}
 	if t.Name == j.p.topic.Name {
-		return nil, failure.Invalid("", "The original topic is the dead letter topic itself.")
+		return nil, failure.Invalid("", "The destination is the dead letter topic itself.")
 	}
 	if t.Name == schemasTopic { // anyone who can write a dead letter chooses its headers
-		return nil, failure.Invalid("", "The original topic is "+schemasTopic+", which only the schema registry should write to.")
+		return nil, failure.Invalid("", "The destination is "+schemasTopic+", which only the schema registry should write to.")
 	}
 	if _, checked := j.denied[t.Name]; !checked {
 		j.denied[t.Name] = j.p.k.checkTopic(j.c, auth.Write, t.Name)
@@ -253,11 +251,25 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 		back.Key, back.Value, back.Headers = original.Key, original.Value, original.Headers
 	}
 	var partition *int32
-	if !j.in.ByKey && o.Partition >= 0 && int(o.Partition) < len(t.Partitions) {
+	if !j.in.ByKey && o != nil && o.Topic == t.Name && o.Partition >= 0 && int(o.Partition) < len(t.Partitions) {
 		partition = &o.Partition
 	}
 	back.Partition = j.p.k.choosePartition(t, partition, back.Key)
 	return back, nil
+}
+
+// NoOrigin is the reason why a record without the headers of a dead letter cannot be redriven.
+const NoOrigin = "The record has no header that identifies its original topic."
+
+// destination returns the topic to send a dead letter to. o is nil if its headers do not name an origin.
+func (j *redriveJob) destination(o *deadletter.Origin) (*sampler.Topic, error) {
+	switch {
+	case j.to != "":
+		return j.metadata.Topic(j.to)
+	case o == nil:
+		return nil, failure.Invalid("", NoOrigin)
+	}
+	return j.originalTopic(o)
 }
 
 func (j *redriveJob) originalTopic(o *deadletter.Origin) (*sampler.Topic, error) {

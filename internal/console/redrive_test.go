@@ -173,7 +173,7 @@ func TestInterruptedRedriveIsNotUntrackable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := letters.Redrive(view.Redrive{}, false, func(view.RedriveProgress) {}); err == nil || errors.Is(err, ErrUntrackable) {
+	if _, err := letters.Redrive(view.Redrive{}, "", false, func(view.RedriveProgress) {}); err == nil || errors.Is(err, ErrUntrackable) {
 		t.Errorf("got %v", err)
 	}
 }

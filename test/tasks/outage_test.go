@@ -43,7 +43,7 @@ func TestLostBroker(t *testing.T) {
 	s.soonExits(1, "brolga group describe g --json", `"memberCount": 0, "lag": null.*lag is unknown`)
 	for command, pattern := range map[string]string{
 		"group list": "g classic Empty 0 - .*incomplete", "topic describe single": "- - The partition has no leader",
-		"consume single": `^Error: Partition \d`, "redrive single -y": `^Error: Partition \d`,
+		"consume single": `^Error: Partition \d.*no leader. Broker \d, or its disk, is offline.$`, "redrive single -y": `^Error: Partition \d`,
 		"group reset-offsets g --to-earliest -y": `^Error: Partition \d`, "topic delete-records single --all -y": `^Error: Partition \d`,
 		"produce single --key-separator : < <(seq -f %g:v 30)": "not acknowledged",
 	} {

@@ -176,7 +176,7 @@ func TestSchemas(t *testing.T) {
 		echo '{"Deleted":{"id":100}}' | brolga produce union --value-schema latest
 		brolga consume union --json | brolga produce union --value-schema latest
 		cmp <(brolga consume union --raw -n 1) <(brolga consume union --raw -o 1)
-		printf '\0\0\0\0\77poison' | brolga produce union`)
+		printf '\0\0\0\0\77poison' | brolga produce union --raw`)
 	s.exits(1, strings.Replace(down, "proto", "union -n 1", 1), "failed to decode") // it has the size of a long
 	for _, group := range []string{"plain", "member --follow", "filtered --filter 'value.id == 1'"} {
 		s.exits(1, "brolga consume union -g "+group, "stays at offset 2")
@@ -184,5 +184,6 @@ func TestSchemas(t *testing.T) {
 	}
 	s.exits(1, "brolga topic delete _schemas", "stores the schemas.*--yes")
 	s.exits(1, "brolga produce _schemas -k k --value v", "--force")
-	s.exits(1, "brolga produce proto -k k --value v -H __connect.errors.topic=_schemas; brolga redrive proto -y", "only the schema registry")
+	s.exits(1, "brolga produce proto --raw -k k --value v -H __connect.errors.topic=_schemas; brolga redrive proto -y",
+		"only the schema registry")
 }

@@ -124,6 +124,8 @@ func ofKafka(e *kerr.Error) *Error {
 		status = http.StatusForbidden
 	case kerr.UnsupportedVersion:
 		status = http.StatusNotImplemented
+	case kerr.LeaderNotAvailable: // Kafka's description blames an election, but the usual cause is an offline broker
+		return &Error{Status: http.StatusServiceUnavailable, Code: e.Message, Message: "The partition has no leader."}
 	case kerr.KafkaStorageError:
 		return &Error{Status: http.StatusServiceUnavailable, Code: e.Message,
 			Message: "A disk is full or has failed, or the object store is unavailable."}

@@ -166,6 +166,15 @@ func (r *Registry) definition(ctx context.Context, subject string, version int) 
 	return r.client.Version(sr.WithParams(ctx, sr.ShowDeleted), subject, version)
 }
 
+// HasSubject reports whether a subject has a version that is not deleted.
+func (r *Registry) HasSubject(ctx context.Context, subject string) (bool, error) {
+	_, err := r.definition(ctx, subject, 0)
+	if schemaclient.IsNotFound(err) {
+		return false, nil
+	}
+	return err == nil, explain(err)
+}
+
 // Version returns a version of a subject, or the latest one if version is 0.
 func (r *Registry) Version(ctx context.Context, subject string, version int) (view.SchemaVersion, error) {
 	d, err := r.definition(ctx, subject, version)

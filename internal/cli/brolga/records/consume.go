@@ -1,6 +1,7 @@
 package records
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -36,7 +37,8 @@ func selectionFlags(env *process.Env, cmd *cobra.Command, in *console.Selection)
 	}}, "filter", "only records that match this `expression` in the console's filter language")
 	flags.StringVar(&in.Search, "search", "", "only records with this `text` in the key, the value or a header, ignoring case")
 	flags.VarP(flagtype.PartitionList(&in.Partitions), "partition", "p", "only these `partitions`, such as 0,2")
-	flags.VarP(flagtype.Offset(&in.Offset), "offset", "o", "start at this `offset` in each partition")
+	flags.VarP(flagtype.Number(&in.Offset, -math.MaxInt64, math.MaxInt64), "offset", "o",
+		"start at this `offset` in each partition; -5 is five before its end")
 	flags.Var(flagtype.Offset(&in.UntilOffset), "until-offset", "stop before this `offset` in each partition")
 	flags.Var(flagtype.Instant(env, &in.Since), "since", "only records with a timestamp at or after this `time`")
 	flags.Var(flagtype.Instant(env, &in.Until), "until", "only records with a timestamp before this `time`")
@@ -53,8 +55,12 @@ func reader(c action.Call, topic string, in console.Selection) (*console.Reader,
 	if err := action.Excludes("raw", "key-deserializer", "value-deserializer")(c.Call); err != nil {
 		return nil, err
 	}
-	in.Topic, in.Warn = topic, c.Warn
-	return c.Cluster.Reader(in)
+	in.Topic = topic
+	if in.Warn == nil {
+		in.Warn = c.Warn
+	}
+	r, err := c.Cluster.Reader(in)
+	return r, nameOfflineBrokers(c, err, topic)
 }
 
 // consumer is an invocation of brolga consume.
@@ -62,41 +68,59 @@ type consumer struct {
 	selection        console.Selection
 	count, tail      *int64
 	follow, terminal bool
+	regex, nested    bool
 	group, isolation string
-	format           *kgo.RecordFormatter // nil to print only the values
+	format           *kgo.RecordFormatter // nil for the default
 
 	action.Call
-	in          *console.Reader
-	encoder     *json.Encoder
+	topics      []string
+	readers     []*console.Reader // in the order of topics
+	readerOf    map[string]*console.Reader
+	table       *table        // nil unless the records are shown as a table
+	encoder     *json.Encoder // writes to encoded
+	encoded     bytes.Buffer
 	line        []byte
 	printed     int64
 	undecodable int
+	subjects    map[string]bool // whether each exists
+	noRegistry  bool
+	lacking     map[string]int // the number of records that were not written with each subject
 }
 
 // ConsumeCommand returns brolga consume.
 func ConsumeCommand(env *process.Env) *cobra.Command {
-	s := &consumer{isolation: "read_committed"}
+	s := &consumer{
+		isolation: "read_committed", terminal: env.Console,
+		readerOf: map[string]*console.Reader{}, subjects: map[string]bool{}, lacking: map[string]int{},
+	}
 	if out, ok := env.Stdout.(*os.File); ok {
 		s.terminal = term.IsTerminal(int(out.Fd()))
 	}
 	cmd := native.New(env, native.Spec{
-		Use: "consume TOPIC", Short: "Print, search or follow the records of a topic", Connect: native.ClusterAndRegistry, Stream: true,
-		Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
-		Long: "Print the values of a topic, from the oldest record to the newest, and exit. Avro, Protobuf, JSON Schema and other " +
-			"formats are decoded as in the console. --json prints whole records, which brolga produce can write back exactly.\n\n" +
+		Use: "consume TOPIC...", Short: "Print, search or follow the records of topics", Connect: native.ClusterAndRegistry, Stream: true,
+		Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Topics},
+		Long: "Print the records of a topic, from the oldest to the newest, and exit. A terminal shows the position, time, key and value " +
+			"of each, and a pipe or a file gets only the values. Avro, Protobuf, JSON Schema and other formats are decoded as in the " +
+			"console. --json prints whole records, which brolga produce can write back exactly.\n\n" +
+			"Several topics are read one after the other. In a TOPIC, * stands for any characters and ? for one. Patterns are matched " +
+			"once, at the start, and do not match internal topics.\n\n" +
 			"Without --group, no offsets are committed. With --group, reading continues at the group's offsets and commits new ones, " +
 			"also for records that the filter skips. The group must have no members, unless --follow is given, which joins it. " +
 			"A record is committed once it has been written to standard output, so use --count instead of a pipe to head.\n\n" + flagtype.TimeHelp,
 		Example: "brolga consume orders\n\n# The last ten records, and then new ones\nbrolga consume orders --tail 10 --follow\n\n" +
 			"brolga consume orders --since 2h --filter 'value.total > 100' --json\nbrolga consume orders -p 0 --offset 42 --count 1\n" +
+			"brolga consume payments 'orders-*' --follow\nbrolga consume orders --json --nested | jq .value.total\n" +
 			`brolga consume orders --format '%p:%o %k %v\n'`,
-		Run: action.Connected(s.run, action.AtMostOne("json", "format"), action.Excludes("follow", "until", "until-offset"),
+		Run: action.Connected(s.run, checkNested, action.AtMostOne("json", "format"), action.Excludes("follow", "until", "until-offset"),
 			action.Excludes("group", "partition", "offset", "until-offset", "since", "until", "tail")),
 	})
 	flags := cmd.Flags()
 	flags.BoolVarP(&s.follow, "follow", "f", false, "wait for new records instead of exiting at the end")
 	flags.VarP(flagtype.Number(&s.count, 1, math.MaxInt64), "count", "n", "exit after this `number` of records")
-	flags.Var(flagtype.Offset(&s.tail), "tail", "start with this `number` of the newest records; 0 with --follow prints only new ones")
+	flags.Var(flagtype.Offset(&s.tail), "tail",
+		"start with this `number` of each topic's newest records; 0 with --follow prints only new ones")
+	flags.BoolVarP(&s.regex, "regex", "r", false, "treat each TOPIC as a regular expression that must match a whole name")
+	flags.BoolVar(&s.nested, "nested", false, "with --json, print keys and values that are JSON objects or arrays as such, not as strings")
 	selectionFlags(env, cmd, &s.selection)
 	flags.Var(&flagtype.ParsedFlag{Parse: s.setFormat}, "format",
 		"`template` for each record: %k key, %v value, %p partition, %o offset, %d timestamp, %h{%k=%v } headers, \\n line break")
@@ -104,6 +128,13 @@ func ConsumeCommand(env *process.Env) *cobra.Command {
 	flagtype.ChoiceFlag(env, cmd, &s.isolation, "isolation", "isolation `level`", "read_committed", "read_uncommitted")
 	native.CompleteFlag(env, cmd, "group", native.Groups)
 	return cmd
+}
+
+func checkNested(c *native.Call) error {
+	if len(action.Given(c, "nested")) > 0 && !c.JSON {
+		return native.Usagef("--nested requires --json")
+	}
+	return nil
 }
 
 func (s *consumer) setFormat(template string) (err error) {
@@ -114,36 +145,67 @@ func (s *consumer) setFormat(template string) (err error) {
 	return err
 }
 
-func (s *consumer) run(c action.Call, args []string) (err error) {
-	s.Call, s.selection.Uncommitted = c, s.isolation == "read_uncommitted"
-	s.selection.KeepUndecodable = s.group != "" // print stops at them
-	s.encoder = json.NewEncoder(c.Stdout)       // PrintJSONLine would copy each record
-	s.encoder.SetEscapeHTML(false)
-	if s.in, err = reader(c, args[0], s.selection); err != nil {
-		return err
-	}
-	if s.tail != nil {
-		if err := s.in.KeepLast(*s.tail); err != nil {
+// open creates a reader for each topic.
+func (s *consumer) open() error {
+	for _, topic := range s.topics {
+		selection := s.selection
+		if len(s.topics) > 1 {
+			selection.Warn = func(text string) { s.Warn(topic + ": " + text) }
+		}
+		r, err := reader(s.Call, topic, selection)
+		if err == nil && s.tail != nil {
+			err = r.KeepLast(*s.tail)
+		}
+		if err != nil {
 			return err
 		}
+		s.readers = append(s.readers, r)
+		s.readerOf[topic] = r
+	}
+	return nil
+}
+
+func (s *consumer) run(c action.Call, args []string) (err error) {
+	s.Call = c
+	s.selection.Uncommitted = s.isolation == "read_uncommitted"
+	s.selection.KeepUndecodable = s.group != "" // print stops at them
+	s.encoder = json.NewEncoder(&s.encoded)     // PrintJSONLine would copy each record
+	s.encoder.SetEscapeHTML(false)
+	if s.topics, err = selectTopics(c, args, s.regex); err != nil {
+		return err
+	}
+	if s.terminal && !s.JSON && s.format == nil {
+		s.table = &table{}
+		for _, topic := range s.topics {
+			if topic != args[0] || len(s.topics) > 1 {
+				s.table.topicWidth = max(s.table.topicWidth, len(topic), len("TOPIC"))
+			}
+		}
+	}
+	if err := s.open(); err != nil {
+		return err
 	}
 	switch {
 	case s.group == "":
-		err = s.in.Read(s.follow, s.print)
+		err = c.Cluster.Read(s.readers, s.follow, s.print)
 	case s.follow:
-		err = s.joinGroup(args[0])
+		err = s.joinGroup()
 	default:
 		err = s.catchUpGroup()
 	}
+	s.summarizeLacking()
 	switch err = cmp.Or(c.Flush(), err); {
 	case errors.Is(err, syscall.EPIPE): // as in brolga consume orders | head
 		return native.Exit(process.SignalExit(syscall.SIGPIPE))
 	case err != nil:
-		return err
+		return nameOfflineBrokers(c, err, s.topics...)
 	case s.printed == 0 && c.Env.Console:
 		c.Env.Errln("No records were found. To wait for new ones, add --follow.")
 	}
-	return cmp.Or(s.in.Finish(), s.decodingError())
+	for _, r := range s.readers {
+		err = cmp.Or(err, r.Finish())
+	}
+	return cmp.Or(err, s.decodingError())
 }
 
 func (s *consumer) decodingError() error {
@@ -165,23 +227,30 @@ func (s *consumer) print(r *kgo.Record) (more bool, err error) {
 		return false, err
 	}
 	key, value := console.Decoded{Text: r.Key}, console.Decoded{Text: r.Value}
+	// A table shows the keys too, but must not fail where a pipe would succeed.
+	needsKey := s.JSON || s.format != nil || s.group != "" && s.selection.Filter+s.selection.Search != ""
+	var keyLacks, valueLacks string
 	if !s.selection.Raw {
-		value = s.in.Decode(r, false)
+		value = s.readerOf[r.Topic].Decode(r, false)
+		valueLacks = s.lackedSubject(r, value, false)
 	}
-	if !s.selection.Raw && (s.JSON || s.format != nil || s.group != "" && s.selection.Filter+s.selection.Search != "") {
-		key = s.in.Decode(r, true)
+	if !s.selection.Raw && (needsKey || s.table != nil) {
+		key = s.readerOf[r.Topic].Decode(r, true)
+		keyLacks = s.lackedSubject(r, key, true)
 	}
-	if s.failed(key) || s.failed(value) {
+	if needsKey && s.failed(key) || s.failed(value) {
 		s.undecodable++
 		if s.group != "" {
-			return false, fmt.Errorf("the group stays at offset %d of partition %d: %w", r.Offset, r.Partition, s.decodingError())
+			return false, fmt.Errorf("the group stays at offset %d of partition %d of %s: %w", r.Offset, r.Partition, r.Topic, s.decodingError())
 		}
 	}
 	s.printed++
 	more = s.printed != flagtype.ValueOr(s.count, 0)
 	switch {
 	case s.JSON:
-		return more, s.encoder.Encode(toJSON(r, key, value))
+		return more, s.printJSON(toJSON(r, key, value, s.nested))
+	case s.table != nil:
+		s.line = s.table.appendRecord(s.line[:0], r, cell(key, keyLacks), cell(value, valueLacks))
 	case s.format != nil:
 		shown := *r
 		shown.Key, shown.Value = orNull(key.Text), orNull(value.Text)
@@ -194,6 +263,19 @@ func (s *consumer) print(r *kgo.Record) (more bool, err error) {
 	}
 	_, err = s.Stdout.Write(s.line)
 	return more, err
+}
+
+func (s *consumer) printJSON(record *jsonRecord[any]) error {
+	s.encoded.Reset()
+	if err := s.encoder.Encode(record); err != nil {
+		return err
+	}
+	line := s.encoded.Bytes()
+	if s.terminal { // JSON permits some control characters. Except for DEL, their escape sequences are the same as Go's.
+		line = []byte(native.EscapeText(strings.ReplaceAll(string(line), "\x7f", `\u007f`)))
+	}
+	_, err := s.Stdout.Write(line)
+	return err
 }
 
 // orNull returns what kafka-console-consumer prints for a key or a value.

@@ -15,22 +15,27 @@ import (
 // catchUpGroup reads from a group's offsets to the end. It does not join the group, because a member could not tell whether the
 // topic has been read completely.
 func (s *consumer) catchUpGroup() error {
-	if err := s.in.Resume(s.group); err != nil {
-		return err
+	for _, r := range s.readers {
+		if err := r.Resume(s.group); err != nil {
+			return err
+		}
 	}
-	err := s.in.Read(false, s.print)
-	committed := s.commit(func(ctx context.Context) error { return s.in.Commit(ctx, s.group) })
-	return cmp.Or(err, committed)
+	err := s.Cluster.Read(s.readers, false, s.print)
+	for _, r := range s.readers {
+		committed := s.commit(func(ctx context.Context) error { return r.Commit(ctx, s.group) })
+		err = cmp.Or(err, committed)
+	}
+	return err
 }
 
 // joinGroup reads as a member of the group.
-func (s *consumer) joinGroup(topic string) error {
+func (s *consumer) joinGroup() error {
 	isolation := kgo.ReadCommitted()
 	if s.selection.Uncommitted {
 		isolation = kgo.ReadUncommitted()
 	}
 	member, err := s.Kafka(
-		kgo.ConsumerGroup(s.group), kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(isolation), kgo.FetchMaxBytes(8<<20),
+		kgo.ConsumerGroup(s.group), kgo.ConsumeTopics(s.topics...), kgo.FetchIsolationLevel(isolation), kgo.FetchMaxBytes(8<<20),
 		kgo.Balancers(kgo.RangeBalancer(), kgo.CooperativeStickyBalancer()), // those of the Java consumer
 		kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(), kgo.MetadataMaxAge(10*time.Second),
 		kgo.KeepControlRecords(), // committing past a transaction marker lets the lag reach 0
@@ -47,7 +52,7 @@ func (s *consumer) joinGroup(topic string) error {
 		for _, e := range fetches.Errors() {
 			switch {
 			case errors.Is(e.Err, kerr.UnknownTopicID):
-				return fmt.Errorf("topic %s was deleted while it was being read", topic)
+				return fmt.Errorf("topic %s was deleted while it was being read", e.Topic)
 			case !rejoins(e.Err):
 				return e.Err
 			case !warned:
@@ -56,10 +61,10 @@ func (s *consumer) joinGroup(topic string) error {
 			}
 		}
 		warned = warned && fetches.NumRecords() == 0
-		s.noteResets(fetches, member.CommittedOffsets()[topic])
+		s.noteResets(fetches, member.CommittedOffsets())
 		records, done := fetches.Records(), 0
 		for ; more && done < len(records); done++ {
-			if r := records[done]; !r.Attrs.IsControl() && s.in.Matches(r) {
+			if r := records[done]; !r.Attrs.IsControl() && s.readerOf[r.Topic].Matches(r) {
 				if more, err = s.print(r); err != nil {
 					break
 				}
@@ -81,15 +86,15 @@ func rejoins(err error) bool {
 }
 
 // noteResets reports the offsets that the client has skipped because the log no longer has them, or that it repeats.
-func (s *consumer) noteResets(fetches kgo.Fetches, committed map[int32]kgo.EpochOffset) {
+func (s *consumer) noteResets(fetches kgo.Fetches, committed map[string]map[int32]kgo.EpochOffset) {
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-		at := committed[p.Partition].Offset // 0 without a commit
+		at := committed[p.Topic][p.Partition].Offset // 0 without a commit
 		if at > 0 && at < p.LogStartOffset && len(p.Records) > 0 && p.Records[0].Offset >= p.LogStartOffset {
-			s.in.Missed(p.Partition, at, p.LogStartOffset)
+			s.readerOf[p.Topic].Missed(p.Partition, at, p.LogStartOffset)
 		}
 		if len(p.Records) > 0 && p.Records[0].Offset < at {
-			s.Warn(fmt.Sprintf("The group's offset %d is out of range in partition %d, so reading restarts at offset %d.",
-				at, p.Partition, p.Records[0].Offset))
+			s.Warn(fmt.Sprintf("The group's offset %d is out of range in partition %d of %s, so reading restarts at offset %d.",
+				at, p.Partition, p.Topic, p.Records[0].Offset))
 		}
 	})
 }

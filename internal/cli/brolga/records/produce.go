@@ -30,14 +30,15 @@ const (
 
 // producer is an invocation of brolga produce.
 type producer struct {
-	input, separator, keyMessage, valueMessage   string
+	input, separator                             string
 	key, value                                   []byte // nil unless given
 	valueFile                                    string
 	headers                                      []kgo.RecordHeader
 	partition                                    *int64
-	keySchema, valueSchema                       *view.RecordSchema
+	keys, values                                 serializer
 	options                                      sampler.ProducerOptions
 	tombstone, repartition, newTimestamps, force bool
+	raw                                          bool
 
 	action.Call
 	out        *console.Producer
@@ -46,17 +47,22 @@ type producer struct {
 
 // ProduceCommand returns brolga produce.
 func ProduceCommand(env *process.Env) *cobra.Command {
-	p := &producer{options: sampler.ProducerOptions{Compression: "none", Acks: "all"}}
+	p := &producer{
+		keys: serializer{part: "key"}, values: serializer{part: "value"}, options: sampler.ProducerOptions{Compression: "none", Acks: "all"},
+	}
 	cmd := native.New(env, native.Spec{
 		Use: "produce TOPIC", Short: "Write records to a topic", Connect: native.ClusterAndRegistry, Effect: native.Changes,
 		Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
 		Long: "Write one record for each line of standard input to an existing topic. Keys are assigned to partitions as by the Java " +
 			"producer. The command stops at the first line that is invalid or rejected, and says how many records it has written.\n\n" +
+			"If the schema registry has the subject TOPIC-value, each value must be JSON that matches its latest version, and is serialized " +
+			"with it. The same applies to keys and TOPIC-key. --raw writes the bytes as they are.\n\n" +
 			`With --input json, each line is a record such as {"key": "k", "value": "v"}, optionally with headers, a partition and a ` +
-			"timestamp. The output of brolga consume --json is recognized without that flag, and is reproduced byte for byte.",
+			"timestamp. The output of brolga consume --json and of kcat -J is recognized without that flag. The former is reproduced " +
+			"byte for byte, unless it has to be serialized with the topic's schema.",
 		Example: "brolga produce orders --key alice --value paid --header source=cli\n\n# Lines of the form key:value\n" +
-			"brolga produce orders --key-separator : < orders.txt\n\n# Serialize JSON with the latest schema of orders-value\n" +
-			"brolga produce orders --value-schema latest < orders.jsonl\n\n# Delete a key from a compacted topic\n" +
+			"brolga produce orders --key-separator : < orders.txt\n\n# Serialize JSON with an earlier schema\n" +
+			"brolga produce orders --value-schema orders-value:1 < orders.jsonl\n\n# Delete a key from a compacted topic\n" +
 			"brolga produce customers --key alice --tombstone",
 		Run: action.Connected(p.run, action.AtMostOne("key", "key-separator"),
 			action.AtMostOne("value", "value-file", "tombstone", "key-separator"),
@@ -71,30 +77,42 @@ func ProduceCommand(env *process.Env) *cobra.Command {
 			return nil
 		}}
 	}
-	addHeader := func(name, value string) {
-		p.headers = append(p.headers, kgo.RecordHeader{Key: name, Value: []byte(value)})
-	}
 	flags := cmd.Flags()
 	flags.VarP(literal(&p.key), "key", "k", "`key` of all records")
 	flags.Var(literal(&p.value), "value", "write one record with this `value` instead of reading standard input")
 	flags.StringVar(&p.valueFile, "value-file", "", "write one record whose value is this whole `file`, or - for standard input")
 	flags.StringVar(&p.separator, "key-separator", "", "`text` between the key and the value in each line; \\t is a tab")
 	flags.BoolVar(&p.tombstone, "tombstone", false, "write a null value for --key, or else for each key on standard input")
-	flags.VarP(flagtype.Pairs(addHeader), "header", "H", "header for all records as `name=value`; can be repeated")
+	flags.VarP(&flagtype.ParsedFlag{Parse: p.addHeader}, "header", "H",
+		"header for all records as `name=value` or name:value; can be repeated")
 	flags.VarP(flagtype.Number(&p.partition, 0, math.MaxInt32), "partition", "p", "write all records to this `partition`")
 	flagtype.ChoiceFlag(env, cmd, &p.input, "input", "`format` of standard input", inputLines, inputJSON)
 	flags.BoolVar(&p.repartition, "repartition", false, "ignore the partitions in JSON records")
 	flags.BoolVar(&p.newTimestamps, "new-timestamps", false, "ignore the timestamps in JSON records")
-	flags.Var(schemaFlag(&p.valueSchema), "value-schema", "serialize JSON values with this `schema`: latest, an ID, or SUBJECT[:VERSION]")
-	flags.Var(schemaFlag(&p.keySchema), "key-schema", "serialize JSON keys with this `schema`")
-	flags.StringVar(&p.valueMessage, "value-message", "", "full `name` of the Protobuf message of the values (default: the first)")
-	flags.StringVar(&p.keyMessage, "key-message", "", "full `name` of the Protobuf message of the keys")
+	flags.BoolVar(&p.raw, "raw", false, "write keys and values as they are, even if the topic has a schema")
+	flags.Var(schemaFlag(&p.values.selected), "value-schema", "serialize JSON values with this `schema`: latest, an ID, or SUBJECT[:VERSION]")
+	flags.Var(schemaFlag(&p.keys.selected), "key-schema", "serialize JSON keys with this `schema`")
+	flags.StringVar(&p.values.message, "value-message", "", "full `name` of the Protobuf message of the values (default: the first)")
+	flags.StringVar(&p.keys.message, "key-message", "", "full `name` of the Protobuf message of the keys")
 	flagtype.ChoiceFlag(env, cmd, &p.options.Compression, "compression", "compression `codec`", view.Compression("").Values()...)
 	flagtype.ChoiceFlag(env, cmd, &p.options.Acks, "acks", "the `replicas` that must have a record", "all", "leader")
 	flags.BoolVar(&p.force, "force", false, "allow writing to the schema registry's topic")
 	native.CompleteFlag(env, cmd, "value-schema", native.Subjects)
 	native.CompleteFlag(env, cmd, "key-schema", native.Subjects)
 	return cmd
+}
+
+// addHeader parses name=value or, if there is no equals sign, rpk's name:value.
+func (p *producer) addHeader(text string) error {
+	name, value, found := strings.Cut(text, "=")
+	if !found {
+		name, value, found = strings.Cut(text, ":")
+	}
+	if !found || name == "" {
+		return errors.New("expected name=value or name:value")
+	}
+	p.headers = append(p.headers, kgo.RecordHeader{Key: name, Value: []byte(value)})
+	return nil
 }
 
 func schemaFlag(into **view.RecordSchema) pflag.Value {
@@ -118,9 +136,6 @@ func schemaFlag(into **view.RecordSchema) pflag.Value {
 }
 
 func (p *producer) checkFlags(c *native.Call) error {
-	if p.keyMessage != "" && p.keySchema == nil || p.valueMessage != "" && p.valueSchema == nil {
-		return native.Usagef("--key-message requires --key-schema, and --value-message requires --value-schema")
-	}
 	if forLines := action.Given(c, "value", "value-file", "key-separator", "tombstone"); p.input == inputJSON && len(forLines) > 0 {
 		return native.Usagef("--%s cannot be combined with JSON records; to treat them as text, add --input lines", forLines[0])
 	}
@@ -140,23 +155,25 @@ type writtenRange struct {
 
 func (p *producer) run(c action.Call, args []string) (err error) {
 	p.Call, p.separator = c, strings.ReplaceAll(p.separator, `\t`, "\t")
-	if p.keySchema != nil {
-		p.keySchema.Message = p.keyMessage
-	}
-	if p.valueSchema != nil {
-		p.valueSchema.Message = p.valueMessage
-	}
-	if p.out, err = c.Cluster.Producer(args[0], p.options, p.keySchema, p.valueSchema); err != nil {
-		return err
+	if p.out, err = c.Cluster.Producer(args[0], p.options); err != nil {
+		return nameOfflineBrokers(c, err, args[0])
 	}
 	defer p.out.Close()
 	if len(p.out.Warnings) > 0 && !p.force {
 		return fmt.Errorf("%s To write to it anyway, add --force.", strings.Join(p.out.Warnings, " "))
 	}
+	if err := p.findSchemas(args[0]); err != nil {
+		return err
+	}
+	for _, header := range p.headers {
+		if strings.Contains(header.Key, ":") {
+			p.Warn(fmt.Sprintf("A header is named %q, because the name ends at the first equals sign.", header.Key))
+		}
+	}
 	var result view.Produced
 	if p.value != nil || p.tombstone && p.key != nil {
 		r := &kgo.Record{Value: p.value, Partition: console.AnyPartition}
-		if err = p.prepare(r); err == nil {
+		if err = p.prepare(&parsedRecord{Record: r}); err == nil {
 			_, err = p.out.Write(c.Env.UntilGraceExpires(), []*kgo.Record{r}, &result)
 		}
 	} else {
@@ -179,9 +196,10 @@ func (p *producer) run(c action.Call, args []string) (err error) {
 }
 
 // prepare applies the flags to a record.
-func (p *producer) prepare(r *kgo.Record) error {
+func (p *producer) prepare(r *parsedRecord) error {
 	if p.key != nil {
 		r.Key = p.key
+		r.keyOriginal = nil
 	}
 	if p.repartition || p.partition != nil {
 		r.Partition = int32(flagtype.ValueOr(p.partition, console.AnyPartition))
@@ -194,7 +212,10 @@ func (p *producer) prepare(r *kgo.Record) error {
 	if kept && int(r.Partition) >= p.out.Partitions() {
 		return fmt.Errorf("the topic has no partition %d; to choose partitions by key, add --repartition", r.Partition)
 	}
-	if err := p.out.Prepare(r); err != nil {
+	if err := p.serialize(r); err != nil {
+		return err
+	}
+	if err := p.out.Prepare(r.Record); err != nil {
 		return err
 	}
 	if kept && !p.warnedKeys && r.Key != nil && p.out.PartitionOf(r.Key) != r.Partition {

@@ -89,7 +89,7 @@ func (p *producer) readInput(ctx context.Context, queue chan<- inputRecord, memo
 			return err
 		}
 		select {
-		case queue <- inputRecord{r, line, size}:
+		case queue <- inputRecord{r.Record, line, size}:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -103,22 +103,21 @@ func (p *producer) readInput(ctx context.Context, queue chan<- inputRecord, memo
 	return nil
 }
 
-func (p *producer) parseLine(line []byte) (*kgo.Record, error) {
+func (p *producer) parseLine(line []byte) (*parsedRecord, error) {
 	if p.input == "" {
 		var err error
 		if p.input, err = detectInput(line); err != nil {
 			return nil, err
 		}
 		if p.input == inputJSON {
-			p.Env.Errln("Reading records in the format of brolga consume --json.")
+			p.Env.Errln("Reading each line as a whole record, as with --input json.")
 		}
 		if err := p.checkFlags(p.Call.Call); err != nil {
 			return nil, err
 		}
 	}
 	if p.input == inputJSON {
-		key, value := p.out.Encoders()
-		return fromJSON(line, key, value)
+		return fromJSON(line)
 	}
 	r := &kgo.Record{Value: append([]byte{}, line...), Partition: console.AnyPartition}
 	switch {
@@ -132,7 +131,7 @@ func (p *producer) parseLine(line []byte) (*kgo.Record, error) {
 			return nil, fmt.Errorf("the key separator %q is missing", p.separator)
 		}
 	}
-	return r, nil
+	return &parsedRecord{Record: r}, nil
 }
 
 // readValueFile reads --value-file before the command connects, so that Ctrl-C still ends it at once.

@@ -11,6 +11,7 @@ import (
 	"math"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 	"unicode/utf8"
@@ -24,7 +25,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// jsonRecord is a line that consume --json prints and produce reads. T is *string for printing, and json.RawMessage for
+// jsonRecord is a line that consume --json prints and produce reads. T is any for printing, and json.RawMessage for
 // reading, when a key or a value can be any JSON.
 type jsonRecord[T any] struct {
 	Topic     string `json:"topic"`
@@ -42,7 +43,13 @@ type jsonRecord[T any] struct {
 	ValueOriginal *original `json:"valueOriginal,omitempty"`
 	ValueError    string    `json:"valueError,omitempty"`
 
-	Headers []jsonHeader `json:"headers"`
+	Headers jsonHeaders `json:"headers"`
+
+	// The fields of kcat -J, which are only read.
+	Payload json.RawMessage `json:"payload,omitempty"`
+	TS      *int64          `json:"ts,omitempty"`
+	TSType  string          `json:"tstype,omitempty"`
+	Broker  int32           `json:"broker,omitempty"`
 }
 
 // original has the bytes of a key or a value that was decoded. Encoding the text again would not always restore them.
@@ -58,6 +65,9 @@ type original struct {
 
 func (o *original) hasSchema() bool { return o != nil && o.Schema != nil }
 
+// isText reports whether text is what the data was decoded to.
+func (o *original) isText(text []byte) bool { return crc32.ChecksumIEEE(text) == o.TextCRC }
+
 type jsonHeader struct {
 	Name          *string `json:"name"`
 	NameEncoding  string  `json:"nameEncoding,omitempty"`
@@ -65,21 +75,74 @@ type jsonHeader struct {
 	ValueEncoding string  `json:"valueEncoding,omitempty"`
 }
 
+// jsonHeaders are printed as a list of objects. They can also be read from a map, or from kcat's list of alternating names and values.
+type jsonHeaders []jsonHeader
+
+// UnmarshalJSON keeps the order of the headers, and those with the same name.
+func (h *jsonHeaders) UnmarshalJSON(data []byte) error {
+	invalid := errors.New("invalid headers: each needs a name, and a value that is a string or null")
+	in := json.NewDecoder(bytes.NewReader(data))
+	in.DisallowUnknownFields()
+	if data[0] != '{' && json.Unmarshal(data, new([]*string)) != nil {
+		if in.Decode((*[]jsonHeader)(h)) != nil {
+			return invalid
+		}
+		return nil
+	}
+	_, _ = in.Token() // the caller has checked the syntax
+	for in.More() {
+		first, _ := in.Token()
+		second, _ := in.Token()
+		name, hasName := first.(string)
+		value, hasValue := second.(string)
+		if !hasName || !hasValue && second != nil {
+			return invalid
+		}
+		header := jsonHeader{Name: &name}
+		if hasValue {
+			header.Value = &value
+		}
+		*h = append(*h, header)
+	}
+	return nil
+}
+
 const encodingBase64 = "base64"
 
-func toJSON(r *kgo.Record, key, value console.Decoded) *jsonRecord[*string] {
-	j := &jsonRecord[*string]{
+// toJSON converts a record. If nested is set, JSON objects and arrays are not turned into strings.
+func toJSON(r *kgo.Record, key, value console.Decoded, nested bool) *jsonRecord[any] {
+	j := &jsonRecord[any]{
 		Topic: r.Topic, Partition: &r.Partition, Offset: &r.Offset, Timestamp: new(r.Timestamp.UnixMilli()),
-		KeyOriginal: originalOf(r.Key, key), KeyError: key.Problem, ValueOriginal: originalOf(r.Value, value), ValueError: value.Problem,
-		Headers: make([]jsonHeader, len(r.Headers)),
+		KeyError: key.Problem, ValueError: value.Problem, Headers: make([]jsonHeader, len(r.Headers)),
 	}
 	j.Key, j.KeyEncoding = encodeBytes(key.Text)
 	j.Value, j.ValueEncoding = encodeBytes(value.Text)
+	if nested && j.KeyEncoding == "" {
+		nest(&j.Key, &key)
+	}
+	if nested && j.ValueEncoding == "" {
+		nest(&j.Value, &value)
+	}
+	j.KeyOriginal = originalOf(r.Key, key)
+	j.ValueOriginal = originalOf(r.Value, value)
 	for i, h := range r.Headers {
 		j.Headers[i].Name, j.Headers[i].NameEncoding = encodeBytes([]byte(h.Key))
 		j.Headers[i].Value, j.Headers[i].ValueEncoding = encodeBytes(h.Value)
 	}
 	return j
+}
+
+// nest sets a field to the JSON of d if that is an object or an array. Other JSON could not be told from text or from a tombstone.
+func nest(field *any, d *console.Decoded) {
+	var compact bytes.Buffer
+	if json.Compact(&compact, d.Text) != nil || !bytes.ContainsAny(compact.Bytes()[:1], "{[") || !isUnicode(d.Text) {
+		return
+	}
+	if compact.Len() != len(d.Text) { // an exact copy needs the original spacing
+		d.Text = compact.Bytes()
+		d.Deserializer = cmp.Or(d.Deserializer, "json")
+	}
+	*field = json.RawMessage(d.Text)
 }
 
 func originalOf(raw []byte, d console.Decoded) *original {
@@ -128,8 +191,9 @@ func detectInput(line []byte) (string, error) {
 		return len(slices.DeleteFunc(names, func(name string) bool { return fields[name] == nil }))
 	}
 	all := []string{"topic", "partition", "offset", "timestamp", "key", "value", "headers"}
+	kcat := []string{"topic", "partition", "offset", "ts", "key", "payload"}
 	switch {
-	case count(all...) == len(all):
+	case count(all...) == len(all), count(kcat...) == len(kcat):
 		return inputJSON, nil
 	case count("value") > 0 && count("key", "headers", "partition", "valueEncoding", "valueOriginal") > 0:
 		return "", native.Usagef("this looks like a whole record; add --input json if it is, or --input lines to write it as a value")
@@ -152,25 +216,47 @@ func isUnicode(line []byte) bool {
 	return utf8.Valid(line)
 }
 
-// fromJSON parses a line. The parts that have a schema are returned as text, to be serialized.
-func fromJSON(line []byte, keySchema, valueSchema *schemas.Encoder) (*kgo.Record, error) {
+// parsedRecord is a record of the input, whose key and value are still text.
+type parsedRecord struct {
+	*kgo.Record
+	keyOriginal, valueOriginal *original // may be nil
+}
+
+// explainJSON words an error of package json without the names of Go types.
+func explainJSON(err error) string {
+	mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	switch {
+	case !ok:
+		return strings.TrimPrefix(err.Error(), "json: ")
+	case mismatch.Field == "":
+		return "the line is a JSON " + mismatch.Value
+	}
+	return fmt.Sprintf("the field %q cannot be a JSON %s", mismatch.Field, mismatch.Value)
+}
+
+// fromJSON parses a line.
+func fromJSON(line []byte) (*parsedRecord, error) {
 	var j jsonRecord[json.RawMessage]
 	in := json.NewDecoder(bytes.NewReader(line))
 	in.DisallowUnknownFields()
 	switch err := in.Decode(&j); {
 	case err != nil:
-		return nil, fmt.Errorf(`%w; expected a record such as {"key": "k", "value": "v", "headers": [{"name": "n", "value": "v"}]}`, err)
+		return nil, fmt.Errorf(`%s; expected a record such as {"key": "k", "value": "v", "headers": {"name": "v"}}`, explainJSON(err))
 	case len(bytes.TrimSpace(line[in.InputOffset():])) > 0:
 		return nil, errors.New("there is more text after the record")
 	case !isUnicode(line):
 		return nil, errors.New("invalid Unicode; use base64 for binary data")
-	case j.Value == nil:
+	case j.Value == nil && j.Payload == nil:
 		return nil, errors.New(`the record has no value; for a tombstone, write "value": null`)
-	case (keySchema == nil) != (valueSchema == nil) && j.KeyOriginal.hasSchema() && j.ValueOriginal.hasSchema():
-		return nil, errors.New("give both --key-schema and --value-schema, because the original schema IDs may be another registry's")
+	case j.Value != nil && j.Payload != nil, j.Timestamp != nil && j.TS != nil:
+		return nil, errors.New(`"payload" and "ts" are other names for "value" and "timestamp"; give only one of each`)
 	case j.Partition != nil && *j.Partition < 0:
 		return nil, errors.New("the partition is negative")
 	}
+	if j.Value == nil {
+		j.Value = j.Payload
+	}
+	j.Timestamp = cmp.Or(j.Timestamp, j.TS)
 	r := &kgo.Record{Partition: *cmp.Or(j.Partition, new(int32(console.AnyPartition)))}
 	if j.Timestamp != nil {
 		const none, latest = -1, math.MaxInt64 / int64(time.Millisecond) // the client library counts in nanoseconds
@@ -180,10 +266,10 @@ func fromJSON(line []byte, keySchema, valueSchema *schemas.Encoder) (*kgo.Record
 		r.Timestamp = time.UnixMilli(*j.Timestamp)
 	}
 	var err error
-	if r.Key, err = partBytes("key", j.Key, j.KeyEncoding, j.KeyOriginal, keySchema); err != nil {
+	if r.Key, err = partBytes("key", j.Key, j.KeyEncoding); err != nil {
 		return nil, err
 	}
-	if r.Value, err = partBytes("value", j.Value, j.ValueEncoding, j.ValueOriginal, valueSchema); err != nil {
+	if r.Value, err = partBytes("value", j.Value, j.ValueEncoding); err != nil {
 		return nil, err
 	}
 	for _, h := range j.Headers {
@@ -197,37 +283,41 @@ func fromJSON(line []byte, keySchema, valueSchema *schemas.Encoder) (*kgo.Record
 		}
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: string(name), Value: value})
 	}
-	return r, nil
+	return &parsedRecord{r, j.KeyOriginal, j.ValueOriginal}, nil
 }
 
 // partBytes returns the bytes of a key or a value. JSON other than a string or null stands for its own text.
-func partBytes(part string, field json.RawMessage, encoding string, was *original, schema *schemas.Encoder) ([]byte, error) {
+func partBytes(part string, field json.RawMessage, encoding string) ([]byte, error) {
 	var text *string
 	if field != nil && json.Unmarshal(field, &text) != nil {
 		text = new(string(field))
 	}
 	b, err := decodeBytes(text, encoding)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, fmt.Errorf("invalid %s: %w", part, err)
-	case b == nil || was == nil:
-		return b, nil
-	case schema != nil:
-		return was.textFor(schema, part, b)
-	case crc32.ChecksumIEEE(b) != was.TextCRC || was.Bytes == nil:
+	}
+	return b, nil
+}
+
+// bytesFor returns the bytes that text was decoded from. If o is nil, that is the text itself.
+func (o *original) bytesFor(part string, text []byte) ([]byte, error) {
+	switch {
+	case text == nil || o == nil:
+		return text, nil
+	case !o.isText(text) || o.Bytes == nil:
 		return nil, fmt.Errorf("the %[1]s was edited after it was decoded; serialize it with --%[1]s-schema, or remove %[1]sOriginal to "+
 			"write it as text", part)
 	}
-	return was.Bytes, nil
+	return o.Bytes, nil
 }
 
-// textFor returns the JSON to serialize in place of the original bytes.
+// textFor returns the JSON to serialize in place of the original bytes. o may be nil.
 func (o *original) textFor(schema *schemas.Encoder, part string, text []byte) ([]byte, error) {
 	switch {
-	case !o.hasSchema() || string(o.Schema.Type) != string(schema.Type()):
+	case text == nil || !o.hasSchema() || string(o.Schema.Type) != string(schema.Type()):
 	case o.Schema.Message != schema.Message():
 		return nil, fmt.Errorf("the %[1]s is a message of type %[2]s, not %[3]s; see --%[1]s-message", part, o.Schema.Message, schema.Message())
-	case o.Exact != "" && crc32.ChecksumIEEE(text) == o.TextCRC:
+	case o.Exact != "" && o.isText(text):
 		return []byte(o.Exact), nil
 	}
 	return text, nil

@@ -1,8 +1,10 @@
 package records
 
 import (
+	"bytes"
 	"encoding/json"
 	"reflect"
+	"regexp"
 	"testing"
 	"time"
 
@@ -15,34 +17,63 @@ var invalidRecords = []string{
 	`null`, `{"key":"k"}`, `{"value":"v","header":[]}`, `{"value":"v"}{"value":"w"}`, "{\"value\":\"\xff\"}", `{"value":"v","partition":-1}`,
 	`{"value":"00","valueEncoding":"hex"}`, `{"value":"!","valueEncoding":"base64"}`, `{"value":"v","timestamp":1700000000000000}`,
 	`{"value":"v","headers":[{"value":"v"}]}`, `{"value":"8","valueOriginal":{"base64":"AAAABw==","textCrc":1}}`,
-	`{"value":"\ud83d"}`,
+	`{"value":"\ud83d"}`, `[1]`, `{"value":"v","partition":"1"}`, `{"value":"v","headers":"h"}`, `{"value":"v","headers":{"h":1}}`,
+	`{"value":"v","headers":["h"]}`, `{"value":"v","headers":[{"name":1}]}`, `{"value":"v","headers":[{"name":"h","v":"v"}]}`,
+	`{"value":"v","payload":"w"}`, `{"value":"v","valueOriginal":{"schema":{"id":"x"}}}`,
+}
+
+// readBack converts a line as produce does for a topic without a schema.
+func readBack(line []byte) (*kgo.Record, error) {
+	r, err := fromJSON(line)
+	if err != nil {
+		return nil, err
+	}
+	return r.Record, new(producer).serialize(r)
+}
+
+func TestOtherFormsOfJSONRecords(t *testing.T) {
+	t.Parallel()
+	want := &kgo.Record{Value: []byte("v"), Partition: 1, Timestamp: time.UnixMilli(5),
+		Headers: []kgo.RecordHeader{{Key: "z", Value: []byte("1")}, {Key: "a"}, {Key: "z", Value: []byte{}}}}
+	for _, line := range []string{
+		`{"value":"v","partition":1,"timestamp":5,"headers": {"z":"1","a":null,"z":""}}`,
+		`{"topic":"t","partition":1,"offset":9,"tstype":"create","ts":5,"broker":1,"headers":["z","1","a",null,"z",""],"key":null,"payload":"v"}`,
+	} {
+		if got, err := readBack([]byte(line)); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %+v, %v", line, got, err)
+		}
+	}
 }
 
 func TestInvalidJSONRecords(t *testing.T) {
 	t.Parallel()
 	for _, line := range invalidRecords {
-		if r, err := fromJSON([]byte(line), nil, nil); err == nil {
-			t.Errorf("%s: got %+v", line, r)
+		if r, err := readBack([]byte(line)); err == nil || regexp.MustCompile(`json[A-Z:.]|Go |int32`).MatchString(err.Error()) {
+			t.Errorf("%s: got %+v, %v", line, r, err)
 		}
 	}
 }
 
 // FuzzJSONRecord parses arbitrary bytes as a line, and checks that they survive a round trip as each part of a record.
 func FuzzJSONRecord(f *testing.F) {
-	for _, line := range append(invalidRecords, "", `\ud83d`) {
+	for _, line := range append(invalidRecords, "", `\ud83d`, "{ \"a\": \"<\u2028\" }\n", `"text"`) {
 		f.Add([]byte(line))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		_, _ = fromJSON(data, nil, nil) // must not panic
+		_, _ = readBack(data) // must not panic
 		data = append([]byte{}, data...)
 		want := &kgo.Record{Key: data, Value: data, Headers: []kgo.RecordHeader{{Key: string(data), Value: data}}, Timestamp: time.UnixMilli(1)}
-		line, err := json.Marshal(toJSON(want, console.Decoded{Text: data}, console.Decoded{Text: []byte("{}"), Deserializer: "schema"}))
-		format, _ := detectInput(line)
-		if err != nil || format != inputJSON {
-			t.Fatalf("%s: %v", line, err)
-		}
-		if got, err := fromJSON(line, nil, nil); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: got %+v, %v", line, got, err)
+		for _, nested := range []bool{false, true} {
+			var line bytes.Buffer
+			out := json.NewEncoder(&line)
+			out.SetEscapeHTML(false)
+			err := out.Encode(toJSON(want, console.Decoded{Text: data}, console.Decoded{Text: []byte("{}"), Deserializer: "schema"}, nested))
+			if format, _ := detectInput(line.Bytes()); err != nil || format != inputJSON {
+				t.Fatalf("%s: %v", &line, err)
+			}
+			if got, err := readBack(line.Bytes()); err != nil || !reflect.DeepEqual(got, want) {
+				t.Errorf("%s: got %+v, %v", &line, got, err)
+			}
 		}
 	})
 }

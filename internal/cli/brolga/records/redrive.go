@@ -31,22 +31,30 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 	var selection console.Selection
 	var in view.Redrive
 	var untracked bool
+	var to string
 	cmd := native.New(env, native.Spec{
 		Use: "redrive TOPIC", Short: "Send dead letters back to their original topics", Connect: native.ClusterAndRegistry,
 		Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
 		Long: "Send the records of a dead letter topic back to the topics that their headers name. The headers of Kafka Connect, " +
-			"Kafka Streams, Spring and share groups are understood. The dead letters are not deleted.\n\n" +
+			"Kafka Streams, Spring and share groups are understood. For other records, name the destination with --to. " +
+			"The dead letters are not deleted.\n\n" +
 			"Records that this command or the console has already redriven are skipped. They are tracked in the offsets of the group " +
 			"sent-back.TOPIC, which expire like those of any unused group. Only one redrive of a topic can run at a time.\n\n" + flagtype.TimeHelp,
 		Example: "brolga redrive orders-dlq --dry-run\nbrolga redrive orders-dlq --since 2h --search TimeoutException\n\n# One record\n" +
-			"brolga redrive orders-dlq --filter 'partition == 0 && offset == 42' --yes",
+			"brolga redrive orders-dlq --filter 'partition == 0 && offset == 42' --yes\n\n# Dead letters that an application wrote itself\n" +
+			"brolga redrive failed-orders --to orders",
 		Run: action.Connected(func(c action.Call, args []string) error {
+			if to != "" {
+				if _, err := c.Cluster.Topic(to); err != nil {
+					return err
+				}
+			}
 			letters, err := reader(c, args[0], selection)
 			if err != nil {
 				return err
 			}
 			return c.Execute("Redrive these records?", func(dryRun bool) (*action.Change, error) {
-				end, err := letters.Redrive(in, untracked, redriveProgress(c))
+				end, err := letters.Redrive(in, to, untracked, redriveProgress(c))
 				if errors.Is(err, console.ErrUntrackable) {
 					err = fmt.Errorf("%w\nWith --untracked, the records are sent anyway, and may be sent twice.", err)
 				}
@@ -65,6 +73,8 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 		}),
 	})
 	selectionFlags(env, cmd, &selection)
+	cmd.Flags().StringVar(&to, "to", "", "send the records to this `topic`, whatever their headers say")
+	native.CompleteFlag(env, cmd, "to", native.Topics)
 	cmd.Flags().BoolVar(&in.Again, "again", false, "include records that have already been redriven")
 	cmd.Flags().BoolVar(&in.ByKey, "repartition", false, "choose partitions by key instead of using the original ones")
 	cmd.Flags().BoolVar(&in.IgnoreTimestamps, "ignore-timestamps", false, "accept an original record that is newer than its dead letter")
@@ -95,7 +105,11 @@ func redriveChange(end view.RedriveEnd, beforeConfirmation bool) *action.Change 
 	for _, r := range end.Reasons {
 		ch.Add(redriveCount{Outcome: "failed", Records: int64(r.Count), Error: r.Name}, r.Count, "None: "+r.Name)
 		if !beforeConfirmation || end.Sent == 0 { // a record that cannot be redriven must not hold up the others
-			ch.Fail(wording.Count(int(r.Count), "record"), r.Name)
+			reason := r.Name
+			if reason == console.NoOrigin {
+				reason += " Name the destination with --to."
+			}
+			ch.Fail(wording.Count(int(r.Count), "record"), reason)
 		}
 	}
 	return ch

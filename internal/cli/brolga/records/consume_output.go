@@ -1,0 +1,103 @@
+package records
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/console/serde"
+	"github.com/brolga-io/brolga/internal/schema"
+)
+
+// table formats records for a terminal, one per line. The records are a stream, so the key's column widens as they arrive.
+type table struct {
+	topicWidth int // 0 to omit the column
+	keyWidth   int // 0 until the header has been printed
+}
+
+// appendRecord appends the line of a record, after the header if it is the first.
+func (t *table) appendRecord(b []byte, r *kgo.Record, key, value string) []byte {
+	const minKeyWidth, maxKeyWidth = 8, 40
+	first := t.keyWidth == 0
+	key = native.Escape(key)
+	t.keyWidth = max(t.keyWidth, minKeyWidth, min(utf8.RuneCountInString(key), maxKeyWidth))
+	row := func(topic string, partition, offset any, at, key, value string) {
+		if t.topicWidth > 0 {
+			b = fmt.Appendf(b, "%-*s   ", t.topicWidth, topic)
+		}
+		b = fmt.Appendf(b, "%-9v   %-8v   %-24s   %-*s   %s\n", partition, offset, at, t.keyWidth, key, value)
+	}
+	if first {
+		row("TOPIC", "PARTITION", "OFFSET", "TIME", "KEY", "VALUE")
+	}
+	at := "-"
+	if r.Timestamp.UnixMilli() >= 0 {
+		at = r.Timestamp.UTC().Format("2006-01-02T15:04:05.000Z07:00")
+	}
+	row(r.Topic, r.Partition, r.Offset, at, key, native.Escape(value))
+	return b
+}
+
+// cell returns a key or a value for a table. lacks is the subject whose schema it should have had, or "".
+func cell(d console.Decoded, lacks string) string {
+	if lacks != "" {
+		return "[not " + lacks + "] " + string(d.Text)
+	}
+	return string(orNull(d.Text))
+}
+
+// lackedSubject returns the subject of the topic's keys or values if it exists, but d was not written with it, and otherwise "".
+func (s *consumer) lackedSubject(r *kgo.Record, d console.Decoded, key bool) string {
+	deserializer := s.selection.ValueDeserializer
+	if key {
+		deserializer = s.selection.KeyDeserializer
+	}
+	if d.Text == nil || d.Problem != "" || deserializer != "" && deserializer != serde.Auto {
+		return ""
+	}
+	subject := schema.TopicSubject(r.Topic, key)
+	// The registry may not have said which subjects a schema belongs to.
+	if d.Schema != nil && (d.Schema.Subject == subject || d.Schema.Subject == "") || !s.hasSubject(subject) {
+		return ""
+	}
+	if s.lacking[subject]++; s.lacking[subject] == 1 {
+		s.Warn(fmt.Sprintf("The record at offset %d of partition %d was not written with the topic's schema, %s. "+
+			"Consumers that expect the schema may fail on it.", r.Offset, r.Partition, subject))
+	}
+	return subject
+}
+
+// hasSubject asks the registry once for each subject. After a failure it stops asking, so that the records are not held up again.
+func (s *consumer) hasSubject(subject string) bool {
+	if exists, asked := s.subjects[subject]; asked || s.noRegistry {
+		return exists
+	}
+	registry, err := s.Cluster.Registry()
+	if err == nil {
+		ctx, cancel := context.WithTimeout(s.Context(), min(s.Timeout, process.SlowResponse))
+		defer cancel()
+		s.subjects[subject], err = registry.HasSubject(ctx, subject)
+	}
+	s.noRegistry = err != nil
+	if err != nil && !errors.Is(err, native.ErrNoRegistry) {
+		s.Warn(fmt.Sprintf("The records are not checked against the topic's schema: %v", plain(err)))
+	}
+	return s.subjects[subject]
+}
+
+// summarizeLacking counts the records without the topic's schema, of which only the first has been reported.
+func (s *consumer) summarizeLacking() {
+	for _, subject := range slices.Sorted(maps.Keys(s.lacking)) {
+		if n := s.lacking[subject]; n > 1 {
+			s.Warn(fmt.Sprintf("%d records were not written with the schema %s.", n, subject))
+		}
+	}
+}

@@ -1,0 +1,150 @@
+package records
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/schemas"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+// serializer turns the keys or the values of the input into the bytes to write.
+type serializer struct {
+	part     string             // "key" or "value"
+	selected *view.RecordSchema // nil unless a flag selects the schema
+	message  string
+
+	encoder *schemas.Encoder // nil without a schema
+	subject string           // the topic's
+	// decoder is set if encoder has the topic's schema although no flag has selected it.
+	decoder *schemas.Decoder
+	// unknown says why the topic's schema could not be fetched. It is an error only for data that is not null.
+	unknown error
+	notify  func(string) // nil once it has been called
+}
+
+func (s *serializer) isKey() bool { return s.part == "key" }
+
+// findSchemas fetches the schemas that the flags select and, unless --raw is given, otherwise those of the topic.
+func (p *producer) findSchemas(topic string) error {
+	selected := false
+	for _, s := range []*serializer{&p.keys, &p.values} {
+		if s.message != "" {
+			s.selected = cmp.Or(s.selected, &view.RecordSchema{})
+		}
+		selected = selected || s.selected != nil
+	}
+	if p.raw && !selected {
+		return nil
+	}
+	registry, err := p.Cluster.Registry()
+	switch {
+	case err == nil:
+	case selected:
+		return err
+	case errors.Is(err, native.ErrRegistryUnusable): // an error would stop every user who may not read the brokers' configuration
+		p.Warn(fmt.Sprintf("The records are not checked against a schema: %v. If that is intended, add --raw.", err))
+		return nil
+	case errors.Is(err, native.ErrNoRegistry):
+		return nil
+	default:
+		return fmt.Errorf("%w\nTo write the records without checking them against a schema, add --raw.", err)
+	}
+	ctx, cancel := p.RequestContext()
+	defer cancel()
+	for _, s := range []*serializer{&p.values, &p.keys} {
+		s.subject = registry.SubjectOf(topic, s.isKey())
+		if s.selected != nil {
+			s.selected.Subject = cmp.Or(s.selected.Subject, s.subject)
+			s.selected.Message = s.message
+			if s.encoder, err = registry.Encoder(ctx, *s.selected, s.subject); err != nil {
+				return plain(err)
+			}
+		} else if !p.raw {
+			s.unknown = p.useTopicSchema(ctx, s, registry, topic)
+		}
+	}
+	return nil
+}
+
+func (p *producer) useTopicSchema(ctx context.Context, s *serializer, registry *schemas.Registry, topic string) error {
+	exists, err := registry.HasSubject(ctx, s.subject)
+	if exists {
+		s.encoder, err = registry.Encoder(ctx, view.RecordSchema{Subject: s.subject}, s.subject)
+		s.decoder = schemas.NewDecoder(registry, topic)
+		s.decoder.Wait = p.Timeout
+		s.notify = p.Env.Errln
+	}
+	if err != nil {
+		return fmt.Errorf("failed to look up subject %s: %w To write the records unchecked, add --raw.", s.subject, plain(err))
+	}
+	return nil
+}
+
+// plain removes the code from an error of package schemas.
+func plain(err error) error {
+	if f, ok := errors.AsType[*failure.Error](err); ok {
+		return errors.New(f.Message)
+	}
+	return err
+}
+
+// serialize replaces the text in the key and the value of a record with the bytes to write.
+func (p *producer) serialize(r *parsedRecord) error {
+	newKey, err := p.keys.serialize(r.Record, &r.Key, r.keyOriginal)
+	if err != nil {
+		return err
+	}
+	newValue, err := p.values.serialize(r.Record, &r.Value, r.valueOriginal)
+	if err != nil {
+		return err
+	}
+	mixed := newKey && p.values.encoder == nil || newValue && p.keys.encoder == nil
+	if mixed && r.keyOriginal.hasSchema() && r.valueOriginal.hasSchema() {
+		return errors.New("give both --key-schema and --value-schema, because the original schema IDs may be another registry's")
+	}
+	return nil
+}
+
+// serialize converts *data, which is the key or the value of r, and reports whether it has used the encoder. was may be nil.
+func (s *serializer) serialize(r *kgo.Record, data *[]byte, was *original) (encoded bool, err error) {
+	text := *data
+	switch {
+	case text == nil && s.selected == nil:
+		return false, nil
+	case s.unknown != nil:
+		return false, s.unknown
+	}
+	*data, err = was.bytesFor(s.part, text)
+	if s.encoder == nil || err == nil && s.hasTopicSchema(r, was) {
+		return false, err
+	}
+	if *data, err = was.textFor(s.encoder, s.part, text); err != nil {
+		return false, err
+	}
+	if err = plain(s.encoder.Encode(r, s.isKey())); err != nil && s.selected == nil {
+		return false, fmt.Errorf("%w\nThe topic has the subject %s, so each %s must be JSON that matches its latest version. "+
+			"To write the bytes as they are, add --raw.", err, s.subject, s.part)
+	}
+	if s.notify != nil {
+		s.notify(fmt.Sprintf("Serializing %ss with the latest version of subject %s.", s.part, s.subject))
+		s.notify = nil
+	}
+	return true, err
+}
+
+// hasTopicSchema reports whether r is already serialized with a version of the topic's subject, and can be copied exactly. In
+// another registry the same ID can stand for another schema, so the bytes must also still decode to the same text.
+func (s *serializer) hasTopicSchema(r *kgo.Record, was *original) bool {
+	if s.decoder == nil {
+		return false
+	}
+	decoded, _ := s.decoder.Decode(r, s.isKey(), false)
+	return decoded.Problem == "" && decoded.Schema.Subject == s.subject && (was == nil || was.isText(decoded.Text))
+}
