@@ -20,6 +20,10 @@ func checkTopicConfig(key, value string) (string, error) {
 	if !known || def.Internal {
 		return "", fmt.Errorf("unknown topic config %q", key)
 	}
+	value, err := config.ExpandUnits(key, value)
+	if err != nil {
+		return "", err
+	}
 	return def.Parse(value)
 }
 
@@ -34,6 +38,10 @@ func checkClusterConfig(key, value string) (string, error) {
 		return "", fmt.Errorf("%s is a secret, which the cluster does not reveal for comparison; set it with kafka-configs", key)
 	case def.Update == config.ReadOnly:
 		return "", fmt.Errorf("%s cannot be changed while the brokers run; set it in their configuration files", key)
+	}
+	value, err := config.ExpandUnits(base, value)
+	if err != nil {
+		return "", err
 	}
 	if err := config.ValidateBroker(map[string]string{key: value}, false); err != nil {
 		return "", err

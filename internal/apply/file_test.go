@@ -35,7 +35,7 @@ var mistakes = map[string]string{
 	"topics:\n- name: a.b\n- name: a_b":                             "f:3: topic a_b is already defined on line 2",
 	"topics:\n- name: a\n  partitions: 0":                           "f:3: partitions must be a whole number",
 	"topics:\n- name: a\n  configs:\n    x: 1":                      `f:4: unknown topic config "x"`,
-	"configs:\n  log.retention.ms: 7d":                              "f:2: Invalid value 7d",
+	"configs:\n  log.retention.ms: 7GiB":                            "f:2: invalid value 7GiB",
 	"configs:\n  log.cleanup.policy:":                               "f:2: log.cleanup.policy has no value",
 	"configs:\n  log.retention.hours: 1":                            "f:2: log.retention.hours cannot be changed",
 	"configs:\n  ssl.key.password: s3cret":                          "f:2: ssl.key.password is a secret",

@@ -86,7 +86,7 @@ func TestPackages(t *testing.T) {
 		p.env = append(p.env, "PATH="+p.dir+"/venv/bin", "PACKAGES="+packages)
 		p.run(`python -m pip install --disable-pip-version-check --no-index --pre --find-links "$PACKAGES" brolga`, "Successfully installed")
 		p.run("brolga version", `^brolga \d`)
-		p.run("python -m pytest", `\b8 passed`)
+		p.run("python -m pytest", `\b10 passed`)
 		p.killOwner("venv/bin/python", "owner.py")
 	})
 	t.Run("node", func(t *testing.T) {
@@ -103,7 +103,7 @@ func TestPackages(t *testing.T) {
 		platform := runtime.GOOS + "-" + strings.Replace(runtime.GOARCH, "amd64", "x64", 1)
 		p.run(`npm install --offline --ignore-scripts --no-audit --no-fund "$PACKAGES"/brolga-*-`+platform+".tgz", "")
 		p.run("node_modules/.bin/brolga version", `^brolga \d`)
-		p.run(`ln -s "$KAFKAJS" node_modules; node --test`, `\bpass 7\b`)
+		p.run(`ln -s "$KAFKAJS" node_modules; node --test`, `\bpass 8\b`)
 		p.run(`"$TSC" --noEmit --strict --module nodenext --target es2022 --lib es2022 types.mts types.cts`, "")
 		p.killOwner("path/node", "owner.mjs")
 	})

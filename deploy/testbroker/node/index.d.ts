@@ -15,8 +15,8 @@ export function startBroker(options?: BrokerOptions): Promise<Broker>;
 export interface BrokerOptions {
   /** Broker configuration keys, as in server.properties. */
   config?: Readonly<Record<string, string | number | boolean>>;
-  /** The topics to create: names, or numbers of partitions by name. */
-  topics?: readonly string[] | Readonly<Record<string, number>>;
+  /** The topics to create: names, or by name a number of partitions or settings such as { partitions: 3, "retention.ms": "7d" }. */
+  topics?: readonly string[] | Readonly<Record<string, number | Readonly<Record<string, string | number | boolean>>>>;
   /** Whether to run a schema registry. The default is true. A file with schemas always gets one. */
   schemaRegistry?: boolean;
   /** The path or file URL of a file for `brolga apply`, whose resources are created. */

@@ -116,10 +116,15 @@ async function inject(server, fault) {
   };
 }
 
+function topicSpec(name, settings) {
+  if (typeof settings !== "object") return `${name}:${settings}`;
+  return [name, ...entries(`topic ${name}`, settings).map(([key, value]) => `${key}=${value}`)].join(":");
+}
+
 async function startBroker({ config = {}, topics = [], schemaRegistry = true, apply, timeoutMs = 120_000, ...unknown } = {}) {
   if (Object.keys(unknown).length > 0) throw new TypeError(`unknown options: ${Object.keys(unknown).join(", ")}`);
   const args = ["server", "--ephemeral", "--control"];
-  const specs = Array.isArray(topics) ? topics : entries("topics", topics).map(([name, partitions]) => `${name}:${partitions}`);
+  const specs = Array.isArray(topics) ? topics : entries("topics", topics).map(([name, settings]) => topicSpec(name, settings));
   for (const topic of specs) args.push(`--topic=${topic}`);
   if (!schemaRegistry) args.push("--override=schema.registry.listener=none");
   for (const [key, value] of entries("config", config)) args.push(`--override=${key}=${value}`);

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/sched"
 )
 
@@ -81,23 +82,23 @@ func (c *container) ready() string {
 
 // runCreateTopics creates the requested topics, retrying each until topicTimeout. The process does not wait for it on
 // exit.
-func (c *container) runCreateTopics(topics []topicRequest, ending <-chan struct{}) {
-	bootstrap, config, err := c.localClient()
+func (c *container) runCreateTopics(topics []config.TopicSpec, ending <-chan struct{}) {
+	bootstrap, properties, err := c.localClient()
 	if err != nil {
 		fmt.Fprintf(c.Stderr, "Failed to create the initial topics: %v\n", err)
 		return
 	}
-	defer os.Remove(config)
-	for _, w := range topics {
+	defer os.Remove(properties)
+	for _, topic := range topics {
 		for begun := time.Now(); ; {
 			var output bytes.Buffer
-			code := c.Tool(&output, &output, w.arguments(bootstrap, config)...)
+			code := c.Tool(&output, &output, createArguments(topic, bootstrap, properties)...)
 			if code == 0 {
-				c.info("Initial topic " + w.name + " is ready")
+				c.info("Initial topic " + topic.Name + " is ready")
 				break
 			}
 			if time.Since(begun) > topicTimeout {
-				fmt.Fprintf(c.Stderr, "Failed to create initial topic %s: %s\n", w.name, strings.TrimSpace(output.String()))
+				fmt.Fprintf(c.Stderr, "Failed to create initial topic %s: %s\n", topic.Name, strings.TrimSpace(output.String()))
 				break
 			}
 			if !sched.SleepUnless(ending, topicPause) {

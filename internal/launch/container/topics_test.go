@@ -4,17 +4,23 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/brolga-io/brolga/internal/config"
 )
 
 func TestParseTopics(t *testing.T) {
 	got, err := parseTopics(Environ{
-		"BROLGA_TOPICS": "orders:6:1:compact, plain ,logs:3:2:compact+delete,", "KAFKA_CREATE_TOPICS": "other:1:1",
+		"BROLGA_TOPICS": "orders:6:1:compact, plain ,logs:3:2:compact+delete:retention.ms=7d,", "KAFKA_CREATE_TOPICS": "other:1:1",
 	})
-	want := []topicRequest{{"orders", 6, 1, "compact"}, {"plain", 1, 1, ""}, {"logs", 3, 2, "compact,delete"}}
+	want := []config.TopicSpec{
+		{Name: "orders", Partitions: 6, Replicas: 1, Configs: map[string]string{"cleanup.policy": "compact"}},
+		{Name: "plain", Configs: map[string]string{}},
+		{Name: "logs", Partitions: 3, Replicas: 2, Configs: map[string]string{"cleanup.policy": "compact,delete", "retention.ms": "604800000"}},
+	}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v, %v", got, err)
 	}
-	if got, err = parseTopics(Environ{"KAFKA_CREATE_TOPICS": "other:2:1"}); err != nil || len(got) != 1 || got[0].partitions != 2 {
+	if got, err = parseTopics(Environ{"KAFKA_CREATE_TOPICS": "other:2:1"}); err != nil || len(got) != 1 || got[0].Partitions != 2 {
 		t.Errorf("KAFKA_CREATE_TOPICS: %v, %v", got, err)
 	}
 	if got, err = parseTopics(Environ{}); err != nil || got != nil {
@@ -25,9 +31,12 @@ func TestParseTopics(t *testing.T) {
 			t.Errorf("%s: %v, %v", entry, got, err)
 		}
 	}
-	args := strings.Join(want[0].arguments("kafka1:19092", "/c"), " ")
+	args := strings.Join(createArguments(want[0], "kafka1:19092", "/c"), " ")
 	if args != "kafka-topics --bootstrap-server kafka1:19092 --command-config /c --create --if-not-exists --topic "+
 		"orders --partitions 6 --replication-factor 1 --config cleanup.policy=compact" {
+		t.Error(args)
+	}
+	if args = strings.Join(createArguments(want[1], "", ""), " "); !strings.HasSuffix(args, "plain --partitions 1 --replication-factor 1") {
 		t.Error(args)
 	}
 }

@@ -32,7 +32,7 @@ brolga server --ephemeral --topic orders:3`,
 	f.Bool("ephemeral", false, "run a disposable broker for tests: use free ports and a temporary directory, print the addresses as "+
 		"one line of JSON when ready, and delete the data when this process or its parent exits")
 	f.Bool("verbose", false, "with --ephemeral, log at level INFO instead of WARN (to standard error)")
-	f.StringArray("topic", nil, "with --ephemeral, create a topic, given as `name[:partitions]`; may be repeated")
+	f.StringArray("topic", nil, "with --ephemeral, create a `topic`, given as "+config.TopicSpecSyntax+"; may be repeated")
 	f.String("apply", "", "at startup, create the missing resources of a `file` for brolga apply")
 	f.Bool("control", false, "with --ephemeral, read fault injection commands from standard input, and exit when it is closed")
 	return native.PassThrough(cmd, func(args []string) int { return Run(args, env.Stdout, env.Stderr) })

@@ -1,10 +1,10 @@
 package daemon
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
-	"strconv"
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/apply"
@@ -78,16 +78,13 @@ func (e *ephemeralSetup) takeFlags(args []string) (rest []string, _ error) {
 }
 
 func (e *ephemeralSetup) addTopic(value string) error {
-	name, count, hasCount := strings.Cut(value, ":")
-	topic := seed.Topic{Name: name, Partitions: -1}
-	if hasCount {
-		partitions, err := strconv.ParseInt(count, 10, 32)
-		if err != nil || partitions < 1 {
-			return fmt.Errorf("Invalid topic %s: the number of partitions must be a positive integer", value)
-		}
-		topic.Partitions = int32(partitions)
+	spec, err := config.ParseTopicSpec(value)
+	if err != nil {
+		return fmt.Errorf("Invalid topic %s: %w", value, err)
 	}
-	e.plan.Topics = append(e.plan.Topics, topic)
+	e.plan.Topics = append(e.plan.Topics, seed.Topic{
+		Name: spec.Name, Partitions: int32(cmp.Or(spec.Partitions, -1)), Replicas: int16(spec.Replicas), Configs: spec.Configs,
+	})
 	return nil
 }
 

@@ -21,10 +21,12 @@ import (
 
 const timeout = time.Minute
 
-// Topic is a topic with the default replication factor.
+// Topic is a topic to create.
 type Topic struct {
 	Name       string
 	Partitions int32 // -1 selects num.partitions
+	Replicas   int16 // 0 selects default.replication.factor
+	Configs    map[string]string
 }
 
 // Plan is what a broker contains when it becomes ready.
@@ -66,7 +68,7 @@ func (p Plan) Run(ctx context.Context, connect []kgo.Opt, schemas *registry.Serv
 		}
 	}
 	for _, t := range p.Topics {
-		topic := manage.NewTopic{Name: t.Name, Partitions: t.Partitions}
+		topic := manage.NewTopic{Name: t.Name, Partitions: t.Partitions, ReplicationFactor: t.Replicas, Configs: t.Configs}
 		if _, err := (manage.Cluster{Kafka: client}).CreateTopic(ctx, topic, false); err != nil {
 			return fmt.Errorf("failed to create topic %q: %w", t.Name, err)
 		}

@@ -31,6 +31,12 @@ class BrokerError(RuntimeError):
     """The broker failed to start, or is no longer running."""
 
 
+def _topic_spec(name: str, settings: int | Mapping[str, str | int | float | bool]) -> str:
+    if not isinstance(settings, Mapping):
+        return f"{name}:{settings}"
+    return name + "".join(f":{key}={value}" for key, value in settings.items())
+
+
 class Broker:
     """A running broker with free ports and a temporary directory. It can be used from several threads.
 
@@ -39,7 +45,8 @@ class Broker:
 
     Args:
         config: Broker configuration keys, as in server.properties.
-        topics: The topics to create: names, or a mapping from names to numbers of partitions.
+        topics: The topics to create: strings such as "orders" or "users:3:1:compact", or a mapping from names to
+            numbers of partitions or to settings such as {"partitions": 3, "retention.ms": "7d"}.
         schema_registry: Whether to run a schema registry. A file with schemas always gets one.
         apply: A file for `brolga apply`, whose resources are created.
         timeout: The number of seconds to wait for the start.
@@ -59,15 +66,15 @@ class Broker:
         self,
         *,
         config: Mapping[str, str | int | float | bool] | None = None,
-        topics: Mapping[str, int] | Iterable[str] = (),
+        topics: Mapping[str, int | Mapping[str, str | int | float | bool]] | Iterable[str] = (),
         schema_registry: bool = True,
         apply: str | os.PathLike[str] | None = None,
         timeout: float = 120,
     ) -> None:
         if isinstance(topics, str):
-            raise TypeError("topics must be a list of names, or a mapping from names to numbers of partitions")
+            raise TypeError("topics must be a list of names, or a mapping from names to numbers of partitions or to settings")
         if isinstance(topics, Mapping):
-            topics = [f"{name}:{partitions}" for name, partitions in topics.items()]
+            topics = [_topic_spec(name, settings) for name, settings in topics.items()]
         command = [BINARY, "server", "--ephemeral", "--control", *(f"--topic={topic}" for topic in topics)]
         if not schema_registry:
             command.append("--override=schema.registry.listener=none")

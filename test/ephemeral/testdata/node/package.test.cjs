@@ -2,10 +2,20 @@ const assert = require("node:assert/strict");
 const { execFileSync } = require("node:child_process");
 const { existsSync } = require("node:fs");
 const { test } = require("node:test");
-const { startBroker, UNLIMITED } = require("brolga");
+const { binaryPath, startBroker, UNLIMITED } = require("brolga");
 
 test("a broker that is never stopped does not keep Node.js alive", () => {
   execFileSync(process.execPath, ["-e", 'require("brolga").startBroker().then((b) => b.clearFaults())'], { timeout: 60_000 });
+});
+
+test("topic configs", async () => {
+  for (const topics of [{ c: { partitions: 2, "cleanup.policy": "compact", "retention.ms": "1d" } }, ["c:2:1:compact:retention.ms=1d"]]) {
+    const broker = await startBroker({ topics, schemaRegistry: false });
+    const topic = JSON.parse(execFileSync(binaryPath, ["topic", "describe", "c", "--json", "-b", broker.bootstrapServers]));
+    await broker.stop();
+    assert.equal(topic.partitionCount, 2);
+    assert.deepEqual(topic.configs, { "cleanup.policy": "compact", "retention.ms": "86400000" });
+  }
 });
 
 test("parallel brokers", async () => {

@@ -6,6 +6,19 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from brolga import UNLIMITED, Broker, BrokerError
 from confluent_kafka import Producer
+from confluent_kafka.admin import AdminClient, ConfigResource
+
+
+@pytest.mark.parametrize(
+    "topics", [{"c": {"partitions": 2, "cleanup.policy": "compact", "retention.ms": "1d"}}, ["c:2:1:compact:retention.ms=1d"]]
+)
+def test_topic_configs(topics):
+    with Broker(topics=topics, schema_registry=False) as broker:
+        admin = AdminClient({"bootstrap.servers": broker.bootstrap_servers})
+        [described] = admin.describe_configs([ConfigResource("topic", "c")]).values()
+        configs = described.result(60)
+        assert [configs[key].value for key in ("cleanup.policy", "retention.ms")] == ["compact", "86400000"]
+        assert len(admin.list_topics(timeout=60).topics["c"].partitions) == 2
 
 
 @pytest.mark.brolga(topics={"payments": 3}, apply="kafka.yaml", schema_registry=False, config={"auto.create.topics.enable": False})
