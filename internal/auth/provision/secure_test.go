@@ -51,6 +51,9 @@ func TestSecondRunRenewsCertificates(t *testing.T) {
 	if !strings.Contains(read(t, dir, "clients/kcat.conf"), "bootstrap.servers=broker.example:9092,[::2]:9092\n") {
 		t.Error("the clients do not know both names")
 	}
+	if read(t, dir, "clients/ca.pem") != read(t, dir, "ca.pem") {
+		t.Error("the clients do not have the certificate authority")
+	}
 	kept := map[string]string{}
 	for _, name := range []string{"ca.pem", "ca.key", "logins.properties", "server.properties", "clients/client.py", "node/jaas.conf"} {
 		kept[name] = read(t, dir, name)

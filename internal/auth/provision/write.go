@@ -39,6 +39,9 @@ func (d *Directory) write(o Options) error {
 			return err
 		}
 	}
+	if err := replaceFile(d.file(filepath.Join("clients", "ca.pem")), []byte(d.authority), public); err != nil {
+		return err
+	}
 	for node := 1; node <= d.nodes; node++ {
 		if err := d.writeNode(nodeDir(node), values); err != nil {
 			return err
