@@ -23,7 +23,8 @@
 // A tool prints the same output, on the same stream, as the Apache Kafka tool of the recorded version. testdata/golden
 // holds the recordings, and TestGolden (build tag integration) replays them. A tool exits with a status code, never
 // with a panic or a stack trace; where the Java tool prints a trace, ours prints only its first line. The options of
-// every Kafka release since 2.8 are accepted, and the help shows those of the recorded version.
+// every Kafka release since 2.8 are accepted, and the help shows those of the recorded version. On a terminal, a tool
+// escapes control characters, except in consumed records (see process.Env.WithEscaping).
 //
 // The kafka-* tools access clusters only through the Kafka protocol, so they work with any Kafka cluster. Of those, only
 // kafka-storage and kafka-dump-log, which read or write files, use the storage packages. brolga's own commands also use its

@@ -26,7 +26,7 @@ func Run(env *process.Env, program string, args []string, more ...*cobra.Command
 }
 
 func (t tool) start(env *process.Env, args []string) int {
-	return process.Run(env, func(env *process.Env) int { return t.run(env, args) })
+	return process.Run(env, func(env *process.Env) int { return t.run(env.WithEscaping(), args) })
 }
 
 // watched returns a tool that also warns about an outage while it runs. It applies to brolga TOOL, but not to the kafka-* links,

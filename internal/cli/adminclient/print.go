@@ -25,12 +25,12 @@ func PrintTabbed(env *process.Env, rows [][]string) {
 	widths := make([]int, len(rows[0]))
 	for _, row := range rows {
 		for i, v := range row {
-			widths[i] = max(widths[i], utf8.RuneCountInString(v))
+			widths[i] = max(widths[i], utf8.RuneCountInString(env.Cell(v)))
 		}
 	}
 	for _, row := range rows {
 		for i, v := range row {
-			env.Outf("%s\t", joptsimple.Pad(v, widths[i]))
+			env.Outf("%s\t", joptsimple.Pad(env.Cell(v), widths[i]))
 		}
 		env.Outln("")
 	}

@@ -36,9 +36,8 @@ func RunOwnCommand(
 	t *testing.T, run func(*process.Env, []string) int, change func(*process.Env), args ...string,
 ) (code int, stdout, stderr string) {
 	t.Helper()
-	env := process.SystemEnv()
 	var out, errs bytes.Buffer
-	env.Stdout, env.Stderr = &out, &errs
+	env := process.EnvWithOutput(&out, &errs)
 	env.Getenv = func(name string) string {
 		if name == "BROLGA_CONFIG_DIR" { // hides the user's profiles
 			return os.DevNull

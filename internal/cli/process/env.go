@@ -27,7 +27,10 @@ type Env struct {
 	Stderr io.Writer
 	// Console is true if both stdin and stdout are terminals. Only then do tools print a prompt.
 	Console bool
-	Now     func() time.Time
+	// StdoutIsTerminal and StderrIsTerminal are false for a pipe or a file, whose contents a script may parse.
+	StdoutIsTerminal, StderrIsTerminal bool
+
+	Now func() time.Time
 	// Random returns a number in [0, n).
 	Random func(n int) int
 	// Server runs "brolga server" with these arguments and returns the exit code. It is nil in a
@@ -62,14 +65,18 @@ func SystemEnv() *Env {
 		Getenv:     os.Getenv,
 		Interrupts: systemInterrupts,
 
-		IgnoreSIGPIPE: func() { signal.Ignore(syscall.SIGPIPE) },
+		StdoutIsTerminal: isTerminal(os.Stdout),
+		StderrIsTerminal: isTerminal(os.Stderr),
+		IgnoreSIGPIPE:    func() { signal.Ignore(syscall.SIGPIPE) },
 	}
 }
 
 // EnvWithOutput is SystemEnv with other output streams, for a command that another one runs.
 func EnvWithOutput(stdout, stderr io.Writer) *Env {
 	env := SystemEnv()
-	env.Stdout, env.Stderr, env.Console = stdout, stderr, false
+	env.Stdout, env.Stderr = stdout, stderr
+	env.Console = false
+	env.StdoutIsTerminal, env.StderrIsTerminal = false, false
 	return env
 }
 

@@ -67,19 +67,19 @@ func (f flushFirst) Write(p []byte) (int, error) {
 
 // Flush flushes the stdout buffer. It returns an error if the pipe has been closed.
 func (e *Env) Flush() error {
-	if b, ok := e.Stdout.(*outputBuffer); ok {
+	if b, ok := e.RawStdout().(*outputBuffer); ok {
 		return b.Flush()
 	}
 	return nil
 }
 
-// UnbufferedStdout returns a writer that flushes stdout after every write.
+// UnbufferedStdout returns a writer that flushes stdout after every write, and escapes nothing.
 func (e *Env) UnbufferedStdout() io.Writer { return flushEach{e} }
 
 type flushEach struct{ env *Env }
 
 func (f flushEach) Write(p []byte) (int, error) {
-	n, err := f.env.Stdout.Write(p)
+	n, err := f.env.RawStdout().Write(p)
 	if err == nil {
 		err = f.env.Flush()
 	}

@@ -63,7 +63,7 @@ func (e *Env) UntilGraceExpires() context.Context {
 
 // RunsServer disables output buffering and leaves signal handling to the server that the tool is about to run.
 func (e *Env) RunsServer() {
-	if out, ok := e.Stdout.(*outputBuffer); ok { // a crash must not lose the last lines of the log
+	if out, ok := e.RawStdout().(*outputBuffer); ok { // a crash must not lose the last lines of the log
 		out.lock()
 		out.direct = true
 		out.unlock()

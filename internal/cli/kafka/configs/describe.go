@@ -144,7 +144,8 @@ func (t *configsTool) describeEntity(entityType, entity string) error {
 		for i, s := range e.ConfigSynonyms {
 			synonyms[i] = adminclient.ConfigSourceName(s.Source) + ":" + s.Name + "=" + adminclient.TextOrNull(s.Value)
 		}
-		t.env.Outf("  %s=%s sensitive=%t synonyms={%s}\n", e.Name, adminclient.TextOrNull(e.Value), e.IsSensitive, strings.Join(synonyms, ", "))
+		value := t.env.Cell(adminclient.TextOrNull(e.Value))
+		t.env.Outf("  %s=%s sensitive=%t synonyms={%s}\n", e.Name, value, e.IsSensitive, t.env.Cell(strings.Join(synonyms, ", ")))
 	}
 	return nil
 }

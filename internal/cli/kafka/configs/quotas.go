@@ -77,7 +77,7 @@ func (t *configsTool) describeQuotas() error {
 	}
 	slices.Sort(lines)
 	for _, line := range lines {
-		t.env.Outln(line)
+		t.env.Outln(t.env.Cell(line))
 	}
 	return nil
 }

@@ -138,6 +138,6 @@ func printGroupListing(env *process.Env, groups []adminclient.ListedGroup) {
 	}
 	env.Outf("%-*s %-*s %-*s\n", width, "GROUP", width, "TYPE", width, "PROTOCOL")
 	for _, g := range groups {
-		env.Outf("%-*s %-*s %-*s \n", width, g.ID, width, g.Type, width, g.Protocol)
+		env.Outf("%-*s %-*s %-*s \n", width, env.Cell(g.ID), width, g.Type, width, env.Cell(g.Protocol))
 	}
 }

@@ -139,7 +139,7 @@ func printDeleted(env *process.Env, outcome map[adminclient.TopicPartition]error
 	tab.fit(0)
 	env.Outf("\n%s", tab.header())
 	for _, row := range tab.rows {
-		env.Outf("\n%s", tab.format(row))
+		env.Outf("\n%s", env.Cell(tab.format(row)))
 	}
 	env.Outln("")
 }

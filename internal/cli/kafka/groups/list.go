@@ -25,7 +25,7 @@ func (t *groupsTool) listGroups() error {
 	if !t.set.Has(t.state) && !t.set.Has(t.typeOpt) {
 		ids, err := t.groupIDs()
 		for _, id := range ids {
-			t.Env.Outln(id)
+			t.Env.Outln(t.Env.Cell(id))
 		}
 		return err
 	}
@@ -131,7 +131,7 @@ func (t *groupsTool) printListings(listings []groupListing) {
 		width = max(width, len(l.id))
 	}
 	row := func(id, kind, state string) {
-		t.Env.Outf("%-*s", width+10, id)
+		t.Env.Outf("%-*s", width+10, t.Env.Cell(id))
 		if t.set.Has(t.typeOpt) {
 			t.Env.Outf(" %-20s", kind)
 		}

@@ -71,7 +71,7 @@ func (t *table) header() string {
 func (t *table) print(env *process.Env) {
 	env.Outln(t.header())
 	for _, row := range t.rows {
-		env.Outln(t.format(row))
+		env.Outln(env.Cell(t.format(row)))
 	}
 }
 
@@ -96,7 +96,7 @@ func (t *groupsTool) printOffsets(d *describedGroup, rows []offsetRow) {
 	}
 	t.Env.Outf("\n%s", tab.header())
 	for _, row := range tab.rows {
-		t.Env.Outf("\n%s", tab.format(row))
+		t.Env.Outf("\n%s", t.Env.Cell(tab.format(row)))
 	}
 	t.Env.Outln("")
 }
@@ -163,7 +163,7 @@ func (t *groupsTool) printMembers(d *describedGroup) {
 	}
 	t.Env.Outf("\n%s%s", tab.header(), end)
 	for _, row := range tab.rows {
-		t.Env.Outf("%s%s", tab.format(row), end)
+		t.Env.Outf("%s%s", t.Env.Cell(tab.format(row)), end)
 	}
 }
 
@@ -187,5 +187,5 @@ func (t *groupsTool) printState(d *describedGroup) {
 		tab.drop(5)
 		tab.drop(4)
 	}
-	t.Env.Outf("\n%s\n%s\n", tab.header(), tab.format(tab.rows[0]))
+	t.Env.Outf("\n%s\n%s\n", tab.header(), t.Env.Cell(tab.format(tab.rows[0])))
 }

@@ -205,7 +205,7 @@ func (t *offsetResetter) printReset(results []resetResult) {
 		t.Env.Outf("\n%s", tab.header())
 	}
 	for _, row := range tab.rows {
-		t.Env.Outf("\n%s", tab.format(row))
+		t.Env.Outf("\n%s", t.Env.Cell(tab.format(row)))
 	}
 	t.Env.Outln("")
 }

@@ -154,7 +154,7 @@ func (t *shareGroupsTool) deleteGroupOffsets() error {
 	tab.fit(0)
 	t.Env.Outf("\n%s", tab.header())
 	for _, row := range tab.rows {
-		t.Env.Outf("\n%s", tab.format(row))
+		t.Env.Outf("\n%s", t.Env.Cell(tab.format(row)))
 	}
 	t.Env.Outln("")
 	return nil

@@ -172,7 +172,7 @@ func knownText(n int64) string {
 func (t *shareGroupsTool) print(tab *table) {
 	t.Env.Outf("\n%s", tab.header())
 	for _, row := range tab.rows {
-		t.Env.Outf("\n%s", tab.format(row))
+		t.Env.Outf("\n%s", t.Env.Cell(tab.format(row)))
 	}
 	t.Env.Outln("")
 }

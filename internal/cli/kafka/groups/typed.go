@@ -79,7 +79,7 @@ func printGroupsOfType(a *adminclient.Client, kind string, valid []string, set *
 	if !set.Has(state) {
 		ids, err := groupIDsOfType(a, kind)
 		for _, id := range ids {
-			a.Env.Outln(id)
+			a.Env.Outln(a.Env.Cell(id))
 		}
 		return err
 	}

@@ -122,7 +122,7 @@ func (c *consoleConsumer) outputClosed() bool {
 
 // print writes a record. An error ends the tool, unless --skip-message-on-error is set.
 func (c *consoleConsumer) print(r *kgo.Record) error {
-	err := c.plan.formatter.write(c.env.Stdout, r)
+	err := c.plan.formatter.write(c.env.RawStdout(), r)
 	if err != nil && c.plan.skipOnError {
 		c.env.LogException("ERROR", "Error processing message, skipping this message: ", consoleConsumerLogger, err)
 		return nil

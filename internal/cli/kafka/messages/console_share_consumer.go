@@ -207,7 +207,7 @@ func (c *consoleShareConsumer) poll() ([]*kgo.Record, error) {
 // print prints a record and acknowledges it. On an error, the record is released and the tool exits, unless
 // --reject-message-on-error is set.
 func (c *consoleShareConsumer) print(r *kgo.Record) error {
-	err := c.formatter.write(c.env.Stdout, r)
+	err := c.formatter.write(c.env.RawStdout(), r)
 	if err == nil {
 		c.client.MarkAcks(c.outcome, r)
 		return nil
