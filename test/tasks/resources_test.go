@@ -35,6 +35,18 @@ func topics(s shell) {
 	s.soonExits(1, "brolga topic describe t1", "does not exist")
 }
 
+func units(s shell) {
+	s.run("brolga topic create units -c retention.ms=7d -c retention.bytes=10GiB; seq 3 | brolga produce units")
+	s.soonExits(0, "brolga topic describe units", "retention.bytes 10737418240 topic retention.ms 604800000 topic")
+	s.exits(0, "brolga topic alter units -c retention.ms=168h --json", `"changed": false`)
+	s.exits(1, "brolga topic alter units -c retention.ms=1d", "604800000 86400000.*can discard.*--yes")
+	s.run("echo 'topics: [{name: units, partitions: 1, configs: {retention.ms: 7d, retention.bytes: 10GiB}}]' > f; brolga diff f")
+	s.exits(1, "sed -i s/7d/6d/ f; brolga apply f", "604800000 -> 518400000.*can discard")
+	s.exits(0, "brolga topic alter units -c retention.ms=8d", "691200000")
+	s.exits(0, "brolga topic list 'unit?' --wide", `RECORDS SIZE units 1 1 3 \d+ bytes$`)
+	s.exits(0, "brolga topics --bootstrap-server $BROLGA_BOOTSTRAP_SERVER --create --topic u --config retention.ms=7d || true", "type LONG")
+}
+
 func groups(s shell) {
 	s.run("brolga topic create g -p 2; seq 9 | brolga produce g -p 0")
 	s.prints("brolga consume g -g g1 -n 2; brolga consume g -g g1 -n 1", "1 2 3")
@@ -150,6 +162,7 @@ func leastPrivilege(s shell) {
 	s.prints("as reader consume own; as reader consume own -g own", "v v")
 	s.exits(0, "as reader group reset-offsets own --to-earliest -y; as reader group list", "LAG own classic Empty 0 1$")
 	s.exits(0, "as reader topic describe own", "DESCRIBE_CONFIGS.*1 partition")
+	s.prints("as reader topic list --wide", "TOPIC PARTITIONS REPLICAS RECORDS SIZE own 1 1 1 -")
 	s.exits(0, "as writer redrive own-dlq -y --untracked", "1 record from own-dlq redriven")
 	for command, need := range map[string]string{
 		"reader produce own --value v": "WRITE on topic own", "writer consume own": "READ on topic own",

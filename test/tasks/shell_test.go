@@ -136,7 +136,10 @@ func (s shell) check(err error) {
 
 func TestBrolga(t *testing.T) {
 	t.Parallel()
-	runScenarios(start(t, harness.Start))
+	s := start(t, harness.Start)
+	s.exits(0, "brolga cluster info", `^Cluster ID: \S{22} Controller: 1 BROKER .* ADDRESS 1 .* `+s.address)
+	s.exits(0, "brolga cluster status", `^BROKER RACK STATE REPLICAS LEADERS 1 `)
+	runScenarios(s)
 }
 
 func TestKafka(t *testing.T) {
@@ -154,7 +157,7 @@ func runScenarios(s shell) {
 	for name, scenario := range map[string]func(shell){
 		"topics": topics, "groups": groups, "other group types": otherGroupTypes, "acls": acls, "users": users, "ranges": ranges,
 		"least privilege": leastPrivilege, "round trip": roundTrip, "producing": producing, "following": following,
-		"transactions": transactions, "redriving": redriving, "many groups": manyGroups,
+		"transactions": transactions, "redriving": redriving, "many groups": manyGroups, "units": units,
 	} {
 		s.Run(name, func(t *testing.T) {
 			t.Parallel()

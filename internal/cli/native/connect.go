@@ -41,9 +41,11 @@ func (c *Call) withOrigin(err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case c.Defaulted:
+	case c.Defaulted && strings.Contains(err.Error(), nodeinfo.NotListening):
 		return fmt.Errorf("%w\nThis is the default address. Select a cluster with --bootstrap-server or --profile, or start one "+
 			"with brolga server.", err)
+	case c.Defaulted:
+		return fmt.Errorf("%w\nThis is the default address. Select another cluster with --bootstrap-server or --profile.", err)
 	case c.profile != "":
 		return fmt.Errorf("%w\nThe connection settings are those of profile %s.", err, c.profile)
 	}

@@ -50,7 +50,7 @@ func (c *Call) Report(err error) int {
 	timeout := regexp.MustCompile(`context deadline exceeded|Call\(callName=.* attempt\(s\)|` +
 		`Timed out waiting for a node assignment\. Call: \S+`)
 	text := timeout.ReplaceAllString(err.Error(), "timed out waiting for a response")
-	c.Env.Errln("Error: " + escapeExcept(text, "\n\t"))
+	c.Env.Errln("Error: " + process.Escape(text, "\n\t"))
 	if hasStatus(err, http.StatusUnauthorized) {
 		c.Env.Errln("To log in to the schema registry without a properties file, use --registry-user.")
 	}

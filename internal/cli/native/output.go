@@ -4,11 +4,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
-	"strconv"
 	"strings"
 	"text/tabwriter"
-	"unicode"
-	"unicode/utf8"
+
+	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -19,6 +18,19 @@ func (c *Call) Print(v any, text func()) error {
 		text()
 	}
 	return c.Result(v)
+}
+
+// AddWideFlag adds --wide, which Wide reads. details says what it shows.
+func AddWideFlag(cmd *cobra.Command, details string) {
+	cmd.Flags().Bool("wide", false, "also show "+details+" (default on a terminal, unless --json is given)")
+}
+
+// Wide reports whether to show more than the output that scripts rely on.
+func (c *Call) Wide() bool {
+	if given := c.flag("wide"); given != "" {
+		return given == "true"
+	}
+	return c.Env.StdoutIsTerminal && !c.JSON
 }
 
 // Result prints v if --json was given. Nil slices and maps are printed as empty ones.
@@ -121,22 +133,7 @@ func printTable(env *process.Env, rows [][]string) {
 
 // Escape replaces control characters and invalid UTF-8 with Go's escape sequences, so that a name that a client has chosen
 // cannot control the terminal or forge a line.
-func Escape(text string) string { return escapeExcept(text, "") }
+func Escape(text string) string { return process.Escape(text, "") }
 
 // EscapeText is like Escape, but keeps line breaks and tabs.
-func EscapeText(text string) string { return escapeExcept(text, "\n\t") }
-
-func escapeExcept(text, keep string) string {
-	var b strings.Builder
-	for text != "" {
-		r, size := utf8.DecodeRuneInString(text)
-		char := text[:size]
-		unsafe := unicode.In(r, unicode.Cc, unicode.Bidi_Control) || r == utf8.RuneError && size == 1
-		if unsafe && !strings.Contains(keep, char) {
-			char = strings.Trim(strconv.Quote(char), `"`)
-		}
-		b.WriteString(char)
-		text = text[size:]
-	}
-	return b.String()
-}
+func EscapeText(text string) string { return process.Escape(text, "\n\t") }

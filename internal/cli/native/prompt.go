@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"golang.org/x/term"
+
+	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
 // Confirm reports whether to make a destructive change. With --dry-run, it returns false and no error. Otherwise it needs
@@ -19,7 +21,7 @@ func (c *Call) Confirm(question string) (proceed bool, err error) {
 
 // ConfirmAt is Confirm for a change to something other than the cluster. place may be empty.
 func (c *Call) ConfirmAt(place, question string) (proceed bool, err error) {
-	question = escapeExcept(question, "\n")
+	question = process.Escape(question, "\n")
 	switch {
 	case c.DryRun:
 		c.Env.Errln("Dry run: nothing was changed.")

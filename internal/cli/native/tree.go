@@ -67,7 +67,23 @@ func ShowHelp(parent *cobra.Command, path []string) error {
 	return cmd.Help()
 }
 
+// movedCommands maps the commands of rpk to those that do the same here.
+var movedCommands = map[string]string{
+	"brolga broker":        "brolga cluster info",
+	"brolga topic consume": "brolga consume",
+	"brolga topic produce": "brolga produce",
+}
+
+// flagSynonyms maps a flag that a command may lack to one that it may have instead.
+var flagSynonyms = map[string]string{
+	"brokers": "bootstrap-server", "replicas": "replication-factor", "config": "set", "set": "config", "topic-config": "config",
+	"delete": "unset", "num": "count", "user": "sasl-user",
+}
+
 func unknownCommand(parent *cobra.Command, name string) error {
+	if meant, ok := movedCommands[parent.CommandPath()+" "+name]; ok {
+		return Usagef("unknown command %q for %q. Did you mean %s?", name, parent.CommandPath(), meant)
+	}
 	return Usagef("unknown command %q for %q%s", name, parent.CommandPath(), suggest(parent, name))
 }
 
@@ -78,14 +94,20 @@ func suggest(parent *cobra.Command, name string) string {
 	return ""
 }
 
-// explainFlag adds to the error about an unknown flag what the user may have meant. Many come from habits with Kafka's tools.
+// explainFlag adds to the error about an unknown flag what the user may have meant. Many come from habits with Kafka's tools or rpk.
 func explainFlag(cmd *cobra.Command, err error) error {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
-	if !ok || unknown.GetSpecifiedShortnames() != "" {
+	if !ok {
 		return err
 	}
 	name := unknown.GetSpecifiedName()
 	switch argument := strings.ToUpper(name); {
+	case cmd.Flag(flagSynonyms[name]) != nil:
+		return fmt.Errorf("%w. Did you mean --%s?", err, flagSynonyms[name])
+	case (name == "partitions" || name == "p") && cmd.CommandPath() == "brolga topic alter":
+		return fmt.Errorf("%w. To add partitions, run brolga topic add-partitions TOPIC --total N", err)
+	case unknown.GetSpecifiedShortnames() != "":
+		return err
 	case name == "from-beginning" && cmd.Name() == "consume":
 		return fmt.Errorf("%w. Reading starts at the oldest record by default", err)
 	case slices.ContainsFunc(strings.Fields(cmd.Use)[1:], func(word string) bool { return strings.Trim(word, "[].") == argument }):

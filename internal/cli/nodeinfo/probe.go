@@ -103,6 +103,10 @@ func (p *ProbeResult) explain(err error) {
 		p.Failure = "does not accept this SASL mechanism: choose another one, or connect without SASL"
 	case rejection != nil:
 		p.Failure = "did not complete a TLS connection (" + client.RootCause(err) + "): check the certificate authority and the host name"
+	case strings.Contains(err.Error(), "unable to dial"), strings.Contains(err.Error(), "after a dial"): // dialing includes the handshake
+		p.rejected = false
+		p.Failure = "accepts connections but does not respond to TLS (" + client.RootCause(err) +
+			"): it may be a plaintext listener, so try without TLS"
 	default:
 		p.rejected = false
 		p.Failure = "accepts connections but does not respond like a Kafka broker (" + client.RootCause(err) +
@@ -110,11 +114,14 @@ func (p *ProbeResult) explain(err error) {
 	}
 }
 
+// NotListening is part of the error for an address at which no server is running.
+const NotListening = "refuses connections: nothing is listening"
+
 func notConnected(err error, port string) string {
 	var timeout net.Error
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return "refuses connections: nothing is listening on port " + port
+		return NotListening + " on port " + port
 	case errors.As(err, &timeout) && timeout.Timeout():
 		return fmt.Sprintf("did not respond within %v: it may be on another network or behind a firewall", probeStepTimeout)
 	}

@@ -76,6 +76,17 @@ func (k *Cluster) LoadEnds(ctx context.Context, topics ...string) (*Ends, error)
 	return e, err
 }
 
+// LoadUsage requests the offsets of the topics of the latest LoadTopics, and the sizes of all replicas. A snapshot that it fails to get
+// in full is nil, whose methods report everything as unknown.
+func (k *Cluster) LoadUsage(ctx context.Context) (*Ends, *LogDirs) {
+	e, _ := k.fetchEnds(ctx, nil)
+	d, err := k.fetchLogDirs(ctx, nil)
+	if err != nil || slices.ContainsFunc(slices.Collect(maps.Values(d.Brokers)), func(b BrokerDirs) bool { return b.Err != nil }) {
+		return e, nil
+	}
+	return e, d
+}
+
 // LoadGroups requests the metadata of all topics, and the members and offsets of the named groups or, without names, of all
 // groups. A named group is missing from the result only if it does not exist; otherwise its Problem says why it is unknown.
 func (k *Cluster) LoadGroups(ctx context.Context, names ...string) (*Groups, error) {

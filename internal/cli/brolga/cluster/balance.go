@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -31,9 +32,10 @@ type balancing struct {
 
 	noWait, wait, verbose, force, end bool
 
-	ctx    context.Context
-	admin  *adminclient.Client
-	client adminapi.Balancer
+	ctx     context.Context
+	admin   *adminclient.Client
+	cluster *adminclient.Cluster // at the time of connecting
+	client  adminapi.Balancer
 }
 
 // Command returns `brolga cluster`, without the subcommands of kafka-cluster. The exit code of an operation is 0 only if it was
@@ -79,11 +81,13 @@ brolga cluster maintenance 2 --end`,
 	})
 
 	status := b.command(b.status, native.Spec{
-		Use: "status", Short: "Show the brokers and the running or last operation",
+		Use: "status", Aliases: []string{"info"}, Short: "Show the brokers and the running or last operation",
+		Long: "Show the brokers and the running or last operation. brolga cluster info is the same with --wide.",
 		Example: `brolga cluster status
 brolga cluster status --wait`,
 	})
 	status.Flags().BoolVar(&b.wait, "wait", false, "show the progress until the running operation ends")
+	native.AddWideFlag(status, "the cluster ID, the active controller and the addresses")
 	throttle := b.command(b.changeThrottle, native.Spec{
 		Use: "throttle RATE", Short: "Change the throttle of the running operation",
 		Long:    "Changes the throttle of the running operation, in bytes per second and broker.",
@@ -138,6 +142,7 @@ func (b *balancing) connect() error {
 		return err
 	}
 	b.ctx, b.admin = b.env.UntilStopped(), view.Client
+	b.cluster = view.Cluster
 	b.client.Kafka = &seedsFirst{admin: view.Client}
 	b.admin.ForceMetadataRefresh() // discover the other brokers, in case the bootstrap broker stops
 	return nil
@@ -352,11 +357,31 @@ func (b *balancing) status([]string) error {
 		return err
 	case b.wait && running(status):
 		return b.follow(status)
-	case b.cli.JSON:
-		return b.cli.Result(status)
 	}
-	b.printStatus(status)
-	return nil
+	result := clusterStatus{BalanceStatus: status}
+	if b.cli.Wide() || b.cli.Cmd.CalledAs() == "info" {
+		// Brokers name a random broker as the controller, so only the quorum knows the real one.
+		quorum, err := b.admin.DescribeQuorum()
+		if err != nil {
+			return fmt.Errorf("failed to find the active controller: %w", err)
+		}
+		result.Controller = &quorum.LeaderID
+		result.ClusterID = b.cluster.ID
+		result.Addresses = map[int32]string{}
+		for _, node := range b.cluster.Nodes {
+			result.Addresses[node.ID] = net.JoinHostPort(node.Host, strconv.Itoa(int(node.Port)))
+		}
+	}
+	return b.cli.Print(result, func() { b.printStatus(result) })
+}
+
+// clusterStatus is the result of brolga cluster status. Its own fields are set only with --wide.
+type clusterStatus struct {
+	*adminapi.BalanceStatus
+	ClusterID  string `json:"clusterId,omitempty"`
+	Controller *int32 `json:"controller,omitempty"`
+	// Addresses has the advertised address of each live broker, by ID.
+	Addresses map[int32]string `json:"addresses,omitempty"`
 }
 
 func running(s *adminapi.BalanceStatus) bool { return s.Job != nil && s.Job.State == adminapi.Running }

@@ -110,15 +110,24 @@ func outcomeText(j *adminapi.BalanceJob) string {
 // maxPrintedMoves limits the moves in progress that the status lists.
 const maxPrintedMoves = 20
 
-func (b *balancing) printStatus(s *adminapi.BalanceStatus) {
+func (b *balancing) printStatus(s clusterStatus) {
+	wide := s.Controller != nil
 	rows := []string{"BROKER\tRACK\tSTATE\tREPLICAS\tLEADERS"}
+	if wide {
+		b.env.Outf("Cluster ID: %s\nController: %d\n\n", native.Escape(s.ClusterID), *s.Controller)
+		rows[0] += "\tADDRESS"
+	}
 	for _, broker := range s.Brokers {
-		rows = append(rows, fmt.Sprintf("%s\t%d\t%d", brokerCells(broker.Broker), broker.Replicas, broker.Leaders))
+		row := fmt.Sprintf("%s\t%d\t%d", brokerCells(broker.Broker), broker.Replicas, broker.Leaders)
+		if wide {
+			row += "\t" + cmp.Or(s.Addresses[broker.ID], "-")
+		}
+		rows = append(rows, row)
 	}
 	native.PrintRows(b.env, rows)
 	b.env.Outln("")
 	switch j := s.Job; {
-	case running(s):
+	case running(s.BalanceStatus):
 		b.env.Outf("The %s is running, throttled to %s/s per broker.\n%s\n", j.Title(), health.FormatBytes(j.Throttle), progressText(j))
 		if len(j.Moving) > 0 {
 			b.env.Outln("")

@@ -45,24 +45,51 @@ func summarizeGroup(g console.GroupState) groupSummary {
 	return s
 }
 
+// groupNames fails if a coordinator is unavailable, because an argument that looks like a pattern could be the name of one of its groups.
+func groupNames(c action.Call) (names []string, _ error) {
+	groups, complete, err := c.Cluster.Groups()
+	if err == nil && !complete {
+		err = errors.New("cannot match a pattern, because a coordinator is unavailable; run brolga doctor to find out why")
+	}
+	for _, g := range groups {
+		names = append(names, g.Name)
+	}
+	return names, err
+}
+
+const patternHelp = action.PatternHelp + " Without --regex, an argument that is the name of a group selects only that group."
+
+// groupFilter has the flags of brolga group list. An empty field selects all groups.
+type groupFilter struct{ kind, state, topic string }
+
 func groupList(env *process.Env) *cobra.Command {
-	var kind, topic string
+	var filter groupFilter
+	selector := &action.Selector{List: groupNames, AllowNoMatch: true}
 	cmd := native.New(env, native.Spec{
-		Use: "list", Aliases: []string{"ls"}, Short: "List groups with their state and lag", Connect: native.Cluster,
-		Example: "brolga group list\nbrolga group list --topic orders --json",
-		Run:     action.Connected(func(c action.Call, _ []string) error { return listGroups(c, kind, topic) }),
+		Use: "list [GROUP...]", Aliases: []string{"ls"}, Short: "List groups with their state and lag", Connect: native.Cluster,
+		Args: cobra.ArbitraryArgs, Complete: []native.Names{native.Groups},
+		Long:    "List groups with their state and lag.\n\n" + patternHelp,
+		Example: "brolga group list\nbrolga group list 'billing*' --state empty\nbrolga group list --topic orders --json",
+		Run:     action.Connected(func(c action.Call, args []string) error { return listGroups(c, selector, args, filter) }),
 	})
-	flagtype.ChoiceFlag(env, cmd, &kind, "type", "only groups of this `type`", "classic", "consumer", "share", "streams")
-	cmd.Flags().StringVar(&topic, "topic", "", "only groups that read this `topic`; the lag still covers all their topics")
+	flagtype.ChoiceFlag(env, cmd, &filter.kind, "type", "only groups of this `type`", "classic", "consumer", "share", "streams")
+	flagtype.ChoiceFlag(env, cmd, &filter.state, "state", "only groups in this `state`",
+		"Empty", "Stable", "PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling", "NotReady", "Dead")
+	cmd.Flags().StringVar(&filter.topic, "topic", "", "only groups that read this `topic`; the lag still covers all their topics")
+	selector.AddFlag(cmd)
 	native.CompleteFlag(env, cmd, "topic", native.Topics)
 	return cmd
 }
 
-func listGroups(c action.Call, kind, topic string) error {
-	if topic != "" { // a mistyped name must not look like a topic without readers
-		if _, err := c.Cluster.Topic(topic); err != nil {
+func listGroups(c action.Call, selector *action.Selector, args []string, filter groupFilter) error {
+	if filter.topic != "" { // a mistyped name must not look like a topic without readers
+		if _, err := c.Cluster.Topic(filter.topic); err != nil {
 			return err
 		}
+	}
+	names, err := selector.Expand(c, args)
+	if err != nil {
+		return err
 	}
 	groups, complete, err := c.Cluster.Groups()
 	if err != nil {
@@ -75,8 +102,13 @@ func listGroups(c action.Call, kind, topic string) error {
 			continue
 		}
 		s := summarizeGroup(g)
-		mayRead := g.Problem != nil || slices.ContainsFunc(g.Offsets, func(o view.GroupOffset) bool { return o.Topic == topic })
-		if kind != "" && s.Type != kind || topic != "" && !mayRead {
+		// A group whose topics or state are unknown may match.
+		mayRead := g.Problem != nil || slices.ContainsFunc(g.Offsets, func(o view.GroupOffset) bool { return o.Topic == filter.topic })
+		switch {
+		case len(args) > 0 && !slices.Contains(names, g.Name),
+			filter.kind != "" && s.Type != filter.kind,
+			filter.state != "" && s.State != "" && s.State != filter.state,
+			filter.topic != "" && !mayRead:
 			continue
 		}
 		if s.Error != "" && !action.HasCode(g.Problem, kerr.GroupAuthorizationFailed) &&
@@ -121,20 +153,26 @@ type groupMember struct {
 }
 
 func groupDescribe(env *process.Env) *cobra.Command {
-	return native.New(env, native.Spec{
-		Use: "describe GROUP", Short: "Show the offsets, lag and members of a group", Connect: native.Cluster,
-		Args: cobra.ExactArgs(1), Complete: []native.Names{native.Groups},
-		Long: "Show the offsets, lag and members of a group. A partition without a committed offset has no lag, which is shown as a " +
-			"hyphen, or as null in JSON. For a share group, the committed offset is the start offset.",
-		Example: "brolga group describe billing\nbrolga group describe billing --json",
-		Run:     action.Connected(func(c action.Call, args []string) error { return describeGroup(c, args[0]) }),
+	selector := &action.Selector{List: groupNames}
+	cmd := native.New(env, native.Spec{
+		Use: "describe GROUP...", Short: "Show the offsets, lag and members of groups", Connect: native.Cluster,
+		Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Groups},
+		Long: "Show the offsets, lag and members of groups. A partition without a committed offset has no lag, which is shown as a " +
+			"hyphen, or as null in JSON. For a share group, the committed offset is the start offset. --json prints an object for one " +
+			"name, and otherwise an array.\n\n" + patternHelp,
+		Example: "brolga group describe billing\nbrolga group describe 'billing*' --json",
+		Run: action.Connected(func(c action.Call, args []string) error {
+			return selector.DescribeAll(c, args, func(name string) (any, error) { return describeGroup(c, name) })
+		}),
 	})
+	selector.AddFlag(cmd)
+	return cmd
 }
 
-func describeGroup(c action.Call, name string) error {
+func describeGroup(c action.Call, name string) (any, error) {
 	g, err := c.Cluster.Group(name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	d := groupDetails{groupSummary: summarizeGroup(g), Coordinator: g.Coordinator, Assignor: g.Assignor}
 	var offsets, members [][]string
@@ -151,7 +189,7 @@ func describeGroup(c action.Call, name string) error {
 		d.Members = append(d.Members, groupMember{m.ID, m.InstanceID, m.ClientID, m.Host, m.Assignment})
 		members = append(members, action.Row(m.ID, m.ClientID, m.Host, cmp.Or(strings.Join(assigned, " "), "-")))
 	}
-	err = c.Print(d, func() {
+	if !c.JSON {
 		c.Table([]string{"GROUP", "TYPE", "STATE", "MEMBERS", "LAG"}, [][]string{action.Row(d.Name, d.Type, d.State, d.MemberCount, d.Lag)})
 		if len(offsets) > 0 {
 			c.Env.Outln("")
@@ -161,9 +199,9 @@ func describeGroup(c action.Call, name string) error {
 			c.Env.Outln("")
 			c.Table([]string{"MEMBER", "CLIENT-ID", "HOST", "PARTITIONS"}, members)
 		}
-	})
-	if d.Error != "" {
-		return errors.New(d.Error)
 	}
-	return err
+	if d.Error != "" {
+		return d, errors.New(d.Error)
+	}
+	return d, nil
 }

@@ -166,16 +166,22 @@ func deleteOffsets(c action.Call, group string, scope []view.TopicPartitions) er
 }
 
 func groupDelete(env *process.Env) *cobra.Command {
-	var ifExists bool
+	selector := &action.Selector{List: groupNames}
 	cmd := native.New(env, native.Spec{
 		Use: "delete GROUP...", Short: "Delete groups and their offsets",
 		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Groups},
-		Long:    "Delete groups and their offsets. If one of them does not exist or has members, nothing is deleted.",
-		Example: "brolga group delete billing\nbrolga group delete billing shipping --if-exists --yes",
+		Long: "Delete groups and their offsets. If one of them does not exist or has members, or a pattern matches nothing, nothing is " +
+			"deleted.\n\n" + patternHelp,
+		Example: "brolga group delete billing\nbrolga group delete billing shipping --if-exists --yes\nbrolga group delete 'test-*' --dry-run",
 		Run: action.Connected(func(c action.Call, args []string) error {
-			return c.DeleteAll("Group", "offsets", args, ifExists, c.Cluster.DeleteGroups)
+			names, err := selector.Expand(c, args)
+			if err != nil {
+				return err
+			}
+			return c.DeleteAll("Group", "offsets", names, selector.AllowNoMatch, c.Cluster.DeleteGroups)
 		}),
 	})
-	cmd.Flags().BoolVar(&ifExists, "if-exists", false, "ignore groups that do not exist")
+	cmd.Flags().BoolVar(&selector.AllowNoMatch, "if-exists", false, "ignore groups that do not exist, and patterns that match nothing")
+	selector.AddFlag(cmd)
 	return cmd
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -11,8 +12,11 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/metadata"
 )
 
 // Command returns brolga topic.
@@ -22,51 +26,95 @@ func Command(env *process.Env) *cobra.Command {
 }
 
 type topicSummary struct {
-	Name              string `json:"name"`
-	Internal          bool   `json:"internal"`
-	PartitionCount    int    `json:"partitionCount"`
-	ReplicationFactor int    `json:"replicationFactor"`
-	UnderReplicated   int    `json:"underReplicatedPartitions"`
-	Offline           int    `json:"offlinePartitions"`
+	Name               string `json:"name"`
+	Internal           bool   `json:"internal"`
+	PartitionCount     int    `json:"partitionCount"`
+	ReplicationFactor  int    `json:"replicationFactor"`
+	UnderReplicated    int    `json:"underReplicatedPartitions"`
+	Offline            int    `json:"offlinePartitions"`
+	console.TopicUsage        // set only with --wide
+}
+
+// matchableTopics leaves out the topics of the brokers and the schema registry, so that a pattern cannot delete them.
+func matchableTopics(c action.Call) (names []string, _ error) {
+	topics, err := c.Cluster.Topics()
+	for _, t := range topics {
+		if !t.IsInternal() && t.Name != metadata.SchemasTopic {
+			names = append(names, t.Name)
+		}
+	}
+	return names, err
+}
+
+const patternHelp = action.PatternHelp + " Patterns do not match internal topics or _schemas."
+
+func usageCells(u console.TopicUsage) []string {
+	if u.Bytes == nil {
+		return action.Row(u.Records, "-")
+	}
+	return action.Row(u.Records, health.FormatBytes(*u.Bytes))
 }
 
 func topicList(env *process.Env) *cobra.Command {
 	var internal bool
+	selector := &action.Selector{List: matchableTopics, AllowNoMatch: true}
 	cmd := native.New(env, native.Spec{
-		Use: "list", Aliases: []string{"ls"}, Short: "List topics", Connect: native.Cluster,
-		Long:    "List the topics that you may describe.",
-		Example: "brolga topic list\n\n# Include __consumer_offsets and the like\nbrolga topic list --internal --json",
-		Run: action.Connected(func(c action.Call, _ []string) error {
-			topics, err := c.Cluster.Topics()
-			if err != nil {
-				return err
-			}
-			var all []topicSummary
-			var rows [][]string
-			for _, t := range topics {
-				if t.IsInternal() && !internal {
-					continue
-				}
-				note := ""
-				switch {
-				case t.Problem != nil:
-					err = errors.Join(err, fmt.Errorf("topic %s: %w", t.Name, t.Problem))
-					continue // its partitions are unknown
-				case t.Offline > 0:
-					note = wording.Count(t.Offline, "offline partition")
-				case t.UnderReplicated > 0:
-					note = wording.Count(t.UnderReplicated, "under-replicated partition")
-				}
-				all = append(all, topicSummary{t.Name, t.IsInternal(), len(t.Partitions), t.ReplicationFactor, t.UnderReplicated, t.Offline})
-				rows = append(rows, action.Row(t.Name, len(t.Partitions), t.ReplicationFactor, note))
-			}
-			return cmp.Or(c.Print(all, func() {
-				c.List([]string{"TOPIC", "PARTITIONS", "REPLICAS", "NOTE"}, rows, "No topics were found. Create one with brolga topic create.")
-			}), err)
-		}),
+		Use: "list [TOPIC...]", Aliases: []string{"ls"}, Short: "List topics", Connect: native.Cluster,
+		Args: cobra.ArbitraryArgs, Complete: []native.Names{native.Topics},
+		Long: "List the topics that you may describe. Sizes include replicas, and need DESCRIBE on the cluster.\n\n" + patternHelp,
+		Example: "brolga topic list\nbrolga topic list 'orders*' --wide\n\n# Include __consumer_offsets and the like\n" +
+			"brolga topic list --internal --json",
+		Run: action.Connected(func(c action.Call, args []string) error { return listTopics(c, selector, args, internal) }),
 	})
-	cmd.Flags().BoolVar(&internal, "internal", false, "include internal topics")
+	cmd.Flags().BoolVar(&internal, "internal", false, "include internal topics; has no effect on patterns")
+	selector.AddFlag(cmd)
+	native.AddWideFlag(cmd, "record counts and sizes")
 	return cmd
+}
+
+func listTopics(c action.Call, selector *action.Selector, args []string, internal bool) error {
+	names, err := selector.Expand(c, args)
+	if err != nil {
+		return err
+	}
+	topics, err := c.Cluster.Topics()
+	if err != nil {
+		return err
+	}
+	ifEmpty := "No topics match."
+	if len(args) == 0 {
+		ifEmpty = "No topics were found. Create one with brolga topic create."
+	}
+	header := []string{"TOPIC", "PARTITIONS", "REPLICAS"}
+	var usage map[string]console.TopicUsage
+	if c.Wide() {
+		header = append(header, "RECORDS", "SIZE")
+		usage = c.Cluster.TopicUsage(names...)
+	}
+	var all []topicSummary
+	var rows [][]string
+	for _, t := range topics {
+		note := ""
+		switch {
+		case len(args) > 0 && !slices.Contains(names, t.Name), len(args) == 0 && t.IsInternal() && !internal:
+			continue
+		case t.Problem != nil:
+			err = errors.Join(err, fmt.Errorf("topic %s: %w", t.Name, t.Problem))
+			continue // its partitions are unknown
+		case t.Offline > 0:
+			note = wording.Count(t.Offline, "offline partition")
+		case t.UnderReplicated > 0:
+			note = wording.Count(t.UnderReplicated, "under-replicated partition")
+		}
+		used := usage[t.Name]
+		all = append(all, topicSummary{t.Name, t.IsInternal(), len(t.Partitions), t.ReplicationFactor, t.UnderReplicated, t.Offline, used})
+		row := action.Row(t.Name, len(t.Partitions), t.ReplicationFactor)
+		if c.Wide() {
+			row = append(row, usageCells(used)...)
+		}
+		rows = append(rows, append(row, note))
+	}
+	return cmp.Or(c.Print(all, func() { c.List(append(header, "NOTE"), rows, ifEmpty) }), err)
 }
 
 type topicDetails struct {
@@ -89,22 +137,33 @@ type partitionDetails struct {
 
 func topicDescribe(env *process.Env) *cobra.Command {
 	var allConfigs bool
+	selector := &action.Selector{List: matchableTopics}
 	cmd := native.New(env, native.Spec{
-		Use: "describe TOPIC", Short: "Show the partitions, offsets and configs of a topic", Connect: native.Cluster,
-		Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
-		Example: "brolga topic describe orders\nbrolga topic describe orders --all-configs",
-		Run:     action.Connected(func(c action.Call, args []string) error { return describeTopic(c, args[0], allConfigs) }),
+		Use: "describe TOPIC...", Short: "Show the partitions, offsets and configs of topics", Connect: native.Cluster,
+		Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Topics},
+		Long: "Show the partitions, offsets and configs of topics. --json prints an object for one name, and otherwise an array.\n\n" +
+			patternHelp,
+		Example: "brolga topic describe orders\nbrolga topic describe orders 'payments*' --all-configs",
+		Run: action.Connected(func(c action.Call, args []string) error {
+			return selector.DescribeAll(c, args, func(name string) (any, error) { return describeTopic(c, name, allConfigs) })
+		}),
 	})
 	cmd.Flags().BoolVar(&allConfigs, "all-configs", false, "include the configs that the topic inherits")
+	selector.AddFlag(cmd)
+	native.AddWideFlag(cmd, "the record count, the size and the retention")
 	return cmd
 }
 
-func describeTopic(c action.Call, name string, allConfigs bool) error {
+func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 	t, err := c.Cluster.Topic(name)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	d := topicDetails{ID: t.ID, topicSummary: topicSummary{name, t.Internal, t.Partitions, t.ReplicationFactor, t.UnderReplicated, t.Offline}}
+	summary := topicSummary{name, t.Internal, t.Partitions, t.ReplicationFactor, t.UnderReplicated, t.Offline, console.TopicUsage{}}
+	d := topicDetails{ID: t.ID, topicSummary: summary}
+	if c.Wide() {
+		d.TopicUsage = c.Cluster.TopicUsage(name)[name]
+	}
 	var partitionRows, configRows [][]string
 	var incomplete error
 	for _, p := range t.PartitionList {
@@ -132,19 +191,25 @@ func describeTopic(c action.Call, name string, allConfigs bool) error {
 	default:
 		incomplete = fmt.Errorf("failed to read the configs: %w", err)
 	}
-	for _, config := range list.Configs {
-		if allConfigs || config.Source == "topic" {
-			configs[config.Name] = config.Value
-			configRows = append(configRows, action.Row(config.Name, *cmp.Or(config.Value, new("-")), config.Source))
+	for _, entry := range list.Configs {
+		isRetention := slices.Contains([]string{"cleanup.policy", "retention.ms", "retention.bytes"}, entry.Name)
+		if allConfigs || entry.Source == "topic" || isRetention && c.Wide() {
+			configs[entry.Name] = entry.Value
+			configRows = append(configRows, action.Row(entry.Name, *cmp.Or(entry.Value, new("-")), entry.Source))
 		}
 	}
-	return cmp.Or(c.Print(d, func() {
+	if !c.JSON {
 		c.Env.Outf("Topic %s has %s with %s each.\n\n", name, wording.Count(t.Partitions, "partition"),
 			wording.Count(t.ReplicationFactor, "replica"))
+		if c.Wide() {
+			c.Table([]string{"RECORDS", "SIZE"}, [][]string{usageCells(d.TopicUsage)})
+			c.Env.Outln("")
+		}
 		c.TrimmedTable([]string{"PARTITION", "LEADER", "REPLICAS", "IN-SYNC", "START", "END", "NOTE"}, partitionRows)
 		if len(configRows) > 0 {
 			c.Env.Outln("")
 			c.Table([]string{"CONFIG", "VALUE", "SOURCE"}, configRows)
 		}
-	}), incomplete)
+	}
+	return d, incomplete
 }

@@ -25,7 +25,9 @@ func topicCreate(env *process.Env) *cobra.Command {
 	configs := map[string]string{}
 	cmd := native.New(env, native.Spec{
 		Use: "create TOPIC...", Short: "Create topics", Connect: native.Cluster, Effect: native.Changes, Args: cobra.MinimumNArgs(1),
-		Example: "brolga topic create orders --partitions 6\nbrolga topic create customers -r 3 -c cleanup.policy=compact --if-not-exists",
+		Long: "Create topics.\n\n" + flagtype.UnitsHelp,
+		Example: "brolga topic create orders --partitions 6\nbrolga topic create logs -c retention.ms=7d -c retention.bytes=10GiB\n" +
+			"brolga topic create customers -r 3 -c cleanup.policy=compact --if-not-exists",
 		Run: action.Connected(func(c action.Call, args []string) error {
 			ch := &action.Change{}
 			for _, name := range args {
@@ -51,8 +53,7 @@ func topicCreate(env *process.Env) *cobra.Command {
 	flags := cmd.Flags()
 	flags.VarP(flagtype.Number(&partitions, 1, math.MaxInt32), "partitions", "p", "`number` of partitions (default: the brokers' setting)")
 	flags.VarP(flagtype.Number(&replicas, 1, math.MaxInt16), "replication-factor", "r", "`number` of replicas (default: the brokers' setting)")
-	flags.VarP(flagtype.Pairs(func(name, value string) { configs[name] = value }), "config", "c",
-		"topic config as `name=value`; can be repeated")
+	flags.VarP(flagtype.Configs(configs), "config", "c", "topic config as `name=value`; can be repeated")
 	flags.BoolVar(&ifNotExists, "if-not-exists", false, "succeed if the topic exists, without changing it")
 	native.CompleteFlag(env, cmd, "config", topicConfigNames)
 	return cmd
@@ -80,12 +81,12 @@ func topicAlter(env *process.Env) *cobra.Command {
 		Use: "alter TOPIC", Aliases: []string{"alter-config"}, Short: "Change the configs of a topic",
 		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
 		Long: "Change the configs of a topic. Other configs keep their values. Confirmation is needed only for a change that can " +
-			"discard records, such as a shorter retention.",
-		Example: "brolga topic alter orders --set retention.ms=86400000\n\n# Return to the brokers' default\n" +
+			"discard records, such as a shorter retention.\n\n" + flagtype.UnitsHelp,
+		Example: "brolga topic alter orders --set retention.ms=1d\n\n# Return to the brokers' default\n" +
 			"brolga topic alter orders --unset max.message.bytes",
 		Run: action.Connected(func(c action.Call, args []string) error { return alterTopic(c, args[0], in) }, action.AtLeastOne("set", "unset")),
 	})
-	cmd.Flags().Var(flagtype.Pairs(func(name, value string) { in.Set[name] = value }), "set", "config as `name=value`; can be repeated")
+	cmd.Flags().VarP(flagtype.Configs(in.Set), "set", "c", "config as `name=value`; can be repeated")
 	cmd.Flags().StringSliceVar(&in.Unset, "unset", nil, "`names` of configs that return to their defaults")
 	native.CompleteFlag(env, cmd, "set", topicConfigNames)
 	native.CompleteFlag(env, cmd, "unset", topicConfigNames)
@@ -209,16 +210,21 @@ func deleteRecords(c action.Call, topic string, in view.DeleteRecords, before *i
 }
 
 func topicDelete(env *process.Env) *cobra.Command {
-	var ifExists bool
+	selector := &action.Selector{List: matchableTopics}
 	cmd := native.New(env, native.Spec{
 		Use: "delete TOPIC...", Short: "Delete topics and their records",
 		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Topics},
-		Long:    "Delete topics and their records. The names are not patterns. If one of them is wrong, nothing is deleted.",
-		Example: "brolga topic delete orders\nbrolga topic delete orders payments --if-exists --yes",
+		Long:    "Delete topics and their records. If a name is wrong or a pattern matches nothing, nothing is deleted.\n\n" + patternHelp,
+		Example: "brolga topic delete orders\nbrolga topic delete orders payments --if-exists --yes\nbrolga topic delete 'test-*' --dry-run",
 		Run: action.Connected(func(c action.Call, args []string) error {
-			return c.DeleteAll("Topic", "records", args, ifExists, c.Cluster.DeleteTopics)
+			names, err := selector.Expand(c, args)
+			if err != nil {
+				return err
+			}
+			return c.DeleteAll("Topic", "records", names, selector.AllowNoMatch, c.Cluster.DeleteTopics)
 		}),
 	})
-	cmd.Flags().BoolVar(&ifExists, "if-exists", false, "ignore topics that do not exist")
+	cmd.Flags().BoolVar(&selector.AllowNoMatch, "if-exists", false, "ignore topics that do not exist, and patterns that match nothing")
+	selector.AddFlag(cmd)
 	return cmd
 }

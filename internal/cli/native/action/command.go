@@ -43,7 +43,11 @@ func Connected(run func(c Call, args []string) error, checks ...func(*native.Cal
 		}
 		defer cluster.Close()
 		cluster.DryRun = c.DryRun
-		return run(Call{c, cluster}, args)
+		call := Call{c, cluster}
+		if err := run(call, args); err != nil {
+			return call.suggestTopic(err, args)
+		}
+		return nil
 	}
 }
 

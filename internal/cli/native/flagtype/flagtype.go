@@ -15,6 +15,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
@@ -69,6 +70,21 @@ func Pairs(add func(name, value string)) pflag.Value {
 		return nil
 	}}
 }
+
+// Configs is Pairs for topic configs. It converts values with units, such as 7d, to the numbers that brokers expect.
+func Configs(into map[string]string) pflag.Value {
+	return &ParsedFlag{Parse: func(text string) (err error) {
+		name, value, ok := strings.Cut(text, "=")
+		if !ok || name == "" {
+			return errors.New("expected name=value")
+		}
+		into[name], err = config.ExpandUnits(name, value)
+		return err
+	}}
+}
+
+// UnitsHelp describes the units of a Configs flag.
+const UnitsHelp = "A config that is a time can have the units d, h, min, s and ms, as in 7d. A size can have KiB, MiB, GiB and TiB."
 
 // Choose returns the value that text stands for, ignoring case, hyphens and underscores.
 func Choose(text string, values []string) (string, error) {

@@ -1,0 +1,113 @@
+package action
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/config"
+)
+
+// PatternHelp describes the arguments that a Selector expands.
+const PatternHelp = "An argument is a name or a pattern, in which * matches any characters and ? matches one. Quote a pattern, so that " +
+	"the shell does not expand it. With --regex, each argument is a regular expression that must match the whole name."
+
+// Selector expands the patterns among a command's arguments.
+type Selector struct {
+	// List returns all names that a pattern can match. It must fail if it may have missed one.
+	List func(Call) ([]string, error)
+	// AllowNoMatch accepts a pattern that matches nothing.
+	AllowNoMatch bool
+	regex        bool
+}
+
+// AddFlag adds --regex.
+func (s *Selector) AddFlag(cmd *cobra.Command) {
+	cmd.Flags().BoolVarP(&s.regex, "regex", "r", false, "treat the arguments as regular expressions")
+}
+
+// Expand returns the names that args select, sorted and without duplicates. A plain name selects itself, even if it does not exist. So
+// does an existing name that looks like a pattern, unless --regex was given.
+func (s *Selector) Expand(c Call, args []string) ([]string, error) {
+	list := sync.OnceValues(func() ([]string, error) { return s.List(c) })
+	var selected []string
+	for _, arg := range args {
+		pattern, err := native.ParsePattern(arg, s.regex)
+		if err != nil {
+			return nil, err
+		}
+		if pattern.IsName() {
+			selected = append(selected, arg)
+			continue
+		}
+		all, err := list()
+		if err != nil {
+			return nil, err
+		}
+		names := pattern.Select(all)
+		if !s.regex && slices.Contains(all, arg) {
+			names = []string{arg}
+		}
+		if len(names) == 0 && !s.AllowNoMatch {
+			return nil, fmt.Errorf("nothing matches the pattern %s; only * and ? are special, unless --regex is given", arg)
+		}
+		selected = append(selected, names...)
+	}
+	slices.Sort(selected)
+	return slices.Compact(selected), nil
+}
+
+// DescribeAll calls describe for each name that args select, even after an error. describe prints text unless c.JSON is set, and returns
+// its JSON document, or nil. The documents are printed as an array, unless the only argument is a name.
+func (s *Selector) DescribeAll(c Call, args []string, describe func(name string) (any, error)) error {
+	names, failed := s.Expand(c, args)
+	var documents []any
+	for _, name := range names {
+		if len(documents) > 0 && !c.JSON {
+			c.Env.Outln("")
+		}
+		document, err := describe(name)
+		if document != nil {
+			documents = append(documents, document)
+		}
+		if err != nil && len(names) > 1 {
+			err = fmt.Errorf("%s: %w", name, err)
+		}
+		failed = errors.Join(failed, err)
+	}
+	switch {
+	case len(documents) == 0:
+		return failed
+	case len(args) == 1 && slices.Equal(names, args) && !s.regex:
+		return cmp.Or(failed, c.Result(documents[0]))
+	}
+	return cmp.Or(failed, c.Result(documents))
+}
+
+// suggestTopic adds the nearest existing name to an error that says that an argument is not a topic.
+func (c Call) suggestTopic(err error, args []string) error {
+	// The errors of several topics have been merged as text by now.
+	i := slices.IndexFunc(args, func(arg string) bool { return strings.Contains(err.Error(), "Topic "+arg+" does not exist") })
+	if i < 0 {
+		return err
+	}
+	topics, _ := c.Cluster.Topics() // the suggestion is optional
+	nearest := ""
+	best := 2 + min(1, len(args[i])/6) // allows one edit, or two in a longer name
+	for _, t := range topics {
+		distance := config.EditDistance(strings.ToLower(args[i]), strings.ToLower(t.Name))
+		if distance < best && t.Name != args[i] {
+			nearest, best = t.Name, distance
+		}
+	}
+	if nearest == "" {
+		return err
+	}
+	return fmt.Errorf("%w\nDid you mean %s?", err, nearest)
+}
