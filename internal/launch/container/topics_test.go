@@ -15,7 +15,9 @@ func TestParseTopics(t *testing.T) {
 	want := []config.TopicSpec{
 		{Name: "orders", Partitions: 6, Replicas: 1, Configs: map[string]string{"cleanup.policy": "compact"}},
 		{Name: "plain", Configs: map[string]string{}},
-		{Name: "logs", Partitions: 3, Replicas: 2, Configs: map[string]string{"cleanup.policy": "compact,delete", "retention.ms": "604800000"}},
+		{Name: "logs", Partitions: 3, Replicas: 2, Configs: map[string]string{
+			"cleanup.policy": "compact,delete", "retention.ms": "604800000",
+		}},
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v, %v", got, err)

@@ -35,6 +35,7 @@ type balancing struct {
 	ctx     context.Context
 	admin   *adminclient.Client
 	cluster *adminclient.Cluster // at the time of connecting
+	seeds   seedsFirst
 	client  adminapi.Balancer
 }
 
@@ -143,7 +144,8 @@ func (b *balancing) connect() error {
 	}
 	b.ctx, b.admin = b.env.UntilStopped(), view.Client
 	b.cluster = view.Cluster
-	b.client.Kafka = &seedsFirst{admin: view.Client}
+	b.seeds.admin = view.Client
+	b.client.Kafka = &b.seeds
 	b.admin.ForceMetadataRefresh() // discover the other brokers, in case the bootstrap broker stops
 	return nil
 }
@@ -360,6 +362,9 @@ func (b *balancing) status([]string) error {
 	}
 	result := clusterStatus{BalanceStatus: status}
 	if b.cli.Wide() || b.cli.Cmd.CalledAs() == "info" {
+		if !b.seeds.failed {
+			b.admin.Only = b.admin.SeedBrokers()[0] // advertised addresses may be unreachable
+		}
 		// Brokers name a random broker as the controller, so only the quorum knows the real one.
 		quorum, err := b.admin.DescribeQuorum()
 		if err != nil {

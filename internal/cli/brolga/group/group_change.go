@@ -172,7 +172,8 @@ func groupDelete(env *process.Env) *cobra.Command {
 		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Groups},
 		Long: "Delete groups and their offsets. If one of them does not exist or has members, or a pattern matches nothing, nothing is " +
 			"deleted.\n\n" + patternHelp,
-		Example: "brolga group delete billing\nbrolga group delete billing shipping --if-exists --yes\nbrolga group delete 'test-*' --dry-run",
+		Example: "brolga group delete billing\nbrolga group delete billing shipping --if-exists --yes\n" +
+			"brolga group delete 'test-*' --dry-run",
 		Run: action.Connected(func(c action.Call, args []string) error {
 			names, err := selector.Expand(c, args)
 			if err != nil {
