@@ -124,6 +124,9 @@ func (d *Dirs) maintainJournal(dd *dataDir, j *journal.Journal) error {
 	if err := j.ConfirmIfIdle(); err != nil {
 		return err
 	}
+	if err := j.Prefill(); err != nil {
+		return err
+	}
 	if err := d.flushPaced(dd); err != nil {
 		return err
 	}

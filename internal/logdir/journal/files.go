@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/brolga-io/brolga/internal/vfs"
 )
@@ -19,6 +20,7 @@ func Create(fsys vfs.FS, dir string, size int64, salt [16]byte) (*Journal, error
 		position: blockBytes, next: 1, first: 1, current: map[string]int64{}, discarded: map[string]bool{}}
 	j.saved = checkpoint{Active: true, Salt: salt, FileBytes: j.fileBytes, First: 1, Synced: 1}
 	j.synced.Store(1)
+	j.written = [2]int64{blockBytes, blockBytes}
 	if err := j.createFiles(); err != nil {
 		return nil, errors.Join(err, j.Remove())
 	}
@@ -45,8 +47,7 @@ func (j *Journal) createFiles() error {
 	return writeCheckpoint(j.fs, j.dir, j.saved)
 }
 
-// allocate reserves the space of a file without writing it. Until a block has been used once, syncing it also commits file system
-// metadata, like any append. Filling the file with zeros would avoid that, but stalls other syncs for up to half a minute.
+// allocate reserves the space of a file. Prefill writes it later.
 func (j *Journal) allocate(f vfs.File) error {
 	if err := vfs.Allocate(f, j.fileBytes); err != nil {
 		return err
@@ -55,6 +56,29 @@ func (j *Journal) allocate(f vfs.File) error {
 		return err
 	}
 	return f.Sync()
+}
+
+// Prefill writes zeros to the next part of the files that has never been written, if there is any. The first sync of a block must
+// also commit file system metadata, which Prefill spares the frames. Filling whole files at once would stall the disk instead.
+func (j *Journal) Prefill() error {
+	// Large writes create large folios in the page cache, which make each later sync of one block expensive.
+	const stepBytes, writeBytes = 1 << 20, 32 << 10
+	// The sync is under the lock too, because only one of two concurrent syncs would learn of an error.
+	j.writing <- struct{}{}
+	defer func() { <-j.writing }()
+	i := slices.IndexFunc(j.written[:], func(end int64) bool { return end < j.fileBytes })
+	if i < 0 || j.failed != nil || j.removed {
+		return j.failed
+	}
+	zeros := make([]byte, writeBytes)
+	end := min(j.written[i]+stepBytes, j.fileBytes)
+	for at := j.written[i]; at < end; at += writeBytes {
+		if _, err := j.files[i].WriteAt(zeros[:min(writeBytes, end-at)], at); err != nil {
+			return j.fail(err)
+		}
+	}
+	j.written[i] = end
+	return j.fail(j.files[i].Datasync())
 }
 
 func writeCheckpoint(fsys vfs.FS, dir string, c checkpoint) error {

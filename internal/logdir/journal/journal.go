@@ -29,6 +29,7 @@ type Journal struct {
 	spare       []byte
 	unconfirmed bool // the last frame has entries
 	removed     bool
+	written     [2]int64 // for each file, the position from which nothing has ever been written
 	failed      error
 
 	mu       sync.Mutex // acquired after writing; not held across I/O
@@ -124,34 +125,44 @@ func (j *Journal) write(confirm bool) error {
 	if j.failed != nil || j.removed {
 		return j.failed
 	}
-	frame, f, position, sequence := j.takeFrame(confirm && j.unconfirmed)
+	frame, file, position, sequence := j.takeFrame(confirm && j.unconfirmed)
 	if frame == nil {
 		return nil
 	}
 	j.unconfirmed = len(frame) > frameHeaderSize
 	frame = finishFrame(frame, j.salt, sequence)
 	j.spare = frame[:frameHeaderSize]
+	j.written[file] = max(j.written[file], position+aligned(int64(len(frame))))
+	f := j.files[file]
 	_, err := f.WriteAt(frame, position)
 	if err == nil {
 		err = f.Datasync()
 	}
 	if err != nil {
-		j.failed = fmt.Errorf("failed to write the journal in %s: %w", j.dir, err)
-		return j.failed
+		return j.fail(err)
 	}
 	j.synced.Store(sequence + 1)
 	return nil
 }
 
+// fail makes all further writes fail, unless err is nil. The caller must hold j.writing.
+func (j *Journal) fail(err error) error {
+	if err != nil {
+		j.failed = fmt.Errorf("failed to write the journal in %s: %w", j.dir, err)
+	}
+	return j.failed
+}
+
 // takeFrame assigns a place to the pending frame and starts the next one. It returns nil if there is nothing to write.
-func (j *Journal) takeFrame(allowEmpty bool) (frame []byte, f vfs.File, position int64, sequence uint64) {
+func (j *Journal) takeFrame(allowEmpty bool) (frame []byte, file uint8, position int64, sequence uint64) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if len(j.pending) == frameHeaderSize && !allowEmpty {
-		return nil, nil, 0, 0
+		return nil, 0, 0, 0
 	}
 	frame, j.pending = j.pending, j.spare
-	f, position, sequence = j.files[j.file], j.position, j.next
+	file, position = j.file, j.position
+	sequence = j.next
 	j.position += aligned(int64(len(frame)))
 	j.next++
 	if j.position >= j.switchAt() && j.full == nil {
@@ -160,7 +171,7 @@ func (j *Journal) takeFrame(allowEmpty bool) (frame []byte, f vfs.File, position
 		j.position = blockBytes
 		j.first = j.next
 	}
-	return frame, f, position, sequence
+	return frame, file, position, sequence
 }
 
 // Full returns the logs in the full file, with the offsets up to which they must be synced before Release, or nil if no file is

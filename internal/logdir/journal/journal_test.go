@@ -125,3 +125,18 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
+
+func TestPrefillKeepsFramesAndEnds(t *testing.T) {
+	for frames := int64(1); frames <= 14; frames++ {
+		mem, j := fill(t, frames)
+		for range len(j.files) {
+			must(t, j.Prefill())
+		}
+		if got, err := offsets(mem); got != fmt.Sprint("0-", 4*frames) {
+			t.Errorf("%d frames: the journal has offsets %s, %v", frames, got, err)
+		}
+		if want := [2]int64{j.fileBytes, j.fileBytes}; j.written != want {
+			t.Errorf("%d frames: the files are written up to %v, want %v", frames, j.written, want)
+		}
+	}
+}
