@@ -62,11 +62,21 @@ func adminOperations() map[string]adminHandler {
 		adminapi.SchemaReserveOperation:    topicOperation(servedByController, auth.Write, (*API).schemaReserve),
 		adminapi.SchemaRecordOperation:     topicOperation(servedByController, auth.Write, (*API).schemaRecord),
 		adminapi.SchemaCheckpointOperation: topicOperation(servedByController, auth.Write, (*API).schemaCheckpoint),
+		adminapi.SchemaAddressOperation:    selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).schemaAddress)),
 		adminapi.PermissionsOperation:      selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).listPermissions)),
 		adminapi.FlowTopicsOperation:       selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).flowTopics)),
 		adminapi.FlowClientsOperation:      selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).flowClients)),
 		txn.SettledOperation:               adminOperation(servedLocally, auth.ClusterAction, (*API).settledTransactions),
 	}
+}
+
+// schemaAddress implements adminapi.SchemaAddressOperation.
+func (a *API) schemaAddress(*Call, struct{}) (adminapi.SchemaAddress, error) {
+	if url := a.RegistryURL.Load(); url != nil {
+		return adminapi.SchemaAddress{Listener: *url}, nil
+	}
+	listener, _, _ := a.Config().Get("schema.registry.listener")
+	return adminapi.SchemaAddress{Listener: listener}, nil
 }
 
 // adminHandler is an operation of the Admin API, the node that serves it and the permission that it requires on the cluster.

@@ -81,9 +81,23 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 	delete(untested, adminapi.PermissionsOperation) // see TestClientsCanListOnlyTheirOwnPermissions
 	delete(untested, adminapi.FlowTopicsOperation)  // see TestFlowsAreFilteredByPermissions
 	delete(untested, adminapi.FlowClientsOperation)
+	delete(untested, adminapi.SchemaAddressOperation) // see TestEveryClientCanFindTheRegistry
 	for operation := range untested {
 		t.Errorf("the permission of %s is not tested", operation)
 	}
+}
+
+func TestEveryClientCanFindTheRegistry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newDataBroker(t)
+		b.api.Authorizer = &auth.Authorizer{}
+		b.api.RegistryURL.Store(new("http://registry:8081"))
+		var resp wire.DocumentResponse
+		b.client().roundTrip(&wire.AdminRequest{Operation: adminapi.SchemaAddressOperation, Arguments: []byte("null")}, 0, &resp)
+		if want := `{"listener":"http://registry:8081"}`; resp.ErrorCode != wire.None || string(resp.Body) != want {
+			t.Errorf("got %v and %s, want %s", resp.ErrorCode, resp.Body, want)
+		}
+	})
 }
 
 func TestClientsCanListOnlyTheirOwnPermissions(t *testing.T) {

@@ -116,7 +116,7 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 	hasDefault := func() bool {
 		return c.Defaulted && nodeinfo.Probe(context.Background(), strings.TrimPrefix(client.DefaultRegistry, "http://"), nil).Connected
 	}
-	admin, err := c.Admin()
+	kafka, err := c.Kafka()
 	if err != nil {
 		if hasDefault() { // there is no cluster that it could be confused with
 			c.registryProps[registryKey] = client.DefaultRegistry
@@ -126,7 +126,7 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 	}
 	ctx, cancel := c.RequestContext()
 	defer cancel()
-	cluster, err := admin.BrokerMetadata(ctx)
+	cluster, err := kadm.NewClient(kafka).BrokerMetadata(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -138,7 +138,7 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 		}
 		return registry, nil
 	}
-	registry, err := c.builtInRegistry(ctx, admin, cluster)
+	registry, err := c.builtInRegistry(ctx, kafka, cluster)
 	if err != nil && hasDefault() {
 		if registry, err := c.registryOf(ctx, cluster.Cluster, client.DefaultRegistry); err == nil {
 			return registry, nil
@@ -172,11 +172,11 @@ func exposesPassword(u *url.URL) bool {
 	return u.User != nil || u.Scheme != "https" && !nodeinfo.Loopback(net.JoinHostPort(u.Hostname(), "0"))
 }
 
-// builtInRegistry finds a registry in the configuration of the brokers.
-func (c *Call) builtInRegistry(ctx context.Context, admin *kadm.Client, cluster kadm.Metadata) (*schemaclient.Client, error) {
+// builtInRegistry asks the brokers for the address of a registry.
+func (c *Call) builtInRegistry(ctx context.Context, kafka *kgo.Client, cluster kadm.Metadata) (*schemaclient.Client, error) {
 	failure := errors.New("the cluster has no built-in registry")
 	for _, broker := range cluster.Brokers {
-		address, err := registryAddress(ctx, admin, broker)
+		address, err := registryAddress(ctx, kafka, broker)
 		if err != nil {
 			failure = fmt.Errorf("%w: %w", ErrRegistryUnusable, err)
 		}
@@ -193,26 +193,19 @@ func (c *Call) builtInRegistry(ctx context.Context, admin *kadm.Client, cluster 
 }
 
 // registryAddress returns the URL of a broker's registry, or "".
-func registryAddress(ctx context.Context, admin *kadm.Client, broker kadm.BrokerDetail) (string, error) {
+func registryAddress(ctx context.Context, kafka *kgo.Client, broker kadm.BrokerDetail) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, process.SlowResponse) // leaves time for the next broker
 	defer cancel()
-	described, err := admin.DescribeBrokerConfigs(ctx, broker.NodeID)
-	listener := ""
-	for _, resource := range described {
-		err = cmp.Or(err, resource.Err)
-		for _, entry := range resource.Configs {
-			if entry.Key == "schema.registry.listener" {
-				listener = entry.MaybeValue()
-			}
-		}
-	}
+	found, err := adminapi.Call[adminapi.SchemaAddress](ctx, kafka.Broker(int(broker.NodeID)), adminapi.SchemaAddressOperation, nil)
 	switch {
+	case adminapi.IsUnsupported(err): // Apache Kafka has no built-in registry
+		return "", nil
 	case err != nil:
-		return "", fmt.Errorf("failed to read the configuration of broker %d: %w", broker.NodeID, err)
-	case listener == "" || listener == web.Off:
+		return "", fmt.Errorf("failed to ask broker %d for its address: %w", broker.NodeID, err)
+	case found.Listener == "" || found.Listener == web.Off:
 		return "", nil
 	}
-	address, err := web.ParseAddressWithPath(listener)
+	address, err := web.ParseAddressWithPath(found.Listener)
 	switch {
 	case err != nil:
 		return "", err

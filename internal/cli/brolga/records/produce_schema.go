@@ -48,7 +48,7 @@ func (p *producer) findSchemas(topic string) error {
 	case err == nil:
 	case selected:
 		return err
-	case errors.Is(err, native.ErrRegistryUnusable): // an error would stop every user who may not read the brokers' configuration
+	case errors.Is(err, native.ErrRegistryUnusable): // an error would stop every user who cannot reach the registry or log in to it
 		p.Warn(fmt.Sprintf("The records are not checked against a schema: %v. If that is intended, add --raw.", err))
 		return nil
 	case errors.Is(err, native.ErrNoRegistry):
