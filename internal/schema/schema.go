@@ -259,6 +259,19 @@ func (s *Schema) Encode(json []byte, message []int) (_ []byte, err error) {
 	return s.format.Encode(json, message)
 }
 
+// EncodePlain is like Encode, but rejects what means one thing in the notation of DecodePlain and another in that of Decode.
+func (s *Schema) EncodePlain(json []byte, message []int) (_ []byte, err error) {
+	format, isAvro := s.format.(*avro.Schema)
+	if !isAvro {
+		return s.Encode(json, message)
+	}
+	defer finish(&err)
+	if err := checkSize(json); err != nil {
+		return nil, err
+	}
+	return format.EncodePlain(json)
+}
+
 // Example returns a JSON record that Encode accepts. That is best effort for unusual JSON Schemas. If the schema has no
 // value within the limits, the result is an empty object.
 func (s *Schema) Example(message []int) (json []byte) {

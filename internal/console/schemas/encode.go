@@ -115,7 +115,7 @@ func (e *Encoder) Encode(r *kgo.Record, key bool) error {
 	if len(*data) > serde.MaxInputBytes {
 		return failure.Invalid(field, fmt.Sprintf("At most %d MiB of JSON can be serialized with a schema.", serde.MaxInputBytes>>20))
 	}
-	payload, err := serde.Convert(*data, func(text []byte) ([]byte, error) { return e.schema.Encode(text, e.message) })
+	payload, err := serde.Convert(*data, func(text []byte) ([]byte, error) { return e.schema.EncodePlain(text, e.message) })
 	if err != nil {
 		return failure.Invalid(field, fmt.Sprintf("The %s does not match the schema. %s", field, sentence(err.Error())))
 	}

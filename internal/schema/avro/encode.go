@@ -15,12 +15,18 @@ import (
 )
 
 // Encode converts JSON in either of Decode's notations to a binary record. Missing fields get their default values.
-func (s *Schema) Encode(json []byte, _ []int) ([]byte, error) {
+func (s *Schema) Encode(json []byte, _ []int) ([]byte, error) { return s.encode(json, false) }
+
+// EncodePlain is like Encode, but rejects a decimal in quotes. In Avro's JSON encoding, "12.50" stands for five bytes, and so for a
+// completely different number.
+func (s *Schema) EncodePlain(json []byte) ([]byte, error) { return s.encode(json, true) }
+
+func (s *Schema) encode(json []byte, plain bool) ([]byte, error) {
 	v, err := jsontree.Parse(string(json))
 	if err != nil {
 		return nil, err
 	}
-	e := encoder{out: []byte{}}
+	e := encoder{out: []byte{}, plain: plain}
 	if err := e.value(s.root, v); err != nil {
 		return nil, err
 	}
@@ -34,6 +40,7 @@ func (s *Schema) Encode(json []byte, _ []int) ([]byte, error) {
 type encoder struct {
 	out    []byte
 	budget limit.Budget
+	plain  bool // see EncodePlain
 }
 
 func (e *encoder) long(v int)     { e.out = binary.AppendVarint(e.out, int64(v)) }
@@ -137,6 +144,9 @@ func (e *encoder) integer(n *node, v *jsontree.Value) error {
 }
 
 func (e *encoder) binary(n *node, v *jsontree.Value) error {
+	if _, _, decimal := n.decimal(); decimal && e.plain && v.Kind == jsontree.String && isNumeral(v.Text) {
+		return fmt.Errorf("expected a decimal, found %s; write the number without quotes", v.Describe())
+	}
 	var b []byte
 	if uuid, ok := parseUUID(v.Text); ok && n.binaryUUID() {
 		b = uuid
@@ -161,6 +171,11 @@ func (e *encoder) binary(n *node, v *jsontree.Value) error {
 	}
 	e.out = append(e.out, b...)
 	return nil
+}
+
+// isNumeral reports whether a person would read text as a number.
+func isNumeral(text string) bool {
+	return strings.ContainsAny(text, "0123456789") && strings.Trim(text, "0123456789+-.,eE ") == ""
 }
 
 func (e *encoder) collection(n *node, v *jsontree.Value) error {
@@ -200,7 +215,11 @@ func (e *encoder) record(n *node, v *jsontree.Value) error {
 		if item == nil {
 			return limit.InField(f.name, errors.New("it is missing and has no default value"))
 		}
-		if err := e.value(f.typ, item); err != nil {
+		plain := e.plain
+		e.plain = plain && item != f.fallback // a default is always in Avro's encoding
+		err := e.value(f.typ, item)
+		e.plain = plain
+		if err != nil {
 			return limit.InField(f.name, err)
 		}
 	}

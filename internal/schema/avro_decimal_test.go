@@ -1,0 +1,29 @@
+package schema
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestQuotedDecimalIsNotTakenForBytes(t *testing.T) {
+	const decimal = `{"type":"bytes","logicalType":"decimal","precision":10,"scale":2}`
+	s := mustParse(t, Avro, `{"type":"record","name":"R","fields":[{"name":"d","type":`+decimal+`,"default":"1"}]}`)
+	for _, text := range []string{`"12.50"`, `"5"`, `"-1,5"`, `"1e3"`} {
+		json := []byte(`{"d":` + text + `}`)
+		if _, err := s.EncodePlain(json, nil); err == nil || !strings.Contains(err.Error(), "without quotes") {
+			t.Errorf("%s: got %v, want advice to remove the quotes", text, err)
+		}
+		if _, err := s.Encode(json, nil); err != nil {
+			t.Errorf("%s in Avro's JSON encoding: %v", text, err)
+		}
+	}
+	for json, want := range map[string]string{`{"d":12.50}`: `{"d":12.50}`, `{}`: `{"d":0.49}`, `{"d":"\u0001"}`: `{"d":0.01}`} {
+		payload, err := s.EncodePlain([]byte(json), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := s.DecodePlain(payload, nil); string(got) != want {
+			t.Errorf("%s: got %s, %v, want %s", json, got, err, want)
+		}
+	}
+}
