@@ -66,7 +66,7 @@ func (l Loader) sources(path string) ([]source, error) {
 	}
 	if !isDir(path) {
 		text, err := readLimited(os.Open(path))
-		return []source{{name: path, dir: filepath.Dir(path), text: text}}, err
+		return []source{{name: path, dir: dirOf(path), text: text}}, err
 	}
 	found, err := l.walk(path)
 	if err == nil && len(found) == 0 {
@@ -96,6 +96,15 @@ func (l Loader) walk(top string) (all []source, err error) {
 		return nil
 	})
 	return all, err
+}
+
+// dirOf returns the directory of a file, or "" for a stream such as /dev/stdin, whose directory has nothing to do with it.
+func dirOf(path string) string {
+	dir := filepath.Dir(path)
+	if slices.Contains([]string{"/dev", "/dev/fd", "/proc/self/fd"}, dir) {
+		return ""
+	}
+	return dir
 }
 
 func isDir(path string) bool {

@@ -59,6 +59,14 @@ func TestFilesOutsideTheTreeAreNotRead(t *testing.T) {
 	}
 }
 
+func TestAStreamHasNoDirectory(t *testing.T) {
+	for path, want := range map[string]string{"/dev/stdin": "", "/dev/fd/63": "", "/dev/shm/a.yaml": "/dev/shm", "a.yaml": "."} {
+		if got := dirOf(path); got != want {
+			t.Errorf("%s: got %q, want %q", path, got, want)
+		}
+	}
+}
+
 func TestSeveralFiles(t *testing.T) {
 	const all = "configs: {message.max.bytes: 9}\ntopics: [{name: a}]\nschemas: [{subject: s, type: json, schema: '{}'}]\n"
 	inTree(t, map[string]string{
