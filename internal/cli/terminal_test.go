@@ -64,8 +64,17 @@ func TestKafkaToolsEscapeNamesOnATerminal(t *testing.T) {
 	raw, escaped := regexp.QuoteMeta(name), regexp.QuoteMeta(`a\x1b[2J\nb`)
 	pipe.expect(0, "consumer-groups --list", "^"+raw+"\n$")
 	terminal.expect(0, "consumer-groups --list", "^"+escaped+"\n$")
-	terminal.expect(0, "consumer-groups --describe --all-groups", "^[^\x1b]*"+escaped+" t 0[^\x1b]*no active members[^\x1b]*$")
+	terminal.expect(0, "consumer-groups --describe --all-groups", "^[^\x1b]*"+escaped+" t 0[^\x1b]*"+escaped+"' has no active[^\x1b]*$")
 	terminal.expect(0, "console-consumer --topic t --partition 0 --offset 0 --max-messages 1", "^"+raw+"\n")
+}
+
+func TestNativeCommandsEscapeNamesOnATerminal(t *testing.T) {
+	pipe, terminal := newSessions(t)
+	pipe.expect(0, "topic create t -r 1", "")
+	pipe.expect(0, "group reset-offsets --topic t --to-earliest --yes a\u009b\x7f\nb", "")
+	terminal.expect(0, "group list --json", regexp.QuoteMeta(`"a\u009b\u007f\nb"`))
+	pipe.expect(0, "group list --json", "a\u009b\x7f")
+	terminal.expect(0, "group delete a* --dry-run", regexp.QuoteMeta(`Group a\u009b\x7f\nb will be deleted.`))
 }
 
 func TestEscapedOutputCanBeFlushed(t *testing.T) {
@@ -118,6 +127,9 @@ func TestMistakesGetAHint(t *testing.T) {
 	for _, line := range []string{"consume order", "produce Orders --value v", "topic describe ordres", "topic delete order"} {
 		s.expect(1, line, `does not exist.*Did you mean orders\?`)
 	}
+	s.expect(1, "consume a,b", "Separate several names with spaces")
+	s.expect(1, "topic alter o* --set retention.ms=1d", "does not accept patterns")
+	s.expect(0, "topic list ord.*", "unless --regex")
 	s.expect(1, "consume other", `does not exist.\n$`)
 	for line, hint := range map[string]string{
 		"broker list": "Did you mean brolga cluster info", "topic consume x": "Did you mean brolga consume",
@@ -125,6 +137,8 @@ func TestMistakesGetAHint(t *testing.T) {
 		"topic list --brokers x": "Did you mean --bootstrap-server", "topic alter x --config a=b": "Did you mean --set",
 		"topic alter x --partitions 3": "add-partitions", "topic alter x -p 3": "add-partitions",
 		"topic create x -c retention.bytes=10GB": "expected a size",
+		"cluster health":                         "Did you mean brolga doctor", "topic add-partitions x -n 3": "Did you mean --total",
+		"group seek g --to start": "Use --to-earliest", "topic list --format json": "Did you mean --json",
 	} {
 		s.expect(2, line, hint)
 	}

@@ -1,13 +1,15 @@
-package schema
+package schema_test
 
 import (
 	"strings"
 	"testing"
+
+	"github.com/brolga-io/brolga/internal/schema"
 )
 
 func TestQuotedDecimalIsNotTakenForBytes(t *testing.T) {
 	const decimal = `{"type":"bytes","logicalType":"decimal","precision":10,"scale":2}`
-	s := mustParse(t, Avro, `{"type":"record","name":"R","fields":[{"name":"d","type":`+decimal+`,"default":"1"}]}`)
+	s := parse(t, schema.Avro, `{"type":"record","name":"R","fields":[{"name":"d","type":`+decimal+`,"default":"1"}]}`)
 	for _, text := range []string{`"12.50"`, `"5"`, `"-1,5"`, `"1e3"`} {
 		json := []byte(`{"d":` + text + `}`)
 		if _, err := s.EncodePlain(json, nil); err == nil || !strings.Contains(err.Error(), "without quotes") {

@@ -25,13 +25,13 @@ func NewMeter(env *process.Env) *Meter { return &Meter{env: env, shown: env.Now(
 
 // Show reports the current state, unless it has reported one recently.
 func (m *Meter) Show(text string) {
-	interval, format := 10*time.Second, "%s\n"
+	interval, show := 10*time.Second, m.env.Errln
 	if m.env.Console {
-		interval, format = 200*time.Millisecond, "\r\x1b[K%s"
+		interval, show = 200*time.Millisecond, m.env.RedrawStatus
 	}
 	if now := m.env.Now(); now.Sub(m.shown).Abs() >= interval {
 		m.shown, m.open = now, m.env.Console
-		m.env.Errf(format, text)
+		show(text)
 	}
 }
 
@@ -56,7 +56,7 @@ func (m *Meter) Clear() {
 		m.stall.Stop()
 	}
 	if m.open {
-		m.env.Errf("\r\x1b[K")
+		m.env.RedrawStatus("")
 		m.open = false
 	}
 }

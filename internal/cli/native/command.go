@@ -81,6 +81,7 @@ type Call struct {
 	Timeout time.Duration
 
 	flush         func() error
+	terminal      bool           // Stdout is a terminal
 	profile       string         // the name of the profile in use, or ""
 	fields        map[string]any // see Set
 	registryProps map[string]string
@@ -124,11 +125,12 @@ func New(env *process.Env, s Spec) *cobra.Command {
 // NewCall returns the invocation of a command whose flags have been parsed. Commands that New builds do not need it.
 func NewCall(env *process.Env, cmd *cobra.Command) *Call {
 	text := *env
-	c := &Call{Env: &text, Stdout: env.Stdout, Cmd: cmd, flush: env.Flush, Timeout: defaultTimeout}
+	c := &Call{Stdout: env.Stdout, Cmd: cmd, flush: env.Flush, terminal: env.StdoutIsTerminal, Timeout: defaultTimeout}
 	c.JSON, c.DryRun, c.Yes = c.flag("json") == "true", c.flag("dry-run") == "true", c.flag("yes") == "true"
 	if c.JSON {
-		text.Stdout = env.Stderr
+		text.Stdout, text.StdoutIsTerminal = env.Stderr, env.StderrIsTerminal
 	}
+	c.Env = text.WithEscaping()
 	return c
 }
 

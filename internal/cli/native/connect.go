@@ -205,7 +205,12 @@ func registryAddress(ctx context.Context, kafka *kgo.Client, broker kadm.BrokerD
 	case found.Listener == "" || found.Listener == web.Off:
 		return "", nil
 	}
-	address, err := web.ParseAddressWithPath(found.Listener)
+	return listenerURL(found.Listener, broker)
+}
+
+// listenerURL returns the URL at which this host can reach a listener of a broker.
+func listenerURL(listener string, broker kadm.BrokerDetail) (string, error) {
+	address, err := web.ParseAddressWithPath(listener)
 	switch {
 	case err != nil:
 		return "", err

@@ -13,8 +13,10 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
 
+	"github.com/brolga-io/brolga/embedded"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
 )
 
@@ -220,12 +222,24 @@ func startFake(t *testing.T, opts ...kfake.Opt) string {
 func TestOnlyTheClustersOwnRegistryIsDiscovered(t *testing.T) {
 	s := newShell(t)
 	s.try = printSubjects
-	with := func(listener string) string {
-		return "try -b " + startFake(t, kfake.BrokerConfigs(map[string]string{"schema.registry.listener": listener}))
+	s.expect("try -b "+embedded.New(t, embedded.WithSchemaRegistry()).BootstrapServers(), 0, "[]")
+	s.expect("try -b "+embedded.New(t).BootstrapServers(), 1, "has no built-in registry; name one with --registry")
+	s.expect("try -b "+startFake(t), 1, "has no built-in registry; name one with --registry")
+	s.try = func(c *Call) error {
+		_, err := c.registryOf(c.Context(), "own", startRegistry(t, "other"))
+		return err
 	}
-	s.expect(with(strings.Replace(startRegistry(t, "own"), "127.0.0.1", "0.0.0.0", 1)), 0, `[""]`)
-	s.expect(with(startRegistry(t, "other")), 1, "belongs to another cluster")
-	s.expect(with("none"), 1, "--registry")
+	s.expect("try", 1, "belongs to another cluster")
+}
+
+func TestListenerURL(t *testing.T) {
+	broker := kadm.BrokerDetail{Host: "192.0.2.1"}
+	if got, err := listenerURL("http://0.0.0.0:8081", broker); got != "http://192.0.2.1:8081" {
+		t.Errorf("a wildcard: got %q, %v", got, err)
+	}
+	if got, err := listenerURL("http://127.0.0.1:8081", broker); err == nil {
+		t.Errorf("another host's loopback address: got %q", got)
+	}
 }
 
 func TestOnlyYesConfirms(t *testing.T) {

@@ -1,6 +1,7 @@
 package native
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"reflect"
@@ -59,10 +60,23 @@ func (c *Call) Flush() error { return c.flush() }
 func (c *Call) encode(v any, indent string) error {
 	c.printed = true
 	fillEmpty(reflect.ValueOf(&v).Elem())
-	out := json.NewEncoder(c.Stdout)
+	var text bytes.Buffer
+	out := json.NewEncoder(&text)
 	out.SetEscapeHTML(false)
 	out.SetIndent("", indent)
-	return out.Encode(v)
+	if err := out.Encode(v); err != nil {
+		return err
+	}
+	return c.WriteJSON(text.Bytes())
+}
+
+// WriteJSON writes encoded JSON to standard output. On a terminal, it escapes the control characters that JSON permits.
+func (c *Call) WriteJSON(text []byte) error {
+	if c.terminal { // except for DEL, the escape sequences are the same as Go's
+		text = []byte(EscapeText(strings.ReplaceAll(string(text), "\x7f", `\u007f`)))
+	}
+	_, err := c.Stdout.Write(text)
+	return err
 }
 
 // fillEmpty replaces nil slices and maps with empty ones, so that scripts can iterate over them. It copies whatever v refers

@@ -69,15 +69,25 @@ func ShowHelp(parent *cobra.Command, path []string) error {
 
 // movedCommands maps the commands of rpk to those that do the same here.
 var movedCommands = map[string]string{
-	"brolga broker":        "brolga cluster info",
-	"brolga topic consume": "brolga consume",
-	"brolga topic produce": "brolga produce",
+	"brolga broker":              "brolga cluster info",
+	"brolga topic consume":       "brolga consume",
+	"brolga topic produce":       "brolga produce",
+	"brolga topic trim-prefix":   "brolga topic delete-records",
+	"brolga group offset-delete": "brolga group delete-offsets",
+	"brolga cluster health":      "brolga doctor",
+	"brolga cluster metadata":    "brolga cluster info",
+	"brolga cluster config":      "brolga apply, or kafka-configs",
+	"brolga cluster logdirs":     "brolga topic list --wide, or kafka-log-dirs",
+	"brolga security":            "brolga acl, brolga user or brolga role",
+	"brolga acl user":            "brolga user",
 }
 
-// flagSynonyms maps a flag that a command may lack to one that it may have instead.
-var flagSynonyms = map[string]string{
-	"brokers": "bootstrap-server", "replicas": "replication-factor", "config": "set", "set": "config", "topic-config": "config",
-	"delete": "unset", "num": "count", "user": "sasl-user",
+// flagSynonyms maps a flag that a command may lack to those that it may have instead.
+var flagSynonyms = map[string][]string{
+	"brokers": {"bootstrap-server"}, "X": {"bootstrap-server"}, "user": {"sasl-user"}, "format": {"json"},
+	"replicas": {"replication-factor"}, "config": {"set"}, "set": {"config"}, "topic-config": {"config"}, "delete": {"unset"},
+	"num": {"count", "total"}, "n": {"total"}, "i": {"internal"}, "d": {"wide"}, "a": {"all-configs"}, "c": {"all-configs"},
+	"z": {"compression"}, "Z": {"tombstone"}, "f": {"key-separator"}, "allow-principal": {"principal"},
 }
 
 func unknownCommand(parent *cobra.Command, name string) error {
@@ -101,9 +111,14 @@ func explainFlag(cmd *cobra.Command, err error) error {
 		return err
 	}
 	name := unknown.GetSpecifiedName()
+	for _, synonym := range flagSynonyms[name] {
+		if cmd.Flag(synonym) != nil {
+			return fmt.Errorf("%w. Did you mean --%s?", err, synonym)
+		}
+	}
 	switch argument := strings.ToUpper(name); {
-	case cmd.Flag(flagSynonyms[name]) != nil:
-		return fmt.Errorf("%w. Did you mean --%s?", err, flagSynonyms[name])
+	case name == "to" && cmd.Flag("to-earliest") != nil:
+		return fmt.Errorf("%w. Use --to-earliest, --to-latest, --to-time or --to-offset", err)
 	case (name == "partitions" || name == "p") && cmd.CommandPath() == "brolga topic alter":
 		return fmt.Errorf("%w. To add partitions, run brolga topic add-partitions TOPIC --total N", err)
 	case unknown.GetSpecifiedShortnames() != "":

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"fmt"
 	"io"
 	"strconv"
 	"strings"
@@ -55,10 +56,28 @@ func (e *Env) RawStdout() io.Writer {
 	return e.Stdout
 }
 
-// Cell returns a name for a list or a table. On a terminal, even its line breaks and tabs are escaped, so that it cannot forge a row.
+// RedrawStatus replaces the current line of standard error, which must be a terminal, with text.
+func (e *Env) RedrawStatus(text string) {
+	raw := e.Stderr
+	if w, ok := raw.(escapingWriter); ok {
+		raw = w.raw
+	}
+	fmt.Fprint(raw, "\r\x1b[K"+Escape(text, ""))
+}
+
+// Cell returns a name for a table or a message. On a terminal, even its line breaks and tabs are escaped, so that it cannot forge a line.
 func (e *Env) Cell(name string) string {
 	if e.StdoutIsTerminal {
 		return Escape(name, "")
 	}
 	return name
+}
+
+// Cells applies Cell to each name.
+func (e *Env) Cells(names []string) []string {
+	cells := make([]string, len(names))
+	for i, name := range names {
+		cells[i] = e.Cell(name)
+	}
+	return cells
 }

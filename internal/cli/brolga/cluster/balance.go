@@ -335,7 +335,7 @@ func (b *balancing) follow(status *adminapi.BalanceStatus) error {
 		err = b.cli.Result(status)
 	} else {
 		if b.env.Console {
-			b.env.Outf("\r\x1b[K")
+			fmt.Fprint(out, "\r\x1b[K")
 		}
 		b.env.Outln(outcomeText(job))
 	}

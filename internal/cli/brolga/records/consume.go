@@ -7,13 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"os"
 	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"golang.org/x/term"
 
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/native/action"
@@ -37,14 +36,25 @@ func selectionFlags(env *process.Env, cmd *cobra.Command, in *console.Selection)
 	}}, "filter", "only records that match this `expression` in the console's filter language")
 	flags.StringVar(&in.Search, "search", "", "only records with this `text` in the key, the value or a header, ignoring case")
 	flags.VarP(flagtype.PartitionList(&in.Partitions), "partition", "p", "only these `partitions`, such as 0,2")
-	flags.VarP(flagtype.Number(&in.Offset, -math.MaxInt64, math.MaxInt64), "offset", "o",
-		"start at this `offset` in each partition; -5 is five before its end")
+	flags.VarP(offsetFlag(&in.Offset), "offset", "o", "start at this `offset` in each partition; -5 is five before its end")
 	flags.Var(flagtype.Offset(&in.UntilOffset), "until-offset", "stop before this `offset` in each partition")
 	flags.Var(flagtype.Instant(env, &in.Since), "since", "only records with a timestamp at or after this `time`")
 	flags.Var(flagtype.Instant(env, &in.Until), "until", "only records with a timestamp before this `time`")
 	flags.BoolVar(&in.Raw, "raw", false, "use the stored bytes of keys and values instead of decoding them")
 	flagtype.ChoiceFlag(env, cmd, &in.KeyDeserializer, "key-deserializer", "`format` of the keys", in.KeyDeserializer.Values()...)
 	flagtype.ChoiceFlag(env, cmd, &in.ValueDeserializer, "value-deserializer", "`format` of the values", in.ValueDeserializer.Values()...)
+}
+
+// offsetFlag accepts a number, and explains what to use instead of the other forms that rpk has.
+func offsetFlag(into **int64) pflag.Value {
+	number := flagtype.Number(into, -math.MaxInt64, math.MaxInt64)
+	return &flagtype.ParsedFlag{Parse: func(text string) error {
+		if err := number.Set(text); err != nil {
+			return fmt.Errorf("%w. The default is to read from the start to the current end. For new records only, use "+
+				"--tail 0 --follow; for a time, --since; for a range, add --until-offset", err)
+		}
+		return nil
+	}}
 }
 
 func reader(c action.Call, topic string, in console.Selection) (*console.Reader, error) {
@@ -66,9 +76,9 @@ func reader(c action.Call, topic string, in console.Selection) (*console.Reader,
 // consumer is an invocation of brolga consume.
 type consumer struct {
 	selection        console.Selection
+	selector         action.Selector
 	count, tail      *int64
-	follow, terminal bool
-	regex, nested    bool
+	follow, nested   bool
 	group, isolation string
 	format           *kgo.RecordFormatter // nil for the default
 
@@ -90,11 +100,8 @@ type consumer struct {
 // ConsumeCommand returns brolga consume.
 func ConsumeCommand(env *process.Env) *cobra.Command {
 	s := &consumer{
-		isolation: "read_committed", terminal: env.Console,
+		isolation: "read_committed", selector: action.Selector{List: action.MatchableTopics},
 		readerOf: map[string]*console.Reader{}, subjects: map[string]bool{}, lacking: map[string]int{},
-	}
-	if out, ok := env.Stdout.(*os.File); ok {
-		s.terminal = term.IsTerminal(int(out.Fd()))
 	}
 	cmd := native.New(env, native.Spec{
 		Use: "consume TOPIC...", Short: "Print, search or follow the records of topics", Connect: native.ClusterAndRegistry, Stream: true,
@@ -103,7 +110,7 @@ func ConsumeCommand(env *process.Env) *cobra.Command {
 			"of each, and a pipe or a file gets only the values. Avro, Protobuf, JSON Schema and other formats are decoded as in the " +
 			"console. --json prints whole records, which brolga produce can write back exactly.\n\n" +
 			"Several topics are read one after the other. In a TOPIC, * stands for any characters and ? for one. Patterns are matched " +
-			"once, at the start, and do not match internal topics.\n\n" +
+			"once, at the start, and do not match internal topics or _schemas.\n\n" +
 			"Without --group, no offsets are committed. With --group, reading continues at the group's offsets and commits new ones, " +
 			"also for records that the filter skips. The group must have no members, unless --follow is given, which joins it. " +
 			"A record is committed once it has been written to standard output, so use --count instead of a pipe to head.\n\n" + flagtype.TimeHelp,
@@ -119,7 +126,7 @@ func ConsumeCommand(env *process.Env) *cobra.Command {
 	flags.VarP(flagtype.Number(&s.count, 1, math.MaxInt64), "count", "n", "exit after this `number` of records")
 	flags.Var(flagtype.Offset(&s.tail), "tail",
 		"start with this `number` of each topic's newest records; 0 with --follow prints only new ones")
-	flags.BoolVarP(&s.regex, "regex", "r", false, "treat each TOPIC as a regular expression that must match a whole name")
+	s.selector.AddFlag(cmd)
 	flags.BoolVar(&s.nested, "nested", false, "with --json, print keys and values that are JSON objects or arrays as such, not as strings")
 	selectionFlags(env, cmd, &s.selection)
 	flags.Var(&flagtype.ParsedFlag{Parse: s.setFormat}, "format",
@@ -171,10 +178,10 @@ func (s *consumer) run(c action.Call, args []string) (err error) {
 	s.selection.KeepUndecodable = s.group != "" // print stops at them
 	s.encoder = json.NewEncoder(&s.encoded)     // PrintJSONLine would copy each record
 	s.encoder.SetEscapeHTML(false)
-	if s.topics, err = selectTopics(c, args, s.regex); err != nil {
+	if s.topics, err = s.selector.ExpandInOrder(c, args); err != nil {
 		return err
 	}
-	if s.terminal && !s.JSON && s.format == nil {
+	if s.Env.StdoutIsTerminal && !s.JSON && s.format == nil {
 		s.table = &table{}
 		for _, topic := range s.topics {
 			if topic != args[0] || len(s.topics) > 1 {
@@ -258,7 +265,7 @@ func (s *consumer) print(r *kgo.Record) (more bool, err error) {
 	default:
 		s.line = append(append(s.line[:0], orNull(value.Text)...), '\n')
 	}
-	if s.terminal { // a record must not be able to control the terminal
+	if s.Env.StdoutIsTerminal { // a record must not be able to control the terminal
 		s.line = []byte(native.EscapeText(string(s.line)))
 	}
 	_, err = s.Stdout.Write(s.line)
@@ -270,12 +277,7 @@ func (s *consumer) printJSON(record *jsonRecord[any]) error {
 	if err := s.encoder.Encode(record); err != nil {
 		return err
 	}
-	line := s.encoded.Bytes()
-	if s.terminal { // JSON permits some control characters. Except for DEL, their escape sequences are the same as Go's.
-		line = []byte(native.EscapeText(strings.ReplaceAll(string(line), "\x7f", `\u007f`)))
-	}
-	_, err := s.Stdout.Write(line)
-	return err
+	return s.WriteJSON(s.encoded.Bytes())
 }
 
 // orNull returns what kafka-console-consumer prints for a key or a value.

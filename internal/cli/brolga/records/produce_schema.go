@@ -105,8 +105,9 @@ func (p *producer) serialize(r *parsedRecord) error {
 	if err != nil {
 		return err
 	}
-	mixed := newKey && p.values.encoder == nil || newValue && p.keys.encoder == nil
-	if mixed && r.keyOriginal.hasSchema() && r.valueOriginal.hasSchema() {
+	onlyKeyByFlag := newKey && p.keys.selected != nil && p.values.encoder == nil
+	onlyValueByFlag := newValue && p.values.selected != nil && p.keys.encoder == nil
+	if (onlyKeyByFlag || onlyValueByFlag) && r.keyOriginal.hasSchema() && r.valueOriginal.hasSchema() {
 		return errors.New("give both --key-schema and --value-schema, because the original schema IDs may be another registry's")
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -47,7 +48,7 @@ func (c cluster) register(subject, text string) {
 }
 
 func (c cluster) execute(env *process.Env, line string) int {
-	env.Console = c.terminal
+	env.Console, env.StdoutIsTerminal = c.terminal, c.terminal
 	env.Getenv = func(name string) string { return map[string]string{"BROLGA_CONFIG_DIR": os.DevNull}[name] }
 	words := append(strings.Fields(line), "-b", c.broker.BootstrapServers())
 	if c.registry != "" {
@@ -133,6 +134,17 @@ func TestCopyToATopicWithASchema(t *testing.T) {
 	other.run("produce from", record, 1, "does not match")
 }
 
+func TestCopyKeepsAKeyWhoseSchemaOnlyTheSourceHas(t *testing.T) {
+	t.Parallel()
+	c := start(t, "from", "to")
+	c.register("from-key", `"string"`)
+	c.register("from-value", paymentV1)
+	c.register("to-value", paymentV2)
+	c.run(`produce from --key "k"`, `{"amount":1}`, 0, "")
+	c.run("produce to", c.run("consume from --json", "", 0, silent), 0, "Serializing values")
+	c.prints("consume to --format %k=%v", `"k"={"amount":1,"fee":0}`)
+}
+
 func TestUnknownSchema(t *testing.T) {
 	t.Parallel()
 	c := start(t, "t")
@@ -152,7 +164,23 @@ func TestUnknownSchema(t *testing.T) {
 	if _, err := c.broker.Inject(embedded.Fault{API: "DescribeConfigs", Error: "CLUSTER_AUTHORIZATION_FAILED"}); err != nil {
 		t.Fatal(err)
 	}
-	c.run("produce t --value v", "", 0, "not checked.*--registry")
+	c.run("produce t --value v", "", 0, silent)
+}
+
+func TestUnusableBuiltInRegistryIsAWarning(t *testing.T) {
+	t.Parallel()
+	broker := embedded.New(t, embedded.WithSchemaRegistry(), embedded.WithTopic("t", 1))
+	env, _, stderr := clitest.Env("")
+	env.Getenv = func(name string) string { return map[string]string{"BROLGA_CONFIG_DIR": os.DevNull}[name] }
+	properties := filepath.Join(t.TempDir(), "client.properties")
+	if err := os.WriteFile(properties, []byte("basic.auth.credentials.source=UNKNOWN\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	code := native.Run(env, ProduceCommand(env),
+		[]string{"t", "--value", "v", "-b", broker.BootstrapServers(), "--command-config", properties})
+	if code != 0 || !strings.Contains(stderr.String(), "not checked against a schema") {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
 }
 
 func TestTerminal(t *testing.T) {
@@ -192,7 +220,10 @@ func TestSeveralTopics(t *testing.T) {
 	}
 	c.run("consume ord.*", "", 1, "--regex")
 	c.run("consume ord-[12]", "", 1, "--regex")
-	c.run("consume ord* x*", "", 1, `no topic matches x\*`)
+	c.run("consume ord* x*", "", 1, `nothing matches the pattern x\*\n`)
+	c.run("consume _sch*", "", 1, "nothing matches")
+	c.run("consume other -f %v", "", 1, "use --format")
+	c.run("consume other -o end", "", 2, "--tail 0 --follow")
 
 	c.prints("consume ord* -g g -n 4", "1\n2\n3\n4\n")
 	c.run("produce ord-1", "6", 0, "")
@@ -222,6 +253,8 @@ func TestRedriveTo(t *testing.T) {
 	c.run("produce failed -H __connect.errors.topic=elsewhere", "2", 0, "")
 	c.run("redrive failed -y --to typo", "", 1, "typo does not exist")
 	c.run("redrive failed -y --to failed", "", 1, "itself")
+	c.register("elsewhere-value", paymentV1)
+	c.run("redrive failed --dry-run --to elsewhere", "", 0, "not checked against subject elsewhere-value")
 	c.run("redrive failed -y --to work", "", 0, "")
 	c.run("redrive failed -y --to work", "", 0, "")
 	c.prints("consume work elsewhere --format %t:%k:%v%h{:%k};", "work:k:1:reason;work:null:2;")

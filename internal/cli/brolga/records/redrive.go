@@ -44,10 +44,12 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 			"brolga redrive orders-dlq --filter 'partition == 0 && offset == 42' --yes\n\n# Dead letters that an application wrote itself\n" +
 			"brolga redrive failed-orders --to orders",
 		Run: action.Connected(func(c action.Call, args []string) error {
+			var warnings []string
 			if to != "" {
 				if _, err := c.Cluster.Topic(to); err != nil {
 					return err
 				}
+				warnings = destinationSchemaWarnings(c, to)
 			}
 			letters, err := reader(c, args[0], selection)
 			if err != nil {
@@ -65,6 +67,7 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 					return nil, err
 				}
 				ch := redriveChange(end, dryRun && !c.DryRun)
+				ch.Warnings = append(ch.Warnings, warnings...)
 				if err != nil {
 					ch.Errors = append(ch.Errors, err.Error())
 				}
@@ -80,6 +83,22 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 	cmd.Flags().BoolVar(&in.IgnoreTimestamps, "ignore-timestamps", false, "accept an original record that is newer than its dead letter")
 	cmd.Flags().BoolVar(&untracked, "untracked", false, "continue even if the redriven records cannot be tracked")
 	return cmd
+}
+
+// destinationSchemaWarnings warns if the topic has a schema. Dead letters that an application wrote may have another format.
+func destinationSchemaWarnings(c action.Call, topic string) []string {
+	registry, err := c.Cluster.Registry()
+	if err != nil {
+		return nil
+	}
+	ctx, cancel := c.RequestContext()
+	defer cancel()
+	subject := registry.SubjectOf(topic, false)
+	if exists, err := registry.HasSubject(ctx, subject); err == nil && !exists {
+		return nil
+	}
+	return []string{fmt.Sprintf("The records are copied as they are, and are not checked against subject %s. To serialize JSON with it, "+
+		"pipe brolga consume --json to brolga produce instead.", subject)}
 }
 
 func redriveProgress(c action.Call) func(view.RedriveProgress) {

@@ -16,7 +16,6 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 	"github.com/brolga-io/brolga/internal/health"
-	"github.com/brolga-io/brolga/internal/metadata"
 )
 
 // Command returns brolga topic.
@@ -35,17 +34,6 @@ type topicSummary struct {
 	console.TopicUsage        // set only with --wide
 }
 
-// matchableTopics leaves out the topics of the brokers and the schema registry, so that a pattern cannot delete them.
-func matchableTopics(c action.Call) (names []string, _ error) {
-	topics, err := c.Cluster.Topics()
-	for _, t := range topics {
-		if !t.IsInternal() && t.Name != metadata.SchemasTopic {
-			names = append(names, t.Name)
-		}
-	}
-	return names, err
-}
-
 const patternHelp = action.PatternHelp + " Patterns do not match internal topics or _schemas."
 
 func usageCells(u console.TopicUsage) []string {
@@ -57,7 +45,7 @@ func usageCells(u console.TopicUsage) []string {
 
 func topicList(env *process.Env) *cobra.Command {
 	var internal bool
-	selector := &action.Selector{List: matchableTopics, AllowNoMatch: true}
+	selector := &action.Selector{List: action.MatchableTopics, AllowNoMatch: true}
 	cmd := native.New(env, native.Spec{
 		Use: "list [TOPIC...]", Aliases: []string{"ls"}, Short: "List topics", Connect: native.Cluster,
 		Args: cobra.ArbitraryArgs, Complete: []native.Names{native.Topics},
@@ -81,7 +69,7 @@ func listTopics(c action.Call, selector *action.Selector, args []string, interna
 	if err != nil {
 		return err
 	}
-	ifEmpty := "No topics match."
+	ifEmpty := "No topics match" + selector.RegexHint(args...) + "."
 	if len(args) == 0 {
 		ifEmpty = "No topics were found. Create one with brolga topic create."
 	}
@@ -137,7 +125,7 @@ type partitionDetails struct {
 
 func topicDescribe(env *process.Env) *cobra.Command {
 	var allConfigs bool
-	selector := &action.Selector{List: matchableTopics}
+	selector := &action.Selector{List: action.MatchableTopics}
 	cmd := native.New(env, native.Spec{
 		Use: "describe TOPIC...", Short: "Show the partitions, offsets and configs of topics", Connect: native.Cluster,
 		Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Topics},

@@ -210,7 +210,7 @@ func deleteRecords(c action.Call, topic string, in view.DeleteRecords, before *i
 }
 
 func topicDelete(env *process.Env) *cobra.Command {
-	selector := &action.Selector{List: matchableTopics}
+	selector := &action.Selector{List: action.MatchableTopics}
 	cmd := native.New(env, native.Spec{
 		Use: "delete TOPIC...", Short: "Delete topics and their records",
 		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Topics},

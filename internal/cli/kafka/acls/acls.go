@@ -133,7 +133,7 @@ func (t *aclTool) addTo(r aclRules) error {
 	if len(missing) == 0 {
 		return nil
 	}
-	t.env.Outf("Adding ACLs for resource `%s`: \n %s\n\n", r.aclPattern, joinACLs(missing))
+	t.env.Outf("Adding ACLs for resource `%s`: \n %s\n\n", t.env.Cell(r.aclPattern.String()), t.joinACLs(missing))
 	req := kmsg.NewPtrCreateACLsRequest()
 	for _, e := range missing {
 		c := kmsg.NewCreateACLsRequestCreation()
@@ -165,7 +165,7 @@ func (t *aclTool) removeRules() error {
 		question := fmt.Sprintf("Are you sure you want to delete all ACLs for resource filter `%s`? (y/n)", r.aclPattern)
 		if len(r.entries) > 0 {
 			question = fmt.Sprintf("Are you sure you want to remove ACLs: \n %s\n from resource filter `%s`? (y/n)",
-				joinACLs(r.entries), r.aclPattern)
+				t.joinACLs(r.entries), t.env.Cell(r.aclPattern.String()))
 		}
 		if !t.confirmed(question) {
 			continue
@@ -261,7 +261,7 @@ func (t *aclTool) print(all []aclRules, principal string) {
 	for _, r := range all {
 		entries := slices.DeleteFunc(slices.Clone(r.entries), func(e aclEntry) bool { return principal != "" && e.principal != principal })
 		if len(entries) > 0 {
-			t.env.Outf("Current ACLs for resource `%s`:\n%s\n\n", r.aclPattern, joinACLs(entries))
+			t.env.Outf("Current ACLs for resource `%s`:\n%s\n\n", t.env.Cell(r.aclPattern.String()), t.joinACLs(entries))
 		}
 	}
 }

@@ -48,10 +48,10 @@ func compareACLs(a, b aclEntry) int {
 		cmp.Compare(a.permission, b.permission))
 }
 
-func joinACLs(entries []aclEntry) string {
+func (t *aclTool) joinACLs(entries []aclEntry) string {
 	lines := make([]string, len(entries))
 	for i, e := range entries {
-		lines[i] = "\t" + e.String()
+		lines[i] = "\t" + t.env.Cell(e.String())
 	}
 	return strings.Join(lines, "\n")
 }

@@ -75,7 +75,7 @@ func (t *tool) run(props client.Props) error {
 	case err != nil:
 		return err
 	case t.set.Has(t.list):
-		t.env.Outln(strings.Join(names, "\n"))
+		t.env.Outln(strings.Join(t.env.Cells(names), "\n"))
 		return nil
 	case !t.set.Has(t.name):
 		return t.describeSubscriptions(names...)
@@ -143,7 +143,7 @@ func (t *tool) setConfigs(name string, values map[string]string) error {
 
 func (t *tool) describeSubscriptions(names ...string) error {
 	for _, name := range names {
-		t.env.Outln("Client metrics configs for " + name + " are:")
+		t.env.Outln("Client metrics configs for " + t.env.Cell(name) + " are:")
 		entries, err := t.configs(name)
 		if err != nil {
 			return err
@@ -155,7 +155,7 @@ func (t *tool) describeSubscriptions(names ...string) error {
 		}
 		java.InHashOrder(keys)
 		for _, key := range keys {
-			t.env.Outln("  " + key + "=" + adminclient.TextOrNull(values[key]))
+			t.env.Outln(t.env.Cell("  " + key + "=" + adminclient.TextOrNull(values[key])))
 		}
 	}
 	return nil

@@ -131,9 +131,9 @@ func (t *configsTool) describeEntity(entityType, entity string) error {
 	case entity == "":
 		t.env.Outln("Default configs for " + entityType + " in the cluster are:")
 	case t.set.Has(t.all):
-		t.env.Outln("All configs for " + singular(entityType) + " " + entity + " are:")
+		t.env.Outln("All configs for " + singular(entityType) + " " + t.env.Cell(entity) + " are:")
 	default:
-		t.env.Outln("Dynamic configs for " + singular(entityType) + " " + entity + " are:")
+		t.env.Outln("Dynamic configs for " + singular(entityType) + " " + t.env.Cell(entity) + " are:")
 	}
 	entries, err := t.resourceConfig(entityType, entity, true)
 	if err != nil {

@@ -45,7 +45,7 @@ func RunConsumerGroups(env *process.Env, args []string) int {
 	return 0
 }
 
-func printGroupsError(env *process.Env, text string) { env.Outf("\nError: %s\n", text) }
+func printGroupsError(env *process.Env, text string) { env.Outf("\nError: %s\n", env.Cell(text)) }
 
 func validateRegex(env *process.Env, o *groupsOptions) int {
 	pattern, err := o.set.Value(o.validateRegex)

@@ -17,9 +17,9 @@ func (t *groupsTool) warnAboutState(d *describedGroup, rows int) bool {
 		printGroupsError(t.Env, "Consumer group '"+d.id+"' does not exist.")
 		return false
 	case "Empty":
-		t.Env.Errln("\nConsumer group '" + d.id + "' has no active members.")
+		t.Env.Errln("\nConsumer group '" + t.Env.Cell(d.id) + "' has no active members.")
 	case "PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling":
-		t.Env.Errln("\nWarning: Consumer group '" + d.id + "' is rebalancing.")
+		t.Env.Errln("\nWarning: Consumer group '" + t.Env.Cell(d.id) + "' is rebalancing.")
 	}
 	return rows > 0
 }

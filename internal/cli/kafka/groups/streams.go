@@ -116,7 +116,8 @@ func (t *streamsGroupsTool) deleteGroups() error {
 	if len(failed) == 0 {
 		t.Env.Outln("Deletion of requested streams groups (" + quoteGroups(deleted) + ") was successful.")
 	} else {
-		printGroupsError(t.Env, "Deletion of some streams groups failed:\n"+strings.Join(failed, "\n"))
+		printGroupsError(t.Env, "Deletion of some streams groups failed:")
+		t.Env.Outln(strings.Join(t.Env.Cells(failed), "\n"))
 		if len(deleted) > 0 {
 			t.Env.Outln("\nThese streams groups were deleted successfully: " + quoteGroups(deleted) + ".")
 		}

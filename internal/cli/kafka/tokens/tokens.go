@@ -215,8 +215,8 @@ func (t *tool) printTokens(tokens []token) {
 	const row = "\n%-15s %-30s %-15s %-15s %-25s %-15s %-15s %-15s\n"
 	t.env.Outf(row, "TOKENID", "HMAC", "OWNER", "REQUESTER", "RENEWERS", "ISSUEDATE", "EXPIRYDATE", "MAXDATE")
 	for _, k := range tokens {
-		t.env.Outf(row, k.id, base64.StdEncoding.EncodeToString(k.hmac), k.owner, k.requester, listText(k.renewers),
-			dateText(k.issueMs), dateText(k.expiryMs), dateText(k.maxMs))
+		t.env.Outf(row, k.id, base64.StdEncoding.EncodeToString(k.hmac), t.env.Cell(k.owner.String()), t.env.Cell(k.requester.String()),
+			t.env.Cell(listText(k.renewers)), dateText(k.issueMs), dateText(k.expiryMs), dateText(k.maxMs))
 	}
 }
 

@@ -41,12 +41,14 @@ func (ch *Change) Add(result any, cells ...any) {
 // Fail notes the problem of one part, unless it is empty.
 func (ch *Change) Fail(part, problem string) {
 	if problem != "" {
-		ch.Errors = append(ch.Errors, part+": "+problem)
+		ch.Errors = append(ch.Errors, native.Escape(part+": "+problem))
 	}
 }
 
-// Say appends a line to the message.
-func (ch *Change) Say(sentence string) { ch.Message = strings.TrimSpace(ch.Message + "\n" + sentence) }
+// Say appends one line to the message, even if a name in it has line breaks.
+func (ch *Change) Say(sentence string) {
+	ch.Message = strings.TrimSpace(ch.Message + "\n" + native.Escape(sentence))
+}
 
 func (ch *Change) err() error {
 	if len(ch.Errors) == 0 {
@@ -63,7 +65,7 @@ type NamedResult struct {
 
 // DeleteAll deletes things of a kind, such as "Topic", with their contents.
 func (c Call) DeleteAll(kind, contents string, names []string, ifExists bool, remove func([]string, bool) (view.BulkResult, error)) error {
-	question := fmt.Sprintf("Permanently delete %s, including all %s?", strings.Join(names, ", "), contents)
+	question := fmt.Sprintf("Permanently delete %s, including all %s?", native.Escape(strings.Join(names, ", ")), contents)
 	nothing := &Change{Message: "There is nothing to delete.", Harmless: true}
 	return c.Execute(question, func(dryRun bool) (*Change, error) {
 		if len(names) == 0 {

@@ -9,9 +9,11 @@ import (
 	"sync"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/metadata"
 )
 
 // PatternHelp describes the arguments that a Selector expands.
@@ -32,9 +34,27 @@ func (s *Selector) AddFlag(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&s.regex, "regex", "r", false, "treat the arguments as regular expressions")
 }
 
-// Expand returns the names that args select, sorted and without duplicates. A plain name selects itself, even if it does not exist. So
-// does an existing name that looks like a pattern, unless --regex was given.
+// MatchableTopics is a Selector's List. It leaves out the topics of the brokers and the schema registry.
+func MatchableTopics(c Call) (names []string, _ error) {
+	topics, err := c.Cluster.Topics()
+	for _, t := range topics {
+		if !t.IsInternal() && t.Name != metadata.SchemasTopic {
+			names = append(names, t.Name)
+		}
+	}
+	return names, err
+}
+
+// Expand is like ExpandInOrder, but sorts the names.
 func (s *Selector) Expand(c Call, args []string) ([]string, error) {
+	names, err := s.ExpandInOrder(c, args)
+	slices.Sort(names)
+	return names, err
+}
+
+// ExpandInOrder returns the names that args select, in that order and without duplicates. A plain name selects itself, even if it does
+// not exist. So does an existing name that looks like a pattern, unless --regex was given.
+func (s *Selector) ExpandInOrder(c Call, args []string) ([]string, error) {
 	list := sync.OnceValues(func() ([]string, error) { return s.List(c) })
 	var selected []string
 	for _, arg := range args {
@@ -55,12 +75,24 @@ func (s *Selector) Expand(c Call, args []string) ([]string, error) {
 			names = []string{arg}
 		}
 		if len(names) == 0 && !s.AllowNoMatch {
-			return nil, fmt.Errorf("nothing matches the pattern %s; only * and ? are special, unless --regex is given", arg)
+			return nil, fmt.Errorf("nothing matches the pattern %s%s", arg, s.RegexHint(arg))
 		}
 		selected = append(selected, names...)
 	}
-	slices.Sort(selected)
-	return slices.Compact(selected), nil
+	seen := map[string]bool{}
+	return slices.DeleteFunc(selected, func(name string) bool {
+		duplicate := seen[name]
+		seen[name] = true
+		return duplicate
+	}), nil
+}
+
+// RegexHint returns advice to append to a message that args matched nothing, if one looks like a regular expression.
+func (s *Selector) RegexHint(args ...string) string {
+	if s.regex || !strings.ContainsAny(strings.Join(args, ""), `.+^$|([\`) {
+		return ""
+	}
+	return "; only * and ? are special, unless --regex is given"
 }
 
 // DescribeAll calls describe for each name that args select, even after an error. describe prints text unless c.JSON is set, and returns
@@ -90,10 +122,25 @@ func (s *Selector) DescribeAll(c Call, args []string, describe func(name string)
 	return cmp.Or(failed, c.Result(documents))
 }
 
-// suggestTopic adds the nearest existing name to an error that says that an argument is not a topic.
+func (c Call) invalidTopicHint(args []string) string {
+	const rule = "A topic name consists of letters, digits, '.', '_' and '-'. "
+	switch {
+	case c.Cmd.Flag("format") != nil && strings.Contains(strings.Join(args, ""), "%"):
+		return "For an output template, use --format. Here, -f stands for --follow."
+	case c.Cmd.Flag("regex") != nil:
+		return rule + "Separate several names with spaces, and add --regex for a regular expression."
+	}
+	return rule + "This command does not accept patterns."
+}
+
+// suggestTopic adds advice, such as the nearest existing name, to an error that says that an argument is not a topic.
 func (c Call) suggestTopic(err error, args []string) error {
 	// The errors of several topics have been merged as text by now.
 	i := slices.IndexFunc(args, func(arg string) bool { return strings.Contains(err.Error(), "Topic "+arg+" does not exist") })
+	invalid := i >= 0 && metadata.InvalidTopicNameReason(args[i]) != ""
+	if invalid || strings.Contains(err.Error(), kerr.InvalidTopicException.Description) {
+		return fmt.Errorf("%w\n%s", err, c.invalidTopicHint(args))
+	}
 	if i < 0 {
 		return err
 	}
