@@ -48,7 +48,7 @@ func TestFsyncAcknowledgesOnlySyncedRecords(t *testing.T) {
 	}
 	_ = n.Close() // its logs are already closed
 
-	n = start(t, dir, "log.durability=fsync")
+	n = start(t, dir, "log.durability=fsync", "log.journal.bytes=0") // with a journal, the recovery point would lag
 	defer n.stop()
 	log, err := n.dirs.Get(tp)
 	if err != nil {
