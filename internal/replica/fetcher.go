@@ -197,14 +197,7 @@ func (f *fetcher) restart(fp *followedPartition) {
 
 // locate determines the log end offset. On error, the partition is paused.
 func (f *fetcher) locate(fp *followedPartition) {
-	if fp.state == stateAwaitingRebuild {
-		return
-	}
-	if fp.emptying() {
-		f.pause(fp)
-		return
-	}
-	if f.awaitRestored(fp) {
+	if fp.state == stateAwaitingRebuild || f.awaitEmptied(fp) || f.awaitRestored(fp) {
 		return
 	}
 	end, epoch, err := fp.log().BeginFollowing(fp.role.epoch)

@@ -35,8 +35,8 @@ type fetchSchedule struct {
 	reportedStart int64 // log start offset last reported to the leader
 	caughtUp      bool  // the last response brought the log up to the leader's high watermark, so it is not throttled
 	backoff       backoff
-	download      *stateDownload // keeps the partition paused until it is done; nil if there is none
-	emptied       *atomic.Bool   // set when the last job of emptyInBackground is done; nil if there was none
+	download      *stateDownload        // keeps the partition paused until it is done; nil if there is none
+	emptyErr      atomic.Pointer[error] // why the last job of emptyInBackground failed, until the fetcher has seen it
 }
 
 // fetchQueue names the fetcher's list that a partition is in.
@@ -252,7 +252,7 @@ func (f *fetcher) resumePaused() (next time.Duration) {
 	rest := f.paused[:0]
 	var ready []*followedPartition
 	for _, fp := range f.paused {
-		if fp.downloading() || fp.emptying() {
+		if fp.downloading() || fp.p.emptying.Load() > 0 {
 			fp.backoff.delay(jobPoll)
 		}
 		if left := fp.backoff.left(); left > 0 {

@@ -145,6 +145,28 @@ func TestEmptyingALogDoesNotDelayOtherPartitions(t *testing.T) {
 	}, 1, 2)
 }
 
+func TestNewFetcherWaitsForPendingEmptying(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 1, 2)
+		l.disconnect(2, 1)
+		l.change("t", 1, 1)
+		l.mustProduce(1, "t", "a", "b")
+		follower := l.part(2, "t")
+		follower.emptying.Add(1) // as if the fetcher of the earlier epoch had left a job
+		l.change("t", 1, 1)
+		l.reconnect()
+		time.Sleep(5 * time.Second)
+		if got := l.values(2, "t"); len(got) != 0 {
+			t.Errorf("the follower fetched %v while its log was being emptied", got)
+		}
+		follower.emptying.Add(-1)
+		time.Sleep(5 * time.Second)
+		if got := l.values(2, "t"); len(got) != 2 {
+			t.Errorf("the follower has %v", got)
+		}
+	}, 1, 2)
+}
+
 func TestLateEmptyingKeepsNewRecords(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)

@@ -30,6 +30,8 @@ type Partition struct {
 	throttled atomic.Uint32
 	removed   atomic.Bool // deleted, reassigned or rebuilt; callers must look up the partition again
 	confirmed atomic.Bool // ConfirmDownload has returned true for the current pointer or a predecessor
+	// emptying counts the pending jobs of emptyInBackground.
+	emptying atomic.Int32
 
 	unreplayable, rebuilt atomic.Bool // see shardLog.LoadEnded
 	loadError             atomic.Pointer[error]

@@ -3,9 +3,9 @@ package replica
 import (
 	"errors"
 	"fmt"
-	"sync/atomic"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -70,23 +70,38 @@ func (f *fetcher) skipToLeader(fp *followedPartition, start commitlog.LogStart) 
 }
 
 // emptyInBackground pauses the partition while empty runs outside the fetcher, so that the fetcher's other partitions do not wait
-// for the disk. The partition then resumes at the new end of its log. Another fetcher may have taken it over by the time that
-// empty runs, so empty must check under the log's lock that the log is still behind.
+// for the disk. The partition then resumes at the new end of its log. Its role may have changed by the time that empty runs, so empty
+// must check under the log's lock that the log is still behind.
 func (f *fetcher) emptyInBackground(fp *followedPartition, empty func() error) {
-	p, done := fp.p, new(atomic.Bool)
-	fp.emptied = done
+	p := fp.p
+	p.emptying.Add(1)
 	f.s.truncations.run(p, func() {
-		defer done.Store(true)
-		if err := empty(); !errors.Is(err, commitlog.ErrStaleEpoch) {
-			_ = p.report(err) // a failed log also fails the next fetch
+		defer p.emptying.Add(-1)
+		if sched.Closed(f.s.stop) {
+			return
+		}
+		if err := empty(); err != nil && !errors.Is(err, commitlog.ErrStaleEpoch) {
+			fp.emptyErr.Store(new(p.report(err)))
 		}
 	})
 	fp.backoff.delay(jobPoll)
 	f.pause(fp)
 }
 
-// emptying reports whether a job of emptyInBackground is pending. Reading the log's position would block the fetcher meanwhile.
-func (fp *followedPartition) emptying() bool { return fp.emptied != nil && !fp.emptied.Load() }
+// awaitEmptied pauses a partition whose job of emptyInBackground is pending or has failed. Reading the log's position would block the
+// fetcher while the job runs, even if another fetcher has started it.
+func (f *fetcher) awaitEmptied(fp *followedPartition) (paused bool) {
+	if fp.p.emptying.Load() > 0 {
+		fp.backoff.delay(jobPoll)
+		f.pause(fp)
+		return true
+	}
+	err := fp.emptyErr.Swap(nil)
+	if err != nil {
+		f.failPart(fp, *err)
+	}
+	return err != nil
+}
 
 // leaderStart returns the start of the leader's log, from a response that rejects the follower's position.
 func leaderStart(d *wire.FetchResponsePartitionData) commitlog.LogStart {
