@@ -259,7 +259,20 @@ func (s *Schema) Encode(json []byte, message []int) (_ []byte, err error) {
 	return s.format.Encode(json, message)
 }
 
-// EncodePlain is like Encode, but rejects what means one thing in the notation of DecodePlain and another in that of Decode.
+// DecodeEditable returns JSON that EncodePlain converts back to the same data.
+func (s *Schema) DecodeEditable(payload []byte, message []int) (_ []byte, err error) {
+	format, isAvro := s.format.(*avro.Schema)
+	if !isAvro {
+		return s.Decode(payload, message)
+	}
+	defer finish(&err)
+	if err := checkSize(payload); err != nil {
+		return nil, err
+	}
+	return format.DecodeEditable(payload)
+}
+
+// EncodePlain is like Encode, but rejects an Avro decimal in quotes, which Avro's JSON encoding would take for bytes.
 func (s *Schema) EncodePlain(json []byte, message []int) (_ []byte, err error) {
 	format, isAvro := s.format.(*avro.Schema)
 	if !isAvro {

@@ -114,7 +114,7 @@ func (d Decoded) Editable() []byte {
 	if d.Text == nil {
 		return nil
 	}
-	text, _ := serde.Convert(d.writer.Payload, func(b []byte) ([]byte, error) { return d.writer.Schema.Decode(b, d.writer.Message) })
+	text, _ := serde.Convert(d.writer.Payload, func(b []byte) ([]byte, error) { return d.writer.Schema.DecodeEditable(b, d.writer.Message) })
 	return text
 }
 

@@ -133,7 +133,15 @@ func (in *input) each(n *node, read func(key []byte) error) error {
 // Decode converts a binary record to Avro's JSON encoding. If plain is set, unions are not wrapped in an object, and
 // decimals, UUIDs, dates and times are in their usual notation.
 func (s *Schema) Decode(payload []byte, _ []int, plain bool) ([]byte, error) {
-	d := decoder{input: newInput(s.root, payload), plain: plain}
+	return s.decode(decoder{input: newInput(s.root, payload), plain: plain})
+}
+
+// DecodeEditable returns Avro's JSON encoding, which names the branches of unions, but with decimals as numbers for EncodePlain.
+func (s *Schema) DecodeEditable(payload []byte) ([]byte, error) {
+	return s.decode(decoder{input: newInput(s.root, payload), decimals: true})
+}
+
+func (s *Schema) decode(d decoder) ([]byte, error) {
 	if err := d.value(s.root); err != nil {
 		return nil, err
 	}
@@ -145,8 +153,9 @@ func (s *Schema) Decode(payload []byte, _ []int, plain bool) ([]byte, error) {
 
 type decoder struct {
 	input
-	plain bool
-	out   []byte
+	plain    bool
+	decimals bool // even if plain is not set, decimals are numbers
+	out      []byte
 }
 
 func (d *decoder) value(n *node) error {
@@ -209,7 +218,7 @@ func (d *decoder) leaf(n *node) error {
 	if err != nil {
 		return err
 	}
-	if d.plain {
+	if _, _, decimal := n.decimal(); d.plain || (d.decimals && decimal) {
 		if text, ok := formatLogical(n, number, b); ok {
 			d.out = append(d.out, text...)
 			return nil

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/brolga-io/brolga/internal/schema/jsontree"
 	"github.com/brolga-io/brolga/internal/schema/limit"
@@ -144,7 +145,9 @@ func (e *encoder) integer(n *node, v *jsontree.Value) error {
 }
 
 func (e *encoder) binary(n *node, v *jsontree.Value) error {
-	if _, _, decimal := n.decimal(); decimal && e.plain && v.Kind == jsontree.String && isNumeral(v.Text) {
+	_, _, decimal := n.decimal()
+	hasNumber := v.Text != "" && utf8.RuneCountInString(v.Text) <= maxDecimalSize // see formatLogical
+	if decimal && e.plain && v.Kind == jsontree.String && hasNumber {
 		return fmt.Errorf("expected a decimal, found %s; write the number without quotes", v.Describe())
 	}
 	var b []byte
@@ -171,11 +174,6 @@ func (e *encoder) binary(n *node, v *jsontree.Value) error {
 	}
 	e.out = append(e.out, b...)
 	return nil
-}
-
-// isNumeral reports whether a person would read text as a number.
-func isNumeral(text string) bool {
-	return strings.ContainsAny(text, "0123456789") && strings.Trim(text, "0123456789+-.,eE ") == ""
 }
 
 func (e *encoder) collection(n *node, v *jsontree.Value) error {
