@@ -101,7 +101,7 @@ func (l Loader) walk(top string) (all []source, err error) {
 // dirOf returns the directory of a file, or "" for a stream such as /dev/stdin, whose directory has nothing to do with it.
 func dirOf(path string) string {
 	dir := filepath.Dir(path)
-	if slices.Contains([]string{"/dev", "/dev/fd", "/proc/self/fd"}, dir) {
+	if resolved, err := realPath(dir); err != nil || resolved == "/dev" || resolved == "/dev/fd" || strings.HasPrefix(resolved, "/proc/") {
 		return ""
 	}
 	return dir

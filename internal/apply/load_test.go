@@ -60,7 +60,7 @@ func TestFilesOutsideTheTreeAreNotRead(t *testing.T) {
 }
 
 func TestAStreamHasNoDirectory(t *testing.T) {
-	for path, want := range map[string]string{"/dev/stdin": "", "/dev/fd/63": "", "/dev/shm/a.yaml": "/dev/shm", "a.yaml": "."} {
+	for path, want := range map[string]string{"/dev/stdin": "", "/dev/fd/63": "", "/tmp/../dev/stdin": "", "a.yaml": "."} {
 		if got := dirOf(path); got != want {
 			t.Errorf("%s: got %q, want %q", path, got, want)
 		}

@@ -137,7 +137,7 @@ func TestMistakesGetAHint(t *testing.T) {
 		"topic list --brokers x": "Did you mean --bootstrap-server", "topic alter x --config a=b": "Did you mean --set",
 		"topic alter x --partitions 3": "add-partitions", "topic alter x -p 3": "add-partitions",
 		"topic create x -c retention.bytes=10GB": "expected a size",
-		"cluster health":                         "Did you mean brolga doctor", "topic add-partitions x -n 3": "Did you mean --total",
+		"cluster health":                         "Did you mean brolga doctor", "topic add-partitions x -n 3": "includes the existing",
 		"group seek g --to start": "Use --to-earliest", "topic list --format json": "Did you mean --json",
 	} {
 		s.expect(2, line, hint)

@@ -84,10 +84,10 @@ var movedCommands = map[string]string{
 
 // flagSynonyms maps a flag that a command may lack to those that it may have instead.
 var flagSynonyms = map[string][]string{
-	"brokers": {"bootstrap-server"}, "X": {"bootstrap-server"}, "user": {"sasl-user"}, "format": {"json"},
+	"brokers": {"bootstrap-server"}, "user": {"sasl-user"}, "format": {"key-separator", "json"},
 	"replicas": {"replication-factor"}, "config": {"set"}, "set": {"config"}, "topic-config": {"config"}, "delete": {"unset"},
-	"num": {"count", "total"}, "n": {"total"}, "i": {"internal"}, "d": {"wide"}, "a": {"all-configs"}, "c": {"all-configs"},
-	"z": {"compression"}, "Z": {"tombstone"}, "f": {"key-separator"}, "allow-principal": {"principal"},
+	"num": {"count"}, "i": {"internal"}, "d": {"wide"}, "a": {"all-configs"}, "c": {"all-configs"},
+	"z": {"compression"}, "f": {"key-separator"}, "allow-principal": {"principal"},
 }
 
 func unknownCommand(parent *cobra.Command, name string) error {
@@ -117,6 +117,10 @@ func explainFlag(cmd *cobra.Command, err error) error {
 		}
 	}
 	switch argument := strings.ToUpper(name); {
+	case name == "X" && cmd.Flag("command-config") != nil:
+		return fmt.Errorf("%w. Connect with --bootstrap-server, --tls and --sasl-user, or with --profile", err)
+	case (name == "num" || name == "n") && cmd.Name() == "add-partitions":
+		return fmt.Errorf("%w. Use --total, which includes the existing partitions", err)
 	case name == "to" && cmd.Flag("to-earliest") != nil:
 		return fmt.Errorf("%w. Use --to-earliest, --to-latest, --to-time or --to-offset", err)
 	case (name == "partitions" || name == "p") && cmd.CommandPath() == "brolga topic alter":
