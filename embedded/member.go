@@ -17,16 +17,16 @@ import (
 
 // member is the part of a node that survives restarts.
 type member struct {
-	id          int
-	client      *port
-	controller  *port // nil on a node without a controller listener
-	cfg         *config.Static
-	log         *slog.Logger
-	faults      *fault.Injector
-	schemas     *validation.Validator // nil without a schema registry
-	registryURL string
-	run         atomic.Pointer[run] // nil while the node is stopped
-	disposable  atomic.Bool         // the data is about to be deleted
+	id         int
+	client     *port
+	controller *port // nil on a node without a controller listener
+	cfg        *config.Static
+	log        *slog.Logger
+	faults     *fault.Injector
+	schemas    *validation.Validator // nil without a schema registry
+	advertise  func(*node.Node)      // announces the schema registry; nil without one
+	run        atomic.Pointer[run]   // nil while the node is stopped
+	disposable atomic.Bool           // the data is about to be deleted
 }
 
 // run is a node from the call that starts it until the call that stops it.
@@ -49,9 +49,9 @@ func (m *member) start(clusterID string) {
 			o.Schemas = m.schemas
 		}
 		o.Space = diskspace.FromEnv(os.Getenv, func(message string) { m.log.Warn(message) })
-		err := r.serve(ctx, m.cfg, o, m.registryURL)
+		err := r.serve(ctx, m.cfg, o, m.advertise)
 		for node.Restarts(err) {
-			err = r.serve(ctx, m.cfg, o, m.registryURL)
+			err = r.serve(ctx, m.cfg, o, m.advertise)
 		}
 		if err != nil && !errors.Is(err, context.Canceled) {
 			r.err = fmt.Errorf("node %d failed: %w", m.id, err)
@@ -60,13 +60,13 @@ func (m *member) start(clusterID string) {
 }
 
 // serve runs a node until ctx is canceled or the node fails.
-func (r *run) serve(ctx context.Context, cfg *config.Static, o node.Options, registryURL string) error {
+func (r *run) serve(ctx context.Context, cfg *config.Static, o node.Options, advertise func(*node.Node)) error {
 	n, err := node.Start(ctx, cfg, o)
 	if err != nil {
 		return err
 	}
-	if registryURL != "" {
-		n.AdvertiseRegistry(registryURL)
+	if advertise != nil {
+		advertise(n)
 	}
 	r.node.Store(n)
 	select {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/launch/seed"
+	"github.com/brolga-io/brolga/internal/node"
 	"github.com/brolga-io/brolga/internal/schema/registry"
 	"github.com/brolga-io/brolga/internal/schema/validation"
 	"github.com/brolga-io/brolga/internal/web"
@@ -35,7 +36,7 @@ func (c *Cluster) startRegistry() error {
 		return fmt.Errorf("failed to start the schema registry: %w", err)
 	}
 	for _, m := range c.members {
-		m.registryURL = c.registryURL
+		m.advertise = func(n *node.Node) { n.AdvertiseRegistry(c.registryURL, c.registry.HasSubjects) }
 		m.schemas = validation.New(m.log, time.Now)
 		m.schemas.SetRegistry(validation.BuiltIn{Server: c.registry})
 	}

@@ -70,15 +70,6 @@ func adminOperations() map[string]adminHandler {
 	}
 }
 
-// schemaAddress implements adminapi.SchemaAddressOperation.
-func (a *API) schemaAddress(*Call, struct{}) (adminapi.SchemaAddress, error) {
-	if url := a.RegistryURL.Load(); url != nil {
-		return adminapi.SchemaAddress{Listener: *url}, nil
-	}
-	listener, _, _ := a.Config().Get("schema.registry.listener")
-	return adminapi.SchemaAddress{Listener: listener}, nil
-}
-
 // adminHandler is an operation of the Admin API, the node that serves it and the permission that it requires on the cluster.
 type adminHandler struct {
 	servedBy   nodeRole

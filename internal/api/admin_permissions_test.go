@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -91,11 +92,16 @@ func TestEveryClientCanFindTheRegistry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.api.Authorizer = &auth.Authorizer{}
-		b.api.RegistryURL.Store(new("http://registry:8081"))
-		var resp wire.DocumentResponse
-		b.client().roundTrip(&wire.AdminRequest{Operation: adminapi.SchemaAddressOperation, Arguments: []byte("null")}, 0, &resp)
-		if want := `{"listener":"http://registry:8081"}`; resp.ErrorCode != wire.None || string(resp.Body) != want {
-			t.Errorf("got %v and %s, want %s", resp.ErrorCode, resp.Body, want)
+		b.api.Registry.Store(&Registry{URL: "u", HasSubjects: func(context.Context, string) (bool, error) { return true, nil }})
+		const topic = 2
+		b.apply(allow(1, topic, "own", auth.Write))
+		for name, want := range map[string]string{"": `{"listener":"u"}`, "own": `{"listener":"u","hasSubjects":true}`, "other": ""} {
+			var resp wire.DocumentResponse
+			arguments := fmt.Appendf(nil, `{"topic":%q}`, name)
+			b.client().roundTrip(&wire.AdminRequest{Operation: adminapi.SchemaAddressOperation, Arguments: arguments}, 0, &resp)
+			if denied := resp.ErrorCode == wire.TopicAuthorizationFailed; string(resp.Body) != want || denied != (want == "") {
+				t.Errorf("topic %q: got %v and %s, want %s", name, resp.ErrorCode, resp.Body, want)
+			}
 		}
 	})
 }

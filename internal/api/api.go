@@ -144,8 +144,8 @@ type Options struct {
 // API implements server.Handler.
 type API struct {
 	Options
-	// RegistryURL, if set, is described as schema.registry.listener, so that tools find a registry whose port the system chose.
-	RegistryURL atomic.Pointer[string]
+	// Registry is nil unless the process runs a schema registry.
+	Registry atomic.Pointer[Registry]
 
 	rows       map[int16]*served
 	sorted     []*served // the rows, sorted by API key

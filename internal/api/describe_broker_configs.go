@@ -34,8 +34,8 @@ func (d configDescription) broker(name string) ([]configRow, error) {
 			value, set = v, true
 			source = config.SourceDynamicBroker
 		}
-		if url := d.a.RegistryURL.Load(); url != nil && def.Name == "schema.registry.listener" {
-			value = *url
+		if r := d.a.Registry.Load(); r != nil && r.URL != "" && def.Name == "schema.registry.listener" {
+			value = r.URL
 		}
 		if def.DynamicOnly && source == config.SourceDefault {
 			continue

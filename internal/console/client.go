@@ -64,6 +64,9 @@ func NewClient(ctx context.Context, o ClientOptions) (*Client, error) {
 	return cl, nil
 }
 
+// Kafka returns the connection, for requests that are not operations of the console.
+func (cl *Client) Kafka() *kgo.Client { return cl.k.Client }
+
 // Close closes the connections.
 func (cl *Client) Close() { cl.k.Close() }
 

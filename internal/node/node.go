@@ -250,5 +250,7 @@ func (n *Node) Metrics() *metrics.Registry { return n.metrics }
 // AuditLog returns the logger whose records become events in audit.log.file, or nil if there is none.
 func (n *Node) AuditLog() *slog.Logger { return n.audit.Logger() }
 
-// AdvertiseRegistry makes DescribeConfigs report url as schema.registry.listener.
-func (n *Node) AdvertiseRegistry(url string) { n.api.RegistryURL.Store(&url) }
+// AdvertiseRegistry tells clients about the schema registry in this process. See api.Registry for the arguments.
+func (n *Node) AdvertiseRegistry(url string, hasSubjects func(ctx context.Context, topic string) (bool, error)) {
+	n.api.Registry.Store(&api.Registry{URL: url, HasSubjects: hasSubjects})
+}

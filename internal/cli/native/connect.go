@@ -147,6 +147,23 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 	return registry, err
 }
 
+// HasSubjects asks the brokers whether their built-in registry has a subject for the keys or values of a topic. known is false if
+// another registry was named, or if no broker can tell. Unlike Registry, it needs no login to the registry.
+func (c *Call) HasSubjects(kafka *kgo.Client, topic string) (has, known bool) {
+	if c.registryProps[registryKey] != "" { // it was named, or has already been found
+		return false, false
+	}
+	ctx, cancel := c.RequestContext()
+	defer cancel()
+	cluster, _ := kadm.NewClient(kafka).BrokerMetadata(ctx)
+	for _, broker := range cluster.Brokers {
+		if found, err := askForRegistry(ctx, kafka, broker, topic); err == nil && found.HasSubjects != nil {
+			return *found.HasSubjects, true
+		}
+	}
+	return false, false
+}
+
 // RegistryName describes the registry that Registry has returned, for ConfirmAt.
 func (c *Call) RegistryName() string {
 	return "the schema registry at " + redactURLs(c.registryProps[registryKey])
@@ -192,11 +209,16 @@ func (c *Call) builtInRegistry(ctx context.Context, kafka *kgo.Client, cluster k
 	return nil, fmt.Errorf("%w: %w; name one with --registry", ErrNoRegistry, failure)
 }
 
-// registryAddress returns the URL of a broker's registry, or "".
-func registryAddress(ctx context.Context, kafka *kgo.Client, broker kadm.BrokerDetail) (string, error) {
+func askForRegistry(ctx context.Context, kafka *kgo.Client, broker kadm.BrokerDetail, topic string) (*adminapi.SchemaAddress, error) {
 	ctx, cancel := context.WithTimeout(ctx, process.SlowResponse) // leaves time for the next broker
 	defer cancel()
-	found, err := adminapi.Call[adminapi.SchemaAddress](ctx, kafka.Broker(int(broker.NodeID)), adminapi.SchemaAddressOperation, nil)
+	query := adminapi.SchemaTopic{Topic: topic}
+	return adminapi.Call[adminapi.SchemaAddress](ctx, kafka.Broker(int(broker.NodeID)), adminapi.SchemaAddressOperation, query)
+}
+
+// registryAddress returns the URL of a broker's registry, or "".
+func registryAddress(ctx context.Context, kafka *kgo.Client, broker kadm.BrokerDetail) (string, error) {
+	found, err := askForRegistry(ctx, kafka, broker, "")
 	switch {
 	case adminapi.IsUnsupported(err): // Apache Kafka has no built-in registry
 		return "", nil

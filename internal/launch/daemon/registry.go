@@ -88,9 +88,11 @@ func (n *instance) serveRegistry() error {
 	} else if err != nil {
 		return err
 	}
+	chosenURL := ""
 	if strings.HasSuffix(where, ":0") {
-		n.AdvertiseRegistry(n.registryURL)
+		chosenURL = n.registryURL
 	}
+	n.AdvertiseRegistry(chosenURL, s.HasSubjects)
 	n.log.Info("The schema registry is available at " + n.registryURL)
 	if (o.Authenticate != nil || o.AuthenticateToken != nil) && !address.TLS && !address.IsLoopback() {
 		n.log.Warn("The schema registry accepts passwords over unencrypted HTTP on a non-loopback address; use https in " + registryKey +

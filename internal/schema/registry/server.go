@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -185,6 +186,21 @@ func (s *Server) Counts() metrics.SchemaRegistryCounts {
 
 // Generation changes whenever a version is deleted, so that callers can cache positive results of Lookup.
 func (s *Server) Generation() uint64 { return s.store.Generation() }
+
+// HasSubjects catches up with the topic of the schemas, and reports whether the default context has a subject for the keys or the
+// values of a topic. It performs no authorization.
+func (s *Server) HasSubjects(ctx context.Context, topic string) (bool, error) {
+	if err := s.log.CatchUp(ctx); err != nil {
+		return false, err
+	}
+	live := func(v *store.Version) bool { return !v.Deleted }
+	for _, key := range []bool{false, true} {
+		if slices.ContainsFunc(s.store.Versions(s.resolveAlias(schema.TopicSubject(topic, key))), live) {
+			return true, nil
+		}
+	}
+	return false, nil
+}
 
 // Lookup returns the schema with an ID or GUID in the default context if it is registered, and not deleted, under the
 // subject that the function derives from it. It catches up with the topic before it returns ErrNotFound; any other error

@@ -65,10 +65,11 @@ func (s *consumer) lackedSubject(r *kgo.Record, d console.Decoded, key bool) str
 	}
 	subject := schema.TopicSubject(r.Topic, key)
 	// The registry may not have said which subjects a schema belongs to.
-	if d.Schema != nil && (d.Schema.Subject == subject || d.Schema.Subject == "") || !s.hasSubject(subject) {
+	if d.Schema != nil && (d.Schema.Subject == subject || d.Schema.Subject == "") || !s.hasSubject(r.Topic, subject) {
 		return ""
 	}
-	if s.lacking[subject]++; s.lacking[subject] == 1 {
+	s.lacking[subject]++
+	if s.lacking[subject] == 1 {
 		s.Warn(fmt.Sprintf("The record at offset %d of partition %d was not written with the topic's schema, %s. "+
 			"Consumers that expect the schema may fail on it.", r.Offset, r.Partition, subject))
 	}
@@ -76,9 +77,13 @@ func (s *consumer) lackedSubject(r *kgo.Record, d console.Decoded, key bool) str
 }
 
 // hasSubject asks the registry once for each subject. After a failure it stops asking, so that the records are not held up again.
-func (s *consumer) hasSubject(subject string) bool {
+func (s *consumer) hasSubject(topic, subject string) bool {
 	if exists, asked := s.subjects[subject]; asked || s.noRegistry {
 		return exists
+	}
+	if has, known := s.HasSubjects(topic); known && !has {
+		s.subjects[subject] = false
+		return false
 	}
 	registry, err := s.Cluster.Registry()
 	if err == nil {

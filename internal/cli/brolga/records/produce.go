@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
@@ -42,6 +43,7 @@ type producer struct {
 
 	action.Call
 	out        *console.Producer
+	decoder    *schemas.Decoder // nil unless the registry is used
 	warnedKeys bool
 }
 

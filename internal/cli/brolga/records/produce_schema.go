@@ -43,12 +43,18 @@ func (p *producer) findSchemas(topic string) error {
 	if p.raw && !selected {
 		return nil
 	}
+	has, known := p.HasSubjects(topic)
+	if known && !has && !selected {
+		return nil
+	}
 	registry, err := p.Cluster.Registry()
 	switch {
 	case err == nil:
 	case selected:
 		return err
-	case errors.Is(err, native.ErrRegistryUnusable): // an error would stop every user who cannot reach the registry or log in to it
+	case has:
+		return fmt.Errorf("topic %s has a schema, but %w\nTo write the records without checking them against it, add --raw.", topic, err)
+	case errors.Is(err, native.ErrRegistryUnusable): // most topics have no schema, and must not depend on the registry
 		p.Warn(fmt.Sprintf("The records are not checked against a schema: %v. If that is intended, add --raw.", err))
 		return nil
 	case errors.Is(err, native.ErrNoRegistry):
@@ -56,6 +62,8 @@ func (p *producer) findSchemas(topic string) error {
 	default:
 		return fmt.Errorf("%w\nTo write the records without checking them against a schema, add --raw.", err)
 	}
+	p.decoder = schemas.NewDecoder(registry, topic)
+	p.decoder.Wait = p.Timeout
 	ctx, cancel := p.RequestContext()
 	defer cancel()
 	for _, s := range []*serializer{&p.values, &p.keys} {
@@ -67,18 +75,17 @@ func (p *producer) findSchemas(topic string) error {
 				return plain(err)
 			}
 		} else if !p.raw {
-			s.unknown = p.useTopicSchema(ctx, s, registry, topic)
+			s.unknown = p.useTopicSchema(ctx, s, registry)
 		}
 	}
 	return nil
 }
 
-func (p *producer) useTopicSchema(ctx context.Context, s *serializer, registry *schemas.Registry, topic string) error {
+func (p *producer) useTopicSchema(ctx context.Context, s *serializer, registry *schemas.Registry) error {
 	exists, err := registry.HasSubject(ctx, s.subject)
 	if exists {
 		s.encoder, err = registry.Encoder(ctx, view.RecordSchema{Subject: s.subject}, s.subject)
-		s.decoder = schemas.NewDecoder(registry, topic)
-		s.decoder.Wait = p.Timeout
+		s.decoder = p.decoder
 		s.notify = p.Env.Errln
 	}
 	if err != nil {
@@ -105,12 +112,26 @@ func (p *producer) serialize(r *parsedRecord) error {
 	if err != nil {
 		return err
 	}
-	onlyKeyByFlag := newKey && p.keys.selected != nil && p.values.encoder == nil
-	onlyValueByFlag := newValue && p.values.selected != nil && p.keys.encoder == nil
-	if (onlyKeyByFlag || onlyValueByFlag) && r.keyOriginal.hasSchema() && r.valueOriginal.hasSchema() {
-		return errors.New("give both --key-schema and --value-schema, because the original schema IDs may be another registry's")
+	// If one part has a new schema ID, the other's may be from another registry.
+	switch {
+	case newValue && p.keys.encoder == nil:
+		return p.checkKeptID(r.Record, &p.keys, r.keyOriginal)
+	case newKey && p.values.encoder == nil:
+		return p.checkKeptID(r.Record, &p.values, r.valueOriginal)
 	}
 	return nil
+}
+
+// checkKeptID verifies that a key or a value that is copied with its schema ID still decodes to the same text. was may be nil.
+func (p *producer) checkKeptID(r *kgo.Record, s *serializer, was *original) error {
+	if !was.hasSchema() {
+		return nil
+	}
+	if decoded, _ := p.decoder.Decode(r, s.isKey(), false); decoded.Problem == "" && was.isText(decoded.Text) {
+		return nil
+	}
+	return fmt.Errorf("the schema ID of the %[1]s does not stand for the same schema in this registry; register the schema as "+
+		"%[2]s, or select one with --%[1]s-schema", s.part, s.subject)
 }
 
 // serialize converts *data, which is the key or the value of r, and reports whether it has used the encoder. was may be nil.

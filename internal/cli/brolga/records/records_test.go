@@ -143,6 +143,10 @@ func TestCopyKeepsAKeyWhoseSchemaOnlyTheSourceHas(t *testing.T) {
 	c.run(`produce from --key "k"`, `{"amount":1}`, 0, "")
 	c.run("produce to", c.run("consume from --json", "", 0, silent), 0, "Serializing values")
 	c.prints("consume to --format %k=%v", `"k"={"amount":1,"fee":0}`)
+
+	other := start(t, "to")
+	other.register("to-value", paymentV2) // it gets the ID that the key's schema has in the source
+	other.run("produce to", c.run("consume from --json", "", 0, silent), 1, "schema ID of the key.*to-key")
 }
 
 func TestUnknownSchema(t *testing.T) {
@@ -167,20 +171,20 @@ func TestUnknownSchema(t *testing.T) {
 	c.run("produce t --value v", "", 0, silent)
 }
 
-func TestUnusableBuiltInRegistryIsAWarning(t *testing.T) {
+func TestOnlyATopicWithASchemaNeedsTheRegistry(t *testing.T) {
 	t.Parallel()
-	broker := embedded.New(t, embedded.WithSchemaRegistry(), embedded.WithTopic("t", 1))
-	env, _, stderr := clitest.Env("")
-	env.Getenv = func(name string) string { return map[string]string{"BROLGA_CONFIG_DIR": os.DevNull}[name] }
+	c := start(t, "plain", "pay")
+	c.register("pay-key", `"string"`)
+	c.registry = ""
 	properties := filepath.Join(t.TempDir(), "client.properties")
-	if err := os.WriteFile(properties, []byte("basic.auth.credentials.source=UNKNOWN\n"), 0o600); err != nil {
+	if err := os.WriteFile(properties, []byte("basic.auth.credentials.source=UNUSABLE\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	code := native.Run(env, ProduceCommand(env),
-		[]string{"t", "--value", "v", "-b", broker.BootstrapServers(), "--command-config", properties})
-	if code != 0 || !strings.Contains(stderr.String(), "not checked against a schema") {
-		t.Errorf("exit code %d: %s", code, stderr)
-	}
+	noLogin := " --command-config " + properties
+	c.run("produce plain"+noLogin, "v", 0, silent)
+	c.run("consume plain"+noLogin, "", 0, silent)
+	c.run("produce pay"+noLogin, "v", 1, "topic pay has a schema.*--raw")
+	c.run("produce pay --raw"+noLogin, "v", 0, silent)
 }
 
 func TestTerminal(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/schema"
 )
 
 // redriveCount is the number of dead letters with one outcome.
@@ -87,14 +88,19 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 
 // destinationSchemaWarnings warns if the topic has a schema. Dead letters that an application wrote may have another format.
 func destinationSchemaWarnings(c action.Call, topic string) []string {
-	registry, err := c.Cluster.Registry()
-	if err != nil {
-		return nil
+	subject := schema.TopicSubject(topic, false)
+	has, known := c.HasSubjects(topic)
+	if !known {
+		registry, err := c.Cluster.Registry()
+		if err != nil {
+			return nil
+		}
+		ctx, cancel := c.RequestContext()
+		defer cancel()
+		has, err = registry.HasSubject(ctx, subject)
+		has = has || err != nil
 	}
-	ctx, cancel := c.RequestContext()
-	defer cancel()
-	subject := registry.SubjectOf(topic, false)
-	if exists, err := registry.HasSubject(ctx, subject); err == nil && !exists {
+	if !has {
 		return nil
 	}
 	return []string{fmt.Sprintf("The records are copied as they are, and are not checked against subject %s. To serialize JSON with it, "+

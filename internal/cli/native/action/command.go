@@ -111,6 +111,11 @@ func Excludes(flag string, others ...string) func(*native.Call) error {
 	}
 }
 
+// HasSubjects is native.Call.HasSubjects on the command's connection.
+func (c Call) HasSubjects(topic string) (has, known bool) {
+	return c.Call.HasSubjects(c.Cluster.Kafka(), topic)
+}
+
 // Warn prints a warning on standard error.
 func (c Call) Warn(text string) { c.Env.Errln("Warning: " + native.Escape(text)) }
 
