@@ -8,7 +8,17 @@ const SchemaAddressOperation = "schema.address"
 type SchemaAddress struct {
 	// Listener has the syntax of schema.registry.listener.
 	Listener string `json:"listener"`
-	// HasSubjects says whether that registry has a subject for the topic's keys or values. It is nil if that is unknown. It spares the
-	// clients of other topics a login to the registry, which not every kind of credential allows.
-	HasSubjects *bool `json:"hasSubjects,omitempty"`
+	// Subjects spares the clients of a topic without a schema a login to the registry, which not every kind of credential allows.
+	Subjects Subjects `json:"subjects,omitempty"`
 }
+
+// Subjects says whether there is a subject for the keys or values of a topic. It is "" if no broker was asked about the topic.
+type Subjects string
+
+// The values of Subjects.
+const (
+	NoSubjects   Subjects = "none"
+	SomeSubjects Subjects = "some"
+	// UnknownSubjects means that the cluster stores schemas, but the broker has no registry that has loaded them.
+	UnknownSubjects Subjects = "unknown"
+)

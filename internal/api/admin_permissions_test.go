@@ -95,7 +95,7 @@ func TestEveryClientCanFindTheRegistry(t *testing.T) {
 		b.api.Registry.Store(&Registry{URL: "u", HasSubjects: func(context.Context, string) (bool, error) { return true, nil }})
 		const topic = 2
 		b.apply(allow(1, topic, "own", auth.Write))
-		for name, want := range map[string]string{"": `{"listener":"u"}`, "own": `{"listener":"u","hasSubjects":true}`, "other": ""} {
+		for name, want := range map[string]string{"": `{"listener":"u"}`, "own": `{"listener":"u","subjects":"some"}`, "other": ""} {
 			var resp wire.DocumentResponse
 			arguments := fmt.Appendf(nil, `{"topic":%q}`, name)
 			b.client().roundTrip(&wire.AdminRequest{Operation: adminapi.SchemaAddressOperation, Arguments: arguments}, 0, &resp)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -27,18 +28,29 @@ func (a *API) schemaAddress(c *Call, q adminapi.SchemaTopic) (result adminapi.Sc
 	}
 	result.Listener, _, _ = a.Config().Get("schema.registry.listener")
 	registry := a.Registry.Load()
-	if registry == nil {
-		return result, nil
-	}
-	if registry.URL != "" {
+	if registry != nil && registry.URL != "" {
 		result.Listener = registry.URL
 	}
 	if q.Topic != "" {
-		ctx, cancel := context.WithTimeout(context.Background(), subjectsTimeout)
-		defer cancel()
-		if has, err := registry.HasSubjects(ctx, q.Topic); err == nil {
-			result.HasSubjects = &has
-		}
+		result.Subjects = subjectsOf(c, registry, q.Topic)
 	}
 	return result, nil
+}
+
+func subjectsOf(c *Call, registry *Registry, topic string) adminapi.Subjects {
+	if registry == nil && c.Image.TopicByName(metadata.SchemasTopic) == nil {
+		return adminapi.NoSubjects
+	}
+	if registry == nil {
+		return adminapi.UnknownSubjects
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), subjectsTimeout)
+	defer cancel()
+	switch has, err := registry.HasSubjects(ctx, topic); {
+	case err != nil:
+		return adminapi.UnknownSubjects
+	case has:
+		return adminapi.SomeSubjects
+	}
+	return adminapi.NoSubjects
 }

@@ -10,7 +10,7 @@ import (
 func TestQuotedDecimalIsNotTakenForBytes(t *testing.T) {
 	const decimal = `{"type":"bytes","logicalType":"decimal","precision":10,"scale":2}`
 	s := parse(t, schema.Avro, `{"type":"record","name":"R","fields":[{"name":"d","type":`+decimal+`,"default":"1"}]}`)
-	for _, text := range []string{`"12.50"`, `"5"`, `"-1,5"`, `"$12.50"`, `"NaN"`} {
+	for _, text := range []string{`"12.50"`, `"5"`, `"-1,5"`, `"$12.50"`, `"NaN"`, `""`} {
 		json := []byte(`{"d":` + text + `}`)
 		if _, err := s.EncodePlain(json, nil); err == nil || !strings.Contains(err.Error(), "without quotes") {
 			t.Errorf("%s: got %v, want advice to remove the quotes", text, err)

@@ -147,21 +147,26 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 	return registry, err
 }
 
-// HasSubjects asks the brokers whether their built-in registry has a subject for the keys or values of a topic. known is false if
-// another registry was named, or if no broker can tell. Unlike Registry, it needs no login to the registry.
-func (c *Call) HasSubjects(kafka *kgo.Client, topic string) (has, known bool) {
+// Subjects asks the brokers whether the cluster has a subject for the keys or values of a topic. It returns "" if a registry was named,
+// or if the brokers are Apache Kafka. Unlike Registry, it needs no login to the registry.
+func (c *Call) Subjects(kafka *kgo.Client, topic string) (subjects adminapi.Subjects) {
 	if c.registryProps[registryKey] != "" { // it was named, or has already been found
-		return false, false
+		return ""
 	}
 	ctx, cancel := c.RequestContext()
 	defer cancel()
-	cluster, _ := kadm.NewClient(kafka).BrokerMetadata(ctx)
+	cluster, _ := kadm.NewClient(kafka).BrokerMetadata(ctx) // Registry reports the error
 	for _, broker := range cluster.Brokers {
-		if found, err := askForRegistry(ctx, kafka, broker, topic); err == nil && found.HasSubjects != nil {
-			return *found.HasSubjects, true
+		found, err := askForRegistry(ctx, kafka, broker, topic)
+		if err != nil {
+			continue
+		}
+		subjects = found.Subjects
+		if subjects != adminapi.UnknownSubjects {
+			break
 		}
 	}
-	return false, false
+	return subjects
 }
 
 // RegistryName describes the registry that Registry has returned, for ConfirmAt.

@@ -166,13 +166,16 @@ func (r *Registry) definition(ctx context.Context, subject string, version int) 
 	return r.client.Version(sr.WithParams(ctx, sr.ShowDeleted), subject, version)
 }
 
-// HasSubject reports whether a subject has a version that is not deleted.
-func (r *Registry) HasSubject(ctx context.Context, subject string) (bool, error) {
-	_, err := r.definition(ctx, subject, 0)
-	if schemaclient.IsNotFound(err) {
-		return false, nil
+// ResolveSubject returns the name of a subject, which differs if it is an alias, or "" if it has no version that is not deleted.
+func (r *Registry) ResolveSubject(ctx context.Context, subject string) (string, error) {
+	d, err := r.definition(ctx, subject, 0)
+	switch {
+	case schemaclient.IsNotFound(err):
+		return "", nil
+	case err != nil:
+		return "", explain(err)
 	}
-	return err == nil, explain(err)
+	return cmp.Or(d.Subject, subject), nil
 }
 
 // Version returns a version of a subject, or the latest one if version is 0.

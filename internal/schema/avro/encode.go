@@ -146,7 +146,7 @@ func (e *encoder) integer(n *node, v *jsontree.Value) error {
 
 func (e *encoder) binary(n *node, v *jsontree.Value) error {
 	_, _, decimal := n.decimal()
-	hasNumber := v.Text != "" && utf8.RuneCountInString(v.Text) <= maxDecimalSize // see formatLogical
+	hasNumber := utf8.RuneCountInString(v.Text) <= maxDecimalSize // see formatLogical
 	if decimal && e.plain && v.Kind == jsontree.String && hasNumber {
 		return fmt.Errorf("expected a decimal, found %s; write the number without quotes", v.Describe())
 	}

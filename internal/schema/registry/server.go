@@ -188,9 +188,9 @@ func (s *Server) Counts() metrics.SchemaRegistryCounts {
 func (s *Server) Generation() uint64 { return s.store.Generation() }
 
 // HasSubjects catches up with the topic of the schemas, and reports whether the default context has a subject for the keys or the
-// values of a topic. It performs no authorization.
+// values of a topic. While the topic of the schemas is unavailable, it uses those that it has loaded. It performs no authorization.
 func (s *Server) HasSubjects(ctx context.Context, topic string) (bool, error) {
-	if err := s.log.CatchUp(ctx); err != nil {
+	if err := s.log.CatchUp(ctx); err != nil && !s.log.Loaded() {
 		return false, err
 	}
 	live := func(v *store.Version) bool { return !v.Deleted }

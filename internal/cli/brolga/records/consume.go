@@ -92,7 +92,7 @@ type consumer struct {
 	line        []byte
 	printed     int64
 	undecodable int
-	subjects    map[string]bool // whether each exists
+	subjects    map[string]string // the results of resolveSubject
 	noRegistry  bool
 	lacking     map[string]int // the number of records that were not written with each subject
 }
@@ -101,7 +101,7 @@ type consumer struct {
 func ConsumeCommand(env *process.Env) *cobra.Command {
 	s := &consumer{
 		isolation: "read_committed", selector: action.Selector{List: action.MatchableTopics},
-		readerOf: map[string]*console.Reader{}, subjects: map[string]bool{}, lacking: map[string]int{},
+		readerOf: map[string]*console.Reader{}, subjects: map[string]string{}, lacking: map[string]int{},
 	}
 	cmd := native.New(env, native.Spec{
 		Use: "consume TOPIC...", Short: "Print, search or follow the records of topics", Connect: native.ClusterAndRegistry, Stream: true,

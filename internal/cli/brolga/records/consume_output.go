@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/console"
@@ -65,7 +66,11 @@ func (s *consumer) lackedSubject(r *kgo.Record, d console.Decoded, key bool) str
 	}
 	subject := schema.TopicSubject(r.Topic, key)
 	// The registry may not have said which subjects a schema belongs to.
-	if d.Schema != nil && (d.Schema.Subject == subject || d.Schema.Subject == "") || !s.hasSubject(r.Topic, subject) {
+	if d.Schema != nil && (d.Schema.Subject == subject || d.Schema.Subject == "") {
+		return ""
+	}
+	resolved := s.resolveSubject(r.Topic, subject)
+	if resolved == "" || (d.Schema != nil && d.Schema.Subject == resolved) {
 		return ""
 	}
 	s.lacking[subject]++
@@ -76,20 +81,21 @@ func (s *consumer) lackedSubject(r *kgo.Record, d console.Decoded, key bool) str
 	return subject
 }
 
-// hasSubject asks the registry once for each subject. After a failure it stops asking, so that the records are not held up again.
-func (s *consumer) hasSubject(topic, subject string) bool {
-	if exists, asked := s.subjects[subject]; asked || s.noRegistry {
-		return exists
+// resolveSubject asks the registry once for each subject, and returns "" if there is none. After a failure it stops asking, so that
+// the records are not held up again.
+func (s *consumer) resolveSubject(topic, subject string) string {
+	if resolved, asked := s.subjects[subject]; asked || s.noRegistry {
+		return resolved
 	}
-	if has, known := s.HasSubjects(topic); known && !has {
-		s.subjects[subject] = false
-		return false
+	if s.Subjects(topic) == adminapi.NoSubjects {
+		s.subjects[subject] = ""
+		return ""
 	}
 	registry, err := s.Cluster.Registry()
 	if err == nil {
 		ctx, cancel := context.WithTimeout(s.Context(), min(s.Timeout, process.SlowResponse))
 		defer cancel()
-		s.subjects[subject], err = registry.HasSubject(ctx, subject)
+		s.subjects[subject], err = registry.ResolveSubject(ctx, subject)
 	}
 	s.noRegistry = err != nil
 	if err != nil && !errors.Is(err, native.ErrNoRegistry) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/schemas"
@@ -20,8 +21,9 @@ type serializer struct {
 	selected *view.RecordSchema // nil unless a flag selects the schema
 	message  string
 
-	encoder *schemas.Encoder // nil without a schema
-	subject string           // the topic's
+	encoder  *schemas.Encoder // nil without a schema
+	subject  string           // the topic's
+	resolved string           // the subject that it is an alias of, or itself
 	// decoder is set if encoder has the topic's schema although no flag has selected it.
 	decoder *schemas.Decoder
 	// unknown says why the topic's schema could not be fetched. It is an error only for data that is not null.
@@ -43,8 +45,8 @@ func (p *producer) findSchemas(topic string) error {
 	if p.raw && !selected {
 		return nil
 	}
-	has, known := p.HasSubjects(topic)
-	if known && !has && !selected {
+	subjects := p.Subjects(topic)
+	if subjects == adminapi.NoSubjects && !selected {
 		return nil
 	}
 	registry, err := p.Cluster.Registry()
@@ -52,9 +54,10 @@ func (p *producer) findSchemas(topic string) error {
 	case err == nil:
 	case selected:
 		return err
-	case has:
+	case subjects == adminapi.SomeSubjects:
 		return fmt.Errorf("topic %s has a schema, but %w\nTo write the records without checking them against it, add --raw.", topic, err)
-	case errors.Is(err, native.ErrRegistryUnusable): // most topics have no schema, and must not depend on the registry
+	case errors.Is(err, native.ErrRegistryUnusable), errors.Is(err, native.ErrNoRegistry) && subjects == adminapi.UnknownSubjects:
+		// Most topics have no schema, and must not depend on the registry.
 		p.Warn(fmt.Sprintf("The records are not checked against a schema: %v. If that is intended, add --raw.", err))
 		return nil
 	case errors.Is(err, native.ErrNoRegistry):
@@ -82,8 +85,9 @@ func (p *producer) findSchemas(topic string) error {
 }
 
 func (p *producer) useTopicSchema(ctx context.Context, s *serializer, registry *schemas.Registry) error {
-	exists, err := registry.HasSubject(ctx, s.subject)
-	if exists {
+	resolved, err := registry.ResolveSubject(ctx, s.subject)
+	if resolved != "" {
+		s.resolved = resolved
 		s.encoder, err = registry.Encoder(ctx, view.RecordSchema{Subject: s.subject}, s.subject)
 		s.decoder = p.decoder
 		s.notify = p.Env.Errln
@@ -104,19 +108,17 @@ func plain(err error) error {
 
 // serialize replaces the text in the key and the value of a record with the bytes to write.
 func (p *producer) serialize(r *parsedRecord) error {
-	newKey, err := p.keys.serialize(r.Record, &r.Key, r.keyOriginal)
-	if err != nil {
+	if err := p.keys.serialize(r.Record, &r.Key, r.keyOriginal); err != nil {
 		return err
 	}
-	newValue, err := p.values.serialize(r.Record, &r.Value, r.valueOriginal)
-	if err != nil {
+	if err := p.values.serialize(r.Record, &r.Value, r.valueOriginal); err != nil {
 		return err
 	}
-	// If one part has a new schema ID, the other's may be from another registry.
+	// If only one part has a schema here, the other keeps its ID, which may be from another registry.
 	switch {
-	case newValue && p.keys.encoder == nil:
+	case p.values.encoder != nil && p.keys.encoder == nil:
 		return p.checkKeptID(r.Record, &p.keys, r.keyOriginal)
-	case newKey && p.values.encoder == nil:
+	case p.keys.encoder != nil && p.values.encoder == nil:
 		return p.checkKeptID(r.Record, &p.values, r.valueOriginal)
 	}
 	return nil
@@ -134,31 +136,31 @@ func (p *producer) checkKeptID(r *kgo.Record, s *serializer, was *original) erro
 		"%[2]s, or select one with --%[1]s-schema", s.part, s.subject)
 }
 
-// serialize converts *data, which is the key or the value of r, and reports whether it has used the encoder. was may be nil.
-func (s *serializer) serialize(r *kgo.Record, data *[]byte, was *original) (encoded bool, err error) {
+// serialize converts *data, which is the key or the value of r. was may be nil.
+func (s *serializer) serialize(r *kgo.Record, data *[]byte, was *original) (err error) {
 	text := *data
 	switch {
 	case text == nil && s.selected == nil:
-		return false, nil
+		return nil
 	case s.unknown != nil:
-		return false, s.unknown
+		return s.unknown
 	}
 	*data, err = was.bytesFor(s.part, text)
 	if s.encoder == nil || err == nil && s.hasTopicSchema(r, was) {
-		return false, err
+		return err
 	}
 	if *data, err = was.textFor(s.encoder, s.part, text); err != nil {
-		return false, err
+		return err
 	}
 	if err = plain(s.encoder.Encode(r, s.isKey())); err != nil && s.selected == nil {
-		return false, fmt.Errorf("%w\nThe topic has the subject %s, so each %s must be JSON that matches its latest version. "+
+		return fmt.Errorf("%w\nThe topic has the subject %s, so each %s must be JSON that matches its latest version. "+
 			"To write the bytes as they are, add --raw.", err, s.subject, s.part)
 	}
 	if s.notify != nil {
 		s.notify(fmt.Sprintf("Serializing %ss with the latest version of subject %s.", s.part, s.subject))
 		s.notify = nil
 	}
-	return true, err
+	return err
 }
 
 // hasTopicSchema reports whether r is already serialized with a version of the topic's subject, and can be copied exactly. In
@@ -168,5 +170,5 @@ func (s *serializer) hasTopicSchema(r *kgo.Record, was *original) bool {
 		return false
 	}
 	decoded, _ := s.decoder.Decode(r, s.isKey(), false)
-	return decoded.Problem == "" && decoded.Schema.Subject == s.subject && (was == nil || was.isText(decoded.Text))
+	return decoded.Problem == "" && decoded.Schema.Subject == s.resolved && (was == nil || was.isText(decoded.Text))
 }

@@ -147,6 +147,8 @@ func TestCopyKeepsAKeyWhoseSchemaOnlyTheSourceHas(t *testing.T) {
 	other := start(t, "to")
 	other.register("to-value", paymentV2) // it gets the ID that the key's schema has in the source
 	other.run("produce to", c.run("consume from --json", "", 0, silent), 1, "schema ID of the key.*to-key")
+	c.run(`produce from --key "k" --tombstone`, "", 0, "")
+	other.run("produce to", c.run("consume from --json --tail 1", "", 0, silent), 1, "schema ID of the key")
 }
 
 func TestUnknownSchema(t *testing.T) {
@@ -169,6 +171,12 @@ func TestUnknownSchema(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.run("produce t --value v", "", 0, silent)
+}
+
+func TestSchemasWithoutARegistryAreAWarning(t *testing.T) {
+	t.Parallel()
+	c := cluster{T: t, broker: embedded.New(t, embedded.WithTopic("t", 1), embedded.WithTopic("_schemas", 1))}
+	c.run("produce t --value v", "", 0, "not checked against a schema.*--registry")
 }
 
 func TestOnlyATopicWithASchemaNeedsTheRegistry(t *testing.T) {
@@ -258,7 +266,7 @@ func TestRedriveTo(t *testing.T) {
 	c.run("redrive failed -y --to typo", "", 1, "typo does not exist")
 	c.run("redrive failed -y --to failed", "", 1, "itself")
 	c.register("elsewhere-value", paymentV1)
-	c.run("redrive failed --dry-run --to elsewhere", "", 0, "not checked against subject elsewhere-value")
+	c.run("redrive failed --dry-run --to elsewhere", "", 0, "not checked against the schema of topic elsewhere")
 	c.run("redrive failed -y --to work", "", 0, "")
 	c.run("redrive failed -y --to work", "", 0, "")
 	c.prints("consume work elsewhere --format %t:%k:%v%h{:%k};", "work:k:1:reason;work:null:2;")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
@@ -88,23 +89,25 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 
 // destinationSchemaWarnings warns if the topic has a schema. Dead letters that an application wrote may have another format.
 func destinationSchemaWarnings(c action.Call, topic string) []string {
-	subject := schema.TopicSubject(topic, false)
-	has, known := c.HasSubjects(topic)
-	if !known {
-		registry, err := c.Cluster.Registry()
-		if err != nil {
-			return nil
-		}
-		ctx, cancel := c.RequestContext()
-		defer cancel()
-		has, err = registry.HasSubject(ctx, subject)
-		has = has || err != nil
-	}
-	if !has {
+	if !mayHaveSchema(c, topic) {
 		return nil
 	}
-	return []string{fmt.Sprintf("The records are copied as they are, and are not checked against subject %s. To serialize JSON with it, "+
-		"pipe brolga consume --json to brolga produce instead.", subject)}
+	return []string{fmt.Sprintf("The records are copied as they are, and are not checked against the schema of topic %s. To serialize "+
+		"JSON with it, pipe brolga consume --json to brolga produce instead.", topic)}
+}
+
+func mayHaveSchema(c action.Call, topic string) bool {
+	if subjects := c.Subjects(topic); subjects != "" {
+		return subjects != adminapi.NoSubjects
+	}
+	registry, err := c.Cluster.Registry()
+	if err != nil {
+		return false
+	}
+	ctx, cancel := c.RequestContext()
+	defer cancel()
+	resolved, err := registry.ResolveSubject(ctx, schema.TopicSubject(topic, false))
+	return resolved != "" || err != nil
 }
 
 func redriveProgress(c action.Call) func(view.RedriveProgress) {

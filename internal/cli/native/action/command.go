@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -111,9 +112,9 @@ func Excludes(flag string, others ...string) func(*native.Call) error {
 	}
 }
 
-// HasSubjects is native.Call.HasSubjects on the command's connection.
-func (c Call) HasSubjects(topic string) (has, known bool) {
-	return c.Call.HasSubjects(c.Cluster.Kafka(), topic)
+// Subjects is native.Call.Subjects on the command's connection.
+func (c Call) Subjects(topic string) adminapi.Subjects {
+	return c.Call.Subjects(c.Cluster.Kafka(), topic)
 }
 
 // Warn prints a warning on standard error.
