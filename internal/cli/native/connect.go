@@ -196,7 +196,7 @@ func exposesPassword(u *url.URL) bool {
 
 // builtInRegistry asks the brokers for the address of a registry.
 func (c *Call) builtInRegistry(ctx context.Context, kafka *kgo.Client, cluster kadm.Metadata) (*schemaclient.Client, error) {
-	failure := errors.New("the cluster has no built-in registry")
+	failure := errors.New("no running broker has a built-in registry")
 	for _, broker := range cluster.Brokers {
 		address, err := registryAddress(ctx, kafka, broker)
 		if err != nil {

@@ -223,8 +223,8 @@ func TestOnlyTheClustersOwnRegistryIsDiscovered(t *testing.T) {
 	s := newShell(t)
 	s.try = printSubjects
 	s.expect("try -b "+embedded.New(t, embedded.WithSchemaRegistry()).BootstrapServers(), 0, "[]")
-	s.expect("try -b "+embedded.New(t).BootstrapServers(), 1, "has no built-in registry; name one with --registry")
-	s.expect("try -b "+startFake(t), 1, "has no built-in registry; name one with --registry")
+	s.expect("try -b "+embedded.New(t).BootstrapServers(), 1, "no running broker has a built-in registry; name one with --registry")
+	s.expect("try -b "+startFake(t), 1, "no running broker has a built-in registry; name one with --registry")
 	s.try = func(c *Call) error {
 		_, err := c.registryOf(c.Context(), "own", startRegistry(t, "other"))
 		return err

@@ -70,7 +70,8 @@ func (s *consumer) lackedSubject(r *kgo.Record, d console.Decoded, key bool) str
 		return ""
 	}
 	resolved := s.resolveSubject(r.Topic, subject)
-	if resolved == "" || (d.Schema != nil && d.Schema.Subject == resolved) {
+	isAlias := resolved != subject // d names just one of its schema's subjects, which need not be the alias's target
+	if resolved == "" || (d.Schema != nil && isAlias) {
 		return ""
 	}
 	s.lacking[subject]++
