@@ -115,7 +115,8 @@ func (m *Member) corrupt(name string, corrupt func(c *Cluster, b []byte) []byte)
 // considered all streams orphaned and deleted them. It damages all metadata snapshots of a stopped node, which may then
 // become the active controller. No replica may be deleted.
 func TestNATS7556DamagedSnapshot(t *testing.T) {
-	runScenario(t, scenario{overrides: []string{"metadata.log.max.record.bytes.between.snapshots=500"},
+	// No snapshot may exist before all nodes have joined. A node that received one could not start without it.
+	runScenario(t, scenario{overrides: []string{"metadata.log.max.record.bytes.between.snapshots=3000"},
 		want: []string{"damaged"}, inject: func(w *Workload, did faultCounts) {
 			c := w.c
 			for i := range 6 {
