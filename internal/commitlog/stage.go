@@ -99,7 +99,10 @@ func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error
 		if dup := l.duplicateLocked(&h, check.Origin); dup != nil {
 			return l.duplicateInfo(dup), nil
 		}
-		mustBeKnown := check.NotFirst || (check.FromZero && h.BaseSequence > 0)
+		// A log that has never held a record cannot have forgotten a producer, so that producer's first batch is still to come. If a
+		// later one were accepted, the first would be rejected for ever (KAFKA-15591).
+		fromZero := check.FromZero || check.Origin == Client && l.next == 0
+		mustBeKnown := check.NotFirst || (fromZero && h.BaseSequence > 0)
 		if mustBeKnown && l.producers.byID[h.ProducerID] == nil {
 			return AppendInfo{}, fmt.Errorf("unknown producer %d cannot start at sequence %d: "+
 				"%w", h.ProducerID, h.BaseSequence, ErrOutOfOrderSequence)
