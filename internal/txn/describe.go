@@ -49,7 +49,7 @@ type Filter struct {
 func (f *Filter) UnknownStates() []string {
 	var unknown []string
 	for _, s := range f.States {
-		if !slices.Contains(statusNames[:], s) {
+		if !slices.Contains(statusNames[:], s) && s != "PrepareEpochFence" && s != "Dead" { // transient states of Kafka's
 			unknown = append(unknown, s)
 		}
 	}

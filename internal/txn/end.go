@@ -65,7 +65,7 @@ func (m *machine) end(t *shard.Operation, q *endRequest) {
 // endRetried handles a retry of an EndTxn that has already bumped the epoch.
 func (m *machine) endRetried(t *shard.Operation, q *endRequest, tx *transaction) {
 	switch {
-	case tx.status == ongoing:
+	case tx.status == ongoing, tx.status == empty:
 		q.reply.Fail(wire.ProducerFenced)
 	case tx.status.commits() == q.commit:
 		q.reply.Value = tx.current()
@@ -92,6 +92,9 @@ func (tx *transaction) end(nowMs int64, commit, bump bool, spare int64) *transac
 		if tx.producer.Epoch >= maxProducerEpoch {
 			next.nextID = spare
 		}
+	}
+	if tx.status != ongoing {
+		next.startMs = nowMs
 	}
 	if len(tx.partitions) == 0 {
 		return next.complete(nowMs)

@@ -8,7 +8,6 @@ import (
 // initRequest is an InitProducerId request with a transactional ID.
 type initRequest struct {
 	txnRequest
-	requested Producer // the producer ID and epoch in the request
 	timeoutMs int32
 	reply     *shard.Reply[Producer]
 }
@@ -21,7 +20,7 @@ func (c *Coordinator) InitProducerID(conn uint64, id string, timeoutMs int32, gi
 		return noProducer, wire.InvalidTransactionTimeout
 	}
 	q := &initRequest{
-		txnRequest: txnRequest{id: id, producer: given, conn: conn, mayWait: true, spareID: noProducerID}, requested: given, timeoutMs: timeoutMs,
+		txnRequest: txnRequest{id: id, producer: given, conn: conn, mayWait: true, spareID: noProducerID}, timeoutMs: timeoutMs,
 	}
 	return withID(c, &q.txnRequest, func() (Producer, wire.ErrorCode) {
 		return shard.Start(c.partitions, id, func(m *machine, t *shard.Operation, r *shard.Reply[Producer]) {
@@ -52,21 +51,13 @@ func (m *machine) init(t *shard.Operation, q *initRequest) {
 		m.initNew(t, q)
 		return
 	}
-	if m.retired(q.requested) {
+	if m.retired(q.producer) {
 		q.reply.Fail(wire.ProducerFenced)
 		return
 	}
-	a := m.softStateOf(q.id)
-	if q.producer != noProducer && q.producer != tx.current() {
-		if q.requested == a.renewed && a.renewal == tx.producer && tx.status == empty {
-			q.reply.Value = tx.producer
-			t.Respond(q.reply)
-			return
-		}
-		if !tx.isPreviousEpoch(q.producer) {
-			q.reply.Fail(wire.ProducerFenced)
-			return
-		}
+	if q.producer != noProducer && q.producer != tx.current() && !tx.isPreviousEpoch(q.producer) {
+		q.reply.Fail(wire.ProducerFenced)
+		return
 	}
 	again := func(t *shard.Operation) { m.init(t, q) }
 	switch {
@@ -78,9 +69,6 @@ func (m *machine) init(t *shard.Operation, q *initRequest) {
 		q.reply.Fail(errNeedsID)
 	case tx.status == ongoing:
 		next := tx.end(t.NowMs, false, true, q.spareID)
-		if q.producer != noProducer {
-			q.producer = next.current() // this request caused the epoch bump and must not be fenced by it
-		}
 		q.spareID = noProducerID
 		m.decideEnd(t, q.id, next)
 		m.wait(q.id, &q.txnRequest, q.reply, again)
@@ -88,20 +76,24 @@ func (m *machine) init(t *shard.Operation, q *initRequest) {
 		q.reply.Fail(errNeedsID)
 	default:
 		next := tx.nextProducer(t.NowMs, q.spareID, m.retired(tx.producer))
-		next.status, next.bumped, next.timeoutMs = empty, false, q.timeoutMs
-		a.renewed, a.renewal = q.requested, next.producer
+		next.status = empty
+		next.timeoutMs = q.timeoutMs
+		next.startMs = -1
+		// A producer that bumps its own epoch may miss the response, and must be able to retry at another coordinator (KAFKA-20357).
+		next.bumped = q.producer != noProducer
 		m.completeInit(t, q, next)
 	}
 }
 
-// resume returns the current epoch to a producer that missed the end of its last transaction, usually an abort after a
-// timeout. No other producer can have initialized since, because that would have cleared bumped. The epoch is not
+// resume returns the current epoch to a producer that has not learned of the last bump: the abort of its transaction, or
+// its own earlier request. No other producer can have initialized since, because that would have cleared bumped. The epoch is not
 // bumped again, so a delayed duplicate of the request cannot fence the producer.
 func (m *machine) resume(t *shard.Operation, q *initRequest, tx *transaction) {
 	next := *tx
 	next.timeoutMs, next.updatedMs = q.timeoutMs, t.NowMs
 	if !tx.status.commits() { // keep a commit outcome visible to a retried EndTxn
 		next.status = empty
+		next.startMs = -1
 	}
 	m.completeInit(t, q, &next)
 }

@@ -43,13 +43,10 @@ type machine struct {
 // softState is the soft state of a transactional ID.
 type softState struct {
 	// conn is the newest connection from which the producer sent a request.
-	conn uint64
-	// renewed is the producer in the last InitProducerId request, and renewal is the producer that it returned. They
-	// make a retry of that request idempotent.
-	renewed, renewal Producer
-	waiting          []*waitingRequest
-	timeoutMs        int64 // monotonic time at which the open transaction is aborted
-	pendingMarkers   *pendingMarkers
+	conn           uint64
+	waiting        []*waitingRequest
+	timeoutMs      int64 // monotonic time at which the open transaction is aborted
+	pendingMarkers *pendingMarkers
 }
 
 // waitingRequest is a request that waits for a transaction to complete.
@@ -128,7 +125,7 @@ func (m *machine) Unloaded(err error) {
 func (m *machine) softStateOf(id string) *softState {
 	a := m.active[id]
 	if a == nil {
-		a = &softState{renewed: noProducer, renewal: noProducer}
+		a = new(softState)
 		m.active[id] = a
 	}
 	return a

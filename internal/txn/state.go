@@ -71,7 +71,8 @@ type transaction struct {
 	previousID, nextID int64
 	timeoutMs          int32
 	status             status
-	// bumped is set if ending the last transaction bumped the epoch. Its markers carry the bumped epoch (KIP-890).
+	// bumped is set if the last epoch bump did not fence the producer, which may therefore still have the previous epoch. Either it
+	// ended a transaction, whose markers carry the bumped epoch (KIP-890), or the producer asked for it (KIP-360).
 	bumped bool
 	// partitions are sorted, and empty unless a transaction is open or ending.
 	partitions []Partition
@@ -88,7 +89,7 @@ func (tx *transaction) current() Producer {
 	return tx.producer
 }
 
-// isPreviousEpoch reports whether p was the current producer before the last transaction's epoch bump.
+// isPreviousEpoch reports whether p was the current producer before the last epoch bump.
 func (tx *transaction) isPreviousEpoch(p Producer) bool {
 	switch {
 	case !tx.bumped:
