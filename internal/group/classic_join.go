@@ -37,7 +37,7 @@ func joinError(memberID string, code wire.ErrorCode) *wire.JoinGroupResponse {
 // join handles a JoinGroup request.
 func (m *machine) join(t *shard.Operation, j *joinRequest) {
 	if m.shareGroup(j.GroupId) != nil {
-		j.reject(t, j.MemberId, wire.InconsistentGroupProtocol)
+		j.reject(t, "", wire.InconsistentGroupProtocol)
 		return
 	}
 	if g := m.streamsGroup(j.GroupId); g != nil {
@@ -61,6 +61,7 @@ func (m *machine) join(t *shard.Operation, j *joinRequest) {
 	g := m.group(j.GroupId)
 	if g == nil {
 		if j.MemberId != "" {
+			t.Records = nil // the request changes no group's type
 			j.reject(t, j.MemberId, wire.UnknownMemberId)
 			return
 		}

@@ -22,25 +22,25 @@ func (g *classicGroup) status() groupStatus {
 func (g *classicGroup) idle() bool { return g.state == empty && len(g.pendingJoins) == 0 }
 
 // checkCommit implements kind.
-func (g *classicGroup) checkCommit(r *commitRequest) commitResult {
+func (g *classicGroup) checkCommit(r *commitRequest) wire.ErrorCode {
 	inTxn := r.txn.Kind == shard.InTransaction
 	switch {
 	case r.generation < 0 && g.state == empty:
-		return uniformCommitResult(wire.None)
+		return wire.None
 	case r.generation < 0 && r.memberID == "" && r.instanceID == nil:
-		return uniformCommitResult(wire.UnknownMemberId)
+		return wire.UnknownMemberId
 	}
 	mem, code := g.checkMember(r.memberID, r.instanceID)
 	switch {
 	case code != wire.None:
-		return uniformCommitResult(code)
+		return code
 	case r.generation != g.generation:
-		return uniformCommitResult(wire.IllegalGeneration)
+		return wire.IllegalGeneration
 	case g.state == completingRebalance && !inTxn:
-		return uniformCommitResult(wire.RebalanceInProgress)
+		return wire.RebalanceInProgress
 	}
 	mem.touch()
-	return uniformCommitResult(wire.None)
+	return wire.None
 }
 
 // retainedSince implements kind. Retention starts when the group became empty. It starts at the commit instead if the

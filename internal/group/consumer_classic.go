@@ -1,6 +1,7 @@
 package group
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -14,8 +15,9 @@ import (
 
 // joinClassic handles a JoinGroup request from a classic member.
 func (g *consumerGroup) joinClassic(t *shard.Operation, j *joinRequest) {
-	if j.ProtocolType != consumerProtocolType || !g.supports(j) {
-		j.reject(t, j.MemberId, wire.InconsistentGroupProtocol)
+	migrationDisabled := !g.m.config.ConsumerUpgrade && !g.m.config.ConsumerDowngrade // KAFKA-20640
+	if migrationDisabled || j.ProtocolType != consumerProtocolType || !g.supports(j) {
+		j.reject(t, "", wire.InconsistentGroupProtocol)
 		return
 	}
 	id := strings.Clone(j.MemberId)
@@ -30,13 +32,13 @@ func (g *consumerGroup) joinClassic(t *shard.Operation, j *joinRequest) {
 	}
 	subscription, err := wire.DecodeSubscription(j.Protocols[0].Metadata)
 	if err != nil {
-		j.reject(t, j.MemberId, wire.InconsistentGroupProtocol)
+		j.reject(t, "", wire.InconsistentGroupProtocol)
 		return
 	}
 	c := g.groupChange(t)
 	before, isNew, code := c.classicMemberOf(j, id)
 	if code != wire.None {
-		j.reject(t, j.MemberId, code)
+		j.reject(t, "", code)
 		return
 	}
 	mem := *before
@@ -44,6 +46,8 @@ func (g *consumerGroup) joinClassic(t *shard.Operation, j *joinRequest) {
 		id: id, instanceID: j.GroupInstanceId, clientID: j.client.ID, clientHost: javaHost(j.client.Host),
 		sessionTimeoutMs: j.SessionTimeoutMs, rebalanceTimeoutMs: j.RebalanceTimeoutMs, protocols: ownProtocols(j.Protocols),
 	})
+	meta.InstanceId = cmp.Or(meta.InstanceId, before.meta.InstanceId)
+	meta.RackId = cmp.Or(meta.RackId, before.meta.RackId)
 	mem.meta = meta
 	c.members[mem.id] = &mem
 	t.Append(memberRecord(c.id, mem.id, meta))
@@ -72,20 +76,18 @@ func (g *consumerGroup) joinClassic(t *shard.Operation, j *joinRequest) {
 	})
 }
 
-// supports reports whether the member supports a protocol that all other classic members support, which a downgrade to
-// a classic group requires.
+// supports reports whether the member supports a protocol that all classic members support, which a downgrade to a classic group
+// requires.
 func (g *consumerGroup) supports(j *joinRequest) bool {
 	counts := map[string]int{}
-	others := 0
 	for _, mem := range g.members {
-		if mem.usesClassic() && mem.id != j.MemberId {
-			others++
+		if mem.usesClassic() {
 			for _, p := range mem.meta.ClassicMemberMetadata.SupportedProtocols {
 				counts[p.Name]++
 			}
 		}
 	}
-	return slices.ContainsFunc(j.Protocols, func(p wire.JoinGroupRequestProtocol) bool { return counts[p.Name] == others })
+	return slices.ContainsFunc(j.Protocols, func(p wire.JoinGroupRequestProtocol) bool { return counts[p.Name] == g.classic })
 }
 
 // classicMemberOf returns the joining member. A static member replaces its predecessor, regardless of the predecessor's
@@ -148,6 +150,10 @@ func (g *consumerGroup) syncClassic(t *shard.Operation, s *syncRequest) {
 	kind, name := consumerProtocolType, mem.meta.ClassicMemberMetadata.SupportedProtocols[0].Name
 	if conflicts(s.ProtocolType, &kind) || conflicts(s.ProtocolName, &name) {
 		s.reject(t, wire.InconsistentGroupProtocol)
+		return
+	}
+	if mem.current.epoch < g.targetEpoch && mem.current.state != unrevoked { // the assignment is already outdated
+		s.reject(t, wire.RebalanceInProgress)
 		return
 	}
 	g.touch(mem)

@@ -88,45 +88,45 @@ func (g *consumerGroup) tombstones(b *tombstones) bool {
 const firstEpochCommit = 9
 
 // checkCommit implements kind.
-func (g *consumerGroup) checkCommit(r *commitRequest) commitResult {
-	return g.checkMemberCommit(r, r.instanceID, func(item *commitItem) topicPartition { return topicPartition{item.topicID, item.partition} })
+func (g *consumerGroup) checkCommit(r *commitRequest) wire.ErrorCode {
+	return g.checkMemberCommit(r, func(item *commitItem) topicPartition { return topicPartition{item.topicID, item.partition} })
 }
 
 // checkMemberCommit checks a commit against the member's epoch. That epoch may be outdated because a heartbeat response is
 // in flight, so a commit with an older epoch is accepted for partitions that were already assigned in that epoch
-// (KIP-1251). assigned returns the partition or task that the member must own to commit an item.
-func (g *consumerGroup) checkMemberCommit(r *commitRequest, instanceID *string, assigned func(*commitItem) topicPartition) commitResult {
+// (KIP-1251). assigned returns the partition or task that the member must own to commit an item. As in Kafka, the instance ID
+// is not checked: a static member that has been replaced is unknown.
+func (g *consumerGroup) checkMemberCommit(r *commitRequest, assigned func(*commitItem) topicPartition) wire.ErrorCode {
 	if r.generation < 0 && len(g.members) == 0 {
-		return uniformCommitResult(wire.None)
+		return wire.None
 	}
-	mem, code := g.find(r.memberID, instanceID)
+	mem := g.members[r.memberID]
+	if mem == nil {
+		return wire.UnknownMemberId
+	}
+	stale := wire.StaleMemberEpoch
+	if mem.usesClassic() {
+		stale = wire.IllegalGeneration
+	}
 	switch {
-	case code != wire.None:
-		return uniformCommitResult(code)
-	case mem.usesClassic():
-		if r.generation != mem.current.epoch {
-			return uniformCommitResult(wire.IllegalGeneration)
-		}
-		return uniformCommitResult(wire.None)
-	case r.version < firstEpochCommit: // TxnOffsetCommit is treated as the latest version
-		return uniformCommitResult(wire.UnsupportedVersion)
+	case r.version < firstEpochCommit && !mem.usesClassic(): // TxnOffsetCommit is treated as the latest version
+		return wire.UnsupportedVersion
 	case r.generation == mem.current.epoch:
-		return uniformCommitResult(wire.None)
+		return wire.None
 	case r.generation > mem.current.epoch || r.generation < 0:
-		return uniformCommitResult(wire.StaleMemberEpoch)
+		return stale
 	}
-	codes := make([]wire.ErrorCode, len(r.items))
 	for i := range r.items {
 		p := assigned(&r.items[i])
 		has, ok := mem.current.partitions.find(p)
 		if !ok {
 			has, ok = mem.current.revoking.find(p)
 		}
-		if !ok || has.since > r.generation {
-			codes[i] = wire.StaleMemberEpoch
+		if !r.items[i].tooLarge && (!ok || has.since > r.generation) {
+			return stale
 		}
 	}
-	return commitResult{codes: codes}
+	return wire.None
 }
 
 // find looks up a member by member ID and, for a static member, checks its instance ID.

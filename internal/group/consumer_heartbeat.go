@@ -156,12 +156,18 @@ func (m *machine) newConsumerGroup(t *shard.Operation, id string) (*consumerGrou
 	if old := m.group(id); old != nil && old.state != empty {
 		return old.upgrade(t)
 	}
-	if gs := m.state.group(id); gs != nil && gs.meta != nil {
-		t.Append(groupTombstone(id))
-	}
+	m.dropEmptyClassicGroup(t, id)
 	c := newConsumerState(id, m.state.topics)
 	c.epoch, c.targetEpoch = 1, 1 // as in Kafka; both epochs are bumped when the first member joins
 	return &consumerGroup{m, c}, wire.None
+}
+
+// dropEmptyClassicGroup prepares an empty classic group, if there is one, for a change of type. It keeps its offsets.
+func (m *machine) dropEmptyClassicGroup(t *shard.Operation, id string) {
+	if gs := m.state.group(id); gs != nil && gs.meta != nil {
+		t.Append(groupTombstone(id))
+	}
+	m.forget(id) // a group that has only given out member IDs has no record
 }
 
 // heartbeat handles the heartbeat of an existing or joining member.
@@ -177,7 +183,8 @@ func (g *consumerGroup) heartbeat(t *shard.Operation, h *consumerHeartbeat) hear
 	if mem.meta != before.meta || isNew {
 		t.Append(memberRecord(c.id, mem.id, mem.meta))
 	}
-	targetEpoch := c.subscribe(&mem, h, isNew || !sameSubscription(before.meta, mem.meta))
+	newAssignor := differs(before.meta.ServerAssignor, mem.meta.ServerAssignor) && c.assignorName() != g.groupChange(t).assignorName()
+	targetEpoch := c.subscribe(&mem, h, isNew || newAssignor || !sameSubscription(before.meta, mem.meta))
 	had := mem.current
 	mem.current = reconcile(had, targetEpoch, mem.target, h.reported, h.hasReported, func(p topicPartition) bool { return c.free(p, mem.id) })
 	if !mem.current.same(&had) {
@@ -199,8 +206,8 @@ func (g *consumerGroup) heartbeat(t *shard.Operation, h *consumerHeartbeat) hear
 	return heartbeatResult{resp: resp}
 }
 
-// subscribe bumps the group epoch if the member is new, its subscription has changed, or its regular expression matches
-// different topics. It returns the target assignment epoch.
+// subscribe bumps the group epoch if the member is new, its subscription or the group's assignor has changed, or its regular
+// expression matches different topics. It returns the target assignment epoch.
 func (c *groupChange) subscribe(mem *consumerMember, h *consumerHeartbeat, changed bool) int32 {
 	joins, alone := h.MemberEpoch == joinEpoch, c.count() == 1
 	matched := h.resolved != nil && mem.meta.SubscribedTopicRegex != nil

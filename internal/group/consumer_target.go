@@ -14,20 +14,60 @@ type targetKey string
 // retryMs is the backoff after a failed append, for example because the disk is full.
 const retryMs = 1_000
 
-// target returns the target assignment epoch. An outdated target is recomputed immediately and stored in mem if mem is
-// the only member; otherwise its computation is scheduled.
+// target returns the target assignment epoch. An outdated target is either recomputed immediately and stored in mem, or its
+// computation is scheduled.
 func (c *groupChange) target(mem *consumerMember) int32 {
 	if c.epoch == c.targetEpoch {
 		return c.targetEpoch
 	}
-	if c.count() > 1 || c.initialDelayMs() > 0 {
+	if !c.assignsImmediately() {
 		c.scheduleTarget()
 		return c.targetEpoch
 	}
-	mem.target = c.prepareTargets()()[mem.id]
-	c.t.Append(c.records().target(c.id, mem.id, mem.target))
+	targets := c.prepareTargets()()
+	for _, id := range slices.Sorted(maps.Keys(targets)) {
+		if id == mem.id || !c.consumerGroup.members[id].target.same(targets[id]) {
+			c.t.Append(c.records().target(c.id, id, targets[id]))
+		}
+	}
+	mem.target = targets[mem.id]
 	c.t.Append(c.records().targetEpoch(c.id, c.epoch, c.t.NowMs))
+	if len(targets) > 1 {
+		c.m.noteTarget(c.t, c.id, c.epoch, len(targets))
+	}
 	return c.epoch
+}
+
+// The target assignment of a group within these limits takes about a millisecond to compute.
+const smallGroupMembers, smallGroupPartitions = 10, 1_000
+
+// assignsImmediately reports whether the target assignment is computed on the loop, so that the response already reflects it.
+// Kafka always does that. Here it is done for a sole member, and for a change to a small group once the interval has passed.
+func (c *groupChange) assignsImmediately() bool {
+	switch {
+	case c.initialDelayMs() > 0:
+		return false
+	case c.count() <= 1:
+		return true
+	case c.count() > smallGroupMembers, c.epoch == c.consumerGroup.epoch, c.untilTarget() > 0:
+		return false
+	}
+	partitions := 0
+	for _, name := range c.subscribedTopicNames() {
+		topic, _ := c.topics.TopicByName(name)
+		partitions += int(topic.Partitions)
+	}
+	return partitions <= smallGroupPartitions
+}
+
+// noteTarget logs and counts a new target assignment.
+func (m *machine) noteTarget(t *shard.Operation, id string, epoch int32, members int) {
+	m.log.Info("Computed a new target assignment", "group", id, "epoch", epoch, "members", members)
+	t.Then(func(err error) {
+		if err == nil {
+			m.metrics.Rebalances.Inc()
+		}
+	})
 }
 
 // scheduleTarget schedules the computation of an outdated target assignment for one interval after the previous one, so
@@ -143,12 +183,9 @@ func (g *consumerGroup) setTargets(t *shard.Operation, epoch int32, targets map[
 		return
 	}
 	t.Append(end)
-	g.m.log.Info("Computed a new target assignment", "group", g.id, "epoch", epoch, "members", len(targets))
+	g.m.noteTarget(t, g.id, epoch, len(targets))
 	m, id := g.m, g.id
 	t.Then(func(err error) {
-		if err == nil {
-			m.metrics.Rebalances.Inc()
-		}
 		m.Submit(nil, func(t *shard.Operation) {
 			switch g := m.modernGroup(id); {
 			case g == nil:

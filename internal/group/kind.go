@@ -11,7 +11,7 @@ type groupKind interface {
 	idle() bool
 	// checkCommit checks whether the client may commit, partition by partition. A member's commit
 	// renews its session.
-	checkCommit(r *commitRequest) commitResult
+	checkCommit(r *commitRequest) wire.ErrorCode
 	// subscribesTo reports whether the group is, or might be, subscribed to the topic.
 	subscribesTo(topic string) bool
 	// retainedSince returns the start of an offset's retention period, or false if the offset cannot expire at present.
@@ -28,24 +28,6 @@ type groupStatus struct {
 	empty        bool
 	// opaque is set if the group has members whose subscriptions cannot be parsed.
 	opaque bool
-}
-
-// commitResult determines which partitions of an offset commit may be stored.
-type commitResult struct {
-	code wire.ErrorCode // applies to all partitions
-	// codes holds the per-partition results. It is nil if all partitions have the same result.
-	codes []wire.ErrorCode
-}
-
-// uniformCommitResult returns a commitResult with the same code for all partitions.
-func uniformCommitResult(code wire.ErrorCode) commitResult { return commitResult{code: code} }
-
-// of returns the result of one partition.
-func (v *commitResult) of(i int) wire.ErrorCode {
-	if v.code == wire.None && v.codes != nil {
-		return v.codes[i]
-	}
-	return v.code
 }
 
 // groupKind returns the group, or nil if it does not exist.

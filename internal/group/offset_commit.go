@@ -1,6 +1,7 @@
 package group
 
 import (
+	"cmp"
 	"math"
 	"unicode/utf16"
 
@@ -27,6 +28,8 @@ type commitItem struct {
 	partition int32
 	committed *wire.OffsetCommitRequestPartition
 	code      *wire.ErrorCode
+	// tooLarge is set if the metadata is too large. As in Kafka, that is reported only to a client that may commit.
+	tooLarge bool
 }
 
 // OffsetCommit stores offsets and returns a result for each partition. It supports versions 2–10: versions 2–4 carry a
@@ -79,11 +82,10 @@ func (c *Coordinator) resolvePartitions(
 			*codes[i] = missing
 		case p.PartitionIndex < 0 || p.PartitionIndex >= topic.Partitions:
 			*codes[i] = wire.UnknownTopicOrPartition
-		case p.CommittedMetadata != nil && tooLong(*p.CommittedMetadata, c.opts.Config.OffsetMetadataMaxBytes):
-			*codes[i] = wire.OffsetMetadataTooLarge
 		default: // negative offsets are allowed, as in Kafka; kafkajs commits -1 to reset a group
 			items = append(items, commitItem{
 				topic: topic.Name, topicID: topic.ID, partition: p.PartitionIndex, committed: p, code: codes[i],
+				tooLarge: p.CommittedMetadata != nil && tooLong(*p.CommittedMetadata, c.opts.Config.OffsetMetadataMaxBytes),
 			})
 		}
 	}
@@ -134,37 +136,37 @@ func (c *Coordinator) itemsPerBatch(groupID string, items []commitItem) int {
 // commitBatch stores the items and sets their results. earlier is the error of the previous batch; if it is set, this
 // batch fails with it too. commitBatch returns the error to pass to the next batch.
 func (c *Coordinator) commitBatch(r *commitRequest, earlier wire.ErrorCode) wire.ErrorCode {
-	result := uniformCommitResult(earlier)
-	if earlier == wire.None {
-		decided, code := shard.Execute(c.partitions, r.groupID, func(m *machine, t *shard.Operation) commitResult { return m.commit(t, r) })
-		result = decided
-		if code != wire.None {
-			result = uniformCommitResult(code)
+	code := earlier
+	if code == wire.None {
+		var decided wire.ErrorCode
+		decided, code = shard.Execute(c.partitions, r.groupID, func(m *machine, t *shard.Operation) wire.ErrorCode { return m.commit(t, r) })
+		code = cmp.Or(code, decided)
+	}
+	for _, item := range r.items {
+		*item.code = code
+		if code == wire.None && item.tooLarge {
+			*item.code = wire.OffsetMetadataTooLarge
 		}
 	}
-	for i := range r.items {
-		*r.items[i].code = result.of(i)
-	}
-	return result.code
+	return code
 }
 
-// commit handles the items of an OffsetCommit and stores those that may be committed.
-func (m *machine) commit(t *shard.Operation, r *commitRequest) commitResult {
-	result := m.checkCommit(r)
-	if result.code != wire.None {
-		return result
+// commit handles the items of an OffsetCommit and stores those whose metadata is not too large.
+func (m *machine) commit(t *shard.Operation, r *commitRequest) wire.ErrorCode {
+	if code := m.checkCommit(r); code != wire.None {
+		return code
 	}
 	inTxn := r.txn.Kind == shard.InTransaction
 	if inTxn && !m.guarded(&r.txn, false) {
-		return uniformCommitResult(wire.ConcurrentTransactions) // the transaction has ended in the meantime; the client retries
+		return wire.ConcurrentTransactions // the transaction has ended in the meantime; the client retries
 	}
 	expireMs := expireTimestampMs(t.NowMs, r.retentionMs)
 	size := 0
 	for i := range r.items {
-		if result.of(i) != wire.None {
+		item := &r.items[i]
+		if item.tooLarge {
 			continue
 		}
-		item := &r.items[i]
 		offset := committedOffset{
 			offset: item.committed.CommittedOffset, leaderEpoch: max(item.committed.CommittedLeaderEpoch, -1),
 			commitMs: t.NowMs, expireMs: expireMs, topicID: item.topicID,
@@ -179,7 +181,7 @@ func (m *machine) commit(t *shard.Operation, r *commitRequest) commitResult {
 	}
 	if !m.batchFits(size) {
 		t.Records = nil
-		return uniformCommitResult(wire.InvalidCommitOffsetSize)
+		return wire.InvalidCommitOffsetSize
 	}
 	count := int64(len(t.Records))
 	t.Then(func(err error) {
@@ -187,7 +189,7 @@ func (m *machine) commit(t *shard.Operation, r *commitRequest) commitResult {
 			m.metrics.OffsetCommits.Add(count)
 		}
 	})
-	return result
+	return wire.None
 }
 
 // expireTimestampMs is the expiry time of an offset whose client sent a retention time.
@@ -204,20 +206,20 @@ func expireTimestampMs(nowMs, retentionMs int64) int64 {
 }
 
 // checkCommit checks whether the client may commit for the group.
-func (m *machine) checkCommit(r *commitRequest) commitResult {
+func (m *machine) checkCommit(r *commitRequest) wire.ErrorCode {
 	g := m.groupKind(r.groupID)
 	simple := r.generation < 0
 	// Old transactional clients send neither a member ID nor a generation.
 	inTxn := r.txn.Kind == shard.InTransaction
 	switch {
-	case inTxn && (g == nil || r.memberID == "" && r.instanceID == nil) && simple:
-		return uniformCommitResult(wire.None)
+	case inTxn && simple && r.memberID == "" && r.instanceID == nil && m.shareGroup(r.groupID) == nil:
+		return wire.None
 	case g == nil && simple:
-		return uniformCommitResult(wire.None) // a group without members, perhaps created by this commit
+		return wire.None // a group without members, perhaps created by this commit
 	case g == nil && r.version >= 9:
-		return uniformCommitResult(wire.GroupIdNotFound)
+		return wire.GroupIdNotFound
 	case g == nil:
-		return uniformCommitResult(wire.IllegalGeneration)
+		return wire.IllegalGeneration
 	}
 	return g.checkCommit(r)
 }

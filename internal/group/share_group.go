@@ -30,8 +30,8 @@ func (g *shareGroup) status() groupStatus {
 func (g *shareGroup) idle() bool { return false }
 
 // checkCommit implements kind.
-func (g *shareGroup) checkCommit(*commitRequest) commitResult {
-	return uniformCommitResult(wire.GroupIdNotFound)
+func (g *shareGroup) checkCommit(*commitRequest) wire.ErrorCode {
+	return wire.GroupIdNotFound
 }
 
 // tombstones implements kind.

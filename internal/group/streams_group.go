@@ -46,9 +46,9 @@ func (g *streamsGroup) tombstones(b *tombstones) bool {
 	return b.add(streamsGroupTombstones(g.consumerState)...)
 }
 
-// checkCommit implements kind. As in Kafka, the instance ID is not checked.
-func (g *streamsGroup) checkCommit(r *commitRequest) commitResult {
-	return g.checkMemberCommit(r, nil, func(item *commitItem) topicPartition {
+// checkCommit implements kind.
+func (g *streamsGroup) checkCommit(r *commitRequest) wire.ErrorCode {
+	return g.checkMemberCommit(r, func(item *commitItem) topicPartition {
 		id, reads := g.streams.topology.Reader(item.topic)
 		if !reads {
 			return topicPartition{number: -1}

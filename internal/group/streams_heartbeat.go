@@ -52,9 +52,7 @@ func (m *machine) streamsHeartbeat(t *shard.Operation, h *streamsHeartbeat) stre
 			// Avoid GROUP_ID_NOT_FOUND, which is fatal to an application that resumes after a long pause.
 			return streamsError(wire.UnknownMemberId, "Group %s has no member %s.", h.GroupId, h.MemberId)
 		}
-		if gs := m.state.group(h.GroupId); gs != nil && gs.meta != nil {
-			t.Append(groupTombstone(h.GroupId)) // an empty classic group changes its type and keeps its offsets
-		}
+		m.dropEmptyClassicGroup(t, h.GroupId)
 		return m.startStreamsGroup(t, h, 1, 1).heartbeat(t, h)
 	}
 	switch current := g.streams.topology; {
