@@ -177,9 +177,16 @@ func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wir
 }
 
 func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wire.DeleteTopicsResponse, func(*wire.DeleteTopicsResponse)) {
-	names, deniedNames := splitAllowed(req.TopicNames, func(name *string) bool { return a.checkTopicAccess(c, auth.Delete, *name) })
+	// Permission to delete a topic implies permission to describe it, but as in Kafka, an ACL that denies the latter prevents deletion by name.
+	byName := func(name *string) bool {
+		return a.checkTopicAccess(c, auth.Delete, *name) && a.checkTopicAccess(c, auth.Describe, *name)
+	}
+	names, deniedNames := splitAllowed(req.TopicNames, byName)
 	topics, denied := splitAllowed(req.Topics, func(t *wire.DeleteTopicsRequestDeleteTopicState) bool {
 		name := nameOf(c.Image, stringOrEmpty(t.Name), t.TopicId)
+		if name != "" && t.TopicId.IsZero() {
+			return byName(&name)
+		}
 		return name == "" || a.checkTopicAccess(c, auth.Delete, name)
 	})
 	req.TopicNames, req.Topics = names, topics

@@ -55,7 +55,7 @@ func (a *API) coordinatorOf(c *Call, keyType int8, key string) wire.FindCoordina
 	case coordinatorTransaction:
 		name, coordinator = metadata.TransactionTopic, a.Transactions
 	case coordinatorShare:
-		if !share.ValidKey(key) {
+		if c.Version < 6 || !share.ValidKey(key) {
 			return noCoordinator(key, wire.InvalidRequest, wire.InvalidRequest.Error())
 		}
 		name, coordinator = metadata.ShareStateTopic, a.ShareStates

@@ -68,7 +68,11 @@ func (p *Partition) OffsetForContext(ctx context.Context, q OffsetQuery) (FoundO
 		if q.Timestamp == EarliestLocalTimestamp {
 			start = p.log.LocalStartOffset()
 		}
-		return FoundOffset{Offset: start, Timestamp: batch.NoTimestamp, LeaderEpoch: p.log.EpochAt(start)}, nil
+		epoch := p.log.EpochAt(start)
+		if epoch == batch.NoLeaderEpoch && start == p.log.EndOffset() { // the log is empty, and its first record will have this epoch
+			epoch = l.epoch
+		}
+		return FoundOffset{Offset: start, Timestamp: batch.NoTimestamp, LeaderEpoch: epoch}, nil
 	case LatestTieredTimestamp, EarliestPendingUploadTimestamp:
 		return p.tieredOffset(q.Timestamp, end), nil
 	}
