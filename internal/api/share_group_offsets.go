@@ -53,7 +53,7 @@ func authorizeDescribeShareGroupOffsets(
 				message := wire.TopicAuthorizationFailed.Error()
 				for _, p := range t.Partitions {
 					row.Partitions = append(row.Partitions, wire.DescribeShareGroupOffsetsResponsePartition{
-						PartitionIndex: p, Lag: -1, ErrorCode: wire.TopicAuthorizationFailed, ErrorMessage: &message,
+						PartitionIndex: p, StartOffset: -1, Lag: -1, ErrorCode: wire.TopicAuthorizationFailed, ErrorMessage: &message,
 					})
 				}
 				g.Topics = append(g.Topics, row)
