@@ -59,6 +59,9 @@ const (
 	MirrorReversing = "REVERSING"
 )
 
+// MirrorNotCreated is the reason in Mirror.Conflicts for a topic that has no known obstacle.
+const MirrorNotCreated = "its copy has not been created yet"
+
 // MirrorQuery selects what MirrorStatusOperation returns.
 type MirrorQuery struct {
 	// Name selects one mirror, which must exist. By default, all are returned.
@@ -151,7 +154,7 @@ type Mirror struct {
 	// Groups had their offsets stored by the last snapshot, and SkippedGroups did not.
 	Groups        []string      `json:"groups,omitempty"`
 	SkippedGroups []MirrorIssue `json:"skippedGroups,omitempty"`
-	// Conflicts are matching source topics that cannot be copied, for example because a local topic has the name.
+	// Conflicts are the matching source topics that have no copy in Topics, for example because a local topic has the name.
 	Conflicts []MirrorIssue `json:"conflicts,omitempty"`
 	Topics    []MirrorTopic `json:"topics"`
 }

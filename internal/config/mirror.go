@@ -22,6 +22,17 @@ func MirroredTopicConfig(name string) bool {
 	return true
 }
 
+// MirroredDefaults returns the values that a broker gives to the mirrored configs of a topic without overrides.
+func MirroredDefaults(broker Lookup) map[string]string {
+	defaults := map[string]string{}
+	for _, def := range topicKeys {
+		if value, ok := TopicValue(def, nil, broker); ok && MirroredTopicConfig(def.Name) {
+			defaults[def.Name] = value
+		}
+	}
+	return defaults
+}
+
 // MirroredValues returns the configs of a copy, given the effective configs of its source.
 func MirroredValues(source map[string]string) map[string]string {
 	values := maps.Clone(source)

@@ -13,6 +13,7 @@ const (
 	updateMirrorOperation    = "mirror.update"
 	pauseMirrorOperation     = "mirror.pause"
 	resumeMirrorOperation    = "mirror.resume"
+	readmitMirrorOperation   = "mirror.readmit"
 	deleteMirrorOperation    = "mirror.delete"
 	claimMirrorOperation     = "mirror.claim"
 	syncMirrorTopicOperation = "mirror.topic"
@@ -90,6 +91,11 @@ func (c MirrorClient) Resume(q MirrorSelection) (int64, error) {
 	return c.call(resumeMirrorOperation, q)
 }
 
+// Readmit lets a mirror copy the named topics again, which were stopped and no longer exist in this cluster. It ignores All.
+func (c MirrorClient) Readmit(q MirrorSelection) (int64, error) {
+	return c.call(readmitMirrorOperation, q)
+}
+
 // Delete deletes a mirror whose topics have all been stopped or deleted.
 func (c MirrorClient) Delete(q MirrorSelection) (int64, error) {
 	return c.call(deleteMirrorOperation, q)
@@ -115,6 +121,8 @@ type MirrorSourceTopic struct {
 	ReplicationFactor int `json:"replicationFactor"`
 	// StoppedMs is when the source stopped mirroring this cluster's topic. Only FinishReverse uses it.
 	StoppedMs int64 `json:"stoppedMs"`
+	// Overrides is the value for metadata.MirrorTopic.Overrides.
+	Overrides string `json:"overrides,omitempty"`
 }
 
 // SyncTopic creates a mirror topic, or updates its partitions and configs. It fails with TOPIC_ALREADY_EXISTS for a conflict. If an
@@ -136,6 +144,8 @@ type MirrorProgress struct {
 	// SchemaIDs maps each context of a brolga source's registry to its highest schema ID.
 	SchemaIDs map[string]int32      `json:"schemaIds"`
 	Topics    []MirrorTopicProgress `json:"topics"`
+	// Omitted is the value for metadata.Mirror.Omitted. It is ignored once the mirror has ended.
+	Omitted *[]string `json:"omitted,omitempty"`
 }
 
 // MirrorTopicProgress is the part of MirrorProgress for one topic. It is ignored unless the topic is being mirrored.
@@ -172,6 +182,8 @@ type MirrorProblem struct {
 	Version    int64  `json:"version"`
 	Cause      string `json:"cause"`
 	Unverified bool   `json:"unverified"`
+	// SourceLost sets metadata.MirrorTopic.SourceLost, even if the topic has already failed.
+	SourceLost bool `json:"sourceLost,omitempty"`
 }
 
 // ReportProblem records a problem. The first cause of a failure is kept.
@@ -209,6 +221,9 @@ type MirrorStop struct {
 	Failover bool `json:"failover"`
 	// Ends has the checked end offset of each source partition, by topic name. A promotion requires it.
 	Ends map[string][]int64 `json:"ends"`
+	// Defaults has the brokers' default of each topic config on which they agree. A topic stops overriding the configs that its source
+	// inherits and that have these values. The controller's own defaults may differ from the brokers'.
+	Defaults map[string]string `json:"defaults,omitempty"`
 }
 
 // Stop begins to stop topics. They are writable once their state is metadata.MirrorStopped.

@@ -1,8 +1,10 @@
 package controller
 
 import (
+	"maps"
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -56,7 +58,8 @@ func checkPromotion(t *metadata.Topic, mt *metadata.MirrorTopic, ends []int64) *
 func (d *decision) beginStop(t *metadata.Topic, mt metadata.MirrorTopic, q *MirrorStop) {
 	mt.State, mt.Failover, mt.StoppedMs = metadata.MirrorStopping, q.Failover, d.Runtime.Now().UnixMilli()
 	d.setMirrorTopic(mt)
-	d.add(&wire.MirrorReleaseRecord{Mirror: mt.Mirror, Topic: t.Name, Released: true})
+	d.add(releaseOf(&mt).Record(mt.Mirror, t.Name))
+	d.inheritDefaults(t, &mt, q.Defaults)
 	for number := range t.Partitions() {
 		p, _ := d.image.MirrorPartition(t.ID, number)
 		p.StoppingEpoch = d.incrementLeaderEpoch(t.ID, number)
@@ -66,6 +69,25 @@ func (d *decision) beginStop(t *metadata.Topic, mt metadata.MirrorTopic, q *Mirr
 		d.add(p.Record(t.ID, number))
 	}
 	d.protectSchemaIDs(t, q.Failover)
+}
+
+// releaseOf returns the release of a stopping topic. A promotion gives the name to local clients, and a failover only this topic.
+func releaseOf(mt *metadata.MirrorTopic) metadata.MirrorRelease {
+	if mt.SourceLost { // only a failover can stop it
+		return metadata.MirrorRelease{UntilRecreated: true}
+	}
+	return metadata.MirrorRelease{UntilRecreated: mt.Failover && !mt.SourceID.IsZero(), SourceID: mt.SourceID}
+}
+
+// inheritDefaults removes the overrides that only kept a copy independent of this cluster's defaults. No effective value changes.
+func (d *decision) inheritDefaults(t *metadata.Topic, mt *metadata.MirrorTopic, defaults map[string]string) {
+	configs, explicit := d.image.Config(metadata.TopicResource, t.Name), config.SplitList(mt.Overrides)
+	for _, key := range slices.Sorted(maps.Keys(configs)) {
+		value, known := defaults[key]
+		if known && value == configs[key] && config.MirroredTopicConfig(key) && !slices.Contains(explicit, key) {
+			d.add(&wire.ConfigRecord{ResourceType: metadata.TopicResource, ResourceName: t.Name, Name: key})
+		}
+	}
 }
 
 // forceStop turns a promotion into a failover, which accepts any stop offset.

@@ -76,7 +76,7 @@ func (d *decision) syncMirrorTopic(broker int32, q MirrorSourceTopic) *apiError 
 		return reject(wire.InconsistentTopicId, "The source's topic %s has ID %v instead of %v.", q.Name, q.SourceID, mt.SourceID)
 	}
 	mt.SourceID = q.SourceID // the source may have been upgraded to a version with topic IDs
-	mt.Outdated = false
+	mt.Outdated, mt.Overrides = false, q.Overrides
 	return d.updateMirrorTopic(t, mt, &q)
 }
 
@@ -94,7 +94,7 @@ func (d *decision) markMirrorOutdated(broker int32, q MirrorSourceTopic) *apiErr
 func (d *decision) newMirrorTopic(m *metadata.Mirror, id wire.UUID, q *MirrorSourceTopic) metadata.MirrorTopic {
 	nowMs := d.Runtime.Now().UnixMilli()
 	return metadata.MirrorTopic{ID: id, Mirror: m.Name, SourceClusterID: m.SourceClusterID, SourceID: q.SourceID, State: metadata.Mirroring,
-		IncompleteAt: d.end + 1, StartedMs: nowMs, CopiedMs: nowMs, DeleteRetentionMs: d.deleteRetentionMs(q.Configs)}
+		IncompleteAt: d.end + 1, StartedMs: nowMs, CopiedMs: nowMs, DeleteRetentionMs: d.deleteRetentionMs(q.Configs), Overrides: q.Overrides}
 }
 
 func (d *decision) topicValue(configs map[string]string, key string) string {
@@ -197,6 +197,9 @@ func (d *decision) recordMirrorProgress(broker int32, q MirrorProgress) *apiErro
 	if q.Unreachable != nil {
 		m.Unreachable = *q.Unreachable
 	}
+	if q.Omitted != nil && !m.Ended {
+		m.Omitted = *q.Omitted
+	}
 	m.SnapshotMs = max(m.SnapshotMs, q.SnapshotMs)
 	d.setMirror(m)
 	d.raiseSchemaIDs(m, q.SchemaIDs)
@@ -289,6 +292,7 @@ func (d *decision) recordMirrorProblem(broker int32, q MirrorProblem) (f *apiErr
 	case mt.Cause == "":
 		mt.State, mt.Cause = metadata.MirrorFailed, cause
 	}
+	mt.SourceLost = mt.SourceLost || q.SourceLost
 	d.setMirrorTopic(mt)
 	return nil
 }

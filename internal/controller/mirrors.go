@@ -190,6 +190,26 @@ func (d *decision) switchMirror(q MirrorSelection, to metadata.MirrorState) *api
 	return nil
 }
 
+func (d *decision) readmitMirrorTopics(_ int32, q MirrorSelection) *apiError {
+	m, f := d.mirror(q.Mirror)
+	if f != nil {
+		return f
+	}
+	for _, name := range q.Topics {
+		switch _, released := d.image.MirrorRelease(m.Name, name); {
+		case !released || d.full():
+		case m.Ended || !m.MatchesTopic(name):
+			return reject(wire.PolicyViolation, "Mirror %s has failed over or no longer selects topic %s. Update it or create a new one.",
+				m.Name, name)
+		case d.image.TopicByName(name) != nil:
+			return reject(wire.TopicAlreadyExists, "Topic %s exists in this cluster. Save its records and delete it first.", name)
+		default:
+			d.add(&wire.MirrorReleaseRecord{Mirror: m.Name, Topic: name})
+		}
+	}
+	return nil
+}
+
 func (d *decision) deleteMirror(_ int32, q MirrorSelection) *apiError {
 	if _, f := d.mirror(q.Mirror); f != nil {
 		return f

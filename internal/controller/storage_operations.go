@@ -38,6 +38,7 @@ func storageHandlers() map[string]storageHandler {
 		createMirrorOperation:    mirrorOperation((*decision).createMirror),
 		updateMirrorOperation:    mirrorOperation((*decision).updateMirror),
 		pauseMirrorOperation:     mirrorOperation((*decision).pauseMirror),
+		readmitMirrorOperation:   mirrorOperation((*decision).readmitMirrorTopics),
 		resumeMirrorOperation:    mirrorOperation((*decision).resumeMirror),
 		deleteMirrorOperation:    mirrorOperation((*decision).deleteMirror),
 		claimMirrorOperation:     mirrorOperation((*decision).claimMirror),

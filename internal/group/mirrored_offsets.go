@@ -2,7 +2,7 @@ package group
 
 import (
 	"cmp"
-	"slices"
+	"maps"
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/shard"
@@ -90,14 +90,19 @@ func (m *machine) storeMirrored(t *shard.Operation, q *MirroredOffsets) (result 
 	return result
 }
 
-// MirroredGroups returns the sorted names of this coordinator's groups that have an offset which the named mirror has copied.
-func (c *Coordinator) MirroredGroups(mirror string) (names []string, _ error) {
+// OffsetCounts has the number of offsets by group and topic.
+type OffsetCounts map[string]map[string]int
+
+// MirroredGroups counts the offsets of this coordinator's groups that the named mirror has copied. It omits groups without any.
+func (c *Coordinator) MirroredGroups(mirror string) (OffsetCounts, error) {
+	all := OffsetCounts{}
 	for _, p := range c.partitions.All() {
-		r := shard.NewReply[[]string](c.opts.Runtime)
+		r := shard.NewReply[OffsetCounts](c.opts.Runtime)
 		p.Run(r, func(t *shard.Operation) {
+			r.Value = OffsetCounts{}
 			for name, gs := range p.Machine.state.groups {
-				if p.Machine.hasMirrored(gs, mirror) {
-					r.Value = append(r.Value, name)
+				if counts := p.Machine.countMirrored(gs, mirror); len(counts) > 0 {
+					r.Value[name] = counts
 				}
 			}
 			t.Respond(r)
@@ -106,24 +111,24 @@ func (c *Coordinator) MirroredGroups(mirror string) (names []string, _ error) {
 		if code != wire.None && code != wire.NotCoordinator {
 			return nil, code
 		}
-		names = append(names, found...)
+		maps.Copy(all, found)
 	}
-	slices.Sort(names)
-	return names, nil
+	return all, nil
 }
 
-func (m *machine) hasMirrored(gs *groupState, mirror string) bool {
+func (m *machine) countMirrored(gs *groupState, mirror string) map[string]int {
+	counts := map[string]int{}
 	for name, partitions := range gs.offsets {
 		if topic, _ := m.topics().Mirror(name); topic.Mirror != mirror || !topic.State.Attached() {
 			continue
 		}
 		for _, o := range partitions {
 			if o.stamp != (wire.MirrorStamp{}) {
-				return true
+				counts[name]++
 			}
 		}
 	}
-	return false
+	return counts
 }
 
 // keptForMirror reports whether a topic's offsets must not expire. A mirror does not rewrite unchanged offsets, so their retention

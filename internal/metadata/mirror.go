@@ -14,6 +14,9 @@ import (
 // restart ignore metadata with a lower epoch than they have seen.
 const MirrorEpochGap = 1_000_000
 
+// MaxOmittedTopics limits Mirror.Omitted.
+const MaxOmittedTopics = 100
+
 // MirrorSettings are the parts of a Mirror that the operator chooses. Filters are regular expressions that match whole names.
 type MirrorSettings struct {
 	Topics        []string `json:"topics"`
@@ -47,6 +50,9 @@ type Mirror struct {
 	Version     int64
 	// SnapshotMs is when the last recorded snapshot of group offsets was read, or 0.
 	CreatedMs, SnapshotMs int64
+	// Omitted has the sorted names of up to MaxOmittedTopics matching source topics that are not being copied. They are stored so that a
+	// failover can report them after a restart.
+	Omitted []string
 
 	filters mirrorFilters
 }
@@ -153,6 +159,18 @@ type MirrorTopic struct {
 	Outdated bool
 	// Unreachable is set while the source responds, but hides the topic or has no leader for a partition.
 	Unreachable bool
+	// SourceLost is set, with Cause, once the source topic has been deleted. Any source topic with its name is then another one.
+	SourceLost bool
+	// Overrides lists, separated by commas, the mirrored configs that the source topic sets rather than inherits.
+	Overrides string
+}
+
+// MirrorRelease keeps a mirror from copying a name again after the topic has stopped. It outlives the topic.
+type MirrorRelease struct {
+	// UntilRecreated is set if the release does not apply to a source topic with an ID other than SourceID. That is zero if the source
+	// topic had already been deleted, so that the release applies to none.
+	UntilRecreated bool
+	SourceID       wire.UUID
 }
 
 // MirrorPartition describes a partition of a MirrorTopic. Partitions that were added after the stop have none.
@@ -255,20 +273,37 @@ func (i *Image) MirrorPartition(topicID wire.UUID, partition int32) (MirrorParti
 	return i.mirrors.partitions.get(RemoteLogKey{topicID, partition})
 }
 
-// MirrorWants reports whether a mirror would copy a source topic: it matches, has never been stopped, and discovery has not ended.
+// MirrorRelease returns the release of a topic name, if the mirror has one.
+func (i *Image) MirrorRelease(mirror, topic string) (MirrorRelease, bool) {
+	return i.mirrors.released.get(releasedName{mirror, topic})
+}
+
+// MirrorWants reports whether a mirror would copy a source topic: it matches, has not been released, and discovery has not ended.
 func (i *Image) MirrorWants(m *Mirror, topic string) bool {
-	_, released := i.mirrors.released.get(releasedName{m.Name, topic})
+	_, released := i.MirrorRelease(m.Name, topic)
 	return !m.Ended && !released && m.MatchesTopic(topic)
 }
 
-// ReservedByMirror reports whether a topic must not be created automatically, because a mirror may yet discover it.
+// ReservedByMirror reports whether a topic must not be created automatically, because a mirror may yet discover it. A mirror
+// whose topics have all stopped reserves no names.
 func (i *Image) ReservedByMirror(topic string) bool {
 	for m := range i.Mirrors() {
-		if i.MirrorWants(m, topic) && (len(m.PermittedTopics) == 0 || m.filters.permittedTopics.matches(topic)) {
+		if i.MirrorWants(m, topic) && (len(m.PermittedTopics) == 0 || m.filters.permittedTopics.matches(topic)) && !i.migrated(m) {
 			return true
 		}
 	}
 	return false
+}
+
+// migrated reports whether a mirror has topics, and all of them have stopped.
+func (i *Image) migrated(m *Mirror) (stopped bool) {
+	for _, t := range i.MirrorTopics(m.Name) {
+		if t.State != MirrorStopped {
+			return false
+		}
+		stopped = true
+	}
+	return stopped
 }
 
 // MirrorSuspendsRetention reports whether a mirror topic may be the last copy of its records, or may have a shorter retention than

@@ -16,7 +16,7 @@ type mirrors struct {
 	topics     tree[wire.UUID, *MirrorTopic]
 	partitions tree[RemoteLogKey, MirrorPartition]
 	// released outlives the topics, so that deleting a promoted topic does not bring back the source's.
-	released tree[releasedName, struct{}]
+	released tree[releasedName, MirrorRelease]
 	jump     ProducerIDJump
 }
 
@@ -31,7 +31,7 @@ func newMirrors() mirrors {
 		byName:     newTree[string, *Mirror](strings.Compare),
 		topics:     newTree[wire.UUID, *MirrorTopic](compareUUIDs),
 		partitions: newTree[RemoteLogKey, MirrorPartition](compareRemoteLogKeys),
-		released:   newTree[releasedName, struct{}](compareReleasedNames),
+		released:   newTree[releasedName, MirrorRelease](compareReleasedNames),
 	}
 }
 
@@ -42,6 +42,7 @@ func (m *Mirror) Record() *wire.MirrorRecord {
 		Unreachable: m.Unreachable, Coordinator: m.Coordinator, Version: m.Version, CreatedMs: m.CreatedMs,
 		SnapshotMs: m.SnapshotMs, Topics: m.Topics, ExcludeTopics: m.ExcludeTopics, PermittedTopics: m.PermittedTopics,
 		Groups: m.Groups, ExcludeGroups: m.ExcludeGroups, ReplicationFactor: m.ReplicationFactor, Throttle: m.Throttle,
+		Omitted: m.Omitted,
 	}
 	for _, key := range slices.Sorted(maps.Keys(m.Configs)) {
 		r.Configs = append(r.Configs, key+"="+m.Configs[key])
@@ -61,7 +62,13 @@ func (t MirrorTopic) Record() *wire.MirrorTopicRecord {
 		Mirror: t.Mirror, FormerMirror: t.FormerMirror, SourceClusterId: t.SourceClusterID, SourceId: t.SourceID, Cause: t.Cause,
 		Unverified: t.Unverified, UnverifiedAt: t.UnverifiedAt, IncompleteAt: t.IncompleteAt, StartedMs: t.StartedMs,
 		CopiedMs: t.CopiedMs, DeleteRetentionMs: t.DeleteRetentionMs, StoppedMs: t.StoppedMs, Failover: t.Failover,
+		SourceLost: t.SourceLost, Overrides: t.Overrides,
 	}
+}
+
+// Record returns the record that releases a topic name from a mirror.
+func (r MirrorRelease) Record(mirror, topic string) *wire.MirrorReleaseRecord {
+	return &wire.MirrorReleaseRecord{Mirror: mirror, Topic: topic, Released: true, UntilRecreated: r.UntilRecreated, SourceId: r.SourceID}
 }
 
 // Record returns the record that sets the partition's state.
@@ -94,7 +101,7 @@ func (e *Editor) applyMirror(r wire.Record) error {
 	case *wire.MirrorReleaseRecord:
 		touch(&e.touched.mirrors, r.Mirror)
 		if r.Released {
-			e.next.mirrors.released.set(e.owner, releasedName{r.Mirror, r.Topic}, struct{}{})
+			e.next.mirrors.released.set(e.owner, releasedName{r.Mirror, r.Topic}, MirrorRelease{r.UntilRecreated, r.SourceId})
 		} else {
 			e.next.mirrors.released.remove(e.owner, releasedName{r.Mirror, r.Topic})
 		}
@@ -114,7 +121,7 @@ func (e *Editor) setMirror(r *wire.MirrorRecord) (err error) {
 	m := &Mirror{
 		Name: r.Name, SourceClusterID: r.SourceClusterId, Reverse: r.Reverse, Paused: r.Paused, Ended: r.Ended,
 		Unreachable: r.Unreachable, Coordinator: r.Coordinator, Version: r.Version, CreatedMs: r.CreatedMs,
-		SnapshotMs: r.SnapshotMs,
+		SnapshotMs: r.SnapshotMs, Omitted: slices.Clone(r.Omitted),
 		MirrorSettings: MirrorSettings{
 			Topics: slices.Clone(r.Topics), ExcludeTopics: slices.Clone(r.ExcludeTopics), PermittedTopics: slices.Clone(r.PermittedTopics),
 			Groups: slices.Clone(r.Groups), ExcludeGroups: slices.Clone(r.ExcludeGroups),
@@ -177,6 +184,7 @@ func (e *Editor) setMirrorTopic(r *wire.MirrorTopicRecord) error {
 		Mirror: r.Mirror, FormerMirror: r.FormerMirror, SourceClusterID: r.SourceClusterId, SourceID: r.SourceId, Cause: r.Cause,
 		Unverified: r.Unverified, UnverifiedAt: r.UnverifiedAt, IncompleteAt: r.IncompleteAt, StartedMs: r.StartedMs,
 		CopiedMs: r.CopiedMs, DeleteRetentionMs: r.DeleteRetentionMs, StoppedMs: r.StoppedMs, Failover: r.Failover,
+		SourceLost: r.SourceLost, Overrides: r.Overrides,
 	})
 	return nil
 }
@@ -210,8 +218,8 @@ func (i *Image) writeMirrors(yield func(wire.Record) bool) bool {
 			return false
 		}
 	}
-	for name := range i.mirrors.released.all() {
-		if !yield(&wire.MirrorReleaseRecord{Mirror: name.mirror, Topic: name.topic, Released: true}) {
+	for name, release := range i.mirrors.released.all() {
+		if !yield(release.Record(name.mirror, name.topic)) {
 			return false
 		}
 	}

@@ -315,7 +315,9 @@ func (c *client) offsets(v *view, names []string, kind offsetKind) map[string][]
 // topicConfigs are the effective values of a source topic's mirrored configs.
 type topicConfigs struct {
 	values map[string]string
-	err    error
+	// overrides is the value for metadata.MirrorTopic.Overrides.
+	overrides string
+	err       error
 }
 
 func compacted(configs map[string]string) bool {
@@ -355,10 +357,14 @@ func (c *client) configs(names []string) map[string]topicConfigs {
 }
 
 func configsOf(r *wire.DescribeConfigsResponseDescribeConfigsResult) topicConfigs {
-	values := map[string]string{}
+	values, explicit := map[string]string{}, map[string]string{}
 	for _, entry := range r.Configs {
-		if entry.Value != nil {
-			values[entry.Name] = *entry.Value
+		if entry.Value == nil {
+			continue
+		}
+		values[entry.Name] = *entry.Value
+		if config.Source(entry.ConfigSource) == config.SourceTopic {
+			explicit[entry.Name] = *entry.Value
 		}
 	}
 	values = config.MirroredValues(values)
@@ -368,5 +374,5 @@ func configsOf(r *wire.DescribeConfigsResponseDescribeConfigsResult) topicConfig
 			err = fmt.Errorf("%w: the topic has no %s", errMalformed, key)
 		}
 	}
-	return topicConfigs{values, err}
+	return topicConfigs{values, strings.Join(sortedKeys(config.MirroredValues(explicit)), ","), err}
 }

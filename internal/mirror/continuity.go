@@ -18,8 +18,10 @@ const (
 	comparedBytes   = 8 << 20
 )
 
+var errDiverged = errors.New("the source has diverged from the copy")
+
 // errShorter is fatal only if the broker that reported it is still the leader.
-var errShorter = errors.New("the source has diverged from the copy by losing records")
+var errShorter = fmt.Errorf("%w by losing records", errDiverged)
 
 // comparison is the outcome of a continuity check for a task that has no error.
 type comparison struct {
@@ -133,7 +135,7 @@ func tailCursor(t *task, tail [][]byte, limit int64, result *comparison) *cursor
 }
 
 func diverged(offset int64) error {
-	return fatal("the source has diverged from the copy: their records differ at offset %d", offset)
+	return fatal("%w: their records differ at offset %d", errDiverged, offset)
 }
 
 // compareBatches returns a fatal error if two batches contradict each other, and reports whether they share a record. Compaction
@@ -208,7 +210,7 @@ func (f *fetcher) conclude(t *task, c *comparison) error {
 	case t.local.Log().LossAccepted():
 		return fatal("brolga log accept-loss has given up records of the copy, which the source may still have")
 	case unproven && t.sourceID.IsZero():
-		return fatal("the source no longer has the last records of the copy, and has no topic IDs to show that it is the same topic")
+		return fatal("%w, or has deleted the last copied records and has no topic IDs to show that it is the same topic", errDiverged)
 	case t.start >= end && restart < end:
 		return diverged(restart)
 	case restart > end:

@@ -30,6 +30,8 @@ type Findings struct {
 	Unsynced []issue `json:"unsynced,omitempty"`
 	// Uncreated are the source topics with partitions that have no copy, and so no known lag.
 	Uncreated []string `json:"uncreated,omitempty"`
+	// Omitted has the number of offsets in each matching source topic that is not being copied at all, or -1 if that is unknown.
+	Omitted map[string]int64 `json:"omitted,omitempty"`
 	// Activity describes the source's clients that would delay a promotion. It is known if Observed is set.
 	Activity []issue `json:"activity,omitempty"`
 	Observed bool    `json:"observed,omitempty"`
@@ -51,7 +53,10 @@ type coordinator struct {
 	cancel context.CancelFunc
 	// version is the claimed metadata.Mirror.Version, or 0. snapshots counts the snapshots, including those of operations.
 	version, snapshots atomic.Int64
-	findings           Findings // guarded by Manager.mu
+	// findings and counts are guarded by Manager.mu. counts describes the last snapshot that was sent to the group coordinators, and is
+	// nil before the first. It is replaced, never modified.
+	findings Findings
+	counts   group.OffsetCounts
 
 	// The remaining fields belong to run.
 	client                       *client
@@ -141,7 +146,10 @@ func (c *coordinator) observe() error {
 		return err
 	}
 	c.failLostTopics(image, v)
-	if c.m.o.Sched.Since(c.discovered) >= c.m.o.Config.DiscoveryInterval || len(c.client.uncreated(image, def, v)) > 0 {
+	if err := c.readmitRecreated(image, def, v); err != nil {
+		return err
+	}
+	if c.m.o.Sched.Since(c.discovered) >= c.m.o.Config.DiscoveryInterval || len(c.client.uncreated(c.m.image.Load(), def, v)) > 0 {
 		c.discovered = c.m.o.Sched.Now()
 		unsynced, err := c.discover(c.client, v, nil)
 		if err != nil {
@@ -151,6 +159,9 @@ func (c *coordinator) observe() error {
 	}
 	uncreated := c.client.uncreated(c.m.image.Load(), def, v)
 	c.note(func(f *Findings) { f.Uncreated = uncreated })
+	if err := c.recordOmitted(v); err != nil {
+		return err
+	}
 	c.measureGrowth(image, v)
 	s, err := c.read(c.client, v, scope{})
 	if err != nil {
@@ -187,6 +198,8 @@ func (c *coordinator) settle() {
 		c.note(func(f *Findings) { f.OffsetObstacles, f.SkippedGroups = nil, nil })
 		return
 	}
+	counts := s.countOffsets(reached)
+	c.m.locked(func() { c.counts = counts })
 	result := c.store(s, reached, false)
 	if len(result.failed) == 0 {
 		if err := c.recordSnapshot(s, reached, true); err != nil {

@@ -42,7 +42,7 @@ func (c *client) matching(image *metadata.Image, def *metadata.Mirror, v *view, 
 func (c *client) uncreated(image *metadata.Image, def *metadata.Mirror, v *view) []string {
 	return slices.DeleteFunc(c.matching(image, def, v, nil), func(name string) bool {
 		t, mt := localTopic(image, name)
-		return t != nil && (mt.Mirror != def.Name || len(v.topic(name).partitions) <= t.PartitionCount())
+		return t != nil && (mt.Mirror != def.Name || mt.SourceLost || len(v.topic(name).partitions) <= t.PartitionCount())
 	})
 }
 
@@ -82,7 +82,7 @@ func (c *coordinator) discover(source *client, v *view, only filter) (unsynced [
 		}
 		if err == nil {
 			var offset int64
-			offset, err = c.syncTopic(c.describe(name, s, configs[name].values), s, read)
+			offset, err = c.syncTopic(c.describe(name, s, configs[name]), s, read)
 			last = max(last, offset)
 		}
 		if err != nil {
@@ -92,9 +92,10 @@ func (c *coordinator) discover(source *client, v *view, only filter) (unsynced [
 	return unsynced, c.m.applied(last, nil)
 }
 
-func (c *coordinator) describe(name string, s *sourceTopic, configs map[string]string) controller.MirrorSourceTopic {
+func (c *coordinator) describe(name string, s *sourceTopic, configs topicConfigs) controller.MirrorSourceTopic {
 	q := controller.MirrorSourceTopic{
-		Mirror: c.name, Version: c.version.Load(), Name: name, SourceID: s.id, Configs: configs, ReplicationFactor: s.replicas,
+		Mirror: c.name, Version: c.version.Load(), Name: name, SourceID: s.id, Configs: configs.values, ReplicationFactor: s.replicas,
+		Overrides: configs.overrides,
 	}
 	for _, leader := range s.partitions {
 		q.Epochs = append(q.Epochs, leader.epoch)
@@ -114,7 +115,7 @@ func (c *coordinator) syncTopic(q controller.MirrorSourceTopic, s *sourceTopic, 
 			have, set := local[key]
 			same = same && set && have == value
 		}
-		if err := s.continues(t, mt); err != nil || same && !mt.Outdated {
+		if err := s.continues(t, mt); err != nil || same && mt.Overrides == q.Overrides && !mt.Outdated {
 			return 0, err
 		}
 		if mt.SourceID.IsZero() && !c.confirmed(t, read) {
@@ -152,10 +153,10 @@ func (c *coordinator) failLostTopics(image *metadata.Image, v *view) {
 	c.missing = map[wire.UUID]time.Time{}
 	for t, mt := range image.MirrorTopics(c.name) {
 		err := v.topic(t.Name).continues(t, mt)
-		if err == nil || !mt.State.Copy() || mt.Cause != "" {
+		if err == nil || !mt.State.Copy() || mt.SourceLost {
 			continue
 		}
-		problem := controller.MirrorProblem{MirrorLeader: controller.MirrorLeader{TopicID: t.ID}, Version: c.version.Load()}
+		problem := controller.MirrorProblem{MirrorLeader: controller.MirrorLeader{TopicID: t.ID}, Version: c.version.Load(), SourceLost: true}
 		recreated := func(s *sourceTopic) bool { return errors.Is(s.continues(t, mt), errRecreated) }
 		deleted := func(s *sourceTopic) bool { return errors.Is(s.err, wire.UnknownTopicOrPartition) }
 		switch {

@@ -1,7 +1,9 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -9,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/controller"
+	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -17,17 +20,19 @@ import (
 func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi.MirrorResult, error) {
 	image := m.image.Load()
 	names, only, err := selectTopics(image, &q)
-	if err == nil {
-		err = m.applied(m.o.Controller.Stop(controller.MirrorStop{MirrorSelection: selectionOf(&q, names), Failover: true}))
-	}
 	if err != nil {
+		return result{}, err
+	}
+	def := image.Mirror(q.Name)
+	leftovers := m.leftoverOffsets(image, def, only) // they are not counted once their topics have stopped
+	stop := controller.MirrorStop{MirrorSelection: selectionOf(&q, names), Failover: true, Defaults: m.topicDefaults()}
+	if err := m.applied(m.o.Controller.Stop(stop)); err != nil {
 		return result{}, err
 	}
 	if len(q.Topics) == 0 { // discovery may have added topics before it ended
 		later, _, _ := selectTopics(m.image.Load(), &q)
 		names = slices.Compact(slices.Sorted(slices.Values(append(names, later...))))
 	}
-	def := image.Mirror(q.Name)
 	r := result{Topics: names, SourceClusterID: def.SourceClusterID}
 	if !q.DryRun {
 		r.Obstacles = m.awaitWritable(names, timeoutOf(q.TimeoutMs))
@@ -41,13 +46,58 @@ func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi
 	for i := range r.Stopped {
 		t := &r.Stopped[i]
 		r.Warnings = append(r.Warnings, reports.recordLosses(t)...)
-		if image.MirrorState(t.Topic) == metadata.MirrorPaused {
-			r.Warnings = append(r.Warnings, topicIssue(t.Topic, "it was paused, so its group offsets are stale, and those of other topics "+
-				"may be ahead of its records"))
+		switch _, mt := localTopic(image, t.Topic); {
+		case mt.State == metadata.MirrorPaused:
+			r.Warnings = append(r.Warnings, topicIssue(t.Topic, "it was paused, %s", notAwaited))
+		case mt.State == metadata.MirrorReversing:
+			r.Warnings = append(r.Warnings, topicIssue(t.Topic, "it was being reversed, so none of the source's new records were copied"))
+		case mt.SourceLost:
+			r.Warnings = append(r.Warnings, topicIssue(t.Topic, "its source topic was deleted or replaced, %s", notAwaited))
 		}
 	}
-	r.Warnings = append(r.Warnings, reports.mirrorLosses(def, only)...)
+	r.Warnings = slices.Concat(r.Warnings, sourceGrowth(r.Stopped), reports.omissionLosses(image, def, only), reports.mirrorLosses(def, only),
+		leftovers)
 	return r, nil
+}
+
+const notAwaited = "so its group offsets are stale, and those of other topics may be ahead of its records"
+
+// topicDefaults returns the value for controller.MirrorStop.Defaults. It leaves out the brokers that are down.
+func (m *Manager) topicDefaults() map[string]string {
+	image := m.image.Load()
+	defaults := m.o.TopicDefaults(image)
+	for _, r := range m.broadcast(image, PeerRequest{Defaults: true}) {
+		if r.err == nil {
+			maps.DeleteFunc(defaults, func(key, value string) bool { return r.Defaults[key] != value })
+		}
+	}
+	return defaults
+}
+
+// leftoverOffsets describes the copied group offsets that the source no longer has.
+func (m *Manager) leftoverOffsets(image *metadata.Image, def *metadata.Mirror, only filter) (losses []issue) {
+	var source group.OffsetCounts
+	var failure error
+	local := group.OffsetCounts{}
+	for _, r := range m.broadcast(image, PeerRequest{Mirror: def.Name, Groups: true}) {
+		failure = cmp.Or(failure, r.err)
+		maps.Copy(local, r.Offsets)
+		if r.SourceOffsets != nil {
+			source = r.SourceOffsets
+		}
+	}
+	if failure != nil || source == nil && len(local) > 0 {
+		return []issue{{Reason: "groups may have offsets that have been deleted in the source"}}
+	}
+	for _, name := range sortedKeys(local) {
+		for _, topic := range sortedKeys(local[name]) {
+			if local[name][topic] > source[name][topic] && image.MirrorState(topic) == metadata.Mirroring && only.selects(topic) {
+				losses = append(losses, issue{Topic: topic, Group: name, Reason: "it has offsets that the mirror no longer finds in the " +
+					"source; its consumers resume at them"})
+			}
+		}
+	}
+	return losses
 }
 
 // gatherAfter collects reports from brokers that have applied a change, and so accept writes after a stop.
@@ -127,7 +177,7 @@ func (r *reports) recordLosses(t *adminapi.MirrorTopic) (losses []issue) {
 // mirrorLosses describes the topics and group offsets that a failover lacks.
 func (r *reports) mirrorLosses(def *metadata.Mirror, only filter) (losses []issue) {
 	for _, i := range r.findings.Unsynced {
-		if only.selects(i.Topic) {
+		if _, omitted := r.findings.Omitted[i.Topic]; !omitted && only.selects(i.Topic) {
 			losses = append(losses, topicIssue(i.Topic, "it could not be created or updated: %s", i.Reason))
 		}
 	}
@@ -151,5 +201,7 @@ func (r *reports) mirrorLosses(def *metadata.Mirror, only filter) (losses []issu
 	for _, name := range r.findings.Waiting {
 		losses = append(losses, issue{Group: name, Reason: "its offsets may be missing, because they were waiting for the copy"})
 	}
+	losses = append(losses, issue{Reason: "the latest changes of topics and their configs may be missing; group configs, share groups, " +
+		"ACLs and quotas are not mirrored"})
 	return append(losses, r.findings.SkippedGroups...)
 }

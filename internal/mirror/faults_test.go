@@ -80,7 +80,10 @@ func TestRecreatedOrDivergedTopicFailsAndKeepsItsRecords(t *testing.T) {
 				if !legacy {
 					c.cause = "re-created"
 				}
-				dest.expectStatus(`"offsetObstacles".*"state":"FAILED","cause":"[^"]*` + c.cause)
+				dest.expectStatus(`"conflicts".*"state":"FAILED","cause":"[^"]*` + c.cause)
+				source.createTopic("other", 1)
+				source.commit("g", "other", 0)
+				dest.expectOffset("g", "other", 0)
 				dest.run("promote", topics(), "it has failed")
 				dest.run("failover", topics(), done+".*it had failed")
 				dest.expect("t", "0:a 1:b")

@@ -131,11 +131,11 @@ func (s *session) advance(id int32) {
 }
 
 // fatalError is a reason to fail a topic.
-type fatalError struct{ reason string }
+type fatalError struct{ error }
 
-func (e *fatalError) Error() string { return e.reason }
+func (e *fatalError) Unwrap() error { return e.error }
 
-func fatal(format string, args ...any) error { return &fatalError{fmt.Sprintf(format, args...)} }
+func fatal(format string, args ...any) error { return &fatalError{fmt.Errorf(format, args...)} }
 
 func isFatal(err error) bool {
 	_, ok := errors.AsType[*fatalError](err)

@@ -86,7 +86,9 @@ func (f *fetcher) finish(t *task) {
 		return s.err == nil && s.id == t.sourceID && int(t.number) < len(s.partitions) && s.partitions[t.number] == t.source
 	}
 	if isFatal(t.err) || errors.Is(t.err, errShorter) && f.client.unanimous(t.topic, stillLeads) {
-		f.m.fail(t.topic, controller.MirrorProblem{MirrorLeader: t.leader(), Cause: fmt.Sprintf("partition %d: %v", t.number, t.err)})
+		problem := controller.MirrorProblem{MirrorLeader: t.leader(), Cause: fmt.Sprintf("partition %d: %v", t.number, t.err)}
+		problem.SourceLost = t.sourceID.IsZero() && errors.Is(t.err, errDiverged) // without IDs, this is how a quick re-creation looks
+		f.m.fail(t.topic, problem)
 	}
 	f.update(t, func(p *progress) { f.copier.retryLater(p, t.err) })
 }

@@ -53,7 +53,7 @@ func millis(ms int64) time.Duration { return time.Duration(ms) * time.Millisecon
 type Groups interface {
 	PartitionFor(groupID string) int32
 	StoreMirrored(group.MirroredOffsets) (skipped string, err error)
-	MirroredGroups(mirror string) ([]string, error)
+	MirroredGroups(mirror string) (group.OffsetCounts, error)
 }
 
 // Options configures a Manager. Metrics and Log may be nil.
@@ -66,6 +66,8 @@ type Options struct {
 	Controller controller.MirrorClient
 	Replicas   *replica.Set
 	Groups     Groups
+	// TopicDefaults returns this broker's config.MirroredDefaults.
+	TopicDefaults func(*metadata.Image) map[string]string
 	// CreateOffsetsTopic creates __consumer_offsets.
 	CreateOffsetsTopic func() error
 	// Send calls Serve on another broker of this cluster.

@@ -151,7 +151,7 @@ func (m *Manager) Pause(_ context.Context, q adminapi.MirrorChange) (adminapi.Mi
 
 // Resume implements adminapi.MirrorResumeOperation.
 func (m *Manager) Resume(_ context.Context, q adminapi.MirrorChange) (adminapi.MirrorResult, error) {
-	return m.change(&q, m.o.Controller.Resume)
+	return m.resume(q)
 }
 
 // Delete implements adminapi.MirrorDeleteOperation.

@@ -19,6 +19,8 @@ type PeerRequest struct {
 	Store *group.MirroredOffsets `json:"store,omitempty"`
 	// Groups asks for the broker's groups that have offsets from the mirror.
 	Groups bool `json:"groups,omitempty"`
+	// Defaults asks for the broker's defaults of topic configs.
+	Defaults bool `json:"defaults,omitempty"`
 	// Compare asks for a continuity check of the broker's partitions of a topic that is being reversed.
 	Compare string `json:"compare,omitempty"`
 	// Share is the fraction of the throttle that the broker may use.
@@ -40,8 +42,12 @@ func (q *PeerRequest) Slow() bool {
 
 // PeerResponse is the response to a PeerRequest.
 type PeerResponse struct {
-	SourceClusterID string   `json:"sourceClusterId,omitempty"`
-	Groups          []string `json:"groups,omitempty"`
+	SourceClusterID string            `json:"sourceClusterId,omitempty"`
+	Groups          []string          `json:"groups,omitempty"`
+	Defaults        map[string]string `json:"defaults,omitempty"`
+	// Offsets counts the offsets of Groups. The coordinator adds SourceOffsets, which are those of its last snapshot.
+	Offsets       group.OffsetCounts `json:"offsets,omitempty"`
+	SourceOffsets group.OffsetCounts `json:"sourceOffsets,omitzero"`
 	// Skipped is the reason why some offsets were not stored.
 	Skipped string `json:"skipped,omitempty"`
 	// Compared is the number of partitions that passed the check, and Diverged describes one that never will.
@@ -92,7 +98,15 @@ func (m *Manager) Serve(q PeerRequest) (resp PeerResponse, err error) {
 	case q.Store != nil:
 		resp.Skipped, err = m.o.Groups.StoreMirrored(*q.Store)
 	case q.Groups:
-		resp.Groups, err = m.o.Groups.MirroredGroups(q.Mirror)
+		resp.Offsets, err = m.o.Groups.MirroredGroups(q.Mirror)
+		resp.Groups = sortedKeys(resp.Offsets)
+		m.locked(func() {
+			if c := m.coordinators[q.Mirror]; c != nil {
+				resp.SourceOffsets = c.counts
+			}
+		})
+	case q.Defaults:
+		resp.Defaults = m.o.TopicDefaults(m.image.Load())
 	case q.Compare != "":
 		return m.compareTopic(q.Mirror, q.Compare)
 	case q.Share > 0:

@@ -263,9 +263,10 @@ func (p *promotion) stop(r result) (result, error) {
 	if i := slices.Index(p.names, metadata.SchemasTopic); i >= 0 && len(p.names) > 1 {
 		steps = [][]string{slices.Delete(slices.Clone(p.names), i, i+1), p.names}
 	}
-	began := p.m.o.Sched.Now()
+	began, defaults := p.m.o.Sched.Now(), p.m.topicDefaults()
 	for _, names := range steps {
 		stop := controller.MirrorStop{MirrorSelection: controller.MirrorSelection{Mirror: p.name, Topics: names}, Ends: p.ends}
+		stop.Defaults = defaults
 		if err := p.m.applied(p.m.o.Controller.Stop(stop)); err != nil {
 			return result{}, err
 		}

@@ -203,7 +203,7 @@ func (o *operation) finishReverse(origin *adminapi.MirrorTopic) (obstacles []iss
 		err = errRecreated
 	}
 	if err == nil {
-		q := o.describe(name, v.topic(name), configs.values)
+		q := o.describe(name, v.topic(name), configs)
 		q.StoppedMs = origin.StoppedMs
 		err = o.m.applied(o.m.o.Controller.FinishReverse(q))
 	}

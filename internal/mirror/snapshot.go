@@ -26,7 +26,8 @@ type snapshot struct {
 }
 
 type topicSnapshot struct {
-	id wire.UUID
+	// id is the source topic's. copyID is that of the local topic, or zero if there was none.
+	id, copyID wire.UUID
 	// err is set if the topic could not be read.
 	err error
 	// starts lacks the partitions that appeared while the snapshot was read.
@@ -43,6 +44,12 @@ type scope struct {
 	group string
 	// stable rejects offsets that an open transaction may change.
 	stable bool
+}
+
+// outlived reports whether the copy has been deleted since the snapshot. Without topic IDs, nothing else keeps the offsets of a deleted
+// source topic from being stored for the copy of its successor.
+func (t *topicSnapshot) outlived(image *metadata.Image) bool {
+	return !t.copyID.IsZero() && image.TopicByID(t.copyID) == nil
 }
 
 func firstError(queries []*offsetQuery) error {
@@ -86,7 +93,9 @@ func (c *coordinator) read(source *client, v *view, sc scope) (*snapshot, error)
 		if t.err == nil && before.err == nil && (before.id != now.id || len(before.partitions) > len(now.partitions)) {
 			t.err = errRecreated
 		}
-		if local, mt := localTopic(image, name); t.err == nil && mt.Mirror == c.name {
+		local, mt := localTopic(image, name)
+		t.copyID = mt.ID
+		if t.err == nil && mt.Mirror == c.name {
 			t.err = now.continues(local, mt) // stale metadata may lack partitions
 		}
 		for i, q := range starts[name] {
@@ -161,14 +170,14 @@ func (c *coordinator) readGroups(source *client, def *metadata.Mirror, v *view, 
 	return nil
 }
 
-// awaits reports whether snapshots must wait for a source topic. Those that are paused, stopped or in conflict will not catch up.
+// awaits reports whether snapshots must wait for a source topic. Those that are paused, stopped, lost or in conflict will not catch up.
 func awaits(image *metadata.Image, def *metadata.Mirror, name string) bool {
 	t, mt := localTopic(image, name)
 	if t == nil {
 		return image.MirrorWants(def, name)
 	}
 	awaited := []metadata.MirrorState{metadata.Mirroring, metadata.MirrorFailed, metadata.MirrorReversing}
-	return mt.Mirror == def.Name && slices.Contains(awaited, mt.State)
+	return mt.Mirror == def.Name && !mt.SourceLost && slices.Contains(awaited, mt.State)
 }
 
 // flawed reports whether the snapshot lacks a topic that it must wait for.
@@ -186,7 +195,7 @@ func (s *snapshot) obsolete(image *metadata.Image, def *metadata.Mirror, newer *
 	for name, t := range s.topics {
 		switch now := newer.topics[name]; {
 		case !awaits(image, def, name):
-		case t.err != nil || now == nil:
+		case t.err != nil || now == nil || t.outlived(image):
 			return true
 		case now.err != nil:
 		case now.id != t.id || len(now.ends) < len(t.ends):
@@ -229,7 +238,7 @@ func (s *snapshot) waitsFor(name string, r *reports) string {
 		return "it is not being copied yet; run brolga mirror create --reverse again"
 	case source.err != nil:
 		return textOf(source.err)
-	case t == nil || t.PartitionCount() < len(source.ends):
+	case t == nil || t.PartitionCount() < len(source.ends) || source.outlived(r.image):
 		return "not all of its partitions have been created here"
 	case !mt.SourceID.IsZero() && mt.SourceID != source.id:
 		return textOf(errRecreated)
@@ -343,6 +352,18 @@ func (s *snapshot) offsetsOf(g *sourceGroup, topics map[string]*metadata.Topic) 
 		}
 	}
 	return offsets
+}
+
+// countOffsets counts the offsets that the snapshot has for some topics.
+func (s *snapshot) countOffsets(topics map[string]*metadata.Topic) group.OffsetCounts {
+	counts := group.OffsetCounts{}
+	for _, g := range s.copied {
+		counts[g.name] = map[string]int{}
+		for _, o := range s.offsetsOf(g, topics) {
+			counts[g.name][o.Topic]++
+		}
+	}
+	return counts
 }
 
 // storeResult lists the groups whose offsets were stored, deliberately skipped, or not stored because of an error.

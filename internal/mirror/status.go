@@ -73,7 +73,7 @@ func (m *Manager) unselected(image *metadata.Image, mirror string, names []strin
 		return omitted, unusable(m.o.BrokerID, err)
 	}
 	for _, name := range names {
-		if metadata.InvalidTopicNameReason(name) != "" || !source.topics.matches(name) || !image.MirrorWants(def, name) {
+		if metadata.InvalidTopicNameReason(name) != "" || !source.topics.matches(name) || !def.MatchesTopic(name) {
 			omitted.Topics = append(omitted.Topics, name)
 		}
 		if !source.copiesGroup(def, name) {
@@ -108,6 +108,7 @@ func (r *reports) describeMirror(def *metadata.Mirror, only filter, partitions b
 	if ms := max(def.SnapshotMs, f.SnapshotMs); ms > 0 {
 		d.OffsetAgeSeconds = r.secondsSince(ms)
 	}
+	d.Conflicts = r.conflicts(def, only)
 	if def.Ended {
 		d.State = adminapi.MirrorStopped
 		return d
@@ -117,11 +118,6 @@ func (r *reports) describeMirror(def *metadata.Mirror, only filter, partitions b
 	}
 	d.Unreachable, d.Error = def.Unreachable, f.Error
 	d.OffsetObstacles, d.SkippedGroups = f.OffsetObstacles, f.SkippedGroups
-	for _, i := range f.Unsynced {
-		if _, mt := localTopic(r.image, i.Topic); mt.Mirror != def.Name && only.selects(i.Topic) && r.image.MirrorWants(def, i.Topic) {
-			d.Conflicts = append(d.Conflicts, i)
-		}
-	}
 	var lags []adminapi.MirrorLag
 	for i := range d.Topics {
 		if t := &d.Topics[i]; t.State != adminapi.MirrorStopped && t.State != adminapi.MirrorStopping {

@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/mirror"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -46,6 +47,9 @@ func (n *Node) buildMirrors() {
 		BrokerID: n.cfg.NodeID(), ClusterID: n.clusterID, Config: mirror.ConfigOf(n.cfg), Source: files.Load,
 		Controller: controller.MirrorClient{StorageClient: client}, Replicas: n.replicas, Groups: n.groups, Send: n.mirrorPeers.send,
 		Sched: n.runtime.Scheduler, Metrics: &n.metrics.Mirror, Log: n.logger(logging.Replica),
+		TopicDefaults: func(image *metadata.Image) map[string]string {
+			return config.MirroredDefaults(n.effectiveIn(image).Lookup)
+		},
 		CreateOffsetsTopic: func() error { // as a side effect of the first lookup
 			req, resp := &wire.FindCoordinatorRequest{CoordinatorKeys: []string{"mirror"}}, new(wire.FindCoordinatorResponse)
 			err := n.shareSender.send(n.cfg.NodeID(), "mirror", "", req, resp)

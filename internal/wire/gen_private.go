@@ -620,6 +620,7 @@ type MirrorRecord struct {
 	Version           int64
 	CreatedMs         int64
 	SnapshotMs        int64
+	Omitted           []string // tag 0
 }
 
 // RecordType implements Record.
@@ -649,6 +650,7 @@ func (m *MirrorRecord) SetDefaults() {
 	m.Version = 0
 	m.CreatedMs = 0
 	m.SnapshotMs = 0
+	m.Omitted = m.Omitted[:0]
 }
 
 // Decode implements Message.
@@ -673,7 +675,14 @@ func (m *MirrorRecord) Decode(r *Reader, version int16) {
 	m.Version = r.Int64()
 	m.CreatedMs = r.Int64()
 	m.SnapshotMs = r.Int64()
-	r.skipTags()
+	for tags := r.tags(); tags.next(r); {
+		switch tags.tag {
+		case 0:
+			m.Omitted = r.strings(m.Omitted, true, false)
+		default:
+			tags.skip(r)
+		}
+	}
 }
 
 // Append implements Message.
@@ -697,7 +706,14 @@ func (m *MirrorRecord) Append(dst []byte, version int16) []byte {
 	dst = AppendInt64(dst, m.Version)
 	dst = AppendInt64(dst, m.CreatedMs)
 	dst = AppendInt64(dst, m.SnapshotMs)
+	count, field := len(dst), 0
 	dst = append(dst, 0)
+	if len(m.Omitted) > 0 {
+		dst[count]++
+		dst, field = beginTag(dst, 0)
+		dst = appendStrings(dst, m.Omitted, true, false)
+		dst = endTag(dst, field)
+	}
 	return dst
 }
 
@@ -742,15 +758,21 @@ func (m *MirrorRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = strconv.AppendInt(dst, int64(m.CreatedMs), 10)
 	dst = jsonKey(dst, "snapshotMs")
 	dst = strconv.AppendInt(dst, int64(m.SnapshotMs), 10)
+	if len(m.Omitted) > 0 {
+		dst = jsonKey(dst, "omitted")
+		dst = jsonStrings(dst, m.Omitted, false)
+	}
 	return append(dst, '}')
 }
 
 // MirrorReleaseRecord is the record of type 10023 in the metadata log (version 0, flexible from version 0).
 // It takes a topic name out of a mirror's filter, or returns it if Released is not set.
 type MirrorReleaseRecord struct {
-	Mirror   string
-	Topic    string
-	Released bool
+	Mirror         string
+	Topic          string
+	Released       bool
+	UntilRecreated bool // tag 0
+	SourceId       UUID // tag 1
 }
 
 // RecordType implements Record.
@@ -764,6 +786,8 @@ func (m *MirrorReleaseRecord) SetDefaults() {
 	m.Mirror = ""
 	m.Topic = ""
 	m.Released = false
+	m.UntilRecreated = false
+	m.SourceId = ZeroUUID
 }
 
 // Decode implements Message.
@@ -772,7 +796,16 @@ func (m *MirrorReleaseRecord) Decode(r *Reader, version int16) {
 	m.Mirror = r.string(true)
 	m.Topic = r.string(true)
 	m.Released = r.Bool()
-	r.skipTags()
+	for tags := r.tags(); tags.next(r); {
+		switch tags.tag {
+		case 0:
+			m.UntilRecreated = r.Bool()
+		case 1:
+			m.SourceId = r.UUID()
+		default:
+			tags.skip(r)
+		}
+	}
 }
 
 // Append implements Message.
@@ -780,7 +813,20 @@ func (m *MirrorReleaseRecord) Append(dst []byte, version int16) []byte {
 	dst = appendString(dst, m.Mirror, true)
 	dst = appendString(dst, m.Topic, true)
 	dst = AppendBool(dst, m.Released)
+	count, field := len(dst), 0
 	dst = append(dst, 0)
+	if m.UntilRecreated {
+		dst[count]++
+		dst, field = beginTag(dst, 0)
+		dst = AppendBool(dst, m.UntilRecreated)
+		dst = endTag(dst, field)
+	}
+	if m.SourceId != ZeroUUID {
+		dst[count]++
+		dst, field = beginTag(dst, 1)
+		dst = AppendUUID(dst, m.SourceId)
+		dst = endTag(dst, field)
+	}
 	return dst
 }
 
@@ -793,6 +839,14 @@ func (m *MirrorReleaseRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = jsonString(dst, m.Topic)
 	dst = jsonKey(dst, "released")
 	dst = strconv.AppendBool(dst, m.Released)
+	if m.UntilRecreated {
+		dst = jsonKey(dst, "untilRecreated")
+		dst = strconv.AppendBool(dst, m.UntilRecreated)
+	}
+	if m.SourceId != ZeroUUID {
+		dst = jsonKey(dst, "sourceId")
+		dst = jsonString(dst, m.SourceId.String())
+	}
 	return append(dst, '}')
 }
 
@@ -817,6 +871,8 @@ type MirrorTopicRecord struct {
 	Failover           bool
 	Outdated           bool
 	Unreachable        bool
+	SourceLost         bool   // tag 0
+	Overrides          string // tag 1
 }
 
 // RecordType implements Record.
@@ -845,6 +901,8 @@ func (m *MirrorTopicRecord) SetDefaults() {
 	m.Failover = false
 	m.Outdated = false
 	m.Unreachable = false
+	m.SourceLost = false
+	m.Overrides = ""
 }
 
 // Decode implements Message.
@@ -868,7 +926,16 @@ func (m *MirrorTopicRecord) Decode(r *Reader, version int16) {
 	m.Failover = r.Bool()
 	m.Outdated = r.Bool()
 	m.Unreachable = r.Bool()
-	r.skipTags()
+	for tags := r.tags(); tags.next(r); {
+		switch tags.tag {
+		case 0:
+			m.SourceLost = r.Bool()
+		case 1:
+			m.Overrides = r.string(true)
+		default:
+			tags.skip(r)
+		}
+	}
 }
 
 // Append implements Message.
@@ -891,7 +958,20 @@ func (m *MirrorTopicRecord) Append(dst []byte, version int16) []byte {
 	dst = AppendBool(dst, m.Failover)
 	dst = AppendBool(dst, m.Outdated)
 	dst = AppendBool(dst, m.Unreachable)
+	count, field := len(dst), 0
 	dst = append(dst, 0)
+	if m.SourceLost {
+		dst[count]++
+		dst, field = beginTag(dst, 0)
+		dst = AppendBool(dst, m.SourceLost)
+		dst = endTag(dst, field)
+	}
+	if m.Overrides != "" {
+		dst[count]++
+		dst, field = beginTag(dst, 1)
+		dst = appendString(dst, m.Overrides, true)
+		dst = endTag(dst, field)
+	}
 	return dst
 }
 
@@ -934,6 +1014,14 @@ func (m *MirrorTopicRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = strconv.AppendBool(dst, m.Outdated)
 	dst = jsonKey(dst, "unreachable")
 	dst = strconv.AppendBool(dst, m.Unreachable)
+	if m.SourceLost {
+		dst = jsonKey(dst, "sourceLost")
+		dst = strconv.AppendBool(dst, m.SourceLost)
+	}
+	if m.Overrides != "" {
+		dst = jsonKey(dst, "overrides")
+		dst = jsonString(dst, m.Overrides)
+	}
 	return append(dst, '}')
 }
 

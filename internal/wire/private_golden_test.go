@@ -77,6 +77,9 @@ func goldenMessages() []Message {
 		&MirrorReleaseRecord{
 			Mirror: "a", Topic: "b", Released: true,
 		},
+		&MirrorRecord{Name: "a", Omitted: []string{"b"}},
+		&MirrorTopicRecord{TopicId: UUID{1}, SourceLost: true, Overrides: "c"},
+		&MirrorReleaseRecord{Mirror: "a", Topic: "b", Released: true, UntilRecreated: true, SourceId: UUID{5}},
 		&ProducerIdJumpRecord{
 			Floor: 1, Skipped: 2,
 		},

@@ -36,6 +36,7 @@ func (p *process) buildMirrors() {
 		Config: mirror.Config{MemoryBytes: oneOf[int64](p.rng, 4<<10, 1<<20), DiscoveryInterval: time.Second,
 			OffsetsInterval: 250 * time.Millisecond, Quiet: time.Second},
 		Controller: controller.MirrorClient{StorageClient: p.storageClient()}, Send: p.sendToMirrors,
+		TopicDefaults:      func(*metadata.Image) map[string]string { return config.MirroredDefaults(p.static.Lookup) },
 		CreateOffsetsTopic: func() error { return errLost }, // it exists before any mirror
 		Sched:              p.runtime.Scheduler, Log: p.traceLog(),
 	})
@@ -251,7 +252,11 @@ func (p *process) serveTopicConfigs(req *wire.DescribeConfigsRequest) *wire.Desc
 		}
 		for _, def := range defs {
 			value, _ := config.TopicValue(def, p.feed.image.Config(q.ResourceType, q.ResourceName), p.static.Lookup)
-			result.Configs = append(result.Configs, wire.DescribeConfigsResponseDescribeConfigsResourceResult{Name: def.Name, Value: &value})
+			entry := wire.DescribeConfigsResponseDescribeConfigsResourceResult{Name: def.Name, Value: &value}
+			if _, set := p.feed.image.Config(q.ResourceType, q.ResourceName)[def.Name]; set {
+				entry.ConfigSource = int8(config.SourceTopic)
+			}
+			result.Configs = append(result.Configs, entry)
 		}
 		resp.Results = append(resp.Results, result)
 	}

@@ -107,7 +107,8 @@ func (t *tool) operatingCommands() []*cobra.Command {
 	})
 	resume := t.command(t.simple(adminapi.MirrorResumeOperation, "Resumed", "resume"), native.Spec{
 		Use: "resume NAME", Short: "Resume a mirror or some of its topics",
-		Long:    "Continues copying after pause.",
+		Long: "Continues copying after pause. A topic that was promoted or failed over, and then deleted, is copied again\n" +
+			"if --topics is exactly its name.",
 		Example: "brolga mirror resume old",
 		Effect:  native.Changes,
 	})

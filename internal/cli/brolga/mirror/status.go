@@ -113,6 +113,9 @@ func stateText(m adminapi.Mirror) string {
 	if failed := where(m.Topics, func(t adminapi.MirrorTopic) bool { return t.State == adminapi.MirrorFailed }); len(failed) > 0 {
 		text += ", " + adminapi.Count(len(failed), "failed topic")
 	}
+	if len(m.Conflicts) > 0 {
+		text += ", " + adminapi.Count(len(m.Conflicts), "topic") + " not copied"
+	}
 	return text
 }
 
@@ -229,6 +232,6 @@ func remarks(m adminapi.Mirror) []string {
 			lines = append(lines, describeEach("Not ready: ", topic.Obstacles)...)
 		}
 	}
-	return slices.Concat(lines, describeEach("Conflict: ", m.Conflicts), describeEach("Offsets delayed: ", m.OffsetObstacles),
+	return slices.Concat(lines, describeEach("Not copied: ", m.Conflicts), describeEach("Offsets delayed: ", m.OffsetObstacles),
 		describeEach("Offsets skipped: ", m.SkippedGroups))
 }

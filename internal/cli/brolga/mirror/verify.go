@@ -131,6 +131,11 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 			return false, err
 		}
 		for _, name := range without(absent, unselected.Topics) {
+			if i := slices.IndexFunc(m.Conflicts, func(c adminapi.MirrorIssue) bool { return c.Topic == name }); i >= 0 &&
+				m.Conflicts[i].Reason != adminapi.MirrorNotCreated {
+				found.add(difference, "topic "+name, "It matches mirror "+m.Name+", but is not being copied: "+m.Conflicts[i].Reason+".", "")
+				continue
+			}
 			found.add(difference, "topic "+name, "It matches mirror "+m.Name+", but the destination lists no copy.",
 				"Check brolga mirror status for a conflict, and that both you and the mirror's principal may describe the topic.")
 			pending = pending || m.State == adminapi.MirrorMirroring
@@ -178,6 +183,9 @@ func (v *verification) compareTopic(c *copiedTopic, found *findings) error {
 	subject := "topic " + c.Topic
 	if c.Cause != "" && c.State != adminapi.MirrorStopped {
 		found.add(incomplete, subject, "Mirroring has failed: "+c.Cause, "")
+	}
+	if c.State == adminapi.MirrorPaused {
+		found.add(note, subject, "It is paused, so new records are not being copied.", "")
 	}
 	if there, here := len(c.original.Partitions), len(c.copy.Partitions); there != here {
 		found.addError(subject, mismatchf("It has %s in the source and %d in the destination.", adminapi.Count(there, "partition"), here))
