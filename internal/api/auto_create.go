@@ -16,7 +16,17 @@ import (
 func (a *API) autoCreate(c *Call, req *wire.MetadataRequest, rows []wire.MetadataResponseTopic, missing []int) {
 	create := a.autoRequest()
 	for _, i := range missing {
-		create.Topics = append(create.Topics, controller.AutoTopic(*rows[i].Name, a.Config().Static))
+		name := *rows[i].Name
+		if c.Image.ReservedByMirror(name) {
+			a.log.Info("Failed to auto-create topic", "topic", name, "client", c.ClientID(),
+				"err", "a mirror may copy a topic with this name; if the topic is new, create it with kafka-topics")
+			rows[i].ErrorCode = wire.PolicyViolation // the response has no room for a message
+			continue
+		}
+		create.Topics = append(create.Topics, controller.AutoTopic(name, a.Config().Static))
+	}
+	if len(create.Topics) == 0 {
+		return
 	}
 	resp, err := a.createNeeded(c, create)
 	if err != nil {

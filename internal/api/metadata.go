@@ -60,7 +60,7 @@ func (a *API) metadataNamed(c *Call, req *wire.MetadataRequest) []wire.MetadataR
 		}
 		row := noMetadataTopic(q.Name, q.TopicId, code)
 		row.IsInternal = metadata.InternalTopic(key.name)
-		if code == wire.UnknownTopicOrPartition && !c.Image.ReservedByMirror(key.name) {
+		if code == wire.UnknownTopicOrPartition {
 			missing = append(missing, len(out))
 		}
 		out = append(out, row)
