@@ -158,6 +158,9 @@ func (c *call) verdict() (any, error) {
 	var reasons []string
 	k, err := c.prepare(req, subject, true)
 	if err == nil {
+		err = k.dangling
+	}
+	if err == nil {
 		reasons, err = c.incompatibilities(k, earlier)
 	}
 	if hasCode(err, codeInvalidSchema) && c.flag("verbose") {

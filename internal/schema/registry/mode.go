@@ -77,12 +77,16 @@ func (c *call) setMode() (any, error) {
 		return nil, err
 	}
 	var req modeBody
-	if err := cmp.Or(checkName(scope), c.decode(&req)); err != nil {
+	var given store.Fields
+	if err := cmp.Or(checkName(scope), c.decode(&req), c.decode(&given)); err != nil {
 		return nil, err
+	}
+	if string(given["mode"]) == "null" {
+		return map[string]any{"mode": nil}, c.update(func() (store.Records, error) { return c.store.DeleteMode(scope), nil })
 	}
 	mode := strings.ToUpper(req.Mode)
 	if !slices.Contains([]string{modeReadWrite, modeReadOnly, modeOverride, modeImport}, mode) {
-		return nil, fail(codeInvalidMode, "Invalid mode. Valid values are READWRITE, READONLY, READONLY_OVERRIDE and IMPORT.")
+		return nil, fail(codeInvalidMode, "Invalid mode. Valid values are READWRITE, READONLY, READONLY_OVERRIDE, IMPORT and null.")
 	}
 	if mode == modeImport {
 		// An import chooses IDs, which all subjects of a context share.

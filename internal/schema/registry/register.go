@@ -57,6 +57,8 @@ type candidate struct {
 	digests *store.Digests
 	// loose is true if schemas are compared in normalized form.
 	loose bool
+	// dangling is the error for a deleted or lost reference. Such a schema can be found if it is stored, but cannot be added.
+	dangling error
 }
 
 // prepare resolves a request's references, parses it, and applies what it inherits. If adding is true, the references
@@ -99,6 +101,7 @@ func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candid
 func (c *call) parseCandidate(req *schemaRequest, k *candidate, adding, importing bool) error {
 	source, err := c.resolveSource(k, adding && !importing && !isOff(k.config.ValidateNewSchemas))
 	if hasCode(err, codeInvalidSchema) { // a stored schema may have lost a reference
+		k.dangling = cmp.Or(k.dangling, err)
 		if adding && c.parseCandidate(req, k, false, importing) == nil && c.isStored(k) { // it is only soft-deleted
 			return nil
 		}
@@ -158,10 +161,11 @@ func (k *candidate) inherit(previous *store.Version) {
 }
 
 // existing returns the highest of versions that is the requested schema, or nil. If literal is true, a version also matches
-// with just the request's own metadata and rules. A version with exactly those is preferred.
+// with just the request's own metadata and rules. A version with exactly those is preferred, and then one that differs from them
+// only in versionProperty.
 func (c *call) existing(req *schemaRequest, k *candidate, versions []*store.Version, literal bool) (*store.Version, error) {
 	annotated := slices.ContainsFunc(versions, (*store.Version).Annotated)
-	var highest *store.Version
+	var renumbered, highest *store.Version
 	pinned := req.Metadata.Property(versionProperty)
 	annotatedAs := func(v *store.Version, content *store.Content) bool {
 		return v.RuleSet().Equal(content.RuleSet) &&
@@ -180,13 +184,25 @@ func (c *call) existing(req *schemaRequest, k *candidate, versions []*store.Vers
 			return nil, err
 		}
 		if k.matches(d) && (annotatedAs(v, &k.content) || literal && annotatedAs(v, &req.Content)) && !c.isShadowed(v, d) {
-			if !annotated || v.Metadata().Equal(req.Metadata) && v.RuleSet().Equal(req.RuleSet) {
+			if !annotated || identical(v.Metadata(), req.Metadata) && identical(v.RuleSet(), req.RuleSet) {
 				return v, nil
+			}
+			if v.Metadata().Property(versionProperty) != pinned && annotatedAs(v, &req.Content) && identical(v.RuleSet(), req.RuleSet) {
+				renumbered = cmp.Or(renumbered, v)
 			}
 			highest = cmp.Or(highest, v)
 		}
 	}
-	return highest, nil
+	return cmp.Or(renumbered, highest), nil
+}
+
+// identical is like Equal, but tells empty metadata or rules from missing ones, which stand for those of the latest version.
+func identical[T interface {
+	comparable
+	Equal(T) bool
+}](a, b T) bool {
+	var missing T
+	return a.Equal(b) && (a == missing) == (b == missing)
 }
 
 // isShadowed reports whether a version's ID resolves to another schema, which only a second registry on the same topic
@@ -254,7 +270,8 @@ func (c *call) registered(req *schemaRequest) (*candidate, *store.Version, error
 	versions := filterDeleted(c.store.Versions(subject), false)
 	if req.Version != 0 {
 		versions = nil
-		if v := c.find(subject, req.Version, false); v != nil {
+		// A version number without an ID asks for a new version, so that one of two competing writers fails.
+		if v := c.find(subject, req.Version, false); v != nil && (req.Version == latest || req.ID > 0) {
 			versions = []*store.Version{v}
 		}
 	}
@@ -352,6 +369,8 @@ func (c *call) add(req *schemaRequest, k *candidate) (records store.Records, num
 		err = c.checkImport(k, number, id)
 	case req.Version > 0 && req.Version != number:
 		return nil, 0, fail(codeInvalidSchema, "Version is not one more than previous version")
+	case k.dangling != nil:
+		return nil, 0, k.dangling
 	default:
 		if req.Version != 0 || k.content.Metadata.Property(versionProperty) != "" {
 			k.content.Metadata = k.content.Metadata.WithProperty(versionProperty, strconv.Itoa(int(number)))

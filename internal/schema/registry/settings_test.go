@@ -105,3 +105,71 @@ func TestFormatWithoutExtensions(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestNullClearsAMode(t *testing.T) {
+	t.Parallel()
+	r := startCluster(t).registry()
+	r.has("PUT /mode/s", `{"mode":"READONLY"}`)
+	for _, invalid := range []string{`{}`, `{"mood":null}`, `{"mode":""}`, `{"mode":"FORWARD"}`} {
+		r.fails("PUT /mode/s", invalid, 42204)
+	}
+	r.fails("POST /subjects/s/versions", avro("a"), 42205)
+	for range 2 {
+		r.is("PUT /mode/s", `{"mode":null}`, `{"mode":null}`)
+	}
+	r.fails("GET /mode/s", "", 40409)
+	r.register("s", avro("a"), 1, 1)
+	r.has("PUT /mode", `{"mode":"READONLY"}`)
+	r.has("PUT /mode", `{"mode":null}`)
+	r.is("GET /mode", "", `{"mode":"READWRITE"}`)
+}
+
+func TestANewVersionCannotHaveADeletedReference(t *testing.T) {
+	t.Parallel()
+	r := startCluster(t).registry()
+	const references = `"references":[{"name":"R","subject":"r","version":1}]`
+	r.register("r", avro("a"), 1, 1)
+	r.register("s", body(`["R"]`, references), 1, 2)
+	r.has("DELETE /subjects/s", "")
+	r.has("DELETE /subjects/r", "")
+	r.fails("POST /subjects/s/versions", body(`["R"]`, references), 42201, "No schema reference")
+	r.fails("POST /compatibility/subjects/s/versions", body(`["R"]`, references), 42201, "No schema reference")
+	r.has("POST /subjects/s?deleted=true", body(`["R"]`, references), `"id":2`)
+
+	r.has("PUT /mode/s", `{"mode":"IMPORT"}`)
+	r.register("s", body(`["R"]`, references, `"id":2`), 2, 2)
+	r.has("DELETE /mode/s", "")
+	r.fails("POST /subjects/s/versions", body(`["R"]`, references, `"metadata":{"properties":{"a":"b"}}`), 42201, "No schema reference")
+}
+
+func TestLookupPrefersTheRequestsOwnAnnotationsToInheritedOnes(t *testing.T) {
+	t.Parallel()
+	r := startCluster(t).registry()
+	const rules, metadata = `"ruleSet":{"domainRules":[{"name":"r","type":"CEL"}]}`, `"metadata":{"properties":{"a":"b"}}`
+	for subject, c := range map[string]struct {
+		first, second string
+		want          int
+	}{
+		"plain":          {`"schemaType":"AVRO"`, rules, 1},
+		"numbered":       {`"version":1`, rules, 1},
+		"empty-rules":    {`"ruleSet":{"domainRules":[]}`, rules, 2},
+		"empty-metadata": {`"metadata":{}`, metadata, 2},
+	} {
+		path := "POST /subjects/" + subject
+		r.has(path+"/versions", body(record("a"), c.first), `"version":1,`)
+		r.has(path+"/versions", "{"+c.second+"}", `"version":2,`)
+		r.has(path, avro("a"), fmt.Sprintf(`"version":%d,`, c.want))
+		r.has(path+"/versions", avro("a"), fmt.Sprintf(`"version":%d,`, c.want))
+		r.has(path, body(record("a"), c.first), `"version":1,`)
+	}
+}
+
+func TestAnExplicitVersionIsRegisteredOnlyOnce(t *testing.T) {
+	t.Parallel()
+	r := startCluster(t).registry()
+	r.register("s", avro("a"), 1, 1)
+	r.register("s", body(record("a"), `"version":2`), 2, 2)
+	r.fails("POST /subjects/s/versions", body(record("a"), `"version":2`), 42201, "one more")
+	r.register("s", body(record("a"), `"version":2,"id":2`), 2, 2)
+	r.register("s", body(record("a"), `"version":-1`), 2, 2)
+}
