@@ -24,7 +24,7 @@ func TestMirrorReservesNamesAndProducerIDs(t *testing.T) {
 		return roundTrip(n, req, 12, &wire.MetadataResponse{}).Topics[0].ErrorCode
 	}
 	mustEqual(t, autoCreate("local"), wire.None) // this also waits for the metadata
-	mustEqual(t, autoCreate("orders"), wire.UnknownTopicOrPartition)
+	mustEqual(t, autoCreate("orders"), wire.PolicyViolation)
 	err := deadLetters{n.Node}.WriteDeadLetters("dlq.orders", 0, nil)
 	if !errors.Is(err, wire.LeaderNotAvailable) || n.publisher.Image().TopicByName("dlq.orders") != nil {
 		t.Errorf("dead letters do not wait for the mirror: %v", err)

@@ -77,7 +77,10 @@ func goldenMessages() []Message {
 		&MirrorReleaseRecord{
 			Mirror: "a", Topic: "b", Released: true,
 		},
-		&MirrorRecord{Name: "a", Omitted: []string{"b"}},
+		&MirrorRecord{
+			Name: "a", Topics: []string{}, ExcludeTopics: []string{}, PermittedTopics: []string{}, Groups: []string{},
+			ExcludeGroups: []string{}, Configs: []string{}, Omitted: []string{"b"},
+		},
 		&MirrorTopicRecord{TopicId: UUID{1}, SourceLost: true, Overrides: "c"},
 		&MirrorReleaseRecord{Mirror: "a", Topic: "b", Released: true, UntilRecreated: true, SourceId: UUID{5}},
 		&ProducerIdJumpRecord{
