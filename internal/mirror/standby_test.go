@@ -94,7 +94,7 @@ func TestWaitingSnapshotIsNotStoredForALaterCopy(t *testing.T) {
 	end(true)
 	source.commit("new", "t", 1)
 	dest.expectOffset("new", "t", 1)
-	dest.expectOffset("old", "t", -1)
+	check(t, matches("^-1$", dest.committed("old", "t")))
 }
 
 func TestFailedOverNameIsMirroredAgainForANewTopic(t *testing.T) {
