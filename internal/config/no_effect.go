@@ -45,13 +45,16 @@ var keysWithoutEffect = []struct {
 func NoEffect(name string) (reason string, ok bool) {
 	_, _, name = SplitListenerPrefix(name)
 	for _, reason := range keysWithoutEffect {
-		if !slices.Contains(reason.except, name) && slices.ContainsFunc(reason.names, func(n string) bool {
-			return n == name || strings.HasSuffix(n, ".") && strings.HasPrefix(name, n)
-		}) {
+		if !slices.Contains(reason.except, name) && matchesAny(reason.names, name) {
 			return reason.reason, true
 		}
 	}
 	return "", false
+}
+
+// matchesAny reports whether a key is among names, in which one that ends with a dot is a prefix.
+func matchesAny(names []string, key string) bool {
+	return slices.ContainsFunc(names, func(n string) bool { return n == key || strings.HasSuffix(n, ".") && strings.HasPrefix(key, n) })
 }
 
 // WithoutEffect returns the given keys that have no effect, sorted and grouped by reason.

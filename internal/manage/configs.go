@@ -12,20 +12,20 @@ import (
 
 // Configs holds the configs of a topic or a broker.
 type Configs struct {
-	// Dynamic has those that a ConfigChange has set: on the topic itself or, for a broker, on it or on all brokers.
+	// Dynamic has those that a ConfigChange has set: on the topic or group itself or, for a broker, on it or on all brokers.
 	Dynamic   map[string]string
 	Effective map[string]string
 }
 
-// Configs describes topics or brokers, and fails unless it can describe all. The broker "" stands for the cluster-wide defaults.
+// Configs describes topics, groups or brokers, and fails unless it can describe all. The broker "" stands for the cluster-wide defaults.
 func (c Cluster) Configs(ctx context.Context, kind kmsg.ConfigResourceType, names ...string) (map[string]Configs, error) {
 	return describeConfigs(ctx, c, kind, names...)
 }
 
 func describeConfigs(ctx context.Context, c kmsg.Requestor, kind kmsg.ConfigResourceType, names ...string) (map[string]Configs, error) {
 	dynamic := []kmsg.ConfigSource{kmsg.ConfigSourceDynamicBrokerConfig, kmsg.ConfigSourceDynamicDefaultBrokerConfig}
-	if kind == kmsg.ConfigResourceTypeTopic {
-		dynamic = []kmsg.ConfigSource{kmsg.ConfigSourceDynamicTopicConfig}
+	if kind != kmsg.ConfigResourceTypeBroker {
+		dynamic = []kmsg.ConfigSource{kmsg.ConfigSourceDynamicTopicConfig, kmsg.ConfigSourceGroupConfig}
 	}
 	all := map[string]Configs{}
 	for batch := range slices.Chunk(names, BatchSize) {

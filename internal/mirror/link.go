@@ -189,9 +189,9 @@ func sourceError(code wire.ErrorCode) error {
 	case wire.None:
 		return nil
 	case wire.TopicAuthorizationFailed:
-		advice = "; grant the mirror's principal READ and DESCRIBE_CONFIGS on the topic"
+		advice = "; grant the mirror's principal READ and DESCRIBE_CONFIGS on the topic, by name: a wildcard can lock others out"
 	case wire.GroupAuthorizationFailed:
-		advice = "; grant the mirror's principal DESCRIBE on the group"
+		advice = "; grant the mirror's principal DESCRIBE on the group, by name: a wildcard can lock others out"
 	case wire.OffsetNotAvailable:
 		advice = "; its new leader has unreplicated records; if this lasts, bring its followers back in sync"
 	case wire.UnstableOffsetCommit:

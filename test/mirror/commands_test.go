@@ -102,6 +102,65 @@ func TestCopyAccess(t *testing.T) {
 	startDestination(t).Mirror(t, 1, command+" --yes", "authorizer.class.name")
 }
 
+func TestRoleMembersAreCompared(t *testing.T) {
+	t.Parallel()
+	old, c := launch(t, newSource(t, "", authorizer...)), startDestination(t, authorizer...)
+	old.create("payroll", 1)
+	old.tool("acls --add --allow-principal Role:readers --deny-principal Role:suspended --operation Read --topic payroll")
+	old.tool("role add readers User:alice")
+	c.tool("role add readers User:eve")
+	file := c.mirrorFrom(old)
+	members := []string{"Role:readers: .*not apply to User:alice", "Role:readers: .*also apply to User:eve"}
+	c.Mirror(t, 0, "assess "+file, members...)
+	c.Mirror(t, 0, "copy-access --yes "+file, members...)
+	old.tool("role add suspended User:bob")
+	c.Mirror(t, 1, "copy-access --yes "+file, "Role:suspended: .*User:bob", "brolga role add suspended")
+	c.Mirror(t, 1, "verify "+file, append(members, "DIFFERENCE +Role:suspended: .*User:bob")...)
+	c.tool("role add suspended User:bob")
+	c.tool("role add readers User:alice")
+	c.tool("role remove readers User:eve --yes")
+	c.Mirror(t, 0, "verify "+file, "unknown whether super.users")
+}
+
+func TestSettingsAndAuthorizersAreCompared(t *testing.T) {
+	t.Parallel()
+	old := launch(t, newSource(t, "", append([]string{
+		"allow.everyone.if.no.acl.found=true", "transaction.max.timeout.ms=3600000", "group.consumer.regex.refresh.interval.ms=20000",
+		"transaction.two.phase.commit.enable=true", "delegation.token.secret.key=a", "vendor.setting=1", "num.io.threads=3",
+	}, authorizer...)...))
+	c := startDestination(t, append([]string{"delegation.token.secret.key=b", "group.max.size=9"}, authorizer...)...)
+	old.create("t", 1)
+	old.tool("configs --alter --entity-type brokers --entity-default --add-config min.insync.replicas=2")
+	old.tool("configs --alter --group idle --add-config share.auto.offset.reset=earliest")
+	old.tool("configs --alter --user shop --add-config producer_byte_rate=1000000")
+	old.tool("acls --add --allow-principal User:shop --operation Create --cluster")
+	file := c.mirrorFrom(old)
+	const everyone = "access: allow.everyone.if.no.acl.found is true in the source and false"
+	report := c.Mirror(t, 0, "assess "+file, "WARNING +"+everyone, "transaction.max.timeout.ms: It is 3600000 in the source and 900000",
+		"min.insync.replicas: It is 2 .* 1 ", "group.max.size: .* 9 ", "refresh.interval.ms: It is 20000", "not support two-phase",
+		"unknown.*: delegation.token.secret.key.\n", "does not have .*: vendor.setting", "group idle: share.auto.offset.reset.*earliest.*latest",
+		"cluster resource .*User:shop", "quotas: ", "unknown whether super.users")
+	if strings.Contains(report, "num.io.threads") || strings.Contains(report, "kafka-acls") {
+		t.Errorf("the report has an invisible setting or needless ACLs:\n%s", report)
+	}
+	c.tool("configs --alter --group idle --add-config share.auto.offset.reset=earliest")
+	if report := c.Mirror(t, 0, "assess "+file); strings.Contains(report, "group idle") {
+		t.Errorf("the report has an equal group config:\n%s", report)
+	}
+	c.Mirror(t, 1, "verify "+file, "DIFFERENCE +"+everyone)
+	c.Mirror(t, 0, "verify --skip-acls "+file)
+
+	open := launch(t, newSource(t, ""))
+	open.create("u", 1)
+	file = c.ConfigureMirror(t, "open", open.Bootstrap())
+	c.Mirror(t, 0, "assess "+file, "WARNING +access: Only the destination has an authorizer")
+	c.Mirror(t, 0, "create open --yes")
+	c.Mirror(t, 1, "verify "+file, "DIFFERENCE +ACLs: Only the destination has an authorizer")
+
+	c.tool("acls --add --allow-principal User:local --operation Read --topic *")
+	old.Mirror(t, 0, "copy-access --dry-run "+old.ConfigureMirror(t, "new", c.Bootstrap()), "first ACL closes it")
+}
+
 func TestAssess(t *testing.T) {
 	t.Parallel()
 	old, c := launch(t, newSource(t, "", authorizer...)), startDestination(t)

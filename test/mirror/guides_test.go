@@ -80,20 +80,38 @@ func fillForGuide(c *cluster) {
 	c.commit("billing", "orders", 98)
 }
 
+// TestMigrationGuide uses a source that lets everyone use the resources without ACLs, which a careless ACL would close.
 func TestMigrationGuide(t *testing.T) {
 	t.Parallel()
 	prepared := newSource(t, harness.KafkaPinned)
 	address, trust := secure(t, prepared)
-	prepared.Nodes[0].Set("super.users=User:ANONYMOUS;User:admin")
+	prepared.Nodes[0].Set("super.users=User:ANONYMOUS;User:admin", "allow.everyone.if.no.acl.found=true")
 	old, c := launch(t, prepared), startDestination(t, authorizer...)
 	old.tool("configs --alter --user admin --add-config SCRAM-SHA-512=[password=change-me]")
 	old.tool("acls --add --allow-principal User:shop --operation Write --topic orders")
+	old.tool("acls --add --allow-principal User:shop --operation Read --group bill --resource-pattern-type prefixed")
+	old.tool("configs --alter --user shop --add-config SCRAM-SHA-512=[password=change-me]")
+	old.create("unguarded", 1)
 	fillForGuide(old)
 	g := guide{t, "docs/use/moving-from-kafka.md", t.TempDir(), strings.NewReplacer("old:9093", address, "new:9092", c.Bootstrap(),
 		"/etc/brolga/old-ca.pem", trust, "/etc/brolga/mirrors", c.Nodes[0].Get("mirror.config.dir"))}
 	g.save(filepath.Join(g.dir, "old.properties"))
 	g.save(filepath.Join(g.dir, "admin.properties"), `"mirror"`, `"admin"`, "mirror.topics=.*", "", "mirror.groups=.*", "")
-	g.run("Mirror a cluster", nil)
+	g.save(filepath.Join(g.dir, "shop.properties"), `"mirror"`, `"shop"`)
+	g.run("Mirror a cluster", map[string]func(){
+		"brolga mirror assess old.properties": func() {
+			check(t, g.try("brolga mirror assess admin.properties | grep '^ *kafka-acls ' | sh -e", ""))
+		},
+		// A topic and a group without ACLs must still be open, also to the mirror. They are not part of the guide's later examples.
+		"brolga mirror create": func() {
+			const flags = " --bootstrap-server old:9093 --command-config shop.properties --topic unguarded"
+			check(t, g.try("echo record | kafka-console-producer --sync"+flags, ""))
+			check(t, g.try("kafka-console-consumer --group unguarded --from-beginning --max-messages 1"+flags, "record\n"))
+			check(t, g.try("brolga mirror assess old.properties", "unguarded 1 1 74 bytes\n"))
+			old.tool("consumer-groups --delete --group unguarded")
+			old.tool("topics --delete --topic unguarded")
+		},
+	})
 }
 
 func TestFailoverDrill(t *testing.T) {

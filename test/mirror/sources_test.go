@@ -48,7 +48,10 @@ func TestMigrationFromEachRelease(t *testing.T) {
 		old.tool("acls --add --allow-principal User:mirror --operation Describe --topic * --group *")
 		c.AwaitMirror(t, 1, "assess "+file, "Grant READ", "Grant DESCRIBE_CONFIGS")
 		old.tool("acls --add --allow-principal User:mirror --operation Read --operation DescribeConfigs --topic *")
-		c.AwaitMirror(t, 0, "assess "+file)
+		c.AwaitMirror(t, 0, "assess "+file, "settings: Not checked")
+		if report := c.Mirror(t, 0, "assess "+operator, "setting log.retention.ms", "--topic='\\*'"); strings.Contains(report, "Not checked") {
+			t.Errorf("an administrator's report is incomplete:\n%s", report)
+		}
 
 		finish := old.begin(numbered("orders", 20, 30)...)
 		c.Mirror(t, 0, "create old --yes")

@@ -144,7 +144,7 @@ func (c *Call) ConnectionFlags() string {
 		flags += " --profile " + c.profile
 	}
 	if c.Target.CommandConfig != "" {
-		flags += " --command-config " + shellQuote(c.Target.CommandConfig)
+		flags += " --command-config " + ShellQuote(c.Target.CommandConfig)
 	}
 	c.Cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch {
@@ -153,13 +153,14 @@ func (c *Call) ConnectionFlags() string {
 		case f.Name == "tls":
 			flags += " --tls=" + f.Value.String()
 		default:
-			flags += " --" + f.Name + " " + shellQuote(f.Value.String())
+			flags += " --" + f.Name + " " + ShellQuote(f.Value.String())
 		}
 	})
 	return flags
 }
 
-func shellQuote(word string) string {
+// ShellQuote returns word as one argument for a POSIX shell.
+func ShellQuote(word string) string {
 	if regexp.MustCompile(`^[\w./:,@=-]+$`).MatchString(word) {
 		return word
 	}

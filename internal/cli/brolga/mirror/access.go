@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/manage"
 )
 
@@ -33,6 +35,8 @@ func (a acl) allows() bool { return a.Permission == kmsg.ACLPermissionTypeAllow 
 
 func (a acl) denies() bool { return !a.allows() }
 
+func (a acl) onCluster() bool { return a.Resource == kmsg.ACLResourceTypeCluster }
+
 // covers reports whether the entry applies to any of the named resources.
 func (a acl) covers(resource kmsg.ACLResourceType, names []string) bool {
 	return a.Resource == resource && slices.ContainsFunc(names, func(name string) bool {
@@ -44,9 +48,14 @@ func (a acl) covers(resource kmsg.ACLResourceType, names []string) bool {
 }
 
 // acls returns the ACLs except those of the cluster resource. Without an authorizer, the error is kerr.SecurityDisabled.
-func (c *cluster) acls() (all []acl, _ error) {
+func (c *cluster) acls() ([]acl, error) {
+	all, err := c.allACLs()
+	return slices.DeleteFunc(all, acl.onCluster), err
+}
+
+func (c *cluster) allACLs() (all []acl, _ error) {
 	found, err := call(c, "list the ACLs", c.manager.ACLs)
-	for _, a := range where(found, func(a auth.ACL) bool { return a.ResourceType != auth.Cluster }) {
+	for _, a := range found {
 		all = append(all, acl{
 			Permission: kmsg.ACLPermissionType(a.Permission), Principal: a.Principal, Host: a.Host, Operation: kmsg.ACLOperation(a.Operation),
 			Resource: kmsg.ACLResourceType(a.ResourceType), Pattern: kmsg.ACLResourcePatternType(a.PatternType), Name: a.ResourceName,
@@ -84,6 +93,55 @@ func (c *cluster) alterACLs(entries []acl, remove bool) error {
 	}
 	_, err := call(c, action, func(ctx context.Context) ([]auth.ACL, error) { return send(ctx, acls) })
 	return err
+}
+
+const onlyLocalAuthorizer = "Only the destination has an authorizer, so it can deny what the source allows."
+
+// compareAuthorizers compares the settings that grant access without ACLs.
+func (f *findings) compareAuthorizers(ifDifferent, ifUnknown severity, source, destination settings) {
+	const key = nodeinfo.AllowEveryoneKey
+	there, here := source.value(key), destination.value(key)
+	summary := key + " is " + contrast(there, here)
+	const remedy = "Where it is true, applications may use resources that have no ACLs. Give those applications ACLs in the destination, " +
+		"or set it to true there. Set it to false only once every application has ACLs."
+	switch {
+	case !isKnown(there) || !isKnown(here):
+		f.add(ifUnknown, "access", "It is unknown whether resources without ACLs are equally open: "+summary, remedy)
+	case there != here:
+		f.add(ifDifferent, "access", summary, remedy)
+	}
+	if source.value("super.users") != notSet || destination.value("super.users") != notSet {
+		f.add(note, "access", "It is unknown whether super.users is equal, because brokers hide it. It is not copied.",
+			"Compare the brokers' files. An application that is a super user only in the source needs ACLs in the destination.")
+	}
+}
+
+// adviseGrants prints the commands that give the guide's user, mirror, its permissions. With allow.everyone.if.no.acl.found, the
+// first ACL for a resource closes it to everyone else. Unless that is known to be off, they name only patterns that already have one.
+func (a *assessment) adviseGrants(existing []acl, file string) {
+	patterns := where(existing, func(p acl) bool { return p.Name == strings.TrimSpace(p.Name) }) // kafka-acls would trim the others
+	if a.sourceSettings.value(nodeinfo.AllowEveryoneKey) == "false" {
+		patterns = []acl{
+			{Resource: kmsg.ACLResourceTypeTopic, Pattern: kmsg.ACLResourcePatternTypeLiteral, Name: "*"},
+			{Resource: kmsg.ACLResourceTypeGroup, Pattern: kmsg.ACLResourcePatternTypeLiteral, Name: "*"},
+		}
+	}
+	needs := map[kmsg.ACLResourceType]string{
+		kmsg.ACLResourceTypeTopic: "--operation Read --operation DescribeConfigs", kmsg.ACLResourceTypeGroup: "--operation Describe",
+	}
+	resources := map[string]string{} // by the other options of their command
+	for _, p := range where(patterns, func(p acl) bool { return needs[p.Resource] != "" }) {
+		options := needs[p.Resource] + " --resource-pattern-type " + strings.ToLower(p.Pattern.String())
+		resource := " --" + strings.ToLower(p.Resource.String()) + "=" + native.ShellQuote(p.Name)
+		if !strings.Contains(resources[options]+" ", resource+" ") {
+			resources[options] += resource
+		}
+	}
+	for _, options := range sortedKeys(resources) {
+		a.add(note, "mirror's user", "This command lets it read, and takes no permission from other applications:",
+			fmt.Sprintf("kafka-acls --bootstrap-server %s --command-config %s --add --allow-principal User:mirror %s%s",
+				native.ShellQuote(a.source.props["bootstrap.servers"]), native.ShellQuote(file), options, resources[options]))
+	}
 }
 
 // quota is one limit of a quota entity.

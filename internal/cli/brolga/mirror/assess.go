@@ -44,11 +44,15 @@ type assessment struct {
 	findings
 	selected []*assessedTopic
 	groups   int
+	// The settings are nil if they could not be read.
+	sourceSettings, localSettings settings
 }
 
 const useMirrorMaker = "Exclude the topic and copy it with MirrorMaker, or wait until all records in the old format have expired."
 
-func (t *tool) assess([]string) error {
+const howToGrant = "A wildcard ACL can lock other applications out; assess prints safe commands if an administrator runs it."
+
+func (t *tool) assess(args []string) error {
 	a := &assessment{tool: t, selected: []*assessedTopic{}}
 	wanted := t.selectedTopics().permit(t.source, adminapi.MirrorTopicsKey)
 	all, err := t.source.topics()
@@ -61,18 +65,25 @@ func (t *tool) assess([]string) error {
 	a.add(warning, "source", "Kafka omits the topics and groups that the principal may not describe.",
 		"Check that this report has everything that you expect.")
 	if len(a.selected) == 0 {
-		a.add(warning, "source", "No topic is visible and selected.", "Grant READ on the topics, and check --topics and mirror.topics.")
+		a.add(warning, "source", "No topic is visible and selected.", "Check --topics and mirror.topics. "+howToGrant)
 	}
 	a.checkConnection()
 	a.measure()
 	inParallel(a.selected, func(topic *assessedTopic) {
-		a.require("topic "+topic.Topic, a.checkConfigs(topic.Topic), "Grant DESCRIBE_CONFIGS on the topic.")
-		a.require("topic "+topic.Topic, a.checkRecords(topic), "Grant READ on the topic.")
+		a.require("topic "+topic.Topic, a.checkConfigs(topic.Topic), "Grant DESCRIBE_CONFIGS on the topic. "+howToGrant)
+		a.require("topic "+topic.Topic, a.checkRecords(topic), "Grant READ on the topic. "+howToGrant)
 	})
-	a.require("groups", a.checkGroups(), "Grant DESCRIBE on the groups.")
+	a.require("groups", a.checkGroups(), "Grant DESCRIBE on the groups. "+howToGrant)
+	a.unchecked("settings", a.checkSettings())
 	a.checkUsers()
+	a.unchecked("ACLs", a.checkACLs(args[0]))
+	if quotas, err := a.source.quotas(); len(quotas) > 0 || err != nil {
+		a.add(note, "quotas", "A mirror does not copy any that the source has.", "Run brolga mirror copy-access.")
+	}
 	if t.destination != nil {
 		a.checkDestination()
+	} else {
+		a.add(note, "destination", "None is selected, so brolga's default settings stand for it.", "")
 	}
 	return a.conclude()
 }
@@ -99,8 +110,8 @@ func (a *assessment) require(subject string, err error, grant string) {
 // unchecked reports the failure of a request that only assess needs.
 func (a *assessment) unchecked(subject string, err error) {
 	if err != nil {
-		a.add(warning, subject, "Not checked. "+err.Error(),
-			remedyFor(err, "Run assess as a principal with DESCRIBE and DESCRIBE_CONFIGS on the cluster. The mirror does not need them."))
+		a.add(warning, subject, "Not checked, so the result is unknown. "+err.Error(),
+			remedyFor(err, "Run assess as an administrator. The mirror does not need this permission."))
 	}
 }
 
@@ -315,8 +326,9 @@ func (a *assessment) checkGroups() error {
 			return
 		}
 		_, err := a.source.committed(g.Group, false)
-		a.require("group "+g.Group, err, "Grant DESCRIBE on the group.")
+		a.require("group "+g.Group, err, "Grant DESCRIBE on the group. "+howToGrant)
 	})
+	a.unchecked("group configs", a.checkGroupConfigs(listed.Groups()))
 	return nil
 }
 
@@ -331,18 +343,27 @@ func (a *assessment) checkUsers() {
 	case len(users) > 0:
 		a.add(warning, "users", "These SCRAM credentials are not copied: "+strings.Join(sortedKeys(users), ", ")+".", remedy)
 	}
-	entries, err := a.source.acls()
-	if !errors.Is(err, kerr.SecurityDisabled) {
-		a.unchecked("ACLs", err)
+}
+
+func (a *assessment) checkACLs(file string) error {
+	entries, err := a.source.allACLs()
+	if errors.Is(err, kerr.SecurityDisabled) {
+		return nil
+	}
+	if err != nil {
+		return err
 	}
 	principals := map[string]bool{}
 	for _, entry := range entries {
 		principals[entry.Principal] = true
 	}
-	if len(principals) > 0 {
-		a.add(note, "ACLs", "They name "+strings.Join(sortedKeys(principals), ", ")+".",
-			"Give these principals the same names in the destination, and run brolga mirror copy-access.")
-	}
+	a.addList(note, "ACLs", "They name ", sortedKeys(principals),
+		"Give these principals the same names in the destination, and run brolga mirror copy-access.")
+	a.addList(warning, "ACLs", "Those of the cluster resource are not copied: ", describeEach("", where(entries, acl.onCluster)),
+		"Create the ones that applications need in the destination, such as CREATE and IDEMPOTENT_WRITE.")
+	a.adviseGrants(entries, file)
+	a.compareAuthorizers(warning, warning, a.sourceSettings, a.localSettings)
+	return nil
 }
 
 func bytesText(n *int64) string {

@@ -12,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -31,7 +30,7 @@ func (a *assessment) checkDestination() {
 		err = nil
 	}
 	if err := cmp.Or(err, topicsErr, a.checkFeatureLevel()); err != nil {
-		a.require(subject, err, "Grant DESCRIBE on the destination cluster.")
+		a.require(subject, err, "Run assess as an administrator of the destination.")
 		return
 	}
 	for _, topic := range status.Detached {
@@ -107,33 +106,29 @@ func (a *assessment) checkAccess() error {
 	originals, sourceErr := a.source.acls()
 	copies, err := a.destination.acls()
 	switch {
+	case errors.Is(err, kerr.SecurityDisabled) && errors.Is(sourceErr, kerr.SecurityDisabled):
+		return nil
 	case errors.Is(err, kerr.SecurityDisabled):
 		a.add(warning, subject, "The destination has no authorizer, so every client could read the copies.",
 			"Set authorizer.class.name on its nodes, and run brolga mirror copy-access.")
 		return nil
-	case err != nil || errors.Is(sourceErr, kerr.SecurityDisabled):
-		return err
+	case err == nil && errors.Is(sourceErr, kerr.SecurityDisabled):
+		a.add(warning, subject, onlyLocalAuthorizer, "Give each application a login and ACLs in the destination before you move it.")
+		return nil
+	case err != nil || sourceErr != nil:
+		return cmp.Or(err, sourceErr)
 	}
 	var names []string
 	for _, topic := range a.selected {
 		names = append(names, topic.Topic)
 	}
-	applies := func(entry acl) bool { return sourceErr == nil && entry.covers(kmsg.ACLResourceTypeTopic, names) }
+	applies := func(entry acl) bool { return entry.covers(kmsg.ACLResourceTypeTopic, names) }
 	for _, entry := range where(without(where(copies, acl.allows), originals), applies) {
 		a.add(warning, subject, "The destination's ACL "+entry.String()+" would apply to the copies.", "Delete it unless that is intended.")
 	}
 	for _, entry := range where(without(where(originals, acl.denies), copies), applies) {
 		a.add(warning, subject, "The destination lacks the ACL "+entry.String()+".", "Run brolga mirror copy-access before create.")
 	}
-	for _, broker := range a.destination.brokers {
-		entries, err := a.view.BrokerConfigs(broker, nodeinfo.AllowEveryoneKey)
-		if err != nil {
-			return err
-		}
-		if len(entries) > 0 && strings.EqualFold(adminclient.TextOrNull(entries[0].Value), "true") {
-			a.add(warning, subject, "In the destination, everyone may use topics that have no ACLs.", "Set "+nodeinfo.AllowEveryoneKey+"=false.")
-			break
-		}
-	}
-	return sourceErr
+	_, err = a.compareRoles(warning, a.source, a.destination, originals)
+	return err
 }

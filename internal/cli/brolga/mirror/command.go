@@ -142,17 +142,17 @@ func (t *tool) clientCommands() []*cobra.Command {
 	assess := t.command(t.assess, native.Spec{
 		Use: "assess FILE", Short: "Report what would block a migration",
 		Long: "Reads the source and reports its size and problems, with remedies. If you select a destination, it also checks\n" +
-			"that. It changes nothing, and exits with 1 if it finds a blocker.",
+			"that, and compares settings and permissions. It changes nothing, and exits with 1 if it finds a blocker.",
 		Example: "brolga mirror assess source.properties",
 	})
 	verify := t.command(t.verify, native.Spec{
 		Use: "verify FILE", Short: "Compare the copy with its source",
-		Long: "Compares records up to the current end offsets, configs, group offsets and ACLs. Producers may keep running.\n" +
+		Long: "Compares records up to the current end offsets, configs, group offsets, ACLs and roles. Producers may keep running.\n" +
 			"It exits with 1 if it finds a difference, and with 2 if the comparison is incomplete.",
 		Example:     "brolga mirror verify source.properties --topics orders",
 		FailureCode: exitIncomplete, // a failure must not be mistaken for a difference
 	})
-	verify.Flags().BoolVar(&t.skipACLs, "skip-acls", false, "do not compare ACLs")
+	verify.Flags().BoolVar(&t.skipACLs, "skip-acls", false, "do not compare ACLs, roles and authorizer settings")
 	verify.Flags().BoolVar(&t.acceptDeleted, "accept-deleted", false, "pass unverified topics whose oldest records the source has deleted")
 	t.timeoutFlag(verify, "the mirror to catch up")
 	copyAccess := t.command(t.copyAccess, native.Spec{

@@ -93,36 +93,50 @@ func (p *accessPlan) compareACLs(source, destination *cluster) error {
 	if err != nil {
 		return err
 	}
-	return p.checkRoles(source, destination)
+	if here, _ := destination.settings(); len(p.CreateACLs) > 0 && here.value(nodeinfo.AllowEveryoneKey) != "false" {
+		p.Notes = append(p.Notes, "Warning: with "+nodeinfo.AllowEveryoneKey+"=true, a resource's first ACL closes it to all other users.")
+	}
+	var roles findings
+	escaped, err := roles.compareRoles(warning, source, destination, wanted)
+	for _, f := range roles.all {
+		p.Notes = append(p.Notes, printable(fmt.Sprintf("Warning: %s: %s %s", f.Subject, f.Summary, f.Remedy)))
+	}
+	if escaped {
+		return errors.New(strings.Join(p.Notes, "\n") + "\nNothing was changed, because users would escape a DENY. Add them to its role first.")
+	}
+	return err
 }
 
-// checkRoles looks for entries that would have another effect in the destination, because they name a group or a role.
-func (p *accessPlan) checkRoles(source, destination *cluster) error {
-	entries := where(p.CreateACLs, func(a acl) bool {
-		return strings.HasPrefix(a.Principal, "Role:") || strings.HasPrefix(a.Principal, "Group:")
-	})
-	if len(entries) == 0 {
-		return nil
+// compareRoles reports the groups and roles whose entries have another effect in the destination. escaped is true if one is a DENY
+// that misses members there. Members are never copied, because a role can also have cluster ACLs in the destination.
+func (f *findings) compareRoles(kind severity, source, destination *cluster, entries []acl) (escaped bool, _ error) {
+	denies := map[string]bool{} // by principal
+	for _, a := range entries {
+		if strings.HasPrefix(a.Principal, "Role:") || strings.HasPrefix(a.Principal, "Group:") {
+			denies[a.Principal] = denies[a.Principal] || a.denies()
+		}
+	}
+	if len(denies) == 0 {
+		return false, nil
 	}
 	there, sourceErr := source.roleMembers()
 	if adminapi.IsUnsupported(sourceErr) {
-		p.Notes = append(p.Notes, describeEach("Warning: Apache Kafka ignores groups and roles, but the destination enforces ", entries)...)
-		return nil
+		sourceErr = nil
+		f.addList(note, "ACLs", "Apache Kafka ignores groups and roles, but the destination enforces those for ", sortedKeys(denies), "")
 	}
 	here, localErr := destination.roleMembers()
 	if err := cmp.Or(sourceErr, localErr); err != nil {
-		return err
+		return false, err
 	}
-	for _, a := range entries {
-		missing, extra := without(there[a.Principal], here[a.Principal]), without(here[a.Principal], there[a.Principal])
-		if a.denies() && len(missing) > 0 {
-			return fmt.Errorf("%q would not apply to %q in the destination. Add these members with brolga role add first.", a, missing)
-		}
-		if a.allows() && len(extra) > 0 {
-			p.Notes = append(p.Notes, fmt.Sprintf("Warning: in the destination, %q also applies to %q.", a, extra))
-		}
+	for _, role := range sortedKeys(denies) {
+		missing, extra := without(there[role], here[role]), without(here[role], there[role])
+		name := strings.TrimPrefix(role, "Role:")
+		f.addList(kind, role, "In the destination, its ACLs would not apply to ", missing, "Add them with brolga role add "+name+" MEMBER.")
+		f.addList(kind, role, "In the destination, its ACLs also apply to ", extra,
+			"Unless that is intended, run brolga role remove "+name+" MEMBER.")
+		escaped = escaped || denies[role] && len(missing) > 0
 	}
-	return nil
+	return escaped, nil
 }
 
 // roleMembers returns the members of a brolga cluster's roles, by the role's principal.

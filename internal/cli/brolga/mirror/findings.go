@@ -41,6 +41,13 @@ func (f *findings) add(s severity, subject, summary, remedy string) {
 	f.all = append(f.all, finding{s, subject, summary, remedy})
 }
 
+// addList adds a finding that ends with a list of names, unless there are none.
+func (f *findings) addList(s severity, subject, intro string, names []string, remedy string) {
+	if len(names) > 0 {
+		f.add(s, subject, intro+strings.Join(names, ", ")+".", remedy)
+	}
+}
+
 // sorted returns the findings, the most severe first.
 func (f *findings) sorted() []finding {
 	f.mu.Lock()

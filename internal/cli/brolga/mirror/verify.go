@@ -414,24 +414,31 @@ func (v *verification) compareACLs() {
 	originals, sourceErr := v.source.acls()
 	copies, localErr := v.destination.acls()
 	switch {
-	case errors.Is(sourceErr, kerr.SecurityDisabled):
+	case errors.Is(sourceErr, kerr.SecurityDisabled) && errors.Is(localErr, kerr.SecurityDisabled):
+		return
+	case errors.Is(sourceErr, kerr.SecurityDisabled) && localErr == nil:
+		v.add(difference, subject, onlyLocalAuthorizer, "If that is intended, add --skip-acls.")
 		return
 	case sourceErr == nil && errors.Is(localErr, kerr.SecurityDisabled):
 		v.add(difference, subject, "The source has an authorizer, but the destination has none.", "Set authorizer.class.name.")
 		return
 	case sourceErr != nil || localErr != nil:
-		v.add(incomplete, subject, cmp.Or(sourceErr, localErr).Error(), "Use a principal with DESCRIBE on the cluster, or add --skip-acls.")
+		v.add(incomplete, subject, cmp.Or(sourceErr, localErr).Error(), "Run verify as an administrator, or add --skip-acls.")
 		return
 	}
 	topics := sortedKeys(v.copied)
 	applies := func(a acl) bool {
 		return a.covers(kmsg.ACLResourceTypeTopic, topics) || a.covers(kmsg.ACLResourceTypeGroup, v.groups)
 	}
-	for _, a := range without(originals, copies) {
-		if applies(a) || len(v.topics) == 0 && a.Resource != kmsg.ACLResourceTypeTopic {
-			v.add(difference, subject, "Only the source has "+a.String()+".", "Run brolga mirror copy-access.")
-		}
+	wanted := where(originals, func(a acl) bool { return applies(a) || len(v.topics) == 0 && a.Resource != kmsg.ACLResourceTypeTopic })
+	for _, a := range without(wanted, copies) {
+		v.add(difference, subject, "Only the source has "+a.String()+".", "Run brolga mirror copy-access.")
 	}
+	_, err := v.compareRoles(difference, v.source, v.destination, wanted)
+	v.addError("roles", err)
+	there, _ := v.source.settings() // after a failure, the values are reported as unknown
+	here, _ := v.destination.settings()
+	v.compareAuthorizers(difference, note, there, here)
 	stopped := where(topics, func(name string) bool { return v.copied[name].State == adminapi.MirrorStopped })
 	for _, a := range where(without(copies, originals), applies) {
 		if a.allows() && a.Operation == kmsg.ACLOperationWrite && a.covers(kmsg.ACLResourceTypeTopic, stopped) {

@@ -1,0 +1,174 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/manage"
+)
+
+// The values of a setting that has no text.
+const notSet, hidden = "not set", "set to a hidden value"
+
+// settings holds the distinct values that a cluster's brokers report for each key.
+type settings map[string][]string
+
+// settings describes all brokers. It omits the defaults of keys that brolga does not have.
+func (c *cluster) settings() (settings, error) {
+	byName := []string{nodeinfo.AllowEveryoneKey} // brolga lists this key and the internal ones only on request
+	for _, def := range config.BrokerDefs() {
+		byName = append(byName, def.Name)
+	}
+	all := settings{}
+	for _, broker := range c.brokers {
+		values := map[string]string{}
+		for _, names := range [][]string{nil, byName} {
+			if err := c.describeBroker(broker, names, values); err != nil {
+				return nil, err
+			}
+		}
+		values[nodeinfo.AllowEveryoneKey] = cmp.Or(values[nodeinfo.AllowEveryoneKey], "false") // Kafka lists it only if it is set
+		for name, value := range values {
+			all[name] = slices.Compact(slices.Sorted(slices.Values(append(all[name], value))))
+		}
+	}
+	return all, nil
+}
+
+// describeBroker adds the named settings of a broker to values, or all of them if names is nil.
+func (c *cluster) describeBroker(broker int32, names []string, values map[string]string) error {
+	return c.do(fmt.Sprint("describe broker ", broker), func(ctx context.Context) error {
+		req := kmsg.NewPtrDescribeConfigsRequest()
+		req.Resources = []kmsg.DescribeConfigsRequestResource{
+			{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: fmt.Sprint(broker), ConfigNames: names},
+		}
+		resp, err := req.RequestWith(ctx, c.conn.Broker(int(broker)))
+		if err != nil || len(resp.Resources) == 0 {
+			return cmp.Or(err, errors.New("the response is empty"))
+		}
+		for _, entry := range resp.Resources[0].Configs {
+			_, known := config.Broker(entry.Name)
+			switch isDefault := entry.Source == kmsg.ConfigSourceDefaultConfig && !config.IsAuthorizerKey(entry.Name); {
+			case isDefault && !known:
+			case entry.Value != nil:
+				values[entry.Name] = cmp.Or(*entry.Value, notSet)
+			case entry.IsSensitive && !isDefault:
+				values[entry.Name] = hidden
+			default:
+				values[entry.Name] = notSet
+			}
+		}
+		return kerr.ErrorForCode(resp.Resources[0].ErrorCode)
+	})
+}
+
+// value returns the values of a key as text, or unknown if the brokers do not report it.
+func (s settings) value(name string) string {
+	def, known := config.Broker(name)
+	switch {
+	case len(s[name]) > 0:
+		return strings.Join(s[name], " or ")
+	case s == nil || known && !def.Own && !def.Internal:
+		return unknown
+	}
+	return cmp.Or(def.Default, notSet) // Kafka lists the other keys if they are set
+}
+
+// isKnown reports whether a result of settings.value can be compared.
+func isKnown(value string) bool { return value != unknown && !strings.Contains(value, hidden) }
+
+func contrast(there, here string) string {
+	return there + " in the source and " + here + " in the destination."
+}
+
+// checkSettings compares the broker settings that clients can see with the destination's, or without one with brolga's defaults.
+// It sets a.sourceSettings and a.localSettings.
+func (a *assessment) checkSettings() (err error) {
+	a.localSettings = settings{nodeinfo.AllowEveryoneKey: {"false"}}
+	for _, def := range config.BrokerDefs() {
+		a.localSettings[def.Name] = []string{cmp.Or(def.Default, notSet)}
+	}
+	var localErr error
+	if a.destination != nil {
+		a.localSettings, localErr = a.destination.settings()
+	}
+	a.sourceSettings, err = a.source.settings()
+	if err := cmp.Or(err, localErr); err != nil {
+		return err
+	}
+	names := sortedKeys(a.sourceSettings)
+	names = append(names, without(sortedKeys(a.localSettings), names)...)
+	var unread, foreign []string
+	for _, name := range where(names, config.VisibleToClients) {
+		_, _, base := config.SplitListenerPrefix(name)
+		def, known := config.Broker(base)
+		reason, ignored := config.NoEffect(name)
+		there, here := a.sourceSettings.value(name), a.localSettings.value(name)
+		switch {
+		case config.IsAuthorizerKey(name) || !known && there == notSet: // compareAuthorizers reports the former
+		case !known:
+			foreign = append(foreign, name)
+		case there == unknown || here == unknown || !isKnown(there) && !isKnown(here):
+			unread = append(unread, name)
+		case ignored && there != cmp.Or(def.Default, notSet):
+			a.add(warning, "setting "+name, "It is "+there+" in the source, but "+reason+".", "Check that no application depends on it.")
+		case there != here:
+			a.add(warning, "setting "+name, "It is "+contrast(there, here),
+				"If an application depends on it, set it in the destination. Check the file with brolga doctor before you restart.")
+		}
+	}
+	a.addList(note, "settings", "brolga does not have these settings of the source: ", foreign, "Check that no application depends on them.")
+	a.addList(note, "settings", "These are unknown, because a broker hides or lacks them: ", unread, "Compare the brokers' files.")
+	return nil
+}
+
+// checkGroupConfigs compares the configs of groups. A group can have configs before it has members or offsets.
+func (a *assessment) checkGroupConfigs(groups []string) error {
+	listed, err := call(a.source, "list the configured groups", func(ctx context.Context) (kadm.ListedConfigResources, error) {
+		return a.source.admin.ListConfigResources(ctx, kadm.ConfigResourceType(kmsg.ConfigResourceTypeGroupConfig))
+	})
+	if !errors.Is(err, errors.ErrUnsupported) { // Kafka lists them from 4.1 on
+		a.unchecked("configs of unused groups", cmp.Or(err, listed.Err))
+	}
+	groups = where(append(groups, without(listed.Names(), groups)...), a.permittedGroups().matches)
+	describe := func(c *cluster) (map[string]manage.Configs, error) {
+		return call(c, "describe the group configs", func(ctx context.Context) (map[string]manage.Configs, error) {
+			return c.manager.Configs(ctx, kmsg.ConfigResourceTypeGroupConfig, groups...)
+		})
+	}
+	originals, err := describe(a.source)
+	if errors.Is(err, kerr.InvalidRequest) { // groups have configs from Kafka 4.0 on
+		return nil
+	}
+	var copies map[string]manage.Configs
+	if err == nil && a.destination != nil {
+		copies, err = describe(a.destination)
+	}
+	if err != nil {
+		return err
+	}
+	for group, original := range originals {
+		local := copies[group]
+		maps.Copy(original.Dynamic, local.Dynamic) // only the keys matter
+		for _, key := range sortedKeys(original.Dynamic) {
+			def, _ := config.Group(key)
+			there, here := cmp.Or(original.Effective[key], notSet), cmp.Or(local.Effective[key], def.Default, notSet)
+			if there != here && config.VisibleToClients("group."+key) {
+				a.add(warning, "group "+group, key+" is not copied. It is "+contrast(there, here),
+					"Set it in the destination with kafka-configs --alter --group before you move the group.")
+			}
+		}
+	}
+	return nil
+}
