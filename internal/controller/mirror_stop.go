@@ -46,7 +46,7 @@ func checkPromotion(t *metadata.Topic, mt *metadata.MirrorTopic, ends []int64) *
 	switch {
 	case mt.State == metadata.MirrorStopping, mt.State == metadata.MirrorStopped:
 	case mt.State != metadata.Mirroring:
-		return reject(wire.PolicyViolation, "Topic %s cannot be promoted, because it is %v.", t.Name, mt.State)
+		return reject(wire.PolicyViolation, "Topic %s cannot be promoted, because it is %v. Run brolga mirror status.", t.Name, mt.State)
 	case mt.Unverified != "":
 		return reject(wire.PolicyViolation, "Topic %s is unverified. Run brolga mirror verify first.", t.Name)
 	case len(ends) != t.PartitionCount() || slices.Min(ends) < 0:
@@ -208,9 +208,9 @@ func (d *decision) finishReverse(broker int32, q MirrorSourceTopic) *apiError {
 	case mt.Mirror == m.Name && mt.State.Copy() && mt.SourceID == q.SourceID:
 		return nil // a retry
 	case mt.Mirror != m.Name || mt.State != metadata.MirrorReversing || m.Paused:
-		return reject(wire.PolicyViolation, "Topic %s is not being reversed, or mirror %s is paused.", q.Name, m.Name)
+		return reject(wire.PolicyViolation, "Topic %s is not being reversed, or mirror %s is paused. Resume it and try again.", q.Name, m.Name)
 	case len(q.Epochs) < t.PartitionCount():
-		return reject(wire.PolicyViolation, "Topic %s has more partitions than in the source. Save its records and delete it.", q.Name)
+		return reject(wire.PolicyViolation, "Topic %s has more partitions than in the source. Run the command again.", q.Name)
 	}
 	// A PartitionChangeRecord can only increment the leader epoch.
 	for number, p := range t.Partitions() {

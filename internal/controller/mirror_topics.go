@@ -69,7 +69,7 @@ func (d *decision) syncMirrorTopic(broker int32, q MirrorSourceTopic) *apiError 
 	case t == nil:
 		return d.createMirrorTopic(m, &q)
 	case mt.Mirror != m.Name:
-		return reject(wire.TopicAlreadyExists, "Topic %s already exists in this cluster. Delete it, or exclude it from the mirror.", q.Name)
+		return reject(wire.TopicAlreadyExists, "Topic %s already exists in this cluster. Exclude it from the mirror.", q.Name)
 	case mt.State != metadata.Mirroring:
 		return reject(wire.PolicyViolation, "Topic %s is %v.", q.Name, mt.State)
 	case !mt.SourceID.IsZero() && mt.SourceID != q.SourceID:

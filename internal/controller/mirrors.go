@@ -216,8 +216,8 @@ func (d *decision) deleteMirror(_ int32, q MirrorSelection) *apiError {
 	}
 	for t, mt := range d.image.MirrorTopics(q.Mirror) {
 		if mt.State.Attached() {
-			return reject(wire.PolicyViolation, "Topic %s of mirror %s is %v. Promote or fail over the mirror's topics first, or pause "+
-				"the mirror and delete them.", t.Name, q.Mirror, mt.State)
+			return reject(wire.PolicyViolation, "Topic %s of mirror %s is %v. To keep the topics, run brolga mirror promote %s first. "+
+				"To discard them, pause the mirror, save what the source lacks, and delete them.", t.Name, q.Mirror, mt.State, q.Mirror)
 		}
 	}
 	d.add(&wire.MirrorRecord{Name: q.Mirror, Removed: true})

@@ -17,17 +17,17 @@ type MirrorProblem struct {
 func (e *evaluation) checkMirrors(all []MirrorProblem) {
 	for _, f := range []Finding{
 		{Name: MirrorFailed, Summary: "a topic has failed in ",
-			Remedy: "The copied records remain readable. Delete the topic to copy it again, or make it writable with brolga mirror failover."},
+			Remedy: "The copied records remain readable, and may be the only ones left. Run brolga mirror status NAME for the choices."},
 		{Name: MirrorSourceWritten, Summary: "the source has new records after the promotion of ",
-			Remedy: "Move the remaining producers, and revoke their WRITE permission in the source. Those records are not copied."},
+			Remedy: "Those records are not copied. Run brolga mirror status NAME for the choices."},
 		{Name: MirrorStalled, Summary: "copying is interrupted in ",
 			Remedy: "The brokers keep retrying. Run brolga mirror status, and check the source cluster and the mirror's connection file."},
 		{Name: MirrorIncomplete, Summary: "a topic is missing or unverified in ",
-			Remedy: "Delete or exclude a conflicting topic. For an unverified one, run brolga mirror verify."},
+			Remedy: "A failover may lack its records. Run brolga mirror status NAME for the choices."},
 		{Name: MirrorLagging, Summary: "a topic is far behind in ",
 			Remedy: "Resume paused topics, raise the throttle with brolga mirror update, and check the source's quotas."},
 		{Name: MirrorOffsetsStale, Summary: "group offsets are outdated in ",
-			Remedy: "After a failover, consumers would repeat more work. Remove the obstacle, or exclude its topic with brolga mirror pause."},
+			Remedy: "After a failover, consumers would repeat more work. Run brolga mirror status NAME for the obstacle and its remedy."},
 	} {
 		var mirrors []string
 		var causes problems

@@ -15,7 +15,7 @@ import (
 // Errors for clients that write to a mirror topic.
 var (
 	ErrMirrorTopic = wire.Errorf(wire.PolicyViolation,
-		"The topic is a read-only mirror of another cluster. To write to it, run brolga mirror promote or brolga mirror failover.")
+		"The topic is a read-only mirror of another cluster. Write to its source, or run brolga mirror promote NAME --topics TOPIC.")
 	// ErrMirrorStopping has a code after which all clients retry.
 	ErrMirrorStopping = wire.Errorf(wire.NotEnoughReplicas, "Mirroring is being stopped, and the partition is not writable yet.")
 )

@@ -21,7 +21,7 @@ import (
 func (m *Manager) Repair(q adminapi.RepairRequest) (adminapi.RepairPlan, error) {
 	if len(q.Accept) > 0 && m.currentImage().MirrorState(q.Topic).Copy() { // a promotion would take the gap for the source's
 		return adminapi.RepairPlan{}, wire.Errorf(wire.PolicyViolation, "Topic %s is mirrored, so its source may still have these "+
-			"records. Delete the topic to copy it again, or fail it over first.", q.Topic)
+			"records. Save the records and group offsets that the source lacks, and delete the topic to copy it again.", q.Topic)
 	}
 	p, release, err := m.beginRepair(q.Topic, q.Partition, q.Apply)
 	if err != nil {
