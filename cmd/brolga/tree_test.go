@@ -38,9 +38,9 @@ var (
 		"log accept-loss|quorum recover|restore cluster":                               "it works on the files of a stopped node",
 		"health|lab .*": "it contacts a local process, not over the Kafka protocol",
 	}
-	// destructive matches the names of the commands that must have --dry-run and --yes. mirror promote, cluster cancel and schema import
+	// destructive matches the names of the commands that must have --dry-run and --yes. cluster cancel and schema import
 	// discard no records, so they have only --dry-run.
-	destructive = regexp.MustCompile(`delete|remove|reset|purge|loss|recover|decommission|failover|finish|claim|adopt|take-over|apply`)
+	destructive = regexp.MustCompile(`delete|remove|reset|purge|loss|recover|decommission|failover|promote|finish|claim|adopt|take-over|apply`)
 )
 
 func (e exemptions) cover(path string) bool {

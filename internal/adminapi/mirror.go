@@ -257,6 +257,23 @@ type MirrorChange struct {
 	// TimeoutMs limits the wait for obstacles to disappear, and then again the wait for the partitions to become writable. The
 	// default is one minute, and the maximum is ten.
 	TimeoutMs int64 `json:"timeoutMs,omitempty"`
+	// Groups names the groups for which a promotion also stores the final offsets of topics that stay mirrored.
+	Groups []string `json:"groups,omitempty"`
+	// PlanOnly makes the dry run of a promotion return its plan without waiting for the source to become idle.
+	PlanOnly bool `json:"planOnly,omitempty"`
+	// PlanID, if set, rejects the promotion unless it selects the same topics as the dry run that returned this MirrorResult.PlanID.
+	PlanID string `json:"planId,omitempty"`
+}
+
+// PlannedTopic is a topic that a promotion selects.
+type PlannedTopic struct {
+	Topic string `json:"topic"`
+	State string `json:"state"`
+	// LastWriteMs is the timestamp of the last batch, or when the source was last seen to grow if that is later. It is 0 for an empty
+	// topic, and nil if the copy lags or has stopped.
+	LastWriteMs *int64 `json:"lastWriteMs"`
+	// Groups have members or offsets for the topic in the source.
+	Groups []string `json:"groups,omitempty"`
 }
 
 // SyncMirrorGroup asks for the final offsets of a group that has stopped in the source.
@@ -293,6 +310,9 @@ type MirrorResult struct {
 	Stopped []MirrorTopic `json:"stopped,omitempty"`
 	// Offsets were stored by MirrorSyncGroupOperation.
 	Offsets []MirrorOffset `json:"offsets,omitempty"`
+	// Plan and PlanID are set by the dry run of a promotion, once it has read the source.
+	Plan   []PlannedTopic `json:"plan,omitempty"`
+	PlanID string         `json:"planId,omitempty"`
 }
 
 // MirrorOffset is a group's committed offset.

@@ -103,3 +103,7 @@ func duration(seconds *float64) time.Duration {
 	}
 	return time.Duration(*seconds * float64(time.Second))
 }
+
+// SourceGrowthAdvice is the remedy for a promoted topic whose source has new records.
+const SourceGrowthAdvice = "if a producer was left behind, move it and produce those records here; if the migration was rolled back, " +
+	"save the records and group offsets that the source lacks, run brolga topic delete TOPIC, and then delete and create the mirror again"

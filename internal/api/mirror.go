@@ -48,6 +48,12 @@ func changeMirror[A any](change func(Mirrors, context.Context, A) (adminapi.Mirr
 		r.Topics, r.Stopped = v.names(auth.Topic, r.Topics), v.topics(r.Stopped)
 		r.Obstacles, r.Warnings = v.masked(r.Obstacles), v.masked(r.Warnings)
 		r.Offsets = slices.DeleteFunc(r.Offsets, func(o adminapi.MirrorOffset) bool { return v.hides(auth.Topic, o.Topic) })
+		for i, t := range r.Plan {
+			r.Plan[i].Groups = v.names(auth.Group, t.Groups)
+		}
+		if slices.ContainsFunc(r.Plan, func(t adminapi.PlannedTopic) bool { return v.hides(auth.Topic, t.Topic) }) {
+			return adminapi.MirrorResult{}, wire.Errorf(wire.TopicAuthorizationFailed, "You may not describe all selected topics. Narrow --topics.")
+		}
 		return r, err
 	}
 }

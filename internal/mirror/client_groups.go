@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -30,6 +31,8 @@ type sourceGroup struct {
 	err        error
 	bytes      int // what keep has counted
 }
+
+func (g *sourceGroup) shares() bool { return g.kind == "share" }
 
 // consumed returns the topics that the group's members may be reading.
 func (g *sourceGroup) consumed() []string {
@@ -91,10 +94,58 @@ func (c *client) findGroup(name string) *sourceGroup {
 	return &sourceGroup{name: name, unlisted: true, address: addressOf(resp.Host, resp.Port), err: cmp.Or(err, sourceError(resp.ErrorCode))}
 }
 
+// readStableGroups is readGroups for the final offsets of some topics, whose names are sorted. A request for all of a group's offsets
+// omits a partition whose first offset is still pending. Naming every partition finds it, but is too expensive to do for every group.
+func (c *client) readStableGroups(groups []*sourceGroup, wanted func(name string) bool, v *view, topics []string) {
+	var named []wire.OffsetFetchRequestTopic
+	for _, name := range topics {
+		if t := v.topic(name); t.err == nil {
+			request := wire.OffsetFetchRequestTopic{Name: name}
+			for number := range t.partitions {
+				request.PartitionIndexes = append(request.PartitionIndexes, int32(number))
+			}
+			named = append(named, request)
+		}
+	}
+	settled, doubtful := c.splitSettled(groups, v)
+	c.readGroups(settled, wanted, true, nil)
+	c.readGroups(doubtful, wanted, true, named)
+	unselected := func(topic string) bool {
+		_, found := slices.BinarySearch(topics, topic)
+		return !found
+	}
+	for _, g := range groups {
+		g.unstable = slices.DeleteFunc(g.unstable, unselected)
+		g.offsets = slices.DeleteFunc(g.offsets, func(o group.MirroredOffset) bool { return unselected(o.Topic) })
+	}
+}
+
+// splitSettled separates the groups that have no pending offsets from before the call, because all transactions that were open in
+// their partition of __consumer_offsets have ended. If the principal may not describe that topic, all groups are doubtful.
+func (c *client) splitSettled(groups []*sourceGroup, v *view) (settled, doubtful []*sourceGroup) {
+	list := func(kind offsetKind) []*offsetQuery {
+		return c.offsets(v, []string{metadata.OffsetsTopic}, kind)[metadata.OffsetsTopic]
+	}
+	ends := list(logEnd)
+	if len(ends) == 0 {
+		return nil, groups
+	}
+	const maxWaits = 3 // for the short transactions of other applications
+	stable := list(lastStable)
+	isOpen := func(q *offsetQuery) bool {
+		return cmp.Or(q.err, stable[q.number].err) != nil || stable[q.number].offset < q.offset
+	}
+	for waits := 0; waits < maxWaits && slices.ContainsFunc(ends, isOpen) && c.m.o.Sched.Sleep(c.m.ctx, pollInterval); waits++ {
+		stable = list(lastStable)
+	}
+	isDoubtful := func(g *sourceGroup) bool { return isOpen(ends[shard.PartitionOf(g.name, int32(len(ends)))]) }
+	settled = slices.DeleteFunc(slices.Clone(groups), isDoubtful)
+	return settled, slices.DeleteFunc(slices.Clone(groups), func(g *sourceGroup) bool { return !isDoubtful(g) })
+}
+
 // readGroups reads the members of the groups, and then the offsets of those that are wanted. The offsets of a group without members
-// are therefore final. If stable is not nil, it reads only those partitions, with RequireStable. They must be named, because a request
-// for all partitions omits one whose first offset is still pending.
-func (c *client) readGroups(groups []*sourceGroup, wanted func(name string) bool, stable []wire.OffsetFetchRequestTopic) {
+// are therefore final. stable sets RequireStable and includes share groups, and named, unless nil, limits the partitions.
+func (c *client) readGroups(groups []*sourceGroup, wanted func(name string) bool, stable bool, named []wire.OffsetFetchRequestTopic) {
 	byAddress := map[string][]*sourceGroup{}
 	for _, g := range groups {
 		if g.err == nil {
@@ -102,7 +153,7 @@ func (c *client) readGroups(groups []*sourceGroup, wanted func(name string) bool
 		}
 	}
 	partitions := 1
-	for _, t := range stable {
+	for _, t := range named {
 		partitions += len(t.PartitionIndexes)
 	}
 	const offsetsPerResponse = 100_000
@@ -113,10 +164,13 @@ func (c *client) readGroups(groups []*sourceGroup, wanted func(name string) bool
 			if err := cmp.Or(l.describeGroups(chunk), l.keep(chunk)); err != nil {
 				return err
 			}
-			chunk = slices.DeleteFunc(slices.Clone(chunk), func(g *sourceGroup) bool {
-				return g.err != nil || g.kind == "share" || !wanted(g.name) && !g.hidden
-			})
-			if err := cmp.Or(l.fetchOffsets(chunk, stable), l.keep(chunk)); err != nil {
+			chunk = slices.DeleteFunc(slices.Clone(chunk), func(g *sourceGroup) bool { return g.err != nil || !wanted(g.name) && !g.hidden })
+			consumers := slices.DeleteFunc(slices.Clone(chunk), (*sourceGroup).shares)
+			if err := cmp.Or(l.fetchOffsets(consumers, stable, named), l.keep(consumers)); err != nil {
+				return err
+			}
+			shares := slices.DeleteFunc(chunk, func(g *sourceGroup) bool { return !g.shares() || !stable })
+			if err := cmp.Or(l.fetchStartOffsets(shares), l.keep(shares)); err != nil {
 				return err
 			}
 		}
@@ -286,13 +340,41 @@ func (a awaited) described(name string, code wire.ErrorCode, members int) *sourc
 	return g
 }
 
-func (l *link) fetchOffsets(groups []*sourceGroup, stable []wire.OffsetFetchRequestTopic) error {
-	if len(groups) == 0 || !l.serves(wire.APIKeyOffsetFetch, offsetFetchVersion) {
-		return l.fetchOffsetsSingly(groups, stable)
+// fetchStartOffsets reads the offsets of share groups below which all records have been processed.
+func (l *link) fetchStartOffsets(groups []*sourceGroup) error {
+	if len(groups) == 0 || !l.serves(wire.APIKeyDescribeShareGroupOffsets, 0) {
+		return nil
 	}
-	req, pending := &wire.OffsetFetchRequest{RequireStable: stable != nil}, awaited{}
+	req, pending := &wire.DescribeShareGroupOffsetsRequest{}, awaited{}
+	for _, g := range groups {
+		pending.add(g)
+		req.Groups = append(req.Groups, wire.DescribeShareGroupOffsetsRequestGroup{GroupId: g.name})
+	}
+	var resp wire.DescribeShareGroupOffsetsResponse
+	if err := l.call(req, 0, &resp); err != nil {
+		return err
+	}
+	for _, d := range resp.Groups {
+		g := pending.answer(d.GroupId, d.ErrorCode)
+		g.offsets = nil
+		for _, t := range d.Topics {
+			for _, p := range t.Partitions {
+				g.addOffset(t.TopicName,
+					wire.OffsetFetchResponsePartition{PartitionIndex: p.PartitionIndex, CommittedOffset: p.StartOffset, ErrorCode: p.ErrorCode})
+			}
+		}
+	}
+	l.obey(resp.ThrottleTimeMs)
+	return nil
+}
+
+func (l *link) fetchOffsets(groups []*sourceGroup, stable bool, named []wire.OffsetFetchRequestTopic) error {
+	if len(groups) == 0 || !l.serves(wire.APIKeyOffsetFetch, offsetFetchVersion) {
+		return l.fetchOffsetsSingly(groups, stable, named)
+	}
+	req, pending := &wire.OffsetFetchRequest{RequireStable: stable}, awaited{}
 	var topics []wire.OffsetFetchRequestTopics
-	for _, t := range stable {
+	for _, t := range named {
 		topics = append(topics, wire.OffsetFetchRequestTopics{Name: t.Name, PartitionIndexes: t.PartitionIndexes})
 	}
 	for _, g := range groups {
@@ -316,10 +398,10 @@ func (l *link) fetchOffsets(groups []*sourceGroup, stable []wire.OffsetFetchRequ
 	return nil
 }
 
-func (l *link) fetchOffsetsSingly(groups []*sourceGroup, stable []wire.OffsetFetchRequestTopic) error {
+func (l *link) fetchOffsetsSingly(groups []*sourceGroup, stable bool, named []wire.OffsetFetchRequestTopic) error {
 	for _, g := range groups {
 		var resp wire.OffsetFetchResponse
-		req := &wire.OffsetFetchRequest{GroupId: g.name, Topics: stable, RequireStable: stable != nil}
+		req := &wire.OffsetFetchRequest{GroupId: g.name, Topics: named, RequireStable: stable}
 		if err := l.call(req, offsetFetchVersion-1, &resp); err != nil {
 			return err
 		}

@@ -216,8 +216,7 @@ func (f *fetcher) conclude(t *task, c *comparison) error {
 	case restart > end:
 		return f.restart(t, end, restart)
 	case unproven:
-		return f.unverify(t, "the source no longer had the last records of the copy, so they could not be compared; "+
-			"if it has lost them by accident, fail over, because a verified copy deletes them too")
+		return f.unverify(t, "the source no longer had the last records of the copy, so they could not be compared")
 	}
 	return nil
 }

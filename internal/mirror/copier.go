@@ -61,6 +61,8 @@ type progress struct {
 	// caughtUp is the time of the latest reading that it has reached in the local leader epoch, or zero.
 	caughtUp time.Time
 	epoch    int32
+	// grown is the time of the latest reading with a higher end than the one before, or zero.
+	grown time.Time
 }
 
 // reading is the source's log start offset and high watermark in response to a request that was sent at a given time.
@@ -73,6 +75,9 @@ const maxReadings = 32
 
 // observe records a reading. committed is the local high watermark.
 func (p *progress) observe(r reading, committed int64) {
+	if !p.last.at.IsZero() && r.end > p.last.end {
+		p.grown = r.at
+	}
 	p.last, p.err = r, nil
 	p.backoff.Reset()
 	switch n := len(p.ahead); {

@@ -164,8 +164,8 @@ func (m *Manager) create(q *adminapi.DefineMirror, exposure []string) (r result,
 			return r, nil, unusable(probed.broker, probed.err)
 		}
 		if probed.SourceClusterID != v.clusterID {
-			return r, nil, wire.Errorf(wire.InconsistentClusterId, "%s.properties leads to cluster %s on broker %d, but to %s on broker %d.",
-				q.Name, v.clusterID, m.o.BrokerID, probed.SourceClusterID, probed.broker)
+			return r, nil, wire.Errorf(wire.InconsistentClusterId, "%s.properties leads to cluster %s on broker %d, but to %s on broker %d. "+
+				"Install the same file on every broker.", q.Name, v.clusterID, m.o.BrokerID, probed.SourceClusterID, probed.broker)
 		}
 	}
 	r = source.preview(image, v, &d)

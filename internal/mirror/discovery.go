@@ -12,7 +12,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-const nameConflict = "a topic with this name already exists in this cluster; delete it to have it copied, or exclude it from the mirror"
+const nameConflict = "a topic with this name already exists in this cluster; to keep it, run brolga mirror update NAME " +
+	"--exclude-topics TOPIC, repeating any earlier exclusions; " + recopyAdvice
 
 // localTopic returns a topic, or nil, and its state, which is zero if it has never been mirrored.
 func localTopic(image *metadata.Image, name string) (t *metadata.Topic, mt metadata.MirrorTopic) {

@@ -155,8 +155,8 @@ func nextBatch(b []byte) (h batch.Header, raw []byte, err error) {
 		return h, nil, nil
 	}
 	if size > magicAt && b[magicAt] < byte(batch.Magic) && crc32.ChecksumIEEE(b[magicAt:size]) == binary.BigEndian.Uint32(b[lengthEnd:]) {
-		return h, nil, fatal("offset %d has the old message format v%d, which cannot be mirrored; copy this topic with MirrorMaker",
-			binary.BigEndian.Uint64(b), b[magicAt])
+		return h, nil, fatal("offset %d has the old message format v%d, which cannot be mirrored; "+
+			"exclude this topic, and copy it to an empty one with MirrorMaker", binary.BigEndian.Uint64(b), b[magicAt])
 	}
 	if h, raw, _, err = batch.Next(b); err != nil {
 		return h, nil, fmt.Errorf("%w: %w", errMalformed, err)

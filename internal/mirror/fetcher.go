@@ -20,7 +20,7 @@ const (
 	maxBlindTime = 2 * time.Second
 	maxStalls    = 3
 	// failureAdvice ends the cause of every failure.
-	failureAdvice = ". The copied records are kept. Fail over the topic, or delete it to copy it again."
+	failureAdvice = ". The copied records are kept, and may be the only ones left: " + failoverAdvice + "; " + recopyAdvice
 )
 
 // fetcher copies partitions from one source broker over one connection. It ends with its last task.

@@ -195,7 +195,7 @@ func sourceError(code wire.ErrorCode) error {
 	case wire.OffsetNotAvailable:
 		advice = "; its new leader has unreplicated records; if this lasts, bring its followers back in sync"
 	case wire.UnstableOffsetCommit:
-		advice = "; an open transaction is committing offsets"
+		advice = "; an open transaction is committing offsets; wait until it ends"
 	}
 	return fmt.Errorf("%w %s (%w)%s", errRejected, code.Name(), code, advice)
 }
@@ -220,6 +220,7 @@ var errOmitted = fmt.Errorf("%w: a requested entry is missing", errMalformed)
 type offsetKind struct {
 	replicaID int32
 	timestamp int64
+	isolation int8
 }
 
 var (
@@ -229,10 +230,12 @@ var (
 	// The log end includes records that the leader has acknowledged with acks=1, but not yet replicated. The replica ID is Kafka's
 	// ListOffsetsRequest.DEBUGGING_REPLICA_ID, which needs only DESCRIBE on the topic.
 	logEnd = offsetKind{replicaID: -2, timestamp: replica.LatestTimestamp}
+	// Isolation level 1 is read_committed.
+	lastStable = offsetKind{replicaID: -1, timestamp: replica.LatestTimestamp, isolation: 1}
 )
 
 func (l *link) listOffsets(kind offsetKind, queries []*offsetQuery) error {
-	req := &wire.ListOffsetsRequest{ReplicaId: kind.replicaID}
+	req := &wire.ListOffsetsRequest{ReplicaId: kind.replicaID, IsolationLevel: kind.isolation}
 	byName, index := map[partitionName]*offsetQuery{}, map[string]int{}
 	for _, q := range queries {
 		byName[q.partitionName], q.err = q, errOmitted

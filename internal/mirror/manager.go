@@ -68,8 +68,8 @@ type Options struct {
 	Groups     Groups
 	// TopicDefaults returns this broker's config.MirroredDefaults.
 	TopicDefaults func(*metadata.Image) map[string]string
-	// CreateOffsetsTopic creates __consumer_offsets.
-	CreateOffsetsTopic func() error
+	// CreateCoordinatorTopic creates __consumer_offsets or __share_group_state.
+	CreateCoordinatorTopic func(name string) error
 	// Send calls Serve on another broker of this cluster.
 	Send    func(broker int32, q PeerRequest) (PeerResponse, error)
 	Sched   sched.Scheduler

@@ -129,7 +129,7 @@ func (s sourceSize) read(t *testing.T, limit int64) error {
 		err = cmp.Or(err, configs.err)
 	}
 	groups, listErr := c.listGroups(numbered(s.brokers, ":1"), nil)
-	c.readGroups(groups, func(string) bool { return true }, nil)
+	c.readGroups(groups, func(string) bool { return true }, false, nil)
 	for _, g := range groups {
 		if err = cmp.Or(err, g.err); g.err == nil && (len(g.offsets) != s.offsets || len(g.subscribed) != s.subscribed) {
 			t.Fatalf("group %s is incomplete, but has no error", g.name)

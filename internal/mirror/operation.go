@@ -112,7 +112,7 @@ func selectTopics(image *metadata.Image, q *adminapi.MirrorChange) (names []stri
 	}
 	for i, re := range only {
 		if !slices.ContainsFunc(names, re.MatchString) {
-			err = wire.Errorf(wire.UnknownTopicOrPartition, "No topic of mirror %s matches %.100q.", q.Name, q.Topics[i])
+			err = wire.Errorf(wire.UnknownTopicOrPartition, "No topic of mirror %s matches %.100q; %s.", q.Name, q.Topics[i], statusAdvice)
 		}
 	}
 	slices.Sort(names)
@@ -157,7 +157,7 @@ func (m *Manager) Resume(_ context.Context, q adminapi.MirrorChange) (adminapi.M
 // Delete implements adminapi.MirrorDeleteOperation.
 func (m *Manager) Delete(_ context.Context, q adminapi.MirrorChange) (adminapi.MirrorResult, error) {
 	if len(q.Topics) > 0 {
-		return result{}, wire.Errorf(wire.InvalidRequest, "Only a whole mirror can be deleted. Delete topics with kafka-topics.")
+		return result{}, wire.Errorf(wire.InvalidRequest, "Only a whole mirror can be deleted. Omit the topics.")
 	}
 	warnings := sourceGrowth(m.gatherAfter(&q).describeTopics(q.Name, nil, false)) // nothing reports this afterwards
 	r, err := m.change(&q, m.o.Controller.Delete)

@@ -2,8 +2,10 @@ package mirror
 
 import (
 	"encoding/json"
+	"slices"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -33,11 +35,13 @@ type PeerRequest struct {
 	CheckedWithin time.Duration `json:"checkedWithin,omitempty"`
 	// FollowStarts makes the broker apply the stored log start offsets first.
 	FollowStarts bool `json:"followStarts,omitempty"`
+	// LastWrites asks for PartitionReport.LastWriteMs, which reads the logs.
+	LastWrites bool `json:"lastWrites,omitempty"`
 }
 
 // Slow reports whether the response may have to wait for the source or for a write.
 func (q *PeerRequest) Slow() bool {
-	return q.Probe || q.Store != nil || q.Compare != "" || q.FollowStarts
+	return q.Probe || q.Store != nil || q.Compare != "" || q.FollowStarts || q.LastWrites
 }
 
 // PeerResponse is the response to a PeerRequest.
@@ -85,6 +89,8 @@ type PartitionReport struct {
 	SourceEpoch int32         `json:"sourceEpoch"`
 	// CaughtUpAge is the age of the latest source end that is committed here.
 	CaughtUpAge time.Duration `json:"caughtUpAge"`
+	// LastWriteMs is as in adminapi.PlannedTopic. Being a record's timestamp, it cannot be an age.
+	LastWriteMs int64 `json:"lastWriteMs,omitempty"`
 }
 
 // Serve handles a request from a broker of this cluster.
@@ -207,6 +213,12 @@ func (m *Manager) report(q *PeerRequest) (resp PeerResponse, _ error) {
 			resp.Findings = new(c.findings)
 		}
 	})
+	if f := resp.Findings; f != nil { // a reversal resolves conflicts without a discovery
+		f.Unsynced = slices.DeleteFunc(slices.Clone(f.Unsynced), func(i issue) bool {
+			_, mt := localTopic(m.image.Load(), i.Topic)
+			return i.Reason == nameConflict && mt.Mirror == q.Mirror
+		})
+	}
 	return resp, nil
 }
 
@@ -226,6 +238,16 @@ func (m *Manager) reportPartition(image *metadata.Image, id partitionID, q *Peer
 	if r.Stable, err = local.Log().LastStableOffset(r.HighWatermark); err != nil {
 		return r, err
 	}
+	if q.LastWrites {
+		last, err := local.LastBatches(1, 0)
+		if err != nil {
+			return r, err
+		}
+		for _, b := range last {
+			h, _ := batch.ParseHeader(b) // the log has parsed it
+			r.LastWriteMs = max(1, h.MaxTimestamp)
+		}
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	c := m.copiers[q.Mirror]
@@ -235,6 +257,9 @@ func (m *Manager) reportPartition(image *metadata.Image, id partitionID, q *Peer
 	p := c.partitions[id]
 	r.SourceStart, r.SourceEnd = p.last.start, p.last.end
 	r.ContactAge, r.Error = m.age(p.last.at), textOf(p.err)
+	if q.LastWrites && !p.grown.IsZero() { // producers choose the timestamps, so a busy topic may have old ones
+		r.LastWriteMs = max(r.LastWriteMs, m.o.Sched.WallMs()-m.age(p.grown).Milliseconds())
+	}
 	if p.epoch != epoch {
 		return r, nil
 	}

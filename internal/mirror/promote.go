@@ -25,6 +25,8 @@ type promotion struct {
 	// quiet is the first snapshot since which the source has not changed, and changes describes the change before it.
 	quiet   *snapshot
 	changes []issue
+	// groups store the offsets of the request's groups.
+	groups []*groupSync
 
 	// The results of the last attempt: the selected topics, the ends of those that are still mirrored, and the warnings.
 	names    []string
@@ -42,12 +44,20 @@ func (m *Manager) Promote(ctx context.Context, q adminapi.MirrorChange) (adminap
 		return result{}, err
 	}
 	return m.operate(ctx, q.Name, q.TimeoutMs, func(o *operation) (result, error) {
-		if q.DryRun {
+		if q.DryRun && !q.PlanOnly {
 			o.timeout = min(o.timeout, m.o.Config.Quiet+dryRunWait)
 		}
 		p := &promotion{operation: o, request: q, only: only}
+		for _, name := range q.Groups {
+			p.groups = append(p.groups, &groupSync{operation: o, request: adminapi.SyncMirrorGroup{Group: name}})
+		}
 		obstacles, err := o.retry(p.attempt)
 		r := result{Done: len(obstacles) == 0, Obstacles: obstacles, Topics: p.names, Warnings: p.warnings, SourceClusterID: o.clusterID}
+		if err == nil && q.DryRun && (r.Done || p.quiet != nil) {
+			p.plan(&r)
+		}
+		slices.SortStableFunc(r.Warnings, func(a, b issue) int { return cmp.Compare(a.Group, b.Group) })
+		r.Warnings = slices.Compact(r.Warnings) // several steps report on a group
 		if err != nil || !r.Done || q.DryRun {
 			return r, err
 		}
@@ -81,13 +91,42 @@ func (p *promotion) attempt() (obstacles []issue, permanent bool) {
 	case err != nil && (len(copying) > 0 || len(p.names) == 0):
 		return failedTo("read from the source", err), false
 	case unmatched != nil || len(p.names) == 0:
-		return []issue{{Reason: cmp.Or(textOf(unmatched), "the mirror has no topics")}}, true
+		return []issue{{Reason: cmp.Or(textOf(unmatched), "the mirror has no topics; check its filters and its connection file")}}, true
+	case p.request.PlanID != "" && p.request.PlanID != planID(image, p.names):
+		return []issue{{Reason: "the selected topics are no longer those of the plan; run the command again to review a new one"}}, true
 	case len(copying) == 0: // an earlier command has begun the stop, which does not need the source
 		return nil, false
 	case def.Ended:
-		return []issue{{Reason: "the mirror is failing over; run brolga mirror failover again"}}, true
+		return []issue{{Reason: "the mirror is failing over; to finish that, run brolga mirror failover NAME again"}}, true
 	}
-	return p.synchronize(def, v, copying), false
+	p.warnings = nil
+	waiting, permanent := p.syncGroups(true)
+	switch {
+	case permanent:
+		return waiting, true
+	case p.request.DryRun && p.request.PlanOnly:
+		s, found := p.observe(def, v)
+		if s == nil {
+			return found, false
+		}
+		p.warnings = append(p.warnings, found...)
+		return nil, false
+	}
+	return p.synchronize(def, v, copying, waiting), false
+}
+
+// syncGroups stores or checks the offsets of the request's groups. Progress that one has made in this cluster is only a warning.
+func (p *promotion) syncGroups(dryRun bool) (obstacles []issue, permanent bool) {
+	for _, y := range p.groups {
+		y.request.DryRun = dryRun
+		found, final := y.attempt()
+		if y.kept {
+			p.warnings = append(p.warnings, found...)
+			continue
+		}
+		obstacles, permanent = append(obstacles, found...), permanent || final
+	}
+	return obstacles, permanent
 }
 
 // stateObstacles returns the obstacles that waiting cannot remove.
@@ -103,7 +142,8 @@ func (p *promotion) stateObstacles(image *metadata.Image, unsynced []issue) []is
 	}
 	if othersRemain && slices.Contains(p.names, metadata.SchemasTopic) && image.MirrorState(metadata.SchemasTopic).Copy() {
 		obstacles = append(obstacles, topicIssue(metadata.SchemasTopic,
-			"it must be promoted last, because the producers of the mirror's other topics may still register schemas in the source"))
+			"it must be promoted last, because the producers of the mirror's other topics may still register schemas in the source; "+
+				"omit it from --topics"))
 	}
 	return obstacles
 }
@@ -136,20 +176,20 @@ func (p *promotion) unsettled(s *snapshot) []issue {
 	return []issue{topicIssue("", "the source has not yet been unchanged for %v", p.m.o.Config.Quiet)}
 }
 
-func (p *promotion) synchronize(def *metadata.Mirror, v *view, copying []string) []issue {
+func (p *promotion) synchronize(def *metadata.Mirror, v *view, copying []string, waiting []issue) []issue {
 	s, obstacles := p.observe(def, v)
 	if s == nil {
 		return obstacles
 	}
 	r := p.m.gather(PeerRequest{Mirror: p.name, Topics: p.request.Topics, CheckedWithin: p.m.o.Sched.Since(p.began)})
 	reached, lagging := p.quiet.reached(def, r)
-	if obstacles = slices.Concat(obstacles, p.unsettled(s), lagging); len(obstacles) > 0 {
+	if obstacles = slices.Concat(obstacles, p.unsettled(s), lagging, waiting); len(obstacles) > 0 {
 		return obstacles
 	}
 	if !slices.Equal(sortedKeys(reached), copying) || !slices.Equal(sortedKeys(s.topics), copying) {
 		return []issue{{Reason: "the selected topics are changing"}}
 	}
-	p.ends, p.warnings = map[string][]int64{}, nil
+	p.ends = map[string][]int64{}
 	for _, name := range copying {
 		p.ends[name] = s.topics[name].endOffsets()
 		if reason := p.differs(reached[name], s.topics[name], v, r); reason != "" {
@@ -159,9 +199,6 @@ func (p *promotion) synchronize(def *metadata.Mirror, v *view, copying []string)
 	if len(obstacles) == 0 {
 		obstacles = p.outdated(s, def, v)
 	}
-	if p.request.DryRun {
-		p.warnings = append(p.warnings, r.findings.SkippedGroups...)
-	}
 	if len(obstacles) > 0 || p.request.DryRun {
 		return obstacles
 	}
@@ -169,6 +206,9 @@ func (p *promotion) synchronize(def *metadata.Mirror, v *view, copying []string)
 	p.warnings = append(p.warnings, stored.skipped...)
 	if len(stored.failed) > 0 {
 		return stored.failed
+	}
+	if obstacles, _ = p.syncGroups(false); len(obstacles) > 0 {
+		return obstacles
 	}
 	if err := cmp.Or(p.recordSnapshot(s, reached, false), p.copySchemaIDs(p.source)); err != nil {
 		return failedTo("record the final state", err)
@@ -224,8 +264,8 @@ func (p *promotion) checkExpired(source *sourceTopic, name partitionName, offset
 	if err != nil || retention.Delete && retention.RetentionMs >= 0 && expired {
 		return err
 	}
-	return errors.New("an earlier retention setting or a repair has deleted records; delete the topic to copy it again, or fail it over; " +
-		"if a crash has undone a deletion of these records in the source, delete them there again")
+	return errors.New("an earlier retention setting or a repair has deleted records; " + recopyAdvice + "; if they are not needed, " +
+		"as when a crash has undone their deletion in the source, delete them there too")
 }
 
 // outdated returns an obstacle if any source broker knows a leader, a partition or a topic that a snapshot lacks. A broker that has lost
@@ -293,8 +333,8 @@ func (p *promotion) stop(r result) (result, error) {
 func sourceGrowth(topics []adminapi.MirrorTopic) (warnings []issue) {
 	for i := range topics {
 		if t := &topics[i]; t.SourceGrowth != nil && *t.SourceGrowth > 0 {
-			warnings = append(warnings,
-				topicIssue(t.Topic, "the source has grown by %d offsets since the promotion, which were not copied", *t.SourceGrowth))
+			warnings = append(warnings, topicIssue(t.Topic, "the source has grown by %d offsets since the promotion, which were not copied; %s",
+				*t.SourceGrowth, adminapi.SourceGrowthAdvice))
 		}
 	}
 	return warnings

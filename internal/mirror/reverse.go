@@ -13,8 +13,6 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-const recopyAdvice = "; save what you need and delete the topic, which is then copied again"
-
 // origin asks a brolga source from where it has mirrored a topic.
 func (c *client) origin(topic string) (origin adminapi.MirrorTopic, err error) {
 	err = c.withAny(func(l *link) error {
@@ -33,15 +31,17 @@ func (c *client) reversible(image *metadata.Image, names []string) (candidates [
 		}
 		switch origin, err := c.origin(name); {
 		case adminapi.IsUnsupported(err):
-			return nil, nil, wire.Errorf(wire.InvalidRequest, "A reverse mirror needs a brolga source that has mirrored this cluster.")
+			return nil, nil, wire.Errorf(wire.InvalidRequest, "A reverse mirror needs a brolga source that has mirrored this cluster. "+
+				"To return to Kafka, use brolga mirror copy-back.")
 		case err != nil:
 			return nil, nil, unusable(c.m.o.BrokerID, err)
 		case mt.State.Attached() && (mt.Mirror != c.name || mt.State != metadata.MirrorReversing):
-			obstacles = append(obstacles, topicIssue(name, "it is %v in mirror %s", mt.State, mt.Mirror))
+			obstacles = append(obstacles, topicIssue(name, "it is %v in mirror %s; promote it there first, or exclude it", mt.State, mt.Mirror))
 		case origin.SourceClusterID != c.m.o.ClusterID || origin.SourceTopicID != t.ID.String():
-			obstacles = append(obstacles, topicIssue(name, "the other cluster's topic is not a copy of this one"+recopyAdvice))
+			obstacles = append(obstacles, topicIssue(name, "the other cluster's topic is not a copy of this one; "+recopyAdvice))
 		case origin.State != adminapi.MirrorStopped:
-			obstacles = append(obstacles, topicIssue(name, "it is %.20s in the other cluster; promote it or fail it over there first", origin.State))
+			obstacles = append(obstacles, topicIssue(name, "it is %.20s in the other cluster; stop its clients here, and run "+
+				"brolga mirror promote NAME --topics TOPIC there first", origin.State))
 		case mt.State == metadata.MirrorStopped && mt.SourceID.String() == origin.TopicID && stoppedLater(image, t, &origin):
 			obstacles = append(obstacles, topicIssue(name, "it has already moved back to this cluster; create the reverse mirror on the other one"))
 		default:
@@ -111,7 +111,7 @@ func (c *client) compareEnds(origin *adminapi.MirrorTopic, dryRun bool) (obstacl
 	r := c.m.gather(PeerRequest{Topic: origin.Topic})
 	t, mt := localTopic(r.image, origin.Topic)
 	if t == nil || t.ID.String() != origin.SourceTopicID || !dryRun && mt.State != metadata.MirrorReversing && mt.State != metadata.Mirroring {
-		return []issue{topicIssue(origin.Topic, "it has been deleted or changed by another command")}, true
+		return []issue{topicIssue(origin.Topic, "it has been deleted or changed by another command; run the command again")}, true
 	}
 	if mt.State == metadata.Mirroring {
 		return nil, false // an attempt with an unknown outcome has succeeded
@@ -132,9 +132,9 @@ func (c *client) compareEnds(origin *adminapi.MirrorTopic, dryRun bool) (obstacl
 		stop, aborted := stopOf(origin, number)
 		switch {
 		case p.End > stop:
-			add("partition %d: offsets %d to %d exist only here"+recopyAdvice, number, stop, p.End-1)
+			add("partition %d: offsets %d to %d exist only here; "+recopyAdvice, number, stop, p.End-1)
 		case p.End < stop:
-			add("partition %d ends at offset %d, but the other cluster had copied it up to %d"+recopyAdvice, number, p.End, stop)
+			add("partition %d ends at offset %d, but the other cluster had copied it up to %d; "+recopyAdvice, number, p.End, stop)
 		}
 		if p.End <= stop || aborted == 0 {
 			continue
@@ -187,7 +187,7 @@ func (o *operation) finishReverse(origin *adminapi.MirrorTopic) (obstacles []iss
 	compared := 0
 	for _, r := range o.m.broadcast(image, PeerRequest{Mirror: o.name, MetadataOffset: image.EndOffset(), Compare: name}) {
 		if r.Diverged != "" {
-			return []issue{{Topic: name, Reason: r.Diverged + recopyAdvice}}, true
+			return []issue{{Topic: name, Reason: r.Diverged + "; " + recopyAdvice}}, true
 		}
 		compared, failure = compared+r.Compared, cmp.Or(failure, r.err)
 	}

@@ -106,3 +106,20 @@ func TestReportsOmitNamesThatTheCallerMayNotDescribe(t *testing.T) {
 	dest.allow(kadm.NewACLs().Topics("*"), kadm.OpRead)
 	dest.run("update", q, `"confirm":\["an ACL lets User:ann read all copies"\]`)
 }
+
+func TestPlanWithAHiddenTopicIsRejected(t *testing.T) {
+	t.Parallel()
+	source, dest := newCluster(t), newSecureCluster(t)
+	for _, name := range []string{"secret", "open"} {
+		source.createTopic(name, 1)
+		source.commit(name, "secret", 0)
+	}
+	source.commit("secret", "open", 0)
+	dest.mirror(source)
+	dest.allow(kadm.NewACLs().Clusters().Topics("open"), kadm.OpDescribe, kadm.OpAlter)
+	q := adminapi.MirrorChange{Name: "m", DryRun: true, PlanOnly: true}
+	const plan = `"plan":\[{"topic":"open","state":"MIRRORING","lastWriteMs":\w+}\]`
+	dest.as("ann").run("promote", q, "may not describe all selected topics")
+	q.Topics = []string{"open"}
+	dest.as("ann").run("promote", q, done+".*"+plan)
+}

@@ -145,17 +145,12 @@ func (c *coordinator) readGroups(source *client, def *metadata.Mirror, v *view, 
 		return err
 	}
 	s.groups = slices.DeleteFunc(s.groups, func(g *sourceGroup) bool { return sc.group != "" && g.name != sc.group })
-	var stable []wire.OffsetFetchRequestTopic
-	for _, name := range topics {
-		if t := v.topic(name); sc.stable && t.err == nil {
-			request := wire.OffsetFetchRequestTopic{Name: name}
-			for number := range t.partitions {
-				request.PartitionIndexes = append(request.PartitionIndexes, int32(number))
-			}
-			stable = append(stable, request)
-		}
+	wanted := func(name string) bool { return source.copiesGroup(def, name) }
+	if sc.stable {
+		source.readStableGroups(s.groups, wanted, v, topics)
+	} else {
+		source.readGroups(s.groups, wanted, false, nil)
 	}
-	source.readGroups(s.groups, func(name string) bool { return source.copiesGroup(def, name) }, stable)
 	for _, g := range s.groups {
 		slices.SortFunc(g.offsets, func(a, b group.MirroredOffset) int {
 			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
@@ -235,7 +230,7 @@ func (s *snapshot) waitsFor(name string, r *reports) string {
 	case mt.State == metadata.MirrorFailed:
 		return "it has failed: " + mt.Cause
 	case mt.State == metadata.MirrorReversing:
-		return "it is not being copied yet; run brolga mirror create --reverse again"
+		return "it is not being copied yet; " + reverseAdvice
 	case source.err != nil:
 		return textOf(source.err)
 	case t == nil || t.PartitionCount() < len(source.ends) || source.outlived(r.image):
@@ -275,8 +270,7 @@ func behind(p *PartitionReport, number int32, end int64) string {
 	case p.HighWatermark < end:
 		return fmt.Sprintf("partition %d lags: it has been copied up to offset %d of %d", number, p.HighWatermark, end)
 	case p.Stable < end:
-		return fmt.Sprintf("partition %d has an open transaction at offset %d; let it end, or abort it in the source with kafka-transactions",
-			number, p.Stable)
+		return fmt.Sprintf("partition %d has an open transaction at offset %d; %s", number, p.Stable, transactionAdvice)
 	}
 	return ""
 }
@@ -382,7 +376,7 @@ func (c *coordinator) store(s *snapshot, topics map[string]*metadata.Topic, fina
 		}
 		offsets := s.offsetsOf(g, topics)
 		counts[i] = len(offsets)
-		skipped[i], err = c.storeGroup(group.MirroredOffsets{Group: g.name, Stamp: s.stamp, Final: final}, offsets)
+		skipped[i], err = c.storeGroup(group.MirroredOffsets{Group: g.name, Stamp: s.stamp, Final: final, Share: g.shares()}, offsets)
 		return err
 	})
 	for i, g := range s.copied {
@@ -422,10 +416,17 @@ func (c *coordinator) storeGroup(q group.MirroredOffsets, offsets []group.Mirror
 }
 
 func (c *coordinator) sendOffsets(q group.MirroredOffsets) (PeerResponse, error) {
-	exists := func(image *metadata.Image) bool { return image.TopicByName(metadata.OffsetsTopic) != nil }
-	if !exists(c.m.image.Load()) {
-		if err := c.m.o.CreateOffsetsTopic(); err != nil || !c.m.await(time.Second, exists) {
-			return PeerResponse{}, fmt.Errorf("failed to create %s: %w", metadata.OffsetsTopic, cmp.Or[error](err, wire.RequestTimedOut))
+	needed := []string{metadata.OffsetsTopic}
+	if q.Share {
+		needed = append(needed, metadata.ShareStateTopic)
+	}
+	for _, name := range needed {
+		exists := func(image *metadata.Image) bool { return image.TopicByName(name) != nil }
+		if exists(c.m.image.Load()) {
+			continue
+		}
+		if err := c.m.o.CreateCoordinatorTopic(name); err != nil || !c.m.await(time.Second, exists) {
+			return PeerResponse{}, fmt.Errorf("failed to create %s: %w", name, cmp.Or[error](err, wire.RequestTimedOut))
 		}
 	}
 	image := c.m.image.Load()

@@ -15,7 +15,7 @@ import (
 // maxContactAge is the age beyond which the source's end offset no longer gives the lag.
 const maxContactAge = 5 * time.Second
 
-const corruptCopy = "the copy is corrupt; if no other replica can repair it, delete the topic to copy it again"
+const corruptCopy = "the copy is corrupt, and another replica may repair it; otherwise, " + recopyAdvice
 
 func findMirror(image *metadata.Image, name string) (*metadata.Mirror, error) {
 	if def := image.Mirror(name); def != nil {
@@ -166,21 +166,21 @@ func (r *reports) describeTopics(mirror string, only filter, partitions bool) []
 func stateObstacle(image *metadata.Image, t *metadata.Topic, mt *metadata.MirrorTopic) string {
 	switch {
 	case mt.State == metadata.MirrorReversing:
-		return "it is read-only but not yet mirrored; run brolga mirror create --reverse again, or fail it over to make it writable"
+		return "it is read-only but not yet mirrored; " + reverseAdvice
 	case mt.State == metadata.MirrorStopping:
 		for number := range t.Partitions() {
 			if p, _ := image.MirrorPartition(t.ID, number); p.StopOffset >= 0 && !p.Writable {
-				return fmt.Sprintf("partition %d stopped at offset %d instead of %d, and stays read-only until brolga mirror failover",
-					number, p.StopOffset, p.ExpectedOffset)
+				return fmt.Sprintf("partition %d stopped at offset %d instead of %d, and stays read-only; %s",
+					number, p.StopOffset, p.ExpectedOffset, failoverAdvice)
 			}
 		}
 	case !mt.State.Copy():
 	case mt.Cause != "":
 		return "it has failed: " + mt.Cause
 	case mt.State == metadata.MirrorPaused:
-		return "it is paused; run brolga mirror resume"
+		return "it is paused; run brolga mirror resume NAME --topics TOPIC"
 	case mt.Unverified != "":
-		return "it is unverified (" + mt.Unverified + "); run brolga mirror verify"
+		return "it is unverified (" + mt.Unverified + "); run brolga mirror verify FILE"
 	}
 	return ""
 }

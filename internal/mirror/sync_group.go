@@ -16,6 +16,8 @@ type groupSync struct {
 	// pending is the first snapshot with the group's current offsets. It is kept, because the topics may still be growing.
 	pending *snapshot
 	offsets []group.MirroredOffset
+	// kept is set if the last attempt's only obstacle was the group's state in this cluster.
+	kept bool
 }
 
 // SyncGroup implements adminapi.MirrorSyncGroupOperation.
@@ -45,9 +47,10 @@ func (y *groupSync) obstacle(reason string) []issue {
 }
 
 func (y *groupSync) attempt() (obstacles []issue, permanent bool) {
+	y.kept = false
 	image, def, err := y.current()
 	if err != nil || def.Ended {
-		return y.obstacle("the mirror has failed over"), true
+		return y.obstacle("the mirror has failed over and copies no more offsets; compare them with kafka-consumer-groups --describe"), true
 	}
 	y.source.next++ // do not depend on one broker's metadata
 	v, err := y.source.metadata(nil)
@@ -55,7 +58,8 @@ func (y *groupSync) attempt() (obstacles []issue, permanent bool) {
 		return failedTo("read from the source", err), false
 	}
 	if !y.source.copiesGroup(def, y.request.Group) {
-		return y.obstacle("the mirror's filters, or " + adminapi.MirrorGroupsKey + " in its connection file, do not select the group"), true
+		return y.obstacle("the mirror's filters, or " + adminapi.MirrorGroupsKey + " in its connection file, do not select the group; " +
+			"add it to both"), true
 	}
 	s, err := y.read(y.source, v, scope{group: y.request.Group, stable: true})
 	if err != nil {
@@ -68,14 +72,14 @@ func (y *groupSync) attempt() (obstacles []issue, permanent bool) {
 	case g.members > 0:
 		return y.obstacle("the group still has members in the source; stop them"), false
 	case len(s.topics) == 0:
-		return y.obstacle("the source has no offsets of the group for topics that are being mirrored"), true
+		return y.obstacle("the source has no offsets of the group for topics that are being mirrored; check its name, and " + statusAdvice), true
 	}
 	for _, name := range sortedKeys(s.topics) {
 		switch t, mt := localTopic(image, name); {
 		case t != nil && mt.Mirror != y.name:
 			return []issue{{Topic: name, Reason: nameConflict}}, true
 		case t != nil && mt.State != metadata.Mirroring:
-			return []issue{topicIssue(name, "it is %v, so its offsets are not copied", mt.State)}, true
+			return []issue{topicIssue(name, "it is %v, so its offsets are not copied; %s", mt.State, statusAdvice)}, true
 		}
 	}
 	if commits := s.commitsSince(y.pending); y.pending == nil || len(commits) > 0 || y.pending.obsolete(image, def, s) {
@@ -92,11 +96,13 @@ func (y *groupSync) attempt() (obstacles []issue, permanent bool) {
 		return y.obstacle("the group's topics are changing"), false
 	}
 	y.offsets = y.pending.offsetsOf(g, reached)
-	skipped, err := y.storeGroup(group.MirroredOffsets{Group: g.name, Stamp: s.stamp, Final: true, DryRun: y.request.DryRun}, y.offsets)
+	q := group.MirroredOffsets{Group: g.name, Stamp: s.stamp, Final: true, DryRun: y.request.DryRun, Share: g.shares()}
+	skipped, err := y.storeGroup(q, y.offsets)
 	switch {
 	case err != nil:
 		return y.obstacle("failed to store its offsets: " + textOf(err)), false
 	case skipped != "":
+		y.kept = true
 		return y.obstacle(skipped), true
 	}
 	return nil, false

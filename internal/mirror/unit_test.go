@@ -173,7 +173,7 @@ func readEverything(t *testing.T, described, other []byte) {
 	_, _ = c.listGroups(v.addresses, []string{"g"})
 	_, _ = c.origin("t")
 	for _, kind := range []string{"classic", "consumer", "share", "streams", "empty"} {
-		c.readGroups([]*sourceGroup{{name: "g", address: "a:1", kind: kind, state: kind}}, func(string) bool { return true }, nil)
+		c.readGroups([]*sourceGroup{{name: "g", address: "a:1", kind: kind, state: kind}}, func(string) bool { return true }, false, nil)
 	}
 	_ = c.withAny(func(l *link) error {
 		return l.scan([]*cursor{headerAt(&task{partitionName: partitionName{"t", 0}}, 1, new(batch.Header))})

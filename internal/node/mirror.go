@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/mirror"
+	"github.com/brolga-io/brolga/internal/share"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -50,8 +51,11 @@ func (n *Node) buildMirrors() {
 		TopicDefaults: func(image *metadata.Image) map[string]string {
 			return config.MirroredDefaults(n.effectiveIn(image).Lookup)
 		},
-		CreateOffsetsTopic: func() error { // as a side effect of the first lookup
+		CreateCoordinatorTopic: func(name string) error { // as a side effect of the first lookup
 			req, resp := &wire.FindCoordinatorRequest{CoordinatorKeys: []string{"mirror"}}, new(wire.FindCoordinatorResponse)
+			if name == metadata.ShareStateTopic {
+				req.KeyType, req.CoordinatorKeys = 2, []string{share.KeyOf("mirror", wire.UUID{}, 0)} // a share partition
+			}
 			err := n.shareSender.send(n.cfg.NodeID(), "mirror", "", req, resp)
 			if err == nil && len(resp.Coordinators) == 1 && resp.Coordinators[0].ErrorCode != wire.None {
 				return resp.Coordinators[0].ErrorCode

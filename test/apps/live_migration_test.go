@@ -38,17 +38,17 @@ func TestLiveMigration(t *testing.T) {
 		killEachWhile(t, kafka, copying)
 		killEachWhile(t, brolga, copying)
 		t.Log(brolga.Mirror(t, 0, "verify "+file))
-		brolga.Mirror(t, 1, "promote old --timeout 3s")
+		brolga.Mirror(t, 1, "promote old --yes --timeout 3s")
 	})
 	// The mirror's coordinator dies during the first attempt, so the command may have to be repeated.
-	promotion := harness.BrolgaTools().Start(t, "brolga", "mirror", "promote", "old", "--bootstrap-server", brolga.Bootstrap())
+	promotion := harness.BrolgaTools().Start(t, "brolga", "mirror", "promote", "old", "--yes", "--bootstrap-server", brolga.Bootstrap())
 	promotion.AwaitExit(2 * time.Second)
 	brolga.Nodes[0].Kill()
 	t.Logf("promote exited with %d: %s%s", promotion.Wait(t, growthTimeout), promotion.Stdout, promotion.Stderr)
 	brolga.Nodes[0].Start(t)
 	brolga.AwaitBrokers(t, 3)
 	brolga.Mirror(t, 0, "verify "+file) // an election can leave the purged repartition topic unverified
-	brolga.Mirror(t, 0, "promote old")
+	brolga.Mirror(t, 0, "promote old --yes")
 	awaitInSync(t, brolga)
 	b.checkExact(t, brolga)
 

@@ -185,7 +185,7 @@ func BenchmarkMirrorMaker(b *testing.B) {
 	c.mirrorFrom(old)
 	own := measure("mirror", c, func() float64 { return cpu(b, c.Nodes[0].Pid()) })
 	b.ReportMetric(seconds(func() {
-		c.Mirror(b, 0, "promote old")
+		c.Mirror(b, 0, "promote old --yes")
 		c.produce(numbered("live", 0, 1)...)
 	}), "promotion-s")
 	c.discard()

@@ -194,8 +194,8 @@ func TestVerifyAllowsThePromotionOfAnUnverifiedTopic(t *testing.T) {
 	old.compactAway("t", func(r *kgo.Record) bool { return r.Offset == 0 })
 	c.Mirror(t, 0, "resume old")
 	c.AwaitMirror(t, 0, "status old", "Unverified: topic t")
-	c.Mirror(t, 1, "promote old", "verify")
+	c.Mirror(t, 1, "promote old --yes", "verify")
 	c.awaitEnd("t", old.end("t"))
 	c.Mirror(t, 0, "verify "+file, "now verified")
-	c.Mirror(t, 0, "promote old")
+	c.Mirror(t, 0, "promote old --yes")
 }

@@ -35,7 +35,7 @@ func TestCopyBack(t *testing.T) {
 	command := "copy-back " + c.mirrorFrom(old) + " --topics "
 	c.awaitEnd("groups", 10)
 	c.Mirror(t, 1, command+"groups", "promoted")
-	c.Mirror(t, 0, "promote old")
+	c.Mirror(t, 0, "promote old --yes")
 	for topic, test := range cases {
 		t.Run(topic, func(t *testing.T) {
 			old.t, c.t = t, t

@@ -56,7 +56,7 @@ func TestMigrationFromEachRelease(t *testing.T) {
 		finish := old.begin(numbered("orders", 20, 30)...)
 		c.Mirror(t, 0, "create old --yes")
 		c.awaitEnd("orders", old.end("orders"))
-		c.Mirror(t, 1, "promote old --timeout 8s", "transaction")
+		c.Mirror(t, 1, "promote old --yes --timeout 8s", "transaction")
 		finish(kgo.TryCommit)
 		old.commit("billing", "orders", 7)
 
@@ -78,7 +78,7 @@ func TestMigrationFromEachRelease(t *testing.T) {
 		c.Mirror(t, 0, "copy-access "+operator+" --yes")
 		c.Mirror(t, 0, "verify "+operator+" --timeout 80s")
 		c.Mirror(t, 2, "verify "+file, "--skip-acls")
-		c.Mirror(t, 0, "promote old")
+		c.Mirror(t, 0, "promote old --yes")
 		c.expect("orders", c.offset("billing", "orders"), 7, 30)
 		c.expect("trimmed", 0, 4, 10)
 		c.expect("later", 0, 0, 5)
@@ -174,7 +174,7 @@ func TestChangedHistoryKeepsTheCopy(t *testing.T) {
 
 		c.AwaitMirror(t, 0, "status old", "recreated +FAILED", "truncated +FAILED")
 		c.Mirror(t, 1, "verify "+file, "DIFFERENCE +(topic|partition) recreated", "truncated-0: The records at offset 10")
-		c.Mirror(t, 1, "promote old --timeout 2s")
+		c.Mirror(t, 1, "promote old --yes --timeout 2s")
 		c.Mirror(t, 0, "failover old --yes")
 		for _, topic := range topics {
 			c.expect(topic, 0, 0, 20)
@@ -208,9 +208,9 @@ func TestFrozenSourceHasUnknownLag(t *testing.T) {
 	c.AwaitMirror(t, 0, "status old", "orders +MIRRORING +1 +0 ")
 	old.Nodes[0].Freeze(t)
 	c.AwaitMirror(t, 0, "status old", "orders +MIRRORING +1 +unknown")
-	c.Mirror(t, 1, "promote old --timeout 8s")
+	c.Mirror(t, 1, "promote old --yes --timeout 8s")
 	old.Nodes[0].Signal(syscall.SIGCONT)
 	old.produce(numbered("orders", 10, 20)...)
-	c.Mirror(t, 0, "promote old")
+	c.Mirror(t, 0, "promote old --yes")
 	c.expect("orders", 0, 0, 20)
 }

@@ -58,11 +58,11 @@ func TestUnreplicatedRecordsAreNotLeftInTheSource(t *testing.T) {
 
 	const obstacle = "offsets 10 to 11 .*not been replicated"
 	replicate := old.withhold(numbered("orders", 10, 12)...)
-	c.AwaitMirror(t, 1, "promote old --timeout 3s", obstacle)
+	c.AwaitMirror(t, 1, "promote old --yes --timeout 3s", obstacle)
 	c.AwaitMirror(t, 0, "status old", "orders +MIRRORING .* no", obstacle)
 	c.Mirror(t, 2, "verify "+file+" --timeout 1s", obstacle)
 	replicate()
-	c.Mirror(t, 0, "promote old")
+	c.Mirror(t, 0, "promote old --yes")
 	c.expect("orders", 0, 0, 12)
 
 	// A producer that was left behind must not go unnoticed either.
@@ -80,7 +80,7 @@ func TestUnreplicatedRecordsAreNotLeftByCopyBack(t *testing.T) {
 	old.create("orders", 1)
 	old.produce(numbered("orders", 0, 10)...)
 	command := "copy-back " + c.mirrorFrom(old, "--replication-factor 3") + " --topics orders"
-	c.Mirror(t, 0, "promote old")
+	c.Mirror(t, 0, "promote old --yes")
 
 	replicate := c.withhold(numbered("orders", 10, 12)...)
 	c.Mirror(t, 1, command, "not been replicated")

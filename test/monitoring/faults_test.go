@@ -398,7 +398,7 @@ func TestAlertsForMirrors(t *testing.T) {
 	s.watch()
 	s.brolga("mirror create old --topics .* --groups .* --yes")
 	s.fires("BrolgaMirrorIncomplete")
-	s.brolga("mirror promote old --topics promoted")
+	s.brolga("mirror promote old --yes --topics promoted")
 	source.produce("promoted", 1, 10)
 	s.fires("BrolgaMirrorSourceWritten")
 	source.brolga("topics --delete --topic deleted")

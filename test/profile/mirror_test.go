@@ -89,7 +89,7 @@ func TestMirror(t *testing.T) {
 	register(source.registry, "long", fmt.Sprint(`"id":`, first+1))
 	c.Restart(t)
 	brolga("mirror verify " + file)
-	brolga("mirror promote old")
+	brolga("mirror promote old --yes")
 	source.Kill()
 
 	checkNext(register(registry, "int", `"id"`), first+1)

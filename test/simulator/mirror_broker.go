@@ -36,9 +36,9 @@ func (p *process) buildMirrors() {
 		Config: mirror.Config{MemoryBytes: oneOf[int64](p.rng, 4<<10, 1<<20), DiscoveryInterval: time.Second,
 			OffsetsInterval: 250 * time.Millisecond, Quiet: time.Second},
 		Controller: controller.MirrorClient{StorageClient: p.storageClient()}, Send: p.sendToMirrors,
-		TopicDefaults:      func(*metadata.Image) map[string]string { return config.MirroredDefaults(p.static.Lookup) },
-		CreateOffsetsTopic: func() error { return errLost }, // it exists before any mirror
-		Sched:              p.runtime.Scheduler, Log: p.traceLog(),
+		TopicDefaults:          func(*metadata.Image) map[string]string { return config.MirroredDefaults(p.static.Lookup) },
+		CreateCoordinatorTopic: func(string) error { return errLost }, // it exists before any mirror
+		Sched:                  p.runtime.Scheduler, Log: p.traceLog(),
 	})
 	p.w.every(20*time.Millisecond, p, "wake", p.wakeFetches) // the mirror appends without a request
 	if p.tiering != nil && side.source != nil {

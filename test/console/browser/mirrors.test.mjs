@@ -23,7 +23,7 @@ test("the page follows a mirror through an outage of its source to the promotion
     await row(/orders unknown mirroring unknown not ready/);
     await shot(page, "mirrors-outage");
     await source("start");
-    mirror("promote", "old");
+    mirror("promote", "old", "--yes");
     await row(/orders – stopped – writable/);
     await assertFits(page, "mirrors");
   });

@@ -143,7 +143,7 @@ func (a *assessment) checkConnection() {
 	})
 	if slices.ContainsFunc(a.selected, func(topic *assessedTopic) bool { return topic.detail.ID == kadm.TopicID{} }) {
 		a.add(warning, "source", "It has no topic IDs (Kafka 2.8), so a topic fails if its last copied records expire during an outage.",
-			"Keep outages shorter than the retention, or delete the failed copy to start it again.")
+			"Keep outages shorter than the retention.")
 	}
 }
 
@@ -321,8 +321,8 @@ func (a *assessment) checkGroups() error {
 	a.groups = len(groups)
 	inParallel(groups, func(g kadm.ListedGroup) {
 		if isShareGroup(g) {
-			a.add(warning, "share group "+g.Group, "Its state is not copied, so it would skip its backlog.",
-				"Before you start it in the destination, set its start offsets with kafka-share-groups --reset-offsets.")
+			a.add(warning, "share group "+g.Group, "Only its start offsets are copied, so later records may be delivered again.",
+				"Before you start it in the destination, run brolga mirror sync-group NAME GROUP, or it skips its backlog.")
 			return
 		}
 		_, err := a.source.committed(g.Group, false)

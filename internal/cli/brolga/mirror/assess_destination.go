@@ -43,13 +43,14 @@ func (a *assessment) checkDestination() {
 	uncopied := where(a.selected, func(topic *assessedTopic) bool { return mirrored[topic.Topic].Topic == "" })
 	for _, topic := range uncopied {
 		if other, ok := taken[strings.ReplaceAll(topic.Topic, ".", "_")]; ok {
-			a.add(blocker, "topic "+topic.Topic, "It conflicts with the destination's topic "+other+".", "Delete that topic, or exclude this one.")
+			a.add(blocker, "topic "+topic.Topic, "It conflicts with the destination's topic "+other+".",
+				"Exclude this topic. To replace that one, stop its clients, save its records and group offsets, and delete it.")
 		}
 	}
 	for name, topic := range mirrored {
 		if topic.State == adminapi.MirrorStopped {
 			a.add(warning, "topic "+name, "It has already been promoted or failed over, and is no longer copied.",
-				"To start again, delete the copy and the mirror.")
+				"To start again, save the records and group offsets that the source lacks, and delete the copy and the mirror.")
 		}
 	}
 	a.unchecked("capacity", a.checkCapacity(uncopied))
@@ -110,7 +111,7 @@ func (a *assessment) checkAccess() error {
 		return nil
 	case errors.Is(err, kerr.SecurityDisabled):
 		a.add(warning, subject, "The destination has no authorizer, so every client could read the copies.",
-			"Set authorizer.class.name on its nodes, and run brolga mirror copy-access.")
+			"Before any client uses it, set authorizer.class.name on its nodes, and run brolga mirror copy-access.")
 		return nil
 	case err == nil && errors.Is(sourceErr, kerr.SecurityDisabled):
 		a.add(warning, subject, onlyLocalAuthorizer, "Give each application a login and ACLs in the destination before you move it.")

@@ -19,6 +19,8 @@ import (
 
 const failoverRisks = "A failover loses uncopied records, can repeat processing, and can commit a transaction in only some partitions."
 
+const shareRisk = "A share group gets only its start offsets, so later records may be delivered again."
+
 // change runs an operation, and repeats it if its broker fails or is replaced.
 func (t *tool) change(operation string, arguments any) (*adminapi.MirrorResult, error) {
 	conn := t.destination.conn
@@ -56,7 +58,7 @@ func (t *tool) report(r *adminapi.MirrorResult, did, do, object string) error {
 	}
 	switch {
 	case !r.Done:
-		outcome := "Nothing was changed."
+		outcome := "Nothing was changed. Run the command again once the obstacles are gone."
 		if r.Partial {
 			outcome = "The change has begun. Remove the obstacles and run the command again."
 		}
@@ -77,15 +79,19 @@ func (t *tool) printLines(lines []string) {
 
 // listTopics returns a phrase such as "2 topics (a, b)".
 func listTopics(names []string) string {
-	const limit = 20
-	switch count := adminapi.Count(len(names), "topic"); {
-	case len(names) == 0:
+	count := adminapi.Count(len(names), "topic")
+	if len(names) == 0 {
 		return count
-	case len(names) > limit:
-		return fmt.Sprintf("%s (%s and %d more)", count, strings.Join(names[:limit], ", "), len(names)-limit)
-	default:
-		return fmt.Sprintf("%s (%s)", count, strings.Join(names, ", "))
 	}
+	return fmt.Sprintf("%s (%s)", count, listNames(names))
+}
+
+func listNames(names []string) string {
+	const limit = 20
+	if len(names) > limit {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)
+	}
+	return strings.Join(names, ", ")
 }
 
 // scope names what a change applies to.
@@ -204,11 +210,6 @@ func (t *tool) explainWait(name string) *time.Timer {
 	return time.AfterFunc(8*time.Second, func() {
 		t.env.Errf("Waiting for up to %s. To see for what, run brolga mirror status %s %s\n", t.timeout, name, t.cli.ConnectionFlags())
 	})
-}
-
-func (t *tool) promote(args []string) error {
-	defer t.explainWait(args[0]).Stop()
-	return t.simple(adminapi.MirrorPromoteOperation, "Promoted", "promote")(args)
 }
 
 func (t *tool) failover(args []string) error {

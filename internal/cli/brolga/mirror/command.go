@@ -26,6 +26,8 @@ type tool struct {
 	source, destination *cluster
 
 	topics   []string
+	groups   []string
+	file     string
 	settings adminapi.MirrorSettings
 	configs  []string
 	throttle string
@@ -81,7 +83,7 @@ func (t *tool) definingCommands() []*cobra.Command {
 	}
 	return []*cobra.Command{create, update, t.command(t.delete, native.Spec{
 		Use: "delete NAME", Short: "Delete a mirror whose topics have stopped",
-		Long:    "Deletes a mirror, but no records. First promote, fail over or delete its topics.",
+		Long:    "Deletes a mirror, but no records. Its topics must have stopped or been deleted.",
 		Example: "brolga mirror delete old --dry-run",
 		Effect:  native.Destroys,
 	})}
@@ -114,18 +116,23 @@ func (t *tool) operatingCommands() []*cobra.Command {
 	})
 	syncGroup := t.command(t.syncGroup, native.Spec{
 		Use: "sync-group NAME GROUP", Short: "Copy the final offsets of a stopped group",
-		Long:    "Returns once the destination has the group's final offsets. Stop its consumers first.",
+		Long:    "Returns once the destination has the group's final offsets. Stop its consumers first.\n" + shareRisk,
 		Example: "brolga mirror sync-group old billing",
 		Effect:  native.Changes,
 	})
 	t.timeoutFlag(syncGroup, "the offsets")
 	promote := t.command(t.promote, native.Spec{
 		Use: "promote NAME", Short: "Make topics writable without losing records",
-		Long: "Waits until the source is idle and everything has been copied, and then makes the topics writable. Otherwise it\n" +
-			"names the obstacle and changes nothing. Stop the topics' producers and consumers in the source first.",
-		Example: "brolga mirror promote old --topics 'orders.*' --dry-run",
-		Effect:  native.Changes,
+		Long: "Shows each topic with its last write and its groups, and asks. It then waits until the source is idle and\n" +
+			"everything has been copied, and makes the topics writable, which cannot be undone. Otherwise it names the\n" +
+			"obstacle. Stop the topics' producers and consumers in the source first.",
+		Example: "brolga mirror promote old --topics orders --group billing --source admin.properties",
+		Effect:  native.Destroys,
 	})
+	promote.Flags().StringArrayVar(&t.groups, "group", nil, "also store this `group`'s offsets for topics that stay mirrored; repeatable")
+	promote.Flags().StringVar(&t.file, "source", "", "show who may write to the topics, using this client configuration `file` for the source")
+	native.CompleteFlag(t.env, promote, "group", native.Groups)
+	native.CompleteFlag(t.env, promote, "source", native.Files)
 	t.timeoutFlag(promote, "obstacles to disappear")
 	failover := t.command(t.failover, native.Spec{
 		Use: "failover NAME", Short: "Make topics writable without the source",

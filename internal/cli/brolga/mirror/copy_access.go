@@ -87,7 +87,8 @@ func (p *accessPlan) compareACLs(source, destination *cluster) error {
 	}
 	existing, err := destination.acls()
 	if errors.Is(err, kerr.SecurityDisabled) {
-		return errors.New("The source has an authorizer, but the destination has none. Set authorizer.class.name on its nodes first.")
+		return errors.New("The source has an authorizer, but the destination has none. Set authorizer.class.name on its nodes first. " +
+			"Its clients then need ACLs.")
 	}
 	p.CreateACLs, p.DeleteACLs = without(wanted, existing), without(existing, wanted)
 	if err != nil {

@@ -142,7 +142,7 @@ func (t *tool) returningTopics() ([]*returningTopic, error) {
 	}
 	for _, expr := range t.topics {
 		if f := new(filter).require([]string{expr}); f.err != nil || len(f.matchingTopics(copies)) == 0 {
-			return nil, fmt.Errorf("No topic in the destination matches %q.", expr)
+			return nil, fmt.Errorf("No topic in the destination matches %q. Check --topics.", expr)
 		}
 	}
 	var topics []*returningTopic
@@ -166,7 +166,7 @@ func (r *returningTopic) checkIdentity() error {
 	case r.mirrored.State != adminapi.MirrorStopped:
 		return fmt.Errorf("Topic %s has not been promoted, so it has no new records. Narrow --topics.", name)
 	case r.original.Topic == "":
-		return fmt.Errorf("Topic %s does not exist in the source, or the principal may not describe it.", name)
+		return fmt.Errorf("Topic %s does not exist in the source, or the principal may not describe it. Check its ACLs.", name)
 	case wasRecreated(r.original, r.mirrored):
 		return fmt.Errorf("Topic %s was deleted and re-created in the source. Copy all its records with MirrorMaker instead.", name)
 	case len(r.original.Partitions) != partitions:

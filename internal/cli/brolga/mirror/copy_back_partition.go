@@ -25,6 +25,9 @@ type progress struct {
 	Translated map[int64]int64 `json:"translated,omitempty"`
 }
 
+// byHand is the remedy when the logs do not continue each other. An earlier run may have copied some records.
+const byHand = "Compare both topics, and copy the records that the source lacks with a consumer and a producer."
+
 // maxStoredTranslations keeps a progress below the default of offset.metadata.max.bytes.
 const maxStoredTranslations = 90
 
@@ -59,7 +62,7 @@ func (p *returningPartition) resume(stored kadm.Offsets) error {
 	earlier := progress{Next: -1}
 	err := json.Unmarshal([]byte(offset.Metadata), &earlier)
 	if err != nil || earlier.Next < p.stop || earlier.Next > p.span.end || offset.At < p.stop {
-		return fmt.Errorf("The progress that an earlier copy-back stored for %s does not match the destination's log.", p.source)
+		return fmt.Errorf("The progress that an earlier copy-back stored for %s does not match the destination's log. %s", p.source, byHand)
 	}
 	p.Next, p.Lost = earlier.Next, earlier.Lost
 	p.begun, p.sourceEnd = true, offset.At
@@ -73,16 +76,15 @@ func (p *returningPartition) resume(stored kadm.Offsets) error {
 
 func (p *returningPartition) foreignWrite(offset int64) error {
 	return fmt.Errorf("Another producer has written to %s in the source, at offset %d; the mirror stopped at offset %d. "+
-		"The two histories cannot be merged automatically. Copy the records that you need with a consumer and a producer.",
-		p.source, offset, p.stop)
+		"The two histories cannot be merged automatically. %s", p.source, offset, p.stop, byHand)
 }
 
 // checkSource verifies that nothing was committed after sourceEnd, and advances that past markers and aborted records.
 func (p *returningPartition) checkSource(current bounds) error {
 	switch {
 	case current.end < p.sourceEnd:
-		return fmt.Errorf("%s ends at offset %d in the source instead of %d. It has lost records or was re-created.",
-			p.source, current.end, p.sourceEnd)
+		return fmt.Errorf("%s ends at offset %d in the source instead of %d. It has lost records or was re-created. %s",
+			p.source, current.end, p.sourceEnd, byHand)
 	case current.stable < current.end:
 		return fmt.Errorf("%s has an open transaction in the source at offset %d. Stop its producer and wait until it ends.",
 			p.source, current.stable)
@@ -112,7 +114,7 @@ func (p *returningPartition) checkHistory() error {
 	c := comparison{source: p.source, copy: p.destination, span: bounds{start: max(0, p.stop-offsets)}}
 	err := c.walk(p.stop, everything, func(_, _ *kgo.Record) error { return nil })
 	if errors.As(err, new(mismatch)) {
-		return fmt.Errorf("%s was truncated or re-created in the source. %w", p.source, err)
+		return fmt.Errorf("%s was truncated or re-created in the source. %w %s", p.source, err, byHand)
 	}
 	return err
 }
@@ -175,7 +177,7 @@ func (p *returningPartition) write(w *transactionWriter, records []*kgo.Record) 
 // checkGap verifies that the source has only markers between sourceEnd and the offset of a record that was just written.
 func (p *returningPartition) checkGap(offset int64) error {
 	if offset < p.sourceEnd {
-		return fmt.Errorf("%s was truncated in the source during the copy.", p.source)
+		return fmt.Errorf("%s was truncated in the source during the copy. %s", p.source, byHand)
 	}
 	return p.source.read(p.sourceEnd, offset, everything).each(func(r *kgo.Record) error {
 		if !r.Attrs.IsControl() {

@@ -217,7 +217,8 @@ func remarks(m adminapi.Mirror) []string {
 		add("Retrying", topic.Error)
 		add("Unverified", topic.Unverified)
 		if growth := topic.SourceGrowth; growth != nil && *growth > 0 {
-			add("Not copied", fmt.Sprintf("the source has grown by %s since the promotion", adminapi.Count(int(*growth), "offset")))
+			add("Not copied", fmt.Sprintf("the source has grown by %s since the promotion; %s", adminapi.Count(int(*growth), "offset"),
+				adminapi.SourceGrowthAdvice))
 		}
 		if age, limit := topic.TombstoneAgeSeconds, topic.TombstoneLimitSeconds; age != nil && limit != nil && *age > *limit/2 {
 			add("At risk", fmt.Sprintf("uncopied tombstones may be %s old, and the source keeps them for %s", secondsText(age), secondsText(limit)))

@@ -273,8 +273,9 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 	case !stopped && (local.end < source.logEnd || local.stable < source.stable):
 		return explainLag(c.source, source, local, topic.State)
 	case uncompared && !stopped && topic.Unverified != "" && !v.acceptDeleted && !isRepartitionTopic(topic.Topic):
-		return errors.New("It stays unverified, because the copy has records that the source has deleted or lost. To keep them, fail " +
-			"the topic over. If the source was meant to delete them, add --accept-deleted, and the mirror deletes them too.")
+		return errors.New("It stays unverified, because the copy has records that the source has deleted or lost. To keep them, stop " +
+			"its clients in the source and run brolga mirror failover NAME --topics TOPIC. " +
+			"If the source was meant to delete them, add --accept-deleted, and the mirror deletes them too.")
 	case source.stable < source.end && local.stable < source.end:
 		v.add(note, subject, fmt.Sprintf("A transaction is open, so committed records were compared up to offset %d.", source.stable), "")
 	}
@@ -420,7 +421,8 @@ func (v *verification) compareACLs() {
 		v.add(difference, subject, onlyLocalAuthorizer, "If that is intended, add --skip-acls.")
 		return
 	case sourceErr == nil && errors.Is(localErr, kerr.SecurityDisabled):
-		v.add(difference, subject, "The source has an authorizer, but the destination has none.", "Set authorizer.class.name.")
+		v.add(difference, subject, "The source has an authorizer, but the destination has none.",
+			"Set authorizer.class.name. Its clients then need ACLs.")
 		return
 	case sourceErr != nil || localErr != nil:
 		v.add(incomplete, subject, cmp.Or(sourceErr, localErr).Error(), "Run verify as an administrator, or add --skip-acls.")
@@ -432,7 +434,8 @@ func (v *verification) compareACLs() {
 	}
 	wanted := where(originals, func(a acl) bool { return applies(a) || len(v.topics) == 0 && a.Resource != kmsg.ACLResourceTypeTopic })
 	for _, a := range without(wanted, copies) {
-		v.add(difference, subject, "Only the source has "+a.String()+".", "Run brolga mirror copy-access.")
+		v.add(difference, subject, "Only the source has "+a.String()+".",
+			"Unless it only keeps moved clients away from the source, run brolga mirror copy-access.")
 	}
 	_, err := v.compareRoles(difference, v.source, v.destination, wanted)
 	v.addError("roles", err)

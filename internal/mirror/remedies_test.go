@@ -1,0 +1,640 @@
+package mirror_test
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/cli"
+	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/replica"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// command runs a command line against the cluster, and returns its output. Without an input, it has no terminal.
+func (c *cluster) command(line string, input func(*process.Env)) (code int, output string) {
+	words := strings.Fields(line)
+	args := slices.Concat(words[1:], []string{"--bootstrap-server", c.BootstrapServers()})
+	if words[0] != "brolga" {
+		args = slices.Concat(args[len(args)-2:], words[1:])
+	}
+	run := func(env *process.Env, args []string) int { return cli.Run(env, words[0], args) }
+	code, stdout, stderr := clitest.RunOwnCommand(c.t, run, input, args...)
+	c.t.Logf("$ %s\n%s%s", line, stdout, stderr)
+	return code, stdout + stderr
+}
+
+func agree(env *process.Env) { env.Console, env.Stdin = true, strings.NewReader("y\n") }
+
+// scene is a mirror with the records a and b in topic t, at whose offset 1 group g stands. Topic u is a bystander.
+type scene struct {
+	*testing.T
+	source, dest *cluster
+	proxy        *proxy
+	// last is the latest message, and printed has all of them.
+	last, printed string
+}
+
+func newScene(t *testing.T) *scene {
+	s := &scene{T: t}
+	s.source, s.dest, s.proxy = newPair(t, false)
+	s.source.createTopic("u", 1)
+	s.source.commit("g", "t", 1)
+	s.dest.expectOffset("g", "t", 1)
+	s.dest.expectStatus(`"topic":"u"`)
+	return s
+}
+
+// expand fills in the placeholders of a message.
+func (s *scene) expand(line string) string {
+	file := clitest.WriteProperties(s.T, "bootstrap.servers="+s.source.BootstrapServers())
+	return strings.NewReplacer("NAME", "m", "TOPIC", "t", "GROUP", "g", "FILE", file, " ID", " c").Replace(line)
+}
+
+func (s *scene) note(message string) {
+	s.last = message
+	s.printed += message
+}
+
+// do runs a command that must succeed.
+func (s *scene) do(c *cluster, line string) {
+	s.Helper()
+	code, output := c.command(s.expand(line), agree)
+	if code != 0 {
+		s.Fatalf("%s: exit code %d", line, code)
+	}
+	s.note(output)
+}
+
+// see repeats a command until its output matches.
+func (s *scene) see(c *cluster, line, want string) {
+	s.Helper()
+	c.expectMatch(want, func() any {
+		_, s.last = c.command(s.expand(line), agree)
+		return s.last
+	})
+	s.note(s.last)
+}
+
+// advised returns the command of the last message that starts with the given words.
+func (s *scene) advised(start string) string {
+	s.Helper()
+	line := regexp.MustCompile(start + `( (--[\w-]+|[A-Z]+|m)\b)*`).FindString(s.last)
+	if line == "" {
+		s.Fatalf("the message does not name %s:\n%s", start, s.last)
+	}
+	return line
+}
+
+func (s *scene) follow(c *cluster, start string) {
+	s.Helper()
+	s.do(c, s.advised(start))
+}
+
+// recopy follows the advice to copy t again. It must have told the operator to save what is about to be deleted.
+func (s *scene) recopy(c *cluster, saved string) {
+	s.Helper()
+	check(s.T, matches("save the records and group offsets that the source lacks.*brolga topic delete", s.last))
+	c.expect("t", saved)
+	s.follow(c, "brolga topic delete")
+	c.client.PurgeTopicsFromClient("t")
+}
+
+// unverify makes the source delete the records of t that the copy has, and write c.
+func (s *scene) unverify() {
+	s.proxy.reconnect(func() {
+		s.source.produce("t", "c")
+		s.source.deleteRecords("t", 2)
+	})
+	s.see(s.dest, promoteT, "it is unverified")
+}
+
+// onEverySnapshot acts between any two snapshots of the source.
+func (s *scene) onEverySnapshot(act func()) {
+	s.proxy.set(func(req, _ wire.Message) {
+		if _, ok := req.(*wire.ListGroupsRequest); ok {
+			act()
+		}
+	})
+}
+
+// join adds a member to group g that commits nothing.
+func (s *scene) join(c *cluster) *kgo.Client {
+	consumer := c.connect(kgo.ConsumerGroup("g"), kgo.ConsumeTopics("t"), kgo.DisableAutoCommit())
+	check(s.T, consumer.PollFetches(c.ctx()).Err())
+	return consumer
+}
+
+// moveAll promotes all topics, and prepares the source for a reverse mirror.
+func (s *scene) moveAll() {
+	s.do(s.dest, "brolga mirror promote m")
+	s.source.install(s.dest.BootstrapServers())
+}
+
+const (
+	promoteT  = "brolga mirror promote m --topics t"
+	tryT      = promoteT + " --timeout 500ms"
+	statusM   = "brolga mirror status m"
+	syncG     = "brolga mirror sync-group m g"
+	reverseM  = "brolga mirror create m --reverse"
+	copyBackT = "brolga mirror copy-back FILE --topics t"
+)
+
+// remedies produce a situation and follow the advice that is printed in it.
+var remedies = []struct {
+	name string
+	// advice must be printed in the situation. variants advise the same action in situations that the row does not produce.
+	advice, variants []string
+	follow           func(s *scene)
+	// records and offset are those of t and g afterwards: in the destination, or in the source if back is set.
+	records string
+	offset  int64
+	back    bool
+	// whole is set if the remedy is meant to end the copying of u.
+	whole bool
+}{
+	{
+		name: "wait for a transaction", records: "0:a 1:b 2:c", offset: 1,
+		advice: []string{"wait until it ends", "Run the command again once the obstacles are gone"},
+		follow: func(s *scene) {
+			end := s.source.begin("t", "c")
+			s.see(s.dest, tryT, "open transaction")
+			end(kgo.TryCommit)
+			s.do(s.dest, promoteT)
+		},
+	},
+	{
+		name: "terminate a transaction that spans topics", records: "0:a 1:b", offset: 1,
+		advice: []string{
+			"run kafka-transactions forceTerminateTransaction --transactionalId ID in the source",
+			"abort by offset only what kafka-transactions find-hanging lists",
+		},
+		variants: []string{"confirm it with kafka-transactions find-hanging and end it with kafka-transactions abort"},
+		follow: func(s *scene) {
+			s.source.createTopic("credit", 1)
+			producer := s.source.connect(kgo.TransactionalID("c"))
+			check(s.T, producer.BeginTransaction())
+			check(s.T, producer.ProduceSync(s.source.ctx(), &kgo.Record{Topic: "t"}, &kgo.Record{Topic: "credit"}).FirstErr())
+			s.see(s.dest, tryT, "open transaction")
+			s.follow(s.source, "kafka-transactions forceTerminateTransaction")
+			check(s.T, matches("FENCED|EPOCH", producer.EndTransaction(s.source.ctx(), kgo.TryCommit)))
+			s.do(s.dest, promoteT+" --topics credit")
+			s.dest.expect("credit", "")
+		},
+	},
+	{
+		name: "stop a producer", records: "0:a 1:b( \\d+:x)+", offset: 1,
+		advice: []string{"stop its producers"},
+		follow: func(s *scene) {
+			s.onEverySnapshot(func() { s.source.client.ProduceSync(s.Context(), &kgo.Record{Topic: "t", Value: []byte("x")}) })
+			s.see(s.dest, tryT, "still growing")
+			s.proxy.set(nil)
+			s.do(s.dest, promoteT)
+			if copied, written := s.dest.end("t")-1, s.source.end("t"); copied != written { // the promotion adds a marker
+				s.Errorf("%d of %d records were copied", copied, written)
+			}
+		},
+	},
+	{
+		name: "stop a group in the source", records: "0:a 1:b", offset: 2,
+		advice:   []string{"consuming in the source; stop it", "members in the source; stop them"},
+		variants: []string{"committing offsets in the source; stop it"},
+		follow: func(s *scene) {
+			consumer := s.join(s.source)
+			s.see(s.dest, tryT, "still consuming")
+			s.see(s.dest, syncG+" --timeout 100ms", "still has members")
+			check(s.T, consumer.CommitUncommittedOffsets(s.source.ctx()))
+			consumer.Close()
+			s.do(s.dest, promoteT)
+		},
+	},
+	{
+		name: "stop a group that was started too early", records: "0:a 1:b", offset: 2,
+		advice: []string{"if it has not moved yet, stop them"},
+		follow: func(s *scene) {
+			consumer := s.join(s.dest)
+			s.source.commit("g", "t", 2)
+			s.see(s.dest, syncG, "members in this cluster")
+			consumer.Close()
+			s.do(s.dest, syncG)
+		},
+	},
+	{
+		name: "wait for the source's followers", records: "0:a 1:b 2:c", offset: 1,
+		advice:   []string{"bring its followers back in sync"},
+		variants: []string{"Bring its followers back in sync", "Stop its producers, and bring its followers back in sync"},
+		follow: func(s *scene) {
+			s.proxy.set(func(req, resp wire.Message) {
+				if q, ok := req.(*wire.ListOffsetsRequest); ok && q.ReplicaId != -1 && q.Topics[0].Name == "t" {
+					resp.(*wire.ListOffsetsResponse).Topics[0].Partitions[0].Offset = 3
+				}
+			})
+			s.see(s.dest, tryT, "not been replicated")
+			s.source.produce("t", "c")
+			s.do(s.dest, promoteT)
+		},
+	},
+	{
+		name: "resume", records: "0:a 1:b 2:c", offset: 3,
+		advice: []string{
+			"run brolga mirror resume NAME --topics TOPIC", "Resume it without --topics",
+			"run brolga mirror status NAME to see the mirror's topics and their remedies",
+		},
+		variants: []string{"Resume paused topics", "Resume it and try again"},
+		follow: func(s *scene) {
+			s.do(s.dest, "brolga mirror pause m")
+			s.see(s.dest, "brolga mirror resume m --topics t", "All of mirror m is paused")
+			s.do(s.dest, "brolga mirror resume m")
+			s.do(s.dest, "brolga mirror pause m --topics t")
+			s.source.produce("t", "c")
+			s.source.commit("g", "t", 3)
+			s.see(s.dest, syncG, "it is PAUSED")
+			s.follow(s.dest, "brolga mirror status")
+			s.follow(s.dest, "brolga mirror resume")
+			s.do(s.dest, promoteT)
+		},
+	},
+	{
+		name: "copy a failed topic again", records: "0:x", offset: -1,
+		advice: []string{"stop its clients here, save the records and group offsets that the source lacks, and run brolga topic delete TOPIC"},
+		variants: []string{
+			"Save the records and group offsets that the source lacks, and delete the topic to copy it again",
+			"exclude this topic, and copy it to an empty one with MirrorMaker",
+		},
+		follow: func(s *scene) {
+			s.source.deleteTopic("t")
+			s.source.createTopic("t", 1)
+			s.source.produce("t", "x")
+			s.see(s.dest, statusM, "Failed: topic t")
+			s.recopy(s.dest, "0:a 1:b")
+		},
+	},
+	{
+		name: "fail over a failed topic", records: "0:a 1:b 3:c", offset: 1,
+		advice:   []string{"stop its clients in the source and run brolga mirror failover NAME --topics TOPIC"},
+		variants: []string{"run brolga mirror failover NAME again", "Repeat the promotion or failover"},
+		follow: func(s *scene) {
+			s.source.deleteTopic("t")
+			s.see(s.dest, statusM, "Failed: topic t")
+			s.follow(s.dest, "brolga mirror failover")
+			s.dest.produce("t", "c")
+		},
+	},
+	{
+		name: "keep a conflicting topic", records: "0:mine", offset: -1,
+		advice:   []string{"run brolga mirror update NAME --exclude-topics TOPIC"},
+		variants: []string{"Exclude it from the mirror", "Exclude this topic", "promote it there first, or exclude it"},
+		follow: func(s *scene) {
+			s.conflict()
+			s.follow(s.dest, "brolga mirror update")
+			s.dest.expectMatch("^false$", func() any {
+				_, output := s.dest.command(statusM, nil)
+				return strings.Contains(output, "Conflict")
+			})
+		},
+	},
+	{
+		name: "replace a conflicting topic", records: "0:a 1:b", offset: 1,
+		variants: []string{"stop its clients, save its records and group offsets, and delete it"},
+		follow: func(s *scene) {
+			s.conflict()
+			s.recopy(s.dest, "0:mine")
+		},
+	},
+	{
+		name: "verify, and keep what the source has lost", records: "0:a 1:b 2:c", offset: 1,
+		advice:   []string{"run brolga mirror verify FILE"},
+		variants: []string{"Run brolga mirror verify first", "Run brolga mirror verify again"},
+		follow: func(s *scene) {
+			s.unverify()
+			s.see(s.dest, s.advised("brolga mirror verify"), "It stays unverified")
+			s.follow(s.dest, "brolga mirror failover")
+		},
+	},
+	{
+		name: "verify, and accept what the source has deleted", records: "2:c", offset: 1,
+		advice: []string{"If the source was meant to delete them, add --accept-deleted"},
+		follow: func(s *scene) {
+			s.unverify()
+			s.see(s.dest, "brolga mirror verify FILE --topics t", "It stays unverified")
+			s.do(s.dest, "brolga mirror verify FILE --topics t --accept-deleted")
+			s.do(s.dest, promoteT)
+		},
+	},
+	{
+		name: "copy records again that only the copy has expired", records: "0:a 1:b", offset: 1,
+		follow: func(s *scene) {
+			s.expire()
+			s.recopy(s.dest, "")
+			s.do(s.dest, promoteT)
+		},
+	},
+	{
+		name: "delete records in the source that the copy has expired", records: "", offset: 1,
+		advice: []string{"if they are not needed, as when a crash has undone their deletion in the source, delete them there too"},
+		follow: func(s *scene) {
+			s.expire()
+			s.source.deleteRecords("t", 2)
+			s.see(s.dest, promoteT, "Promoted")
+		},
+	},
+	{
+		name: "move a group again after a rollback", records: "0:a 1:b 2:c", offset: 3,
+		advice: []string{"run kafka-consumer-groups --delete-offsets --group GROUP --topic TOPIC in this cluster"},
+		follow: func(s *scene) {
+			s.dest.commit("g", "t", 2)
+			s.source.produce("t", "c")
+			s.source.commit("g", "t", 3)
+			s.see(s.dest, syncG, "only if it has since gone back")
+			s.follow(s.dest, "kafka-consumer-groups")
+			s.do(s.dest, syncG)
+		},
+	},
+	{
+		name: "move a share group again after a rollback", records: "0:a 1:b", offset: 1,
+		advice:   []string{"run kafka-share-groups --delete-offsets --group GROUP --topic TOPIC in this cluster"},
+		variants: []string{"run brolga mirror sync-group NAME GROUP"},
+		follow: func(s *scene) {
+			s.source.setStart("q", "t", 1)
+			s.do(s.dest, "brolga mirror sync-group m q")
+			s.source.setStart("q", "t", 2)
+			s.see(s.dest, "brolga mirror sync-group m q", "only if it has since gone back")
+			s.dest.expectStart("q", "t", 1)
+			s.do(s.dest, strings.ReplaceAll(s.advised("kafka-share-groups"), "GROUP", "q"))
+			s.do(s.dest, "brolga mirror sync-group m q")
+			s.dest.expectStart("q", "t", 2)
+		},
+	},
+	{
+		name: "migrate again after a rollback", records: "0:a 1:b 2:c 4:d", offset: 5,
+		advice: []string{
+			"save the records and group offsets that the source lacks, run brolga topic delete TOPIC, and then delete and create the mirror again",
+			"To discard them, pause the mirror, save what the source lacks, and delete them",
+			"so delete any local Kafka Streams state",
+		},
+		variants: []string{"save the records and group offsets that the source lacks, and delete the copy and the mirror"},
+		follow: func(s *scene) {
+			s.do(s.dest, promoteT)
+			s.dest.produce("t", "c")
+			s.do(s.dest, copyBackT)
+			s.source.produce("t", "d")
+			s.source.commit("g", "t", 5)
+			s.see(s.dest, promoteT, "if the migration was rolled back")
+			s.recopy(s.dest, "0:a 1:b 3:c")
+			s.see(s.dest, "brolga mirror delete m", "Topic u of mirror m is MIRRORING")
+			s.do(s.dest, "brolga mirror pause m")
+			s.dest.deleteTopic("u")
+			s.do(s.dest, "brolga mirror delete m")
+			s.do(s.dest, "brolga mirror create m")
+			s.do(s.dest, promoteT)
+		},
+	},
+	{
+		name: "move a producer that was left behind", records: "0:a 1:b 3:c", offset: 1,
+		advice: []string{"move it and produce those records here"},
+		follow: func(s *scene) {
+			s.do(s.dest, promoteT)
+			s.source.produce("t", "c")
+			s.see(s.dest, statusM, "has grown by 1 offset")
+			s.dest.produce("t", "c")
+		},
+	},
+	{
+		name: "promote in order to write", records: "0:a 1:b 2:c 4:d", offset: 1,
+		advice:   []string{"Write to its source, or run brolga mirror promote NAME --topics TOPIC"},
+		variants: []string{"Register schemas there, or run `brolga mirror promote`", "Run brolga mirror promote again"},
+		follow: func(s *scene) {
+			s.note(replica.ErrMirrorTopic.Error())
+			s.source.produce("t", "c")
+			s.follow(s.dest, "brolga mirror promote")
+			s.dest.produce("t", "d")
+		},
+	},
+	{
+		name: "promote in order to delete the mirror", records: "0:a 1:b 2:c", offset: 1, whole: true,
+		advice: []string{"run brolga mirror promote %s first"},
+		follow: func(s *scene) {
+			s.see(s.dest, "brolga mirror delete m", "is MIRRORING")
+			s.source.produce("t", "c")
+			s.follow(s.dest, "brolga mirror promote")
+			s.do(s.dest, "brolga mirror delete m")
+		},
+	},
+	{
+		name: "promote the schemas last", records: "0:a 1:b", offset: 1,
+		advice: []string{"omit it from --topics"},
+		follow: func(s *scene) {
+			s.source.createTopic("_schemas", 1)
+			s.see(s.dest, promoteT+" --topics _schemas", "promoted last")
+			s.do(s.dest, promoteT)
+			s.source.produce("_schemas", "x")
+			s.dest.expect("_schemas", "0:x")
+		},
+	},
+	{
+		name: "change a topic in the source", records: "0:a 1:b", offset: 1,
+		advice: []string{"Add the partitions in the source cluster", "Change %s in the source cluster"},
+		follow: func(s *scene) {
+			for _, line := range []string{
+				"kafka-topics --alter --topic t --partitions 2", "kafka-configs --alter --topic t --add-config segment.ms=777777",
+			} {
+				s.see(s.dest, line, "read-only mirror")
+				s.do(s.source, line)
+			}
+			s.see(s.dest, "kafka-topics --describe --topic t", "PartitionCount: 2.*segment.ms=777777")
+		},
+	},
+	{
+		name: "promote before reversing", records: "0:a 1:b 2:c 4:d", offset: 1, back: true,
+		advice: []string{
+			"stop its clients here, and run brolga mirror promote NAME --topics TOPIC there first",
+			"Remove the obstacles and run the command again",
+		},
+		follow: func(s *scene) {
+			s.source.install(s.dest.BootstrapServers())
+			s.source.produce("t", "c")
+			s.see(s.source, reverseM+" --topics t", "it is MIRRORING in the other cluster")
+			s.follow(s.dest, "brolga mirror promote")
+			s.dest.produce("t", "d")
+			s.do(s.source, reverseM+" --topics t")
+		},
+	},
+	{
+		name: "reverse again after a transaction", records: "0:a 1:b 3:d", offset: 1, back: true, whole: true,
+		advice: []string{"run the command again when it has ended", "repeat brolga mirror create NAME --reverse with the same options"},
+		follow: func(s *scene) {
+			s.moveAll()
+			s.dest.produce("t", "d")
+			end := s.source.begin("t", "c")
+			s.see(s.source, reverseM+" --timeout 300ms", "open transaction")
+			end(kgo.TryCommit)
+			s.see(s.source, statusM, "not yet mirrored")
+			s.see(s.source, s.advised("brolga mirror create"), "exist only here")
+			s.recopy(s.source, "0:a 1:b 2:c")
+		},
+	},
+	{
+		name: "reverse in the other direction", records: "0:a 1:b 4:c", offset: 1, whole: true,
+		advice: []string{"create the reverse mirror on the other one"},
+		follow: func(s *scene) {
+			s.moveAll()
+			s.do(s.dest, "brolga mirror delete m")
+			s.do(s.source, reverseM)
+			s.do(s.source, "brolga mirror promote m")
+			s.source.produce("t", "c")
+			s.see(s.source, reverseM, "already moved back")
+			s.do(s.dest, reverseM)
+		},
+	},
+	{
+		name: "stop the applications before copying back", records: "0:a 1:b 2:c", offset: 4, back: true,
+		advice: []string{"Stop its producer and wait until it ends", "Stop them, and wait until their sessions have expired"},
+		variants: []string{
+			"Stop it and run the command again", "it has members; stop them", "keep the applications stopped",
+			"To return to Kafka, use brolga mirror copy-back",
+		},
+		follow: func(s *scene) {
+			s.do(s.dest, promoteT)
+			consumer := s.join(s.dest)
+			s.see(s.dest, copyBackT, "members in the destination")
+			consumer.Close()
+			end := s.dest.begin("t", "c")
+			s.see(s.dest, copyBackT, "open transaction in the destination")
+			end(kgo.TryCommit)
+			s.dest.commit("g", "t", 4)
+			s.do(s.dest, copyBackT)
+		},
+	},
+	{
+		name: "add partitions before copying back", records: "0:a 1:b 2:c", offset: 1, back: true,
+		advice: []string{"Add the missing ones with kafka-topics --alter --partitions %d"},
+		follow: func(s *scene) {
+			s.do(s.dest, promoteT)
+			s.dest.produce("t", "c")
+			added, err := s.dest.admin.CreatePartitions(s.dest.ctx(), 1, "t")
+			check(s.T, cmp.Or(err, added.Error()))
+			s.see(s.dest, copyBackT, "Add the missing ones")
+			s.do(s.source, regexp.MustCompile(`kafka-topics .*\d`).FindString(s.last)+" --topic t")
+			s.see(s.dest, copyBackT, "RECORDS")
+		},
+	},
+	{
+		name: "copy back by hand", records: "0:a 1:b 2:x 3:c", offset: 1, back: true,
+		advice:   []string{"Compare both topics, and copy the records that the source lacks with a consumer and a producer"},
+		variants: []string{"Copy all its records with MirrorMaker instead", "and copy it with MirrorMaker if you need it"},
+		follow: func(s *scene) {
+			s.do(s.dest, promoteT)
+			s.dest.produce("t", "c")
+			s.source.produce("t", "x")
+			s.see(s.dest, copyBackT, "Another producer")
+			s.source.produce("t", "c")
+		},
+	},
+}
+
+// conflict gives the destination a topic t of its own.
+func (s *scene) conflict() {
+	s.do(s.dest, "brolga mirror pause m")
+	s.dest.deleteTopic("t")
+	s.dest.createTopic("t", 1)
+	s.dest.produce("t", "mine")
+	s.do(s.dest, "brolga mirror resume m")
+	s.see(s.dest, statusM, "Conflict: topic t")
+}
+
+// expire makes the copy of t delete records that the source keeps.
+func (s *scene) expire() {
+	s.proxy.set(onConfig("retention.ms", "1"))
+	s.dest.expect("t", "")
+	s.proxy.set(nil)
+	s.dest.expectMatch(`"retention.ms","Value":"604800000"`, func() any {
+		configs, err := s.dest.admin.DescribeTopicConfigs(s.dest.ctx(), "t")
+		return cmp.Or[any](err, configs)
+	})
+	s.see(s.dest, tryT, "an earlier retention setting")
+}
+
+func TestFollowingARemedyKeepsRecordsAndOffsets(t *testing.T) {
+	t.Parallel()
+	for _, r := range remedies {
+		t.Run(r.name, func(t *testing.T) {
+			s := newScene(t)
+			r.follow(s)
+			for _, advice := range r.advice {
+				check(t, matches(regexp.MustCompile(`%[sd]`).ReplaceAllString(regexp.QuoteMeta(advice), `\S+`), s.printed))
+			}
+			home := s.dest
+			if r.back {
+				home = s.source
+			}
+			home.expect("t", r.records)
+			home.expectOffset("g", "t", r.offset)
+			if !r.whole {
+				s.source.produce("u", "z")
+				s.dest.expect("u", "0:z")
+			}
+		})
+	}
+}
+
+// harmlessRemedies are not followed, because they neither write nor delete records or offsets, and withdraw no access.
+var harmlessRemedies = []string{
+	// Looking, and trying again.
+	"Run brolga mirror status NAME", "run brolga mirror status NAME", "Run brolga mirror status", "run brolga mirror status",
+	"see brolga mirror status", "Check brolga mirror status", "run brolga mirror list", "Run the command again", "run the command again",
+	"Try again later", "Fix the cause", "Run verify again", "run assess again", "Check the health of the cluster",
+	"check the source cluster and the mirror's connection file", "check the source's quotas", "check its filters", "check its name",
+	"compare them with kafka-consumer-groups --describe", "Check that this report has everything", "Check that no application depends",
+	"Check that its consumers should resume", "Compare the disk usage", "Check its ACLs",
+
+	// Correcting a command line.
+	"Use --bootstrap-server", "Check --bootstrap-server", "Narrow --topics", "Check --topics", "check --topics",
+	"use --topics", "Specify a setting", "use key=value", "use none", "add --source", "omit --source", "add --skip-acls", "Omit the topics",
+	"Use shorter filters", "use up to 249 letters", "Use a principal with DESCRIBE", "Run assess as a principal",
+
+	// Correcting a connection file or the filters.
+	"Check bootstrap.servers", "check bootstrap.servers", "Check its bootstrap.servers", "Check that the file describes",
+	"check the credentials", "check that the source runs", "Install the same file", "Add it to %s on every broker", "add it to both",
+	"does not permit the topic: add it to", "to permit everything, add %s=.*", "Add …=REGEX", "set it to a directory",
+	"create a user for it", "Use a listener with",
+
+	// Granting what has been denied, and adding users.
+	"grant the mirror's principal", "Grant READ on the topic", "Grant DESCRIBE on the", "Grant DESCRIBE_CONFIGS on the topic",
+	"Create them in the destination with kafka-configs", "Give these principals the same names", "Add these members with brolga role add",
+	"Set them with kafka-configs",
+
+	// Adding capacity, and raising limits.
+	"Add brokers", "Add disks", "Provide the disk space", "create the mirror with --config", "set it on the copy",
+	"raise the throttle with brolga mirror update",
+	"raise this broker's memory limit", "raise delete.retention.ms there", "raise that config in the source", "Raise it in the source",
+	"Raise the topic's max.message.bytes", "Raise the topic's message.timestamp", "Keep outages shorter", "Start it, or make its advertised",
+	"Upgrade it", "upgrade it", "upgrade brolga",
+
+	// Defining mirrors. One cannot be deleted while it has copies.
+	"Update or delete it, or choose another name", "Create a new one", "Delete those that are no longer needed",
+	"until you delete or promote it",
+}
+
+// manualRemedies are not followed either. They need another program, or a decision about applications or access that only their owner
+// can take.
+var manualRemedies = []string{
+	"Use MirrorMaker", "use MirrorMaker", "Exclude the topic and copy it with MirrorMaker, or wait until all records",
+	"give one of the applications another group ID", "Change the value in the source with kafka-configs",
+	"allow the mirror's principal to describe fewer",
+	"Before any client uses it, set authorizer.class.name", "Set authorizer.class.name. Its clients then need ACLs",
+	"Set authorizer.class.name on its nodes first. Its clients then need ACLs", "Give its clients ACLs, and then set …=false",
+	"run brolga mirror copy-access", "Run brolga mirror copy-access before create", "Delete it unless that is intended",
+	"To delete them, add --prune",
+}
+
+// notRemedies only look like advice.
+var notRemedies = []string{
+	"create ACLs", "delete ACLs", "Create ACL", "Delete ACL", "Delete quota", "Set quota", "brolga does not support",
+	"Migrate from Kafka, or fail over between clusters", "Invalid stop offset or reset marker", "brolga log accept-loss has given up",
+	"cannot reverse a mirror, or restart it", "tombstones or abort markers", "needs a brolga source",
+}
