@@ -13,11 +13,12 @@ RACE_PACKAGES = $(patsubst %,./internal/%/...,api auth/oauth backup balancer clu
 	launch/container launch/daemon launch/lab logdir logging node peer quorum quota remote replica schema/registry schema/validation \
 	server shard share telemetry tiering txn) ./test/testcluster ./embedded
 INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/upgrade ./test/takeover ./test/harness ./test/tasks \
-	./test/torture/cluster ./test/torture/disk ./test/ephemeral ./test/guide ./test/tiering ./test/backup ./test/monitoring ./test/mirror
+	./test/torture/cluster ./test/torture/disk ./test/ephemeral ./test/guide ./test/tiering ./test/backup ./test/monitoring ./test/mirror \
+	./test/differential
 BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork|TestSchemaFlow|TestDenialsAndPresets
 PROFILE_SAMPLE = TestExactlyOnce|TestGroupAdmin|TestSerializersEvolveAndReadEachOthersRecords
 PROFILE_SUITES = BROLGA_TEST_FULL=1 $(EXTERNAL) './test/profile ./test/compat ./test/lab ./test/console' -p 1 -parallel 2 -timeout 90m
-NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps test-images test-helm torture-short \
+NIGHTLY = test-full test-race-full test-integration-full differential test-browser test-apps test-images test-helm torture-short \
 	models mutants mutants-keys amplification fuzz simulate-new bench-guard test-release vulncheck test-profile-full
 
 .PHONY: run build help deps test lint test-race test-integration test-profile smoke nightly $(NIGHTLY) dist packages generate console screenshots \
@@ -109,6 +110,11 @@ test-race-full: build
 ## test-integration-full: run the integration tests with all clients and releases; COMPAT_TARGET=kafka runs them against Kafka
 test-integration-full: build
 	BROLGA_TEST_FULL=1 $(EXTERNAL) '$(INTEGRATION_PACKAGES) ./test/lab' -parallel 3 -timeout 60m
+
+## differential: compare brolga with Kafka on new sequences of requests, and report what they reached (make deps); SEED=n SEQUENCES=100
+differential: build
+	$(WITH_BINARY) BROLGA_TEST_FULL=1 $(GO) test -tags integration ./test/differential -count 1 -v -parallel 6 -timeout 120m \
+	  -rapid.seed $(or $(SEED),$$(date -u +%Y%m%d)00000) -rapid.checks $(or $(SEQUENCES),100)
 
 ## test-browser: run all browser tests of the console
 test-browser: build

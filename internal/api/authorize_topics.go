@@ -139,6 +139,9 @@ func authorizeDescribeTopicPartitions(
 			}
 		}
 		for _, t := range denied {
+			if req.Cursor != nil && t.Name < req.Cursor.TopicName { // it was on an earlier page
+				continue
+			}
 			resp.Topics = append(resp.Topics, wire.DescribeTopicPartitionsResponseTopic{
 				ErrorCode: wire.TopicAuthorizationFailed, Name: &t.Name, TopicAuthorizedOperations: noOperations,
 				Partitions: []wire.DescribeTopicPartitionsResponsePartition{},

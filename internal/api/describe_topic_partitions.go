@@ -11,14 +11,6 @@ import (
 // max.request.partition.size.limit partitions, regardless of the requested limit.
 func (a *API) describeTopicPartitions(c *Call, req *wire.DescribeTopicPartitionsRequest) *wire.DescribeTopicPartitionsResponse {
 	resp := &wire.DescribeTopicPartitionsResponse{Topics: []wire.DescribeTopicPartitionsResponseTopic{}}
-	if !validCursor(req) {
-		for i := range req.Topics {
-			resp.Topics = append(resp.Topics, wire.DescribeTopicPartitionsResponseTopic{
-				Name: &req.Topics[i].Name, ErrorCode: wire.InvalidRequest, TopicAuthorizedOperations: noOperations,
-			})
-		}
-		return resp
-	}
 	page := &topicPage{c: c, view: brokerView{call: c}, resp: resp, remaining: a.partitionLimit(req)}
 	if req.Cursor != nil {
 		page.from, page.fromPartition = req.Cursor.TopicName, req.Cursor.PartitionIndex
@@ -29,15 +21,6 @@ func (a *API) describeTopicPartitions(c *Call, req *wire.DescribeTopicPartitions
 		}
 	}
 	return resp
-}
-
-// validCursor reports whether the cursor, if there is one, points to a partition of a requested topic.
-func validCursor(req *wire.DescribeTopicPartitionsRequest) bool {
-	if req.Cursor == nil {
-		return true
-	}
-	topic := wire.DescribeTopicPartitionsRequestTopicRequest{Name: req.Cursor.TopicName}
-	return req.Cursor.PartitionIndex >= 0 && (len(req.Topics) == 0 || slices.Contains(req.Topics, topic))
 }
 
 func (a *API) partitionLimit(req *wire.DescribeTopicPartitionsRequest) int {
@@ -100,7 +83,7 @@ func (p *topicPage) add(name string) bool {
 	row.TopicId, row.TopicAuthorizedOperations = t.ID, allOperations(topicOperations)
 	first := int32(0)
 	if name == p.from {
-		first = p.fromPartition
+		first = max(p.fromPartition, 0)
 	}
 	last := min(int(first)+p.remaining, t.PartitionCount())
 	for i := int(first); i < last; i++ {

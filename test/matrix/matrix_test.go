@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/api"
 	"github.com/brolga-io/brolga/internal/cli"
 	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/test/differential"
 )
 
 var update = flag.Bool("update", false, "rewrite the generated tables of docs/compatibility.md")
@@ -49,7 +50,9 @@ func TestCompatibilityPageIsCurrent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := replaceSection(t, replaceSection(t, string(raw), "apis", apiTable(t)), "tools", toolTable(t))
+	want := replaceSection(t, string(raw), "differences", differenceTables(t))
+	want = replaceSection(t, want, "apis", apiTable(t))
+	want = replaceSection(t, want, "tools", toolTable(t))
 	switch {
 	case want == string(raw):
 	case *update:
@@ -72,6 +75,24 @@ func replaceSection(t *testing.T, text, name, content string) string {
 		t.Fatalf("%s must contain %q followed by %q", page, begin, end)
 	}
 	return before + begin + "\n" + content + "\n" + end + after
+}
+
+func differenceTables(t *testing.T) string {
+	t.Helper()
+	intended, err := differential.Intended()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var b strings.Builder
+	section := ""
+	for _, d := range intended {
+		if d.Section != section {
+			section = d.Section
+			fmt.Fprintf(&b, "\n### %s\n\n| brolga | Kafka 4.4 | Reason |\n|---|---|---|\n", section)
+		}
+		fmt.Fprintf(&b, "| %s | %s | %s |\n", d.Brolga, d.Kafka, d.Reason)
+	}
+	return strings.TrimPrefix(b.String(), "\n")
 }
 
 func apiTable(t *testing.T) string {

@@ -1,0 +1,536 @@
+# The intended differences between a brolga broker and Apache Kafka 4.4. The differential test accepts a mismatch only if a pattern
+# below matches it (see differences.go), and `go test ./test/matrix -update` generates docs/compatibility.md from the texts.
+# Keep patterns as narrow as the difference: a wide one hides faults.
+
+- name: failure-detection
+  section: Clusters
+  brolga: Failed brokers are [detected sooner](operate/failover.md#failover-times).
+  kafka: They are detected when their session expires.
+  reason: Partitions are unavailable for a shorter time.
+- name: isolated-broker
+  section: Clusters
+  brolga: A broker that loses contact with the controller quorum [stops serving reads and writes](operate/failover.md#controller-failures).
+  kafka: It continues with its last metadata.
+  reason: Another broker may already lead its partitions.
+- name: request-limits
+  section: Clusters
+  brolga: Requests have [additional size limits](operate/configuration.md#request-limits).
+  kafka: Only the total size is limited.
+  reason: A small request must not be able to use much memory.
+- name: quotas
+  section: Clusters
+  brolga: Quotas throttle at an even rate, and [differ in other details](operate/quotas.md#differences-from-kafka).
+  kafka: A throttled client runs in bursts.
+  reason: Latency is steadier, and large batches are still delivered.
+- name: tiered-storage
+  section: Clusters
+  brolga: Tiered storage has [its own format and rules](operate/tiered-storage.md#differences-from-kafka).
+  kafka: A plug-in defines the format.
+  reason: It is built in.
+- name: backup
+  section: Clusters
+  brolga: >-
+    The checkpoint of a [backup](operate/backup.md) can delay `acks=all` responses by up to 100 ms, and a restored topic is not subject to
+    retention until the restore is finished.
+  kafka: There are no backups, and Kafka cannot read brolga's.
+  reason: A backup is consistent across partitions.
+- name: client-metrics
+  section: Clusters
+  brolga: >-
+    The APIs of [client metrics](operate/client-metrics.md) are advertised while a subscription exists, and clients are
+    [not asked to compress them](operate/client-metrics.md#effects-on-clients).
+  kafka: They are advertised if a plug-in is installed.
+  reason: No plug-in is needed.
+- name: delegation-tokens
+  section: Clusters
+  brolga: Delegation tokens have [limits and stricter expiry](operate/delegation-tokens.md#differences-from-kafka).
+  kafka: Their number is unlimited.
+  reason: An expired token must not keep a connection open.
+
+- name: error-messages
+  section: Errors
+  brolga: Error messages may have another wording, or be present where Kafka has none.
+  kafka: Some messages contain Java class names or the whole request.
+  reason: Clients act on the error code. The message should tell a person what to do.
+  patterns:
+    - field: '.*(ErrorMessage|StatusDetail)'
+- name: unknown-server-error
+  section: Errors
+  brolga: >-
+    Invalid input gets a specific error, and the valid parts of the request are processed. A ShareFetch for a partition that the group has
+    not initialized yet is served.
+  kafka: An exception fails the request with `UNKNOWN_SERVER_ERROR`, for example for an ACL with the operation `ANY`.
+  reason: These are bugs in Kafka.
+  patterns:
+    - field: '(CreateAcls|ShareFetch|ShareAcknowledge|AlterShareGroupOffsets|JoinGroup|StreamsGroupHeartbeat)\..*ErrorCode'
+      kafka: UNKNOWN_SERVER_ERROR
+      extent: sequence
+    - {field: 'OffsetFetch\..*ErrorCode', kafka: UNKNOWN_SERVER_ERROR, brolga: UNKNOWN_MEMBER_ID, extent: response}
+- name: malformed-requests
+  section: Errors
+  brolga: >-
+    Some malformed requests, such as one that names a partition twice, get another error code. The
+    [invalid input checklist](../test/lint/testdata/bad-input.md) notes these.
+  kafka: It accepts some of them, and does not respond to others.
+  reason: The client should learn of its mistake.
+  patterns:
+    - {field: 'LeaveGroup\.Members.*ErrorCode', kafka: NONE, brolga: UNKNOWN_MEMBER_ID, request: 'InstanceId.*InstanceId'}
+- name: error-precedence
+  section: Errors
+  brolga: A request that is invalid in two ways may get the error for the other one.
+  kafka: It checks the same conditions in another order.
+  reason: The request fails either way. brolga validates a batch before it contacts the transaction coordinator.
+  patterns:
+    - field: 'Produce\..*\.ErrorCode'
+      kafka: '.*_.*'
+      brolga: 'INVALID_REQUIRED_ACKS|INVALID_TIMESTAMP|INVALID_RECORD|MESSAGE_TOO_LARGE|UNSUPPORTED_COMPRESSION_TYPE'
+      extent: response
+    - {field: 'Produce\..*\.ErrorCode', kafka: 'UNSUPPORTED_COMPRESSION_TYPE|MESSAGE_TOO_LARGE', brolga: '.*_.*', extent: response}
+    - {field: 'Produce\..*\.ErrorCode', kafka: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, brolga: 'UNKNOWN_TOPIC_.*', extent: response}
+    - field: 'Produce\..*\.ErrorCode'
+      kafka: 'TRANSACTION_ABORTABLE|INVALID_TXN_STATE|INVALID_PRODUCER_ID_MAPPING'
+      brolga: OUT_OF_ORDER_SEQUENCE_NUMBER
+      extent: response
+    - {field: 'AddPartitionsToTxn\..*ErrorCode', kafka: UNKNOWN_TOPIC_OR_PARTITION, brolga: OPERATION_NOT_ATTEMPTED, response: AUTHORIZATION}
+    - {field: 'FindCoordinator\..*ErrorCode', kafka: INVALID_REQUEST, brolga: CLUSTER_AUTHORIZATION_FAILED}
+    - {field: 'Share(Acknowledge|Fetch)\..*ErrorCode', kafka: 'INVALID_REQUEST|INVALID_RECORD_STATE', brolga: 'UNKNOWN_TOPIC_.*'}
+    - {field: '\w+GroupHeartbeat\.ErrorCode', kafka: UNRELEASED_INSTANCE_ID, brolga: INVALID_REQUEST}
+    - {field: 'ConsumerGroupHeartbeat\.ErrorCode', kafka: '.*_.*', brolga: INVALID_REGULAR_EXPRESSION}
+- name: old-version-codes
+  section: Errors
+  brolga: An old version of a request never gets an error code that was added later.
+  kafka: An old offset commit for a share group gets `GROUP_ID_NOT_FOUND`.
+  reason: Old clients do not know the code.
+  patterns:
+    - {field: 'OffsetCommit\..*ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: ILLEGAL_GENERATION, request: 'Commit v[2-8] '}
+    - {field: 'TxnOffsetCommit\..*ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: ILLEGAL_GENERATION, request: 'Commit v[0-5] '}
+- name: unused-fields
+  section: Errors
+  brolga: >-
+    Fields that an error makes meaningless may have other values. A topic without partitions, or a share partition without records, may be
+    omitted or included.
+  kafka: It fills in some of these fields.
+  reason: Clients do not read them.
+  patterns:
+    - field: 'DescribeClientQuotas.Entries|OffsetDelete.Topics|Fetch\..*\.AbortedTransactions|.*\.TopicAuthorizedOperations'
+      error: '.*_.*'
+    - {field: 'Produce\..*\.LogStartOffset', brolga: '-1', error: '.*_.*'}
+    - {field: 'JoinGroup\.MemberId', brolga: '', error: REBALANCE_IN_PROGRESS, extent: sequence}
+    - {field: 'AlterShareGroupOffsets\..*\.TopicId', brolga: '0', response: TOPIC_AUTHORIZATION_FAILED}
+    - {field: 'ShareAcknowledge\.Responses', brolga: 'null', request: 'Partitions:\{\{(PartitionIndex:1)?\}\}'}
+    - {field: 'AlterPartitionReassignments\.Responses', error: CLUSTER_AUTHORIZATION_FAILED}
+    - {field: 'Share(Fetch|Acknowledge)\..*\.CurrentLeader\..*', kafka: '0', brolga: '-1'}
+    - {field: '\w+\.(Topics|ResultsByTopicV3AndBelow)(\[.*\])?', kafka: 'absent|null', brolga: '(\{*(Name|TopicId):[^ ]*\} ?)+'}
+    - {field: 'ShareFetch\.Responses(\[[^.]*)?', kafka: 'absent|null', brolga: &no-records '\{+Partitions:\{\{\}\} TopicId:[^ ]*'}
+    - {field: 'ShareFetch\.Responses(\[[^.]*)?', kafka: *no-records, brolga: 'absent|null'}
+
+- name: auto-creation
+  section: Topics
+  brolga: A Metadata request that creates a topic returns that topic.
+  kafka: It returns `UNKNOWN_TOPIC_OR_PARTITION`.
+  reason: The client does not have to retry.
+  patterns:
+    - field: 'Metadata\..*\.ErrorCode'
+      kafka: UNKNOWN_TOPIC_OR_PARTITION
+      brolga: NONE
+      request: 'AllowAutoTopicCreation:true'
+      extent: response
+- name: names-and-ids
+  section: Topics
+  brolga: A Metadata request may select some topics by name and others by ID.
+  kafka: It ignores the names.
+  reason: Every requested topic should get a result.
+  patterns:
+    - {field: 'Metadata\.Topics\[[^.]*', kafka: absent, request: 'Name:.*TopicId:|TopicId:.*Name:', extent: sequence}
+- name: cursor
+  section: Topics
+  brolga: DescribeTopicPartitions continues at any cursor.
+  kafka: The cursor must point to a partition of a requested topic.
+  reason: The position is unambiguous.
+  patterns:
+    - {field: 'DescribeTopicPartitions\..*', request: Cursor, response: INVALID_REQUEST}
+- name: aborted-transactions
+  section: Topics
+  brolga: A `read_committed` fetch lists the aborted transactions that overlap its records.
+  kafka: It may also list later ones.
+  reason: The consumer needs no others.
+  patterns:
+    - {field: 'Fetch\..*\.AbortedTransactions.*', kafka: '.*FirstOffset:.*', brolga: absent, response: 'HighWatermark:\d+ LastStableOffset'}
+- name: deleted-in-session
+  section: Topics
+  brolga: A fetch session reports a deleted topic as `UNKNOWN_TOPIC_ID`.
+  kafka: It reports `UNKNOWN_TOPIC_OR_PARTITION` or, once the name is used again, `INCONSISTENT_TOPIC_ID`.
+  reason: Clients refresh their metadata after each of them.
+  patterns:
+    - field: 'Fetch\..*ErrorCode'
+      kafka: 'INCONSISTENT_TOPIC_ID|UNKNOWN_TOPIC_OR_PARTITION'
+      brolga: UNKNOWN_TOPIC_ID
+      request: SessionId
+      extent: response
+- name: recreated-configs
+  section: Topics
+  brolga: A topic never inherits the configs of a deleted topic with the same name.
+  kafka: They can reappear after a restart.
+  reason: This is a bug in Kafka.
+  patterns:
+    - {field: 'DescribeConfigs\..*\.ConfigSource', kafka: '1', brolga: '5', history: '(?s)DeleteTopics.*restart', extent: sequence}
+- name: internal-topics
+  section: Topics
+  brolga: Clients cannot produce to internal topics.
+  kafka: The client ID `__admin_client` can.
+  reason: A client ID proves nothing.
+
+- name: first-sequence
+  section: Producers
+  brolga: An idempotent producer must start at sequence 0 in a partition that has never held a record.
+  kafka: It accepts any sequence, and then rejects the earlier batch for ever.
+  reason: Kafka has made the same change since 4.4 (KAFKA-15591).
+  patterns:
+    - {field: 'Produce\..*\.BaseOffset', kafka: '0', brolga: '-1', request: 'BaseSequence:[1-9]', extent: sequence}
+- name: retried-bump
+  section: Producers
+  brolga: A producer can retry an InitProducerId or EndTxn that bumped its epoch, also after the coordinator has moved.
+  kafka: The new coordinator fences the producer.
+  reason: Kafka has made the same change since 4.4 (KAFKA-20357).
+  patterns:
+    - field: 'InitProducerId\.ErrorCode'
+      kafka: 'PRODUCER_FENCED|INVALID_PRODUCER_EPOCH'
+      brolga: NONE
+      history: restart
+      extent: sequence
+- name: stale-init
+  section: Producers
+  brolga: An InitProducerId with a stale epoch is rejected and changes nothing.
+  kafka: It is rejected after it has aborted the open transaction of the current producer.
+  reason: A fenced producer must not disturb its successor.
+  patterns:
+    - field: '.*'
+      history: 'InitProducerId .*ProducerId:.*\n.*→ \{ErrorCode:(PRODUCER_FENCED|INVALID_PRODUCER_EPOCH)'
+      extent: sequence
+- name: commit-after-abort
+  section: Producers
+  brolga: A producer that commits a transaction which has been aborted for it gets `PRODUCER_FENCED`.
+  kafka: It gets `INVALID_TXN_STATE`.
+  reason: Kafka has made the same change since 4.4 (KAFKA-20785).
+  patterns:
+    - {field: 'EndTxn\.ErrorCode', kafka: INVALID_TXN_STATE, brolga: PRODUCER_FENCED, request: 'v5 \{Committed:true'}
+- name: duplicate-timestamp
+  section: Producers
+  brolga: The response to a duplicate batch has a log append time only if the topic uses `LogAppendTime`.
+  kafka: It always has one.
+  reason: The producer would report it as the timestamp of every record.
+  patterns:
+    - {field: 'Produce\..*\.LogAppendTimeMs', kafka: 'T\+\d+', brolga: '-1'}
+- name: rejected-batch
+  section: Producers
+  brolga: A batch that fails validation does not add its partition to the transaction.
+  kafka: It adds the partition, which later gets a marker.
+  reason: The producer must abort in both cases.
+  patterns:
+    - field: '(DescribeTransactions|ListTransactions|EndTxn|InitProducerId|DescribeProducers|Fetch|ListOffsets|Produce|DeleteRecords)\..*'
+      history: 'Produce v1[23] .*TransactionalId.*\n.*ErrorCode:(INVALID_TIMESTAMP|INVALID_RECORD|MESSAGE_TOO_LARGE|INVALID_REQUIRED_ACKS)'
+      extent: sequence
+- name: repeated-marker
+  section: Producers
+  brolga: >-
+    If a client that predates KIP-890 adds a partition to a transaction and writes nothing to it, the partition may get no marker, so that
+    later offsets are lower by one.
+  kafka: It always writes the marker.
+  reason: Such a marker cannot be told from the retry of the previous one, and ends nothing.
+  patterns:
+    - field: '(Fetch|ListOffsets|Produce|DeleteRecords|DescribeProducers|OffsetForLeaderEpoch|ShareFetch|DescribeShareGroupOffsets)\..*'
+      history: 'EndTxn v[0-4] .*no records.*\n.*→ \{\}'
+      extent: sequence
+- name: unused-transactional-id
+  section: Producers
+  brolga: A Produce request with a transactional ID always needs permission for that ID.
+  kafka: It needs it only if a batch is transactional.
+  reason: Clients send the ID only with transactional batches, and the check does not have to read them.
+  patterns:
+    - {field: 'Produce\..*\.ErrorCode', brolga: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, request: 'Attributes:0x. .*TransactionalId', extent: sequence}
+
+- name: implicit-group
+  section: All groups
+  brolga: A group exists once it has had a generation or a committed offset.
+  kafka: A failed JoinGroup, or an offset commit that is pending, aborted or empty, also creates an empty group.
+  reason: A mistake leaves nothing behind.
+  patterns:
+    - field: 'DescribeGroups\.Groups\[.\]\.GroupState'
+      kafka: Empty
+      brolga: Dead
+      history: &implicit 'TxnOffsetCommit|OffsetCommit .*Epoch:-1|JoinGroup .*\n.*→ \{ErrorCode:|(?s:JoinGroup.*restart)'
+      response: 'GroupState:Empty\}'
+      extent: response
+    - field: 'ListGroups\.Groups.*'
+      kafka: '(\{+GroupId:.( GroupState:Empty)?( GroupType:classic)?\}+ ?)+'
+      brolga: 'absent|null'
+      history: *implicit
+    - {field: '(DeleteGroups|OffsetDelete)\..*ErrorCode', kafka: NONE, brolga: GROUP_ID_NOT_FOUND, history: *implicit, extent: sequence}
+    - {field: '(Txn)?OffsetCommit\..*ErrorCode', kafka: UNKNOWN_MEMBER_ID, brolga: 'GROUP_ID_NOT_FOUND|ILLEGAL_GENERATION', history: *implicit}
+    - {field: '\w*Share\w+\..*ErrorCode', kafka: GROUP_ID_NOT_FOUND, response: 'is not a share group', history: *implicit, extent: sequence}
+    - {field: '\w+GroupHeartbeat\.ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: UNKNOWN_MEMBER_ID, history: *implicit}
+- name: large-commit
+  section: All groups
+  brolga: An offset commit that is too large for one batch is split.
+  kafka: It fails with `UNKNOWN_SERVER_ERROR`.
+  reason: A consumer with many partitions can commit.
+- name: overwritten-pending-offset
+  section: All groups
+  brolga: An offset that was committed after a pending transactional one is stable at once.
+  kafka: OffsetFetch returns `UNSTABLE_OFFSET_COMMIT` until the transaction ends.
+  reason: The later offset wins however the transaction ends.
+  patterns:
+    - field: 'OffsetFetch\..*ErrorCode'
+      kafka: UNSTABLE_OFFSET_COMMIT
+      brolga: NONE
+      history: '(?s)TxnOffsetCommit.* OffsetCommit'
+      extent: response
+
+- name: superseded-request
+  section: Classic groups
+  brolga: A JoinGroup or SyncGroup that the member has repeated gets `REBALANCE_IN_PROGRESS`.
+  kafka: It never gets a response.
+  reason: It would block its connection.
+  patterns:
+    - {field: 'JoinGroup|SyncGroup', kafka: no response, brolga: '\{ErrorCode:REBALANCE_IN_PROGRESS.*'}
+- name: next-leader
+  section: Classic groups
+  brolga: When the leader leaves, the oldest remaining member takes over.
+  kafka: Any member does.
+  reason: The protocol allows both.
+  patterns:
+    - {field: 'JoinGroup\.Leader', history: 'LeaveGroup|restart', extent: sequence}
+- name: joining-subscription
+  section: Classic groups
+  brolga: OffsetDelete is rejected as soon as a member with an unreadable subscription asks to join.
+  kafka: It is rejected once the rebalance is complete.
+  reason: The member may subscribe to the topic.
+  patterns:
+    - {field: 'OffsetDelete\..*ErrorCode', kafka: NONE, brolga: GROUP_SUBSCRIBED_TO_TOPIC, history: 'Metadata:x', extent: sequence}
+- name: full-group
+  section: Classic groups
+  brolga: A rebalance does not wait for members that `group.max.size` has rejected, and a static member may return to a full group.
+  kafka: The others wait for the rebalance timeout, and the static member is rejected.
+  reason: The group keeps consuming.
+- name: invalid-join
+  section: Classic groups
+  brolga: Oversized metadata or assignments, and a negative rebalance timeout, get `INVALID_REQUEST` before anything changes.
+  kafka: The former fail with `UNKNOWN_SERVER_ERROR` when they are stored, and the latter is accepted.
+  reason: The other members are unaffected.
+- name: failed-assignment
+  section: Classic groups
+  brolga: If an assignment cannot be stored, the members can sync again.
+  kafka: The group rebalances.
+  reason: The members have not changed.
+- name: pending-member
+  section: Classic groups
+  brolga: A member ID that has been handed out keeps an empty group from expiring.
+  kafka: The group expires.
+  reason: The member is about to use the group's offsets.
+
+- name: deferred-subscription
+  section: Consumer, share and streams groups
+  brolga: When the only member of a consumer group changes its subscription, it gets the new assignment 50 ms later.
+  kafka: It gets it in the same response.
+  reason: librdkafka never rejoins if the application subscribes again during a revocation.
+  patterns:
+    - {field: 'ConsumerGroupHeartbeat\.HeartbeatIntervalMs', brolga: '50', request: 'MemberEpoch:.*Subscribed', extent: sequence}
+- name: heartbeat-interval
+  section: Consumer, share and streams groups
+  brolga: Members that are waiting for partitions, and a group's first member, get a shorter heartbeat interval.
+  kafka: The interval is always the configured one.
+  reason: Rebalances finish sooner.
+  patterns:
+    - {field: '\w+GroupHeartbeat\.HeartbeatIntervalMs', brolga: '50|500|1000'}
+- name: repeated-assignment
+  section: Consumer, share and streams groups
+  brolga: An assignment is repeated until the member reports it, and endpoint information may be repeated at other times.
+  kafka: An assignment is repeated only for a full heartbeat.
+  reason: librdkafka sends no full heartbeat after a lost response.
+  patterns:
+    - {field: '\w+GroupHeartbeat\.(Assignment|(Active|Standby|Warmup)Tasks|PartitionsByUserEndpoint)', kafka: 'null'}
+    - {field: 'StreamsGroupHeartbeat\.PartitionsByUserEndpoint|ShareGroupHeartbeat\.Assignment', brolga: 'null'}
+    - {field: 'StreamsGroupHeartbeat\.KnownPartitionsByUserEndpoint', kafka: absent}
+    - {field: &assignment '.*(Epoch|GenerationId|Assignment.*|Tasks.*|GroupState)', history: 'response is lost', extent: sequence}
+- name: background-assignment
+  section: Consumer, share and streams groups
+  brolga: >-
+    When a member leaves or a topic changes, the group reacts at once. The target assignment of a large group is computed in the
+    background, and postponed for up to 3 s while more than 50 members join per second.
+  kafka: It does all of this within the next heartbeat, so epochs can advance at other moments.
+  reason: One group must not delay the others that share its coordinator.
+  patterns:
+    - {field: '\w+GroupDescribe\..*(AssignmentEpoch|GroupState|TargetAssignment.*)', response: 'GroupState:Assigning'}
+    - {field: '\w+GroupDescribe\..*AssignmentEpoch', response: 'GroupState:(Empty|NotReady)'}
+    - {field: 'ListGroups\..*GroupState', kafka: Assigning}
+    - {field: 'ListGroups\.Groups.*', kafka: 'absent|null', brolga: '.*Reconciling.*', request: StatesFilter}
+    - {field: 'ShareGroupHeartbeat\.(Known)?Assignment.*', kafka: 'null', history: '(?s)ShareGroupHeartbeat.*CreateTopics'}
+    - {field: *assignment, history: 'topics have changed without a heartbeat', extent: sequence}
+    - {field: *assignment, history: '(?s)JoinGroup.*ConsumerGroupHeartbeat.*restart', extent: sequence}
+- name: previous-epoch
+  section: Consumer, share and streams groups
+  brolga: A heartbeat with the member's previous epoch is accepted until the next epoch, if it reports only partitions that the member has.
+  kafka: It is accepted only until the member's assignment is next reconciled.
+  reason: The response with the new epoch may have been lost.
+  patterns:
+    - {field: '(Consumer|Streams)GroupHeartbeat\.ErrorCode', kafka: FENCED_MEMBER_EPOCH, brolga: NONE, request: 'previous epoch', extent: sequence}
+- name: deleted-group
+  section: Consumer, share and streams groups
+  brolga: A heartbeat for a deleted group gets `UNKNOWN_MEMBER_ID`, and the member rejoins.
+  kafka: '`GROUP_ID_NOT_FOUND` stops the application.'
+  reason: An application can resume after a long pause.
+  patterns:
+    - {field: '\w+GroupHeartbeat\.ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: UNKNOWN_MEMBER_ID, response: 'not found'}
+- name: repeated-static-join
+  section: Consumer, share and streams groups
+  brolga: A static member may repeat its join with the same member ID.
+  kafka: '`UNRELEASED_INSTANCE_ID` stops the application.'
+  reason: The first response may have been lost.
+  patterns:
+    - {field: '\w+GroupHeartbeat\.ErrorCode', kafka: UNRELEASED_INSTANCE_ID, brolga: NONE, request: 'same member ID', extent: sequence}
+    - {field: '.*(Epoch|Assignment.*|Tasks.*)', history: 'InstanceId:instance.*same member ID', extent: sequence}
+- name: incomplete-join
+  section: Consumer, share and streams groups
+  brolga: A consumer that joins without a list of owned partitions gets `UNKNOWN_MEMBER_ID`, and rejoins.
+  kafka: '`INVALID_REQUEST` stops the application.'
+  reason: librdkafka sends such a heartbeat if it subscribes right after leaving.
+- name: regular-expression
+  section: Consumer, share and streams groups
+  brolga: A regular expression is resolved within the heartbeat that sets it.
+  kafka: It is resolved in the background.
+  reason: The member gets its partitions sooner.
+  patterns:
+    - {field: *assignment, history: 'SubscribedTopicRegex:\[', extent: sequence}
+    - {field: 'OffsetDelete\..*ErrorCode', history: 'SubscribedTopicRegex:\[', extent: sequence}
+- name: empty-subscription
+  section: Consumer, share and streams groups
+  brolga: A member that joins without any topics advances the group epoch, like every other.
+  kafka: The epoch is unchanged.
+  reason: Clients only return the epoch.
+  patterns:
+    - {field: *assignment, history: 'ConsumerGroupHeartbeat .*RebalanceTimeoutMs:900000( ServerAssignor:range)?\}', extent: sequence}
+- name: downgrade
+  section: Consumer, share and streams groups
+  brolga: A consumer group that becomes a classic group keeps its members' current partitions and highest epoch, and always rebalances.
+  kafka: It takes the target assignment and the group epoch, and rebalances only if they are outdated.
+  reason: No member is recorded as owning a partition that another still has.
+  patterns:
+    - field: '.*(Epoch|GenerationId|Assignment.*|GroupState|Leader)|(Heartbeat|SyncGroup|(Txn)?OffsetCommit)\..*ErrorCode|JoinGroup'
+      history: >-
+        (?s)JoinGroup.*(MemberEpoch:-1 MemberId:consumer|LeaveGroup[^\n]*(consumer|instance))|MemberId:consumer2.*JoinGroup [^\n]*InstanceId
+      extent: sequence
+- name: failed-upgrade
+  section: Consumer, share and streams groups
+  brolga: A classic group that cannot be upgraded is not disturbed by the attempt.
+  kafka: Its waiting members get `REBALANCE_IN_PROGRESS`.
+  reason: They would only join again.
+  patterns:
+    - {field: 'JoinGroup|SyncGroup', kafka: '\{ErrorCode:REBALANCE_IN_PROGRESS.*', brolga: no response, history: 'Cannot upgrade', extent: sequence}
+- name: assignors
+  section: Consumer, share and streams groups
+  brolga: >-
+    The `uniform`, `simple` and `sticky` assignors may choose another of several balanced assignments. `uniform` considers racks, and
+    standby tasks are placed according to `streams.rack.aware.assignment.tags`.
+  kafka: Racks and tags do not affect the assignment.
+  reason: Only the result of `range` is specified.
+  patterns:
+    - field: 'Streams\w+\..*(Tasks.*|Partitions.*|MemberEpoch|GroupState)'
+      history: >-
+        (?s)(ProcessId:streams1.*ProcessId:streams[23]|ProcessId:streams2.*ProcessId:streams[13]|ProcessId:streams3.*ProcessId:streams[12]).*(are missing|same number|Epoch:-[12] MemberId:streams|LeaveGroup|changelog|SourceTopics:\{[ac])
+      extent: sequence
+
+- name: share-epochs
+  section: Share groups
+  brolga: The group epoch also advances when offsets are altered or deleted, and as soon as a topic has been initialized.
+  kafka: It advances at a later heartbeat, or not at all.
+  reason: The epoch fences partition leaders that have the old offsets.
+  patterns:
+    - {field: 'ShareGroup(Heartbeat|Describe)\..*Epoch'}
+- name: share-start-offset
+  section: Share groups
+  brolga: A group's start offset is stored by its first fetch and whenever it advances.
+  kafka: The stored offset is unknown until the first acknowledgement, and can lag behind.
+  reason: A restart before the first acknowledgement does not skip records.
+  patterns:
+    - {field: 'DescribeShareGroupOffsets\..*\.Lag', kafka: '-1', history: ShareFetch}
+    - {field: 'DescribeShareGroupOffsets\..*\.StartOffset', history: ShareFetch}
+- name: share-release
+  section: Share groups
+  brolga: The acknowledgements in a ShareFetch are applied first, so it can return the records that it has released.
+  kafka: It fetches at the same time.
+  reason: Both orders are valid.
+  patterns:
+    - {field: 'ShareFetch\..*\.AcquiredRecords.*', request: 'AcknowledgeTypes:\{[0-9 ]*2', extent: sequence}
+- name: share-new-session
+  section: Share groups
+  brolga: A member that opens a new share session releases the records of its old one.
+  kafka: They stay locked until their locks expire.
+  reason: The member has given up their acknowledgements.
+  patterns:
+    - {field: '(ShareFetch|ShareAcknowledge|DescribeShareGroupOffsets)\..*', history: 'replaces a session', extent: sequence}
+- name: share-restart
+  section: Share groups
+  brolga: A delivery that a clean shutdown interrupts is counted.
+  kafka: It may be forgotten.
+  reason: The member has seen the record.
+  patterns:
+    - {field: 'ShareFetch\..*\.AcquiredRecords', history: '(?s)AcquiredRecords.*restart', extent: sequence}
+- name: share-log-start
+  section: Share groups
+  brolga: If the group's next records have been deleted, a fetch returns the first ones that exist.
+  kafka: That fetch is empty, and the next one returns them.
+  reason: It saves a request.
+  patterns:
+    - {field: 'ShareFetch\..*\.AcquiredRecords', kafka: 'null', history: 'LowWatermark:', extent: sequence}
+- name: share-max-records
+  section: Share groups
+  brolga: A fetch stops at the first batch that reaches its maximum number of records.
+  kafka: It can include one more batch of released records.
+  reason: The maximum is a hint, except in the mode `record_limit`.
+  patterns:
+    - {field: 'ShareFetch\..*\.AcquiredRecords', kafka: '.*×[2-9]\)', brolga: '\(\d.*', request: 'MaxRecords:[13] MaxWaitMs:\d+ MemberId:\w+ MinBytes:1 (ShareSession|Topics)', extent: sequence}
+- name: share-aborted
+  section: Share groups
+  brolga: With `read_committed`, the acquired ranges include neither aborted records nor markers.
+  kafka: They include markers, which the client skips.
+  reason: No acknowledgement is needed for them.
+- name: dead-letters
+  section: Share groups
+  brolga: A [dead letter](use/share-groups.md) is retried until it has been written.
+  kafka: It stops after five attempts.
+  reason: The record would be lost.
+
+- name: new-topology
+  section: Streams groups
+  brolga: An empty group accepts a new topology.
+  kafka: The group must be deleted, which discards its offsets.
+  reason: An application can be upgraded without reprocessing its input.
+  patterns:
+    - {field: 'StreamsGroupHeartbeat\.ErrorCode', kafka: INVALID_REQUEST, brolga: NONE, response: 'Topology updates', extent: sequence}
+- name: malformed-topology
+  section: Streams groups
+  brolga: A malformed topology, such as one with duplicate subtopology IDs, gets `STREAMS_INVALID_TOPOLOGY`.
+  kafka: It gets `UNKNOWN_SERVER_ERROR`.
+  reason: The error names the cause.
+- name: first-shutdown
+  section: Streams groups
+  brolga: A request to shut down the application is kept if it comes with the group's first heartbeat, and ignored if the member is fenced.
+  kafka: It forgets the former, and accepts the latter from a member that leaves.
+  reason: Every member, and nobody else, can stop the application.
+  patterns:
+    - {field: 'StreamsGroupHeartbeat\.Status(\[4\])?', brolga: 'absent|null', history: 'MemberEpoch:-.*ShutdownApplication.*\n.*ErrorCode'}
+    - {field: 'StreamsGroupHeartbeat\.Status(\[4\])?', kafka: 'absent|null', history: 'ShutdownApplication:true Topology'}
+- name: own-task
+  section: Streams groups
+  brolga: A member that has revoked a task can get it back in the same heartbeat.
+  kafka: It gets it one heartbeat later.
+  reason: Nobody else has the task.
+  patterns:
+    - {field: 'StreamsGroupHeartbeat\.KnownActiveTasks.*', kafka: absent, history: '(?s)ActiveTasks.*are missing', extent: sequence}
+- name: endpoint-epoch
+  section: Streams groups
+  brolga: The epoch of the endpoint information starts from the coordinator's leader epoch.
+  kafka: It starts from 0.
+  reason: Members refresh the information after the coordinator has moved.
+  patterns:
+    - {field: 'StreamsGroupHeartbeat\.EndpointInformationEpoch'}

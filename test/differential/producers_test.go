@@ -1,0 +1,276 @@
+//go:build integration
+
+package differential
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// producer is a transactional producer or, without a transactional ID, an idempotent one.
+type producer struct {
+	transactionalID string
+	id              int64
+	epoch           int16
+	sequences       map[string]int32 // partition → the next sequence number
+	previous        map[string]int32 // partition → the first sequence number of the last accepted batch
+	written         map[string]bool  // partition → whether the transaction, to which it may belong, has records in it
+}
+
+func (p *producer) restart(id int64, epoch int16) {
+	p.id = id
+	p.epoch = epoch
+	p.sequences = map[string]int32{}
+	p.previous = map[string]int32{}
+	p.written = map[string]bool{}
+}
+
+func (p *producer) add(topic string, index int32) {
+	if partition := fmt.Sprint(topic, index); !p.written[partition] {
+		p.written[partition] = false
+	}
+}
+
+func (c *call) producer(transactional bool) *producer {
+	name := []string{"t", "u"}[c.actorNumber(2)-1]
+	initial := producer{}
+	initial.restart(unknownProducerID, 0)
+	if transactional {
+		initial.transactionalID = c.prefix + name
+	}
+	return stateOf(c.producers, initial, name, transactional)
+}
+
+// identity returns the producer's ID and epoch or, rarely, wrong ones.
+func (c *call) identity(p *producer) (id int64, epoch int16) {
+	id = p.id
+	if c.rarely() && c.oneIn(3) {
+		id = unknownProducerID
+	}
+	return id, max(0, mostly(c, p.epoch, p.epoch-1, p.epoch-1, p.epoch-2, p.epoch+1))
+}
+
+func initProducerID(transactional bool) builder {
+	return func(c *call) wire.Request {
+		c.useVersion(wire.APIKeyInitProducerId)
+		p := c.producer(transactional)
+		req := &wire.InitProducerIdRequest{
+			TransactionalId:      mostly(c, nullable(p.transactionalID), new("")),
+			TransactionTimeoutMs: mostly[int32](c, longTimeoutMs, longTimeoutMs-1, longTimeoutMs+1, 0),
+			ProducerId:           -1,
+			ProducerEpoch:        -1,
+		}
+		if c.oneIn(3) {
+			req.ProducerId, req.ProducerEpoch = c.identity(p)
+			req.ProducerEpoch = mostly(c, req.ProducerEpoch, -1)
+		}
+		zombie := c.rarely() // another instance initializes, and this one continues with its old epoch
+		onResponse(c, func(resp *wire.InitProducerIdResponse) {
+			if resp.ErrorCode == wire.None && !zombie {
+				p.restart(resp.ProducerId, resp.ProducerEpoch)
+			}
+		})
+		return req
+	}
+}
+
+// bumpEpoch is what an idempotent producer does by itself after an error.
+func bumpEpoch(c *call) wire.Request {
+	p := c.producer(false)
+	p.restart(p.id, p.epoch+1)
+	return produceIdempotently(c)
+}
+
+func produce(c *call) wire.Request { return c.produce(nil) }
+
+func produceIdempotently(c *call) wire.Request { return c.produce(c.producer(false)) }
+
+func produceTransactionally(c *call) wire.Request { return c.produce(c.producer(true)) }
+
+func (c *call) produce(p *producer) wire.Request {
+	c.useVersion(wire.APIKeyProduce)
+	name := c.topicName()
+	index := c.partition()
+	req := &wire.ProduceRequest{Acks: mostly[int16](c, -1, 1, 1, 2), TimeoutMs: timeoutMs}
+	options := batch.NoProducer()
+	options.Codec = pick(c, batch.None, batch.None, batch.None, batch.Gzip, batch.Zstd)
+	count := pick[int32](c, 2, 1, 3)
+	if p != nil {
+		partition := fmt.Sprint(name, index)
+		next := p.sequences[partition]
+		p.add(name, index)
+		options.ProducerID, options.ProducerEpoch = c.identity(p)
+		options.BaseSequence = mostly(c, next, next+1, 0, -1)
+		if c.rarely() { // a retry, if the batch has the same size
+			options.BaseSequence = p.previous[partition]
+		}
+		options.Transactional = (p.transactionalID != "") != c.rarely()
+		req.TransactionalId = mostly(c, nullable(p.transactionalID), nullable(p.transactionalID), nil)
+		onResponse(c, func(resp *wire.ProduceResponse) {
+			if resp.Responses[0].PartitionResponses[0].ErrorCode == wire.None && options.ProducerEpoch == p.epoch {
+				p.written[partition] = true
+				p.previous[partition] = options.BaseSequence
+				p.sequences[partition] = max(next, options.BaseSequence+count)
+			}
+		})
+	}
+	b := batch.NewBuilder(options)
+	for range count {
+		timestamp := mostly(c, recordTime+int64(c.intN(10)), startTime+24*time.Hour.Milliseconds())
+		b.Append(timestamp, mostly(c, []byte(fmt.Sprint("k", c.intN(1000))), nil), bytes.Repeat([]byte("v"), mostly(c, 1, 300)))
+	}
+	partitions := []wire.ProduceRequestPartitionProduceData{{Index: index, Records: b.Build(nil)}}
+	req.TopicData = []wire.ProduceRequestTopicProduceData{{Name: name, TopicId: c.topicID(name), PartitionData: partitions}}
+	return req
+}
+
+// clientAddPartitionsVersion is the highest version of AddPartitionsToTxn for clients. The later ones are for brokers.
+const clientAddPartitionsVersion = 3
+
+func addPartitionsToTxn(c *call) wire.Request {
+	c.useVersion(wire.APIKeyAddPartitionsToTxn)
+	c.version = min(c.version, clientAddPartitionsVersion)
+	p := c.producer(true)
+	req := &wire.AddPartitionsToTxnRequest{V3AndBelowTransactionalId: p.transactionalID}
+	req.V3AndBelowProducerId, req.V3AndBelowProducerEpoch = c.identity(p)
+	for _, name := range some(c, c.topicName) {
+		topic := wire.AddPartitionsToTxnRequestAddPartitionsToTxnTopic{Name: name, Partitions: c.partitions()}
+		req.V3AndBelowTopics = append(req.V3AndBelowTopics, topic)
+		for _, index := range topic.Partitions {
+			p.add(name, index)
+		}
+	}
+	return req
+}
+
+func addOffsetsToTxn(c *call) wire.Request {
+	c.useVersion(wire.APIKeyAddOffsetsToTxn)
+	p := c.producer(true)
+	req := &wire.AddOffsetsToTxnRequest{TransactionalId: p.transactionalID, GroupId: c.groupID()}
+	req.ProducerId, req.ProducerEpoch = c.identity(p)
+	return req
+}
+
+func endTxn(c *call) wire.Request {
+	c.useVersion(wire.APIKeyEndTxn)
+	p := c.producer(true)
+	req := &wire.EndTxnRequest{TransactionalId: p.transactionalID, Committed: !c.oneIn(2)}
+	req.ProducerId, req.ProducerEpoch = c.identity(p)
+	lost := c.rarely() // the producer does not receive the response
+	if slices.Contains(slices.Collect(maps.Values(p.written)), false) {
+		c.remarks = append(c.remarks, "a partition has no records")
+	}
+	onResponse(c, func(resp *wire.EndTxnResponse) {
+		if resp.ErrorCode == wire.None {
+			clear(p.written)
+		}
+		if resp.ErrorCode == wire.None && resp.ProducerId >= 0 && !lost {
+			p.restart(resp.ProducerId, resp.ProducerEpoch)
+		}
+	})
+	return req
+}
+
+func describeTransactions(c *call) wire.Request {
+	c.useVersion(wire.APIKeyDescribeTransactions)
+	return &wire.DescribeTransactionsRequest{TransactionalIds: []string{c.prefix + "t", mostly(c, c.prefix+"u", "")}}
+}
+
+func listTransactions(c *call) wire.Request {
+	c.useVersion(wire.APIKeyListTransactions)
+	req := &wire.ListTransactionsRequest{DurationFilter: mostly[int64](c, -1, 1<<40)}
+	if c.oneIn(2) {
+		req.StateFilters = some(c, func() string {
+			return pick(c, "Ongoing", "Empty", "CompleteCommit", "CompleteAbort", "ongoing", "Dead")
+		})
+	}
+	if c.oneIn(4) {
+		req.ProducerIdFilters = []int64{c.producer(true).id}
+	}
+	req.TransactionalIdPattern = nullable(pick(c, "", "", "", c.prefix+"t", ".*u", "t", "("))
+	return req
+}
+
+func describeProducers(c *call) wire.Request {
+	c.useVersion(wire.APIKeyDescribeProducers)
+	topic := wire.DescribeProducersRequestTopicRequest{Name: c.topicName(), PartitionIndexes: mostly(c, []int32{0, 1}, []int32{-1})}
+	return &wire.DescribeProducersRequest{Topics: []wire.DescribeProducersRequestTopicRequest{topic}}
+}
+
+type fetchSession struct{ id, epoch int32 }
+
+func fetch(isolationLevel int8) builder {
+	return func(c *call) wire.Request {
+		c.useVersion(wire.APIKeyFetch)
+		name := c.topicName()
+		topic := wire.FetchRequestFetchTopic{Topic: name, TopicId: c.topicID(name)}
+		for _, index := range mostly(c, []int32{0, 1}, []int32{-1}, []int32{1, 0}) {
+			var partition wire.FetchRequestFetchPartition
+			partition.SetDefaults()
+			partition.Partition = index
+			partition.CurrentLeaderEpoch = c.leaderEpoch()
+			partition.FetchOffset = mostly(c, int64(c.intN(4)), -1, 100)
+			partition.PartitionMaxBytes = 1 << 20
+			topic.Partitions = append(topic.Partitions, partition)
+		}
+		req := new(wire.FetchRequest)
+		req.SetDefaults()
+		req.IsolationLevel = isolationLevel
+		req.Topics = []wire.FetchRequestFetchTopic{topic}
+		if c.oneIn(2) && c.version >= 7 {
+			c.useFetchSession(req)
+		}
+		return req
+	}
+}
+
+// useFetchSession opens or continues a fetch session (KIP-227).
+func (c *call) useFetchSession(req *wire.FetchRequest) {
+	session := &c.fetchSession
+	req.SessionId = session.id
+	req.SessionEpoch = mostly(c, session.epoch, session.epoch+1, 0, -1)
+	if topic := req.Topics[0]; c.oneIn(3) && req.SessionEpoch > 0 {
+		req.Topics = nil
+		if c.oneIn(2) {
+			req.ForgottenTopicsData = []wire.FetchRequestForgottenTopic{{Topic: topic.Topic, TopicId: topic.TopicId, Partitions: c.partitions()}}
+		}
+	}
+	onResponse(c, func(resp *wire.FetchResponse) {
+		*session = fetchSession{}
+		if resp.ErrorCode == wire.None && resp.SessionId != 0 {
+			*session = fetchSession{resp.SessionId, req.SessionEpoch + 1}
+		}
+	})
+}
+
+func listOffsets(c *call) wire.Request {
+	c.useVersion(wire.APIKeyListOffsets)
+	partitions := some(c, func() wire.ListOffsetsRequestListOffsetsPartition {
+		timestamp := pick(c, -1, -2, -3, recordTime+int64(c.intN(10)), pick[int64](c, -4, -5, -6, -7, 0))
+		return wire.ListOffsetsRequestListOffsetsPartition{PartitionIndex: c.partition(), CurrentLeaderEpoch: c.leaderEpoch(), Timestamp: timestamp}
+	})
+	topics := []wire.ListOffsetsRequestListOffsetsTopic{{Name: c.topicName(), Partitions: partitions}}
+	return &wire.ListOffsetsRequest{ReplicaId: -1, IsolationLevel: pick[int8](c, 0, 1), Topics: topics, TimeoutMs: timeoutMs}
+}
+
+func offsetForLeaderEpoch(c *call) wire.Request {
+	c.useVersion(wire.APIKeyOffsetForLeaderEpoch)
+	partitions := []wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition{
+		{Partition: c.partition(), CurrentLeaderEpoch: c.leaderEpoch(), LeaderEpoch: pick[int32](c, 0, 0, -1, 50)},
+	}
+	topics := []wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic{{Topic: c.topicName(), Partitions: partitions}}
+	return &wire.OffsetForLeaderEpochRequest{ReplicaId: -1, Topics: topics}
+}
+
+func deleteRecords(c *call) wire.Request {
+	c.useVersion(wire.APIKeyDeleteRecords)
+	partitions := []wire.DeleteRecordsRequestDeleteRecordsPartition{{PartitionIndex: c.partition(), Offset: pick[int64](c, 1, 2, 3, -1, 0, -2, 100)}}
+	topics := []wire.DeleteRecordsRequestDeleteRecordsTopic{{Name: c.topicName(), Partitions: partitions}}
+	return &wire.DeleteRecordsRequest{Topics: topics, TimeoutMs: timeoutMs}
+}
