@@ -15,7 +15,7 @@ type AppendCheck struct {
 	// NotFirst is set if the batch is known not to be its producer's first. It is rejected if the log has no state for
 	// the producer.
 	NotFirst bool
-	// FromZero requires an unknown producer to start at sequence 0 (KIP-890).
+	// FromZero requires an unknown producer to start at sequence 0 (KIP-890). A log that has never held a record always does.
 	FromZero bool
 	// Guarded requires a batch that begins a transaction to be verified; see Guard.
 	Guarded bool
