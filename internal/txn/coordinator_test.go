@@ -74,17 +74,73 @@ func TestZombieDoesNotAbort(t *testing.T) {
 	})
 }
 
-// A client that missed the response to its InitProducerId gets the same producer again.
+// A client that missed the response to its InitProducerId gets the same producer again, also from another coordinator
+// (KAFKA-20357), until a new instance fences it.
 func TestInitProducerIDRetry(t *testing.T) {
+	for _, tc := range []struct {
+		epoch int16
+		open  bool
+		want  Producer
+	}{
+		{3, false, Producer{7, 4}},
+		{3, true, Producer{7, 4}},
+		{maxProducerEpoch, false, Producer{2000, 0}},
+		{maxProducerEpoch, true, Producer{2000, 0}},
+	} {
+		withEnv(t, func(w *testEnv) {
+			p := Producer{7, tc.epoch}
+			w.put("x", &transaction{producer: p, previousID: noProducerID, nextID: noProducerID, timeoutMs: 60_000, startMs: -1})
+			if tc.open {
+				w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
+			}
+			for range 2 {
+				for range 2 {
+					got, code := w.c.InitProducerID(1, "x", 60_000, p)
+					w.wantCode(fmt.Sprint("init ", tc), code, wire.None)
+					w.want("producer", got, tc.want)
+				}
+				w.failOver()
+			}
+			_, code := w.c.End(1, "x", p, false, true)
+			w.wantCode("abort in the previous epoch", code, wire.ProducerFenced)
+			w.init("x")
+			w.failOver()
+			for _, zombie := range []Producer{p, tc.want} {
+				_, code = w.c.InitProducerID(1, "x", 60_000, zombie)
+				w.wantCode("init by a zombie", code, wire.ProducerFenced)
+			}
+		})
+	}
+}
+
+// As in Kafka, initialization clears the start time, and the abort of an empty transaction sets it.
+func TestStartTimeOfTransactions(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
-		p := w.init("x")
-		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
-		first, code := w.c.InitProducerID(1, "x", 60_000, p)
-		w.wantCode("init", code, wire.None)
-		again, code := w.c.InitProducerID(1, "x", 60_000, p)
-		w.wantCode("init again", code, wire.None)
-		w.want("producer", again, first)
+		startMs := func() int64 {
+			d, _ := w.c.Describe("x")
+			return d.StartMs
+		}
+		for _, resumes := range []bool{false, true} {
+			p := w.init("x")
+			w.advance(time.Second)
+			_, code := w.c.End(1, "x", p, false, true)
+			w.wantCode("abort", code, wire.None)
+			w.want("after the abort", startMs(), time.Now().UnixMilli())
+			if !resumes {
+				p = noProducer
+			}
+			_, code = w.c.InitProducerID(1, "x", 60_000, p)
+			w.wantCode("init", code, wire.None)
+			w.want("after the initialization", startMs(), -1)
+		}
 	})
+}
+
+func TestFilterKnowsAllStatesOfKafka(t *testing.T) {
+	f := Filter{States: []string{"Ongoing", "PrepareEpochFence", "Dead", "Open"}}
+	if got := f.UnknownStates(); len(got) != 1 || got[0] != "Open" {
+		t.Errorf("unknown states: %v, want only Open", got)
+	}
 }
 
 func TestTimeout(t *testing.T) {

@@ -22,6 +22,8 @@
 //   - Markers are sent only after the outcome is committed to the log.
 //   - A transaction is complete only when every partition has its marker.
 //   - Only the current producer ID and epoch can modify a transaction.
+//   - The previous epoch is exchanged for the current one only if no other producer has initialized in between. This is stored,
+//     so a producer that has missed a response can retry at another coordinator (see transaction.bumped and store).
 //   - A producer ID is never allocated twice.
 //   - In a restored cluster, the producer IDs of the source begin no transactions (see restored.go).
 //

@@ -55,7 +55,9 @@ func (m *machine) init(t *shard.Operation, q *initRequest) {
 		q.reply.Fail(wire.ProducerFenced)
 		return
 	}
-	if q.producer != noProducer && q.producer != tx.current() && !tx.isPreviousEpoch(q.producer) {
+	a := m.softStateOf(q.id)
+	retried := q.producer == a.renewed && tx.producer == a.renewal && tx.status == empty
+	if q.producer != noProducer && q.producer != tx.current() && !retried && !tx.isPreviousEpoch(q.producer) {
 		q.reply.Fail(wire.ProducerFenced)
 		return
 	}
@@ -86,8 +88,8 @@ func (m *machine) init(t *shard.Operation, q *initRequest) {
 }
 
 // resume returns the current epoch to a producer that has not learned of the last bump: the abort of its transaction, or
-// its own earlier request. No other producer can have initialized since, because that would have cleared bumped. The epoch is not
-// bumped again, so a delayed duplicate of the request cannot fence the producer.
+// its own earlier request. No other producer can have initialized since, because that would have cleared bumped and renewed. The
+// epoch is not bumped again, so a delayed duplicate of the request cannot fence the producer.
 func (m *machine) resume(t *shard.Operation, q *initRequest, tx *transaction) {
 	next := *tx
 	next.timeoutMs, next.updatedMs = q.timeoutMs, t.NowMs
@@ -120,6 +122,7 @@ func (m *machine) initNew(t *shard.Operation, q *initRequest) {
 func (m *machine) completeInit(t *shard.Operation, q *initRequest, next *transaction) {
 	a := m.softStateOf(q.id)
 	a.conn = max(a.conn, q.conn)
+	a.renewed, a.renewal = q.producer, next.producer
 	m.store(t, q.id, next)
 	q.reply.Value = next.producer
 	t.Respond(q.reply)

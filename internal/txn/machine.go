@@ -43,10 +43,13 @@ type machine struct {
 // softState is the soft state of a transactional ID.
 type softState struct {
 	// conn is the newest connection from which the producer sent a request.
-	conn           uint64
-	waiting        []*waitingRequest
-	timeoutMs      int64 // monotonic time at which the open transaction is aborted
-	pendingMarkers *pendingMarkers
+	conn uint64
+	// renewed is the producer in the last InitProducerId request, and renewal is the producer that it returned. They
+	// identify a retry of that request if the record's version cannot store transaction.bumped.
+	renewed, renewal Producer
+	waiting          []*waitingRequest
+	timeoutMs        int64 // monotonic time at which the open transaction is aborted
+	pendingMarkers   *pendingMarkers
 }
 
 // waitingRequest is a request that waits for a transaction to complete.
@@ -125,7 +128,7 @@ func (m *machine) Unloaded(err error) {
 func (m *machine) softStateOf(id string) *softState {
 	a := m.active[id]
 	if a == nil {
-		a = new(softState)
+		a = &softState{renewed: noProducer, renewal: noProducer}
 		m.active[id] = a
 	}
 	return a

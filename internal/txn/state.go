@@ -112,9 +112,11 @@ const logValueVersion = 1
 // record returns the stored form of the transaction, in Kafka's format (TransactionLogValue).
 func (tx *transaction) record(id string) shard.Record { return tx.recordIn(id, logValueVersion) }
 
-// store appends the transaction's record in a version that Kafka can read at the cluster's metadata.version.
+// store appends the transaction's record in a version that Kafka can read at the cluster's metadata.version. The exception is
+// the end of a transaction that has bumped the epoch, because version 0 cannot store that.
 func (m *machine) store(t *shard.Operation, id string, tx *transaction) {
-	if !tx.bumped && !metadata.FlexibleCoordinatorRecords(m.o.Image().Feature(metadata.MetadataVersion)) {
+	endBumped := tx.bumped && tx.status != empty
+	if !endBumped && !metadata.FlexibleCoordinatorRecords(m.o.Image().Feature(metadata.MetadataVersion)) {
 		t.Append(tx.recordIn(id, 0))
 		return
 	}
@@ -185,9 +187,11 @@ func fromLog(v *wire.TransactionLogValue) (*transaction, error) {
 	}
 	tx := &transaction{
 		producer: Producer{v.ProducerId, v.ProducerEpoch}, previousID: v.PreviousProducerId, nextID: v.NextProducerId,
-		timeoutMs: v.TransactionTimeoutMs, status: status(v.TransactionStatus), bumped: v.ClientTransactionVersion >= 2,
+		timeoutMs: v.TransactionTimeoutMs, status: status(v.TransactionStatus),
 		startMs: v.TransactionStartTimestampMs, updatedMs: v.TransactionLastUpdateTimestampMs,
 	}
+	// Kafka also stores the version in an open transaction, whose producer has evidently learned its epoch.
+	tx.bumped = v.ClientTransactionVersion >= 2 && tx.status != ongoing
 	for _, t := range v.TransactionPartitions {
 		for _, number := range t.PartitionIds {
 			tx.partitions = append(tx.partitions, Partition{t.Topic, number})
