@@ -25,10 +25,16 @@ func (c *groupChange) target(mem *consumerMember) int32 {
 		return c.targetEpoch
 	}
 	targets := c.prepareTargets()()
+	before := len(c.t.Records)
 	for _, id := range slices.Sorted(maps.Keys(targets)) {
 		if id == mem.id || !c.consumerGroup.members[id].target.same(targets[id]) {
 			c.t.Append(c.records().target(c.id, id, targets[id]))
 		}
+	}
+	if len(targets) > 1 && !c.m.Fits(c.t.Records...) { // the heartbeat must not fail for lack of memory for the target
+		c.t.Records = c.t.Records[:before]
+		c.scheduleTarget()
+		return c.targetEpoch
 	}
 	mem.target = targets[mem.id]
 	c.t.Append(c.records().targetEpoch(c.id, c.epoch, c.t.NowMs))

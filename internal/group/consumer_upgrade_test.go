@@ -110,6 +110,122 @@ func TestGroupsThatCannotMigrate(t *testing.T) {
 	}
 }
 
+// Classic members cannot join a consumer group if migration is disabled (KAFKA-20640), unless the group is empty.
+func TestClassicJoinFollowsMigrationPolicy(t *testing.T) {
+	for policy, want := range map[string]wire.ErrorCode{
+		"disabled": wire.InconsistentGroupProtocol, "upgrade": wire.None, "downgrade": wire.None,
+	} {
+		configure := func(o *Options) {
+			o.Config.ConsumerUpgrade = policy == "upgrade"
+			o.Config.ConsumerDowngrade = policy == "downgrade"
+		}
+		withEnv(t, configure, func(w *testEnv) {
+			newer := w.newConsumer("g", "newer", "t")
+			wantCode(t, "join", newer.heartbeat(), wire.None)
+			dynamic := w.newClient("g", "dynamic")
+			dynamic.version = 3
+			for _, c := range []*client{dynamic, w.newClient("g", "static").static("i")} {
+				wantCode(t, policy+": join of "+c.id, c.join().result().ErrorCode, want)
+			}
+			if want != wire.None {
+				wantCode(t, "leave", newer.leave(leaveEpoch), wire.None)
+				dynamic.joinedAndSynced(partitionsOfT(nil, 0))
+			}
+		})
+	}
+}
+
+func TestRejectedClassicJoinOfOtherGroupTypeReturnsNoMemberID(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
+		wantCode(t, "join", w.newShareMember("share", "a", "t").heartbeat(), wire.None)
+		wantCode(t, "join", w.newConsumer("g", "a", "t").heartbeat(), wire.None)
+		for name, change := range map[string]func(c *client){
+			"share group":          func(c *client) { c.group = "share" },
+			"protocol type":        func(c *client) { c.kind = "connect" },
+			"invalid subscription": func(c *client) { c.protocols[0].Metadata = []byte{0} },
+			"unknown instance":     func(c *client) { c.static("i") },
+		} {
+			c := w.newClient("g", "older")
+			c.memberID = "m"
+			change(c)
+			if resp := c.join().result(); resp.ErrorCode == wire.None || resp.MemberId != "" {
+				t.Errorf("%s: %+v", name, resp)
+			}
+		}
+	})
+}
+
+// mixedGroup returns a classic member of the consumer group "g", whose other member uses the consumer protocol.
+func (w *testEnv) mixedGroup() *client {
+	wantCode(w.t, "join", w.newConsumer("g", "newer", "u").heartbeat(), wire.None)
+	w.advance(2 * time.Second)
+	older := w.newClient("g", "older").static("i")
+	s := wire.ConsumerProtocolSubscription{Topics: []string{"t"}, GenerationId: -1, RackId: new("r")}
+	older.protocols[0].Metadata = s.Append(wire.AppendInt16(nil, 3), 3)
+	older.joinedAndSynced("")
+	return older
+}
+
+func TestClassicMemberRejoinsConsumerGroup(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
+		older := w.mixedGroup()
+		older.instanceID = nil
+		older.protocols = []wire.JoinGroupRequestProtocol{{Name: "sticky", Metadata: subscription("t")}}
+		wantCode(t, "rejoin with another protocol", older.join().result().ErrorCode, wire.InconsistentGroupProtocol)
+		older.protocols[0].Name = "range"
+		older.joinedAndSynced("")
+		if meta := w.machine().modernGroup("g").members[older.memberID].meta; meta.InstanceId == nil || meta.RackId == nil {
+			t.Errorf("the member lost its instance ID or rack: %+v", meta)
+		}
+	})
+}
+
+func TestClassicMemberOfConsumerGroupInAnEarlierEpoch(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
+		older := w.mixedGroup()
+		wantCode(t, "join", w.newConsumer("g", "third", "u").heartbeat(), wire.None)
+		w.advance(2 * time.Second)
+		wantCode(t, "sync of an outdated assignment", older.sync(nil).result().ErrorCode, wire.RebalanceInProgress)
+		earlier := older.generation
+		older.protocols[0].Metadata = subscription("t")
+		if older.joinedAndSynced(""); older.generation == earlier {
+			t.Fatal("the generation is unchanged")
+		}
+		older.generation = earlier
+		wantCode(t, "commit for its own partition", older.commit("t", 0, 1), wire.None)
+		wantCode(t, "commit for another partition", older.commit("u", 0, 1), wire.IllegalGeneration)
+	})
+}
+
+func TestRejectedJoinDoesNotChangeGroupType(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
+		newer := w.newConsumer("g", "newer", "t")
+		wantCode(t, "join", newer.heartbeat(), wire.None)
+		wantCode(t, "leave", newer.leave(leaveEpoch), wire.None)
+		older := w.newClient("g", "older")
+		older.memberID = "m"
+		wantCode(t, "join of an unknown member", older.join().result().ErrorCode, wire.UnknownMemberId)
+		if got := w.groupType("g"); got != "consumer" {
+			t.Errorf("the group's type is %s", got)
+		}
+	})
+}
+
+func TestGroupWithOnlyPendingMembersChangesItsType(t *testing.T) {
+	for kind, join := range map[string]func(w *testEnv) wire.ErrorCode{
+		"consumer": func(w *testEnv) wire.ErrorCode { return w.newConsumer("g", "a", "t").heartbeat() },
+		"streams":  func(w *testEnv) wire.ErrorCode { return w.newStreamsMember("a").heartbeat() },
+	} {
+		withEnv(t, nil, func(w *testEnv) {
+			wantCode(t, "classic join", w.newClient("g", "older").join().result().ErrorCode, wire.MemberIdRequired)
+			wantCode(t, "join", join(w), wire.None)
+			if got := w.state("g"); got != "Dead" || w.groupType("g") != kind {
+				t.Errorf("DescribeGroups reports a %s group as a classic one in state %s", kind, got)
+			}
+		})
+	}
+}
+
 // A client with a different protocol type is rejected before it gets a member ID.
 func TestConnectWorkerJoiningConsumerGroup(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {

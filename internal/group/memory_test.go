@@ -34,6 +34,22 @@ func TestAssignmentsOfLaterTopicsMustFitIntoMemory(t *testing.T) {
 	})
 }
 
+func TestHeartbeatOfSmallGroupDoesNotNeedMemoryForTheTarget(t *testing.T) {
+	withEnv(t, func(o *Options) { o.Stored = fair.NewStateBudget(10 << 10) }, func(w *testEnv) {
+		w.topics.put("large", 3, 990)
+		a := w.newConsumer("g", "a", "t")
+		wantCode(t, "join", a.heartbeat(), wire.None)
+		wantCode(t, "join", w.newConsumer("g", "b", "t").heartbeat(), wire.None)
+		w.advance(3 * time.Second)
+		req := a.request()
+		req.SubscribedTopicNames = []string{"large"}
+		wantCode(t, "new subscription", a.send(req).ErrorCode, wire.None)
+		if g := w.machine().modernGroup("g"); g.targetEpoch == g.epoch {
+			t.Error("the target assignment was stored")
+		}
+	})
+}
+
 func TestAssignmentWaitsForAFreeSlot(t *testing.T) {
 	withEnv(t, func(o *Options) { o.Stored = fair.NewStateBudget(1 << 20) }, func(w *testEnv) {
 		w.newConsumer("g", "a", "t").heartbeat()
