@@ -92,6 +92,9 @@ func TestListOffsetsOfAnEmptyLog(t *testing.T) {
 				t.Errorf("timestamp %d: %+v, want offset %d", timestamp, got, want)
 			}
 		}
+		if got := c.listOffset(11, "t", 0, replica.EarliestTimestamp); got.LeaderEpoch != 0 {
+			t.Errorf("the earliest offset has leader epoch %d, want the current one", got.LeaderEpoch)
+		}
 	})
 }
 

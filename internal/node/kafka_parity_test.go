@@ -91,6 +91,54 @@ func TestGroupResponsesMatchKafka(t *testing.T) {
 	})
 }
 
+func TestAdminResponsesMatchKafka(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir(), standardAuthorizer, "allow.everyone.if.no.acl.found=true")
+	defer n.stop()
+	n.create("t")
+	topicID := n.Image().TopicByName("t").ID
+
+	t.Run("DescribeTopicPartitions with a cursor", func(t *testing.T) {
+		for cursor, want := range map[wire.DescribeTopicPartitionsRequestCursor]wire.ErrorCode{
+			{TopicName: "t"}: wire.None, {TopicName: "t", PartitionIndex: -1}: wire.InvalidRequest, {TopicName: "a"}: wire.InvalidRequest,
+		} {
+			req := &wire.DescribeTopicPartitionsRequest{
+				Topics: []wire.DescribeTopicPartitionsRequestTopicRequest{{Name: "t"}}, ResponsePartitionLimit: 10, Cursor: &cursor,
+			}
+			mustEqual(t, roundTrip(n, req, 0, &wire.DescribeTopicPartitionsResponse{}).Topics[0].ErrorCode, want)
+		}
+	})
+
+	t.Run("FindCoordinator with a share key", func(t *testing.T) {
+		req := &wire.FindCoordinatorRequest{KeyType: 2, CoordinatorKeys: []string{"g:" + topicID.String() + ":0"}}
+		for version, invalid := range map[int16]bool{5: true, 6: false} {
+			code := roundTrip(n, req, version, &wire.FindCoordinatorResponse{}).Coordinators[0].ErrorCode
+			mustEqual(t, code == wire.InvalidRequest, invalid)
+		}
+	})
+
+	t.Run("DeleteTopics if describing is denied", func(t *testing.T) {
+		const deleteOperation, describeOperation, deny, allow = 6, 8, 2, 3
+		acls := &wire.CreateAclsRequest{}
+		for operation, permission := range map[int8]int8{deleteOperation: allow, describeOperation: deny} {
+			acls.Creations = append(acls.Creations, wire.CreateAclsRequestAclCreation{
+				ResourceType: 2, ResourceName: "t", ResourcePatternType: 3, Principal: "User:ANONYMOUS", Host: "*",
+				Operation: operation, PermissionType: permission,
+			})
+		}
+		mustEqual(t, roundTrip(n, acls, 3, &wire.CreateAclsResponse{}).Results[0].ErrorCode, wire.None)
+		remove := func(version int16, topic wire.DeleteTopicsRequestDeleteTopicState) wire.ErrorCode {
+			req := &wire.DeleteTopicsRequest{TopicNames: []string{"t"}, TimeoutMs: timeoutMs}
+			req.Topics = append(req.Topics, topic)
+			return roundTrip(n, req, version, &wire.DeleteTopicsResponse{}).Responses[0].ErrorCode
+		}
+		for _, version := range []int16{5, 6} {
+			mustEqual(t, remove(version, wire.DeleteTopicsRequestDeleteTopicState{Name: new("t")}), wire.TopicAuthorizationFailed)
+		}
+		mustEqual(t, remove(6, wire.DeleteTopicsRequestDeleteTopicState{TopicId: topicID}), wire.None)
+	})
+}
+
 func TestRelativeLogDirsHaveAbsolutePathsInRequests(t *testing.T) {
 	t.Parallel()
 	paths, cwd := []string{t.TempDir(), t.TempDir()}, must(os.Getwd())(t)
