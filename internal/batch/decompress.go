@@ -167,7 +167,9 @@ func Decompress(codec Codec, src []byte, maxOutput int64) ([]byte, error) {
 		n, err := d.Read(out[len(out):cap(out)])
 		out = out[:len(out)+n]
 		if int64(len(out)) > maxOutput {
-			return nil, errorf(InvalidRecord, "Failed to decompress records (%s): %v of %d bytes", codec, errOutputCap, maxOutput)
+			tooLarge := errorf(InvalidRecord, "Failed to decompress records (%s): %v of %d bytes", codec, errOutputCap, maxOutput)
+			tooLarge.OverLimit = true
+			return nil, tooLarge
 		}
 		if errors.Is(err, io.EOF) {
 			return out, nil

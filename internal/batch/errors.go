@@ -20,6 +20,8 @@ type Error struct {
 	Message string
 	// Records lists the invalid records, if any, up to maxRecordErrors.
 	Records []RecordError
+	// OverLimit is set by Decompress if the output exceeds its limit.
+	OverLimit bool
 }
 
 // RecordError describes an invalid record, which causes its whole batch to be rejected.

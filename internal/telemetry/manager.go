@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"errors"
 	"log/slog"
 	"math"
 	"strings"
@@ -167,9 +168,9 @@ func (m *Manager) GetSubscriptions(
 	}
 }
 
-// Push handles PushTelemetry and returns its error code. A payload that cannot be decoded, or that decompresses to more
-// than telemetry.max.bytes, gets INVALID_RECORD. Data points that exceed a limit are dropped without an error, because
-// most errors make a client stop pushing permanently.
+// Push handles PushTelemetry and returns its error code. A payload that cannot be decoded gets INVALID_RECORD, and one that
+// decompresses to more than telemetry.max.bytes gets TELEMETRY_TOO_LARGE. Data points that exceed a limit are dropped without an
+// error, because most errors make a client stop pushing permanently.
 func (m *Manager) Push(s *Session, c *Client, req *wire.PushTelemetryRequest) wire.ErrorCode {
 	code := m.push(s, c, req)
 	if code == wire.None {
@@ -199,6 +200,9 @@ func (m *Manager) push(s *Session, c *Client, req *wire.PushTelemetryRequest) wi
 	points, dropped, err := decode(batch.Codec(req.CompressionType), req.Metrics, m.maxBytes, assigned.requests)
 	if err != nil {
 		m.o.Log.Debug("Rejected client telemetry", "principal", c.Principal.String(), "clientInstanceId", in.key.id.String(), "err", err)
+		if e, ok := errors.AsType[*batch.Error](err); ok && e.OverLimit {
+			return wire.TelemetryTooLarge // unlike INVALID_RECORD, this does not stop the client's pushes (KAFKA-21076)
+		}
 		return wire.InvalidRecord
 	}
 	m.mu.Lock()

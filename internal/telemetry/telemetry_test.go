@@ -224,7 +224,7 @@ func TestPayloadsAreLimited(t *testing.T) {
 		if code := c.send(int8(codec), compress(codec, small)); code != wire.None {
 			t.Errorf("%s: got %s", codec, code.Name())
 		}
-		if code := c.send(int8(codec), compress(codec, large)); code != wire.InvalidRecord {
+		if code := c.send(int8(codec), compress(codec, large)); code != wire.TelemetryTooLarge {
 			t.Errorf("%s: a payload that decompresses to more than the limit got %s", codec, code.Name())
 		}
 	}
