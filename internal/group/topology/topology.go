@@ -44,14 +44,14 @@ type Topology struct {
 	Invalid error
 
 	readers   map[string]string // subtopology IDs by source topic
-	canonical []byte            // the encoding with sorted subtopologies
+	canonical []byte            // the encoding with sorted subtopologies and copartition groups
 }
 
 // New indexes and validates a topology. It retains v.
 func New(v *wire.StreamsGroupTopologyValue) *Topology {
 	t := &Topology{Record: v, Subtopologies: slices.Clone(v.Subtopologies), readers: map[string]string{}}
 	slices.SortStableFunc(t.Subtopologies, func(a, b Subtopology) int { return cmp.Compare(a.SubtopologyId, b.SubtopologyId) })
-	t.canonical = (&wire.StreamsGroupTopologyValue{Epoch: v.Epoch, Subtopologies: t.Subtopologies}).Append(nil, 0)
+	t.canonical = encodeCanonical(v.Epoch, t.Subtopologies)
 	for i := range t.Subtopologies {
 		s := &t.Subtopologies[i]
 		for _, name := range Inputs(s) {
@@ -66,6 +66,29 @@ func New(v *wire.StreamsGroupTopologyValue) *Topology {
 	t.Topics = slices.Compact(t.Topics)
 	t.Invalid = t.validate()
 	return t
+}
+
+// encodeCanonical encodes a topology with its copartition groups and their indexes sorted. Clients derive them from sets, so the
+// order can differ between instances of an application (KAFKA-21302).
+func encodeCanonical(epoch int32, subtopologies []Subtopology) []byte {
+	type group = wire.StreamsGroupTopologyValueCopartitionGroup
+	sorted := func(indexes []int16) []int16 { return slices.Sorted(slices.Values(indexes)) }
+	v := wire.StreamsGroupTopologyValue{Epoch: epoch, Subtopologies: slices.Clone(subtopologies)}
+	for i := range v.Subtopologies {
+		var groups []group
+		for _, g := range v.Subtopologies[i].CopartitionGroups {
+			groups = append(groups, group{
+				SourceTopics: sorted(g.SourceTopics), SourceTopicRegex: sorted(g.SourceTopicRegex),
+				RepartitionSourceTopics: sorted(g.RepartitionSourceTopics),
+			})
+		}
+		slices.SortFunc(groups, func(a, b group) int {
+			return cmp.Or(slices.Compare(a.SourceTopics, b.SourceTopics), slices.Compare(a.SourceTopicRegex, b.SourceTopicRegex),
+				slices.Compare(a.RepartitionSourceTopics, b.RepartitionSourceTopics))
+		})
+		v.Subtopologies[i].CopartitionGroups = groups
+	}
+	return v.Append(nil, 0)
 }
 
 // FromRequest converts the topology of a heartbeat to its stored form.

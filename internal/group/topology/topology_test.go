@@ -146,3 +146,21 @@ func FuzzConfigure(f *testing.F) {
 		}
 	})
 }
+
+func TestOrderOfCopartitionGroupsIsIgnored(t *testing.T) {
+	type group = wire.StreamsGroupTopologyValueCopartitionGroup
+	with := func(groups ...group) *Topology {
+		v := parse("a b c <q <r")
+		v.Subtopologies[0].CopartitionGroups = groups
+		return New(v)
+	}
+	first := with(group{SourceTopics: []int16{0, 1}}, group{SourceTopics: []int16{2}, RepartitionSourceTopics: []int16{0, 1}})
+	permuted := with(group{SourceTopics: []int16{2}, RepartitionSourceTopics: []int16{1, 0}}, group{SourceTopics: []int16{1, 0}})
+	other := with(group{SourceTopics: []int16{0, 2}}, group{SourceTopics: []int16{1}, RepartitionSourceTopics: []int16{0, 1}})
+	if !first.Equal(permuted) || first.Equal(other) {
+		t.Errorf("equal to the permuted topology: %v; equal to another: %v", first.Equal(permuted), first.Equal(other))
+	}
+	if got := permuted.Record.Subtopologies[0].CopartitionGroups[1].SourceTopics; !slices.Equal(got, []int16{1, 0}) {
+		t.Errorf("the stored form was changed to %v", got)
+	}
+}
