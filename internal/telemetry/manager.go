@@ -189,7 +189,10 @@ func (m *Manager) push(s *Session, c *Client, req *wire.PushTelemetryRequest) wi
 	nowMs := m.o.NowMs()
 	in := m.instance(s, c, req.ClientInstanceId, nowMs)
 	code, assigned := m.admitPush(in, req, nowMs), in.assignment
-	in.terminating, in.lastError = req.Terminating, code
+	in.lastError = code
+	if code == wire.None { // a rejected terminating push may be retried (KAFKA-20898)
+		in.terminating = req.Terminating
+	}
 	m.mu.Unlock()
 	if code != wire.None || len(req.Metrics) == 0 || len(assigned.prefixes) == 0 {
 		return code

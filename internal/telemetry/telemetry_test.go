@@ -61,6 +61,19 @@ func TestPushIntervalIsEnforced(t *testing.T) {
 	f.expect("alice", map[string]float64{"client_telemetry_a": 1})
 }
 
+func TestOnlyAcceptedPushTerminates(t *testing.T) {
+	f := newFixture(t)
+	c := f.connect("alice")
+	req := &wire.PushTelemetryRequest{ClientInstanceId: c.sub.ClientInstanceId, SubscriptionId: c.sub.SubscriptionId + 1, Terminating: true}
+	for i, want := range []wire.ErrorCode{wire.UnknownSubscriptionId, wire.None, wire.InvalidRequest, wire.InvalidRequest} {
+		if code := f.Push(&c.session, &c.client, req); code != want {
+			t.Errorf("push %d got %s, want %s", i, code.Name(), want.Name())
+		}
+		req.SubscriptionId = c.sub.SubscriptionId
+		req.Terminating = i == 0
+	}
+}
+
 func TestClientStartsOverWhenItsFirstConnectionCloses(t *testing.T) {
 	f := newFixture(t)
 	first := f.connect("alice")
