@@ -372,6 +372,18 @@ func TestEndTxnWithoutTransactionIsRejected(t *testing.T) {
 	})
 }
 
+// A coordinator that has been replaced without noticing does not know the open transaction, and cannot commit records.
+func TestDeposedCoordinatorDoesNotRejectCommit(t *testing.T) {
+	withEnv(t, func(w *testEnv) {
+		p := w.init("x")
+		w.log.Hold()
+		_, code := w.c.End(1, "x", p, true, true)
+		w.wantCode("commit", code, wire.CoordinatorNotAvailable)
+		w.log.Release()
+		w.want("state", w.state("x"), fmt.Sprintf("Empty %d/0", p.ID))
+	})
+}
+
 // A client that keeps creating new transactional IDs cannot exhaust the broker's memory.
 func TestTransactionalIDsAreLimited(t *testing.T) {
 	withEnv(t, func(w *testEnv) {

@@ -57,6 +57,12 @@ func (m *machine) end(t *shard.Operation, q *endRequest) {
 	case !q.bumps && tx.status != empty && tx.status.commits() == q.commit:
 		q.reply.Value = tx.current()
 		t.Respond(q.reply) // a retry after a lost response
+	case q.bumps:
+		// The partition leaders may have begun the transaction at a new coordinator, and this error is fatal to the producer
+		// (KAFKA-21181). Only the current coordinator can commit a record, so the error waits for one that changes nothing.
+		m.store(t, q.id, tx)
+		t.Waiting = q.reply
+		t.Then(func(error) { q.reply.Fail(wire.InvalidTxnState) })
 	default:
 		q.reply.Fail(wire.InvalidTxnState)
 	}
