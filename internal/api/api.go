@@ -5,6 +5,7 @@ import (
 	"hash/maphash"
 	"log/slog"
 	"maps"
+	"net"
 	"runtime"
 	"slices"
 	"sync"
@@ -99,6 +100,8 @@ type Options struct {
 	ControllerVersions func(key int16) (lowest, highest int16, ok bool)
 	// MetadataLog is this node's quorum replica, or nil if the node is not a controller.
 	MetadataLog *quorum.Quorum
+	// Dial checks that the new address of a voter accepts connections. It is required if MetadataLog is set.
+	Dial func(address string, timeout time.Duration) (net.Conn, error)
 	// ControllerAddress returns a controller's address, or false if it is unknown.
 	ControllerAddress func(nodeID int32) (string, bool)
 	// Quorum returns the state of the metadata quorum as this node sees it.

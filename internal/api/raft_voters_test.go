@@ -1,8 +1,12 @@
 package api
 
 import (
+	"log/slog"
+	"net"
 	"runtime"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/quorum"
 	"github.com/brolga-io/brolga/internal/vfs/vfstest"
@@ -28,6 +32,14 @@ func TestUpdateRaftVoter(t *testing.T) {
 	epoch := <-role
 	b := newDataBroker(t)
 	b.api.MetadataLog, b.api.Quorum, b.api.ClusterID = q, q.Status, "mine"
+	b.api.Log = slog.New(slog.DiscardHandler)
+	b.api.Dial = func(address string, _ time.Duration) (net.Conn, error) {
+		if address != "new:77" {
+			return nil, syscall.ECONNREFUSED
+		}
+		conn, _ := net.Pipe()
+		return conn, nil
+	}
 	b.api.ControllerListeners = []string{listenerName}
 	c := b.client()
 	other, mine := "other", "mine"
@@ -47,6 +59,7 @@ func TestUpdateRaftVoter(t *testing.T) {
 		{"too old", func(r *wire.UpdateRaftVoterRequest) { r.KRaftVersionFeature.MaxSupportedVersion = 0 }, wire.InvalidRequest},
 		{"a stranger", func(r *wire.UpdateRaftVoterRequest) { r.VoterId = 9 }, wire.VoterNotFound},
 		{"its former self", func(r *wire.UpdateRaftVoterRequest) { r.VoterDirectoryId = wire.UUID{6} }, wire.VoterNotFound},
+		{"an unreachable address", func(r *wire.UpdateRaftVoterRequest) { r.Listeners[0].Port = 78 }, wire.RequestTimedOut},
 		{"the voter", func(*wire.UpdateRaftVoterRequest) {}, wire.None},
 		{"the voter again", func(*wire.UpdateRaftVoterRequest) {}, wire.None},
 	} {

@@ -3,10 +3,13 @@ package api
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/quorum"
 	"github.com/brolga-io/brolga/internal/wire"
 )
+
+const voterDialTimeout = time.Second
 
 // UpdateRaftVoter (key 82), version 0 (KIP-853).
 //
@@ -56,7 +59,8 @@ func (a *API) updateVoter(c *Call, req *wire.UpdateRaftVoterRequest) error {
 	for _, l := range req.Listeners {
 		endpoints = append(endpoints, quorum.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
 	}
-	if !slices.ContainsFunc(endpoints, func(e quorum.Endpoint) bool { return e.Name == c.Conn.Listener() }) {
+	own := slices.IndexFunc(endpoints, func(e quorum.Endpoint) bool { return e.Name == c.Conn.Listener() })
+	if own < 0 {
 		return wire.InvalidRequest // the other voters could not reach it
 	}
 	isRequester := func(r quorum.ReplicaStatus) bool {
@@ -64,6 +68,13 @@ func (a *API) updateVoter(c *Call, req *wire.UpdateRaftVoterRequest) error {
 	}
 	status := a.MetadataLog.Status()
 	if i := slices.IndexFunc(status.Voters, isRequester); i >= 0 {
+		// Wrong addresses of a majority could never be corrected, because that takes a leader (KAFKA-20661).
+		conn, err := a.Dial(endpoints[own].Address(), voterDialTimeout)
+		if err != nil {
+			a.Log.Warn("Rejected the new address of a voter. Check its advertised.listeners", "controller", req.VoterId, "err", err)
+			return wire.RequestTimedOut
+		}
+		_ = conn.Close()
 		return await(func(done func(error)) { a.MetadataLog.Update(status.Voters[i].RaftID, endpoints, done) })
 	}
 	if slices.ContainsFunc(status.Learners, isRequester) {

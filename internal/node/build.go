@@ -101,7 +101,8 @@ func (n *Node) buildServers() {
 	n.metrics.Quotas.Set(n.quotas.Metrics)
 	o := api.Options{
 		BrokerID: n.cfg.NodeID(), ClusterID: n.clusterID, Image: n.publisher.Image, Replicas: n.replicas,
-		Controller: n.controller, MetadataLog: n.quorum, Groups: n.groups, GroupProtocols: n.cfg.List("group.coordinator.rebalance.protocols"),
+		Controller: n.controller, MetadataLog: n.quorum, Dial: n.o.Dial,
+		Groups: n.groups, GroupProtocols: n.cfg.List("group.coordinator.rebalance.protocols"),
 		ProducerIDs: n.producerIDs, ShareStates: n.shareStates, Shares: n.shares, Transactions: n.transactions, Verifier: n.verifier,
 		Config: func() config.Effective { return *n.effective.Load() }, AwaitMetadata: n.awaitMetadata,
 		LogDirs: n.logDirs, MoveReplica: n.moveReplica, Quorum: n.metadataLog.Status, QuorumMode: n.metadataLog.Mode,
