@@ -58,8 +58,10 @@ type Options struct {
 	UncleanWaitMs int64
 }
 
-// Quorum is the part of the metadata quorum that stores kraft.version (KIP-853).
+// Quorum is the part of the metadata quorum that stores kraft.version and the voters (KIP-853).
 type Quorum interface {
+	// IsVoter reports whether the node is in the latest set of voters.
+	IsVoter(nodeID int32) bool
 	// Dynamic reports whether kraft.version is 1.
 	Dynamic() bool
 	// MakeDynamic sets kraft.version to 1 and waits for the change to be committed.

@@ -34,13 +34,16 @@ func (c *Controller) ControllerRegistration(
 }
 
 // UnregisterController removes the registration of a controller that has left the cluster, so that it no longer prevents
-// feature upgrades. It does not change the voters. As in Kafka, a controller that is still running registers again.
+// feature upgrades. A voter is rejected. As in Kafka, a controller that is still running registers again.
 func (c *Controller) UnregisterController(_ Caller, req *wire.UnregisterControllerRequest) (*wire.UnregisterControllerResponse, error) {
 	return decide(c, func(d *decision) (*wire.UnregisterControllerResponse, error) {
 		var f *apiError
 		switch {
 		case req.ControllerId == d.NodeID:
 			f = reject(wire.InvalidRequest, "Controller cannot unregister itself while it is active.")
+		case d.Quorum != nil && d.Quorum.IsVoter(req.ControllerId): // feature upgrades would no longer check it (KAFKA-20865)
+			f = reject(wire.InvalidRequest, "Controller %d is still a voter. Remove it from the quorum first, with "+
+				"kafka-metadata-quorum remove-controller.", req.ControllerId)
 		case !metadata.ControllersUnregister(d.image.Feature(metadata.MetadataVersion)):
 			f = reject(wire.UnsupportedVersion, "The current MetadataVersion is too old to support controller unregistration.")
 		case d.image.Controller(req.ControllerId) == nil:

@@ -146,18 +146,19 @@ func TestUnregisterController(t *testing.T) {
 		}
 		return resp.ErrorCode
 	}
-	f := newFixture(t)
-	for id := range int32(2) {
+	f := newFixtureWith(t, func(o *Options) { o.Quorum = &fakeQuorum{voter: 3} })
+	for id := range int32(3) {
 		req := &wire.ControllerRegistrationRequest{ControllerId: id + 1}
 		if _, err := f.c.ControllerRegistration(Caller{}, req); err != nil {
 			t.Fatal(err)
 		}
 	}
 	f.expectCode("the active controller", unregister(f, 1), wire.InvalidRequest)
+	f.expectCode("a voter", unregister(f, 3), wire.InvalidRequest)
 	f.expectCode("another controller", unregister(f, 2), wire.None)
 	f.expectCode("twice", unregister(f, 2), wire.ControllerIdNotRegistered)
-	if image := f.image(); image.Controller(1) == nil || image.Controller(2) != nil {
-		t.Error("want only controller 1 to be registered")
+	if image := f.image(); image.Controller(1) == nil || image.Controller(2) != nil || image.Controller(3) == nil {
+		t.Error("want only controllers 1 and 3 to be registered")
 	}
 	f.check()
 	f.expectCode("metadata.version 4.4-IV1", unregister(newFixtureWith(t, atMetadataVersion(32)), 2), wire.UnsupportedVersion)

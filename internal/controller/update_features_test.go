@@ -97,7 +97,12 @@ func TestUpgradeToARelease(t *testing.T) {
 	f.check()
 }
 
-type fakeQuorum struct{ dynamic bool }
+type fakeQuorum struct {
+	dynamic bool
+	voter   int32
+}
+
+func (q *fakeQuorum) IsVoter(nodeID int32) bool { return nodeID == q.voter }
 
 func (q *fakeQuorum) Dynamic() bool { return q.dynamic }
 

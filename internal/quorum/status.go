@@ -212,6 +212,11 @@ func (q *Quorum) Members() []Member {
 	return slices.Clone(q.members)
 }
 
+// IsVoter reports whether the node has a vote in the current configuration.
+func (q *Quorum) IsVoter(nodeID int32) bool {
+	return slices.ContainsFunc(q.Members(), func(m Member) bool { return m.NodeID == nodeID && !m.Learner })
+}
+
 // LogBytesSinceSnapshot returns the number of bytes committed since the latest snapshot. The node uses it to decide
 // when to write the next one.
 func (q *Quorum) LogBytesSinceSnapshot() int64 {

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -79,7 +80,8 @@ func TestDelegationTokensInACluster(t *testing.T) {
 	}
 }
 
-// TestUnregisterController verifies that a running controller registers again, and that a stopped one stays unregistered.
+// TestUnregisterController verifies that a voter cannot be unregistered. After its removal, a running controller registers again,
+// and a stopped one stays unregistered.
 func TestUnregisterController(t *testing.T) {
 	t.Parallel()
 	f := fleet.Start(t, 3)
@@ -94,6 +96,15 @@ func TestUnregisterController(t *testing.T) {
 	if unregister(standby, "cannot unregister itself") == nil {
 		standby = f.Nodes[1]
 	}
+	if err := unregister(standby, "is still a voter"); err != nil {
+		t.Fatal(err)
+	}
+	quorum := func(args string) string {
+		return mustRun(t, "", "kafka-metadata-quorum", strings.Fields("--bootstrap-server "+f.Bootstrap()+" "+args)...)
+	}
+	makeDynamic(t, f, f.Nodes...)
+	directory := regexp.MustCompile(fmt.Sprintf(`(?m)^%d\s+(\S+)`, standby.ID)).FindStringSubmatch(quorum("describe --replication"))
+	quorum(fmt.Sprintf("remove-controller --controller-id %d --controller-directory-id=%s --unregister", standby.ID, directory[1]))
 	for range 2 {
 		waittest.Eventually(t, time.Minute, func() error { return unregister(standby, "is no longer registered") })
 	}
