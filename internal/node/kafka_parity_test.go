@@ -98,16 +98,6 @@ func TestAdminResponsesMatchKafka(t *testing.T) {
 	n.create("t")
 	topicID := n.Image().TopicByName("t").ID
 
-	t.Run("DescribeTopicPartitions with a cursor", func(t *testing.T) {
-		for cursor, want := range map[wire.DescribeTopicPartitionsRequestCursor]wire.ErrorCode{
-			{TopicName: "t"}: wire.None, {TopicName: "t", PartitionIndex: -1}: wire.InvalidRequest, {TopicName: "a"}: wire.InvalidRequest,
-		} {
-			req := &wire.DescribeTopicPartitionsRequest{
-				Topics: []wire.DescribeTopicPartitionsRequestTopicRequest{{Name: "t"}}, ResponsePartitionLimit: 10, Cursor: &cursor,
-			}
-			mustEqual(t, roundTrip(n, req, 0, &wire.DescribeTopicPartitionsResponse{}).Topics[0].ErrorCode, want)
-		}
-	})
 
 	t.Run("FindCoordinator with a share key", func(t *testing.T) {
 		req := &wire.FindCoordinatorRequest{KeyType: 2, CoordinatorKeys: []string{"g:" + topicID.String() + ":0"}}

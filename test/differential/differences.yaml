@@ -34,6 +34,16 @@
     retention until the restore is finished.
   kafka: There are no backups, and Kafka cannot read brolga's.
   reason: A backup is consistent across partitions.
+- name: voters
+  section: Clusters
+  brolga: A voter cannot be unregistered, and its new address is stored only if the active controller can connect to it.
+  kafka: Both are accepted.
+  reason: Kafka has made the same changes since 4.4 (KAFKA-20865, KAFKA-20661).
+- name: rejected-push
+  section: Clusters
+  brolga: A client keeps pushing metrics after a terminating push was rejected, or after a push that decompressed to too many bytes.
+  kafka: It stops for good.
+  reason: Kafka has made the same changes since 4.4 (KAFKA-20898, KAFKA-21076).
 - name: client-metrics
   section: Clusters
   brolga: >-
@@ -92,6 +102,7 @@
       brolga: OUT_OF_ORDER_SEQUENCE_NUMBER
       extent: response
     - {field: 'AddPartitionsToTxn\..*ErrorCode', kafka: UNKNOWN_TOPIC_OR_PARTITION, brolga: OPERATION_NOT_ATTEMPTED, response: AUTHORIZATION}
+    - {field: 'JoinGroup\.ErrorCode', kafka: 'UNKNOWN_MEMBER_ID|FENCED_INSTANCE_ID', brolga: INCONSISTENT_GROUP_PROTOCOL, request: 'Metadata:x'}
     - {field: 'FindCoordinator\..*ErrorCode', kafka: INVALID_REQUEST, brolga: CLUSTER_AUTHORIZATION_FAILED}
     - {field: 'Share(Acknowledge|Fetch)\..*ErrorCode', kafka: 'INVALID_REQUEST|INVALID_RECORD_STATE', brolga: 'UNKNOWN_TOPIC_.*'}
     - {field: '\w+GroupHeartbeat\.ErrorCode', kafka: UNRELEASED_INSTANCE_ID, brolga: INVALID_REQUEST}
@@ -99,11 +110,12 @@
 - name: old-version-codes
   section: Errors
   brolga: An old version of a request never gets an error code that was added later.
-  kafka: An old offset commit for a share group gets `GROUP_ID_NOT_FOUND`.
+  kafka: An old offset commit can get `GROUP_ID_NOT_FOUND` or `TRANSACTION_ABORTABLE`.
   reason: Old clients do not know the code.
   patterns:
     - {field: 'OffsetCommit\..*ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: ILLEGAL_GENERATION, request: 'Commit v[2-8] '}
     - {field: 'TxnOffsetCommit\..*ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: ILLEGAL_GENERATION, request: 'Commit v[0-5] '}
+    - {field: 'TxnOffsetCommit\..*ErrorCode', kafka: TRANSACTION_ABORTABLE, brolga: INVALID_TXN_STATE, request: 'Commit v[0-3] '}
 - name: unused-fields
   section: Errors
   brolga: >-
@@ -116,6 +128,7 @@
       error: '.*_.*'
     - {field: 'Produce\..*\.LogStartOffset', brolga: '-1', error: '.*_.*'}
     - {field: 'JoinGroup\.MemberId', brolga: '', error: REBALANCE_IN_PROGRESS, extent: sequence}
+    - {field: 'DeleteShareGroupOffsets\..*\.TopicId', error: '.*_.*'}
     - {field: 'AlterShareGroupOffsets\..*\.TopicId', brolga: '0', response: TOPIC_AUTHORIZATION_FAILED}
     - {field: 'ShareAcknowledge\.Responses', brolga: 'null', request: 'Partitions:\{\{(PartitionIndex:1)?\}\}'}
     - {field: 'AlterPartitionReassignments\.Responses', error: CLUSTER_AUTHORIZATION_FAILED}
@@ -151,11 +164,16 @@
     - {field: 'DescribeTopicPartitions\..*', request: Cursor, response: INVALID_REQUEST}
 - name: aborted-transactions
   section: Topics
-  brolga: A `read_committed` fetch lists the aborted transactions that overlap its records.
-  kafka: It may also list later ones.
+  brolga: A `read_committed` fetch lists no aborted transactions that begin after the last stable offset.
+  kafka: It may list them.
   reason: The consumer needs no others.
+- name: deleted-max-timestamp
+  section: Topics
+  brolga: ListOffsets for the maximum timestamp ignores records that have been deleted.
+  kafka: It can return an offset below the log start offset.
+  reason: That offset cannot be read.
   patterns:
-    - {field: 'Fetch\..*\.AbortedTransactions.*', kafka: '.*FirstOffset:.*', brolga: absent, response: 'HighWatermark:\d+ LastStableOffset'}
+    - {field: 'ListOffsets\..*\.(Offset|Timestamp|LeaderEpoch)', request: 'Timestamp:-3', history: 'LowWatermark:'}
 - name: deleted-in-session
   section: Topics
   brolga: A fetch session reports a deleted topic as `UNKNOWN_TOPIC_ID`.
@@ -207,6 +225,11 @@
     - field: '.*'
       history: 'InitProducerId .*ProducerId:.*\n.*→ \{ErrorCode:(PRODUCER_FENCED|INVALID_PRODUCER_EPOCH)'
       extent: sequence
+- name: deposed-coordinator
+  section: Producers
+  brolga: A coordinator that has been replaced answers a commit with a retriable error.
+  kafka: It can return `INVALID_TXN_STATE`, which is fatal.
+  reason: Kafka has fixed the same fault since 4.4 (KAFKA-21181).
 - name: commit-after-abort
   section: Producers
   brolga: A producer that commits a transaction which has been aborted for it gets `PRODUCER_FENCED`.
@@ -268,7 +291,7 @@
     - {field: '(DeleteGroups|OffsetDelete)\..*ErrorCode', kafka: NONE, brolga: GROUP_ID_NOT_FOUND, history: *implicit, extent: sequence}
     - {field: '(Txn)?OffsetCommit\..*ErrorCode', kafka: UNKNOWN_MEMBER_ID, brolga: 'GROUP_ID_NOT_FOUND|ILLEGAL_GENERATION', history: *implicit}
     - {field: '\w*Share\w+\..*ErrorCode', kafka: GROUP_ID_NOT_FOUND, response: 'is not a share group', history: *implicit, extent: sequence}
-    - {field: '\w+GroupHeartbeat\.ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: UNKNOWN_MEMBER_ID, history: *implicit}
+    - {field: '(Share|Streams)GroupHeartbeat\.ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: UNKNOWN_MEMBER_ID, history: *implicit}
 - name: large-commit
   section: All groups
   brolga: An offset commit that is too large for one batch is split.
@@ -363,7 +386,7 @@
     - {field: '\w+GroupDescribe\..*(AssignmentEpoch|GroupState|TargetAssignment.*)', response: 'GroupState:Assigning'}
     - {field: '\w+GroupDescribe\..*AssignmentEpoch', response: 'GroupState:(Empty|NotReady)'}
     - {field: 'ListGroups\..*GroupState', kafka: Assigning}
-    - {field: 'ListGroups\.Groups.*', kafka: 'absent|null', brolga: '.*Reconciling.*', request: StatesFilter}
+    - {field: 'ListGroups\.Groups.*', kafka: 'absent|null', brolga: '.*(Reconciling|NotReady).*', request: StatesFilter}
     - {field: 'ShareGroupHeartbeat\.(Known)?Assignment.*', kafka: 'null', history: '(?s)ShareGroupHeartbeat.*CreateTopics'}
     - {field: *assignment, history: 'topics have changed without a heartbeat', extent: sequence}
     - {field: *assignment, history: '(?s)JoinGroup.*ConsumerGroupHeartbeat.*restart', extent: sequence}
@@ -376,11 +399,11 @@
     - {field: '(Consumer|Streams)GroupHeartbeat\.ErrorCode', kafka: FENCED_MEMBER_EPOCH, brolga: NONE, request: 'previous epoch', extent: sequence}
 - name: deleted-group
   section: Consumer, share and streams groups
-  brolga: A heartbeat for a deleted group gets `UNKNOWN_MEMBER_ID`, and the member rejoins.
+  brolga: A heartbeat for a group that has been deleted, or has become a classic group, gets `UNKNOWN_MEMBER_ID`, and the member rejoins.
   kafka: '`GROUP_ID_NOT_FOUND` stops the application.'
   reason: An application can resume after a long pause.
   patterns:
-    - {field: '\w+GroupHeartbeat\.ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: UNKNOWN_MEMBER_ID, response: 'not found'}
+    - {field: '\w+GroupHeartbeat\.ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: UNKNOWN_MEMBER_ID, response: 'not found|not a consumer group'}
 - name: repeated-static-join
   section: Consumer, share and streams groups
   brolga: A static member may repeat its join with the same member ID.
@@ -477,18 +500,19 @@
     - {field: 'ShareFetch\..*\.AcquiredRecords', history: '(?s)AcquiredRecords.*restart', extent: sequence}
 - name: share-log-start
   section: Share groups
-  brolga: If the group's next records have been deleted, a fetch returns the first ones that exist.
-  kafka: That fetch is empty, and the next one returns them.
+  brolga: If the group's next records have been deleted, a fetch returns the first ones that exist, and the lag no longer includes the others.
+  kafka: That fetch is empty, and the lag is corrected later.
   reason: It saves a request.
   patterns:
     - {field: 'ShareFetch\..*\.AcquiredRecords', kafka: 'null', history: 'LowWatermark:', extent: sequence}
+    - {field: 'DescribeShareGroupOffsets\..*\.Lag', history: '(?s)ShareFetch.*LowWatermark:|LowWatermark:.*ShareFetch'}
 - name: share-max-records
   section: Share groups
-  brolga: A fetch stops at the first batch that reaches its maximum number of records.
-  kafka: It can include one more batch of released records.
-  reason: The maximum is a hint, except in the mode `record_limit`.
+  brolga: A fetch that returns released records may leave later records to the next fetch.
+  kafka: It also reads past records that other members hold, and can exceed its maximum by a batch.
+  reason: The response does not carry records that the member cannot acquire.
   patterns:
-    - {field: 'ShareFetch\..*\.AcquiredRecords', kafka: '.*×[2-9]\)', brolga: '\(\d.*', request: 'MaxRecords:[13] MaxWaitMs:\d+ MemberId:\w+ MinBytes:1 (ShareSession|Topics)', extent: sequence}
+    - {field: 'ShareFetch\..*\.AcquiredRecords', kafka: '\(\d+×[2-9] .*', brolga: '\((\d+×[2-9] ?)+\)', extent: sequence}
 - name: share-aborted
   section: Share groups
   brolga: With `read_committed`, the acquired ranges include neither aborted records nor markers.
@@ -507,6 +531,11 @@
   reason: An application can be upgraded without reprocessing its input.
   patterns:
     - {field: 'StreamsGroupHeartbeat\.ErrorCode', kafka: INVALID_REQUEST, brolga: NONE, response: 'Topology updates', extent: sequence}
+- name: copartition-order
+  section: Streams groups
+  brolga: The order within copartition groups does not matter when topologies are compared.
+  kafka: A member with another order cannot join.
+  reason: Clients derive the order from sets (KAFKA-21302).
 - name: malformed-topology
   section: Streams groups
   brolga: A malformed topology, such as one with duplicate subtopology IDs, gets `STREAMS_INVALID_TOPOLOGY`.

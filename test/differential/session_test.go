@@ -337,9 +337,6 @@ func (s *session) finish(e *exchange) {
 	if !s.checking || len(s.unexpected) > 0 {
 		fmt.Fprintf(&s.transcript, "%3d   → %s\n", e.number, abbreviate(values[kafka].String()))
 	}
-	if surveyHook != nil {
-		surveyHook(s, e)
-	} // TEMP
 }
 
 // unexplained returns the mismatches of one response that are not intended differences or their consequences.

@@ -155,6 +155,10 @@ func (n *normalizer) convert(field string, v reflect.Value) *value {
 			return &value{text: n.alias(n.memberKind(typed), typed)}
 		}
 		return &value{text: n.text(typed)}
+	case wire.FetchResponsePartitionData:
+		irrelevant := func(t wire.FetchResponseAbortedTransaction) bool { return t.FirstOffset >= typed.LastStableOffset }
+		typed.AbortedTransactions = slices.DeleteFunc(slices.Clone(typed.AbortedTransactions), irrelevant)
+		return n.fields(reflect.ValueOf(typed))
 	case []wire.ShareFetchResponseAcquiredRecords:
 		return deliveries(typed)
 	case []byte:
@@ -203,7 +207,7 @@ func (n *normalizer) aliasTopic(v reflect.Value) {
 var identifyingFields = []string{
 	"Name", "Topic", "TopicName", "TopicId", "Index", "Partition", "PartitionIndex", "GroupId", "MemberId", "TransactionalId", "ProducerId",
 	"ResourceType", "ResourceName", "PatternType", "Principal", "Operation", "PermissionType", "Key", "Entity", "EntityType",
-	"SubtopologyId", "StatusCode", "UserEndpoint",
+	"SubtopologyId", "StatusCode", "UserEndpoint", "FirstOffset",
 }
 
 // orderedLists are the lists in which the position of an element has a meaning.
