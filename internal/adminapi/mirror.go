@@ -335,7 +335,7 @@ func ChangeMirror(ctx context.Context, client *kgo.Client, operation string, arg
 	case err != nil:
 		return nil, err
 	case status.Coordinator < 0:
-		return nil, wire.Errorf(wire.NotCoordinator, "No broker is available to coordinate mirrors.")
+		return nil, wire.Errorf(wire.NotCoordinator, "No broker is available to coordinate mirrors. Try again later.")
 	}
 	return Call[MirrorResult](ctx, client.Broker(int(status.Coordinator)), operation, arguments)
 }

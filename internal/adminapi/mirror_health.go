@@ -104,6 +104,21 @@ func duration(seconds *float64) time.Duration {
 	return time.Duration(*seconds * float64(time.Second))
 }
 
+// SecondAttemptAdvice says how to mirror a topic again that has been made writable.
+const SecondAttemptAdvice = "stop its clients here, save the records and group offsets that the source lacks, " +
+	"run brolga topic delete TOPIC, and then run brolga mirror resume NAME --topics TOPIC"
+
 // SourceGrowthAdvice is the remedy for a promoted topic whose source has new records.
 const SourceGrowthAdvice = "if a producer was left behind, move it and produce those records here; if the migration was rolled back, " +
-	"save the records and group offsets that the source lacks, run brolga topic delete TOPIC, and then delete and create the mirror again"
+	SecondAttemptAdvice
+
+// GrowthWarnings returns a warning for each promoted topic to which a producer has since written in the source.
+func GrowthWarnings(topics []MirrorTopic) (warnings []MirrorIssue) {
+	for i := range topics {
+		if t := &topics[i]; t.SourceGrowth != nil && *t.SourceGrowth > 0 {
+			reason := fmt.Sprintf("the source has grown by %s since the promotion; %s", Count(int(*t.SourceGrowth), "offset"), SourceGrowthAdvice)
+			warnings = append(warnings, MirrorIssue{Topic: t.Topic, Reason: reason})
+		}
+	}
+	return warnings
+}

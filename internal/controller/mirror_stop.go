@@ -175,9 +175,9 @@ func (d *decision) beginReverse(_ int32, q MirrorSelection) *apiError {
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(q.Topics))) {
 		switch t, mt := d.mirrorTopicNamed(name); {
 		case t == nil || m.Ended || !m.MatchesTopic(name):
-			return reject(wire.UnknownTopicOrPartition, "Topic %s does not exist, or mirror %s does not select it.", name, m.Name)
+			return reject(wire.UnknownTopicOrPartition, "Topic %s does not exist, or mirror %s does not select it. Check --topics.", name, m.Name)
 		case mt.State.Attached() && (mt.Mirror != m.Name || mt.State == metadata.MirrorStopping):
-			return reject(wire.PolicyViolation, "Topic %s is %v in mirror %s.", name, mt.State, mt.Mirror)
+			return reject(wire.PolicyViolation, "Topic %s is %v in mirror %s. Run brolga mirror status.", name, mt.State, mt.Mirror)
 		case !mt.State.Attached() && !d.full():
 			mt.FormerMirror = mt.Mirror
 			mt.ID, mt.Mirror, mt.State = t.ID, m.Name, metadata.MirrorReversing

@@ -48,7 +48,7 @@ func (d *decision) checkMirroredConfigs(a *alteration) *apiError {
 func (d *decision) checkSourceTopic(broker int32, q *MirrorSourceTopic) (*metadata.Mirror, *apiError) {
 	switch {
 	case len(q.Epochs) == 0 || len(q.Epochs) > maxNewPartitions:
-		return nil, reject(wire.InvalidPartitions, "A mirror topic must have between 1 and %d partitions.", maxNewPartitions)
+		return nil, reject(wire.InvalidPartitions, "A mirror topic must have between 1 and %d partitions. Use MirrorMaker.", maxNewPartitions)
 	case slices.Max(q.Epochs) > maxSourceEpoch:
 		return nil, reject(wire.PolicyViolation, "The leader epoch of topic %s is too high to be mirrored. Use MirrorMaker.", q.Name)
 	}
@@ -71,9 +71,9 @@ func (d *decision) syncMirrorTopic(broker int32, q MirrorSourceTopic) *apiError 
 	case mt.Mirror != m.Name:
 		return reject(wire.TopicAlreadyExists, "Topic %s already exists in this cluster. Exclude it from the mirror.", q.Name)
 	case mt.State != metadata.Mirroring:
-		return reject(wire.PolicyViolation, "Topic %s is %v.", q.Name, mt.State)
+		return reject(wire.PolicyViolation, "Topic %s is %v. Run brolga mirror status.", q.Name, mt.State)
 	case !mt.SourceID.IsZero() && mt.SourceID != q.SourceID:
-		return reject(wire.InconsistentTopicId, "The source's topic %s has ID %v instead of %v.", q.Name, q.SourceID, mt.SourceID)
+		return reject(wire.InconsistentTopicId, "The source's topic %s has been re-created. Run brolga mirror status.", q.Name)
 	}
 	mt.SourceID = q.SourceID // the source may have been upgraded to a version with topic IDs
 	mt.Outdated, mt.Overrides = false, q.Overrides
@@ -110,7 +110,7 @@ func (d *decision) deleteRetentionMs(configs map[string]string) int64 {
 
 func (d *decision) createMirrorTopic(m *metadata.Mirror, q *MirrorSourceTopic) *apiError {
 	if m.Paused || !d.image.MirrorWants(m, q.Name) {
-		return reject(wire.PolicyViolation, "Mirror %s is paused or no longer selects topic %s.", m.Name, q.Name)
+		return reject(wire.PolicyViolation, "Mirror %s is paused or no longer selects topic %s. Run brolga mirror status.", m.Name, q.Name)
 	}
 	values := maps.Clone(m.Configs)
 	if slices.Contains(config.SplitList(d.topicValue(q.Configs, "cleanup.policy")), "compact") {

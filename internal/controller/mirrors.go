@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -46,7 +47,7 @@ func (d *decision) mirror(name string) (*metadata.Mirror, *apiError) {
 func (d *decision) coordinatedMirror(broker int32, name string, version int64) (*metadata.Mirror, *apiError) {
 	m, f := d.mirror(name)
 	if f == nil && (m.Version != version || m.Coordinator != broker) {
-		return nil, reject(wire.InvalidUpdateVersion, "Mirror %s has a new coordinator.", name)
+		return nil, reject(wire.InvalidUpdateVersion, "Mirror %s has a new coordinator. Run the command again.", name)
 	}
 	return m, f
 }
@@ -77,7 +78,7 @@ func (d *decision) selectMirrorTopics(q MirrorSelection) (m *metadata.Mirror, to
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(q.Topics))) {
 		_, mt := d.mirrorTopicNamed(name)
 		if mt.Mirror != m.Name {
-			return nil, nil, reject(wire.UnknownTopicOrPartition, "Mirror %s has no topic %s.", m.Name, name)
+			return nil, nil, reject(wire.UnknownTopicOrPartition, "Mirror %s has no topic %s. Run brolga mirror status.", m.Name, name)
 		}
 		topics = append(topics, mt)
 	}
@@ -105,13 +106,13 @@ func (d *decision) createMirror(broker int32, q MirrorDefinition) *apiError {
 	jump := minProducerIDJump + d.Rand.Int64N(maxProducerIDJump-minProducerIDJump)
 	switch {
 	case metadata.InvalidTopicNameReason(q.Name) != "":
-		return reject(wire.InvalidRequest, "The name of a mirror consists of up to 249 letters, digits, dots, underscores and dashes.")
+		return reject(wire.InvalidRequest, "Invalid mirror name: use up to 249 letters, digits, dots, underscores and dashes.")
 	case q.SourceClusterID == "" || q.SourceClusterID == d.ClusterID:
 		return reject(wire.InvalidRequest, "The source must be a cluster with another ID. Check bootstrap.servers in %s.properties.", q.Name)
 	case d.image.MirrorCount() >= maxMirrors:
 		return reject(wire.PolicyViolation, "A cluster can have at most %d mirrors. Delete those that are no longer needed.", maxMirrors)
 	case d.image.NextProducerID() > math.MaxInt64/2:
-		return reject(wire.PolicyViolation, "The cluster has too few producer IDs left for another mirror.")
+		return reject(wire.PolicyViolation, "The cluster has too few producer IDs left for another mirror. Use MirrorMaker.")
 	}
 	m := &metadata.Mirror{Name: q.Name, SourceClusterID: q.SourceClusterID, MirrorSettings: q.Settings, Reverse: q.Reverse,
 		Coordinator: NoBroker, Version: d.end + 1, CreatedMs: d.Runtime.Now().UnixMilli()}
@@ -128,7 +129,7 @@ func (d *decision) updateMirror(broker int32, q MirrorDefinition) *apiError {
 		return f
 	}
 	if q.SourceClusterID != "" && q.SourceClusterID != m.SourceClusterID {
-		return reject(wire.InconsistentClusterId, "Mirror %s copies cluster %s, not %s.", m.Name, m.SourceClusterID, q.SourceClusterID)
+		return reject(wire.InconsistentClusterId, "Mirror %s copies cluster %s. Check its bootstrap.servers.", m.Name, m.SourceClusterID)
 	}
 	m.MirrorSettings = q.Settings
 	d.setMirror(m)
@@ -137,20 +138,20 @@ func (d *decision) updateMirror(broker int32, q MirrorDefinition) *apiError {
 
 func (d *decision) checkMirrorSettings(broker int32, m *metadata.Mirror) *apiError {
 	if err := m.CheckFilters(); err != nil {
-		return reject(wire.InvalidRequest, "Invalid %v.", err)
+		return reject(wire.InvalidRequest, "Invalid %v. Use a regular expression, such as 'orders.*'.", err)
 	}
 	a := newAlteration(metadata.Resource{Type: metadata.TopicResource, Name: m.Name}, nil)
 	for _, key := range slices.Sorted(maps.Keys(m.Configs)) {
 		if config.MirroredTopicConfig(key) {
-			return reject(wire.InvalidConfig, "%s is copied from the source, so it must be changed there.", key)
+			return reject(wire.InvalidConfig, "This config is copied. Change %s in the source cluster.", key)
 		}
 		a.set(key, new(m.Configs[key]))
 	}
 	switch {
 	case m.Throttle < 0:
-		return reject(wire.InvalidRequest, "The throttle cannot be negative.")
+		return reject(wire.InvalidRequest, "The throttle cannot be negative. For no limit, use none.")
 	case m.ReplicationFactor < 0 || int(m.ReplicationFactor) > d.image.BrokerCount():
-		return reject(wire.InvalidReplicationFactor, "The replication factor must be between 1 and the number of brokers.")
+		return reject(wire.InvalidReplicationFactor, "Use a replication factor between 1 and the number of brokers.")
 	case len(wire.AppendMetadataRecord(nil, m.Record(), 0)) > maxMirrorBytes:
 		return reject(wire.InvalidRequest, "The settings of a mirror can have at most %d bytes. Use shorter filters.", maxMirrorBytes)
 	}
@@ -202,7 +203,7 @@ func (d *decision) readmitMirrorTopics(_ int32, q MirrorSelection) *apiError {
 			return reject(wire.PolicyViolation, "Mirror %s has failed over or no longer selects topic %s. Update it or create a new one.",
 				m.Name, name)
 		case d.image.TopicByName(name) != nil:
-			return reject(wire.TopicAlreadyExists, "Topic %s exists in this cluster. Save its records and delete it first.", name)
+			return reject(wire.TopicAlreadyExists, "Topic %s is writable here. To replace it, %s.", name, adminapi.SecondAttemptAdvice)
 		default:
 			d.add(&wire.MirrorReleaseRecord{Mirror: m.Name, Topic: name})
 		}
@@ -230,7 +231,7 @@ func (d *decision) claimMirror(broker int32, q MirrorSelection) *apiError {
 		return f
 	}
 	if coordinator, _ := d.image.MirrorCoordinator(); coordinator != broker {
-		return reject(wire.InvalidUpdateVersion, "Broker %d does not coordinate mirrors.", broker)
+		return reject(wire.InvalidUpdateVersion, "Broker %d does not coordinate mirrors. Run the command again.", broker)
 	}
 	m.Coordinator, m.Version = broker, d.end+1
 	d.add(m.Record())

@@ -189,7 +189,7 @@ func (s *sourceTopic) continues(t *metadata.Topic, mt metadata.MirrorTopic) erro
 		return s.err
 	case !mt.SourceID.IsZero() && s.id.IsZero():
 		return errors.New("the source no longer reports the topic's ID")
-	case !mt.SourceID.IsZero() && s.id != mt.SourceID:
+	case s.replaces(&mt):
 		return fmt.Errorf("%w: its ID is %v instead of %v", errRecreated, s.id, mt.SourceID)
 	case len(s.partitions) < t.PartitionCount():
 		return fmt.Errorf("%w: it has %d partitions instead of %d", errRecreated, len(s.partitions), t.PartitionCount())

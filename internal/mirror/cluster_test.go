@@ -30,6 +30,8 @@ type cluster struct {
 	login  []kgo.Opt
 	client *kgo.Client
 	admin  *kadm.Client
+	// flags are added to commands.
+	flags []string
 }
 
 func check(t *testing.T, err error) {
@@ -57,12 +59,13 @@ func newCluster(t *testing.T, opts ...embedded.Option) *cluster {
 
 const plainModule = "org.apache.kafka.common.security.plain.PlainLoginModule required "
 
-// newSecureCluster has the users root, who is a super user, and ann. A password is the name followed by "-secret".
+// newSecureCluster has the users root, who is a super user, ann and mirror. A password is the name followed by "-secret".
 func newSecureCluster(t *testing.T, more ...string) *cluster {
 	return newCluster(t, settings(append(more, "listener.security.protocol.map=CLIENT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
 		"sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol=PLAIN", "super.users=User:root",
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "listener.name.client.plain.sasl.jaas.config="+
-			plainModule+`username="root" password="root-secret" user_root="root-secret" user_ann="ann-secret";`)...)...).as("root")
+			plainModule+`username="root" password="root-secret" user_root="root-secret" user_ann="ann-secret" `+
+			`user_mirror="mirror-secret";`)...)...).as("root")
 }
 
 func (c *cluster) as(user string) *cluster {

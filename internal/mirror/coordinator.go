@@ -26,8 +26,8 @@ type Findings struct {
 	OffsetObstacles []issue  `json:"offsetObstacles,omitempty"`
 	// Waiting are the source's groups that were not in the last stored snapshot.
 	Waiting []string `json:"waiting,omitempty"`
-	// Unsynced are the source topics that discovery could not create or update.
-	Unsynced []issue `json:"unsynced,omitempty"`
+	// Unsynced says why discovery could not create or update each source topic. Name conflicts are only in Omitted.
+	Unsynced map[string]string `json:"unsynced,omitempty"`
 	// Uncreated are the source topics with partitions that have no copy, and so no known lag.
 	Uncreated []string `json:"uncreated,omitempty"`
 	// Omitted has the number of offsets in each matching source topic that is not being copied at all, or -1 if that is unknown.
@@ -155,14 +155,19 @@ func (c *coordinator) observe() error {
 		if err != nil {
 			return err
 		}
-		c.note(func(f *Findings) { f.Unsynced = unsynced })
+		reasons := map[string]string{}
+		for _, i := range slices.DeleteFunc(unsynced, isConflict) {
+			reasons[i.Topic] = i.Reason
+		}
+		c.note(func(f *Findings) { f.Unsynced = reasons })
 	}
 	uncreated := c.client.uncreated(c.m.image.Load(), def, v)
 	c.note(func(f *Findings) { f.Uncreated = uncreated })
 	if err := c.recordOmitted(v); err != nil {
 		return err
 	}
-	c.measureGrowth(image, v)
+	growth := c.client.growth(image, v)
+	c.note(func(f *Findings) { f.Growth = growth })
 	s, err := c.read(c.client, v, scope{})
 	if err != nil {
 		return err
@@ -286,16 +291,16 @@ func (r *reports) copiedMs(t *metadata.Topic, mt *metadata.MirrorTopic) int64 {
 	return max(mt.CopiedMs, r.askedMs-age.Milliseconds())
 }
 
-// measureGrowth looks for producers that were left behind by a promotion.
-func (c *coordinator) measureGrowth(image *metadata.Image, v *view) {
+// growth returns the value for Findings.Growth. It finds producers that were left behind by a promotion, or that have gone back.
+func (c *client) growth(image *metadata.Image, v *view) map[string]int64 {
 	var names []string
 	for t, mt := range image.MirrorTopics(c.name) {
 		s := v.topic(t.Name)
-		if mt.State == metadata.MirrorStopped && !mt.Failover && s.err == nil && s.id == mt.SourceID && c.client.topics.matches(t.Name) {
+		if mt.State == metadata.MirrorStopped && !mt.Failover && s.err == nil && s.id == mt.SourceID && c.topics.matches(t.Name) {
 			names = append(names, t.Name)
 		}
 	}
-	ends, growth := c.client.offsets(v, names, logEnd), map[string]int64{}
+	ends, growth := c.offsets(v, names, logEnd), map[string]int64{}
 	for _, name := range names {
 		var grown int64
 		for _, q := range ends[name] {
@@ -306,7 +311,7 @@ func (c *coordinator) measureGrowth(image *metadata.Image, v *view) {
 		}
 		if grown > 0 {
 			// A source that has been reversed grows by copying this cluster.
-			if origin, err := c.client.origin(name); err == nil && origin.SourceTopicID == image.TopicByName(name).ID.String() {
+			if origin, err := c.origin(name); err == nil && origin.SourceTopicID == image.TopicByName(name).ID.String() {
 				continue
 			}
 		}
@@ -314,7 +319,7 @@ func (c *coordinator) measureGrowth(image *metadata.Image, v *view) {
 			growth[name] = grown
 		}
 	}
-	c.note(func(f *Findings) { f.Growth = growth })
+	return growth
 }
 
 // copySchemaIDs reserves the IDs that a brolga source has assigned, including those whose schemas are not copied yet.

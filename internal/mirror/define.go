@@ -45,10 +45,10 @@ func (c *client) settingsWith(s metadata.MirrorSettings, q *adminapi.MirrorSetti
 	s.ReplicationFactor, s.Throttle = *cmp.Or(q.ReplicationFactor, &s.ReplicationFactor), *cmp.Or(q.Throttle, &s.Throttle)
 	s.PermittedTopics = c.file.Topics
 	if len(s.Topics) == 0 {
-		return s, wire.Errorf(wire.InvalidRequest, "A mirror needs a filter for its topics, such as --topics '.*'.")
+		return s, wire.Errorf(wire.InvalidRequest, "A mirror needs a filter for its topics. For all of them, use --topics '.*'.")
 	}
 	if err := s.CheckFilters(); err != nil {
-		return s, wire.Errorf(wire.InvalidRequest, "Invalid %v.", err)
+		return s, wire.Errorf(wire.InvalidRequest, "Invalid %v. Use a regular expression, such as 'orders.*'.", err)
 	}
 	check := func(exprs []string, permitted filter, key string) error {
 		for _, expr := range exprs {
@@ -88,7 +88,7 @@ func (c *client) preview(image *metadata.Image, v *view, d *controller.MirrorDef
 }
 
 func unusable(broker int32, err error) error {
-	return wire.Errorf(wire.InvalidConfig, "Broker %d cannot read from the source: %s.", broker, textOf(err))
+	return wire.Errorf(wire.InvalidConfig, "Broker %d cannot read from the source: %s. Fix the cause and try again.", broker, textOf(err))
 }
 
 // define validates a definition, and stores it unless the request is a dry run or lacks a confirmation.
@@ -131,7 +131,7 @@ func (m *Manager) Create(ctx context.Context, q adminapi.DefineMirror, exposure 
 		if err != nil {
 			unsynced = failedTo("create the topics, which will be retried", err)
 		}
-		r.Warnings = append(r.Warnings, slices.DeleteFunc(unsynced, func(i issue) bool { return i.Reason == nameConflict })...)
+		r.Warnings = append(r.Warnings, slices.DeleteFunc(unsynced, isConflict)...)
 		return r, m.published(m.image.Load().EndOffset(), nil)
 	})
 }

@@ -15,6 +15,8 @@ import (
 const nameConflict = "a topic with this name already exists in this cluster; to keep it, run brolga mirror update NAME " +
 	"--exclude-topics TOPIC, repeating any earlier exclusions; " + recopyAdvice
 
+func isConflict(i issue) bool { return i.Reason == nameConflict }
+
 // localTopic returns a topic, or nil, and its state, which is zero if it has never been mirrored.
 func localTopic(image *metadata.Image, name string) (t *metadata.Topic, mt metadata.MirrorTopic) {
 	if t = image.TopicByName(name); t != nil {

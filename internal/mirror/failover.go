@@ -55,8 +55,8 @@ func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi
 			r.Warnings = append(r.Warnings, topicIssue(t.Topic, "its source topic was deleted or replaced, %s", notAwaited))
 		}
 	}
-	r.Warnings = slices.Concat(r.Warnings, sourceGrowth(r.Stopped), reports.omissionLosses(image, def, only), reports.mirrorLosses(def, only),
-		leftovers)
+	r.Warnings = slices.Concat(r.Warnings, adminapi.GrowthWarnings(r.Stopped), reports.omissionLosses(image, def, only),
+		reports.mirrorLosses(def, only), leftovers)
 	return r, nil
 }
 
@@ -176,9 +176,9 @@ func (r *reports) recordLosses(t *adminapi.MirrorTopic) (losses []issue) {
 
 // mirrorLosses describes the topics and group offsets that a failover lacks.
 func (r *reports) mirrorLosses(def *metadata.Mirror, only filter) (losses []issue) {
-	for _, i := range r.findings.Unsynced {
-		if _, omitted := r.findings.Omitted[i.Topic]; !omitted && only.selects(i.Topic) {
-			losses = append(losses, topicIssue(i.Topic, "it could not be created or updated: %s", i.Reason))
+	for _, name := range sortedKeys(r.findings.Unsynced) {
+		if _, omitted := r.findings.Omitted[name]; !omitted && only.selects(name) {
+			losses = append(losses, topicIssue(name, "it could not be created or updated: %s", r.findings.Unsynced[name]))
 		}
 	}
 	for _, i := range r.findings.Activity {

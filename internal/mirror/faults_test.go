@@ -376,7 +376,7 @@ func TestCommandsWarnOfWhatTheyLeaveBehind(t *testing.T) {
 	dest.run("promote", topics(), done)
 	source.produce("t", "c")
 	dest.expectStatus(`"sourceGrowth":1`)
-	dest.run("promote", topics(), "has grown by 1")
+	dest.run("promote", topics(), `"done":false.*lacks the source's newer records`)
 	dest.run("delete", topics(), "has grown by 1")
 }
 

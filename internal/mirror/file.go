@@ -229,7 +229,7 @@ func newFilter(exprs []string) (f filter, _ error) {
 			re, err = pattern.Compile("^(?:" + expr + ")$")
 		}
 		if err != nil {
-			return nil, wire.Errorf(wire.InvalidRequest, "Invalid filter %.100q: %v.", expr, err)
+			return nil, wire.Errorf(wire.InvalidRequest, "Invalid filter %.100q: %v. Use a regular expression, such as 'orders.*'.", expr, err)
 		}
 		f = append(f, re)
 	}

@@ -2,13 +2,20 @@ package mirror
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 )
+
+// replaces reports whether the source's topic is known to be another one than that from which mt was copied.
+func (s *sourceTopic) replaces(mt *metadata.MirrorTopic) bool {
+	return s.err == nil && !mt.SourceID.IsZero() && s.id != mt.SourceID
+}
 
 // recordOmitted finds the matching source topics that the mirror does not have, whatever the reason. Together with the mirror's own
 // topics, they cover everything that its filters select.
@@ -20,9 +27,8 @@ func (c *coordinator) recordOmitted(v *view) error {
 	names := slices.DeleteFunc(sortedKeys(v.topics), func(name string) bool {
 		s := v.topics[name]
 		_, mt := localTopic(image, name)
-		replaced := mt.SourceLost || !mt.SourceID.IsZero() && s.err == nil && s.id != mt.SourceID
 		return s.internal || !c.client.topics.matches(name) || !def.MatchesTopic(name) ||
-			mt.Mirror == c.name && (!replaced || mt.State == metadata.MirrorReversing)
+			mt.Mirror == c.name && (!mt.SourceLost && !s.replaces(&mt) || mt.State == metadata.MirrorReversing)
 	})
 	starts, ends := c.client.offsets(v, names, logStart), c.client.offsets(v, names, logEnd)
 	omitted := map[string]int64{}
@@ -42,59 +48,46 @@ func (c *coordinator) recordOmitted(v *view) error {
 	return c.progress(controller.MirrorProgress{Omitted: &stored})
 }
 
-// omissions calls visit for each selected topic that is not being copied, with the reason and, if there is one, the remedy.
-func (r *reports) omissions(image *metadata.Image, def *metadata.Mirror, only filter, visit func(name, reason, remedy string)) {
-	unsynced := map[string]string{}
-	for _, i := range r.findings.Unsynced {
-		unsynced[i.Topic] = i.Reason
-	}
+// omissions returns the value for adminapi.Mirror.Conflicts. In a reason, a semicolon precedes the remedy.
+func (r *reports) omissions(image *metadata.Image, def *metadata.Mirror, only filter) (issues []issue) {
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(append(sortedKeys(r.findings.Omitted), def.Omitted...)))) {
+		add := func(reason string) { issues = append(issues, issue{Topic: name, Reason: reason}) }
 		t, mt := localTopic(image, name)
 		_, released := image.MirrorRelease(def.Name, name)
-		resume := fmt.Sprintf("run brolga mirror resume %s --topics %s", def.Name, name)
 		switch own := mt.Mirror == def.Name; {
 		case !only.selects(name) || !def.MatchesTopic(name):
 		case own && mt.State.Attached() && !mt.SourceLost && !mt.Unreachable: // it has just been created
+		case def.Ended:
+			add("it was not being copied when the mirror failed over")
 		case own && !released:
-			visit(name, "it has replaced the one that was copied", "to have it copied, save the records of the old copy and delete that")
+			add("it has replaced the one that was copied; " + recopyAdvice)
 		case released && t != nil:
-			visit(name, "this cluster's topic with this name has been made writable, and is not a copy of the source's",
-				"exclude it from the mirror, or save its records, delete it and "+resume)
+			add("this cluster's topic with this name has been made writable, and is not a copy of the source's; " +
+				"exclude it from the mirror, or to replace it, " + adminapi.SecondAttemptAdvice)
 		case released:
-			visit(name, "it was promoted or failed over, and then deleted here", "exclude it from the mirror, or to copy it again, "+resume)
+			add("it was promoted or failed over, and then deleted here; " +
+				"exclude it from the mirror, or to copy it again, run brolga mirror resume " + def.Name + " --topics " + name)
 		case t != nil:
-			visit(name, nameConflict, "")
+			add(nameConflict)
 		case def.Paused:
-			visit(name, "the mirror is paused", "run brolga mirror resume "+def.Name)
+			add("the mirror is paused; run brolga mirror resume " + def.Name)
 		default:
-			visit(name, cmp.Or(unsynced[name], adminapi.MirrorNotCreated), "")
+			add(cmp.Or(r.findings.Unsynced[name], adminapi.MirrorNotCreated))
 		}
 	}
-}
-
-// conflicts returns the value for adminapi.Mirror.Conflicts.
-func (r *reports) conflicts(def *metadata.Mirror, only filter) (issues []issue) {
-	r.omissions(r.image, def, only, func(name, reason, remedy string) {
-		switch {
-		case def.Ended:
-			reason = "it was not being copied when the mirror failed over"
-		case remedy != "":
-			reason += "; " + remedy
-		}
-		issues = append(issues, issue{Topic: name, Reason: reason})
-	})
 	return issues
 }
 
 // omissionLosses describes the source topics that a failover lacks. image and def are from before the failover.
 func (r *reports) omissionLosses(image *metadata.Image, def *metadata.Mirror, only filter) (losses []issue) {
-	r.omissions(image, def, only, func(name, reason, _ string) {
+	for _, i := range r.omissions(image, def, only) {
 		amount := "all records"
-		if n, known := r.findings.Omitted[name]; known && n >= 0 {
+		if n, known := r.findings.Omitted[i.Topic]; known && n >= 0 {
 			amount = fmt.Sprintf("all records (%s)", adminapi.Count(int(n), "offset"))
 		}
-		losses = append(losses, topicIssue(name, "%s of the source's topic are missing: %s", amount, reason))
-	})
+		reason, _, _ := strings.Cut(i.Reason, "; ") // no remedy applies after a failover
+		losses = append(losses, topicIssue(i.Topic, "%s of the source's topic are missing: %s", amount, reason))
+	}
 	if r.findings.Omitted == nil && len(def.Omitted) == metadata.MaxOmittedTopics {
 		losses = append(losses, issue{Reason: "more source topics than these may be missing"})
 	}
@@ -119,12 +112,12 @@ func (c *coordinator) readmitRecreated(image *metadata.Image, def *metadata.Mirr
 	return c.m.applied(c.m.o.Controller.Readmit(controller.MirrorSelection{Mirror: c.name, Topics: names}))
 }
 
-// resume resumes paused topics, and readmits released ones. Those must be named exactly, so that no pattern brings one back by accident.
-func (m *Manager) resume(q adminapi.MirrorChange) (result, error) {
+// Resume implements adminapi.MirrorResumeOperation. Released topics must be named exactly, so that no pattern readmits one by accident.
+func (m *Manager) Resume(_ context.Context, q adminapi.MirrorChange) (adminapi.MirrorResult, error) {
 	image := m.image.Load()
 	isPattern := func(name string) bool {
 		_, released := image.MirrorRelease(q.Name, name)
-		return !released || image.TopicByName(name) != nil
+		return !released
 	}
 	if len(q.Topics) == 0 || slices.ContainsFunc(q.Topics, isPattern) {
 		return m.change(&q, m.o.Controller.Resume)

@@ -149,17 +149,12 @@ func (m *Manager) Pause(_ context.Context, q adminapi.MirrorChange) (adminapi.Mi
 	return m.change(&q, m.o.Controller.Pause)
 }
 
-// Resume implements adminapi.MirrorResumeOperation.
-func (m *Manager) Resume(_ context.Context, q adminapi.MirrorChange) (adminapi.MirrorResult, error) {
-	return m.resume(q)
-}
-
 // Delete implements adminapi.MirrorDeleteOperation.
 func (m *Manager) Delete(_ context.Context, q adminapi.MirrorChange) (adminapi.MirrorResult, error) {
 	if len(q.Topics) > 0 {
 		return result{}, wire.Errorf(wire.InvalidRequest, "Only a whole mirror can be deleted. Omit the topics.")
 	}
-	warnings := sourceGrowth(m.gatherAfter(&q).describeTopics(q.Name, nil, false)) // nothing reports this afterwards
+	warnings := adminapi.GrowthWarnings(m.gatherAfter(&q).describeTopics(q.Name, nil, false)) // nothing reports this afterwards
 	r, err := m.change(&q, m.o.Controller.Delete)
 	r.Warnings = append(r.Warnings, warnings...)
 	return r, err

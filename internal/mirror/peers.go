@@ -2,7 +2,6 @@ package mirror
 
 import (
 	"encoding/json"
-	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/batch"
@@ -11,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// PeerRequest is a request to another broker of this cluster. Unless it has Probe, Store, Groups, Compare or Share, it asks for a report.
+// PeerRequest is a request to another broker. Unless it has Probe, Store, Groups, Defaults, Compare or Share, it gets a report.
 type PeerRequest struct {
 	Mirror string `json:"mirror"`
 	// MetadataOffset is the metadata that the broker must have first.
@@ -47,9 +46,8 @@ func (q *PeerRequest) Slow() bool {
 // PeerResponse is the response to a PeerRequest.
 type PeerResponse struct {
 	SourceClusterID string            `json:"sourceClusterId,omitempty"`
-	Groups          []string          `json:"groups,omitempty"`
 	Defaults        map[string]string `json:"defaults,omitempty"`
-	// Offsets counts the offsets of Groups. The coordinator adds SourceOffsets, which are those of its last snapshot.
+	// Offsets counts the mirrored offsets of the broker's groups. The coordinator adds SourceOffsets, which are those of its last snapshot.
 	Offsets       group.OffsetCounts `json:"offsets,omitempty"`
 	SourceOffsets group.OffsetCounts `json:"sourceOffsets,omitzero"`
 	// Skipped is the reason why some offsets were not stored.
@@ -105,7 +103,6 @@ func (m *Manager) Serve(q PeerRequest) (resp PeerResponse, err error) {
 		resp.Skipped, err = m.o.Groups.StoreMirrored(*q.Store)
 	case q.Groups:
 		resp.Offsets, err = m.o.Groups.MirroredGroups(q.Mirror)
-		resp.Groups = sortedKeys(resp.Offsets)
 		m.locked(func() {
 			if c := m.coordinators[q.Mirror]; c != nil {
 				resp.SourceOffsets = c.counts
@@ -213,12 +210,6 @@ func (m *Manager) report(q *PeerRequest) (resp PeerResponse, _ error) {
 			resp.Findings = new(c.findings)
 		}
 	})
-	if f := resp.Findings; f != nil { // a reversal resolves conflicts without a discovery
-		f.Unsynced = slices.DeleteFunc(slices.Clone(f.Unsynced), func(i issue) bool {
-			_, mt := localTopic(m.image.Load(), i.Topic)
-			return i.Reason == nameConflict && mt.Mirror == q.Mirror
-		})
-	}
 	return resp, nil
 }
 

@@ -22,7 +22,7 @@ func planID(image *metadata.Image, names []string) string {
 }
 
 // plan adds what the operator must review to the result of a dry run.
-func (p *promotion) plan(r *result) {
+func (p *promotion) plan(def *metadata.Mirror, r *result) {
 	reports := p.m.gather(PeerRequest{Mirror: p.name, Topics: p.request.Topics, LastWrites: true})
 	s := cmp.Or(p.quiet, new(snapshot)) // there is none if all topics have begun to stop
 	groups := s.groupsByTopic()
@@ -35,7 +35,7 @@ func (p *promotion) plan(r *result) {
 		r.Plan = append(r.Plan, planned)
 	}
 	r.PlanID = planID(reports.image, p.names)
-	r.Warnings = slices.Concat(r.Warnings, reports.findings.SkippedGroups, sourceGrowth(reports.describeTopics(p.name, p.only, false)))
+	r.Warnings = slices.Concat(r.Warnings, reports.findings.SkippedGroups, reports.omissions(reports.image, def, p.only))
 }
 
 // lastWrite returns adminapi.PlannedTopic.LastWriteMs.

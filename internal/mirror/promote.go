@@ -53,8 +53,8 @@ func (m *Manager) Promote(ctx context.Context, q adminapi.MirrorChange) (adminap
 		}
 		obstacles, err := o.retry(p.attempt)
 		r := result{Done: len(obstacles) == 0, Obstacles: obstacles, Topics: p.names, Warnings: p.warnings, SourceClusterID: o.clusterID}
-		if err == nil && q.DryRun && (r.Done || p.quiet != nil) {
-			p.plan(&r)
+		if def := o.in(m.image.Load()); def != nil && err == nil && q.DryRun && (r.Done || p.quiet != nil) {
+			p.plan(def, &r)
 		}
 		slices.SortStableFunc(r.Warnings, func(a, b issue) int { return cmp.Compare(a.Group, b.Group) })
 		r.Warnings = slices.Compact(r.Warnings) // several steps report on a group
@@ -72,17 +72,18 @@ func (p *promotion) attempt() (obstacles []issue, permanent bool) {
 		return failedTo("read the mirror", err), true
 	}
 	var v *view
-	var unsynced []issue
+	var unsynced, outgrown []issue
 	if !def.Ended {
 		if v, err = p.source.metadata(nil); err == nil {
 			unsynced, err = p.discover(p.source, v, p.only)
+			outgrown = p.outgrown(v)
 		}
 	}
 	image := p.m.image.Load()
 	var unmatched error
 	p.names, _, unmatched = selectTopics(image, &p.request)
 	copying := slices.DeleteFunc(slices.Clone(p.names), func(name string) bool { return !image.MirrorState(name).Copy() })
-	switch obstacles = p.stateObstacles(image, unsynced); {
+	switch obstacles = append(p.stateObstacles(image, unsynced), outgrown...); {
 	case len(obstacles) > 0:
 		return obstacles, true
 	case len(unsynced) > 0:
@@ -131,7 +132,7 @@ func (p *promotion) syncGroups(dryRun bool) (obstacles []issue, permanent bool) 
 
 // stateObstacles returns the obstacles that waiting cannot remove.
 func (p *promotion) stateObstacles(image *metadata.Image, unsynced []issue) []issue {
-	obstacles := slices.DeleteFunc(slices.Clone(unsynced), func(i issue) bool { return i.Reason != nameConflict })
+	obstacles := slices.DeleteFunc(slices.Clone(unsynced), func(i issue) bool { return !isConflict(i) })
 	othersRemain := false
 	for t, mt := range image.MirrorTopics(p.name) {
 		if !p.only.selects(t.Name) {
@@ -144,6 +145,20 @@ func (p *promotion) stateObstacles(image *metadata.Image, unsynced []issue) []is
 		obstacles = append(obstacles, topicIssue(metadata.SchemasTopic,
 			"it must be promoted last, because the producers of the mirror's other topics may still register schemas in the source; "+
 				"omit it from --topics"))
+	}
+	return obstacles
+}
+
+// outgrown returns an obstacle for each topic that was promoted earlier and lacks the source's newer records, as after a rollback.
+func (p *promotion) outgrown(v *view) (obstacles []issue) {
+	image := p.m.image.Load()
+	growth := p.source.growth(image, v)
+	for t, mt := range image.MirrorTopics(p.name) {
+		promoted := mt.State == metadata.MirrorStopped && !mt.Failover
+		if promoted && p.only.selects(t.Name) && (growth[t.Name] > 0 || v.topic(t.Name).replaces(&mt)) {
+			obstacles = append(obstacles, topicIssue(t.Name, "it was promoted earlier, and lacks the source's newer records; %s; "+
+				"to promote other topics, omit it from --topics", adminapi.SourceGrowthAdvice))
+		}
 	}
 	return obstacles
 }
@@ -325,19 +340,8 @@ func (p *promotion) stop(r result) (result, error) {
 			r.Warnings = append(r.Warnings, topicIssue(r.Stopped[i].Topic, "it had already failed over, so it may lack records"))
 		}
 	}
-	r.Warnings = append(r.Warnings, sourceGrowth(r.Stopped)...)
+	r.Warnings = append(r.Warnings, adminapi.GrowthWarnings(r.Stopped)...)
 	return r, nil
-}
-
-// sourceGrowth returns a warning for each promoted topic to which a producer has since written in the source.
-func sourceGrowth(topics []adminapi.MirrorTopic) (warnings []issue) {
-	for i := range topics {
-		if t := &topics[i]; t.SourceGrowth != nil && *t.SourceGrowth > 0 {
-			warnings = append(warnings, topicIssue(t.Topic, "the source has grown by %d offsets since the promotion, which were not copied; %s",
-				*t.SourceGrowth, adminapi.SourceGrowthAdvice))
-		}
-	}
-	return warnings
 }
 
 // unread returns an issue for each topic or group whose state the snapshot lacks.

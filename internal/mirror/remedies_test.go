@@ -2,10 +2,14 @@ package mirror_test
 
 import (
 	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -23,10 +27,17 @@ func (c *cluster) command(line string, input func(*process.Env)) (code int, outp
 	if words[0] != "brolga" {
 		args = slices.Concat(args[len(args)-2:], words[1:])
 	}
+	args = append(args, c.flags...)
 	run := func(env *process.Env, args []string) int { return cli.Run(env, words[0], args) }
 	code, stdout, stderr := clitest.RunOwnCommand(c.t, run, input, args...)
 	c.t.Logf("$ %s\n%s%s", line, stdout, stderr)
 	return code, stdout + stderr
+}
+
+func nightlyOnly(t *testing.T) {
+	if os.Getenv("BROLGA_TEST_FULL") != "1" {
+		t.Skip("runs in make nightly (BROLGA_TEST_FULL=1)")
+	}
 }
 
 func agree(env *process.Env) { env.Console, env.Stdin = true, strings.NewReader("y\n") }
@@ -38,11 +49,16 @@ type scene struct {
 	proxy        *proxy
 	// last is the latest message, and printed has all of them.
 	last, printed string
+	// ran has a line for each command, with its placeholders.
+	ran string
+	// connection has the lines of FILE.
+	connection []string
 }
 
 func newScene(t *testing.T) *scene {
 	s := &scene{T: t}
 	s.source, s.dest, s.proxy = newPair(t, false)
+	s.connection = []string{"bootstrap.servers=" + s.source.BootstrapServers()}
 	s.source.createTopic("u", 1)
 	s.source.commit("g", "t", 1)
 	s.dest.expectOffset("g", "t", 1)
@@ -52,7 +68,8 @@ func newScene(t *testing.T) *scene {
 
 // expand fills in the placeholders of a message.
 func (s *scene) expand(line string) string {
-	file := clitest.WriteProperties(s.T, "bootstrap.servers="+s.source.BootstrapServers())
+	file := clitest.WriteProperties(s.T, strings.Join(s.connection, "\n"))
+	s.ran += line + "\n"
 	return strings.NewReplacer("NAME", "m", "TOPIC", "t", "GROUP", "g", "FILE", file, " ID", " c").Replace(line)
 }
 
@@ -81,10 +98,19 @@ func (s *scene) see(c *cluster, line, want string) {
 	s.note(s.last)
 }
 
+// seeNo repeats a command in the destination until its output no longer matches.
+func (s *scene) seeNo(line, unwanted string) {
+	s.Helper()
+	s.dest.expectMatch("^false$", func() any {
+		_, output := s.dest.command(s.expand(line), agree)
+		return matches(unwanted, output) == nil
+	})
+}
+
 // advised returns the command of the last message that starts with the given words.
 func (s *scene) advised(start string) string {
 	s.Helper()
-	line := regexp.MustCompile(start + `( (--[\w-]+|[A-Z]+|m)\b)*`).FindString(s.last)
+	line := regexp.MustCompile(start + `( (--[\w-]+|[A-Z]+|m|t)\b)*`).FindString(s.last)
 	if line == "" {
 		s.Fatalf("the message does not name %s:\n%s", start, s.last)
 	}
@@ -150,7 +176,11 @@ var remedies = []struct {
 	name string
 	// advice must be printed in the situation. variants advise the same action in situations that the row does not produce.
 	advice, variants []string
-	follow           func(s *scene)
+	// runbook has the commands of the runbook that the row runs.
+	runbook []string
+	follow  func(s *scene)
+	// nightly rows run only with BROLGA_TEST_FULL=1.
+	nightly bool
 	// records and offset are those of t and g afterwards: in the destination, or in the source if back is set.
 	records string
 	offset  int64
@@ -175,13 +205,17 @@ var remedies = []struct {
 			"abort by offset only what kafka-transactions find-hanging lists",
 		},
 		variants: []string{"confirm it with kafka-transactions find-hanging and end it with kafka-transactions abort"},
+		runbook:  []string{"kafka-transactions forceTerminateTransaction", "kafka-transactions find-hanging"},
 		follow: func(s *scene) {
 			s.source.createTopic("credit", 1)
 			producer := s.source.connect(kgo.TransactionalID("c"))
 			check(s.T, producer.BeginTransaction())
 			check(s.T, producer.ProduceSync(s.source.ctx(), &kgo.Record{Topic: "t"}, &kgo.Record{Topic: "credit"}).FirstErr())
 			s.see(s.dest, tryT, "open transaction")
-			s.follow(s.source, "kafka-transactions forceTerminateTransaction")
+			terminate := s.advised("kafka-transactions forceTerminateTransaction")
+			s.do(s.source, "kafka-transactions find-hanging --topic t --max-transaction-timeout 0")
+			check(s.T, matches(`^[^\n]*\n$`, s.last)) // only the heading, so nothing may be aborted by offset
+			s.do(s.source, terminate)
 			check(s.T, matches("FENCED|EPOCH", producer.EndTransaction(s.source.ctx(), kgo.TryCommit)))
 			s.do(s.dest, promoteT+" --topics credit")
 			s.dest.expect("credit", "")
@@ -246,6 +280,7 @@ var remedies = []struct {
 			"run brolga mirror status NAME to see the mirror's topics and their remedies",
 		},
 		variants: []string{"Resume paused topics", "Resume it and try again"},
+		runbook:  []string{"brolga mirror status NAME"},
 		follow: func(s *scene) {
 			s.do(s.dest, "brolga mirror pause m")
 			s.see(s.dest, "brolga mirror resume m --topics t", "All of mirror m is paused")
@@ -278,6 +313,7 @@ var remedies = []struct {
 		name: "fail over a failed topic", records: "0:a 1:b 3:c", offset: 1,
 		advice:   []string{"stop its clients in the source and run brolga mirror failover NAME --topics TOPIC"},
 		variants: []string{"run brolga mirror failover NAME again", "Repeat the promotion or failover"},
+		runbook:  []string{"brolga mirror failover NAME --topics TOPIC"},
 		follow: func(s *scene) {
 			s.source.deleteTopic("t")
 			s.see(s.dest, statusM, "Failed: topic t")
@@ -289,13 +325,11 @@ var remedies = []struct {
 		name: "keep a conflicting topic", records: "0:mine", offset: -1,
 		advice:   []string{"run brolga mirror update NAME --exclude-topics TOPIC"},
 		variants: []string{"Exclude it from the mirror", "Exclude this topic", "promote it there first, or exclude it"},
+		runbook:  []string{"brolga mirror update"},
 		follow: func(s *scene) {
 			s.conflict()
 			s.follow(s.dest, "brolga mirror update")
-			s.dest.expectMatch("^false$", func() any {
-				_, output := s.dest.command(statusM, nil)
-				return strings.Contains(output, "Conflict")
-			})
+			s.seeNo(statusM, "Not copied")
 		},
 	},
 	{
@@ -310,6 +344,7 @@ var remedies = []struct {
 		name: "verify, and keep what the source has lost", records: "0:a 1:b 2:c", offset: 1,
 		advice:   []string{"run brolga mirror verify FILE"},
 		variants: []string{"Run brolga mirror verify first", "Run brolga mirror verify again"},
+		runbook:  []string{"brolga mirror verify"},
 		follow: func(s *scene) {
 			s.unverify()
 			s.see(s.dest, s.advised("brolga mirror verify"), "It stays unverified")
@@ -373,35 +408,254 @@ var remedies = []struct {
 	{
 		name: "migrate again after a rollback", records: "0:a 1:b 2:c 4:d", offset: 5,
 		advice: []string{
-			"save the records and group offsets that the source lacks, run brolga topic delete TOPIC, and then delete and create the mirror again",
-			"To discard them, pause the mirror, save what the source lacks, and delete them",
+			"stop its clients here, save the records and group offsets that the source lacks, run brolga topic delete TOPIC, and then " +
+				"run brolga mirror resume NAME --topics TOPIC",
 			"so delete any local Kafka Streams state",
 		},
-		variants: []string{"save the records and group offsets that the source lacks, and delete the copy and the mirror"},
+		runbook: []string{"brolga mirror resume NAME --topics TOPIC"},
 		follow: func(s *scene) {
-			s.do(s.dest, promoteT)
-			s.dest.produce("t", "c")
-			s.do(s.dest, copyBackT)
-			s.source.produce("t", "d")
+			s.rollBack("c", "d")
 			s.source.commit("g", "t", 5)
+			s.dest.expectCommand(promoteT+" --yes", nil, 1, "lacks the source's newer records") // before the coordinator may know
+			s.dest.expectCommand("brolga mirror resume m --topics t", nil, 1, "is writable here.*brolga topic delete")
+			s.see(s.dest, "brolga mirror assess FILE", "If the migration was rolled back.*brolga topic delete")
 			s.see(s.dest, promoteT, "if the migration was rolled back")
-			s.recopy(s.dest, "0:a 1:b 3:c")
-			s.see(s.dest, "brolga mirror delete m", "Topic u of mirror m is MIRRORING")
-			s.do(s.dest, "brolga mirror pause m")
-			s.dest.deleteTopic("u")
-			s.do(s.dest, "brolga mirror delete m")
-			s.do(s.dest, "brolga mirror create m")
+			s.tryAgain("0:a 1:b 3:c")
 			s.do(s.dest, promoteT)
 		},
 	},
 	{
+		name: "roll back twice", records: "0:a 1:b 2:c 4:d 5:e 7:f", offset: 1, back: true, nightly: true,
+		follow: func(s *scene) {
+			s.rollBack("c", "d")
+			s.see(s.dest, promoteT, "if the migration was rolled back")
+			s.tryAgain("0:a 1:b 3:c")
+			s.rollBack("e", "f")
+		},
+	},
+	{
+		name: "replace a promoted topic that the source has re-created", records: "0:x", offset: -1,
+		follow: func(s *scene) {
+			s.do(s.dest, promoteT)
+			s.source.deleteTopic("t")
+			s.source.createTopic("t", 1)
+			s.source.produce("t", "x")
+			s.dest.expectCommand(promoteT+" --yes", nil, 1, "lacks the source's newer records")
+			s.see(s.dest, statusM, "has been made writable")
+			s.tryAgain("0:a 1:b")
+		},
+	},
+	{
+		name: "copy a promoted topic that was deleted", records: "0:a 1:b", offset: 1,
+		advice: []string{"or to copy it again, run brolga mirror resume … --topics …"},
+		follow: func(s *scene) {
+			s.do(s.dest, promoteT)
+			s.dest.deleteTopic("t")
+			s.see(s.dest, "brolga mirror promote m --dry-run", "Warning: topic t: it was promoted or failed over, and then deleted here")
+			s.follow(s.dest, "brolga mirror resume")
+		},
+	},
+	{
+		name: "exclude a promoted topic that was deleted", records: "0:a 1:b", offset: 1, back: true, nightly: true,
+		advice: []string{"exclude it from the mirror"},
+		follow: func(s *scene) {
+			s.do(s.dest, promoteT)
+			s.dest.deleteTopic("t")
+			s.see(s.dest, statusM, "and then deleted here")
+			s.do(s.dest, "brolga mirror update m --exclude-topics t")
+			s.see(s.dest, statusM, `yes\n$`)
+			s.correct("brolga mirror resume m --topics t", "Update it or create a new one", statusM)
+		},
+	},
+	{
+		name: "resume a mirror that omits a new topic", records: "0:a 1:b", offset: 1, nightly: true,
+		advice: []string{"the mirror is paused; run brolga mirror resume …"},
+		follow: func(s *scene) {
+			s.do(s.dest, "brolga mirror pause m")
+			s.source.createTopic("new", 1)
+			s.source.produce("new", "x")
+			s.see(s.dest, statusM, "topic new: the mirror is paused")
+			s.do(s.dest, "brolga mirror resume m")
+			s.dest.expect("new", "0:x")
+		},
+	},
+	{
+		name: "discard the copies and define the mirror again", records: "0:a 1:b", offset: 1, nightly: true,
+		advice: []string{
+			"To discard them, pause the mirror, save what the source lacks, and delete them", "Update or delete it, or choose another name",
+		},
+		follow: func(s *scene) {
+			s.see(s.dest, "brolga mirror create m --throttle 1MiB", "already exists")
+			s.see(s.dest, "brolga mirror delete m", "is MIRRORING")
+			s.do(s.dest, "brolga mirror pause m")
+			s.dest.deleteTopic("t")
+			s.dest.deleteTopic("u")
+			s.do(s.dest, "brolga mirror delete m")
+			s.do(s.dest, "brolga mirror create m --throttle 1MiB")
+		},
+	},
+	{
+		name: "create a new mirror after a failover", records: "0:a 1:b", offset: 1, whole: true, nightly: true,
+		advice:   []string{"Create a new one"},
+		variants: []string{"Update it or create a new one"},
+		follow: func(s *scene) {
+			s.do(s.dest, "brolga mirror failover m")
+			s.source.createTopic("new", 1)
+			s.source.produce("new", "x")
+			s.correct("brolga mirror update m --topics new", "after a failover", "brolga mirror delete m")
+			s.do(s.dest, "brolga mirror create m --topics new")
+			s.dest.expect("new", "0:x")
+		},
+	},
+	{
+		name: "correct a command line", records: "0:a 1:b", offset: 1,
+		advice: []string{
+			"Specify a setting", "use key=value", "use none", "Use a replication factor between", "Use a regular expression", "Use a --timeout",
+			"run brolga mirror list", "use --topics", "Check --topics", "Narrow --topics", "add --source", "Check its bootstrap.servers",
+			"Check that the file describes", "set bootstrap.servers", "check its name", "until you delete or promote it",
+		},
+		variants: []string{
+			"Omit the topics", "use up to 249 letters", "Specify the name of the group", "Use at most %d candidates",
+			"Use --bootstrap-server", "Check --bootstrap-server",
+		},
+		follow: func(s *scene) {
+			const update, plan = "brolga mirror update m ", promoteT + " --dry-run"
+			self := clitest.WriteProperties(s.T, "bootstrap.servers="+s.dest.BootstrapServers())
+			s.correct(update, "Specify a setting", update+"--throttle 50MiB")
+			s.correct(update+"--throttle fast", "use none", update+"--throttle none")
+			s.correct(update+"--config min.insync.replicas", "use key=value", update+"--config min.insync.replicas=1")
+			s.correct(update+"--replication-factor 2", "between 1 and", update+"--replication-factor 1")
+			s.correct(update+"--topics *", "regular expression", update+"--topics .*")
+			s.do(s.dest, update+"--exclude-topics t")
+			s.correct(plan+" --timeout -1s", "not negative", plan)
+			s.correct(plan+" --source "+self, "but the mirror copies", plan+" --source FILE")
+			s.correct("brolga mirror status typo", "no mirror named", "brolga mirror list")
+			s.correct("brolga mirror sync-group m typo", "no offsets", syncG)
+			s.correct("brolga mirror verify "+self, "same cluster ID", "brolga mirror verify FILE")
+			s.correct("brolga mirror assess "+clitest.WriteProperties(s.T, "client.id=x"), "set bootstrap", "brolga mirror assess FILE")
+			s.do(s.dest, promoteT)
+			for _, wrong := range []string{"", " --topics typo", " --topics .*"} {
+				s.correct("brolga mirror copy-back FILE"+wrong, "--topics", copyBackT)
+			}
+		},
+	},
+	{
+		name: "correct the connection file", records: "0:a 1:b 2:c", offset: 3, nightly: true,
+		advice: []string{
+			"check bootstrap.servers", "check that the source runs", "to permit everything, add %s=.*", "does not permit the topic: add it to",
+			"Add it to %s on every broker", "add it to both", "Fix the cause and try again",
+		},
+		variants: []string{
+			"Check bootstrap.servers", "Install the same file", "Add …=REGEX", "check the source cluster and the mirror's connection file",
+			"check its filters",
+		},
+		follow: func(s *scene) {
+			address := s.proxy.listener.Addr().String()
+			install := func(address string, lines ...string) { s.proxy.reconnect(func() { s.dest.install(address, lines...) }) }
+			install(s.dest.BootstrapServers())
+			s.source.produce("t", "c")
+			s.see(s.dest, statusM, "wrong cluster")
+			install(address, "security.protocol=SSL")
+			s.see(s.dest, statusM, "check that the source runs")
+			check(s.T, os.WriteFile(filepath.Join(s.dest.dir, "m.properties"), []byte("bootstrap.servers="+address), 0o600))
+			s.see(s.dest, "brolga mirror update m --throttle none", "must list what may be copied")
+			install(address, "mirror.topics=u", "mirror.groups=other")
+			s.source.commit("g", "t", 3)
+			s.see(s.dest, statusM, "does not permit the topic")
+			s.see(s.dest, "brolga mirror update m --topics t", "does not permit t")
+			s.see(s.dest, syncG, "do not select the group")
+			install(address)
+			s.do(s.dest, syncG)
+		},
+	},
+	{
+		name: "raise the source's limits before copying back", records: "0:a 1:b \\d:cc+", offset: 1, back: true, nightly: true,
+		advice:   []string{"Raise the topic's max.message.bytes", "Raise the topic's message.timestamp"},
+		variants: []string{"raise that config in the source"},
+		follow: func(s *scene) {
+			const alter = "kafka-configs --alter --topic t --add-config "
+			s.do(s.dest, promoteT)
+			record := &kgo.Record{Topic: "t", Value: []byte(strings.Repeat("c", 3000)), Timestamp: time.Now().Add(-time.Hour)}
+			check(s.T, s.dest.connect().ProduceSync(s.dest.ctx(), record).FirstErr())
+			s.do(s.source, alter+"max.message.bytes=1024")
+			s.see(s.dest, copyBackT, "too large")
+			s.do(s.source, alter+"max.message.bytes=100000,message.timestamp.before.max.ms=1000")
+			s.see(s.dest, copyBackT, "rejects a timestamp")
+			s.do(s.source, alter+"message.timestamp.before.max.ms=86400000")
+			s.see(s.dest, copyBackT, "Streams state")
+		},
+	},
+	{
+		name: "set what assess finds different", records: "0:a 1:b", offset: 1, nightly: true,
+		advice: []string{
+			"If an application depends on it, set it in the destination", "Set it in the destination with kafka-configs --alter --group",
+			"set it on the copy", "Raise it in the source",
+		},
+		variants: []string{"raise delete.retention.ms there", "Change the value in the source with kafka-configs"},
+		follow: func(s *scene) {
+			local := []string{
+				"--entity-type brokers --entity-default --add-config message.max.bytes=2000000",
+				"--group g --add-config consumer.session.timeout.ms=50000", "--topic t --add-config min.insync.replicas=2",
+			}
+			for _, change := range local {
+				s.do(s.source, "kafka-configs --alter "+change)
+			}
+			s.source.createTopic("table", 1, "cleanup.policy=compact", "delete.retention.ms=600000")
+			s.dest.expectStatus(`"topic":"table"`)
+			s.see(s.dest, "brolga mirror assess FILE", "(?s)group g:.*setting message.max.bytes.*topic t:.*topic table:")
+			for _, change := range local {
+				s.do(s.dest, "kafka-configs --alter "+change)
+			}
+			s.do(s.source, "kafka-configs --alter --topic table --add-config delete.retention.ms=86400000")
+			s.seeNo("brolga mirror assess FILE", "group g:|setting message.max.bytes|topic table:")
+		},
+	},
+	{
+		name: "raise the throttle", records: "0:a 1:b( \\d+:c+){3}", offset: 1, nightly: true,
+		variants: []string{"raise the throttle with brolga mirror update"},
+		follow: func(s *scene) {
+			s.do(s.dest, "brolga mirror update m --throttle 1KiB")
+			value := strings.Repeat("c", 100_000)
+			s.source.produce("t", value, value, value)
+			s.do(s.dest, "brolga mirror update m --throttle 50MiB")
+		},
+	},
+	{
+		name: "rename a group whose name has another type here", records: "0:a 1:b", offset: 1, nightly: true,
+		advice: []string{"give one of the applications another group ID"},
+		follow: func(s *scene) {
+			s.source.setStart("q", "t", 1)
+			s.dest.commit("q", "t", 2)
+			s.see(s.dest, "brolga mirror sync-group m q", "another type")
+			s.source.setStart("renamed", "t", 1)
+			s.do(s.dest, "brolga mirror sync-group m renamed")
+			s.dest.expectStart("renamed", "t", 1)
+			s.dest.expectOffset("q", "t", 2)
+		},
+	},
+	{
+		name: "create a new topic whose name the mirror reserves", records: "0:a 1:b", offset: 1, nightly: true,
+		variants: []string{"if the topic is new, create it with kafka-topics", "If it is new, exclude it with brolga mirror update"},
+		follow: func(s *scene) {
+			s.do(s.dest, "kafka-topics --create --topic new")
+			s.dest.produce("new", "mine")
+			s.source.createTopic("new", 1)
+			s.see(s.dest, statusM, "Not copied: topic new")
+			s.do(s.dest, "brolga mirror update m --exclude-topics new")
+			s.seeNo(statusM, "Not copied")
+			s.dest.expect("new", "0:mine")
+		},
+	},
+	{
 		name: "move a producer that was left behind", records: "0:a 1:b 3:c", offset: 1,
-		advice: []string{"move it and produce those records here"},
+		advice:  []string{"move it and produce those records here"},
+		runbook: []string{"brolga mirror status NAME --partitions"},
 		follow: func(s *scene) {
 			s.do(s.dest, promoteT)
 			s.source.produce("t", "c")
-			s.see(s.dest, statusM, "has grown by 1 offset")
+			s.see(s.dest, "brolga mirror status NAME --partitions", `(?s)\nt-0 [^\n]* 2\n.*has grown by 1 offset`)
 			s.dest.produce("t", "c")
+			s.correct("brolga mirror promote m --dry-run", "to promote other topics", "brolga mirror promote m --topics u --dry-run")
 		},
 	},
 	{
@@ -537,6 +791,40 @@ var remedies = []struct {
 	},
 }
 
+func (s *scene) expectPrinted(all []string) {
+	s.Helper()
+	for _, advice := range all {
+		if !regexp.MustCompile(regexp.MustCompile(`%[sd]|…`).ReplaceAllString(regexp.QuoteMeta(advice), `\S+`)).MatchString(s.printed) {
+			s.Errorf("no command has printed %q", advice)
+		}
+	}
+}
+
+// correct runs a command that must be rejected as given, and then one that must succeed.
+func (s *scene) correct(wrong, rejection, right string) {
+	s.Helper()
+	code, output := s.dest.command(s.expand(wrong), agree)
+	check(s.T, matches("(?s)^[1-9] .*"+rejection, fmt.Sprint(code, " ", output)))
+	s.note(output)
+	s.do(s.dest, right)
+}
+
+// rollBack promotes t, writes a record here, copies it back, and writes another in the source.
+func (s *scene) rollBack(here, there string) {
+	s.do(s.dest, promoteT)
+	s.dest.produce("t", here)
+	s.do(s.dest, copyBackT)
+	s.source.produce("t", there)
+}
+
+// tryAgain follows the advice to mirror the writable topic t again.
+func (s *scene) tryAgain(saved string) {
+	s.Helper()
+	resume := s.advised("brolga mirror resume")
+	s.recopy(s.dest, saved)
+	s.do(s.dest, resume)
+}
+
 // conflict gives the destination a topic t of its own.
 func (s *scene) conflict() {
 	s.do(s.dest, "brolga mirror pause m")
@@ -544,7 +832,7 @@ func (s *scene) conflict() {
 	s.dest.createTopic("t", 1)
 	s.dest.produce("t", "mine")
 	s.do(s.dest, "brolga mirror resume m")
-	s.see(s.dest, statusM, "Conflict: topic t")
+	s.see(s.dest, statusM, "Not copied: topic t: a topic with this name")
 }
 
 // expire makes the copy of t delete records that the source keeps.
@@ -563,10 +851,14 @@ func TestFollowingARemedyKeepsRecordsAndOffsets(t *testing.T) {
 	t.Parallel()
 	for _, r := range remedies {
 		t.Run(r.name, func(t *testing.T) {
+			if r.nightly {
+				nightlyOnly(t)
+			}
 			s := newScene(t)
 			r.follow(s)
-			for _, advice := range r.advice {
-				check(t, matches(regexp.MustCompile(`%[sd]`).ReplaceAllString(regexp.QuoteMeta(advice), `\S+`), s.printed))
+			s.expectPrinted(r.advice)
+			for _, command := range r.runbook {
+				check(t, matches(regexp.QuoteMeta(command), s.ran))
 			}
 			home := s.dest
 			if r.back {
@@ -582,59 +874,38 @@ func TestFollowingARemedyKeepsRecordsAndOffsets(t *testing.T) {
 	}
 }
 
-// harmlessRemedies are not followed, because they neither write nor delete records or offsets, and withdraw no access.
+// harmlessRemedies are not followed, because they only tell the operator to look, or to repeat what has been rejected.
 var harmlessRemedies = []string{
-	// Looking, and trying again.
 	"Run brolga mirror status NAME", "run brolga mirror status NAME", "Run brolga mirror status", "run brolga mirror status",
-	"see brolga mirror status", "Check brolga mirror status", "run brolga mirror list", "Run the command again", "run the command again",
-	"Try again later", "Fix the cause", "Run verify again", "run assess again", "Check the health of the cluster",
-	"check the source cluster and the mirror's connection file", "check the source's quotas", "check its filters", "check its name",
+	"see brolga mirror status", "Check brolga mirror status", "Run the command again", "run the command again", "Try again later",
+	"Fix the cause",
+	"Run verify again", "run assess again", "Check the health of the cluster", "check the source's quotas",
 	"compare them with kafka-consumer-groups --describe", "Check that this report has everything", "Check that no application depends",
-	"Check that its consumers should resume", "Compare the disk usage", "Check its ACLs",
-
-	// Correcting a command line.
-	"Use --bootstrap-server", "Check --bootstrap-server", "Narrow --topics", "Check --topics", "check --topics",
-	"use --topics", "Specify a setting", "use key=value", "use none", "add --source", "omit --source", "add --skip-acls", "Omit the topics",
-	"Use shorter filters", "use up to 249 letters", "Use a principal with DESCRIBE", "Run assess as a principal",
-
-	// Correcting a connection file or the filters.
-	"Check bootstrap.servers", "check bootstrap.servers", "Check its bootstrap.servers", "Check that the file describes",
-	"check the credentials", "check that the source runs", "Install the same file", "Add it to %s on every broker", "add it to both",
-	"does not permit the topic: add it to", "to permit everything, add %s=.*", "Add …=REGEX", "set it to a directory",
-	"create a user for it", "Use a listener with",
-
-	// Granting what has been denied, and adding users.
-	"grant the mirror's principal", "Grant READ on the topic", "Grant DESCRIBE on the", "Grant DESCRIBE_CONFIGS on the topic",
-	"Create them in the destination with kafka-configs", "Give these principals the same names", "Add these members with brolga role add",
-	"Set them with kafka-configs",
-
-	// Adding capacity, and raising limits.
-	"Add brokers", "Add disks", "Provide the disk space", "create the mirror with --config", "set it on the copy",
-	"raise the throttle with brolga mirror update",
-	"raise this broker's memory limit", "raise delete.retention.ms there", "raise that config in the source", "Raise it in the source",
-	"Raise the topic's max.message.bytes", "Raise the topic's message.timestamp", "Keep outages shorter", "Start it, or make its advertised",
-	"Upgrade it", "upgrade it", "upgrade brolga",
-
-	// Defining mirrors. One cannot be deleted while it has copies.
-	"Update or delete it, or choose another name", "Create a new one", "Delete those that are no longer needed",
-	"until you delete or promote it",
+	"Check that its consumers should resume", "Compare the disk usage", "Check its ACLs", "Compare the brokers' files",
+	"Check the file with brolga doctor",
 }
 
-// manualRemedies are not followed either. They need another program, or a decision about applications or access that only their owner
-// can take.
+// manualRemedies cannot be followed with running clusters in one process.
 var manualRemedies = []string{
+	// They need another program, release or machine.
 	"Use MirrorMaker", "use MirrorMaker", "Exclude the topic and copy it with MirrorMaker, or wait until all records",
-	"give one of the applications another group ID", "Change the value in the source with kafka-configs",
-	"allow the mirror's principal to describe fewer",
+	"Upgrade it", "upgrade it", "upgrade brolga", "Add brokers", "Add disks", "Provide the disk space", "create the mirror with --config",
+	"Start it, or make its advertised", "Keep outages shorter", "Set them with kafka-configs",
+
+	// They change a node's file, and need a restart.
+	"set it to a directory", "Use a listener with", "create a user for it", "raise this broker's memory limit",
 	"Before any client uses it, set authorizer.class.name", "Set authorizer.class.name. Its clients then need ACLs",
-	"Set authorizer.class.name on its nodes first. Its clients then need ACLs", "Give its clients ACLs, and then set …=false",
-	"run brolga mirror copy-access", "Run brolga mirror copy-access before create", "Delete it unless that is intended",
-	"To delete them, add --prune",
+	"Set authorizer.class.name on its nodes first. Its clients then need ACLs",
+	"or set it to true there. Set it to false only once every application has ACLs",
+
+	// They apply only at limits that are expensive to reach.
+	"allow the mirror's principal to describe fewer", "Delete those that are no longer needed", "Use shorter filters",
 }
 
 // notRemedies only look like advice.
 var notRemedies = []string{
-	"create ACLs", "delete ACLs", "Create ACL", "Delete ACL", "Delete quota", "Set quota", "brolga does not support",
+	"create ACLs", "delete ACLs", "Create ACL", "Delete ACL", "Delete quota", "Set quota", "brolga does not support", "brolga does not have",
+	"set to a hidden value",
 	"Migrate from Kafka, or fail over between clusters", "Invalid stop offset or reset marker", "brolga log accept-loss has given up",
 	"cannot reverse a mirror, or restart it", "tombstones or abort markers", "needs a brolga source",
 }

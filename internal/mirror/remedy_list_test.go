@@ -4,6 +4,8 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -19,7 +21,7 @@ var (
 		"group/mirrored_offsets.go", "replica/mirror*.go",
 	}
 	// Of the messages in sharedFiles, only those that mention mirrors count.
-	sharedFiles = []string{"tiering/repair.go", "schema/registry/topiclog/log.go"}
+	sharedFiles = []string{"tiering/repair.go", "schema/registry/topiclog/log.go", "api/auto_create.go", "api/streams_internal_topics.go"}
 )
 
 // imperative matches a clause that tells the reader to do something, or that names a command.
@@ -74,6 +76,12 @@ func messages(t *testing.T, patterns []string) map[string]string {
 		}
 		return true
 	}
+	inspect(t, positions, patterns, visit)
+	return found
+}
+
+// inspect visits the files that match the patterns, except for tests.
+func inspect(t *testing.T, positions *token.FileSet, patterns []string, visit func(ast.Node) bool) {
 	for _, pattern := range patterns {
 		files, err := filepath.Glob(filepath.Join("..", pattern))
 		if err != nil || len(files) == 0 {
@@ -85,7 +93,6 @@ func messages(t *testing.T, patterns []string) map[string]string {
 			ast.Inspect(file, visit)
 		}
 	}
-	return found
 }
 
 // A row covers only its own words, so a clause that is added to a listed message needs a row too.
@@ -99,6 +106,9 @@ func TestEveryRemedyHasARow(t *testing.T) {
 	}
 	listed := slices.Concat(harmlessRemedies, manualRemedies, notRemedies)
 	for _, r := range remedies {
+		listed = slices.Concat(listed, r.advice, r.variants)
+	}
+	for _, r := range accessRemedies {
 		listed = slices.Concat(listed, r.advice, r.variants)
 	}
 	slices.SortFunc(listed, func(a, b string) int { return len(b) - len(a) })
@@ -118,4 +128,72 @@ func TestEveryRemedyHasARow(t *testing.T) {
 			t.Errorf("no message has the advice %q", advice)
 		}
 	}
+}
+
+func TestRunbookNamesOnlyCommandsThatARowRuns(t *testing.T) {
+	t.Parallel()
+	text, err := os.ReadFile("../../docs/operate/runbook.md")
+	check(t, err)
+	_, section, _ := strings.Cut(string(text), "\n## Mirrors\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	commands := regexp.MustCompile("`((brolga|kafka-\\w)[^`]*)`").FindAllStringSubmatch(section, -1)
+	if len(commands) == 0 {
+		t.Fatal("the runbook has no commands for mirrors")
+	}
+	var listed []string
+	for _, r := range remedies {
+		listed = append(listed, r.runbook...)
+	}
+	for _, match := range commands {
+		if command := strings.Join(strings.Fields(match[1]), " "); !slices.Contains(listed, command) {
+			t.Errorf("add a row to remedies_test.go that runs %q", command)
+		}
+	}
+}
+
+// internalRejections reach no operator: brokers retry or log them, and clients retry the last.
+var internalRejections = []string{
+	"The partition is not mirrored.", "The cause is missing.", "The topic is %v.", "Invalid stop offset or reset marker.",
+	"A partition that ends at offset %d cannot restart at offset %d.", "Invalid arguments: %v.", "The mirror has a newer coordinator",
+	"Mirroring is being stopped",
+}
+
+// A rejection is an error with a code, or one that is a sentence. Other errors are causes, which a rejection or an obstacle quotes. The
+// commands end a list of obstacles with a remedy of their own.
+func TestEveryRejectionNamesARemedy(t *testing.T) {
+	t.Parallel()
+	constructor := regexp.MustCompile(`^(reject|wire\.Errorf|fmt\.Errorf|errors\.New|native\.Usagef)$`)
+	sharedRemedy := regexp.MustCompile(`Advice\b|\bbyHand\b|OwnFormatsRequired`)
+	positions, rejections := token.NewFileSet(), 0
+	inspect(t, positions, mirrorFiles, func(n ast.Node) bool {
+		call, ok := n.(*ast.CallExpr)
+		if !ok || !constructor.MatchString(types.ExprString(call.Fun)) {
+			return true
+		}
+		var text, arguments string
+		for _, argument := range call.Args {
+			text += strings.Trim(stringOf(argument), "…")
+			arguments += " " + types.ExprString(argument)
+		}
+		coded := slices.Contains([]string{"reject", "wire.Errorf"}, types.ExprString(call.Fun))
+		isInternal := func(start string) bool { return strings.HasPrefix(text, start) }
+		if !coded && !regexp.MustCompile(`^[A-Z]|\.$`).MatchString(text) || slices.ContainsFunc(internalRejections, isInternal) {
+			return true
+		}
+		rejections++
+		passesOn := strings.Contains(text, "%w") // the cause has the remedy, if one is known
+		if !imperative.MatchString(text) && !sharedRemedy.MatchString(arguments) && !passesOn && !slices.Contains(notRejections, text) {
+			t.Errorf("%s: %q does not say what to do", positions.Position(n.Pos()), text)
+		}
+		return true
+	})
+	if rejections < 100 {
+		t.Errorf("only %d rejections were found", rejections)
+	}
+}
+
+// notRejections are parts of messages to which the caller adds a remedy.
+var notRejections = []string{
+	"The destination has no mirror", "Partition %d has no leader.", "The offsets %d to %d have not been replicated in the %s.",
+	"Cannot %s %s:\n%s\n%s",
 }

@@ -125,7 +125,7 @@ func (c *coordinator) knownGroups(final bool) (names []string, _ error) {
 		if r.err != nil {
 			return nil, fmt.Errorf("failed to list the copied groups on broker %d of this cluster: %w", r.broker, r.err)
 		}
-		names = append(names, r.Groups...)
+		names = append(names, sortedKeys(r.Offsets)...)
 	}
 	return names, nil
 }

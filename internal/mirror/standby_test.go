@@ -126,7 +126,7 @@ func TestPromotedNameIsMirroredAgainOnRequest(t *testing.T) {
 	source.deleteTopic("t")
 	source.createTopic("t", 1)
 	source.produce("t", "x")
-	dest.expectStatus(`"conflicts":\[{"topic":"t","reason":"this cluster's topic.*delete it and run brolga mirror resume m --topics t"`)
+	dest.expectStatus(`"conflicts":\[{"topic":"t","reason":"this cluster's topic.*and then run brolga mirror resume NAME --topics TOPIC"`)
 	dest.deleteTopic("t")
 	dest.expectStatus(`"conflicts":\[{"topic":"t","reason":"it was promoted.*run brolga mirror resume m --topics t"`)
 	dest.run("resume", topics(), done)

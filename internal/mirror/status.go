@@ -65,7 +65,7 @@ func (m *Manager) unselected(image *metadata.Image, mirror string, names []strin
 		return omitted, err
 	}
 	if len(names) > adminapi.MaxMirrorCandidates {
-		return omitted, wire.Errorf(wire.InvalidRequest, "A query may have at most %d candidates.", adminapi.MaxMirrorCandidates)
+		return omitted, wire.Errorf(wire.InvalidRequest, "Use at most %d candidates in one query.", adminapi.MaxMirrorCandidates)
 	}
 	source := m.newClient(identityOf(def))
 	defer source.close()
@@ -108,7 +108,7 @@ func (r *reports) describeMirror(def *metadata.Mirror, only filter, partitions b
 	if ms := max(def.SnapshotMs, f.SnapshotMs); ms > 0 {
 		d.OffsetAgeSeconds = r.secondsSince(ms)
 	}
-	d.Conflicts = r.conflicts(def, only)
+	d.Conflicts = r.omissions(r.image, def, only)
 	if def.Ended {
 		d.State = adminapi.MirrorStopped
 		return d
@@ -131,12 +131,9 @@ func (r *reports) describeMirror(def *metadata.Mirror, only filter, partitions b
 }
 
 func (r *reports) describeTopics(mirror string, only filter, partitions bool) []adminapi.MirrorTopic {
-	activity, unsynced := map[string][]issue{}, map[string]string{}
+	activity := map[string][]issue{}
 	for _, i := range r.findings.Activity {
 		activity[i.Topic] = append(activity[i.Topic], i)
-	}
-	for _, i := range r.findings.Unsynced {
-		unsynced[i.Topic] = i.Reason
 	}
 	topics := []adminapi.MirrorTopic{}
 	for t, mt := range r.image.MirrorTopics(mirror) {
@@ -145,7 +142,7 @@ func (r *reports) describeTopics(mirror string, only filter, partitions bool) []
 		}
 		d := r.describeTopic(t, &mt)
 		if mt.State == metadata.Mirroring {
-			d.Error = cmp.Or(d.Error, unsynced[t.Name])
+			d.Error = cmp.Or(d.Error, r.findings.Unsynced[t.Name])
 		}
 		if reason := cmp.Or(stateObstacle(r.image, t, &mt), r.copyObstacle(t, &d)); reason != "" {
 			d.Obstacles = []issue{{Topic: t.Name, Reason: reason}}

@@ -23,7 +23,7 @@ type groupSync struct {
 // SyncGroup implements adminapi.MirrorSyncGroupOperation.
 func (m *Manager) SyncGroup(ctx context.Context, q adminapi.SyncMirrorGroup) (adminapi.MirrorResult, error) {
 	if q.Group == "" {
-		return result{}, wire.Errorf(wire.InvalidGroupId, "The name of the group is missing.")
+		return result{}, wire.Errorf(wire.InvalidGroupId, "Specify the name of the group.")
 	}
 	return m.operate(ctx, q.Name, q.TimeoutMs, func(o *operation) (result, error) {
 		if q.DryRun {

@@ -50,7 +50,7 @@ func (a *assessment) checkDestination() {
 	for name, topic := range mirrored {
 		if topic.State == adminapi.MirrorStopped {
 			a.add(warning, "topic "+name, "It has already been promoted or failed over, and is no longer copied.",
-				"To start again, save the records and group offsets that the source lacks, and delete the copy and the mirror.")
+				"If the migration was rolled back, "+adminapi.SecondAttemptAdvice+".")
 		}
 	}
 	a.unchecked("capacity", a.checkCapacity(uncopied))

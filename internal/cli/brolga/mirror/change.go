@@ -196,8 +196,7 @@ func (t *tool) parseSettings() error {
 }
 
 func (t *tool) syncGroup(args []string) error {
-	defer t.explainWait(args[0]).Stop()
-	r, err := t.change(adminapi.MirrorSyncGroupOperation,
+	r, err := t.slowChange(args[0], adminapi.MirrorSyncGroupOperation,
 		adminapi.SyncMirrorGroup{Name: args[0], Group: args[1], DryRun: t.cli.DryRun, TimeoutMs: t.timeoutMs()})
 	if err != nil {
 		return err
@@ -205,11 +204,13 @@ func (t *tool) syncGroup(args []string) error {
 	return t.report(r, "Stored", "store", "the final offsets of group "+args[1])
 }
 
-// explainWait says why a command is silent, if it takes longer than an unobstructed promotion.
-func (t *tool) explainWait(name string) *time.Timer {
-	return time.AfterFunc(8*time.Second, func() {
+// slowChange is like change, but says why the command is silent if it takes longer than an unobstructed promotion.
+func (t *tool) slowChange(name, operation string, arguments any) (*adminapi.MirrorResult, error) {
+	notice := time.AfterFunc(8*time.Second, func() {
 		t.env.Errf("Waiting for up to %s. To see for what, run brolga mirror status %s %s\n", t.timeout, name, t.cli.ConnectionFlags())
 	})
+	defer notice.Stop()
+	return t.change(operation, arguments)
 }
 
 func (t *tool) failover(args []string) error {

@@ -48,7 +48,7 @@ func openSource(env *process.Env, file string) (*cluster, error) {
 	}
 	servers := props["bootstrap.servers"]
 	if servers == "" {
-		return nil, fmt.Errorf("%s must set bootstrap.servers to the addresses of the source cluster.", file)
+		return nil, fmt.Errorf("In %s, set bootstrap.servers to the addresses of the source cluster.", file)
 	}
 	if _, err := client.SecurityOptions(props, nil); err != nil {
 		return nil, fmt.Errorf("Invalid security settings in %s: %w", file, err)

@@ -196,7 +196,7 @@ func (t *tool) command(run func(args []string) error, spec native.Spec) *cobra.C
 	spec.Run = func(c *native.Call, args []string) error {
 		t.cli, t.env = c, c.Env
 		if t.timeout < 0 {
-			return native.Usagef("--timeout must not be negative.")
+			return native.Usagef("Use a --timeout that is not negative.")
 		}
 		if words[0] != "assess" || !c.Defaulted { // a source can be assessed before the destination exists
 			if err := t.connectToDestination(); err != nil {
@@ -240,8 +240,8 @@ func (t *tool) connectToSource(file string) (err error) {
 	t.source, err = openSource(t.env, file)
 	if err == nil && t.destination != nil && t.source.id == t.destination.id {
 		t.source.conn.Close()
-		return fmt.Errorf("%s and --bootstrap-server lead to the same cluster ID, %s. The file must describe the source, "+
-			"and the destination needs an ID of its own.", file, t.source.id)
+		return fmt.Errorf("%s and --bootstrap-server lead to the same cluster ID, %s. Check that the file describes the source, "+
+			"and that the destination has an ID of its own.", file, t.source.id)
 	}
 	return err
 }

@@ -22,7 +22,7 @@ func (t *tool) promote(args []string) error {
 	q.Groups = t.groups
 	preview := q
 	preview.DryRun, preview.PlanOnly = true, !t.cli.DryRun
-	plan, err := t.requestPromotion(preview)
+	plan, err := t.slowChange(q.Name, adminapi.MirrorPromoteOperation, preview)
 	if err != nil {
 		return err
 	}
@@ -37,7 +37,7 @@ func (t *tool) promote(args []string) error {
 		return err
 	}
 	q.PlanID = plan.PlanID
-	r, err := t.requestPromotion(q)
+	r, err := t.slowChange(q.Name, adminapi.MirrorPromoteOperation, q)
 	if err != nil {
 		return err
 	}
@@ -46,11 +46,6 @@ func (t *tool) promote(args []string) error {
 		r.Warnings = without(r.Warnings, plan.Warnings)
 	}
 	return t.report(r, "Promoted", "promote", scope(q.Name, plan))
-}
-
-func (t *tool) requestPromotion(q adminapi.MirrorChange) (*adminapi.MirrorResult, error) {
-	defer t.explainWait(q.Name).Stop()
-	return t.change(adminapi.MirrorPromoteOperation, q)
 }
 
 func (t *tool) showPlan(r *adminapi.MirrorResult) error {

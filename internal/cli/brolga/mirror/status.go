@@ -145,7 +145,7 @@ func (t *tool) status(args []string) error {
 	case err != nil:
 		return err
 	case len(status.Mirrors) != 1:
-		return fmt.Errorf("There is no mirror named %q.", args[0])
+		return fmt.Errorf("There is no mirror named %q. To see the mirrors, run brolga mirror list.", args[0])
 	case t.cli.JSON:
 		return t.cli.Result(status.Mirrors[0])
 	}
@@ -216,10 +216,6 @@ func remarks(m adminapi.Mirror) []string {
 		add("Failed", topic.Cause)
 		add("Retrying", topic.Error)
 		add("Unverified", topic.Unverified)
-		if growth := topic.SourceGrowth; growth != nil && *growth > 0 {
-			add("Not copied", fmt.Sprintf("the source has grown by %s since the promotion; %s", adminapi.Count(int(*growth), "offset"),
-				adminapi.SourceGrowthAdvice))
-		}
 		if age, limit := topic.TombstoneAgeSeconds, topic.TombstoneLimitSeconds; age != nil && limit != nil && *age > *limit/2 {
 			add("At risk", fmt.Sprintf("uncopied tombstones may be %s old, and the source keeps them for %s", secondsText(age), secondsText(limit)))
 		}
@@ -233,6 +229,6 @@ func remarks(m adminapi.Mirror) []string {
 			lines = append(lines, describeEach("Not ready: ", topic.Obstacles)...)
 		}
 	}
-	return slices.Concat(lines, describeEach("Not copied: ", m.Conflicts), describeEach("Offsets delayed: ", m.OffsetObstacles),
-		describeEach("Offsets skipped: ", m.SkippedGroups))
+	return slices.Concat(lines, describeEach("Not copied: ", adminapi.GrowthWarnings(m.Topics)), describeEach("Not copied: ", m.Conflicts),
+		describeEach("Offsets delayed: ", m.OffsetObstacles), describeEach("Offsets skipped: ", m.SkippedGroups))
 }

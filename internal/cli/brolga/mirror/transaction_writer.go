@@ -48,7 +48,7 @@ func newTransactionWriter(source *cluster, name string, maxBatchBytes int64) (*t
 	}
 	if c.id != source.id {
 		conn.Close()
-		return nil, fmt.Errorf("The source's bootstrap.servers lead to two clusters, %s and %s.", source.id, c.id)
+		return nil, fmt.Errorf("The source's bootstrap.servers lead to two clusters, %s and %s. Check bootstrap.servers.", source.id, c.id)
 	}
 	err = c.do("use the transactional ID "+name, func(ctx context.Context) error {
 		_, _, err := conn.ProducerID(ctx)
@@ -82,7 +82,7 @@ func (w *transactionWriter) begin(to partitionLog, records []*kgo.Record) ([]int
 	}
 	switch {
 	case !deadline.Stop():
-		return nil, fmt.Errorf("The source did not acknowledge the records for %s within %s.", to, w.conn.Timeout)
+		return nil, fmt.Errorf("The source did not acknowledge the records for %s within %s. Run the command again.", to, w.conn.Timeout)
 	case errors.Is(err, kerr.MessageTooLarge):
 		return nil, fmt.Errorf("A record of %s is too large before compression. Raise the topic's max.message.bytes in the source: %w", to, err)
 	case errors.Is(err, kerr.InvalidTimestamp):

@@ -64,7 +64,7 @@ func (t *tool) verify([]string) error {
 		return err
 	}
 	if len(v.copied) == 0 && len(v.all) == 0 {
-		return errors.New("The mirror has no topics, so nothing was compared.")
+		return errors.New("The mirror has no topics, so nothing was compared. Run brolga mirror status.")
 	}
 	v.compareRecords()
 	v.addError("group offsets", v.compareGroups())
@@ -176,7 +176,7 @@ func (v *verification) compareTopic(c *copiedTopic, found *findings) error {
 		}
 		return mismatch("It does not exist in the source.")
 	case c.copy.Topic == "":
-		return errors.New("The destination does not list it.")
+		return errors.New("The destination does not list it. Check its ACLs.")
 	case wasRecreated(c.original, c.MirrorTopic):
 		return mismatch("It was deleted and re-created in the source.")
 	}
@@ -299,7 +299,7 @@ func explainLag(log partitionLog, source, local bounds, state string) error {
 	case current.end < source.logEnd:
 		return fmt.Errorf("%w Bring its followers back in sync.", log.checkReplicated(current))
 	}
-	return fmt.Errorf("The copy has only reached offset %d of %d. The topic is %s.", local.stable, source.logEnd, state)
+	return fmt.Errorf("The copy has only reached offset %d of %d, and is %s. Run brolga mirror status.", local.stable, source.logEnd, state)
 }
 
 // compareGroups compares the offsets that mirrored groups have for the topics.
