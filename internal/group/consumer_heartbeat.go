@@ -140,7 +140,9 @@ func (m *machine) consumerHeartbeat(t *shard.Operation, h *consumerHeartbeat) he
 		case wire.GroupMaxSizeReached:
 			return rejected(code, "Group "+h.GroupId+" has too many members to be upgraded to the consumer protocol.")
 		default:
-			return rejected(code, "Group "+h.GroupId+" is not a consumer group.")
+			return rejected(code, "Classic group "+h.GroupId+" cannot be upgraded to the consumer protocol. That requires "+
+				"group.consumer.migration.policy to allow it, and every member to be a consumer whose assignments have no user data, "+
+				"which some sticky and custom assignors add. Change the members' assignor, or stop them all first.")
 		}
 	}
 	return g.heartbeat(t, h)

@@ -98,7 +98,6 @@ func TestAdminResponsesMatchKafka(t *testing.T) {
 	n.create("t")
 	topicID := n.Image().TopicByName("t").ID
 
-
 	t.Run("FindCoordinator with a share key", func(t *testing.T) {
 		req := &wire.FindCoordinatorRequest{KeyType: 2, CoordinatorKeys: []string{"g:" + topicID.String() + ":0"}}
 		for version, invalid := range map[int16]bool{5: true, 6: false} {
@@ -107,16 +106,20 @@ func TestAdminResponsesMatchKafka(t *testing.T) {
 		}
 	})
 
-	t.Run("DeleteTopics if describing is denied", func(t *testing.T) {
+	t.Run("DeleteTopics if describing is denied, and with a permission on the cluster", func(t *testing.T) {
 		const deleteOperation, describeOperation, deny, allow = 6, 8, 2, 3
-		acls := &wire.CreateAclsRequest{}
-		for operation, permission := range map[int8]int8{deleteOperation: allow, describeOperation: deny} {
-			acls.Creations = append(acls.Creations, wire.CreateAclsRequestAclCreation{
-				ResourceType: 2, ResourceName: "t", ResourcePatternType: 3, Principal: "User:ANONYMOUS", Host: "*",
+		const topic, cluster, createOperation, alterOperation = 2, 4, 5, 7
+		add := func(resourceType int8, name string, operation, permission int8) {
+			acls := &wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{{
+				ResourceType: resourceType, ResourceName: name, ResourcePatternType: 3, Principal: "User:ANONYMOUS", Host: "*",
 				Operation: operation, PermissionType: permission,
-			})
+			}}}
+			mustEqual(t, roundTrip(n, acls, 3, &wire.CreateAclsResponse{}).Results[0].ErrorCode, wire.None)
 		}
-		mustEqual(t, roundTrip(n, acls, 3, &wire.CreateAclsResponse{}).Results[0].ErrorCode, wire.None)
+		add(cluster, "kafka-cluster", alterOperation, allow)
+		add(cluster, "kafka-cluster", createOperation, allow)
+		add(topic, "t", deleteOperation, allow)
+		add(topic, "t", describeOperation, deny)
 		remove := func(version int16, topic wire.DeleteTopicsRequestDeleteTopicState) wire.ErrorCode {
 			req := &wire.DeleteTopicsRequest{TopicNames: []string{"t"}, TimeoutMs: timeoutMs}
 			req.Topics = append(req.Topics, topic)
@@ -126,6 +129,10 @@ func TestAdminResponsesMatchKafka(t *testing.T) {
 			mustEqual(t, remove(version, wire.DeleteTopicsRequestDeleteTopicState{Name: new("t")}), wire.TopicAuthorizationFailed)
 		}
 		mustEqual(t, remove(6, wire.DeleteTopicsRequestDeleteTopicState{TopicId: topicID}), wire.None)
+
+		n.create("t")
+		add(cluster, "kafka-cluster", deleteOperation, allow)
+		mustEqual(t, remove(6, wire.DeleteTopicsRequestDeleteTopicState{Name: new("t")}), wire.None)
 	})
 }
 
