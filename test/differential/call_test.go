@@ -29,11 +29,13 @@ type clients struct {
 	producers    map[string]*producer
 	members      map[string]*member
 	fetchSession fetchSession
+	pending      map[string]bool // the partitions for which a group has ever been sent a transactional offset
 }
 
 func newClients(prefix, user string) *clients {
 	return &clients{
 		prefix: prefix, user: user, topicIDs: map[string]wire.UUID{}, producers: map[string]*producer{}, members: map[string]*member{},
+		pending: map[string]bool{},
 	}
 }
 
@@ -64,6 +66,8 @@ type call struct {
 	version  int16
 	clientID string   // requests with the same client ID share a connection
 	member   *member  // the sender, if it is the member of a group
+	joins    bool     // the request is a heartbeat with epoch 0
+	followUp builder  // a request to send after the response
 	remarks  []string // facts for the transcript that the request does not show
 	learn    func(wire.Message)
 }

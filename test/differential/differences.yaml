@@ -75,6 +75,7 @@
     - field: '(CreateAcls|ShareFetch|ShareAcknowledge|AlterShareGroupOffsets|JoinGroup|StreamsGroupHeartbeat)\..*ErrorCode'
       kafka: UNKNOWN_SERVER_ERROR
       extent: sequence
+    - {field: 'ShareFetch\.Responses.*', response: UNKNOWN_SERVER_ERROR, extent: sequence}
     - {field: 'OffsetFetch\..*ErrorCode', kafka: UNKNOWN_SERVER_ERROR, brolga: UNKNOWN_MEMBER_ID, extent: response}
 - name: malformed-requests
   section: Errors
@@ -85,6 +86,7 @@
   reason: The client should learn of its mistake.
   patterns:
     - {field: 'LeaveGroup\.Members.*ErrorCode', kafka: NONE, brolga: UNKNOWN_MEMBER_ID, request: 'InstanceId.*InstanceId'}
+    - {field: 'Produce\..*ErrorCode', kafka: OUT_OF_ORDER_SEQUENCE_NUMBER, history: 'Attributes:0x. .*TransactionalId.*\n.*PartitionResponses:\{\{[^E]', extent: sequence}
 - name: error-precedence
   section: Errors
   brolga: A request that is invalid in two ways may get the error for the other one.
@@ -96,9 +98,9 @@
       brolga: 'INVALID_REQUIRED_ACKS|INVALID_TIMESTAMP|INVALID_RECORD|MESSAGE_TOO_LARGE|UNSUPPORTED_COMPRESSION_TYPE'
       extent: response
     - {field: 'Produce\..*\.ErrorCode', kafka: 'UNSUPPORTED_COMPRESSION_TYPE|MESSAGE_TOO_LARGE', brolga: '.*_.*', extent: response}
-    - {field: 'Produce\..*\.ErrorCode', kafka: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, brolga: 'UNKNOWN_TOPIC_.*', extent: response}
+    - {field: 'Produce\..*\.ErrorCode', kafka: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, brolga: '.*TOPIC_.*', extent: response}
     - field: 'Produce\..*\.ErrorCode'
-      kafka: 'TRANSACTION_ABORTABLE|INVALID_TXN_STATE|INVALID_PRODUCER_ID_MAPPING'
+      kafka: 'TRANSACTION_ABORTABLE|INVALID_TXN_STATE|INVALID_PRODUCER_(ID_MAPPING|EPOCH)'
       brolga: OUT_OF_ORDER_SEQUENCE_NUMBER
       extent: response
     - {field: 'AddPartitionsToTxn\..*ErrorCode', kafka: UNKNOWN_TOPIC_OR_PARTITION, brolga: OPERATION_NOT_ATTEMPTED, response: AUTHORIZATION}
@@ -110,12 +112,13 @@
 - name: old-version-codes
   section: Errors
   brolga: An old version of a request never gets an error code that was added later.
-  kafka: An old offset commit can get `GROUP_ID_NOT_FOUND` or `TRANSACTION_ABORTABLE`.
+  kafka: It can get `GROUP_ID_NOT_FOUND`, `FENCED_INSTANCE_ID` or `TRANSACTION_ABORTABLE`.
   reason: Old clients do not know the code.
   patterns:
     - {field: 'OffsetCommit\..*ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: ILLEGAL_GENERATION, request: 'Commit v[2-8] '}
     - {field: 'TxnOffsetCommit\..*ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: ILLEGAL_GENERATION, request: 'Commit v[0-5] '}
-    - {field: 'TxnOffsetCommit\..*ErrorCode', kafka: TRANSACTION_ABORTABLE, brolga: INVALID_TXN_STATE, request: 'Commit v[0-3] '}
+    - {field: '.*ErrorCode', kafka: TRANSACTION_ABORTABLE, brolga: INVALID_TXN_STATE, request: 'TxnOffsetCommit v[0-3] |Produce v([0-9]|10) '}
+    - {field: '.*ErrorCode', kafka: FENCED_INSTANCE_ID, brolga: UNKNOWN_MEMBER_ID, request: 'JoinGroup v[0-4] |SyncGroup v[0-2] '}
 - name: unused-fields
   section: Errors
   brolga: >-
@@ -124,7 +127,7 @@
   kafka: It fills in some of these fields.
   reason: Clients do not read them.
   patterns:
-    - field: 'DescribeClientQuotas.Entries|OffsetDelete.Topics|Fetch\..*\.AbortedTransactions|.*\.TopicAuthorizedOperations'
+    - field: 'DescribeClientQuotas.Entries|Offset(Delete|Fetch).Topics|Fetch\..*\.AbortedTransactions|.*\.TopicAuthorizedOperations'
       error: '.*_.*'
     - {field: 'Produce\..*\.LogStartOffset', brolga: '-1', error: '.*_.*'}
     - {field: 'JoinGroup\.MemberId', brolga: '', error: REBALANCE_IN_PROGRESS, extent: sequence}
@@ -169,11 +172,11 @@
   reason: The consumer needs no others.
 - name: deleted-max-timestamp
   section: Topics
-  brolga: ListOffsets for the maximum timestamp ignores records that have been deleted.
-  kafka: It can return an offset below the log start offset.
-  reason: That offset cannot be read.
+  brolga: If the first record with the maximum timestamp has been deleted, ListOffsets may return a later record with that timestamp.
+  kafka: It returns the deleted record's offset.
+  reason: Either record has the maximum timestamp.
   patterns:
-    - {field: 'ListOffsets\..*\.(Offset|Timestamp|LeaderEpoch)', request: 'Timestamp:-3', history: 'LowWatermark:'}
+    - {field: 'ListOffsets\..*\.Offset', request: 'Timestamp:-3', history: 'LowWatermark:'}
 - name: deleted-in-session
   section: Topics
   brolga: A fetch session reports a deleted topic as `UNKNOWN_TOPIC_ID`.
@@ -200,7 +203,9 @@
 
 - name: first-sequence
   section: Producers
-  brolga: An idempotent producer must start at sequence 0 in a partition that has never held a record.
+  brolga: >-
+    An idempotent producer must start at sequence 0 in a partition that has never held a record. If a topic is
+    recreated, Java producers recover, but librdkafka producers must be replaced.
   kafka: It accepts any sequence, and then rejects the earlier batch for ever.
   reason: Kafka has made the same change since 4.4 (KAFKA-15591).
   patterns:
@@ -214,17 +219,19 @@
     - field: 'InitProducerId\.ErrorCode'
       kafka: 'PRODUCER_FENCED|INVALID_PRODUCER_EPOCH'
       brolga: NONE
+      request: 'follows its own bump'
       history: restart
       extent: sequence
 - name: stale-init
   section: Producers
-  brolga: An InitProducerId with a stale epoch is rejected and changes nothing.
-  kafka: It is rejected after it has aborted the open transaction of the current producer.
+  brolga: An InitProducerId with a wrong epoch is rejected and changes nothing.
+  kafka: It aborts the open transaction of the current producer.
   reason: A fenced producer must not disturb its successor.
   patterns:
-    - field: '.*'
-      history: 'InitProducerId .*ProducerId:.*\n.*→ \{ErrorCode:(PRODUCER_FENCED|INVALID_PRODUCER_EPOCH)'
+    - field: '.*' # the transaction is still open in brolga, so everything about it differs
+      history: 'InitProducerId .*ProducerId:.*during a transaction.*\n.*→ \{ErrorCode:(PRODUCER_FENCED|INVALID_PRODUCER_EPOCH)'
       extent: sequence
+    - {field: 'InitProducerId\.ErrorCode', kafka: NONE, brolga: 'PRODUCER_FENCED|INVALID_PRODUCER_EPOCH', request: 'during a transaction', extent: sequence}
 - name: deposed-coordinator
   section: Producers
   brolga: A coordinator that has been replaced answers a commit with a retriable error.
@@ -244,15 +251,23 @@
   reason: The producer would report it as the timestamp of every record.
   patterns:
     - {field: 'Produce\..*\.LogAppendTimeMs', kafka: 'T\+\d+', brolga: '-1'}
+- name: late-duplicate
+  section: Producers
+  brolga: The retry of a stored batch succeeds without being written, even if its transaction has ended.
+  kafka: It is rejected because the partition is not in a transaction.
+  reason: The batch has been stored.
+  patterns:
+    - field: 'Produce\..*\.ErrorCode'
+      kafka: 'INVALID_TXN_STATE|TRANSACTION_ABORTABLE|INVALID_PRODUCER_ID_MAPPING'
+      brolga: NONE
+      request: 'repeats a sequence'
+      extent: sequence
 - name: rejected-batch
   section: Producers
   brolga: A batch that fails validation does not add its partition to the transaction.
   kafka: It adds the partition, which later gets a marker.
   reason: The producer must abort in both cases.
-  patterns:
-    - field: '(DescribeTransactions|ListTransactions|EndTxn|InitProducerId|DescribeProducers|Fetch|ListOffsets|Produce|DeleteRecords)\..*'
-      history: 'Produce v1[23] .*TransactionalId.*\n.*ErrorCode:(INVALID_TIMESTAMP|INVALID_RECORD|MESSAGE_TOO_LARGE|INVALID_REQUIRED_ACKS)'
-      extent: sequence
+  # The test adds the partition explicitly afterwards, so that it can continue to compare.
 - name: repeated-marker
   section: Producers
   brolga: >-
@@ -275,7 +290,7 @@
 - name: implicit-group
   section: All groups
   brolga: A group exists once it has had a generation or a committed offset.
-  kafka: A failed JoinGroup, or an offset commit that is pending, aborted or empty, also creates an empty group.
+  kafka: A failed JoinGroup or AlterShareGroupOffsets, or an offset commit that is pending, aborted or empty, also creates an empty group.
   reason: A mistake leaves nothing behind.
   patterns:
     - field: 'DescribeGroups\.Groups\[.\]\.GroupState'
@@ -288,8 +303,10 @@
       kafka: '(\{+GroupId:.( GroupState:Empty)?( GroupType:classic)?\}+ ?)+'
       brolga: 'absent|null'
       history: *implicit
+    - {field: 'JoinGroup\.ErrorCode', kafka: INCONSISTENT_GROUP_PROTOCOL, brolga: UNKNOWN_MEMBER_ID, history: *implicit, response: 'MemberId:'}
     - {field: '(DeleteGroups|OffsetDelete)\..*ErrorCode', kafka: NONE, brolga: GROUP_ID_NOT_FOUND, history: *implicit, extent: sequence}
     - {field: '(Txn)?OffsetCommit\..*ErrorCode', kafka: UNKNOWN_MEMBER_ID, brolga: 'GROUP_ID_NOT_FOUND|ILLEGAL_GENERATION', history: *implicit}
+    - {field: '.*', response: 'GroupId:. GroupState:Empty( GroupType:share)?', history: 'AlterShareGroupOffsets .*\n.*→ .*Partitions:\{\{ErrorCode', kafka: 'NONE|\{.*GroupState:Empty.*', brolga: 'GROUP_ID_NOT_FOUND|absent|null', extent: sequence}
     - {field: '\w*Share\w+\..*ErrorCode', kafka: GROUP_ID_NOT_FOUND, response: 'is not a share group', history: *implicit, extent: sequence}
     - {field: '(Share|Streams)GroupHeartbeat\.ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: UNKNOWN_MEMBER_ID, history: *implicit}
 - name: large-commit
@@ -306,7 +323,7 @@
     - field: 'OffsetFetch\..*ErrorCode'
       kafka: UNSTABLE_OFFSET_COMMIT
       brolga: NONE
-      history: '(?s)TxnOffsetCommit.* OffsetCommit'
+      history: 'overwrites a pending offset.*\n.*→ .*Partitions:\{(.* )?\{(PartitionIndex:\d)?\}'
       extent: response
 
 - name: superseded-request
@@ -325,11 +342,11 @@
     - {field: 'JoinGroup\.Leader', history: 'LeaveGroup|restart', extent: sequence}
 - name: joining-subscription
   section: Classic groups
-  brolga: OffsetDelete is rejected as soon as a member with an unreadable subscription asks to join.
-  kafka: It is rejected once the rebalance is complete.
-  reason: The member may subscribe to the topic.
+  brolga: During a rebalance, OffsetDelete considers the subscriptions with which the members are joining.
+  kafka: It considers those of the last generation.
+  reason: They decide which offsets the members will need.
   patterns:
-    - {field: 'OffsetDelete\..*ErrorCode', kafka: NONE, brolga: GROUP_SUBSCRIBED_TO_TOPIC, history: 'Metadata:x', extent: sequence}
+    - {field: 'OffsetDelete\..*ErrorCode', kafka: &subscribed 'NONE|GROUP_SUBSCRIBED_TO_TOPIC', brolga: *subscribed, request: 'members are waiting', extent: sequence}
 - name: full-group
   section: Classic groups
   brolga: A rebalance does not wait for members that `group.max.size` has rejected, and a static member may return to a full group.
@@ -353,11 +370,12 @@
 
 - name: deferred-subscription
   section: Consumer, share and streams groups
-  brolga: When the only member of a consumer group changes its subscription, it gets the new assignment 50 ms later.
-  kafka: It gets it in the same response.
+  brolga: A consumer that changes its subscription keeps its partitions until its next assignment, which a sole member gets 50 ms later.
+  kafka: It revokes the old topics, and assigns a sole member's new ones, in the same response.
   reason: librdkafka never rejoins if the application subscribes again during a revocation.
   patterns:
     - {field: 'ConsumerGroupHeartbeat\.HeartbeatIntervalMs', brolga: '50', request: 'MemberEpoch:.*Subscribed', extent: sequence}
+    - {field: 'ConsumerGroupHeartbeat\.KnownAssignment\..*', kafka: 'null|absent', request: 'MemberEpoch:.*SubscribedTopicNames', extent: sequence}
 - name: heartbeat-interval
   section: Consumer, share and streams groups
   brolga: Members that are waiting for partitions, and a group's first member, get a shorter heartbeat interval.
@@ -438,9 +456,14 @@
   kafka: It takes the target assignment and the group epoch, and rebalances only if they are outdated.
   reason: No member is recorded as owning a partition that another still has.
   patterns:
-    - field: '.*(Epoch|GenerationId|Assignment.*|GroupState|Leader)|(Heartbeat|SyncGroup|(Txn)?OffsetCommit)\..*ErrorCode|JoinGroup'
-      history: >-
-        (?s)JoinGroup.*(MemberEpoch:-1 MemberId:consumer|LeaveGroup[^\n]*(consumer|instance))|MemberId:consumer2.*JoinGroup [^\n]*InstanceId
+    - field: '.*(Epoch|GenerationId|Assignment.*|GroupState|Leader)|JoinGroup'
+      history: &downgrade >-
+        (?s)JoinGroup.*(MemberEpoch:-1 MemberId:consumer|LeaveGroup[^\n]*(consumer|instance))|ConsumerGroupHeartbeat [^\n]*InstanceId.*JoinGroup [^\n]*InstanceId
+      extent: sequence
+    - field: '(Heartbeat|SyncGroup|(Txn)?OffsetCommit)\..*ErrorCode'
+      kafka: &generation 'NONE|ILLEGAL_GENERATION|REBALANCE_IN_PROGRESS'
+      brolga: *generation
+      history: *downgrade
       extent: sequence
 - name: failed-upgrade
   section: Consumer, share and streams groups
@@ -457,6 +480,7 @@
   kafka: Racks and tags do not affect the assignment.
   reason: Only the result of `range` is specified.
   patterns:
+    - {field: 'ShareGroup\w+\..*Assignment.*', history: 'CreatePartitions .*Name:b|Name:b NumPartitions:[23]', extent: sequence}
     - field: 'Streams\w+\..*(Tasks.*|Partitions.*|MemberEpoch|GroupState)'
       history: >-
         (?s)(ProcessId:streams1.*ProcessId:streams[23]|ProcessId:streams2.*ProcessId:streams[13]|ProcessId:streams3.*ProcessId:streams[12]).*(are missing|same number|Epoch:-[12] MemberId:streams|LeaveGroup|changelog|SourceTopics:\{[ac])
@@ -497,14 +521,16 @@
   kafka: It may be forgotten.
   reason: The member has seen the record.
   patterns:
-    - {field: 'ShareFetch\..*\.AcquiredRecords', history: '(?s)AcquiredRecords.*restart', extent: sequence}
+    - {field: 'ShareFetch\..*\.AcquiredRecords', history: 'restart with acquired records', extent: sequence}
 - name: share-log-start
   section: Share groups
-  brolga: If the group's next records have been deleted, a fetch returns the first ones that exist, and the lag no longer includes the others.
-  kafka: That fetch is empty, and the lag is corrected later.
+  brolga: If the group's next records have been deleted, the group skips them at once.
+  kafka: A fetch is empty first, and until then the records count as lag and have owners.
   reason: It saves a request.
   patterns:
     - {field: 'ShareFetch\..*\.AcquiredRecords', kafka: 'null', history: 'LowWatermark:', extent: sequence}
+    - {field: 'ShareFetch\.Responses', kafka: 'null', history: 'LowWatermark:', extent: sequence}
+    - {field: 'Share\w+\..*ErrorCode', kafka: INVALID_RECORD_STATE, brolga: NONE, history: '(?s)AcquiredRecords.*LowWatermark:'}
     - {field: 'DescribeShareGroupOffsets\..*\.Lag', history: '(?s)ShareFetch.*LowWatermark:|LowWatermark:.*ShareFetch'}
 - name: share-max-records
   section: Share groups

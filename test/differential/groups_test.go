@@ -42,6 +42,7 @@ type member struct {
 	endpointEpoch int32                                               // streams
 
 	sessionEpoch int32                                    // share
+	ackFailed    bool                                     // share: the member may have records that acquired lacks
 	acquired     []wire.ShareFetchResponseAcquiredRecords // share: from the first partition of the topic a
 }
 
@@ -189,8 +190,9 @@ func leaveGroup(c *call) wire.Request {
 func (c *call) heartbeatEpoch(m *member) int32 {
 	epoch := c.epoch(m)
 	if c.oneIn(7) && !c.careful {
-		return pick[int32](c, -1, -1, -2, 0)
+		epoch = pick[int32](c, -1, -1, -2, 0)
 	}
+	c.joins = epoch == 0
 	return epoch
 }
 
@@ -395,12 +397,22 @@ func (c *call) committedPartition() wire.OffsetCommitRequestPartition {
 	}
 }
 
+func (c *call) notePending(groupID, topic string, index int32) {
+	if c.pending[stateKey(groupID, topic, index)] {
+		c.remarks = append(c.remarks, "overwrites a pending offset")
+	}
+}
+
 func offsetCommit(c *call) wire.Request {
 	c.useVersion(wire.APIKeyOffsetCommit)
 	m := c.committer()
 	topics := some(c, func() wire.OffsetCommitRequestTopic {
 		name := c.topicName()
-		return wire.OffsetCommitRequestTopic{Name: name, TopicId: c.topicID(name), Partitions: some(c, c.committedPartition)}
+		partitions := some(c, c.committedPartition)
+		for _, p := range partitions {
+			c.notePending(m.groupID, name, p.PartitionIndex)
+		}
+		return wire.OffsetCommitRequestTopic{Name: name, TopicId: c.topicID(name), Partitions: partitions}
 	})
 	return &wire.OffsetCommitRequest{
 		GroupId: m.groupID, GenerationIdOrMemberEpoch: c.epoch(m), MemberId: c.memberID(m), GroupInstanceId: c.instanceID(m),
@@ -421,6 +433,11 @@ func txnOffsetCommit(c *call) wire.Request {
 		GroupInstanceId: c.instanceID(m), Topics: []wire.TxnOffsetCommitRequestTopic{{Name: name, TopicId: c.topicID(name), Partitions: partitions}},
 	}
 	req.ProducerId, req.ProducerEpoch = c.identity(p)
+	p.open = true
+	for _, partition := range partitions {
+		c.notePending(m.groupID, name, partition.PartitionIndex)
+		c.pending[stateKey(m.groupID, name, partition.PartitionIndex)] = true
+	}
 	return req
 }
 

@@ -15,12 +15,15 @@ import (
 
 // producer is a transactional producer or, without a transactional ID, an idempotent one.
 type producer struct {
+	number          int
 	transactionalID string
 	id              int64
 	epoch           int16
 	sequences       map[string]int32 // partition → the next sequence number
 	previous        map[string]int32 // partition → the first sequence number of the last accepted batch
 	written         map[string]bool  // partition → whether the transaction, to which it may belong, has records in it
+	open            bool             // a request may have begun a transaction
+	bumpedItself    bool             // the last epoch bump was not that of a new instance
 }
 
 func (p *producer) restart(id int64, epoch int16) {
@@ -32,14 +35,15 @@ func (p *producer) restart(id int64, epoch int16) {
 }
 
 func (p *producer) add(topic string, index int32) {
+	p.open = true
 	if partition := fmt.Sprint(topic, index); !p.written[partition] {
 		p.written[partition] = false
 	}
 }
 
 func (c *call) producer(transactional bool) *producer {
-	name := []string{"t", "u"}[c.actorNumber(2)-1]
-	initial := producer{}
+	initial := producer{number: c.actorNumber(2)}
+	name := []string{"t", "u"}[initial.number-1]
 	initial.restart(unknownProducerID, 0)
 	if transactional {
 		initial.transactionalID = c.prefix + name
@@ -70,9 +74,20 @@ func initProducerID(transactional bool) builder {
 			req.ProducerId, req.ProducerEpoch = c.identity(p)
 			req.ProducerEpoch = mostly(c, req.ProducerEpoch, -1)
 		}
+		if p.open {
+			c.remarks = append(c.remarks, "during a transaction")
+		}
+		if p.bumpedItself {
+			c.remarks = append(c.remarks, "follows its own bump")
+		}
 		zombie := c.rarely() // another instance initializes, and this one continues with its old epoch
 		onResponse(c, func(resp *wire.InitProducerIdResponse) {
-			if resp.ErrorCode == wire.None && !zombie {
+			if resp.ErrorCode != wire.None {
+				return
+			}
+			p.open = false
+			p.bumpedItself = req.ProducerId >= 0 && c.version >= 3
+			if !zombie {
 				p.restart(resp.ProducerId, resp.ProducerEpoch)
 			}
 		})
@@ -110,10 +125,17 @@ func (c *call) produce(p *producer) wire.Request {
 		if c.rarely() { // a retry, if the batch has the same size
 			options.BaseSequence = p.previous[partition]
 		}
+		if options.BaseSequence < next {
+			c.remarks = append(c.remarks, "repeats a sequence")
+		}
 		options.Transactional = (p.transactionalID != "") != c.rarely()
 		req.TransactionalId = mostly(c, nullable(p.transactionalID), nullable(p.transactionalID), nil)
 		onResponse(c, func(resp *wire.ProduceResponse) {
-			if resp.Responses[0].PartitionResponses[0].ErrorCode == wire.None && options.ProducerEpoch == p.epoch {
+			code := resp.Responses[0].PartitionResponses[0].ErrorCode
+			if slices.Contains(invalidBatch, code) && options.Transactional && req.TransactionalId != nil && c.version >= 12 {
+				c.followUp = addRejectedPartition(p.number, name, index, options.ProducerEpoch)
+			}
+			if code == wire.None && options.ProducerEpoch == p.epoch {
 				p.written[partition] = true
 				p.previous[partition] = options.BaseSequence
 				p.sequences[partition] = max(next, options.BaseSequence+count)
@@ -149,10 +171,28 @@ func addPartitionsToTxn(c *call) wire.Request {
 	return req
 }
 
+// invalidBatch are the errors after which Kafka, but not brolga, has added the partition to the transaction.
+var invalidBatch = []wire.ErrorCode{
+	wire.InvalidTimestamp, wire.InvalidRecord, wire.MessageTooLarge, wire.InvalidRequiredAcks, wire.OutOfOrderSequenceNumber,
+}
+
+func addRejectedPartition(number int, topic string, index int32, epoch int16) builder {
+	return func(c *call) wire.Request {
+		c.version = clientAddPartitionsVersion
+		c.actor = number
+		p := c.producer(true)
+		return &wire.AddPartitionsToTxnRequest{
+			V3AndBelowTransactionalId: p.transactionalID, V3AndBelowProducerId: p.id, V3AndBelowProducerEpoch: epoch,
+			V3AndBelowTopics: []wire.AddPartitionsToTxnRequestAddPartitionsToTxnTopic{{Name: topic, Partitions: []int32{index}}},
+		}
+	}
+}
+
 func addOffsetsToTxn(c *call) wire.Request {
 	c.useVersion(wire.APIKeyAddOffsetsToTxn)
 	p := c.producer(true)
 	req := &wire.AddOffsetsToTxnRequest{TransactionalId: p.transactionalID, GroupId: c.groupID()}
+	p.open = true
 	req.ProducerId, req.ProducerEpoch = c.identity(p)
 	return req
 }
@@ -169,6 +209,8 @@ func endTxn(c *call) wire.Request {
 	onResponse(c, func(resp *wire.EndTxnResponse) {
 		if resp.ErrorCode == wire.None {
 			clear(p.written)
+			p.open = false
+			p.bumpedItself = p.bumpedItself || c.version >= 5
 		}
 		if resp.ErrorCode == wire.None && resp.ProducerId >= 0 && !lost {
 			p.restart(resp.ProducerId, resp.ProducerEpoch)

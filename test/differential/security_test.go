@@ -16,7 +16,7 @@ const (
 
 func (c *call) acl() wire.CreateAclsRequestAclCreation {
 	acl := wire.CreateAclsRequestAclCreation{
-		ResourceType:        pick[int8](c, aclTopic, aclTopic, aclGroup, aclGroup, aclTransactionalID, aclCluster),
+		ResourceType:        pick[int8](c, aclTopic, aclTopic, aclGroup, aclGroup, aclTransactionalID, aclCluster, aclCluster),
 		ResourcePatternType: aclLiteral,
 		Principal:           mostly(c, "User:"+c.user, c.user),
 		Host:                mostly(c, "*", "127.0.0.1", "192.0.2.1"),

@@ -212,7 +212,6 @@ func (s *session) send(build builder, c choices) {
 	if !s.ended() {
 		s.onBoth(func(side *side) { side.settle(e.api.Key) })
 	}
-	defer s.refreshGroups(e)
 	s.waiting = slices.DeleteFunc(s.waiting, func(e *exchange) bool {
 		answered := !s.ended() && e.answeredWithin(s.patience/20)
 		if answered {
@@ -220,6 +219,10 @@ func (s *session) send(build builder, c choices) {
 		}
 		return answered
 	})
+	if !mayWait(e.api.Key) && e.calls[kafka].followUp != nil {
+		s.send(e.calls[kafka].followUp, choices{})
+	}
+	s.refreshGroups(e)
 }
 
 // refreshGroups sends a heartbeat to each group after a request that may have changed its partitions. Kafka notices such a change only
@@ -272,6 +275,9 @@ func (s *session) describe(e *exchange, user string) string {
 	text := fmt.Sprintf("%s v%d %s", e.api.Name, call.version, s.sides[kafka].message(received))
 	if user != "" {
 		text += " as " + user
+	}
+	if len(s.waiting) > 0 {
+		text += " (members are waiting)"
 	}
 	for _, remark := range call.remarks {
 		text += " (" + remark + ")"
@@ -387,6 +393,8 @@ func (s *side) addKnown(c *call, v *value) {
 		key := stateKey(c.member.groupID, c.member.name, field)
 		if sent := v.children["."+field]; sent != nil && sent.text != "null" {
 			s.known[key] = sent
+		} else if c.joins {
+			delete(s.known, key)
 		}
 		if s.known[key] != nil {
 			v.children[".Known"+field] = s.known[key]
@@ -506,7 +514,13 @@ func (s *side) awaitMarkers() {
 
 // reconnect continues after the brokers have restarted.
 func (s *session) reconnect() {
-	s.transcript.WriteString("    The brokers restart.\n")
+	event := "The brokers restart"
+	for _, m := range s.sides[kafka].clients.members {
+		if len(m.acquired) > 0 || m.ackFailed {
+			event = "The brokers restart with acquired records"
+		}
+	}
+	fmt.Fprintf(&s.transcript, "    %s.\n", event)
 	s.waiting = nil
 	for _, side := range s.sides {
 		side.disconnect()

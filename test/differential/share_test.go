@@ -109,9 +109,11 @@ func shareFetch(c *call) wire.Request {
 	}
 	onResponse(c, func(resp *wire.ShareFetchResponse) {
 		m.learnSession(req.ShareSessionEpoch, resp.ErrorCode)
+		m.ackFailed = m.ackFailed || req.IsRenewAck || resp.ErrorCode != wire.None || req.Topics == nil
 		for _, topic := range resp.Responses {
 			for _, p := range topic.Partitions {
 				m.acquire(p.AcquiredRecords)
+				m.ackFailed = m.ackFailed || p.AcknowledgeErrorCode != wire.None
 			}
 		}
 	})
@@ -130,7 +132,10 @@ func shareAcknowledge(c *call) wire.Request {
 	}
 	partitions := []wire.ShareAcknowledgeRequestAcknowledgePartition{partition}
 	req.Topics = []wire.ShareAcknowledgeRequestAcknowledgeTopic{{TopicId: c.topicID(c.prefix + mostly(c, "b", "c")), Partitions: partitions}}
-	onResponse(c, func(resp *wire.ShareAcknowledgeResponse) { m.learnSession(req.ShareSessionEpoch, resp.ErrorCode) })
+	onResponse(c, func(resp *wire.ShareAcknowledgeResponse) {
+		m.learnSession(req.ShareSessionEpoch, resp.ErrorCode)
+		m.ackFailed = m.ackFailed || req.IsRenewAck || len(resp.Responses) == 0 || resp.Responses[0].Partitions[0].ErrorCode != wire.None
+	})
 	return req
 }
 
