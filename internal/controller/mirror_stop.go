@@ -84,7 +84,7 @@ func (d *decision) inheritDefaults(t *metadata.Topic, mt *metadata.MirrorTopic, 
 	configs, explicit := d.image.Config(metadata.TopicResource, t.Name), config.SplitList(mt.Overrides)
 	for _, key := range slices.Sorted(maps.Keys(configs)) {
 		value, known := defaults[key]
-		if known && value == configs[key] && config.MirroredTopicConfig(key) && !slices.Contains(explicit, key) {
+		if known && mt.Overrides != "" && value == configs[key] && config.MirroredTopicConfig(key) && !slices.Contains(explicit, key) {
 			d.add(&wire.ConfigRecord{ResourceType: metadata.TopicResource, ResourceName: t.Name, Name: key})
 		}
 	}

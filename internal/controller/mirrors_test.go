@@ -290,3 +290,17 @@ func TestRejectedMirrorUpdateSuspendsRetention(t *testing.T) {
 		}
 	}
 }
+
+// An earlier release did not record the overrides, and a copy that is paused or has failed never learns them.
+func TestMirrorStopKeepsAllConfigsIfTheOverridesAreUnknown(t *testing.T) {
+	for overrides, want := range map[string]string{"": "-1", "retention.ms": "-1", "none": ""} {
+		f := newMirrorFixture(t)
+		source := f.source("copy", 0)
+		source.Overrides = overrides
+		f.ok(f.SyncTopic(source))
+		f.ok(f.Stop(MirrorStop{MirrorSelection: selectTopics(), Failover: true, Defaults: map[string]string{"retention.ms": "-1"}}))
+		if got := f.image().Config(metadata.TopicResource, "copy")["retention.ms"]; got != want {
+			t.Errorf("with the overrides %q, retention.ms is %q, want %q", overrides, got, want)
+		}
+	}
+}

@@ -161,7 +161,7 @@ type MirrorTopic struct {
 	Unreachable bool
 	// SourceLost is set, with Cause, once the source topic has been deleted. Any source topic with its name is then another one.
 	SourceLost bool
-	// Overrides lists, separated by commas, the mirrored configs that the source topic sets rather than inherits.
+	// Overrides lists, separated by commas, the mirrored configs that the source topic sets itself. It may be "none", or empty if unknown.
 	Overrides string
 }
 

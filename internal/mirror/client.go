@@ -374,5 +374,5 @@ func configsOf(r *wire.DescribeConfigsResponseDescribeConfigsResult) topicConfig
 			err = fmt.Errorf("%w: the topic has no %s", errMalformed, key)
 		}
 	}
-	return topicConfigs{values, strings.Join(sortedKeys(config.MirroredValues(explicit)), ","), err}
+	return topicConfigs{values, cmp.Or(strings.Join(sortedKeys(config.MirroredValues(explicit)), ","), "none"), err}
 }
