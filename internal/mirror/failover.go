@@ -62,14 +62,17 @@ func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi
 
 const notAwaited = "so its group offsets are stale, and those of other topics may be ahead of its records"
 
-// topicDefaults returns the value for controller.MirrorStop.Defaults. It leaves out the brokers that are down.
+// topicDefaults returns the value for controller.MirrorStop.Defaults. It is empty unless every registered broker has responded, because
+// one that is down may have a shorter retention.
 func (m *Manager) topicDefaults() map[string]string {
 	image := m.image.Load()
+	replies := m.broadcast(image, PeerRequest{Defaults: true})
+	if len(replies) < len(slices.Collect(image.Brokers())) {
+		return nil
+	}
 	defaults := m.o.TopicDefaults(image)
-	for _, r := range m.broadcast(image, PeerRequest{Defaults: true}) {
-		if r.err == nil {
-			maps.DeleteFunc(defaults, func(key, value string) bool { return r.Defaults[key] != value })
-		}
+	for _, r := range replies {
+		maps.DeleteFunc(defaults, func(key, value string) bool { return r.err != nil || r.Defaults[key] != value })
 	}
 	return defaults
 }
@@ -202,6 +205,6 @@ func (r *reports) mirrorLosses(def *metadata.Mirror, only filter) (losses []issu
 		losses = append(losses, issue{Group: name, Reason: "its offsets may be missing, because they were waiting for the copy"})
 	}
 	losses = append(losses, issue{Reason: "the latest changes of topics and their configs may be missing; group configs, share groups, " +
-		"ACLs and quotas are not mirrored"})
+		"ACLs and quotas are not mirrored; topics and groups that the mirror's principal may not describe are missing and cannot be named"})
 	return append(losses, r.findings.SkippedGroups...)
 }

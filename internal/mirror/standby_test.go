@@ -249,3 +249,18 @@ func TestOverrideRemainsUnlessAllBrokersHaveTheDefault(t *testing.T) {
 	dest.run("promote", topics(), done)
 	dest.expectConfigs("t", `^604800000 \[retention.ms=604800000\]$`)
 }
+
+func TestOverrideRemainsWhileABrokerIsDown(t *testing.T) {
+	t.Parallel()
+	source, dest := newCluster(t), newCluster(t, embedded.WithNodes(3), embedded.WithNodeConfig(3, "log.retention.hours", "1"))
+	source.createTopic("t", 1)
+	dest.mirror(source)
+	dest.expectConfigs("t", "^604800000 ")
+	check(t, dest.StopNode(3))
+	dest.expectMatch(done, func() any {
+		_, output := dest.command("brolga mirror failover m --yes --json", nil)
+		return strings.ReplaceAll(output, " ", "")
+	})
+	dest.expectStatus(`"state":"STOPPED"`)
+	dest.expectConfigs("t", `^604800000 \[.*\bretention.ms=604800000`)
+}
