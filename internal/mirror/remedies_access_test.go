@@ -121,6 +121,40 @@ var accessRemedies = []struct {
 		follow: grantsOfAssess("read write"),
 	},
 	{
+		name: "grant the names that have got their first ACL", open: true, there: "read write",
+		advice: []string{"run assess again after you add ACLs"},
+		follow: func(s *scene) {
+			s.do(s.source, allowAnn)
+			s.do(s.source, "kafka-acls --add --allow-principal User:ann --operation IdempotentWrite --cluster") // or everyone lists all groups
+			s.see(s.dest, assessFile, "cannot see a topic or group")
+			s.runACLCommands(s.last)
+			s.start("mirror")
+			s.dest.expectOffset("g", "t", 1)
+			s.do(s.source, "kafka-acls --add --allow-principal User:ann --operation All --topic out "+
+				"--group idle --group classic --group modern --group unrelated")
+			s.source.setStart("share", "t", 1) // the mirror sees this one
+			s.source.createTopic("out", 1)
+			s.source.produce("out", "z")
+			s.source.commit("idle", "t", 2)
+			s.source.commit("unrelated", "out", 1)
+			var members []*kgo.Client
+			for group, options := range map[string][]kgo.Opt{"classic": nil, "modern": {kgo.ServerSideBalancer()}} {
+				member := s.source.connect(append(options, kgo.ConsumerGroup(group), kgo.ConsumeTopics("t"), kgo.DisableAutoCommit())...)
+				check(s.T, member.PollFetches(s.source.ctx()).Err())
+				members = append(members, member)
+			}
+			const promote = "brolga mirror promote m --topics t --source FILE"
+			s.see(s.dest, promote, `Cannot promote.*\n  topic out: .*\n  group classic: .*\n  group idle: .*\n  group modern: .*\nNothing`)
+			s.runACLCommands(s.last)
+			for _, member := range members {
+				member.Close()
+			}
+			s.see(s.dest, promote, "Promoted 1 topic")
+			s.dest.expectOffset("idle", "t", 2)
+			s.dest.expect("out", "0:z")
+		},
+	},
+	{
 		name: "grant what has been denied", open: true, there: "read write", nightly: true,
 		advice: []string{
 			"grant the mirror's principal", "Grant READ on the topic", "Grant DESCRIBE_CONFIGS on the topic", "check the credentials",

@@ -362,6 +362,8 @@ func (a *assessment) checkACLs(file string) error {
 	a.addList(warning, "ACLs", "Those of the cluster resource are not copied: ", describeEach("", where(entries, acl.onCluster)),
 		"Create the ones that applications need in the destination, such as CREATE and IDEMPOTENT_WRITE.")
 	a.adviseGrants(entries, file)
+	a.add(note, "mirror's user", "It cannot see a topic or group that it may not describe, and neither status nor a failover names one.",
+		"Unless it has ACLs for '*', run assess again after you add ACLs for other names.")
 	a.compareAuthorizers(warning, warning, a.sourceSettings, a.localSettings)
 	return nil
 }

@@ -247,6 +247,22 @@ func hasMembers(g kadm.ListedGroup) bool {
 	return !slices.Contains([]string{"", "Empty", "Dead"}, g.State)
 }
 
+// subscriptions returns the topics that the members of a classic, consumer or share group are reading.
+func (c *cluster) subscriptions(g kadm.ListedGroup) ([]string, error) {
+	return call(c, "describe group "+g.Group, func(ctx context.Context) ([]string, error) {
+		if isShareGroup(g) {
+			described, err := c.admin.DescribeShareGroups(ctx, g.Group)
+			return described.SubscribedTopics(), cmp.Or(err, described.Error())
+		}
+		classic, err := c.admin.DescribeGroups(ctx, g.Group)
+		if err != nil || !hasMembers(g) || classic.Error() == nil && classic[g.Group].State != "Dead" {
+			return classic.JoinTopics(), err
+		}
+		described, err := c.admin.DescribeConsumerGroups(ctx, g.Group)
+		return described.AssignedPartitions().Topics(), err
+	})
+}
+
 // committed returns the offsets of a group. If stable is set, it waits for transactional commits to end.
 func (c *cluster) committed(group string, stable bool) (kadm.Offsets, error) {
 	return call(c, "read the offsets of group "+group, func(ctx context.Context) (kadm.Offsets, error) {

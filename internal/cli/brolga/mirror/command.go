@@ -52,8 +52,8 @@ func Command(env *process.Env) *cobra.Command {
 func (t *tool) definingCommands() []*cobra.Command {
 	create := t.command(t.create, native.Spec{
 		Use: "create NAME", Short: "Start mirroring a cluster",
-		Long: "Starts a mirror. Every broker must have NAME.properties in its mirror.config.dir. Matching topics, including\n" +
-			"future ones, appear read-only. By default, it copies all topics and groups that the file permits.",
+		Long: "Starts a mirror. Every broker must have NAME.properties in its mirror.config.dir. Matching topics appear\n" +
+			"read-only once its principal may describe them. By default, it copies all topics and groups that the file permits.",
 		Example: "brolga mirror create old --topics 'orders.*'",
 		Effect:  native.Destroys,
 	})
@@ -130,7 +130,7 @@ func (t *tool) operatingCommands() []*cobra.Command {
 		Effect:  native.Destroys,
 	})
 	promote.Flags().StringArrayVar(&t.groups, "group", nil, "also store this `group`'s offsets for topics that stay mirrored; repeatable")
-	promote.Flags().StringVar(&t.file, "source", "", "show who may write to the topics, using this client configuration `file` for the source")
+	promote.Flags().StringVar(&t.file, "source", "", "find writers, and names hidden from the mirror, with this administrator's `file`")
 	native.CompleteFlag(t.env, promote, "group", native.Groups)
 	native.CompleteFlag(t.env, promote, "source", native.Files)
 	t.timeoutFlag(promote, "obstacles to disappear")

@@ -26,7 +26,7 @@ func (t *tool) promote(args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := t.showPlan(plan); err != nil {
+	if err := t.showPlan(q.Name, plan); err != nil {
 		return err
 	}
 	if t.cli.DryRun || !plan.Done {
@@ -48,11 +48,11 @@ func (t *tool) promote(args []string) error {
 	return t.report(r, "Promoted", "promote", scope(q.Name, plan))
 }
 
-func (t *tool) showPlan(r *adminapi.MirrorResult) error {
+func (t *tool) showPlan(mirror string, r *adminapi.MirrorResult) error {
 	if len(r.Plan) == 0 {
 		return nil
 	}
-	writers, note, err := t.sourceWriters(r)
+	writers, note, err := t.inspectSource(mirror, r)
 	if err != nil {
 		return err
 	}
@@ -80,10 +80,10 @@ func (t *tool) lastWriteText(topic adminapi.PlannedTopic) string {
 	return fmt.Sprintf("%s (%s ago)", at.UTC().Format(time.RFC3339), max(0, t.env.Now().Sub(at)).Round(time.Second))
 }
 
-// sourceWriters returns a function that describes who may write to a topic in the source, and a note about its limits.
-func (t *tool) sourceWriters(r *adminapi.MirrorResult) (writers func(topic string) string, note string, _ error) {
+// inspectSource adds the obstacles of addHidden to r. writers describes who may write to a topic in the source, and note its limits.
+func (t *tool) inspectSource(mirror string, r *adminapi.MirrorResult) (writers func(topic string) string, note string, _ error) {
 	if t.file == "" {
-		return func(string) string { return unknown }, "To see who may still write to the source, add --source FILE.", nil
+		return func(string) string { return unknown }, "To find writers, and names hidden from the mirror, add --source FILE.", nil
 	}
 	source, err := openSource(t.env, t.file)
 	if err != nil {
@@ -95,12 +95,13 @@ func (t *tool) sourceWriters(r *adminapi.MirrorResult) (writers func(topic strin
 			t.file, printable(source.id), printable(r.SourceClusterID))
 	}
 	switch acls, err := source.acls(); {
-	case errors.Is(err, kerr.SecurityDisabled):
+	case errors.Is(err, kerr.SecurityDisabled): // nothing is hidden either
 		return func(string) string { return "everyone" }, "The source has no authorizer.", nil
 	case err != nil:
 		return nil, "", fmt.Errorf("%w\nUse a principal with DESCRIBE on the source cluster, or omit --source.", err)
 	default:
-		return func(topic string) string { return writersOf(acls, topic) }, "The source's super users may always write.", nil
+		err := t.addHidden(source, mirror, r)
+		return func(topic string) string { return writersOf(acls, topic) }, "The source's super users may always write.", err
 	}
 }
 
@@ -121,4 +122,43 @@ func writersOf(acls []acl, topic string) string {
 		}
 	}
 	return printable(cmp.Or(strings.Join(sortedKeys(principals), ", "), "-"))
+}
+
+// addHidden adds an obstacle for each matching topic, and each group of the plan's topics, that the operator sees but the mirror does
+// not. The source silently omits the names that the mirror's principal may not describe.
+func (t *tool) addHidden(source *cluster, mirror string, plan *adminapi.MirrorResult) error {
+	topics, topicsErr := source.topics()
+	groups, groupsErr := source.groups()
+	unselected, filterErr := t.unselected(mirror, append(topics.Names(), groups.Groups()...))
+	status, err := t.query(adminapi.MirrorQuery{Name: mirror})
+	if err := cmp.Or(topicsErr, groupsErr, filterErr, err); err != nil {
+		return err
+	}
+	add := func(i adminapi.MirrorIssue, resource kmsg.ACLResourceType) {
+		grant := source.grants([]acl{{Resource: resource, Pattern: kmsg.ACLResourcePatternTypeLiteral, Name: i.Topic + i.Group}}, t.file)
+		i.Reason = "the mirror does not see it; unless it is only seconds old, the mirror's user needs this ACL: " + grant[0]
+		plan.Done, plan.Obstacles = false, append(plan.Obstacles, i)
+	}
+	for _, topic := range new(filter).matchingTopics(topics) {
+		copied := slices.ContainsFunc(status.Mirrors[0].Topics, func(c adminapi.MirrorTopic) bool { return c.Topic == topic.Topic })
+		named := slices.ContainsFunc(status.Mirrors[0].Conflicts, func(c adminapi.MirrorIssue) bool { return c.Topic == topic.Topic })
+		if !copied && !named && !slices.Contains(unselected.Topics, topic.Topic) {
+			add(adminapi.MirrorIssue{Topic: topic.Topic}, kmsg.ACLResourceTypeTopic)
+		}
+	}
+	for _, g := range groups.Sorted() {
+		subscribed, membersErr := source.subscriptions(g)
+		offsets, err := source.committed(g.Group, false)
+		if err := cmp.Or(membersErr, err); err != nil {
+			return err
+		}
+		omits := func(p adminapi.PlannedTopic) bool {
+			uses := slices.Contains(subscribed, p.Topic) || len(offsets[p.Topic]) > 0 && !slices.Contains(unselected.Groups, g.Group)
+			return uses && p.State == adminapi.MirrorMirroring && !slices.Contains(p.Groups, g.Group)
+		}
+		if slices.ContainsFunc(plan.Plan, omits) {
+			add(adminapi.MirrorIssue{Group: g.Group}, kmsg.ACLResourceTypeGroup)
+		}
+	}
+	return nil
 }

@@ -155,9 +155,9 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 }
 
 // unselected returns those names that a mirror is not meant to copy. Only the brokers know all its filters.
-func (v *verification) unselected(mirror string, names []string) (all adminapi.MirrorNames, _ error) {
+func (t *tool) unselected(mirror string, names []string) (all adminapi.MirrorNames, _ error) {
 	for part := range slices.Chunk(names, adminapi.MaxMirrorCandidates) {
-		status, err := v.query(adminapi.MirrorQuery{Name: mirror, CoordinatorOnly: true, Candidates: part})
+		status, err := t.query(adminapi.MirrorQuery{Name: mirror, CoordinatorOnly: true, Candidates: part})
 		if err != nil {
 			return all, err
 		}
@@ -403,7 +403,7 @@ func (v *verification) compareGroup(group string, awaited kadm.Offsets, found *f
 		}
 		found.add(kind, "group "+group,
 			fmt.Sprintf("The offset for %s-%d is %d in the source and %s in the destination.", first.Topic, first.Partition, last.At, here),
-			"This is expected if the group has moved. Otherwise, see brolga mirror status for skipped groups and delayed offsets.")
+			"This is expected if the group has moved. Otherwise, see brolga mirror status. It omits groups that the mirror may not describe.")
 	}
 	return nil
 }
