@@ -15,8 +15,8 @@ import (
 const (
 	timeoutMs         = 30_000
 	longTimeoutMs     = 900_000 // never expires during a sequence
-	unknownProducerID = 1 << 40
-	anyValue          = 1 // in the filters of ACLs
+	unknownProducerID = 1 << 40 // and above
+	anyValue          = 1       // in the filters of ACLs
 )
 
 // A sequence starts with the topics a and b. The last two can be created by streams groups.
@@ -60,6 +60,7 @@ type call struct {
 	choices
 	random     *rand.Rand
 	oldClients bool
+	unusual    bool // a rare choice has been made
 	patience   time.Duration
 
 	request  wire.Request
@@ -91,7 +92,12 @@ func (c *call) intN(n int) int {
 
 func (c *call) oneIn(n int) bool { return c.intN(n) == n-1 }
 
-func (c *call) rarely() bool { return c.oneIn(14) && !c.careful }
+// rarely is true at most once for a request, because a request with two mistakes shows only which check comes first.
+func (c *call) rarely() bool {
+	unusual := c.oneIn(12) && !c.careful && !c.unusual
+	c.unusual = c.unusual || unusual
+	return unusual
+}
 
 func pick[T any](c *call, values ...T) T { return values[c.intN(len(values))] }
 

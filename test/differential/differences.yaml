@@ -85,7 +85,7 @@
   kafka: It accepts some of them, and does not respond to others.
   reason: The client should learn of its mistake.
   patterns:
-    - {field: 'LeaveGroup\.Members.*ErrorCode', kafka: NONE, brolga: UNKNOWN_MEMBER_ID, request: 'InstanceId.*InstanceId'}
+    - {field: 'LeaveGroup\.Members.*ErrorCode', kafka: NONE, brolga: UNKNOWN_MEMBER_ID, request: 'instance.*\} \{.*instance'}
     - {field: 'Produce\..*ErrorCode', kafka: OUT_OF_ORDER_SEQUENCE_NUMBER, history: 'Attributes:0x. .*TransactionalId.*\n.*PartitionResponses:\{\{[^E]', extent: sequence}
 - name: error-precedence
   section: Errors
@@ -105,10 +105,11 @@
       extent: response
     - {field: 'AddPartitionsToTxn\..*ErrorCode', kafka: UNKNOWN_TOPIC_OR_PARTITION, brolga: OPERATION_NOT_ATTEMPTED, response: AUTHORIZATION}
     - {field: 'JoinGroup\.ErrorCode', kafka: 'UNKNOWN_MEMBER_ID|FENCED_INSTANCE_ID', brolga: INCONSISTENT_GROUP_PROTOCOL, request: 'Metadata:x'}
+    - {field: '(Incremental)?AlterConfigs\..*ErrorCode', kafka: INVALID_REQUEST, brolga: '.*_AUTHORIZATION_FAILED'}
     - {field: 'FindCoordinator\..*ErrorCode', kafka: INVALID_REQUEST, brolga: CLUSTER_AUTHORIZATION_FAILED}
     - {field: 'Share(Acknowledge|Fetch)\..*ErrorCode', kafka: 'INVALID_REQUEST|INVALID_RECORD_STATE', brolga: 'UNKNOWN_TOPIC_.*'}
     - {field: '\w+GroupHeartbeat\.ErrorCode', kafka: UNRELEASED_INSTANCE_ID, brolga: INVALID_REQUEST}
-    - {field: 'ConsumerGroupHeartbeat\.ErrorCode', kafka: '.*_.*', brolga: INVALID_REGULAR_EXPRESSION}
+    - {field: 'ConsumerGroupHeartbeat\.ErrorCode', kafka: '.*_.*', brolga: INVALID_REGULAR_EXPRESSION, extent: sequence}
 - name: old-version-codes
   section: Errors
   brolga: An old version of a request never gets an error code that was added later.
@@ -251,6 +252,21 @@
   reason: The producer would report it as the timestamp of every record.
   patterns:
     - {field: 'Produce\..*\.LogAppendTimeMs', kafka: 'T\+\d+', brolga: '-1'}
+- name: replaced-connection
+  section: Producers
+  brolga: If a producer that predates KIP-890 has used a newer connection, a transaction request on an older one closes that connection.
+  kafka: It processes the request.
+  reason: A delayed request could end the producer's next transaction.
+  patterns:
+    - {field: 'EndTxn|AddPartitionsToTxn|AddOffsetsToTxn', brolga: closed, history: ' as user', extent: sequence}
+- name: resumed-commit
+  section: Producers
+  brolga: A transaction stays `CompleteCommit` when its producer, which has missed the response, initializes again.
+  kafka: It becomes `Empty`.
+  reason: A retry of the commit still succeeds.
+  patterns:
+    - {field: '(Describe|List)Transactions\..*State', kafka: Empty, brolga: CompleteCommit, history: 'follows its own bump', extent: sequence}
+    - {field: 'EndTxn\.ErrorCode', kafka: 'PRODUCER_FENCED|INVALID_TXN_STATE', brolga: NONE, request: 'Committed:true', history: '(?s)Committed:true.*follows its own bump', extent: sequence}
 - name: late-duplicate
   section: Producers
   brolga: The retry of a stored batch succeeds without being written, even if its transaction has ended.
@@ -306,7 +322,7 @@
     - {field: 'JoinGroup\.ErrorCode', kafka: INCONSISTENT_GROUP_PROTOCOL, brolga: UNKNOWN_MEMBER_ID, history: *implicit, response: 'MemberId:'}
     - {field: '(DeleteGroups|OffsetDelete)\..*ErrorCode', kafka: NONE, brolga: GROUP_ID_NOT_FOUND, history: *implicit, extent: sequence}
     - {field: '(Txn)?OffsetCommit\..*ErrorCode', kafka: UNKNOWN_MEMBER_ID, brolga: 'GROUP_ID_NOT_FOUND|ILLEGAL_GENERATION', history: *implicit}
-    - {field: '.*', response: 'GroupId:. GroupState:Empty( GroupType:share)?', history: 'AlterShareGroupOffsets .*\n.*→ .*Partitions:\{\{ErrorCode', kafka: 'NONE|\{.*GroupState:Empty.*', brolga: 'GROUP_ID_NOT_FOUND|absent|null', extent: sequence}
+    - {field: '(\w*Share\w+|ListGroups|DeleteGroups)\..*', history: 'AlterShareGroupOffsets .*\n.*→ .*Partitions:\{\{ErrorCode', kafka: 'NONE|\{.*GroupState:Empty.*', brolga: 'GROUP_ID_NOT_FOUND|absent|null', extent: sequence}
     - {field: '\w*Share\w+\..*ErrorCode', kafka: GROUP_ID_NOT_FOUND, response: 'is not a share group', history: *implicit, extent: sequence}
     - {field: '(Share|Streams)GroupHeartbeat\.ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: UNKNOWN_MEMBER_ID, history: *implicit}
 - name: large-commit
@@ -461,7 +477,7 @@
         (?s)JoinGroup.*(MemberEpoch:-1 MemberId:consumer|LeaveGroup[^\n]*(consumer|instance))|ConsumerGroupHeartbeat [^\n]*InstanceId.*JoinGroup [^\n]*InstanceId
       extent: sequence
     - field: '(Heartbeat|SyncGroup|(Txn)?OffsetCommit)\..*ErrorCode'
-      kafka: &generation 'NONE|ILLEGAL_GENERATION|REBALANCE_IN_PROGRESS'
+      kafka: &generation 'NONE|INCONSISTENT_GROUP_PROTOCOL|ILLEGAL_GENERATION|REBALANCE_IN_PROGRESS'
       brolga: *generation
       history: *downgrade
       extent: sequence
@@ -482,8 +498,7 @@
   patterns:
     - {field: 'ShareGroup\w+\..*Assignment.*', history: 'CreatePartitions .*Name:b|Name:b NumPartitions:[23]', extent: sequence}
     - field: 'Streams\w+\..*(Tasks.*|Partitions.*|MemberEpoch|GroupState)'
-      history: >-
-        (?s)(ProcessId:streams1.*ProcessId:streams[23]|ProcessId:streams2.*ProcessId:streams[13]|ProcessId:streams3.*ProcessId:streams[12]).*(are missing|same number|Epoch:-[12] MemberId:streams|LeaveGroup|changelog|SourceTopics:\{[ac])
+      history: '(?s)ProcessId:streams1.*ProcessId:streams[23]|ProcessId:streams2.*ProcessId:streams[13]|ProcessId:streams3.*ProcessId:streams[12]'
       extent: sequence
 
 - name: share-epochs
@@ -541,9 +556,18 @@
     - {field: 'ShareFetch\..*\.AcquiredRecords', kafka: '\(\d+×[2-9] .*', brolga: '\((\d+×[2-9] ?)+\)', extent: sequence}
 - name: share-aborted
   section: Share groups
-  brolga: With `read_committed`, the acquired ranges include neither aborted records nor markers.
-  kafka: They include markers, which the client skips.
+  brolga: A fetch may skip transaction markers instead of acquiring them, and with `read_committed` it always does.
+  kafka: It acquires them, and the client skips them.
   reason: No acknowledgement is needed for them.
+  patterns:
+    - {field: 'ShareFetch\..*\.AcquiredRecords', response: 'Attributes:0x30', extent: sequence}
+- name: share-negative-offset
+  section: Share groups
+  brolga: A negative offset in AlterShareGroupOffsets means the start of the log.
+  kafka: The offset -1 applies `share.auto.offset.reset`.
+  reason: A mistake does not skip records.
+  patterns:
+    - {field: '(DescribeShareGroupOffsets|ShareFetch)\..*', history: 'negative offset', extent: sequence}
 - name: dead-letters
   section: Share groups
   brolga: A [dead letter](use/share-groups.md) is retried until it has been written.

@@ -285,7 +285,7 @@ func (c *call) topology() *wire.StreamsGroupHeartbeatRequestTopology {
 	type topics = []wire.StreamsGroupHeartbeatRequestTopicInfo
 	first := wire.StreamsGroupHeartbeatRequestSubtopology{SubtopologyId: "0", SourceTopics: []string{c.prefix + mostly(c, "b", "c")}}
 	if c.rarely() {
-		first.StateChangelogTopics = topics{{Name: c.prefix + "changelog", Partitions: mostly[int32](c, 0, 1)}}
+		first.StateChangelogTopics = topics{{Name: c.prefix + "changelog", Partitions: pick[int32](c, 0, 0, 0, 1)}}
 	}
 	if c.rarely() {
 		first.SourceTopics = append(first.SourceTopics, c.prefix+"a")

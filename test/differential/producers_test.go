@@ -17,6 +17,7 @@ import (
 type producer struct {
 	number          int
 	transactionalID string
+	unknownID       int64 // an ID that no broker has issued, and no other producer uses
 	id              int64
 	epoch           int16
 	sequences       map[string]int32 // partition → the next sequence number
@@ -44,10 +45,12 @@ func (p *producer) add(topic string, index int32) {
 func (c *call) producer(transactional bool) *producer {
 	initial := producer{number: c.actorNumber(2)}
 	name := []string{"t", "u"}[initial.number-1]
-	initial.restart(unknownProducerID, 0)
+	initial.unknownID = unknownProducerID + int64(initial.number)
 	if transactional {
 		initial.transactionalID = c.prefix + name
+		initial.unknownID += 2
 	}
+	initial.restart(initial.unknownID, 0)
 	return stateOf(c.producers, initial, name, transactional)
 }
 
@@ -55,7 +58,7 @@ func (c *call) producer(transactional bool) *producer {
 func (c *call) identity(p *producer) (id int64, epoch int16) {
 	id = p.id
 	if c.rarely() && c.oneIn(3) {
-		id = unknownProducerID
+		id = p.unknownID
 	}
 	return id, max(0, mostly(c, p.epoch, p.epoch-1, p.epoch-1, p.epoch-2, p.epoch+1))
 }
@@ -77,7 +80,7 @@ func initProducerID(transactional bool) builder {
 		if p.open {
 			c.remarks = append(c.remarks, "during a transaction")
 		}
-		if p.bumpedItself {
+		if p.bumpedItself && req.ProducerId >= 0 && req.ProducerEpoch <= p.epoch {
 			c.remarks = append(c.remarks, "follows its own bump")
 		}
 		zombie := c.rarely() // another instance initializes, and this one continues with its old epoch
@@ -121,7 +124,7 @@ func (c *call) produce(p *producer) wire.Request {
 		next := p.sequences[partition]
 		p.add(name, index)
 		options.ProducerID, options.ProducerEpoch = c.identity(p)
-		options.BaseSequence = mostly(c, next, next+1, 0, -1)
+		options.BaseSequence = mostly(c, next, next+1, 0)
 		if c.rarely() { // a retry, if the batch has the same size
 			options.BaseSequence = p.previous[partition]
 		}

@@ -93,7 +93,7 @@ func shareFetch(c *call) wire.Request {
 	if req.ShareSessionEpoch == 0 && m.sessionEpoch > 0 {
 		c.remarks = append(c.remarks, "replaces a session")
 	}
-	if req.IsRenewAck && !c.rarely() {
+	if req.IsRenewAck && !c.oneIn(8) {
 		req.MaxWaitMs = 0
 		req.MinBytes = 0
 		req.MaxBytes = 0
@@ -154,6 +154,9 @@ func alterShareGroupOffsets(c *call) wire.Request {
 	c.useVersion(wire.APIKeyAlterShareGroupOffsets)
 	partitions := []wire.AlterShareGroupOffsetsRequestPartition{
 		{PartitionIndex: mostly[int32](c, 0, 1, -1), StartOffset: mostly(c, int64(c.intN(3)), 100, -1)},
+	}
+	if partitions[0].StartOffset < 0 {
+		c.remarks = append(c.remarks, "negative offset")
 	}
 	topics := []wire.AlterShareGroupOffsetsRequestTopic{{TopicName: c.shareTopic(), Partitions: partitions}}
 	return &wire.AlterShareGroupOffsetsRequest{GroupId: c.groupID(), Topics: topics}

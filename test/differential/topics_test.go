@@ -185,7 +185,7 @@ func incrementalAlterConfigs(c *call) wire.Request {
 		configs := some(c, func() wire.IncrementalAlterConfigsRequestAlterableConfig {
 			const set, remove, add, subtract = 0, 1, 2, 3
 			operation := pick[int8](c, set, set, set, set, remove, add, subtract)
-			if operation >= add && resourceType == topicResource && !c.rarely() {
+			if operation >= add && resourceType == topicResource && !c.oneIn(8) {
 				table = topicConfigs[1:2]
 			}
 			key, value := c.config(table)

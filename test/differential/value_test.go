@@ -87,7 +87,7 @@ func (n *normalizer) alias(kind, id string) string {
 }
 
 func (n *normalizer) producer(id int64) string {
-	if id <= 0 || id == unknownProducerID {
+	if id <= 0 || id >= unknownProducerID {
 		return fmt.Sprint(id)
 	}
 	return n.alias("producer", fmt.Sprint(id))
@@ -207,7 +207,7 @@ func (n *normalizer) aliasTopic(v reflect.Value) {
 var identifyingFields = []string{
 	"Name", "Topic", "TopicName", "TopicId", "Index", "Partition", "PartitionIndex", "GroupId", "MemberId", "TransactionalId", "ProducerId",
 	"ResourceType", "ResourceName", "PatternType", "Principal", "Operation", "PermissionType", "Key", "Entity", "EntityType",
-	"SubtopologyId", "StatusCode", "UserEndpoint", "FirstOffset",
+	"SubtopologyId", "StatusCode", "UserEndpoint", "FirstOffset", "BatchIndex",
 }
 
 // orderedLists are the lists in which the position of an element has a meaning.
