@@ -156,7 +156,7 @@ func (p *promotion) outgrown(v *view) (obstacles []issue) {
 	for t, mt := range image.MirrorTopics(p.name) {
 		promoted := mt.State == metadata.MirrorStopped && !mt.Failover
 		if promoted && p.only.selects(t.Name) && (growth[t.Name] > 0 || v.topic(t.Name).replaces(&mt)) {
-			obstacles = append(obstacles, topicIssue(t.Name, "it was promoted earlier, and lacks the source's newer records; %s; "+
+			obstacles = append(obstacles, topicIssue(t.Name, "it was promoted earlier, and lacks the source's newer records or topic; %s; "+
 				"to promote other topics, omit it from --topics", adminapi.SourceGrowthAdvice))
 		}
 	}

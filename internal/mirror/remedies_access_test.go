@@ -122,7 +122,7 @@ var accessRemedies = []struct {
 	},
 	{
 		name: "grant the names that have got their first ACL", open: true, there: "read write",
-		advice: []string{"run assess again after you add ACLs"},
+		advice: []string{"run assess again after you add ACLs", "run brolga mirror assess FILE and apply its grants"},
 		follow: func(s *scene) {
 			s.do(s.source, allowAnn)
 			s.do(s.source, "kafka-acls --add --allow-principal User:ann --operation IdempotentWrite --cluster") // or everyone lists all groups
@@ -144,11 +144,14 @@ var accessRemedies = []struct {
 				members = append(members, member)
 			}
 			const promote = "brolga mirror promote m --topics t --source FILE"
-			s.see(s.dest, promote, `Cannot promote.*\n  topic out: .*\n  group classic: .*\n  group idle: .*\n  group modern: .*\nNothing`)
+			s.see(s.dest, promote, `Cannot promote.*\n  group classic: .*\n  group idle: .*\n  group modern: .*\n`)
+			check(s.T, matches("status lacks: out;", s.last))
+			s.see(s.dest, assessFile, "kafka-acls")
 			s.runACLCommands(s.last)
 			for _, member := range members {
 				member.Close()
 			}
+			s.source.createTopic("new", 1) // the mirror has not discovered it yet, which must not block the promotion
 			s.see(s.dest, promote, "Promoted 1 topic")
 			s.dest.expectOffset("idle", "t", 2)
 			s.dest.expect("out", "0:z")

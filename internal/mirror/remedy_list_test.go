@@ -197,3 +197,39 @@ var notRejections = []string{
 	"The destination has no mirror", "Partition %d has no leader.", "The offsets %d to %d have not been replicated in the %s.",
 	"Cannot %s %s:\n%s\n%s",
 }
+
+// harmlessRemedies are not followed, because they only tell the operator to look, or to repeat what has been rejected.
+var harmlessRemedies = []string{
+	"Run brolga mirror status NAME", "run brolga mirror status NAME", "Run brolga mirror status", "run brolga mirror status",
+	"see brolga mirror status", "Check brolga mirror status", "Run the command again", "run the command again", "Try again later",
+	"Fix the cause",
+	"Run verify again", "run assess again", "Check the health of the cluster", "check the source's quotas",
+	"compare them with kafka-consumer-groups --describe", "Check that this report has everything", "Check that no application depends",
+	"Check that its consumers should resume", "Compare the disk usage", "Check its ACLs", "Compare the brokers' files",
+	"Check the file with brolga doctor",
+}
+
+// manualRemedies cannot be followed with running clusters in one process.
+var manualRemedies = []string{
+	// They need another program, release or machine.
+	"Use MirrorMaker", "use MirrorMaker", "Exclude the topic and copy it with MirrorMaker, or wait until all records",
+	"Upgrade it", "upgrade it", "upgrade brolga", "Add brokers", "Add disks", "Provide the disk space", "create the mirror with --config",
+	"Start it, or make its advertised", "Keep outages shorter", "Set them with kafka-configs",
+
+	// They change a node's file, and need a restart.
+	"set it to a directory", "Use a listener with", "create a user for it", "raise this broker's memory limit",
+	"Before any client uses it, set authorizer.class.name", "Set authorizer.class.name. Its clients then need ACLs",
+	"Set authorizer.class.name on its nodes first. Its clients then need ACLs",
+	"or set it to true there. Set it to false only once every application has ACLs",
+
+	// They apply only at limits that are expensive to reach.
+	"allow the mirror's principal to describe fewer", "Delete those that are no longer needed", "Use shorter filters",
+}
+
+// notRemedies only look like advice.
+var notRemedies = []string{
+	"create ACLs", "delete ACLs", "Create ACL", "Delete ACL", "Delete quota", "Set quota", "brolga does not support", "brolga does not have",
+	"set to a hidden value",
+	"Migrate from Kafka, or fail over between clusters", "Invalid stop offset or reset marker", "brolga log accept-loss has given up",
+	"cannot reverse a mirror, or restart it", "tombstones or abort markers", "needs a brolga source",
+}

@@ -126,13 +126,6 @@ func (a *assessment) adviseGrants(existing []acl, file string) {
 			{Resource: kmsg.ACLResourceTypeGroup, Pattern: kmsg.ACLResourcePatternTypeLiteral, Name: "*"},
 		}
 	}
-	for _, command := range a.source.grants(patterns, file) {
-		a.add(note, "mirror's user", "This command lets it read, and takes no permission from other applications:", command)
-	}
-}
-
-// grants returns the commands that let the user mirror copy the topics and groups of the patterns. file is that of an administrator.
-func (c *cluster) grants(patterns []acl, file string) (commands []string) {
 	needs := map[kmsg.ACLResourceType]string{
 		kmsg.ACLResourceTypeTopic: "--operation Read --operation DescribeConfigs", kmsg.ACLResourceTypeGroup: "--operation Describe",
 	}
@@ -145,10 +138,10 @@ func (c *cluster) grants(patterns []acl, file string) (commands []string) {
 		}
 	}
 	for _, options := range sortedKeys(resources) {
-		commands = append(commands, fmt.Sprintf("kafka-acls --bootstrap-server %s --command-config %s --add --allow-principal User:mirror %s%s",
-			native.ShellQuote(c.props["bootstrap.servers"]), native.ShellQuote(file), options, resources[options]))
+		a.add(note, "mirror's user", "This command lets it read, and takes no permission from other applications:",
+			fmt.Sprintf("kafka-acls --bootstrap-server %s --command-config %s --add --allow-principal User:mirror %s%s",
+				native.ShellQuote(a.source.props["bootstrap.servers"]), native.ShellQuote(file), options, resources[options]))
 	}
-	return commands
 }
 
 // quota is one limit of a quota entity.

@@ -42,8 +42,9 @@ func (t *tool) promote(args []string) error {
 		return err
 	}
 	r.Plan = plan.Plan
-	if !t.cli.JSON {
-		r.Warnings = without(r.Warnings, plan.Warnings)
+	r.Warnings = without(r.Warnings, plan.Warnings)
+	if t.cli.JSON { // the plan was not printed
+		r.Warnings = append(plan.Warnings, r.Warnings...)
 	}
 	return t.report(r, "Promoted", "promote", scope(q.Name, plan))
 }
@@ -80,7 +81,7 @@ func (t *tool) lastWriteText(topic adminapi.PlannedTopic) string {
 	return fmt.Sprintf("%s (%s ago)", at.UTC().Format(time.RFC3339), max(0, t.env.Now().Sub(at)).Round(time.Second))
 }
 
-// inspectSource adds the obstacles of addHidden to r. writers describes who may write to a topic in the source, and note its limits.
+// inspectSource adds the findings of addHidden to r. writers describes who may write to a topic in the source, and note its limits.
 func (t *tool) inspectSource(mirror string, r *adminapi.MirrorResult) (writers func(topic string) string, note string, _ error) {
 	if t.file == "" {
 		return func(string) string { return unknown }, "To find writers, and names hidden from the mirror, add --source FILE.", nil
@@ -124,8 +125,10 @@ func writersOf(acls []acl, topic string) string {
 	return printable(cmp.Or(strings.Join(sortedKeys(principals), ", "), "-"))
 }
 
-// addHidden adds an obstacle for each matching topic, and each group of the plan's topics, that the operator sees but the mirror does
-// not. The source silently omits the names that the mirror's principal may not describe.
+// addHidden looks for names that the operator sees in the source but the mirror does not, because the source silently omits those that
+// the mirror's principal may not describe. A group of the plan's topics is an obstacle. A topic is only a warning, because it may be new.
+//
+// The grants are left to assess: one for a name without ACLs can lock applications out.
 func (t *tool) addHidden(source *cluster, mirror string, plan *adminapi.MirrorResult) error {
 	topics, topicsErr := source.topics()
 	groups, groupsErr := source.groups()
@@ -134,31 +137,36 @@ func (t *tool) addHidden(source *cluster, mirror string, plan *adminapi.MirrorRe
 	if err := cmp.Or(topicsErr, groupsErr, filterErr, err); err != nil {
 		return err
 	}
-	add := func(i adminapi.MirrorIssue, resource kmsg.ACLResourceType) {
-		grant := source.grants([]acl{{Resource: resource, Pattern: kmsg.ACLResourcePatternTypeLiteral, Name: i.Topic + i.Group}}, t.file)
-		i.Reason = "the mirror does not see it; unless it is only seconds old, the mirror's user needs this ACL: " + grant[0]
-		plan.Done, plan.Obstacles = false, append(plan.Obstacles, i)
-	}
+	var missing []string
 	for _, topic := range new(filter).matchingTopics(topics) {
 		copied := slices.ContainsFunc(status.Mirrors[0].Topics, func(c adminapi.MirrorTopic) bool { return c.Topic == topic.Topic })
 		named := slices.ContainsFunc(status.Mirrors[0].Conflicts, func(c adminapi.MirrorIssue) bool { return c.Topic == topic.Topic })
 		if !copied && !named && !slices.Contains(unselected.Topics, topic.Topic) {
-			add(adminapi.MirrorIssue{Topic: topic.Topic}, kmsg.ACLResourceTypeTopic)
+			missing = append(missing, topic.Topic)
 		}
+	}
+	if len(missing) > 0 {
+		reason := "the source has topics that the mirror's status lacks: " + listNames(missing) + "; unless they are new, " + hiddenAdvice
+		plan.Warnings = append(plan.Warnings, adminapi.MirrorIssue{Reason: reason})
 	}
 	for _, g := range groups.Sorted() {
 		subscribed, membersErr := source.subscriptions(g)
 		offsets, err := source.committed(g.Group, false)
-		if err := cmp.Or(membersErr, err); err != nil {
-			return err
+		if cmp.Or(membersErr, err) != nil {
+			plan.Warnings = append(plan.Warnings, adminapi.MirrorIssue{Group: g.Group, Reason: "it could not be checked with " + t.file})
+			continue
 		}
 		omits := func(p adminapi.PlannedTopic) bool {
 			uses := slices.Contains(subscribed, p.Topic) || len(offsets[p.Topic]) > 0 && !slices.Contains(unselected.Groups, g.Group)
 			return uses && p.State == adminapi.MirrorMirroring && !slices.Contains(p.Groups, g.Group)
 		}
 		if slices.ContainsFunc(plan.Plan, omits) {
-			add(adminapi.MirrorIssue{Group: g.Group}, kmsg.ACLResourceTypeGroup)
+			plan.Done = false
+			plan.Obstacles = append(plan.Obstacles, adminapi.MirrorIssue{Group: g.Group, Reason: "the plan lacks it; " + hiddenAdvice})
 		}
 	}
 	return nil
 }
+
+const hiddenAdvice = "either you may not describe the name here, or the mirror may not in the source; " +
+	"for the latter, run brolga mirror assess FILE and apply its grants"
