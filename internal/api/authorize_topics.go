@@ -180,10 +180,8 @@ func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wir
 }
 
 func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wire.DeleteTopicsResponse, func(*wire.DeleteTopicsResponse)) {
-	if a.hasClusterWideAccess(c, auth.Delete) {
-		return nil, nil
-	}
-	// Permission to delete a topic implies permission to describe it, but as in Kafka, an ACL that denies the latter prevents deletion by name.
+	// Deleting implies describing, but as in Kafka, an ACL that denies the latter prevents deletion by name. Unlike in Kafka, no
+	// permission on the cluster overrides the topic's ACLs.
 	byName := func(name *string) bool {
 		return a.checkTopicAccess(c, auth.Delete, *name) && a.checkTopicAccess(c, auth.Describe, *name)
 	}

@@ -106,7 +106,7 @@ func TestAdminResponsesMatchKafka(t *testing.T) {
 		}
 	})
 
-	t.Run("DeleteTopics if describing is denied, and with a permission on the cluster", func(t *testing.T) {
+	t.Run("DeleteTopics if describing is denied, even with a permission on the cluster", func(t *testing.T) {
 		const deleteOperation, describeOperation, deny, allow = 6, 8, 2, 3
 		const topic, cluster, createOperation, alterOperation = 2, 4, 5, 7
 		add := func(resourceType int8, name string, operation, permission int8) {
@@ -132,7 +132,7 @@ func TestAdminResponsesMatchKafka(t *testing.T) {
 
 		n.create("t")
 		add(cluster, "kafka-cluster", deleteOperation, allow)
-		mustEqual(t, remove(6, wire.DeleteTopicsRequestDeleteTopicState{Name: new("t")}), wire.None)
+		mustEqual(t, remove(6, wire.DeleteTopicsRequestDeleteTopicState{Name: new("t")}), wire.TopicAuthorizationFailed)
 	})
 }
 

@@ -109,13 +109,13 @@ func (c *cluster) awaitCoordinators() {
 	defer s.close()
 	s.onBoth(func(side *side) {
 		for keyType, key := range []string{"g", "t", fmt.Sprintf("g:%s:0", wire.UUID{0: 1})} {
-			eventually("the coordinators", func() bool {
+			mustFinish("the coordinators", func() bool {
 				req := &wire.FindCoordinatorRequest{KeyType: int8(keyType), CoordinatorKeys: []string{key}}
 				return must[*wire.FindCoordinatorResponse](side.admin(), req).Coordinators[0].ErrorCode == wire.None
 			})
 		}
 		side.awaitMetadata()
-		eventually("the coordinators to load", func() bool {
+		mustFinish("the coordinators to load", func() bool {
 			groups := must[*wire.ListGroupsResponse](side.admin(), new(wire.ListGroupsRequest))
 			transactions := must[*wire.ListTransactionsResponse](side.admin(), &wire.ListTransactionsRequest{DurationFilter: -1})
 			producer := must[*wire.InitProducerIdResponse](side.admin(), &wire.InitProducerIdRequest{ProducerId: -1, ProducerEpoch: -1})

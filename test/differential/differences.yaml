@@ -86,7 +86,10 @@
   reason: The client should learn of its mistake.
   patterns:
     - {field: 'LeaveGroup\.Members.*ErrorCode', kafka: NONE, brolga: UNKNOWN_MEMBER_ID, request: 'instance.*\} \{.*instance'}
-    - {field: 'Produce\..*ErrorCode', kafka: OUT_OF_ORDER_SEQUENCE_NUMBER, history: 'Attributes:0x. .*TransactionalId.*\n.*PartitionResponses:\{\{[^E]', extent: sequence}
+    - field: 'Produce\..*ErrorCode'
+      kafka: OUT_OF_ORDER_SEQUENCE_NUMBER
+      history: 'Attributes:0x. .*TransactionalId.*\n.*PartitionResponses:\{\{[^E]'
+      extent: sequence
 - name: error-precedence
   section: Errors
   brolga: A request that is invalid in two ways may get the error for the other one.
@@ -103,9 +106,16 @@
       kafka: 'TRANSACTION_ABORTABLE|INVALID_TXN_STATE|INVALID_PRODUCER_(ID_MAPPING|EPOCH)'
       brolga: OUT_OF_ORDER_SEQUENCE_NUMBER
       extent: response
-    - {field: 'AddPartitionsToTxn\..*ErrorCode', kafka: UNKNOWN_TOPIC_OR_PARTITION, brolga: OPERATION_NOT_ATTEMPTED, response: AUTHORIZATION}
-    - {field: 'JoinGroup\.ErrorCode', kafka: 'UNKNOWN_MEMBER_ID|FENCED_INSTANCE_ID', brolga: INCONSISTENT_GROUP_PROTOCOL, request: 'Metadata:x'}
+    - field: 'AddPartitionsToTxn\..*ErrorCode'
+      kafka: UNKNOWN_TOPIC_OR_PARTITION
+      brolga: OPERATION_NOT_ATTEMPTED
+      response: AUTHORIZATION
+    - field: 'JoinGroup\.ErrorCode'
+      kafka: 'UNKNOWN_MEMBER_ID|FENCED_INSTANCE_ID'
+      brolga: INCONSISTENT_GROUP_PROTOCOL
+      request: 'Metadata:x'
     - {field: '(Incremental)?AlterConfigs\..*ErrorCode', kafka: INVALID_REQUEST, brolga: '.*_AUTHORIZATION_FAILED'}
+    - {field: 'SyncGroup\.ErrorCode', kafka: INCONSISTENT_GROUP_PROTOCOL, brolga: GROUP_AUTHORIZATION_FAILED}
     - {field: 'FindCoordinator\..*ErrorCode', kafka: INVALID_REQUEST, brolga: CLUSTER_AUTHORIZATION_FAILED}
     - {field: 'Share(Acknowledge|Fetch)\..*ErrorCode', kafka: 'INVALID_REQUEST|INVALID_RECORD_STATE', brolga: 'UNKNOWN_TOPIC_.*'}
     - {field: '\w+GroupHeartbeat\.ErrorCode', kafka: UNRELEASED_INSTANCE_ID, brolga: INVALID_REQUEST}
@@ -118,7 +128,10 @@
   patterns:
     - {field: 'OffsetCommit\..*ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: ILLEGAL_GENERATION, request: 'Commit v[2-8] '}
     - {field: 'TxnOffsetCommit\..*ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: ILLEGAL_GENERATION, request: 'Commit v[0-5] '}
-    - {field: '.*ErrorCode', kafka: TRANSACTION_ABORTABLE, brolga: INVALID_TXN_STATE, request: 'TxnOffsetCommit v[0-3] |Produce v([0-9]|10) '}
+    - field: '.*ErrorCode'
+      kafka: TRANSACTION_ABORTABLE
+      brolga: INVALID_TXN_STATE
+      request: 'TxnOffsetCommit v[0-3] |Produce v([0-9]|10) '
     - {field: '.*ErrorCode', kafka: FENCED_INSTANCE_ID, brolga: UNKNOWN_MEMBER_ID, request: 'JoinGroup v[0-4] |SyncGroup v[0-2] '}
 - name: unused-fields
   section: Errors
@@ -135,6 +148,7 @@
     - {field: 'DeleteShareGroupOffsets\..*\.TopicId', error: '.*_.*'}
     - {field: 'AlterShareGroupOffsets\..*\.TopicId', brolga: '0', response: TOPIC_AUTHORIZATION_FAILED}
     - {field: 'ShareAcknowledge\.Responses', brolga: 'null', request: 'Partitions:\{\{(PartitionIndex:1)?\}\}'}
+    - {field: 'CreateTopics\..*\.Configs', kafka: '\{\}', brolga: 'null', response: TopicConfigErrorCode}
     - {field: 'AlterPartitionReassignments\.Responses', error: CLUSTER_AUTHORIZATION_FAILED}
     - {field: 'Share(Fetch|Acknowledge)\..*\.CurrentLeader\..*', kafka: '0', brolga: '-1'}
     - {field: '\w+\.(Topics|ResultsByTopicV3AndBelow)(\[.*\])?', kafka: 'absent|null', brolga: '(\{*(Name|TopicId):[^ ]*\} ?)+'}
@@ -196,6 +210,16 @@
   reason: This is a bug in Kafka.
   patterns:
     - {field: 'DescribeConfigs\..*\.ConfigSource', kafka: '1', brolga: '5', history: '(?s)DeleteTopics.*restart', extent: sequence}
+- name: cluster-delete
+  section: Topics
+  brolga: Deleting a topic needs `DELETE` on that topic.
+  kafka: '`ALL` on the cluster is enough, even if an ACL of the topic denies it.'
+  reason: With `allow.everyone.if.no.acl.found=true` and no ACL on the cluster, anyone could delete a topic that has ACLs.
+  patterns:
+    - field: 'DeleteTopics\..*ErrorCode'
+      brolga: TOPIC_AUTHORIZATION_FAILED
+      history: 'Operation:[26] PermissionType:3 [^}]*ResourceName:kafka-cluster'
+      extent: sequence
 - name: internal-topics
   section: Topics
   brolga: Clients cannot produce to internal topics.
@@ -232,7 +256,11 @@
     - field: '.*' # the transaction is still open in brolga, so everything about it differs
       history: 'InitProducerId .*ProducerId:.*during a transaction.*\n.*→ \{ErrorCode:(PRODUCER_FENCED|INVALID_PRODUCER_EPOCH)'
       extent: sequence
-    - {field: 'InitProducerId\.ErrorCode', kafka: NONE, brolga: 'PRODUCER_FENCED|INVALID_PRODUCER_EPOCH', request: 'during a transaction', extent: sequence}
+    - field: 'InitProducerId\.ErrorCode'
+      kafka: NONE
+      brolga: 'PRODUCER_FENCED|INVALID_PRODUCER_EPOCH'
+      request: 'during a transaction'
+      extent: sequence
 - name: deposed-coordinator
   section: Producers
   brolga: A coordinator that has been replaced answers a commit with a retriable error.
@@ -265,8 +293,17 @@
   kafka: It becomes `Empty`.
   reason: A retry of the commit still succeeds.
   patterns:
-    - {field: '(Describe|List)Transactions\..*State', kafka: Empty, brolga: CompleteCommit, history: 'follows its own bump', extent: sequence}
-    - {field: 'EndTxn\.ErrorCode', kafka: 'PRODUCER_FENCED|INVALID_TXN_STATE', brolga: NONE, request: 'Committed:true', history: '(?s)Committed:true.*follows its own bump', extent: sequence}
+    - field: '(Describe|List)Transactions\..*State'
+      kafka: Empty
+      brolga: CompleteCommit
+      history: 'follows its own bump'
+      extent: sequence
+    - field: 'EndTxn\.ErrorCode'
+      kafka: 'PRODUCER_FENCED|INVALID_TXN_STATE'
+      brolga: NONE
+      request: 'Committed:true'
+      history: '(?s)Committed:true.*follows its own bump'
+      extent: sequence
 - name: late-duplicate
   section: Producers
   brolga: The retry of a stored batch succeeds without being written, even if its transaction has ended.
@@ -280,9 +317,9 @@
       extent: sequence
 - name: rejected-batch
   section: Producers
-  brolga: A batch that fails validation does not add its partition to the transaction.
+  brolga: A batch that fails validation, or is a duplicate, does not add its partition to the transaction.
   kafka: It adds the partition, which later gets a marker.
-  reason: The producer must abort in both cases.
+  reason: The transaction has no new records there.
   # The test adds the partition explicitly afterwards, so that it can continue to compare.
 - name: repeated-marker
   section: Producers
@@ -301,7 +338,10 @@
   kafka: It needs it only if a batch is transactional.
   reason: Clients send the ID only with transactional batches, and the check does not have to read them.
   patterns:
-    - {field: 'Produce\..*\.ErrorCode', brolga: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, request: 'Attributes:0x. .*TransactionalId', extent: sequence}
+    - field: 'Produce\..*\.ErrorCode'
+      brolga: TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+      request: 'Attributes:0x. .*TransactionalId'
+      extent: sequence
 
 - name: implicit-group
   section: All groups
@@ -319,10 +359,17 @@
       kafka: '(\{+GroupId:.( GroupState:Empty)?( GroupType:classic)?\}+ ?)+'
       brolga: 'absent|null'
       history: *implicit
-    - {field: 'JoinGroup\.ErrorCode', kafka: INCONSISTENT_GROUP_PROTOCOL, brolga: UNKNOWN_MEMBER_ID, history: *implicit, response: 'MemberId:'}
+    - field: 'JoinGroup\.ErrorCode'
+      kafka: INCONSISTENT_GROUP_PROTOCOL
+      brolga: UNKNOWN_MEMBER_ID
+      history: *implicit
+      response: 'MemberId:'
     - {field: '(DeleteGroups|OffsetDelete)\..*ErrorCode', kafka: NONE, brolga: GROUP_ID_NOT_FOUND, history: *implicit, extent: sequence}
-    - {field: '(Txn)?OffsetCommit\..*ErrorCode', kafka: UNKNOWN_MEMBER_ID, brolga: 'GROUP_ID_NOT_FOUND|ILLEGAL_GENERATION', history: *implicit}
-    - {field: '(\w*Share\w+|ListGroups|DeleteGroups)\..*', history: 'AlterShareGroupOffsets .*\n.*→ .*Partitions:\{\{ErrorCode', kafka: 'NONE|\{.*GroupState:Empty.*', brolga: 'GROUP_ID_NOT_FOUND|absent|null', extent: sequence}
+    - field: '(Txn)?OffsetCommit\..*ErrorCode'
+      kafka: UNKNOWN_MEMBER_ID
+      brolga: 'GROUP_ID_NOT_FOUND|ILLEGAL_GENERATION'
+      history: *implicit
+    - {field: '\w*(Share|Group|Offset)\w*\..*', history: 'AlterShareGroupOffsets .*\n.*→ .*Partitions:\{\{ErrorCode', extent: sequence}
     - {field: '\w*Share\w+\..*ErrorCode', kafka: GROUP_ID_NOT_FOUND, response: 'is not a share group', history: *implicit, extent: sequence}
     - {field: '(Share|Streams)GroupHeartbeat\.ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: UNKNOWN_MEMBER_ID, history: *implicit}
 - name: large-commit
@@ -362,7 +409,11 @@
   kafka: It considers those of the last generation.
   reason: They decide which offsets the members will need.
   patterns:
-    - {field: 'OffsetDelete\..*ErrorCode', kafka: &subscribed 'NONE|GROUP_SUBSCRIBED_TO_TOPIC', brolga: *subscribed, request: 'members are waiting', extent: sequence}
+    - field: 'OffsetDelete\..*ErrorCode'
+      kafka: &subscribed 'NONE|GROUP_SUBSCRIBED_TO_TOPIC'
+      brolga: *subscribed
+      history: 'members are waiting'
+      extent: sequence
 - name: full-group
   section: Classic groups
   brolga: A rebalance does not wait for members that `group.max.size` has rejected, and a static member may return to a full group.
@@ -391,7 +442,10 @@
   reason: librdkafka never rejoins if the application subscribes again during a revocation.
   patterns:
     - {field: 'ConsumerGroupHeartbeat\.HeartbeatIntervalMs', brolga: '50', request: 'MemberEpoch:.*Subscribed', extent: sequence}
-    - {field: 'ConsumerGroupHeartbeat\.KnownAssignment\..*', kafka: 'null|absent', request: 'MemberEpoch:.*SubscribedTopicNames', extent: sequence}
+    - field: 'ConsumerGroupHeartbeat\.KnownAssignment\..*'
+      kafka: 'null|absent'
+      request: 'MemberEpoch:.*SubscribedTopicNames'
+      extent: sequence
 - name: heartbeat-interval
   section: Consumer, share and streams groups
   brolga: Members that are waiting for partitions, and a group's first member, get a shorter heartbeat interval.
@@ -430,14 +484,21 @@
   kafka: It is accepted only until the member's assignment is next reconciled.
   reason: The response with the new epoch may have been lost.
   patterns:
-    - {field: '(Consumer|Streams)GroupHeartbeat\.ErrorCode', kafka: FENCED_MEMBER_EPOCH, brolga: NONE, request: 'previous epoch', extent: sequence}
+    - field: '(Consumer|Streams)GroupHeartbeat\.ErrorCode'
+      kafka: FENCED_MEMBER_EPOCH
+      brolga: NONE
+      request: 'previous epoch'
+      extent: sequence
 - name: deleted-group
   section: Consumer, share and streams groups
   brolga: A heartbeat for a group that has been deleted, or has become a classic group, gets `UNKNOWN_MEMBER_ID`, and the member rejoins.
   kafka: '`GROUP_ID_NOT_FOUND` stops the application.'
   reason: An application can resume after a long pause.
   patterns:
-    - {field: '\w+GroupHeartbeat\.ErrorCode', kafka: GROUP_ID_NOT_FOUND, brolga: UNKNOWN_MEMBER_ID, response: 'not found|not a consumer group'}
+    - field: '\w+GroupHeartbeat\.ErrorCode'
+      kafka: GROUP_ID_NOT_FOUND
+      brolga: UNKNOWN_MEMBER_ID
+      response: 'not found|not a consumer group'
 - name: repeated-static-join
   section: Consumer, share and streams groups
   brolga: A static member may repeat its join with the same member ID.
@@ -481,13 +542,24 @@
       brolga: *generation
       history: *downgrade
       extent: sequence
+- name: classic-offset-fetch
+  section: Consumer, share and streams groups
+  brolga: OffsetFetch does not check the generation of a classic member in a consumer group.
+  kafka: It checks it if the request has a member ID.
+  reason: A classic group does not check it either.
+  patterns:
+    - {field: 'OffsetFetch\..*ErrorCode', kafka: ILLEGAL_GENERATION, brolga: NONE, extent: response}
 - name: failed-upgrade
   section: Consumer, share and streams groups
   brolga: A classic group that cannot be upgraded is not disturbed by the attempt.
   kafka: Its waiting members get `REBALANCE_IN_PROGRESS`.
   reason: They would only join again.
   patterns:
-    - {field: 'JoinGroup|SyncGroup', kafka: '\{ErrorCode:REBALANCE_IN_PROGRESS.*', brolga: no response, history: 'Cannot upgrade', extent: sequence}
+    - field: 'JoinGroup|SyncGroup'
+      kafka: '\{ErrorCode:REBALANCE_IN_PROGRESS.*'
+      brolga: no response
+      history: 'Cannot upgrade'
+      extent: sequence
 - name: assignors
   section: Consumer, share and streams groups
   brolga: >-

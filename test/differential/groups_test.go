@@ -107,7 +107,8 @@ func joinGroup(c *call) wire.Request {
 	c.clientID = fmt.Sprintf("%s.%d", m.name, m.joins)
 	// In a consumer group, Kafka's member IDs are entirely random, but a member may bring its own.
 	ownID := c.hasConsumers(m.groupID)
-	if ownID && req.MemberId == "" && c.version < 4 {
+	wasStatic := m.instanceID != nil && (req.GroupInstanceId == nil || c.version < 5)
+	if ownID && (req.MemberId == "" && c.version < 4 || wasStatic) {
 		req.MemberId = c.clientID
 	}
 	subscription := wire.ConsumerProtocolSubscription{Topics: c.subscription(), GenerationId: m.epoch}
@@ -430,7 +431,8 @@ func txnOffsetCommit(c *call) wire.Request {
 	})
 	req := &wire.TxnOffsetCommitRequest{
 		TransactionalId: p.transactionalID, GroupId: m.groupID, GenerationIdOrMemberEpoch: c.epoch(m), MemberId: c.memberID(m),
-		GroupInstanceId: c.instanceID(m), Topics: []wire.TxnOffsetCommitRequestTopic{{Name: name, TopicId: c.topicID(name), Partitions: partitions}},
+		GroupInstanceId: c.instanceID(m),
+		Topics:          []wire.TxnOffsetCommitRequestTopic{{Name: name, TopicId: c.topicID(name), Partitions: partitions}},
 	}
 	req.ProducerId, req.ProducerEpoch = c.identity(p)
 	p.open = true

@@ -135,7 +135,8 @@ func (c *call) produce(p *producer) wire.Request {
 		req.TransactionalId = mostly(c, nullable(p.transactionalID), nullable(p.transactionalID), nil)
 		onResponse(c, func(resp *wire.ProduceResponse) {
 			code := resp.Responses[0].PartitionResponses[0].ErrorCode
-			if slices.Contains(invalidBatch, code) && options.Transactional && req.TransactionalId != nil && c.version >= 12 {
+			notWritten := slices.Contains(invalidBatch, code) || code == wire.None && options.BaseSequence < next
+			if notWritten && options.Transactional && req.TransactionalId != nil && c.version >= 12 {
 				c.followUp = addRejectedPartition(p.number, name, index, options.ProducerEpoch)
 			}
 			if code == wire.None && options.ProducerEpoch == p.epoch {
@@ -298,7 +299,9 @@ func listOffsets(c *call) wire.Request {
 	c.useVersion(wire.APIKeyListOffsets)
 	partitions := some(c, func() wire.ListOffsetsRequestListOffsetsPartition {
 		timestamp := pick(c, -1, -2, -3, recordTime+int64(c.intN(10)), pick[int64](c, -4, -5, -6, -7, 0))
-		return wire.ListOffsetsRequestListOffsetsPartition{PartitionIndex: c.partition(), CurrentLeaderEpoch: c.leaderEpoch(), Timestamp: timestamp}
+		return wire.ListOffsetsRequestListOffsetsPartition{
+			PartitionIndex: c.partition(), CurrentLeaderEpoch: c.leaderEpoch(), Timestamp: timestamp,
+		}
 	})
 	topics := []wire.ListOffsetsRequestListOffsetsTopic{{Name: c.topicName(), Partitions: partitions}}
 	return &wire.ListOffsetsRequest{ReplicaId: -1, IsolationLevel: pick[int8](c, 0, 1), Topics: topics, TimeoutMs: timeoutMs}
@@ -315,7 +318,8 @@ func offsetForLeaderEpoch(c *call) wire.Request {
 
 func deleteRecords(c *call) wire.Request {
 	c.useVersion(wire.APIKeyDeleteRecords)
-	partitions := []wire.DeleteRecordsRequestDeleteRecordsPartition{{PartitionIndex: c.partition(), Offset: pick[int64](c, 1, 2, 3, -1, 0, -2, 100)}}
+	offset := pick[int64](c, 1, 2, 3, -1, 0, -2, 100)
+	partitions := []wire.DeleteRecordsRequestDeleteRecordsPartition{{PartitionIndex: c.partition(), Offset: offset}}
 	topics := []wire.DeleteRecordsRequestDeleteRecordsTopic{{Name: c.topicName(), Partitions: partitions}}
 	return &wire.DeleteRecordsRequest{Topics: topics, TimeoutMs: timeoutMs}
 }

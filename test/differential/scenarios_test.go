@@ -182,7 +182,8 @@ var (
 	consumerActions = weights{"consumerGroupHeartbeat": 14, "rebalanceConsumers": 2, "consumerGroupDescribe": 2, "growTopic": 1}
 	streamsActions  = weights{"streamsGroupHeartbeat": 14, "rebalanceStreams": 2, "streamsGroupDescribe": 2}
 	shareActions    = weights{
-		"shareGroupHeartbeat": 8, "shareGroupDescribe": 1, "describeShareGroupOffsets": 2, "alterShareGroupOffsets": 1, "deleteShareGroupOffsets": 1,
+		"shareGroupHeartbeat": 8, "shareGroupDescribe": 1, "describeShareGroupOffsets": 2, "alterShareGroupOffsets": 1,
+		"deleteShareGroupOffsets": 1, "deleteGroups": 1,
 	}
 	queueActions = weights{
 		"produceToQueue": 6, "shareFetch": 10, "shareAcknowledge": 8, "describeShareGroupOffsets": 2, "deleteFromQueue": 1, "configureGroup": 1,
@@ -220,7 +221,7 @@ var scenarios = []scenario{
 	{"consumer", []action{initProducers}, combine(consumerActions, consumerActions, offsetActions, topicChanges)},
 	{"migration", nil, combine(classicActions, consumerActions, weights{"offsetCommit": 3})},
 	{"streams", []action{initProducers}, combine(streamsActions, streamsActions, offsetActions, topicChanges)},
-	{"share", []action{on("", "", shareGroupHeartbeat)}, combine(shareActions, shareActions, queueActions, topicChanges, weights{"deleteGroups": 1})},
+	{"share", []action{request(shareGroupHeartbeat)}, combine(shareActions, shareActions, queueActions, topicChanges)},
 	{"queue", []action{initProducers, openQueue}, queueActions},
 	{"groups", []action{initProducers}, combine(classicActions, consumerActions, streamsActions, shareActions, offsetActions, offsetActions)},
 	{"administration", nil, combine(aclActions, quotaActions)},

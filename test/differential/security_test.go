@@ -117,8 +117,14 @@ func describeClientQuotas(c *call) wire.Request {
 		components[0], components[1] = components[1], components[0]
 	}
 	second := components[1].EntityType
-	valid := pick(c, nil, components[1:], []component{{EntityType: second, MatchType: byDefault}}, []component{{EntityType: second, MatchType: anyName}})
-	invalid := pick(c, components[0], component{EntityType: "ip", MatchType: anyName}, component{EntityType: "group", MatchType: anyName},
-		component{EntityType: second}, component{EntityType: second, MatchType: 3}, component{EntityType: second, MatchType: byDefault, Match: new("x")})
-	return &wire.DescribeClientQuotasRequest{Components: append(components[:1:1], mostly(c, valid, []component{invalid})...), Strict: c.oneIn(3)}
+	valid := pick(c, nil, components[1:],
+		[]component{{EntityType: second, MatchType: byDefault}}, []component{{EntityType: second, MatchType: anyName}})
+	invalid := pick(c, components[0],
+		component{EntityType: "ip", MatchType: anyName},
+		component{EntityType: "group", MatchType: anyName},
+		component{EntityType: second},
+		component{EntityType: second, MatchType: 3},
+		component{EntityType: second, MatchType: byDefault, Match: new("x")})
+	more := mostly(c, valid, []component{invalid})
+	return &wire.DescribeClientQuotasRequest{Components: append(components[:1:1], more...), Strict: c.oneIn(3)}
 }

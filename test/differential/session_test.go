@@ -3,6 +3,7 @@
 package differential
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -102,16 +104,17 @@ func must[R wire.Message](c *connection, req wire.Request) R {
 	return resp.(R)
 }
 
-// eventually waits for work that a broker does after it has responded.
-func eventually(what string, done func() bool) {
-	deadline := time.Now().Add(time.Minute)
-	for pause := time.Millisecond; !done(); pause = min(2*pause, 100*time.Millisecond) {
-		if time.Now().After(deadline) {
-			check(errors.New("timed out waiting for " + what))
+// poll waits for work that a broker does after it has responded.
+func poll(limit time.Duration, what string, done func() bool) error {
+	return waittest.Poll(context.Background(), limit, 2*time.Millisecond, func() error {
+		if !done() {
+			return errors.New("waiting for " + what)
 		}
-		time.Sleep(pause)
-	}
+		return nil
+	})
 }
+
+func mustFinish(what string, done func() bool) { check(poll(waittest.Timeout, what, done)) }
 
 // exchange is a request that was sent to both brokers.
 type exchange struct {
@@ -289,18 +292,15 @@ func (s *session) describe(e *exchange, user string) string {
 func (e *exchange) run(i int, c *connection) {
 	defer close(e.done[i])
 	_ = c.SetDeadline(time.Time{}) // an error shows in the round trip
-	for range 100 {
+	_ = poll(5*time.Second, "the transaction to end", func() bool {
 		resp, err := c.roundTrip(e.calls[i].request, e.calls[i].version)
 		if err != nil {
-			e.responses[i] = nil
-			return
+			resp = nil
 		}
 		e.responses[i] = resp
-		if init, ok := resp.(*wire.InitProducerIdResponse); !ok || init.ErrorCode != wire.ConcurrentTransactions {
-			return
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
+		init, isInit := resp.(*wire.InitProducerIdResponse)
+		return !isInit || init.ErrorCode != wire.ConcurrentTransactions
+	})
 }
 
 func (e *exchange) answeredWithin(limit time.Duration) bool {
@@ -458,7 +458,7 @@ func (s *side) awaitMetadata() {
 		change := []wire.AlterClientQuotasRequestOpData{{Key: "producer_byte_rate", Value: 1, Remove: remove}}
 		entries := []wire.AlterClientQuotasRequestEntryData{{Entity: entity, Ops: change}}
 		must[*wire.AlterClientQuotasResponse](s.admin(), &wire.AlterClientQuotasRequest{Entries: entries})
-		eventually("metadata", func() bool {
+		mustFinish("metadata", func() bool {
 			resp := must[*wire.DescribeClientQuotasResponse](s.admin(), &wire.DescribeClientQuotasRequest{Components: filter})
 			return remove == (len(resp.Entries) == 0)
 		})
@@ -482,29 +482,30 @@ func (s *side) learnTopics() {
 // awaitSharePartitions waits until the share groups have initialized the topic b, if it exists and a member subscribes to it.
 func (s *side) awaitSharePartitions() {
 	name := s.prefix + "b"
-	if must[*wire.MetadataResponse](s.admin(), &wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{{Name: &name}}}).Topics[0].ErrorCode != wire.None {
+	known := must[*wire.MetadataResponse](s.admin(), &wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{{Name: &name}}})
+	if known.Topics[0].ErrorCode != wire.None {
 		return
 	}
 	subscribes := func(m wire.ShareGroupDescribeResponseMember) bool {
 		return slices.Contains(m.SubscribedTopicNames, name)
 	}
 	isCurrent := func(t wire.DescribeShareGroupOffsetsResponseTopic) bool { return t.TopicId == s.clients.topicIDs[name] }
-	groups := must[*wire.ShareGroupDescribeResponse](s.admin(), &wire.ShareGroupDescribeRequest{GroupIds: []string{s.prefix + "g", s.prefix + "h"}})
+	ids := []string{s.prefix + "g", s.prefix + "h"}
+	groups := must[*wire.ShareGroupDescribeResponse](s.admin(), &wire.ShareGroupDescribeRequest{GroupIds: ids})
 	for _, group := range groups.Groups {
 		req := &wire.DescribeShareGroupOffsetsRequest{Groups: []wire.DescribeShareGroupOffsetsRequestGroup{{GroupId: group.GroupId}}}
-		// Kafka starts only at the group's next successful heartbeat, so the wait may be in vain.
-		for deadline := time.Now().Add(2 * time.Second); slices.ContainsFunc(group.Members, subscribes) && time.Now().Before(deadline); {
-			if slices.ContainsFunc(must[*wire.DescribeShareGroupOffsetsResponse](s.admin(), req).Groups[0].Topics, isCurrent) {
-				break
-			}
-			time.Sleep(10 * time.Millisecond)
+		if slices.ContainsFunc(group.Members, subscribes) {
+			// Kafka starts only at the group's next successful heartbeat, so the wait may be in vain.
+			_ = poll(2*time.Second, "share partitions", func() bool {
+				return slices.ContainsFunc(must[*wire.DescribeShareGroupOffsetsResponse](s.admin(), req).Groups[0].Topics, isCurrent)
+			})
 		}
 	}
 }
 
 func (s *side) awaitMarkers() {
 	req := &wire.DescribeTransactionsRequest{TransactionalIds: []string{s.prefix + "t", s.prefix + "u"}}
-	eventually("transaction markers", func() bool {
+	mustFinish("transaction markers", func() bool {
 		resp := must[*wire.DescribeTransactionsResponse](s.admin(), req)
 		return !slices.ContainsFunc(resp.TransactionStates, func(t wire.DescribeTransactionsResponseTransactionState) bool {
 			return strings.HasPrefix(t.TransactionState, "Prepare")
@@ -538,7 +539,8 @@ func (s *session) close() {
 		}
 		must[*wire.DeleteTopicsResponse](side.admin(), deletion)
 		filter := wire.DeleteAclsRequestDeleteAclsFilter{
-			PrincipalFilter: new("User:" + s.user), ResourceTypeFilter: anyValue, PatternTypeFilter: anyValue, Operation: anyValue, PermissionType: anyValue,
+			PrincipalFilter:    new("User:" + s.user),
+			ResourceTypeFilter: anyValue, PatternTypeFilter: anyValue, Operation: anyValue, PermissionType: anyValue,
 		}
 		must[*wire.DeleteAclsResponse](side.admin(), &wire.DeleteAclsRequest{Filters: []wire.DeleteAclsRequestDeleteAclsFilter{filter}})
 	})

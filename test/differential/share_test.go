@@ -103,7 +103,8 @@ func shareFetch(c *call) wire.Request {
 	if c.oneIn(2) {
 		partition.AcknowledgementBatches = c.acknowledgements(m, req.IsRenewAck, pick[int8](c, accept, accept, reject, reject, release))
 	}
-	req.Topics = mostly(c, []wire.ShareFetchRequestFetchTopic{{TopicId: id, Partitions: []wire.ShareFetchRequestFetchPartition{partition}}}, nil)
+	topics := []wire.ShareFetchRequestFetchTopic{{TopicId: id, Partitions: []wire.ShareFetchRequestFetchPartition{partition}}}
+	req.Topics = mostly(c, topics, nil)
 	if c.oneIn(2) && req.Topics == nil {
 		req.ForgottenTopicsData = []wire.ShareFetchRequestForgottenTopic{{TopicId: id, Partitions: []int32{0}}}
 	}

@@ -80,7 +80,8 @@ func metadata(c *call) wire.Request {
 		topics = []wire.MetadataRequestTopic{{Name: new(c.topicName())}}
 	}
 	return &wire.MetadataRequest{
-		Topics: topics, AllowAutoTopicCreation: c.rarely(), IncludeClusterAuthorizedOperations: c.oneIn(2), IncludeTopicAuthorizedOperations: c.oneIn(2),
+		Topics: topics, AllowAutoTopicCreation: c.rarely(),
+		IncludeClusterAuthorizedOperations: c.oneIn(2), IncludeTopicAuthorizedOperations: c.oneIn(2),
 	}
 }
 

@@ -22,6 +22,8 @@ type value struct {
 	children map[string]*value
 }
 
+var usualDefaults = []string{"", "0", "-1", "-2147483648", "false", "null", "{}", "NONE"}
+
 // String omits the fields that have a usual default value, to keep transcripts readable.
 func (v *value) String() string {
 	switch {
@@ -38,7 +40,7 @@ func (v *value) String() string {
 		switch name, isField := strings.CutPrefix(key, "."); {
 		case !isField:
 			parts = append(parts, text)
-		case text == "-1" && strings.HasSuffix(name, "MemberEpoch"), !slices.Contains([]string{"", "0", "-1", "-2147483648", "false", "null", "{}", "NONE"}, text):
+		case text == "-1" && strings.HasSuffix(name, "MemberEpoch"), !slices.Contains(usualDefaults, text):
 			parts = append(parts, name+":"+text)
 		}
 	}
@@ -216,11 +218,11 @@ var orderedLists = []string{"Synonyms", "Protocols", "AcknowledgeTypes", "Replic
 func (n *normalizer) list(field string, v reflect.Value) *value {
 	result := &value{children: map[string]*value{}}
 	position := 0
-	for i := range v.Len() {
-		if n.foreign(v.Index(i)) {
+	for _, e := range elementsOf(v) {
+		if n.foreign(e) {
 			continue
 		}
-		element := n.convert(field, v.Index(i))
+		element := n.convert(field, e)
 		key := element.identity()
 		if key == "" || slices.Contains(orderedLists, field) {
 			key = fmt.Sprint(position)
@@ -240,6 +242,18 @@ func (n *normalizer) list(field string, v reflect.Value) *value {
 		return &value{text: "null"} // like a list that was decoded without elements
 	}
 	return result
+}
+
+// elementsOf returns the elements of a slice. It sorts groups, so that their members' IDs appear in the same order for both brokers.
+func elementsOf(v reflect.Value) (elements []reflect.Value) {
+	for i := range v.Len() {
+		elements = append(elements, v.Index(i))
+	}
+	if len(elements) > 0 && elements[0].Kind() == reflect.Struct && elements[0].FieldByName("GroupId").IsValid() {
+		groupID := func(e reflect.Value) string { return e.FieldByName("GroupId").String() }
+		slices.SortStableFunc(elements, func(a, b reflect.Value) int { return strings.Compare(groupID(a), groupID(b)) })
+	}
+	return elements
 }
 
 // foreign reports whether the element of a list belongs to another sequence.
@@ -325,7 +339,7 @@ func (n *normalizer) batches(b []byte) *value {
 
 // batchSummary has the names that the normalizer recognizes.
 type batchSummary struct {
-	BaseOffset, ProducerId, MaxTimestamp int64 //nolint:revive // as in package wire
+	BaseOffset, ProducerId, MaxTimestamp int64
 	LeaderEpoch, BaseSequence            int32
 	ProducerEpoch                        int16
 	Attributes                           string
