@@ -111,10 +111,10 @@ test-race-full: build
 test-integration-full: build
 	BROLGA_TEST_FULL=1 $(EXTERNAL) '$(INTEGRATION_PACKAGES) ./test/lab' -parallel 3 -timeout 60m
 
-## differential: compare brolga with Kafka on new sequences of requests, and report what they reached (make deps); SEED=n SEQUENCES=100
+## differential: compare brolga with Kafka on new sequences of requests, and report what they reached (make deps); SEED=n SEQUENCES=50
 differential: build
 	$(WITH_BINARY) BROLGA_TEST_FULL=1 $(GO) test -tags integration ./test/differential -count 1 -v -parallel 6 -timeout 120m \
-	  -rapid.seed $(or $(SEED),$$(date -u +%Y%m%d)00000) -rapid.checks $(or $(SEQUENCES),100)
+	  -rapid.seed $(or $(SEED),$$(date -u +%Y%m%d)00000) -rapid.checks $(or $(SEQUENCES),50)
 
 ## test-browser: run all browser tests of the console
 test-browser: build

@@ -187,11 +187,12 @@
   reason: The consumer needs no others.
 - name: deleted-max-timestamp
   section: Topics
-  brolga: If the first record with the maximum timestamp has been deleted, ListOffsets may return a later record with that timestamp.
+  brolga: If the first record with the maximum timestamp has been deleted, ListOffsets may return a later record with that timestamp, or none.
   kafka: It returns the deleted record's offset.
-  reason: Either record has the maximum timestamp.
+  reason: That record cannot be read.
   patterns:
     - {field: 'ListOffsets\..*\.Offset', request: 'Timestamp:-3', history: 'LowWatermark:'}
+    - {field: 'ListOffsets\..*\.(Timestamp|LeaderEpoch)', brolga: '-1', request: 'Timestamp:-3', history: 'LowWatermark:'}
 - name: deleted-in-session
   section: Topics
   brolga: A fetch session reports a deleted topic as `UNKNOWN_TOPIC_ID`.
@@ -235,6 +236,13 @@
   reason: Kafka has made the same change since 4.4 (KAFKA-15591).
   patterns:
     - {field: 'Produce\..*\.BaseOffset', kafka: '0', brolga: '-1', request: 'BaseSequence:[1-9]', extent: sequence}
+- name: transactional-gap
+  section: Producers
+  brolga: With KIP-890, a transactional producer's first batch in a partition must always have sequence 0.
+  kafka: It skips the check if the producer has sent a batch in the older protocol before.
+  reason: Records would be missing.
+  patterns:
+    - {field: 'Produce\..*ErrorCode', kafka: NONE, brolga: OUT_OF_ORDER_SEQUENCE_NUMBER, request: 'skips a sequence', extent: sequence}
 - name: retried-bump
   section: Producers
   brolga: A producer can retry an InitProducerId or EndTxn that bumped its epoch, also after the coordinator has moved.
@@ -247,6 +255,7 @@
       request: 'follows its own bump'
       history: restart
       extent: sequence
+    - {field: 'InitProducerId\.ErrorCode', brolga: NONE, request: 'ProducerId:1099.*follows its own bump', extent: sequence} # an expired ID
 - name: stale-init
   section: Producers
   brolga: An InitProducerId with a wrong epoch is rejected and changes nothing.
@@ -549,6 +558,16 @@
   reason: A classic group does not check it either.
   patterns:
     - {field: 'OffsetFetch\..*ErrorCode', kafka: ILLEGAL_GENERATION, brolga: NONE, extent: response}
+- name: rejected-join
+  section: Consumer, share and streams groups
+  brolga: A JoinGroup with an unknown member ID leaves an empty consumer or streams group unchanged.
+  kafka: It removes the group from memory, so that its offsets are no longer returned.
+  reason: This is a bug in Kafka.
+  patterns:
+    - field: '\w*(Group|Offset)\w*\..*'
+      kafka: 'null|absent|-1|GROUP_ID_NOT_FOUND'
+      history: '(?s:(Consumer|Streams)GroupHeartbeat.*)JoinGroup .*\n.*→ \{ErrorCode:UNKNOWN_MEMBER_ID MemberId'
+      extent: sequence
 - name: failed-upgrade
   section: Consumer, share and streams groups
   brolga: A classic group that cannot be upgraded is not disturbed by the attempt.

@@ -131,6 +131,9 @@ func (c *call) produce(p *producer) wire.Request {
 		if options.BaseSequence < next {
 			c.remarks = append(c.remarks, "repeats a sequence")
 		}
+		if options.BaseSequence > next && p.transactionalID != "" {
+			c.remarks = append(c.remarks, "skips a sequence")
+		}
 		options.Transactional = (p.transactionalID != "") != c.rarely()
 		req.TransactionalId = mostly(c, nullable(p.transactionalID), nullable(p.transactionalID), nil)
 		onResponse(c, func(resp *wire.ProduceResponse) {

@@ -213,7 +213,7 @@ func (s *session) send(build builder, c choices) {
 		s.finish(e)
 	}
 	if !s.ended() {
-		s.onBoth(func(side *side) { side.settle(e.api.Key) })
+		s.onBoth(func(side *side) { side.settle(e.calls[kafka].request) })
 	}
 	s.waiting = slices.DeleteFunc(s.waiting, func(e *exchange) bool {
 		answered := !s.ended() && e.answeredWithin(s.patience/20)
@@ -430,8 +430,12 @@ func (s *session) report() string {
 }
 
 // settle waits for the work that a broker may do after its response to a request.
-func (s *side) settle(key int16) {
-	switch key {
+func (s *side) settle(req wire.Request) {
+	switch req.APIKey() {
+	case wire.APIKeyShareFetch, wire.APIKeyShareAcknowledge:
+		if closesShareSession(req) {
+			s.awaitMetadata() // no request shows when Kafka has released the session's records, but this takes longer
+		}
 	case wire.APIKeyCreateTopics, wire.APIKeyDeleteTopics, wire.APIKeyCreatePartitions, wire.APIKeyMetadata:
 		s.awaitMetadata()
 		s.learnTopics()

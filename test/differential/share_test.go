@@ -140,6 +140,13 @@ func shareAcknowledge(c *call) wire.Request {
 	return req
 }
 
+func closesShareSession(req wire.Request) bool {
+	if fetch, ok := req.(*wire.ShareFetchRequest); ok {
+		return fetch.ShareSessionEpoch == -1
+	}
+	return req.(*wire.ShareAcknowledgeRequest).ShareSessionEpoch == -1
+}
+
 func (c *call) shareTopic() string { return c.prefix + mostly(c, "b", "a", "c") }
 
 func describeShareGroupOffsets(c *call) wire.Request {
