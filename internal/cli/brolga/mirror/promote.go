@@ -43,7 +43,7 @@ func (t *tool) promote(args []string) error {
 	}
 	r.Plan = plan.Plan
 	r.Warnings = without(r.Warnings, plan.Warnings)
-	if t.cli.JSON { // the plan was not printed
+	if t.cli.JSON { // the result must be complete without the plan
 		r.Warnings = append(plan.Warnings, r.Warnings...)
 	}
 	return t.report(r, "Promoted", "promote", scope(q.Name, plan))
@@ -137,7 +137,7 @@ func (t *tool) addHidden(source *cluster, mirror string, plan *adminapi.MirrorRe
 	if err := cmp.Or(topicsErr, groupsErr, filterErr, err); err != nil {
 		return err
 	}
-	var missing []string
+	var missing, denied []string
 	for _, topic := range new(filter).matchingTopics(topics) {
 		copied := slices.ContainsFunc(status.Mirrors[0].Topics, func(c adminapi.MirrorTopic) bool { return c.Topic == topic.Topic })
 		named := slices.ContainsFunc(status.Mirrors[0].Conflicts, func(c adminapi.MirrorIssue) bool { return c.Topic == topic.Topic })
@@ -152,9 +152,12 @@ func (t *tool) addHidden(source *cluster, mirror string, plan *adminapi.MirrorRe
 	for _, g := range groups.Sorted() {
 		subscribed, membersErr := source.subscriptions(g)
 		offsets, err := source.committed(g.Group, false)
-		if cmp.Or(membersErr, err) != nil {
-			plan.Warnings = append(plan.Warnings, adminapi.MirrorIssue{Group: g.Group, Reason: "it could not be checked with " + t.file})
+		switch err := cmp.Or(membersErr, err); {
+		case errors.Is(err, kerr.GroupAuthorizationFailed), errors.Is(err, kerr.TopicAuthorizationFailed):
+			denied = append(denied, g.Group)
 			continue
+		case err != nil:
+			return err
 		}
 		omits := func(p adminapi.PlannedTopic) bool {
 			uses := slices.Contains(subscribed, p.Topic) || len(offsets[p.Topic]) > 0 && !slices.Contains(unselected.Groups, g.Group)
@@ -164,6 +167,10 @@ func (t *tool) addHidden(source *cluster, mirror string, plan *adminapi.MirrorRe
 			plan.Done = false
 			plan.Obstacles = append(plan.Obstacles, adminapi.MirrorIssue{Group: g.Group, Reason: "the plan lacks it; " + hiddenAdvice})
 		}
+	}
+	if len(denied) > 0 {
+		reason := "these groups were not checked, because the principal of --source may not describe them: " + listNames(denied)
+		plan.Warnings = append(plan.Warnings, adminapi.MirrorIssue{Reason: reason})
 	}
 	return nil
 }
