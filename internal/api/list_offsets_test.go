@@ -171,6 +171,24 @@ func TestListOffsetsBeforeHighWatermarkIsKnown(t *testing.T) {
 	})
 }
 
+func TestEarlierEpochOfAnEmptyLogIsKnown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newDataBroker(t)
+		b.topicOf("t", partitionRecord("t", 0, 1, 1))
+		change := isrChange("t", 0, 1)
+		change.Leader = 1
+		b.apply(change)
+		req := &wire.OffsetForLeaderEpochRequest{ReplicaId: -2}
+		req.Topics = []wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic{{Topic: "t",
+			Partitions: []wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition{{CurrentLeaderEpoch: 1, LeaderEpoch: 0}}}}
+		var resp wire.OffsetForLeaderEpochResponse
+		b.client().roundTrip(req, 4, &resp)
+		if got := resp.Topics[0].Partitions[0]; got.ErrorCode != wire.None || got.LeaderEpoch != 0 || got.EndOffset != 0 {
+			t.Errorf("got %+v, want epoch 0 to end at offset 0", got)
+		}
+	})
+}
+
 func TestOffsetForLeaderEpoch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)

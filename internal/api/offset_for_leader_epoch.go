@@ -21,7 +21,11 @@ func (a *API) offsetForLeaderEpoch(c *Call, req *wire.OffsetForLeaderEpochReques
 			result.SetDefaults()
 			result.Partition = q.Partition
 			p, err := a.Replicas.Find(c.Image, t.Topic, q.Partition)
-			if err == nil {
+			switch {
+			case err != nil:
+			case req.ReplicaId < 0:
+				result.LeaderEpoch, result.EndOffset, err = p.EndOfEpochForConsumer(q.CurrentLeaderEpoch, q.LeaderEpoch)
+			default:
 				result.LeaderEpoch, result.EndOffset, err = p.EndOfEpoch(q.CurrentLeaderEpoch, q.LeaderEpoch)
 			}
 			result.ErrorCode = errorCode(err)

@@ -130,3 +130,17 @@ func (p *Partition) EndOfEpoch(clientEpoch, epoch int32) (found int32, endOffset
 	found, endOffset = p.log.EndOffsetForEpoch(epoch)
 	return found, endOffset, nil
 }
+
+// EndOfEpochForConsumer is like EndOfEpoch, but also knows the earlier epochs of a log that has never held a record. A consumer would
+// take an unknown epoch for truncation, and reset its position.
+func (p *Partition) EndOfEpochForConsumer(clientEpoch, epoch int32) (found int32, endOffset int64, err error) {
+	found, endOffset, err = p.EndOfEpoch(clientEpoch, epoch)
+	if err != nil || found >= 0 || epoch < 0 {
+		return found, endOffset, err
+	}
+	l, err := p.leaderFor(clientEpoch)
+	if err == nil && epoch < l.epoch && p.log.EndOffset() == 0 {
+		return epoch, 0, nil
+	}
+	return found, endOffset, err
+}
