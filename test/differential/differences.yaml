@@ -114,6 +114,7 @@
       kafka: 'UNKNOWN_MEMBER_ID|FENCED_INSTANCE_ID'
       brolga: INCONSISTENT_GROUP_PROTOCOL
       request: 'Metadata:x'
+      extent: sequence
     - {field: '(Incremental)?AlterConfigs\..*ErrorCode', kafka: INVALID_REQUEST, brolga: '.*_AUTHORIZATION_FAILED'}
     - {field: 'SyncGroup\.ErrorCode', kafka: INCONSISTENT_GROUP_PROTOCOL, brolga: GROUP_AUTHORIZATION_FAILED}
     - {field: 'FindCoordinator\..*ErrorCode', kafka: INVALID_REQUEST, brolga: CLUSTER_AUTHORIZATION_FAILED}
@@ -221,6 +222,22 @@
       brolga: TOPIC_AUTHORIZATION_FAILED
       history: 'Operation:[26] PermissionType:3 [^}]*ResourceName:kafka-cluster'
       extent: sequence
+- name: deleted-after-crash
+  section: Topics
+  brolga: Records that DeleteRecords has removed stay deleted if the broker is killed.
+  kafka: They reappear unless it has written its periodic checkpoint.
+  reason: The deletion was acknowledged.
+  patterns:
+    - field: '(Fetch|ListOffsets|Produce|DeleteRecords|DescribeProducers|ShareFetch|DescribeShareGroupOffsets)\..*'
+      history: '(?s)LowWatermark:.*restart'
+      extent: sequence
+- name: leader-hint
+  section: Topics
+  brolga: A Fetch with an old leader epoch gets no leader hint from the broker that still leads the partition.
+  kafka: The hint names that broker and the new epoch.
+  reason: The client learns both from its next metadata request.
+  patterns:
+    - {field: 'Fetch\.(NodeEndpoints|.*\.CurrentLeader\..*)', brolga: 'null|-1', response: FENCED_LEADER_EPOCH}
 - name: internal-topics
   section: Topics
   brolga: Clients cannot produce to internal topics.
@@ -450,7 +467,7 @@
   kafka: It revokes the old topics, and assigns a sole member's new ones, in the same response.
   reason: librdkafka never rejoins if the application subscribes again during a revocation.
   patterns:
-    - {field: 'ConsumerGroupHeartbeat\.HeartbeatIntervalMs', brolga: '50', request: 'MemberEpoch:.*Subscribed', extent: sequence}
+    - {field: 'ConsumerGroupHeartbeat\.HeartbeatIntervalMs', brolga: '50', request: 'MemberEpoch:.*Rebalance', extent: sequence}
     - field: 'ConsumerGroupHeartbeat\.KnownAssignment\..*'
       kafka: 'null|absent'
       request: 'MemberEpoch:.*SubscribedTopicNames'
@@ -483,6 +500,7 @@
     - {field: '\w+GroupDescribe\..*(AssignmentEpoch|GroupState|TargetAssignment.*)', response: 'GroupState:Assigning'}
     - {field: '\w+GroupDescribe\..*AssignmentEpoch', response: 'GroupState:(Empty|NotReady)'}
     - {field: 'ListGroups\..*GroupState', kafka: Assigning}
+    - {field: 'StreamsGroupDescribe\..*ChangelogTopics.*\.Partitions', kafka: '0', history: restart}
     - {field: 'ListGroups\.Groups.*', kafka: 'absent|null', brolga: '.*(Reconciling|NotReady).*', request: StatesFilter}
     - {field: 'ShareGroupHeartbeat\.(Known)?Assignment.*', kafka: 'null', history: '(?s)ShareGroupHeartbeat.*CreateTopics'}
     - {field: *assignment, history: 'topics have changed without a heartbeat', extent: sequence}
@@ -652,6 +670,15 @@
   reason: No acknowledgement is needed for them.
   patterns:
     - {field: 'ShareFetch\..*\.AcquiredRecords', response: 'Attributes:0x30', extent: sequence}
+- name: share-deleted-offsets
+  section: Share groups
+  brolga: After a group's offsets have been deleted, `share.auto.offset.reset` applies again.
+  kafka: The partition leader can continue from the deleted position.
+  reason: This is a bug in Kafka.
+  patterns:
+    - field: 'ShareFetch\..*\.AcquiredRecords'
+      history: '(?s:ShareFetch.*)Delete(ShareGroupOffsets|Groups) .*\n.*→ \{Res\w+:\{\{(TopicId|GroupId)'
+      extent: sequence
 - name: share-negative-offset
   section: Share groups
   brolga: A negative offset in AlterShareGroupOffsets means the start of the log.

@@ -143,7 +143,7 @@ func (c *call) produce(p *producer) wire.Request {
 				c.followUp = addRejectedPartition(p.number, name, index, options.ProducerEpoch)
 			}
 			if code == wire.None && options.ProducerEpoch == p.epoch {
-				p.written[partition] = true
+				p.written[partition] = p.written[partition] || options.Transactional
 				p.previous[partition] = options.BaseSequence
 				p.sequences[partition] = max(next, options.BaseSequence+count)
 			}
