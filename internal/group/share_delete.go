@@ -67,6 +67,11 @@ func (m *machine) topicsForgotten(t *shard.Operation, resp *wire.DeleteShareGrou
 	if g == nil {
 		return failed
 	}
+	t.Then(func(err error) {
+		if err != nil || len(failed) > 0 {
+			m.retryDeletion(group)
+		}
+	})
 	next, done := g.share.clone(), false
 	for _, topic := range resp.Results {
 		if _, deleting := next.deleting[topic.TopicId]; deleting && failed[topic.TopicId] == wire.None {
@@ -93,7 +98,21 @@ func (m *machine) topicsForgotten(t *shard.Operation, resp *wire.DeleteShareGrou
 	return failed
 }
 
-// resumeDeletion finishes a deletion that a previous coordinator started.
+// deletionKey is the timer key for retrying the deletion of a group's share partitions.
+type deletionKey string
+
+// retryDeletion resumes a failed deletion after a pause. Until it succeeds, members that join get no partitions of those topics.
+func (m *machine) retryDeletion(id string) {
+	m.Submit(nil, func(*shard.Operation) {
+		m.Shard.Schedule(deletionKey(id), retryMs, m.Decision(nil, func(t *shard.Operation) {
+			if g := m.shareGroup(id); g != nil {
+				g.resumeDeletion(t)
+			}
+		}))
+	})
+}
+
+// resumeDeletion finishes a deletion that has failed, or that a previous coordinator started.
 func (g *shareGroup) resumeDeletion(t *shard.Operation) {
 	req := g.forgetTopics(t, slices.SortedFunc(maps.Keys(g.share.deleting), compareIDs))
 	if req == nil {
@@ -102,6 +121,7 @@ func (g *shareGroup) resumeDeletion(t *shard.Operation) {
 	m := g.m
 	t.Then(func(err error) {
 		if err != nil {
+			m.retryDeletion(req.GroupId)
 			return
 		}
 		m.Runtime.Go(func() {

@@ -168,6 +168,19 @@ func (w *testEnv) checkShared(members []*randomShareMember) {
 	}
 }
 
+func TestMembersGetPartitionsAfterAFailedDeletion(t *testing.T) {
+	const faults, shareFaults = 6, 7
+	alter, failShareCoordinator, deleteGroup := move{shareFaults, 6, 0}, move{shareFaults, 1, 0}, move{faults, 7, 0}
+	tb := &bubbleTB{}
+	synctest.Test(t, func(t *testing.T) {
+		tb.TB = t
+		runShareMembers(tb, []move{alter, failShareCoordinator, deleteGroup})
+	})
+	if tb.failure != "" {
+		t.Fatal(tb.failure)
+	}
+}
+
 // Under random failures and administrative actions, the group must eventually stabilize with every partition assigned.
 func TestRandomShareMembers(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
