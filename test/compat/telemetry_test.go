@@ -119,6 +119,10 @@ func checkInvalidPushes(t *testing.T, c *rawConn, fresh func() *wire.GetTelemetr
 	_, _ = w.Write(bytes.Repeat([]byte{0x0a, 0}, 501))
 	w.Close()
 	type request = wire.PushTelemetryRequest
+	tooLargeDecompressed := wire.TelemetryTooLarge
+	if harness.Kafka() { // 4.4 predates KAFKA-21076
+		tooLargeDecompressed = wire.InvalidRecord
+	}
 	for name, tc := range map[string]struct {
 		change     func(*request)
 		push, next wire.ErrorCode // next is the result of an immediate GetTelemetrySubscriptions
@@ -130,7 +134,7 @@ func checkInvalidPushes(t *testing.T, c *rawConn, fresh func() *wire.GetTelemetr
 		"negative codec":      {func(r *request) { r.CompressionType = -1 }, wire.UnsupportedCompressionType, wire.None},
 		"too large":           {func(r *request) { r.Metrics = make([]byte, 1001) }, wire.TelemetryTooLarge, wire.ThrottlingQuotaExceeded},
 		"too large when decompressed": {
-			func(r *request) { r.CompressionType, r.Metrics = 1, bomb.Bytes() }, wire.InvalidRecord, wire.ThrottlingQuotaExceeded,
+			func(r *request) { r.CompressionType, r.Metrics = 1, bomb.Bytes() }, tooLargeDecompressed, wire.ThrottlingQuotaExceeded,
 		},
 		"not compressed": {
 			func(r *request) { r.CompressionType, r.Metrics = 1, []byte("garbage") }, wire.InvalidRecord, wire.ThrottlingQuotaExceeded,
