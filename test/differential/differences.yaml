@@ -42,7 +42,7 @@
 - name: rejected-push
   section: Clusters
   brolga: A client keeps pushing metrics after a terminating push was rejected, or after a push that decompressed to too many bytes.
-  kafka: It stops for good.
+  kafka: It stops permanently.
   reason: Kafka has made the same changes since 4.4 (KAFKA-20898, KAFKA-21076).
 - name: client-metrics
   section: Clusters
@@ -249,7 +249,7 @@
   brolga: >-
     An idempotent producer must start at sequence 0 in a partition that has never held a record. If a topic is
     recreated, Java producers recover, but librdkafka producers must be replaced.
-  kafka: It accepts any sequence, and then rejects the earlier batch for ever.
+  kafka: It accepts any sequence, and then rejects the earlier batch indefinitely.
   reason: Kafka has made the same change since 4.4 (KAFKA-15591).
   patterns:
     - {field: 'Produce\..*\.BaseOffset', kafka: '0', brolga: '-1', request: 'BaseSequence:[1-9]', extent: sequence}

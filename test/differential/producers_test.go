@@ -98,7 +98,7 @@ func initProducerID(transactional bool) builder {
 	}
 }
 
-// bumpEpoch is what an idempotent producer does by itself after an error.
+// bumpEpoch produces with a locally incremented epoch, as an idempotent producer does after an error (KIP-360).
 func bumpEpoch(c *call) wire.Request {
 	p := c.producer(false)
 	p.restart(p.id, p.epoch+1)
