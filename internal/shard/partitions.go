@@ -1,6 +1,8 @@
 package shard
 
 import (
+	"maps"
+	"slices"
 	"sync"
 
 	"github.com/brolga-io/brolga/internal/wire"
@@ -156,13 +158,14 @@ func (p *Partitions[M]) At(number int32) (*Partition[M], wire.ErrorCode) {
 	return nil, wire.NotCoordinator
 }
 
-// All returns every partition that this broker leads or has led.
+// All returns every partition that this broker leads or has led, sorted by number. Callers submit work in this order, which must not
+// vary, or the simulator could not replay a seed.
 func (p *Partitions[M]) All() []*Partition[M] {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	all := make([]*Partition[M], 0, len(p.byNumber))
-	for _, part := range p.byNumber {
-		all = append(all, part)
+	for _, number := range slices.Sorted(maps.Keys(p.byNumber)) {
+		all = append(all, p.byNumber[number])
 	}
 	return all
 }

@@ -72,3 +72,18 @@ func TestPendingOperationsAreLimited(t *testing.T) {
 		t.Errorf("after the commit: %s", code.Name())
 	}
 }
+
+// The order in which coordinators submit work to their partitions is part of a simulated run.
+func TestAllIsSorted(t *testing.T) {
+	p, _ := newCounters(t)
+	for number := int32(20); number > 0; number-- {
+		log := shardtest.NewLog()
+		log.Elect(1)
+		p.Elected(number, 1, log)
+	}
+	for i, part := range p.All() {
+		if part.Number != int32(i) {
+			t.Fatalf("partition %d is at index %d", part.Number, i)
+		}
+	}
+}

@@ -38,7 +38,6 @@ const SettledOperation = "restore.transactions"
 // transactions of retired producers are complete.
 func (c *Coordinator) Settled() []int32 {
 	parts := c.partitions.All()
-	slices.SortFunc(parts, func(a, b *shard.Partition[*machine]) int { return int(a.Number - b.Number) })
 	replies := make([]*shard.Reply[bool], len(parts))
 	for i, p := range parts {
 		r := shard.NewReply[bool](c.o.Runtime)
