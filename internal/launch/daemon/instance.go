@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/httpproxy"
 	"github.com/brolga-io/brolga/internal/node"
 	"github.com/brolga-io/brolga/internal/schema/registry"
 	"github.com/brolga-io/brolga/internal/schema/validation"
@@ -26,11 +27,16 @@ type instance struct {
 	registry   *registry.Server // nil without a schema registry
 	// registryURL is "" unless the schema registry is listening.
 	registryURL string
+	proxy       *httpproxy.Server // nil without an HTTP proxy
+	// proxyURL is "" unless the HTTP proxy is listening.
+	proxyURL string
 }
 
-// startInstance starts a node, its schema registry and its console.
+// startInstance starts a node, its schema registry, its HTTP proxy and its console.
 func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*instance, error) {
-	o.Preflight = func(s *security.Listeners) error { return errors.Join(checkRegistry(cfg), checkConsole(cfg, s)) }
+	o.Preflight = func(s *security.Listeners) error {
+		return errors.Join(checkRegistry(cfg), checkProxy(cfg), checkConsole(cfg, s))
+	}
 	external, err := validation.NewRemote(cfg, os.ReadFile, time.Now)
 	if err != nil {
 		return nil, err
@@ -49,16 +55,22 @@ func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*in
 	if external == nil && n.registry != nil {
 		schemas.SetRegistry(validation.BuiltIn{Server: n.registry})
 	}
+	if err := n.serveProxy(); err != nil {
+		return nil, errors.Join(err, n.Close())
+	}
 	if err := n.serveConsole(); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
 	return n, nil
 }
 
-// Close stops the console, the schema registry and then the node.
+// Close stops the console, the HTTP proxy, the schema registry and then the node.
 func (n *instance) Close() error {
 	if n.console != nil {
 		n.console.Close()
+	}
+	if n.proxy != nil {
+		n.proxy.Close()
 	}
 	if n.registry != nil {
 		n.registry.Close()

@@ -222,6 +222,7 @@ func Load(args []string) (*config.Static, error) {
 	}
 	props := config.Standalone()
 	props[registryKey] = defaultRegistryListener
+	props[proxyKey] = defaultProxyListener
 	if file != "" {
 		if props, err = readProperties(file); err != nil {
 			return nil, err

@@ -43,33 +43,40 @@ func RunRegistry(args []string, signals chan os.Signal, stdout, stderr io.Writer
 
 // registryCommand returns a command that passes the properties from its command line to run.
 func registryCommand(run func(config.Properties) error) *cobra.Command {
-	var security config.Properties
-	overrides := config.Properties{}
 	cmd := &cobra.Command{
-		Use: "schema-registry [schema-registry.properties]", Args: cobra.MaximumNArgs(1),
-		Short:   "Run a schema registry for any Kafka cluster",
+		Use: "schema-registry [schema-registry.properties]", Short: "Run a schema registry for any Kafka cluster",
 		Example: "brolga schema-registry -b localhost:9092\nbrolga schema-registry schema-registry.properties",
 		Long:    "Runs a schema registry for any Kafka cluster. The properties have the same names as in Confluent's registry.",
-		RunE: func(_ *cobra.Command, args []string) (err error) {
-			props := config.Properties{}
-			if len(args) > 0 {
-				if props, err = readProperties(args[0]); err != nil {
-					return err
-				}
+	}
+	addPropertyFlags(cmd, "kafkastore.bootstrap.servers", "kafkastore.", defaultRegistryListener, run)
+	return cmd
+}
+
+// addPropertyFlags makes cmd pass the properties from its file and flags to run. clientPrefix starts the keys of the security
+// settings for the brokers. The result receives the properties that flags set.
+func addPropertyFlags(cmd *cobra.Command, serversKey, clientPrefix, listener string, run func(config.Properties) error) config.Properties {
+	var security config.Properties
+	overrides := config.Properties{}
+	cmd.Args = cobra.MaximumNArgs(1)
+	cmd.RunE = func(_ *cobra.Command, args []string) (err error) {
+		props := config.Properties{}
+		if len(args) > 0 {
+			if props, err = readProperties(args[0]); err != nil {
+				return err
 			}
-			for key, value := range security {
-				props["kafkastore."+key] = value
-			}
-			maps.Copy(props, overrides)
-			return run(props)
-		},
+		}
+		for key, value := range security {
+			props[clientPrefix+key] = value
+		}
+		maps.Copy(props, overrides)
+		return run(props)
 	}
 	f := cmd.Flags()
-	f.FuncP("bootstrap-server", "b", "comma-separated `host:port` list of brokers (kafkastore.bootstrap.servers)",
-		func(v string) error { overrides["kafkastore.bootstrap.servers"] = v; return nil })
+	f.FuncP("bootstrap-server", "b", "comma-separated `host:port` list of brokers ("+serversKey+")",
+		func(v string) error { overrides[serversKey] = v; return nil })
 	f.Func("command-config", "client properties `file` with the security settings for the brokers",
 		func(v string) (err error) { security, err = cmdline.ReadSecurity(v); return err })
-	f.Func("listener", "`URL` to listen on (listeners; default "+defaultRegistryListener+")",
+	f.Func("listener", "`URL` to listen on (listeners; default "+listener+")",
 		func(v string) error { overrides["listeners"] = v; return nil })
 	f.Func("override", "`property=value` that overrides the files; may be repeated", func(v string) error {
 		key, value, ok := strings.Cut(v, "=")
@@ -79,10 +86,18 @@ func registryCommand(run func(config.Properties) error) *cobra.Command {
 		overrides[key] = value
 		return nil
 	})
-	return cmd
+	return overrides
 }
 
 func serveStandaloneRegistry(props config.Properties, signals chan os.Signal, stdout io.Writer) error {
+	return serveStandalone(signals, stdout, func(log *slog.Logger) (func(), error) {
+		s, _, err := startRegistry(props, log)
+		return s.Close, err
+	})
+}
+
+// serveStandalone starts a service, and stops it when a signal arrives.
+func serveStandalone(signals chan os.Signal, stdout io.Writer, start func(*slog.Logger) (stop func(), _ error)) error {
 	log := logging.New(stdout, logging.Options{})
 	defer logging.Flush(log)
 	limitMemory()
@@ -91,12 +106,12 @@ func serveStandaloneRegistry(props config.Properties, signals chan os.Signal, st
 	}
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(signals)
-	s, _, err := startRegistry(props, log)
+	stop, err := start(log)
 	if err != nil {
 		return err
 	}
 	<-signals
-	s.Close()
+	stop()
 	return nil
 }
 
@@ -139,6 +154,18 @@ func (u unread) takeSecurity(prefix string, families ...string) client.Props {
 	return found
 }
 
+// takeListeners removes the addresses on which a service listens. There is at least one.
+func (u unread) takeListeners(fallback, service string) (listeners []web.Address, _ error) {
+	for _, text := range config.SplitList(cmp.Or(strings.Trim(u.take("listeners"), ", "), fallback)) {
+		a, err := web.ParseAddress(text)
+		if err != nil {
+			return nil, fmt.Errorf("invalid %s listener %s: %w", service, text, err)
+		}
+		listeners = append(listeners, a)
+	}
+	return listeners, nil
+}
+
 // standaloneRegistry is a registry and what it depends on. Any of the fields may be nil.
 type standaloneRegistry struct {
 	server  *registry.Server
@@ -168,20 +195,17 @@ func startRegistry(props config.Properties, log *slog.Logger) (_ *standaloneRegi
 		}
 	}()
 	u := unread(maps.Clone(props))
-	var listeners []web.Address
-	for _, text := range config.SplitList(cmp.Or(u.take("listeners"), defaultRegistryListener)) {
-		a, err := web.ParseAddress(text)
-		if err != nil {
-			return nil, nil, fmt.Errorf("invalid schema registry listener %s: %w", text, err)
-		}
-		listeners = append(listeners, a)
+	listeners, err := u.takeListeners(defaultRegistryListener, "schema registry")
+	if err != nil {
+		return nil, nil, err
 	}
 	o, err := s.options(u, listeners, log)
 	if err != nil {
 		return nil, nil, err
 	}
 	auditFile := u.take("audit.log.file")
-	if err := u.checkRest(log); err != nil {
+	const behavioral = `\.search\.|^schema\.(providers|canonicalize|validate)|^size\.limit|update\.handlers`
+	if err := u.checkRest(log, behavioral, "To require a login, set users.file (SCHEMA_REGISTRY_USERS_FILE)"); err != nil {
 		return nil, nil, err
 	}
 	if auditFile != "" {
@@ -251,7 +275,7 @@ func (s *standaloneRegistry) options(u unread, listeners []web.Address, log *slo
 	}
 	security := u.takeSecurity("kafkastore.", "ssl", "sasl")
 	security["security.protocol"] = strings.ToUpper(u.take("kafkastore.security.protocol"))
-	seeds, err := registrySeeds(u.take("kafkastore.bootstrap.servers"), security)
+	seeds, err := parseSeeds(u.take("kafkastore.bootstrap.servers"), security, "kafkastore.", "SCHEMA_REGISTRY_KAFKASTORE_")
 	if err != nil {
 		return o, err
 	}
@@ -263,9 +287,9 @@ func (s *standaloneRegistry) options(u unread, listeners []web.Address, log *slo
 	return o, err
 }
 
-// registrySeeds returns the addresses in a list of [PROTOCOL://]host:port that use the security protocol. If that is not
-// set, it sets it to the first one in the list.
-func registrySeeds(list string, security client.Props) (seeds []string, err error) {
+// parseSeeds returns the addresses in a list of [PROTOCOL://]host:port that use the security protocol. If that is not
+// set, it sets it to the first one in the list. The prefixes are those of the list's key and variable.
+func parseSeeds(list string, security client.Props, keyPrefix, variablePrefix string) (seeds []string, err error) {
 	for _, server := range config.SplitList(list) {
 		if protocol, address, ok := strings.Cut(server, "://"); ok {
 			server, protocol = address, strings.ToUpper(protocol)
@@ -278,12 +302,12 @@ func registrySeeds(list string, security client.Props) (seeds []string, err erro
 		seeds = append(seeds, server)
 	}
 	if len(seeds) == 0 {
-		return nil, errors.New("Set kafkastore.bootstrap.servers (SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS or --bootstrap-server) " +
-			"to brokers that use kafkastore.security.protocol")
+		return nil, fmt.Errorf("Set %sbootstrap.servers (%sBOOTSTRAP_SERVERS or --bootstrap-server) to brokers that use %ssecurity.protocol",
+			keyPrefix, variablePrefix, cmp.Or(keyPrefix, "client."))
 	}
 	probe, err := kgo.NewClient(kgo.SeedBrokers(seeds...)) // does not connect
 	if err != nil {
-		return nil, fmt.Errorf("Invalid value for configuration kafkastore.bootstrap.servers: %w", err)
+		return nil, fmt.Errorf("Invalid value for configuration %sbootstrap.servers: %w", keyPrefix, err)
 	}
 	probe.Close()
 	return seeds, nil
@@ -338,19 +362,18 @@ func reloadingTLS(settings client.Props, now func() time.Time, log *slog.Logger)
 	}, err
 }
 
-// checkRest rejects the remaining properties if they may be meant to restrict access or would change responses, and otherwise
-// logs their names.
-func (u unread) checkRest(log *slog.Logger) error {
+// checkRest rejects the remaining properties if they may be meant to restrict access or match a pattern of those that would change
+// responses, and otherwise logs their names.
+func (u unread) checkRest(log *slog.Logger, pattern, loginAdvice string) error {
 	sensitive := regexp.MustCompile(`ssl|tls|sasl|secur|auth|acl|user|login|jaas|password|secret|extension|servlet|encoder|audit|anonymous`)
-	behavioral := regexp.MustCompile(`\.search\.|^schema\.(providers|canonicalize|validate)|^size\.limit|update\.handlers`)
+	behavioral := regexp.MustCompile(pattern)
 	keys := slices.Sorted(maps.Keys(u))
 	for _, key := range keys {
 		if behavioral.MatchString(key) && u[key] != "" && u[key] != "false" {
 			return fmt.Errorf("Unsupported setting %s: check its spelling, or remove it", key)
 		}
 		if sensitive.MatchString(key) && u[key] != "" {
-			return fmt.Errorf("Unsupported security setting %s: check its spelling, or remove it. To require a login, set users.file "+
-				"(SCHEMA_REGISTRY_USERS_FILE)", key)
+			return fmt.Errorf("Unsupported security setting %s: check its spelling, or remove it. %s", key, loginAdvice)
 		}
 	}
 	if len(keys) > 0 {

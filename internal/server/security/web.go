@@ -16,10 +16,14 @@ const (
 	Metrics = "metrics"
 	// SchemaRegistry is the same for the schema registry.
 	SchemaRegistry = "schemaregistry"
+	// HTTPProxy is the same for the HTTP proxy.
+	HTTPProxy = "httpproxy"
 )
 
 // webListeners maps the names of the HTTP listeners to the keys that hold their addresses.
-var webListeners = map[string]string{Console: "console.listener", Metrics: "metrics.listener", SchemaRegistry: "schema.registry.listener"}
+var webListeners = map[string]string{
+	Console: "console.listener", Metrics: "metrics.listener", SchemaRegistry: "schema.registry.listener", HTTPProxy: "http.proxy.listener",
+}
 
 // WebTLS returns a function that provides the current TLS settings of an HTTP listener, or nil without TLS.
 func (s *Listeners) WebTLS(name string) func() *tls.Config {
