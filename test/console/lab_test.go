@@ -24,7 +24,7 @@ func startLab(t *testing.T) []string {
 	chromium(t)
 	port := harness.FreePorts(t, labBrokers)
 	url := "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(harness.FreePort(t)))
-	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), harness.Binary(t), "lab", "--registry-port", "0",
+	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), harness.Binary(t), "lab", "--registry-port", "0", "--http-proxy-port", "0",
 		"--port", strconv.Itoa(port), "--controller-port", strconv.Itoa(harness.FreePorts(t, labBrokers)), "--console", url, "--dir", t.TempDir())
 	var out harness.Output
 	cmd.Stdout, cmd.Stderr = &out, &out

@@ -29,7 +29,8 @@ func serveConsole(l *Lab) (stop func(), err error) {
 		own.CollectAs = &administrator
 	}
 	const maxRegistryURLs = 3 // the controllers; the lab is unavailable without them
-	own.Registry.URLs, own.Registry.UseLogin = l.o.registryURLs()[:min(len(l.o.registryPorts), maxRegistryURLs)], l.o.secured != nil
+	own.Registry.URLs = l.o.registry.urls()[:min(len(l.o.registry.chosen), maxRegistryURLs)]
+	own.Registry.UseLogin = l.o.secured != nil
 	delete(own.Properties, "sasl.mechanism") // users may log in with any mechanism
 	console.UseClusterLogin(&own)            // do not share the administrator's credentials
 	if l.o.secured != nil {

@@ -17,6 +17,7 @@ const (
 	defaultPort           = 9092
 	defaultControllerPort = 19193
 	defaultRegistryPort   = 8081
+	defaultProxyPort      = 8082
 	defaultConsole        = "http://localhost:8080"
 )
 
@@ -33,8 +34,6 @@ type Options struct {
 	Port int
 	// ControllerPort is the port of the first controller; the others use consecutive ports.
 	ControllerPort int
-	// RegistryPort is the port of the first broker's schema registry; the others use consecutive ports. 0 disables it.
-	RegistryPort int
 	// Console is the console's address, http://host:port, or none.
 	Console string
 	// Secure enables TLS, authentication and authorization.
@@ -45,14 +44,14 @@ type Options struct {
 
 	secured      *provision.Directory // nil without Secure
 	metricsPorts []int                // one per broker; chosen at each start
-	// registryPorts has one port per broker, or none. A port that is in use is replaced by a free one.
-	registryPorts []int
+	registry     servicePorts
+	proxy        servicePorts
 }
 
 func defaults() Options {
 	return Options{
 		Dir: defaultDir, Brokers: defaultBrokers, Port: defaultPort, ControllerPort: defaultControllerPort, Console: defaultConsole,
-		RegistryPort: defaultRegistryPort,
+		registry: servicePorts{first: defaultRegistryPort}, proxy: servicePorts{first: defaultProxyPort},
 	}
 }
 
@@ -62,7 +61,7 @@ func (o *Options) check() error {
 	case o.Brokers < 1 || o.Brokers > maxBrokers:
 		return fmt.Errorf("The number of brokers must be from 1 to %d, not %d", maxBrokers, o.Brokers)
 	case o.Port < 1 || o.Port+o.Brokers > 1<<16 || o.ControllerPort < 1 || o.ControllerPort+o.Brokers > 1<<16,
-		o.RegistryPort < 0 || o.RegistryPort+o.Brokers > 1<<16:
+		min(o.registry.first, o.proxy.first) < 0 || max(o.registry.wanted(o.Brokers-1), o.proxy.wanted(o.Brokers-1)) >= 1<<16:
 		return errors.New("Ports must be in the range 1 to 65535")
 	}
 	abs, err := filepath.Abs(o.Dir)

@@ -50,8 +50,11 @@ func (o *Options) properties(id int32) []byte {
 	} else {
 		line("metrics.listener", "none")
 	}
-	if len(o.registryPorts) > 0 {
-		line("schema.registry.listener", "%s", o.registryURLs()[id-1])
+	if urls := o.registry.urls(); len(urls) > 0 {
+		line("schema.registry.listener", "%s", urls[id-1])
+	}
+	if urls := o.proxy.urls(); len(urls) > 0 {
+		line("http.proxy.listener", "%s", urls[id-1])
 	}
 	if o.secured != nil {
 		b.WriteString(o.secured.NodeProperties(int(id), clients, "CONTROLLER"))

@@ -39,7 +39,8 @@ You can stop, kill, pause and start brokers from a second terminal.`,
 	root.Flags().IntVar(&o.Brokers, "brokers", o.Brokers, "number of brokers")
 	root.Flags().IntVar(&o.Port, "port", o.Port, "port of the first broker")
 	root.Flags().IntVar(&o.ControllerPort, "controller-port", o.ControllerPort, "port of the first controller")
-	root.Flags().IntVar(&o.RegistryPort, "registry-port", o.RegistryPort, "port of the first broker's schema registry, or 0 for none")
+	root.Flags().IntVar(&o.registry.first, "registry-port", o.registry.first, "port of the first broker's schema registry, or 0 for none")
+	root.Flags().IntVar(&o.proxy.first, "http-proxy-port", o.proxy.first, "port of the first broker's HTTP proxy, or 0 for none")
 	root.Flags().StringVar(&o.Console, "console", o.Console, "address of the web console, or none")
 	root.Flags().BoolVar(&o.Secure, "secure", false, "enable TLS, authentication and ACLs; client files are written to the lab's "+
 		"directory")
@@ -176,7 +177,8 @@ func printWelcome(w io.Writer, l *Lab, console bool) {
 	if console && l.o.secured != nil {
 		fmt.Fprintf(w, "                    log in as %s with the password from client.properties below\n", provision.AdminUser)
 	}
-	l.o.printRegistry(w)
+	l.o.registry.print(w, "Schema registry")
+	l.o.proxy.print(w, "HTTP proxy")
 	at := l.o.bootstrap()[0]
 	if l.o.secured != nil {
 		clients := l.o.secured.Clients()
