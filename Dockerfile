@@ -36,7 +36,7 @@ ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/kafka
 USER appuser
 WORKDIR /home/appuser
 VOLUME ["/var/lib/kafka/data", "/etc/kafka/secrets"]
-EXPOSE 9092 8080 8081 9404
+EXPOSE 9092 8080 8081 8082 9404
 STOPSIGNAL SIGTERM
 # Once the node is healthy, each check keeps watching it for a minute. Docker then starts one process
 # per minute instead of thirty, but still detects readiness within two seconds of startup.

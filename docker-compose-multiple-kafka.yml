@@ -1,4 +1,4 @@
-# Three combined broker and controller nodes, with the console at http://localhost:8080.
+# Three combined broker and controller nodes, with the console at http://localhost:8080 and the HTTP proxy at http://localhost:8082.
 # This cluster does not share data with the one in docker-compose.yml.
 #
 #   docker compose -f docker-compose-multiple-kafka.yml up --detach
@@ -14,6 +14,7 @@ services:
     ports:
       - "${DOCKER_HOST_IP:-127.0.0.1}:9092:9092"
       - "${DOCKER_HOST_IP:-127.0.0.1}:8080:8080"
+      - "${DOCKER_HOST_IP:-127.0.0.1}:${BROLGA_HTTP_PROXY_PORT:-8082}:8082"
     environment:
       CLUSTER_ID: Zg7nR3vXQ0a5wBfK1mPd8A
       KAFKA_PROCESS_ROLES: broker,controller
@@ -25,6 +26,7 @@ services:
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: LISTENER_DOCKER_INTERNAL:PLAINTEXT,LISTENER_DOCKER_EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT
       KAFKA_INTER_BROKER_LISTENER_NAME: LISTENER_DOCKER_INTERNAL
       KAFKA_LOG_DIRS: /var/lib/kafka/data/three-brokers/kafka1
+      KAFKA_HTTP_PROXY_LISTENER: http://0.0.0.0:8082
       KAFKA_SCHEMA_REGISTRY_LISTENER: http://0.0.0.0:8081 # deploy/schema-registry.yml publishes the port
     volumes:
       - kafka:/var/lib/kafka/data
@@ -49,6 +51,7 @@ services:
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: LISTENER_DOCKER_INTERNAL:PLAINTEXT,LISTENER_DOCKER_EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT
       KAFKA_INTER_BROKER_LISTENER_NAME: LISTENER_DOCKER_INTERNAL
       KAFKA_LOG_DIRS: /var/lib/kafka/data/three-brokers/kafka2
+      KAFKA_HTTP_PROXY_LISTENER: http://0.0.0.0:8082
       KAFKA_SCHEMA_REGISTRY_LISTENER: http://0.0.0.0:8081
     volumes:
       - kafka:/var/lib/kafka/data
@@ -73,6 +76,7 @@ services:
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: LISTENER_DOCKER_INTERNAL:PLAINTEXT,LISTENER_DOCKER_EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT
       KAFKA_INTER_BROKER_LISTENER_NAME: LISTENER_DOCKER_INTERNAL
       KAFKA_LOG_DIRS: /var/lib/kafka/data/three-brokers/kafka3
+      KAFKA_HTTP_PROXY_LISTENER: http://0.0.0.0:8082
       KAFKA_SCHEMA_REGISTRY_LISTENER: http://0.0.0.0:8081
     volumes:
       - kafka:/var/lib/kafka/data

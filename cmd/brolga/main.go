@@ -34,7 +34,7 @@ func launchers(env *process.Env) []*cobra.Command {
 		lab.Command(env), logCommand(env), quorumCommand(env), containerCommand(env),
 		kubernetes.Command(kubernetes.Host{
 			Stdout: env.Stdout, Stderr: env.Stderr, Environ: os.Environ(),
-			Server: runContainerServer, Console: daemon.RunConsole, Registry: runRegistry,
+			Server: runContainerServer, Console: daemon.RunConsole, Registry: runRegistry, Proxy: runProxy,
 		}),
 	}
 }
@@ -51,6 +51,10 @@ func runRegistry(args []string, stdout, stderr io.Writer) int {
 	return daemon.RunRegistry(args, nil, stdout, stderr)
 }
 
+func runProxy(args []string, stdout, stderr io.Writer) int {
+	return daemon.RunProxy(args, nil, stdout, stderr)
+}
+
 func runContainerServer(args []string, s container.Options, stdout, stderr io.Writer) int {
 	o := daemon.Options{Listen: s.Listen, Started: s.Started, Signals: s.Signals, Levels: s.Levels, AutoFormatted: true}
 	return daemon.RunWith(args, o, stdout, stderr)
@@ -63,6 +67,7 @@ func runContainer(args []string, stdout, stderr io.Writer) int {
 		Server:   runContainerServer,
 		Console:  daemon.RunConsole,
 		Registry: daemon.RunRegistry,
+		Proxy:    daemon.RunProxy,
 		Tool: func(stdout, stderr io.Writer, args ...string) int {
 			return cli.Run(process.EnvWithOutput(stdout, stderr), args[0], args[1:])
 		},

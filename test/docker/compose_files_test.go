@@ -82,6 +82,27 @@ func (f composeFile) run(t *testing.T) {
 	}
 }
 
+// TestRESTProxyImage verifies that the image replaces Confluent's proxy, next to a registry in a third container.
+func TestRESTProxyImage(t *testing.T) {
+	p := upAs(t, "rest-proxy", "test/docker/testdata/compose/rest-proxy.yml")
+	p.awaitAll()
+	postRecord(t, "http://localhost:18082/topics/mailbox", "avro", `{"value_schema": "\"string\"", "records": [{"value": "over HTTP"}]}`)
+	out := p.do("exec", "-T", "broker", "brolga", "consume", "mailbox", "--count", "1",
+		"-b", "broker:29092", "--registry", "http://schema-registry:8081")
+	if !strings.Contains(out, `"over HTTP"`) {
+		t.Errorf("the topic contains %q", out)
+	}
+}
+
+// postRecord produces the first record of a topic through an HTTP proxy.
+func postRecord(t *testing.T, url, format, body string) {
+	t.Helper()
+	contentType := "Content-Type: application/vnd.kafka." + format + ".v2+json"
+	if out := must(t, "curl", "--silent", "--header", contentType, "--data", body, url); !strings.Contains(out, `"offset":0`) {
+		t.Errorf("POST %s: %s", url, out)
+	}
+}
+
 // awaitClusterPage waits until the console lists the cluster defined by its environment variables.
 func awaitClusterPage(t *testing.T) {
 	t.Helper()

@@ -43,6 +43,7 @@ func TestOneBroker(t *testing.T) {
 	start(l)
 	commandLine(l)
 	committedOffsets(l)
+	postRecord(t, "http://localhost:8082/topics/posted", "json", `{"records": [{"value": 1}]}`)
 
 	p.do("down")
 	p.do("up", "--detach")

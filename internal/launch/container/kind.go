@@ -21,12 +21,14 @@ const (
 	Single Kind = "single node"
 	// ConsoleOnly is the web console for other clusters.
 	ConsoleOnly Kind = "console"
+	// ProxyOnly is an HTTP proxy for another cluster.
+	ProxyOnly Kind = "HTTP proxy"
 	// RegistryOnly is a schema registry for another cluster.
 	RegistryOnly Kind = "schema registry"
 )
 
 // isClient reports whether a container runs no node.
-func (k Kind) isClient() bool { return k == ConsoleOnly || k == RegistryOnly }
+func (k Kind) isClient() bool { return k == ConsoleOnly || k == RegistryOnly || k == ProxyOnly }
 
 const (
 	clustersPrefix   = "KAFKA_CLUSTERS_"
@@ -44,6 +46,8 @@ func KindOf(e Environ) Kind {
 		return ZooKeeperBroker
 	case namesClusters(e) && !configuresBroker(e):
 		return ConsoleOnly
+	case configuresProxy(e) && !configuresBroker(e):
+		return ProxyOnly
 	case configuresRegistry(e) && !configuresBroker(e):
 		return RegistryOnly
 	}

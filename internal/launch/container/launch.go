@@ -18,10 +18,13 @@ const (
 	topicPause   = time.Second
 )
 
-// launch runs the server, the console or the schema registry, and returns when it exits.
+// launch runs the server, the console, the schema registry or the HTTP proxy, and returns when it exits.
 func (c *container) launch() error {
 	if c.kind == RegistryOnly {
 		return c.launchRegistry()
+	}
+	if c.kind == ProxyOnly {
+		return c.launchProxy()
 	}
 	if c.kind == ConsoleOnly {
 		c.code = c.Console(consoleArguments(c.env), c.Stdout, c.Stderr)

@@ -18,8 +18,8 @@ type Host struct {
 	// Server is `brolga server` and Console `brolga console`; both return the exit code.
 	Server  func(args []string, s Options, stdout, stderr io.Writer) int
 	Console func(args []string, stdout, stderr io.Writer) int
-	// Registry is `brolga schema-registry`.
-	Registry func(args []string, signals chan os.Signal, stdout, stderr io.Writer) int
+	// Registry is `brolga schema-registry`, and Proxy is `brolga http-proxy`.
+	Registry, Proxy func(args []string, signals chan os.Signal, stdout, stderr io.Writer) int
 	// Tool runs the kafka-* tool that the first argument names.
 	Tool func(stdout, stderr io.Writer, args ...string) int
 }

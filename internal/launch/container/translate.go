@@ -192,8 +192,8 @@ const landoopHost = "ADV_HOST"
 func (t *translation) fromUnprefixed() {
 	detected := false
 	if t.env.has(landoopHost) {
-		t.notes = append(t.notes, "This image contains only the broker and the console. Schema Registry, Kafka Connect and the REST proxy, "+
-			"which images that use "+landoopHost+" include, must run in separate containers")
+		t.notes = append(t.notes, "Unlike images that use "+landoopHost+", this one does not contain Kafka Connect. The schema "+
+			"registry and the HTTP proxy run only with KAFKA_SCHEMA_REGISTRY_LISTENER and KAFKA_HTTP_PROXY_LISTENER")
 	}
 	for _, d := range unprefixed {
 		if detected = detected || d.distinctive && t.env.has(d.variable); detected && d.is != "" {

@@ -26,6 +26,7 @@ import (
 type secrets struct {
 	tlsDir, caDir, authDir string
 	commandConfig          []kgo.Opt // replaces the directories
+	callersLogIn           bool      // the cluster uses SASL, but this process has no password
 }
 
 func (s *secrets) declare(cmd *cobra.Command) {
@@ -51,7 +52,7 @@ func (s *secrets) declareForClient(cmd *cobra.Command) {
 }
 
 func (s secrets) usesTLS() bool  { return cmp.Or(s.tlsDir, s.caDir) != "" }
-func (s secrets) usesSASL() bool { return s.authDir != "" }
+func (s secrets) usesSASL() bool { return s.authDir != "" || s.callersLogIn }
 
 // protocol returns the security.protocol of all listeners.
 func (s secrets) protocol() string {

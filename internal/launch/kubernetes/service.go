@@ -22,30 +22,38 @@ import (
 const (
 	consoleUser      = "brolga-console"
 	registryUser     = "brolga-schema-registry"
+	noUser           = "" // the HTTP proxy connects only as its callers
 	consolePort      = 8080
 	registryPort     = 8081
+	proxyPort        = 8082
 	consoleStateFile = "/var/lib/brolga-console/state/console.json"
 )
 
-// service is `brolga kubernetes console` or `brolga kubernetes schema-registry`. It translates the mounted Secrets, and the
+// service is `brolga kubernetes console`, `schema-registry` or `http-proxy`. It translates the mounted Secrets, and the
 // server properties that would configure the built-in service, into the command line of the standalone one.
 type service struct {
 	host   Host
 	env    container.Environ
 	log    *slog.Logger
 	runDir string
-	user   string // consoleUser or registryUser
+	user   string // consoleUser, registryUser or noUser
 
 	secrets
 	bootstrap, registryURL string
+	overrides              []string // properties of the HTTP proxy, as key=value
 }
 
 func (s *service) declare(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&s.bootstrap, "bootstrap-server", "", "addresses of the brokers' client listeners")
 	f.StringVar(&s.tlsDir, "tls-dir", "", "enable TLS with tls.crt, tls.key and ca.crt in this directory")
-	f.StringVar(&s.authDir, "auth-dir", "", "enable SCRAM with "+s.user+"-password in this directory")
-	if s.user == consoleUser {
+	if s.user == noUser {
+		f.BoolVar(&s.callersLogIn, "login", false, "require callers to log in with their Kafka credentials")
+		f.StringArrayVar(&s.overrides, "override", nil, "a property of the proxy, as `key=value`")
+	} else {
+		f.StringVar(&s.authDir, "auth-dir", "", "enable SCRAM with "+s.user+"-password in this directory")
+	}
+	if s.user != registryUser {
 		f.StringVar(&s.registryURL, "schema-registry", "", "URL of the release's schema registry")
 	}
 }
@@ -66,8 +74,11 @@ func (s *service) run(ctx context.Context) error {
 		running.Go(func() { keys.keepCurrent(ctx, s.log) })
 	}
 	arguments, serve := s.registryArguments, s.host.Registry
-	if s.user == consoleUser {
+	switch s.user {
+	case consoleUser:
 		arguments, serve = s.consoleArguments, s.host.Console
+	case noUser:
+		arguments, serve = s.proxyArguments, s.host.Proxy
 	}
 	settings, _ := container.ServerSettings(s.env)
 	args, err := arguments(settings)
@@ -82,7 +93,7 @@ func (s *service) run(ctx context.Context) error {
 
 func (s *service) keyFile() string { return filepath.Join(s.runDir, "service.pem") }
 
-// commonArguments returns the options that both services have. The service connects as user, or without credentials for "".
+// commonArguments returns the options that all services have. The service connects as user, or without credentials for "".
 func (s *service) commonArguments(port int, user string) ([]string, error) {
 	scheme := "http"
 	if s.usesTLS() {
@@ -111,6 +122,23 @@ func (s *service) registryArguments(settings map[string]string) ([]string, error
 	if s.usesTLS() {
 		set("ssl.keystore.type", "PEM")
 		set("ssl.keystore.location", s.keyFile())
+	}
+	return args, err
+}
+
+func (s *service) proxyArguments(settings map[string]string) ([]string, error) {
+	args, err := s.commonArguments(proxyPort, noUser)
+	set := func(key, value string) { args = append(args, "--override="+key+"="+value) }
+	set("allowed.hosts", settings["console.allowed.hosts"])
+	set("schema.registry.url", s.registryURL)
+	if s.usesTLS() {
+		set("ssl.keystore.type", "PEM")
+		set("ssl.keystore.location", s.keyFile())
+		set("schema.registry.ssl.truststore.type", "PEM")
+		set("schema.registry.ssl.truststore.location", s.trustFile())
+	}
+	for _, property := range s.overrides {
+		args = append(args, "--override="+property)
 	}
 	return args, err
 }

@@ -15,11 +15,12 @@ func TestServicesKeepTheSettingsOfTheBuiltInOnes(t *testing.T) {
 			"--read-only=true", "--allowed-host=a", "--allowed-host=b", "--schema-registry-login=true", "--listener=https://0.0.0.0:8080",
 		},
 		registryUser: {"--override=allowed.hosts=a,b", "--listener=https://0.0.0.0:8081"},
+		noUser:       {"--override=allowed.hosts=a,b", "--listener=https://0.0.0.0:8082", "--override=schema.registry.url=https://r"},
 	} {
 		var got []string
 		serve := func(args []string, _, _ io.Writer) int { got = args; return 0 }
 		s := service{
-			host: Host{Console: serve, Registry: serve}, log: discard(), runDir: t.TempDir(), user: user, bootstrap: "k:9092",
+			host: Host{Console: serve, Registry: serve, Proxy: serve}, log: discard(), runDir: t.TempDir(), user: user, bootstrap: "k:9092",
 			env:     container.Environ{"KAFKA_CONSOLE_READ_ONLY": "true", "KAFKA_CONSOLE_ALLOWED_HOSTS": "a,b"},
 			secrets: secrets{tlsDir: mountCertificate(t, "a"), authDir: mount(t, user+"-password", "s3cret\n")}, registryURL: "https://r",
 		}

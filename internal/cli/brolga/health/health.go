@@ -69,7 +69,10 @@ func checkHealth(env *process.Env, args []string, watch time.Duration) error {
 			return nil // the container runs only the console
 		}
 		if len(args) == 0 && errors.Is(err, syscall.ECONNREFUSED) && env.Getenv("SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS") != "" {
-			return checkReady(ctx, registryAddress(env))
+			return checkReady(ctx, serviceAddress(env, "SCHEMA_REGISTRY_", "8081"))
+		}
+		if len(args) == 0 && errors.Is(err, syscall.ECONNREFUSED) && env.Getenv("KAFKA_REST_BOOTSTRAP_SERVERS") != "" {
+			return checkReady(ctx, serviceAddress(env, "KAFKA_REST_", "8082"))
 		}
 		return err
 	}
@@ -128,15 +131,16 @@ func consoleAddress(env *process.Env) string {
 	return "http://localhost:" + port + env.Getenv("SERVER_SERVLET_CONTEXT_PATH")
 }
 
-// registryAddress returns the address of a container that runs only the schema registry, which also serves /readyz.
-func registryAddress(env *process.Env) string {
-	if first, _, _ := strings.Cut(env.Getenv("SCHEMA_REGISTRY_LISTENERS"), ","); first != "" {
+// serviceAddress returns the address of a container that runs only the schema registry or the HTTP proxy, which also serve /readyz.
+// prefix is that of the container's variables.
+func serviceAddress(env *process.Env, prefix, defaultPort string) string {
+	if first, _, _ := strings.Cut(env.Getenv(prefix+"LISTENERS"), ","); first != "" {
 		return dialAddress(strings.TrimSpace(first))
 	}
-	if port := env.Getenv("SCHEMA_REGISTRY_PORT"); port != "" && !strings.Contains(port, ":") {
+	if port := env.Getenv(prefix + "PORT"); port != "" && !strings.Contains(port, ":") {
 		return "http://localhost:" + port
 	}
-	return "http://localhost:8081"
+	return "http://localhost:" + defaultPort
 }
 
 // healthClient skips certificate verification. A node's certificate rarely covers localhost, and the request contains
