@@ -52,6 +52,10 @@ archives:
         dst: /etc/logrotate.d/brolga
         type: config|noreplace
         file_info: { mode: 0o644 }
+      - src: deploy/package/http-proxy.properties
+        dst: /etc/brolga/http-proxy.properties
+        type: config|noreplace
+        file_info: { mode: 0o640, owner: root, group: brolga-http-proxy }
       - { src: deploy/package/*.service, info: *root }
       - { src: deploy/package/*.properties, info: *root }
       - { src: deploy/package/console.env, info: *root }

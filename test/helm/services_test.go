@@ -37,7 +37,20 @@ func TestOnlyASingleNodeHasBuiltInServices(t *testing.T) {
 	}
 }
 
-// TestStandaloneServices moves the console and the schema registry out of the brokers, uses them, and kills them.
+func TestHTTPProxyHasNoCredentials(t *testing.T) {
+	out, err := run("", tool(t, "helm"), "template", "brolga", chart, "--show-only", "templates/deployments.yaml",
+		"--set", `replicas=1,httpProxy.enabled=true,httpProxy.config.access\.control\.allow\.origin=https://shop.example`)
+	if err != nil || strings.Contains(out, "auth") || strings.Contains(out, "password") {
+		t.Errorf("%v\n%s", err, out)
+	}
+	for _, want := range []string{"- --login", "--override=access.control.allow.origin=https://shop.example"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("the Deployment lacks %s:\n%s", want, out)
+		}
+	}
+}
+
+// TestStandaloneServices moves the console and the schema registry out of the brokers, adds the HTTP proxy, uses them, and kills them.
 func TestStandaloneServices(t *testing.T) {
 	r := newRelease(t, "--set", `schemaRegistry.enabled=true,config.audit\.log\.file=/tmp/audit.log`)
 	r.values = append(r.values, "--values", r.write("values.yaml", initialResources), "--set", "standaloneServices=false")
@@ -49,7 +62,7 @@ func TestStandaloneServices(t *testing.T) {
 	admin, shop := "https://admin:"+r.password+"@brolga:8081", "https://shop:"+password+"@brolga:8081"
 	r.check(r.post(admin+"/subjects/payroll-value/versions", object{"schema": `"int"`}))
 	verify := r.load()
-	r.helm(upgrade("standaloneServices=true")...)
+	r.helm(upgrade("standaloneServices=true,httpProxy.enabled=true")...)
 	r.awaitRollout()
 	r.awaitProvisioning()
 	checkEndpoints(r)
@@ -66,6 +79,7 @@ func TestStandaloneServices(t *testing.T) {
 			t.Errorf("schema %d: got %v, want %v", id, err, want)
 		}
 	}
+	checkHTTPProxy(r, password)
 	r.awaitConsole("shop", password, "/subjects", "ordered-value")
 	r.awaitConsole("shop", password, "/events", "ordered")
 	r.kubectl("delete", "pods", "--selector", "app.kubernetes.io/component=console")
@@ -92,6 +106,22 @@ func TestStandaloneServices(t *testing.T) {
 	r.awaitRollout()
 	r.awaitConsole("shop", password, "/events", "ordered")
 	r.awaitConsole("shop", password, "/subjects", "ordered-value")
+}
+
+// checkHTTPProxy verifies that the proxy reaches the brokers and the registry as its caller.
+func checkHTTPProxy(r *release, password string) {
+	const body = `{"value_schema_id": 2, "records": [{"value": "text"}]}`
+	shop := "https://shop:" + password + "@brolga-http-proxy:8082"
+	for url, want := range map[string]int{
+		shop + "/topics/ordered": 200, shop + "/topics/payroll": 403, "https://brolga-http-proxy:8082/topics/ordered": 401,
+	} {
+		resp, err := r.web().Post(url, "application/vnd.kafka.avro.v2+json", strings.NewReader(body))
+		r.check(err)
+		resp.Body.Close()
+		if resp.StatusCode != want {
+			r.Errorf("POST %s: %s, want %d", resp.Request.URL.Redacted(), resp.Status, want)
+		}
+	}
 }
 
 // checkEndpoints verifies that Kubernetes routes each port of the Service brolga to the right pods.

@@ -151,6 +151,26 @@ schemaRegistry:
   extraVolumes: []
   extraVolumeMounts: []
 
+# The HTTP proxy, which always runs in its own Deployment. It has no user: callers log in with their own Kafka credentials.
+httpProxy:
+  enabled: false
+  # A consumer instance of the v2 API exists in only one pod, so an Ingress in front of several needs sticky sessions.
+  replicas: 1
+  # Properties of the proxy, such as access.control.allow.origin. See docs/use/http-proxy.md.
+  config: {}
+  # A Secret with tls.crt, tls.key and ca.crt, from the same authority as tls.existingSecret, which is the default.
+  tlsSecret: ""
+  resources:
+    requests:
+      cpu: 50m
+      memory: 128Mi
+    limits:
+      memory: 1Gi
+  podAnnotations: {}
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+
 # The object store for tiered storage and backups. See docs/operate/tiered-storage.md.
 storage:
   # The object store, as s3://bucket/prefix. Topics use it if they have remote.storage.enable=true.

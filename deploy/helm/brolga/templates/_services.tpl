@@ -24,13 +24,21 @@ The enabled standalone services as JSON, by component. The defaults repeat those
   (dict "resource" "topic" "name" "_schemas" "operations" (list "Create" "Read" "Write" "DescribeConfigs"))
   (merge (dict) $topics $describe)
 ) -}}
-{{- range $component, $pair := dict "console" (list .Values.console $console) "schema-registry" (list .Values.schemaRegistry $registry) -}}
-{{- if and (first $pair).enabled (include "brolga.standalone" $) -}}
+{{- $proxy := dict "port" 8082 "portName" "http-proxy" "replicas" 1 -}}
+{{- range $component, $pair := dict
+  "console" (list .Values.console $console)
+  "schema-registry" (list .Values.schemaRegistry $registry)
+  "http-proxy" (list (.Values.httpProxy | default dict) $proxy)
+-}}
+{{- if and (first $pair).enabled (or (eq $component "http-proxy") (include "brolga.standalone" $)) -}}
 {{- $resources := dict "requests" (dict "cpu" "50m" "memory" "128Mi") "limits" (dict "memory" "1Gi") -}}
 {{- $service := merge (deepCopy (first $pair)) (last $pair) (dict "resources" $resources) -}}
 {{- $name := printf "%s-%s" (include "brolga.fullname" $) $component -}}
 {{- $_ := set $service "name" $name -}}
+{{- /* The HTTP proxy has no user, because it connects only as its callers. */ -}}
+{{- if $service.acls -}}
 {{- $_ = set $service "user" (dict "name" (print "brolga-" $component) "existingSecret" $service.existingSecret "acls" $service.acls) -}}
+{{- end -}}
 {{- $hosts := include "brolga.serviceHosts" (list $ $name) | splitList "," -}}
 {{- if eq $component "schema-registry" -}}
 {{- $hosts = include "brolga.serviceHosts" (list $ (include "brolga.fullname" $)) | splitList "," | concat $hosts -}}
@@ -48,7 +56,7 @@ The enabled standalone services as JSON, by component. The defaults repeat those
 {{- define "brolga.users" -}}
 {{- $users := .Values.users | default list -}}
 {{- if .Values.auth.enabled -}}
-{{- range include "brolga.services" . | fromJson }}{{ $users = append $users .user }}{{ end -}}
+{{- range include "brolga.services" . | fromJson }}{{ with .user }}{{ $users = append $users . }}{{ end }}{{ end -}}
 {{- end -}}
 {{- toJson $users -}}
 {{- end -}}

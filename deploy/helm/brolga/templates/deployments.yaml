@@ -1,6 +1,8 @@
 {{- range $component, $service := include "brolga.services" . | fromJson }}
 {{- with $ }}
 {{- $console := eq $component "console" }}
+{{- $proxy := eq $component "http-proxy" }}
+{{- $hasPassword := and .Values.auth.enabled (not $proxy) }}
 {{- $selector := printf "%s\napp.kubernetes.io/component: %s" (include "brolga.selector" .) $component }}
 {{- $persistent := and $console .Values.persistence.enabled (dig "persistence" "enabled" true $service) }}
 {{- $scheme := ternary "HTTPS" "HTTP" .Values.tls.enabled }}
@@ -11,8 +13,9 @@
 {{- range $key, $value := .Values.config }}
 {{- if regexMatch $keys $key }}{{ $_ := set $config $key $value }}{{ end }}
 {{- end }}
+{{- if $proxy }}{{ $config = dict }}{{ end }}
 {{- $_ := get .Values.config "console.allowed.hosts" | include "brolga.configValue" | append $service.hosts | compact | set $config "console.allowed.hosts" }}
-{{- if get .Values.config "audit.log.file" }}{{ $_ = set $config "audit.log.file" "/dev/stdout" }}{{ end }}
+{{- if and (get .Values.config "audit.log.file") (not $proxy) }}{{ $_ = set $config "audit.log.file" "/dev/stdout" }}{{ end }}
 {{- $env := list }}
 {{- range .Values.extraEnv }}
 {{- if and $console (regexMatch "^KAFKA_(CONSOLE|CLUSTERS)_|^SERVER_SERVLET_CONTEXT_PATH$|SUB_CLAIM_NAME$" .name) }}{{ $env = append $env . }}{{ end }}
@@ -72,11 +75,16 @@ spec:
             {{- if .Values.tls.enabled }}
             - --tls-dir=/etc/brolga/tls
             {{- end }}
-            {{- if .Values.auth.enabled }}
+            {{- if $hasPassword }}
             - --auth-dir=/etc/brolga/auth
+            {{- else if .Values.auth.enabled }}
+            - --login
             {{- end }}
-            {{- if and $console .Values.schemaRegistry.enabled }}
+            {{- if and (or $console $proxy) .Values.schemaRegistry.enabled }}
             - --schema-registry={{ include "brolga.registryURL" . }}
+            {{- end }}
+            {{- range $key, $value := $service.config }}
+            - {{ printf "--override=%s=%s" $key (include "brolga.configValue" $value) | quote }}
             {{- end }}
           env:
             {{- include "brolga.variables" $config | trim | nindent 12 }}
@@ -107,7 +115,12 @@ spec:
             - name: data
               mountPath: /var/lib/brolga-console
             {{- end }}
-            {{- include "brolga.secretMounts" . | trim | nindent 12 }}
+            {{- if .Values.tls.enabled }}
+            - {name: tls, mountPath: /etc/brolga/tls, readOnly: true}
+            {{- end }}
+            {{- if $hasPassword }}
+            - {name: auth, mountPath: /etc/brolga/auth, readOnly: true}
+            {{- end }}
             {{- with $service.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -128,7 +141,7 @@ spec:
           secret:
             secretName: {{ $service.certificate | quote }}
         {{- end }}
-        {{- if .Values.auth.enabled }}
+        {{- if $hasPassword }}
         - name: auth
           {{- include "brolga.passwordVolume" (list . $service.user) | nindent 10 }}
         {{- end }}

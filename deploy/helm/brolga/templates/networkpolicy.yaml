@@ -16,8 +16,8 @@ spec:
             matchLabels:
               {{- include "brolga.selector" . | nindent 14 }}
             matchExpressions:
-              - {key: app.kubernetes.io/component, operator: NotIn, values: [console, schema-registry]}
-    # The console and the schema registry are clients. The console also reads the brokers' metrics.
+              - {key: app.kubernetes.io/component, operator: NotIn, values: [console, schema-registry, http-proxy]}
+    # The console, the schema registry and the HTTP proxy are clients. The console also reads the brokers' metrics.
     - from:
         - podSelector:
             matchLabels:
@@ -33,6 +33,9 @@ spec:
         {{- end }}
         {{- if .Values.schemaRegistry.enabled }}
         - port: 8081
+        {{- end }}
+        {{- if (.Values.httpProxy).enabled }}
+        - port: 8082
         {{- end }}
       {{- with .Values.networkPolicy.clients }}
       from:

@@ -68,6 +68,22 @@ spec:
   ports:
     - {name: registry, port: 8081, targetPort: registry}
 {{- end }}
+{{- if hasKey $services "http-proxy" }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-http-proxy
+  {{- include "brolga.metadata" . | nindent 2 }}
+spec:
+  # Each process keeps its own consumer instances.
+  sessionAffinity: ClientIP
+  selector:
+    {{- include "brolga.selector" . | nindent 4 }}
+    app.kubernetes.io/component: http-proxy
+  ports:
+    - {name: http-proxy, port: 8082, targetPort: http-proxy}
+{{- end }}
 {{- with $external := .Values.external }}
 {{- range $ordinal := until (ternary (int $.Values.replicas) 0 .enabled) }}
 ---

@@ -60,6 +60,7 @@
   "sasl.enabled.mechanisms" "auth" "sasl.mechanism.inter.broker.protocol" "auth" "sasl.mechanism.controller.protocol" "auth"
   "authorizer.class.name" "auth" "super.users" "auth.superUsers"
   "console.listener" "console" "metrics.listener" "networkPolicy.monitoring" "schema.registry.listener" "schemaRegistry"
+  "http.proxy.listener" "httpProxy" "http.proxy.allowed.origins" "httpProxy.config"
 -}}
 {{- range $key, $value := .Values.config -}}
 {{- with get $managed $key }}{{ fail (printf "config: %s is determined by the chart; see the values under %s" $key .) }}{{ end -}}
@@ -80,7 +81,7 @@
 {{- range .Values.users -}}
 {{- if has .name (list "brolga-console" "brolga-schema-registry") }}{{ fail (printf "users: %s is a built-in user" .name) }}{{ end -}}
 {{- end -}}
-{{- range $key, $service := pick .Values "console" "schemaRegistry" -}}
+{{- range $key, $service := pick .Values "console" "schemaRegistry" "httpProxy" -}}
 {{- if and .tlsSecret (not $.Values.tls.existingSecret) }}{{ fail (printf "%s.tlsSecret requires tls.existingSecret" $key) }}{{ end -}}
 {{- if and .existingSecret (not $.Values.auth.enabled) }}{{ fail (printf "%s.existingSecret requires auth.enabled" $key) }}{{ end -}}
 {{- end -}}
