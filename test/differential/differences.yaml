@@ -422,6 +422,24 @@
   reason: It would block its connection.
   patterns:
     - {field: 'JoinGroup|SyncGroup', kafka: no response, brolga: '\{ErrorCode:REBALANCE_IN_PROGRESS.*'}
+- name: leaving-while-waiting
+  section: Classic groups
+  brolga: The waiting SyncGroup of a member that leaves gets `UNKNOWN_MEMBER_ID`.
+  kafka: It never gets a response.
+  reason: It would block its connection.
+  patterns:
+    - {field: SyncGroup, kafka: no response, brolga: '\{ErrorCode:UNKNOWN_MEMBER_ID\}', history: 'LeaveGroup .*members are waiting'}
+- name: first-rebalance
+  section: Classic groups
+  brolga: A group can be described during its first rebalance.
+  kafka: If it was created by an offset commit that stored nothing, it is not found until that rebalance ends.
+  reason: The group has members.
+  patterns:
+    - field: 'DescribeGroups\.Groups\[.\]\.GroupState'
+      kafka: Dead
+      brolga: '\w+Rebalance'
+      history: 'OffsetCommit .*Epoch:-1.*\n.*→ (\{\}|.*ErrorCode)'
+      extent: response
 - name: next-leader
   section: Classic groups
   brolga: When the leader leaves, the oldest remaining member takes over.
