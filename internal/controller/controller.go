@@ -47,6 +47,8 @@ type Options struct {
 	Crashed bool
 	// Stored, if set, limits the memory of dynamic configs and of the replicas on this node's own broker. See ChargeMetadata.
 	Stored *fair.StateBudget
+	// MaxReplicationFactor, if positive, replaces a larger replication factor of a new topic. Only test brokers set it.
+	MaxReplicationFactor int
 	// Metrics may be nil.
 	Metrics *metrics.Controller
 	// Active, if not nil, is called on the loop whenever this node becomes the active controller, after the log is

@@ -150,6 +150,9 @@ func (d *decision) assign(t *wire.CreateTopicsRequestCreatableTopic) ([]assignme
 	if replicas == -1 {
 		replicas = d.Static.Int("default.replication.factor")
 	}
+	if d.MaxReplicationFactor > 0 {
+		replicas = min(replicas, d.MaxReplicationFactor)
+	}
 	placed, f := d.place(partitions, replicas)
 	if f != nil {
 		return nil, reject(f.code, "Unable to replicate the partition %d time(s): %s", replicas, *f.text)

@@ -88,6 +88,8 @@ func (n *Node) openController(plan bootstrap.Plan) (err error) {
 		Stored:           n.stored,
 		SharedShutdownMs: clusterStopDelay.Milliseconds(),
 		Probe:            n.probes.Begin, Active: n.becameActive, Metrics: &n.metrics.Controller, Log: n.logger(logging.Controller),
+
+		MaxReplicationFactor: n.o.MaxReplicationFactor,
 	})
 	relay.controller = n.controller
 	n.balancer = balancer.New(balancer.Options{

@@ -23,6 +23,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/fair"
+	"github.com/brolga-io/brolga/internal/fault"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/logdir"
@@ -243,6 +244,9 @@ func (n *Node) Address(listener string) string {
 	}
 	return ""
 }
+
+// Faults returns Options.Faults, which other servers in the process also apply.
+func (n *Node) Faults() *fault.Injector { return n.o.Faults }
 
 // Metrics returns the node's metrics, to which other servers in the process add theirs.
 func (n *Node) Metrics() *metrics.Registry { return n.metrics }

@@ -36,6 +36,8 @@ type Options struct {
 	Schemas replica.SchemaValidator
 	// Faults makes the node a test broker. It must be nil unless the whole cluster and its data are disposable.
 	Faults *fault.Injector
+	// MaxReplicationFactor is passed to controller.Options.MaxReplicationFactor.
+	MaxReplicationFactor int
 	// Seeding, if not nil, reports whether the initial resources are still being created. The node serves requests, but is not ready.
 	Seeding func() bool
 
