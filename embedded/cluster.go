@@ -4,22 +4,21 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/fault"
+	"github.com/brolga-io/brolga/internal/launch/nodeset"
+	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/node"
 	"github.com/brolga-io/brolga/internal/schema/registry"
-)
-
-const (
-	// startTimeout limits the wait for nodes to become ready if the context has no earlier deadline.
-	startTimeout = 2 * time.Minute
-	pollInterval = 2 * time.Millisecond
+	"github.com/brolga-io/brolga/internal/schema/validation"
 )
 
 // ErrClosed is returned when a node of a closed cluster is started or stopped, or a fault is injected into it.
@@ -28,24 +27,22 @@ var ErrClosed = errors.New("embedded: the cluster is closed")
 // Cluster is one or more nodes that run in this process. Its methods are safe for concurrent use; those that start or
 // stop nodes run one at a time.
 type Cluster struct {
-	id, dir     string
-	members     []*member // in the order of their IDs
-	controllers int       // the first members form the quorum
+	dir   string
+	nodes *nodeset.Set
+	addrs []string       // in the order of the IDs
+	logs  []*slog.Logger // likewise
 
-	faults       fault.Injector
-	registry     *registry.Server // nil without a schema registry
-	registryURL  string
-	seededOffset int64 // end of the metadata that includes the initial topics
-
-	mu     sync.Mutex // held while nodes start or stop
-	closed atomic.Bool
+	faults      fault.Injector
+	registry    *registry.Server // nil without a schema registry
+	registryURL string
+	closing     sync.Mutex
 }
 
 // Start starts a cluster and returns when all of its brokers are ready for clients. The caller must call [Cluster.Close].
 //
 // ctx limits only the start, which also fails after two minutes. If Start fails, it leaves nothing behind.
 func Start(ctx context.Context, opts ...Option) (*Cluster, error) {
-	c := &Cluster{id: bootstrap.NewUUID().String()}
+	c := &Cluster{}
 	if err := c.start(ctx, opts); err != nil {
 		_ = c.Close() // its errors repeat the cause
 		return nil, fmt.Errorf("embedded: %w", err)
@@ -58,50 +55,63 @@ func (c *Cluster) start(ctx context.Context, opts []Option) error {
 	if err != nil {
 		return err
 	}
+	if c.nodes, err = nodeset.New(o.nodes, func() {}); err != nil {
+		return err
+	}
 	if c.dir, err = os.MkdirTemp("", "brolga-embedded-"); err != nil {
 		return fmt.Errorf("failed to create the data directory: %w", err)
 	}
-	c.controllers = o.controllers()
 	for id := 1; id <= o.nodes; id++ {
-		m := &member{id: id, faults: &c.faults}
-		c.members = append(c.members, m)
-		if m.client, err = reservePort(); err == nil && o.nodes > 1 && id <= c.controllers {
-			m.controller, err = reservePort()
-		}
-		if err != nil {
+		if err := c.addNode(id, o); err != nil {
 			return err
 		}
-	}
-	out := &lockedWriter{w: o.log}
-	for _, m := range c.members {
-		if m.cfg, err = c.load(m, o); err != nil {
-			return err
-		}
-		m.log = logging.New(out, logging.Options{JSON: m.cfg.String("log.format") == "json"}).With("node", m.id)
 	}
 	if o.registry || o.plan.NeedsRegistry() {
 		if err := c.startRegistry(); err != nil {
 			return err
 		}
 	}
-	for _, m := range c.members {
-		m.start(c.id)
-	}
-	if err := c.awaitReady(ctx); err != nil {
+	if err := c.nodes.Start(ctx); err != nil {
 		return err
 	}
 	return c.seed(ctx, o.plan)
 }
 
+func (c *Cluster) addNode(id int, o *options) error {
+	address, err := c.nodes.Reserve("127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	cfg, err := c.load(id, address, o)
+	if err != nil {
+		return err
+	}
+	log := logging.New(o.log, logging.Options{JSON: cfg.String("log.format") == "json"}).With("node", id)
+	c.addrs = append(c.addrs, address)
+	c.logs = append(c.logs, log)
+	own := node.Options{Log: log, Faults: &c.faults, MaxReplicationFactor: o.maxReplicas}
+	own.Space = diskspace.FromEnv(os.Getenv, func(message string) { log.Warn(message) })
+	c.nodes.Add(id, own, func(ctx context.Context, o node.Options) (*node.Node, io.Closer, error) {
+		if c.registry != nil {
+			schemas := validation.New(log, time.Now)
+			schemas.SetRegistry(validation.BuiltIn{Server: c.registry})
+			o.Schemas = schemas
+		}
+		n, err := node.Start(ctx, cfg, o)
+		if err != nil {
+			return nil, nil, err
+		}
+		if c.registry != nil {
+			n.AdvertiseRegistry(c.registryURL, c.registry.HasSubjects)
+		}
+		return n, n, nil
+	})
+	return nil
+}
+
 // Addrs returns the host:port of each broker, in the order of their IDs and including stopped ones. The addresses never
 // change.
-func (c *Cluster) Addrs() []string {
-	addrs := make([]string, len(c.members))
-	for i, m := range c.members {
-		addrs[i] = m.client.address
-	}
-	return addrs
-}
+func (c *Cluster) Addrs() []string { return slices.Clone(c.addrs) }
 
 // BootstrapServers returns [Cluster.Addrs] separated by commas, the format of the client setting bootstrap.servers.
 func (c *Cluster) BootstrapServers() string { return strings.Join(c.Addrs(), ",") }
@@ -109,138 +119,51 @@ func (c *Cluster) BootstrapServers() string { return strings.Join(c.Addrs(), ","
 // StopNode shuts a node down gracefully, as SIGTERM does: its partitions get new leaders, and its port refuses
 // connections. The node keeps its data and its port. Stopping a stopped node does nothing. If the node had already
 // failed, StopNode returns the cause.
-func (c *Cluster) StopNode(id int) error { return c.withMember(id, (*member).stop) }
+func (c *Cluster) StopNode(id int) error {
+	if err := c.nodes.Stop(id); !errors.Is(err, nodeset.ErrStopped) {
+		return wrap(err)
+	}
+	return nil
+}
 
 // StartNode starts a stopped node with its previous data and address, and returns when all running brokers list it as
-// available. Its replicas may still be catching up. Starting a running node only waits for that condition.
+// available and its replicas are in sync. Starting a running node only waits for that condition.
 //
 // While most controllers are stopped, no broker can become ready. StartNode then returns immediately, and the call that
 // restores the majority waits for all started nodes. Stopped nodes can therefore be started one by one, in any order.
 //
 // If ctx ends or two minutes pass first, the node is stopped again and StartNode returns an error.
-func (c *Cluster) StartNode(ctx context.Context, id int) error {
-	return c.withMember(id, func(m *member) error { return c.startMember(ctx, m) })
-}
+func (c *Cluster) StartNode(ctx context.Context, id int) error { return wrap(c.nodes.Start(ctx, id)) }
 
 // RestartNode is [Cluster.StopNode] followed by [Cluster.StartNode].
 func (c *Cluster) RestartNode(ctx context.Context, id int) error {
-	return c.withMember(id, func(m *member) error {
-		if err := m.stop(); err != nil {
-			return err
-		}
-		return c.startMember(ctx, m)
-	})
+	return wrap(c.nodes.Restart(ctx, id))
 }
 
 // Close stops all nodes, releases their ports and deletes their data. It returns the errors of nodes that have failed.
 // Further calls do nothing.
 func (c *Cluster) Close() error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.closed.Swap(true) {
+	c.closing.Lock()
+	defer c.closing.Unlock()
+	if c.nodes == nil || c.nodes.Closed() {
 		return nil
 	}
 	if c.registry != nil {
 		c.registry.Close()
 	}
-	errs := make([]error, len(c.members))
-	var stopping sync.WaitGroup
-	for i, m := range c.members {
-		m.disposable.Store(true)
-		stopping.Go(func() { errs[i] = m.stop() })
+	err := c.nodes.Close()
+	for _, log := range c.logs {
+		logging.Flush(log)
 	}
-	stopping.Wait()
-	for _, m := range c.members {
-		m.client.release()
-		m.controller.release()
-		if m.log != nil {
-			logging.Flush(m.log)
-		}
-	}
-	if err := errors.Join(append(errs, os.RemoveAll(c.dir))...); err != nil {
-		return fmt.Errorf("embedded: %w", err)
-	}
-	return nil
+	return wrap(errors.Join(err, os.RemoveAll(c.dir)))
 }
 
-// withMember calls f while no other node starts or stops.
-func (c *Cluster) withMember(id int, f func(*member) error) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func wrap(err error) error {
 	switch {
-	case c.closed.Load():
-		return ErrClosed
-	case id < 1 || id > len(c.members):
-		return fmt.Errorf("embedded: invalid node %d: the nodes are 1 to %d", id, len(c.members))
-	}
-	if err := f(c.members[id-1]); err != nil {
-		return fmt.Errorf("embedded: %w", err)
-	}
-	return nil
-}
-
-func (c *Cluster) startMember(ctx context.Context, m *member) error {
-	stopped := m.run.Load() == nil
-	if stopped {
-		m.start(c.id)
-	}
-	voters := 0
-	for _, v := range c.members[:c.controllers] {
-		if v.run.Load() != nil {
-			voters++
-		}
-	}
-	if voters <= c.controllers/2 {
+	case err == nil:
 		return nil
+	case errors.Is(err, nodeset.ErrClosed):
+		return ErrClosed
 	}
-	err := c.awaitReady(ctx)
-	if err != nil && stopped {
-		_ = m.stop() // its error repeats the cause
-	}
-	return err
-}
-
-// awaitReady waits until every started node is ready, or one has failed.
-func (c *Cluster) awaitReady(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
-	defer cancel()
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
-	for {
-		var waiting []int
-		for _, m := range c.members {
-			if err := m.failure(); err != nil {
-				return err
-			}
-			if m.run.Load() != nil && !c.isReady(m) {
-				waiting = append(waiting, m.id)
-			}
-		}
-		if len(waiting) == 0 {
-			return nil
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return fmt.Errorf("nodes %v did not become ready: %w", waiting, ctx.Err())
-		}
-	}
-}
-
-// isReady reports whether m serves clients and appears in the Metadata responses of all serving brokers. Until then, a
-// client could see a smaller cluster, depending on the broker that it asks.
-func (c *Cluster) isReady(m *member) bool {
-	n := m.serving()
-	if n == nil || n.Unready() != "" || n.Image().EndOffset() < c.seededOffset {
-		return false
-	}
-	own := n.Image().Broker(int32(m.id))
-	for _, other := range c.members {
-		if o := other.serving(); o != nil {
-			if seen := o.Image().Broker(int32(m.id)); own == nil || seen == nil || seen.Fenced || seen.Epoch != own.Epoch {
-				return false
-			}
-		}
-	}
-	return true
+	return fmt.Errorf("embedded: %w", err)
 }

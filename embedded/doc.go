@@ -11,7 +11,7 @@
 // another process. [New] ties a cluster to a test; [Start] returns errors instead, for TestMain and other programs.
 //
 // [WithTopic], [WithSchemaRegistry] and [WithApplyFile] prepare what the application needs. [Cluster.Inject] makes requests
-// fail, so that a test can exercise the application's error handling.
+// fail, so that a test can exercise the application's error handling, and [Cluster.StopNode] causes an outage.
 //
 // Clusters share no state. The package installs no signal handlers and leaves the default logger alone, so any number of
 // clusters can run in parallel. It supports Linux and macOS.

@@ -13,7 +13,8 @@ const Unlimited = fault.Unlimited
 // Fault selects client requests and says what happens to them. It needs an API and at least one of Error, Delay and
 // DropResponse. A filter that is not set matches everything.
 type Fault struct {
-	// API is the request's name in the Kafka protocol, such as "Produce", "Fetch" or "OffsetCommit".
+	// API is the request's name in the Kafka protocol, such as "Produce", "Fetch" or "OffsetCommit". "SchemaRegistry"
+	// selects the HTTP requests to the schema registry, for which Error is an HTTP status and there are no filters.
 	API string
 	// Topic selects the requests that include this topic.
 	Topic string
@@ -43,7 +44,7 @@ type InjectedFault struct{ handle *fault.Handle }
 //
 // Inject returns an error if the fault is invalid, or uses a filter or an effect that its API does not support.
 func (c *Cluster) Inject(f Fault) (*InjectedFault, error) {
-	if c.closed.Load() {
+	if c.nodes.Closed() {
 		return nil, ErrClosed
 	}
 	handle, err := c.faults.Add(fault.Rule(f))

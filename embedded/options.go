@@ -12,26 +12,24 @@ import (
 
 	"github.com/brolga-io/brolga/internal/apply"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/launch/nodeset"
 	"github.com/brolga-io/brolga/internal/launch/seed"
 )
 
-const (
-	maxNodes       = 100
-	maxControllers = 5
-	clientListener = "CLIENT"
-)
+const clientListener = "CLIENT"
 
 // Option configures a cluster.
 type Option func(*options)
 
 type options struct {
-	nodes      int
-	config     config.Properties
-	nodeConfig map[int]config.Properties
-	log        io.Writer
-	registry   bool
-	files      []string
-	plan       seed.Plan
+	nodes       int
+	config      config.Properties
+	nodeConfig  map[int]config.Properties
+	log         io.Writer
+	registry    bool
+	files       []string
+	plan        seed.Plan
+	maxReplicas int
 }
 
 // WithNodes sets the number of nodes, from 1 (the default) to 100. Their IDs are 1 to n, and each is a broker. The first
@@ -60,10 +58,20 @@ func WithLog(w io.Writer) Option { return func(o *options) { o.log = w } }
 
 // WithTopic creates a topic before the cluster is returned. It can be used several times.
 func WithTopic(name string, partitions int32) Option {
+	return WithConfiguredTopic(name, partitions, nil)
+}
+
+// WithConfiguredTopic is [WithTopic] for a topic with configs, such as cleanup.policy.
+func WithConfiguredTopic(name string, partitions int32, configs map[string]string) Option {
 	return func(o *options) {
-		o.plan.Topics = append(o.plan.Topics, seed.Topic{Name: name, Partitions: partitions})
+		o.plan.Topics = append(o.plan.Topics, seed.Topic{Name: name, Partitions: partitions, Configs: configs})
 	}
 }
+
+// WithMaxReplicationFactor gives n replicas to every topic that asks for more, whether an apply file or a client creates it, so that
+// the definitions of a production cluster work with fewer nodes. As always, min.insync.replicas counts as at most the number of
+// replicas. The default, 0, is no limit.
+func WithMaxReplicationFactor(n int) Option { return func(o *options) { o.maxReplicas = n } }
 
 // WithSchemaRegistry starts a schema registry at [Cluster.SchemaRegistryURL], which the brokers also use for schema validation. It
 // requires no login, even if the brokers do.
@@ -78,8 +86,9 @@ func newOptions(opts []Option) (*options, error) {
 	for _, set := range opts {
 		set(o)
 	}
-	if o.nodes < 1 || o.nodes > maxNodes {
-		return nil, fmt.Errorf("invalid number of nodes %d: must be between 1 and %d", o.nodes, maxNodes)
+	o.log = &lockedWriter{w: o.log}
+	if o.maxReplicas < 0 {
+		return nil, fmt.Errorf("invalid maximum replication factor %d: must not be negative", o.maxReplicas)
 	}
 	keys := slices.Collect(maps.Keys(o.config))
 	for id, props := range o.nodeConfig {
@@ -117,43 +126,21 @@ func checkKey(key string) error {
 	return nil
 }
 
-// controllers returns the size of the quorum, which is odd because an even size tolerates no more failures.
-func (o *options) controllers() int { return min(o.nodes-1+o.nodes%2, maxControllers) }
-
-// load returns the validated configuration of a member.
-func (c *Cluster) load(m *member, o *options) (*config.Static, error) {
-	props := config.ForTests()
-	replicas := strconv.Itoa(min(o.nodes, 3))
+// load returns the validated configuration of the node with an ID and a client address.
+func (c *Cluster) load(id int, address string, o *options) (*config.Static, error) {
+	props := nodeset.Defaults(o.nodes)
 	maps.Copy(props, config.Properties{
-		"node.id":                        strconv.Itoa(m.id),
-		"log.dirs":                       filepath.Join(c.dir, strconv.Itoa(m.id)),
-		"listeners":                      clientListener + "://" + m.client.address,
+		"node.id":                        strconv.Itoa(id),
+		"log.dirs":                       filepath.Join(c.dir, strconv.Itoa(id)),
+		"listeners":                      clientListener + "://" + address,
 		"listener.security.protocol.map": clientListener + ":PLAINTEXT,CONTROLLER:PLAINTEXT",
 		"inter.broker.listener.name":     clientListener,
 		"metrics.listener":               "none",
 		"console.listener":               "none",
-
-		"default.replication.factor":                       replicas,
-		"offsets.topic.replication.factor":                 replicas,
-		"transaction.state.log.replication.factor":         replicas,
-		"share.coordinator.state.topic.replication.factor": replicas,
-		// A node that is started without a quorum waits until the test starts the others.
-		"initial.broker.registration.timeout.ms": "86400000",
 	})
-	if o.nodes > 1 {
-		var voters []string
-		for _, v := range c.members[:o.controllers()] {
-			voters = append(voters, fmt.Sprintf("%d@%s", v.id, v.controller.address))
-		}
-		props["controller.quorum.voters"], props["controller.listener.names"] = strings.Join(voters, ","), "CONTROLLER"
-		if m.controller != nil {
-			props["listeners"] += ",CONTROLLER://" + m.controller.address
-		} else {
-			props["process.roles"] = "broker"
-		}
-	}
+	c.nodes.Join(id, props)
 	maps.Copy(props, o.config)
-	maps.Copy(props, o.nodeConfig[m.id])
+	maps.Copy(props, o.nodeConfig[id])
 	cfg, err := config.LoadFrom(props, nil, config.Sources{File: os.ReadFile})
 	if err != nil {
 		return nil, err

@@ -5,15 +5,12 @@ import (
 	"fmt"
 	"net"
 	"syscall"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/launch/seed"
-	"github.com/brolga-io/brolga/internal/node"
 	"github.com/brolga-io/brolga/internal/schema/registry"
-	"github.com/brolga-io/brolga/internal/schema/validation"
 	"github.com/brolga-io/brolga/internal/web"
 )
 
@@ -28,32 +25,22 @@ func (c *Cluster) startRegistry() error {
 	if err != nil {
 		return err
 	}
-	c.registry, err = registry.New(registry.Options{Client: c.clientOptions(), Log: c.members[0].log})
+	c.registry, err = registry.New(registry.Options{Client: c.clientOptions(), Log: c.logs[0], Intercept: c.faults.ServeRegistry})
 	if err == nil {
 		c.registryURL, err = c.registry.Listen(address)
 	}
 	if err != nil {
 		return fmt.Errorf("failed to start the schema registry: %w", err)
 	}
-	for _, m := range c.members {
-		m.advertise = func(n *node.Node) { n.AdvertiseRegistry(c.registryURL, c.registry.HasSubjects) }
-		m.schemas = validation.New(m.log, time.Now)
-		m.schemas.SetRegistry(validation.BuiltIn{Server: c.registry})
-	}
 	return nil
 }
 
 // seed carries out a plan and waits until every broker knows the result.
 func (c *Cluster) seed(ctx context.Context, plan seed.Plan) error {
-	if err := plan.Run(ctx, c.clientOptions(), c.registry, auth.Anonymous, c.members[0].log); err != nil {
+	if err := plan.Run(ctx, c.clientOptions(), c.registry, auth.Anonymous, c.logs[0]); err != nil {
 		return err
 	}
-	for _, m := range c.members {
-		if n := m.serving(); n != nil {
-			c.seededOffset = max(c.seededOffset, n.Image().EndOffset())
-		}
-	}
-	return c.awaitReady(ctx)
+	return c.nodes.AwaitMetadata(ctx)
 }
 
 func (c *Cluster) clientOptions() []kgo.Opt {
@@ -62,8 +49,8 @@ func (c *Cluster) clientOptions() []kgo.Opt {
 
 // dial connects to a broker in-process and with the node's own identity, which needs no credentials.
 func (c *Cluster) dial(_ context.Context, network, address string) (net.Conn, error) {
-	for _, m := range c.members {
-		if n := m.serving(); n != nil && m.client.address == address {
+	for i, own := range c.addrs {
+		if n := c.nodes.Serving(i); n != nil && own == address {
 			principal, _ := n.Security().NodePrincipal()
 			conn, err := n.Server().AttachAs(clientListener, principal)
 			if err != nil {

@@ -3,6 +3,7 @@ package fault
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,11 +13,19 @@ import (
 
 const maxCommandBytes = 64 << 10
 
+// Nodes stops and starts the nodes with the given IDs, or all nodes if there are none.
+type Nodes interface {
+	Stop(ids ...int) error
+	Start(ctx context.Context, ids ...int) error
+	Restart(ctx context.Context, ids ...int) error
+}
+
 // command is a line of the control protocol, which docs/use/fault-injection.md describes.
 type command struct {
 	Op    string          `json:"op"`
 	ID    int             `json:"id"`
 	Fault json.RawMessage `json:"fault"`
+	Nodes []int           `json:"nodes"`
 }
 
 type status struct {
@@ -26,9 +35,11 @@ type status struct {
 }
 
 // Serve reads one JSON command per line and writes one line in reply to each, until the commands end.
-func (in *Injector) Serve(commands io.Reader, replies io.Writer) error {
-	s := session{injector: in}
+func (in *Injector) Serve(ctx context.Context, commands io.Reader, replies io.Writer, nodes Nodes) error {
+	s := session{injector: in, nodes: nodes}
 	lines := bufio.NewReaderSize(commands, maxCommandBytes)
+	out := json.NewEncoder(replies)
+	out.SetEscapeHTML(false) // the jar does not decode such escapes
 	for {
 		line, tooLong, err := lines.ReadLine()
 		for more := tooLong; more && err == nil; {
@@ -43,12 +54,12 @@ func (in *Injector) Serve(commands io.Reader, replies io.Writer) error {
 		if tooLong {
 			err = fmt.Errorf("invalid command: it is longer than %d bytes", maxCommandBytes)
 		} else {
-			reply, err = s.execute(line)
+			reply, err = s.execute(ctx, line)
 		}
 		if err != nil {
 			reply = map[string]string{"error": err.Error()}
 		}
-		if err := json.NewEncoder(replies).Encode(reply); err != nil {
+		if err := out.Encode(reply); err != nil {
 			return err
 		}
 	}
@@ -56,15 +67,25 @@ func (in *Injector) Serve(commands io.Reader, replies io.Writer) error {
 
 type session struct {
 	injector *Injector
+	nodes    Nodes
 	handles  []*Handle // the ID is the index plus 1
 }
 
-func (s *session) execute(line []byte) (any, error) {
+func (s *session) execute(ctx context.Context, line []byte) (any, error) {
 	var c command
 	if err := decodeStrictly(line, &c); err != nil {
 		return nil, fmt.Errorf("invalid command: %w", err)
 	}
+	if c.ID != 0 && c.Op != "status" && c.Op != "remove" { // a command that ignored it would apply to all nodes
+		return nil, errors.New(`invalid command: only status and remove have an "id"; list the IDs of nodes in "nodes"`)
+	}
 	switch c.Op {
+	case "stop":
+		return struct{}{}, s.nodes.Stop(c.Nodes...)
+	case "start":
+		return struct{}{}, s.nodes.Start(ctx, c.Nodes...)
+	case "restart":
+		return struct{}{}, s.nodes.Restart(ctx, c.Nodes...)
 	case "clear":
 		s.injector.Clear()
 		return struct{}{}, nil
@@ -84,7 +105,7 @@ func (s *session) execute(line []byte) (any, error) {
 			return nil, fmt.Errorf("unknown fault %d", c.ID)
 		}
 	default:
-		return nil, fmt.Errorf("unknown op %q: expected inject, status, remove or clear", c.Op)
+		return nil, fmt.Errorf("unknown op %q: expected inject, status, remove, clear, stop, start or restart", c.Op)
 	}
 	h := s.handles[c.ID-1]
 	if c.Op == "remove" {

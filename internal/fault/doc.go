@@ -1,5 +1,5 @@
 // Package fault holds the rules with which a test broker fails, delays or leaves unanswered the requests of its clients.
-// Package api applies them.
+// Package api applies them, and Injector.ServeRegistry applies those for the schema registry.
 //
 // # Invariants
 //

@@ -2,6 +2,7 @@ package fault
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"strings"
 	"sync"
@@ -36,7 +37,7 @@ func TestInvalidRulesAreRejected(t *testing.T) {
 		`"api":"Fetch","error":1,"clientId":"brolga-console"`: "belongs to brolga",
 	} {
 		s := session{injector: &Injector{}}
-		if _, err := s.execute([]byte(`{"op":"inject","fault":{` + rule + `}}`)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := s.execute(t.Context(), []byte(`{"op":"inject","fault":{`+rule+`}}`)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", rule, err, want)
 		}
 	}
@@ -88,16 +89,23 @@ func TestCountIsExactUnderConcurrency(t *testing.T) {
 	}
 }
 
+type noNodes struct{}
+
+func (noNodes) Stop(...int) error                     { return nil }
+func (noNodes) Start(context.Context, ...int) error   { return nil }
+func (noNodes) Restart(context.Context, ...int) error { return nil }
+
 func FuzzCommands(f *testing.F) {
 	f.Add(`{"op":"inject","fault":{"api":"Fetch","topic":"t","partition":1,"error":6,"delayMs":0.5,"count":-1}}
 {"op":"status","id":1}
 {"op":"clear"}
+{"op":"stop","nodes":[1,2]}
 {"op":"remove","id":1}
 {"op":"remove","id":2}`)
 	f.Add(strings.Repeat("x", 2*maxCommandBytes) + "\n{}")
 	f.Fuzz(func(t *testing.T, commands string) {
 		var replies bytes.Buffer
-		if err := new(Injector).Serve(strings.NewReader(commands+"\n"), &replies); err != nil {
+		if err := new(Injector).Serve(t.Context(), strings.NewReader(commands+"\n"), &replies, noNodes{}); err != nil {
 			t.Fatal(err)
 		}
 		unanswered := strings.Count(commands, "\n") + 1

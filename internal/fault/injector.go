@@ -21,7 +21,7 @@ type Handle struct {
 	injector *Injector
 	rule     Rule
 	key      int16
-	code     wire.ErrorCode
+	code     wire.ErrorCode // an HTTP status for the schema registry
 	removed  chan struct{}
 
 	hits, remaining int // guarded by injector.mu
@@ -31,6 +31,9 @@ type Handle struct {
 func (in *Injector) Add(r Rule) (*Handle, error) {
 	api, apiErr := parseAPI(r.API)
 	code, codeErr := parseError(r.Error)
+	if api.Key == registryKey {
+		code, codeErr = parseStatus(r.Error)
+	}
 	if err := cmp.Or(apiErr, codeErr, r.check(api)); err != nil {
 		return nil, fmt.Errorf("invalid fault: %w", err)
 	}

@@ -31,6 +31,8 @@ func featuresOf(key int16) features {
 	case wire.APIKeyOffsetFetch, wire.APIKeyFindCoordinator, wire.APIKeyDescribeGroups, wire.APIKeyConsumerGroupDescribe,
 		wire.APIKeyDeleteGroups:
 		return withError | byGroup
+	case registryKey:
+		return withError
 	case wire.APIKeyDescribeLogDirs, wire.APIKeyElectLeaders:
 		return 0 // their early versions have no top-level error code
 	}

@@ -44,6 +44,8 @@ func isInternal(clientID string) bool {
 func (r *Rule) check(api wire.API) error {
 	supported := featuresOf(api.Key)
 	switch {
+	case api.Key == registryKey && r.ClientID != "":
+		return fmt.Errorf("%s requests cannot be selected by client ID", api.Name)
 	case r.Delay < 0 || r.Delay > maxDelay:
 		return fmt.Errorf("the delay must be between 0 and %v", maxDelay)
 	case r.Error == "" && r.Delay == 0 && !r.DropResponse:
@@ -80,6 +82,9 @@ func sameName(a, b string) bool {
 }
 
 func parseAPI(name string) (wire.API, error) {
+	if sameName(name, registryAPI) {
+		return wire.API{Key: registryKey, Name: registryAPI}, nil
+	}
 	for api := range wire.APIs() {
 		switch {
 		case !sameName(api.Name, name):
@@ -91,7 +96,7 @@ func parseAPI(name string) (wire.API, error) {
 			return api, nil
 		}
 	}
-	return wire.API{}, fmt.Errorf("unknown API %q: expected a name from the Kafka protocol, such as Produce, Fetch or OffsetCommit", name)
+	return wire.API{}, fmt.Errorf("unknown API %q: expected SchemaRegistry or a name from the Kafka protocol, such as Produce or Fetch", name)
 }
 
 // parseError returns the code with a name or number, or wire.None for "".

@@ -53,7 +53,7 @@ func TestNormalServerRejectsTheTestFlags(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	for _, flag := range []string{"--control", "--topic=t"} {
+	for _, flag := range []string{"--control", "--topic=t", "--nodes=3", "--max-replication-factor=1"} {
 		cmd := exec.CommandContext(ctx, harness.Binary(t), "server", flag)
 		cmd.Dir = t.TempDir()
 		out, err := cmd.CombinedOutput()

@@ -3,24 +3,22 @@ package daemon
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"net"
 	"os"
 	"os/exec"
 	"os/signal"
 	"slices"
-	"strconv"
+	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
 
-	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/fault"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/node"
 	"github.com/brolga-io/brolga/internal/version"
 )
 
@@ -45,8 +43,8 @@ type addresses struct {
 	Version           string            `json:"version"`
 }
 
-// runEphemeral is `brolga server --ephemeral`: a standalone node on free ports and in a temporary directory, which
-// lives no longer than its parent process. Only the addresses and the replies to commands are written to stdout;
+// runEphemeral is `brolga server --ephemeral`: one or more nodes on free ports and in a temporary directory, which
+// live no longer than their parent process. Only the addresses and the replies to commands are written to stdout;
 // the log goes to stderr.
 func runEphemeral(args []string, s Options, stdout, stderr io.Writer) int {
 	parent := os.Getppid()
@@ -56,20 +54,9 @@ func runEphemeral(args []string, s Options, stdout, stderr io.Writer) int {
 	}
 	// The parent's exit closes its pipes, and the next log line must not terminate this process before it has cleaned up.
 	signal.Ignore(syscall.SIGPIPE)
-	s.ephemeral = true
-	s.Signals = make(chan os.Signal, 2)
-	signal.Notify(s.Signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
-	defer signal.Stop(s.Signals)
 	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 	defer cancel()
-	stop := func() {
-		cancel()
-		select {
-		case s.Signals <- syscall.SIGTERM:
-		default:
-		}
-	}
-	defer watchParent(parent, stop)()
+	defer watchParent(parent, cancel)()
 
 	dir, remove, err := temporaryDir()
 	if err != nil {
@@ -85,87 +72,34 @@ func runEphemeral(args []string, s Options, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, err)
 		return exitFailed
 	}
-	if setup.control {
-		s.faults = &fault.Injector{}
-	}
-	var seedErr error
-	announced := false
-	code := serve(setup.cfg, s, stderr, stderr, func(n *instance) {
-		if announced {
-			return
-		}
-		announced = true
-		if seedErr = n.seed(ctx, setup.plan); seedErr != nil {
-			stop()
-			return
-		}
-		if err := json.NewEncoder(stdout).Encode(n.addresses()); err != nil {
-			n.log.Error("Shutting down: failed to print the addresses", "err", err)
-			stop()
-		}
+	return serve(setup.cfg, s, stderr, stderr, func(o node.Options) error {
+		o.MaxReplicationFactor = setup.maxReplicas
 		if setup.control {
-			go func() {
-				defer stop()
-				if err := s.faults.Serve(os.Stdin, stdout); err != nil {
-					n.log.Error("Shutting down: failed to read or answer a command", "err", err)
-				}
-			}()
+			o.Faults = &fault.Injector{}
 		}
+		return setup.run(ctx, o, stdout)
 	})
-	if seedErr != nil {
-		fmt.Fprintln(stderr, "Failed to set up the broker:", seedErr)
-		return exitFailed
-	}
-	return code
 }
 
-// loadEphemeral returns the configuration of an ephemeral server. A properties file and overrides take precedence over
-// its defaults, but may not move the data out of dir.
-func loadEphemeral(args []string, dir string) (*config.Static, error) {
-	file, overrides, err := parseArgs(slices.DeleteFunc(slices.Clone(args), func(arg string) bool {
-		return arg == ephemeralFlag || arg == verboseFlag
-	}))
-	if err != nil {
-		return nil, err
-	}
-	const anyPort = "127.0.0.1:0"
-	props := config.ForTests()
-	maps.Copy(props, config.Properties{
-		"log.dirs": dir, "listeners": "PLAINTEXT://" + anyPort,
-		registryKey: "http://" + anyPort, consoleKey: "http://" + anyPort, "metrics.listener": "http://" + anyPort,
-	})
-	if file != "" {
-		own, err := readProperties(file)
-		if err != nil {
-			return nil, err
-		}
-		maps.Copy(props, own)
-	}
-	cfg, err := config.LoadFrom(props, overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
-	switch {
-	case err != nil:
-		return nil, err
-	case !slices.Equal(cfg.LogDirs(), []string{dir}) || cfg.MetadataLogDir() != dir || cfg.IsSet("log.dir"):
-		return nil, errors.New("An ephemeral server stores its data in a temporary directory and deletes it on exit. Remove log.dirs, " +
-			"log.dir and metadata.log.dir from the configuration, or run without " + ephemeralFlag + " to keep the data")
-	case !cfg.IsStandalone():
-		return nil, errors.New("An ephemeral server cannot be part of a cluster. Remove controller.quorum.voters and " +
-			"controller.quorum.bootstrap.servers from the configuration")
-	}
-	return cfg, nil
-}
-
-// addresses returns the addresses of a running broker.
-func (n *instance) addresses() addresses {
+// printAddresses writes the addresses of running nodes. Clients get those of all nodes, and people those of the first.
+func (e *ephemeralSetup) printAddresses(instances []atomic.Pointer[instance], to io.Writer) error {
+	first := instances[0].Load()
 	a := addresses{
-		Listeners: map[string]string{}, SchemaRegistryURL: n.registryURL, ConsoleURL: n.consoleURL, MetricsURL: n.MetricsURL(),
-		ClusterID: n.ClusterID(), DataDir: n.cfg.LogDirs()[0], PID: os.Getpid(), Version: version.Current().Version,
+		Listeners: map[string]string{}, ConsoleURL: first.consoleURL, MetricsURL: first.MetricsURL(),
+		ClusterID: first.ClusterID(), DataDir: e.dir, PID: os.Getpid(), Version: version.Current().Version,
 	}
-	for _, e := range n.Image().Broker(n.cfg.NodeID()).Endpoints {
-		a.Listeners[e.Name] = net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
+	add := func(list, item string) string { return strings.Trim(list+","+item, ",") }
+	for i := range instances {
+		n := instances[i].Load()
+		a.SchemaRegistryURL = add(a.SchemaRegistryURL, n.registryURL)
+		for _, l := range n.cfg.AdvertisedListeners() {
+			a.Listeners[l.Name] = add(a.Listeners[l.Name], n.advertised(l.Name))
+		}
 	}
-	a.BootstrapServers = a.Listeners[n.cfg.AdvertisedListeners()[0].Name]
-	return a
+	a.BootstrapServers = a.Listeners[first.cfg.AdvertisedListeners()[0].Name]
+	out := json.NewEncoder(to)
+	out.SetEscapeHTML(false) // the jar does not decode such escapes
+	return out.Encode(a)
 }
 
 // watchParent calls exited once the process has a different parent, until the returned function is called. It polls

@@ -4,46 +4,66 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/apply"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/launch/nodeset"
 	"github.com/brolga-io/brolga/internal/launch/seed"
 	"github.com/brolga-io/brolga/internal/web"
 )
 
 // Flags that set up a server. A normal server accepts only applyFlag.
 const (
-	controlFlag = "--control"
-	topicFlag   = "--topic"
-	applyFlag   = "--apply"
+	controlFlag     = "--control"
+	topicFlag       = "--topic"
+	applyFlag       = "--apply"
+	nodesFlag       = "--nodes"
+	maxReplicasFlag = "--max-replication-factor"
 )
 
 func isEphemeralOnly(arg string) bool {
 	flag, _, _ := strings.Cut(arg, "=")
-	return arg == controlFlag || flag == topicFlag
+	return arg == controlFlag || flag == topicFlag || flag == nodesFlag || flag == maxReplicasFlag
 }
 
 // ephemeralSetup is the validated command line of an ephemeral server.
 type ephemeralSetup struct {
-	cfg     *config.Static
-	plan    seed.Plan
-	control bool // standard input carries fault injection commands
+	dir         string
+	args        []string       // the properties file and the overrides
+	cfg         *config.Static // what the nodes have in common
+	plan        seed.Plan
+	control     bool // standard input carries commands
+	nodes       int
+	maxReplicas int // 0 for no limit
 }
 
-func loadEphemeralSetup(args []string, dir string) (*ephemeralSetup, error) {
-	e := &ephemeralSetup{}
-	rest, err := e.takeFlags(args)
-	if err != nil {
+func loadEphemeralSetup(args []string, dir string) (_ *ephemeralSetup, err error) {
+	e := &ephemeralSetup{dir: dir, nodes: 1}
+	if e.args, err = e.takeFlags(args); err != nil {
 		return nil, err
 	}
-	e.cfg, err = loadEphemeral(rest, dir)
+	e.args = slices.DeleteFunc(e.args, func(arg string) bool { return arg == ephemeralFlag || arg == verboseFlag })
+	e.cfg, err = e.load(e.args)
 	if err == nil && e.plan.NeedsRegistry() && e.cfg.String(registryKey) == web.Off {
-		e.cfg, err = loadEphemeral(append(rest, "--override", registryKey+"=http://127.0.0.1:0"), dir)
+		e.args = append(e.args, "--override", registryKey+"=http://127.0.0.1:0")
+		e.cfg, err = e.load(e.args)
 	}
-	if err != nil {
+	switch {
+	case err != nil:
 		return nil, err
+	case !slices.Equal(e.cfg.LogDirs(), []string{dir}) || e.cfg.MetadataLogDir() != dir || e.cfg.IsSet("log.dir"):
+		return nil, errors.New("An ephemeral server stores its data in a temporary directory and deletes it on exit. Remove log.dirs, " +
+			"log.dir and metadata.log.dir from the configuration, or run without " + ephemeralFlag + " to keep the data")
+	case !e.cfg.IsStandalone():
+		return nil, errors.New("An ephemeral server cannot be part of a cluster. Remove controller.quorum.voters and " +
+			"controller.quorum.bootstrap.servers from the configuration, and use " + nodesFlag + " for a cluster of its own")
+	case e.nodes > 1 && (e.cfg.NodeID() != 1 || slices.ContainsFunc(e.cfg.Listeners(), func(l config.Listener) bool { return l.Port != 0 })):
+		return nil, errors.New("Several nodes cannot share an ID or a port. Remove node.id from the configuration, and use port 0 in listeners")
 	}
 	// A program that controls the server does not show its warnings, so a misspelled key would go unnoticed.
 	if unknown := e.cfg.Ignored(); e.control && len(unknown) > 0 {
@@ -52,9 +72,44 @@ func loadEphemeralSetup(args []string, dir string) (*ephemeralSetup, error) {
 	return e, nil
 }
 
+// load returns a configuration in which a properties file and overrides take precedence over the defaults of an ephemeral server.
+func (e *ephemeralSetup) load(args []string) (*config.Static, error) {
+	file, overrides, err := parseArgs(args)
+	if err != nil {
+		return nil, err
+	}
+	const anyPort = "127.0.0.1:0"
+	props := nodeset.Defaults(e.nodes)
+	maps.Copy(props, config.Properties{"log.dirs": e.dir, "listeners": "PLAINTEXT://" + anyPort})
+	for _, key := range httpListeners() {
+		props[key] = "http://" + anyPort
+	}
+	if file != "" {
+		own, err := readProperties(file)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(props, own)
+	}
+	return config.LoadFrom(props, overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
+}
+
+// positive returns the setter of a flag whose value is a positive number.
+func positive(flag string, to *int) func(string) error {
+	return func(value string) (err error) {
+		if *to, err = strconv.Atoi(value); err != nil || *to < 1 {
+			return fmt.Errorf("Invalid value %s for option %s: expected a positive number", value, flag)
+		}
+		return nil
+	}
+}
+
 // takeFlags reads the flags above and returns the other arguments.
 func (e *ephemeralSetup) takeFlags(args []string) (rest []string, _ error) {
-	setters := map[string]func(string) error{topicFlag: e.addTopic, applyFlag: e.loadFile}
+	setters := map[string]func(string) error{
+		topicFlag: e.addTopic, applyFlag: e.loadFile,
+		nodesFlag: positive(nodesFlag, &e.nodes), maxReplicasFlag: positive(maxReplicasFlag, &e.maxReplicas),
+	}
 	for i := 0; i < len(args); i++ {
 		flag, value, inline := strings.Cut(args[i], "=")
 		switch {

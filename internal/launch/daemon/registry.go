@@ -70,6 +70,9 @@ func (n *instance) serveRegistry() error {
 	for _, e := range n.Image().Broker(n.cfg.NodeID()).Endpoints {
 		o.Hosts = append(o.Hosts, e.Host)
 	}
+	if faults := n.Faults(); faults != nil {
+		o.Intercept = faults.ServeRegistry
+	}
 	if err := n.secureRegistry(&o); err != nil {
 		return err
 	}

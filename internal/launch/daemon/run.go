@@ -21,7 +21,6 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/fault"
 	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/node"
@@ -54,10 +53,7 @@ type Options struct {
 	// AutoFormatted is passed to node.Options.
 	AutoFormatted bool
 
-	// faults is not exported, because only an ephemeral server may set it.
-	faults    *fault.Injector
-	file      *apply.File // applied at startup; may be nil
-	ephemeral bool
+	file *apply.File // applied at startup; may be nil
 }
 
 // RunWith is Run with Options.
@@ -75,24 +71,22 @@ func RunWith(args []string, s Options, stdout, stderr io.Writer) int {
 		return exitFailed
 	}
 	s.file = file
-	return serve(cfg, s, stdout, stderr, func(*instance) {})
-}
-
-// serve runs a node, restarting it when required, and returns the exit code. It calls ready after each start.
-func serve(cfg *config.Static, s Options, logTo, stderr io.Writer, ready func(*instance)) int {
-	log := logging.New(logTo, logging.Options{JSON: cfg.String("log.format") == "json", Levels: s.Levels})
-	defer logging.Flush(log)
-	slog.SetDefault(log)
-	log.Info("Starting " + version.Banner())
-	limitMemory()
 	if s.Signals == nil {
 		s.Signals = make(chan os.Signal, 2)
 	}
 	signal.Notify(s.Signals, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(s.Signals)
+	return serve(cfg, s, stdout, stderr, func(o node.Options) error { return runOnce(cfg, o, s, func(*instance) {}) })
+}
+
+// serve prepares the process, calls run until no restart is required, and returns the exit code.
+func serve(cfg *config.Static, s Options, logTo, stderr io.Writer, run func(node.Options) error) int {
+	log := logging.New(logTo, logging.Options{JSON: cfg.String("log.format") == "json", Levels: s.Levels})
+	defer logging.Flush(log)
+	slog.SetDefault(log)
+	log.Info("Starting " + version.Banner())
+	limitMemory()
 	o := node.Options{Log: log, Listen: s.Listen, ClusterID: strings.TrimSpace(os.Getenv("CLUSTER_ID")), AutoFormatted: s.AutoFormatted}
-	o.Faults = s.faults
-	o.Disposable = func() bool { return s.ephemeral }
 	o.Space = diskspace.FromEnv(os.Getenv, func(message string) { log.Warn(message) })
 	stopFaults, err := enableFaults(os.Getenv(faultsVariable), &o)
 	if err != nil {
@@ -109,7 +103,7 @@ func serve(cfg *config.Static, s Options, logTo, stderr io.Writer, ready func(*i
 		defer profiler.Close()
 	}
 	for {
-		err := runOnce(cfg, o, s, ready)
+		err := run(o)
 		switch {
 		case err == nil, errors.Is(err, context.Canceled):
 			return exitOK
@@ -131,9 +125,7 @@ func runOnce(cfg *config.Static, o node.Options, s Options, ready func(*instance
 	o.OnProgress = func() { sched.Notify(progress) }
 	afterFailure := shutdown{stallTimeout: stallTimeout, progress: progress}
 	afterSignal := afterFailure
-	if !s.ephemeral { // an ephemeral server also signals itself
-		afterSignal.signals = s.Signals
-	}
+	afterSignal.signals = s.Signals
 	n, err := startUntil(cfg, o, s.Signals, afterSignal)
 	if err != nil {
 		return err
@@ -276,11 +268,8 @@ func readProperties(file string) (config.Properties, error) {
 }
 
 func signalName(s os.Signal) string {
-	switch s {
-	case syscall.SIGINT:
+	if s == syscall.SIGINT {
 		return "SIGINT"
-	case syscall.SIGHUP:
-		return "SIGHUP"
 	}
 	return "SIGTERM"
 }

@@ -78,6 +78,8 @@ type Options struct {
 	Hosts []string
 	// TLS provides the settings of an https listener.
 	TLS func() *tls.Config
+	// Intercept, if set, receives the requests on the listener, and the handler that serves them.
+	Intercept func(w http.ResponseWriter, r *http.Request, next http.Handler)
 	// MaxConns limits the connections to the listener.
 	MaxConns int
 	// Stored limits the memory of the stored schemas and settings. By default, the registry has a budget of its own.
@@ -145,7 +147,11 @@ func (s *Server) Listen(a web.Address) (string, error) {
 		return "", err
 	}
 	hosts := append([]string{a.Host}, s.o.Hosts...)
-	l.Serve(s.ctx, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, hosts) }))
+	serve := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, hosts) })
+	if next := serve; s.o.Intercept != nil {
+		serve = func(w http.ResponseWriter, r *http.Request) { s.o.Intercept(w, r, next) }
+	}
+	l.Serve(s.ctx, serve)
 	s.listeners = append(s.listeners, l)
 	return l.Address().String(), nil
 }

@@ -1,9 +1,10 @@
-package embedded
+package nodeset
 
 import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"syscall"
 	"time"
 
@@ -42,20 +43,18 @@ func reservePort() (*port, error) {
 	}
 }
 
-// release ends the reservation. p may be nil.
 func (p *port) release() {
-	if p != nil {
-		p.dialed.Close()
-		p.served.Close()
-	}
+	p.dialed.Close()
+	p.served.Close()
 }
 
-// listen opens a listener on a reserved port. It retries while the port is in use, because a child process that another
+// listen opens a listener. It retries while a reserved port is in use, because a child process that another
 // goroutine is starting holds a copy of the previous listener until it calls exec.
-func listen(address string) (net.Listener, error) {
+func (s *Set) listen(address string) (net.Listener, error) {
+	reserved := slices.ContainsFunc(s.ports, func(p *port) bool { return p.address == address })
 	for deadline := time.Now().Add(5 * time.Second); ; time.Sleep(pollInterval) {
 		l, err := server.Listen(address)
-		if !errors.Is(err, syscall.EADDRINUSE) || time.Now().After(deadline) {
+		if !reserved || !errors.Is(err, syscall.EADDRINUSE) || time.Now().After(deadline) {
 			return l, err
 		}
 	}

@@ -1,32 +1,25 @@
-package embedded
+package nodeset
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
-	"os"
+	"io"
 	"sync/atomic"
 
-	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/fault"
-	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/node"
-	"github.com/brolga-io/brolga/internal/schema/validation"
 )
+
+// Launch starts a node, and returns it with the closer of the node and its services.
+type Launch func(context.Context, node.Options) (*node.Node, io.Closer, error)
 
 // member is the part of a node that survives restarts.
 type member struct {
-	id         int
-	client     *port
-	controller *port // nil on a node without a controller listener
-	cfg        *config.Static
-	log        *slog.Logger
-	faults     *fault.Injector
-	schemas    *validation.Validator // nil without a schema registry
-	advertise  func(*node.Node)      // announces the schema registry; nil without one
-	run        atomic.Pointer[run]   // nil while the node is stopped
-	disposable atomic.Bool           // the data is about to be deleted
+	id      int
+	options node.Options
+	launch  Launch
+	failed  func()
+	run     atomic.Pointer[run] // nil while the node is stopped
 }
 
 // run is a node from the call that starts it until the call that stops it.
@@ -38,20 +31,15 @@ type run struct {
 }
 
 // start starts the node in the background.
-func (m *member) start(clusterID string) {
+func (m *member) start() {
 	ctx, cancel := context.WithCancel(context.Background())
 	r := &run{cancel: cancel, done: make(chan struct{})}
 	m.run.Store(r)
 	go func() {
 		defer close(r.done)
-		o := node.Options{Log: m.log, Listen: listen, ClusterID: clusterID, Faults: m.faults, Disposable: m.disposable.Load}
-		if m.schemas != nil {
-			o.Schemas = m.schemas
-		}
-		o.Space = diskspace.FromEnv(os.Getenv, func(message string) { m.log.Warn(message) })
-		err := r.serve(ctx, m.cfg, o, m.advertise)
+		err := m.serve(ctx, r)
 		for node.Restarts(err) {
-			err = r.serve(ctx, m.cfg, o, m.advertise)
+			err = m.serve(ctx, r)
 		}
 		if err != nil && !errors.Is(err, context.Canceled) {
 			r.err = fmt.Errorf("node %d failed: %w", m.id, err)
@@ -60,13 +48,10 @@ func (m *member) start(clusterID string) {
 }
 
 // serve runs a node until ctx is canceled or the node fails.
-func (r *run) serve(ctx context.Context, cfg *config.Static, o node.Options, advertise func(*node.Node)) error {
-	n, err := node.Start(ctx, cfg, o)
+func (m *member) serve(ctx context.Context, r *run) error {
+	n, closer, err := m.launch(ctx, m.options)
 	if err != nil {
 		return err
-	}
-	if advertise != nil {
-		advertise(n)
 	}
 	r.node.Store(n)
 	select {
@@ -74,7 +59,10 @@ func (r *run) serve(ctx context.Context, cfg *config.Static, o node.Options, adv
 	case err = <-n.Failed():
 	}
 	r.node.Store(nil)
-	return errors.Join(err, n.Close())
+	if err != nil && !node.Restarts(err) {
+		m.failed()
+	}
+	return errors.Join(err, closer.Close())
 }
 
 // stop shuts the node down, if it is running, and returns the error with which it ended.
@@ -87,6 +75,8 @@ func (m *member) stop() error {
 	<-r.done
 	return r.err
 }
+
+func (m *member) isStarted() bool { return m.run.Load() != nil }
 
 // serving returns the node if it serves clients, and otherwise nil.
 func (m *member) serving() *node.Node {
