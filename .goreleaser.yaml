@@ -26,7 +26,7 @@ builds:
       - -X github.com/brolga-io/brolga/internal/version.linkedVersion={{ envOrDefault "BROLGA_VERSION" .Version }}
       - -X github.com/brolga-io/brolga/internal/version.linkedCommit={{ envOrDefault "BROLGA_COMMIT" (replace .FullCommit "none" "") }}
     hooks:
-      post: # the Python wheel and the npm package
+      post: # the Python wheel, the npm package and the jar
         - cmd: bin/release/testbroker -binary "{{ .Path }}" -version {{ .Version }} -out dist
   - <<: *build
     id: darwin
@@ -127,6 +127,7 @@ checksum:
   extra_files: &test_brokers
     - glob: dist/*.whl
     - glob: dist/*.tgz
+    - glob: dist/*.jar
 
 dockers:
   - &image

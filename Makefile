@@ -80,7 +80,7 @@ smoke: build
 ## nightly: run everything that is too slow for CI; each part is also a target
 nightly:
 	$(MAKE) deps
-	$(MAKE) deps DEPS="apps brokers compose helm prometheus release spin versions"
+	$(MAKE) deps DEPS="apps brokers compose helm prometheus release spin spring versions"
 	$(MAKE) -j 1 --keep-going $(NIGHTLY)
 
 ## test-full: run make test with full matrices instead of samples
@@ -140,11 +140,11 @@ simulate-new:
 vulncheck:
 	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 $(if $(VULNDB),-db $(VULNDB)) ./cmd/...
 
-## dist: build archives for Linux and macOS, deb, rpm, Python and npm packages (amd64 and arm64) and checksums in dist/; needs Node.js
+## dist: build archives for Linux and macOS, deb, rpm, test brokers (amd64 and arm64) and checksums in dist/; needs Node.js and a JDK
 dist:
 	scripts/goreleaser.sh release --clean --snapshot --skip=docker
 
-## packages: build the Python wheel and the npm package for this machine in bin/packages; needs Node.js
+## packages: build the Python wheel, the npm package and the jar for this machine in bin/packages; needs Node.js and JDK 17 or later
 packages: build
 	rm -rf bin/packages
 	scripts/licenses.sh >bin/THIRD_PARTY_LICENSES

@@ -18,7 +18,8 @@
 #   compose   Compose v2, for the tutorial; SeaweedFS in bin/tools/seaweedfs (make nightly only)
 #   brokers   Kafka 2.4, 3.3 and 3.9, for test/takeover and test/mirror; a tiered storage plug-in for Kafka (make nightly only)
 #   versions  the client releases in test/compat/releases.txt; needs micromamba (make nightly only)
-#   release   docker, python, console and kafkajs; GoReleaser in bin/tools; qemu-user (make nightly only)
+#   release   docker, python, junit, console and kafkajs; GoReleaser in bin/tools; qemu-user (make nightly only)
+#   spring    the Maven plugins and dependencies of examples/spring-boot (make nightly only)
 #   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target (make nightly only)
 #   prometheus  Prometheus and promtool in bin/tools/prometheus (make nightly only)
 #   spin      the Spin model checker and a C compiler (make nightly only)
@@ -135,19 +136,27 @@ install_python() {
   once python/venv/.stamp "$(digest python/requirements.txt)" venv
 }
 
-# Maven downloads its JUnit provider only when it runs tests, so this runs an empty selection in a copy of the example.
-junit() {
-  rm -rf java/target/junit
-  mkdir -p java/target
-  cp -R "$root/examples/junit" java/target/junit
-  mvn -q -B -Dstyle.color=never -f java/target/junit/pom.xml test -Dgroups=nothing
+# Maven downloads its JUnit provider only when it runs tests, so this runs an empty test with the example's POM and an empty jar.
+maven_example() { # directory in examples
+  local dir=java/target/$1
+  rm -rf "$dir"
+  mkdir -p "$dir/src/test/java" "$dir/src/main/java"
+  cp "$root/examples/$1/pom.xml" "$dir"
+  echo 'class Empty {}' >"$dir/src/main/java/Empty.java"
+  echo 'class EmptyTest { @org.junit.jupiter.api.Test void empty() {} }' >"$dir/src/test/java/EmptyTest.java"
+  jar cf "$dir/brolga.jar" -C "$dir" pom.xml
+  mvn -q -B -Dstyle.color=never -f "$dir/pom.xml" test
 }
 
-install_junit() {
+example() { # directory in examples
   program mvn maven
   program javac default-jdk-headless
-  once java/target/junit.stamp "$(digest "$root/examples/junit/pom.xml")" junit
+  once "java/target/$1.stamp" "$(digest "$root/examples/$1/pom.xml")" maven_example "$1"
 }
+
+install_junit() { example junit; }
+
+install_spring() { example spring-boot; }
 
 install_clients() {
   install_kafka
@@ -227,6 +236,7 @@ install_release() {
   program qemu-aarch64 --no-install-recommends qemu-user # the recommended package registers binfmt handlers
   install_python
   install_console
+  install_junit
   node_modules kafkajs
   install_docker
 }

@@ -1,5 +1,5 @@
-// Command testbroker packages a brolga binary as a Python wheel and an npm package for the binary's platform. `make dist` runs it
-// for every platform, and `make packages` for this machine's.
+// Command testbroker packages a brolga binary as a Python wheel, an npm package and a jar for the binary's platform. `make dist`
+// runs it for every platform, and `make packages` for this machine's.
 package main
 
 import (
@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-//go:embed README.md python/brolga/*.py python/brolga/py.typed node/index.* node/package.json
+//go:embed README.md python/brolga/*.py python/brolga/py.typed node/index.* node/package.json java
 var sources embed.FS
 
 // file is a member of an archive.
@@ -26,7 +26,7 @@ type file struct {
 	data []byte
 }
 
-// contents is what both packages are built from.
+// contents is what all packages are built from.
 type contents struct {
 	version, goos, goarch            string
 	binary, license, notices, readme []byte
@@ -65,7 +65,10 @@ func run() error {
 	if err := c.writeWheel(*out); err != nil {
 		return err
 	}
-	return c.writeNPM(*out)
+	if err := c.writeNPM(*out); err != nil {
+		return err
+	}
+	return c.writeJar(*out)
 }
 
 // readPlatform takes the platform from the binary, so that a package cannot be labeled with the wrong one.
@@ -86,14 +89,16 @@ func (c *contents) readPlatform(binary string) error {
 }
 
 // sourceFiles returns the embedded files that match a pattern, as members of the directory dir.
-func sourceFiles(pattern, dir string) ([]file, error) {
-	names, err := fs.Glob(sources, pattern)
+func sourceFiles(pattern, dir string) ([]file, error) { return readFiles(sources, pattern, dir) }
+
+func readFiles(from fs.FS, pattern, dir string) ([]file, error) {
+	names, err := fs.Glob(from, pattern)
 	if err != nil {
 		return nil, err
 	}
 	var files []file
 	for _, name := range names {
-		data, err := sources.ReadFile(name)
+		data, err := fs.ReadFile(from, name)
 		if err != nil {
 			return nil, err
 		}

@@ -13,18 +13,19 @@
   </properties>
 
   <dependencies>
-    <!-- BrolgaExtension needs JUnit and Jackson. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <version>5.13.4</version>
       <scope>test</scope>
     </dependency>
+    <!-- Copy the jar that make packages builds to brolga.jar. -->
     <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-      <version>2.19.2</version>
-      <scope>test</scope>
+      <groupId>io.brolga</groupId>
+      <artifactId>brolga-junit</artifactId>
+      <version>0</version>
+      <scope>system</scope>
+      <systemPath>${project.basedir}/brolga.jar</systemPath>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>

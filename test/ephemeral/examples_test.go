@@ -11,9 +11,11 @@ import (
 	"regexp"
 	"runtime"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -28,9 +30,13 @@ func newProject(t *testing.T) *project {
 	p := &project{t: t, dir: t.TempDir(), tmp: t.TempDir()}
 	p.env = append(os.Environ(), "TMPDIR="+p.tmp, "ROOT="+harness.Root(t))
 	t.Cleanup(func() {
-		if left, _ := filepath.Glob(filepath.Join(p.tmp, "brolga-*")); len(left) > 0 {
-			t.Errorf("left behind: %v", left)
-		}
+		// The executable that the jar extracts is removed just after the JVM has exited.
+		waittest.Eventually(t, patience, func() error {
+			if left, _ := filepath.Glob(filepath.Join(p.tmp, "brolga-*")); len(left) > 0 {
+				return fmt.Errorf("left behind: %v", left)
+			}
+			return nil
+		})
 	})
 	return p
 }
@@ -63,8 +69,8 @@ func (p *project) killOwner(interpreter, program string) {
 	s.awaitGone(p.t)
 }
 
-// TestPackages installs the Python and npm packages offline, with neither Go nor brolga on the PATH, and runs the examples and
-// the tests in testdata. It packages the binary under test, unless BROLGA_TEST_PACKAGES names a directory with packages.
+// TestPackages installs the Python and npm packages and the jar offline, with neither Go nor brolga on the PATH, and runs the examples
+// and the tests in testdata. It packages the binary under test, unless BROLGA_TEST_PACKAGES names a directory with packages.
 func TestPackages(t *testing.T) {
 	t.Parallel()
 	packages := os.Getenv("BROLGA_TEST_PACKAGES")
@@ -86,7 +92,7 @@ func TestPackages(t *testing.T) {
 		p.env = append(p.env, "PATH="+p.dir+"/venv/bin", "PACKAGES="+packages)
 		p.run(`python -m pip install --disable-pip-version-check --no-index --pre --find-links "$PACKAGES" brolga`, "Successfully installed")
 		p.run("brolga version", `^brolga \d`)
-		p.run("python -m pytest", `\b10 passed`)
+		p.run("python -m pytest", `\b14 passed`)
 		p.killOwner("venv/bin/python", "owner.py")
 	})
 	t.Run("node", func(t *testing.T) {
@@ -103,21 +109,51 @@ func TestPackages(t *testing.T) {
 		platform := runtime.GOOS + "-" + strings.Replace(runtime.GOARCH, "amd64", "x64", 1)
 		p.run(`npm install --offline --ignore-scripts --no-audit --no-fund "$PACKAGES"/brolga-*-`+platform+".tgz", "")
 		p.run("node_modules/.bin/brolga version", `^brolga \d`)
-		p.run(`ln -s "$KAFKAJS" node_modules; node --test`, `\bpass 8\b`)
+		p.run(`ln -s "$KAFKAJS" node_modules; node --test`, `\bpass 12\b`)
 		p.run(`"$TSC" --noEmit --strict --module nodenext --target es2022 --lib es2022 types.mts types.cts`, "")
 		p.killOwner("path/node", "owner.mjs")
 	})
+	t.Run("junit", func(t *testing.T) {
+		t.Parallel()
+		p := newMavenProject(t, "junit", packages)
+		p.run(`cp "$ROOT"/test/ephemeral/testdata/junit/* src/test/java; cp "$ROOT"/test/ephemeral/testdata/seed/* .`, "")
+		p.run("mvn --offline -B test", "Tests run: 11, Failures: 0, Errors: 0, Skipped: 0")
+
+		// A CI runner kills the whole process group. start makes the temporary directory the current one.
+		report, err := os.ReadFile(filepath.Join(p.dir, "target/surefire-reports/TEST-ScenariosTest.xml"))
+		check(t, err)
+		classPath := regexp.MustCompile(`"surefire.test.class.path" value="([^"]*)"`).FindStringSubmatch(string(report))[1]
+		owner := exec.Command("java", "-Djava.io.tmpdir=.", "-cp", classPath, "Owner")
+		owner.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+		s := start(t, owner)
+		check(t, syscall.Kill(-owner.Process.Pid, syscall.SIGKILL))
+		s.awaitGone(t)
+	})
+	t.Run("spring-boot", func(t *testing.T) {
+		harness.NightlyOnly(t)
+		t.Parallel()
+		newMavenProject(t, "spring-boot", packages).run("mvn --offline -B test", "Tests run: 2, Failures: 0, Errors: 0, Skipped: 0")
+	})
 }
 
-// TestJUnitExample also runs the example with a broker that fails to start, which the fixture must report instead of hanging.
-func TestJUnitExample(t *testing.T) {
+// newMavenProject returns a copy of an example with the jar, and a PATH that has only what Maven needs.
+func newMavenProject(t *testing.T, example, packages string) *project {
+	p := newProject(t)
+	p.need("STAMP", "test/compat/java/target/"+example+".stamp")
+	p.run(fmt.Sprintf(`cp -R "$ROOT/examples/%[1]s/pom.xml" "$ROOT/examples/%[1]s/src" .
+		cp %q/brolga-junit-*-%s-%s.jar brolga.jar
+		mkdir path
+		for program in mvn java cp dirname expr ls readlink tr uname; do ln -s "$(command -v $program)" path; done`,
+		example, packages, runtime.GOOS, runtime.GOARCH), "")
+	p.env = append(p.env, "PATH="+p.dir+"/path", "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.io.tmpdir="+p.tmp)
+	return p
+}
+
+func TestPackagingWithoutAJDKSaysSo(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
-	p.need("STAMP", "test/compat/java/target/junit.stamp")
-	p.env = append(p.env, "BROLGA="+harness.Binary(t), "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC")
-	p.run(`cp -R "$ROOT/examples/junit/pom.xml" "$ROOT/examples/junit/src" .`, "")
-	p.run("mvn --offline -B test", "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0")
-	if harness.Full() { // Maven is slow
-		p.run("! BROLGA=false mvn --offline -B test", "brolga exited with code 1")
-	}
+	p.run(`CGO_ENABLED=0 go build -C "$ROOT" -trimpath -o "$PWD/testbroker" ./deploy/testbroker`, "")
+	// Any static Go program will do as the binary, and this one is small.
+	p.run(`! PATH= ./testbroker -version 0.0.1 -binary testbroker -license "$ROOT/LICENSE" -notices "$ROOT/LICENSE" -out .`,
+		"not the jar: install JDK 17")
 }

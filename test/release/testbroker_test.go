@@ -14,8 +14,8 @@ import (
 	"testing"
 )
 
-// TestPythonAndNPMPackages compares the packages of every platform with its archive. test/ephemeral installs and runs them.
-func TestPythonAndNPMPackages(t *testing.T) {
+// TestTestBrokerPackages compares the packages of every platform with its archive. test/ephemeral installs and runs them.
+func TestTestBrokerPackages(t *testing.T) {
 	t.Parallel()
 	for _, p := range []struct{ archive, wheel, os, cpu string }{
 		{"linux_amd64", "manylinux*musllinux*x86_64", "linux", "x64"}, {"linux_arm64", "manylinux*musllinux*aarch64", "linux", "arm64"},
@@ -29,6 +29,9 @@ func TestPythonAndNPMPackages(t *testing.T) {
 			if got := shell(t, dir, `node -p 'const p = require("./package/package.json"); p.os + " " + p.cpu'`); got != p.os+" "+p.cpu {
 				t.Errorf("the npm package is for %s", got)
 			}
+			platform := strings.Replace(p.archive, "_", "-", 1)
+			shell(t, dir, "jar xf "+listedPackage(t, platform+".jar"))
+			shell(t, dir, "cmp bin/brolga io/brolga/junit/"+platform+"/brolga; cmp THIRD_PARTY_LICENSES META-INF/THIRD_PARTY_LICENSES")
 			sums := verifyWheel(t, listedPackage(t, p.wheel+".whl"))
 			for _, name := range []string{"bin/brolga", "LICENSE", "THIRD_PARTY_LICENSES"} {
 				if want := strings.Fields(shell(t, dir, "sha256sum "+name))[0]; sums[path.Base(name)] != want {

@@ -21,7 +21,11 @@ export interface BrokerOptions {
   schemaRegistry?: boolean;
   /** The path or file URL of a file for `brolga apply`, whose resources are created. */
   apply?: string | { readonly href: string };
-  /** How long to wait for the start. The default is two minutes. */
+  /** The number of nodes, whose IDs start at 1. The default is 1. */
+  nodes?: number;
+  /** The number of replicas of every topic that asks for more. */
+  maxReplicationFactor?: number;
+  /** How long to wait for the first start. The default is two minutes. */
   timeoutMs?: number;
 }
 
@@ -33,7 +37,7 @@ export interface Broker extends AsyncDisposable {
   readonly schemaRegistryUrl?: string;
   readonly consoleUrl?: string;
   readonly metricsUrl?: string;
-  /** The `host:port` of each listener, by name. */
+  /** The `host:port` of each listener, by name. Those of several nodes are separated by commas. */
   readonly listeners: Readonly<Record<string, string>>;
   readonly clusterId: string;
   readonly dataDir: string;
@@ -45,13 +49,19 @@ export interface Broker extends AsyncDisposable {
   inject(fault: Fault): Promise<InjectedFault>;
   /** Removes all faults. */
   clearFaults(): Promise<void>;
+  /** Shuts down the given nodes, or all nodes. They keep their ports and their data. Rejects if a node is unknown or already stopped. */
+  stopNodes(...ids: number[]): Promise<void>;
+  /** Starts the given nodes, or all nodes, and waits until the cluster is usable. It does not wait while most nodes are stopped. */
+  startNodes(...ids: number[]): Promise<void>;
+  /** Stops those of the given nodes, or of all nodes, that are running, and then acts as `startNodes`. */
+  restartNodes(...ids: number[]): Promise<void>;
   /** Stops the broker and deletes its data. Further calls do nothing. */
   stop(): Promise<void>;
 }
 
 /** A fault needs at least one of `error`, `delayMs` and `dropResponse`. A filter that is not set matches everything. */
 export interface Fault {
-  /** The request's name in the Kafka protocol, such as "Produce", "Fetch" or "OffsetCommit". */
+  /** The request's name in the Kafka protocol, such as "Produce", "Fetch" or "OffsetCommit", or "SchemaRegistry". */
   api: string;
   topic?: string;
   partition?: number;
@@ -59,7 +69,7 @@ export interface Fault {
   group?: string;
   /** The number of requests to affect, or UNLIMITED. The default is 1. */
   count?: number;
-  /** The name or number of a Kafka error to return instead of executing the request, such as "NOT_ENOUGH_REPLICAS". */
+  /** The Kafka error (a name or a number), or for the schema registry the HTTP status, to return instead of executing the request. */
   error?: string | number;
   /** Holds the request, and those after it on the same connection, before it is handled. */
   delayMs?: number;

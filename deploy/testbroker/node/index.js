@@ -68,7 +68,7 @@ class Server {
 
   async stop() {
     this.#stopping = true;
-    this.#fail(new Error("the broker has been stopped"));
+    this.#fail(new Error("the broker has been stopped and its data deleted; for an outage, use stopNodes instead"));
     this.#updateReferences();
     this.#child.kill();
     const timer = setTimeout(() => this.#child.kill("SIGKILL"), STOP_MS);
@@ -99,7 +99,7 @@ class Server {
 // JSON would turn these numbers into null, which selects the default.
 function finiteOnly(key, value) {
   if (key === "count" && value === Infinity) return UNLIMITED;
-  if (typeof value === "number" && !Number.isFinite(value)) throw new RangeError(`invalid fault: ${key} is ${value}`);
+  if (typeof value === "number" && !Number.isFinite(value)) throw new RangeError(`invalid value: ${key} is ${value}`);
   return value;
 }
 
@@ -121,9 +121,12 @@ function topicSpec(name, settings) {
   return [name, ...entries(`topic ${name}`, settings).map(([key, value]) => `${key}=${value}`)].join(":");
 }
 
-async function startBroker({ config = {}, topics = [], schemaRegistry = true, apply, timeoutMs = 120_000, ...unknown } = {}) {
+async function startBroker(options = {}) {
+  const { config = {}, topics = [], schemaRegistry = true, apply, nodes = 1, maxReplicationFactor, timeoutMs = 120_000, ...unknown } =
+    options;
   if (Object.keys(unknown).length > 0) throw new TypeError(`unknown options: ${Object.keys(unknown).join(", ")}`);
-  const args = ["server", "--ephemeral", "--control"];
+  const args = ["server", "--ephemeral", "--control", `--nodes=${nodes}`];
+  if (maxReplicationFactor !== undefined) args.push(`--max-replication-factor=${maxReplicationFactor}`);
   const specs = Array.isArray(topics) ? topics : entries("topics", topics).map(([name, settings]) => topicSpec(name, settings));
   for (const topic of specs) args.push(`--topic=${topic}`);
   if (!schemaRegistry) args.push("--override=schema.registry.listener=none");
@@ -133,6 +136,9 @@ async function startBroker({ config = {}, topics = [], schemaRegistry = true, ap
   const server = new Server(args);
   const addresses = await server.ready(timeoutMs);
   const stop = () => server.stop();
+  const nodeCommand = async (op, ids) => {
+    await server.call({ op, nodes: ids });
+  };
   return {
     ...addresses,
     brokers: addresses.bootstrapServers.split(","),
@@ -143,6 +149,9 @@ async function startBroker({ config = {}, topics = [], schemaRegistry = true, ap
     async clearFaults() {
       await server.call({ op: "clear" });
     },
+    stopNodes: (...ids) => nodeCommand("stop", ids),
+    startNodes: (...ids) => nodeCommand("start", ids),
+    restartNodes: (...ids) => nodeCommand("restart", ids),
     stop,
     [asyncDispose]: stop,
   };

@@ -49,7 +49,9 @@ class Broker:
             numbers of partitions or to settings such as {"partitions": 3, "retention.ms": "7d"}.
         schema_registry: Whether to run a schema registry. A file with schemas always gets one.
         apply: A file for `brolga apply`, whose resources are created.
-        timeout: The number of seconds to wait for the start.
+        nodes: The number of nodes, whose IDs start at 1.
+        max_replication_factor: The number of replicas of every topic that asks for more.
+        timeout: The number of seconds to wait for the first start.
     """
 
     bootstrap_servers: str
@@ -69,13 +71,17 @@ class Broker:
         topics: Mapping[str, int | Mapping[str, str | int | float | bool]] | Iterable[str] = (),
         schema_registry: bool = True,
         apply: str | os.PathLike[str] | None = None,
+        nodes: int = 1,
+        max_replication_factor: int | None = None,
         timeout: float = 120,
     ) -> None:
         if isinstance(topics, str):
             raise TypeError("topics must be a list of names, or a mapping from names to numbers of partitions or to settings")
         if isinstance(topics, Mapping):
             topics = [_topic_spec(name, settings) for name, settings in topics.items()]
-        command = [BINARY, "server", "--ephemeral", "--control", *(f"--topic={topic}" for topic in topics)]
+        command = [BINARY, "server", "--ephemeral", "--control", f"--nodes={nodes}", *(f"--topic={topic}" for topic in topics)]
+        if max_replication_factor is not None:
+            command.append(f"--max-replication-factor={max_replication_factor}")
         if not schema_registry:
             command.append("--override=schema.registry.listener=none")
         for key, value in (config or {}).items():
@@ -127,6 +133,8 @@ class Broker:
 
         `error` is the name or number of a Kafka error to return instead of executing the request. `delay_ms` holds the request first.
         `drop_response` executes it and then closes the connection. Raises ValueError if the fault is invalid or not supported.
+
+        The API "SchemaRegistry" selects the requests to the schema registry, for which `error` is an HTTP status.
         """
         fault = {
             "api": api,
@@ -146,6 +154,21 @@ class Broker:
     def clear_faults(self) -> None:
         """Removes all faults."""
         self._call(op="clear")
+
+    def stop_nodes(self, *ids: int) -> None:
+        """Shuts down the given nodes, or all nodes. They refuse connections, and keep their ports and their data.
+
+        Raises ValueError if a node is unknown or already stopped.
+        """
+        self._call(op="stop", nodes=ids)
+
+    def start_nodes(self, *ids: int) -> None:
+        """Starts the given nodes, or all nodes, and waits until the cluster is usable. It does not wait while most nodes are stopped."""
+        self._call(op="start", nodes=ids)
+
+    def restart_nodes(self, *ids: int) -> None:
+        """Stops those of the given nodes, or of all nodes, that are running, and then acts as `start_nodes`."""
+        self._call(op="restart", nodes=ids)
 
     @property
     def log(self) -> str:
@@ -195,7 +218,7 @@ class Broker:
         line = json.dumps(command).encode() + b"\n"
         with self._lock:
             if self._commands.closed:
-                raise BrokerError("the broker has been stopped")
+                raise BrokerError("the broker has been stopped and its data deleted; for an outage, use stop_nodes instead")
             with contextlib.suppress(BrokenPipeError):  # the read below reports why
                 self._commands.write(line)
                 self._commands.flush()

@@ -2,6 +2,7 @@ package example;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.brolga.junit.BrolgaExtension;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 class OrdersTest {
     @RegisterExtension
-    static final BrolgaExtension BROLGA = new BrolgaExtension(Map.of("num.partitions", "3"));
+    static final BrolgaExtension BROLGA = new BrolgaExtension().topic("orders", 3);
 
     @Test
     void anOrderReachesTheKitchen() throws Exception {
