@@ -53,6 +53,7 @@ func loadEphemeralSetup(args []string, dir string) (_ *ephemeralSetup, err error
 		e.args = append(e.args, "--override", registryKey+"=http://127.0.0.1:0")
 		e.cfg, err = e.load(e.args)
 	}
+	isFixed := func(l config.Listener) bool { return l.Port != 0 }
 	switch {
 	case err != nil:
 		return nil, err
@@ -62,8 +63,8 @@ func loadEphemeralSetup(args []string, dir string) (_ *ephemeralSetup, err error
 	case !e.cfg.IsStandalone():
 		return nil, errors.New("An ephemeral server cannot be part of a cluster. Remove controller.quorum.voters and " +
 			"controller.quorum.bootstrap.servers from the configuration, and use " + nodesFlag + " for a cluster of its own")
-	case e.nodes > 1 && (e.cfg.NodeID() != 1 || slices.ContainsFunc(e.cfg.Listeners(), func(l config.Listener) bool { return l.Port != 0 })):
-		return nil, errors.New("Several nodes cannot share an ID or a port. Remove node.id from the configuration, and use port 0 in listeners")
+	case e.nodes > 1 && (e.cfg.NodeID() != 1 || slices.ContainsFunc(e.cfg.Listeners(), isFixed)):
+		return nil, errors.New("Several nodes cannot share an ID or a port. Remove node.id, and use port 0 in listeners")
 	}
 	// A program that controls the server does not show its warnings, so a misspelled key would go unnoticed.
 	if unknown := e.cfg.Ignored(); e.control && len(unknown) > 0 {
