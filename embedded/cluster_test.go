@@ -297,6 +297,7 @@ func TestFailedStartLeavesNothingBehind(t *testing.T) {
 		"log.dirs is set by package embedded":   embedded.WithConfig("log.dirs", "."),
 		"missing.yaml":                          embedded.WithApplyFile("missing.yaml"),
 		"no console":                            embedded.WithNodeConfig(1, "console.listener", "http://localhost:0"),
+		"no HTTP proxy":                         embedded.WithConfig("http.proxy.listener", "http://localhost:0"),
 		"node 2 failed: Invalid value nonsense": embedded.WithNodeConfig(2, "metrics.listener", "nonsense"),
 	} {
 		if _, err := embedded.Start(limit(t), embedded.WithNodes(3), opt); err == nil || !strings.Contains(err.Error(), want) {

@@ -35,7 +35,7 @@ func TestMain(m *testing.M) { proctest.Main(m) }
 
 // server is an ephemeral server and the process that was started to run it, which is either the server or its parent.
 type server struct {
-	BootstrapServers, SchemaRegistryURL, ConsoleURL, MetricsURL, ClusterID, DataDir, Version string
+	BootstrapServers, SchemaRegistryURL, HTTPProxyURL, ConsoleURL, MetricsURL, ClusterID, DataDir, Version string
 	Listeners                                                                                map[string]string
 	PID                                                                                      int
 
@@ -154,6 +154,7 @@ func TestServersAreReadyAndIndependent(t *testing.T) {
 		}
 		get(t, s.ConsoleURL)
 		get(t, s.MetricsURL)
+		get(t, s.HTTPProxyURL+"/topics")
 		resp, err := http.Post(fmt.Sprintf("%s/subjects/s%d/versions", s.SchemaRegistryURL, i), "application/json",
 			strings.NewReader(`{"schema":"\"string\""}`))
 		check(t, err)
@@ -167,8 +168,8 @@ func TestServersAreReadyAndIndependent(t *testing.T) {
 func TestDisabledListenersAreOmitted(t *testing.T) {
 	t.Parallel()
 	s := start(t, command(t, "--override=schema.registry.listener=none", "--override=console.listener=none",
-		"--override=metrics.listener=none"))
-	if s.SchemaRegistryURL+s.ConsoleURL+s.MetricsURL != "" {
+		"--override=metrics.listener=none", "--override=http.proxy.listener=none"))
+	if s.HTTPProxyURL+s.SchemaRegistryURL+s.ConsoleURL+s.MetricsURL != "" {
 		t.Errorf("addresses: %+v", s)
 	}
 }

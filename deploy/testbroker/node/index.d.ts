@@ -35,6 +35,7 @@ export interface Broker extends AsyncDisposable {
   /** The same as a list, for KafkaJS. */
   readonly brokers: string[];
   readonly schemaRegistryUrl?: string;
+  readonly httpProxyUrl?: string;
   readonly consoleUrl?: string;
   readonly metricsUrl?: string;
   /** The `host:port` of each listener, by name. Those of several nodes are separated by commas. */

@@ -35,6 +35,7 @@ type addresses struct {
 	BootstrapServers  string            `json:"bootstrapServers"`
 	Listeners         map[string]string `json:"listeners"`
 	SchemaRegistryURL string            `json:"schemaRegistryUrl,omitempty"`
+	HTTPProxyURL      string            `json:"httpProxyUrl,omitempty"`
 	ConsoleURL        string            `json:"consoleUrl,omitempty"`
 	MetricsURL        string            `json:"metricsUrl,omitempty"`
 	ClusterID         string            `json:"clusterId"`
@@ -85,7 +86,7 @@ func runEphemeral(args []string, s Options, stdout, stderr io.Writer) int {
 func (e *ephemeralSetup) printAddresses(instances []atomic.Pointer[instance], to io.Writer) error {
 	first := instances[0].Load()
 	a := addresses{
-		Listeners: map[string]string{}, ConsoleURL: first.consoleURL, MetricsURL: first.MetricsURL(),
+		Listeners: map[string]string{}, HTTPProxyURL: first.proxyURL, ConsoleURL: first.consoleURL, MetricsURL: first.MetricsURL(),
 		ClusterID: first.ClusterID(), DataDir: e.dir, PID: os.Getpid(), Version: version.Current().Version,
 	}
 	add := func(list, item string) string { return strings.Trim(list+","+item, ",") }

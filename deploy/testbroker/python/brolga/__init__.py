@@ -56,6 +56,7 @@ class Broker:
 
     bootstrap_servers: str
     schema_registry_url: str | None
+    http_proxy_url: str | None
     console_url: str | None
     metrics_url: str | None
     listeners: dict[str, str]
@@ -108,6 +109,7 @@ class Broker:
             raise
         self.bootstrap_servers = ready["bootstrapServers"]
         self.schema_registry_url = ready.get("schemaRegistryUrl")
+        self.http_proxy_url = ready.get("httpProxyUrl")
         self.console_url = ready.get("consoleUrl")
         self.metrics_url = ready.get("metricsUrl")
         self.listeners = ready["listeners"]
