@@ -333,6 +333,31 @@ groups:
           description: "Add consumers, up to one per partition, or speed up record processing."
           runbook: "docs/operate/runbook.md#kafkagrouplaggrowing"
 
+      - alert: BrolgaQueueRetentionShort
+        expr: max by (job) (brolga_health_finding{finding="queue_retention_short"}) > 0
+        labels: {severity: warning, finding: queue_retention_short}
+        annotations:
+          summary: "{{ $value }} share groups may lose delayed records to retention"
+          description: "Raise the topic's retention.ms, or shorten the group's share.delivery.delay.ms."
+          runbook: "docs/operate/runbook.md#brolgaqueueretentionshort"
+
+      - alert: BrolgaQueueAttemptsExhausted
+        expr: max by (job) (brolga_health_finding{finding="queue_attempts_exhausted"}) > 0
+        labels: {severity: warning, finding: queue_attempts_exhausted}
+        annotations:
+          summary: "{{ $value }} share groups used up delivery attempts within seconds"
+          description: "Set or raise the group's share.retry.backoff.ms."
+          runbook: "docs/operate/runbook.md#brolgaqueueattemptsexhausted"
+
+      - alert: BrolgaQueueWindowFull
+        expr: max by (job) (brolga_health_finding{finding="queue_window_full"}) > 0
+        for: 1m
+        labels: {severity: warning, finding: queue_window_full}
+        annotations:
+          summary: "{{ $value }} share groups filled the in-flight window with waiting records"
+          description: "Find out why the members release records."
+          runbook: "docs/operate/runbook.md#brolgaqueuewindowfull"
+
       - alert: KafkaConnectorFailed
         expr: max by (job) (brolga_health_finding{finding="connector_failed"}) > 0
         labels: {severity: warning, finding: connector_failed}

@@ -15,4 +15,6 @@ type ReplicaStatus struct {
 	Mirrors []health.MirrorProblem `json:"mirrors,omitempty"`
 	// Memory lists the memory limits of the node that need attention.
 	Memory []health.MemoryProblem `json:"memory,omitempty"`
+	// Queues lists the problems of share groups. It omits the groups and topics that the caller may not describe.
+	Queues []health.QueueProblem `json:"queues,omitempty"`
 }

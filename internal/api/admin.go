@@ -66,6 +66,7 @@ func adminOperations() map[string]adminHandler {
 		adminapi.PermissionsOperation:      selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).listPermissions)),
 		adminapi.FlowTopicsOperation:       selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).flowTopics)),
 		adminapi.FlowClientsOperation:      selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).flowClients)),
+		adminapi.QueueStatusOperation:      selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).queueStatus)),
 		txn.SettledOperation:               adminOperation(servedLocally, auth.ClusterAction, (*API).settledTransactions),
 	}
 }

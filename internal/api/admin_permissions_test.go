@@ -83,6 +83,7 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 	delete(untested, adminapi.FlowTopicsOperation)  // see TestFlowsAreFilteredByPermissions
 	delete(untested, adminapi.FlowClientsOperation)
 	delete(untested, adminapi.SchemaAddressOperation) // see TestEveryClientCanFindTheRegistry
+	delete(untested, adminapi.QueueStatusOperation)   // see TestQueuesAreFilteredByPermissions
 	for operation := range untested {
 		t.Errorf("the permission of %s is not tested", operation)
 	}

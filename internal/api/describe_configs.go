@@ -136,10 +136,11 @@ func (d configDescription) group(name string) ([]configRow, error) {
 	broker := d.a.Config()
 	rows := []configRow{}
 	for _, def := range config.GroupDefs() {
-		if !d.wanted(def) {
+		value, source, set := broker.GroupValue(def.Name, configs)
+		omitted := def.Own && source == config.SourceDefault && len(d.keys) == 0 // as for topics
+		if !d.wanted(def) || omitted {
 			continue
 		}
-		value, source, set := broker.GroupValue(def.Name, configs)
 		row := d.row(def, value, set)
 		row.ConfigSource = int8(source)
 		d.synonyms(&row, broker.GroupSynonyms(def.Name, configs))

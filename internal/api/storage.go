@@ -1,7 +1,10 @@
 package api
 
 import (
+	"slices"
+
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -74,6 +77,7 @@ func (a *API) replicaStatus(c *Call, _ struct{}) (status adminapi.ReplicaStatus,
 		issue := mirrorViewer{a, c}.masked([]adminapi.MirrorIssue{{Topic: p.Topic, Reason: p.Detail}})[0]
 		status.Mirrors[i].Topic, status.Mirrors[i].Detail = issue.Topic, issue.Reason
 	}
+	status.Queues = slices.DeleteFunc(status.Queues, func(p health.QueueProblem) bool { return !a.mayDescribeQueue(c, p.Group, p.Topic) })
 	return status, nil
 }
 

@@ -25,6 +25,9 @@ var quantity = regexp.MustCompile(`^(\d+(?:\.\d+)?) ?([A-Za-z].*)$`)
 func ExpandUnits(key, value string) (string, error) {
 	def, known := Topic(key)
 	if !known {
+		def, known = Group(key)
+	}
+	if !known {
 		def, _ = Broker(key)
 	}
 	// Kafka's keys have their unit in their names.

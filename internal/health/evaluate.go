@@ -48,6 +48,7 @@ func Evaluate(o Observations) Report {
 	certificates, _ := use(e, "certificates", o.Certificates, CertificateExpired, CertificateExpiring)
 	groups, _ := use(e, "consumer groups", o.Groups, GroupStalled, LagGrowing)
 	blocked, _ := use(e, "transactions", o.Blocked, GroupBlocked)
+	queues, _ := use(e, "share groups", o.Queues, QueueRetentionShort, QueueAttemptsExhausted, QueueWindowFull)
 	connect, _ := use(e, "connectors", o.Connect, ConnectorFailed, ConnectUnreachable)
 	e.Checked = append(e.Checked, StatusUnknown)
 	if brokers.Probed {
@@ -72,6 +73,7 @@ func Evaluate(o Observations) Report {
 		e.checkRestores(stores)
 		e.checkMirrors(mirrors)
 		e.checkGroups(groups, blocked)
+		e.checkQueues(queues)
 	}
 	e.checkConnect(connect)
 	e.checkStale()

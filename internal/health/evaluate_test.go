@@ -51,6 +51,15 @@ func memory(rejected bool) func(*Observations) {
 	return func(o *Observations) { o.Memory = Current([]MemoryProblem{p}, now) }
 }
 
+func queue(name Name, groups ...string) func(*Observations) {
+	return func(o *Observations) {
+		o.Queues = Current([]QueueProblem(nil), now)
+		for _, group := range groups {
+			o.Queues.Value = append(o.Queues.Value, QueueProblem{name, group, "jobs"})
+		}
+	}
+}
+
 func restore(r Restore) func(*Observations) {
 	return func(o *Observations) { o.ObjectStores.Value[0].Restore = r }
 }
@@ -146,6 +155,9 @@ var faults = []struct {
 		o.Groups.Value[0].Stalled = time.Hour
 		o.Blocked.Value = []BlockedGroup{{Group: "g", Partitions: []string{"t-0"}, Producer: 7, TransactionalID: "shop", Open: 5 * time.Minute}}
 	}, "Group g is blocked by an open transaction.", "t-0 by transaction shop of producer 7, which has been open for 5 minutes"},
+	{queue(QueueRetentionShort, "a"), "Share group a may lose delayed records.", "retention time of topic jobs"},
+	{queue(QueueAttemptsExhausted, "a", "a"), "Share group a used up delivery attempts within seconds.", "delivery limit"},
+	{queue(QueueWindowFull, "b", "a"), "2 share groups filled the in-flight window with waiting records.", "Group a receives no"},
 	{func(o *Observations) { o.Connect.Value[0].Failed = []string{"sink"} }, "Connector sink has failed.", "FAILED"},
 	{func(o *Observations) { o.Connect.Value[0].Error = "connection refused" }, "Kafka Connect is unreachable.", "etl"},
 	{func(o *Observations) { o.Partitions.At = now.Add(-84 * time.Second) }, "The status of partitions is unknown.", "84 seconds ago"},

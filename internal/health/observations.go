@@ -30,6 +30,7 @@ type Observations struct {
 	Certificates Sample[[]Certificate]
 	Groups       Sample[[]Group]
 	Blocked      Sample[[]BlockedGroup]
+	Queues       Sample[[]QueueProblem]
 	Connect      Sample[[]ConnectCluster]
 }
 

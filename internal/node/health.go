@@ -30,7 +30,7 @@ func (n *Node) Health() health.Report {
 		Certificates: health.Current(n.Certificates(), now), ObjectStores: health.Current(n.storeHealth(image, now), now)}
 	status := n.replicaStatus()
 	o.Replicas, o.Mirrors = health.Current(status.Problems, now), health.Current(status.Mirrors, now)
-	o.Memory = health.Current(status.Memory, now)
+	o.Memory, o.Queues = health.Current(status.Memory, now), health.Current(status.Queues, now)
 	if o.Quorum.Value.Leader < 0 {
 		o.Brokers.At, o.Partitions.At = time.Time{}, time.Time{} // the metadata is no longer being updated
 	}
@@ -115,6 +115,7 @@ func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
 			Detail: "topic " + metadata.SchemasTopic + " " + loss,
 		})
 	}
+	status.Queues = n.queueProblems()
 	mirrors := n.mirrors.LastStatus()
 	status.Mirrors = mirrors.Observe(time.Now())
 	slices.SortStableFunc(status.Problems, func(a, b health.ReplicaProblem) int { return strings.Compare(a.Partition, b.Partition) })

@@ -136,6 +136,12 @@ var groupKeys = []keyCheck{
 	{"group.share.record.lock.duration.ms", withNode("31000", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.sharedRecordsConfig("g").LockMs, 31000)
 	})},
+	{"group.share.retry.backoff.ms", withNode("700", func(t *testing.T, n *testNode) {
+		mustEqual(t, n.sharedRecordsConfig("g").BackoffMs, 700)
+	})},
+	{"group.share.retry.backoff.max.ms", withNode("7000", func(t *testing.T, n *testNode) {
+		mustEqual(t, n.sharedRecordsConfig("g").MaxBackoffMs, 7000)
+	})},
 	{"group.share.delivery.count.limit", withNode("6", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.sharedRecordsConfig("g").Deliveries, 6)
 	})},

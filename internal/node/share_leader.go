@@ -1,9 +1,12 @@
 package node
 
 import (
+	"slices"
 	"strconv"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/share"
@@ -24,6 +27,28 @@ func (n *Node) buildShareLeader() {
 		States: n.sharePersister, Group: n.sharedRecordsConfig, MaxSessions: n.cfg.Int("group.share.max.share.sessions"),
 		MaxBytes: n.cfg.Int("fetch.max.bytes"), DeadLetters: deadLetters{n}, Metrics: &n.metrics.Share, Log: n.logger(logging.Share),
 	})
+}
+
+// reconfigureShares is a publisher step that applies changed group configs to waiting records.
+func (n *Node) reconfigureShares(_ *metadata.Image, d *metadata.Delta) {
+	for _, r := range d.Configs {
+		if r.Type == metadata.GroupResource {
+			n.shares.Reconfigure(r.Name)
+		}
+	}
+}
+
+// queueProblems returns the problems of share groups in the partitions that this broker leads, sorted.
+func (n *Node) queueProblems() []health.QueueProblem {
+	all := n.shares.Problems(func(topic string) int64 {
+		if settings := n.topicSettings(n.publisher.Image(), topic); settings.Delete {
+			return settings.RetentionMs
+		}
+		return -1
+	})
+	slices.SortFunc(all, health.QueueProblem.Compare)
+	all = slices.Compact(all)
+	return all[:min(len(all), adminapi.MaxReplicaProblems)]
 }
 
 // sharedRecordsConfig returns the record delivery settings of a share group.
@@ -47,6 +72,8 @@ func (n *Node) sharedRecordsConfig(id string) share.GroupConfig {
 		Locks: number("share.partition.max.record.locks"), Renew: text("share.renew.acknowledge.enable") == "true",
 		CommittedOnly: text("share.isolation.level") == "read_committed",
 		Begin:         func(nowMs int64) int64 { return config.ResetTimestamp(reset, nowMs) },
+		BackoffMs:     number("share.retry.backoff.ms"), MaxBackoffMs: number("share.retry.backoff.max.ms"),
+		DelayMs: number("share.delivery.delay.ms"),
 	}
 	if image.Feature(metadata.ShareVersion) >= 2 {
 		c.DeadLetters, c.CopyDeadLetters = text("errors.deadletterqueue.topic.name"), text("errors.deadletterqueue.copy.record.enable") == "true"

@@ -52,8 +52,7 @@ func (r *records) acknowledge(m *member, results []result, nowMs, renewedMs int6
 			case accept:
 				s.state, s.deadlineMs, s.unwritten = acknowledged, 0, true
 			case release:
-				p.release(s)
-				r.countDiscarded(s)
+				r.retry(s, nowMs, p)
 			case reject:
 				p.reject(s)
 				s.rejected = true

@@ -10,6 +10,8 @@ type batchSpan struct {
 	// marker is set for a transaction marker. As in Kafka, markers are acquired like records, because applications wait
 	// for their offsets to be acknowledged. The client acknowledges them as gaps.
 	marker bool
+	// timestamp is the largest timestamp of the batch, or negative if it has none.
+	timestamp int64
 }
 
 // acquireLimits limits the records that a member acquires in one fetch.
@@ -24,6 +26,7 @@ type acquireLimits struct {
 	// locks is the size of the in-flight window that begins at the start offset (share.partition.max.record.locks).
 	locks      int64
 	deadlineMs int64
+	nowMs      int64
 }
 
 // endsRange reports whether a range of acquired records has reached the batch size.
@@ -144,6 +147,9 @@ func (a *acquirer) take(first, last int64, beginsBatch bool) int {
 	a.r.cut(last + 1)
 	s := &a.r.ranges[i]
 	s.state, s.owner, s.deadlineMs = acquired, a.owner, a.limits.deadlineMs
+	if s.count == 0 {
+		s.firstDeliverySec = int32(a.limits.nowMs / 1000)
+	}
 	s.count++
 	a.r.deadlineMs = min(a.r.deadlineMs, s.deadlineMs)
 	a.taken += last - first + 1

@@ -49,8 +49,12 @@ func (p *partition) claim(f *fetchState, maxBytes int) (c claim, ok bool, reason
 		return c, false, nil
 	}
 	p.r.startAt(start)
-	from, ok := p.r.next(f.c.Locks)
-	if !ok || from >= end {
+	if f.c.DelayMs != p.delay.ms {
+		p.reconfigureLocked()
+	}
+	p.noticeLocked()
+	from, ok := p.r.next(p.r.window(f.c))
+	if !ok || from >= end || p.blockedLocked(from) {
 		return c, false, nil
 	}
 	p.reading = true
@@ -69,7 +73,7 @@ func (p *partition) claim(f *fetchState, maxBytes int) (c claim, ok bool, reason
 	}
 	if records.Len() == 0 && p.closed == nil {
 		// Compaction has removed all remaining records before the end offset.
-		a := p.r.acquire(f.s.m, from, acquireLimits{locks: f.c.Locks}, policy{})
+		a := p.r.acquire(f.s.m, from, acquireLimits{locks: p.r.window(f.c)}, policy{})
 		a.archive(from, end-1)
 		a.done()
 	}
@@ -133,12 +137,20 @@ func (f *fetchState) take(c *claim) bool {
 			break
 		}
 		if a.r == nil {
+			now := p.l.nowMs()
 			a = p.r.acquire(f.s.m, c.from, acquireLimits{
-				records: f.records, strict: f.strict, batchSize: f.batchSize, locks: f.c.Locks, deadlineMs: p.l.nowMs() + f.c.LockMs,
+				records: f.records, strict: f.strict, batchSize: f.batchSize, deadlineMs: now + f.c.LockMs, nowMs: now,
 			}, f.c.policy())
 		}
+		a.limits.locks = p.r.window(f.c)
 		for i := 0; i < len(spans) && !done; i++ {
 			b := &spans[i]
+			if p.delay.ms > 0 && p.remainingLocked(&b.batchSpan) > 0 && p.r.offered(b.first, b.last+1) > 0 {
+				a.archive(a.seen, b.first-1)
+				p.delay.blocker = new(b.batchSpan)
+				done = true
+				break
+			}
 			switch taken := a.batch(b.batchSpan); {
 			case taken && from < 0:
 				from, to = b.from, b.to
@@ -183,7 +195,8 @@ func (r *reader) read(records int64) (spans []span, err error) {
 		if err != nil {
 			return nil, err
 		}
-		spans = append(spans, span{batchSpan{h.BaseOffset, h.LastOffset(), !h.IsControl() && r.isAborted(&h), h.IsControl()}, r.at, end})
+		b := batchSpan{h.BaseOffset, h.LastOffset(), !h.IsControl() && r.isAborted(&h), h.IsControl(), h.MaxTimestamp}
+		spans = append(spans, span{b, r.at, end})
 		n += int64(h.LastOffsetDelta) + 1
 		r.at = end
 	}

@@ -14,9 +14,11 @@
 //
 //	ShareFetch        fetch.go         a member's session looks for partitions with available records
 //	                  claim.go         batches are read, and acquire.go locks their available records
+//	                  delay.go         acquisition stops at the first batch that is not due
 //	ShareAcknowledge  results.go       acknowledge.go applies the member's acknowledgements
 //	                  writer.go        the response is sent once the coordinator has stored them
 //	lock timeout      partition.go     the record becomes available again
+//	release           backoff.go       the record waits for the group's retry backoff, if any
 //	reject or limit   dead_letters.go  the record is archived and sent to the dead-letter topic
 //
 // # Invariants
@@ -27,11 +29,12 @@
 //   - A record is acquired by at most one member at a time.
 //   - An offset is skipped only if it was accepted or archived, or has no deliverable record. A record is never
 //     redelivered after its acceptance was confirmed to the member.
+//   - Waits are never persisted. A partition without sessions stays open while it would otherwise forget one.
 //   - There is no polling: any event that makes records available wakes the first waiting fetch.
 //
 // # Concurrency
 //
 // The methods of Coordinator and Persister block and are safe for concurrent use. All work for a partition of
-// __share_group_state runs on its shard's loop. The Leader has one mutex and one lock-expiry timer per share partition.
+// __share_group_state runs on its shard's loop. The Leader has one mutex and one timer per share partition.
 // The mutex is never held during I/O.
 package share

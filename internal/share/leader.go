@@ -2,6 +2,8 @@ package share
 
 import (
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
@@ -64,10 +66,15 @@ type GroupConfig struct {
 	// the original key, value and headers are copied to it (errors.deadletterqueue.copy.record.enable).
 	DeadLetters     string
 	CopyDeadLetters bool
+	// BackoffMs is the wait after a record's first release, or 0 for none (share.retry.backoff.ms). It doubles with each delivery, up to
+	// MaxBackoffMs (share.retry.backoff.max.ms).
+	BackoffMs, MaxBackoffMs int64
+	// DelayMs is the time after its timestamp before which a record is not delivered (share.delivery.delay.ms).
+	DelayMs int64
 }
 
 func (c *GroupConfig) policy() policy {
-	return policy{deliveries: c.Deliveries, deadLetters: c.DeadLetters != ""}
+	return policy{deliveries: c.Deliveries, deadLetters: c.DeadLetters != "", backoffMs: c.BackoffMs, maxBackoffMs: c.MaxBackoffMs}
 }
 
 // LeaderOptions configures a Leader.
@@ -98,6 +105,7 @@ type Leader struct {
 	partitions map[partitionKey]*partition
 	sessions   map[sessionKey]*session
 	byConn     map[Conn][]*session
+	failures   map[partitionKey]failures
 	closed     bool
 }
 
@@ -116,7 +124,10 @@ func NewLeader(o LeaderOptions) *Leader {
 	if o.Metrics == nil {
 		o.Metrics = new(metrics.Share)
 	}
-	return &Leader{o: o, partitions: map[partitionKey]*partition{}, sessions: map[sessionKey]*session{}, byConn: map[Conn][]*session{}}
+	return &Leader{
+		o: o, partitions: map[partitionKey]*partition{}, sessions: map[sessionKey]*session{}, byConn: map[Conn][]*session{},
+		failures: map[partitionKey]failures{},
+	}
 }
 
 // nowMs returns the monotonic time used for lock deadlines.
@@ -189,6 +200,12 @@ func (l *Leader) existing(key partitionKey) *partition {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.partitions[key]
+}
+
+func (l *Leader) openPartitions() []*partition {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Collect(maps.Values(l.partitions))
 }
 
 func (l *Leader) forget(p *partition) {

@@ -38,6 +38,8 @@ func (p *partition) load() {
 		return
 	}
 	p.r, p.stateEpoch = r, found.StateEpoch
+	p.l.forgetFailures(p.key, p.stateEpoch)
+	p.reconfigureLocked()
 	for _, w := range p.waiting {
 		w.wake()
 	}

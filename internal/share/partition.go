@@ -33,8 +33,11 @@ type partition struct {
 	reading, contended bool
 	waiting            []*waiter // in order of arrival
 
-	timer sched.Timer // fires when the earliest lock expires
+	timer sched.Timer // fires when the earliest lock expires or wait ends
 	alarm int64       // when the timer fires, or noDeadline if it is not set
+
+	delay delay
+	noted int64 // the part of r.discarded that the Leader's failures include
 
 	writing     bool
 	changes     uint64 // sequence number of the last change
@@ -84,12 +87,21 @@ func (p *partition) leave(m *member) {
 	p.closeIfIdleLocked()
 }
 
-// closeIfIdleLocked closes the partition if it has no sessions, pending writes or dead letters. The next session
+// closeIfIdleLocked closes the partition if it has no sessions, pending writes, dead letters or waits. The next session
 // reloads it from the coordinator.
 func (p *partition) closeIfIdleLocked() {
-	if p.sessions == 0 && !p.writing && !p.deadLettering && p.closed == nil {
+	if p.sessions == 0 && !p.writing && !p.deadLettering && p.closed == nil && !p.tracksWaitsLocked() {
 		p.closeLocked(wire.NotLeaderOrFollower)
 	}
+}
+
+// tracksWaitsLocked reports whether closing the partition would shorten a backoff or restart a delay, which are not persisted.
+func (p *partition) tracksWaitsLocked() bool {
+	if p.r == nil || p.delay.ms == 0 && p.r.count(waiting) == 0 {
+		return false
+	}
+	epoch, _, _, _ := p.source.Readable(false)
+	return epoch == p.epoch && !p.source.Gone()
 }
 
 // withoutLock releases p.mu, runs f, which may block, and reacquires p.mu.
@@ -147,7 +159,9 @@ func (p *partition) closeLocked(reason error) {
 func (p *partition) onLogChanged() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.noticeLocked()
 	p.wakeLocked(nil)
+	p.closeIfIdleLocked()
 }
 
 // wakeLocked wakes the waiting fetch after w, or the first one if w is nil.
@@ -186,17 +200,22 @@ func (p *partition) removeWaiter(w *waiter, woken bool) {
 
 // changedLocked persists the state change and wakes a waiting fetch.
 func (p *partition) changedLocked() {
+	p.noteFailuresLocked()
 	p.writeLocked()
 	p.wakeLocked(nil)
 }
 
-// setAlarmLocked arms the timer for the earliest lock deadline. There is one timer for all locks, and it is not reset
-// when locks are released early.
+// setAlarmLocked arms the timer for the earliest deadline. There is one timer for all locks and waits, and it is not
+// reset when they end early.
 func (p *partition) setAlarmLocked() {
-	if p.r.deadlineMs >= p.alarm {
+	deadlineMs := p.r.deadlineMs
+	if b := p.delay.blocker; b != nil {
+		deadlineMs = min(deadlineMs, p.l.nowMs()+p.remainingLocked(b))
+	}
+	if deadlineMs >= p.alarm {
 		return
 	}
-	p.alarm = p.r.deadlineMs
+	p.alarm = deadlineMs
 	d := time.Duration(p.alarm-p.l.nowMs()) * time.Millisecond
 	if p.timer == nil {
 		p.timer = p.l.o.Runtime.AfterFunc(d, p.expire)
@@ -205,7 +224,7 @@ func (p *partition) setAlarmLocked() {
 	}
 }
 
-// expire releases the records whose acquisition locks have expired.
+// expire releases the records whose acquisition locks have expired, and wakes a fetch for those whose wait has ended.
 func (p *partition) expire() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -213,9 +232,18 @@ func (p *partition) expire() {
 		return
 	}
 	p.alarm = noDeadline
-	if p.r.expire(p.l.nowMs(), p.config().policy()) {
+	now := p.l.nowMs()
+	if p.r.endWaits(now) {
+		p.wakeLocked(nil)
+	}
+	if b := p.delay.blocker; b != nil && p.remainingLocked(b) <= 0 {
+		p.delay.blocker = nil
+		p.wakeLocked(nil)
+	}
+	if p.r.expire(now, p.config().policy()) {
 		p.l.o.Metrics.LockTimeouts.Inc()
 		p.changedLocked()
 	}
 	p.setAlarmLocked()
+	p.closeIfIdleLocked()
 }

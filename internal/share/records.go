@@ -15,6 +15,7 @@ const (
 	acknowledged state = 2
 	archiving    state = 3 // undeliverable, but not yet written to the dead-letter topic (KIP-1191)
 	archived     state = 4 // undeliverable, or a gap
+	waiting      state = 5 // released, until its retry backoff has elapsed; persisted as available
 )
 
 // terminal reports whether the record's delivery is complete.
@@ -24,11 +25,12 @@ func (s state) terminal() bool { return s == acknowledged || s == archived }
 // memory use grows with the number of acquisitions rather than records.
 type offsetRange struct {
 	first, last int64
-	// deadlineMs is when the acquisition lock expires.
+	// deadlineMs is when the acquisition lock expires or the retry backoff ends.
 	deadlineMs int64
 	// owner is the member that has acquired the records.
 	owner             *member
 	firstDeliverySize int32 // number of records in the first delivery
+	firstDeliverySec  int32 // monotonic time of the first delivery
 	count             int16 // delivery count
 	state             state
 	// unwritten is set if this state has not been sent to the coordinator yet.
@@ -55,7 +57,7 @@ func (s *offsetRange) sameState(t *offsetRange) bool {
 type records struct {
 	start, end int64
 	ranges     []offsetRange
-	// deadlineMs is a lower bound on the earliest lock deadline. It may belong to records that have since been
+	// deadlineMs is a lower bound on the earliest deadline of a range. It may belong to records that have since been
 	// acknowledged.
 	deadlineMs int64
 	// startWritten is the last start offset sent to the coordinator.
@@ -63,6 +65,7 @@ type records struct {
 	writing      bool // some range has its writing flag set
 	// discarded counts the records that were rejected or reached the delivery limit since the state was loaded.
 	discarded int64
+	exhausted exhaustedRun
 }
 
 // noDeadline is later than any deadline.
@@ -185,7 +188,7 @@ func (r *records) expire(nowMs int64, p policy) (changed bool) {
 	changed = r.releaseIf(p, func(s *offsetRange) bool { return s.deadlineMs <= nowMs })
 	r.deadlineMs = noDeadline
 	for i := range r.ranges {
-		if s := &r.ranges[i]; s.state == acquired {
+		if s := &r.ranges[i]; s.state == acquired || s.state == waiting {
 			r.deadlineMs = min(r.deadlineMs, s.deadlineMs)
 		}
 	}
@@ -212,6 +215,8 @@ type policy struct {
 	deliveries int16
 	// deadLetters is set if undeliverable records go to a dead-letter topic.
 	deadLetters bool
+	// backoffMs is the wait after a member's first release of a record. It doubles with each delivery, up to maxBackoffMs.
+	backoffMs, maxBackoffMs int64
 }
 
 // release makes the records available again, or rejects them if they have reached the delivery limit.
@@ -231,7 +236,7 @@ func (p policy) reject(s *offsetRange) {
 }
 
 // takeUnwritten returns the changes that have not been sent to the coordinator. Locks are not persisted: an acquired
-// record is written as available, with its previous delivery count.
+// record is written as available, with its previous delivery count. Neither are waits.
 func (r *records) takeUnwritten() (start int64, changed []offsetRange) {
 	for i := range r.ranges {
 		s := &r.ranges[i]
@@ -241,8 +246,11 @@ func (r *records) takeUnwritten() (start int64, changed []offsetRange) {
 		s.unwritten, s.writing = false, s.state == archiving
 		r.writing = r.writing || s.writing
 		t := *s
-		if t.state == acquired {
+		switch t.state {
+		case acquired:
 			t.state, t.count = available, t.count-1
+		case waiting:
+			t.state = available
 		}
 		if n := len(changed); n > 0 && changed[n-1].last+1 == t.first && changed[n-1].state == t.state && changed[n-1].count == t.count {
 			changed[n-1].last = t.last

@@ -106,13 +106,16 @@ func (l *Leader) acknowledge(s *session, topic wire.UUID, number int32, results 
 	case p == nil:
 		out.Err = errNoSharePartition
 	default:
-		out.outcome, out.Err = p.acknowledge(s.m, results)
+		out.outcome, out.Err = p.acknowledge(s, results)
 	}
 	return out
 }
 
-func (p *partition) acknowledge(m *member, results []result) (outcome chan error, err error) {
+func (p *partition) acknowledge(s *session, results []result) (outcome chan error, err error) {
 	c := p.config()
+	if s.closing {
+		c.BackoffMs = 0 // clients release the records that they have not processed when they close
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
@@ -129,12 +132,13 @@ func (p *partition) acknowledge(m *member, results []result) (outcome chan error
 		return nil, errNoRenewal
 	}
 	now := p.l.nowMs()
-	if err := p.r.acknowledge(m, results, now, now+c.LockMs, c.policy()); err != nil {
+	if err := p.r.acknowledge(s.m, results, now, now+c.LockMs, c.policy()); err != nil {
 		return nil, err
 	}
 	for _, q := range results {
 		p.l.o.Metrics.Results[q.kind].Add(q.last - q.first + 1)
 	}
+	p.setAlarmLocked()
 	if p.r.changed() {
 		p.changedLocked()
 	}

@@ -2,7 +2,6 @@ package share
 
 import (
 	"cmp"
-	"maps"
 	"math"
 	"slices"
 
@@ -32,8 +31,10 @@ type session struct {
 	mu    requestLock
 	epoch int32
 	ended bool
-	parts []*part // in the order in which the next fetch reads them
-	named map[topicPartition]*part
+	// closing is set during the session's last request.
+	closing bool
+	parts   []*part // in the order in which the next fetch reads them
+	named   map[topicPartition]*part
 
 	conn    Conn
 	charged int64 // bytes charged to the connection
@@ -141,6 +142,7 @@ func (l *Leader) resume(key sessionKey, epoch int32) (*session, error) {
 		s.mu.Unlock()
 		return nil, wire.ShareSessionNotFound
 	case epoch == finalEpoch:
+		s.closing = true
 		return s, nil
 	case epoch != s.epoch:
 		s.mu.Unlock()
@@ -207,9 +209,7 @@ func (l *Leader) Counts() metrics.ShareCounts {
 
 // Acquired returns the number of currently acquired records for each share partition on this broker.
 func (l *Leader) Acquired() []metrics.AcquiredRecords {
-	l.mu.Lock()
-	partitions := slices.Collect(maps.Values(l.partitions))
-	l.mu.Unlock()
+	partitions := l.openPartitions()
 	all := make([]metrics.AcquiredRecords, 0, len(partitions))
 	for _, p := range partitions {
 		if n, discarded, ok := p.recordCounts(); ok {

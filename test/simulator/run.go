@@ -32,6 +32,8 @@ type Run struct {
 	Handover bool
 	// Mirrored replaces the workload by one that moves to a second cluster. It excludes the three above.
 	Mirrored bool
+	// Paced gives the share group a retry backoff and a delivery delay.
+	Paced bool
 
 	Nodes      int  // 3 to 5
 	Fsync      bool // log.durability=fsync
@@ -84,6 +86,9 @@ func (r Run) String() string {
 	}
 	if r.Mirrored {
 		s += ".mirrored()"
+	}
+	if r.Paced {
+		s += ".paced()"
 	}
 	if r.Only != nil {
 		s += ".only(" + strings.Trim(strings.ReplaceAll(fmt.Sprint(r.Only), " ", ", "), "[]") + ")"

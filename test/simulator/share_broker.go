@@ -19,6 +19,13 @@ const (
 	shareTimeout    = 2 * time.Second
 )
 
+// Share group settings of paced runs.
+const (
+	shareBackoff    = 300 * time.Millisecond // share.retry.backoff.ms
+	shareMaxBackoff = 800 * time.Millisecond // share.retry.backoff.max.ms
+	shareDelay      = 700 * time.Millisecond // share.delivery.delay.ms
+)
+
 // buildShares creates the share group components, as package node does.
 func (p *process) buildShares() {
 	image := func() *metadata.Image { return p.feed.image }
@@ -67,6 +74,10 @@ func (p *process) shareConfig(id string) share.GroupConfig {
 	}
 	if id == shareGroupID {
 		c.DeadLetters, c.CopyDeadLetters = deadTopic, true
+	}
+	if id == shareGroupID && p.w.run.Paced {
+		c.BackoffMs, c.MaxBackoffMs = shareBackoff.Milliseconds(), shareMaxBackoff.Milliseconds()
+		c.DelayMs = shareDelay.Milliseconds()
 	}
 	return c
 }

@@ -32,7 +32,8 @@ type sharedRecord struct {
 	by             *shareSession // session of the latest delivery
 	until          time.Duration // when the latest lock expires, or 0 if it may have been released
 	count          int16
-	persistedCount int16 // delivery count known to be persisted
+	persistedCount int16         // delivery count known to be persisted
+	retryAt        time.Duration // earliest end of the backoff after the latest delivery, or 0
 }
 
 // acquisition describes an acquisition of records on a leader. Acquisitions are numbered, because they may be reported out
@@ -43,6 +44,7 @@ type acquisition struct {
 	at     time.Duration
 	number int
 	until  time.Duration // when the locks expire
+	wallMs int64
 }
 
 // sharedRecords observes the leaders and checks their handling of a share group's records.
@@ -82,7 +84,9 @@ func (s watchedSource) Sent(bytes int) {
 	}
 	seen.acquisitions++
 	epoch, _ := s.Leads()
-	c.acquired[sharedPartition{s.TopicID(), s.Number()}] = acquisition{leader: s.p, epoch: epoch, at: s.p.w.now(), number: seen.acquisitions}
+	c.acquired[sharedPartition{s.TopicID(), s.Number()}] = acquisition{
+		leader: s.p, epoch: epoch, at: s.p.w.now(), number: seen.acquisitions, wallMs: time.Now().UnixMilli(),
+	}
 }
 
 // begins is called before a session starts, which closes the member's previous session on the same broker.
@@ -164,6 +168,7 @@ func (r *sharedRecords) acksCompleted(s *shareSession, at sharedPartition, resul
 			rec.recordState, rec.since = archived, r.w.now()
 		case releaseRecord:
 			rec.persistedCount = rec.count
+			rec.retryAt = began + min(shareBackoff<<(rec.count-1), shareMaxBackoff)*4/5 - time.Millisecond
 		case renewRecord:
 			rec.until = renewedUntil
 		}
@@ -228,7 +233,21 @@ func (r *sharedRecords) one(s *shareSession, at history.Partition, h *batch.Head
 		w.fail("I29 no record skipped: %v@%d has delivery count %d for %s, but had already been delivered %d "+
 			"times", at, got.Offset, count, s.member, rec.persistedCount)
 	}
+	if w.run.Paced {
+		r.checkWaits(at, rec, got, when)
+	}
 	rec.recordState, rec.last, rec.by, rec.until, rec.count = open, when, s, when.until, count
+	rec.retryAt = 0
+}
+
+// checkWaits verifies that a record was not delivered early (I32). Only a new leader may shorten a backoff.
+func (r *sharedRecords) checkWaits(at history.Partition, rec *sharedRecord, got *batch.Record, when acquisition) {
+	if age := when.wallMs - got.Timestamp; age < shareDelay.Milliseconds() {
+		r.w.fail("I32 waits: %v@%d was delivered %d ms after its timestamp", at, got.Offset, age)
+	}
+	if when.at < rec.retryAt && rec.last.leader == when.leader && rec.last.epoch == when.epoch {
+		r.w.fail("I32 waits: %v@%d was delivered again at %v, but its backoff lasts until %v", at, got.Offset, when.at, rec.retryAt)
+	}
 }
 
 // check verifies at the end of a run that every record was delivered (I29), and that every archived record is in the

@@ -66,6 +66,16 @@ func TestHandoverSeeds(t *testing.T) {
 	runSeeds(t, bySize(1, 7, 200), func(seed uint64) Run { return Of(seed).withHandover() })
 }
 
+// TestPacedSeeds is TestSeeds with a share group that has a retry backoff and a delivery delay.
+func TestPacedSeeds(t *testing.T) {
+	runSeeds(t, bySize(1, 3, 200), func(seed uint64) Run { return Of(seed).paced() })
+}
+
+func (r Run) paced() Run {
+	r.Paced = true
+	return r
+}
+
 func runSeeds(t *testing.T, otherwise uint64, runOf func(seed uint64) Run) *summary {
 	seeds, first := number(t, "BROLGA_SIM_SEEDS", otherwise), number(t, "BROLGA_SIM_FIRST_SEED", 1)
 	more := number(t, "BROLGA_SIM_TXNS", 0) // for runs that concentrate on transactions

@@ -1,0 +1,42 @@
+package adminapi
+
+// QueueStatusOperation returns the QueueStatuses for a QueueQuery. Like DescribeShareGroupOffsets, it requires DESCRIBE on each group
+// and topic.
+const QueueStatusOperation = "queues.status"
+
+// MaxQueues limits the share partitions in a QueueQuery.
+const MaxQueues = 100
+
+// QueueQuery names share partitions that the broker leads.
+type QueueQuery struct {
+	Queues []Queue `json:"queues"`
+}
+
+// Queue is a share partition, with the start offset and the lag from DescribeShareGroupOffsets. A leader knows them only while members
+// are connected.
+type Queue struct {
+	Group     string `json:"group"`
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Start     int64  `json:"start"`
+	Lag       *int64 `json:"lag,omitempty"`
+}
+
+// QueueStatuses has an entry for each share partition of the query. It is null if the broker is not the leader or access is denied.
+type QueueStatuses struct {
+	Statuses []*QueueStatus `json:"statuses"`
+}
+
+// QueueStatus counts the records of a share partition by their delivery state. Like the lag, it counts offsets.
+type QueueStatus struct {
+	Ready    int64 `json:"ready"`
+	InFlight int64 `json:"inFlight"`
+	Retrying int64 `json:"retrying"` // waiting for the retry backoff
+	Delayed  int64 `json:"delayed"`  // not due yet
+	// Estimated is set if no fetch has reached the first delayed record. Delayed then assumes that timestamps increase.
+	Estimated  bool  `json:"estimated"`
+	Archived   int64 `json:"archived"`   // rejected or out of attempts, on this broker since it started
+	DueEnd     int64 `json:"dueEnd"`     // the offset after the last record that is due
+	Paced      bool  `json:"paced"`      // the group has a backoff or a delay
+	WindowFull bool  `json:"windowFull"` // waiting records keep others from being delivered
+}

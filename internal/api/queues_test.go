@@ -1,0 +1,61 @@
+package api
+
+import (
+	"encoding/json"
+	"testing"
+	"testing/synctest"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/share"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+func TestQueuesAreFilteredByPermissions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const topic, group, cluster = 2, 3, 4
+		b := newDataBroker(t)
+		var query adminapi.QueueQuery
+		var problems []health.QueueProblem
+		for _, name := range []string{"granted", "other"} {
+			b.topic(name, 1)
+			b.client().produce(9, produceTo(name, 0, acksOne, records("a")))
+			for _, id := range []string{"granted", "other"} {
+				query.Queues = append(query.Queues, adminapi.Queue{Group: id, Topic: name})
+				problems = append(problems, health.QueueProblem{Name: health.QueueWindowFull, Group: id, Topic: name})
+			}
+		}
+		b.api.Shares = share.NewLeader(share.LeaderOptions{
+			Runtime: shard.NewRuntime(nil), Group: func(string) share.GroupConfig { return share.GroupConfig{} },
+			Find: func(id wire.UUID, number int32) (share.Source, error) {
+				return b.api.Replicas.FindByID(b.api.Image(), id, number)
+			},
+		})
+		b.api.ReplicaStatus = func() adminapi.ReplicaStatus { return adminapi.ReplicaStatus{Queues: problems} }
+		b.api.Authorizer = &auth.Authorizer{}
+		b.apply(allow(1, topic, "granted", auth.Describe), allow(2, group, "granted", auth.Describe))
+		call := func(operation string, result any) {
+			arguments, _ := json.Marshal(query)
+			var resp wire.DocumentResponse
+			b.client().roundTrip(&wire.AdminRequest{Operation: operation, Arguments: arguments}, 0, &resp)
+			if err := json.Unmarshal(resp.Body, result); err != nil {
+				t.Fatal(resp.ErrorCode, err)
+			}
+		}
+		var got adminapi.QueueStatuses
+		call(adminapi.QueueStatusOperation, &got)
+		for i, s := range got.Statuses {
+			if (s != nil) != (i == 0) || s != nil && s.Ready != 1 {
+				t.Errorf("%+v: got %+v", query.Queues[i], s)
+			}
+		}
+		b.apply(allow(3, cluster, auth.ClusterName, auth.Describe))
+		var status adminapi.ReplicaStatus
+		call(adminapi.ReplicaStatusOperation, &status)
+		if q := status.Queues; len(q) != 1 || q[0].Group != "granted" || q[0].Topic != "granted" {
+			t.Errorf("got the problems %+v", q)
+		}
+	})
+}
