@@ -3,6 +3,8 @@ package console
 import (
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -15,6 +17,8 @@ type GroupState struct {
 	Problem error
 	// LagUnknown is set if a partition with a committed offset is unavailable. Lag is then -1.
 	LagUnknown bool
+	// Queue has the partitions of a share group whose leaders report their delivery state.
+	Queue []view.QueuePartition
 }
 
 // loadGroups loads the named groups, and fails if the state of one of them is unknown.
@@ -79,7 +83,11 @@ func (cl *Client) groupStates(c *operation, g *sampler.Groups) (all []GroupState
 			GroupRow: groupRow(s, e, view.TrendUnknown), Assignor: s.Assignor, Offsets: offsetRows(s, e), MemberList: memberViews(s, e),
 		}}
 		for i, row := range state.Offsets {
-			exact := s.Commits[sampler.TopicPartition{Topic: row.Topic, Partition: row.Partition}].ShareLag
+			p := sampler.TopicPartition{Topic: row.Topic, Partition: row.Partition}
+			if s.Commits[p].Queue != nil {
+				state.Queue = append(state.Queue, queueRow(p, s.Commits[p]))
+			}
+			exact := s.Commits[p].ShareLag
 			switch {
 			case row.Committed != nil && row.Lag == nil:
 				state.Offsets[i].Problem, state.LagUnknown = "The partition is unavailable.", true
@@ -94,6 +102,29 @@ func (cl *Client) groupStates(c *operation, g *sampler.Groups) (all []GroupState
 		all = append(all, state)
 	}
 	return all, nil
+}
+
+// GroupConfigs returns the configs that are set on a group, which does not have to exist.
+func (cl *Client) GroupConfigs(group string) (map[string]string, error) {
+	return invoke(cl, target{}, func(c *operation) (map[string]string, error) {
+		all, err := cl.k.manager().Configs(c, kmsg.ConfigResourceTypeGroupConfig, group)
+		return all[group].Dynamic, err
+	})
+}
+
+// ChangeGroupConfigs sets and removes configs of a group atomically. The group does not have to exist.
+func (cl *Client) ChangeGroupConfigs(group string, in view.ConfigChange) (view.Done, error) {
+	return invoke(cl, target{}, func(c *operation) (view.Done, error) {
+		if err := checkConfigChange(in); err != nil {
+			return view.Done{}, err
+		}
+		done := view.Done{DryRun: c.dryRun, Message: "The configs of group " + group + " were changed."}
+		if c.dryRun {
+			done.Message = "The configs of group " + group + " will be changed."
+		}
+		_, err := cl.k.alterConfigs(c, kmsg.ConfigResourceTypeGroupConfig, group, in, c.dryRun)
+		return done, err
+	})
 }
 
 // ResetGroup changes the offsets of a group without members. Partitions can fail individually.

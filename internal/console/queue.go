@@ -16,7 +16,28 @@ import (
 // maxQueuePartitions is the maximum number of partitions for which a share group's state is requested.
 const maxQueuePartitions = 200
 
-// queue returns the number of acquired, released and archived records in each partition of a share group.
+// queueRow returns the counts that the leader of a share partition has reported.
+func queueRow(p sampler.TopicPartition, c sampler.Commit) view.QueuePartition {
+	row := view.QueuePartition{Topic: p.Topic, Partition: p.Partition}
+	if q := c.Queue; q != nil {
+		row.Ready, row.Held = new(view.Int64(q.Ready)), new(view.Int64(q.InFlight))
+		row.Waiting, row.GivenUp = new(view.Int64(q.Retrying+q.Delayed)), new(view.Int64(q.Archived))
+		row.Estimated = q.Estimated
+	}
+	return row
+}
+
+// waitingRecords returns the number of a share group's records that wait for a retry backoff or a delivery delay.
+func waitingRecords(s *sampler.Group) (n int64) {
+	for _, c := range s.Commits {
+		if c.Queue != nil {
+			n += c.Queue.Retrying + c.Queue.Delayed
+		}
+	}
+	return n
+}
+
+// queue returns the number of records in each delivery state, for each partition of a share group.
 func (c *call) queue() (view.Queue, error) {
 	k := c.k
 	s, _, err := c.findGroup(c.pathValue("group"))
@@ -36,24 +57,20 @@ func (c *call) queue() (view.Queue, error) {
 		k.Denials.Record(key, k.Now(), err)
 	}
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
-		v.Problem = "You need CLUSTER_ACTION on the cluster to see released and archived records."
+		v.Problem = "You need CLUSTER_ACTION on the cluster to see released records."
 	} else if err != nil {
 		f, _ := failure.Explain(err)
-		v.Problem = "Failed to count released and archived records: " + f.Message
+		v.Problem = "Failed to count released records: " + f.Message
 	}
 	for _, p := range partitions {
-		row := view.QueuePartition{Topic: p.Topic, Partition: p.Partition}
-		acquired, archived, measured := k.ShareCounts(c, s.Name, p)
-		if measured {
-			row.Held = new(view.Int64(acquired))
-		}
+		row := queueRow(p, s.Commits[p])
 		r, ok := returned[p]
 		if ok {
 			row.Again = new(view.Int64(r.Again))
 		}
 		// The coordinator forgets archived records once the start offset has passed them, so its 0 means nothing.
-		if measured || r.GivenUp > 0 {
-			row.GivenUp = new(view.Int64(max(archived, r.GivenUp)))
+		if r.GivenUp > 0 && (row.GivenUp == nil || int64(*row.GivenUp) < r.GivenUp) {
+			row.GivenUp = new(view.Int64(r.GivenUp))
 		}
 		v.Partitions = append(v.Partitions, row)
 	}

@@ -138,7 +138,7 @@ func (t *routeTable) groups() {
 	t.get(c+"/{group}", "getGroup", "Get a group with its members, committed offsets and lag diagnosis.", noInput((*call).group))
 	t.del(c+"/{group}", "deleteGroup", "Delete an empty group.", changeWithoutBody((*call).deleteGroup))
 	t.get(c+"/{group}/history", "getGroupHistory", "Get a group's recent history.", withQuery((*call).groupHistory))
-	t.get(c+"/{group}/queue", "getGroupQueue", "Get the acquired, released and archived record counts of a share group.",
+	t.get(c+"/{group}/queue", "getGroupQueue", "Count the records of a share group by their delivery state.",
 		noInput((*call).queue))
 	t.get(c+"/{group}/topology", "getGroupTopology", "Get the topology of a streams group, with each task's owner, standbys and lag.",
 		noInput((*call).topology))

@@ -15,15 +15,15 @@ import (
 
 // TestShareGroup tests the display of a share group's acquired, released and archived records, and its dead letters.
 func TestShareGroup(t *testing.T) {
-	harness.NotInProfile(t, "it needs the metrics of every broker, and only one has a metrics listener")
+	harness.NotInProfile(t, "the worker must keep its locks, which a leader change would release")
 	t.Parallel()
-	locked, archived := "3", "2"
+	states, archived := `0\s*3\s*1`, "2"
 	if harness.Kafka() {
-		locked, archived = "–", "1" // Apache Kafka reports neither acquired records nor those before the start offset
+		states, archived = `–\s*–\s*–`, "1" // Apache Kafka reports neither acquired records nor those before the start offset
 	}
-	w := newWorld(t, append(withMetrics(t), longLocks...)...)
+	w := newWorld(t, longLocks...)
 	w.queue()
-	runBrowser(t, "share.test.mjs", w.env("LOCKED="+locked, "ARCHIVED="+archived)...)
+	runBrowser(t, "share.test.mjs", w.env("STATES="+states, "ARCHIVED="+archived)...)
 }
 
 // queue consumes seven jobs in a share group. It accepts the first, rejects the second and the sixth, releases the
@@ -34,6 +34,9 @@ func (w *world) queue() {
 	client := harness.NewFranz(w.t, w.broker.Address)
 	setGroup(w.t, client, "workers", "share.auto.offset.reset=earliest", "errors.deadletterqueue.topic.name=dlq.jobs",
 		"errors.deadletterqueue.copy.record.enable=true")
+	if !harness.Kafka() {
+		setGroup(w.t, client, "workers", "share.retry.backoff.ms=3600000")
+	}
 	for i := range 7 {
 		r := &kgo.Record{Topic: "jobs", Key: fmt.Appendf(nil, "key-%d", i), Value: fmt.Appendf(nil, "job-%d", i)}
 		if err := client.ProduceSync(w.t.Context(), r).FirstErr(); err != nil {

@@ -179,7 +179,8 @@ func (s *Group) trackProgress(was *Group, e *Ends) {
 		if ends.Err != nil || ends.End < 0 || !assigned[p] && !tracked && c.Offset == was.Commits[p].Offset {
 			continue
 		}
-		progress = progress.Observe(s.At, c.Offset, ends.End)
+		done, end := c.progress(ends.End)
+		progress = progress.Observe(s.At, done, end)
 		if assigned[p] {
 			s.Progress.Waiting, s.Progress.Stalled = max(s.Progress.Waiting, progress.Waiting()), max(s.Progress.Stalled, progress.Stalled())
 		} else if progress.Waiting() > maxStandalonePause {

@@ -33,7 +33,7 @@ type BrokerMetrics struct {
 }
 
 // Samples maps a series in the Prometheus text format, such as name{label="value"}, to its current value. Per-topic
-// series are omitted, except for those of share partitions.
+// series are omitted.
 type Samples map[string]float64
 
 // metricsSource reads the metrics of a cluster's brokers.
@@ -164,7 +164,7 @@ func parseSamples(r io.Reader) (Samples, error) {
 	lines := bufio.NewScanner(r)
 	for lines.Scan() {
 		line := lines.Text()
-		if strings.HasPrefix(line, "#") || strings.Contains(line, `topic="`) && !strings.HasPrefix(line, sharePartitionMetrics) {
+		if strings.HasPrefix(line, "#") || strings.Contains(line, `topic="`) {
 			continue
 		}
 		end := strings.LastIndexByte(line, '}') + 1 // label values may contain spaces

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/console/failure"
 )
 
@@ -71,6 +72,8 @@ type Commit struct {
 	Out      float64 // records per second
 	// ShareLag is the number of records that a share group has not completed, if the broker reports it (KIP-1226).
 	ShareLag *int64
+	// Queue is the status of a share partition, or nil if its leader has not reported one.
+	Queue *adminapi.QueueStatus
 }
 
 // RedriveGroupPrefix is the prefix of the groups in which the console tracks redriven dead letters. No consumer joins
@@ -226,6 +229,7 @@ func (k *Cluster) addCommits(ctx context.Context, g, prev *Groups, names []strin
 	}
 	if len(share) > 0 {
 		k.addShareOffsets(ctx, g, prev, share)
+		k.addQueues(ctx, g, share)
 	}
 	if len(query) == 0 {
 		return

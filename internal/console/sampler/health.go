@@ -195,7 +195,7 @@ func (k *Cluster) observations(ctx context.Context) health.Observations {
 		o.LogDirs, o.ObjectStores, o.Certificates = p.logDirs(), p.objectStores(), k.certificates(p)
 		status := p.replicaStatus() // LogDirs reports if it is outdated
 		o.Replicas, o.Mirrors = health.Current(status.Problems, o.Now), health.Current(status.Mirrors, o.Now)
-		o.Memory = health.Current(status.Memory, o.Now)
+		o.Memory, o.Queues = health.Current(status.Memory, o.Now), health.Current(status.Queues, o.Now)
 		countLeaders(o.Brokers.Value.List, m)
 	}
 	o.Partitions.MaxAge = maxSampleAge
@@ -328,6 +328,7 @@ func (p *Probe) replicaStatus() (all adminapi.ReplicaStatus) {
 			all.Problems = append(all.Problems, e.replicas.Problems...)
 			all.Mirrors = append(all.Mirrors, e.replicas.Mirrors...)
 			all.Memory = append(all.Memory, e.replicas.Memory...)
+			all.Queues = append(all.Queues, e.replicas.Queues...)
 		}
 	}
 	return all

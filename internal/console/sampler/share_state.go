@@ -2,12 +2,14 @@ package sampler
 
 import (
 	"context"
+	"slices"
 	"strconv"
-	"strings"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -131,26 +133,62 @@ func countShareStates(batches []kmsg.ReadShareGroupStateResponseTopicPartitionSt
 	return r
 }
 
-// Metrics of a share partition, which only brolga's brokers export.
-const (
-	sharePartitionMetrics = "kafka_server_sharepartitionmetrics_"
-	acquiredRecords       = sharePartitionMetrics + "acquiredrecordcount"
-	archivedRecords       = sharePartitionMetrics + "archivedrecordcount"
-)
-
-var labelEscapes = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
-
-// ShareCounts returns the number of acquired records of a share partition, and of those archived since its leader loaded it.
-// ok is false if the leader's metrics are unavailable.
-func (k *Cluster) ShareCounts(ctx context.Context, group string, p TopicPartition) (acquired, archived int64, ok bool) {
-	m, meta := k.AllBrokerMetrics(ctx), k.Meta.Newest.Load()
-	if m == nil || meta == nil || meta.Topics[p.Topic] == nil || int(p.Partition) >= len(meta.Topics[p.Topic].Partitions) {
-		return 0, 0, false
+// addQueues asks the partition leaders for the status of the share partitions whose offsets have just been fetched.
+func (k *Cluster) addQueues(ctx context.Context, g *Groups, names []string) {
+	m := k.Meta.Newest.Load()
+	if m == nil {
+		return
 	}
-	samples := m.Brokers[meta.Topics[p.Topic].Partitions[p.Partition].Leader]
-	if samples == nil {
-		return 0, 0, false
+	byLeader := map[int32][]adminapi.Queue{}
+	for _, name := range names {
+		if g.Groups[name].err != nil {
+			continue // its commits belong to an earlier snapshot
+		}
+		for p, c := range g.Groups[name].Commits {
+			t := m.Topics[p.Topic]
+			if t == nil || int(p.Partition) >= len(t.Partitions) || t.Partitions[p.Partition].Leader < 0 {
+				continue
+			}
+			leader := t.Partitions[p.Partition].Leader
+			q := adminapi.Queue{Group: name, Topic: p.Topic, Partition: p.Partition, Start: c.Offset, Lag: c.ShareLag}
+			byLeader[leader] = append(byLeader[leader], q)
+		}
 	}
-	labels := `{group="` + labelEscapes.Replace(group) + `",partition="` + strconv.Itoa(int(p.Partition)) + `",topic="` + p.Topic + `"}`
-	return int64(samples[acquiredRecords+labels]), int64(samples[archivedRecords+labels]), true // absent until the partition is loaded
+	ctx, cancel := context.WithTimeout(ctx, 2*probeTimeout)
+	defer cancel()
+	var mu sync.Mutex
+	var requests sync.WaitGroup
+	for leader, all := range byLeader {
+		requests.Go(func() {
+			for queues := range slices.Chunk(all, adminapi.MaxQueues) {
+				query := adminapi.QueueQuery{Queues: queues}
+				got, err := adminapi.Call[adminapi.QueueStatuses](ctx, k.Client.Broker(int(leader)), adminapi.QueueStatusOperation, query)
+				if err != nil || len(got.Statuses) != len(queues) {
+					return
+				}
+				mu.Lock()
+				for i, q := range queues {
+					commits, p := g.Groups[q.Group].Commits, TopicPartition{q.Topic, q.Partition}
+					c := commits[p]
+					c.Queue = got.Statuses[i]
+					commits[p] = c
+				}
+				mu.Unlock()
+			}
+		})
+	}
+	requests.Wait()
+}
+
+// progress returns the committed offset and the end offset for health.Progress. Records that wait for a backoff or a delay are left
+// out of their difference, because the members cannot have them.
+func (c Commit) progress(logEnd int64) (done, end int64) {
+	q := c.Queue
+	switch {
+	case q == nil || !q.Paced:
+		return c.Offset, logEnd
+	case q.WindowFull: // which is a finding of its own
+		return q.DueEnd, q.DueEnd
+	}
+	return q.DueEnd - q.Ready - q.InFlight, q.DueEnd
 }

@@ -128,7 +128,7 @@ type GroupOffset struct {
 type Queue struct {
 	Partitions  []QueuePartition `json:"partitions" doc:"At most 200 partitions."`
 	DeadLetters string           `json:"deadLetters,omitempty" doc:"The group's dead letter topic; empty if there is none."`
-	Problem     string           `json:"problem,omitempty" doc:"Reason why the released and archived counts are missing."`
+	Problem     string           `json:"problem,omitempty" doc:"Reason why the released counts are missing."`
 }
 
 // QueuePartition is the delivery state of one share partition. It counts the records at or after the group's start
@@ -136,6 +136,9 @@ type Queue struct {
 type QueuePartition struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
+	Ready     *Int64 `json:"ready" doc:"Records that are due and that no member has acquired; null if the broker does not report it."`
+	Waiting   *Int64 `json:"waiting" doc:"Records that wait for a backoff or a delay; null if the broker does not report it."`
+	Estimated bool   `json:"estimated,omitempty" doc:"Set if the split between ready and waiting records is an estimate."`
 	Held      *Int64 `json:"held" doc:"Records currently acquired by members; null if the broker does not report it, as with Apache Kafka."`
 	Again     *Int64 `json:"again" doc:"Records released and awaiting redelivery; null if unknown."`
 	GivenUp   *Int64 `json:"givenUp" doc:"Archived records, possibly without those before the last leader change; null if unknown."`

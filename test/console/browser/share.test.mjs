@@ -10,8 +10,8 @@ test("a share group shows its record states, and its dead letters can be redrive
   await withPage(t, { axe: true }, async (page) => {
     await visit(page, "groups/workers", "workers");
     const queue = page.getByRole("table", { name: "Queue by partition" });
-    // Topic, partition, start offset, end offset, acquired, released, archived.
-    const row = new RegExp(["jobs", "0", "2", "7", process.env.LOCKED, "1", process.env.ARCHIVED].join("\\s*"));
+    // Topic, partition, start offset, end offset, ready, in flight, waiting, released, dead-lettered.
+    const row = new RegExp(["jobs", "0", "2", "7", process.env.STATES, "1", process.env.ARCHIVED].join("\\s*"));
     await queue.getByRole("row").filter({ hasText: row }).waitFor();
     for (const theme of themes) {
       await inTheme(page, theme);

@@ -1629,13 +1629,19 @@ export interface Queue {
   partitions: QueuePartition[];
   /** The group's dead letter topic; empty if there is none. */
   deadLetters?: string;
-  /** Reason why the released and archived counts are missing. */
+  /** Reason why the released counts are missing. */
   problem?: string;
 }
 
 export interface QueuePartition {
   topic: string;
   partition: number;
+  /** Records that are due and that no member has acquired; null if the broker does not report it. */
+  ready: Int64 | null;
+  /** Records that wait for a backoff or a delay; null if the broker does not report it. */
+  waiting: Int64 | null;
+  /** Set if the split between ready and waiting records is an estimate. */
+  estimated?: boolean;
   /** Records currently acquired by members; null if the broker does not report it, as with Apache Kafka. */
   held: Int64 | null;
   /** Records released and awaiting redelivery; null if unknown. */
@@ -3690,7 +3696,7 @@ export interface Api {
   deleteGroup: { params: { cluster: string; group: string }; query: DryRun; body: undefined; answer: Done };
   /** Get a group's recent history. */
   getGroupHistory: { params: { cluster: string; group: string }; query: HistoryQuery; body: undefined; answer: GroupHistory };
-  /** Get the acquired, released and archived record counts of a share group. */
+  /** Count the records of a share group by their delivery state. */
   getGroupQueue: { params: { cluster: string; group: string }; query: undefined; body: undefined; answer: Queue };
   /** Get the topology of a streams group, with each task's owner, standbys and lag. */
   getGroupTopology: { params: { cluster: string; group: string }; query: undefined; body: undefined; answer: Topology };

@@ -10,13 +10,15 @@ import { Name } from "../../parts/Name.tsx";
 
 const intervalMs = 3000;
 
-/** Shows the delivery state of each partition of a share group: acquired, released and archived records. */
+/** Shows the delivery state of each partition of a share group: ready, in-flight, waiting and archived records. */
 export function ShareQueue({ group: g }: { group: Group }) {
   const { id } = useCluster();
   const loaded = useLoad(`queue/${id}/${g.name}`, (signal) => get<Queue>(api(id, `/groups/${seg(g.name)}/queue`), {}, signal), intervalMs);
   const q = loaded.data;
   const at = new Map(q?.partitions.map((p) => [`${p.topic}/${p.partition}`, p]));
   const of = (o: GroupOffset) => at.get(`${o.topic}/${o.partition}`);
+  const estimate = (o: GroupOffset, state: "ready" | "waiting") => (of(o)?.estimated ? "~" : "") + count(of(o)?.[state]);
+  const archived = q?.deadLetters ? "Dead-lettered" : "Archived";
   const columns: Column<GroupOffset>[] = [
     {
       id: "topic",
@@ -31,9 +33,11 @@ export function ShareQueue({ group: g }: { group: Group }) {
     { id: "partition", title: "Partition", width: "68px", num: true, cell: (o) => o.partition },
     { id: "start", title: "Start offset", width: "96px", num: true, cell: (o) => count(o.committed) },
     { id: "end", title: "End offset", width: "96px", num: true, cell: (o) => (o.end === "-1" ? "–" : count(o.end)) },
-    { id: "held", title: "Acquired", width: "88px", num: true, cell: (o) => count(of(o)?.held) },
-    { id: "again", title: "Released", width: "88px", num: true, cell: (o) => count(of(o)?.again) },
-    { id: "givenUp", title: "Archived", width: "88px", num: true, cell: (o) => count(of(o)?.givenUp) },
+    { id: "ready", title: "Ready", width: "88px", num: true, cell: (o) => estimate(o, "ready") },
+    { id: "held", title: "In flight", width: "72px", num: true, cell: (o) => count(of(o)?.held) },
+    { id: "waiting", title: "Waiting", width: "88px", num: true, cell: (o) => estimate(o, "waiting") },
+    { id: "again", title: "Released", width: "76px", num: true, cell: (o) => count(of(o)?.again) },
+    { id: "givenUp", title: archived, width: "108px", num: true, cell: (o) => count(of(o)?.givenUp) },
     { id: "behind", title: "Time lag", width: "96px", num: true, cell: (o) => duration(o.timeBehind) },
     {
       id: "peek",
@@ -61,16 +65,17 @@ export function ShareQueue({ group: g }: { group: Group }) {
         total={g.offsets.length}
         row={(i) => g.offsets[i]}
         rowKey={(o) => `${o.topic}/${o.partition}`}
-        minWidth={880}
+        minWidth={1040}
         phoneColumns={["topic", "partition", "behind"]}
         height="480px"
         empty="The group has not consumed any records."
       />
       <p className="muted">
-        Records before the start offset are complete. Acquired records are locked by a member. Released records are awaiting redelivery.
-        Archived records were rejected or reached the delivery limit; their count restarts when the partition's leader changes.{" "}
-        {q?.partitions.some((p) => p.held === null) &&
-          " Acquired counts, and archived counts before the start offset, require brolga's broker metrics."}{" "}
+        Records before the start offset are complete. Ready records can be delivered, records in flight are locked by a member, and waiting
+        records are held back by the retry backoff or the delivery delay. Released counts those among them that a member has returned.{" "}
+        {archived} records were rejected or reached the delivery limit; each leader counts them since it started.{" "}
+        {q?.partitions.some((p) => p.estimated) && " A tilde marks an estimate."}{" "}
+        {q?.partitions.some((p) => p.held === null) && " Most counts require a brolga broker as the partition's leader."}{" "}
         {q && !q.deadLetters && (
           <>
             {" "}
