@@ -16,9 +16,17 @@ import (
 
 // checkTopicConfig returns the canonical form of a value, or the reason why a file cannot contain the config.
 func checkTopicConfig(key, value string) (string, error) {
-	def, known := config.Topic(key)
+	return checkKey("topic", config.Topic, key, value)
+}
+
+func checkGroupConfig(key, value string) (string, error) {
+	return checkKey("group", config.Group, key, value)
+}
+
+func checkKey(resource string, lookUp func(string) (config.Def, bool), key, value string) (string, error) {
+	def, known := lookUp(key)
 	if !known || def.Internal {
-		return "", fmt.Errorf("unknown topic config %q", key)
+		return "", fmt.Errorf("unknown %s config %q", resource, key)
 	}
 	value, err := config.ExpandUnits(key, value)
 	if err != nil {
@@ -50,8 +58,11 @@ func checkClusterConfig(key, value string) (string, error) {
 }
 
 func checkConfig(kind kmsg.ConfigResourceType, key, value string) (string, error) {
-	if kind == kmsg.ConfigResourceTypeTopic {
+	switch kind {
+	case kmsg.ConfigResourceTypeTopic:
 		return checkTopicConfig(key, value)
+	case kmsg.ConfigResourceTypeGroupConfig:
+		return checkGroupConfig(key, value)
 	}
 	return checkClusterConfig(key, value)
 }
@@ -83,7 +94,11 @@ func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want ma
 	for _, key := range sortedKeys(have.Dynamic) {
 		_, listed := want[key]
 		_, err := checkConfig(kind, key, have.Dynamic[key])
-		if listed || err != nil || isToolState(key) || name == "" && key == minISR || !p.prunes(Configs, key+" of "+cmp.Or(name, "the cluster")) {
+		if listed || err != nil || isToolState(key) || name == "" && key == minISR {
+			continue
+		}
+		prunesGroups := kind == kmsg.ConfigResourceTypeGroupConfig && slices.Contains(p.options.Prune, Groups)
+		if !prunesGroups && !p.prunes(Configs, key+" of "+cmp.Or(name, "the cluster")) {
 			continue
 		}
 		c.Unset = append(c.Unset, key)

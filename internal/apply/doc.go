@@ -1,4 +1,4 @@
-// Package apply manages the topics, configs, users, roles, ACLs, quotas and schemas of a cluster from YAML files. It
+// Package apply manages the topics, groups, configs, users, roles, ACLs, quotas and schemas of a cluster from YAML files. It
 // implements `brolga apply`, `diff` and `export`, and seeds containers, test brokers and the Helm chart's clusters. It is
 // a Kafka protocol client, so everything except roles also works with Apache Kafka. docs/use/apply.md describes the file.
 //

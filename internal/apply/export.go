@@ -33,7 +33,7 @@ func Export(ctx context.Context, c Cluster, kinds []Kind) (text []byte, warnings
 	e := &exporter{cluster: c}
 	exporters := map[Kind]func(context.Context) error{
 		Configs: e.exportConfigs, Topics: e.exportTopics, Users: e.exportUsers, Roles: e.exportRoles, ACLs: e.exportACLs,
-		Quotas: e.exportQuotas, Schemas: e.exportSchemas,
+		Quotas: e.exportQuotas, Schemas: e.exportSchemas, Groups: e.exportGroups,
 	}
 	for _, kind := range Kinds() {
 		if !slices.Contains(kinds, kind) {

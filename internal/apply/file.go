@@ -22,6 +22,7 @@ type Kind string
 const (
 	Configs Kind = "configs"
 	Topics  Kind = "topics"
+	Groups  Kind = "groups"
 	Users   Kind = "users"
 	Roles   Kind = "roles"
 	ACLs    Kind = "acls"
@@ -30,7 +31,7 @@ const (
 )
 
 // Kinds returns all kinds of resources.
-func Kinds() []Kind { return []Kind{Configs, Topics, Users, Roles, ACLs, Quotas, Schemas} }
+func Kinds() []Kind { return []Kind{Configs, Topics, Groups, Users, Roles, ACLs, Quotas, Schemas} }
 
 // File holds the validated resources of one or more YAML files, including the passwords and schemas that they refer to.
 type File struct {
@@ -40,10 +41,11 @@ type File struct {
 	document
 }
 
-// document has the layout of the file. The struct tags serve only Export.
+// document has the layout of the file. The yaml tags serve only Export. The json tag keeps the Digest of a file without groups.
 type document struct {
 	Configs map[string]string `yaml:"configs,omitempty"`
 	Topics  []topic           `yaml:"topics,omitempty"`
+	Groups  []group           `yaml:"groups,omitempty" json:",omitempty"`
 	Users   []user            `yaml:"users,omitempty"`
 	Roles   []role            `yaml:"roles,omitempty"`
 	ACLs    []aclEntry        `yaml:"acls,omitempty"`
@@ -102,6 +104,7 @@ func (f *File) add(top *object) {
 		maps.Copy(f.Configs, configs)
 	}
 	f.Topics = append(f.Topics, entries(top, "topics", "a topic", parseTopic)...)
+	f.Groups = append(f.Groups, entries(top, "groups", "a group", parseGroup)...)
 	f.Users = append(f.Users, entries(top, "users", "a user", parseUser)...)
 	f.Roles = append(f.Roles, entries(top, "roles", "a role", parseRole)...)
 	f.ACLs = append(f.ACLs, entries(top, "acls", "an ACL", parseACL)...)

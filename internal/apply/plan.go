@@ -16,7 +16,7 @@ import (
 
 // Options select what a plan may change. By default it creates and updates resources, and deletes none.
 type Options struct {
-	// Prune lists the kinds of resources to delete if the file omits them. Configs includes those of the listed topics.
+	// Prune lists the kinds of resources to delete if the file omits them. Configs includes those of the listed topics and groups.
 	Prune []Kind
 	// ResetPasswords sets the passwords of existing users without comparing them first.
 	ResetPasswords bool
@@ -39,7 +39,7 @@ const (
 // Change is a difference between the file and the cluster.
 type Change struct {
 	Action   Action   `json:"action"`
-	Resource string   `json:"resource"` // topic, configs, user, role, ACL, quota, subject or schema
+	Resource string   `json:"resource"` // topic, group, configs, user, role, ACL, quota, subject or schema
 	Name     string   `json:"name"`
 	Details  []string `json:"details,omitempty"`
 	// Risk says what the change destroys. A change with a risk requires confirmation.
@@ -63,6 +63,7 @@ const (
 	setDefaults phase = iota
 	changeTopics
 	shortenDefaults // after the topic configs that override them
+	changeGroups
 	registerSchemas
 	changeQuotas
 	deleteTopics
@@ -111,7 +112,7 @@ func NewPlan(ctx context.Context, f *File, c Cluster, o Options) (*Plan, error) 
 	ctx = schemaclient.RequireCurrent(ctx)
 	planners := map[Kind]func(context.Context) error{
 		Configs: p.planConfigs, Topics: p.planTopics, Users: p.planUsers, Roles: p.planRoles, ACLs: p.planACLs, Quotas: p.planQuotas,
-		Schemas: p.planSchemas,
+		Schemas: p.planSchemas, Groups: p.planGroups,
 	}
 	for _, kind := range Kinds() {
 		if !f.has(kind) {
@@ -148,7 +149,7 @@ func (o Options) check(f *File) error {
 		switch {
 		case kind == Schemas:
 			return errors.New("schemas cannot be pruned, because records may still refer to them")
-		case !f.has(kind) && (kind != Configs || !f.has(Topics)):
+		case !f.has(kind) && (kind != Configs || !f.has(Topics) && !f.has(Groups)):
 			return fmt.Errorf("cannot prune %s: %s has no %[1]s section; to delete all of them, add an empty one", kind, f.name)
 		}
 	}

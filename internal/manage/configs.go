@@ -3,9 +3,11 @@ package manage
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -54,6 +56,24 @@ func describeConfigs(ctx context.Context, c kmsg.Requestor, kind kmsg.ConfigReso
 		}
 	}
 	return all, nil
+}
+
+// ConfiguredGroups returns the sorted names of the groups that have configs. It returns errors.ErrUnsupported for Kafka before 4.1.
+func (c Cluster) ConfiguredGroups(ctx context.Context) (names []string, _ error) {
+	req := kmsg.NewPtrListConfigResourcesRequest()
+	req.ResourceTypes = []int8{int8(kmsg.ConfigResourceTypeGroupConfig)}
+	resp, err := req.RequestWith(ctx, c)
+	switch {
+	case err != nil && strings.Contains(err.Error(), "broker is too old"), err == nil && resp.Version == 0:
+		return nil, fmt.Errorf("failed to list the groups that have configs: %w", errors.ErrUnsupported)
+	case err != nil:
+		return nil, err
+	}
+	for _, r := range resp.ConfigResources {
+		names = append(names, r.Name)
+	}
+	slices.Sort(names)
+	return names, BrokerError(resp.ErrorCode, nil)
 }
 
 // ConfigChange is one atomic change of the configs of a resource. The broker "" stands for the cluster-wide defaults.

@@ -312,6 +312,27 @@ func TestAlertsForGroups(t *testing.T) {
 	s.firesWithin(5*time.Minute, "KafkaGroupBlocked", "KafkaGroupLagGrowing", "KafkaGroupStalled")
 }
 
+func TestAlertsForQueues(t *testing.T) {
+	s := alertSite(t, 1)
+	s.start("share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1")
+	s.brolga("topics --create --topic t --config retention.ms=3600000")
+	s.produce("t", 150, 1)
+	s.watch()
+	for group, configs := range map[string]string{
+		"hasty": "share.retry.backoff.ms=0",
+		"full":  "share.retry.backoff.ms=1h --set share.partition.max.record.locks=100",
+		"late":  "share.delivery.delay.ms=2h",
+	} {
+		s.brolga("group alter " + group + " --set share.auto.offset.reset=earliest --set " + configs)
+		member := s.Client(t, kgo.ShareGroup(group), kgo.ConsumeTopics("t"))
+		s.every(10*time.Millisecond, func() {
+			member.PollFetches(t.Context()).EachRecord(func(r *kgo.Record) { r.Ack(kgo.AckRelease) })
+			_ = member.FlushAcks(t.Context()) // fails when the test ends
+		})
+	}
+	s.firesWithin(3*time.Minute, "BrolgaQueueRetentionShort", "BrolgaQueueAttemptsExhausted", "BrolgaQueueWindowFull")
+}
+
 // startTiered starts a node with the tiered topic t, and returns the directory of its object store.
 func (s *site) startTiered(settings ...string) (store string) {
 	store = s.TempDir()

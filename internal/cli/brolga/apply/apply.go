@@ -41,7 +41,7 @@ func ApplyCommand(env *process.Env) *cobra.Command {
 	var f planFlags
 	return f.command(env, native.Spec{
 		Use: "apply FILE...", Short: "Make the cluster match YAML files", Effect: native.Destroys, Run: f.apply,
-		Long: `Creates and updates the topics, configs, users, roles, ACLs, quotas and schemas in FILE ("-" is standard input):
+		Long: `Creates and updates the topics, groups, configs, users, roles, ACLs, quotas and schemas in FILE ("-" is standard input):
 
   topics:
     - name: orders

@@ -94,18 +94,40 @@ func TestGuideAppliesOnceAndSurvivesAnExport(t *testing.T) {
 	c.unchangedBy("diff -", complete, native.ExitDifferences, "+ role order-writers")
 	c.unchangedBy("apply - --dry-run --yes", complete, 0, "+ user shop")
 	var r result
-	if err := json.Unmarshal([]byte(c.run("apply -f - --json", complete, 0)), &r); err != nil || len(r.Changes) != 9 || !r.Changes[8].Applied {
+	err := json.Unmarshal([]byte(c.run("apply -f - --json", complete, 0)), &r)
+	if err != nil || len(r.Changes) != 10 || !r.Changes[9].Applied {
 		t.Fatalf("got %+v, %v", r, err)
 	}
 	c.unchangedBy("apply -", complete, 0, "No changes.", "neither compared nor changed", "--prune configs: retention.ms of orders")
 
-	exported := c.run("export", "", 0, "Group:checkout", "patternType: prefixed", "10485760", "compatibility: FULL", "2097152")
+	exported := c.run("export", "", 0, "Group:checkout", "patternType: prefixed", "10485760", "compatibility: FULL", "2097152",
+		`share.retry.backoff.ms: "1000"`)
 	c.run("diff - --prune "+strings.Join(prunable(), ","), exported, 0)
 	c.run("diff -", c.run("export --json", "", 0), 0)
 	other := startAnother(t)
 	other.unchangedBy("apply -", exported, 1, "add passwordEnv")
 	other.run("apply -", strings.Replace(exported, "name: shop\n", "name: shop\n    passwordEnv: SHOP_PASSWORD\n", 1), 0)
 	other.run("export", "", 0, exported)
+}
+
+func TestGroupConfigs(t *testing.T) {
+	c := start(t)
+	const file = `
+topics:
+  - {name: dlq.jobs, configs: {errors.deadletterqueue.group.enable: true}}
+groups:
+  - {name: a, configs: {share.delivery.delay.ms: 1d, errors.deadletterqueue.topic.name: dlq.jobs}}
+  - {name: b, configs: {share.retry.backoff.ms: 1s}}`
+	c.unchangedBy("apply -", "groups: [{name: a, configs: {retention.ms: 1}}]", 1, "unknown group config")
+	c.unchangedBy("apply -", "groups: [{name: a}, {name: a}]", 1, "already")
+	c.unchangedBy("apply -", "groups: [{name: a, configs: {share.delivery.count.limit: 99}}]", 1, "must be in the range")
+	c.run("apply -", file, 0, "+ group a\n", "share.delivery.delay.ms: (default) -> 86400000")
+	c.unchangedBy("apply -", file, 0, "No changes.")
+	const fewer = "groups: [{name: a, configs: {share.delivery.delay.ms: 1d}}]"
+	c.unchangedBy("apply -", fewer, 0, "No changes.", "errors.deadletterqueue.topic.name of a")
+	c.run("apply - --prune configs --yes", fewer, 0, "dlq.jobs -> (default)", "Applied 1 change.")
+	c.run("apply - --prune groups --yes", fewer, 0, "~ group b\n", "1000 -> (default)", "Applied 1 change.")
+	c.run("diff - --prune groups", fewer, 0)
 }
 
 func TestOneRejectedEntryPreventsAllChanges(t *testing.T) {
@@ -180,7 +202,7 @@ func TestOnlyPruneDeletes(t *testing.T) {
 	_, complete := guideExamples(t)
 	c.run("apply -", complete, 0)
 	c.run("apply -", "{topics: [{name: _tool}], quotas: [{user: <default>, clientId: x, limits: {request_percentage: 99.5}}]}", 0)
-	const empty = "{configs: {}, topics: [], users: [], roles: [], acls: [], quotas: []}"
+	const empty = "{configs: {}, topics: [], groups: [], users: [], roles: [], acls: [], quotas: []}"
 	c.unchangedBy("apply - --yes", empty, 0, "No changes.", "--prune acls")
 	c.unchangedBy("apply - --yes --prune topics", "acls: []", 1, "has no topics section")
 	for _, kind := range prunable() {

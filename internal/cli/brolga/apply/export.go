@@ -18,7 +18,7 @@ func ExportCommand(env *process.Env) *cobra.Command {
 	var only []string
 	cmd := native.New(env, native.Spec{
 		Use: "export", Short: "Print the cluster's resources as a YAML file for apply", Connect: native.ClusterAndRegistry,
-		Long: `Prints the topics, configs, users, roles, ACLs, quotas and latest schemas that you may describe, in the format of
+		Long: `Prints the topics, groups, configs, users, roles, ACLs, quotas and latest schemas that you may describe, in the format of
 brolga apply. The file has no records, offsets, passwords or schema IDs, so it is not a backup.`,
 		Example: "brolga export > cluster.yaml\nbrolga export --only topics,acls",
 		Run:     func(c *native.Call, _ []string) error { return export(c, only) },

@@ -3,6 +3,7 @@ package group
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -19,8 +20,8 @@ import (
 
 // Command returns brolga group.
 func Command(env *process.Env) *cobra.Command {
-	return native.Family("group", "Inspect, reset and delete consumer, share and streams groups",
-		groupList(env), groupDescribe(env), groupResetOffsets(env), groupDeleteOffsets(env), groupDelete(env))
+	return native.Family("group", "Inspect, configure, reset and delete consumer, share and streams groups",
+		groupList(env), groupDescribe(env), groupAlter(env), groupResetOffsets(env), groupDeleteOffsets(env), groupDelete(env))
 }
 
 type groupSummary struct {
@@ -133,6 +134,9 @@ type groupDetails struct {
 	Assignor    string        `json:"assignor"`
 	Offsets     []groupOffset `json:"offsets"`
 	Members     []groupMember `json:"members"`
+	// Queues and Configs are set only for share groups.
+	Queues  []groupQueue      `json:"queues,omitempty"`
+	Configs map[string]string `json:"configs,omitempty"`
 }
 
 type groupOffset struct {
@@ -158,8 +162,9 @@ func groupDescribe(env *process.Env) *cobra.Command {
 		Use: "describe GROUP...", Short: "Show the offsets, lag and members of groups", Connect: native.Cluster,
 		Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Groups},
 		Long: "Show the offsets, lag and members of groups. A partition without a committed offset has no lag, which is shown as a " +
-			"hyphen, or as null in JSON. For a share group, the committed offset is the start offset. --json prints an object for one " +
-			"name, and otherwise an array.\n\n" + patternHelp,
+			"hyphen, or as null in JSON. For a share group, the committed offset is the start offset, and the records are " +
+			"counted by state. DEAD-LETTERED counts those that were rejected or reached the delivery limit, with or without a dead-letter " +
+			"topic, on the partition's leader since it started. --json prints an object for one name, and otherwise an array.\n\n" + patternHelp,
 		Example: "brolga group describe billing\nbrolga group describe 'billing*' --json",
 		Run: action.Connected(func(c action.Call, args []string) error {
 			return selector.DescribeAll(c, args, func(name string) (any, error) { return describeGroup(c, name) })
@@ -189,11 +194,29 @@ func describeGroup(c action.Call, name string) (any, error) {
 		d.Members = append(d.Members, groupMember{m.ID, m.InstanceID, m.ClientID, m.Host, m.Assignment})
 		members = append(members, action.Row(m.ID, m.ClientID, m.Host, cmp.Or(strings.Join(assigned, " "), "-")))
 	}
+	var queues, configs [][]string
+	if d.Type == "share" {
+		d.Queues, queues = queuesOf(g.Queue)
+		if d.Configs, err = c.Cluster.GroupConfigs(name); err != nil {
+			c.Warn("The configs are not shown. " + err.Error())
+		}
+		for _, key := range slices.Sorted(maps.Keys(d.Configs)) {
+			configs = append(configs, action.Row(key, d.Configs[key]))
+		}
+	}
 	if !c.JSON {
 		c.Table([]string{"GROUP", "TYPE", "STATE", "MEMBERS", "LAG"}, [][]string{action.Row(d.Name, d.Type, d.State, d.MemberCount, d.Lag)})
 		if len(offsets) > 0 {
 			c.Env.Outln("")
 			c.TrimmedTable([]string{"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "NOTE"}, offsets)
+		}
+		if len(queues) > 0 {
+			c.Env.Outln("")
+			c.TrimmedTable([]string{"TOPIC", "PARTITION", "READY", "IN-FLIGHT", "WAITING", "DEAD-LETTERED", "NOTE"}, queues)
+		}
+		if len(configs) > 0 {
+			c.Env.Outln("")
+			c.Table([]string{"CONFIG", "VALUE"}, configs)
 		}
 		if len(members) > 0 {
 			c.Env.Outln("")

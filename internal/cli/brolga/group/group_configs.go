@@ -1,0 +1,97 @@
+package group
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/native/action"
+	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+// configChange is a change of one config. Before and After are nil if the default applies.
+type configChange struct {
+	Name   string  `json:"name"`
+	Before *string `json:"before"`
+	After  *string `json:"after"`
+}
+
+func groupAlter(env *process.Env) *cobra.Command {
+	in := view.ConfigChange{Set: map[string]string{}}
+	cmd := native.New(env, native.Spec{
+		Use: "alter GROUP", Aliases: []string{"alter-config"}, Short: "Change the configs of a group",
+		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Groups},
+		Long: "Change the configs of a group, which does not have to exist yet. Other configs keep their values.\n\n" + flagtype.UnitsHelp,
+		Example: "# Wait before a released record is delivered again\nbrolga group alter workers --set share.retry.backoff.ms=1s\n\n" +
+			"brolga group alter reminders --unset share.delivery.delay.ms",
+		Run: action.Connected(func(c action.Call, args []string) error { return alterGroup(c, args[0], in) }, action.AtLeastOne("set", "unset")),
+	})
+	cmd.Flags().VarP(flagtype.Configs(in.Set), "set", "c", "config as `name=value`; can be repeated")
+	cmd.Flags().StringSliceVar(&in.Unset, "unset", nil, "`names` of configs that return to their defaults")
+	return cmd
+}
+
+func alterGroup(c action.Call, group string, in view.ConfigChange) error {
+	current, err := c.Cluster.GroupConfigs(group)
+	hidden := action.HasCode(err, kerr.GroupAuthorizationFailed) // the user may still be allowed to change them
+	if err != nil && !hidden {
+		return err
+	}
+	for _, name := range in.Unset {
+		if _, known := config.Group(name); !known && current[name] == "" { // brokers ignore this mistake
+			return fmt.Errorf("group %s has no config %s", group, name)
+		}
+	}
+	return c.Execute("Change the configs of group "+group+"?", func(bool) (*action.Change, error) {
+		done, err := c.Cluster.ChangeGroupConfigs(group, in)
+		ch := action.ChangeOf(done, "CONFIG", "BEFORE", "AFTER")
+		ch.Harmless = true
+		for _, name := range slices.Concat(slices.Sorted(maps.Keys(in.Set)), in.Unset) {
+			v := configChange{name, lookUp(current, name), lookUp(in.Set, name)}
+			before, after := *cmp.Or(v.Before, new("(default)")), *cmp.Or(v.After, new("(default)"))
+			ch.Changed = ch.Changed || hidden || before != after
+			ch.Add(v, name, before, after)
+		}
+		return ch, err
+	})
+}
+
+func lookUp(configs map[string]string, name string) *string {
+	if value, ok := configs[name]; ok {
+		return &value
+	}
+	return nil
+}
+
+// groupQueue counts the records of a share group in one partition.
+type groupQueue struct {
+	Topic        string `json:"topic"`
+	Partition    int32  `json:"partition"`
+	Ready        int64  `json:"ready"`
+	InFlight     int64  `json:"inFlight"`
+	Waiting      int64  `json:"waiting"`
+	DeadLettered int64  `json:"deadLettered"`
+	// Estimated is set if the split between Ready and Waiting is an estimate.
+	Estimated bool `json:"estimated"`
+}
+
+func queuesOf(partitions []view.QueuePartition) (queues []groupQueue, rows [][]string) {
+	for _, p := range partitions {
+		q := groupQueue{p.Topic, p.Partition, int64(*p.Ready), int64(*p.Held), int64(*p.Waiting), int64(*p.GivenUp), p.Estimated}
+		note := ""
+		if q.Estimated {
+			note = "Ready and waiting are estimates."
+		}
+		queues = append(queues, q)
+		rows = append(rows, action.Row(q.Topic, q.Partition, q.Ready, q.InFlight, q.Waiting, q.DeadLettered, note))
+	}
+	return queues, rows
+}
