@@ -33,6 +33,14 @@ func RunScript(t testing.TB, path string) Result {
 	}}.Run(t, "", path)
 }
 
+// PythonProgram starts a script in test/compat/python, with confluent-kafka.
+func PythonProgram(t testing.TB, script string, args ...string) *Process {
+	t.Helper()
+	python := file(t, "python/venv/bin/python", "librdkafka's Python binding")
+	args = append([]string{file(t, "python/"+script, script)}, args...)
+	return start(t, exec.CommandContext(context.WithoutCancel(t.Context()), python, args...))
+}
+
 // Shell starts bash in a directory, with brolga and its tools on the PATH. It reads commands from its standard input.
 func Shell(t testing.TB, dir string) *Process {
 	t.Helper()

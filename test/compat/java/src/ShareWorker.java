@@ -4,7 +4,8 @@
 //
 // It prints the partition, offset, delivery count and value of each record. The first word of the
 // value selects the action: release, reject, renew (once, then accept), lock (print the lock duration
-// and accept) or hold (neither acknowledge nor poll again). Any other record is accepted. It also
+// and accept), hold (neither acknowledge nor poll again) or needs (release while the file named by the
+// rest of the value exists, and print the outcome). Any other record is accepted. It also
 // prints offsets that the client acknowledged without delivering a record.
 
 import java.time.Duration;
@@ -68,6 +69,10 @@ public class ShareWorker {
                         renewed.add(r);
                     } else if (word.equals("hold")) {
                         holds = true;
+                    } else if (word.equals("needs")) {
+                        boolean down = new java.io.File(r.value().substring("needs ".length())).exists();
+                        System.out.println((down ? "released\t" : "processed\t") + r.offset());
+                        consumer.acknowledge(r, down ? AcknowledgeType.RELEASE : AcknowledgeType.ACCEPT);
                     } else if (word.equals("release")) {
                         consumer.acknowledge(r, AcknowledgeType.RELEASE);
                     } else if (word.equals("reject")) {
