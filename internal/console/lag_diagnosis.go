@@ -100,9 +100,8 @@ func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 			add(view.LevelInfo, "few_members", "", "The group has %s for %s.", wording.Count(n, "member"), wording.Count(assigned, "partition"))
 		}
 	}
-	if n := waitingRecords(s); n > 0 {
-		add(view.LevelInfo, "waiting", "", "About %s waiting for the retry backoff or the delivery delay.",
-			wording.CountThat(int(n), "record", "is", "are"))
+	if waitingRecords(s) > 0 {
+		add(view.LevelInfo, "waiting", "", "The lag includes records that are waiting for the retry backoff or the delivery delay.")
 	}
 	if idle > 0 {
 		add(view.LevelInfo, "idle_members", "Members beyond the number of partitions do not add throughput.", "%s no assigned partitions.",

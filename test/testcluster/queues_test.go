@@ -105,3 +105,32 @@ func TestWaitingIsNotAStall(t *testing.T) {
 		})
 	})
 }
+
+func TestDelayQueueWithTransactionsAndBrokerTimestamps(t *testing.T) {
+	t.Parallel()
+	Run(t, 1, 3, append(smallShareState, "transaction.state.log.num.partitions=1"), func(c *Cluster) {
+		const delay = 20 * time.Second
+		c.CreateTopic("jobs", 1, "message.timestamp.type=LogAppendTime")
+		c.configureQueue("later", "share.delivery.delay.ms=20000", "share.isolation.level=read_committed")
+		var received atomic.Int64
+		defer c.runWorker("later", "jobs", func(r *kgo.Record) bool {
+			if age := time.Since(r.Timestamp); age < delay || age > delay+time.Second || string(r.Key) != "true" {
+				t.Errorf("record %d with committed=%s was delivered after %v", r.Offset, r.Key, age)
+			}
+			received.Add(1)
+			return true
+		})()
+		producer := c.Client(kgo.TransactionalID("jobs"), kgo.ProducerBatchCompression(kgo.GzipCompression()))
+		for _, commit := range []bool{true, false, true, false, true} {
+			r := &kgo.Record{Topic: "jobs", Key: fmt.Append(nil, commit), Value: make([]byte, 1000), Timestamp: time.Now().Add(-time.Hour)}
+			c.noError(producer.BeginTransaction())
+			c.noError(producer.ProduceSync(context.Background(), r).FirstErr())
+			time.Sleep(3 * time.Second)
+			c.noError(producer.EndTransaction(context.Background(), kgo.TransactionEndTry(commit)))
+		}
+		time.Sleep(delay)
+		if n := received.Load(); n != 3 {
+			t.Errorf("got %d records, want 3", n)
+		}
+	})
+}

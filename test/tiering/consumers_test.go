@@ -129,6 +129,20 @@ func TestConsumersCannotTellWhereRecordsAreStored(t *testing.T) {
 			t.Errorf("got offsets %v, want %v", got, want)
 		}
 	})
+	t.Run("delay queue", func(t *testing.T) {
+		c.await(0, "changed", "group", "alter", "later", "--set", "share.auto.offset.reset=earliest",
+			"--set", "share.isolation.level=read_committed", "--set", "share.delivery.delay.ms=365d")
+		client := f.Client(t, kgo.ShareGroup("later"), kgo.ConsumeTopics(topic))
+		defer client.Close()
+		c.await(0, `"estimated": false`, "group", "describe", "later", "--json")
+		if n := client.BufferedFetchRecords(); n > 0 {
+			t.Errorf("got %d records that are not due", n)
+		}
+		c.await(0, "changed", "group", "alter", "later", "--set", "share.delivery.delay.ms=1")
+		if got := poll(t, client, len(want)); !slices.Equal(slices.Sorted(slices.Values(got)), want) {
+			t.Errorf("got offsets %v, want %v", got, want)
+		}
+	})
 	t.Run("timestamps", func(t *testing.T) {
 		for _, r := range []*kgo.Record{committed[0], committed[44], committed[len(committed)-1]} {
 			listed, err := c.admin.ListOffsetsAfterMilli(t.Context(), r.Timestamp.UnixMilli()-1, topic)
