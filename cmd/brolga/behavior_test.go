@@ -56,6 +56,7 @@ var steps = []step{
 	{line: "topic delete dead", asks: true},
 	{line: "group list"},
 	{line: "group describe billing"},
+	{line: "group alter billing --set consumer.session.timeout.ms=50s"},
 	{line: "group reset-offsets billing --to-latest", asks: true},
 	{line: "group delete-offsets billing --topic unused", asks: true},
 	{line: "group delete billing", asks: true},

@@ -28,7 +28,7 @@ func groupAlter(env *process.Env) *cobra.Command {
 	in := view.ConfigChange{Set: map[string]string{}}
 	cmd := native.New(env, native.Spec{
 		Use: "alter GROUP", Aliases: []string{"alter-config"}, Short: "Change the configs of a group",
-		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Groups},
+		Connect: native.Cluster, Effect: native.Changes, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Groups},
 		Long: "Change the configs of a group, which does not have to exist yet. Other configs keep their values.\n\n" + flagtype.UnitsHelp,
 		Example: "# Wait before a released record is delivered again\nbrolga group alter workers --set share.retry.backoff.ms=1s\n\n" +
 			"brolga group alter reminders --unset share.delivery.delay.ms",
