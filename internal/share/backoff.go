@@ -1,6 +1,8 @@
 package share
 
 import (
+	"math"
+	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/sched"
@@ -24,7 +26,7 @@ func (r *records) retry(s *offsetRange, nowMs int64, p policy) {
 	switch {
 	case s.state != available:
 		r.countDiscarded(s)
-		r.exhausted.add(s, nowMs)
+		r.noteExhausted(s, nowMs)
 	case p.backoffMs > 0:
 		s.state = waiting
 		s.deadlineMs = nowMs + jitter(p.backoff(s.count), nowMs+s.first)
@@ -63,12 +65,22 @@ const maxFinished = 1 << 30
 // window returns the number of offsets from the start offset on that may be delivered.
 //
 // In Kafka, completed records count until the start offset passes them. With a backoff they do not, because a single waiting record
-// would otherwise stop a busy partition. They count again if the state becomes too fragmented, which bounds its size.
+// would otherwise stop a busy partition.
 func (r *records) window(c *GroupConfig) int64 {
-	if c.BackoffMs == 0 || int64(len(r.ranges)) > 2*c.Locks {
+	if c.BackoffMs == 0 {
 		return c.Locks
 	}
 	return c.Locks + min(r.finished(), maxFinished)
+}
+
+// forgetOutcomes gives all completed records the same state, so that their ranges merge here and on the coordinator. This bounds the
+// state behind a waiting record, which the window does not. The count is the highest, so that it supersedes whatever was stored before.
+func (r *records) forgetOutcomes() {
+	for i := range r.ranges {
+		if s := &r.ranges[i]; s.state.terminal() && s.count != math.MaxInt16 {
+			*s = offsetRange{first: s.first, last: s.last, state: acknowledged, count: math.MaxInt16, unwritten: true}
+		}
+	}
 }
 
 const (
@@ -76,19 +88,20 @@ const (
 	exhaustedWithin = 10 * time.Second
 	// minExhaustedRun is how many such records in a row indicate an outage, as opposed to poison records.
 	minExhaustedRun = 10
+	// maxExhaustedRuns is how many shorter runs are remembered. Concurrent members complete a run in any order.
+	maxExhaustedRuns = 128
 )
 
-// exhaustedRun is the latest run of adjacent records that members released until the delivery limit, each within exhaustedWithin.
-type exhaustedRun struct{ first, last, records int64 }
-
-func (e *exhaustedRun) add(s *offsetRange, nowMs int64) {
-	if nowMs-int64(s.firstDeliverySec)*1000 > exhaustedWithin.Milliseconds() {
+// noteExhausted is called when a member has released records for the last time. It sets r.outage if they complete a run of adjacent
+// records that all spent their attempts within exhaustedWithin.
+func (r *records) noteExhausted(s *offsetRange, nowMs int64) {
+	if r.outage || nowMs-int64(s.firstDeliverySec)*1000 > exhaustedWithin.Milliseconds() {
 		return
 	}
-	const reach = 2 // spans a transaction marker
-	if e.records == 0 || s.first > e.last+reach || s.last < e.first-reach {
-		*e = exhaustedRun{first: s.first, last: s.last}
+	runs := r.exhausted.merge(stateBatch{first: s.first, last: s.last + 1}) // the next offset may be a transaction marker
+	r.exhausted = runs[max(len(runs)-maxExhaustedRuns, 0):]
+	if slices.ContainsFunc(runs, func(run stateBatch) bool { return run.last-run.first >= minExhaustedRun }) {
+		r.exhausted = nil
+		r.outage = true
 	}
-	e.first, e.last = min(e.first, s.first), max(e.last, s.last)
-	e.records += s.last - s.first + 1
 }

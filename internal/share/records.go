@@ -65,7 +65,9 @@ type records struct {
 	writing      bool // some range has its writing flag set
 	// discarded counts the records that were rejected or reached the delivery limit since the state was loaded.
 	discarded int64
-	exhausted exhaustedRun
+	// exhausted and outage are maintained by noteExhausted.
+	exhausted stateBatches
+	outage    bool
 }
 
 // noDeadline is later than any deadline.
@@ -81,6 +83,7 @@ func newRecords(start int64, known []offsetRange) *records {
 		}
 		r.extend(s.first)
 		s.firstDeliverySize = int32(min(s.last-s.first+1, math.MaxInt32))
+		s.firstDeliverySec = math.MinInt32 // unknown
 		r.ranges = append(r.ranges, s)
 		r.end = s.last + 1
 	}

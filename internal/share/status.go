@@ -110,14 +110,14 @@ type failures struct {
 	topic      string
 	stateEpoch int32
 	archived   int64
-	// exhaustedUntilMs is when the latest exhaustedRun stops being reported, and backoffMs is the backoff that did not prevent it.
+	// exhaustedUntilMs is when the latest outage stops being reported, and backoffMs is the backoff that did not prevent it.
 	exhaustedUntilMs, backoffMs int64
 }
 
 const (
 	// maxFailures limits the number of share partitions whose failures are remembered.
 	maxFailures = 10_000
-	// exhaustedReportTime is how long an exhaustedRun is reported, unless the backoff is raised.
+	// exhaustedReportTime is how long an outage that exhausted attempts is reported, unless the backoff is raised.
 	exhaustedReportTime = 15 * time.Minute
 )
 
@@ -136,8 +136,8 @@ func (p *partition) noteFailuresLocked() {
 	f.topic, f.stateEpoch = p.source.Topic(), p.stateEpoch
 	f.archived += p.r.discarded - p.noted
 	p.noted = p.r.discarded
-	if p.r.exhausted.records >= minExhaustedRun {
-		p.r.exhausted = exhaustedRun{}
+	if p.r.outage {
+		p.r.outage = false
 		f.exhaustedUntilMs, f.backoffMs = l.nowMs()+exhaustedReportTime.Milliseconds(), backoffMs
 	}
 	l.failures[p.key] = f

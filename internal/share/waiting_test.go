@@ -171,6 +171,35 @@ func TestOnlyWaitingRecordsUseUpTheWindow(t *testing.T) {
 	})
 }
 
+// The records behind a waiting one alternate between outcomes far more often than the window has places.
+func TestMixedOutcomesDoNotUseUpTheWindow(t *testing.T) {
+	withLeader(t, func(w *leaderEnv) {
+		w.c.BackoffMs, w.c.Locks = 3_600_000, 10
+		w.produce(1)
+		a := w.waiter("a")
+		a.poll()
+		a.ack(result{0, 0, release})
+		const end = 101
+		for first := int64(1); first < end; first += 2 {
+			w.produce(2)
+			a.receives(fmt.Sprintf("%d-%d:1 ", first, first+1), 0, 0)
+			a.ack(result{first, first, accept})
+			a.ack(result{first + 1, first + 1, reject})
+		}
+		w.expectProblems(forever)
+		w.expectStatus("ready 0, in flight 0, retrying 1, delayed 0, archived 50, estimated false")
+		var stored stateBatches
+		for offset, b := range w.states.records {
+			stored = stored.merge(stateBatch{offset, offset, b.DeliveryState, b.DeliveryCount})
+		}
+		if len(stored) != 2 || !stored[1].outranks(&stateBatch{state: int8(archived), count: w.c.Deliveries}) {
+			t.Errorf("the coordinator stores %v", stored)
+		}
+		w.restart()
+		w.waiter("b").receives("0-0:2 ", 0, 0)
+	})
+}
+
 func TestChangedConfigsApplyToWaitingRecords(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
 		change := func(f func()) {
@@ -356,7 +385,8 @@ func TestOnlyAQuickRunOfExhaustedRecordsIsAProblem(t *testing.T) {
 				for attempt := range 2 {
 					a.poll()
 					time.Sleep(c.pause)
-					for i := range int64(100) {
+					for n := range int64(100) {
+						i := n * 37 % 100 // concurrent members finish in any order
 						if i%c.step == 0 {
 							w.expect(a.ack(result{i, i, release}), "")
 						} else if attempt == 0 {
@@ -375,4 +405,19 @@ func TestOnlyAQuickRunOfExhaustedRecordsIsAProblem(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAttemptsBeforeALeaderChangeAreNotQuick(t *testing.T) {
+	withLeader(t, func(w *leaderEnv) {
+		w.c.Deliveries, w.c.BackoffMs = 2, 60_000
+		w.produce(20)
+		a := w.waiter("a")
+		a.poll()
+		a.ack(result{0, 19, release})
+		w.restart()
+		b := w.waiter("b")
+		b.receives("0-19:2 ", 0, 0)
+		b.ack(result{0, 19, release})
+		w.expectProblems(forever)
+	})
 }

@@ -44,6 +44,9 @@ func (p *partition) write() {
 	defer p.mu.Unlock()
 	for p.closed == nil && p.written < p.changes {
 		written := p.changes
+		if p.config().BackoffMs > 0 {
+			p.r.forgetOutcomes()
+		}
 		start, changed := p.r.takeUnwritten()
 		req := p.request(p.stateEpoch, start, changed)
 		req.Topics[0].Partitions[0].DeliveryCompleteCount = int32(p.r.finished())
