@@ -87,13 +87,8 @@ func (cl *Client) groupStates(c *operation, g *sampler.Groups) (all []GroupState
 			if s.Commits[p].Queue != nil {
 				state.Queue = append(state.Queue, queueRow(p, s.Commits[p]))
 			}
-			exact := s.Commits[p].ShareLag
-			switch {
-			case row.Committed != nil && row.Lag == nil:
+			if row.Committed != nil && row.Lag == nil {
 				state.Offsets[i].Problem, state.LagUnknown = "The partition is unavailable.", true
-			case exact != nil: // a share group may have completed records beyond its start offset
-				state.Lag += view.Int64(*exact) - *row.Lag
-				*row.Lag = view.Int64(*exact)
 			}
 		}
 		if state.LagUnknown || state.Problem != nil {
@@ -106,7 +101,7 @@ func (cl *Client) groupStates(c *operation, g *sampler.Groups) (all []GroupState
 
 // GroupConfigs returns the configs that are set on a group, which does not have to exist.
 func (cl *Client) GroupConfigs(group string) (map[string]string, error) {
-	return invoke(cl, target{}, func(c *operation) (map[string]string, error) {
+	return invoke(cl, target{route: "getGroupConfigs", group: group}, func(c *operation) (map[string]string, error) {
 		all, err := cl.k.manager().Configs(c, kmsg.ConfigResourceTypeGroupConfig, group)
 		return all[group].Dynamic, err
 	})
@@ -114,7 +109,7 @@ func (cl *Client) GroupConfigs(group string) (map[string]string, error) {
 
 // ChangeGroupConfigs sets and removes configs of a group atomically. The group does not have to exist.
 func (cl *Client) ChangeGroupConfigs(group string, in view.ConfigChange) (view.Done, error) {
-	return invoke(cl, target{}, func(c *operation) (view.Done, error) {
+	return invoke(cl, target{route: "changeGroupConfigs", group: group}, func(c *operation) (view.Done, error) {
 		if err := checkConfigChange(in); err != nil {
 			return view.Done{}, err
 		}

@@ -98,7 +98,7 @@ func offsetRows(s *sampler.Group, e *sampler.Ends) []view.GroupOffset {
 		if commit, ok := s.Commits[p]; ok {
 			at := view.Int64(commit.Offset)
 			row.Committed, row.Metadata, row.Out = &at, wording.Clip(commit.Metadata, 200), commit.Out
-			if lag, ok := sampler.LagOf(ends, commit.Offset); ok {
+			if lag, ok := commit.Lag(ends); ok {
 				v := view.Int64(lag)
 				row.Lag = &v
 			}
@@ -153,7 +153,7 @@ func memberViews(s *sampler.Group, e *sampler.Ends) []view.Member {
 			last := &v.Assignment[len(v.Assignment)-1]
 			last.Partitions = append(last.Partitions, p.Partition)
 			if commit, ok := s.Commits[p]; ok {
-				lag, _ := sampler.LagOf(e.Get(p.Topic, p.Partition), commit.Offset)
+				lag, _ := commit.Lag(e.Get(p.Topic, p.Partition))
 				v.Lag += view.Int64(lag)
 			}
 		}

@@ -181,7 +181,7 @@ func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[st
 		s := g.Groups[name]
 		most := int64(0)
 		for p, commit := range s.Commits {
-			if l, ok := sampler.LagOf(e.Get(p.Topic, p.Partition), commit.Offset); ok && l > most {
+			if l, ok := commit.Lag(e.Get(p.Topic, p.Partition)); ok && l > most {
 				most = l
 				worst[name] = p
 			}

@@ -164,7 +164,7 @@ func hotPartition(s *sampler.Group, e *sampler.Ends, lag int64) (*sampler.TopicP
 		return nil, 0
 	}
 	for p, c := range s.Commits {
-		if l, ok := sampler.LagOf(e.Get(p.Topic, p.Partition), c.Offset); ok && float64(l) > minShare*float64(lag) {
+		if l, ok := c.Lag(e.Get(p.Topic, p.Partition)); ok && float64(l) > minShare*float64(lag) {
 			return &p, float64(l) / float64(lag)
 		}
 	}

@@ -106,7 +106,7 @@ func readersByTopic(g *sampler.Groups, e *sampler.Ends) map[string]*readers {
 			lags[topic] = 0
 		}
 		for p, c := range s.Commits {
-			if l, ok := sampler.LagOf(e.Get(p.Topic, p.Partition), c.Offset); ok {
+			if l, ok := c.Lag(e.Get(p.Topic, p.Partition)); ok {
 				lags[p.Topic] += l
 			}
 		}

@@ -64,7 +64,7 @@ func topologyView(s *sampler.Group, meta *sampler.Metadata, e *sampler.Ends) vie
 			task.Partition = partition
 			for _, input := range row.Inputs {
 				commit, committed := s.Commits[sampler.TopicPartition{Topic: input.Name, Partition: partition}]
-				if lag, known := sampler.LagOf(e.Get(input.Name, partition), commit.Offset); committed && known {
+				if lag, known := commit.Lag(e.Get(input.Name, partition)); committed && known {
 					task.Lag, row.Lag = addLag(task.Lag, lag), addLag(row.Lag, lag)
 				}
 			}

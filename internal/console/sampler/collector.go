@@ -249,7 +249,7 @@ func (s *Group) chartValues(earlier *Group, e *Ends) []history.GroupValues {
 		}
 		v, ends := byTopic[p.Topic], e.Get(p.Topic, p.Partition)
 		v.Group, v.Topic, v.Members = s.Name, p.Topic, len(s.Members)
-		lag, ok := LagOf(ends, c.Offset)
+		lag, ok := c.Lag(ends)
 		if !ok || ends.Err != nil || s.err != nil || v.Lag < 0 {
 			v.Lag, v.Committed = history.Unknown, history.Unknown
 		} else {
@@ -268,7 +268,7 @@ func (s *Group) chartValues(earlier *Group, e *Ends) []history.GroupValues {
 func (s *Group) commitRate(earlier *Group, p TopicPartition) float64 {
 	if earlier != nil && s.At.After(earlier.At) {
 		if was, ok := earlier.Commits[p]; ok {
-			return float64(max(0, s.Commits[p].Offset-was.Offset)) / s.At.Sub(earlier.At).Seconds()
+			return float64(max(0, s.Commits[p].completed()-was.completed())) / s.At.Sub(earlier.At).Seconds()
 		}
 	}
 	return s.Commits[p].Out

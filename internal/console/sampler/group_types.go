@@ -38,6 +38,7 @@ func (k *Cluster) addShareMembers(ctx context.Context, g *Groups, names []string
 func (k *Cluster) addShareOffsets(ctx context.Context, g, prev *Groups, names []string) {
 	now := k.Now()
 	described, err := k.Admin.DescribeShareGroupOffsets(ctx, names...)
+	var fetched []string
 	for _, name := range names {
 		s := g.Groups[name]
 		d, ok := described[name]
@@ -45,21 +46,25 @@ func (k *Cluster) addShareOffsets(ctx context.Context, g, prev *Groups, names []
 			s.setError(errors.Join(err, d.Err))
 			continue
 		}
-		was := prev.Get(name)
+		fetched = append(fetched, name)
 		s.Commits, s.At = map[TopicPartition]Commit{}, now
 		d.Offsets.Each(func(o kadm.ShareOffset) {
 			if o.Err != nil || o.StartOffset < 0 {
 				return
 			}
-			at := TopicPartition{o.Topic, o.Partition}
-			commit := nextCommit(was, at, kadm.OffsetResponse{
-				Offset: kadm.Offset{Topic: o.Topic, Partition: o.Partition, At: o.StartOffset},
-			}, now)
+			commit := Commit{Offset: o.StartOffset}
 			if o.Lag >= 0 {
 				commit.ShareLag = &o.Lag
 			}
-			s.Commits[at] = commit
+			s.Commits[TopicPartition{o.Topic, o.Partition}] = commit
 		})
+	}
+	k.addQueues(ctx, g, fetched)
+	for _, name := range fetched {
+		commits := g.Groups[name].Commits
+		for p, c := range commits {
+			commits[p] = c.withRate(prev.Get(name), p, now)
+		}
 	}
 }
 

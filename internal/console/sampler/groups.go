@@ -229,7 +229,6 @@ func (k *Cluster) addCommits(ctx context.Context, g, prev *Groups, names []strin
 	}
 	if len(share) > 0 {
 		k.addShareOffsets(ctx, g, prev, share)
-		k.addQueues(ctx, g, share)
 	}
 	if len(query) == 0 {
 		return
@@ -251,7 +250,7 @@ func (k *Cluster) addCommits(ctx context.Context, g, prev *Groups, names []strin
 				return
 			}
 			at := TopicPartition{o.Topic, o.Partition}
-			s.Commits[at] = nextCommit(was, at, o, now)
+			s.Commits[at] = Commit{Offset: o.At, Metadata: o.Metadata}.withRate(was, at, now)
 		})
 	}
 }
@@ -267,13 +266,13 @@ func (s *Group) setError(err error) {
 	}
 }
 
-func nextCommit(was *Group, at TopicPartition, o kadm.OffsetResponse, now time.Time) Commit {
-	c := Commit{Offset: o.At, Metadata: o.Metadata}
+// withRate returns the commit with the rate at which it has advanced since the group's previous state, which may be nil.
+func (c Commit) withRate(was *Group, at TopicPartition, now time.Time) Commit {
 	if was == nil {
 		return c
 	}
 	if before, ok := was.Commits[at]; ok {
-		c.Out = smoothRate(before.Out, before.Offset, o.At, now.Sub(was.At))
+		c.Out = smoothRate(before.Out, before.completed(), c.completed(), now.Sub(was.At))
 	}
 	return c
 }
@@ -325,7 +324,7 @@ func (s *Group) Lag(e *Ends, topic string) int64 {
 			continue
 		}
 		any = true
-		if l, ok := LagOf(e.Get(p.Topic, p.Partition), c.Offset); ok {
+		if l, ok := c.Lag(e.Get(p.Topic, p.Partition)); ok {
 			sum += l
 		}
 	}
@@ -335,13 +334,16 @@ func (s *Group) Lag(e *Ends, topic string) int64 {
 	return sum
 }
 
-// LagOf returns the lag of a committed offset, or false if the end offset is unknown. An offset past the end has a lag
-// of 0.
-func LagOf(e PartitionEnds, committed int64) (int64, bool) {
-	if e.End < 0 {
+// Lag returns the number of records that the group has not completed, or false if the end offset is unknown. An offset past the end has
+// a lag of 0.
+func (c Commit) Lag(e PartitionEnds) (int64, bool) {
+	switch {
+	case e.End < 0:
 		return 0, false
+	case c.ShareLag != nil: // a share group may have completed records beyond its start offset
+		return *c.ShareLag, true
 	}
-	return max(0, e.End-committed), true
+	return max(0, e.End-c.Offset), true
 }
 
 // Out returns the group's commit rate in records per second.

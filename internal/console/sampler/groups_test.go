@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
@@ -185,5 +186,18 @@ func TestHistoryOfAnUnavailableGroupRequiresPermission(t *testing.T) {
 				t.Errorf("listed %t, %s: got allowed %t", listed, code.Message, got)
 			}
 		}
+	}
+}
+
+// With a backoff, the start offset stays at a waiting record while the members complete the ones after it.
+func TestShareProgressCountsRecordsAfterTheStartOffset(t *testing.T) {
+	at, now := TopicPartition{Topic: "jobs"}, time.Now()
+	commit := func(end int64) Commit {
+		return Commit{Offset: 7, ShareLag: new(int64(1)), Queue: &adminapi.QueueStatus{Paced: true, DueEnd: end, Retrying: 1}}
+	}
+	was := &Group{At: now.Add(-time.Second), Commits: map[TopicPartition]Commit{at: commit(1000)}}
+	c := commit(2000).withRate(was, at, now)
+	if lag, _ := c.Lag(PartitionEnds{End: 2000}); lag != 1 || c.Out <= 0 {
+		t.Errorf("lag %d at %v records per second", lag, c.Out)
 	}
 }

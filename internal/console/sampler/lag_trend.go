@@ -128,7 +128,7 @@ func (gh *groupHistory) lagChange(s *Group, e *Ends) float64 {
 	sum := 0.0
 	now := make(map[TopicPartition]offsetLag, len(s.Commits))
 	for p, c := range s.Commits {
-		l, ok := LagOf(e.Get(p.Topic, p.Partition), c.Offset)
+		l, ok := c.Lag(e.Get(p.Topic, p.Partition))
 		if !ok {
 			continue
 		}

@@ -180,6 +180,15 @@ func (k *Cluster) addQueues(ctx context.Context, g *Groups, names []string) {
 	requests.Wait()
 }
 
+// completed returns Offset plus the number of later records that the group has completed. They matter with a backoff, because the start
+// offset then stays at a waiting record while the members continue.
+func (c Commit) completed() int64 {
+	if q := c.Queue; q != nil && q.Paced {
+		return max(c.Offset, q.DueEnd-q.Ready-q.InFlight-q.Retrying)
+	}
+	return c.Offset
+}
+
 // progress returns the committed offset and the end offset for health.Progress. Records that wait for a backoff or a delay are left
 // out of their difference, because the members cannot have them.
 func (c Commit) progress(logEnd int64) (done, end int64) {
