@@ -1,6 +1,7 @@
 package embedded_test
 
 import (
+	"context"
 	"io"
 	"net/http"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/brolga-io/brolga/embedded"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 func TestSchemaRegistryFaults(t *testing.T) {
@@ -45,6 +47,22 @@ func TestSchemaRegistryFaults(t *testing.T) {
 	want(call("GET", "/subjects"), `["dropped"]`)
 	delay.Remove()
 	want(<-delayed, "200 OK")
+
+	delay = inject(t, c, embedded.Fault{API: "SchemaRegistry", Delay: 5 * time.Minute})
+	ctx, giveUp := context.WithCancel(t.Context())
+	req, _ := http.NewRequestWithContext(ctx, "POST", c.SchemaRegistryURL()+"/subjects/late/versions", strings.NewReader(`{"schema":"\"int\""}`))
+	req.Header.Set("Content-Type", "application/json")
+	go func() {
+		if resp, err := http.DefaultClient.Do(req); err == nil {
+			resp.Body.Close()
+		}
+		delayed <- ""
+	}()
+	awaitHit(t, delay)
+	giveUp()
+	<-delayed
+	delay.Remove()
+	waittest.Until(t, "the abandoned registration", func() bool { return strings.Contains(call("GET", "/subjects"), "late") })
 
 	for text, f := range map[string]embedded.Fault{
 		"HTTP status": {Error: "NOT_ENOUGH_REPLICAS"}, "from 400": {Error: "200"},

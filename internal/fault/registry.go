@@ -1,6 +1,7 @@
 package fault
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -28,13 +29,14 @@ func (in *Injector) ServeRegistry(w http.ResponseWriter, r *http.Request, next h
 		next.ServeHTTP(w, r)
 		return
 	}
+	// As with Kafka requests, a delayed request takes effect even if its client has given up.
+	r = r.WithContext(context.WithoutCancel(r.Context()))
 	// The delay may exceed the server's timeouts. These calls fail only if the connection is closed.
 	_ = http.NewResponseController(w).SetReadDeadline(time.Time{})
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{})
 	select {
 	case <-time.After(h.rule.Delay):
 	case <-h.removed:
-	case <-r.Context().Done():
 	}
 	switch {
 	case h.code != wire.None:

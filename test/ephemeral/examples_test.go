@@ -117,7 +117,7 @@ func TestPackages(t *testing.T) {
 		t.Parallel()
 		p := newMavenProject(t, "junit", packages)
 		p.run(`cp "$ROOT"/test/ephemeral/testdata/junit/* src/test/java; cp "$ROOT"/test/ephemeral/testdata/seed/* .`, "")
-		p.run("mvn --offline -B test", "Tests run: 11, Failures: 0, Errors: 0, Skipped: 0")
+		p.run("mvn --offline -B test", "Tests run: 12, Failures: 0, Errors: 0, Skipped: 0")
 
 		// A CI runner kills the whole process group. start makes the temporary directory the current one.
 		report, err := os.ReadFile(filepath.Join(p.dir, "target/surefire-reports/TEST-ScenariosTest.xml"))

@@ -36,8 +36,8 @@ func TestMain(m *testing.M) { proctest.Main(m) }
 // server is an ephemeral server and the process that was started to run it, which is either the server or its parent.
 type server struct {
 	BootstrapServers, SchemaRegistryURL, HTTPProxyURL, ConsoleURL, MetricsURL, ClusterID, DataDir, Version string
-	Listeners                                                                                map[string]string
-	PID                                                                                      int
+	Listeners                                                                                              map[string]string
+	PID                                                                                                    int
 
 	cmd    *exec.Cmd
 	tmp    string // TMPDIR
@@ -298,9 +298,12 @@ func TestRejectedStartLeavesNothingBehind(t *testing.T) {
 		"--nodes 0":                          "expected a positive number",
 		"--nodes 101":                        "between 1 and 100",
 		"--nodes 3 --override node.id=7":     "cannot share an ID",
-		"--max-replication-factor 0":         "expected a positive number",
-		"--apply missing.yaml":               "missing.yaml",
-		"one two":                            "USAGE",
+
+		"--nodes 3 --override metrics.listener=http://127.0.0.1:9404":                                        "cannot share an ID or a port",
+		"--nodes 3 --override authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer": "would deny the nodes",
+		"--max-replication-factor 0": "expected a positive number",
+		"--apply missing.yaml":       "missing.yaml",
+		"one two":                    "USAGE",
 		"--override listeners=PLAINTEXT://" + busy.Addr().String(): "Failed to listen",
 		"--control --override controller.quorum.voters=1@127.0.0.1:1 --override controller.listener.names=CONTROLLER " +
 			"--override listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0": "cannot be part of a cluster",

@@ -53,7 +53,6 @@ func loadEphemeralSetup(args []string, dir string) (_ *ephemeralSetup, err error
 		e.args = append(e.args, "--override", registryKey+"=http://127.0.0.1:0")
 		e.cfg, err = e.load(e.args)
 	}
-	isFixed := func(l config.Listener) bool { return l.Port != 0 }
 	switch {
 	case err != nil:
 		return nil, err
@@ -63,14 +62,34 @@ func loadEphemeralSetup(args []string, dir string) (_ *ephemeralSetup, err error
 	case !e.cfg.IsStandalone():
 		return nil, errors.New("An ephemeral server cannot be part of a cluster. Remove controller.quorum.voters and " +
 			"controller.quorum.bootstrap.servers from the configuration, and use " + nodesFlag + " for a cluster of its own")
-	case e.nodes > 1 && (e.cfg.NodeID() != 1 || slices.ContainsFunc(e.cfg.Listeners(), isFixed)):
-		return nil, errors.New("Several nodes cannot share an ID or a port. Remove node.id, and use port 0 in listeners")
+	case e.nodes > 1 && (e.cfg.NodeID() != 1 || hasFixedPort(e.cfg)):
+		return nil, errors.New("Several nodes cannot share an ID or a port. Remove node.id, and use port 0 in all listeners")
+	case e.nodes > 1 && deniesOwnNodes(e.cfg):
+		return nil, errors.New("The authorizer would deny the nodes' requests to each other, which they send as User:ANONYMOUS. Use one " +
+			"node, set allow.everyone.if.no.acl.found=true, or give CONTROLLER a secure protocol in listener.security.protocol.map")
 	}
 	// A program that controls the server does not show its warnings, so a misspelled key would go unnoticed.
 	if unknown := e.cfg.Ignored(); e.control && len(unknown) > 0 {
 		return nil, fmt.Errorf("Invalid configuration: unknown keys %v", unknown)
 	}
 	return e, nil
+}
+
+func hasFixedPort(cfg *config.Static) bool {
+	for _, key := range httpListeners() {
+		if address, err := web.ParseAddress(cfg.String(key)); err == nil && address.Port != "0" {
+			return true
+		}
+	}
+	return slices.ContainsFunc(cfg.Listeners(), func(l config.Listener) bool { return l.Port != 0 })
+}
+
+// deniesOwnNodes reports whether a cluster could never form, because its controllers would not authorize each other.
+func deniesOwnNodes(cfg *config.Static) bool {
+	superUsers, everyone, on := cfg.Authorizer()
+	protocols := cfg.String("listener.security.protocol.map")
+	plaintext := !strings.Contains(protocols, "CONTROLLER:") || strings.Contains(protocols, "CONTROLLER:PLAINTEXT")
+	return on && plaintext && !everyone && !strings.Contains(superUsers, "User:ANONYMOUS")
 }
 
 // load returns a configuration in which a properties file and overrides take precedence over the defaults of an ephemeral server.

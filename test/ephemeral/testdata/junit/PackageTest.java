@@ -80,6 +80,19 @@ class PackageTest {
     }
 
     @Test
+    void theNextSubclassGetsALiveBrokerBeforeItsCallbacks() {
+        try (var inherited = new BrolgaExtension()) {
+            inherited.beforeAll(null);
+            String first = inherited.get("dataDir");
+            inherited.afterAll(null);
+            String second = inherited.get("dataDir");
+            inherited.beforeAll(null);
+            assertNotEquals(first, second);
+            assertEquals(second, inherited.get("dataDir"));
+        }
+    }
+
+    @Test
     void theExecutableIsPrivate() throws Exception {
         Path executable = Path.of(ProcessHandle.of(Long.parseLong(SHARED.get("pid"))).orElseThrow().info().command().orElseThrow());
         assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(executable.getParent())));

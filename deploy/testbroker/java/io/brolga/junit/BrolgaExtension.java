@@ -18,6 +18,7 @@ public final class BrolgaExtension implements BeforeAllCallback, BeforeEachCallb
     private Duration timeout = Duration.ofMinutes(2);
     private final Set<ExtensionContext> users = new HashSet<>(); // the classes and tests that are running
     private Server server; // null before the first use
+    private boolean ended; // by JUnit; if the field belongs to a base class, the next subclass may use it before beforeAll
 
     /** Sets a broker configuration key, as in server.properties. The schema.registry.listener "none" disables the registry. */
     public BrolgaExtension config(String key, Object value) {
@@ -55,14 +56,19 @@ public final class BrolgaExtension implements BeforeAllCallback, BeforeEachCallb
         return get("bootstrapServers");
     }
 
-    /** Returns a field of the broker's ready message, such as "schemaRegistryUrl", or a listener's address by name, or null. */
+    /** Returns the value for the serializer setting {@code schema.registry.url}, or null without a registry. */
+    public String schemaRegistryUrl() {
+        return get("schemaRegistryUrl");
+    }
+
+    /** Returns a field of the broker's ready message, such as "httpProxyUrl", or a listener's address by name, or null. */
     public String get(String field) {
         return server().ready.get(field);
     }
 
     /** Returns the warnings and errors of the broker. */
-    public String log() {
-        return server().log();
+    public synchronized String log() {
+        return (ended ? server : server()).log();
     }
 
     /** Applies a fault, which has the fields api, topic, partition, clientId, group, count, error, delayMs and dropResponse. */
@@ -100,9 +106,6 @@ public final class BrolgaExtension implements BeforeAllCallback, BeforeEachCallb
 
     @Override
     public synchronized void beforeAll(ExtensionContext context) {
-        if (users.isEmpty() && server != null && server.closed) {
-            server = null; // the field belongs to a base class, and the previous subclass has ended
-        }
         users.add(context);
         server();
     }
@@ -111,6 +114,7 @@ public final class BrolgaExtension implements BeforeAllCallback, BeforeEachCallb
     public synchronized void afterAll(ExtensionContext context) {
         if (users.remove(context) && users.isEmpty()) {
             close();
+            ended = true;
         }
     }
 
@@ -125,8 +129,9 @@ public final class BrolgaExtension implements BeforeAllCallback, BeforeEachCallb
     }
 
     private synchronized Server server() {
-        if (server == null) {
+        if (server == null || ended) {
             server = new Server(arguments, timeout);
+            ended = false;
         }
         return server;
     }
