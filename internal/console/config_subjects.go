@@ -32,8 +32,7 @@ var configSubjects = map[string][]string{
 	"Quotas": {"quota.", "alter.log.dirs.replication.quota.", "client.quota.", "quota",
 		"leader.replication.throttled.rate", "follower.replication.throttled.rate"},
 	"Console and metrics": {"console.", "metrics.", "profiler.", "kafka.metrics.", "metric.", "log.format", "client.metrics.",
-		"http.proxy.",
-		"telemetry.", "auto.include.jmx."},
+		"http.proxy.", "telemetry.", "auto.include.jmx."},
 }
 
 // otherSubject is the category of configs that match no prefix.

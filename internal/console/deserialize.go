@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -12,7 +11,6 @@ import (
 	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/serde"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
 // recordDecoder applies the deserializers of a request to records. It is not safe for concurrent use.
@@ -23,10 +21,7 @@ type recordDecoder struct {
 }
 
 // partDecoder is the deserializer for a key, a value or a header. The zero value detects the format.
-type partDecoder struct {
-	name         string
-	deserializer serde.Deserializer
-}
+type partDecoder struct{ name string }
 
 func newRecordDecoder(k *cluster, topic string, in view.Deserializers) (d recordDecoder, err error) {
 	d.schemas = schemas.NewDecoder(k.registry, topic)
@@ -38,11 +33,10 @@ func newRecordDecoder(k *cluster, topic string, in view.Deserializers) (d record
 }
 
 func newPartDecoder(field string, name view.Deserializer) (partDecoder, error) {
-	deserializer, ok := serde.Lookup(string(name))
-	if !ok && name != serde.Schema {
+	if _, ok := serde.Lookup(string(name)); !ok && name != serde.Schema {
 		return partDecoder{}, failure.Invalid(field, "Unknown deserializer. Use one of "+strings.Join(name.Values(), ", ")+".")
 	}
-	return partDecoder{string(name), deserializer}, nil
+	return partDecoder{string(name)}, nil
 }
 
 // decodedPart is a key, a value or a header value after deserialization.
@@ -71,41 +65,19 @@ func (d partDecoder) detects() bool { return d.name == "" || d.name == serde.Aut
 
 // decode applies a deserializer that needs no schema.
 func (d partDecoder) decode(raw []byte) decodedPart {
-	p := undecoded(raw)
-	if len(raw) == 0 {
-		return p
-	}
-	if d.deserializer == nil {
-		d.deserializer = serde.Detector{}
-	}
-	switch v, err := d.deserializer.Deserialize(raw); {
-	case err == nil:
-		p.Value = v
-	case !d.detects():
-		p.problem = fmt.Sprintf("Failed to decode as %s: %s", d.name, wording.Clip(err.Error(), 200))
-	}
-	return p
+	return partOf(raw, schemas.Deserialize(raw, d.name))
 }
 
 // part decodes the key or the value of a record.
 func (d recordDecoder) part(r *kgo.Record, key bool) decodedPart {
-	decoder, raw := d.value, r.Value
 	if key {
-		decoder, raw = d.key, r.Key
+		return partOf(r.Key, d.schemas.Part(r, true, d.key.name))
 	}
-	if raw == nil || !decoder.detects() && decoder.name != serde.Schema {
-		return decoder.decode(raw)
-	}
-	framed, ok := d.schemas.Decode(r, key, decoder.detects())
-	if !ok {
-		return decoder.decode(raw)
-	}
-	p := undecoded(raw)
-	p.problem, p.framed = framed.Problem, new(framed)
-	if framed.Problem == "" {
-		p.Value = serde.Value{Format: serde.Schema, Text: framed.Text}
-	}
-	return p
+	return partOf(r.Value, d.schemas.Part(r, false, d.value.name))
+}
+
+func partOf(raw []byte, p schemas.Part) decodedPart {
+	return decodedPart{raw: raw, Value: p.Value, problem: p.Problem, framed: p.Framed}
 }
 
 // decodedRecord is a record with its decoded parts.

@@ -31,6 +31,8 @@ type Registry struct {
 	Quotas     Source[[]QuotaResource]
 	// SchemaRegistry has no function unless the node runs one.
 	SchemaRegistry Source[SchemaRegistryCounts]
+	// HTTPProxy has no function unless the node runs one.
+	HTTPProxy Source[HTTPProxyCounts]
 
 	now  func() time.Time
 	once sync.Once
@@ -106,6 +108,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	collectFindings(out, &c.r.Health)
 	collectMemoryLimits(out, &c.r.Memory)
 	collectSchemaRegistry(out, &c.r.SchemaRegistry)
+	collectHTTPProxy(out, &c.r.HTTPProxy)
 }
 
 // isComputedAtScrape reports whether a metric is computed at scrape time instead of being counted per request. Computing it is

@@ -28,7 +28,7 @@ func (k *Cluster) Reader(t *Topic, maxBytes int32) *rangeread.Reader {
 		Topic: &topicLeaders{k, t}, Name: t.Name, ID: t.ID,
 		MaxBytes: min(maxBytes, int32(memory)), MaxWait: 100 * time.Millisecond, Patience: readPatience, Slots: k.Reads.fetches,
 		Decode: func(o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition) (kgo.FetchPartition, int64) {
-			return k.Reads.decodeRecords(o, p, min(4*int64(maxBytes), memory))
+			return k.Reads.DecodeRecords(o, p, min(4*int64(maxBytes), memory))
 		},
 	}
 }

@@ -61,9 +61,9 @@ type excerpt struct {
 	in       *bufio.Reader
 }
 
-// decodeRecords decodes the first records of a response, using about limit bytes of memory. next is the offset to fetch
+// DecodeRecords decodes the first records of a response, using about limit bytes of memory. next is the offset to fetch
 // next.
-func (b *ReadBudget) decodeRecords(
+func (b *ReadBudget) DecodeRecords(
 	o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition, limit int64,
 ) (part kgo.FetchPartition, next int64) {
 	const magicAt = 16

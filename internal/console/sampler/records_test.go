@@ -27,7 +27,7 @@ func FuzzDecodeRecords(f *testing.F) {
 		}
 		const limit = 1000
 		p := &kmsg.FetchResponseTopicPartition{RecordBatches: data}
-		part, _ := reads.decodeRecords(kgo.ProcessFetchPartitionOpts{Offset: from}, p, limit)
+		part, _ := reads.DecodeRecords(kgo.ProcessFetchPartitionOpts{Offset: from}, p, limit)
 		if len(part.Records) > limit/recordOverhead+1 && data[16] == batch.Magic {
 			t.Errorf("%d records were decoded", len(part.Records))
 		}

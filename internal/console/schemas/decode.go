@@ -105,6 +105,8 @@ type Decoded struct {
 	Text    []byte             // JSON
 	Schema  *view.RecordSchema // nil if the data has no schema ID
 	Problem string             // why the data was not decoded
+	// Temporary is true if the registry has not answered, so that a new Decoder may succeed.
+	Temporary bool
 
 	writer schemaclient.Framed
 }
@@ -150,6 +152,8 @@ func (d *Decoder) Decode(r *kgo.Record, key, detect bool) (out Decoded, ok bool)
 	l, problem := d.find(lookupKey{id, data.Subject}, budgetKey{key, strength})
 	if l == nil {
 		out.Problem = problem
+		tried := d.lookups[lookupKey{id, data.Subject}]
+		out.Temporary = tried == nil || !tried.counted || schemaclient.IsOutage(tried.err)
 		unsettled := d.Strict && d.outage != "" && !id.IsGUID() && id.Number < maxLikelyID
 		return out, unsettled || strength == explicit || strength == likely && !isUUID(data.Bytes)
 	}

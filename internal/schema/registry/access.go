@@ -2,22 +2,14 @@ package registry
 
 import (
 	"context"
-	"crypto/hmac"
-	"crypto/rand"
-	"crypto/sha256"
-	"encoding/base64"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"net/netip"
 	"strings"
-	"sync"
-	"sync/atomic"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/auth/weblogin"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/schema/limit"
 	"github.com/brolga-io/brolga/internal/schema/registry/store"
@@ -25,7 +17,7 @@ import (
 )
 
 // ErrCredentials is returned by Options.Authenticate and its relatives for wrong or missing credentials.
-var ErrCredentials = errors.New("invalid credentials")
+var ErrCredentials = weblogin.ErrCredentials
 
 // User is an authenticated client.
 type User struct {
@@ -38,40 +30,13 @@ type User struct {
 	Source PermissionSource
 }
 
-const (
-	// loginLifetime is how long verified credentials are accepted without verifying them again.
-	loginLifetime = 30 * time.Second
-	// maxLogins limits the remembered logins, each of which can retain a token of 32 KiB.
-	maxLogins = 2000
-	// maxCredentialBytes limits a user name and a password, each.
-	maxCredentialBytes = 1024
-)
-
-// logins remembers verified credentials, because clients send them with every request.
-type logins struct {
-	now     func() time.Time
-	lockout *auth.Lockout
-	secret  []byte
-
-	mu     sync.Mutex
-	recent map[[sha256.Size]byte]*login
-}
-
-type login struct {
-	User
-	digest  [sha256.Size]byte // of the credentials and the address
-	expires time.Time
-}
-
-func newLogins(now func() time.Time) *logins {
-	return &logins{now: now, lockout: auth.NewLockout(now), secret: []byte(rand.Text()), recent: map[[sha256.Size]byte]*login{}}
-}
-
-// connLoginKey is the context key of a connection's last login.
-type connLoginKey struct{}
-
-func (l *logins) connContext(ctx context.Context) context.Context {
-	return context.WithValue(ctx, connLoginKey{}, new(atomic.Pointer[login]))
+func (s *Server) newLogins() *weblogin.Verifier[User] {
+	return weblogin.New(s.ctx, weblogin.Options[User]{
+		Password: s.o.Authenticate, Report: s.reportLogin, Now: s.o.Now,
+		Token: func(ctx context.Context, token string, _ netip.Addr) (User, error) {
+			return s.o.AuthenticateToken(ctx, token)
+		},
+	})
 }
 
 // ServeHTTP authenticates and serves a request from the network.
@@ -124,9 +89,9 @@ func (s *Server) admit(r *http.Request, from netip.Addr, hosts []string) (User, 
 	case s.origins.Check(r) != nil:
 		return User{}, fail(codeForbidden, "Cross-origin requests from browsers are not allowed.")
 	case s.o.AuthenticateToken != nil && strings.EqualFold(scheme, "Bearer"):
-		return s.authenticateToken(strings.TrimSpace(token), from)
+		return s.userOf(s.logins.Token(strings.TrimSpace(token), from))
 	case s.o.Authenticate != nil && scheme != "":
-		return s.authenticate(r, from)
+		return s.userOf(s.logins.Password(r, from))
 	}
 	user, err := s.identify(r)
 	s.auditCertificate(r, from, user, err)
@@ -162,144 +127,32 @@ func (s *Server) loginRequired() error {
 	return fail(codeUnauthenticated, "Authentication is required: use HTTP Basic authentication with your user name and password.")
 }
 
-// authenticate checks the credentials of HTTP Basic authentication. A lockout does not affect connections that have
-// already logged in, just as it does not end the console's sessions.
-func (s *Server) authenticate(r *http.Request, from netip.Addr) (User, error) {
-	name, password, ok := r.BasicAuth()
-	if !ok || name == "" || password == "" || len(name) > maxCredentialBytes || len(password) > maxCredentialBytes {
+// userOf converts the result of a login.
+func (s *Server) userOf(login *weblogin.Login[User], err error) (User, error) {
+	switch {
+	case errors.Is(err, weblogin.ErrMissing):
 		return User{}, s.loginRequired()
+	case errors.Is(err, weblogin.ErrLockedOut):
+		return User{}, fail(http.StatusTooManyRequests, "Too many failed logins. Try again in a minute.")
+	case err != nil:
+		return User{}, accessError(err)
 	}
-	a := attempt{
-		scheme: "Basic", name: name, from: from, digest: s.logins.digest(fmt.Sprintf("Basic %s %s:%s", from, name, password)),
-		check: func(ctx context.Context) (User, error) { return s.o.Authenticate(ctx, name, password, from) },
-		end:   func(bool, error) {},
-	}
-	onConn, _ := r.Context().Value(connLoginKey{}).(*atomic.Pointer[login])
-	if onConn == nil {
-		onConn = new(atomic.Pointer[login])
-	}
-	if last := onConn.Swap(nil); last == nil || last.digest != a.digest {
-		a.end = s.logins.lockout.Begin(name, from)
-	}
-	found, err := s.verify(a)
-	if err != nil {
-		return User{}, err
-	}
-	onConn.Store(found)
-	return found.User, nil
+	return login.User, nil
 }
 
-// authenticateToken checks a bearer token. Tokens cannot be guessed, so a lockout does not affect those that have been accepted.
-func (s *Server) authenticateToken(token string, from netip.Addr) (User, error) {
-	a := attempt{
-		scheme: "Bearer", from: from, digest: s.logins.digest(fmt.Sprintf("Bearer %s %s", from, token)), notAfter: tokenExpiry(token),
-		check: func(ctx context.Context) (User, error) { return s.o.AuthenticateToken(ctx, token) },
-		end:   func(bool, error) {},
-	}
-	if !s.logins.wasAccepted(a.digest) {
-		a.end = s.logins.lockout.BeginToken(from)
-	}
-	found, err := s.verify(a)
-	if err != nil {
-		return User{}, err
-	}
-	return found.User, nil
-}
-
-// tokenExpiry returns the expiration time that a JWT claims, or the zero time. It is only used to shorten a login.
-func tokenExpiry(token string) time.Time {
-	_, rest, _ := strings.Cut(token, ".")
-	encoded, _, _ := strings.Cut(rest, ".")
-	text, err := base64.RawURLEncoding.DecodeString(encoded)
-	var claims struct{ Exp float64 }
-	if err != nil || json.Unmarshal(text, &claims) != nil || claims.Exp == 0 {
-		return time.Time{}
-	}
-	return time.Unix(int64(claims.Exp), 0)
-}
-
-// attempt is a login with a password or a token.
-type attempt struct {
-	scheme, name string
-	from         netip.Addr
-	digest       [sha256.Size]byte
-	notAfter     time.Time // zero if the credentials do not expire
-	check        func(context.Context) (User, error)
-	end          func(accepted bool, err error) // from auth.Lockout; nil during a lockout
-}
-
-// verify checks credentials, unless they were accepted recently.
-func (s *Server) verify(a attempt) (*login, error) {
-	if a.end == nil {
-		logging.AuditRejectedLogin(s.o.Audit, auditClient(User{}, a.from), a.scheme, a.name)
-		return nil, fail(http.StatusTooManyRequests, "Too many failed logins. Try again in a minute.")
-	}
-	if found := s.logins.find(a.digest); found != nil {
-		a.end(true, nil)
-		return found, nil
-	}
-	// A client that disconnects must not cancel the check: a broker delays only failures, so the client would learn the
-	// result without being counted.
-	ctx, cancel := context.WithTimeout(s.ctx, requestTimeout)
-	defer cancel()
-	user, err := a.check(ctx)
-	if errors.Is(err, ErrCredentials) {
-		a.end(false, nil)
-		s.logins.forget(a.digest)
-		logging.AuditRejectedLogin(s.o.Audit, auditClient(User{}, a.from), a.scheme, a.name)
-		s.o.Log.Info("Failed authentication at the schema registry", "scheme", a.scheme, "user", limit.Truncate(a.name, 100),
-			"host", a.from.String(), slog.Group(logging.AuditKey, "verdict", "Refused"))
-		return nil, accessError(err)
-	}
-	defer a.end(err == nil, err)
-	if err != nil {
+func (s *Server) reportLogin(a weblogin.Attempt, user User, err error) {
+	switch {
+	case err == nil:
+		logging.AuditLogin(s.o.Audit, auditClient(user, a.From), a.Scheme)
+	case errors.Is(err, weblogin.ErrLockedOut):
+		logging.AuditRejectedLogin(s.o.Audit, auditClient(User{}, a.From), a.Scheme, a.Name)
+	case errors.Is(err, ErrCredentials):
+		logging.AuditRejectedLogin(s.o.Audit, auditClient(User{}, a.From), a.Scheme, a.Name)
+		s.o.Log.Info("Failed authentication at the schema registry", "scheme", a.Scheme, "user", limit.Truncate(a.Name, 100),
+			"host", a.From.String(), slog.Group(logging.AuditKey, "verdict", "Refused"))
+	default:
 		s.o.Log.Warn("The schema registry failed to verify credentials", "err", err)
-		return nil, accessError(err)
 	}
-	logging.AuditLogin(s.o.Audit, auditClient(user, a.from), a.scheme)
-	return s.logins.remember(user, a), nil
-}
-
-func (l *logins) digest(credentials string) [sha256.Size]byte {
-	mac := hmac.New(sha256.New, l.secret)
-	mac.Write([]byte(credentials))
-	return [sha256.Size]byte(mac.Sum(nil))
-}
-
-// wasAccepted reports whether credentials were valid when they were last verified.
-func (l *logins) wasAccepted(digest [sha256.Size]byte) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.recent[digest] != nil
-}
-
-func (l *logins) forget(digest [sha256.Size]byte) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	delete(l.recent, digest)
-}
-
-func (l *logins) find(digest [sha256.Size]byte) *login {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if found := l.recent[digest]; found != nil && l.now().Before(found.expires) {
-		return found
-	}
-	return nil
-}
-
-func (l *logins) remember(user User, a attempt) *login {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if len(l.recent) >= maxLogins {
-		clear(l.recent)
-	}
-	found := &login{user, a.digest, l.now().Add(loginLifetime)}
-	if !a.notAfter.IsZero() && a.notAfter.Before(found.expires) {
-		found.expires = a.notAfter
-	}
-	l.recent[a.digest] = found
-	return found
 }
 
 // request returns the ACL request for an operation on a scope. A context is the cluster, and a subject is the topic

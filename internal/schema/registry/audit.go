@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"context"
 	"log/slog"
 	"net/http"
 	"net/netip"
@@ -10,6 +11,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/auth/weblogin"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/schema/registry/store"
 )
@@ -62,16 +64,23 @@ func auditedFields(result any) map[string]string {
 	return fields
 }
 
+// connAuditedKey is the context key of whether a connection's certificate has been recorded.
+type connAuditedKey struct{}
+
+func connContext(ctx context.Context) context.Context {
+	return context.WithValue(weblogin.ConnContext(ctx), connAuditedKey{}, new(atomic.Bool))
+}
+
 // auditCertificate records the login of a client with a certificate, once for each connection.
 func (s *Server) auditCertificate(r *http.Request, from netip.Addr, user User, err error) {
 	if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
 		return
 	}
-	onConn, _ := r.Context().Value(connLoginKey{}).(*atomic.Pointer[login])
+	onConn, _ := r.Context().Value(connAuditedKey{}).(*atomic.Bool)
 	switch {
 	case err != nil:
 		logging.AuditRejectedLogin(s.o.Audit, auditClient(user, from), "SSL", r.TLS.VerifiedChains[0][0].Subject.String())
-	case onConn == nil || onConn.CompareAndSwap(nil, &login{User: user}):
+	case onConn == nil || onConn.CompareAndSwap(false, true):
 		logging.AuditLogin(s.o.Audit, auditClient(user, from), "SSL")
 	}
 }

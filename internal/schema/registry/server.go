@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/auth/weblogin"
 	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/schema"
@@ -97,7 +98,7 @@ type Server struct {
 	store   *store.Store
 	log     *topiclog.Log
 	routes  []route
-	logins  *logins
+	logins  *weblogin.Verifier[User]
 	origins *http.CrossOriginProtection
 	budgets
 	parsed parsedCache
@@ -123,7 +124,7 @@ func New(o Options) (*Server, error) {
 		o.ReplicationFactor = func(liveBrokers int) int { return min(3, liveBrokers) }
 	}
 	s := &Server{
-		o: o, store: store.New(), logins: newLogins(o.Now), origins: http.NewCrossOriginProtection(),
+		o: o, store: store.New(), origins: http.NewCrossOriginProtection(),
 		budgets: newBudgets(o.MaxConns), routes: routes(),
 	}
 	s.store.Charged = func(owner string, bytes int64) { o.Stored.Add(stateOwner(owner), bytes) }
@@ -133,6 +134,7 @@ func New(o Options) (*Server, error) {
 	s.log = topiclog.New(topiclog.Options{Topic: o.Topic, Client: o.Client, ReplicationFactor: o.ReplicationFactor, Now: o.Now, Log: o.Log},
 		s.store)
 	s.ctx, s.stop = context.WithCancel(context.Background())
+	s.logins = s.newLogins()
 	return s, nil
 }
 
@@ -140,7 +142,7 @@ func New(o Options) (*Server, error) {
 // error wraps web.ErrListen. It must not be called concurrently with itself or Close.
 func (s *Server) Listen(a web.Address) (string, error) {
 	l, err := web.Listen(a, web.Options{
-		TLS: s.o.TLS, MaxConns: s.o.MaxConns, ConnContext: s.logins.connContext, Log: s.o.Log,
+		TLS: s.o.TLS, MaxConns: s.o.MaxConns, ConnContext: connContext, Log: s.o.Log,
 		ReadTimeout: 2 * requestTimeout, WriteTimeout: 3 * requestTimeout, IdleTimeout: 5 * time.Minute,
 	})
 	if err != nil {

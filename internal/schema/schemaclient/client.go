@@ -55,7 +55,8 @@ type Client struct {
 	*sr.Client
 	now func() time.Time
 
-	parsing sync.Mutex
+	parsing    *sync.Mutex
+	cacheBytes int
 
 	mu    sync.Mutex
 	cache map[cacheKey]cacheEntry
@@ -144,7 +145,7 @@ func (c *Client) Schema(ctx context.Context, id schema.ID, subject string) (*sch
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.bytes += size; c.bytes > maxCacheBytes {
+	if c.bytes += size; c.bytes > c.cacheBytes {
 		clear(c.cache)
 		c.bytes = size
 	}

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"runtime/debug"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/sr"
@@ -32,7 +33,11 @@ type Options struct {
 	Timeout time.Duration
 	// UserAgent defaults to brolga.
 	UserAgent string
-	Now       func() time.Time
+	// CacheBytes limits the cached schemas, and defaults to 32 MiB.
+	CacheBytes int
+	// Parsing, if not nil, is shared with other clients, so that only one of them parses a schema at a time.
+	Parsing *sync.Mutex
+	Now     func() time.Time
 }
 
 // New returns a client. It does not connect.
@@ -66,7 +71,10 @@ func New(o Options) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("failed to create the schema registry client: %w", err)
 	}
-	return &Client{Client: rest, now: o.Now, cache: map[cacheKey]cacheEntry{}}, nil
+	return &Client{
+		Client: rest, now: o.Now, cache: map[cacheKey]cacheEntry{},
+		cacheBytes: cmp.Or(o.CacheBytes, maxCacheBytes), parsing: cmp.Or(o.Parsing, new(sync.Mutex)),
+	}, nil
 }
 
 // Limit bounds the responses of a schema registry. next may be nil.
