@@ -73,6 +73,16 @@ func (n NodeAuth) Console() ConsoleAccess {
 	return a
 }
 
+// Proxy determines the access mode of the HTTP proxy. On a secured node, it never lets callers share the identity User:ANONYMOUS.
+func (n NodeAuth) Proxy() ConsoleAccess {
+	n.AllowAnonymous = false
+	a := n.Console()
+	if a.Secured && a.Mode != ConsoleClusterLogin {
+		a.Mode, a.Listener = ConsoleLocked, ""
+	}
+	return a
+}
+
 // pick returns a matching broker listener, or the zero value. It skips those that require a client
 // certificate, because the console would have to present the node's. It prefers the inter-broker
 // listener, which this node can reach on all brokers and whose certificates it trusts.

@@ -15,6 +15,7 @@ type descriptors struct {
 	brokers     int // further connections to the inter-broker listener, which only other nodes may use
 	controllers int // connections to the controller listeners, of which only other nodes may use the second half
 	web         int // connections to the console, and the same number to the metrics listener
+	proxy       int // connections to the HTTP proxy, if there is one; they are taken from clients
 	pooled      int // connections to one broker for one purpose; they are part of the spare descriptors
 }
 
@@ -54,3 +55,6 @@ func (n *Node) logStorageRetry(name string, err error) {
 
 // MaxWebConns returns the number of file descriptors reserved for connections to a console in the same process.
 func (n *Node) MaxWebConns() int { return n.descriptors.web }
+
+// MaxProxyConns is the same for the HTTP proxy, whose streams need many more.
+func (n *Node) MaxProxyConns() int { return n.descriptors.proxy }

@@ -163,6 +163,10 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	if cfg.String("schema.registry.listener") != web.Off { // it has as many connections as the console
 		n.descriptors.clients = max(1, n.descriptors.clients-n.descriptors.web)
 	}
+	if cfg.String("http.proxy.listener") != web.Off {
+		n.descriptors.proxy = min(n.descriptors.clients/8+2, 4096)
+		n.descriptors.clients = max(1, n.descriptors.clients-n.descriptors.proxy)
+	}
 	n.effective.Store(&config.Effective{Static: cfg})
 	n.cachedBufferBytes.Store(cachedBufferBytes(n.effective.Load(), groupBufferKey))
 	n.cachedShareBufferBytes.Store(cachedBufferBytes(n.effective.Load(), shareBufferKey))

@@ -33,6 +33,9 @@ const ConsoleEndpoint = "console"
 // registryListener is the key of the schema registry, which has the same users as the console.
 const registryListener = "schema.registry.listener"
 
+// proxyListener is the key of the HTTP proxy.
+const proxyListener = "http.proxy.listener"
+
 // Endpoint is a network endpoint of a node.
 type Endpoint struct {
 	Name      string `json:"name"`
@@ -138,16 +141,19 @@ func (n *NodeAccess) Endpoints() []Endpoint {
 	if len(controllers) > 0 && !strings.Contains(n.value("", "process.roles"), "controller") {
 		all = append(all, n.controllers(controllers[0], access.Secured)...)
 	}
-	for _, key := range []string{"console.listener", "metrics.listener", registryListener} {
+	for _, key := range []string{"console.listener", "metrics.listener", registryListener, proxyListener} {
 		if where := n.value("", key); where != "" && where != web.Off {
 			mode := access.Mode
+			if key == proxyListener {
+				mode = node.Proxy().Mode
+			}
 			if key == "console.listener" && n.value("", "console.oidc.issuer.url") != "" {
 				mode = config.ConsoleLocked
 				if access.TokenListener != "" {
 					mode = config.ConsoleClusterLogin
 				}
 			}
-			all = append(all, n.web(key, where, mode, key == registryListener && access.TokenListener != ""))
+			all = append(all, n.web(key, where, mode, (key == registryListener || key == proxyListener) && access.TokenListener != ""))
 		}
 	}
 	return all
@@ -247,7 +253,7 @@ func (n *NodeAccess) web(key, where string, mode config.ConsoleMode, tokens bool
 		return Endpoint{Name: name, Address: where, Access: "unknown", Open: "invalid value for " + key + ": " + err.Error()}
 	}
 	e := Endpoint{Name: name, Address: where, HostPort: address.HostPort(), Encrypted: address.TLS, Access: "anyone on this host"}
-	local, isConsole := address.IsLoopback(), name == ConsoleEndpoint || key == registryListener
+	local, isConsole := address.IsLoopback(), name == ConsoleEndpoint || key == registryListener || key == proxyListener
 	switch {
 	case tokens && mode != config.ConsoleAnonymous:
 		e.Access = "users with a token or, if enabled, a password"
@@ -265,6 +271,9 @@ func (n *NodeAccess) web(key, where string, mode config.ConsoleMode, tokens bool
 	case local:
 	case key == registryListener:
 		e.Access, e.Open = "anyone", "anyone who can connect can change schemas; set console.users.file, or set "+key+" to a loopback address"
+	case key == proxyListener:
+		e.Access, e.Open = "anyone", "anyone who can connect can read and write records; set console.users.file, or set "+key+
+			" to a loopback address"
 	case isConsole:
 		e.Access, e.Open = "anyone", "anyone who can connect can view and change the cluster; set console.users.file, or set "+key+
 			" to a loopback address"

@@ -2,13 +2,15 @@ package daemon
 
 import (
 	"cmp"
+	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"maps"
-	"net"
 	"net/netip"
+	"net/url"
 	"os"
 	"regexp"
 	"slices"
@@ -20,11 +22,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/auth/weblogin"
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/httpproxy"
+	"github.com/brolga-io/brolga/internal/schema/registry/clusterauth"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/web"
 )
@@ -46,8 +50,8 @@ func ProxyCommand(env *process.Env, signals chan os.Signal) *cobra.Command {
 	}
 	overrides := addPropertyFlags(cmd, "bootstrap.servers", "client.", defaultProxyListener, func(props config.Properties) error {
 		return serveStandalone(signals, env.Stdout, func(log *slog.Logger) (func(), error) {
-			s, _, err := startProxy(props, log)
-			return s.Close, err
+			stop, _, err := startProxy(props, log)
+			return stop, err
 		})
 	})
 	cmd.Flags().Func("schema-registry", "comma-separated `URLs` of the schema registry (schema.registry.url)",
@@ -56,7 +60,7 @@ func ProxyCommand(env *process.Env, signals chan os.Signal) *cobra.Command {
 }
 
 // startProxy starts a standalone proxy and returns its URLs.
-func startProxy(props config.Properties, log *slog.Logger) (s *httpproxy.Server, urls []string, err error) {
+func startProxy(props config.Properties, log *slog.Logger) (stop func(), urls []string, err error) {
 	u := unread(maps.Clone(props))
 	fallback := defaultProxyListener
 	if port := u.take("port"); port != "" {
@@ -70,24 +74,32 @@ func startProxy(props config.Properties, log *slog.Logger) (s *httpproxy.Server,
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := checkProxyRest(u, log); err != nil {
+	cluster, err := takeProxyCluster(u, &o)
+	if err != nil {
 		return nil, nil, err
 	}
-	s = httpproxy.New(o)
+	if err := checkProxyRest(u, o.Anonymous != nil, log); err != nil {
+		return nil, nil, err
+	}
+	s := httpproxy.New(o)
+	stop = func() {
+		s.Close()
+		cluster.Close()
+	}
 	for _, listener := range listeners {
-		url, err := s.Listen(listener)
+		address, err := s.Listen(listener)
 		if err != nil {
-			s.Close()
+			stop()
 			return nil, nil, err
 		}
-		urls = append(urls, url)
+		urls = append(urls, address)
 		if o.Anonymous == nil && !listener.TLS && !listener.IsLoopback() {
 			log.Warn("The HTTP proxy accepts passwords over unencrypted HTTP on a non-loopback address; use https in listeners")
 		}
 	}
 	// Scripts wait for the first words, which Confluent's proxy prints.
 	log.Info("Server started, listening for requests... The HTTP proxy is available at " + strings.Join(urls, ", "))
-	return s, urls, nil
+	return stop, urls, nil
 }
 
 // proxyOptions takes the properties that it knows from u.
@@ -110,14 +122,16 @@ func proxyOptions(u unread, listeners []web.Address, log *slog.Logger) (o httppr
 	if err := cmp.Or(pollErr, idleErr, err); err != nil {
 		return o, err
 	}
-	if o.TLS, err = registryTLS(u, listeners, log); err != nil {
-		return o, err
+	o.OffsetReset = strings.ToLower(u.take("consumer.auto.offset.reset"))
+	if !slices.Contains([]string{"", "earliest", "latest", "none"}, o.OffsetReset) {
+		return o, errors.New("Invalid value for configuration consumer.auto.offset.reset: expected earliest, latest or none")
 	}
-	registry, err := takeProxyRegistry(u)
-	if err != nil {
-		return o, err
+	isolation := cmp.Or(u.take("consumer.isolation.level"), "read_uncommitted")
+	if o.ReadCommitted = isolation == "read_committed"; !o.ReadCommitted && isolation != "read_uncommitted" {
+		return o, errors.New("Invalid value for configuration consumer.isolation.level: expected read_committed or read_uncommitted")
 	}
-	return o, takeProxyCluster(u, registry, &o)
+	o.TLS, err = registryTLS(u, listeners, log)
+	return o, err
 }
 
 // takePositive removes a key and returns its value, or 0 if it is not set.
@@ -148,8 +162,9 @@ func takeProxyAddress(u unread, listener web.Address, o *httpproxy.Options) erro
 	o.Hosts = config.SplitList(u.take("allowed.hosts"))
 	if host := u.take("host.name"); host != "" {
 		o.Hosts = append(o.Hosts, host)
-		listener.Host = host
-		o.BaseURL = listener.String()
+		if listener.Host = host; !listener.IsWildcard() && listener.Port != "0" {
+			o.BaseURL = listener.String()
+		}
 	}
 	for i, text := range config.SplitList(u.take("advertised.listeners")) {
 		advertised, ok := web.ParseURL(text)
@@ -160,9 +175,6 @@ func takeProxyAddress(u unread, listener web.Address, o *httpproxy.Options) erro
 		if i == 0 {
 			o.BaseURL = strings.TrimRight(advertised.String(), "/")
 		}
-	}
-	if ip := net.ParseIP(listener.Host); ip.IsUnspecified() && o.BaseURL == listener.String() {
-		o.BaseURL = ""
 	}
 	return nil
 }
@@ -186,33 +198,102 @@ func takeProxyRegistry(u unread) (o schemaclient.Options, err error) {
 	return o, nil
 }
 
-// takeProxyCluster sets how callers connect to the brokers.
-func takeProxyCluster(u unread, registry schemaclient.Options, o *httpproxy.Options) error {
+// takeProxyCluster sets how callers connect to the brokers. The result does not connect until it is used.
+func takeProxyCluster(u unread, o *httpproxy.Options) (*clusterauth.Cluster, error) {
+	registry, err := takeProxyRegistry(u)
+	if err != nil {
+		return nil, err
+	}
 	security := u.takeSecurity("client.", "ssl")
 	security["security.protocol"] = strings.ToUpper(u.take("client.security.protocol"))
 	seeds, err := parseSeeds(u.take("bootstrap.servers", "client.bootstrap.servers"), security, "", "KAFKA_REST_")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	protocol, sasl := strings.CutPrefix(security["security.protocol"], "SASL_")
 	security["security.protocol"] = protocol
 	transport, err := client.SecurityOptions(security, nil)
 	if err != nil {
-		return fmt.Errorf("Invalid client settings: %w", err)
+		return nil, fmt.Errorf("Invalid client settings: %w", err)
 	}
 	transport = append(transport, kgo.SeedBrokers(seeds...))
+	cluster := clusterauth.New(clusterauth.Options{
+		Own: transport, Users: transport, Mechanism: strings.ToUpper(u["client.sasl.mechanism"]), Now: time.Now, Log: slog.New(slog.DiscardHandler),
+	})
+	callers := remoteCallers{cluster, httpproxy.Caller{Client: transport, Registry: registry}, o.Log}
 	if !sasl {
-		o.Anonymous = func(netip.Addr) httpproxy.Caller { return httpproxy.Caller{Client: transport, Registry: registry} }
+		o.Anonymous = callers.anonymous
+		return cluster, nil
 	}
-	return nil
+	if slices.Contains(o.Origins, web.AnyOrigin) {
+		return nil, fmt.Errorf("Invalid value for configuration access.control.allow.origin: %w", errAnyOrigin)
+	}
+	mechanism := strings.ToUpper(u.take("client.sasl.mechanism"))
+	if !slices.Contains([]string{"", auth.Plain, auth.ScramSHA256, auth.ScramSHA512, auth.OAuthBearer}, mechanism) {
+		return nil, errors.New("Invalid value for configuration client.sasl.mechanism: callers can use only PLAIN, SCRAM or OAUTHBEARER")
+	}
+	o.Password, o.Token = callers.withPassword, callers.withToken
+	return cluster, nil
+}
+
+// remoteCallers connects the callers of a standalone proxy to its cluster.
+type remoteCallers struct {
+	cluster *clusterauth.Cluster
+	base    httpproxy.Caller
+	log     *slog.Logger
+}
+
+// anonymous rejects all requests if the cluster is secured, where a listener without SASL is often meant only for the brokers.
+func (r remoteCallers) anonymous(ctx context.Context, _ netip.Addr) (httpproxy.Caller, error) {
+	secured, err := r.cluster.IsSecured(ctx)
+	if secured {
+		err = httpproxy.Rejection("The HTTP proxy is locked because its cluster is secured. Connect it to a SASL listener, and set " +
+			"client.security.protocol.")
+	} else if err != nil {
+		r.log.Warn("The HTTP proxy cannot reach the brokers", "err", err)
+	}
+	return r.base, err
+}
+
+func (r remoteCallers) withPassword(ctx context.Context, name, password string, _ netip.Addr) (_ httpproxy.Caller, err error) {
+	caller := r.base
+	caller.User = auth.User(name).String()
+	caller.Registry.Login = url.UserPassword(name, password)
+	caller.SASL, err = r.cluster.VerifyPassword(ctx, name, password)
+	return caller, err
+}
+
+func (r remoteCallers) withToken(ctx context.Context, token string, _ netip.Addr) (_ httpproxy.Caller, err error) {
+	caller := r.base
+	caller.Registry.BearerToken = token
+	caller.SASL = clusterauth.Bearer(token)
+	caller.User, err = r.cluster.VerifyToken(ctx, token)
+	// Apache Kafka does not say whose token it is, but it has verified the claims.
+	if claims := weblogin.ClaimsOf(token); claims.Sub != nil {
+		caller.User = cmp.Or(caller.User, fmt.Sprintf("Subject:%q of %q", claims.Sub, claims.Iss))
+	}
+	caller.User = cmp.Or(caller.User, fmt.Sprintf("Token:%x", sha256.Sum256([]byte(token))))
+	return caller, err
 }
 
 // checkProxyRest rejects the remaining properties if they may be meant to restrict access or would change the records, and otherwise
 // logs their names.
-func checkProxyRest(u unread, log *slog.Logger) error {
-	if strings.EqualFold(u["authentication.method"], "NONE") {
-		u.take("authentication.method")
+func checkProxyRest(u unread, unsecured bool, log *slog.Logger) error {
+	// These values describe what the proxy does anyway.
+	for key, value := range map[string]string{
+		"authentication.method": "NONE", "api.v2.enable": "true", "api.v3.enable": "true", "consumer.enable.auto.commit": "true",
+		"security.protocol": "PLAINTEXT", "producer.security.protocol": "PLAINTEXT", "consumer.security.protocol": "PLAINTEXT",
+		"admin.security.protocol": "PLAINTEXT",
+	} {
+		if strings.EqualFold(u[key], value) && (unsecured || value != "PLAINTEXT") {
+			u.take(key)
+		}
 	}
-	return u.checkRest(log, `^api\.|rate\.limit|dos\.filter|serializer|partitioner|interceptor|subject\.name|isolation|offset\.reset|`+
+	for _, key := range []string{"api.v2.enable", "api.v3.enable", "consumer.enable.auto.commit"} {
+		if strings.EqualFold(u[key], "false") { // checkRest takes that for the default
+			return fmt.Errorf("Unsupported setting %s: remove it", key)
+		}
+	}
+	return u.checkRest(log, `^api\.|rate\.limit|dos\.filter|serializer|partitioner|interceptor|subject\.name|`+
 		`auto\.commit|transactional`, "To require a login, set client.security.protocol to SASL_SSL or SASL_PLAINTEXT")
 }

@@ -34,7 +34,12 @@ func (s *Listeners) WebTLS(name string) func() *tls.Config {
 }
 
 // ConsoleAccess returns the access mode of this node's console, and the listener that it connects to.
-func (s *Listeners) ConsoleAccess() config.ConsoleAccess {
+func (s *Listeners) ConsoleAccess() config.ConsoleAccess { return s.nodeAuth().Console() }
+
+// ProxyAccess is the same for the HTTP proxy.
+func (s *Listeners) ProxyAccess() config.ConsoleAccess { return s.nodeAuth().Proxy() }
+
+func (s *Listeners) nodeAuth() config.NodeAuth {
 	n := config.NodeAuth{
 		InterBroker: s.cfg.InterBrokerListener(), DenyByDefault: s.authorizer != nil && !s.authorizer.AllowIfNoACL,
 		UsersFile: s.cfg.String("console.users.file") != "", AllowAnonymous: s.cfg.Bool("console.allow.anonymous"),
@@ -54,7 +59,7 @@ func (s *Listeners) ConsoleAccess() config.ConsoleAccess {
 		}
 		n.Listeners = append(n.Listeners, l)
 	}
-	return n.Console()
+	return n
 }
 
 // ConsoleHandshake performs the TLS handshake on a connection from the console. It never presents this node's

@@ -36,8 +36,10 @@ type Options struct {
 	Own, Users []kgo.Opt
 	// Mechanism is tried first for passwords.
 	Mechanism string
-	Now       func() time.Time
-	Log       *slog.Logger
+	// Only, if not nil, holds the only mechanisms that are tried.
+	Only []string
+	Now  func() time.Time
+	Log  *slog.Logger
 }
 
 // Cluster authenticates and authorizes the users of a registry. It is safe for concurrent use.
@@ -62,6 +64,7 @@ func New(o Options) *Cluster {
 	if i := slices.Index(k.mechanisms, o.Mechanism); i > 0 {
 		k.mechanisms[0], k.mechanisms[i] = k.mechanisms[i], k.mechanisms[0]
 	}
+	k.mechanisms = slices.DeleteFunc(k.mechanisms, func(m string) bool { return o.Only != nil && !slices.Contains(o.Only, m) })
 	return k
 }
 

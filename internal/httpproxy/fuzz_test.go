@@ -1,0 +1,93 @@
+package httpproxy
+
+import (
+	"bytes"
+	"encoding/json"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+func FuzzParseJSON(f *testing.F) {
+	for _, seed := range []string{`{"a b": [1, 2.50, "\" \\"], "c": null}`, `1 2`, `tr ue`, `"\u12"`, `[1,]`, "\"\n\"", `-`, `01`} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		var want bytes.Buffer
+		valid := json.Compact(&want, text) == nil && utf8.Valid(text)
+		got, err := parseJSON(text)
+		if len(text) < maxDepth && (err == nil) != valid || err == nil && got.Raw != want.String() {
+			t.Fatalf("got %q and %v, want %q", got.Raw, err, &want)
+		}
+	})
+}
+
+func FuzzProduceV2(f *testing.F) {
+	f.Add([]byte(`{"key_schema_id":1,"records":[{"key":"aGk=","value":{"a":[]},"partition":"1"},{}]}`))
+	f.Fuzz(func(t *testing.T, body []byte) {
+		req, err := parseV2Request(body)
+		if err != nil {
+			return
+		}
+		records, err := encodeV2Records(req.records, &encoder{format: formatBinary}, &encoder{format: formatJSON}, anyPartition)
+		for _, r := range records {
+			if r.Value != nil && !json.Valid(r.Value) || r.Partition < anyPartition {
+				t.Fatalf("got %+v", r)
+			}
+		}
+		if _, response := v2Response(records, nil, nil, nil); err == nil && (len(records) == 0 || !json.Valid(response)) {
+			t.Fatalf("got %s", response)
+		}
+	})
+}
+
+func FuzzProduceV3(f *testing.F) {
+	f.Add([]byte(`{"timestamp":1,"headers":[{"name":"h","value":"eA=="}],"key":{"type":"STRING","data":"}\""}} {"value":{"data":1}}`))
+	f.Fuzz(func(t *testing.T, body []byte) {
+		in, want := bytes.NewReader(body), json.NewDecoder(bytes.NewReader(body))
+		for {
+			text, err := nextObject(in, func(int) error { return nil })
+			var object json.RawMessage
+			if want.Decode(&object) == nil && object[0] == '{' && !bytes.Equal(text, object) {
+				t.Fatalf("got %q and %v, want %q", text, err, object)
+			}
+			if err != nil {
+				return
+			}
+			r := parseV3Record(text, "t", func(schemaRef, string) (*encoder, error) { return nil, errNoRegistry })
+			if r.err == nil {
+				marshal((&upload{}).report(r))
+			}
+		}
+	})
+}
+
+func FuzzEventID(f *testing.F) {
+	f.Add(position{cursors: []cursor{{0, 0, -1}, {7, math.MaxInt64, 3}}}.String())
+	f.Fuzz(func(t *testing.T, id string) {
+		p, err := parsePosition(id)
+		if err != nil {
+			return
+		}
+		again, err := parsePosition(p.String())
+		if err != nil || !slices.Equal(p.cursors, again.cursors) || p.cursors[len(p.cursors)-1].partition < 0 {
+			t.Fatalf("%v became %v, %v", p, again, err)
+		}
+	})
+}
+
+func TestTheWidestPositionFitsInAnEventID(t *testing.T) {
+	var p position
+	for i := range int32(maxStreamPartitions) {
+		p.cursors = append(p.cursors, cursor{i * 100, 1<<49 - 1, 1<<21 - 2})
+	}
+	id := p.String() + endedSuffix
+	if got, err := parsePosition(id); err != nil || len(id) > maxEventID || !slices.Equal(got.cursors, p.cursors) {
+		t.Fatalf("an ID of %d bytes: %v", len(id), err)
+	}
+	if _, err := parsePosition(strings.TrimSuffix(id, endedSuffix)[:2000]); err == nil {
+		t.Fatal("a part of an ID was accepted")
+	}
+}

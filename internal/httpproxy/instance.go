@@ -1,0 +1,273 @@
+package httpproxy
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
+)
+
+// The values of auto.offset.reset.
+const (
+	resetEarliest = "earliest"
+	resetLatest   = "latest"
+	resetNone     = "none"
+)
+
+const (
+	// maxAssigned limits the partitions, and maxSubscribed the topics, that a request for a consumer instance names.
+	maxAssigned   = 4096
+	maxSubscribed = 256
+	maxNameBytes  = 255
+	maxPollWait   = time.Minute
+)
+
+// instanceKey includes the user, so that nobody else can find an instance or occupy its name.
+type instanceKey struct{ user, group, name string }
+
+type topicPartition struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+}
+
+// instance is a consumer instance of API v2. It buffers no records: its positions advance only past those that it has sent.
+type instance struct {
+	s           *Server
+	key         instanceKey
+	format      format
+	reset       string
+	autoCommit  bool
+	minBytes    int64
+	timeout     time.Duration
+	releaseSlot func()
+	// owner has the credentials of the latest request, which can differ from those of the first.
+	owner atomic.Pointer[owner]
+	// wake interrupts the wait for records, and settled the wait for a commit before a rebalance.
+	wake, settled chan struct{}
+
+	// Guarded by s.mu:
+	requests int
+	usedAt   time.Time
+	checker  *time.Timer
+
+	// changing is held while the subscription changes. Leaving a group needs mu, so that cannot be used.
+	changing sync.Mutex
+	member   atomic.Pointer[kgo.Client] // nil without a subscription; it only heartbeats and rebalances
+
+	mu         sync.Mutex
+	removed    bool
+	topics     []string
+	pattern    string                    // replaces topics
+	rejected   error                     // why the instance cannot join its group
+	places     map[topicPartition]*place // the assigned partitions
+	commitAt   time.Time                 // when the next automatic commit is due
+	processing bool                      // the last response had records, and the client has neither committed nor asked for more
+	revoking   bool                      // a rebalance is waiting for that to end
+	lost       bool                      // the positions after the last response were lost in a rebalance
+	pending    error                     // for the next request for records
+	failing    time.Time                 // since when partitions have been unavailable, or zero
+}
+
+type owner struct {
+	identity
+	session *session
+}
+
+// place is the position of an instance in a partition.
+type place struct {
+	cursor
+	topicID [16]byte
+	known   bool // false until the position has been determined
+	reading bool // the position comes from a fetch, not from a commit or a seek
+}
+
+// ownerLogin presents the current credentials of an instance's owner.
+type ownerLogin struct{ in *instance }
+
+func (l ownerLogin) Name() string { return l.in.owner.Load().SASL.Name() }
+
+func (l ownerLogin) Authenticate(ctx context.Context, host string) (sasl.Session, []byte, error) {
+	return l.in.owner.Load().SASL.Authenticate(ctx, host)
+}
+
+type instanceConfig struct {
+	ID         string          `json:"id"`
+	Name       string          `json:"name"`
+	Format     string          `json:"format"`
+	Reset      string          `json:"auto.offset.reset"`
+	AutoCommit json.RawMessage `json:"auto.commit.enable"` // a string or a Boolean
+	MinBytes   json.Number     `json:"fetch.min.bytes"`
+	TimeoutMs  json.Number     `json:"consumer.request.timeout.ms"`
+	// Older names of the last two.
+	OldMinBytes  json.Number `json:"responseMinBytes"`
+	OldTimeoutMs json.Number `json:"requestWaitMs"`
+}
+
+func (c *call) newInstance(config instanceConfig) (*instance, error) {
+	name := cmp.Or(config.ID, config.Name, "rest-consumer-"+strings.ToLower(rand.Text()))
+	in := &instance{
+		s: c.Server, key: instanceKey{c.User, strings.Clone(c.r.PathValue("group")), name}, timeout: c.o.PollTimeout,
+		format: cmp.Or(format(strings.ToUpper(config.Format)), formatBinary), reset: cmp.Or(strings.ToLower(config.Reset), c.o.OffsetReset),
+		wake: make(chan struct{}, 1), settled: make(chan struct{}, 1), places: map[topicPartition]*place{}, usedAt: time.Now(),
+	}
+	autoCommit := strings.ToLower(strings.Trim(string(config.AutoCommit), `"`))
+	in.autoCommit = autoCommit != "false"
+	minBytes, minErr := cmp.Or(config.MinBytes, config.OldMinBytes, "-1").Int64()
+	timeoutMs, timeoutErr := cmp.Or(config.TimeoutMs, config.OldTimeoutMs, "-1").Int64()
+	switch {
+	case !in.format.isV2():
+		return nil, fail(codeInvalidConfig, "Invalid consumer configuration: format must be binary, json, avro, protobuf or jsonschema.")
+	case in.reset != resetEarliest && in.reset != resetLatest && in.reset != resetNone:
+		return nil, fail(codeInvalidConfig, "Invalid consumer configuration: auto.offset.reset must be earliest, latest or none.")
+	case autoCommit != "" && autoCommit != "null" && autoCommit != "true" && autoCommit != "false":
+		return nil, fail(codeInvalidConfig, "Invalid consumer configuration: auto.commit.enable must be true or false.")
+	case len(name) > maxNameBytes || len(in.key.group) > maxNameBytes || strings.Trim(name, ".") == "":
+		return nil, fail(codeInvalidConfig, "Invalid consumer configuration: names must have at most %d bytes, not only periods.", maxNameBytes)
+	case timeoutErr != nil:
+		return nil, fail(codeInvalidConfig, "Invalid consumer configuration: consumer.request.timeout.ms must be an integer.")
+	case minErr != nil || minBytes < -1 || minBytes > 10_000_000:
+		return nil, fail(codeConfigConstraint, "Invalid consumer configuration: fetch.min.bytes must be between -1 and 10000000.")
+	case in.format.schemaType() != "" && c.session.registry == nil:
+		return nil, fail(codeInvalidConfig, "Invalid consumer configuration. %v", errNoRegistry)
+	}
+	in.minBytes = minBytes
+	if timeoutMs >= 0 {
+		in.timeout = time.Duration(min(timeoutMs, maxPollWait.Milliseconds())) * time.Millisecond
+	}
+	in.owner.Store(&owner{c.identity, c.session})
+	return in, nil
+}
+
+func (c *call) createInstance() (any, error) {
+	var config instanceConfig
+	if err := c.decode(&config); err != nil {
+		return nil, err
+	}
+	in, err := c.newInstance(config)
+	if err != nil {
+		return nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closing.Err() != nil {
+		return nil, errClosing
+	}
+	if c.instances[in.key] != nil {
+		return nil, fail(codeInstanceExists, "A consumer instance with this name already exists in the group.")
+	}
+	if in.releaseSlot, err = c.instanceSlots.try(c.User, 1); err != nil {
+		return nil, err
+	}
+	c.session.users++
+	c.instances[in.key] = in
+	in.checker = time.AfterFunc(c.timing.check, in.check)
+	return object{"instance_id": in.key.name, "base_uri": c.link("consumers", in.key.group, "instances", in.key.name)}, nil
+}
+
+var errNoInstance = fail(codeInstanceNotFound, "Consumer instance not found. It may have expired, or be on another proxy.")
+
+// withInstance passes the instance in the path to a handler.
+func withInstance(handle func(*call, *instance) (any, error)) func(*call) (any, error) {
+	return func(c *call) (any, error) {
+		if hidesSite(c.r) {
+			return nil, fail(codeForbidden, "A browser can use consumer instances only from a page of an allowed origin.")
+		}
+		in := c.useInstance()
+		if in == nil {
+			return nil, errNoInstance
+		}
+		return handle(c, in)
+	}
+}
+
+// useInstance returns the instance in the path, or nil. It does not expire until the call has ended.
+func (c *call) useInstance() *instance {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	in := c.instances[instanceKey{c.User, c.r.PathValue("group"), c.r.PathValue("instance")}]
+	if in == nil {
+		return nil
+	}
+	c.session.users++
+	previous := in.owner.Swap(&owner{c.identity, c.session}).session
+	previous.users--
+	previous.used = true
+	in.requests++
+	c.hold(func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		in.requests--
+		in.usedAt = time.Now()
+	})
+	return in
+}
+
+// check removes an instance that is idle, or whose owner would no longer be admitted.
+func (in *instance) check() {
+	s := in.s
+	if !s.begin() {
+		return
+	}
+	defer s.running.Done()
+	err := s.recheck(in.owner.Load().identity)
+	s.mu.Lock()
+	idle := in.requests == 0 && time.Since(in.usedAt) > s.o.InstanceTimeout
+	rejected := err != nil && !explain(err).temporary()
+	if !idle && s.instances[in.key] == in {
+		in.checker.Reset(s.timing.check)
+	}
+	s.mu.Unlock()
+	if idle || rejected {
+		in.remove()
+	}
+}
+
+// remove commits the positions if that is automatic, and leaves the group.
+func (in *instance) remove() {
+	s := in.s
+	s.mu.Lock()
+	found := s.instances[in.key] == in
+	if found {
+		delete(s.instances, in.key)
+		in.checker.Stop()
+	}
+	s.mu.Unlock()
+	if !found {
+		return
+	}
+	in.changing.Lock()
+	defer in.changing.Unlock()
+	in.leave()
+	in.mu.Lock()
+	in.removed = true
+	in.mu.Unlock()
+	in.owner.Load().session.release()
+	in.releaseSlot()
+}
+
+func (c *call) deleteInstance(in *instance) (any, error) {
+	in.remove()
+	return noContent{}, nil
+}
+
+func checkPartitions[T any](list []T, of func(T) topicPartition) error {
+	topics := map[string]bool{}
+	for _, element := range list {
+		at := of(element)
+		if topics[at.Topic] = true; at.Partition < 0 || checkTopicName(at.Topic) != nil {
+			return invalid("Invalid request: each element needs a valid topic and a partition that is not negative.")
+		}
+	}
+	if len(list) > maxAssigned || len(topics) > maxSubscribed {
+		return fail(http.StatusRequestEntityTooLarge, "The request names more than %d partitions or %d topics.", maxAssigned, maxSubscribed)
+	}
+	return nil
+}

@@ -1,0 +1,101 @@
+package httpproxy
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/fair"
+)
+
+const (
+	// maxBodyBytes limits a produce request, or one record of a produce stream. maxControlBytes limits other bodies.
+	maxBodyBytes    = 8 << 20
+	maxControlBytes = 512 << 10
+	// maxRecords limits the records of a produce request, and maxHeaders the headers of a record.
+	maxRecords = 10_000
+	maxHeaders = 1000
+	// recordBytes is the memory that is reserved for a record to produce, in addition to its text.
+	recordBytes = 1 << 10
+	// freeBytes is the size of the bodies and responses that are bounded only by the number of connections.
+	freeBytes = 16 << 10
+	// mediumBytes is the size of the bodies that are limited by their number.
+	mediumBytes = 256 << 10
+	// maxPollBytes limits the response of a consumer instance, unless one record is larger.
+	maxPollBytes = 4 << 20
+	// producersPerTopic keeps an unavailable topic from occupying all of a user's producers.
+	producersPerTopic = 64
+	maxProducers      = 256
+	// queueTimeout is how long a request waits for its share of a limit.
+	queueTimeout = 10 * time.Second
+)
+
+// limit is a resource that is divided among users.
+type limit struct {
+	*fair.Semaphore[string]
+	share int64
+	what  string
+}
+
+// limits bound the memory and the connections of a proxy. A request that waits for several does so in the order of the fields.
+type limits struct {
+	sessionSlots, streamSlots, instanceSlots limit
+	mediumBodies, bodyBytes                  limit // as received; decoding makes two more copies
+	recordSlots                              limit // decoded records that wait for their acknowledgment
+	topicProducers                           limit // by user and topic
+	producers, fetches                       limit
+	responseBytes                            limit
+}
+
+// newLimits gives a user a quarter of each limit. Without logins there is only one user, who can have all of it.
+func newLimits(maxConns int, logins bool) limits {
+	divide := func(total int64, what string) limit {
+		share := total
+		if logins {
+			share = max(total/4, 1)
+		}
+		return limit{fair.NewSemaphore[string](total, share), share, what}
+	}
+	fetches := divide(16, "fetches in progress")
+	if logins { // users who exceed a quota keep their shares while the brokers delay them
+		fetches.Semaphore = fair.NewSemaphore[string](16*fetches.share, fetches.share)
+	}
+	return limits{
+		sessionSlots:   divide(1024, "different credentials or client addresses"),
+		streamSlots:    divide(int64(maxConns/2), "open streams"),
+		instanceSlots:  divide(512, "consumer instances"),
+		mediumBodies:   divide(128, "requests in progress"),
+		bodyBytes:      divide(6*maxBodyBytes, "large requests in progress"),
+		recordSlots:    divide(6*maxRecords, "records in progress"),
+		topicProducers: limit{fair.NewSemaphore[string](1<<30, producersPerTopic), producersPerTopic, "requests in progress for this topic"},
+		producers:      divide(maxProducers, "produce requests in progress"),
+		fetches:        fetches,
+		responseBytes:  divide(64<<20, "large responses in progress"),
+	}
+}
+
+func (l limit) exceeded() error {
+	return fail(http.StatusTooManyRequests, "The proxy has too many %s. Try again later.", l.what)
+}
+
+// try takes n units if they are available now. A request for more than a user's share takes all of that.
+func (l limit) try(user string, n int64) (release func(), _ error) {
+	n = min(n, l.share)
+	if !l.TryAcquire(user, n) {
+		return nil, l.exceeded()
+	}
+	return func() { l.Release(user, n) }, nil
+}
+
+// take is like try, but waits for up to queueTimeout.
+func (l limit) take(ctx context.Context, user string, n int64) (release func(), _ error) {
+	n = min(n, l.share)
+	if !l.TryAcquire(user, n) {
+		ctx, cancel := context.WithTimeout(ctx, queueTimeout)
+		defer cancel()
+		if l.Acquire(ctx, user, n) != nil {
+			return nil, l.exceeded()
+		}
+	}
+	return func() { l.Release(user, n) }, nil
+}
