@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tidwall/gjson"
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/brolga-io/brolga/internal/console/serde"
@@ -90,22 +89,23 @@ type encoder struct {
 }
 
 // encode returns nil for a value that is null or missing.
-func (e *encoder) encode(v gjson.Result) ([]byte, error) {
+func (e *encoder) encode(v jsonValue) ([]byte, error) {
 	switch {
-	case v.Type == gjson.Null:
-		return nil, nil
+	case v == nil || e.format == formatJSON:
+		return v, nil
 	case e.schema != nil:
-		return e.serialize([]byte(v.Raw))
-	case e.format == formatJSON:
-		return []byte(v.Raw), nil
-	case v.Type != gjson.String:
-		return nil, fail(http.StatusBadRequest, "Data in the format %s must be a JSON string, not %.50s.", e.format, v.Raw)
-	case e.format == formatString:
-		return []byte(v.Str), nil
+		return e.serialize(v)
 	}
-	data, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(v.Str, "="))
+	text, isString := v.text()
+	if !isString {
+		return nil, fail(http.StatusBadRequest, "Data in the format %s must be a JSON string, not %.50s.", e.format, v)
+	}
+	if e.format == formatString {
+		return []byte(text), nil
+	}
+	data, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(text, "="))
 	if err != nil {
-		return nil, fail(http.StatusBadRequest, "Binary data must be in base64, which %.50s is not.", v.Raw)
+		return nil, fail(http.StatusBadRequest, "Binary data must be in base64, which %.50s is not.", v)
 	}
 	return data, nil
 }

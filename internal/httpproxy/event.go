@@ -53,7 +53,7 @@ func embedText(data []byte) (value any, encoding string) {
 func embed(data []byte) (value any, encoding string) {
 	if start := bytes.TrimSpace(data); len(start) > 0 && (start[0] == '{' || start[0] == '[') {
 		if parsed, err := parseJSON(data); err == nil {
-			return json.RawMessage(parsed.Raw), ""
+			return json.RawMessage(parsed), ""
 		}
 	}
 	return embedText(data)

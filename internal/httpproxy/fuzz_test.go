@@ -2,6 +2,7 @@ package httpproxy
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"math"
 	"slices"
@@ -18,8 +19,8 @@ func FuzzParseJSON(f *testing.F) {
 		var want bytes.Buffer
 		valid := json.Compact(&want, text) == nil && utf8.Valid(text)
 		got, err := parseJSON(text)
-		if len(text) < maxDepth && (err == nil) != valid || err == nil && got.Raw != want.String() {
-			t.Fatalf("got %q and %v, want %q", got.Raw, err, &want)
+		if len(text) < maxDepth && (err == nil) != valid || err == nil && cmp.Or(string(got), "null") != want.String() {
+			t.Fatalf("got %q and %v, want %q", got, err, &want)
 		}
 	})
 }
@@ -27,11 +28,15 @@ func FuzzParseJSON(f *testing.F) {
 func FuzzProduceV2(f *testing.F) {
 	f.Add([]byte(`{"key_schema_id":1,"records":[{"key":"aGk=","value":{"a":[]},"partition":"1"},{}]}`))
 	f.Fuzz(func(t *testing.T, body []byte) {
-		req, err := parseV2Request(body)
+		req, err := parseV2Request(body, anyPartition)
 		if err != nil {
 			return
 		}
-		records, err := encodeV2Records(req.records, &encoder{format: formatBinary}, &encoder{format: formatJSON}, anyPartition)
+		if !json.Valid(body) {
+			t.Fatal("invalid JSON was accepted")
+		}
+		records := req.records
+		err = req.encode(&encoder{format: formatBinary}, &encoder{format: formatJSON})
 		for _, r := range records {
 			if r.Value != nil && !json.Valid(r.Value) || r.Partition < anyPartition {
 				t.Fatalf("got %+v", r)

@@ -343,7 +343,7 @@ func (h *harvest) embed(r *kgo.Record, key bool) (any, error) {
 	}
 	if err == nil {
 		if parsed, notJSON := parseJSON(text); notJSON == nil {
-			return json.RawMessage(parsed.Raw), nil
+			return json.RawMessage(parsed), nil
 		}
 		err = errors.New("it is not JSON")
 	}

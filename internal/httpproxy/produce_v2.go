@@ -2,17 +2,16 @@ package httpproxy
 
 import (
 	"bytes"
+	"cmp"
 	"net/http"
 	"strconv"
-	"strings"
 
-	"github.com/tidwall/gjson"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// v2Request is a produce request whose records have not been decoded yet.
+// v2Request is a produce request. The keys and values of its records are JSON until encode is called.
 type v2Request struct {
-	records    gjson.Result
+	records    []*kgo.Record
 	key, value v2Schema
 }
 
@@ -21,35 +20,59 @@ type v2Schema struct {
 	text string
 }
 
-func parseV2Request(body []byte) (req v2Request, _ error) {
+// parseV2Request parses a body. partition is that of the records that have none.
+func parseV2Request(body []byte, partition int32) (*v2Request, error) {
 	if len(bytes.TrimSpace(body)) == 0 {
-		return req, fail(codeInvalidPayload, `The request is empty. Send {"records": [{"value": ...}]}.`)
+		return nil, fail(codeInvalidPayload, `The request is empty. Send {"records": [{"value": ...}]}.`)
 	}
-	root, err := parseJSON(body)
-	if err != nil {
-		return req, err
+	req := &v2Request{}
+	err := scanAll(body, func(s *scanner) error {
+		return s.members("the body", func(name string) error {
+			if name == "records" {
+				return s.elements(name, maxRecords-len(req.records), func() error { return req.addRecord(s, partition) })
+			}
+			v, err := s.value()
+			return cmp.Or(err, req.setSchema(name, v))
+		})
+	})
+	if err == nil && len(req.records) == 0 {
+		err = invalid("Invalid request: records must have at least one element.")
 	}
-	err = eachField(root, "the body", func(name string, v gjson.Result) (err error) {
+	return req, err
+}
+
+func (req *v2Request) setSchema(name string, v jsonValue) (err error) {
+	switch name {
+	case "key_schema":
+		req.key.text, err = stringField(name, v)
+	case "value_schema":
+		req.value.text, err = stringField(name, v)
+	case "key_schema_id":
+		req.key.id, err = numberField(name, v)
+	case "value_schema_id":
+		req.value.id, err = numberField(name, v)
+	default:
+		err = unknownField(name)
+	}
+	return err
+}
+
+func (req *v2Request) addRecord(s *scanner, partition int32) error {
+	r := &kgo.Record{Partition: partition}
+	req.records = append(req.records, r)
+	return s.fields("a record", func(name string, v jsonValue) (err error) {
 		switch name {
-		case "records":
-			req.records = v
-		case "key_schema":
-			req.key.text, err = stringField(name, v)
-		case "value_schema":
-			req.value.text, err = stringField(name, v)
-		case "key_schema_id":
-			req.key.id, err = numberField(name, v)
-		case "value_schema_id":
-			req.value.id, err = numberField(name, v)
+		case "key":
+			r.Key = v
+		case "value":
+			r.Value = v
+		case "partition":
+			r.Partition, err = numberField(name, v)
 		default:
 			err = unknownField(name)
 		}
 		return err
 	})
-	if err == nil && (!req.records.IsArray() || req.records.Raw == "[]") {
-		err = invalid("Invalid request: records must be an array of at least one record.")
-	}
-	return req, err
 }
 
 // v2Encoder returns nil if the format needs a schema and the request has none.
@@ -69,39 +92,28 @@ func (c *call) v2Encoder(f format, s v2Schema, key bool) (*encoder, error) {
 	return nil, nil
 }
 
-// encodeV2Records converts all records, so that an invalid one is found before any is written. keys and values may be nil.
-func encodeV2Records(list gjson.Result, keys, values *encoder, partition int32) (records []*kgo.Record, _ error) {
-	room := 2*len(list.Raw) + 16*freeBytes // the defaults of a schema can make a record much larger than its JSON
-	var r *kgo.Record
-	setField := func(name string, v gjson.Result) (err error) {
-		switch {
-		case name == "key" && keys == nil:
-			err = fail(codeNoKeySchema, "The request has keys, but neither key_schema nor key_schema_id.")
-		case name == "value" && values == nil:
-			err = fail(codeNoValueSchema, "The request has values, but neither value_schema nor value_schema_id.")
-		case name == "key":
-			r.Key, err = keys.encode(v)
-		case name == "value":
-			r.Value, err = values.encode(v)
-		case name == "partition":
-			r.Partition, err = numberField(name, v)
-		default:
-			err = unknownField(name)
+// encode converts all records, so that an invalid one is found before any is written. keys and values may be nil.
+func (req *v2Request) encode(keys, values *encoder) error {
+	room := 4 * freeBytes // the defaults of a schema can make a record much larger than its JSON
+	for i, r := range req.records {
+		if r.Key != nil && keys == nil {
+			return fail(codeNoKeySchema, "The request has keys, but neither key_schema nor key_schema_id.")
 		}
-		return err
-	}
-	err := eachElement(list, "records", maxRecords, func(element gjson.Result) error {
-		r = &kgo.Record{Partition: partition}
-		if err := eachField(element, "a record", setField); err != nil {
-			return fail(explain(err).Code, "%v (records[%d])", err, len(records))
+		if r.Value != nil && values == nil {
+			return fail(codeNoValueSchema, "The request has values, but neither value_schema nor value_schema_id.")
 		}
-		if room += recordBytes/2 - sizeOf(r); room < 0 {
+		room += 4*sizeOf(r) + recordBytes/2
+		var keyErr, valueErr error
+		r.Key, keyErr = keys.encode(r.Key)
+		r.Value, valueErr = values.encode(r.Value)
+		if err := cmp.Or(keyErr, valueErr); err != nil {
+			return fail(explain(err).Code, "records[%d]: %v", i, err)
+		}
+		if room -= sizeOf(r); room < 0 {
 			return fail(http.StatusRequestEntityTooLarge, "The serialized records are too large. Send fewer in one request.")
 		}
-		records = append(records, r)
-		return nil
-	})
-	return records, err
+	}
+	return nil
 }
 
 func (c *call) produceV2() (_ any, err error) {
@@ -123,7 +135,10 @@ func (c *call) produceV2() (_ any, err error) {
 	if err != nil {
 		return nil, err
 	}
-	req, err := parseV2Request(body)
+	if err := c.reserveRecords(min(bytes.Count(body, []byte("{")), maxRecords)); err != nil {
+		return nil, err
+	}
+	req, err := parseV2Request(body, partition)
 	if err != nil {
 		return nil, err
 	}
@@ -135,18 +150,14 @@ func (c *call) produceV2() (_ any, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := c.reserveRecords(min(strings.Count(req.records.Raw, "{"), maxRecords)); err != nil {
+	if err := req.encode(keys, values); err != nil {
 		return nil, err
 	}
-	records, err := encodeV2Records(req.records, keys, values, partition)
+	failed, err := c.produce(c.r.PathValue("topic"), req.records)
 	if err != nil {
 		return nil, err
 	}
-	failed, err := c.produce(c.r.PathValue("topic"), records)
-	if err != nil {
-		return nil, err
-	}
-	_ = c.sendBody(v2Response(records, failed, keys, values))
+	_ = c.sendBody(v2Response(req.records, failed, keys, values))
 	return nil, nil
 }
 

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tidwall/gjson"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/schema"
@@ -268,14 +267,14 @@ func parseV3Record(text []byte, topic string, find schemaFinder) (r v3Record) {
 		r.err = err
 		return r
 	}
-	r.err = eachField(root, "a record", func(name string, v gjson.Result) (err error) {
+	r.err = root.scanner().fields("a record", func(name string, v jsonValue) (err error) {
 		switch name {
 		case "partition_id":
 			r.Partition, err = numberField(name, v)
 		case "headers":
-			r.Headers, err = parseV3Headers(v)
+			r.Headers, err = parseV3Headers(v.scanner())
 		case "timestamp":
-			r.Timestamp, err = parseTime(v.String())
+			r.Timestamp, err = parseTime(strings.Trim(string(v), `"`))
 		case "key":
 			r.keys, r.Key, err = parseV3Part(v, schemaRef{topic: topic, key: true}, find)
 		case "value":
@@ -301,12 +300,14 @@ func parseTime(text string) (time.Time, error) {
 	return at, nil
 }
 
-func parseV3Headers(list gjson.Result) (headers []kgo.RecordHeader, _ error) {
-	err := eachElement(list, "headers", maxHeaders, func(element gjson.Result) error {
+func parseV3Headers(s *scanner) (headers []kgo.RecordHeader, _ error) {
+	err := s.elements("headers", maxHeaders, func() error {
 		var h kgo.RecordHeader
-		err := eachField(element, "a header", func(name string, v gjson.Result) (err error) {
+		named := false
+		err := s.fields("a header", func(name string, v jsonValue) (err error) {
 			switch name {
 			case "name":
+				named = true
 				h.Key, err = stringField(name, v)
 			case "value":
 				h.Value, err = (&encoder{format: formatBinary}).encode(v)
@@ -315,7 +316,7 @@ func parseV3Headers(list gjson.Result) (headers []kgo.RecordHeader, _ error) {
 			}
 			return err
 		})
-		if err == nil && element.Get("name").Type != gjson.String {
+		if err == nil && !named {
 			return invalid("Invalid request: a header needs a name.")
 		}
 		headers = append(headers, h)
@@ -325,10 +326,10 @@ func parseV3Headers(list gjson.Result) (headers []kgo.RecordHeader, _ error) {
 }
 
 // parseV3Part encodes a key or a value. ref has its topic and says which it is.
-func parseV3Part(part gjson.Result, ref schemaRef, find schemaFinder) (*encoder, []byte, error) {
-	var data gjson.Result
+func parseV3Part(part jsonValue, ref schemaRef, find schemaFinder) (*encoder, []byte, error) {
+	var data jsonValue
 	var typ, strategy, text string
-	err := eachField(part, "a key or a value", func(name string, v gjson.Result) (err error) {
+	err := part.scanner().fields("a key or a value", func(name string, v jsonValue) (err error) {
 		switch name {
 		case "data":
 			data = v

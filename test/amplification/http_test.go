@@ -64,9 +64,10 @@ var usualInHTTP = map[string]string{
 	"subject": "own-value", "subjects": "own-value", "config": "own-value", "ids": "2", "name": "own-new", "format": "serialized",
 }
 
-// httpRoute is an operation of the console or the registry.
+// httpRoute is an operation of the console, the registry or the HTTP proxy.
 type httpRoute struct {
 	method, path string
+	contentType  string // defaults to JSON
 	query, body  *jsonType
 	types        map[string]*jsonType // the targets of references
 }
@@ -96,7 +97,7 @@ func (r *httpRoute) value(g *generator, t *jsonType, site string) any {
 		return g.number(site, 1)
 	case t.Type != "string":
 		return g.number(site, 0)
-	case name == "schema":
+	case name == "schema" || name == "key_schema" || name == "value_schema":
 		return g.schema(site)
 	case name == "filter":
 		return g.filter(site)
@@ -145,12 +146,16 @@ func (r *httpRoute) target(name string, root func(*node) string, prepare func(*n
 			body = store.Marshal(r.value(g, r.body, "body"))
 		}
 		uri := strings.Join(segments, "/") + "?" + query.Encode()
-		return input{len(uri) + len(body), func(n *node, user string) { n.http(user, r.method, root(n)+uri, body) }}
+		return input{len(uri) + len(body), func(n *node, user string) {
+			uri := strings.Replace(uri, "/v3/clusters/brolga", "/v3/clusters/"+n.clusterID, 1)
+			n.httpAs(cmp.Or(r.contentType, "application/json"), user, r.method, root(n)+uri, body)
+		}}
 	}
 	if slices.Contains(t.survey(0).texts, "body.schema.namespace") {
 		t.variants = []int{0, 1, 2}
 		t.parsesSchemas = true
 	}
+	t.parsesSchemas = t.parsesSchemas || strings.Contains(r.contentType, "avro")
 	return t
 }
 

@@ -68,6 +68,7 @@ type node struct {
 	t                        *testing.T
 	dir                      string
 	kafka, console, registry string // addresses
+	proxy, clusterID         string
 	process                  *exec.Cmd
 	commands                 io.Writer
 	reports                  *os.File
@@ -87,7 +88,7 @@ type node struct {
 
 func newNode(t *testing.T, dir string) *node {
 	address := func() string { return fmt.Sprint("127.0.0.1:", harness.FreePort(t)) }
-	n := &node{t: t, dir: dir, kafka: address(), console: address(), registry: address(), known: map[string]any{}}
+	n := &node{t: t, dir: dir, kafka: address(), console: address(), registry: address(), proxy: address(), known: map[string]any{}}
 	t.Cleanup(n.kill)
 	return n
 }
@@ -114,6 +115,7 @@ func (n *node) start() {
 	for _, setting := range append([]string{
 		"log.dirs=" + n.dir, "listeners=SASL_PLAINTEXT://" + n.kafka, "inter.broker.listener.name=SASL_PLAINTEXT",
 		"console.listener=http://" + n.console, "schema.registry.listener=http://" + n.registry, "metrics.listener=none",
+		"http.proxy.listener=http://" + n.proxy,
 		"sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol=PLAIN", "super.users=User:admin",
 		"listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required " +
 			`username="admin" password="pw" user_admin="pw" user_tenant="pw";`,
@@ -268,9 +270,13 @@ func roundTrip(conn net.Conn, header wire.RequestHeader, req wire.Request, resp 
 
 // http sends a request to the console or the registry, and returns the status, or 0 if there was no response.
 func (n *node) http(user, method, url string, body []byte) int {
+	return n.httpAs("application/json", user, method, url, body)
+}
+
+func (n *node) httpAs(contentType, user, method, url string, body []byte) int {
 	req := must(http.NewRequest(method, url, bytes.NewReader(body)))
 	req.Close = true
-	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set("Content-Type", contentType)
 	req.Header.Set("Cookie", n.sessions[user])
 	req.SetBasicAuth(user, "pw")
 	resp, err := (&http.Client{Timeout: patience}).Do(req)
@@ -281,7 +287,7 @@ func (n *node) http(user, method, url string, body []byte) int {
 	if cookie := resp.Header.Get("Set-Cookie"); cookie != "" {
 		n.sessions[user], _, _ = strings.Cut(cookie, ";")
 	}
-	if !strings.HasPrefix(resp.Header.Get("Content-Type"), "text/event-stream") {
+	if !strings.HasPrefix(resp.Header.Get("Content-Type"), "text/event-stream") || req.URL.Query().Has("follow") {
 		io.Copy(io.Discard, resp.Body)
 	}
 	return resp.StatusCode

@@ -106,14 +106,14 @@ type search struct {
 var mustStore = []string{
 	"Produce", "OffsetCommit", "SyncGroup", "InitProducerId", "TxnOffsetCommit", "ConsumerGroupHeartbeat", "ShareGroupHeartbeat",
 	"StreamsGroupHeartbeat", "IncrementalAlterConfigs", "console_produceMessages", "registry_POST_subjects_x_versions",
-	"registry_PUT_config_x",
+	"registry_PUT_config_x", "proxy_postRecord", "proxy_produce_binary", "proxy_produce_avro", "proxy_produceV3", "proxy_commit",
 }
 
 func TestAmplification(t *testing.T) {
 	seed := must(strconv.ParseUint(cmp.Or(os.Getenv("BROLGA_AMPLIFICATION_SEED"), "1"), 10, 64))
 	s := search{template: newNode(t, t.TempDir())}
 	s.template.start()
-	s.targets = slices.Concat(kafkaTargets(s.template), consoleTargets(t), registryTargets())
+	s.targets = slices.Concat(kafkaTargets(s.template), consoleTargets(t), registryTargets(), proxyTargets(t))
 	s.template.provision()
 	n := newNode(t, t.TempDir())
 	for _, target := range s.targets {

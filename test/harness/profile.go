@@ -118,7 +118,7 @@ func StartEverything(t testing.TB, overrides ...string) *Cluster {
 				kgo.MetadataMinAge(50*time.Millisecond), kgo.DisableClientMetrics())...)
 			c.Broker, c.admin = b, kadm.NewClient(c.client)
 		} else {
-			b.set([]string{"console.listener=none", "metrics.listener=none", "schema.registry.listener=none"})
+			b.set([]string{"console.listener=none", "metrics.listener=none", "schema.registry.listener=none", "http.proxy.listener=none"})
 			c.peers = append(c.peers, b)
 		}
 		if err := proctest.FormatAs(clusterID, Binary(t), writeConfig(t, b.Dir, b.overrides)); err != nil {

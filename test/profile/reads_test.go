@@ -24,11 +24,12 @@ import (
 
 func TestMain(m *testing.M) { proctest.Main(m) }
 
-// cluster has a console, a schema registry, an empty topic named copy, and a topic t whose records are all remote.
+// cluster has a console, a schema registry, an HTTP proxy, an empty topic named copy, and a topic t whose records are all remote.
 type cluster struct {
 	*harness.Cluster
 	t                 *testing.T
 	console, registry string
+	proxy             string
 	throttled         atomic.Bool // the producer of t was throttled
 }
 
@@ -37,8 +38,9 @@ func (c *cluster) OnBrokerThrottle(kgo.BrokerMetadata, time.Duration, bool) { c.
 // start writes the given number of dead letters, of about 1 KB each, to t.
 func start(t *testing.T, records int) *cluster {
 	url := func() string { return fmt.Sprint("http://127.0.0.1:", harness.FreePort(t)) }
-	c := &cluster{t: t, console: url(), registry: url()}
-	c.Cluster = harness.StartEverything(t, "console.listener="+c.console, "schema.registry.listener="+c.registry)
+	c := &cluster{t: t, console: url(), registry: url(), proxy: url()}
+	c.Cluster = harness.StartEverything(t, "console.listener="+c.console, "schema.registry.listener="+c.registry,
+		"http.proxy.listener="+c.proxy)
 	harness.CreateTopic(t, c.Address, "t", 1)
 	harness.CreateTopic(t, c.Address, "copy", 1)
 	var all []*kgo.Record
