@@ -67,7 +67,9 @@ func as(login string) string {
 func TestOtherSitesAreRejected(t *testing.T) {
 	const app, evil = "https://app.example.com", "Origin: https://evil.example.com"
 	const browser = "User-Agent: Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko)"
-	f := start(t).another(httpproxy.Timing{}, func(o *httpproxy.Options) { o.Origins, o.Hosts = []string{app}, []string{"proxy.example.com"} })
+	f := start(t).another(httpproxy.Timing{}, func(o *httpproxy.Options) {
+		o.Origins, o.Hosts = []string{app}, []string{"proxy.example.com"}
+	})
 	f.write("t", 0, "1")
 	c := f.instance("g").assign("t")
 	for _, headers := range [][]string{

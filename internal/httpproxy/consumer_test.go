@@ -132,7 +132,8 @@ func TestInvalidConsumerRequests(t *testing.T) {
 	c := f.instance("g", `"auto.commit.enable":false`, `"fetch.min.bytes":"1"`)
 	for _, request := range [][2]string{
 		{"/subscription", `{}`}, {"/subscription", `{"topic_pattern":"("}`}, {"/subscription", `{"topics":[""]}`}, {"/assignments", ``},
-		{"/offsets", `{"offsets":[{"topic":"t","partition":0}]}`}, {"/positions", `{"offsets":[{"topic":"t","offset":-1}]}`}, {"/positions", `{}`},
+		{"/offsets", `{"offsets":[{"topic":"t","partition":0}]}`}, {"/positions", `{"offsets":[{"topic":"t","offset":-1}]}`},
+		{"/positions", `{}`},
 	} {
 		c.do(422, "POST "+request[0], request[1])
 	}

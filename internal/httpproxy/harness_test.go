@@ -283,7 +283,8 @@ type api struct {
 }
 
 var description = sync.OnceValue(func() *api {
-	a := &api{text: must(os.ReadFile("openapi.json")), mux: http.NewServeMux(), compiler: jsonschema.NewCompiler(), succeeded: map[string]bool{}}
+	a := &api{text: must(os.ReadFile("openapi.json")), mux: http.NewServeMux(), compiler: jsonschema.NewCompiler()}
+	a.succeeded = map[string]bool{}
 	must(0, a.compiler.AddResource("openapi.json", must(jsonschema.UnmarshalJSON(bytes.NewReader(a.text)))))
 	for _, route := range a.routes() {
 		if strings.HasSuffix(route, "/") {
@@ -346,7 +347,8 @@ func (a *api) check(req *http.Request, body string, r response) error {
 			return fmt.Errorf("the parameter %s is not described", name)
 		}
 	}
-	if typ := req.Header.Get("Content-Type"); op.Get("requestBody.content").Map()[typ].Exists() && body != "" && !strings.Contains(path, "v3") {
+	typ := req.Header.Get("Content-Type")
+	if op.Get("requestBody.content").Map()[typ].Exists() && body != "" && !strings.Contains(path, "v3") {
 		if err := a.validate(at+"/requestBody/content/"+escape(typ)+"/schema", body); err != nil {
 			return err
 		}

@@ -254,7 +254,8 @@ func (h *harvest) reset(t *topic, partitions []int32, policy string) error {
 		return nil
 	}
 	if policy == resetNone {
-		return fail(codeKafka, "Partition %d of %s has no valid offset, and auto.offset.reset is none. Set its position.", partitions[0], t.name)
+		return fail(codeKafka, "Partition %d of %s has no valid offset, and auto.offset.reset is none. Set its position.",
+			partitions[0], t.name)
 	}
 	timestamp := int64(latest)
 	if policy == resetEarliest {

@@ -19,7 +19,8 @@ import (
 )
 
 const (
-	avroSchema  = `{"type":"record","name":"Order","fields":[{"name":"n","type":"int"},{"name":"note","type":["null","string"],"default":null}]}`
+	avroSchema = `{"type":"record","name":"Order","fields":[{"name":"n","type":"int"},` +
+		`{"name":"note","type":["null","string"],"default":null}]}`
 	protoSchema = `syntax = "proto3"; message Order { int32 n = 1; }`
 	jsonSchema  = `{"type":"object","properties":{"n":{"type":"integer"}},"required":["n"]}`
 )
@@ -67,7 +68,8 @@ func TestBodiesAreLimited(t *testing.T) {
 	equal(t, post(f.v3Path("t"), 8<<20, v3), 413)
 	f.expect(413, "POST /topics/t", `{"records":[{}`+strings.Repeat(",{}", 10_000)+`]}`, v2JSON)
 	f.expect(400, "POST /topics/t", `{"records":[{"value":`+strings.Repeat("[", 1000)+strings.Repeat("]", 1000)+`}]}`, v2JSON)
-	large := strconv.Quote(`{"type":"record","name":"R","fields":[{"name":"s","type":"string","default":"` + strings.Repeat("x", 50_000) + `"}]}`)
+	large := strconv.Quote(`{"type":"record","name":"R","fields":[{"name":"s","type":"string","default":"` +
+		strings.Repeat("x", 50_000) + `"}]}`)
 	f.expect(413, "POST /topics/t", `{"value_schema":`+large+`,"records":[{"value":{}}`+strings.Repeat(`,{"value":{}}`, 100)+`]}`, v2Avro)
 }
 
@@ -90,7 +92,8 @@ func TestPostRecordAppliesTheTopicsSchema(t *testing.T) {
 
 func TestProduceV2(t *testing.T) {
 	f := start(t)
-	r := f.expect(200, "POST /topics/t", `{"records": [{"key": "k", "value": {"a b": [1, 2.50]}}, {"value": "s", "partition": null}, {}]}`, v2JSON)
+	r := f.expect(200, "POST /topics/t", `{"records": [{"key": "k", "value": {"a b": [1, 2.50]}}, {"value": "s", "partition": null}, {}]}`,
+		v2JSON)
 	contains(t, r.text, `{"partition":0,"offset":2,"error_code":null,"error":null}],"key_schema_id":null,"value_schema_id":null}`)
 	f.expect(200, "POST /topics/t/partitions/0", `{"records":[{"value":"aGk="},{"value":"aGk"},{"value":""}]}`, v2)
 	equal(t, f.values("t"), `{"a b":[1,2.50]} "s"  hi hi `)
@@ -103,10 +106,12 @@ func TestProduceV2(t *testing.T) {
 	}{
 		{415, v3, `{"records":[{}]}`}, {42206, v2JSON, ``}, {400, v2JSON, `{"records":[{"value":1 2}]}`}, {422, v2JSON, `[]`},
 		{422, v2JSON, `{"records":[]}`}, {422, v2JSON, `{"records":[{},{"valeu":1}]}`}, {422, v2JSON, `{"records":[{},null]}`},
-		{400, v2, `{"records":[{},{"value":"*"}]}`}, {400, v2, `{"records":[{"value":1}]}`}, {400, v2JSON, "{\"records\":[{\"value\":\"\xff\"}]}"},
+		{400, v2, `{"records":[{},{"value":"*"}]}`}, {400, v2, `{"records":[{"value":1}]}`},
+		{400, v2JSON, "{\"records\":[{\"value\":\"\xff\"}]}"},
 		{40402, v2JSON, `{"records":[{},{"partition":1}]}`}, {422, v2JSON, `{"records":[{"partition":-1}]}`},
 		{422, v2JSON, `{` + schema + `,"records":[{}]}`}, {42202, v2Avro, `{"records":[{"value":1}]}`},
-		{42201, v2Avro, `{` + schema + `,"records":[{"key":1}]}`}, {42203, v2Avro, `{` + schema + `,"records":[{"value":{"n":1}},{"value":{}}]}`},
+		{42201, v2Avro, `{` + schema + `,"records":[{"key":1}]}`},
+		{42203, v2Avro, `{` + schema + `,"records":[{"value":{"n":1}},{"value":{}}]}`},
 		{42205, v2Avro, `{"value_schema":"{","records":[{"value":1}]}`}, {42207, v2Avro, `{"value_schema_id":99,"records":[{"value":1}]}`},
 		{42207, v2Avro, `{"value_schema":"\"int\"","records":[{"value":1}]}`}, // incompatible
 		{42207, v2Avro, `{"key_schema_id":1,"records":[{"key":{"n":1}}]}`},    // not under t-key
@@ -136,7 +141,9 @@ func TestEveryFormatWithASchemaCanBeWrittenAndRead(t *testing.T) {
 // The partitions are those of Kafka's murmur2 for these keys, whose hashes are -973932308, -790332482, -985981536 and 479470107.
 func TestKeysSelectTheSamePartitionsAsInJava(t *testing.T) {
 	f := start(t, embedded.WithTopic("wide", 7))
-	for key, hash := range map[string]int32{"21": -973932308, "foobar": -790332482, "a-little-bit-long-string": -985981536, "abc": 479470107} {
+	for key, hash := range map[string]int32{
+		"21": -973932308, "foobar": -790332482, "a-little-bit-long-string": -985981536, "abc": 479470107,
+	} {
 		equal(t, f.expect(200, "POST /topics/wide/records?key="+key, "v").get("partition"), fmt.Sprint(hash&0x7fffffff%7))
 	}
 	used := map[string]bool{}
@@ -197,7 +204,7 @@ func TestALostAcknowledgmentCausesNoDuplicate(t *testing.T) {
 	equal(t, f.values("t"), "a b")
 }
 
-func TestSuccessNeedsAllInSyncReplicas(t *testing.T) {
+func TestARecordThatWasNotReplicatedIsNoSuccess(t *testing.T) {
 	f := start(t)
 	f.inject(embedded.Fault{API: "Produce", Topic: "t", Error: "NOT_ENOUGH_REPLICAS_AFTER_APPEND", Count: embedded.Unlimited})
 	hasty := f.another(httpproxy.Timing{Delivery: 300 * time.Millisecond}, nil)

@@ -69,7 +69,8 @@ func TestANewRecordWakesAStream(t *testing.T) {
 func TestStreamParameters(t *testing.T) {
 	f := start(t, embedded.WithTopic("two", 2))
 	for i, value := range []string{`{"n":1}`, `{"n":2}`, "Text", "\x00\x00\x00\x07"} {
-		must(0, f.client.ProduceSync(t.Context(), &kgo.Record{Topic: "two", Value: []byte(value), Timestamp: time.UnixMilli(int64(1000 + i))}).FirstErr())
+		r := &kgo.Record{Topic: "two", Value: []byte(value), Timestamp: time.UnixMilli(int64(1000 + i))}
+		must(0, f.client.ProduceSync(t.Context(), r).FirstErr())
 	}
 	f.write("two", 1, "other")
 	for query, want := range map[string]string{

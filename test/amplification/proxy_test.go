@@ -31,7 +31,9 @@ func proxyTargets(t *testing.T) (all []target) {
 		Components struct{ Schemas map[string]*jsonType }
 		Paths      map[string]map[string]proxyOperation
 	}
-	if err := json.Unmarshal(must(os.ReadFile("../../internal/httpproxy/openapi.json")), &api); err != nil {
+	description := string(must(os.ReadFile("../../internal/httpproxy/openapi.json")))
+	description = strings.ReplaceAll(description, `"additionalProperties": false`, `"additionalProperties": null`)
+	if err := json.Unmarshal([]byte(description), &api); err != nil {
 		t.Fatal(err)
 	}
 	types := api.Components.Schemas
@@ -85,7 +87,10 @@ func (op proxyOperation) targets(r httpRoute) (all []target) {
 		}
 		if strings.HasSuffix(name, "_avro") {
 			r.body = new(*r.types["ProduceRequest"])
-			r.body.Required = []string{"records", "key_schema"}
+			r.body.Required = []string{"records", "value_schema"}
+			r.body.Properties = maps.Clone(r.body.Properties)
+			tombstone := &jsonType{Type: "object", Properties: r.body.Properties["records"].Items.Properties} // valid with any schema
+			r.body.Properties["records"] = &jsonType{Type: "array", Items: tombstone}
 		}
 		all = append(all, r.target(name, func(n *node) string { return "http://" + n.proxy }, (*node).createConsumer))
 	}

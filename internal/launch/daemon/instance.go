@@ -35,7 +35,7 @@ type instance struct {
 // startInstance starts a node, its schema registry, its HTTP proxy and its console.
 func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*instance, error) {
 	o.Preflight = func(s *security.Listeners) error {
-		return errors.Join(checkRegistry(cfg), checkProxy(cfg), checkConsole(cfg, s))
+		return errors.Join(checkRegistry(cfg), checkProxy(cfg, s), checkConsole(cfg, s))
 	}
 	external, err := validation.NewRemote(cfg, os.ReadFile, time.Now)
 	if err != nil {

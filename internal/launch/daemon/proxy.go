@@ -31,12 +31,16 @@ const (
 )
 
 // checkProxy returns the error with which serveProxy would reject the configuration.
-func checkProxy(cfg *config.Static) error {
+func checkProxy(cfg *config.Static, listeners *security.Listeners) error {
 	where := cfg.String(proxyKey)
 	if _, err := web.ParseAddress(where); err != nil && where != web.Off {
 		return fmt.Errorf("Invalid value %s for configuration %s: %w or %s", where, proxyKey, err, web.Off)
 	}
-	if _, err := web.ParseOrigins(cfg.List(proxyOriginsKey)); err != nil {
+	origins, err := web.ParseOrigins(cfg.List(proxyOriginsKey))
+	if where != web.Off && slices.Contains(origins, web.AnyOrigin) && listeners.ProxyAccess().Mode != config.ConsoleAnonymous {
+		err = errAnyOrigin
+	}
+	if err != nil {
 		return fmt.Errorf("Invalid value for configuration %s: %w", proxyOriginsKey, err)
 	}
 	return nil
@@ -116,9 +120,6 @@ func (n *instance) secureProxy(o *httpproxy.Options) error {
 		o.Locked = "The HTTP proxy is locked because this node is secured and no listener accepts logins without a client certificate. " +
 			"Enable PLAIN, SCRAM or OAUTHBEARER on a listener."
 		n.log.Warn(o.Locked)
-	}
-	if o.Anonymous == nil && slices.Contains(o.Origins, web.AnyOrigin) {
-		return fmt.Errorf("Invalid value for configuration %s: %w", proxyOriginsKey, errAnyOrigin)
 	}
 	return nil
 }

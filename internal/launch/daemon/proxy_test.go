@@ -96,7 +96,9 @@ func TestProxyAllowsConfiguredOrigins(t *testing.T) {
 	p := proxyClient{t, n.proxyURL}
 	p.expect("", "GET /", "", 200, "", "Origin: https://app.example.com")
 	p.expect("", "GET /", "", 403, proxyOriginsKey, "Origin: http://app.example.com")
-	for _, settings := range [][]string{{proxyOriginsKey + "=app.example.com"}, {proxyOriginsKey + "=*", "console.users.file=" + writeUsers(t)}} {
+	for _, settings := range [][]string{
+		{proxyOriginsKey + "=app.example.com"}, {proxyOriginsKey + "=*", "console.users.file=" + writeUsers(t)},
+	} {
 		_, err := tryStart(t, t.TempDir(), append(settings, anyProxyPort)...)
 		mustContain(t, fmt.Sprint(err), proxyOriginsKey)
 	}
@@ -127,7 +129,7 @@ func TestProxyActsAsEachCaller(t *testing.T) {
 	for _, standalone := range []bool{false, true} {
 		t.Run(fmt.Sprint("standalone=", standalone), func(t *testing.T) {
 			t.Parallel()
-			n := start(t, t.TempDir(), anyProxyPort, anyRegistryPort, withAuthorizer, "super.users=User:ANONYMOUS", "console.allow.anonymous=false",
+			n := start(t, t.TempDir(), anyProxyPort, anyRegistryPort, withAuthorizer, "super.users=User:ANONYMOUS",
 				"listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0", "sasl.enabled.mechanisms=PLAIN,OAUTHBEARER",
 				"listener.name.sasl_plaintext.plain.sasl.jaas.config="+auth.PlainModule+` required user_alice="pw" user_bob="pw";`,
 				"listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config="+
@@ -137,12 +139,14 @@ func TestProxyActsAsEachCaller(t *testing.T) {
 			p := proxyClient{t, n.proxyURL}
 			if standalone {
 				p = startStandaloneProxy(t, config.Properties{
-					"bootstrap.servers": n.Address("SASL_PLAINTEXT"), "client.security.protocol": "SASL_PLAINTEXT", "schema.registry.url": n.registryURL,
+					"bootstrap.servers": n.Address("SASL_PLAINTEXT"), "client.security.protocol": "SASL_PLAINTEXT",
+					"schema.registry.url": n.registryURL,
 				})
 				startStandaloneProxy(t, config.Properties{"bootstrap.servers": n.address()}).expect("", "GET /topics", "", 403, "locked")
 			}
 			const read, write = "GET /topics/payroll/records?follow=false", "POST /topics/payroll"
-			const avro, record = "Content-Type: application/vnd.kafka.avro.v2+json", `{"value_schema":"\"string\"","records":[{"value":"secret"}]}`
+			const avro = "Content-Type: application/vnd.kafka.avro.v2+json"
+			const record = `{"value_schema":"\"string\"","records":[{"value":"secret"}]}`
 			p.expect("", read, "", 401, "40101")
 			p.expect("alice:wrong", read, "", 401, "40101")
 			p.expect("not-a-token", read, "", 401, "40101")
@@ -162,7 +166,8 @@ func TestProxyActsAsEachCaller(t *testing.T) {
 
 			p.expect("alice:pw", "POST /consumers/g", `{"name":"c"}`, 200, "")
 			p.expect(unsignedToken("bob", time.Hour), "GET /consumers/g/instances/c/records", "", 404, "40403")
-			p.expect(unsignedToken("alice", time.Hour), "POST /consumers/g/instances/c/assignments", `{"partitions":[{"topic":"payroll"}]}`, 204, "")
+			p.expect(unsignedToken("alice", time.Hour), "POST /consumers/g/instances/c/assignments",
+				`{"partitions":[{"topic":"payroll"}]}`, 204, "")
 			p.expect("alice:pw", "GET /consumers/g/instances/c/records", "", 403, "GROUP_AUTHORIZATION_FAILED")
 
 			stream := p.send("alice:pw", "GET /topics/payroll/records?offset=latest", "")
@@ -196,7 +201,8 @@ func TestStandaloneProxy(t *testing.T) {
 	n := start(t, t.TempDir())
 	t.Cleanup(n.stop)
 	p := startStandaloneProxy(t, config.Properties{
-		"bootstrap.servers": "PLAINTEXT://" + n.address(), "advertised.listeners": "https://proxy.example.com/kafka/", "host.name": "rest-proxy",
+		"bootstrap.servers": "PLAINTEXT://" + n.address(), "advertised.listeners": "https://proxy.example.com/kafka/",
+		"host.name":                   "rest-proxy",
 		"access.control.allow.origin": "*", "access.control.allow.methods": "GET,POST", "zookeeper.connect": "zookeeper:2181",
 		"consumer.auto.offset.reset": "earliest", "consumer.request.max.bytes": "1", "consumer.isolation.level": "read_committed",
 	})
@@ -227,7 +233,9 @@ func TestStandaloneProxyRejectsSettingsThatItCannotHonor(t *testing.T) {
 		"consumer.enable.auto.commit=false": "consumer.enable.auto.commit", "api.v2.enable=false": "api.v2.enable",
 		"consumer.request.timeout.ms=soon": "positive number", "bootstrap.servers=": "KAFKA_REST_BOOTSTRAP_SERVERS",
 	} {
-		props := config.Properties{"bootstrap.servers": "localhost:1", "client.security.protocol": "SASL_PLAINTEXT", "listeners": "http://127.0.0.1:0"}
+		props := config.Properties{
+			"bootstrap.servers": "localhost:1", "client.security.protocol": "SASL_PLAINTEXT", "listeners": "http://127.0.0.1:0",
+		}
 		key, value, _ := strings.Cut(setting, "=")
 		maps.Copy(props, config.Properties{key: value})
 		if _, _, err := startProxy(props, slog.New(slog.DiscardHandler)); !strings.Contains(fmt.Sprint(err), want) {

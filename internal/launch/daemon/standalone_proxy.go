@@ -222,7 +222,8 @@ func takeProxyCluster(u unread, o *httpproxy.Options) (*clusterauth.Cluster, err
 	}
 	transport = append(transport, kgo.SeedBrokers(seeds...))
 	cluster := clusterauth.New(clusterauth.Options{
-		Own: transport, Users: transport, Mechanism: strings.ToUpper(u["client.sasl.mechanism"]), Now: time.Now, Log: slog.New(slog.DiscardHandler),
+		Own: transport, Users: transport, Mechanism: strings.ToUpper(u["client.sasl.mechanism"]), Now: time.Now,
+		Log: slog.New(slog.DiscardHandler),
 	})
 	callers := remoteCallers{cluster, httpproxy.Caller{Client: transport, Registry: registry}, o.Log}
 	if !sasl {
