@@ -58,7 +58,8 @@ func (c *call) respond(result any, err error) {
 		return
 	}
 	switch result.(type) {
-	case nil:
+	case nil: // the end of a stream can come long after its last part
+		_ = c.control.SetWriteDeadline(time.Now().Add(c.timing.write))
 	case noContent:
 		c.WriteHeader(http.StatusNoContent)
 		_ = c.send(nil)

@@ -262,7 +262,8 @@ func checkPartitions[T any](list []T, of func(T) topicPartition) error {
 	topics := map[string]bool{}
 	for _, element := range list {
 		at := of(element)
-		if topics[at.Topic] = true; at.Partition < 0 || checkTopicName(at.Topic) != nil {
+		topics[at.Topic] = true
+		if at.Partition < 0 || checkTopicName(at.Topic) != nil {
 			return invalid("Invalid request: each element needs a valid topic and a partition that is not negative.")
 		}
 	}

@@ -35,7 +35,7 @@ func scanAll(text []byte, f func(*scanner) error) error {
 	if err := f(s); err != nil {
 		return err
 	}
-	if s.peek(); s.at < len(text) {
+	if s.peek() != 0 || s.at < len(text) {
 		return errNotJSON
 	}
 	return nil

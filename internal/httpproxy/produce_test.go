@@ -266,6 +266,17 @@ func TestProduceV3(t *testing.T) {
 	f.expect(404, "POST /v3/clusters/other/topics/t/records", "{}", v3)
 }
 
+func TestProduceStreamEndsCleanlyAfterAPause(t *testing.T) {
+	const write = 200 * time.Millisecond
+	f := start(t).another(httpproxy.Timing{Write: write}, nil)
+	body, sink := io.Pipe()
+	go io.WriteString(sink, "{}")
+	resp := must(http.DefaultClient.Do(f.newRequest("POST "+f.v3Path("t"), body, v3)))
+	defer resp.Body.Close()
+	time.AfterFunc(2*write, func() { sink.Close() })
+	contains(t, string(must(io.ReadAll(resp.Body))), `"offset":0`)
+}
+
 func TestProduceStreamAnswersEachRecordBeforeTheNextAndExpires(t *testing.T) {
 	f := start(t).another(httpproxy.Timing{IdleUpload: time.Second}, nil)
 	body, sink := io.Pipe()

@@ -175,7 +175,8 @@ func nextObject(in io.ByteReader, reserve func(size int) error) (text []byte, _ 
 		if err != nil {
 			return nil, err
 		}
-		if text = append(text, b); depth == 0 {
+		text = append(text, b)
+		if depth == 0 {
 			return text, nil
 		}
 	}

@@ -229,7 +229,8 @@ func (c *call) assign(in *instance) (any, error) {
 	names := map[string]string{} // one copy of each
 	missing := map[string]bool{}
 	for _, at := range partitions {
-		if names[at.Topic] = at.Topic; missing[at.Topic] {
+		names[at.Topic] = at.Topic
+		if missing[at.Topic] {
 			continue
 		}
 		// A topic that does not exist may be created by the first record.

@@ -166,7 +166,8 @@ func takeProxyAddress(u unread, listener web.Address, o *httpproxy.Options) erro
 	o.Hosts = config.SplitList(u.take("allowed.hosts"))
 	if host := u.take("host.name"); host != "" {
 		o.Hosts = append(o.Hosts, host)
-		if listener.Host = host; !listener.IsWildcard() && listener.Port != "0" {
+		listener.Host = host
+		if !listener.IsWildcard() && listener.Port != "0" {
 			o.BaseURL = listener.String()
 		}
 	}
