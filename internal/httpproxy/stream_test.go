@@ -154,7 +154,7 @@ func TestStreamDetectsATruncationThatHasBeenOverwritten(t *testing.T) {
 	s := f.stream("/topics/t/records")
 	equal(t, s.nextValues(3), "a b c")
 	// A reader that had received offset 1 in the first leader epoch has seen a record that is no longer there.
-	f.expect(41002, "GET /topics/t/records", "", "Last-Event-ID: "+httpproxy.MoveEventID(s.lastID, 2, 0))
+	f.expect(41002, "GET /topics/t/records?follow=false", "", "Last-Event-ID: "+httpproxy.MoveEventID(s.lastID, 2, 0))
 	equal(t, f.values("t", "last-event-id="+httpproxy.MoveEventID(s.lastID, 1, 0)), "b c")
 }
 
