@@ -217,22 +217,6 @@ func (c *call) decode(into any) error {
 	return unmarshal(body, into)
 }
 
-// unmarshal rejects unknown fields, so that a misspelled one is not ignored.
-func unmarshal(text []byte, into any) error {
-	if !json.Valid(text) {
-		return errNotJSON
-	}
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.DisallowUnknownFields()
-	err := decoder.Decode(into)
-	if mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return invalid("Invalid request: the field %q cannot be a JSON %s.", mismatch.Field, mismatch.Value)
-	} else if err != nil {
-		return invalid("Invalid request: %s.", strings.TrimPrefix(err.Error(), "json: "))
-	}
-	return nil
-}
-
 // parameters returns the query of a request, and rejects any other names than those given, because they are probably misspelled.
 func (c *call) parameters(single []string, repeated ...string) (url.Values, error) {
 	query, err := url.ParseQuery(c.r.URL.RawQuery)

@@ -1,6 +1,7 @@
 package httpproxy
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-json-experiment/json/jsontext"
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/brolga-io/brolga/internal/console/serde"
@@ -96,14 +98,14 @@ func (e *encoder) encode(v jsonValue) ([]byte, error) {
 	case e.schema != nil:
 		return e.serialize(v)
 	}
-	text, isString := v.text()
-	if !isString {
+	text, err := jsontext.AppendUnquote(make([]byte, 0, len(v)), v)
+	if err != nil {
 		return nil, fail(http.StatusBadRequest, "Data in the format %s must be a JSON string, not %.50s.", e.format, v)
 	}
 	if e.format == formatString {
-		return []byte(text), nil
+		return text, nil
 	}
-	data, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(text, "="))
+	data, err := base64.RawStdEncoding.AppendDecode([]byte{}, bytes.TrimRight(text, "="))
 	if err != nil {
 		return nil, fail(http.StatusBadRequest, "Binary data must be in base64, which %.50s is not.", v)
 	}

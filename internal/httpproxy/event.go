@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net/http"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -51,13 +52,13 @@ func embedText(data []byte) (value any, encoding string) {
 
 // embed is like embedText, but keeps a JSON object or array as such. Other JSON could not be told from text or from a tombstone.
 func embed(data []byte) (value any, encoding string) {
-	if start := bytes.TrimSpace(data); len(start) > 0 && (start[0] == '{' || start[0] == '[') {
-		if parsed, err := parseJSON(data); err == nil {
-			return json.RawMessage(parsed), ""
-		}
+	if start := bytes.TrimSpace(data); len(start) > 0 && (start[0] == '{' || start[0] == '[') && isJSON(data) {
+		return json.RawMessage(data), "" // marshal removes the line breaks
 	}
 	return embedText(data)
 }
+
+func isJSON(text []byte) bool { return json.Valid(text) && utf8.Valid(text) }
 
 // render returns the data of a record's event, or nil if the record is not selected. A record that might match if it could be
 // decoded is selected. An error is temporary.

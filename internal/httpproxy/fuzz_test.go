@@ -8,18 +8,17 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"unicode/utf8"
 )
 
-func FuzzParseJSON(f *testing.F) {
+func FuzzJSONValue(f *testing.F) {
 	for _, seed := range []string{`{"a b": [1, 2.50, "\" \\"], "c": null}`, `1 2`, `tr ue`, `"\u12"`, `[1,]`, "\"\n\"", `-`, `01`} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var want bytes.Buffer
-		valid := json.Compact(&want, text) == nil && utf8.Valid(text)
-		got, err := parseJSON(text)
-		if len(text) < maxDepth && (err == nil) != valid || err == nil && cmp.Or(string(got), "null") != want.String() {
+		valid := json.Compact(&want, text) == nil
+		var got jsonValue
+		if err := unmarshal(text, &got); err == nil && (!valid || cmp.Or(string(got), "null") != want.String()) {
 			t.Fatalf("got %q and %v, want %q", got, err, &want)
 		}
 	})

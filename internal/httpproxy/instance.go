@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"net/http"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -99,16 +99,16 @@ func (l ownerLogin) Authenticate(ctx context.Context, host string) (sasl.Session
 }
 
 type instanceConfig struct {
-	ID         string          `json:"id"`
-	Name       string          `json:"name"`
-	Format     string          `json:"format"`
-	Reset      string          `json:"auto.offset.reset"`
-	AutoCommit json.RawMessage `json:"auto.commit.enable"` // a string or a Boolean
-	MinBytes   json.Number     `json:"fetch.min.bytes"`
-	TimeoutMs  json.Number     `json:"consumer.request.timeout.ms"`
+	ID         string    `json:"id"`
+	Name       string    `json:"name"`
+	Format     string    `json:"format"`
+	Reset      string    `json:"auto.offset.reset"`
+	AutoCommit jsonValue `json:"auto.commit.enable"`
+	MinBytes   jsonValue `json:"fetch.min.bytes"`
+	TimeoutMs  jsonValue `json:"consumer.request.timeout.ms"`
 	// Older names of the last two.
-	OldMinBytes  json.Number `json:"responseMinBytes"`
-	OldTimeoutMs json.Number `json:"requestWaitMs"`
+	OldMinBytes  jsonValue `json:"responseMinBytes"`
+	OldTimeoutMs jsonValue `json:"requestWaitMs"`
 }
 
 func (c *call) newInstance(config instanceConfig) (*instance, error) {
@@ -118,16 +118,16 @@ func (c *call) newInstance(config instanceConfig) (*instance, error) {
 		format: cmp.Or(format(strings.ToUpper(config.Format)), formatBinary), reset: cmp.Or(strings.ToLower(config.Reset), c.o.OffsetReset),
 		wake: make(chan struct{}, 1), settled: make(chan struct{}, 1), places: map[topicPartition]*place{}, usedAt: time.Now(),
 	}
-	autoCommit := strings.ToLower(strings.Trim(string(config.AutoCommit), `"`))
+	autoCommit := strings.ToLower(config.AutoCommit.unquoted())
 	in.autoCommit = autoCommit != "false"
-	minBytes, minErr := cmp.Or(config.MinBytes, config.OldMinBytes, "-1").Int64()
-	timeoutMs, timeoutErr := cmp.Or(config.TimeoutMs, config.OldTimeoutMs, "-1").Int64()
+	minBytes, minErr := strconv.ParseInt(cmp.Or(config.MinBytes.unquoted(), config.OldMinBytes.unquoted(), "-1"), 10, 64)
+	timeoutMs, timeoutErr := strconv.ParseInt(cmp.Or(config.TimeoutMs.unquoted(), config.OldTimeoutMs.unquoted(), "-1"), 10, 64)
 	switch {
 	case !in.format.isV2():
 		return nil, fail(codeInvalidConfig, "Invalid consumer configuration: format must be binary, json, avro, protobuf or jsonschema.")
 	case in.reset != resetEarliest && in.reset != resetLatest && in.reset != resetNone:
 		return nil, fail(codeInvalidConfig, "Invalid consumer configuration: auto.offset.reset must be earliest, latest or none.")
-	case autoCommit != "" && autoCommit != "null" && autoCommit != "true" && autoCommit != "false":
+	case autoCommit != "" && autoCommit != "true" && autoCommit != "false":
 		return nil, fail(codeInvalidConfig, "Invalid consumer configuration: auto.commit.enable must be true or false.")
 	case len(name) > maxNameBytes || len(in.key.group) > maxNameBytes || strings.Trim(name, ".") == "":
 		return nil, fail(codeInvalidConfig, "Invalid consumer configuration: names must have at most %d bytes, not only periods.", maxNameBytes)

@@ -2,12 +2,10 @@ package httpproxy
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -184,8 +182,8 @@ type target struct {
 func (c *call) seek(in *instance) (any, error) {
 	type partitionTime struct {
 		topicPartition
-		Timestamp json.RawMessage `json:"timestamp"`
-		Metadata  string          `json:"metadata"`
+		Timestamp jsonValue `json:"timestamp"`
+		Metadata  string    `json:"metadata"`
 	}
 	var req struct {
 		Offsets    []partitionOffset `json:"offsets"`
@@ -205,7 +203,7 @@ func (c *call) seek(in *instance) (any, error) {
 		targets[o.topicPartition] = target{offset: o.Offset}
 	}
 	for _, o := range req.Timestamps {
-		at, err := parseTime(strings.Trim(string(o.Timestamp), `"`))
+		at, err := parseTime(o.Timestamp.unquoted())
 		if err != nil {
 			return nil, err
 		}

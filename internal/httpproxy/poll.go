@@ -343,8 +343,8 @@ func (h *harvest) embed(r *kgo.Record, key bool) (any, error) {
 		text, err = h.decodeWithSchema(data)
 	}
 	if err == nil {
-		if parsed, notJSON := parseJSON(text); notJSON == nil {
-			return json.RawMessage(parsed), nil
+		if isJSON(text) {
+			return json.RawMessage(text), nil
 		}
 		err = errors.New("it is not JSON")
 	}

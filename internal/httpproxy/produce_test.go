@@ -67,7 +67,7 @@ func TestBodiesAreLimited(t *testing.T) {
 	equal(t, post("/topics/t/records", 8<<20), 413)
 	equal(t, post(f.v3Path("t"), 8<<20, v3), 413)
 	f.expect(413, "POST /topics/t", `{"records":[{}`+strings.Repeat(",{}", 10_000)+`]}`, v2JSON)
-	f.expect(400, "POST /topics/t", `{"records":[{"value":`+strings.Repeat("[", 1000)+strings.Repeat("]", 1000)+`}]}`, v2JSON)
+	f.expect(400, "POST /topics/t", `{"records":[{"value":`+strings.Repeat("[", 20_000)+strings.Repeat("]", 20_000)+`}]}`, v2JSON)
 	large := strconv.Quote(`{"type":"record","name":"R","fields":[{"name":"s","type":"string","default":"` +
 		strings.Repeat("x", 50_000) + `"}]}`)
 	f.expect(413, "POST /topics/t", `{"value_schema":`+large+`,"records":[{"value":{}}`+strings.Repeat(`,{"value":{}}`, 100)+`]}`, v2Avro)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"net/http"
-	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -25,54 +24,28 @@ func parseV2Request(body []byte, partition int32) (*v2Request, error) {
 	if len(bytes.TrimSpace(body)) == 0 {
 		return nil, fail(codeInvalidPayload, `The request is empty. Send {"records": [{"value": ...}]}.`)
 	}
-	req := &v2Request{}
-	err := scanAll(body, func(s *scanner) error {
-		return s.members("the body", func(name string) error {
-			if name == "records" {
-				return s.elements(name, maxRecords-len(req.records), func() error { return req.addRecord(s, partition) })
-			}
-			v, err := s.value()
-			return cmp.Or(err, req.setSchema(name, v))
-		})
-	})
-	if err == nil && len(req.records) == 0 {
-		err = invalid("Invalid request: records must have at least one element.")
+	var in struct {
+		KeySchema     string `json:"key_schema"`
+		KeySchemaID   number `json:"key_schema_id"`
+		ValueSchema   string `json:"value_schema"`
+		ValueSchemaID number `json:"value_schema_id"`
+		Records       objects[struct {
+			Key       jsonValue `json:"key"`
+			Value     jsonValue `json:"value"`
+			Partition *number   `json:"partition"`
+		}] `json:"records"`
 	}
-	return req, err
-}
-
-func (req *v2Request) setSchema(name string, v jsonValue) (err error) {
-	switch name {
-	case "key_schema":
-		req.key.text, err = stringField(name, v)
-	case "value_schema":
-		req.value.text, err = stringField(name, v)
-	case "key_schema_id":
-		req.key.id, err = numberField(name, v)
-	case "value_schema_id":
-		req.value.id, err = numberField(name, v)
-	default:
-		err = unknownField(name)
+	if err := unmarshal(body, &in); err != nil {
+		return nil, err
 	}
-	return err
-}
-
-func (req *v2Request) addRecord(s *scanner, partition int32) error {
-	r := &kgo.Record{Partition: partition}
-	req.records = append(req.records, r)
-	return s.fields("a record", func(name string, v jsonValue) (err error) {
-		switch name {
-		case "key":
-			r.Key = v
-		case "value":
-			r.Value = v
-		case "partition":
-			r.Partition, err = numberField(name, v)
-		default:
-			err = unknownField(name)
-		}
-		return err
-	})
+	if len(in.Records) == 0 {
+		return nil, invalid("Invalid request: records must have at least one element.")
+	}
+	req := &v2Request{key: v2Schema{int32(in.KeySchemaID), in.KeySchema}, value: v2Schema{int32(in.ValueSchemaID), in.ValueSchema}}
+	for _, r := range in.Records {
+		req.records = append(req.records, &kgo.Record{Key: r.Key, Value: r.Value, Partition: r.Partition.or(partition)})
+	}
+	return req, nil
 }
 
 // v2Encoder returns nil if the format needs a schema and the request has none.
@@ -169,42 +142,49 @@ func (c *call) reserveRecords(n int) error {
 	return c.reserve(c.recordSlots, n)
 }
 
+// v2Result is the outcome of one record.
+type v2Result struct {
+	Partition *int32  `json:"partition"`
+	Offset    *int64  `json:"offset"`
+	Code      *int    `json:"error_code"`
+	Error     *string `json:"error"`
+}
+
 // v2Response reports the result of each record. If none was written, or access was denied, it is also an error response.
 func v2Response(records []*kgo.Record, failed map[*kgo.Record]*apiError, keys, values *encoder) (status int, _ []byte) {
 	var overall *apiError
-	out := append(make([]byte, 0, 72*len(records)+100), `{"offsets":[`...)
+	results := make([]v2Result, len(records))
 	for i, r := range records {
-		if i > 0 {
-			out = append(out, ',')
-		}
 		e := failed[r]
 		if e == nil {
-			out = strconv.AppendInt(append(out, `{"partition":`...), int64(r.Partition), 10)
-			out = strconv.AppendInt(append(out, `,"offset":`...), r.Offset, 10)
-			out = append(out, `,"error_code":null,"error":null}`...)
+			results[i] = v2Result{Partition: &r.Partition, Offset: &r.Offset}
 			continue
 		}
 		denied := e.Code == codeUnauthenticated || e.Code == codeForbidden
 		if overall == nil && (denied || len(failed) == len(records)) {
 			overall = e
 		}
-		code := e.Code
-		if !denied && code != codeRetriable {
-			code = codeKafka
+		results[i] = v2Result{Code: &e.Code, Error: &e.Message}
+		if !denied && e.Code != codeRetriable {
+			results[i].Code = new(codeKafka)
 		}
-		out = append(out, bytes.TrimSpace(marshal(object{"partition": nil, "offset": nil, "error_code": code, "error": e.Message}))...)
 	}
-	out = appendSchemaID(append(out, `],"key_schema_id":`...), keys)
-	out = appendSchemaID(append(out, `,"value_schema_id":`...), values)
+	status = http.StatusOK
 	if overall != nil {
-		return overall.status(), append(append(out, ','), marshal(overall)[1:]...)
+		status = overall.status()
 	}
-	return http.StatusOK, append(out, "}\n"...)
+	return status, marshal(struct {
+		Offsets       []v2Result `json:"offsets"`
+		KeySchemaID   *int32     `json:"key_schema_id"`
+		ValueSchemaID *int32     `json:"value_schema_id"`
+		*apiError
+	}{results, keys.schemaID(), values.schemaID(), overall})
 }
 
-func appendSchemaID(out []byte, e *encoder) []byte {
+// schemaID returns nil if e is nil or has no schema.
+func (e *encoder) schemaID() *int32 {
 	if e == nil || e.schema == nil {
-		return append(out, "null"...)
+		return nil
 	}
-	return strconv.AppendInt(out, int64(e.id), 10)
+	return &e.id
 }

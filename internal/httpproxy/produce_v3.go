@@ -261,30 +261,44 @@ func (u *upload) parse(text []byte) v3Record {
 // schemaFinder is session.schemaEncoder.
 type schemaFinder = func(ref schemaRef, text string) (*encoder, error)
 
+// v3Part is a key or a value in a request.
+type v3Part struct {
+	Data     jsonValue `json:"data"`
+	Type     string    `json:"type"`
+	Subject  string    `json:"subject"`
+	Strategy string    `json:"subject_name_strategy"`
+	ID       number    `json:"schema_id"`
+	Version  number    `json:"schema_version"`
+	Schema   string    `json:"schema"`
+}
+
+type v3Header struct {
+	Name  *string   `json:"name"`
+	Value jsonValue `json:"value"`
+}
+
 func parseV3Record(text []byte, topic string, find schemaFinder) (r v3Record) {
-	r.Record = &kgo.Record{Partition: anyPartition}
-	root, err := parseJSON(text)
-	if err != nil {
-		r.err = err
-		return r
+	var in struct {
+		Partition *number           `json:"partition_id"`
+		Headers   objects[v3Header] `json:"headers"`
+		Timestamp jsonValue         `json:"timestamp"`
+		Key       *v3Part           `json:"key"`
+		Value     *v3Part           `json:"value"`
 	}
-	r.err = root.scanner().fields("a record", func(name string, v jsonValue) (err error) {
-		switch name {
-		case "partition_id":
-			r.Partition, err = numberField(name, v)
-		case "headers":
-			r.Headers, err = parseV3Headers(v.scanner())
-		case "timestamp":
-			r.Timestamp, err = parseTime(strings.Trim(string(v), `"`))
-		case "key":
-			r.keys, r.Key, err = parseV3Part(v, schemaRef{topic: topic, key: true}, find)
-		case "value":
-			r.values, r.Value, err = parseV3Part(v, schemaRef{topic: topic}, find)
-		default:
-			err = unknownField(name)
-		}
-		return err
-	})
+	r.err = unmarshal(text, &in)
+	r.Record = &kgo.Record{Partition: in.Partition.or(anyPartition)}
+	if r.err == nil {
+		r.Headers, r.err = convertHeaders(in.Headers)
+	}
+	if r.err == nil && in.Timestamp != nil {
+		r.Timestamp, r.err = parseTime(in.Timestamp.unquoted())
+	}
+	if r.err == nil && in.Key != nil {
+		r.keys, r.Key, r.err = in.Key.encode(schemaRef{topic: topic, key: true}, find)
+	}
+	if r.err == nil && in.Value != nil {
+		r.values, r.Value, r.err = in.Value.encode(schemaRef{topic: topic}, find)
+	}
 	return r
 }
 
@@ -301,64 +315,32 @@ func parseTime(text string) (time.Time, error) {
 	return at, nil
 }
 
-func parseV3Headers(s *scanner) (headers []kgo.RecordHeader, _ error) {
-	err := s.elements("headers", maxHeaders, func() error {
-		var h kgo.RecordHeader
-		named := false
-		err := s.fields("a header", func(name string, v jsonValue) (err error) {
-			switch name {
-			case "name":
-				named = true
-				h.Key, err = stringField(name, v)
-			case "value":
-				h.Value, err = (&encoder{format: formatBinary}).encode(v)
-			default:
-				err = unknownField(name)
-			}
-			return err
-		})
-		if err == nil && !named {
-			return invalid("Invalid request: a header needs a name.")
+func convertHeaders(list []v3Header) (headers []kgo.RecordHeader, _ error) {
+	if len(list) > maxHeaders {
+		return nil, fail(http.StatusRequestEntityTooLarge, "The record has more than %d headers.", maxHeaders)
+	}
+	for _, h := range list {
+		if h.Name == nil {
+			return nil, invalid("Invalid request: a header needs a name.")
 		}
-		headers = append(headers, h)
-		return err
-	})
-	return headers, err
+		value, err := (&encoder{format: formatBinary}).encode(h.Value)
+		if err != nil {
+			return nil, err
+		}
+		headers = append(headers, kgo.RecordHeader{Key: *h.Name, Value: value})
+	}
+	return headers, nil
 }
 
-// parseV3Part encodes a key or a value. ref has its topic and says which it is.
-func parseV3Part(part jsonValue, ref schemaRef, find schemaFinder) (*encoder, []byte, error) {
-	var data jsonValue
-	var typ, strategy, text string
-	err := part.scanner().fields("a key or a value", func(name string, v jsonValue) (err error) {
-		switch name {
-		case "data":
-			data = v
-		case "type":
-			typ, err = stringField(name, v)
-		case "subject":
-			ref.subject, err = stringField(name, v)
-		case "subject_name_strategy":
-			strategy, err = stringField(name, v)
-		case "schema_id":
-			ref.id, err = numberField(name, v)
-		case "schema_version":
-			ref.version, err = numberField(name, v)
-		case "schema":
-			text, err = stringField(name, v)
-		default:
-			err = unknownField(name)
-		}
-		return err
-	})
+// encode converts the data to bytes. ref has the topic and says whether this is the key.
+func (p *v3Part) encode(ref schemaRef, find schemaFinder) (*encoder, []byte, error) {
+	ref.subject = p.Subject
+	ref.id, ref.version = int32(p.ID), int32(p.Version)
+	e, err := v3Encoder(format(strings.ToUpper(p.Type)), p.Strategy, p.Schema, ref, find)
 	if err != nil {
 		return nil, nil, err
 	}
-	e, err := v3Encoder(format(strings.ToUpper(typ)), strategy, text, ref, find)
-	if err != nil {
-		return nil, nil, err
-	}
-	encoded, err := e.encode(data)
+	encoded, err := e.encode(p.Data)
 	return e, encoded, err
 }
 

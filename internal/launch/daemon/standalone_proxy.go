@@ -13,7 +13,6 @@ import (
 	"net/url"
 	"os"
 	"regexp"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -50,9 +49,6 @@ func ProxyCommand(env *process.Env, signals chan os.Signal) *cobra.Command {
 			"in Confluent's REST Proxy. It has no credentials of its own: on a secured cluster, it connects with those of each caller.",
 	}
 	overrides := addPropertyFlags(cmd, "bootstrap.servers", "client.", defaultProxyListener, func(props config.Properties) error {
-		// The live heap is so small that the garbage collector would run every few requests. These pages are never touched.
-		ballast := make([]byte, 16<<20)
-		defer runtime.KeepAlive(ballast)
 		return serveStandalone(signals, env.Stdout, func(log *slog.Logger) (func(), error) {
 			stop, _, err := startProxy(props, log)
 			return stop, err
