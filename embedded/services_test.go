@@ -50,7 +50,8 @@ func TestSchemaRegistryFaults(t *testing.T) {
 
 	delay = inject(t, c, embedded.Fault{API: "SchemaRegistry", Delay: 5 * time.Minute})
 	ctx, giveUp := context.WithCancel(t.Context())
-	req, _ := http.NewRequestWithContext(ctx, "POST", c.SchemaRegistryURL()+"/subjects/late/versions", strings.NewReader(`{"schema":"\"int\""}`))
+	url := c.SchemaRegistryURL() + "/subjects/late/versions"
+	req, _ := http.NewRequestWithContext(ctx, "POST", url, strings.NewReader(`{"schema":"\"int\""}`))
 	req.Header.Set("Content-Type", "application/json")
 	go func() {
 		if resp, err := http.DefaultClient.Do(req); err == nil {
