@@ -267,7 +267,7 @@ func (s *Group) chartValues(earlier *Group, e *Ends) []history.GroupValues {
 
 func (s *Group) commitRate(earlier *Group, p TopicPartition) float64 {
 	if earlier != nil && s.At.After(earlier.At) {
-		if was, ok := earlier.Commits[p]; ok {
+		if was, ok := earlier.Commits[p]; ok && was.paced() == s.Commits[p].paced() {
 			return float64(max(0, s.Commits[p].completed()-was.completed())) / s.At.Sub(earlier.At).Seconds()
 		}
 	}

@@ -271,7 +271,9 @@ func (c Commit) withRate(was *Group, at TopicPartition, now time.Time) Commit {
 	if was == nil {
 		return c
 	}
-	if before, ok := was.Commits[at]; ok {
+	before, ok := was.Commits[at]
+	c.Out = before.Out
+	if ok && before.paced() == c.paced() {
 		c.Out = smoothRate(before.Out, before.completed(), c.completed(), now.Sub(was.At))
 	}
 	return c

@@ -200,4 +200,8 @@ func TestShareProgressCountsRecordsAfterTheStartOffset(t *testing.T) {
 	if lag, _ := c.Lag(PartitionEnds{End: 2000}); lag != 1 || c.Out <= 0 {
 		t.Errorf("lag %d at %v records per second", lag, c.Out)
 	}
+	was.Commits[at] = Commit{Offset: 7, Out: 50} // the leader did not report
+	if c := commit(100_000).withRate(was, at, now); c.Out != 50 {
+		t.Errorf("%v records per second after a gap", c.Out)
+	}
 }

@@ -183,18 +183,21 @@ func (k *Cluster) addQueues(ctx context.Context, g *Groups, names []string) {
 // completed returns Offset plus the number of later records that the group has completed. They matter with a backoff, because the start
 // offset then stays at a waiting record while the members continue.
 func (c Commit) completed() int64 {
-	if q := c.Queue; q != nil && q.Paced {
+	if q := c.Queue; c.paced() {
 		return max(c.Offset, q.DueEnd-q.Ready-q.InFlight-q.Retrying)
 	}
 	return c.Offset
 }
+
+// paced is also false while the leader does not report, so completed is comparable only between commits that agree on it.
+func (c Commit) paced() bool { return c.Queue != nil && c.Queue.Paced }
 
 // progress returns the committed offset and the end offset for health.Progress. Records that wait for a backoff or a delay are left
 // out of their difference, because the members cannot have them.
 func (c Commit) progress(logEnd int64) (done, end int64) {
 	q := c.Queue
 	switch {
-	case q == nil || !q.Paced:
+	case !c.paced():
 		return c.Offset, logEnd
 	case q.WindowFull: // which is a finding of its own
 		return q.DueEnd, q.DueEnd
