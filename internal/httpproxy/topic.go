@@ -50,13 +50,15 @@ func checkTopicName(name string) error {
 
 // metadata returns the brokers and the given topics.
 func (ss *session) metadata(create bool, topics ...string) (*kmsg.MetadataResponse, error) {
-	ctx, cancel := ss.s.requestContext()
-	defer cancel()
-	req := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}, AllowAutoTopicCreation: create}
-	for _, name := range topics {
-		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})
-	}
-	return req.RequestWith(ctx, ss.client)
+	return sched.Hedge(func() (*kmsg.MetadataResponse, error) {
+		ctx, cancel := ss.s.requestContext()
+		defer cancel()
+		req := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}, AllowAutoTopicCreation: create}
+		for _, name := range topics {
+			req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})
+		}
+		return req.RequestWith(ctx, ss.client)
+	})
 }
 
 // topic returns metadata that is at most maxAge old.

@@ -96,3 +96,34 @@ func TestParallelStopsAtTheFirstError(t *testing.T) {
 		t.Errorf("got %v after %d calls", err, calls)
 	}
 }
+
+func TestHedge(t *testing.T) {
+	failure := errors.New("failed")
+	for name, c := range map[string]struct {
+		hanging int32 // the number of calls that fail after a minute
+		err     error // the result of the others
+		calls   int32
+		took    time.Duration
+	}{
+		"success":        {0, nil, 1, 0},
+		"failure":        {0, failure, 1, 0},
+		"two hang":       {2, nil, 3, 2 * hedgeDelay},
+		"all calls hang": {9, failure, hedgeAttempts, time.Minute + 3*hedgeDelay},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var calls atomic.Int32
+			began := time.Now()
+			_, err := Hedge(func() (int, error) {
+				if calls.Add(1) <= c.hanging {
+					time.Sleep(time.Minute)
+					return 0, failure
+				}
+				return 0, c.err
+			})
+			if took := time.Since(began); !errors.Is(err, c.err) || calls.Load() != c.calls || took != c.took {
+				t.Errorf("%s: %v after %d calls and %v", name, err, calls.Load(), took)
+			}
+			time.Sleep(time.Hour)
+		})
+	}
+}

@@ -8,6 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // A topic is created with this setting, which is one less than the default and has no effect. It identifies a topic that
@@ -56,9 +59,11 @@ func withMessage(code int16, message *string) error {
 
 // locate reads the topic's metadata and configuration. The caller holds reading.
 func (l *Log) locate(ctx context.Context, client *kgo.Client) error {
-	req := kmsg.NewPtrMetadataRequest()
-	req.Topics = []kmsg.MetadataRequestTopic{{Topic: &l.o.Topic}}
-	resp, err := request[*kmsg.MetadataResponse](ctx, client, req)
+	resp, err := sched.Hedge(func() (*kmsg.MetadataResponse, error) {
+		req := kmsg.NewPtrMetadataRequest()
+		req.Topics = []kmsg.MetadataRequestTopic{{Topic: &l.o.Topic}}
+		return request[*kmsg.MetadataResponse](ctx, client, req)
+	})
 	if err != nil {
 		return err
 	}
@@ -71,7 +76,7 @@ func (l *Log) locate(ctx context.Context, client *kgo.Client) error {
 		found.clusterID = *resp.ClusterID
 	}
 	if topic.ErrorCode == kerr.UnknownTopicOrPartition.Code {
-		cluster, err := l.clusterStatus(ctx, -1)
+		cluster, err := sched.Hedge(func() (adminapi.SchemaStatus, error) { return l.clusterStatus(ctx, -1) })
 		if err != nil {
 			return err
 		}
