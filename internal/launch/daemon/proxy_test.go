@@ -188,6 +188,9 @@ func TestProxyHasNoSharedIdentityOnASecuredNode(t *testing.T) {
 		proxyClient{t, n.proxyURL}.expect("editor:pw", "GET /topics", "", 403, "locked")
 		n.stop()
 	}
+	lenient := start(t, t.TempDir(), withAuthorizer, "super.users=User:ANONYMOUS", "allow.everyone.if.no.acl.found=true")
+	t.Cleanup(lenient.stop)
+	startStandaloneProxy(t, config.Properties{"bootstrap.servers": lenient.address()}).expect("", "GET /topics", "", 403, "locked")
 	n := start(t, t.TempDir(), anyProxyPort, "console.users.file="+writeUsers(t))
 	defer n.stop()
 	p := proxyClient{t, n.proxyURL}

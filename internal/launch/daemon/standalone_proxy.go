@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"maps"
+	"math"
 	"net/netip"
 	"net/url"
 	"os"
@@ -137,11 +138,11 @@ func proxyOptions(u unread, listeners []web.Address, log *slog.Logger) (o httppr
 // takePositive removes a key and returns its value, or 0 if it is not set.
 func (u unread) takePositive(key string) (int64, error) {
 	text := u.take(key)
-	value, err := strconv.ParseInt(text, 10, 32)
+	value, err := strconv.ParseInt(text, 10, 64)
 	if text != "" && (err != nil || value < 1) {
 		return 0, fmt.Errorf("Invalid value for configuration %s: expected a positive number", key)
 	}
-	return value, nil
+	return min(value, math.MaxInt32), nil
 }
 
 // rejectSharedCredentials fails if the proxy has an identity of its own, which it would lend to every caller.
@@ -288,6 +289,12 @@ func checkProxyRest(u unread, unsecured bool, log *slog.Logger) error {
 		"admin.security.protocol": "PLAINTEXT",
 	} {
 		if strings.EqualFold(u[key], value) && (unsecured || value != "PLAINTEXT") {
+			u.take(key)
+		}
+	}
+	for _, key := range []string{"producer.interceptor.classes", "consumer.interceptor.classes"} {
+		if strings.HasPrefix(u[key], "io.confluent.monitoring.") && !strings.Contains(u[key], ",") { // it does not change records
+			log.Info("The setting " + key + " has no effect")
 			u.take(key)
 		}
 	}

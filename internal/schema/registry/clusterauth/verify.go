@@ -68,11 +68,11 @@ func (k *Cluster) withSeed(ctx context.Context, login credentials, f func(contex
 	return login.classify(err)
 }
 
-// IsSecured reports whether the cluster denies access by default, or has an authorizer and does not say.
+// IsSecured reports whether the cluster has an authorizer.
 func (k *Cluster) IsSecured(ctx context.Context) (bool, error) {
-	_, err := k.Unsecured().Permissions(ctx, netip.Addr{}, nil)
+	found, err := k.Unsecured().Permissions(ctx, netip.Addr{}, nil)
 	if errors.Is(err, ErrAnonymous) || errors.Is(err, errCannotEnforce) {
 		return true, nil
 	}
-	return false, err
+	return err == nil && !found.Unrestricted, err
 }
