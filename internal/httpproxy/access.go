@@ -15,7 +15,7 @@ import (
 )
 
 // checkSite rejects a request that another web site may have caused, and otherwise sets the CORS headers. Even a GET counts, because
-// it can advance a consumer instance.
+// it can advance a consumer instance, and its duration can reveal the contents of records.
 func (s *Server) checkSite(header http.Header, r *http.Request, hosts []string) error {
 	if !web.IsAllowedHost(r.Host, hosts) && !web.IsClusterLocal(r.Host) {
 		return fail(codeForbidden, "The host name %.100q is not allowed. Add it to console.allowed.hosts or, for a standalone proxy, to "+
@@ -31,6 +31,9 @@ func (s *Server) checkSite(header http.Header, r *http.Request, hosts []string) 
 	case isCrossSite(r):
 		return fail(codeForbidden, "Requests from other web sites are not allowed. Add the page's origin to http.proxy.allowed.origins "+
 			"or, for a standalone proxy, to access.control.allow.origin.")
+	case hidesSite(r):
+		return fail(codeForbidden, "The browser has not said which site caused this request. Use localhost or https, a page of an "+
+			"allowed origin, or curl.")
 	}
 	return nil
 }
@@ -45,8 +48,11 @@ func isCrossSite(r *http.Request) bool {
 
 // hidesSite reports whether a request comes from a browser that has not said which site caused it. Browsers send Sec-Fetch-Site only
 // to https addresses and to localhost, and no Origin with the request for an image. All of them mention Gecko, which a page cannot
-// prevent without a preflight request.
+// prevent without a preflight request. A prefetch claims to come from the user, although any page can cause one.
 func hidesSite(r *http.Request) bool {
+	if r.Header.Get("Sec-Purpose") != "" {
+		return true
+	}
 	return strings.Contains(r.UserAgent(), "Gecko") && r.Header.Get("Sec-Fetch-Site") == "" && r.Header.Get("Origin") == "" &&
 		!hasHost(r.Referer(), r.Host)
 }

@@ -75,12 +75,14 @@ func TestOtherSitesAreRejected(t *testing.T) {
 	for _, headers := range [][]string{
 		{evil}, {"Origin: null"}, {"Origin: " + app + ".evil.example.com"}, {"Sec-Fetch-Site: cross-site"}, {"Sec-Fetch-Site: same-site"},
 		{"Host: rebound.example.com", "Sec-Fetch-Site: same-origin"},
+		{browser}, // an image, at an address to which browsers send no Sec-Fetch-Site
+		{browser, "Sec-Fetch-Site: none", "Sec-Purpose: prefetch"},
 	} {
 		for _, request := range []string{"POST /topics/t/records", "GET /topics/t/records", "GET " + c.path + "/records", "OPTIONS /topics/t"} {
 			equal(t, f.expect(40301, request, "", headers...).Header.Get("Access-Control-Allow-Origin"), "")
 		}
 	}
-	f.expect(40301, "GET "+c.path+"/records", "", browser) // an image, at an address to which browsers send no Sec-Fetch-Site
+	f.expect(40301, "GET "+c.path+"/records", "", browser, "Sec-Fetch-Site: none", "Sec-Fetch-Mode: navigate")
 	equal(t, c.poll(""), "1")
 
 	for _, headers := range [][]string{
@@ -156,9 +158,7 @@ func TestOneUserCannotUseUpTheLimits(t *testing.T) {
 	}
 	equal(t, f.expect(429, "GET /topics/t/records", "", as("alice:pw")).Header.Get("Retry-After"), "1")
 	f.stream("/topics/t/records", as("bob:pw"))
-	for range 128 {
-		f.expect(200, "POST /consumers/g", "", as("alice:pw"))
-	}
+	f.expect(200, "POST /consumers/g", "", as("alice:pw")) // so few connections also mean few instances
 	f.expect(429, "POST /consumers/g", "", as("alice:pw"))
 	f.expect(200, "POST /consumers/g", "", as("bob:pw"))
 	equal(t, f.proxy.Counts().Rejected, 2)

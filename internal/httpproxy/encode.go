@@ -88,6 +88,8 @@ type encoder struct {
 	format format
 	registered
 	schema *schema.Schema // nil for a format without schemas
+	// plain rejects an Avro decimal in quotes, which Avro's JSON encoding, and so Confluent's API, takes for bytes.
+	plain bool
 }
 
 // encode returns nil for a value that is null or missing.
@@ -114,16 +116,18 @@ func (e *encoder) encode(v jsonValue) ([]byte, error) {
 
 // serialize converts JSON with the schema.
 func (e *encoder) serialize(text []byte) ([]byte, error) {
-	data, err := serde.Convert(text, func(text []byte) ([]byte, error) {
-		return schemaclient.Encode(e.schema, schema.ID{Number: e.id}, nil, text)
-	})
+	encode := e.schema.Encode
+	if e.plain {
+		encode = e.schema.EncodePlain
+	}
+	data, err := serde.Convert(text, func(text []byte) ([]byte, error) { return encode(text, nil) })
 	if err != nil {
 		return nil, fail(codeSchemaMismatch, "The data does not match schema %d (subject %s): %v", e.id, e.subject, err)
 	}
 	if len(data) > 4*(len(text)+freeBytes) { // no memory has been reserved for it
 		return nil, fail(http.StatusRequestEntityTooLarge, "The defaults of schema %d make the record too large. Give the fields.", e.id)
 	}
-	return data, nil
+	return append(e.schema.Type().AppendID(nil, schema.ID{Number: e.id}, nil), data...), nil
 }
 
 var (

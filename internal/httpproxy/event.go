@@ -62,22 +62,22 @@ func isJSON(text []byte) bool { return json.Valid(text) && utf8.Valid(text) }
 
 // render returns the data of a record's event, or nil if the record is not selected. A record that might match if it could be
 // decoded is selected. An error is temporary.
-func (q *selection) render(r *kgo.Record, decoder *schemas.Decoder) ([]byte, error) {
-	if r.Timestamp.UnixMilli() < q.since && q.since > 0 {
+func (st *stream) render(r *kgo.Record, decoder *schemas.Decoder) ([]byte, error) {
+	if r.Timestamp.UnixMilli() < st.since && st.since > 0 {
 		return nil, nil
 	}
 	key, value := schemas.Part{Value: serde.Value{Text: r.Key}}, schemas.Part{Value: serde.Value{Text: r.Value}}
-	if !q.raw {
-		key = decoder.Part(r, true, q.keyDeserializer)
-		value = decoder.Part(r, false, q.valueDeserializer)
+	if !st.raw {
+		key = decoder.Part(r, true, st.keyDeserializer)
+		value = decoder.Part(r, false, st.valueDeserializer)
 	}
 	for _, part := range []schemas.Part{key, value} {
 		if part.Framed != nil && part.Framed.Temporary {
 			return nil, fail(codeRegistryFailed, "%s", part.Problem)
 		}
 	}
-	if q.filter != nil && !q.matches(r, key, value) {
-		return nil, nil
+	if selected, err := st.selects(r, key, value); !selected {
+		return nil, err
 	}
 	e := eventRecord{
 		Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp.UnixMilli(),
@@ -90,6 +90,22 @@ func (q *selection) render(r *kgo.Record, decoder *schemas.Decoder) ([]byte, err
 		e.Headers[i].Value, e.Headers[i].ValueEncoding = embedText(h.Value)
 	}
 	return marshal(e), nil
+}
+
+// selects applies the filter. Filters take turns, so that they leave CPU time for a broker in the same process.
+func (st *stream) selects(r *kgo.Record, key, value schemas.Part) (bool, error) {
+	if st.filter == nil {
+		return true, nil
+	}
+	if st.r.Context().Err() != nil {
+		return false, errClosing // or the client has left
+	}
+	release, err := st.filters.take(st.r.Context(), st.User, 1)
+	if err != nil {
+		return false, err
+	}
+	defer release()
+	return st.matches(r, key, value), nil
 }
 
 func (q *selection) matches(r *kgo.Record, key, value schemas.Part) bool {

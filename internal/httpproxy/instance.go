@@ -177,7 +177,7 @@ var errNoInstance = fail(codeInstanceNotFound, "Consumer instance not found. It 
 // withInstance passes the instance in the path to a handler.
 func withInstance(handle func(*call, *instance) (any, error)) func(*call) (any, error) {
 	return func(c *call) (any, error) {
-		if hidesSite(c.r) {
+		if c.r.Header.Get("Sec-Fetch-Mode") == "navigate" { // following a link in an email must not consume records
 			return nil, fail(codeForbidden, "A browser can use consumer instances only from a page of an allowed origin.")
 		}
 		in := c.useInstance()

@@ -3,6 +3,7 @@ package httpproxy
 import (
 	"context"
 	"net/http"
+	"runtime"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/fair"
@@ -26,6 +27,8 @@ const (
 	// producersPerTopic keeps an unavailable topic from occupying all of a user's producers.
 	producersPerTopic = 64
 	maxProducers      = 256
+	// defaultConns is the number of connections from which the limits have their full size.
+	defaultConns = 4096
 	// queueTimeout is how long a request waits for its share of a limit.
 	queueTimeout = 10 * time.Second
 )
@@ -43,7 +46,7 @@ type limits struct {
 	mediumBodies, bodyBytes                  limit // as received; decoding makes two more copies
 	recordSlots                              limit // decoded records that wait for their acknowledgment
 	topicProducers                           limit // by user and topic
-	producers, fetches                       limit
+	producers, fetches, filters              limit
 	responseBytes                            limit
 }
 
@@ -60,16 +63,19 @@ func newLimits(maxConns int, logins bool) limits {
 	if logins { // users who exceed a quota keep their shares while the brokers delay them
 		fetches.Semaphore = fair.NewSemaphore[string](16*fetches.share, fetches.share)
 	}
+	// Sessions, instances and producers have connections to the brokers, which must not crowd out a host's other clients.
+	scaled := func(most int64) int64 { return max(most*int64(min(maxConns, defaultConns))/defaultConns, 4) }
 	return limits{
-		sessionSlots:   divide(1024, "different credentials or client addresses"),
+		sessionSlots:   divide(scaled(1024), "different credentials or client addresses"),
 		streamSlots:    divide(int64(maxConns/2), "open streams"),
-		instanceSlots:  divide(512, "consumer instances"),
+		instanceSlots:  divide(scaled(512), "consumer instances"),
 		mediumBodies:   divide(128, "requests in progress"),
 		bodyBytes:      divide(6*maxBodyBytes, "large requests in progress"),
 		recordSlots:    divide(6*maxRecords, "records in progress"),
 		topicProducers: limit{fair.NewSemaphore[string](1<<30, producersPerTopic), producersPerTopic, "requests in progress for this topic"},
-		producers:      divide(maxProducers, "produce requests in progress"),
+		producers:      divide(scaled(maxProducers), "produce requests in progress"),
 		fetches:        fetches,
+		filters:        divide(int64(max(runtime.GOMAXPROCS(0)/2, 1)), "filters in progress"),
 		responseBytes:  divide(64<<20, "large responses in progress"),
 	}
 }

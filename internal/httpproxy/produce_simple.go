@@ -92,6 +92,7 @@ func (c *call) applyTopicSchema(data []byte, part string, result object) ([]byte
 		return nil, err
 	case err == nil:
 		result[part+"_schema_id"] = e.id
+		e.plain = true
 		data, err = e.serialize(data)
 	}
 	if err != nil {

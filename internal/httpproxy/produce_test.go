@@ -163,6 +163,27 @@ func TestPartialFailureIsReportedForEachRecord(t *testing.T) {
 	equal(t, f.values("compacted"), "2")
 }
 
+func TestRecordsFitATopicWithALowLimit(t *testing.T) {
+	f := start(t)
+	f.createTopic("small", 1, "max.message.bytes=2000")
+	var records, values []string
+	for i := range 50 {
+		values = append(values, fmt.Sprintf(`{"n":%d,"text":"%0500[1]d"}`, i))
+		records = append(records, `{"value":`+values[i]+`}`)
+	}
+	r := f.expect(200, "POST /topics/small", `{"records":[`+strings.Join(records, ",")+`]}`, v2JSON)
+	equal(t, r.get("offsets.49.offset"), "49")
+	equal(t, f.values("small"), strings.Join(values, " "))
+}
+
+func TestPostRecordRejectsADecimalInQuotes(t *testing.T) {
+	f := start(t)
+	const decimal = `{"type":"bytes","logicalType":"decimal","precision":12,"scale":2}`
+	f.expect(200, "POST /topics/t", `{"value_schema":`+strconv.Quote(decimal)+`,"records":[{"value":"\u0001"}]}`, v2Avro)
+	f.expect(42203, "POST /topics/t/records", `"12.34"`)
+	f.expect(200, "POST /topics/t/records", `12.34`)
+}
+
 func TestARejectedRecordDoesNotFailThoseOfOtherRequests(t *testing.T) {
 	f := start(t)
 	f.createTopic("compacted", 1, "cleanup.policy=compact")

@@ -3,7 +3,9 @@ package httpproxy
 import (
 	"context"
 	"errors"
+	"maps"
 	"math/rand/v2"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -17,8 +19,8 @@ const (
 	anyPartition = -1
 	// batchBytes is the size limit of a batch, which fits the default of max.message.bytes.
 	batchBytes = 1_000_000
-	// maxProducerTopics limits the topics that one producer keeps the state of.
-	maxProducerTopics = 64
+	// A producer is replaced once it has the state of more topics and more partitions than this.
+	maxProducerTopics, maxProducerPartitions = 64, 1024
 )
 
 // producer is an idempotent producer that one request at a time uses. Requests that shared one would share batches, which a broker
@@ -42,7 +44,11 @@ func (p *producer) accepts(t *topic) bool {
 		return known == shape
 	}
 	p.topics[t.name] = shape
-	return len(p.topics) <= maxProducerTopics
+	partitions := 0
+	for _, known := range p.topics {
+		partitions += known.partitions
+	}
+	return len(p.topics) <= maxProducerTopics || partitions <= maxProducerPartitions
 }
 
 // takeProducer returns a producer that nobody else uses.
@@ -114,15 +120,12 @@ func (c *call) produce(name string, records []*kgo.Record) (failed map[*kgo.Reco
 	if err != nil {
 		return nil, err
 	}
-	maxBatch := batchBytes
 	for _, r := range records {
 		if r.Partition != anyPartition && !t.has(r.Partition) {
 			if t, err = c.session.topicWith(name, r.Partition); err != nil {
 				return nil, err
 			}
 		}
-		const overhead = 1024
-		maxBatch = max(maxBatch, sizeOf(r)+10*len(r.Headers)+overhead) // the topic may allow larger records
 	}
 	t.partition(records)
 	releaseTopic, err := c.topicProducers.take(c.r.Context(), name+" "+c.User, 1)
@@ -135,18 +138,56 @@ func (c *call) produce(name string, records []*kgo.Record) (failed map[*kgo.Reco
 		return nil, err
 	}
 	defer release()
-	p, err := c.session.takeProducer(t, maxBatch)
+	failed, err = c.session.send(t, records, max(batchBytes, smallestBatch(records))) // the topic may allow larger records
 	if err != nil {
 		return nil, err
 	}
-	failed, closed := c.deliver(p, records)
-	if len(failed) == 0 && !closed && maxBatch == batchBytes {
-		c.session.keepProducer(p)
-	} else if !closed {
-		p.Close() // nothing of a failure may affect the next request
+	if len(failed) > 1 {
+		c.session.sendInSmallBatches(t, records, failed)
 	}
 	c.counts.produced.Add(int64(len(records) - len(failed)))
 	c.counts.produceFailures.Add(int64(len(failed)))
+	return failed, nil
+}
+
+// sendInSmallBatches sends the records again that were rejected as too large, and updates failed. A topic can have a limit that a batch
+// exceeds although its records do not.
+func (ss *session) sendInSmallBatches(t *topic, records []*kgo.Record, failed map[*kgo.Record]*apiError) {
+	rejected := slices.DeleteFunc(slices.Clone(records), func(r *kgo.Record) bool {
+		return failed[r] == nil || failed[r].Code != http.StatusRequestEntityTooLarge
+	})
+	if len(rejected) < 2 {
+		return
+	}
+	if again, err := ss.send(t, rejected, smallestBatch(rejected)); err == nil {
+		for _, r := range rejected {
+			delete(failed, r)
+		}
+		maps.Copy(failed, again)
+	}
+}
+
+// smallestBatch returns the lowest limit for batches that each of the records fits.
+func smallestBatch(records []*kgo.Record) (size int) {
+	const overhead = 512 // which is also the library's minimum
+	for _, r := range records {
+		size = max(size, sizeOf(r)+10*len(r.Headers)+overhead)
+	}
+	return size
+}
+
+// send writes records in batches of at most maxBatch bytes, and returns the errors of those that have failed.
+func (ss *session) send(t *topic, records []*kgo.Record, maxBatch int) (map[*kgo.Record]*apiError, error) {
+	p, err := ss.takeProducer(t, maxBatch)
+	if err != nil {
+		return nil, err
+	}
+	failed, closed := ss.s.deliver(p, records)
+	if len(failed) == 0 && !closed && maxBatch == batchBytes {
+		ss.keepProducer(p)
+	} else if !closed {
+		p.Close() // nothing of a failure may affect the next request
+	}
 	return failed, nil
 }
 
@@ -158,7 +199,7 @@ func (s *Server) deliver(p *producer, records []*kgo.Record) (failed map[*kgo.Re
 	pending.Add(len(records))
 	promise := func(r *kgo.Record, err error) { // the calls are serial
 		if err != nil {
-			failed[r] = produceError(err)
+			failed[r] = produceError(err, len(records) > 1)
 		}
 		pending.Done()
 	}
@@ -174,14 +215,17 @@ func (s *Server) deliver(p *producer, records []*kgo.Record) (failed map[*kgo.Re
 	return failed, closed
 }
 
-// produceError says whether a record was rejected or may have been written.
-func produceError(err error) *apiError {
+// produceError says whether a record was rejected or may have been written. batched is set if it was not sent alone.
+func produceError(err error, batched bool) *apiError {
 	e := explain(err)
+	if errors.Is(err, kerr.CorruptMessage) { // Kafka's answer to a record without a key for a compacted topic
+		e = fail(codeRejected, "%v", err)
+	}
 	switch {
+	case batched && (e.Code == codeRejected || e.Code == http.StatusRequestEntityTooLarge):
+		return fail(e.Code, "The broker rejected this record, or another one for the same partition. Cause: %v", err)
 	case e.status() < 500:
 		return e
-	case errors.Is(err, kerr.CorruptMessage): // Kafka's answer to a record without a key for a compacted topic
-		return fail(codeRejected, "%v", err)
 	case errors.Is(err, kgo.ErrClientClosed), errors.Is(err, context.Canceled):
 		return fail(codeRetriable, "The outcome is unknown: the record was not acknowledged in time, but may have been written. "+
 			"Check that its partition has a leader and enough in-sync replicas.")

@@ -145,8 +145,8 @@ func (c *call) dispatch() (_ any, err error) {
 		c.Header().Set("Access-Control-Max-Age", "600")
 		return noContent{}, nil
 	case len(c.resource) == 0 && isV3:
-		return nil, fail(http.StatusNotImplemented, "The administrative endpoints of API v3 are not implemented; it has only the cluster "+
-			"list and the produce endpoint. Use the brolga command, the console or a Kafka admin client.")
+		return nil, fail(http.StatusNotImplemented, "Of API v3, only the cluster list and the produce endpoint are implemented, not "+
+			"records:batch or the administrative endpoints. For those, use the brolga command, the console or a Kafka admin client.")
 	case len(c.resource) == 0:
 		return nil, fail(http.StatusNotFound, "There is no such endpoint. See /openapi.json.")
 	case handle == nil:

@@ -125,7 +125,7 @@ type Server struct {
 // New returns a proxy that neither listens nor has connected to the cluster yet.
 func New(o Options) *Server {
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
-	o.MaxConns = cmp.Or(o.MaxConns, 4096)
+	o.MaxConns = cmp.Or(o.MaxConns, defaultConns)
 	o.PollTimeout = cmp.Or(o.PollTimeout, time.Second)
 	o.PollBytes = min(cmp.Or(o.PollBytes, maxPollBytes), maxPollBytes)
 	o.InstanceTimeout = cmp.Or(o.InstanceTimeout, 5*time.Minute)

@@ -272,13 +272,22 @@ func (st *stream) report(problem error) error {
 	}
 	switch {
 	case st.sentID == "":
-		return st.write(appendEvent(nil, "", st.String(), nil), st.String())
+		return st.write(st.appendPosition(nil), st.String())
 	case time.Since(st.sentAt) < 2*st.timing.check:
 		return nil
 	case problem != nil && time.Since(st.failingSince) > st.timing.check:
 		return st.write(appendEvent(nil, "warning", "", marshal(explain(problem))), st.sentID)
 	}
 	return st.write([]byte(":\n\n"), st.sentID)
+}
+
+// appendPosition appends an event that only gives the client its position.
+func (st *stream) appendPosition(out []byte) []byte {
+	if st.sentID == "" && len(out) == 0 && st.isEventSource() && st.startsAtEnd() && st.givenEventID() == "" {
+		// Some implementations of EventSource ignore the ID of an event without data, and would resume at a later end.
+		return appendEvent(out, "start", st.String(), []byte("{}\n"))
+	}
+	return appendEvent(out, "", st.String(), nil)
 }
 
 // write sends events, after which the client's position is id.
@@ -335,13 +344,15 @@ func (b *eventBuffer) addEvent(data []byte) error {
 	if b.id = b.String(); len(b.id)+len(endedSuffix) > maxEventID {
 		return errTooWide
 	}
+	if data == nil {
+		b.events = b.appendPosition(b.events)
+		return b.writeEvents()
+	}
 	b.events = appendEvent(b.events, "", b.id, data)
-	if data != nil {
-		b.counts.consumed.Add(1)
-		b.eventAt = time.Now()
-		if len(b.events) < freeBytes {
-			return nil
-		}
+	b.counts.consumed.Add(1)
+	b.eventAt = time.Now()
+	if len(b.events) < freeBytes {
+		return nil
 	}
 	return b.writeEvents()
 }

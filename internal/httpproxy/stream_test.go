@@ -47,8 +47,9 @@ func TestStreamFromTheEndMissesNothingWhileItIsDisconnected(t *testing.T) {
 	f.write("t", 0, "old")
 	const path = "/topics/t/records?offset=latest"
 	s := f.stream(path)
-	equal(t, s.frame().data, "")
+	s.frame()
 	s.body.Close()
+	equal(t, f.stream(path, "Accept: text/event-stream").next().name, "start")
 	f.write("t", 0, "missed")
 	s = f.stream(path, "Last-Event-ID: "+s.lastID)
 	equal(t, s.nextValues(1), "missed")

@@ -56,12 +56,3 @@ func (c *Client) Unframe(ctx context.Context, d Data) (f Framed, err error) {
 	f.Message, f.Payload, err = f.Schema.Type().Payload(d.Bytes, d.Header)
 	return f, err
 }
-
-// Encode validates JSON text against a registered schema and serializes it, with the schema's ID as a prefix.
-func Encode(s *schema.Schema, id schema.ID, message []int, text []byte) ([]byte, error) {
-	payload, err := s.Encode(text, message)
-	if err != nil {
-		return nil, err
-	}
-	return append(s.Type().AppendID(nil, id, message), payload...), nil
-}
