@@ -31,11 +31,17 @@ func (s *Server) checkSite(header http.Header, r *http.Request, hosts []string) 
 	case isCrossSite(r):
 		return fail(codeForbidden, "Requests from other web sites are not allowed. Add the page's origin to http.proxy.allowed.origins "+
 			"or, for a standalone proxy, to access.control.allow.origin.")
-	case hidesSite(r):
+	case hidesSite(r) && !s.allowsReferrer(r):
 		return fail(codeForbidden, "The browser has not said which site caused this request. Use localhost or https, a page of an "+
 			"allowed origin, or curl.")
 	}
 	return nil
+}
+
+// allowsReferrer reports whether a page of an allowed origin has caused a request. A page sends no Origin to its own reverse proxy.
+func (s *Server) allowsReferrer(r *http.Request) bool {
+	page, err := url.Parse(r.Referer())
+	return err == nil && slices.Contains(s.o.Origins, page.Scheme+"://"+page.Host)
 }
 
 func isCrossSite(r *http.Request) bool {

@@ -60,8 +60,8 @@ func embed(data []byte) (value any, encoding string) {
 
 func isJSON(text []byte) bool { return json.Valid(text) && utf8.Valid(text) }
 
-// render returns the data of a record's event, or nil if the record is not selected. A record that might match if it could be
-// decoded is selected. An error is temporary.
+// render returns the data of a record's event, or nil if the record is not selected. A record that might match, but cannot be
+// decoded or searched, is selected. An error is temporary.
 func (st *stream) render(r *kgo.Record, decoder *schemas.Decoder) ([]byte, error) {
 	if r.Timestamp.UnixMilli() < st.since && st.since > 0 {
 		return nil, nil
@@ -92,7 +92,7 @@ func (st *stream) render(r *kgo.Record, decoder *schemas.Decoder) ([]byte, error
 	return marshal(e), nil
 }
 
-// selects applies the filter. Filters take turns, so that they leave CPU time for a broker in the same process.
+// selects applies the filter. Those of one user take turns, so that they leave CPU time for other users.
 func (st *stream) selects(r *kgo.Record, key, value schemas.Part) (bool, error) {
 	if st.filter == nil {
 		return true, nil
@@ -123,7 +123,7 @@ func (q *selection) matches(r *kgo.Record, key, value schemas.Part) bool {
 		in.Headers = append(in.Headers, filter.Header{Name: h.Key, Value: text})
 	}
 	hit, err := q.filter.Match(in)
-	return hit || errors.Is(err, filter.ErrUndecoded)
+	return hit || errors.Is(err, filter.ErrUndecoded) || errors.Is(err, filter.ErrRegexpCost)
 }
 
 // appendEvent appends an event. name and id may be "". Without data, it only sets the client's last event ID. data is one line.

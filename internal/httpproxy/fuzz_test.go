@@ -5,9 +5,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"math"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 func FuzzJSONValue(f *testing.F) {
@@ -93,5 +96,28 @@ func TestTheWidestPositionFitsInAnEventID(t *testing.T) {
 	}
 	if _, err := parsePosition(strings.TrimSuffix(id, endedSuffix)[:2000]); err == nil {
 		t.Fatal("a part of an ID was accepted")
+	}
+}
+
+func TestResendingKeepsTheOrderOfEachPartition(t *testing.T) {
+	tooLarge, unknown := fail(http.StatusRequestEntityTooLarge, ""), fail(codeRetriable, "")
+	var records, want []*kgo.Record
+	failed := map[*kgo.Record]*apiError{}
+	for _, c := range []struct {
+		partition int32
+		err       *apiError
+		again     bool
+	}{
+		{0, tooLarge, false}, {1, tooLarge, false}, {2, tooLarge, true}, {0, nil, false}, {1, unknown, false}, {0, tooLarge, true},
+	} {
+		r := &kgo.Record{Partition: c.partition}
+		records = append(records, r)
+		failed[r] = c.err
+		if c.again {
+			want = append(want, r)
+		}
+	}
+	if got := resendable(records, failed); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

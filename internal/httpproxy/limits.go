@@ -29,6 +29,7 @@ const (
 	maxProducers      = 256
 	// defaultConns is the number of connections from which the limits have their full size.
 	defaultConns = 4096
+	unlimited    = 1 << 30
 	// queueTimeout is how long a request waits for its share of a limit.
 	queueTimeout = 10 * time.Second
 )
@@ -36,8 +37,8 @@ const (
 // limit is a resource that is divided among users.
 type limit struct {
 	*fair.Semaphore[string]
-	share int64
-	what  string
+	total, share int64
+	what         string
 }
 
 // limits bound the memory and the connections of a proxy. A request that waits for several does so in the order of the fields.
@@ -57,14 +58,21 @@ func newLimits(maxConns int, logins bool) limits {
 		if logins {
 			share = max(total/4, 1)
 		}
-		return limit{fair.NewSemaphore[string](total, share), share, what}
+		return limit{fair.NewSemaphore[string](total, share), total, share, what}
+	}
+	each := func(share int64, what string) limit {
+		return limit{fair.NewSemaphore[string](unlimited, share), unlimited, share, what}
 	}
 	fetches := divide(16, "fetches in progress")
-	if logins { // users who exceed a quota keep their shares while the brokers delay them
+	filters := each(unlimited, "filters in progress") // otherwise, one slow filter would hold up all others
+	if logins {
+		// Users who exceed a quota keep their shares while the brokers delay them.
 		fetches.Semaphore = fair.NewSemaphore[string](16*fetches.share, fetches.share)
+		filters = each(int64(max(runtime.GOMAXPROCS(0)/2, 1)), filters.what)
 	}
 	// Sessions, instances and producers have connections to the brokers, which must not crowd out a host's other clients.
 	scaled := func(most int64) int64 { return max(most*int64(min(maxConns, defaultConns))/defaultConns, 4) }
+	producers := divide(scaled(maxProducers), "produce requests in progress")
 	return limits{
 		sessionSlots:   divide(scaled(1024), "different credentials or client addresses"),
 		streamSlots:    divide(int64(maxConns/2), "open streams"),
@@ -72,10 +80,10 @@ func newLimits(maxConns int, logins bool) limits {
 		mediumBodies:   divide(128, "requests in progress"),
 		bodyBytes:      divide(6*maxBodyBytes, "large requests in progress"),
 		recordSlots:    divide(6*maxRecords, "records in progress"),
-		topicProducers: limit{fair.NewSemaphore[string](1<<30, producersPerTopic), producersPerTopic, "requests in progress for this topic"},
-		producers:      divide(scaled(maxProducers), "produce requests in progress"),
+		topicProducers: each(min(max(producers.share/2, 1), producersPerTopic), "requests in progress for this topic"),
+		producers:      producers,
 		fetches:        fetches,
-		filters:        divide(int64(max(runtime.GOMAXPROCS(0)/2, 1)), "filters in progress"),
+		filters:        filters,
 		responseBytes:  divide(64<<20, "large responses in progress"),
 	}
 }

@@ -151,12 +151,10 @@ func (c *call) produce(name string, records []*kgo.Record) (failed map[*kgo.Reco
 }
 
 // sendInSmallBatches sends the records again that were rejected as too large, and updates failed. A topic can have a limit that a batch
-// exceeds although its records do not.
+// exceeds although its records do not. To keep the order, it leaves those that precede a record that may have been written.
 func (ss *session) sendInSmallBatches(t *topic, records []*kgo.Record, failed map[*kgo.Record]*apiError) {
-	rejected := slices.DeleteFunc(slices.Clone(records), func(r *kgo.Record) bool {
-		return failed[r] == nil || failed[r].Code != http.StatusRequestEntityTooLarge
-	})
-	if len(rejected) < 2 {
+	rejected := resendable(records, failed)
+	if len(rejected) == 0 {
 		return
 	}
 	if again, err := ss.send(t, rejected, smallestBatch(rejected)); err == nil {
@@ -165,6 +163,20 @@ func (ss *session) sendInSmallBatches(t *topic, records []*kgo.Record, failed ma
 		}
 		maps.Copy(failed, again)
 	}
+}
+
+// resendable returns the records for sendInSmallBatches, in their order. It omits huge ones, which would make the batches large again.
+func resendable(records []*kgo.Record, failed map[*kgo.Record]*apiError) (rejected []*kgo.Record) {
+	overtaken := map[int32]bool{}
+	for _, r := range slices.Backward(records) {
+		if e := failed[r]; e == nil || e.Code != http.StatusRequestEntityTooLarge {
+			overtaken[r.Partition] = true
+		} else if !overtaken[r.Partition] && sizeOf(r) < batchBytes {
+			rejected = append(rejected, r)
+		}
+	}
+	slices.Reverse(rejected)
+	return rejected
 }
 
 // smallestBatch returns the lowest limit for batches that each of the records fits.
@@ -223,7 +235,7 @@ func produceError(err error, batched bool) *apiError {
 	}
 	switch {
 	case batched && (e.Code == codeRejected || e.Code == http.StatusRequestEntityTooLarge):
-		return fail(e.Code, "The broker rejected this record, or another one for the same partition. Cause: %v", err)
+		return fail(e.Code, "The broker rejected this record, or another one that was sent with it. Cause: %v", err)
 	case e.status() < 500:
 		return e
 	case errors.Is(err, kgo.ErrClientClosed), errors.Is(err, context.Canceled):

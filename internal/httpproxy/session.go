@@ -84,15 +84,20 @@ func (s *Server) openSession(id identity) (*session, error) {
 	return ss, nil
 }
 
-// evictSessionLocked closes one of a user's idle sessions, so that clients that keep changing their address or token are not rejected.
+// evictSessionLocked closes an idle session to make room for one of a user, so that clients that keep changing their address or token
+// are not rejected. It prefers the user's own.
 func (s *Server) evictSessionLocked(user string) bool {
+	var victim *session
+	full := s.sessionSlots.Used() >= s.sessionSlots.total
 	for key, ss := range s.sessions {
-		if key.user == user && ss.users == 0 {
-			ss.closeLocked()
-			return true
+		if ss.users == 0 && (key.user == user || full && victim == nil) {
+			victim = ss
 		}
 	}
-	return false
+	if victim != nil {
+		victim.closeLocked()
+	}
+	return victim != nil
 }
 
 func (ss *session) connect() (err error) {

@@ -94,6 +94,13 @@ func TestStreamParameters(t *testing.T) {
 	contains(t, f.expect(200, "GET /topics/two/records?follow=false", "").text, "event: end\n")
 }
 
+func TestARecordThatIsTooLongToSearchIsNotOmitted(t *testing.T) {
+	f := start(t)
+	f.write("t", 0, strings.Repeat("x ", 450_000)+"a@b.com", "other")
+	got := f.values("t", "filter="+url.QueryEscape(`value matches "[a-z0-9._]{1,64}@[a-z]{1,63}[.]com"`))
+	equal(t, strings.HasSuffix(got, "a@b.com"), true)
+}
+
 func TestPositionAdvancesPastTransactionsAndUnselectedRecords(t *testing.T) {
 	f := start(t)
 	producer := f.newClient(kgo.TransactionalID("x"))
