@@ -31,17 +31,11 @@ func (s *Server) checkSite(header http.Header, r *http.Request, hosts []string) 
 	case isCrossSite(r):
 		return fail(codeForbidden, "Requests from other web sites are not allowed. Add the page's origin to http.proxy.allowed.origins "+
 			"or, for a standalone proxy, to access.control.allow.origin.")
-	case hidesSite(r) && !s.allowsReferrer(r):
-		return fail(codeForbidden, "The browser has not said which site caused this request. Use localhost or https, a page of an "+
-			"allowed origin, or curl.")
+	case hidesSite(r):
+		return fail(codeForbidden, "The browser has not said which site caused this request. Use localhost or https, call the "+
+			"proxy from a page of another, allowed origin, or use curl.")
 	}
 	return nil
-}
-
-// allowsReferrer reports whether a page of an allowed origin has caused a request. A page sends no Origin to its own reverse proxy.
-func (s *Server) allowsReferrer(r *http.Request) bool {
-	page, err := url.Parse(r.Referer())
-	return err == nil && slices.Contains(s.o.Origins, page.Scheme+"://"+page.Host)
 }
 
 func isCrossSite(r *http.Request) bool {
@@ -54,13 +48,13 @@ func isCrossSite(r *http.Request) bool {
 
 // hidesSite reports whether a request comes from a browser that has not said which site caused it. Browsers send Sec-Fetch-Site only
 // to https addresses and to localhost, and no Origin with the request for an image. All of them mention Gecko, which a page cannot
-// prevent without a preflight request. A prefetch claims to come from the user, although any page can cause one.
+// prevent without a preflight request. A prefetch claims to come from the user, although any page can cause one. The Referer
+// proves nothing, because another site can cause requests through a page's style sheets, images and links.
 func hidesSite(r *http.Request) bool {
 	if r.Header.Get("Sec-Purpose") != "" {
 		return true
 	}
-	return strings.Contains(r.UserAgent(), "Gecko") && r.Header.Get("Sec-Fetch-Site") == "" && r.Header.Get("Origin") == "" &&
-		!hasHost(r.Referer(), r.Host)
+	return strings.Contains(r.UserAgent(), "Gecko") && r.Header.Get("Sec-Fetch-Site") == "" && r.Header.Get("Origin") == ""
 }
 
 func hasHost(address, host string) bool {

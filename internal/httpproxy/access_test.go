@@ -76,7 +76,7 @@ func TestOtherSitesAreRejected(t *testing.T) {
 		{evil}, {"Origin: null"}, {"Origin: " + app + ".evil.example.com"}, {"Sec-Fetch-Site: cross-site"}, {"Sec-Fetch-Site: same-site"},
 		{"Host: rebound.example.com", "Sec-Fetch-Site: same-origin"},
 		{browser}, // an image, at an address to which browsers send no Sec-Fetch-Site
-		{browser, "Referer: " + app + ".evil.example.com/"},
+		{browser, "Referer: " + app + "/style.css"}, {browser, "Referer: " + f.url + "/style.css"},
 		{browser, "Sec-Fetch-Site: none", "Sec-Purpose: prefetch"},
 	} {
 		for _, request := range []string{"POST /topics/t/records", "GET /topics/t/records", "GET " + c.path + "/records", "OPTIONS /topics/t"} {
@@ -87,8 +87,7 @@ func TestOtherSitesAreRejected(t *testing.T) {
 	equal(t, c.poll(""), "1")
 
 	for _, headers := range [][]string{
-		{"Host: proxy.example.com"}, {browser, "Sec-Fetch-Site: none"}, {browser, "Referer: " + f.url + "/page"}, {"Origin: " + f.url},
-		{browser, "Referer: " + app + "/page"},
+		{"Host: proxy.example.com"}, {browser, "Sec-Fetch-Site: none"}, {"Origin: " + f.url},
 	} {
 		f.expect(200, "GET "+c.path+"/assignments", "", headers...)
 	}

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"net/http"
 	"strings"
 	"unicode/utf8"
@@ -123,7 +122,7 @@ func (q *selection) matches(r *kgo.Record, key, value schemas.Part) bool {
 		in.Headers = append(in.Headers, filter.Header{Name: h.Key, Value: text})
 	}
 	hit, err := q.filter.Match(in)
-	return hit || errors.Is(err, filter.ErrUndecoded) || errors.Is(err, filter.ErrRegexpCost)
+	return hit || filter.IsUndecided(err)
 }
 
 // appendEvent appends an event. name and id may be "". Without data, it only sets the client's last event ID. data is one line.

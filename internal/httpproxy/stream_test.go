@@ -97,8 +97,10 @@ func TestStreamParameters(t *testing.T) {
 func TestARecordThatIsTooLongToSearchIsNotOmitted(t *testing.T) {
 	f := start(t)
 	f.write("t", 0, strings.Repeat("x ", 450_000)+"a@b.com", "other")
-	got := f.values("t", "filter="+url.QueryEscape(`value matches "[a-z0-9._]{1,64}@[a-z]{1,63}[.]com"`))
-	equal(t, strings.HasSuffix(got, "a@b.com"), true)
+	const costly = `value matches "[a-z0-9._]{1,64}@[a-z]{1,63}[.]com"`
+	for filter, sent := range map[string]bool{costly: true, `value.email == "a" || ` + costly: true, costly + " && partition == 7": false} {
+		equal(t, strings.HasSuffix(f.values("t", "filter="+url.QueryEscape(filter)), "a@b.com"), sent)
+	}
 }
 
 func TestPositionAdvancesPastTransactionsAndUnselectedRecords(t *testing.T) {

@@ -99,8 +99,7 @@ type matchNode struct {
 	cost *pattern.Pattern
 }
 
-// ErrRegexpCost means that a record might or might not match, because searching its text would take too long.
-var ErrRegexpCost = errors.New("the text is too long for this regular expression")
+var errRegexpCost = errors.New("the text is too long for this regular expression")
 
 func (n matchNode) test(r *Record) (bool, error) {
 	hit, steps := false, 0
@@ -112,7 +111,7 @@ func (n matchNode) test(r *Record) (bool, error) {
 		return !hit
 	})
 	if steps > pattern.MaxSteps {
-		return false, ErrRegexpCost
+		return false, errRegexpCost
 	}
 	return hit, err
 }

@@ -27,6 +27,11 @@ type Record struct {
 // ErrUndecoded means that a record might or might not match if it could be decoded.
 var ErrUndecoded = errors.New("the record could not be decoded")
 
+// IsUndecided reports whether an error of Match means that the record might match.
+func IsUndecided(err error) bool {
+	return errors.Is(err, ErrUndecoded) || errors.Is(err, errRegexpCost)
+}
+
 // Header is a record header.
 type Header struct {
 	Name  string
@@ -64,7 +69,7 @@ func (n orNode) test(r *Record) (bool, error) {
 	if err2 == nil && b {
 		return true, nil
 	}
-	if err != nil && !errors.Is(err2, ErrUndecoded) {
+	if errors.Is(err, ErrUndecoded) || err != nil && !IsUndecided(err2) {
 		return false, err
 	}
 	return false, err2
@@ -74,7 +79,7 @@ func (n orNode) String() string { return "(" + n.a.String() + " || " + n.b.Strin
 
 func (n andNode) test(r *Record) (bool, error) {
 	a, err := n.a.test(r)
-	if errors.Is(err, ErrUndecoded) {
+	if IsUndecided(err) {
 		if b, err2 := n.b.test(r); err2 == nil && !b {
 			return false, nil
 		}
