@@ -65,15 +65,15 @@ type instance struct {
 	mu         sync.Mutex
 	removed    bool
 	topics     []string
-	pattern    string                    // replaces topics
-	rejected   error                     // why the instance cannot join its group
-	places     map[topicPartition]*place // the assigned partitions
-	commitAt   time.Time                 // when the next automatic commit is due
-	processing bool                      // the last response had records, and the client has neither committed nor asked for more
-	revoking   bool                      // a rebalance is waiting for that to end
-	lost       bool                      // the positions after the last response were lost in a rebalance
-	pending    error                     // for the next request for records
-	failing    time.Time                 // since when partitions have been unavailable, or zero
+	pattern    string                                // replaces topics
+	rejected   error                                 // why the instance cannot join its group
+	positions  map[topicPartition]*partitionPosition // the assigned partitions
+	commitAt   time.Time                             // when the next automatic commit is due
+	processing bool                                  // the last response had records, and the client has neither committed nor asked for more
+	revoking   bool                                  // a rebalance is waiting for that to end
+	lost       bool                                  // the positions after the last response were lost in a rebalance
+	pending    error                                 // for the next request for records
+	failing    time.Time                             // since when partitions have been unavailable, or zero
 }
 
 type owner struct {
@@ -81,8 +81,8 @@ type owner struct {
 	session *session
 }
 
-// place is the position of an instance in a partition.
-type place struct {
+// partitionPosition is the position of an instance in a partition.
+type partitionPosition struct {
 	cursor
 	topicID [16]byte
 	known   bool // false until the position has been determined
@@ -116,7 +116,7 @@ func (c *call) newInstance(config instanceConfig) (*instance, error) {
 	in := &instance{
 		s: c.Server, key: instanceKey{c.User, strings.Clone(c.r.PathValue("group")), name}, timeout: c.o.PollTimeout,
 		format: cmp.Or(format(strings.ToUpper(config.Format)), formatBinary), reset: cmp.Or(strings.ToLower(config.Reset), c.o.OffsetReset),
-		wake: make(chan struct{}, 1), settled: make(chan struct{}, 1), places: map[topicPartition]*place{}, usedAt: time.Now(),
+		wake: make(chan struct{}, 1), settled: make(chan struct{}, 1), positions: map[topicPartition]*partitionPosition{}, usedAt: time.Now(),
 	}
 	autoCommit := strings.ToLower(config.AutoCommit.unquoted())
 	in.autoCommit = autoCommit != "false"

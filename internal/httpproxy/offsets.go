@@ -64,7 +64,7 @@ func (c *call) commit(in *instance) (any, error) {
 		in.lost = false
 		err = fail(codeKafka, "Nothing was committed, because the group has rebalanced. The records will be delivered again.")
 	default:
-		err = in.commitPlaces(c.session, in.member.Load())
+		err = in.commitPositions(c.session, in.member.Load())
 	}
 	if err == nil {
 		in.settle()
@@ -78,14 +78,14 @@ func (in *instance) settle() {
 	sched.Notify(in.settled)
 }
 
-// commitPlaces commits the positions. The caller holds in.mu.
-func (in *instance) commitPlaces(ss *session, member *kgo.Client) error {
+// commitPositions commits the positions. The caller holds in.mu.
+func (in *instance) commitPositions(ss *session, member *kgo.Client) error {
 	in.commitAt = time.Now().Add(autoCommitInterval)
 	batch := commitBatch{}
 	for name, partitions := range in.byTopic() {
-		var known []*place
+		var known []*partitionPosition
 		for _, partition := range partitions {
-			if p := in.places[topicPartition{name, partition}]; p.known {
+			if p := in.positions[topicPartition{name, partition}]; p.known {
 				known = append(known, p)
 			}
 		}
@@ -224,7 +224,7 @@ func seekTo(timestamp int64) func(*call, *instance) (any, error) {
 		in.mu.Lock()
 		defer in.mu.Unlock()
 		if len(partitions) == 0 {
-			partitions = slices.Collect(maps.Keys(in.places))
+			partitions = slices.Collect(maps.Keys(in.positions))
 		}
 		targets := map[topicPartition]target{}
 		for _, at := range partitions {
@@ -242,7 +242,7 @@ func (in *instance) move(ss *session, targets map[topicPartition]target) error {
 	}
 	lookups := map[lookup][]int32{}
 	for at, to := range targets {
-		if in.places[at] == nil {
+		if in.positions[at] == nil {
 			return fail(codeIllegalState, "Illegal state: partition %d of %.300s is not assigned to this consumer.", at.Partition, at.Topic)
 		}
 		t, err := ss.topicWith(at.Topic, at.Partition)
@@ -251,7 +251,7 @@ func (in *instance) move(ss *session, targets map[topicPartition]target) error {
 		}
 		lookups[lookup{t, to}] = append(lookups[lookup{t, to}], at.Partition)
 	}
-	moved := map[topicPartition]place{}
+	moved := map[topicPartition]partitionPosition{}
 	for l, partitions := range lookups {
 		var offsets map[int32]int64
 		var err error
@@ -261,17 +261,17 @@ func (in *instance) move(ss *session, targets map[topicPartition]target) error {
 			return err
 		}
 		for partition, offset := range offsets {
-			moved[topicPartition{l.topic.name, partition}] = placeAt(l.topic, partition, offset)
+			moved[topicPartition{l.topic.name, partition}] = positionAt(l.topic, partition, offset)
 		}
 	}
 	for at, p := range moved {
-		*in.places[at] = p
+		*in.positions[at] = p
 	}
 	in.pending = nil
 	sched.Notify(in.wake)
 	return nil
 }
 
-func placeAt(t *topic, partition int32, offset int64) place {
-	return place{cursor: cursor{partition, offset, -1}, topicID: t.id, known: true}
+func positionAt(t *topic, partition int32, offset int64) partitionPosition {
+	return partitionPosition{cursor: cursor{partition, offset, -1}, topicID: t.id, known: true}
 }

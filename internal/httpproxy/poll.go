@@ -18,8 +18,8 @@ import (
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
 
-// harvest is one attempt to fill the response to a request for records. It advances no position until the response has been sent.
-type harvest struct {
+// pollAttempt is one attempt to fill the response to a request for records. It advances no position until the response has been sent.
+type pollAttempt struct {
 	*call
 	in       *instance
 	maxBytes int64
@@ -29,7 +29,7 @@ type harvest struct {
 	count    int
 	bytes    int64 // of the keys and values
 	full     bool
-	reached  map[*place]cursor
+	reached  map[*partitionPosition]cursor
 	healthy  map[*topic][]cursor // where to wait for more
 	advanced bool
 	problem  error
@@ -66,7 +66,9 @@ func (c *call) poll(in *instance) (any, error) {
 	}
 	deadline := time.Now().Add(time.Duration(timeoutMs) * time.Millisecond)
 	for {
-		h := &harvest{call: c, in: in, maxBytes: maxBytes, room: c.newRoom(), reached: map[*place]cursor{}, healthy: map[*topic][]cursor{}}
+		h := &pollAttempt{
+			call: c, in: in, maxBytes: maxBytes, room: c.newRoom(), reached: map[*partitionPosition]cursor{}, healthy: map[*topic][]cursor{},
+		}
 		if done, err := h.attempt(deadline); done || err != nil {
 			return nil, err
 		}
@@ -84,7 +86,7 @@ func (c *call) poll(in *instance) (any, error) {
 }
 
 // attempt responds if there are enough records or the deadline has passed.
-func (h *harvest) attempt(deadline time.Time) (done bool, _ error) {
+func (h *pollAttempt) attempt(deadline time.Time) (done bool, _ error) {
 	in := h.in
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -97,7 +99,7 @@ func (h *harvest) attempt(deadline time.Time) (done bool, _ error) {
 		return false, pending
 	}
 	if in.autoCommit && time.Now().After(in.commitAt) {
-		if err := in.commitPlaces(h.session, in.member.Load()); hasCode(err, codeForbidden) {
+		if err := in.commitPositions(h.session, in.member.Load()); hasCode(err, codeForbidden) {
 			return false, err // other failures only mean that records may be sent again
 		}
 	}
@@ -125,14 +127,14 @@ func (h *harvest) attempt(deadline time.Time) (done bool, _ error) {
 }
 
 // note keeps the first permanent error, or else the first temporary one.
-func (h *harvest) note(err error) {
+func (h *pollAttempt) note(err error) {
 	if err != nil && (h.problem == nil || explain(h.problem).temporary() && !explain(err).temporary()) {
 		h.problem = err
 	}
 }
 
 // isSerious reports whether the client should learn of the problem. Clients do not expect an error during a leader change.
-func (h *harvest) isSerious() bool {
+func (h *pollAttempt) isSerious() bool {
 	in := h.in
 	if h.problem == nil {
 		in.failing = time.Time{}
@@ -144,7 +146,7 @@ func (h *harvest) isSerious() bool {
 	return !explain(h.problem).temporary() || time.Since(in.failing) > h.timing.delivery
 }
 
-func (h *harvest) deliver() error {
+func (h *pollAttempt) deliver() error {
 	if h.count == 0 {
 		_ = h.sendBody(http.StatusOK, []byte("[]\n"))
 		return nil
@@ -166,7 +168,7 @@ func (h *harvest) deliver() error {
 	return nil
 }
 
-func (h *harvest) advance() {
+func (h *pollAttempt) advance() {
 	for p, at := range h.reached {
 		h.advanced = h.advanced || at != p.cursor
 		p.cursor = at
@@ -174,7 +176,7 @@ func (h *harvest) advance() {
 	}
 }
 
-func (h *harvest) readTopic(name string, partitions []int32) error {
+func (h *pollAttempt) readTopic(name string, partitions []int32) error {
 	maxAge := metadataAge
 	if !h.in.failing.IsZero() {
 		maxAge = retryDelay
@@ -189,12 +191,12 @@ func (h *harvest) readTopic(name string, partitions []int32) error {
 	var cursors []cursor
 	recreated := false
 	for _, partition := range partitions {
-		switch p := h.in.places[topicPartition{name, partition}]; {
+		switch p := h.in.positions[topicPartition{name, partition}]; {
 		case !p.known || !t.has(partition):
 		case p.topicID == t.id:
 			cursors = append(cursors, p.cursor)
 		case !h.isReporting():
-			*p = placeAt(t, partition, 0)
+			*p = positionAt(t, partition, 0)
 			recreated = true
 		}
 	}
@@ -204,7 +206,7 @@ func (h *harvest) readTopic(name string, partitions []int32) error {
 	results, err := h.session.fetch(h.r.Context(), t, cursors, h.o.ReadCommitted, h.room)
 	for _, i := range rand.Perm(len(results)) {
 		f := results[i]
-		p := h.in.places[topicPartition{name, f.from.partition}]
+		p := h.in.positions[topicPartition{name, f.from.partition}]
 		switch {
 		case errors.Is(f.err, rangeread.ErrDeleted), isTruncation(f.err):
 			h.note(h.relocate(t, p, f))
@@ -218,10 +220,10 @@ func (h *harvest) readTopic(name string, partitions []int32) error {
 }
 
 // locate determines the positions that are not known: the committed offset, or else that of auto.offset.reset.
-func (h *harvest) locate(t *topic, partitions []int32) error {
+func (h *pollAttempt) locate(t *topic, partitions []int32) error {
 	var unknown, uncommitted []int32
 	for _, partition := range partitions {
-		if t.has(partition) && !h.in.places[topicPartition{t.name, partition}].known {
+		if t.has(partition) && !h.in.positions[topicPartition{t.name, partition}].known {
 			unknown = append(unknown, partition)
 		}
 	}
@@ -237,7 +239,7 @@ func (h *harvest) locate(t *topic, partitions []int32) error {
 		case ok && o.Err != nil:
 			h.note(o.Err)
 		case ok && o.At >= 0:
-			*h.in.places[topicPartition{t.name, partition}] = placeAt(t, partition, o.At)
+			*h.in.positions[topicPartition{t.name, partition}] = positionAt(t, partition, o.At)
 		default:
 			uncommitted = append(uncommitted, partition)
 		}
@@ -246,10 +248,10 @@ func (h *harvest) locate(t *topic, partitions []int32) error {
 }
 
 // isReporting reports whether the attempt already has a permanent error, so that another one has to wait.
-func (h *harvest) isReporting() bool { return h.problem != nil && !explain(h.problem).temporary() }
+func (h *pollAttempt) isReporting() bool { return h.problem != nil && !explain(h.problem).temporary() }
 
 // reset moves partitions according to a value of auto.offset.reset.
-func (h *harvest) reset(t *topic, partitions []int32, policy string) error {
+func (h *pollAttempt) reset(t *topic, partitions []int32, policy string) error {
 	if len(partitions) == 0 {
 		return nil
 	}
@@ -263,14 +265,14 @@ func (h *harvest) reset(t *topic, partitions []int32, policy string) error {
 	}
 	offsets, err := h.session.findOffsets(t, partitions, timestamp, h.o.ReadCommitted)
 	for partition, offset := range offsets {
-		*h.in.places[topicPartition{t.name, partition}] = placeAt(t, partition, offset)
+		*h.in.positions[topicPartition{t.name, partition}] = positionAt(t, partition, offset)
 	}
 	h.advanced = h.advanced || err == nil
 	return err
 }
 
 // relocate replaces a position that the log does not have. If the instance has been overtaken while reading, it says so once.
-func (h *harvest) relocate(t *topic, p *place, f fetched) error {
+func (h *pollAttempt) relocate(t *topic, p *partitionPosition, f fetched) error {
 	switch {
 	case !p.reading || h.in.reset == resetNone:
 		return h.reset(t, []int32{p.partition}, h.in.reset)
@@ -298,7 +300,7 @@ type polledRecord struct {
 }
 
 // add appends the records that fit. The first one always does, so that a large record cannot stop the consumer.
-func (h *harvest) add(t *topic, p *place, f fetched) error {
+func (h *pollAttempt) add(t *topic, p *partitionPosition, f fetched) error {
 	for _, r := range f.records {
 		size := int64(len(r.Key) + len(r.Value))
 		if h.full = h.full || h.count > 0 && (h.bytes+size > h.maxBytes || len(h.body) > maxPollBytes); h.full {
@@ -328,7 +330,7 @@ func (h *harvest) add(t *topic, p *place, f fetched) error {
 }
 
 // embed converts a key or a value to the instance's format.
-func (h *harvest) embed(r *kgo.Record, key bool) (any, error) {
+func (h *pollAttempt) embed(r *kgo.Record, key bool) (any, error) {
 	data := schemaclient.DataOf(r, key)
 	var text []byte
 	var err error
@@ -357,7 +359,7 @@ func (h *harvest) embed(r *kgo.Record, key bool) (any, error) {
 		"after it.", part, r.Offset, r.Partition, r.Topic, h.in.format, err)
 }
 
-func (h *harvest) decodeWithSchema(data schemaclient.Data) ([]byte, error) {
+func (h *pollAttempt) decodeWithSchema(data schemaclient.Data) ([]byte, error) {
 	ctx, cancel := h.requestContext()
 	defer cancel()
 	framed, err := h.session.registry.Unframe(ctx, data)

@@ -15,8 +15,8 @@ import (
 	"github.com/brolga-io/brolga/internal/sched"
 )
 
-// commitPatience is how long a rebalance waits for a client to commit the records that it has received.
-const commitPatience = 20 * time.Second
+// commitWait is how long a rebalance waits for a client to commit the records that it has received.
+const commitWait = 20 * time.Second
 
 var errExclusive = fail(codeIllegalState, "Illegal state: a consumer has either topics, a topic_pattern or assigned partitions. Delete "+
 	"its subscription first.")
@@ -53,7 +53,7 @@ func (c *call) subscribe(in *instance) (any, error) {
 	defer in.changing.Unlock()
 	subscribed := in.member.Load() != nil
 	in.mu.Lock()
-	removed, assigned := in.removed, !subscribed && len(in.places) > 0
+	removed, assigned := in.removed, !subscribed && len(in.positions) > 0
 	unchanged := subscribed && slices.Equal(in.topics, req.Topics) && in.pattern == req.Pattern
 	otherKind := subscribed && (in.pattern == "") != (req.Pattern == "")
 	in.mu.Unlock()
@@ -96,7 +96,7 @@ func (in *instance) onAssigned(_ context.Context, _ *kgo.Client, assigned map[st
 	defer in.mu.Unlock()
 	for name, partitions := range assigned {
 		for _, partition := range partitions {
-			in.places[topicPartition{name, partition}] = &place{}
+			in.positions[topicPartition{name, partition}] = &partitionPosition{}
 		}
 	}
 	sched.Notify(in.wake)
@@ -104,17 +104,17 @@ func (in *instance) onAssigned(_ context.Context, _ *kgo.Client, assigned map[st
 
 // onRevoked gives up all partitions. A Java consumer does that only when it is polled, so clients expect to be able to commit first.
 func (in *instance) onRevoked(_ context.Context, member *kgo.Client, _ map[string][]int32) {
-	timeout := time.NewTimer(commitPatience)
+	timeout := time.NewTimer(commitWait)
 	defer timeout.Stop()
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.revoking = true
-	for patient := !in.autoCommit; patient && in.processing && in.member.Load() == member; {
+	for waiting := !in.autoCommit; waiting && in.processing && in.member.Load() == member; {
 		in.mu.Unlock()
 		select {
 		case <-in.settled:
 		case <-timeout.C:
-			patient = false
+			waiting = false
 		}
 		in.mu.Lock()
 	}
@@ -123,22 +123,22 @@ func (in *instance) onRevoked(_ context.Context, member *kgo.Client, _ map[strin
 
 // releasePartitions commits the positions if that is automatic, and forgets them. The caller holds in.mu.
 func (in *instance) releasePartitions(member *kgo.Client) {
-	committed := in.autoCommit && in.commitPlaces(in.owner.Load().session, member) == nil // otherwise, the records are sent again
-	in.forgetPlaces(committed)
+	committed := in.autoCommit && in.commitPositions(in.owner.Load().session, member) == nil // otherwise, the records are sent again
+	in.forgetPositions(committed)
 }
 
 func (in *instance) onLost(context.Context, *kgo.Client, map[string][]int32) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.forgetPlaces(false)
+	in.forgetPositions(false)
 }
 
-func (in *instance) forgetPlaces(committed bool) {
+func (in *instance) forgetPositions(committed bool) {
 	in.lost = in.lost || in.processing && !committed
 	in.processing = false
 	in.revoking = false
 	in.pending = nil
-	clear(in.places)
+	clear(in.positions)
 }
 
 // leave ends the subscription or the assignment. The caller holds in.changing.
@@ -169,7 +169,7 @@ func (in *instance) groupError(ss *session) error {
 			in.rejected = e.Err
 		}
 	}
-	if len(in.places) > 0 {
+	if len(in.positions) > 0 {
 		in.rejected = nil
 		return nil
 	}
@@ -201,7 +201,7 @@ func (c *call) subscription(in *instance) (any, error) {
 // byTopic returns the assigned partitions. The caller holds in.mu.
 func (in *instance) byTopic() map[string][]int32 {
 	all := map[string][]int32{}
-	for at := range in.places {
+	for at := range in.positions {
 		all[at.Topic] = append(all[at.Topic], at.Partition)
 	}
 	return all
@@ -247,13 +247,13 @@ func (c *call) assign(in *instance) (any, error) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if in.autoCommit {
-		_ = in.commitPlaces(c.session, nil) // otherwise, the records are sent again
+		_ = in.commitPositions(c.session, nil) // otherwise, the records are sent again
 	}
-	places := map[topicPartition]*place{}
+	positions := map[topicPartition]*partitionPosition{}
 	for _, at := range partitions {
-		places[topicPartition{names[at.Topic], at.Partition}] = cmp.Or(in.places[at], &place{})
+		positions[topicPartition{names[at.Topic], at.Partition}] = cmp.Or(in.positions[at], &partitionPosition{})
 	}
-	in.places = places
+	in.positions = positions
 	in.pending = nil
 	sched.Notify(in.wake)
 	return noContent{}, nil
@@ -262,7 +262,7 @@ func (c *call) assign(in *instance) (any, error) {
 func (c *call) assignment(in *instance) (any, error) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	partitions := slices.AppendSeq([]topicPartition{}, maps.Keys(in.places))
+	partitions := slices.AppendSeq([]topicPartition{}, maps.Keys(in.positions))
 	slices.SortFunc(partitions, func(a, b topicPartition) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
