@@ -112,6 +112,7 @@ var arguments = map[string]string{
 	"diff":                 "-f DIR/cluster.yaml" + bootstrap,
 	"export":               bootstrap,
 	"consume":              "t" + bootstrap,
+	"group alter":          "g --set share.retry.backoff.ms=1s" + bootstrap,
 	"group delete":         "moved --yes" + bootstrap,
 	"group delete-offsets": "moved --topic t --yes" + bootstrap,
 	"group describe":       "g" + bootstrap,
@@ -133,7 +134,7 @@ var arguments = map[string]string{
 }
 
 // exempt matches the commands that are servers, need no cluster, or are variants of the console producer and consumer.
-var exempt = regexp.MustCompile(`^(server.*|console|schema-registry|lab|container|kubernetes|` +
+var exempt = regexp.MustCompile(`^(server.*|console|http-proxy|schema-registry|lab|container|kubernetes|` +
 	`completion|dump-log|health|help|kafka-.*|profile|log|quorum|version|` +
 	`.*-console-.*|console-share-consumer|verifiable-.*|.*-perf-test|e2e-latency)$`)
 

@@ -142,7 +142,9 @@ func knownConfigs() string {
 		}
 	}
 	for _, d := range config.GroupDefs() {
-		group = append(group, d.Name)
+		if !d.Own {
+			group = append(group, d.Name)
+		}
 	}
 	for _, d := range config.ClientMetricsDefs() {
 		metrics = append(metrics, d.Name)
