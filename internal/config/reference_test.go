@@ -13,7 +13,7 @@ import (
 )
 
 // referencePath is the document generated from the tables in this package.
-const referencePath = "../../docs/operate/configuration-reference.md"
+const referencePath = "../../docs/reference/configuration.md"
 
 var update = flag.Bool("update", false, "regenerate the configuration reference")
 
@@ -30,7 +30,7 @@ func TestReference(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(got) != want {
-		t.Error("docs/operate/configuration-reference.md is out of date: run go test ./internal/config -run TestReference -update")
+		t.Error("docs/reference/configuration.md is out of date: run go test ./internal/config -run TestReference -update")
 	}
 }
 
@@ -39,7 +39,7 @@ const referenceHead = `# Configuration reference
 <!-- Generated from internal/config by: go test ./internal/config -run TestReference -update -->
 
 Keys, defaults and limits match Apache Kafka's; keys specific to brolga are marked. See
-[configuration](configuration.md) for how to set them.
+[configuration](../operate/configuration.md) for how to set them.
 
 The **Update** column shows how to change a key: *restart* requires a restart, *broker* can be set per broker,
 and *cluster* can be set per broker or cluster-wide. Apply dynamic updates with ` + "`kafka-configs`" + `.

@@ -15,7 +15,7 @@ import (
 )
 
 // hardStateName is the name of the file that holds a voter's durable state. It replaces Kafka's quorum-state file; see
-// docs/format/quorum.md for the format.
+// docs/reference/format/quorum.md for the format.
 const hardStateName = "raft-state"
 
 const (

@@ -1,36 +1,36 @@
 # The intended differences between a brolga broker and Apache Kafka 4.4. The differential test accepts a mismatch only if a pattern
-# below matches it (see differences.go), and `go test ./test/matrix -update` generates docs/compatibility.md from the texts.
+# below matches it (see differences.go), and `go test ./test/matrix -update` generates docs/reference/compatibility.md from the texts.
 # Keep patterns as narrow as the difference: a wide one hides faults.
 
 - name: failure-detection
   section: Clusters
-  brolga: Failed brokers are [detected sooner](operate/failover.md#failover-times).
+  brolga: Failed brokers are [detected sooner](../operate/failover.md#failover-times).
   kafka: They are detected when their session expires.
   reason: Partitions are unavailable for a shorter time.
 - name: isolated-broker
   section: Clusters
-  brolga: A broker that loses contact with the controller quorum [stops serving reads and writes](operate/failover.md#controller-failures).
+  brolga: A broker that loses contact with the controller quorum [stops serving reads and writes](../operate/failover.md#controller-failures).
   kafka: It continues with its last metadata.
   reason: Another broker may already lead its partitions.
 - name: request-limits
   section: Clusters
-  brolga: Requests have [additional size limits](operate/configuration.md#request-limits).
+  brolga: Requests have [additional size limits](../operate/configuration.md#request-limits).
   kafka: Only the total size is limited.
   reason: A small request must not be able to use much memory.
 - name: quotas
   section: Clusters
-  brolga: Quotas throttle at an even rate, and [differ in other details](operate/quotas.md#differences-from-kafka).
+  brolga: Quotas throttle at an even rate, and [differ in other details](../operate/quotas.md#differences-from-kafka).
   kafka: A throttled client runs in bursts.
   reason: Latency is steadier, and large batches are still delivered.
 - name: tiered-storage
   section: Clusters
-  brolga: Tiered storage has [its own format and rules](operate/tiered-storage.md#differences-from-kafka).
+  brolga: Tiered storage has [its own format and rules](../operate/tiered-storage.md#differences-from-kafka).
   kafka: A plug-in defines the format.
   reason: It is built in.
 - name: backup
   section: Clusters
   brolga: >-
-    The checkpoint of a [backup](operate/backup.md) can delay `acks=all` responses by up to 100 ms, and a restored topic is not subject to
+    The checkpoint of a [backup](../operate/backup.md) can delay `acks=all` responses by up to 100 ms, and a restored topic is not subject to
     retention until the restore is finished.
   kafka: There are no backups, and Kafka cannot read brolga's.
   reason: A backup is consistent across partitions.
@@ -47,13 +47,13 @@
 - name: client-metrics
   section: Clusters
   brolga: >-
-    The APIs of [client metrics](operate/client-metrics.md) are advertised while a subscription exists, and clients are
-    [not asked to compress them](operate/client-metrics.md#effects-on-clients).
+    The APIs of [client metrics](../operate/client-metrics.md) are advertised while a subscription exists, and clients are
+    [not asked to compress them](../operate/client-metrics.md#effects-on-clients).
   kafka: They are advertised if a plug-in is installed.
   reason: No plug-in is needed.
 - name: delegation-tokens
   section: Clusters
-  brolga: Delegation tokens have [limits and stricter expiry](operate/delegation-tokens.md#differences-from-kafka).
+  brolga: Delegation tokens have [limits and stricter expiry](../operate/delegation-tokens.md#differences-from-kafka).
   kafka: Their number is unlimited.
   reason: An expired token must not keep a connection open.
 
@@ -81,7 +81,7 @@
   section: Errors
   brolga: >-
     Some malformed requests, such as one that names a partition twice, get another error code. The
-    [invalid input checklist](../test/lint/testdata/bad-input.md) notes these.
+    [invalid input checklist](../../test/lint/testdata/bad-input.md) notes these.
   kafka: It accepts some of them, and does not respond to others.
   reason: The client should learn of its mistake.
   patterns:
@@ -706,7 +706,7 @@
     - {field: '(DescribeShareGroupOffsets|ShareFetch)\..*', history: 'negative offset', extent: sequence}
 - name: dead-letters
   section: Share groups
-  brolga: A [dead letter](use/share-groups.md) is retried until it has been written.
+  brolga: A [dead letter](../use/share-groups.md) is retried until it has been written.
   kafka: It stops after five attempts.
   reason: The record would be lost.
 

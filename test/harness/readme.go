@@ -25,7 +25,7 @@ func Readme(t testing.TB, heading string) []DocumentedCommand {
 // Tutorial returns the commands below a heading of the tutorial.
 func Tutorial(t testing.TB, heading string) []DocumentedCommand {
 	t.Helper()
-	return DocumentedCommands(t, "docs/tutorial.md", heading)
+	return DocumentedCommands(t, "docs/tutorials/first-steps.md", heading)
 }
 
 // DocumentedCommands parses the indented lines that start with "$ " in one section of a document.

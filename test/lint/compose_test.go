@@ -29,7 +29,7 @@ func TestComposeFilesPublishOnLoopback(t *testing.T) {
 // command depends. It also verifies that Compose builds the image, which is not published.
 func TestTutorialComposeFiles(t *testing.T) {
 	const command = "docker exec -ti tp-docker-kafka-kafka1-1 bash"
-	if !strings.Contains(readTracked(t, "docs/tutorial.md"), command) {
+	if !strings.Contains(readTracked(t, "docs/tutorials/first-steps.md"), command) {
 		t.Errorf("the tutorial does not contain %q", command)
 	}
 	for _, name := range []string{"docker-compose.yml", "docker-compose-multiple-kafka.yml"} {

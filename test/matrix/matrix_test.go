@@ -17,9 +17,9 @@ import (
 	"github.com/brolga-io/brolga/test/differential"
 )
 
-var update = flag.Bool("update", false, "rewrite the generated tables of docs/compatibility.md")
+var update = flag.Bool("update", false, "rewrite the generated tables of docs/reference/compatibility.md")
 
-const page = "../../docs/compatibility.md"
+const page = "../../docs/reference/compatibility.md"
 
 const ownRaft = "Internal to Kafka's quorum. brolga's controllers use their own Raft messages."
 
@@ -34,7 +34,7 @@ const connectTool = "Part of Kafka Connect, a separate Java service. Use the scr
 
 // absentTools explains why a script is not included. An absent script without an entry is listed as missing.
 var absentTools = map[string]string{
-	"kafka-jmx":               "brolga has no JVM. Read its [Prometheus metrics](operate/monitoring.md) instead.",
+	"kafka-jmx":               "brolga has no JVM. Read its [Prometheus metrics](../operate/monitoring.md) instead.",
 	"kafka-metadata-shell":    "Use `kafka-dump-log --cluster-metadata-decoder` to read the metadata log.",
 	"connect-distributed":     connectTool,
 	"connect-internal-topics": connectTool,

@@ -7,7 +7,7 @@ import (
 )
 
 // fault is a failure that can be injected into a cluster. strike injects it and reports whether it had an effect. A
-// fault is skipped if it would exceed the cluster's fault tolerance (see docs/guarantees.md).
+// fault is skipped if it would exceed the cluster's fault tolerance (see docs/explanation/guarantees.md).
 type fault struct {
 	name   string
 	weight int

@@ -13,7 +13,7 @@ import (
 // Incompatibilities returns the reasons why a value that is valid under writer may be invalid under reader, with the
 // error types of Confluent's SchemaDiff. The reasons call the schemas readerName and writerName.
 //
-// The check is a conservative proof that one set of values contains the other. docs/use/schema-compatibility.md lists
+// The check is a conservative proof that one set of values contains the other. docs/reference/schema-formats.md lists
 // the cases in which it follows Confluent instead. The error reports an exceeded limit or an invalid schema.
 func Incompatibilities(reader, writer *Schema, readerName, writerName string) ([]string, error) {
 	return incompatibilities(reader, writer, readerName, writerName, false)

@@ -4,7 +4,7 @@
 // # Invariants
 //
 // Every fault is cleared before the run ends, even after an error. Concurrent faults never exceed the failures that the
-// cluster is guaranteed to tolerate (docs/guarantees.md). Faults that destroy a node's unsynced data, or all of its
+// cluster is guaranteed to tolerate (docs/explanation/guarantees.md). Faults that destroy a node's unsynced data, or all of its
 // data, start only when all replicas are in sync. A fault counts as effective only with external evidence, such as
 // dropped packets, a suspended process or a response.
 //
