@@ -48,14 +48,6 @@ archives:
       - { src: docker-compose*.yml, info: *root }
       - { src: Dockerfile.binary, dst: Dockerfile, info: *root }
       - { src: deploy/image/install.sh, info: *root }
-      - src: deploy/package/logrotate.conf
-        dst: /etc/logrotate.d/brolga
-        type: config|noreplace
-        file_info: { mode: 0o644 }
-      - src: deploy/package/http-proxy.properties
-        dst: /etc/brolga/http-proxy.properties
-        type: config|noreplace
-        file_info: { mode: 0o640, owner: root, group: brolga-http-proxy }
       - { src: deploy/package/*.service, info: *root }
       - { src: deploy/package/*.properties, info: *root }
       - { src: deploy/package/console.env, info: *root }
@@ -104,6 +96,14 @@ nfpms:
         dst: /etc/brolga/schema-registry.properties
         type: config|noreplace
         file_info: { mode: 0o640, owner: root, group: brolga-schema-registry }
+      - src: deploy/package/logrotate.conf
+        dst: /etc/logrotate.d/brolga
+        type: config|noreplace
+        file_info: { mode: 0o644 }
+      - src: deploy/package/http-proxy.properties
+        dst: /etc/brolga/http-proxy.properties
+        type: config|noreplace
+        file_info: { mode: 0o640, owner: root, group: brolga-http-proxy }
       - { src: deploy/package/*.service, dst: /usr/lib/systemd/system/ }
       - { src: bin/release/completions/bash/*, dst: /usr/share/bash-completion/completions/ }
       - { src: bin/release/completions/fish/*, dst: /usr/share/fish/vendor_completions.d/ }
@@ -113,7 +113,9 @@ nfpms:
       - { src: LICENSE, dst: /usr/share/doc/brolga/copyright }
       - { src: bin/release/THIRD_PARTY_LICENSES, dst: /usr/share/doc/brolga/THIRD_PARTY_LICENSES }
       - { src: CHANGELOG.md, dst: /usr/share/doc/brolga/CHANGELOG.md }
+      - { src: docs/explanation, dst: /usr/share/doc/brolga/docs/explanation, type: tree }
       - { src: docs/operate, dst: /usr/share/doc/brolga/docs/operate, type: tree }
+      - { src: docs/reference, dst: /usr/share/doc/brolga/docs/reference, type: tree }
 
 # The archive, the packages and the image of a platform contain the same binary.
 sboms:
