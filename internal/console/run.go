@@ -167,6 +167,15 @@ func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
 		o.Registry, err = schemas.ParseURLs(v)
 		return err
 	})
+	add("schema-registry-public-url", "`URL` at which users reach the preceding registry, if it differs from the console's",
+		func(o *ClusterOptions, v string) error {
+			if !o.Registry.Configured() {
+				return errors.New("must follow --schema-registry")
+			}
+			public, err := schemas.ParseURLs(v)
+			o.Registry.PublicURLs = public.URLs
+			return err
+		})
 	f.BoolVar(&a.registryLogin, "schema-registry-login", false, "send each user's own password or token to the schema registry")
 	add("history-config", "client properties `file` of the user that collects the preceding cluster's history",
 		func(o *ClusterOptions, v string) error {

@@ -304,7 +304,7 @@ func (a *registryAccess) curl(requests ...schemas.Request) string {
 			}
 			line.add("--json", string(body))
 		}
-		lines = append(lines, line.add(a.URLs[0]+q.Path+q.Query()).String())
+		lines = append(lines, line.add(a.ClientURLs()[0]+q.Path+q.Query()).String())
 	}
 	return strings.Join(lines, " && ")
 }

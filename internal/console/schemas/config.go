@@ -17,6 +17,8 @@ import (
 type Config struct {
 	// URLs are the addresses of the registry's servers, without credentials. They are tried in order.
 	URLs []string
+	// PublicURLs, if set, are the addresses to show to users, because URLs work only in the console's network.
+	PublicURLs []string
 	// User and Password are for basic authentication, which is not used if User is "".
 	User, Password string
 	// UseLogin replaces User and Password with the credentials of the user who has logged in to the cluster.
@@ -66,6 +68,14 @@ func ParseURLs(list string) (Config, error) {
 
 // Configured reports whether the cluster has a registry.
 func (c *Config) Configured() bool { return len(c.URLs) > 0 || c.BuiltIn != nil }
+
+// ClientURLs returns the addresses at which users reach the registry. The result is empty if the registry is not listening.
+func (c *Config) ClientURLs() []string {
+	if len(c.PublicURLs) > 0 {
+		return c.PublicURLs
+	}
+	return c.URLs
+}
 
 // AuthorizesUsers reports whether the registry sees each console user's own identity.
 func (c *Config) AuthorizesUsers() bool { return c.BuiltIn != nil || c.UseLogin }

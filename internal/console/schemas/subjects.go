@@ -33,7 +33,7 @@ func versionPath(subject string, version int) string {
 func (r *Registry) Describe(ctx context.Context, subject string) view.SchemaRegistry {
 	ctx, cancel := context.WithTimeout(ctx, detailsTimeout)
 	defer cancel()
-	v := view.SchemaRegistry{Configured: true, BuiltIn: r.AuthorizesUsers(), URL: strings.Join(r.URLs, ",")}
+	v := view.SchemaRegistry{Configured: true, BuiltIn: r.AuthorizesUsers(), URL: strings.Join(r.ClientURLs(), ",")}
 	v.Compatibility, _ = r.level(ctx, "")
 	var mode struct {
 		Mode string `json:"mode"`
