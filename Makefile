@@ -23,7 +23,7 @@ NIGHTLY = test-full test-race-full test-integration-full differential test-brows
 
 .PHONY: run build help deps test lint test-race test-integration test-profile smoke nightly $(NIGHTLY) dist packages generate console screenshots \
 	bench bench-kafka bench-workload bench-tiered bench-backup bench-mirror bench-controller bench-packages soak churn build-torture torture torture-long torture-tiered simulate crash-points clean \
-	sweep sweep-kafka ordinary-faults
+	sweep sweep-kafka ordinary-faults site docs
 
 ## run: build and start a broker on localhost:9092, with data in ./brolga-data
 run: build
@@ -163,6 +163,14 @@ generate:
 ## console: rebuild the embedded console UI
 console:
 	scripts/console.sh
+
+## site: build the documentation site in bin/site/html, and check its links; needs Python 3 and Node.js
+site:
+	scripts/site.sh
+
+## docs: build the documentation site and serve it at http://localhost:8000
+docs:
+	scripts/site.sh serve
 
 ## screenshots: regenerate the console screenshots in docs/use (make deps DEPS=browser)
 screenshots: build

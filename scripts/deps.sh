@@ -7,6 +7,7 @@
 #
 #   console   build and lint tools for the console, in internal/console/ui/node_modules
 #   lint      console; golangci-lint and actionlint in bin/tools
+#   site      the generator of the documentation site, in tools/site
 #   kafka     Kafka's broker, tools, clients, Streams and Connect, and Apache Avro, in test/compat/java/target
 #   python    confluent-kafka, pytest and Testcontainers in test/compat/python/venv
 #   junit     the Maven plugins and dependencies of examples/junit
@@ -112,9 +113,19 @@ node_modules() { # directory
   once "$1/node_modules/.stamp" "$(digest "$1/package-lock.json")" npm --prefix "$1" ci --loglevel error --ignore-scripts --no-audit --no-fund
 }
 
-venv() {
-  python3 -m venv python/venv
-  python/venv/bin/pip install -q --disable-pip-version-check -r python/requirements.txt
+venv() { # directory
+  python3 -m venv "$1/venv"
+  "$1/venv/bin/pip" install -q --disable-pip-version-check -r "$1/requirements.txt"
+}
+
+python_packages() { # directory
+  python3 -c 'import ensurepip' 2>/dev/null || packages "Python's venv" python3 python3-venv
+  once "$1/venv/.stamp" "$(digest "$1/requirements.txt")" venv "$1"
+}
+
+install_site() {
+  python_packages ../../tools/site
+  node_modules ../../tools/site
 }
 
 install_console() { node_modules ../../internal/console/ui; }
@@ -131,10 +142,7 @@ install_kafka() { profiles java broker tools connect streams old avro testcontai
 
 install_brokers() { profiles java broker-2.4 broker-3.3 broker-3.9 tiered; }
 
-install_python() {
-  python3 -c 'import ensurepip' 2>/dev/null || packages "Python's venv" python3 python3-venv
-  once python/venv/.stamp "$(digest python/requirements.txt)" venv
-}
+install_python() { python_packages python; }
 
 # Maven downloads its JUnit provider only when it runs tests, so this runs an empty test with the example's POM and an empty jar.
 maven_example() { # directory in examples
@@ -268,7 +276,7 @@ install_helm() {
   install_docker
 }
 
-[ $# -gt 0 ] || set -- lint clients browser network docker s3
+[ $# -gt 0 ] || set -- lint site clients browser network docker s3
 for group in "$@"; do
   if ! declare -F "install_$group" >/dev/null; then
     echo "deps: unknown group $group; the groups are listed in scripts/deps.sh" >&2

@@ -30,6 +30,7 @@ jobs:
       matrix:
         include:
           - { target: lint, deps: lint }
+          - { target: site }
           - { target: test-race }
           - { target: test-integration, deps: clients browser network s3 }
           - { target: smoke, deps: python docker }
