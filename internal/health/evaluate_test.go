@@ -223,7 +223,7 @@ func TestEveryFindingHasAlertRuleAndDocumentation(t *testing.T) {
 		}
 		return string(b)
 	}
-	rules, docs := read("../../deploy/monitoring/alerts.yml"), read("../../docs/operate/monitoring.md")
+	rules, docs := read("../../deploy/monitoring/alerts.yml"), read("../../docs/reference/metrics.md")
 	// Reachability depends on the observer, so these rules cannot use the finding's own series.
 	derived := map[Name]string{ClusterUnreachable: "up{", BrokerUnreachable: "up{", BrokerIsolated: `{finding="no_quorum"}`}
 	derived[ReplicaCorrupt] = "brolga_replica_corrupt_replicas" // names the broker
@@ -241,7 +241,7 @@ func TestEveryFindingHasAlertRuleAndDocumentation(t *testing.T) {
 		if rule == nil || !strings.Contains(rule[2], series) {
 			t.Errorf("no %s rule for %s on %s", severity, name, series)
 		} else if !regexp.MustCompile(fmt.Sprintf("(?m)^\\| `%s` \\| %s \\|.*`%s` \\|$", name, name.Severity(), rule[1])).MatchString(docs) {
-			t.Errorf("monitoring.md has no row for %s and %s", name, rule[1])
+			t.Errorf("metrics.md has no row for %s and %s", name, rule[1])
 		}
 	}
 	for _, used := range regexp.MustCompile(`finding="(\w+)"`).FindAllStringSubmatch(rules, -1) {

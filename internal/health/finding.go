@@ -11,7 +11,7 @@ import (
 // of `brolga doctor --json` and in the label of brolga_health_finding.
 type Name string
 
-// Finding names. docs/operate/monitoring.md describes them.
+// Finding names. docs/reference/metrics.md describes them.
 const (
 	ClusterUnreachable     Name = "cluster_unreachable"
 	CertificateExpired     Name = "certificate_expired"

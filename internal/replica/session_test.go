@@ -91,7 +91,7 @@ func BenchmarkSessionCache(b *testing.B) {
 	})
 }
 
-// BenchmarkSharedLocks measures the other locks that docs/operate/sizing.md lists.
+// BenchmarkSharedLocks measures the other locks that partitions share, for docs/reference/sizing.md.
 func BenchmarkSharedLocks(b *testing.B) {
 	b.Run("topic lookup", func(b *testing.B) {
 		s := &Set{byID: map[wire.UUID]*Topic{}}

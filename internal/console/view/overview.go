@@ -45,7 +45,7 @@ type Verdict struct {
 // Finding is a problem of a cluster, or a reason for the lag of a group.
 type Finding struct {
 	Status   Level  `json:"status"`
-	Code     string `json:"code" doc:"A stable name such as broker_down, no_quorum or under_replicated. See docs/operate/monitoring.md."`
+	Code     string `json:"code" doc:"A stable name such as broker_down, no_quorum or under_replicated. See docs/reference/metrics.md."`
 	Brief    string `json:"brief,omitempty" doc:"Short title of the finding."`
 	Sentence string `json:"sentence" doc:"Cause of the finding."`
 	Fix      string `json:"fix,omitempty" doc:"Suggested remedy."`

@@ -222,7 +222,7 @@ export type Level = "good" | "info" | "warning" | "bad" | "unknown";
 
 export interface Finding {
   status: Level;
-  /** A stable name such as broker_down, no_quorum or under_replicated. See docs/operate/monitoring.md. */
+  /** A stable name such as broker_down, no_quorum or under_replicated. See docs/reference/metrics.md. */
   code: string;
   /** Short title of the finding. */
   brief?: string;
