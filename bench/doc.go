@@ -30,7 +30,7 @@
 // # Subcommands
 //
 // The workload subcommand runs the load of package workload against brolga, brolga with fsync and Kafka in turn, or
-// against an existing cluster. docs/explanation/benchmarks.md describes its method.
+// against an existing cluster. docs/reference/benchmark-results.md describes its method.
 //
 // The kafka subcommand measures each row against brolga, Apache Kafka and, where possible, the baseline broker in turn.
 // The brokers keep running across all single-broker rows, and the clusters across all three-broker rows. The JVMs are

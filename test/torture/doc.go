@@ -1,5 +1,5 @@
 // Command torture runs a cluster of real processes under load, injects faults, and then checks that no acknowledged
-// record was lost, modified, duplicated or reordered. See docs/explanation/testing.md.
+// record was lost, modified, duplicated or reordered. See test/README.md.
 //
 //	torture -seconds 60 -seed 1 -faults kill,pause     one round (make torture)
 //	torture -rounds 100 -parallel 3                    rounds with consecutive seeds (make torture-long)
