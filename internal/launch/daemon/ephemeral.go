@@ -29,8 +29,8 @@ const (
 	parentPollInterval = 100 * time.Millisecond
 )
 
-// addresses is the JSON line that an ephemeral server prints when it is ready. docs/use/embedded.md documents the
-// fields, which test fixtures depend on.
+// addresses is the JSON line that an ephemeral server prints when it is ready. docs/reference/test-brokers.md documents
+// the fields, which test fixtures depend on.
 type addresses struct {
 	BootstrapServers  string            `json:"bootstrapServers"`
 	Listeners         map[string]string `json:"listeners"`
