@@ -45,3 +45,21 @@ func TestCommandConfigAppliesToOneCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestUsersSeeThePublicURLOfTheRegistry(t *testing.T) {
+	for line, want := range map[string]string{
+		"-b a:1 --schema-registry http://a:2":                                         "[http://a:2]",
+		"-b a:1 --schema-registry http://a:2 --schema-registry-public-url http://b:3": "[http://b:3]",
+		"-b a:1 --schema-registry-public-url http://b:3 --schema-registry http://a:2": "",
+		"-b a:1 --schema-registry http://a:2 --schema-registry-public-url b":          "",
+	} {
+		a, err := parseArguments(strings.Fields(line), nil, func(string) string { return "" })
+		got := ""
+		if err == nil {
+			got = fmt.Sprint(a.Clusters[0].Registry.ClientURLs())
+		}
+		if got != want {
+			t.Errorf("%s: got %q, %v; want %q", line, got, err, want)
+		}
+	}
+}

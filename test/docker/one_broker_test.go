@@ -43,6 +43,7 @@ func TestOneBroker(t *testing.T) {
 	start(l)
 	commandLine(l)
 	committedOffsets(l)
+	checkPrintedAddresses(p)
 	postRecord(t, "http://localhost:8082/topics/posted", "json", `{"records": [{"value": 1}]}`)
 
 	p.do("down")

@@ -102,6 +102,16 @@ func TestSecureComposeFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	resp.Body.Close()
+	for _, url := range []string{"8080/api/v1/clusters/brolga/topics", "8081/subjects", "8092/topics"} {
+		resp, err := browser.Get("https://localhost:" + url)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp.Body.Close()
+		if resp.StatusCode != http.StatusUnauthorized {
+			t.Errorf("%s without a login: %s", url, resp.Status)
+		}
+	}
 	topics := func(bin, at, config string) []string {
 		return []string{
 			bin, "--bootstrap-server", at, "--command-config", config, "--create", "--topic", "t" + strings.ReplaceAll(at, ":", ""),

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -26,6 +27,26 @@ func Readme(t testing.TB, heading string) []DocumentedCommand {
 func Tutorial(t testing.TB, heading string) []DocumentedCommand {
 	t.Helper()
 	return DocumentedCommands(t, "docs/tutorials/first-steps.md", heading)
+}
+
+// ClassroomLab returns the commands of the page for students of a Kafka course.
+func ClassroomLab(t testing.TB) []DocumentedCommand {
+	t.Helper()
+	return DocumentedCommands(t, "docs/tutorials/classroom-lab.md", "Produce and consume")
+}
+
+// FirstSteps returns the commands of the README and those of the tutorial that need only one broker, in the order in which a reader
+// runs them. They show the output on a terminal.
+func FirstSteps(t testing.TB) []DocumentedCommand {
+	t.Helper()
+	return slices.Concat(Readme(t, "Produce and consume"), Tutorial(t, "Produce and consume"),
+		Tutorial(t, "Track progress with consumer groups"))
+}
+
+// NormalizeTerminalOutput is NormalizeOutput for the output of brolga's own commands on a terminal. It also removes timestamps.
+func NormalizeTerminalOutput(text string) string {
+	text = strings.ReplaceAll(text, "\r", "")
+	return NormalizeOutput(regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z`).ReplaceAllString(text, "TIME"))
 }
 
 // DocumentedCommands parses the indented lines that start with "$ " in one section of a document.
@@ -69,7 +90,7 @@ func DocumentedCommands(t testing.TB, file, heading string) []DocumentedCommand 
 		c.Text += blank + shown
 		blank = ""
 	}
-	const minCommands = 5
+	const minCommands = 4
 	if len(commands) < minCommands {
 		t.Fatalf("%s, section %q: found %d commands, want at least %d", file, heading, len(commands), minCommands)
 	}

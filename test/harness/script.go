@@ -10,10 +10,15 @@ import (
 	"time"
 )
 
-// RunScript runs a program in Python (with confluent-kafka), JavaScript (with kafkajs) or Go (with franz-go), depending
-// on its file extension.
+// RunScript runs a program of Scripts to completion.
 func RunScript(t testing.TB, path string) Result {
 	t.Helper()
+	return Scripts().Run(t, "", path)
+}
+
+// Scripts runs source files in Python (with confluent-kafka), JavaScript (with kafkajs), Java (with Kafka's client) or Go (with franz-go),
+// depending on their extension. The name of a tool is the path of its file.
+func Scripts() Tools {
 	return Tools{"script", func(t testing.TB, path string, _ ...string) *exec.Cmd {
 		ctx := context.WithoutCancel(t.Context())
 		switch filepath.Ext(path) {
@@ -23,14 +28,23 @@ func RunScript(t testing.TB, path string) Result {
 			cmd := exec.CommandContext(ctx, command(t, "node"), path)
 			cmd.Env = append(os.Environ(), "NODE_PATH="+filepath.Dir(file(t, "kafkajs/node_modules/kafkajs", "kafkajs")))
 			return cmd
+		case ".java":
+			return java(t, "tools", path)
 		case ".go":
-			cmd := exec.CommandContext(ctx, command(t, "go"), "run", "-trimpath", path) // shares the tests' build cache
-			cmd.Dir = Root(t)                                                           // the root go.mod provides franz-go
+			// Unlike the child of go run, a built program can be killed. -trimpath shares the tests' build cache.
+			program := filepath.Join(t.TempDir(), "script")
+			build := exec.CommandContext(ctx, command(t, "go"), "build", "-trimpath", "-ldflags=-s", "-o", program, path)
+			build.Dir = Root(t) // the root go.mod provides franz-go
+			if out, err := build.CombinedOutput(); err != nil {
+				t.Fatalf("go build %s: %v: %s", path, err, out)
+			}
+			cmd := exec.CommandContext(ctx, program)
+			cmd.Dir = Root(t)
 			return cmd
 		}
 		t.Fatalf("unsupported script type: %s", path)
 		return nil
-	}}.Run(t, "", path)
+	}}
 }
 
 // PythonProgram starts a script in test/compat/python, with confluent-kafka.

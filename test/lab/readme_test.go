@@ -8,26 +8,29 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestReadme verifies that the commands in the README's tour produce the output shown there.
-func TestReadme(t *testing.T) {
+// TestReadmeAndTutorial verifies that the single-broker commands of the README and the tutorial produce the output shown there.
+func TestReadmeAndTutorial(t *testing.T) {
 	t.Parallel()
-	runDocumentedCommands(t, "localhost:9092", harness.Readme(t, "Produce and consume"))
+	harness.NotInProfile(t, "the documented output is that of a single broker")
+	tools := harness.BrolgaTools().WithEnv("BROLGA_BOOTSTRAP_SERVER="+harness.Start(t).Address, "BROLGA_CONFIG_DIR="+t.TempDir(), "TZ=UTC")
+	for _, c := range harness.FirstSteps(t) {
+		p := tools.StartOnTerminal(t, c.Words[0], c.Words[1:]...)
+		if code := p.Wait(t, limit); code != 0 {
+			t.Fatalf("%v exited with %d: %s", c.Words, code, p.Stdout)
+		}
+		want := harness.NormalizeTerminalOutput(c.Text)
+		p.Stdout.Until(t, limit, want, func(screen string) bool { return harness.NormalizeTerminalOutput(screen) == want })
+	}
 }
 
-// TestTutorial verifies that the tutorial's single-broker commands produce the output shown there.
-func TestTutorial(t *testing.T) {
+// TestClassroomLab verifies that the commands on the page for students produce the output shown there.
+func TestClassroomLab(t *testing.T) {
 	t.Parallel()
-	runDocumentedCommands(t, "localhost:19092",
-		append(harness.Tutorial(t, "Produce and consume"), harness.Tutorial(t, "Track progress with consumer groups")...))
-}
-
-// runDocumentedCommands runs commands against a new broker, whose address replaces bootstrap.
-func runDocumentedCommands(t *testing.T, bootstrap string, commands []harness.DocumentedCommand) {
 	harness.NotInProfile(t, "the documented output is that of a single broker")
 	d := &session{T: t, broker: harness.Start(t), tools: harness.BrolgaTools()}
-	for _, c := range commands {
+	for _, c := range harness.ClassroomLab(t) {
 		for i, w := range c.Words {
-			c.Words[i] = strings.ReplaceAll(w, bootstrap, d.broker.Address)
+			c.Words[i] = strings.ReplaceAll(w, "localhost:19092", d.broker.Address)
 		}
 		want := harness.NormalizeOutput(d.plain(c.Text))
 		var got string

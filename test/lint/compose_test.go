@@ -8,7 +8,7 @@ import (
 )
 
 func TestComposeFilesPublishOnLoopback(t *testing.T) {
-	published := regexp.MustCompile(`(?m)^ +- "?(\S*\d+:\d+)"?$`)
+	published := regexp.MustCompile(`(?m)^ +- "?(\S*[\d}]:[\d$]\S*?)"?$`)
 	for _, dir := range []string{"../../", "../../deploy/zookeeper-era/"} {
 		for _, name := range []string{"docker-compose.yml", "docker-compose-multiple-kafka.yml"} {
 			text, err := os.ReadFile(dir + name)
@@ -29,8 +29,8 @@ func TestComposeFilesPublishOnLoopback(t *testing.T) {
 // command depends. It also verifies that Compose builds the image, which is not published.
 func TestTutorialComposeFiles(t *testing.T) {
 	const command = "docker exec -ti tp-docker-kafka-kafka1-1 bash"
-	if !strings.Contains(readTracked(t, "docs/tutorials/first-steps.md"), command) {
-		t.Errorf("the tutorial does not contain %q", command)
+	if !strings.Contains(readTracked(t, "docs/tutorials/classroom-lab.md"), command) {
+		t.Errorf("the page for students does not contain %q", command)
 	}
 	for _, name := range []string{"docker-compose.yml", "docker-compose-multiple-kafka.yml"} {
 		text := readTracked(t, "deploy/zookeeper-era/"+name)

@@ -111,3 +111,20 @@ func readTracked(t *testing.T, file string) string {
 	}
 	return string(text)
 }
+
+// TestEveryPageIsListed verifies that readers can find every page, both in the site's navigation and in the repository.
+func TestEveryPageIsListed(t *testing.T) {
+	navigation, index := readTracked(t, "tools/site/mkdocs.yml"), readTracked(t, "docs/README.md")
+	for _, file := range tracked(t) {
+		page, ok := strings.CutPrefix(file, "docs/")
+		if !ok || !isDocument(file) {
+			continue
+		}
+		if !strings.Contains(navigation, " "+page+"\n") {
+			t.Errorf("tools/site/mkdocs.yml does not list %s", page)
+		}
+		if page != "README.md" && !strings.Contains(index, "("+page+")") && !strings.Contains(index, "("+path.Dir(page)+")") {
+			t.Errorf("docs/README.md does not list %s", page)
+		}
+	}
+}

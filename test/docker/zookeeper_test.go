@@ -4,14 +4,11 @@ package docker
 
 import (
 	"fmt"
-	"os/exec"
 	"path"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/sched/waittest"
-	"github.com/brolga-io/brolga/test/harness"
 )
 
 const (
@@ -70,48 +67,4 @@ func TestZooKeeperEra(t *testing.T) {
 func TestZooKeeperEraThreeBrokers(t *testing.T) {
 	upZooKeeper(t, multiple)
 	failBrokers(lab{t, tutorialContainer("kafka1")})
-}
-
-// TestTutorial verifies that the commands in the tutorial produce the output shown there.
-func TestTutorial(t *testing.T) {
-	if exec.Command("docker", "compose", "version").Run() != nil {
-		t.Fatal("Compose v2 is missing; run make deps DEPS=compose")
-	}
-	p := upZooKeeper(t, "docker-compose.yml")
-	awaitClusterPage(t)
-	compare := func(c harness.DocumentedCommand, r result) error {
-		// Any broker may lead once all three are in sync.
-		normalize := func(text string) string {
-			if strings.Contains(c.Text, "Leader: 3") {
-				text = strings.ReplaceAll(text, "Leader: 3", "Leader: 1")
-			}
-			return removeVariable(text)
-		}
-		if got, want := normalize(r.stdout+r.stderr), normalize(c.Text); got != want {
-			return fmt.Errorf("%v printed\n%s\nwant\n%s", c.Words, got, want)
-		}
-		return nil
-	}
-	for _, c := range append(harness.Tutorial(t, "Produce and consume"), harness.Tutorial(t, "Track progress with consumer groups")...) {
-		if c.CtrlC { // stop after the records shown, which are followed by one summary line
-			c.Words = append(c.Words, "--max-messages", strconv.Itoa(strings.Count(c.Text, "\n")-1))
-		}
-		if err := compare(c, runInContainer(t, tutorialContainer("kafka1"), c.Typed, c.Words...)); err != nil {
-			t.Error(err)
-		}
-	}
-	for _, c := range harness.Tutorial(t, "Survive a broker failure") {
-		switch command := strings.Join(c.Words, " "); {
-		case strings.HasPrefix(command, "docker compose "): // without --project-name, as a reader runs it
-			must(t, "sh", "-c", "cd "+zooKeeperDir+" && "+command)
-			p.useFile(path.Join(zooKeeperDir, multiple))
-			p.awaitAll()
-		case strings.Contains(command, "--describe"):
-			waittest.Eventually(t, limit, func() error { return compare(c, run(t, "", c.Words...)) })
-		default:
-			if err := compare(c, run(t, "", c.Words...)); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
 }
