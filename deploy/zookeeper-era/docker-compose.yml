@@ -1,5 +1,5 @@
 # ZooKeeper, one broker and Kafka UI, configured as for Confluent's Kafka 3 images. The brolga
-# image replaces cp-zookeeper, cp-kafka and kafka-ui. Used by docs/tutorials/first-steps.md.
+# image replaces cp-zookeeper, cp-kafka and kafka-ui. Used by docs/tutorials/classroom-lab.md.
 
 # The containers have the names that the lab uses. They are explicit because Compose v1 would use underscores.
 services:

@@ -14,17 +14,17 @@
   reason: Another broker may already lead its partitions.
 - name: request-limits
   section: Clusters
-  brolga: Requests have [additional size limits](../operate/configuration.md#request-limits).
+  brolga: Requests have [additional size limits](limits.md#request-limits).
   kafka: Only the total size is limited.
   reason: A small request must not be able to use much memory.
 - name: quotas
   section: Clusters
-  brolga: Quotas throttle at an even rate, and [differ in other details](../operate/quotas.md#differences-from-kafka).
+  brolga: Quotas throttle at an even rate, and [differ in other details](quotas.md#differences-from-kafka).
   kafka: A throttled client runs in bursts.
   reason: Latency is steadier, and large batches are still delivered.
 - name: tiered-storage
   section: Clusters
-  brolga: Tiered storage has [its own format and rules](../operate/tiered-storage.md#differences-from-kafka).
+  brolga: Tiered storage has [its own format and rules](tiered-storage.md#differences-from-kafka).
   kafka: A plug-in defines the format.
   reason: It is built in.
 - name: backup
@@ -53,7 +53,7 @@
   reason: No plug-in is needed.
 - name: delegation-tokens
   section: Clusters
-  brolga: Delegation tokens have [limits and stricter expiry](../operate/delegation-tokens.md#differences-from-kafka).
+  brolga: Delegation tokens have [limits and stricter expiry](security.md#differences-from-kafka).
   kafka: Their number is unlimited.
   reason: An expired token must not keep a connection open.
 

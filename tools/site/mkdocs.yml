@@ -29,3 +29,123 @@ markdown_extensions:
   - toc:
       permalink: true
       slugify: !!python/object/apply:pymdownx.slugs.slugify { kwds: { case: lower } } # the same anchors as on GitHub
+
+nav:
+  - Home: README.md
+  - Tutorials:
+      - First steps: tutorials/first-steps.md
+      - A tour of the console: tutorials/console-tour.md
+      - Following a Kafka course: tutorials/classroom-lab.md
+  - Using brolga:
+      - Applications:
+          - Connecting an application: use/clients.md
+          - Consumer groups: use/consumer-groups.md
+          - Share groups (queues): use/share-groups.md
+          - Kafka Streams: use/streams-groups.md
+          - Schema registry: use/schema-registry.md
+          - Schema tools: use/schema-tools.md
+          - HTTP proxy: use/http-proxy.md
+      - Console and commands:
+          - Web console: use/console.md
+          - Single sign-on: use/console-sso.md
+          - Command line: use/cli.md
+          - Connecting and scripting: use/cli-connect.md
+          - A cluster in one file: use/apply.md
+          - Kafka's tools: use/tools.md
+          - brolga doctor: use/doctor.md
+      - Development and migration:
+          - Brokers in tests: use/embedded.md
+          - Fault injection: use/fault-injection.md
+          - Containers: use/containers.md
+          - Migrating from Kafka: use/moving-from-kafka.md
+  - Operating brolga:
+      - Set up:
+          - Operations guide: operate/guide.md
+          - Installation: operate/install.md
+          - Kubernetes: operate/kubernetes.md
+          - Configuration: operate/configuration.md
+          - Separate services: operate/services.md
+          - Sizing: operate/sizing.md
+      - Secure:
+          - Security: operate/security.md
+          - Securing a running cluster: operate/secure-a-cluster.md
+          - Groups and roles: operate/roles.md
+          - Delegation tokens: operate/delegation-tokens.md
+          - Client quotas: operate/quotas.md
+      - Maintain:
+          - Monitoring: operate/monitoring.md
+          - Client metrics: operate/client-metrics.md
+          - Upgrading: operate/upgrades.md
+          - Balancing: operate/balancing.md
+          - Throttles: operate/throttles.md
+      - Store and copy:
+          - Tiered storage: operate/tiered-storage.md
+          - Backup and restore: operate/backup.md
+          - Mirroring: operate/mirroring.md
+      - Recover:
+          - Runbook: operate/runbook.md
+          - Failover: operate/failover.md
+          - Disks: operate/disks.md
+          - Corrupt replicas: operate/corruption.md
+          - Controller quorum: operate/quorum.md
+  - Explanations:
+      - FAQ: explanation/faq.md
+      - Guarantees: explanation/guarantees.md
+      - Benchmarks: explanation/benchmarks.md
+      - How brolga is tested: explanation/testing.md
+  - Reference:
+      - General:
+          - Glossary: reference/glossary.md
+          - Compatibility with Kafka: reference/compatibility.md
+          - Stability: reference/stability.md
+          - Configuration keys: reference/configuration.md
+          - Resource limits: reference/limits.md
+          - Metrics and findings: reference/metrics.md
+      - Commands and console:
+          - Commands: reference/cli.md
+          - Command behavior: reference/cli-behavior.md
+          - Apply file format: reference/apply.md
+          - Console: reference/console.md
+      - Applications:
+          - Groups: reference/groups.md
+          - Schema formats: reference/schema-formats.md
+          - Schema registry API: reference/schema-registry-api.md
+          - HTTP proxy API: reference/http-proxy-api.md
+          - Test brokers: reference/test-brokers.md
+      - Operations:
+          - Container image: reference/containers.md
+          - Helm chart: reference/helm-chart.md
+          - Security: reference/security.md
+          - Quotas: reference/quotas.md
+          - Balancing: reference/balancing.md
+          - Quorum: reference/quorum.md
+      - Data:
+          - Tiered storage: reference/tiered-storage.md
+          - Backups: reference/backup.md
+          - Mirroring: reference/mirroring.md
+          - Takeover from Kafka: reference/takeover.md
+          - Replica recovery: reference/replica-recovery.md
+          - Metadata format: reference/format/quorum.md
+          - Remote log format: reference/format/remote-log.md
+      - Measurements:
+          - Benchmark results: reference/benchmark-results.md
+          - Sizing: reference/sizing.md
+          - File faults: reference/file-faults.md
+  - Project:
+      - Release notes: repository/CHANGELOG.md
+      - Security model: repository/SECURITY.md
+      - Contributing: repository/CONTRIBUTING.md
+      - Architecture: repository/ARCHITECTURE.md
+      - Releasing: releasing.md
+      - Design decisions:
+          - decisions/0001-respond-after-metadata-is-applied.md
+          - decisions/0002-reject-unsupported-safety-settings.md
+          - decisions/0003-deduplicate-across-restarts.md
+          - decisions/0004-console-api-without-a-framework.md
+          - decisions/0005-custom-filter-language.md
+          - decisions/0006-benchmark-charts-as-plain-svg.md
+          - decisions/0007-console-history-and-saved-searches.md
+          - decisions/0008-schema-registry-fencing.md
+          - decisions/0009-balancer-state-in-config-records.md
+          - decisions/0010-tiered-storage.md
+          - decisions/0011-backup-and-restore.md
