@@ -213,11 +213,11 @@ func (x *Index) change(a *ACL, edit func([]rule) []rule) {
 	before := len(*at)
 	*at = edit(*at)
 	more := len(*at) - before
-	names = names.with(a.ResourceName, p, len(p.literal)+len(p.prefixed) > 0)
+	names = withKey(names, a.ResourceName, p, len(p.literal)+len(p.prefixed) > 0)
 	if a.Principal == anyUser {
 		r.anyUser = names
 	} else {
-		r.named = r.named.with(nameOf(a.Principal), names, names != nil)
+		r.named = withKey(r.named, nameOf(a.Principal), names, names != nil)
 	}
 	c := r.hasACLs.get(a.ResourceName)
 	if a.PatternType == Prefixed {
@@ -225,7 +225,7 @@ func (x *Index) change(a *ACL, edit func([]rule) []rule) {
 	} else {
 		c.literal += more
 	}
-	r.hasACLs = r.hasACLs.with(a.ResourceName, c, c != aclCounts{})
+	r.hasACLs = withKey(r.hasACLs, a.ResourceName, c, c != aclCounts{})
 	x.count += more
 }
 

@@ -69,8 +69,8 @@ func (x *Index) setMember(m RoleMember, isMember bool) {
 	case !isMember && found:
 		roles = slices.Delete(roles, i, i+1)
 	}
-	members = members.with(name, roles, len(roles) > 0)
-	x.roles = x.roles.with(kind, members, members != nil)
+	members = withKey(members, name, roles, len(roles) > 0)
+	x.roles = withKey(x.roles, kind, members, members != nil)
 }
 
 // DirectRoles returns the sorted roles that list p itself as a member. The caller must not modify them.

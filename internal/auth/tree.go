@@ -49,8 +49,9 @@ func (n *node[V]) get(key string) (value V) {
 	return value
 }
 
-// with returns a tree in which key maps to value or, if holds is false, is absent.
-func (n *node[V]) with(key string, value V, holds bool) *node[V] {
+// withKey returns a tree in which key maps to value or, if holds is false, is absent. It is not a method, because Go would then compile
+// it again in every package that depends on this one.
+func withKey[V any](n *node[V], key string, value V, holds bool) *node[V] {
 	if n == nil {
 		if !holds {
 			return nil
@@ -69,12 +70,12 @@ func (n *node[V]) with(key string, value V, holds bool) *node[V] {
 		rest := *n
 		rest.edge, rest.label = n.label[shared], n.label[shared+1:]
 		changed = node[V]{edge: n.edge, label: n.label[:shared]}
-		changed.setChild(rest.edge, &rest)
+		setChild(&changed, rest.edge, &rest)
 	}
 	if key = key[shared:]; key == "" {
 		changed.value, changed.hasValue = value, holds
 	} else {
-		changed.setChild(key[0], changed.next(key[0]).with(key[1:], value, holds))
+		setChild(&changed, key[0], withKey(changed.next(key[0]), key[1:], value, holds))
 	}
 	switch {
 	case changed.hasValue || len(changed.children) > 1:
@@ -89,7 +90,7 @@ func (n *node[V]) with(key string, value V, holds bool) *node[V] {
 }
 
 // setChild replaces a child, or removes it if it is nil. The node must not be in use yet.
-func (n *node[V]) setChild(edge byte, child *node[V]) {
+func setChild[V any](n *node[V], edge byte, child *node[V]) {
 	at := n.childIndex(edge)
 	after := at
 	if n.has(edge) {

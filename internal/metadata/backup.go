@@ -121,14 +121,14 @@ func (e *Editor) applyBackup(r wire.Record) error {
 	switch r := r.(type) {
 	case *wire.BackupRecord:
 		touch(&e.touched.backups, r.Id)
-		e.next.backups.set(e.owner, r.Id, &Backup{r.Id, r.Generation, r.Length, r.Name, r.TimeMs, r.Complete, r.Damaged})
+		treeSet(&e.next.backups, e.owner, r.Id, &Backup{r.Id, r.Generation, r.Length, r.Name, r.TimeMs, r.Complete, r.Damaged})
 	case *wire.RemoveBackupRecord:
 		touch(&e.touched.backups, r.Id)
-		e.next.backups.remove(e.owner, r.Id)
+		treeRemove(&e.next.backups, e.owner, r.Id)
 	case *wire.RemoveRemoteLogRecord:
 		key := RemoteLogKey{r.TopicId, r.PartitionId}
 		touch(&e.touched.remoteLogs, key)
-		e.next.remoteLogs.remove(e.owner, key)
+		treeRemove(&e.next.remoteLogs, e.owner, key)
 	case *wire.RestoreRecord:
 		e.touched.restore, e.next.restore = true, Restore{}
 		if !r.BackupId.IsZero() {
@@ -141,9 +141,9 @@ func (e *Editor) applyBackup(r wire.Record) error {
 		}
 		touch(&e.touched.restored, r.TopicId)
 		if r.Finished {
-			e.next.restored.remove(e.owner, r.TopicId)
+			treeRemove(&e.next.restored, e.owner, r.TopicId)
 		} else {
-			e.next.restored.set(e.owner, r.TopicId, struct{}{})
+			treeSet(&e.next.restored, e.owner, r.TopicId, struct{}{})
 		}
 	}
 	return nil

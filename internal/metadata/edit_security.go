@@ -9,7 +9,7 @@ import (
 
 func (e *Editor) setACL(r *wire.AccessControlEntryRecord) {
 	touch(&e.touched.acls, r.Id)
-	e.next.acls.set(e.owner, r.Id, &ACL{
+	treeSet(&e.next.acls, e.owner, r.Id, &ACL{
 		ID: r.Id, ResourceType: r.ResourceType, ResourceName: r.ResourceName, PatternType: r.PatternType,
 		Principal: r.Principal, Host: r.Host, Operation: r.Operation, Permission: r.PermissionType,
 	})
@@ -17,7 +17,7 @@ func (e *Editor) setACL(r *wire.AccessControlEntryRecord) {
 
 func (e *Editor) removeACL(r *wire.RemoveAccessControlEntryRecord) error {
 	touch(&e.touched.acls, r.Id)
-	if !e.next.acls.remove(e.owner, r.Id) {
+	if !treeRemove(&e.next.acls, e.owner, r.Id) {
 		return fmt.Errorf("%w: unknown ACL ID %v", ErrMismatch, r.Id)
 	}
 	return nil
@@ -27,7 +27,7 @@ func (e *Editor) removeACL(r *wire.RemoveAccessControlEntryRecord) error {
 func (e *Editor) setScram(r *wire.UserScramCredentialRecord) {
 	key := ScramKey{r.Name, r.Mechanism}
 	touch(&e.touched.scram, key)
-	e.next.scram.set(e.owner, key, &ScramCredential{
+	treeSet(&e.next.scram, e.owner, key, &ScramCredential{
 		ScramKey: key, Iterations: r.Iterations,
 		Salt: bytes.Clone(r.Salt), StoredKey: bytes.Clone(r.StoredKey), ServerKey: bytes.Clone(r.ServerKey),
 	})
@@ -36,7 +36,7 @@ func (e *Editor) setScram(r *wire.UserScramCredentialRecord) {
 func (e *Editor) removeScram(r *wire.RemoveUserScramCredentialRecord) error {
 	key := ScramKey{r.Name, r.Mechanism}
 	touch(&e.touched.scram, key)
-	if !e.next.scram.remove(e.owner, key) {
+	if !treeRemove(&e.next.scram, e.owner, key) {
 		return fmt.Errorf("%w: user %q has no credential for mechanism %d", ErrMismatch, r.Name, r.Mechanism)
 	}
 	return nil
@@ -44,7 +44,7 @@ func (e *Editor) removeScram(r *wire.RemoveUserScramCredentialRecord) error {
 
 func (e *Editor) setToken(r *wire.DelegationTokenRecord) {
 	e.touched.tokens = true
-	e.next.tokens.set(e.owner, r.TokenId, &DelegationToken{
+	treeSet(&e.next.tokens, e.owner, r.TokenId, &DelegationToken{
 		ID: r.TokenId, Owner: r.Owner, Requester: r.Requester, Renewers: cloneList(r.Renewers),
 		IssueTimeMs: r.IssueTimestamp, MaxTimeMs: r.MaxTimestamp, ExpiryTimeMs: r.ExpirationTimestamp,
 	})
@@ -52,7 +52,7 @@ func (e *Editor) setToken(r *wire.DelegationTokenRecord) {
 
 func (e *Editor) removeToken(r *wire.RemoveDelegationTokenRecord) error {
 	e.touched.tokens = true
-	if !e.next.tokens.remove(e.owner, r.TokenId) {
+	if !treeRemove(&e.next.tokens, e.owner, r.TokenId) {
 		return fmt.Errorf("%w: unknown delegation token %q", ErrMismatch, r.TokenId)
 	}
 	return nil

@@ -28,9 +28,9 @@ func (e *Editor) setConfig(r *wire.ConfigRecord) {
 	}
 	switch {
 	case len(c.values) == 0:
-		e.next.configs.remove(e.owner, resource)
+		treeRemove(&e.next.configs, e.owner, resource)
 	case c != old:
-		e.next.configs.set(e.owner, resource, c)
+		treeSet(&e.next.configs, e.owner, resource, c)
 	}
 }
 
@@ -87,8 +87,8 @@ func (e *Editor) setQuota(r *wire.ClientQuotaRecord) {
 	}
 	switch {
 	case len(q.Values) == 0:
-		e.next.quotas.remove(e.owner, key)
+		treeRemove(&e.next.quotas, e.owner, key)
 	case q != old:
-		e.next.quotas.set(e.owner, key, q)
+		treeSet(&e.next.quotas, e.owner, key, q)
 	}
 }

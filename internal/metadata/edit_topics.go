@@ -19,8 +19,8 @@ func (e *Editor) addTopic(r *wire.TopicRecord) error {
 }
 
 func (e *Editor) storeTopic(t *Topic) {
-	e.next.topicsByName.set(e.owner, t.Name, t)
-	e.next.topicsByID.set(e.owner, t.ID, t)
+	treeSet(&e.next.topicsByName, e.owner, t.Name, t)
+	treeSet(&e.next.topicsByID, e.owner, t.ID, t)
 }
 
 // removeTopic removes a topic with its configs and manifest pointers, so that a recreated topic starts without any.
@@ -31,16 +31,16 @@ func (e *Editor) removeTopic(r *wire.RemoveTopicRecord) error {
 	}
 	e.touchTopic(t.ID, t).removed = true
 	e.next.partitions -= t.PartitionCount()
-	e.next.topicsByName.remove(e.owner, t.Name)
-	e.next.topicsByID.remove(e.owner, t.ID)
+	treeRemove(&e.next.topicsByName, e.owner, t.Name)
+	treeRemove(&e.next.topicsByID, e.owner, t.ID)
 	e.removeRemoteLogs(t.ID)
 	e.removeMirrorTopic(t)
-	if e.next.restored.remove(e.owner, t.ID) {
+	if treeRemove(&e.next.restored, e.owner, t.ID) {
 		touch(&e.touched.restored, t.ID)
 	}
 	resource := Resource{TopicResource, t.Name}
 	e.next.configBytes -= resource.ConfigBytes(e.next.Config(TopicResource, t.Name))
-	if e.next.configs.remove(e.owner, resource) {
+	if treeRemove(&e.next.configs, e.owner, resource) {
 		touch(&e.touched.configs, resource)
 	}
 	return nil

@@ -78,7 +78,7 @@ func (e *Editor) apply(r wire.Record) error {
 	case *wire.SchemaIdsRecord:
 		e.addSchemaIDs(r)
 	case *wire.SchemaUsageRecord:
-		e.next.schemas.principals.set(e.owner, r.Principal, *r)
+		treeSet(&e.next.schemas.principals, e.owner, r.Principal, *r)
 	case *wire.SchemaTopicRecord:
 		e.setSchemaTopic(r)
 	case *wire.ProducerIdsRecord:

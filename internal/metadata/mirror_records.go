@@ -101,9 +101,9 @@ func (e *Editor) applyMirror(r wire.Record) error {
 	case *wire.MirrorReleaseRecord:
 		touch(&e.touched.mirrors, r.Mirror)
 		if r.Released {
-			e.next.mirrors.released.set(e.owner, releasedName{r.Mirror, r.Topic}, MirrorRelease{r.UntilRecreated, r.SourceId})
+			treeSet(&e.next.mirrors.released, e.owner, releasedName{r.Mirror, r.Topic}, MirrorRelease{r.UntilRecreated, r.SourceId})
 		} else {
-			e.next.mirrors.released.remove(e.owner, releasedName{r.Mirror, r.Topic})
+			treeRemove(&e.next.mirrors.released, e.owner, releasedName{r.Mirror, r.Topic})
 		}
 	case *wire.ProducerIdJumpRecord:
 		e.touched.producerIDs = true
@@ -135,14 +135,14 @@ func (e *Editor) setMirror(r *wire.MirrorRecord) (err error) {
 	if m.filters, err = m.compile(); err != nil {
 		return fmt.Errorf("%w: mirror %s: %v", ErrMismatch, r.Name, err)
 	}
-	e.next.mirrors.byName.set(e.owner, m.Name, m)
+	treeSet(&e.next.mirrors.byName, e.owner, m.Name, m)
 	return nil
 }
 
 // removeMirror also removes all references to the mirror, so that a new one with its name starts without topics.
 func (e *Editor) removeMirror(name string) {
 	all := &e.next.mirrors
-	all.byName.remove(e.owner, name)
+	treeRemove(&all.byName, e.owner, name)
 	var released []releasedName
 	for key := range all.released.all() {
 		if key.mirror == name {
@@ -150,7 +150,7 @@ func (e *Editor) removeMirror(name string) {
 		}
 	}
 	for _, key := range released {
-		all.released.remove(e.owner, key)
+		treeRemove(&all.released, e.owner, key)
 	}
 	for _, old := range slices.Collect(values(all.topics.all())) {
 		t := *old
@@ -162,7 +162,7 @@ func (e *Editor) removeMirror(name string) {
 		}
 		if t != *old {
 			touch(&e.touched.mirrorTopics, t.ID)
-			all.topics.set(e.owner, t.ID, &t)
+			treeSet(&all.topics, e.owner, t.ID, &t)
 		}
 	}
 }
@@ -179,7 +179,7 @@ func (e *Editor) setMirrorTopic(r *wire.MirrorTopicRecord) error {
 		return nil
 	}
 	touch(&e.touched.mirrorTopics, t.ID)
-	e.next.mirrors.topics.set(e.owner, t.ID, &MirrorTopic{
+	treeSet(&e.next.mirrors.topics, e.owner, t.ID, &MirrorTopic{
 		ID: t.ID, State: state, RetentionChangedMs: r.RetentionChangedMs, Outdated: r.Outdated, Unreachable: r.Unreachable,
 		Mirror: r.Mirror, FormerMirror: r.FormerMirror, SourceClusterID: r.SourceClusterId, SourceID: r.SourceId, Cause: r.Cause,
 		Unverified: r.Unverified, UnverifiedAt: r.UnverifiedAt, IncompleteAt: r.IncompleteAt, StartedMs: r.StartedMs,
@@ -190,12 +190,12 @@ func (e *Editor) setMirrorTopic(r *wire.MirrorTopicRecord) error {
 }
 
 func (e *Editor) removeMirrorTopic(t *Topic) {
-	if !e.next.mirrors.topics.remove(e.owner, t.ID) {
+	if !treeRemove(&e.next.mirrors.topics, e.owner, t.ID) {
 		return
 	}
 	touch(&e.touched.mirrorTopics, t.ID)
 	for number := range t.Partitions() {
-		e.next.mirrors.partitions.remove(e.owner, RemoteLogKey{t.ID, number})
+		treeRemove(&e.next.mirrors.partitions, e.owner, RemoteLogKey{t.ID, number})
 	}
 }
 
@@ -204,7 +204,7 @@ func (e *Editor) setMirrorPartition(r *wire.MirrorPartitionRecord) error {
 		return fmt.Errorf("%w: partition %d of topic ID %v is not mirrored", ErrMismatch, r.PartitionId, r.TopicId)
 	}
 	touch(&e.touched.mirrorTopics, r.TopicId)
-	e.next.mirrors.partitions.set(e.owner, RemoteLogKey{r.TopicId, r.PartitionId}, MirrorPartition{
+	treeSet(&e.next.mirrors.partitions, e.owner, RemoteLogKey{r.TopicId, r.PartitionId}, MirrorPartition{
 		BaseEpoch: r.BaseEpoch, LogStart: r.LogStart, RestartOffset: r.RestartOffset, SkippedFrom: r.SkippedFrom,
 		RestartEpoch: r.RestartEpoch, StoppingEpoch: r.StoppingEpoch, ExpectedOffset: r.ExpectedOffset, StopOffset: r.StopOffset,
 		ResetOffset: r.ResetOffset, ResetEpoch: r.ResetEpoch, Writable: r.Writable, CopiedOffset: r.CopiedOffset,

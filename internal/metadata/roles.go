@@ -43,10 +43,10 @@ func (i *Image) RoleMemberCount() int { return i.roles.len() }
 func (e *Editor) setRoleMember(r *wire.RoleMemberRecord) {
 	m := auth.RoleMember{Role: r.Role, Member: r.Member}
 	if r.Removed {
-		e.next.roles.remove(e.owner, m)
+		treeRemove(&e.next.roles, e.owner, m)
 		e.next.aclIndex = e.next.aclIndex.ChangeRoles([]auth.RoleMember{m}, nil)
 		return
 	}
-	e.next.roles.set(e.owner, m, struct{}{})
+	treeSet(&e.next.roles, e.owner, m, struct{}{})
 	e.next.aclIndex = e.next.aclIndex.ChangeRoles(nil, []auth.RoleMember{m})
 }

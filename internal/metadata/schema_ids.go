@@ -152,7 +152,7 @@ func (e *Editor) setSchemaTopic(r *wire.SchemaTopicRecord) {
 	if _, ok := e.next.SchemaTopic(r.Topic); !ok {
 		e.next.schemas.usage(r.Topic).Topics++
 	}
-	e.next.schemas.topics.set(e.owner, r.Topic, *r)
+	treeSet(&e.next.schemas.topics, e.owner, r.Topic, *r)
 }
 
 func (e *Editor) addSchemaIDs(r *wire.SchemaIdsRecord) {
@@ -168,11 +168,11 @@ func (e *Editor) addSchemaIDs(r *wire.SchemaIdsRecord) {
 	}
 	before := c.fingerprints.len()
 	for _, id := range r.Ids {
-		c.fingerprints.set(e.owner, id.Id, id.Fingerprint)
+		treeSet(&c.fingerprints, e.owner, id.Id, id.Fingerprint)
 	}
 	s.usage(r.Topic).Fingerprints += c.fingerprints.len() - before
 	c.Highest, c.Skipped = r.Highest, r.Skipped
-	s.counters.set(e.owner, context, c)
+	treeSet(&s.counters, e.owner, context, c)
 }
 
 // SchemaRecords yields the part of Records that describes the schema registries. The caller may keep these records.

@@ -153,7 +153,7 @@ func (e *Editor) setRemoteLog(r *wire.RemoteLogRecord) error {
 		return fmt.Errorf("%w: unknown partition %d of topic ID %v", ErrMismatch, key.Partition, key.TopicID)
 	}
 	touch(&e.touched.remoteLogs, key)
-	e.next.remoteLogs.set(e.owner, key, &l)
+	treeSet(&e.next.remoteLogs, e.owner, key, &l)
 	return nil
 }
 
@@ -167,7 +167,7 @@ func (e *Editor) removeRemoteLogs(topicID wire.UUID) {
 	}
 	for _, key := range keys {
 		touch(&e.touched.remoteLogs, key)
-		e.next.remoteLogs.remove(e.owner, key)
+		treeRemove(&e.next.remoteLogs, e.owner, key)
 	}
 }
 

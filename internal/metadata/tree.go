@@ -18,6 +18,9 @@ type owner struct{ _ byte }
 
 // tree is a persistent sorted map: a B+ tree that copies the nodes on the path to a change, so that copies of the tree
 // share all other nodes. Create one with newTree and copy it by value.
+//
+// The operations that change a tree are functions, because Go compiles the methods of a generic type again in every package that
+// depends on a type that contains it, for each type argument. As methods, they were a quarter of all code that a build compiled.
 type tree[K, V any] struct {
 	compare func(a, b K) int
 	root    *node[K, V]
@@ -73,15 +76,15 @@ func (t *tree[K, V]) get(k K) (v V, ok bool) {
 	return v, false
 }
 
-// set adds or replaces a key. Nodes of owner o are changed in place.
-func (t *tree[K, V]) set(o *owner, k K, v V) {
+// treeSet adds or replaces a key. Nodes of owner o are changed in place.
+func treeSet[K, V any](t *tree[K, V], o *owner, k K, v V) {
 	if t.root == nil {
 		t.root = &node[K, V]{owner: o, keys: []K{k}, vals: []V{v}}
 		t.count = 1
 		return
 	}
-	t.root = t.root.own(o)
-	right, added := t.insert(o, t.root, k, v)
+	t.root = ownNode(t.root, o)
+	right, added := insertInto(t, o, t.root, k, v)
 	if right != nil {
 		t.root = &node[K, V]{
 			owner:    o,
@@ -94,8 +97,8 @@ func (t *tree[K, V]) set(o *owner, k K, v V) {
 	}
 }
 
-// insert adds k to the subtree n, which o must own, and returns the new right sibling if n was split.
-func (t *tree[K, V]) insert(o *owner, n *node[K, V], k K, v V) (right *node[K, V], added bool) {
+// insertInto adds k to the subtree n, which o must own, and returns the new right sibling if n was split.
+func insertInto[K, V any](t *tree[K, V], o *owner, n *node[K, V], k K, v V) (right *node[K, V], added bool) {
 	i, found := t.search(n.keys, k)
 	if n.children == nil {
 		if found {
@@ -104,24 +107,24 @@ func (t *tree[K, V]) insert(o *owner, n *node[K, V], k K, v V) (right *node[K, V
 		}
 		n.keys = slices.Insert(n.keys, i+1, k)
 		n.vals = slices.Insert(n.vals, i+1, v)
-		return n.split(o, i+1), true
+		return splitNode(n, o, i+1), true
 	}
 	i = max(i, 0)
-	child := n.children[i].own(o)
+	child := ownNode(n.children[i], o)
 	n.children[i] = child
-	right, added = t.insert(o, child, k, v)
+	right, added = insertInto(t, o, child, k, v)
 	n.keys[i] = child.keys[0]
 	if right == nil {
 		return nil, added
 	}
 	n.keys = slices.Insert(n.keys, i+1, right.keys[0])
 	n.children = slices.Insert(n.children, i+1, right)
-	return n.split(o, i+1), added
+	return splitNode(n, o, i+1), added
 }
 
-// split splits n if it is overfull. If the entry was appended at the end, only that entry moves to the new node, so
+// splitNode splits n if it is overfull. If the entry was appended at the end, only that entry moves to the new node, so
 // that sorted insertions produce full nodes.
-func (n *node[K, V]) split(o *owner, inserted int) *node[K, V] {
+func splitNode[K, V any](n *node[K, V], o *owner, inserted int) *node[K, V] {
 	if len(n.keys) <= maxFill {
 		return nil
 	}
@@ -142,8 +145,8 @@ func (n *node[K, V]) split(o *owner, inserted int) *node[K, V] {
 	return right
 }
 
-// own returns n if o owns it, and otherwise a copy owned by o.
-func (n *node[K, V]) own(o *owner) *node[K, V] {
+// ownNode returns n if o owns it, and otherwise a copy owned by o.
+func ownNode[K, V any](n *node[K, V], o *owner) *node[K, V] {
 	if n.owner == o {
 		return n
 	}
@@ -155,13 +158,13 @@ func (n *node[K, V]) own(o *owner) *node[K, V] {
 	}
 }
 
-// remove deletes a key and reports whether it existed.
-func (t *tree[K, V]) remove(o *owner, k K) bool {
+// treeRemove deletes a key and reports whether it existed.
+func treeRemove[K, V any](t *tree[K, V], o *owner, k K) bool {
 	if _, ok := t.get(k); !ok {
 		return false
 	}
-	t.root = t.root.own(o)
-	t.cut(o, t.root, k)
+	t.root = ownNode(t.root, o)
+	cutFrom(t, o, t.root, k)
 	t.count--
 	for t.root != nil && len(t.root.keys) <= 1 {
 		if len(t.root.keys) == 1 && t.root.children == nil {
@@ -176,19 +179,19 @@ func (t *tree[K, V]) remove(o *owner, k K) bool {
 	return true
 }
 
-// cut removes the existing key k from the subtree n, which o must own.
-func (t *tree[K, V]) cut(o *owner, n *node[K, V], k K) {
+// cutFrom removes the existing key k from the subtree n, which o must own.
+func cutFrom[K, V any](t *tree[K, V], o *owner, n *node[K, V], k K) {
 	i, _ := t.search(n.keys, k)
 	if n.children == nil {
 		n.keys = slices.Delete(n.keys, i, i+1)
 		n.vals = slices.Delete(n.vals, i, i+1)
 		return
 	}
-	child := n.children[i].own(o)
+	child := ownNode(n.children[i], o)
 	n.children[i] = child
-	t.cut(o, child, k)
+	cutFrom(t, o, child, k)
 	if len(child.keys) == 0 {
-		n.drop(i)
+		dropChild(n, i)
 		return
 	}
 	n.keys[i] = child.keys[0]
@@ -196,27 +199,27 @@ func (t *tree[K, V]) cut(o *owner, n *node[K, V], k K) {
 		return
 	}
 	if i+1 < len(n.children) {
-		n.merge(o, i)
+		mergeChildren(n, o, i)
 	} else if i > 0 {
-		n.merge(o, i-1)
+		mergeChildren(n, o, i-1)
 	}
 }
 
-// merge joins children i and i+1 if they fit into one node.
-func (n *node[K, V]) merge(o *owner, i int) {
+// mergeChildren joins children i and i+1 if they fit into one node.
+func mergeChildren[K, V any](n *node[K, V], o *owner, i int) {
 	left, right := n.children[i], n.children[i+1]
 	if len(left.keys)+len(right.keys) > maxFill-minFill {
 		return
 	}
-	left = left.own(o)
+	left = ownNode(left, o)
 	left.keys = append(left.keys, right.keys...)
 	left.vals = append(left.vals, right.vals...)
 	left.children = append(left.children, right.children...)
 	n.children[i] = left
-	n.drop(i + 1)
+	dropChild(n, i+1)
 }
 
-func (n *node[K, V]) drop(i int) {
+func dropChild[K, V any](n *node[K, V], i int) {
 	n.keys = slices.Delete(n.keys, i, i+1)
 	n.children = slices.Delete(n.children, i, i+1)
 }

@@ -26,11 +26,11 @@ func TestTreeAgainstMap(t *testing.T) {
 			k := keys.Draw(t, "key")
 			switch rapid.IntRange(0, 9).Draw(t, "op") {
 			case 0, 1, 2, 3, 4, 5:
-				tr.set(o, k, i)
+				treeSet(&tr, o, k, i)
 				want[k] = i
 			case 6, 7, 8:
 				_, was := want[k]
-				if got := tr.remove(o, k); got != was {
+				if got := treeRemove(&tr, o, k); got != was {
 					t.Fatalf("remove(%d) = %v, want %v", k, got, was)
 				}
 				delete(want, k)
@@ -98,7 +98,7 @@ func TestTreeInOrderLeavesFullNodes(t *testing.T) {
 	tr := newTree[int, int](cmp.Compare)
 	o := new(owner)
 	for i := range 100 * maxFill {
-		tr.set(o, i, i)
+		treeSet(&tr, o, i, i)
 	}
 	leaves := 0
 	var count func(n *node[int, int])
@@ -120,7 +120,7 @@ func TestTreeIterationStops(t *testing.T) {
 	tr := newTree[int, int](cmp.Compare)
 	o := new(owner)
 	for i := range 1000 {
-		tr.set(o, i, i)
+		treeSet(&tr, o, i, i)
 	}
 	for name, seq := range map[string]func(func(int, int) bool){"all": tr.all(), "from": tr.from(100)} {
 		n := 0
@@ -139,7 +139,7 @@ func BenchmarkTreeGet(b *testing.B) {
 	tr := newTree[int, int](cmp.Compare)
 	o := new(owner)
 	for i := range 100_000 {
-		tr.set(o, i*7919%100_000, i)
+		treeSet(&tr, o, i*7919%100_000, i)
 	}
 	for i := 0; b.Loop(); i++ {
 		tr.get(i % 100_000)
