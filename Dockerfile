@@ -24,7 +24,7 @@ COPY scripts/version.sh scripts/
 COPY go.mod .git* .git/
 ARG BROLGA_VERSION
 ARG BROLGA_COMMIT
-RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags "-s -w $(scripts/version.sh ldflags)" -o /brolga ./cmd/brolga
+RUN CGO_ENABLED=0 GOGC=400 go build -v -trimpath -buildvcs=false -ldflags "-s -w $(scripts/version.sh ldflags)" -o /brolga ./cmd/brolga
 
 FROM ${BASE}
 LABEL org.opencontainers.image.title=brolga org.opencontainers.image.licenses=Apache-2.0

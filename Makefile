@@ -5,7 +5,10 @@ GO ?= go
 # The tests are compiled like the binary, so that they share the build cache and need no C compiler.
 export CGO_ENABLED := 0
 export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
-GOTEST = $(GO) tool gotestsum --format-hide-empty-pkg --hide-summary skipped -- -count=1
+# The compiler spends a fifth of its time on garbage collection unless it gets a larger heap. This does not change its output.
+COMPILE = -toolexec 'env GOGC=400'
+# make lint runs go vet, with more checks than go test would.
+GOTEST = $(GO) tool gotestsum --format-hide-empty-pkg --hide-summary skipped -- $(COMPILE) -vet=off -count=1
 WITH_BINARY = BROLGA="$(CURDIR)/bin/brolga"
 EXTERNAL = $(WITH_BINARY) scripts/test-external.sh
 
@@ -31,8 +34,9 @@ run: build
 
 ## build: build bin/brolga and the tool symlinks
 build:
-	$(GO) build -ldflags "-s -w $$(scripts/version.sh ldflags)" -o bin/brolga ./cmd/brolga
-	scripts/link-tools.sh bin
+	@echo "Building bin/brolga. The first build compiles about 600 packages, which takes two minutes on two cores."
+	@$(GO) build -v $(COMPILE) -ldflags "-s -w $$(scripts/version.sh ldflags)" -o bin/brolga ./cmd/brolga
+	@scripts/link-tools.sh bin
 
 ## help: list the targets
 help:
@@ -40,6 +44,7 @@ help:
 
 ## test: run all in-process tests and the lab; needs only Go
 test: build
+	@echo "Compiling and running the tests. Each package is listed as it finishes; the first run takes about six minutes on two cores."
 	$(WITH_BINARY) $(GOTEST) -p 4 -parallel 4 -timeout 15m ./...
 
 ## deps: install the dependencies of the other test tiers; DEPS="lint apps" selects groups (see scripts/deps.sh)

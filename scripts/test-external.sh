@@ -13,7 +13,8 @@ events=$(mktemp) # the output of go test -json
 trap 'rm -f "$events"' EXIT
 
 run() {
-  go tool gotestsum --format-hide-empty-pkg --hide-summary skipped --jsonfile "$events" -- -trimpath -tags integration -count=1 "$@" || return
+  go tool gotestsum --format-hide-empty-pkg --hide-summary skipped --jsonfile "$events" -- \
+    -toolexec 'env GOGC=400' -vet=off -trimpath -tags integration -count=1 "$@" || return # see GOTEST in the Makefile
   grep -q '"Action":"pass","Package":"[^"]*","Test":' "$events" || { echo "no tests were run" >&2; return 2; }
 }
 
