@@ -15,6 +15,8 @@ EXTERNAL = $(WITH_BINARY) scripts/test-external.sh
 RACE_PACKAGES = $(patsubst %,./internal/%/...,api auth/oauth backup balancer cluster/membership commitlog console controller fault group mirror \
 	httpproxy launch/container launch/daemon launch/lab logdir logging node peer quorum quota remote replica schema/registry schema/validation \
 	server shard share telemetry tiering txn) ./test/testcluster ./embedded
+# Every package that does less with -short.
+MATRIX_PACKAGES = $(sort $(dir $(shell grep -rlF --include '*.go' --exclude-dir bin --exclude-dir node_modules 'testing.Short()' .)))
 INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/upgrade ./test/takeover ./test/harness ./test/tasks \
 	./test/torture/cluster ./test/torture/disk ./test/ephemeral ./test/guide ./test/tiering ./test/backup ./test/monitoring ./test/mirror \
 	./test/differential ./test/httpproxy
@@ -26,7 +28,7 @@ NIGHTLY = test-full test-race-full test-integration-full differential test-brows
 
 .PHONY: run build help deps test lint test-race test-integration test-profile smoke nightly $(NIGHTLY) dist packages generate console screenshots \
 	bench bench-kafka bench-workload bench-tiered bench-backup bench-mirror bench-controller bench-packages soak churn build-torture torture torture-long torture-tiered simulate crash-points clean \
-	sweep sweep-kafka ordinary-faults site docs
+	sweep sweep-kafka ordinary-faults site docs test-matrices
 
 ## run: build and start a broker on localhost:9092, with data in ./brolga-data
 run: build
@@ -42,10 +44,14 @@ build:
 help:
 	@sed -n 's/^## //p' Makefile
 
-## test: run all in-process tests and the lab; needs only Go
+## test: run the in-process tests, with samples of the long matrices, and the lab; needs only Go
 test: build
 	@echo "Compiling and running the tests. Each package is listed as it finishes; the first run takes about six minutes on two cores."
-	$(WITH_BINARY) $(GOTEST) -p 4 -parallel 4 -timeout 15m ./...
+	$(WITH_BINARY) $(GOTEST) -short -p 4 -parallel 4 -timeout 15m ./...
+
+## test-matrices: run the crash, corruption and simulation matrices, which make test shortens
+test-matrices: build
+	$(WITH_BINARY) $(GOTEST) -p 4 -parallel 4 -timeout 15m $(MATRIX_PACKAGES)
 
 ## deps: install the dependencies of the other test tiers; DEPS="lint apps" selects groups (see scripts/deps.sh)
 deps:
@@ -88,7 +94,7 @@ nightly:
 	$(MAKE) deps DEPS="apps brokers compose helm prometheus release spin spring versions"
 	$(MAKE) -j 1 --keep-going $(NIGHTLY)
 
-## test-full: run make test with full matrices instead of samples
+## test-full: run all in-process tests with the complete matrices
 test-full: build
 	BROLGA_TEST_FULL=1 $(WITH_BINARY) $(GOTEST) -timeout 60m ./...
 

@@ -31,6 +31,7 @@ jobs:
         include:
           - { target: lint, deps: lint }
           - { target: site }
+          - { target: test-matrices }
           - { target: test-race }
           - { target: test-integration, deps: clients browser network s3 }
           - { target: smoke, deps: python docker }
