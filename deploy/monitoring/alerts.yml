@@ -316,6 +316,14 @@ groups:
           description: "Commit or abort the transaction, or terminate it with kafka-transactions."
           runbook: "docs/operate/runbook.md#kafkagroupblocked"
 
+      - alert: KafkaGroupRebalancing
+        expr: max by (job) (brolga_health_finding{finding="group_rebalancing"}) > 0
+        labels: {severity: warning, finding: group_rebalancing}
+        annotations:
+          summary: "{{ $value }} consumer groups are in a rebalance loop"
+          description: "Run brolga doctor to find the client that keeps leaving, and check its log."
+          runbook: "docs/operate/runbook.md#kafkagrouprebalancing"
+
       - alert: KafkaGroupStalled
         expr: max by (job) (brolga_health_finding{finding="group_stalled"}) > 0
         labels: {severity: warning, finding: group_stalled}

@@ -18,3 +18,15 @@ type ReplicaStatus struct {
 	// Queues lists the problems of share groups. It omits the groups and topics that the caller may not describe.
 	Queues []health.QueueProblem `json:"queues,omitempty"`
 }
+
+// GroupProblemsOperation returns GroupProblems. It omits the groups and topics that the caller may not describe.
+const GroupProblemsOperation = "group.problems"
+
+// MaxGroupProblems limits the groups in GroupProblems, and the stuck partitions of each.
+const MaxGroupProblems = 200
+
+// GroupProblems lists the groups that are stuck, falling behind or in a rebalance loop, according to the broker's built-in console. It is
+// empty if the broker has none.
+type GroupProblems struct {
+	Groups []health.Group `json:"groups"`
+}

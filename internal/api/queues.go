@@ -24,3 +24,18 @@ func (a *API) queueStatus(c *Call, query adminapi.QueueQuery) (adminapi.QueueSta
 func (a *API) mayDescribeQueue(c *Call, group, topic string) bool {
 	return a.isAllowed(c, auth.Describe, auth.Group, group) && a.isAllowed(c, auth.Describe, auth.Topic, topic)
 }
+
+func (a *API) groupProblems(c *Call, _ struct{}) (result adminapi.GroupProblems, _ error) {
+	if a.GroupProblems == nil {
+		return result, nil
+	}
+	for _, g := range a.GroupProblems() {
+		g = g.Restrict(func(topic string) bool { return a.isAllowed(c, auth.Describe, auth.Topic, topic) })
+		g.Stuck = g.Stuck[:min(len(g.Stuck), adminapi.MaxGroupProblems)]
+		problem, _ := g.Problem()
+		if problem != "" && len(result.Groups) < adminapi.MaxGroupProblems && a.isAllowed(c, auth.Describe, auth.Group, g.Name) {
+			result.Groups = append(result.Groups, g)
+		}
+	}
+	return result, nil
+}

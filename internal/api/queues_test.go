@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"encoding/json"
 	"testing"
 	"testing/synctest"
@@ -56,6 +57,29 @@ func TestQueuesAreFilteredByPermissions(t *testing.T) {
 		call(adminapi.ReplicaStatusOperation, &status)
 		if q := status.Queues; len(q) != 1 || q[0].Group != "granted" || q[0].Topic != "granted" {
 			t.Errorf("got the problems %+v", q)
+		}
+	})
+}
+
+func TestGroupProblemsAreFilteredByPermissions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const topic, group = 2, 3
+		b := newDataBroker(t)
+		stuck := []health.StuckPartition{{Topic: "other"}, {Topic: "granted"}}
+		b.api.GroupProblems = func() []health.Group {
+			return []health.Group{{Name: "other", Stuck: stuck}, {Name: "granted", Stuck: stuck, Behind: []string{"other"}},
+				{Name: "elsewhere", Stuck: stuck[:1]}}
+		}
+		b.api.Authorizer = &auth.Authorizer{}
+		b.apply(allow(1, topic, "granted", auth.Describe), allow(2, group, "granted", auth.Describe), allow(3, group, "elsewhere", auth.Describe))
+		var resp wire.DocumentResponse
+		b.client().roundTrip(&wire.AdminRequest{Operation: adminapi.GroupProblemsOperation, Arguments: []byte("{}")}, 0, &resp)
+		var got adminapi.GroupProblems
+		if err := json.Unmarshal(resp.Body, &got); err != nil {
+			t.Fatal(resp.ErrorCode, err)
+		}
+		if g := got.Groups; len(g) != 1 || g[0].Name != "granted" || len(g[0].Stuck) != 1 || bytes.Contains(resp.Body, []byte("other")) {
+			t.Errorf("got %s", resp.Body)
 		}
 	})
 }

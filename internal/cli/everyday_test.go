@@ -23,6 +23,7 @@ func TestMistakesAreRejectedBeforeConnecting(t *testing.T) {
 		"topic delete-records t --all=false": "is required", "topic delete-records t --all --partition=": "partition numbers",
 		"topic delete-records t --before-time 1700000000": "milliseconds", "topic delete-records t --before-time=-1h": "expected an age",
 		"group reset-offsets g --to-earliest --to-latest": "cannot be combined", "group delete-offsets g --topic t:": "partition numbers",
+		"group reset-offsets g --topic t --skip-through 1": "one partition",
 		"acl delete -y": "is required", "acl delete --topic t --principal=": "is empty", "acl delete --topic t --host=": "is empty",
 		"acl create --principal a --producer --topic t --deny": "cannot be combined", "acl list --principal user:a": "case-sensitive",
 		"produce t --value v --tombstone": "cannot be combined", "produce t --input json --key-separator :": "cannot be combined",

@@ -68,6 +68,7 @@ func (cl *Client) Group(name string) (GroupState, error) {
 
 // groupStates requests the end offsets after the committed ones, so that no group appears to be ahead of a log.
 func (cl *Client) groupStates(c *operation, g *sampler.Groups) (all []GroupState, _ error) {
+	reported := cl.k.ReportedProblems(c, g)
 	var topics []string
 	for _, s := range g.Groups {
 		topics = append(topics, s.Topics()...)
@@ -79,8 +80,9 @@ func (cl *Client) groupStates(c *operation, g *sampler.Groups) (all []GroupState
 	}
 	for _, name := range g.Names {
 		s := g.Groups[name]
+		s.Progress.Problems = reported[name]
 		state := GroupState{Problem: cl.groupProblem(s), Group: view.Group{
-			GroupRow: groupRow(s, e, view.TrendUnknown), Assignor: s.Assignor, Offsets: offsetRows(s, e), MemberList: memberViews(s, e),
+			GroupRow: cl.k.groupRow(s, e), Assignor: s.Assignor, Offsets: offsetRows(s, e), MemberList: memberViews(s, e),
 		}}
 		for i, row := range state.Offsets {
 			p := sampler.TopicPartition{Topic: row.Topic, Partition: row.Partition}

@@ -40,6 +40,7 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 	}
 	survey := &flowSurvey{k: k, brokers: m.Brokers, errs: make([]error, len(m.Brokers))}
 	b := flowBuilder{groups: groups, ends: ends, readers: readersByTopic(groups, ends), fresh: k.Freshness(), search: search.Search}
+	b.finding = k.groupFinding
 	var rows []view.TopicRow
 	if q.Topic == "" {
 		topics, _ := matchingTopics(m, view.TopicQuery{Internal: q.Internal})

@@ -14,6 +14,7 @@ import (
 // flowBuilder joins the brokers' reports with the groups.
 type flowBuilder struct {
 	groups   *sampler.Groups // may be nil
+	finding  func(s *sampler.Group, topic string) string
 	ends     *sampler.Ends
 	readers  map[string]*readers
 	fresh    *sampler.Freshness
@@ -207,9 +208,10 @@ func (b *flowBuilder) addGroups(v *view.TopicFlow, consumers map[memberKey][]vie
 }
 
 func (b *flowBuilder) group(s *sampler.Group, topic string) view.FlowGroup {
-	row := view.GroupRow{Lag: view.Int64(s.Lag(b.ends, topic))}
+	row := view.GroupRow{Lag: view.Int64(s.Lag(b.ends, topic)), Trend: s.Progress.Trend(topic)}
 	markGroupRow(b.fresh, s, &row)
-	g := view.FlowGroup{Name: s.Name, Type: s.Kind, State: s.State, Lag: row.Lag, StaleSince: row.StaleSince}
+	g := view.FlowGroup{Name: s.Name, Type: s.Kind, State: s.State, Lag: row.Lag, StaleSince: row.StaleSince,
+		Trend: row.Trend, Finding: b.finding(s, topic)}
 	for p, commit := range s.Commits {
 		if p.Topic == topic {
 			g.Committed += commit.Out

@@ -39,7 +39,7 @@ func (c *call) group() (view.Group, error) {
 	if err != nil {
 		return view.Group{}, err
 	}
-	v := view.Group{GroupRow: groupRow(s, e, k.History.TrendOf(s.Name)), Assignor: s.Assignor, Epoch: s.Epoch,
+	v := view.Group{GroupRow: k.groupRow(s, e), Assignor: s.Assignor, Epoch: s.Epoch,
 		Out: s.Out(), AsOf: view.Millis(s.At.UnixMilli())}
 	v.Offsets = c.groupOffsets(k, s, e)
 	v.MemberList = memberViews(s, e)
@@ -53,9 +53,8 @@ func (c *call) group() (view.Group, error) {
 	if oldest >= 0 {
 		v.TimeBehind = &oldest
 	}
-	if pace := v.Out - v.In; v.Lag > 0 && pace > 0 {
-		drain := view.Millis(float64(v.Lag) / pace * 1000)
-		v.DrainMs = &drain
+	if drain := s.Progress.CatchUp; v.Lag > 0 && drain > 0 {
+		v.DrainMs = new(view.Millis(drain.Milliseconds()))
 	}
 	v.History = c.groupCharts(k, time.Hour, s.Name)[s.Name].Lag
 	markGroup(k.Freshness(), s, &v)
@@ -88,7 +87,11 @@ func offsetRows(s *sampler.Group, e *sampler.Ends) []view.GroupOffset {
 		all = append(all, p)
 	}
 	slices.SortFunc(all, sampler.ComparePartitions)
-	var rows []view.GroupOffset
+	stuck := map[sampler.TopicPartition]bool{}
+	for _, p := range s.Progress.Problems.Stuck {
+		stuck[sampler.TopicPartition{Topic: p.Topic, Partition: p.Partition}] = true
+	}
+	var first, rows []view.GroupOffset
 	for _, p := range all {
 		ends := e.Get(p.Topic, p.Partition)
 		row := view.GroupOffset{Topic: p.Topic, Partition: p.Partition, Start: view.Int64(ends.Start), End: view.Int64(ends.End), In: ends.In}
@@ -104,9 +107,13 @@ func offsetRows(s *sampler.Group, e *sampler.Ends) []view.GroupOffset {
 			}
 			row.Problem = offsetProblem(ends, commit.Offset)
 		}
-		rows = append(rows, row)
+		if row.Stuck = stuck[p]; row.Stuck {
+			first = append(first, row)
+		} else {
+			rows = append(rows, row)
+		}
 	}
-	return rows
+	return append(first, rows...)
 }
 
 // groupOffsets is offsetRows with the age of the next record in each partition.

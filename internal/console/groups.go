@@ -2,12 +2,15 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/health"
 )
 
 // latestGroups returns the groups, and the offsets needed to compute their lag.
@@ -59,7 +62,7 @@ func (c *call) refreshRows(k *cluster, g *sampler.Groups, e *sampler.Ends, rows 
 	shown, fresh := k.CurrentGroups(c, g, names...), k.Freshness()
 	for i, name := range names {
 		if s := shown.Get(name); s != g.Get(name) {
-			rows[i] = groupRow(s, e, k.History.TrendOf(name))
+			rows[i] = k.groupRow(s, e)
 			markGroupRow(fresh, s, &rows[i])
 		}
 	}
@@ -104,7 +107,7 @@ func (k *cluster) groupRows(g *sampler.Groups, e *sampler.Ends, q view.GroupQuer
 			q.Type != "" && q.Type != s.Kind || q.Topic != "" && !slices.Contains(topics, q.Topic) {
 			continue
 		}
-		row := groupRow(s, e, k.History.TrendOf(name))
+		row := k.groupRow(s, e)
 		row.Topics = len(topics)
 		markGroupRow(fresh, s, &row)
 		rows = append(rows, row)
@@ -113,9 +116,24 @@ func (k *cluster) groupRows(g *sampler.Groups, e *sampler.Ends, q view.GroupQuer
 	return rows, states
 }
 
-func groupRow(s *sampler.Group, e *sampler.Ends, trend view.Trend) view.GroupRow {
+func (k *cluster) groupRow(s *sampler.Group, e *sampler.Ends) view.GroupRow {
 	return view.GroupRow{Name: s.Name, Type: s.Kind, State: s.State, Protocol: s.ProtocolType, Coordinator: s.Coordinator,
-		Members: len(s.Members), Topics: len(s.Topics()), Lag: view.Int64(s.Lag(e, "")), Trend: trend}
+		Members: len(s.Members), Topics: len(s.Topics()), Lag: view.Int64(s.Lag(e, "")), Trend: s.Progress.Trend(""),
+		Finding: k.groupFinding(s, "")}
+}
+
+// groupFinding returns the phrase for a group's health finding in one topic, or in all topics if topic is empty.
+func (k *cluster) groupFinding(s *sampler.Group, topic string) string {
+	_, phrase := s.Progress.Problems.Restrict(func(t string) bool { return topic == "" || t == topic }).Problem()
+	inTopic := func(partition string) bool {
+		return topic == "" || partition[:strings.LastIndexByte(partition, '-')] == topic
+	}
+	for _, b := range blockingTransactions(k, s) {
+		if slices.ContainsFunc(b.Partitions, inTopic) {
+			return cmp.Or(phrase, health.BlockedPhrase)
+		}
+	}
+	return phrase
 }
 
 func sortGroups(rows []view.GroupRow, by view.GroupSort, desc bool) {
@@ -175,7 +193,6 @@ func (c *call) addTimesBehind(k *cluster, g *sampler.Groups, rows []view.GroupRo
 // with the largest lag.
 func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[string]view.Millis {
 	e := k.Ends.Newest.Load()
-	want := map[sampler.TopicPartition]int64{}
 	worst := map[string]sampler.TopicPartition{}
 	for _, name := range names {
 		s := g.Groups[name]
@@ -187,14 +204,23 @@ func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[st
 			}
 		}
 	}
-	for name, p := range worst {
-		want[p] = g.Groups[name].Commits[p].Offset
-	}
-	ages := k.RecordAges(c, want)
+	ctx, cancel := context.WithTimeout(c, time.Second)
+	defer cancel()
 	times := map[string]view.Millis{}
-	for name, p := range worst {
-		if age, ok := ages[p]; ok {
-			times[name] = age
+	for len(worst) > 0 { // a round reads one offset per partition, but groups can be at different ones
+		want := map[sampler.TopicPartition]int64{}
+		for name, p := range worst {
+			want[p] = g.Groups[name].Commits[p].Offset
+		}
+		ages := k.RecordAges(ctx, want)
+		for name, p := range worst {
+			if want[p] != g.Groups[name].Commits[p].Offset {
+				continue
+			}
+			delete(worst, name)
+			if age, ok := ages[p]; ok {
+				times[name] = age
+			}
 		}
 	}
 	return times

@@ -202,7 +202,8 @@ func TestWhy(t *testing.T) {
 		}
 		return m
 	}
-	waiting, growing := sampler.GroupProgress{Waiting: time.Minute}, sampler.GroupProgress{Growing: true}
+	waiting := sampler.GroupProgress{Waiting: time.Minute}
+	growing := sampler.GroupProgress{Problems: health.Group{Name: "g", Behind: []string{"t"}, BehindSince: time.Unix(1, 0)}}
 	members := []sampler.Member{{ID: "m", Assigned: []sampler.TopicPartition{{Topic: "t", Partition: 0}, {Topic: "t", Partition: 1}}}}
 	for name, c := range map[string]struct {
 		s    sampler.Group
@@ -229,7 +230,7 @@ func TestWhy(t *testing.T) {
 		"few": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0), Progress: growing}, ends(50, 50), nil,
 			view.Group{GroupRow: view.GroupRow{Lag: 100}, Out: 5}, "few_members"},
 		"slow": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0), Progress: growing}, ends(50, 50), nil,
-			view.Group{GroupRow: view.GroupRow{Lag: 100}, Out: 5, In: 10}, "too_slow"},
+			view.Group{GroupRow: view.GroupRow{Lag: 100}, Out: 5, In: 10}, "lag_growing"},
 		"between commits": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(500, 5), nil,
 			view.Group{GroupRow: view.GroupRow{Lag: 505}, Out: 5, In: 10}, "behind"},
 		"stale": {sampler.Group{}, ends(5), nil, view.Group{GroupRow: view.GroupRow{StaleSince: new(view.Millis(1))}}, "status_unknown"},
@@ -241,4 +242,16 @@ func TestWhy(t *testing.T) {
 			t.Errorf("%s: %+v", name, found)
 		}
 	}
+}
+
+func TestGroupsInOnePartitionHaveTheirOwnTimeLag(t *testing.T) {
+	w := newTestEnv(t)
+	w.topic("t", 1)
+	w.fill("t", 1, 40, strconv.Itoa)
+	w.consume("a", "t", 1).Close()
+	w.consume("b", "t", 31).Close()
+	waittest.Until(t, "group a is 30 seconds further behind", func() bool {
+		g := get[view.GroupPage](w, "GET", "groups", nil).Groups
+		return len(g) == 2 && g[0].TimeBehind != nil && g[1].TimeBehind != nil && *g[0].TimeBehind-*g[1].TimeBehind > 25_000
+	})
 }

@@ -66,6 +66,9 @@ func (k *cluster) verdict(r health.Report) view.Verdict {
 	}
 	bootstrap := k.workingBootstrap(r)
 	for _, f := range r.Findings {
+		if cause := r.Find(f.CausedBy); cause != nil && !f.Since.IsZero() && f.Since.Before(k.Since(*cause).Add(-time.Minute)) {
+			f.CausedBy = "" // it began well before its supposed cause
+		}
 		v.Findings = append(v.Findings, k.finding(f, bootstrap))
 	}
 	if len(v.Findings) > 0 {
@@ -76,7 +79,12 @@ func (k *cluster) verdict(r health.Report) view.Verdict {
 
 func (k *cluster) finding(f health.Finding, bootstrap []string) view.Finding {
 	v := view.Finding{Status: view.LevelWarning, Code: string(f.Name), Brief: f.Title(), Sentence: f.Cause, Fix: f.Remedy,
-		Topic: cmp.Or(f.Topics...), Group: cmp.Or(f.Groups...), Producer: (*view.Int64)(f.Producer)}
+		Topic: cmp.Or(f.Topics...), Group: cmp.Or(f.Groups...), Producer: (*view.Int64)(f.Producer),
+		Since: new(view.Millis(k.Since(f).UnixMilli())), CausedBy: string(f.CausedBy)}
+	const maxStuck = 6
+	for _, p := range f.Stuck[:min(len(f.Stuck), maxStuck)] {
+		v.Stuck = append(v.Stuck, view.StuckPartition{Group: p.Group, Topic: p.Topic, Partition: p.Partition, Offset: view.Int64(p.Offset)})
+	}
 	switch f.Name.Severity() {
 	case health.Critical:
 		v.Status = view.LevelBad

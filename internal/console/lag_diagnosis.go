@@ -12,10 +12,6 @@ import (
 	"github.com/brolga-io/brolga/internal/health"
 )
 
-// commitPause is the time without a commit after which it is mentioned as a reason for lag. Consumers
-// commit every five seconds by default.
-const commitPause = 15 * time.Second
-
 // explainLag lists the reasons for a group's lag, the most likely one first. blocked are the transactions
 // that block the group. Only conditions that the health model reports are warnings, because a healthy
 // consumer has some lag between commits.
@@ -31,6 +27,11 @@ func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 		}
 		all[i].Command = line.String()
 		addAffected(&all[i], "topic", topics)
+	}
+	if f := s.Progress.Problems.Finding(); f != nil {
+		f.Groups = nil // this is its page
+		all = slices.DeleteFunc(all, func(reason view.Finding) bool { return reason.Code == "behind" || reason.Code == "caught_up" })
+		all = slices.Insert(all, 0, k.finding(*f, k.Bootstrap))
 	}
 	return all
 }
@@ -69,11 +70,11 @@ func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 			idle++
 		}
 	}
-	waiting, pauseLevel := health.FormatDuration(s.Progress.Waiting), view.LevelInfo
-	if s.Progress.Stalled >= health.StalledAfter {
-		pauseLevel = view.LevelWarning
-	}
+	waiting, slowest := health.FormatDuration(s.Progress.Waiting), s.Progress.Slowest
+	problem, _ := s.Progress.Problems.Problem()
 	switch {
+	case problem == health.GroupRebalancing:
+		idle = 0
 	case len(s.Members) == 0 && s.Kind == kindStreams:
 		add(view.LevelInfo, "no_members", "Start an instance with this application.id.", "The group has no active members.")
 	case len(s.Members) == 0:
@@ -82,16 +83,14 @@ func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 		idle = 0
 		add(view.LevelInfo, "rebalancing", "If this persists, check the consumer logs, session.timeout.ms and max.poll.interval.ms.",
 			"The group is rebalancing (%s).", s.State)
-	case s.Progress.Waiting < commitPause || len(blocked) > 0:
+	case s.Progress.Waiting < health.CommitPause || len(blocked) > 0 || problem != "":
 	case s.Kind == kindShare:
-		add(pauseLevel, "not_accepting", "Check that consumers acknowledge records.", "The start offset has not advanced for %s.", waiting)
+		add(view.LevelInfo, "not_accepting", "Check that consumers acknowledge records.", "The start offset has not advanced for %s.", waiting)
 	default:
-		add(pauseLevel, "not_committing", "Check that the consumers are processing records and committing offsets.",
-			"A partition with lag has had no offset commit for %s.", waiting)
+		add(view.LevelInfo, "not_committing", "Check that the consumers are processing records and committing offsets.",
+			"Partition %s-%d has lag, but has had no offset commit for %s.", slowest.Topic, slowest.Partition, waiting)
 	}
-	if s.Progress.Growing && len(blocked) == 0 {
-		add(view.LevelWarning, "too_slow", "Add consumers, up to one per partition, or speed up record processing.",
-			"Records are produced faster than they are consumed: the lag has grown over several consecutive commits.")
+	if problem == health.LagGrowing {
 		if hot, share := hotPartition(s, e, int64(v.Lag)); hot != nil && len(s.Commits) > 1 {
 			add(view.LevelInfo, "hot_partition", "Distribute the keys more evenly.",
 				"Partition %s-%d accounts for %.0f%% of the lag.", hot.Topic, hot.Partition, share*100)
@@ -107,7 +106,7 @@ func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 		add(view.LevelInfo, "idle_members", "Members beyond the number of partitions do not add throughput.", "%s no assigned partitions.",
 			wording.CountThat(idle, "member", "has", "have"))
 	}
-	if v.DrainMs != nil && v.Trend == view.TrendFalling {
+	if v.DrainMs != nil {
 		add(view.LevelGood, "catching_up", "", "At the current rate, the group will catch up in about %s.",
 			health.FormatDuration(time.Duration(*v.DrainMs)*time.Millisecond))
 	}

@@ -93,7 +93,7 @@ func (c *call) learnFacts(q view.LearnQuery) (view.LearnFacts, error) {
 		}
 	}
 	v.Readers = g.Readers(q.Topic)
-	v.LagWas = view.Int64(k.History.LargestLag(q.Group, c.s.now().Add(-10*time.Minute)))
+	v.LagWas = view.Int64(slices.Max(append(c.groupCharts(k, 10*time.Minute, q.Group)[q.Group].Lag.Values, 0, float64(v.GroupLag))))
 	return v, nil
 }
 

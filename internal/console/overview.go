@@ -67,7 +67,8 @@ func (c *call) laggingGroups(k *cluster, g *sampler.Groups, e *sampler.Ends, top
 	for _, name := range g.Names {
 		s := g.Groups[name]
 		if lag := s.Lag(e, ""); lag > 0 {
-			all = append(all, view.GroupLag{Group: name, State: s.State, Lag: view.Int64(lag), Trend: k.History.TrendOf(name)})
+			all = append(all, view.GroupLag{Group: name, State: s.State, Lag: view.Int64(lag), Trend: s.Progress.Trend(""),
+				Finding: k.groupFinding(s, "")})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b view.GroupLag) int { return cmp.Compare(b.Lag, a.Lag) })

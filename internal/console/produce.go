@@ -206,7 +206,7 @@ const produceTimeout = 20 * time.Second
 
 // writeRecords produces records in order and adds each outcome to result. It returns an error only if no record was
 // written.
-func (c *call) writeRecords(k *cluster, records []*kgo.Record, options sampler.ProducerOptions, result *view.Produced) error {
+func (c *operation) writeRecords(k *cluster, records []*kgo.Record, options sampler.ProducerOptions, result *view.Produced) error {
 	client, release, err := k.Producers.Acquire(options)
 	if err != nil {
 		return err

@@ -1,6 +1,9 @@
 package console
 
-import "github.com/brolga-io/brolga/internal/console/view"
+import (
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/health"
+)
 
 // quorumCommand returns the kafka-metadata-quorum command that shows the same information.
 func (k *cluster) quorumCommand() string {
@@ -14,14 +17,16 @@ func (c *call) quorum() (view.Quorum, error) {
 		return view.Quorum{}, err
 	}
 	v := view.Quorum{Leader: p.LeaderID, LeaderEpoch: p.LeaderEpoch, HighWatermark: view.Int64(p.HighWatermark), Command: c.k.quorumCommand()}
-	end := int64(0)
+	var end, now int64 // of the leader
 	for _, s := range p.CurrentVoters {
 		if s.ReplicaID == p.LeaderID {
-			end = s.LogEndOffset
+			end, now = s.LogEndOffset, s.LastCaughtUpTimestamp
 		}
 	}
 	for _, s := range p.CurrentVoters {
-		v.Voters = append(v.Voters, quorumNode(s.ReplicaID, s.LogEndOffset, end, s.LastFetchTimestamp, s.LastCaughtUpTimestamp))
+		n := quorumNode(s.ReplicaID, s.LogEndOffset, end, s.LastFetchTimestamp, s.LastCaughtUpTimestamp)
+		n.Lagging = now > 0 && s.ReplicaID != p.LeaderID && health.NewVoter(s.ReplicaID, s.LastCaughtUpTimestamp, now).Lagging()
+		v.Voters = append(v.Voters, n)
 	}
 	for _, s := range p.Observers {
 		v.Observers = append(v.Observers, quorumNode(s.ReplicaID, s.LogEndOffset, end, s.LastFetchTimestamp, s.LastCaughtUpTimestamp))

@@ -26,6 +26,9 @@ func (c *operation) resetGroup(group string, in view.Reset) (view.ResetResult, e
 	if group == "" {
 		return view.ResetResult{}, failure.Invalid("", "Group name is required.")
 	}
+	if in.To == view.ResetSkip {
+		return c.skipRecords(group, in.Skip)
+	}
 	k.AwaitRefresh(c, k.Groups, k.Meta)
 	g, _, err := c.latestGroups(k)
 	if err != nil {

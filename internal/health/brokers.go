@@ -87,6 +87,9 @@ func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[Brok
 // maxVoterLag is how long a controller may be behind the leader before it is reported.
 const maxVoterLag = 5 * time.Second
 
+// Lagging reports whether a voter other than the leader has stopped replicating the metadata log.
+func (v Voter) Lagging() bool { return v.Behind < 0 || v.Behind > maxVoterLag }
+
 func (e *evaluation) checkQuorum(q Quorum, brokers map[BrokerState][]int32) {
 	command := []string{"kafka-metadata-quorum", "describe", "--replication"}
 	if q.Leader < 0 {
@@ -101,7 +104,7 @@ func (e *evaluation) checkQuorum(q Quorum, brokers map[BrokerState][]int32) {
 	for _, v := range q.Voters {
 		// A combined node that is down or isolated has been reported as a broker.
 		reported := slices.Contains(brokers[StateDown], v.ID) || slices.Contains(brokers[StateIsolated], v.ID)
-		if v.ID != q.Leader && (v.Behind < 0 || v.Behind > maxVoterLag) && !reported {
+		if v.ID != q.Leader && v.Lagging() && !reported {
 			ids = append(ids, v.ID)
 		}
 	}

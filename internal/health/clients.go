@@ -3,12 +3,10 @@ package health
 import (
 	"fmt"
 	"slices"
-	"time"
 )
 
-// StalledAfter is how long a group may go without a commit while records arrive. It is twice the
-// default commit interval of Kafka Connect, the longest among common clients.
-const StalledAfter = 2 * time.Minute
+// BlockedPhrase describes a blocked group, like the phrases of Group.Problem.
+const BlockedPhrase = "blocked by an open transaction"
 
 // Cause describes the transaction that blocks the group, in one sentence.
 func (b BlockedGroup) Cause() string {
@@ -45,52 +43,36 @@ func GroupTool(groupType string) string {
 	return "kafka-consumer-groups"
 }
 
-func (e *evaluation) checkGroups(groups []Group, blocked []BlockedGroup) {
-	add := func(f Finding, names []string, predicate string) {
-		f.Count, f.Groups = len(names), names
-		f.Summary = "group " + names[0] + " is " + predicate
-		if len(names) > 1 {
-			f.Summary = fmt.Sprintf("%d groups are %s", len(names), predicate)
-		}
-		if f.Command == nil {
-			first := groups[slices.IndexFunc(groups, func(g Group) bool { return g.Name == names[0] })]
-			f.Command = []string{GroupTool(first.Type), "--describe", "--group", first.Name}
-		}
-		e.add(f)
+func (e *evaluation) checkBlocked(blocked []BlockedGroup) {
+	if len(blocked) == 0 {
+		return
 	}
-	var waiting, causes, stalled, growing []string
+	oldest := blocked[0]
+	f := Finding{Name: GroupBlocked, Remedy: oldest.Remedy(), Command: []string{"kafka-transactions", "list"}}
+	var causes []string
 	for _, b := range blocked {
 		causes = append(causes, b.Cause())
-		if !slices.Contains(waiting, b.Group) {
-			waiting = append(waiting, b.Group)
-		}
+		f.Groups = append(f.Groups, b.Group)
 	}
-	if len(blocked) > 0 {
-		f := Finding{Name: GroupBlocked, Cause: sentences(causes), Remedy: blocked[0].Remedy(), Command: []string{"kafka-transactions", "list"}}
-		if producer := blocked[0].Producer; producer >= 0 {
-			f.Producer = &producer
-		}
-		add(f, waiting, "blocked by an open transaction")
+	f.Cause, f.Groups = sentences(causes), distinct(f.Groups)
+	f.Count = len(f.Groups)
+	subject := "an open transaction is"
+	switch {
+	case slices.ContainsFunc(blocked, func(b BlockedGroup) bool { return b.Producer != oldest.Producer }):
+		subject = "open transactions are"
+	case oldest.Hanging:
+		subject = "a hanging transaction is"
+	case oldest.TransactionalID != "":
+		subject = "open transaction " + oldest.TransactionalID + " is"
 	}
-	for _, g := range groups {
-		switch {
-		case slices.Contains(waiting, g.Name):
-		case g.Stalled >= StalledAfter:
-			stalled = append(stalled, g.Name)
-		case g.Growing:
-			growing = append(growing, g.Name)
-		}
+	f.Summary = subject + " blocking " + pick(f.Count, "group "+oldest.Group, count(f.Count, "group"))
+	if oldest.Producer >= 0 {
+		f.Producer = &oldest.Producer
 	}
-	if len(stalled) > 0 {
-		add(Finding{Name: GroupStalled,
-			Cause: fmt.Sprintf("Records are arriving, but the members of %s have not committed offsets for over %s.",
-				list(stalled), FormatDuration(StalledAfter)),
-			Remedy: "Check that the consumers are processing records and committing offsets."}, stalled, "stalled")
+	if oldest.Open > 0 {
+		f.Since = e.now.Add(-oldest.Open)
 	}
-	if len(growing) > 0 {
-		add(Finding{Name: LagGrowing, Cause: "The lag of " + list(growing) + " has grown over several consecutive commits.",
-			Remedy: "Add consumers, up to one per partition, or speed up record processing."}, growing, "falling behind")
-	}
+	e.add(f)
 }
 
 func (e *evaluation) checkConnect(clusters []ConnectCluster) {

@@ -46,7 +46,7 @@ func Evaluate(o Observations) Report {
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale)
 	memory, _ := use(e, "memory limits", o.Memory, MemoryLimit)
 	certificates, _ := use(e, "certificates", o.Certificates, CertificateExpired, CertificateExpiring)
-	groups, _ := use(e, "consumer groups", o.Groups, GroupStalled, LagGrowing)
+	groups, _ := use(e, "consumer groups", o.Groups, GroupRebalancing, GroupStalled, LagGrowing)
 	blocked, _ := use(e, "transactions", o.Blocked, GroupBlocked)
 	queues, _ := use(e, "share groups", o.Queues, QueueRetentionShort, QueueAttemptsExhausted, QueueWindowFull)
 	connect, _ := use(e, "connectors", o.Connect, ConnectorFailed, ConnectUnreachable)
@@ -72,12 +72,14 @@ func Evaluate(o Observations) Report {
 		e.checkBackups(stores)
 		e.checkRestores(stores)
 		e.checkMirrors(mirrors)
-		e.checkGroups(groups, blocked)
+		e.checkBlocked(blocked)
+		e.checkGroups(groups)
 		e.checkQueues(queues)
 	}
 	e.checkConnect(connect)
 	e.checkStale()
 	slices.SortFunc(e.Findings, func(a, b Finding) int { return cmp.Compare(a.Name.rank(), b.Name.rank()) })
+	e.linkCauses(len(brokers.List))
 	e.summarize(len(brokers.List), partitions.Total)
 	return e.Report
 }

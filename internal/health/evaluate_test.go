@@ -22,7 +22,7 @@ func healthy() Observations {
 		LogDirs:      Current([]LogDir{{Broker: 1, Path: "/data", Total: 100 << 30, Usable: 50 << 30, Reserve: 100 << 20}}, now),
 		ObjectStores: Current([]ObjectStore{{Broker: 1, Lag: time.Minute, BacklogBytes: 1 << 30}}, now),
 		Certificates: Current([]Certificate{{Broker: 1, Listener: "listener SSL", NotAfter: now.AddDate(0, 1, 0)}}, now),
-		Groups:       Current([]Group{{Name: "g", Stalled: time.Minute}}, now),
+		Groups:       Current([]Group{{Name: "g"}}, now),
 		Blocked:      Current([]BlockedGroup(nil), now),
 		Connect:      Current([]ConnectCluster{{Name: "etl"}}, now),
 	}
@@ -62,6 +62,10 @@ func queue(name Name, groups ...string) func(*Observations) {
 
 func restore(r Restore) func(*Observations) {
 	return func(o *Observations) { o.ObjectStores.Value[0].Restore = r }
+}
+
+func stick(o *Observations) {
+	o.Groups.Value[0].Stuck = []StuckPartition{{Group: "g", Topic: "t", Partition: 2, Offset: 1297, Client: "c at h"}}
 }
 
 const allWell = "Healthy: 3 brokers, 6 partitions, every replica in sync."
@@ -149,12 +153,17 @@ var faults = []struct {
 	{replicaProblem(CoordinatorFailed), "A coordinator has failed to load on broker 2.", "t-0 on broker 2: detail"},
 	{replicaProblem(RebuildBlocked), "Replicas cannot be rebuilt on broker 2.", "t-0 on broker 2: detail"},
 	{replicaProblem(LostRecords), "Copies of removed records are kept on broker 2.", "t-0 on broker 2: detail"},
-	{func(o *Observations) { o.Groups.Value[0].Growing = true }, "Group g is falling behind.", "commits"},
-	{func(o *Observations) { o.Groups.Value[0].Stalled = StalledAfter }, "Group g is stalled.", "2 minutes"},
+	{func(o *Observations) { o.Groups.Value[0].Behind = []string{"t"} }, "Group g is falling behind.", "commits"},
+	{stick, "Group g is stuck at t-2, offset 1297.", "client c at h"},
+	{func(o *Observations) { stick(o); o.Groups.Value[0].Type = "share" }, "Group g is stalled.", "acknowledge"},
 	{func(o *Observations) {
-		o.Groups.Value[0].Stalled = time.Hour
+		stick(o)
+		o.Groups.Value[0].Loop = &RebalanceLoop{Departures: 4, Client: "d at h"}
+	},
+		"Group g is in a rebalance loop.", "client d at h. The group is also stuck at t-2, offset 1297"},
+	{func(o *Observations) {
 		o.Blocked.Value = []BlockedGroup{{Group: "g", Partitions: []string{"t-0"}, Producer: 7, TransactionalID: "shop", Open: 5 * time.Minute}}
-	}, "Group g is blocked by an open transaction.", "t-0 by transaction shop of producer 7, which has been open for 5 minutes"},
+	}, "Open transaction shop is blocking group g.", "t-0 by transaction shop of producer 7, which has been open for 5 minutes"},
 	{queue(QueueRetentionShort, "a"), "Share group a may lose delayed records.", "retention time of topic jobs"},
 	{queue(QueueAttemptsExhausted, "a", "a"), "Share group a used up delivery attempts within seconds.", "delivery limit"},
 	{queue(QueueWindowFull, "b", "a"), "2 share groups filled the in-flight window with waiting records.", "Group a receives no"},
@@ -191,6 +200,36 @@ func TestEvaluate(t *testing.T) {
 	}
 	if len(missing) > 0 {
 		t.Errorf("no test produces %v", missing)
+	}
+}
+
+func TestConsequencesNameTheirCause(t *testing.T) {
+	for want, inject := range map[string]func(*Observations){
+		"broker_down< under_replicated<broker_down group_stalled<": func(o *Observations) {
+			fail(o, 3, FailedRefused)
+			degrade(o, 1, 1, 2)
+			stick(o)
+		},
+		"broker_down< under_replicated<":        func(o *Observations) { fail(o, 3, FailedRefused); degrade(o, 1, 1, 3) },
+		"disk_full< under_replicated<disk_full": func(o *Observations) { o.LogDirs.Value[0].Full = true; degrade(o, 2, 2, 3) },
+		"broker_down< no_quorum<broker_down under_min_isr<broker_down under_replicated<broker_down group_stalled<broker_down " +
+			"status_unknown<broker_down": func(o *Observations) {
+			fail(o, 2, FailedRefused)
+			fail(o, 3, FailedRefused)
+			degrade(o, 1, 1)
+			stick(o)
+			o.Quorum.Value, o.LogDirs.At = Quorum{Leader: -1}, time.Time{}
+		},
+	} {
+		o := healthy()
+		inject(&o)
+		var got []string
+		for _, f := range Evaluate(o).Findings {
+			got = append(got, string(f.Name+"<"+f.CausedBy))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("got %v, want %s", got, want)
+		}
 	}
 }
 

@@ -50,6 +50,7 @@ const (
 	MirrorLagging          Name = "mirror_lagging"
 	MirrorOffsetsStale     Name = "mirror_offsets_stale"
 	GroupBlocked           Name = "group_blocked"
+	GroupRebalancing       Name = "group_rebalancing"
 	GroupStalled           Name = "group_stalled"
 	LagGrowing             Name = "lag_growing"
 	QueueRetentionShort    Name = "queue_retention_short"
@@ -69,7 +70,7 @@ func Names() []Name {
 		ControllerDown, BrokerFenced, RebuildBlocked, UnderReplicated, LostRecords, DiskLow, MemoryLimit, UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy, CertificateExpiring,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale,
-		GroupBlocked, GroupStalled, LagGrowing, QueueRetentionShort, QueueAttemptsExhausted, QueueWindowFull,
+		GroupBlocked, GroupRebalancing, GroupStalled, LagGrowing, QueueRetentionShort, QueueAttemptsExhausted, QueueWindowFull,
 		ConnectorFailed, ConnectUnreachable,
 		StatusUnknown,
 	}
@@ -115,6 +116,10 @@ type Finding struct {
 	Groups   []string
 	Mirror   string // the first affected mirror
 	Producer *int64 // the producer of a blocking transaction
+
+	Since    time.Time        // when the problem began; zero if the observations do not show it
+	Stuck    []StuckPartition // the first few of each group; none of share groups, which move past a failing record by themselves
+	CausedBy Name             // the finding that explains this one, if any
 }
 
 // Title returns the summary with an initial capital.

@@ -165,14 +165,6 @@ type Certificate struct {
 	NotAfter time.Time
 }
 
-// Group is a consumer group that is not keeping up.
-type Group struct {
-	Name    string
-	Type    string        // classic, consumer, share or streams; "" if unknown
-	Growing bool          // see Progress.Growing
-	Stalled time.Duration // see Progress.Stalled
-}
-
 // BlockedGroup is a group that waits at the last stable offset of some partitions.
 type BlockedGroup struct {
 	Group           string

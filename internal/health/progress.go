@@ -18,6 +18,10 @@ type Progress struct {
 	waitingEnd     int64     // the end offset at that time
 	produced       time.Time // latest observation of new records
 	commits        []commit  // oldest first
+
+	// overdue is the time since the latest commit during which records kept arriving. Idle time does not count, because transaction
+	// markers and incomplete batches leave a healthy group with a constant lag. usual is its recent maximum at a commit.
+	overdue, usual time.Duration
 }
 
 // commit is the state of a partition at an offset commit.
@@ -40,13 +44,26 @@ const (
 	activeWindow = time.Minute
 )
 
+const (
+	// StalledAfter is how long a partition may go without a commit while records arrive, unless its consumer is known to commit rarely.
+	// It is twice the default commit interval of Kafka Connect, the longest among common clients.
+	StalledAfter = 2 * time.Minute
+	// CommitPause is the time without a commit that is worth mentioning. Consumers commit every five seconds by default.
+	CommitPause = 15 * time.Second
+)
+
 // Observe returns the progress after another sample. end must not have been read later than committed.
 func (p Progress) Observe(at time.Time, committed, end int64) Progress {
 	if p.at.IsZero() || committed < p.committed || end < p.end {
 		p = Progress{committed: committed, end: end} // first sample, offset reset or truncation
 	}
+	if !p.waitingSince.IsZero() && p.end-p.waitingEnd >= minGrowth && p.active() {
+		p.overdue += min(at.Sub(p.at), activeWindow)
+	}
 	if committed > p.committed {
 		p.waitingSince = time.Time{}
+		p.usual = max(p.overdue, p.usual/2)
+		p.overdue = 0
 		// The commit happened after the previous sample, so this never overestimates the backlog.
 		c := commit{at, max(0, p.end-committed), end}
 		switch n := len(p.commits); {
@@ -74,19 +91,61 @@ func (p Progress) Waiting() time.Duration {
 	return p.at.Sub(p.waitingSince)
 }
 
-// Stalled is like Waiting, but returns 0 unless records keep arriving. Transaction markers and aborted
-// records can leave a group that has read everything with a constant lag.
-func (p Progress) Stalled() time.Duration {
-	if p.end-p.waitingEnd < minGrowth || p.at.Sub(p.produced) > activeWindow {
-		return 0
+func (p Progress) active() bool { return p.at.Sub(p.produced) < activeWindow }
+
+// Paused reports whether records are arriving and the next commit is late.
+func (p Progress) Paused() bool { return p.active() && p.overdue >= max(CommitPause, 2*p.usual) }
+
+// Stuck reports whether records have arrived for StalledAfter, and for twice the usual time, without a commit. Only a commit ends this.
+func (p Progress) Stuck() bool { return p.overdue >= max(StalledAfter, 2*p.usual) }
+
+// Busy reports whether the consumer is working through a backlog: it commits, but its latest commit has left many records unread.
+func (p Progress) Busy() bool {
+	n := len(p.commits)
+	if n < 2 || p.Waiting() >= max(StalledAfter, 2*p.usual) {
+		return false
 	}
-	return p.Waiting()
+	return p.commits[n-1].backlog > margin(p.commits[0], p.commits[n-1])
+}
+
+// margin returns the largest difference in backlog that can be sampling noise.
+func margin(first, last commit) int64 {
+	rate := float64(last.end-first.end) / last.at.Sub(first.at).Seconds()
+	return max(minGrowth, int64(rate*growthMargin.Seconds()))
+}
+
+// CatchUp estimates the time until the backlog is gone, which is 0 if there is none. It returns false if there is a backlog that has not
+// fallen over several consecutive commits, or if the next commit is late.
+func (p Progress) CatchUp() (time.Duration, bool) {
+	n := len(p.commits)
+	switch {
+	case p.end-p.committed <= minGrowth:
+		return 0, true
+	case n > 1 && p.Waiting() < 2*p.commits[n-1].at.Sub(p.commits[n-2].at): // on time, however rarely it commits
+	case n == 1 || p.Waiting() >= max(CommitPause, 2*p.usual):
+		return 0, false
+	}
+	if !p.Busy() {
+		return 0, true
+	}
+	from := n - 1
+	for from > 0 && p.commits[from-1].backlog > p.commits[from].backlog {
+		from--
+	}
+	first, last := p.commits[from], p.commits[n-1]
+	drop := first.backlog - last.backlog
+	if n-1-from < growthSteps || drop <= margin(first, last) {
+		return 0, false
+	}
+	const longest = 365 * 24 * time.Hour // also prevents an overflow
+	estimate := float64(last.at.Sub(first.at)) * float64(last.backlog) / float64(drop)
+	return time.Duration(min(estimate, float64(longest))), estimate < float64(longest)
 }
 
 // Growing reports whether the backlog has grown over several consecutive commits.
 func (p Progress) Growing() bool {
 	n := len(p.commits)
-	if n <= growthSteps || p.at.Sub(p.produced) > activeWindow {
+	if n <= growthSteps || !p.active() {
 		return false
 	}
 	last, previous := p.commits[n-1], p.commits[n-2]
@@ -95,11 +154,10 @@ func (p Progress) Growing() bool {
 	}
 	for stride := 1; stride <= maxStride && stride*growthSteps < n; stride *= 2 {
 		first := p.commits[n-1-stride*growthSteps]
-		rate := float64(last.end-first.end) / last.at.Sub(first.at).Seconds()
-		margin := max(minGrowth, int64(rate*growthMargin.Seconds()))
-		growing := last.backlog-first.backlog > margin
+		noise := margin(first, last)
+		growing := last.backlog-first.backlog > noise
 		for i := n - 1; growing && i > n-1-stride*growthSteps; i -= stride {
-			growing = p.commits[i].backlog-p.commits[i-stride].backlog > margin/(2*growthSteps)
+			growing = p.commits[i].backlog-p.commits[i-stride].backlog > noise/(2*growthSteps)
 		}
 		if growing {
 			return true

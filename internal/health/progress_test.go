@@ -44,7 +44,7 @@ func (c *consumer) run(length time.Duration) time.Duration {
 	return first
 }
 
-func (c *consumer) warns() bool { return c.progress.Growing() || c.progress.Stalled() >= StalledAfter }
+func (c *consumer) warns() bool { return c.progress.Growing() || c.progress.Stuck() }
 
 func TestConsumerThatKeepsUpIsNeverReported(t *testing.T) {
 	for _, rate := range []float64{0.1, 20, 100_000} {
@@ -74,14 +74,37 @@ func TestSlowConsumerIsReportedUntilItCatchesUp(t *testing.T) {
 	}
 }
 
-func TestStallIsReportedOnlyWhileRecordsArrive(t *testing.T) {
+func TestStallIsReportedUntilTheNextCommit(t *testing.T) {
 	c := consumer{produce: 20, commitEvery: 5 * time.Second, sampleEvery: time.Second}
 	if at := c.run(3 * time.Minute); at < StalledAfter || at > StalledAfter+5*time.Second {
 		t.Errorf("warning after %v", at)
 	}
 	c.produce = 0
-	if c.run(2 * time.Minute); c.warns() {
-		t.Error("a constant lag is reported")
+	if c.run(time.Hour); !c.warns() {
+		t.Error("the stall ended with the traffic")
+	}
+	c.consume = 1
+	if c.run(10 * time.Second); c.warns() {
+		t.Error("still reported after a commit")
+	}
+}
+
+func TestConstantLagIsNotAStall(t *testing.T) {
+	c := consumer{end: 500, commitEvery: 5 * time.Second, sampleEvery: time.Second}
+	if at := c.run(time.Hour); at >= 0 {
+		t.Errorf("warning after %v", at)
+	}
+	c.produce = 100 // the idle hour must not count once records arrive
+	if at := c.run(time.Minute); at >= 0 {
+		t.Errorf("warning %v after the idle time", at)
+	}
+}
+
+func TestRareCommitsAreLearned(t *testing.T) {
+	c := consumer{produce: 20, consume: 60, commitEvery: 10 * time.Minute, sampleEvery: time.Second}
+	c.run(11 * time.Minute)
+	if at := c.run(2 * time.Hour); at >= 0 {
+		t.Errorf("warning after %v", at)
 	}
 }
 

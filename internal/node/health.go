@@ -40,6 +40,18 @@ func (n *Node) Health() health.Report {
 	return health.Evaluate(o)
 }
 
+// groupProblems returns the problems of groups that the node's console has recently observed, if it has one.
+func (n *Node) groupProblems() []health.Group {
+	var o health.Observations
+	if add := n.observeClients.Load(); add != nil {
+		(*add)(&o)
+	}
+	if time.Since(o.Groups.At) > o.Groups.MaxAge {
+		return nil
+	}
+	return o.Groups.Value
+}
+
 // healthFindings returns the values of brolga_health_finding. It omits the findings that this node
 // cannot determine, rather than reporting them as 0.
 func (n *Node) healthFindings() []metrics.Finding {

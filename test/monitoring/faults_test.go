@@ -309,7 +309,15 @@ func TestAlertsForGroups(t *testing.T) {
 	transaction := s.Client(t, kgo.TransactionalID("x"), kgo.TransactionTimeout(10*time.Minute))
 	s.must(transaction.BeginTransaction())
 	s.must(transaction.ProduceSync(ctx, &kgo.Record{Topic: "open"}).FirstErr())
-	s.firesWithin(5*time.Minute, "KafkaGroupBlocked", "KafkaGroupLagGrowing", "KafkaGroupStalled")
+	s.brolga("topics --create --topic idle")
+	join := func() *kgo.Client { return s.Client(t, kgo.ConsumerGroup("loop"), kgo.ConsumeTopics("idle")) }
+	join()
+	restarting := join()
+	s.every(25*time.Second, func() {
+		restarting.Close()
+		restarting = join()
+	})
+	s.firesWithin(5*time.Minute, "KafkaGroupBlocked", "KafkaGroupLagGrowing", "KafkaGroupRebalancing", "KafkaGroupStalled")
 }
 
 func TestAlertsForQueues(t *testing.T) {

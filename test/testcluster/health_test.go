@@ -10,9 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
 )
 
@@ -287,6 +289,35 @@ func TestHealthOfSlowConsumer(t *testing.T) {
 		})
 		stopProducer()
 		h.awaitHealthy()
+	})
+}
+
+// Both groups stop committing while offsets keep arriving, but only one has records to read.
+func TestHealthOfStuckPartition(t *testing.T) {
+	runObserved(t, nil, func(c *Cluster, h *healthObserver) {
+		c.Members[1].Node().ObserveClientsWith(h.console.ObserveClients)
+		c.CreateTopic("aborted", 1)
+		for group, topic := range map[string]string{"g": "t", "idle": "aborted"} {
+			offsets := kadm.Offsets{}
+			offsets.AddOffset(topic, 0, 0, -1)
+			c.noError(c.Admin().CommitAllOffsets(context.Background(), group, offsets))
+			c.Client(kgo.ConsumeTopics(topic), kgo.ConsumerGroup(group), kgo.DisableAutoCommit())
+		}
+		producer := c.Client(kgo.DisableIdempotentWrite(), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		transactional := c.Client(kgo.TransactionalID("shop"))
+		defer repeat(time.Second, func(context.Context) {
+			ctx := context.Background() // an interrupted transaction would stay open
+			producer.Produce(ctx, &kgo.Record{Topic: "t"}, nil)
+			_ = transactional.BeginTransaction()
+			transactional.ProduceSync(ctx, &kgo.Record{Topic: "aborted"})
+			_ = transactional.EndTransaction(ctx, kgo.TryAbort)
+		})()
+		time.Sleep(health.StalledAfter + time.Minute)
+		h.await(health.GroupStalled, "group g is stuck at t-0, offset 0")
+		events := h.console.Store.Events(h.console.Viewer(context.Background()), time.Now(), view.EventQuery{Group: "g", Limit: 1}).Events
+		if len(events) != 1 || events[0].Sentence != "Group g is stuck at t-0, offset 0." {
+			t.Errorf("events: %+v", events)
+		}
 	})
 }
 

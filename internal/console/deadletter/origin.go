@@ -11,7 +11,7 @@ import (
 
 // Origin describes the original position of a dead letter and the error that caused it.
 type Origin struct {
-	By        string // connect, spring, share or streams
+	By        string // connect, spring, share, streams or skip
 	Topic     string
 	Partition int32  // -1 if unknown
 	Offset    int64  // -1 if unknown
@@ -41,7 +41,19 @@ func families() []family {
 			message: "message", at: "delivery.count"},
 		{by: "streams", prefix: "__streams.errors.", topic: "topic", partition: "partition", offset: "offset",
 			class: "exception", message: "message", trace: "stacktrace"},
+		{by: "skip", prefix: skipPrefix, topic: "topic", partition: "partition", offset: "offset", reader: "group"},
 	}
+}
+
+const skipPrefix = "__brolga.skipped."
+
+// Skipped returns the headers for the dead letter of a record that an operator has made a group skip.
+func Skipped(r *kgo.Record, group string) []kgo.RecordHeader {
+	return append(slices.Clone(r.Headers),
+		kgo.RecordHeader{Key: skipPrefix + "topic", Value: []byte(r.Topic)},
+		kgo.RecordHeader{Key: skipPrefix + "partition", Value: []byte(strconv.Itoa(int(r.Partition)))},
+		kgo.RecordHeader{Key: skipPrefix + "offset", Value: []byte(strconv.FormatInt(r.Offset, 10))},
+		kgo.RecordHeader{Key: skipPrefix + "group", Value: []byte(group)})
 }
 
 // latest returns the framework that has handled a record's latest failure. Each appends its headers to the existing ones.

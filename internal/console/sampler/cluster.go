@@ -40,7 +40,6 @@ type Cluster struct {
 	TransactionalIDs *Poller[TransactionalIDs]
 	TopicConfigs     *TopicConfigs
 	Store            *history.Store // shared with the Collector; read it with Viewer
-	History          *History
 	Denials          Denials
 	Changes          atomic.Int64 // incremented on every update
 
@@ -85,7 +84,7 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 		o.Reads = NewReadBudget()
 	}
 	k := &Cluster{Options: o, ID: id, Log: log.With("cluster", wording.Clip(o.Name, 100)), Now: now,
-		Store: history.New(), History: newHistory(), TopicConfigs: newTopicConfigs(), sampleNow: make(chan struct{}, 1)}
+		Store: history.New(), TopicConfigs: newTopicConfigs(), sampleNow: make(chan struct{}, 1)}
 	k.Store = k.Collecting().Store
 	security, secure, err := SecurityOptions(o.Properties, o.Source != view.SourceAdded)
 	if err != nil {
@@ -122,7 +121,7 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 	k.Groups = newPoller(time.Second, unwatchedInterval, k.fetchGroups)
 	k.LogDirs = newPoller(5*time.Second, time.Minute, k.fetchLogDirs)
 	k.metrics = newMetricsSource(secure)
-	k.BrokerMetrics = newPoller(historyStep, unwatchedInterval, k.fetchBrokerMetrics)
+	k.BrokerMetrics = newPoller(watchedSampleInterval, unwatchedInterval, k.fetchBrokerMetrics)
 	k.BrokerMetrics.onUpdate = func(_, _ *BrokerMetrics) { k.Changes.Add(1) }
 	k.Transactions = newPoller(time.Second, 0, k.fetchTransactions)
 	k.TransactionalIDs = newPoller(2*time.Second, 0, k.fetchTransactionalIDs)

@@ -114,6 +114,7 @@ func (k *Cluster) runSamples(ctx context.Context) {
 		previous = current
 		k.Blocked.PollNow()
 		k.connectors.PollNow()
+		k.recordIncidents(ctx)
 		if current.ends == nil {
 			timer.Reset(watchedSampleInterval)
 		} else {

@@ -127,7 +127,6 @@ func addPartitionEvents(b *history.Batch, was, now *Topic) {
 // onGroups records the differences between two lists of groups as events.
 func (k *Cluster) onGroups(was, now *Groups) {
 	k.Changes.Add(1)
-	k.History.groups(k.Ends.Newest.Load(), now)
 	if k.Collector != nil {
 		return
 	}

@@ -97,7 +97,7 @@ func (k *Cluster) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error
 			break
 		}
 	}
-	g.trackProgress(prev, ends)
+	k.trackProgress(ctx, g, prev, ends)
 	return g, nil
 }
 

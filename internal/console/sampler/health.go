@@ -33,6 +33,7 @@ type healthSamplers struct {
 
 	connectors *Poller[connectorStates]
 	prober     prober
+	onsets     onsets
 
 	awaitMu    sync.Mutex
 	awaitUntil time.Time // on the real clock
@@ -41,6 +42,7 @@ type healthSamplers struct {
 func (k *Cluster) openHealth() {
 	k.Probes = newPoller(time.Second, 0, k.fetchProbe)
 	k.Probes.onUpdate = k.onProbe
+	k.onsets.first, k.onsets.announced = map[health.Name]time.Time{}, map[string]time.Time{}
 	k.Blocked = newPoller(time.Second, 0, k.fetchBlockedGroups)
 	k.connectors = newPoller(2*time.Second, 0, k.fetchConnectors)
 }
@@ -147,7 +149,7 @@ func (k *Cluster) hasRecentSamples() bool {
 }
 
 // Diagnose observes a cluster that has not been started, until the result is conclusive or eight
-// seconds have passed. The result has no lag trends, which take several commits to establish.
+// seconds have passed. That is too short to judge the progress of groups, so it asks the brokers about them.
 func (k *Cluster) Diagnose(ctx context.Context) health.Observations {
 	const limit = 8 * time.Second
 	k.running.Go(func() { k.runTopicConfigs(k.ctx) })
@@ -168,7 +170,10 @@ func (k *Cluster) Diagnose(ctx context.Context) health.Observations {
 		defer cancel()
 		k.fetchTopicConfigs(ctx, m.underReplicatedTopics())
 	}
-	return k.observations(ctx)
+	o := k.observations(ctx)
+	reported := k.ReportedProblems(ctx, k.Groups.Newest.Load())
+	o.Groups.Value = slices.SortedFunc(maps.Values(reported), func(a, b health.Group) int { return cmp.Compare(a.Name, b.Name) })
+	return o
 }
 
 // ObserveBrokers returns only the latest samples of the brokers and the quorum. Its cost does not depend
@@ -215,9 +220,9 @@ func (k *Cluster) observeClients(o *health.Observations, maxAge time.Duration) {
 	if g := k.Groups.Newest.Load(); g != nil {
 		o.Groups.At = slices.MinFunc([]time.Time{k.Groups.SampledAt(), k.Ends.SampledAt()}, time.Time.Compare)
 		for _, name := range g.Names {
-			if progress := g.Groups[name].Progress; progress.Growing || progress.Stalled > 0 {
-				o.Groups.Value = append(o.Groups.Value,
-					health.Group{Name: name, Type: g.Groups[name].Kind, Growing: progress.Growing, Stalled: progress.Stalled})
+			problems := g.Groups[name].Progress.Problems
+			if found, _ := problems.Problem(); found != "" {
+				o.Groups.Value = append(o.Groups.Value, problems)
 			}
 		}
 	}

@@ -8,8 +8,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/brolga-io/brolga/internal/console/view"
 )
 
 // A poller's interval depends on whether a page is open and on the duration of its requests.
@@ -135,35 +133,6 @@ func TestSmoothRate(t *testing.T) {
 	for _, was := range []int64{-1, 7000} {
 		if r := smoothRate(5, was, 6000, time.Second); r != 0 {
 			t.Errorf("from %d: %f", was, r)
-		}
-	}
-}
-
-func TestRingAndTrend(t *testing.T) {
-	at := time.UnixMilli(1_700_000_000_000)
-	gh := &groupHistory{}
-	for i := range 2 * historyPoints * int(historyStep/time.Second) {
-		gh.lag.add(at.Add(time.Duration(i)*time.Second), float64(i))
-	}
-	if n := len(gh.lag.times); n > historyPoints || n < historyPoints*8/10 {
-		t.Errorf("%d points", n)
-	}
-	for i := 2; i < len(gh.lag.times); i++ {
-		if gap := gh.lag.times[i-1] - gh.lag.times[i-2]; gap < view.Millis(historyStep.Milliseconds()) {
-			t.Fatalf("points %d ms apart", gap)
-		}
-	}
-	for want, values := range map[view.Trend][]float64{
-		view.TrendGrowing: {10, 20, 30, 40, 50, 60}, view.TrendFalling: {60, 50, 40, 30, 20, 0},
-		view.TrendSteady: {50, 50, 51, 50, 49, 50}, view.TrendUnknown: {5},
-	} {
-		gh := &groupHistory{}
-		for i, v := range values {
-			gh.lag.add(at.Add(time.Duration(i)*historyStep), v)
-			gh.drift.add(at.Add(time.Duration(i)*historyStep), v)
-		}
-		if got := gh.trend(); got != want {
-			t.Errorf("%v: got %s, want %s", values, got, want)
 		}
 	}
 }

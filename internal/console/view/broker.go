@@ -89,6 +89,7 @@ type QuorumNode struct {
 	Lag          Int64   `json:"lag"`
 	LastFetch    *Millis `json:"lastFetch,omitempty"`
 	LastCaughtUp *Millis `json:"lastCaughtUp,omitempty"`
+	Lagging      bool    `json:"lagging,omitempty" doc:"Set for a voter that is not replicating the metadata log."`
 }
 
 // QuorumPlace is a listener endpoint of a controller.

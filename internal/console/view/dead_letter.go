@@ -48,7 +48,7 @@ type Origin struct {
 type OriginKind string
 
 // Values implements Enum.
-func (OriginKind) Values() []string { return []string{"connect", "spring", "share", "streams"} }
+func (OriginKind) Values() []string { return []string{"connect", "spring", "share", "streams", "skip"} }
 
 // Redrive produces dead letters back to their original topics. If Records is empty, it redrives all records present at
 // the start.

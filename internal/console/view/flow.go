@@ -66,6 +66,8 @@ type FlowGroup struct {
 	Lag            Int64        `json:"lag" doc:"Lag in this topic; -1 if unknown."`
 	StaleSince     *Millis      `json:"staleSince,omitempty" doc:"Set if the lag is outdated."`
 	Committed      float64      `json:"committed" doc:"Records of this topic committed per second; -1 if unknown."`
+	Trend          Trend        `json:"trend" doc:"Trend of the lag in this topic."`
+	Finding        string       `json:"finding,omitempty" doc:"The group's health finding, unless it is about other topics."`
 	Clients        []FlowClient `json:"clients"`
 	OmittedClients int          `json:"omittedClients"`
 }

@@ -41,6 +41,7 @@ type GroupRow struct {
 	Lag         Int64   `json:"lag" doc:"Total lag; -1 if it is unknown or the group has no committed offsets."`
 	TimeBehind  *Millis `json:"timeBehind,omitempty" doc:"Age of the oldest unconsumed record; absent if unknown."`
 	Trend       Trend   `json:"trend"`
+	Finding     string  `json:"finding,omitempty" doc:"The group's health finding, such as: stuck at orders-2, offset 1297."`
 
 	LagHistory []float64 `json:"lagHistory" doc:"Lag over the last hour, as at most 30 points. Set only in lists."`
 
@@ -56,10 +57,11 @@ const (
 	TrendSteady  Trend = "steady"
 	TrendGrowing Trend = "growing"
 	TrendFalling Trend = "falling"
+	TrendStuck   Trend = "stuck"
 )
 
 // Values implements Enum.
-func (Trend) Values() []string { return []string{"unknown", "steady", "growing", "falling"} }
+func (Trend) Values() []string { return []string{"unknown", "steady", "growing", "falling", "stuck"} }
 
 // Group is a group with all details.
 type Group struct {
@@ -67,10 +69,10 @@ type Group struct {
 	Assignor   string        `json:"assignor,omitempty"`
 	Epoch      *int32        `json:"epoch,omitempty" doc:"Group epoch. Not set for classic groups."`
 	MemberList []Member      `json:"memberList"`
-	Offsets    []GroupOffset `json:"offsets" doc:"One row per partition, sorted by topic and partition."`
+	Offsets    []GroupOffset `json:"offsets" doc:"One row per partition, sorted by topic and partition, with the stuck ones first."`
 	In         float64       `json:"in" doc:"Records written per second to the partitions that the group consumes; -1 if unknown."`
 	Out        float64       `json:"out" doc:"Records committed per second; -1 if unknown."`
-	DrainMs    *Millis       `json:"drainMs,omitempty" doc:"Estimated time to reach zero lag at the current rates. Absent if the lag is not decreasing."`
+	DrainMs    *Millis       `json:"drainMs,omitempty" doc:"Estimated time to reach zero lag. Absent unless every partition with a backlog is catching up."`
 	Why        []Finding     `json:"why" doc:"Reasons for the lag, most likely first. A group without lag has one finding with status good."`
 	History    Series        `json:"history" doc:"Lag over time."`
 	AsOf       Millis        `json:"asOf"`
@@ -122,6 +124,7 @@ type GroupOffset struct {
 	Out        float64 `json:"out" doc:"Records committed per second; -1 if unknown."`
 	In         float64 `json:"in" doc:"Records written per second; -1 if unknown."`
 	Problem    string  `json:"problem,omitempty" doc:"Problem with the committed offset, for example that it is below the log start offset."`
+	Stuck      bool    `json:"stuck,omitempty" doc:"Whether the committed offset has stopped advancing although records arrive."`
 }
 
 // Queue contains the per-partition delivery state of a share group.
@@ -167,6 +170,24 @@ type Reset struct {
 	DurationMs *Int64            `json:"durationMs,omitempty" doc:"Time before now, if to is duration."`
 	FromGroup  string            `json:"fromGroup,omitempty" doc:"Group whose offsets are copied, if to is group."`
 	Offsets    []PlannedOffset   `json:"offsets,omitempty" doc:"Explicit offsets per partition, if to is plan."`
+	Skip       *Skip             `json:"skip,omitempty" doc:"The records to skip, if to is skip."`
+}
+
+// Skip moves a committed offset past a few records of one partition.
+type Skip struct {
+	Topic           string `json:"topic"`
+	Partition       int32  `json:"partition"`
+	From            *Int64 `json:"from,omitempty" doc:"If set, the request fails unless this is the committed offset."`
+	Through         *Int64 `json:"through,omitempty" doc:"The last offset to skip. Default: that of the next record."`
+	DeadLetterTopic string `json:"deadLetterTopic,omitempty" doc:"An existing topic to copy the records to first."`
+}
+
+// SkipRecord is the preview of a record at or after a committed offset.
+type SkipRecord struct {
+	Offset  Int64   `json:"offset"`
+	Key     Payload `json:"key"`
+	Value   Payload `json:"value"`
+	Skipped bool    `json:"skipped"`
 }
 
 // PlannedOffset is a line of a reset plan.
@@ -190,11 +211,12 @@ const (
 	ResetDuration ResetTo = "duration"
 	ResetGroup    ResetTo = "group"
 	ResetPlan     ResetTo = "plan"
+	ResetSkip     ResetTo = "skip"
 )
 
 // Values implements Enum.
 func (ResetTo) Values() []string {
-	return []string{"earliest", "latest", "current", "offset", "shift", "time", "duration", "group", "plan"}
+	return []string{"earliest", "latest", "current", "offset", "shift", "time", "duration", "group", "plan", "skip"}
 }
 
 // ResetResult contains the offsets before and after a reset.
@@ -205,6 +227,7 @@ type ResetResult struct {
 	Skip       Int64           `json:"skip" doc:"Records that will be skipped."`
 	Blocked    string          `json:"blocked,omitempty" doc:"Reason why the reset is not possible now, for example that the group has active members."`
 	Undo       []PlannedOffset `json:"undo" doc:"A plan that restores the previous offsets, for partitions that had one."`
+	Records    []SkipRecord    `json:"records,omitempty" doc:"If to is skip: the records that are skipped, and up to 5 that follow."`
 }
 
 // ResetRow is the result for one partition.

@@ -57,6 +57,18 @@ type Finding struct {
 
 	Affects []Affected `json:"affects" doc:"What the finding affects: at most 20 brokers, topics and groups each."`
 	Omitted int        `json:"omitted,omitempty" doc:"Number of affected resources that are not listed."`
+
+	Since    *Millis          `json:"since,omitempty" doc:"When the problem began, or when the console first saw it."`
+	CausedBy string           `json:"causedBy,omitempty" doc:"The code of the finding that explains this one."`
+	Stuck    []StuckPartition `json:"stuck,omitempty" doc:"At most 6 partitions in which a group is stuck."`
+}
+
+// StuckPartition is a committed offset that does not advance.
+type StuckPartition struct {
+	Group     string `json:"group"`
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Offset    Int64  `json:"offset"`
 }
 
 // Affected is something that a finding affects.
@@ -142,6 +154,7 @@ type GroupLag struct {
 	Lag        Int64   `json:"lag"`
 	TimeBehind *Millis `json:"timeBehind,omitempty" doc:"Milliseconds."`
 	Trend      Trend   `json:"trend"`
+	Finding    string  `json:"finding,omitempty" doc:"The group's health finding."`
 	StaleSince *Millis `json:"staleSince,omitempty" doc:"Set if the lag is outdated: the time of the last sample, or 0 if there is none."`
 }
 

@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // properties returns the properties file of a broker. It uses standard keys, so that it can be read, changed and used
@@ -44,7 +46,13 @@ func (o *Options) properties(id int32) []byte {
 	line("transaction.state.log.replication.factor", "%d", copies)
 	line("transaction.state.log.min.isr", "%d", inSync)
 	line("group.initial.rebalance.delay.ms", "0")
-	line("console.listener", "none")
+	if id == 1 && o.Console != web.Off {
+		// brolga doctor and brolga group ask a broker's own console about stuck groups. Nobody needs its address.
+		line("console.listener", "http://localhost:0")
+		line("console.read.only", "true")
+	} else {
+		line("console.listener", "none")
+	}
 	if len(o.metricsPorts) > 0 {
 		line("metrics.listener", "http://localhost:%d", o.metricsPorts[id-1])
 	} else {

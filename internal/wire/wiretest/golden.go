@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 )
 
 // Golden checks that a file has exactly one line "name: encoding" for each entry of got. There is deliberately no flag that
@@ -49,6 +50,11 @@ func Documents(t *testing.T, typ reflect.Type) string {
 func fill(t *testing.T, v reflect.Value, counter *int) {
 	switch v.Kind() {
 	case reflect.Struct:
+		if v.Type() == reflect.TypeFor[time.Time]() {
+			*counter++
+			v.Set(reflect.ValueOf(time.Unix(int64(*counter), 0).UTC()))
+			return
+		}
 		for i := range v.NumField() {
 			if f := v.Type().Field(i); !f.Anonymous && f.Tag.Get("json") == "" {
 				t.Errorf("%v.%s has no JSON tag, so renaming it would change the protocol", v.Type(), f.Name)

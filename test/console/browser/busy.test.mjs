@@ -166,8 +166,8 @@ test("an incident is shown as cards whose commands work", slow, async (t) => {
     const store = card("The object store is unavailable on brokers 1, 2, 3.");
     await store.getByRole("link", { name: "Tiered storage" }).waitFor();
     const cause = store.getByText("not a directory");
-    assert.equal(await cause.isVisible(), false);
-    await store.getByText("Cause and remedy").click();
+    assert.equal(await cause.isVisible(), true);
+    await store.getByText("What to do").click();
     await shot(page, "busy-store");
     assert.match(await cause.textContent(), /^Brokers \d, \d/);
     assert.match(await runCommand(store), /Broker 2: .*FAILED/);
@@ -180,12 +180,14 @@ test("an incident is shown as cards whose commands work", slow, async (t) => {
     await page.getByText("The clients of broker 3 are missing (no response)").waitFor();
     await shot(page, "busy-incomplete");
     await visit(page, "overview", "Overview");
-    await card("under-replicated").getByRole("link", { name: "emails" }).waitFor();
+    const consequences = card("Broker 3 is down.").getByRole("group", { name: "Consequences" });
+    await consequences.getByText("under-replicated").click();
+    await consequences.getByRole("link", { name: "emails" }).waitFor();
+    assert.equal(await card("under-replicated").count(), 1);
     assert.match(await runCommand(card("Broker 3 is down.")), /Broker 3 is down/);
-    assert.match(await runCommand(card("under-replicated")), /Topic: orders/);
 
     process.kill(Number(process.env.BROKER_2), "SIGKILL");
-    assert.match(await runCommand(card("No quorum of controllers.")), /No quorum/);
+    assert.match(await runCommand(card("No quorum of controllers")), /No quorum/);
     await card("Each of brokers 2, 3").waitFor();
     await inBothThemes(page, "incident");
     await assertFits(page, "incident");

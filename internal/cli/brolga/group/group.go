@@ -32,11 +32,12 @@ type groupSummary struct {
 	MemberCount *int64 `json:"memberCount"`
 	Lag         *int64 `json:"lag"`
 	Error       string `json:"error,omitempty"`
+	Finding     string `json:"finding,omitempty"`
 }
 
 func summarizeGroup(g console.GroupState) groupSummary {
 	s := groupSummary{Name: g.Name, Type: cmp.Or(g.Type, "classic"), State: g.State, MemberCount: new(int64(g.Members)),
-		Lag: action.Known(g.Lag)}
+		Lag: action.Known(g.Lag), Finding: g.Finding}
 	switch {
 	case g.Problem != nil:
 		s.MemberCount, s.Error = nil, g.Problem.Error()
@@ -117,7 +118,7 @@ func listGroups(c action.Call, selector *action.Selector, args []string, filter 
 			complete = false
 		}
 		all = append(all, s)
-		rows = append(rows, action.Row(s.Name, s.Type, s.State, s.MemberCount, s.Lag, s.Error))
+		rows = append(rows, action.Row(s.Name, s.Type, s.State, s.MemberCount, s.Lag, cmp.Or(s.Error, s.Finding)))
 	}
 	err = c.Print(all, func() {
 		c.List([]string{"GROUP", "TYPE", "STATE", "MEMBERS", "LAG", "NOTE"}, rows, "No groups were found.")
@@ -183,6 +184,9 @@ func describeGroup(c action.Call, name string) (any, error) {
 	var offsets, members [][]string
 	for _, o := range g.Offsets {
 		v := groupOffset{o.Topic, o.Partition, (*int64)(o.Committed), action.Known(o.End), (*int64)(o.Lag), o.Problem}
+		if o.Stuck {
+			v.Note = cmp.Or(v.Note, "stuck")
+		}
 		d.Offsets = append(d.Offsets, v)
 		offsets = append(offsets, action.Row(v.Topic, v.Partition, v.Committed, v.End, v.Lag, v.Note))
 	}
@@ -206,6 +210,9 @@ func describeGroup(c action.Call, name string) (any, error) {
 	}
 	if !c.JSON {
 		c.Table([]string{"GROUP", "TYPE", "STATE", "MEMBERS", "LAG"}, [][]string{action.Row(d.Name, d.Type, d.State, d.MemberCount, d.Lag)})
+		if d.Finding != "" {
+			c.Env.Outln("\nThe group is " + d.Finding + ".")
+		}
 		if len(offsets) > 0 {
 			c.Env.Outln("")
 			c.TrimmedTable([]string{"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "NOTE"}, offsets)

@@ -33,23 +33,27 @@ type offsetChange struct {
 
 func groupResetOffsets(env *process.Env) *cobra.Command {
 	var in view.Reset
-	var to, shift *int64
-	var file string
+	var to, shift, through *int64
+	var file, deadLetters string
 	targets := map[string]view.ResetTo{
 		"to-earliest": view.ResetEarliest, "to-latest": view.ResetLatest, "to-offset": view.ResetOffset, "to-time": view.ResetTime,
-		"shift-by": view.ResetShift, "to-group": view.ResetGroup, "from-file": view.ResetPlan,
+		"shift-by": view.ResetShift, "to-group": view.ResetGroup, "from-file": view.ResetPlan, "skip-through": view.ResetSkip,
 	}
 	targetFlags := slices.Sorted(maps.Keys(targets))
 	cmd := native.New(env, native.Spec{
 		Use: "reset-offsets GROUP", Aliases: []string{"reset", "seek"}, Short: "Make a group read records again, or skip them",
 		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Groups},
 		Long: "Change the offsets of a group whose members have been stopped. Without --topic, this covers all partitions with a " +
-			"committed offset, except for the repartition topics of a streams group.\n\n" + flagtype.TimeHelp,
+			"committed offset, except for the repartition topics of a streams group. --skip-through shows the records that it skips in " +
+			"one partition, and can first copy them to a topic from which brolga redrive sends them back.\n\n" + flagtype.TimeHelp,
 		Example: "brolga group reset-offsets billing --to-earliest --dry-run\n\n# Read the last two hours again\n" +
-			"brolga group reset-offsets billing --to-time 2h\n\n# Skip one record in partition 3\n" +
-			"brolga group reset-offsets billing --topic orders:3 --shift-by 1",
+			"brolga group reset-offsets billing --to-time 2h\n\n# Skip a record that the group is stuck on\n" +
+			"brolga group reset-offsets billing --topic orders:3 --skip-through 1297 --dead-letter-topic orders-dlq",
 		Run: action.Connected(func(c action.Call, args []string) (err error) {
 			in.To, in.Offset, in.Shift = targets[action.Given(c.Call, targetFlags...)[0]], (*view.Int64)(to), (*view.Int64)(shift)
+			if through != nil || deadLetters != "" {
+				return skipRecords(c, args[0], in.Scope, view.Skip{Through: (*view.Int64)(through), DeadLetterTopic: deadLetters})
+			}
 			if file != "" {
 				if in.Offsets, err = readOffsets(file); err != nil {
 					return err
@@ -67,6 +71,9 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 	flags.Var(flagtype.Number(&shift, math.MinInt64, math.MaxInt64), "shift-by", "move by this `number` of offsets; negative to go back")
 	flags.StringVar(&in.FromGroup, "to-group", "", "copy the offsets of this `group`")
 	flags.StringVar(&file, "from-file", "", "CSV `file` with lines of the form topic,partition,offset")
+	flags.Var(flagtype.Offset(&through), "skip-through", "skip the records up to and including this `offset`")
+	flags.StringVar(&deadLetters, "dead-letter-topic", "", "with --skip-through, first copy the records to this existing `topic`")
+	native.CompleteFlag(env, cmd, "dead-letter-topic", native.Topics)
 	native.CompleteFlag(env, cmd, "topic", native.Topics)
 	native.CompleteFlag(env, cmd, "to-group", native.Groups)
 	return cmd
@@ -114,6 +121,28 @@ func resetGroup(c action.Call, group string, in view.Reset) error {
 			ch.Changed = ch.Changed || flagtype.ValueOr(v.Before, -1) != flagtype.ValueOr(v.After, -1)
 			ch.Add(v, v.Topic, v.Partition, v.Before, v.After, v.Note)
 			ch.Fail(name, p.Problem)
+		}
+		return ch, err
+	})
+}
+
+func skipRecords(c action.Call, group string, scope []view.TopicPartitions, in view.Skip) error {
+	if in.Through == nil || len(scope) != 1 || len(scope[0].Partitions) != 1 {
+		return native.Usagef("skipping records requires --skip-through and one partition, as in --topic orders:2")
+	}
+	in.Topic, in.Partition = scope[0].Topic, scope[0].Partitions[0]
+	return c.Execute("Skip these records for group "+group+"?", func(bool) (*action.Change, error) {
+		// The first step fills in in.From, so the second fails if the group has moved on.
+		result, err := c.Cluster.ResetGroup(group, view.Reset{To: view.ResetSkip, Skip: &in})
+		ch := action.ChangeOf(result.Done, "OFFSET", "KEY", "VALUE")
+		ch.Changed = true
+		if result.Blocked != "" {
+			ch.Errors = []string{result.Blocked}
+		}
+		for _, r := range result.Records {
+			if r.Skipped {
+				ch.Add(r, int64(r.Offset), cmp.Or(r.Key.Text, r.Key.Data), cmp.Or(r.Value.Text, r.Value.Data))
+			}
 		}
 		return ch, err
 	})

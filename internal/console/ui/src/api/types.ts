@@ -241,12 +241,25 @@ export interface Finding {
   affects: Affected[];
   /** Number of affected resources that are not listed. */
   omitted?: number;
+  /** When the problem began, or when the console first saw it. */
+  since?: number;
+  /** The code of the finding that explains this one. */
+  causedBy?: string;
+  /** At most 6 partitions in which a group is stuck. */
+  stuck?: StuckPartition[];
 }
 
 export interface Affected {
   /** broker, topic, group, or page for a feature that has a page in the console. */
   kind: string;
   name: string;
+}
+
+export interface StuckPartition {
+  group: string;
+  topic: string;
+  partition: number;
+  offset: Int64;
 }
 
 export interface BrokerTile {
@@ -281,11 +294,13 @@ export interface GroupLag {
   /** Milliseconds. */
   timeBehind?: number;
   trend: Trend;
+  /** The group's health finding. */
+  finding?: string;
   /** Set if the lag is outdated: the time of the last sample, or 0 if there is none. */
   staleSince?: number;
 }
 
-export type Trend = "unknown" | "steady" | "growing" | "falling";
+export type Trend = "unknown" | "steady" | "growing" | "falling" | "stuck";
 
 export interface Event {
   /** Monotonically increasing. */
@@ -742,6 +757,8 @@ export interface GroupRow {
   /** Age of the oldest unconsumed record; absent if unknown. */
   timeBehind?: number;
   trend: Trend;
+  /** The group's health finding, such as: stuck at orders-2, offset 1297. */
+  finding?: string;
   /** Lag over the last hour, as at most 30 points. Set only in lists. */
   lagHistory: number[];
   /** Set if the lag is outdated: the time of the last sample, or 0 if there is none. */
@@ -1345,7 +1362,7 @@ export interface Origin {
   attempts?: number;
 }
 
-export type OriginKind = "connect" | "spring" | "share" | "streams";
+export type OriginKind = "connect" | "spring" | "share" | "streams" | "skip";
 
 export interface Redrive {
   /** Redrive only these records, at most 1000. */
@@ -1535,6 +1552,8 @@ export interface Group {
   /** Age of the oldest unconsumed record; absent if unknown. */
   timeBehind?: number;
   trend: Trend;
+  /** The group's health finding, such as: stuck at orders-2, offset 1297. */
+  finding?: string;
   /** Lag over the last hour, as at most 30 points. Set only in lists. */
   lagHistory: number[];
   /** Set if the lag is outdated: the time of the last sample, or 0 if there is none. */
@@ -1543,13 +1562,13 @@ export interface Group {
   /** Group epoch. Not set for classic groups. */
   epoch?: number;
   memberList: Member[];
-  /** One row per partition, sorted by topic and partition. */
+  /** One row per partition, sorted by topic and partition, with the stuck ones first. */
   offsets: GroupOffset[];
   /** Records written per second to the partitions that the group consumes; -1 if unknown. */
   in: number;
   /** Records committed per second; -1 if unknown. */
   out: number;
-  /** Estimated time to reach zero lag at the current rates. Absent if the lag is not decreasing. */
+  /** Estimated time to reach zero lag. Absent unless every partition with a backlog is catching up. */
   drainMs?: number;
   /** Reasons for the lag, most likely first. A group without lag has one finding with status good. */
   why: Finding[];
@@ -1615,6 +1634,8 @@ export interface GroupOffset {
   in: number;
   /** Problem with the committed offset, for example that it is below the log start offset. */
   problem?: string;
+  /** Whether the committed offset has stopped advancing although records arrive. */
+  stuck?: boolean;
 }
 
 export interface GroupHistory {
@@ -1729,14 +1750,27 @@ export interface Reset {
   fromGroup?: string;
   /** Explicit offsets per partition, if to is plan. */
   offsets?: PlannedOffset[];
+  /** The records to skip, if to is skip. */
+  skip?: Skip;
 }
 
-export type ResetTo = "earliest" | "latest" | "current" | "offset" | "shift" | "time" | "duration" | "group" | "plan";
+export type ResetTo = "earliest" | "latest" | "current" | "offset" | "shift" | "time" | "duration" | "group" | "plan" | "skip";
 
 export interface PlannedOffset {
   topic: string;
   partition: number;
   offset: Int64;
+}
+
+export interface Skip {
+  topic: string;
+  partition: number;
+  /** If set, the request fails unless this is the committed offset. */
+  from?: Int64;
+  /** The last offset to skip. Default: that of the next record. */
+  through?: Int64;
+  /** An existing topic to copy the records to first. */
+  deadLetterTopic?: string;
 }
 
 export interface ResetResult {
@@ -1758,6 +1792,8 @@ export interface ResetResult {
   blocked?: string;
   /** A plan that restores the previous offsets, for partitions that had one. */
   undo: PlannedOffset[];
+  /** If to is skip: the records that are skipped, and up to 5 that follow. */
+  records?: SkipRecord[];
 }
 
 export interface ResetRow {
@@ -1775,6 +1811,13 @@ export interface ResetRow {
   /** Explains an adjustment, for example that the offset was out of range. */
   note?: string;
   problem?: string;
+}
+
+export interface SkipRecord {
+  offset: Int64;
+  key: Payload;
+  value: Payload;
+  skipped: boolean;
 }
 
 export interface DeleteOffsets {
@@ -2075,6 +2118,8 @@ export interface QuorumNode {
   lag: Int64;
   lastFetch?: number;
   lastCaughtUp?: number;
+  /** Set for a voter that is not replicating the metadata log. */
+  lagging?: boolean;
 }
 
 export interface QuorumPlace {
@@ -2689,6 +2734,10 @@ export interface FlowGroup {
   staleSince?: number;
   /** Records of this topic committed per second; -1 if unknown. */
   committed: number;
+  /** Trend of the lag in this topic. */
+  trend: Trend;
+  /** The group's health finding, unless it is about other topics. */
+  finding?: string;
   clients: FlowClient[];
   omittedClients: number;
 }

@@ -40,11 +40,13 @@ export const useCluster = () => useContext(Cluster);
 export const to = {
   cluster: (c: string, page = "overview") => `/clusters/${seg(c)}/${page}`,
   topic: (c: string, topic: string, tab = "messages") => `/clusters/${seg(c)}/topics/${seg(topic)}/${tab}`,
+  record: (c: string, topic: string, partition: number, offset: string) =>
+    `/clusters/${seg(c)}/topics/${seg(topic)}/messages?from=offset&offset=${offset}&partitions=${partition}`,
   group: (c: string, group: string) => `/clusters/${seg(c)}/groups/${seg(group)}`,
   subject: (c: string, subject: string, version?: number, tab = "schema") =>
     `/clusters/${seg(c)}/schemas/${seg(subject)}/${tab}${version ? `?version=${version}` : ""}`,
   transaction: (c: string, producer: string) => `/clusters/${seg(c)}/transactions/${seg(producer)}`,
-  broker: (c: string, broker: number, tab = "configs") => `/clusters/${seg(c)}/brokers/${broker}/${tab}`,
+  broker: (c: string, broker: number, tab = "health") => `/clusters/${seg(c)}/brokers/${broker}/${tab}`,
 };
 
 /** Returns the API path of a cluster resource. */

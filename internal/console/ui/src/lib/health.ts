@@ -1,4 +1,4 @@
-import type { Verdict } from "../api/types.ts";
+import type { Finding, Verdict } from "../api/types.ts";
 
 /** The conditions that determine whether the page shows the current state of the cluster. */
 export interface Liveness {
@@ -25,3 +25,6 @@ export function staleReason({ disconnected, paused, error, verdict }: Liveness):
   if (error || verdict.staleSince !== undefined) return "The cluster is not providing current metadata.";
   return undefined;
 }
+
+/** Returns the findings that do not follow from another one in the list. */
+export const causes = (findings: Finding[]) => findings.filter((f) => !findings.some((other) => other.code === f.causedBy));

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isolatedPoints, timeRange, withGaps } from "./series.ts";
+import { isolatedPoints, smooth, timeRange, withGaps } from "./series.ts";
 
 test("unknown values become gaps, and zero does not", () => {
   assert.deepEqual(withGaps([0, -1, 2]), [0, null, 2]);
@@ -13,4 +13,8 @@ test("a value between two gaps gets a dot", () => {
 test("the time axis fits the data", () => {
   assert.deepEqual(timeRange(1000, 1300), [1000, 1300]);
   assert.deepEqual(timeRange(1295, 1300), [1240, 1300]);
+});
+
+test("smoothing averages over the window and stops at gaps", () => {
+  assert.deepEqual(smooth([0, 5, 10, 15, 20], [0, 10, 0, null, 8], 10), [0, 5, 5, null, 8]);
 });

@@ -1,3 +1,6 @@
+import type { Event, Finding } from "../api/types.ts";
+import { causes } from "./health.ts";
+
 /** Replaces the API's marker for an unknown value (-1) with null, which charts draw as a gap. */
 export const withGaps = (values: number[]) => values.map((v) => (v < 0 ? null : v));
 
@@ -7,5 +10,28 @@ export function isolatedPoints(values: ArrayLike<number | null | undefined>): nu
   return Array.from(values, (_, i) => i).filter((i) => known(i) && !known(i - 1) && !known(i + 1));
 }
 
-/** Returns the range of a time axis in seconds. It fits the data, but spans at least a minute. */
-export const timeRange = (first: number, last: number): [number, number] => [Math.min(first, last - 60), last];
+/** Returns the range of a time axis in seconds. It fits the data, but has at least the given span. */
+export const timeRange = (first: number, last: number, span = 60): [number, number] => [Math.min(first, last - span), last];
+
+/** Returns the mean of each value and those in the preceding window. Gaps remain. */
+export function smooth(times: number[], values: (number | null)[], windowMs: number): (number | null)[] {
+  return values.map((value, i) => {
+    let from = i;
+    while (from > 0 && values[from - 1] !== null && times[i]! - times[from - 1]! < windowMs) from--;
+    return value === null ? null : values.slice(from, i + 1).reduce((sum: number, v) => sum + v!, 0) / (i + 1 - from);
+  });
+}
+
+/** The start of an incident, in Unix milliseconds. */
+export interface Marker {
+  at: number;
+  label: string;
+}
+
+/** Returns a marker for each current cause, and for the warnings and errors among the events before those. */
+export function markers(findings: Finding[], events: Event[] = []): Marker[] {
+  const current = causes(findings).flatMap((f) => (f.since && f.brief ? [{ at: f.since, label: f.brief }] : []));
+  const first = Math.min(...current.map((m) => m.at)) - 30_000; // an event can precede its own finding
+  const earlier = events.filter((e) => e.at < first && (e.status === "bad" || e.status === "warning"));
+  return [...current, ...earlier.map((e) => ({ at: e.at, label: e.sentence }))];
+}

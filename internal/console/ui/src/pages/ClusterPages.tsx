@@ -62,7 +62,7 @@ export function ClusterPages() {
           <BrokersPage />
         </Route>
         <Route path="/clusters/:id/brokers/:broker/:tab?">
-          {(p) => <BrokerPage key={p.broker} broker={Number(p.broker)} tab={p.tab ?? "configs"} />}
+          {(p) => <BrokerPage key={p.broker} broker={Number(p.broker)} tab={p.tab ?? "health"} />}
         </Route>
         <Route path="/clusters/:id/storage">
           <StoragePage />

@@ -2,7 +2,9 @@ import { useState } from "react";
 import { Link } from "wouter";
 import type { Affected, Finding } from "../api/types.ts";
 import { to, useCluster } from "../lib/cluster.ts";
-import { count } from "../lib/format.ts";
+import { count, recent } from "../lib/format.ts";
+import { causes } from "../lib/health.ts";
+import { useSettings } from "../lib/settings.ts";
 import { navItems } from "../shell/Sidebar.tsx";
 import { CommandLine } from "./Command.tsx";
 import css from "./Findings.module.css";
@@ -12,30 +14,76 @@ import { Status } from "./Status.tsx";
 const severities = { bad: "Critical", warning: "Warning", unknown: "Unknown", info: "Note", good: "OK" };
 const initialLinks = 4;
 
-/** Shows each finding as a card: one sentence, links to what it affects, a command and collapsed details. */
+/** Shows a card for each cause, with its start time, links to what it affects, and the findings that follow from it. */
 export function Findings({ findings }: { findings: Finding[] }) {
   return (
     <ul className={css.cards} aria-label="Findings">
-      {findings.map((f) => (
-        <Card key={`${f.code}/${f.producer}`} finding={f} />
+      {causes(findings).map((f) => (
+        <Card key={`${f.code}/${f.producer}`} finding={f} consequences={findings.filter((c) => c.causedBy === f.code)} />
       ))}
     </ul>
   );
 }
 
-function Card({ finding: f }: { finding: Finding }) {
+function Card({ finding: f, consequences }: { finding: Finding; consequences: Finding[] }) {
+  const { zone } = useSettings();
+  const level = consequences.some((c) => c.status === "bad") ? "bad" : f.status;
+  return (
+    <li className={css.card} data-level={level}>
+      <div className={css.head}>
+        <strong>{f.brief ? `${f.brief}.` : f.sentence}</strong>
+        {f.since && <span className={css.since}>since {recent(f.since, zone).slice(0, -3)}</span>}
+        <Status level={level} pill>
+          {severities[level]}
+        </Status>
+      </div>
+      {f.brief && <p>{f.sentence}</p>}
+      <Links finding={f} />
+      {consequences.length > 0 && (
+        <div className={css.consequences} role="group" aria-label="Consequences">
+          <span className="muted">Consequences</span>
+          {consequences.map((c) => (
+            <details key={c.code}>
+              <summary>{c.brief}</summary>
+              <p>
+                {c.sentence} {c.fix}
+              </p>
+              <Links finding={c} />
+            </details>
+          ))}
+        </div>
+      )}
+      {(f.fix || f.command) && (
+        <details>
+          <summary>What to do</summary>
+          {f.fix && <p>{f.fix}</p>}
+          <CommandLine text={f.command ?? ""} />
+        </details>
+      )}
+    </li>
+  );
+}
+
+function Links({ finding: f }: { finding: Finding }) {
   const { id } = useCluster();
   const [expanded, setExpanded] = useState(false);
   const links = expanded ? f.affects : f.affects.slice(0, initialLinks);
   const more = f.affects.length - links.length + (f.omitted ?? 0);
   return (
-    <li className={css.card} data-level={f.status}>
-      <div className={css.head}>
-        <strong>{f.brief ? `${f.brief}.` : f.sentence}</strong>
-        <Status level={f.status} pill>
-          {severities[f.status]}
-        </Status>
-      </div>
+    <>
+      {f.stuck?.map((p) => (
+        <div key={`${p.group}/${p.topic}/${p.partition}`} className={css.stuck}>
+          <span>
+            {p.group} at {p.topic}-{p.partition}, offset {p.offset}
+          </span>
+          <Link className="btn small" href={`${to.record(id, p.topic, p.partition, p.offset)}&message=${p.partition}-${p.offset}`}>
+            View record
+          </Link>
+          <Link className="btn small" href={`${to.group(id, p.group)}?skip=${p.topic}:${p.partition}`}>
+            Skip…
+          </Link>
+        </div>
+      ))}
       <div className={css.links}>
         {links.map((a) => {
           const [href, icon, label] = describe(id, a);
@@ -58,15 +106,7 @@ function Card({ finding: f }: { finding: Finding }) {
           </button>
         )}
       </div>
-      <CommandLine text={f.command ?? ""} />
-      {(f.brief || f.fix) && (
-        <details>
-          <summary>{f.brief ? "Cause and remedy" : "Remedy"}</summary>
-          {f.brief && <p>{f.sentence}</p>}
-          <p>{f.fix}</p>
-        </details>
-      )}
-    </li>
+    </>
   );
 }
 

@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from "react";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
 import { time } from "../lib/format.ts";
-import { isolatedPoints, timeRange } from "../lib/series.ts";
+import { isolatedPoints, type Marker, timeRange } from "../lib/series.ts";
 import { useSettings } from "../lib/settings.ts";
 import css from "./TimeChart.module.css";
 
@@ -23,6 +23,9 @@ interface Props {
   binary?: boolean;
   /** The text to show if there are no values. */
   empty?: string;
+  /** The least span of the time axis. */
+  minutes?: number;
+  markers?: Marker[];
 }
 
 const powersOfTwo = Array.from({ length: 50 }, (_, i) => 2 ** i);
@@ -31,7 +34,7 @@ const steps = [1, 5, 10, 15, 30, 60, 300, 600, 900, 1800, 3600, 7200, 10_800, 21
 const colors = ["--chart-1", "--chart-2", "--chart-3"];
 
 /** A line chart over time, with a gap for each null. The legend shows the latest values, or those under the pointer in any chart. */
-export function TimeChart({ title, label, times, series, format, height = 176, binary, empty }: Props) {
+export function TimeChart({ title, label, times, series, format, height = 176, binary, empty, minutes = 1, markers = [] }: Props) {
   const host = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(null);
   const [at, setAt] = useState<number | null>(null);
@@ -40,12 +43,13 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
   const names = series.map((s) => s.name).join("\n");
   const data: uPlot.AlignedData = [times.map((t) => t / 1000), ...series.map((s) => s.values)];
   const known = series.some((s) => s.values.some((v) => v !== null));
-  const now = useRef({ format });
-  now.current = { format };
+  const now = useRef({ format, markers });
+  now.current = { format, markers };
 
   useEffect(() => {
     const element = host.current!;
     const line = colors.map((v) => resolve(element, v));
+    const warn = resolve(element, "--warn");
     const axis: uPlot.Axis = {
       stroke: resolve(element, "--muted"),
       grid: { stroke: resolve(element, "--line"), width: 1 },
@@ -57,7 +61,7 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
         width: element.clientWidth || 320,
         height,
         legend: { show: false },
-        padding: [8, 8, 0, 0],
+        padding: [14, 24, 0, 0],
         series: [
           {},
           ...names.split("\n").map(
@@ -83,17 +87,20 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
             ...axis,
             size: 64,
             gap: 6,
-            space: 36,
+            space: 20,
             incrs: binary ? powersOfTwo : undefined,
             values: (_, ticks) => distinct(ticks.map((v) => now.current.format(v))),
           },
         ],
         scales: {
-          x: { range: (_, min, max) => timeRange(min, max) },
+          x: { range: (_, min, max) => timeRange(min, max, minutes * 60) },
           y: { range: (_, __, max) => [0, max > 0 ? max * 1.08 : 1] },
         },
         cursor: { y: false, points: { size: 6 }, drag: { x: false, y: false }, sync: { key: "time" } },
-        hooks: { setCursor: [(u) => setAt(u.cursor.left !== undefined && u.cursor.left >= 0 ? (u.cursor.idx ?? null) : null)] },
+        hooks: {
+          draw: [(u) => drawMarkers(u, now.current.markers, warn)],
+          setCursor: [(u) => setAt(u.cursor.left !== undefined && u.cursor.left >= 0 ? (u.cursor.idx ?? null) : null)],
+        },
       },
       data,
       element,
@@ -107,9 +114,9 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
       plot.current = null;
     };
     // The chart is rebuilt only when its appearance changes. New values are set below.
-  }, [names, theme, dark, zone, height]);
+  }, [names, theme, dark, zone, height, minutes]);
 
-  useEffect(() => plot.current?.setData(data), [times, series]);
+  useEffect(() => plot.current?.setData(data), [times, series, markers.map((m) => m.at).join()]);
 
   const shown = series.map((s) => {
     const value = at === null ? s.values.at(-1) : s.values[at];
@@ -134,6 +141,27 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
       </div>
     </div>
   );
+}
+
+/** Draws a dashed line for each marker in the visible range, and labels the first. */
+function drawMarkers(u: uPlot, markers: Marker[], color: string) {
+  const { ctx, bbox } = u;
+  const scale = uPlot.pxRatio;
+  ctx.save();
+  ctx.strokeStyle = color;
+  ctx.fillStyle = color;
+  ctx.lineWidth = scale;
+  ctx.textBaseline = "top";
+  ctx.setLineDash([4 * scale, 3 * scale]);
+  const visible = markers.filter((m) => m.at / 1000 >= u.scales.x!.min!);
+  visible.forEach((m, i) => {
+    const x = Math.min(u.valToPos(m.at / 1000, "x", true), bbox.left + bbox.width);
+    ctx.stroke(new Path2D(`M${x} ${bbox.top}v${bbox.height}`));
+    const left = x > bbox.left + bbox.width / 2;
+    ctx.textAlign = left ? "right" : "left";
+    if (i === 0) ctx.fillText(m.label.length > 40 ? `${m.label.slice(0, 39)}…` : m.label, x + (left ? -4 : 4) * scale, 0);
+  });
+  ctx.restore();
 }
 
 /** Blanks labels that are equal to the next one after rounding. */

@@ -5,11 +5,13 @@ import { Status } from "./Status.tsx";
 /** Shows the trend of a group's lag as a label and an arrow. */
 export function Trend({ trend }: { trend: Kind }) {
   switch (trend) {
+    case "stuck":
+      return <Status level="warning">stuck</Status>;
     case "growing":
       return (
-        <Status level="info">
+        <strong className="nowrap">
           growing <Icon name="up" size={12} />
-        </Status>
+        </strong>
       );
     case "falling":
       return (
@@ -22,4 +24,9 @@ export function Trend({ trend }: { trend: Kind }) {
     default:
       return <span className="muted">–</span>;
   }
+}
+
+/** Shows the health finding of a group, if it has one. */
+export function GroupFinding({ finding }: { finding?: string }) {
+  return finding ? <Status level="warning">{finding}</Status> : null;
 }

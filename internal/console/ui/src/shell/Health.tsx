@@ -4,7 +4,7 @@ import { useConnection, useLive, usePaused } from "../api/live.ts";
 import type { Overview } from "../api/types.ts";
 import { to, useCluster } from "../lib/cluster.ts";
 import { plural, recent } from "../lib/format.ts";
-import { displayedHealth, type Liveness, staleReason } from "../lib/health.ts";
+import { causes, displayedHealth, type Liveness, staleReason } from "../lib/health.ts";
 import { useSettings } from "../lib/settings.ts";
 import { Note, Status } from "../parts/Status.tsx";
 import css from "./Shell.module.css";
@@ -25,13 +25,17 @@ export function HealthBanner() {
   const [path] = useLocation();
   const liveness = useLiveness();
   const health = displayedHealth(liveness);
-  const [first, ...others] = health === liveness.verdict ? (liveness.verdict?.findings ?? []) : [];
+  const [first, ...others] = health === liveness.verdict ? causes(liveness.verdict?.findings ?? []) : [];
   if (!health || path === to.cluster(id, "overview")) return null;
   return (
     <Link href={to.cluster(id, "overview")} className={`clip ${css.verdict}`} aria-live="polite" title={health.sentence}>
       <Status level={health.status} pill>
         <span className="clip">
-          {first && others.length > 0 ? `${first.brief}, and ${plural(others.length, "more problem")}` : health.sentence}
+          {first && others.length > 0
+            ? `${first.brief}, and ${plural(others.length, "more problem")}`
+            : first
+              ? `${first.brief}.`
+              : health.sentence}
         </span>
       </Status>
     </Link>

@@ -8,15 +8,17 @@ import { bytes, count } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { useQuery } from "../../lib/url.ts";
 import { ConfigTable } from "../../parts/ConfigTable.tsx";
+import { Findings } from "../../parts/Findings.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
-import { Empty, PlainTable } from "../../parts/Plain.tsx";
+import { Empty, Facts, PlainTable } from "../../parts/Plain.tsx";
 import { BrokerStatus } from "../../parts/Sampled.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { Tabs } from "../../parts/Tabs.tsx";
+import { useLiveness } from "../../shell/Health.tsx";
 
 const MetricsTab = lazy(() => import("./MetricsTab.tsx"));
 
-/** The page of a broker: configs, log directories, partitions and metrics. */
+/** The page of a broker: health, configs, log directories, partitions and metrics. */
 export default function BrokerPage({ broker, tab }: { broker: number; tab: string }) {
   const { id } = useCluster();
   const live = useLive<Broker>({ kind: "broker", cluster: id, broker });
@@ -42,12 +44,14 @@ export default function BrokerPage({ broker, tab }: { broker: number; tab: strin
       <Tabs
         label="Broker tabs"
         tabs={[
-          { name: "Configs", to: to.broker(id, broker) },
+          { name: "Health", to: to.broker(id, broker) },
+          { name: "Configs", to: to.broker(id, broker, "configs") },
           { name: "Log directories", to: to.broker(id, broker, "logdirs") },
           { name: "Partitions", to: to.broker(id, broker, "partitions") },
           { name: "Metrics", to: to.broker(id, broker, "metrics") },
         ]}
       />
+      {tab === "health" && b && <Health broker={b} />}
       {tab === "configs" && <Configs broker={broker} />}
       {tab === "logdirs" && b && <LogDirs broker={b} />}
       {tab === "metrics" && b && (
@@ -57,6 +61,25 @@ export default function BrokerPage({ broker, tab }: { broker: number; tab: strin
       )}
       {tab === "partitions" && <Partitions broker={broker} />}
     </Page>
+  );
+}
+
+function Health({ broker: b }: { broker: Broker }) {
+  const { verdict } = useLiveness();
+  const findings = verdict?.findings.filter((f) => f.affects.some((a) => a.kind === "broker" && a.name === String(b.id))) ?? [];
+  return (
+    <>
+      {findings.length > 0 ? <Findings findings={findings} /> : verdict && <p className="muted">No finding names this broker.</p>}
+      <Facts
+        facts={[
+          ["Leaders", count(b.leaders)],
+          ["Replicas", count(b.replicas)],
+          ["Out of sync", count(b.outOfSync)],
+          ["Disk usage", bytes(b.bytes)],
+          ["Free space", bytes(b.freeBytes)],
+        ]}
+      />
+    </>
   );
 }
 

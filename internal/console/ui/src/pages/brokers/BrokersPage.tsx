@@ -125,7 +125,15 @@ function QuorumSection() {
               ].map((n) => (
                 <tr key={`${n.role}/${n.id}`}>
                   <td>{n.id}</td>
-                  <td>{n.role === "leader" ? <Status level="good">active, epoch {q.leaderEpoch}</Status> : n.role}</td>
+                  <td>
+                    {n.role === "leader" ? (
+                      <Status level="good">active, epoch {q.leaderEpoch}</Status>
+                    ) : n.lagging ? (
+                      <Status level="warning">follower, down or lagging</Status>
+                    ) : (
+                      n.role
+                    )}
+                  </td>
                   <td className="num">{count(n.logEnd)}</td>
                   <td className="num">{count(n.lag)}</td>
                   <td>{n.lastFetch ? ago(n.lastFetch, now) : "–"}</td>

@@ -8,7 +8,7 @@ import { Status } from "../../parts/Status.tsx";
 import { Name } from "../../parts/Name.tsx";
 
 /** Lists a group's committed offsets by partition. */
-export function GroupOffsets({ offsets }: { offsets: GroupOffset[] }) {
+export function GroupOffsets({ offsets, onSkip }: { offsets: GroupOffset[]; onSkip: (o: GroupOffset) => void }) {
   const { id } = useCluster();
   const columns: Column<GroupOffset>[] = [
     {
@@ -44,9 +44,9 @@ export function GroupOffsets({ offsets }: { offsets: GroupOffset[] }) {
       title: "Consumer",
       width: "minmax(120px, 2.3fr)",
       cell: (o) =>
-        o.problem ? (
+        o.problem || o.stuck ? (
           <Status level="warning">
-            <span title={o.problem}>{o.problem}</span>
+            <span title={o.problem}>{o.problem ?? `stuck: ${o.clientId ?? "unassigned"}`}</span>
           </Status>
         ) : o.clientId ? (
           `${o.clientId} ${o.host ?? ""}`
@@ -60,12 +60,21 @@ export function GroupOffsets({ offsets }: { offsets: GroupOffset[] }) {
       width: "44px",
       cell: (o) =>
         o.committed !== null && (
-          <Link
-            href={`${to.topic(id, o.topic)}?from=offset&offset=${o.committed}&partitions=${o.partition}`}
-            title="View the next records that the group will consume"
-          >
+          <Link href={to.record(id, o.topic, o.partition, o.committed)} title="View the next records that the group will consume">
             view
           </Link>
+        ),
+    },
+    {
+      id: "skip",
+      title: "",
+      width: "60px",
+      cell: (o) =>
+        o.lag !== null &&
+        o.lag !== "0" && (
+          <button type="button" className="btn quiet small" aria-label={`Skip in ${o.topic}-${o.partition}`} onClick={() => onSkip(o)}>
+            Skip…
+          </button>
         ),
     },
   ];
@@ -77,7 +86,7 @@ export function GroupOffsets({ offsets }: { offsets: GroupOffset[] }) {
       row={(i) => offsets[i]}
       rowKey={(o) => `${o.topic}/${o.partition}`}
       minWidth={940}
-      phoneColumns={["topic", "partition", "lag"]}
+      phoneColumns={["topic", "partition", "lag", "skip"]}
       height="480px"
       empty="No committed offsets."
     />

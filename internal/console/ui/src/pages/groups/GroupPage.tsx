@@ -6,6 +6,7 @@ import type { Group, ResetResult } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
 import { count, duration, rate } from "../../lib/format.ts";
 import { disabledBy } from "../../lib/permissions.ts";
+import { useQuery } from "../../lib/url.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Findings } from "../../parts/Findings.tsx";
 import { Menu } from "../../parts/Menu.tsx";
@@ -13,7 +14,7 @@ import { NotFound, Page, Section, Show } from "../../parts/Page.tsx";
 import { Facts } from "../../parts/Plain.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
 import { Term } from "../../parts/Term.tsx";
-import { Trend } from "../../parts/Trend.tsx";
+import { GroupFinding, Trend } from "../../parts/Trend.tsx";
 import { DeleteOffsetsDialog } from "./DeleteOffsetsDialog.tsx";
 import { GroupOffsets } from "./GroupOffsets.tsx";
 import { GroupState } from "./GroupTable.tsx";
@@ -21,6 +22,7 @@ import { LagChart } from "./LagChart.tsx";
 import { Members } from "./Members.tsx";
 import { ResetDialog } from "./ResetDialog.tsx";
 import { ShareQueue } from "./ShareQueue.tsx";
+import { SkipDialog } from "./SkipDialog.tsx";
 import { StreamsTopology } from "./StreamsTopology.tsx";
 import { UndoReset } from "./UndoReset.tsx";
 
@@ -31,6 +33,8 @@ export default function GroupPage({ group }: { group: string }) {
   const [open, setOpen] = useState<"reset" | "offsets" | "delete">();
   const [moved, setMoved] = useState<ResetResult>();
   const live = useLive<Group>({ kind: "group", cluster: id, group });
+  const [query, setQuery] = useQuery();
+  const skip = live.data?.offsets.find((o) => `${o.topic}:${o.partition}` === query.get("skip"));
   const close = () => setOpen(undefined);
   if (live.error?.code === "GROUP_ID_NOT_FOUND")
     return <NotFound title={group} crumbs={<Link href={to.cluster(id, "groups")}>Consumer groups</Link>} what="group" />;
@@ -41,7 +45,12 @@ export default function GroupPage({ group }: { group: string }) {
       aside={
         live.data && (
           <span className="row muted">
-            <GroupState state={live.data.state} stale={live.data.staleSince !== undefined} /> {about(live.data)}
+            {live.data.finding ? (
+              <GroupFinding finding={live.data.finding} />
+            ) : (
+              <GroupState state={live.data.state} stale={live.data.staleSince !== undefined} />
+            )}{" "}
+            {about(live.data)}
           </span>
         )
       }
@@ -82,13 +91,14 @@ export default function GroupPage({ group }: { group: string }) {
               <ShareQueue group={g} />
             ) : (
               <Section title="Partitions">
-                <GroupOffsets offsets={g.offsets} />
+                <GroupOffsets offsets={g.offsets} onSkip={(o) => setQuery({ skip: `${o.topic}:${o.partition}` })} />
               </Section>
             )}
           </>
         )}
       </Show>
       {open === "reset" && live.data && <ResetDialog group={live.data} onClose={close} onDone={setMoved} />}
+      {skip?.committed && <SkipDialog group={group} at={skip} onClose={() => setQuery({ skip: null }, true)} onDone={setMoved} />}
       {open === "offsets" && live.data && <DeleteOffsetsDialog group={live.data} onClose={close} />}
       {open === "delete" && (
         <ChangeDialog
@@ -142,6 +152,7 @@ function Summary({ group: g }: { group: Group }) {
 /** Returns a one-line summary of a group's type, assignor, epoch and coordinator. */
 function about(g: Group): string {
   return [
+    g.finding && g.state,
     kinds[g.type] ?? g.type,
     g.assignor && `assignor ${g.assignor}`,
     g.epoch !== undefined && `epoch ${g.epoch}`,

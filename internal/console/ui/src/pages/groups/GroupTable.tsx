@@ -7,7 +7,7 @@ import { type Column, DataTable, type Sort } from "../../parts/DataTable.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
 import { Sparkline } from "../../parts/Sparkline.tsx";
 import { type Level, Status } from "../../parts/Status.tsx";
-import { Trend } from "../../parts/Trend.tsx";
+import { GroupFinding, Trend } from "../../parts/Trend.tsx";
 import { Name } from "../../parts/Name.tsx";
 
 interface Props {
@@ -88,9 +88,9 @@ function columns(cluster: string): Column<GroupRow>[] {
     {
       id: "state",
       title: "State",
-      width: "96px",
+      width: "minmax(96px, 5fr)",
       sortable: true,
-      cell: (g) => <GroupState state={g.state} stale={g.staleSince !== undefined} />,
+      cell: (g) => (g.finding ? <GroupFinding finding={g.finding} /> : <GroupState state={g.state} stale={g.staleSince !== undefined} />),
     },
     { id: "type", title: "Type", width: "72px", cell: (g) => g.type || g.protocol || "–" },
     { id: "members", title: "Members", width: "64px", num: true, sortable: true, cell: (g) => count(g.members) },

@@ -4,7 +4,7 @@ import type { Group, GroupHistory } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { compact } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
-import { withGaps } from "../../lib/series.ts";
+import { markers, withGaps } from "../../lib/series.ts";
 import { Section } from "../../parts/Page.tsx";
 import { TimeChart } from "../../parts/TimeChart.tsx";
 
@@ -33,7 +33,14 @@ export function LagChart({ group: g }: { group: Group }) {
         </div>
       }
     >
-      <TimeChart label={`Lag of ${g.name}`} times={lag.times} series={series} format={compact} empty="No lag data yet." />
+      <TimeChart
+        label={`Lag of ${g.name}`}
+        times={lag.times}
+        series={series}
+        format={compact}
+        markers={markers(g.why)}
+        empty="No lag data yet."
+      />
     </Section>
   );
 }

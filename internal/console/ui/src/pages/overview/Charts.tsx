@@ -5,13 +5,18 @@ import type { ClusterHistory } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { bytes, compact, duration } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
-import { withGaps } from "../../lib/series.ts";
+import { type Marker, smooth, withGaps } from "../../lib/series.ts";
 import { Show } from "../../parts/Page.tsx";
 import { TimeChart } from "../../parts/TimeChart.tsx";
 import css from "./Overview.module.css";
 
+interface Props {
+  minutes: number;
+  markers: Marker[];
+}
+
 /** The cluster's traffic, lag and request latency over the last minutes. */
-export default function Charts({ minutes }: { minutes: number }) {
+export default function Charts({ minutes, markers }: Props) {
   const { id } = useCluster();
   const paused = usePaused();
   const intervalMs = minutes <= 60 ? 5000 : 60_000;
@@ -20,21 +25,23 @@ export default function Charts({ minutes }: { minutes: number }) {
     (signal) => get<ClusterHistory>(api(id, "/history"), { minutes }, signal),
     paused ? undefined : intervalMs,
   );
-  return <Show of={loaded}>{(h) => <ChartGrid history={h} />}</Show>;
+  return <Show of={loaded}>{(h) => <ChartGrid history={h} minutes={minutes} markers={markers} />}</Show>;
 }
 
-function ChartGrid({ history: h }: { history: ClusterHistory }) {
+function ChartGrid({ history: h, minutes, markers }: Props & { history: ClusterHistory }) {
   const series = useMemo(() => {
     const line = (name: string, values: number[]) => ({ name, values: withGaps(values) });
+    // Commits come in bursts. Both rates are averaged alike, so that they remain comparable.
+    const averaged = (name: string, values: number[]) => ({ name, values: smooth(h.times, withGaps(values), 30_000) });
     const measured = h.bytesIn.some((v) => v >= 0);
     return {
-      records: [line("produced", h.recordsIn), line("committed by groups", h.recordsOut)],
+      records: [averaged("produced", h.recordsIn), averaged("committed by groups", h.recordsOut)],
       bytes: measured ? [line("in", h.bytesIn), line("out", h.bytesOut)] : [line("log growth", h.logGrowth)],
       lag: [line("all groups", h.lag)],
       latency: [line("produce (total time)", h.produceMs), line("fetch (local time)", h.fetchMs)],
     };
   }, [h]);
-  const common = { times: h.times, height: 148, empty: "No data for this period." };
+  const common = { times: h.times, height: 148, minutes, markers, empty: "No data for this period." };
   return (
     <div className={css.charts}>
       <TimeChart title="Records" label="Records per second" series={series.records} format={(v) => `${compact(v)}/s`} {...common} />

@@ -4,7 +4,8 @@ import { useLive } from "../../api/live.ts";
 import type { BrokerTile, Overview } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
 import { bytes, count, duration, plural, rate } from "../../lib/format.ts";
-import { displayedHealth } from "../../lib/health.ts";
+import { causes, displayedHealth } from "../../lib/health.ts";
+import { markers } from "../../lib/series.ts";
 import { useQuery } from "../../lib/url.ts";
 import { Findings } from "../../parts/Findings.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
@@ -12,7 +13,7 @@ import { Empty, Facts, PlainTable } from "../../parts/Plain.tsx";
 import { BrokerStatus, Sampled } from "../../parts/Sampled.tsx";
 import { Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
-import { Trend } from "../../parts/Trend.tsx";
+import { GroupFinding, Trend } from "../../parts/Trend.tsx";
 import { useLiveness } from "../../shell/Health.tsx";
 import { ConnectCard } from "./ConnectCard.tsx";
 import { EventList } from "./EventList.tsx";
@@ -45,7 +46,7 @@ export function OverviewPage() {
             <Health overview={o} />
             {(firstRun || connect) && <ConnectCard firstRun={firstRun} />}
             <Counts overview={o} />
-            <Activity />
+            <Activity overview={o} />
             <Section title="Brokers">
               <Brokers brokers={o.brokers} />
             </Section>
@@ -71,7 +72,7 @@ function Health({ overview: o }: { overview: Overview }) {
   const { findings } = o.verdict;
   const headline =
     findings.length > 0 && "findings" in health
-      ? `${plural(findings.length, "problem needs", "problems need")} attention`
+      ? `${plural(causes(findings).length, "problem needs", "problems need")} attention`
       : health.sentence;
   return (
     <div className={css.verdict}>
@@ -90,9 +91,9 @@ const ranges: [number, string][] = [
   [1440, "24 h"],
 ];
 
-function Activity() {
+function Activity({ overview: o }: { overview: Overview }) {
   const [query, set] = useQuery();
-  const minutes = ranges.find(([m]) => String(m) === query.get("minutes"))?.[0] ?? 60;
+  const minutes = ranges.find(([m]) => String(m) === query.get("minutes"))?.[0] ?? 15;
   return (
     <Section
       title="Activity"
@@ -104,7 +105,7 @@ function Activity() {
               type="button"
               className="btn small"
               aria-pressed={m === minutes}
-              onClick={() => set({ minutes: m === 60 ? null : String(m) }, true)}
+              onClick={() => set({ minutes: m === 15 ? null : String(m) }, true)}
             >
               {name}
             </button>
@@ -114,7 +115,7 @@ function Activity() {
     >
       <div className={css.chartsPlace}>
         <Suspense fallback={null}>
-          <Charts minutes={minutes} />
+          <Charts minutes={minutes} markers={markers(o.verdict.findings, o.events)} />
         </Suspense>
       </div>
     </Section>
@@ -216,7 +217,7 @@ function Lagging({ overview: o }: { overview: Overview }) {
                 <Name of={g.group} />
               </Link>
             </td>
-            <td className="wide-only">{g.state}</td>
+            <td className="wide-only wrap">{g.finding ? <GroupFinding finding={g.finding} /> : g.state}</td>
             <td className="num">
               <Sampled staleSince={g.staleSince}>{count(g.lag)}</Sampled>
             </td>

@@ -21,6 +21,7 @@ const writers: Record<Origin["by"], string> = {
   spring: "Spring Kafka",
   share: "Share group",
   streams: "Kafka Streams",
+  skip: "An operator who skipped it",
 };
 const id = (l: DeadLetter) => `${l.partition}-${l.offset}`;
 

@@ -1,0 +1,176 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/console/deadletter"
+	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/console/wording"
+)
+
+// Limits of a skip, whose records are all shown and held in memory. A single record may have any size.
+const (
+	maxSkipRecords   = 500
+	maxSkipBytes     = 8 << 20
+	followingRecords = 5
+	skipPreviewBytes = 200
+)
+
+// skipRecords moves a committed offset past some records, after their dead letters have been acknowledged.
+func (c *operation) skipRecords(group string, in *view.Skip) (none view.ResetResult, _ error) {
+	if in == nil {
+		return none, failure.Invalid("skip", "Select the records to skip.")
+	}
+	if err := c.checkCommitted(group, in); err != nil {
+		return none, err
+	}
+	records, previews, err := c.readSkipped(in)
+	if err != nil {
+		return none, err
+	}
+	copies, err := c.deadLettersOf(group, in, records)
+	if err != nil {
+		return none, err
+	}
+	move := view.Reset{To: view.ResetPlan, Offsets: []view.PlannedOffset{{Topic: in.Topic, Partition: in.Partition, Offset: *in.Through + 1}}}
+	check := *c
+	check.dryRun = true
+	result, err := check.resetGroup(group, move)
+	switch {
+	case err != nil, c.dryRun:
+	case result.Blocked != "":
+		err = &failure.Error{Status: http.StatusConflict, Code: kerr.NonEmptyGroup.Message, Message: result.Blocked}
+	default:
+		result, err = c.commitSkip(group, in, copies, move)
+	}
+	if err != nil {
+		return none, err
+	}
+	line := c.k.brolgaCommand("group", "reset-offsets", group, "--topic", fmt.Sprintf("%s:%d", in.Topic, in.Partition))
+	line.add("--skip-through", fmt.Sprint(*in.Through))
+	action := "skipped"
+	if in.DeadLetterTopic != "" {
+		action = "copied to " + in.DeadLetterTopic + " and skipped"
+		line.add("--dead-letter-topic", in.DeadLetterTopic)
+	}
+	if c.dryRun {
+		action = "will be " + action
+	}
+	result.Message = fmt.Sprintf("%s of %s-%d %s. The group continues at offset %d.",
+		wording.Count(len(records), "record"), in.Topic, in.Partition, action, *in.Through+1)
+	result.Records, result.Command = previews, line.String()
+	return result, nil
+}
+
+// checkCommitted fails unless the committed offset is in.From, which it fills in if it is nil. It bypasses the samples, which may be old.
+func (c *operation) checkCommitted(group string, in *view.Skip) error {
+	offsets, err := c.k.Admin.FetchOffsets(c, group)
+	if err != nil {
+		return err
+	}
+	switch o, ok := offsets.Lookup(in.Topic, in.Partition); {
+	case !ok || o.Err != nil || o.At < 0:
+		return failure.Invalid("", fmt.Sprintf("The group has no committed offset for %s-%d, or is a share group.", in.Topic, in.Partition))
+	case in.From == nil:
+		in.From = new(view.Int64(o.At))
+	case o.At != int64(*in.From):
+		return &failure.Error{Status: http.StatusConflict, Code: failure.CodeInvalid,
+			Message: fmt.Sprintf("The committed offset of %s-%d is no longer %d.", in.Topic, in.Partition, *in.From),
+			Hint:    "Check whether the group is still stuck, and start again."}
+	}
+	return nil
+}
+
+// readSkipped returns the records to skip, and previews of them and the next few. It fills in the default of in.Through. Aborted records
+// are left out, because a redrive would bring them to life.
+func (c *operation) readSkipped(in *view.Skip) (records []*kgo.Record, previews []view.SkipRecord, _ error) {
+	p, err := c.planStrictQuery(in.Topic, view.MessageQuery{
+		Position: view.PositionOffset, Partitions: []int32{in.Partition}, Offset: in.From, Isolation: view.ReadCommitted,
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	s, size := p.scan(pageBudget), 0
+	err = s.run(c, func(r *kgo.Record) error {
+		in.Through = cmp.Or(in.Through, new(view.Int64(r.Offset)))
+		skipped := r.Offset <= int64(*in.Through)
+		if skipped {
+			records, size = append(records, r), size+recordBytes(r)
+		}
+		switch {
+		case len(records) > maxSkipRecords, len(records) > 1 && size > maxSkipBytes:
+			return failure.Invalid("through", fmt.Sprintf("Skip at most %d records or %d MiB at a time.", maxSkipRecords, maxSkipBytes>>20))
+		case len(previews) == len(records)+followingRecords:
+			return errStopScan
+		}
+		previews = append(previews, view.SkipRecord{Offset: view.Int64(r.Offset), Skipped: skipped,
+			Key: payload(p.decoder.part(r, true), skipPreviewBytes), Value: payload(p.decoder.part(r, false), skipPreviewBytes)})
+		return nil
+	})
+	if err = cmp.Or(err, s.checkFinished()); err != nil {
+		return nil, nil, err
+	}
+	switch first, end := max(int64(*in.From), p.bounds[in.Partition].Start), p.bounds[in.Partition].End; {
+	case len(previews) == 0:
+		return nil, nil, failure.Invalid("", "The partition has no committed records at or after the group's offset.")
+	case int64(*in.Through) < first || int64(*in.Through) >= end:
+		return nil, nil, failure.Invalid("through", fmt.Sprintf("The offset must be between %d and %d.", first, end-1))
+	}
+	return records, previews, nil
+}
+
+// deadLettersOf returns the copies of the skipped records, if a dead-letter topic was selected.
+func (c *operation) deadLettersOf(group string, in *view.Skip, records []*kgo.Record) (copies []*kgo.Record, _ error) {
+	switch in.DeadLetterTopic {
+	case "":
+		return nil, nil
+	case in.Topic:
+		return nil, failure.Invalid("deadLetterTopic", "The dead-letter topic must differ from the topic of the records.")
+	}
+	_, to, err := c.k.findTopic(c, in.DeadLetterTopic)
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range records {
+		copies = append(copies, &kgo.Record{Topic: to.Name, Key: r.Key, Value: r.Value, Headers: deadletter.Skipped(r, group),
+			Partition: in.Partition % int32(len(to.Partitions))}) // one partition keeps them in order
+	}
+	return copies, c.k.checkTopic(c, auth.Write, to.Name)
+}
+
+// commitSkip writes the dead letters and then moves the offset.
+func (c *operation) commitSkip(group string, in *view.Skip, copies []*kgo.Record, move view.Reset) (result view.ResetResult, err error) {
+	var written view.Produced
+	if len(copies) > 0 {
+		err = c.writeRecords(c.k, copies, sampler.ProducerOptions{}, &written)
+	}
+	if written.Written > 0 {
+		c.logChange(c.k, view.Event{Topic: in.DeadLetterTopic,
+			Sentence: fmt.Sprintf("%s copied from %s to %s.", wording.Count(written.Written, "record"), in.Topic, in.DeadLetterTopic)})
+	}
+	if err == nil && written.Failed > 0 {
+		err = failure.Invalid("", written.Problem)
+	}
+	if err == nil {
+		err = c.checkCommitted(group, in)
+	}
+	if err == nil {
+		result, err = c.resetGroup(group, move)
+	}
+	if err != nil && written.Written > 0 {
+		f, _ := failure.Explain(err)
+		partial := *f
+		partial.Message = fmt.Sprintf("%s copied to %s, but the skip failed. %s",
+			wording.CountThat(written.Written, "record", "was", "were"), in.DeadLetterTopic, f.Message)
+		return result, &partial
+	}
+	return result, err
+}

@@ -1,0 +1,85 @@
+import { useState } from "react";
+import { seg } from "../../api/client.ts";
+import type { GroupOffset, Reset, ResetResult } from "../../api/types.ts";
+import { api, useCluster } from "../../lib/cluster.ts";
+import { oneLine } from "../../lib/message.ts";
+import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
+import { Field } from "../../parts/Field.tsx";
+import { PlainTable } from "../../parts/Plain.tsx";
+import { Note, Status } from "../../parts/Status.tsx";
+import { TopicInput } from "../../parts/TopicInput.tsx";
+
+interface Props {
+  group: string;
+  at: GroupOffset;
+  onClose: () => void;
+  onDone: (result: ResetResult) => void;
+}
+
+/** Shows the records after a committed offset, and skips those that the user selects. */
+export function SkipDialog({ group, at: { topic, partition, committed }, onClose, onDone }: Props) {
+  const { id } = useCluster();
+  const [from] = useState(committed!); // not updated, so that the server can tell if the group has moved on
+  const [through, setThrough] = useState("");
+  const [deadLetterTopic, setDeadLetterTopic] = useState("");
+  const body: Reset = { to: "skip", skip: { topic, partition, from, through: through || undefined, deadLetterTopic } };
+  return (
+    <ChangeDialog<ResetResult>
+      title={`Skip records of ${topic}-${partition}`}
+      action="Skip"
+      danger
+      wide
+      onClose={onClose}
+      onDone={onDone}
+      fields={["through"]}
+      change={{ method: "POST", path: api(id, `/groups/${seg(group)}/reset`), body }}
+    >
+      {(dryRun) => (
+        <>
+          <p>
+            Group {group} has committed offset {from}. The record that it fails on may be a later one, because consumers commit only from
+            time to time. The consumer's log usually names it.
+          </p>
+          <div className="fields">
+            <Field label="Skip through offset" hint="Leave empty to skip one record" error={fieldError(dryRun, "through")}>
+              <input className="input" data-first value={through} onChange={(e) => setThrough(e.target.value.replace(/\D/g, ""))} />
+            </Field>
+            <Field label="Dead-letter topic" hint="Optional. The records are copied there first, and can be redriven.">
+              <TopicInput value={deadLetterTopic} onChange={setDeadLetterTopic} />
+            </Field>
+          </div>
+          {dryRun.result && <Preview result={dryRun.result} />}
+        </>
+      )}
+    </ChangeDialog>
+  );
+}
+
+function Preview({ result }: { result: ResetResult }) {
+  return (
+    <>
+      <PlainTable
+        label="Next records"
+        head={
+          <tr>
+            <th>Offset</th>
+            <th>Effect</th>
+            <th>Key</th>
+            <th>Value</th>
+          </tr>
+        }
+      >
+        {result.records?.map((r) => (
+          <tr key={r.offset}>
+            <td>{r.offset}</td>
+            <td>{r.skipped ? <Status level="warning">skipped</Status> : <span className="muted">kept</span>}</td>
+            <td className="mono wrap">{oneLine(r.key)}</td>
+            <td className="mono wrap">{oneLine(r.value)}</td>
+          </tr>
+        ))}
+      </PlainTable>
+      <Note level="info">{result.message}</Note>
+      {result.blocked && <Note level="warning">{result.blocked} You can keep this dialog open meanwhile.</Note>}
+    </>
+  );
+}
