@@ -141,7 +141,7 @@ func (cl *Client) ResetGroup(group string, in view.Reset) (view.ResetResult, err
 			}
 		}
 		isNew := cl.k.Groups.Newest.Load().Get(group) == nil
-		if isNew && len(in.Scope)+len(in.Offsets) == 0 {
+		if isNew && in.Skip == nil && len(in.Scope)+len(in.Offsets) == 0 {
 			return view.ResetResult{}, failure.NotFound("Group " + group + " does not exist. To create it, select its topics.")
 		}
 		result, err := c.resetGroup(group, in)
