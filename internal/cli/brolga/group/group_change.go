@@ -40,6 +40,13 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 		"shift-by": view.ResetShift, "to-group": view.ResetGroup, "from-file": view.ResetPlan, "skip-through": view.ResetSkip,
 	}
 	targetFlags := slices.Sorted(maps.Keys(targets))
+	checkSkip := func(*native.Call) error {
+		onePartition := len(in.Scope) == 1 && len(in.Scope[0].Partitions) == 1
+		if through != nil && !onePartition || through == nil && deadLetters != "" {
+			return native.Usagef("skipping records requires --skip-through and one partition, as in --topic orders:2")
+		}
+		return nil
+	}
 	cmd := native.New(env, native.Spec{
 		Use: "reset-offsets GROUP", Aliases: []string{"reset", "seek"}, Short: "Make a group read records again, or skip them",
 		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Groups},
@@ -51,7 +58,7 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 			"brolga group reset-offsets billing --topic orders:3 --skip-through 1297 --dead-letter-topic orders-dlq",
 		Run: action.Connected(func(c action.Call, args []string) (err error) {
 			in.To, in.Offset, in.Shift = targets[action.Given(c.Call, targetFlags...)[0]], (*view.Int64)(to), (*view.Int64)(shift)
-			if through != nil || deadLetters != "" {
+			if through != nil {
 				return skipRecords(c, args[0], in.Scope, view.Skip{Through: (*view.Int64)(through), DeadLetterTopic: deadLetters})
 			}
 			if file != "" {
@@ -60,7 +67,7 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 				}
 			}
 			return resetGroup(c, args[0], in)
-		}, action.ExactlyOne(targetFlags...), action.AtMostOne("from-file", "topic")),
+		}, action.ExactlyOne(targetFlags...), action.AtMostOne("from-file", "topic"), checkSkip),
 	})
 	flags := cmd.Flags()
 	flags.Var(flagtype.TopicScope(&in.Scope), "topic", "only this `topic`, or some of its partitions as in orders:0,2; can be repeated")
@@ -127,9 +134,6 @@ func resetGroup(c action.Call, group string, in view.Reset) error {
 }
 
 func skipRecords(c action.Call, group string, scope []view.TopicPartitions, in view.Skip) error {
-	if in.Through == nil || len(scope) != 1 || len(scope[0].Partitions) != 1 {
-		return native.Usagef("skipping records requires --skip-through and one partition, as in --topic orders:2")
-	}
 	in.Topic, in.Partition = scope[0].Topic, scope[0].Partitions[0]
 	return c.Execute("Skip these records for group "+group+"?", func(bool) (*action.Change, error) {
 		// The first step fills in in.From, so the second fails if the group has moved on.
