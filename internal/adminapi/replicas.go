@@ -25,8 +25,9 @@ const GroupProblemsOperation = "group.problems"
 // MaxGroupProblems limits the groups in GroupProblems, and the stuck partitions of each.
 const MaxGroupProblems = 200
 
-// GroupProblems lists the groups that are stuck, falling behind or in a rebalance loop, according to the broker's built-in console. It is
-// empty if the broker has none.
+// GroupProblems lists the groups that are stuck, falling behind or in a rebalance loop, according to the broker's built-in console.
 type GroupProblems struct {
 	Groups []health.Group `json:"groups"`
+	// Watched is false if the broker has no console, or the console has no current sample. Groups is then empty.
+	Watched bool `json:"watched"`
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -29,7 +30,9 @@ func (a *API) groupProblems(c *Call, _ struct{}) (result adminapi.GroupProblems,
 	if a.GroupProblems == nil {
 		return result, nil
 	}
-	for _, g := range a.GroupProblems() {
+	var groups []health.Group
+	groups, result.Watched = a.GroupProblems()
+	for _, g := range groups {
 		g = g.Restrict(func(topic string) bool { return a.isAllowed(c, auth.Describe, auth.Topic, topic) })
 		g.Stuck = g.Stuck[:min(len(g.Stuck), adminapi.MaxGroupProblems)]
 		problem, _ := g.Problem()

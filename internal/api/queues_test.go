@@ -66,9 +66,9 @@ func TestGroupProblemsAreFilteredByPermissions(t *testing.T) {
 		const topic, group = 2, 3
 		b := newDataBroker(t)
 		stuck := []health.StuckPartition{{Topic: "other"}, {Topic: "granted"}}
-		b.api.GroupProblems = func() []health.Group {
+		b.api.GroupProblems = func() ([]health.Group, bool) {
 			return []health.Group{{Name: "other", Stuck: stuck}, {Name: "granted", Stuck: stuck, Behind: []string{"other"}},
-				{Name: "elsewhere", Stuck: stuck[:1]}}
+				{Name: "elsewhere", Stuck: stuck[:1]}}, true
 		}
 		b.api.Authorizer = &auth.Authorizer{}
 		b.apply(allow(1, topic, "granted", auth.Describe), allow(2, group, "granted", auth.Describe), allow(3, group, "elsewhere", auth.Describe))

@@ -68,7 +68,7 @@ func (cl *Client) Group(name string) (GroupState, error) {
 
 // groupStates requests the end offsets after the committed ones, so that no group appears to be ahead of a log.
 func (cl *Client) groupStates(c *operation, g *sampler.Groups) (all []GroupState, _ error) {
-	reported := cl.k.ReportedProblems(c, g)
+	reported, _ := cl.k.ReportedProblems(c, g)
 	var topics []string
 	for _, s := range g.Groups {
 		topics = append(topics, s.Topics()...)

@@ -81,6 +81,9 @@ func Evaluate(o Observations) Report {
 	slices.SortFunc(e.Findings, func(a, b Finding) int { return cmp.Compare(a.Name.rank(), b.Name.rank()) })
 	e.linkCauses(len(brokers.List))
 	e.summarize(len(brokers.List), partitions.Total)
+	if o.GroupsUnwatched && len(e.Findings) == 0 {
+		e.Summary += " Groups were not checked for stuck or slow consumers, because no broker has a built-in console that watches them."
+	}
 	return e.Report
 }
 

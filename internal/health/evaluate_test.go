@@ -75,6 +75,8 @@ var faults = []struct {
 	summary, cause string
 }{
 	{func(*Observations) {}, allWell, ""},
+	{func(o *Observations) { o.GroupsUnwatched = true },
+		allWell + " Groups were not checked for stuck or slow consumers, because no broker has a built-in console that watches them.", ""},
 	{func(o *Observations) { fail(o, 2, FailedRefused); o.Quorum.Value.Voters[1].Behind = time.Minute },
 		"Broker 2 is down.", "kafka2:9092 refused the connection"},
 	{func(o *Observations) { fail(o, 2, FailedTimeout).Leaders = 2 }, "Broker 2 is down.", "2 partitions are unavailable"},

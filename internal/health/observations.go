@@ -32,6 +32,9 @@ type Observations struct {
 	Blocked      Sample[[]BlockedGroup]
 	Queues       Sample[[]QueueProblem]
 	Connect      Sample[[]ConnectCluster]
+
+	// GroupsUnwatched is set if there are groups, but nobody has followed their progress for long enough to find a problem.
+	GroupsUnwatched bool
 }
 
 // Brokers is the state of all known brokers.

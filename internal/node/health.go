@@ -40,16 +40,16 @@ func (n *Node) Health() health.Report {
 	return health.Evaluate(o)
 }
 
-// groupProblems returns the problems of groups that the node's console has recently observed, if it has one.
-func (n *Node) groupProblems() []health.Group {
+// groupProblems returns the problems of groups that the node's console has recently observed, or false if there is no such observation.
+func (n *Node) groupProblems() ([]health.Group, bool) {
 	var o health.Observations
 	if add := n.observeClients.Load(); add != nil {
 		(*add)(&o)
 	}
 	if time.Since(o.Groups.At) > o.Groups.MaxAge {
-		return nil
+		return nil, false
 	}
-	return o.Groups.Value
+	return o.Groups.Value, true
 }
 
 // healthFindings returns the values of brolga_health_finding. It omits the findings that this node

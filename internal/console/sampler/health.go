@@ -171,7 +171,8 @@ func (k *Cluster) Diagnose(ctx context.Context) health.Observations {
 		k.fetchTopicConfigs(ctx, m.underReplicatedTopics())
 	}
 	o := k.observations(ctx)
-	reported := k.ReportedProblems(ctx, k.Groups.Newest.Load())
+	reported, watched := k.ReportedProblems(ctx, k.Groups.Newest.Load())
+	o.GroupsUnwatched = !watched
 	o.Groups.Value = slices.SortedFunc(maps.Values(reported), func(a, b health.Group) int { return cmp.Compare(a.Name, b.Name) })
 	return o
 }

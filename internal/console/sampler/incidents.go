@@ -73,11 +73,12 @@ func (k *Cluster) recordIncidents(ctx context.Context) {
 
 // ReportedProblems returns, by name, the problems of the groups in g that the brokers' built-in consoles have found. A command uses them,
 // because it does not run for long enough to find any. Brokers that have no console or do not respond in time contribute none.
-func (k *Cluster) ReportedProblems(ctx context.Context, g *Groups) map[string]health.Group {
-	all := map[string]health.Group{}
+// watched is false if there are groups, but no broker has reported on them.
+func (k *Cluster) ReportedProblems(ctx context.Context, g *Groups) (all map[string]health.Group, watched bool) {
+	all = map[string]health.Group{}
 	m := k.Meta.Newest.Load()
 	if m == nil || g == nil || len(g.Groups) == 0 {
-		return all
+		return all, true
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -92,11 +93,12 @@ func (k *Cluster) ReportedProblems(ctx context.Context, g *Groups) map[string]he
 	}
 	requests.Wait()
 	for _, report := range reports {
+		watched = watched || report.Watched
 		for _, found := range report.Groups {
 			if s := g.Get(found.Name); s != nil {
 				all[s.Name] = s.confirm(found)
 			}
 		}
 	}
-	return all
+	return all, watched
 }
