@@ -47,6 +47,7 @@ services:
     container_name: kafka2
     ports:
       - "${DOCKER_HOST_IP:-127.0.0.1}:9093:9093"
+      - "${DOCKER_HOST_IP:-127.0.0.1}:8090:8090"
       - "${DOCKER_HOST_IP:-127.0.0.1}:8091:8091"
       - "${DOCKER_HOST_IP:-127.0.0.1}:8092:8092"
       - "${DOCKER_HOST_IP:-127.0.0.1}:9405:9405"
@@ -64,7 +65,7 @@ services:
       KAFKA_SCHEMA_REGISTRY_LISTENER: http://0.0.0.0:8091
       KAFKA_HTTP_PROXY_LISTENER: http://0.0.0.0:8092
       KAFKA_METRICS_LISTENER: http://0.0.0.0:9405
-      KAFKA_CONSOLE_LISTENER: none
+      KAFKA_CONSOLE_LISTENER: http://0.0.0.0:8090 # brolga doctor asks the built-in consoles about stuck consumers
       BROLGA_BOOTSTRAP_SERVER: kafka2:19093 # for the commands that you run in this container
     volumes:
       - kafka:/var/lib/kafka/data
@@ -78,6 +79,7 @@ services:
     container_name: kafka3
     ports:
       - "${DOCKER_HOST_IP:-127.0.0.1}:9094:9094"
+      - "${DOCKER_HOST_IP:-127.0.0.1}:8100:8100"
       - "${DOCKER_HOST_IP:-127.0.0.1}:8101:8101"
       - "${DOCKER_HOST_IP:-127.0.0.1}:8102:8102"
       - "${DOCKER_HOST_IP:-127.0.0.1}:9406:9406"
@@ -95,7 +97,7 @@ services:
       KAFKA_SCHEMA_REGISTRY_LISTENER: http://0.0.0.0:8101
       KAFKA_HTTP_PROXY_LISTENER: http://0.0.0.0:8102
       KAFKA_METRICS_LISTENER: http://0.0.0.0:9406
-      KAFKA_CONSOLE_LISTENER: none
+      KAFKA_CONSOLE_LISTENER: http://0.0.0.0:8100
       BROLGA_BOOTSTRAP_SERVER: kafka3:19094 # for the commands that you run in this container
     volumes:
       - kafka:/var/lib/kafka/data
