@@ -19,6 +19,7 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY cmd cmd
 COPY internal internal
+COPY docs docs
 COPY scripts/version.sh scripts/
 # The commit is read from Git's references. go.mod keeps the instruction valid if the context has none.
 COPY go.mod .git* .git/

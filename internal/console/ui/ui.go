@@ -13,6 +13,8 @@ import (
 	"os"
 	"path"
 	"strings"
+
+	"github.com/brolga-io/brolga/docs"
 )
 
 //go:embed all:dist
@@ -38,9 +40,13 @@ func Open(dir string) (*Pages, error) {
 const index = "index.html"
 
 // Serve responds with the file at a path or, if there is none, with the index page, which routes the path on the
-// client. prefix is the console's base path as the browser sees it. It returns false if it can serve neither.
+// client. The path docs/ has the Markdown of the documentation. prefix is the console's base path as the browser sees
+// it. It returns false if it can serve neither.
 func (p *Pages) Serve(w http.ResponseWriter, r *http.Request, name, prefix string) bool {
 	name = strings.TrimPrefix(name, "/")
+	if page, ok := strings.CutPrefix(name, "docs/"); ok {
+		return (&Pages{docs.Files}).file(w, r, page, false)
+	}
 	asset := strings.HasPrefix(name, "assets/")
 	if name != index && fs.ValidPath(name) && !compressed(name) && p.file(w, r, name, asset) {
 		return true
@@ -107,7 +113,7 @@ func contentType(name string) string {
 		return "application/json"
 	case ".woff2":
 		return "font/woff2"
-	case ".txt":
+	case ".txt", ".md":
 		return "text/plain; charset=utf-8"
 	}
 	if t := mime.TypeByExtension(path.Ext(name)); t != "" {
