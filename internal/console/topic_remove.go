@@ -49,7 +49,7 @@ func (c *call) deleteTopic() (view.Done, error) {
 	done := view.Done{Command: k.command("kafka-topics", "--delete", "--topic", topicPattern(t.Name)).String(), DryRun: c.dryRun,
 		Message: fmt.Sprintf("Topic %s was deleted.", t.Name)}
 	done.Warnings = schemasWarning(losesSchemas, t.Name)
-	if t.IsInternal() {
+	if t.IsInternal() && t.Name != schemasTopic {
 		done.Warnings = append(done.Warnings, "This is an internal topic that stores committed offsets or transaction state.")
 	}
 	if c.dryRun {

@@ -31,7 +31,7 @@ func (c *operation) deleteTopics(k *cluster, topics []string) (view.BulkResult, 
 			continue
 		}
 		there = append(there, name)
-		if t.IsInternal() {
+		if t.IsInternal() && name != schemasTopic {
 			internal++
 		}
 	}

@@ -195,5 +195,7 @@ func (m *Metadata) Topic(name string) (*Topic, error) {
 	return t, t.Problem
 }
 
-// IsInternal reports whether the topic is marked as internal or its name starts with two underscores.
-func (t *Topic) IsInternal() bool { return t.Internal || strings.HasPrefix(t.Name, "__") }
+// IsInternal reports whether the topic is marked as internal, belongs to the schema registry, or starts with two underscores.
+func (t *Topic) IsInternal() bool {
+	return t.Internal || t.Name == "_schemas" || strings.HasPrefix(t.Name, "__")
+}
