@@ -39,8 +39,9 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 		v.Warnings = append(v.Warnings, "Some groups may be missing, because their coordinator did not respond.")
 	}
 	survey := &flowSurvey{k: k, brokers: m.Brokers, errs: make([]error, len(m.Brokers))}
-	b := flowBuilder{groups: groups, ends: ends, readers: readersByTopic(groups, ends), fresh: k.Freshness(), search: search.Search}
-	b.finding = k.groupFinding
+	b := flowBuilder{groups: groups, ends: ends, readers: readersByTopic(groups, ends), search: search.Search, finding: k.groupFinding}
+	fresh := k.Freshness()
+	b.markStale = func(s *sampler.Group, row *view.GroupRow) { markGroupRow(fresh, s, row) }
 	var rows []view.TopicRow
 	if q.Topic == "" {
 		topics, _ := matchingTopics(m, view.TopicQuery{Internal: q.Internal})
@@ -48,37 +49,63 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 		if b.search != "" && slices.ContainsFunc(used, func(r *adminapi.FlowTopics) bool { return r.Overflow }) {
 			v.Warnings = append(v.Warnings, "The search may miss clients, because there are more than the brokers can track.")
 		}
-		rows = b.selectTopics(k.describeTopics(topics), used, q.Sort)
+		rows = b.selectTopics(k.describeTopics(topics), used, q)
 	} else if t := m.Topics[q.Topic]; t != nil {
 		rows = k.describeTopics([]*sampler.Topic{t})
 	}
 	const defaultLimit = 20
-	v.Matched, rows = len(rows), pageOf(rows, q.Offset, min(cmp.Or(max(q.Limit, 0), defaultLimit), adminapi.MaxFlowTopics))
-	query := adminapi.FlowQuery{FlowSearch: search}
-	for _, row := range rows {
-		query.Topics = append(query.Topics, row.Name)
+	v.Matched = len(rows)
+	if q.Graph {
+		rows, _ = firstOf(rows, maxGraphTopics)
+	} else {
+		rows = pageOf(rows, q.Offset, min(cmp.Or(max(q.Limit, 0), defaultLimit), adminapi.MaxFlowTopics))
 	}
-	b.reports = askBrokers[adminapi.Flows](c, survey, adminapi.FlowClientsOperation, query)
-	b.complete = len(b.reports) == len(m.Brokers)
-	if b.complete {
-		k.addPolicies(c, rows)
+	unattributed, err := c.addFlows(&v, &b, survey, rows)
+	if err != nil {
+		return view.DataFlow{}, err
 	}
-	for _, row := range rows {
-		t := b.topic(row, adminapi.MaxFlows/len(rows))
-		if err := c.memory.add(flowBytes(&t)); err != nil {
-			return view.DataFlow{}, err
-		}
-		v.Topics = append(v.Topics, t)
-	}
-	v.Restricted = slices.ContainsFunc(b.reports, func(r *adminapi.Flows) bool { return r.Restricted })
-	if slices.ContainsFunc(b.reports, func(r *adminapi.Flows) bool { return r.Unattributed }) {
+	if unattributed {
 		v.Warnings = append(v.Warnings, "Some of your clients may be missing, because there are more clients than the brokers can track.")
 	}
-	v.Unsupported = len(b.reports) == 0 && slices.ContainsFunc(survey.errs, adminapi.IsUnsupported)
+	if q.Graph {
+		apps := applicationsOf(groups)
+		for i, t := range v.Topics {
+			v.Links = append(v.Links, apps.links(&t)...)
+			v.Topics[i] = view.TopicFlow{Topic: t.Topic, Written: t.Written, OmittedGroups: t.OmittedGroups}
+		}
+	}
+	v.Unsupported = !slices.Contains(survey.errs, nil) && slices.ContainsFunc(survey.errs, adminapi.IsUnsupported)
 	if !v.Unsupported {
 		v.Warnings = append(survey.warnings(), v.Warnings...)
 	}
 	return v, nil
+}
+
+// addFlows asks the brokers for the clients of the topics, in batches. It reports whether some traffic has no known user.
+func (c *call) addFlows(v *view.DataFlow, b *flowBuilder, survey *flowSurvey, rows []view.TopicRow) (unattributed bool, err error) {
+	for batch := range slices.Chunk(rows, adminapi.MaxFlowTopics) {
+		query := adminapi.FlowQuery{FlowSearch: adminapi.FlowSearch{Search: b.search}}
+		for _, row := range batch {
+			query.Topics = append(query.Topics, row.Name)
+		}
+		b.reports = askBrokers[adminapi.Flows](c, survey, adminapi.FlowClientsOperation, query)
+		b.complete = len(b.reports) == len(survey.brokers)
+		if b.complete {
+			c.k.addPolicies(c, batch)
+		}
+		for _, row := range batch {
+			t := b.topic(row, adminapi.MaxFlows/len(batch))
+			if err := c.memory.add(flowBytes(&t)); err != nil {
+				return false, err
+			}
+			v.Topics = append(v.Topics, t)
+		}
+		for _, r := range b.reports {
+			v.Restricted = v.Restricted || r.Restricted
+			unattributed = unattributed || r.Unattributed
+		}
+	}
+	return unattributed, nil
 }
 
 // flowBytes estimates the memory that the response for a topic needs.

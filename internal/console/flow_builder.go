@@ -13,14 +13,14 @@ import (
 
 // flowBuilder joins the brokers' reports with the groups.
 type flowBuilder struct {
-	groups   *sampler.Groups // may be nil
-	finding  func(s *sampler.Group, topic string) string
-	ends     *sampler.Ends
-	readers  map[string]*readers
-	fresh    *sampler.Freshness
-	search   string // in lower case
-	reports  []*adminapi.Flows
-	complete bool // every broker has reported
+	groups    *sampler.Groups // may be nil
+	finding   func(s *sampler.Group, topic string) string
+	ends      *sampler.Ends
+	readers   map[string]*readers
+	markStale func(*sampler.Group, *view.GroupRow)
+	search    string // in lower case
+	reports   []*adminapi.Flows
+	complete  bool // every broker has reported
 }
 
 func (b *flowBuilder) matches(texts ...string) bool {
@@ -41,7 +41,7 @@ func (b *flowBuilder) groupNames(topic string) []string {
 }
 
 // selectTopics filters and orders rows that are sorted by name.
-func (b *flowBuilder) selectTopics(rows []view.TopicRow, reports []*adminapi.FlowTopics, order view.DataFlowSort) []view.TopicRow {
+func (b *flowBuilder) selectTopics(rows []view.TopicRow, reports []*adminapi.FlowTopics, q view.DataFlowQuery) []view.TopicRow {
 	traffic := map[string]int64{} // positive if the topic has a matching client
 	for _, r := range reports {
 		for topic, n := range r.Bytes {
@@ -54,8 +54,11 @@ func (b *flowBuilder) selectTopics(rows []view.TopicRow, reports []*adminapi.Flo
 	activity := func(t view.TopicRow) int {
 		return slices.Index([]bool{t.In > 0 || traffic[t.Name] > 1, traffic[t.Name] > 0, t.Groups > 0, true}, true)
 	}
+	if q.Graph {
+		rows = slices.DeleteFunc(rows, func(t view.TopicRow) bool { return t.In <= 0 && traffic[t.Name] == 0 && t.Groups == 0 })
+	}
 	slices.SortStableFunc(rows, func(x, y view.TopicRow) int {
-		switch order {
+		switch q.Sort {
 		case "traffic":
 			return cmp.Or(cmp.Compare(y.In, x.In), cmp.Compare(traffic[y.Name], traffic[x.Name]))
 		case "lag":
@@ -111,6 +114,14 @@ func (b *flowBuilder) client(parts []flowPart, all map[adminapi.FlowClient][]flo
 	return v
 }
 
+// outpaces reports whether a consumer has been fetching far more than the topic receives. The minimum age excuses a short read
+// of old records.
+func outpaces(parts []flowPart, writtenPerSecond float64) bool {
+	const factor, minRecordsPerSecond, minAgeMs = 5, 10, 30_000
+	established := slices.ContainsFunc(parts, func(p flowPart) bool { return p.AgeMs >= minAgeMs })
+	return established && flowRate(parts).Records > max(factor*writtenPerSecond, minRecordsPerSecond)
+}
+
 // mayHaveOverflowed reports whether a broker that does not list a client has a sum that could include it.
 func mayHaveOverflowed(parts []flowPart, all map[adminapi.FlowClient][]flowPart) bool {
 	sums := func(principal, host string) []flowPart {
@@ -140,25 +151,31 @@ type memberKey struct{ api, clientID, host string }
 func (b *flowBuilder) topic(row view.TopicRow, limit int) view.TopicFlow {
 	v := view.TopicFlow{Topic: row}
 	byClient := map[adminapi.FlowClient][]flowPart{}
+	var written []flowPart
 	for i, r := range b.reports {
 		for _, f := range r.Topics[row.Name] {
-			byClient[f.FlowClient] = append(byClient[f.FlowClient], flowPart{f, r.WindowMs, i})
-		}
-	}
-	var written []flowPart
-	consumers := map[memberKey][]view.FlowClient{}
-	for c, parts := range byClient {
-		switch key := (memberKey{c.API, c.ClientID, c.Host}); {
-		case c.API == adminapi.FlowProduce:
-			v.Producers, written = append(v.Producers, b.client(parts, byClient)), append(written, parts...)
-		case c.Combined != "":
-			v.Consumers = append(v.Consumers, b.client(parts, byClient))
-		default:
-			consumers[key] = append(consumers[key], b.client(parts, byClient))
+			part := flowPart{f, r.WindowMs, i}
+			byClient[f.FlowClient] = append(byClient[f.FlowClient], part)
+			if f.API == adminapi.FlowProduce {
+				written = append(written, part)
+			}
 		}
 	}
 	if b.complete {
 		v.Written = flowRate(written)
+	}
+	consumers := map[memberKey][]view.FlowClient{}
+	for c, parts := range byClient {
+		client := b.client(parts, byClient)
+		switch key := (memberKey{c.API, c.ClientID, c.Host}); {
+		case c.API == adminapi.FlowProduce:
+			v.Producers = append(v.Producers, client)
+		case c.Combined != "":
+			v.Consumers = append(v.Consumers, client)
+		default:
+			client.Rereading = b.complete && outpaces(parts, max(row.In, v.Written.Records))
+			consumers[key] = append(consumers[key], client)
+		}
 	}
 	claims := b.addGroups(&v, consumers, limit)
 	for key, clients := range consumers {
@@ -198,6 +215,8 @@ func (b *flowBuilder) addGroups(v *view.TopicFlow, consumers map[memberKey][]vie
 			}
 			for _, c := range consumers[key] {
 				c.Members, c.Shared, c.Lag = n, claims[key] > 1 || len(consumers[key]) > 1, nil
+				// A group that is catching up commits what it fetches.
+				c.Rereading = c.Rereading && !c.Shared && g.Committed >= 0 && g.Committed < c.Rate.Records/2
 				g.Clients = append(g.Clients, c)
 			}
 		}
@@ -209,7 +228,7 @@ func (b *flowBuilder) addGroups(v *view.TopicFlow, consumers map[memberKey][]vie
 
 func (b *flowBuilder) group(s *sampler.Group, topic string) view.FlowGroup {
 	row := view.GroupRow{Lag: view.Int64(s.Lag(b.ends, topic)), Trend: s.Progress.Trend(topic)}
-	markGroupRow(b.fresh, s, &row)
+	b.markStale(s, &row)
 	g := view.FlowGroup{Name: s.Name, Type: s.Kind, State: s.State, Lag: row.Lag, StaleSince: row.StaleSince,
 		Trend: row.Trend, Finding: b.finding(s, topic)}
 	for p, commit := range s.Commits {

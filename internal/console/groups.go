@@ -147,6 +147,10 @@ func sortGroups(rows []view.GroupRow, by view.GroupSort, desc bool) {
 		switch by {
 		case "state":
 			return cmp.Compare(a.State, b.State)
+		case "type":
+			return cmp.Compare(cmp.Or(a.Type, a.Protocol), cmp.Or(b.Type, b.Protocol))
+		case "trend":
+			return cmp.Compare(a.Trend, b.Trend)
 		case "members":
 			return cmp.Compare(a.Members, b.Members)
 		case "topics":

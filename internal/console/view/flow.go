@@ -8,6 +8,7 @@ type DataFlowQuery struct {
 	Sort     DataFlowSort `json:"sort,omitempty" doc:"Default: active, which lists the topics that are in use first, by name."`
 	Offset   int          `json:"offset,omitempty" doc:"Topics to skip."`
 	Limit    int          `json:"limit,omitempty" doc:"Default: 20. At most 50."`
+	Graph    bool         `json:"graph,omitempty" doc:"Return the first 1000 topics that are in use, with links in place of their clients."`
 }
 
 // DataFlowSort is an order of topics.
@@ -19,10 +20,26 @@ func (DataFlowSort) Values() []string { return []string{"active", "traffic", "la
 // DataFlow is a page of topics with their clients.
 type DataFlow struct {
 	Topics      []TopicFlow `json:"topics"`
+	Links       []FlowLink  `json:"links" doc:"The edges of the graph, if it was requested."`
 	Matched     int         `json:"matched"`
 	Restricted  bool        `json:"restricted" doc:"Whether the brokers hide the clients of other users from this one."`
 	Unsupported bool        `json:"unsupported" doc:"Whether no broker reports its clients, as with Apache Kafka."`
 	Warnings    []string    `json:"warnings" doc:"Reasons why clients or groups are missing and rates may be too low."`
+}
+
+// FlowLink is the traffic between a topic and an application, or one of the application's groups.
+type FlowLink struct {
+	Application string      `json:"application" doc:"Derived from group and client IDs. Empty if they do not identify an application."`
+	Client      *FlowClient `json:"client,omitempty" doc:"The only client of a link without an application."`
+	Topic       string      `json:"topic"`
+	Writes      bool        `json:"writes"`
+	Group       string      `json:"group,omitempty"`
+	ClientIDs   []string    `json:"clientIds"`
+	Records     float64     `json:"records" doc:"Per second; -1 if unknown. A group's commit rate if its fetches cannot be told apart."`
+	Partial     bool        `json:"partial,omitempty" doc:"Whether the traffic on some broker may be missing from the rate."`
+	Lag         *Int64      `json:"lag,omitempty" doc:"The group's last known lag in this topic; -1 if unknown."`
+	Trend       Trend       `json:"trend" doc:"Trend of the group's lag in this topic."`
+	Rereading   bool        `json:"rereading,omitempty" doc:"Whether one of the clients appears to read records repeatedly."`
 }
 
 // TopicFlow is a topic with the clients that have used it in the last five minutes.
@@ -56,6 +73,7 @@ type FlowClient struct {
 	Members       int       `json:"members,omitempty" doc:"Number of members of the group that have this client ID and host."`
 	Shared        bool      `json:"shared,omitempty" doc:"Whether another group, user or library has the same client ID and host."`
 	Console       bool      `json:"console,omitempty" doc:"Whether this is a consumer with the console's client ID."`
+	Rereading     bool      `json:"rereading,omitempty" doc:"Whether it fetches far more than is written and than its group commits."`
 }
 
 // FlowGroup is a group that reads a topic.

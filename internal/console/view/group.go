@@ -17,7 +17,7 @@ type GroupSort string
 
 // Values implements Enum.
 func (GroupSort) Values() []string {
-	return []string{"name", "state", "members", "topics", "lag", "timeBehind"}
+	return []string{"name", "state", "type", "members", "topics", "lag", "timeBehind", "trend"}
 }
 
 // GroupPage is a page of groups.

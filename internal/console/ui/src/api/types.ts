@@ -729,7 +729,7 @@ export interface GroupQuery {
   limit?: number;
 }
 
-export type GroupSort = "name" | "state" | "members" | "topics" | "lag" | "timeBehind";
+export type GroupSort = "name" | "state" | "type" | "members" | "topics" | "lag" | "timeBehind" | "trend";
 
 export interface GroupPage {
   groups: GroupRow[];
@@ -2664,12 +2664,16 @@ export interface DataFlowQuery {
   offset?: number;
   /** Default: 20. At most 50. */
   limit?: number;
+  /** Return the first 1000 topics that are in use, with links in place of their clients. */
+  graph?: boolean;
 }
 
 export type DataFlowSort = "active" | "traffic" | "lag";
 
 export interface DataFlow {
   topics: TopicFlow[];
+  /** The edges of the graph, if it was requested. */
+  links: FlowLink[];
   matched: number;
   /** Whether the brokers hide the clients of other users from this one. */
   restricted: boolean;
@@ -2722,6 +2726,8 @@ export interface FlowClient {
   shared?: boolean;
   /** Whether this is a consumer with the console's client ID. */
   console?: boolean;
+  /** Whether it fetches far more than is written and than its group commits. */
+  rereading?: boolean;
 }
 
 export interface FlowGroup {
@@ -2730,6 +2736,8 @@ export interface FlowGroup {
   state: string;
   /** Lag in this topic; -1 if unknown. */
   lag: Int64;
+  /** Trend of the group's lag in all of its topics. */
+  trend: Trend;
   /** Set if the lag is outdated. */
   staleSince?: number;
   /** Records of this topic committed per second; -1 if unknown. */
@@ -2740,6 +2748,27 @@ export interface FlowGroup {
   finding?: string;
   clients: FlowClient[];
   omittedClients: number;
+}
+
+export interface FlowLink {
+  /** Derived from group and client IDs. Empty if they do not identify an application. */
+  application: string;
+  /** The only client of a link without an application. */
+  client?: FlowClient;
+  topic: string;
+  writes: boolean;
+  group?: string;
+  clientIds: string[];
+  /** Per second; -1 if unknown. A group's commit rate if its fetches cannot be told apart. */
+  records: number;
+  /** Whether the traffic on some broker may be missing from the rate. */
+  partial?: boolean;
+  /** The group's last known lag in this topic; -1 if unknown. */
+  lag?: Int64;
+  /** Trend of the group's lag in all of its topics. */
+  trend: Trend;
+  /** Whether one of the clients appears to read records repeatedly. */
+  rereading?: boolean;
 }
 
 export interface ConnectClusters {
