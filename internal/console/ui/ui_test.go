@@ -5,6 +5,9 @@ import (
 	"compress/gzip"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -95,5 +98,36 @@ func TestEmbedded(t *testing.T) {
 	}
 	if _, err := Open("/does/not/exist"); err == nil {
 		t.Error("a missing directory was opened")
+	}
+}
+
+// TestGuidesAreServed verifies that every guide to which the UI links is embedded.
+func TestGuidesAreServed(t *testing.T) {
+	p, guides := &Pages{fstest.MapFS{}}, []string{"README"}
+	sources, err := filepath.Glob("src/pages/*/*.tsx")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, source := range sources {
+		text, err := os.ReadFile(source)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range regexp.MustCompile(`\bguide=(\S+?)[\s>]`).FindAllSubmatch(text, -1) {
+			guides = append(guides, strings.Trim(string(match[1]), `"`))
+		}
+	}
+	if len(guides) < 20 {
+		t.Fatalf("found only these links: %v", guides)
+	}
+	for _, guide := range guides {
+		if w, ok := ask(p, "/docs/"+guide+".md", "gzip"); !ok || !strings.Contains(w.Body.String(), "# ") {
+			t.Errorf("docs/%s.md is not served", guide)
+		}
+	}
+	for _, name := range []string{"/docs/use/missing.md", "/docs/use", "/docs/../go.mod", "/docs/docs.go"} {
+		if _, ok := ask(p, name, ""); ok {
+			t.Errorf("%s is served", name)
+		}
 	}
 }

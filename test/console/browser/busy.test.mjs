@@ -78,7 +78,7 @@ const client = (list, id) => list.getByRole("listitem").filter({ hasText: id }).
 test("the data flow shows every kind of client with its rate", slow, async (t) => {
   await run("console-producer", ["--topic", "deadlines"], ["one record from a short-lived producer"]);
   await withPage(t, { axe: true }, async (page) => {
-    await visit(page, "data-flow", "Data flow");
+    await visit(page, "data-flow?view=list", "Data flow");
     for (const [name, list, id, want] of [
       ["orders", "Producers", "shop-sdk 2.4.1", 200],
       ["orders", "Producers", "kiosk", 50],
@@ -176,7 +176,7 @@ test("an incident is shown as cards whose commands work", slow, async (t) => {
     await shot(page, "busy-storage");
 
     process.kill(Number(process.env.BROKER_3), "SIGKILL");
-    await visit(page, "data-flow", "Data flow");
+    await visit(page, "data-flow?view=list", "Data flow");
     await page.getByText("The clients of broker 3 are missing (no response)").waitFor();
     await shot(page, "busy-incomplete");
     await visit(page, "overview", "Overview");

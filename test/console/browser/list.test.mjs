@@ -18,7 +18,7 @@ test("a record opens on click, follows the arrow keys, and closes on Escape or B
       .getByText(/"id":0/)
       .click();
     await panel(page).getByRole("heading", { name: "Partition 0, offset 0" }).waitFor();
-    assert.deepEqual(await heads(page), ["Time", "Value"]);
+    assert.deepEqual(await heads(page), ["Partition", "Offset", "Key", "Value"]);
     await page.keyboard.press("ArrowDown");
     await panel(page).getByRole("heading", { name: "offset 1" }).waitFor();
     await page.keyboard.press("ArrowDown");

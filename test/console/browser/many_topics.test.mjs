@@ -52,7 +52,7 @@ test("10,000 topics", { timeout: 180_000 }, async (t) => {
 
 test("the data flow pages through and searches 10,000 topics", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
-    await visit(page, "data-flow", "Data flow");
+    await visit(page, "data-flow?view=list", "Data flow");
     await page.getByRole("button", { name: "Next" }).click();
     await page.getByText("21–40 of 10,000").waitFor();
     const response = page.waitForResponse(/q=many-9999/);

@@ -49,6 +49,7 @@ const pages = [
     (page) => page.getByText("This cluster has no authorizer, so all operations are allowed.").waitFor(),
   ],
   ["learn", "learn", "Learn"],
+  ["guide", "docs/operate/backup", /./],
 ];
 
 for (const [name, place, heading, act] of pages) {

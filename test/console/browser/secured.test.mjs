@@ -48,11 +48,14 @@ test("the data flow hides the topics, groups and clients of other users", { time
   await withPage(t, {}, async (page) => {
     await page.goto(base);
     await enter(page, "ada", "pw");
-    await visit(page, place("data-flow"), "Data flow");
+    await visit(page, place("data-flow?view=list"), "Data flow");
     await page.getByText("Clients of other users").waitFor();
     const response = await page.request.get(`${base}/api/v1${place("data-flow")}?internal=true`);
     assert.equal(response.status(), 200);
     assert.doesNotMatch(await response.text(), /tail|Pizza|ANONYMOUS|"kgo"/);
+    const graph = await page.request.get(`${base}/api/v1${place("data-flow")}?internal=true&graph=true`);
+    assert.equal(graph.status(), 200);
+    assert.doesNotMatch(await graph.text(), /tail|Pizza|ANONYMOUS|"kgo"/);
     await shot(page, "data-flow-restricted");
   });
 });

@@ -125,7 +125,7 @@ const tasks = [
       await open(p, page, "Topics", "orders");
       await p.fill(search(page), 'value.customer == "c-5"');
       await page.getByText(/^\d+ found/).waitFor();
-      await p.click(button(page, "Options"));
+      await p.click(button(page, "Export"));
       const download = page.waitForEvent("download");
       await p.click(page.getByRole("link", { name: "Export CSV" }));
       const lines = (await readFile(await (await download).path(), "utf8")).trim().split("\n");

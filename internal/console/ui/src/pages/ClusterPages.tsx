@@ -25,6 +25,7 @@ const SchemasPage = lazy(() => import("./schemas/SchemasPage.tsx"));
 const SubjectPage = lazy(() => import("./schemas/SubjectPage.tsx"));
 const AccessPage = lazy(() => import("./access/AccessPage.tsx"));
 const LearnPage = lazy(() => import("./learn/LearnPage.tsx"));
+const DocsPage = lazy(() => import("./docs/DocsPage.tsx"));
 const LabPage = lazy(() => import("./lab/LabPage.tsx"));
 
 /** Routes to the pages of a cluster. */
@@ -92,6 +93,7 @@ export function ClusterPages() {
         <Route path="/clusters/:id/lab">
           <LabPage />
         </Route>
+        <Route path="/clusters/:id/docs/*?">{(p) => <DocsPage page={p["*"] || "README"} />}</Route>
         <Route>
           <Empty title="Page not found">Select a page in the sidebar, or press Ctrl-K.</Empty>
         </Route>

@@ -7,7 +7,7 @@ import { useQuery } from "../lib/url.ts";
 import { disabledBy } from "../lib/permissions.ts";
 import { ChangeDialog, fieldError } from "./ChangeDialog.tsx";
 import css from "./ConfigTable.module.css";
-import { Check, Field } from "./Field.tsx";
+import { Check, Field, Search } from "./Field.tsx";
 import { Show } from "./Page.tsx";
 import { PlainTable } from "./Plain.tsx";
 import { Term } from "./Term.tsx";
@@ -36,21 +36,14 @@ export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>;
   return (
     <div className="stack">
       <div className="row">
-        <input
-          type="search"
-          className="input"
-          size={28}
-          placeholder="Search configs ( / )"
-          aria-label="Search configs"
-          defaultValue={query.get("config") ?? ""}
-          onChange={(e) => set({ config: e.target.value }, true)}
-        />
+        <Search label="Search configs" value={query.get("config") ?? ""} onChange={(q) => set({ config: q }, true)} />
         <Check label="Overrides only" checked={onlySet} onChange={(on) => set({ set: on ? "1" : null }, true)} />
       </div>
       <Show of={loaded}>
         {({ configs }) => (
           <PlainTable
             label="Configs"
+            fixedOrder
             head={
               <tr>
                 <th>Name</th>

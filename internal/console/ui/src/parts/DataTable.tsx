@@ -1,8 +1,8 @@
 import { useVirtualizer } from "@tanstack/react-virtual";
-import { type MouseEvent, type ReactNode, useEffect, useRef } from "react";
+import { type MouseEvent, type ReactNode, useEffect, useRef, useState } from "react";
 import { usePhone } from "../lib/phone.ts";
 import css from "./DataTable.module.css";
-import { Icon } from "./Icon.tsx";
+import { direction, type Sort, SortButton, useSortedRows } from "./Sorting.tsx";
 
 export interface Column<T> {
   id: string;
@@ -13,15 +13,15 @@ export interface Column<T> {
   num?: boolean;
   /** Shows only one line, for the contents of records, which can have any length. */
   preview?: boolean;
+  /** Whether the server can sort by this column. A table that has all of its rows sorts by every column that has a title. */
   sortable?: boolean;
+  /** Shows only the icon of a status. Its label remains for screen readers. */
+  iconOnly?: boolean;
   /** Custom header content that replaces the title, such as a select-all checkbox. */
   head?: ReactNode;
 }
 
-export interface Sort {
-  by: string;
-  descending: boolean;
-}
+export type { Sort };
 
 interface Props<T> {
   label: string;
@@ -35,6 +35,8 @@ interface Props<T> {
   onRange?: (first: number, last: number) => void;
   sort?: Sort;
   onSort?: (sort: Sort) => void;
+  /** Set if the rows are only a part of the result. The table cannot sort them itself then. */
+  partial?: boolean;
   empty?: ReactNode;
   /** Called when a row is clicked outside its links and buttons. */
   onRow?: (row: T) => void;
@@ -56,6 +58,26 @@ interface Props<T> {
  * can report the row position.
  */
 export function DataTable<T>(p: Props<T>) {
+  const [sort, setSort] = useState<Sort>();
+  const complete = !p.onSort && !p.onRange && !p.partial;
+  const column = complete ? p.columns.find((c) => c.id === sort?.by) : undefined;
+  const cell = (row: T | undefined, i: number) => (
+    <tr key={i}>
+      <td>{row && column?.cell(row, i)}</td>
+    </tr>
+  );
+  const { probe, position } = useSortedRows(column && Array.from({ length: p.total }, (_, i) => cell(p.row(i), i)), 0, sort?.descending);
+  if (!complete) return <VirtualTable {...p} />;
+  const columns = p.columns.map((c) => ({ ...c, sortable: c.title !== "" }));
+  return (
+    <>
+      <VirtualTable {...p} columns={columns} row={(i) => p.row(position(i))} sort={sort} onSort={setSort} />
+      {probe}
+    </>
+  );
+}
+
+function VirtualTable<T>(p: Props<T>) {
   const scroll = useRef<HTMLDivElement>(null);
   const rowHeight = p.rowHeight ?? 36;
   const virtual = useVirtualizer({ count: p.total, getScrollElement: () => scroll.current, estimateSize: () => rowHeight, overscan: 12 });
@@ -128,6 +150,7 @@ export function DataTable<T>(p: Props<T>) {
                       role="cell"
                       className={`${isFixed(c) ? css.fixed : css.cell} ${c.num ? css.num : ""}`}
                       data-preview={c.preview}
+                      data-icon-only={c.iconOnly}
                     >
                       {row ? c.cell(row, item.index) : <div className={css.ghost} />}
                     </div>
@@ -144,33 +167,23 @@ export function DataTable<T>(p: Props<T>) {
 
 const isFixed = (c: { width: string }) => c.width.endsWith("px");
 
-/** Moves columns to the front, and makes them narrow enough for a phone. */
+/** Moves columns to the front, and makes them narrow enough for a phone. A health or state column follows them as an icon. */
 function moveToFront<T>(columns: Column<T>[], ids: string[]): Column<T>[] {
-  const front = columns.filter((c) => ids.includes(c.id)).map((c) => ({ ...c, width: isFixed(c) ? "20px" : "calc(100vw - 210px)" }));
-  return [...front, ...columns.filter((c) => !ids.includes(c.id))];
+  const status = columns.filter((c) => c.id === "health" || c.id === "state");
+  const width = `calc(100vw - ${status.length > 0 ? 190 : 210}px)`;
+  const front = [
+    ...columns.filter((c) => ids.includes(c.id)).map((c) => ({ ...c, width: !isFixed(c) ? width : c.num ? "52px" : "20px" })),
+    ...status.map((c) => ({ ...c, width: "20px", iconOnly: true, sortable: false, head: <span className="sr">{c.title}</span> })),
+  ];
+  return [...front, ...columns.filter((c) => !front.some((f) => f.id === c.id))];
 }
 
 function HeadCell<T>({ column: c, sort, onSort }: { column: Column<T>; sort?: Sort; onSort?: (sort: Sort) => void }) {
-  const sorted = sort?.by === c.id;
-  const direction = sorted ? (sort.descending ? "descending" : "ascending") : undefined;
+  const sortable = c.sortable && onSort;
   return (
-    <div
-      role="columnheader"
-      className={`${css.headCell} ${c.num ? css.num : ""}`}
-      aria-sort={c.sortable ? (direction ?? "none") : undefined}
-    >
-      {c.sortable && onSort ? (
-        <button
-          type="button"
-          className={css.sort}
-          onClick={() => onSort({ by: c.id, descending: sorted ? !sort.descending : c.num === true })}
-        >
-          {c.title}
-          {sorted && <Icon name={sort.descending ? "down" : "up"} size={12} />}
-        </button>
-      ) : (
-        (c.head ?? (c.title || <span className="sr">Actions</span>))
-      )}
+    <div role="columnheader" className={`${css.headCell} ${c.num ? css.num : ""}`} aria-sort={sortable ? direction(c.id, sort) : undefined}>
+      {c.head ?? (c.title || <span className="sr">Actions</span>)}
+      {sortable && <SortButton id={c.id} num={c.num === true} sort={sort} onSort={onSort} />}
     </div>
   );
 }

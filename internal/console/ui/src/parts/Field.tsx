@@ -1,5 +1,6 @@
 import { cloneElement, type ReactElement, type ReactNode, useId } from "react";
 import css from "./Field.module.css";
+import { Icon } from "./Icon.tsx";
 
 interface FieldProps {
   label: string;
@@ -56,5 +57,16 @@ export function Check({ label, checked, onChange, disabled }: CheckProps) {
       <input type="checkbox" checked={checked} disabled={disabled} onChange={(e) => onChange(e.target.checked)} />
       {label}
     </label>
+  );
+}
+
+/** A search box, which the / key focuses. It keeps its own text, so value only sets the initial one. */
+export function Search({ label, hint, value, onChange }: { label: string; hint?: string; value: string; onChange: (q: string) => void }) {
+  const input = { "aria-label": label, placeholder: hint ?? label, defaultValue: value };
+  return (
+    <span className={css.search}>
+      <Icon name="search" size={14} />
+      <input type="search" className="input" {...input} onChange={(e) => onChange(e.target.value)} />
+    </span>
   );
 }

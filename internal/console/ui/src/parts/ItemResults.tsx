@@ -11,6 +11,7 @@ export function ItemResults({ label, results, good }: { label: string; results: 
   return (
     <PlainTable
       label={label}
+      fixedOrder={sorted.length > maxListed}
       head={
         <tr>
           <th>Name</th>

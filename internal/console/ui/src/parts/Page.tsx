@@ -1,4 +1,4 @@
-import { type ReactNode, useEffect, useRef } from "react";
+import { type ReactNode, useEffect } from "react";
 import type { Loaded } from "../lib/load.ts";
 import { Note } from "./Status.tsx";
 import css from "./Page.module.css";
@@ -15,7 +15,6 @@ interface PageProps {
 
 /** The layout of a page: title, actions and content. */
 export function Page({ title, aside, crumbs, actions, children }: PageProps) {
-  const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
     document.title = `${title} – brolga`;
   }, [title]);
@@ -29,9 +28,7 @@ export function Page({ title, aside, crumbs, actions, children }: PageProps) {
         )}
         <div className={css.head}>
           <div className={css.title}>
-            <h1 ref={heading} tabIndex={-1}>
-              {title}
-            </h1>
+            <h1 tabIndex={-1}>{title}</h1>
             {aside}
           </div>
           {actions && <div className={css.actions}>{actions}</div>}

@@ -23,7 +23,7 @@ export function Popover({ label, name, onOpen, children }: Props) {
   };
   return (
     <>
-      <button ref={button} type="button" className="btn" aria-haspopup="dialog" aria-controls={id} onClick={open}>
+      <button ref={button} type="button" className="btn quiet" aria-haspopup="dialog" aria-controls={id} onClick={open}>
         {label} <Icon name="down" size={14} />
       </button>
       <div ref={pop} id={id} popover="auto" role="dialog" aria-label={name} className="popover stack tight">

@@ -12,8 +12,7 @@ export function Sampled({ staleSince, children }: { staleSince: number | undefin
   const label = staleSince > 0 ? `Stale: last updated ${recent(staleSince, zone)}` : "Incomplete: no current data";
   return (
     <span className={css.stale} title={label} data-stale>
-      {children}
-      <sup aria-hidden>?</sup>
+      {children !== "–" && children} <small aria-hidden>{children === "–" ? "no data" : staleSince > 0 ? "stale" : "partial"}</small>
       <span className="sr"> ({label})</span>
     </span>
   );

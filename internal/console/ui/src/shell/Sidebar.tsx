@@ -60,6 +60,7 @@ const sections: { title?: string; items: NavItem[] }[] = [
     items: [
       { page: "learn", name: "Learn", icon: "learn", key: "l" },
       { page: "lab", name: "Lab", icon: "lab", key: "x", only: "lab" },
+      { page: "docs", name: "Documentation", icon: "book", key: "h" },
     ],
   },
 ];

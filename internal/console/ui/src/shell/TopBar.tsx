@@ -57,10 +57,9 @@ export function TopBar({ clusters, onMenu, onPalette }: { clusters: ClusterRow[]
           type="button"
           className="btn quiet"
           title="Switch between UTC and local time"
-          aria-label={zone === "UTC" ? "Time zone: UTC" : "Time zone: Local"}
           onClick={() => change({ zone: zone === "UTC" ? "local" : "UTC" })}
         >
-          {zone === "UTC" ? "UTC" : "Local"}
+          {zone === "UTC" ? "UTC time" : "Local time"}
         </button>
         <button
           type="button"

@@ -9,8 +9,9 @@ import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
-import { Field } from "../../parts/Field.tsx";
+import { Field, Search } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
+import { Empty } from "../../parts/Plain.tsx";
 import { Status } from "../../parts/Status.tsx";
 import { PresetDialog } from "./PresetDialog.tsx";
 import { principal, resourceNames, resources, target } from "./resources.ts";
@@ -27,14 +28,7 @@ export function Acls() {
   return (
     <>
       <div className="row">
-        <input
-          type="search"
-          className="input"
-          placeholder="Search by name or principal ( / )"
-          aria-label="Search ACLs by name or principal"
-          defaultValue={filter.q}
-          onChange={(e) => set({ q: e.target.value }, true)}
-        />
+        <Search label="Search ACLs by name or principal" value={filter.q} onChange={(q) => set({ q }, true)} />
         <select className="input" aria-label="Resource" value={filter.resource} onChange={(e) => set({ resource: e.target.value || null })}>
           <option value="">All resources</option>
           {resourceNames.map((r) => (
@@ -55,15 +49,20 @@ export function Acls() {
           <>
             <DataTable
               label="ACLs"
+              partial={p.matched > p.acls.length}
               columns={columns(denied("cluster", "ALTER"), setRemoving)}
               total={p.acls.length}
               row={(i) => p.acls[i]}
               rowKey={(a) => JSON.stringify(a)}
               minWidth={900}
               empty={
-                p.total > 0
-                  ? "No matching ACLs."
-                  : "No ACLs are defined. Only super users have access, unless allow.everyone.if.no.acl.found is true."
+                p.total > 0 ? (
+                  "No matching ACLs."
+                ) : (
+                  <Empty title="No ACLs are defined" guide="operate/security">
+                    An ACL allows or denies an operation. Only super users have access, unless allow.everyone.if.no.acl.found is true.
+                  </Empty>
+                )
               }
             />
             {p.matched > p.acls.length && (

@@ -10,7 +10,7 @@ import { disabledBy } from "../../lib/permissions.ts";
 import { useSettings } from "../../lib/settings.ts";
 import { useQuery } from "../../lib/url.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
-import { Check } from "../../parts/Field.tsx";
+import { Check, Search } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Empty, PlainTable } from "../../parts/Plain.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
@@ -44,13 +44,11 @@ export function Denials() {
   return (
     <>
       <div className="row">
-        <input
-          type="search"
-          className="input"
-          placeholder="Search denials ( / )"
-          aria-label="Search denials by principal, host, resource or client ID"
-          defaultValue={query.get("q") ?? ""}
-          onChange={(e) => set({ q: e.target.value }, true)}
+        <Search
+          label="Search denials by principal, host, resource or client ID"
+          hint="Search denials"
+          value={query.get("q") ?? ""}
+          onChange={(q) => set({ q }, true)}
         />
         <Check label="Hide console requests" checked={filter.hideConsole} onChange={(on) => set({ hideConsole: on ? "1" : null })} />
       </div>
@@ -65,7 +63,7 @@ export function Denials() {
             {l.denials.length > 0 ? (
               <DenialTable list={l} onFix={setFix} />
             ) : (
-              <Empty title={l.total > 0 ? "No matching denials" : "No recent denials"}>
+              <Empty title={l.total > 0 ? "No matching denials" : "No recent denials"} guide="operate/security">
                 Each node remembers the requests that it denied in the last 24 hours, until it restarts.
               </Empty>
             )}
@@ -104,6 +102,7 @@ function DenialTable({ list, onFix }: { list: DenialList; onFix: (fix: Fix) => v
   return (
     <PlainTable
       label="Denials"
+      fixedOrder={list.matched > list.denials.length}
       head={
         <tr>
           <th>Last denied</th>

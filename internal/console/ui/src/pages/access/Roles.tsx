@@ -8,8 +8,9 @@ import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
-import { Field } from "../../parts/Field.tsx";
+import { Field, Search } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
+import { Empty } from "../../parts/Plain.tsx";
 import { principal } from "./resources.ts";
 
 /** A role and one of its members. Without a member, it stands for the whole role. */
@@ -40,15 +41,7 @@ export function Roles() {
               <button type="button" className="btn primary" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setAdding(true)}>
                 Add member
               </button>
-              <input
-                className="input"
-                style={{ maxWidth: 280 }}
-                type="search"
-                aria-label="Search roles and members"
-                placeholder="Search roles and members"
-                value={search}
-                onChange={(e) => setSearch(e.target.value)}
-              />
+              <Search label="Search roles and members" value={search} onChange={setSearch} />
               <span className="muted">An ACL for Role:name applies to all members of the role.</span>
             </div>
             <DataTable
@@ -58,7 +51,15 @@ export function Roles() {
               row={(i) => rows[i]}
               rowKey={(m) => `${m.role.name} ${m.member}`}
               minWidth={760}
-              empty={search ? "No matching roles." : "No roles. Adding the first member creates a role."}
+              empty={
+                search ? (
+                  "No matching roles."
+                ) : (
+                  <Empty title="No roles" guide="operate/roles">
+                    A role gives its ACLs to all of its members. Adding the first member creates a role.
+                  </Empty>
+                )
+              }
             />
             <Command text={l.command} />
           </>

@@ -10,6 +10,7 @@ import { Command } from "../../parts/Command.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
+import { Empty } from "../../parts/Plain.tsx";
 
 /** Lists and manages SCRAM users. */
 export function Users() {
@@ -38,7 +39,11 @@ export function Users() {
               row={(i) => l.users[i]}
               rowKey={(u) => u.name}
               minWidth={640}
-              empty="No SCRAM users."
+              empty={
+                <Empty title="No SCRAM users" guide="operate/security">
+                  SCRAM users log in with a password that the cluster verifies.
+                </Empty>
+              }
             />
             <Command text={l.command} />
           </>

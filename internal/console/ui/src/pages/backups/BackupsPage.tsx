@@ -41,14 +41,19 @@ export default function BackupsPage() {
 function Content({ state: s, onChanged }: { state: Backups; onChanged: () => void }) {
   const [selected, select] = useState<string>();
   if (s.unsupported)
-    return <Empty title="Backups are not available">This cluster runs Apache Kafka or an earlier release of brolga.</Empty>;
+    return (
+      <Empty title="Backups are not available" guide="operate/backup">
+        This cluster runs Apache Kafka or an earlier release of brolga.
+      </Empty>
+    );
   const restore = <RestoreProgress restore={s.restore} onChanged={onChanged} />;
   if (s.restore.lazy) return restore;
   if (!s.url && s.backups.length === 0)
     return (
       <>
         {restore}
-        <Empty title="Backups are not configured">
+        <Empty title="Backups are not configured" guide="operate/backup">
+          <p>A backup is a consistent copy of the cluster, from which you can restore all of it or a single topic.</p>
           <p>
             Set <code>storage.url</code> on every broker to an S3 bucket or a shared directory, and restart the brokers. Then take backups
             on this page, or schedule them with the cluster-wide config <code>backup.interval.ms</code>.
@@ -105,6 +110,7 @@ function BackupTable({ backups, selected, onSelect }: { backups: Backup[]; selec
     <>
       <PlainTable
         label="Backups"
+        limit={shown}
         head={
           <tr>
             <th>Name</th>
@@ -115,7 +121,7 @@ function BackupTable({ backups, selected, onSelect }: { backups: Backup[]; selec
           </tr>
         }
       >
-        {backups.slice(0, shown).map((b) => (
+        {backups.map((b) => (
           <tr key={b.name}>
             <td>
               {b.name} {b.named && <span className="muted">(does not expire)</span>}

@@ -7,7 +7,7 @@ import { useLoad } from "../../lib/load.ts";
 import { disabledBy, readOnlyReason } from "../../lib/permissions.ts";
 import { useSettings } from "../../lib/settings.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
-import { Check, Field } from "../../parts/Field.tsx";
+import { Check, Field, Search } from "../../parts/Field.tsx";
 import { Section, Show } from "../../parts/Page.tsx";
 import { Facts, PlainTable } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
@@ -65,18 +65,10 @@ function TopicTable({ label, topics, onRestore }: { label: string; topics: Backu
   const reused = (t: BackupTopic) => topics.some((other) => other.name === t.name && other.id !== t.id);
   return (
     <>
-      {(topics.length > 10 || search) && (
-        <input
-          className="input"
-          type="search"
-          aria-label="Search topics"
-          placeholder="Search topics"
-          value={search}
-          onChange={(e) => setSearch(e.target.value.trim())}
-        />
-      )}
+      {(topics.length > 10 || search) && <Search label="Search topics" value={search} onChange={(q) => setSearch(q.trim())} />}
       <PlainTable
         label={label}
+        limit={maxRows}
         head={
           <tr>
             <th>Topic</th>
@@ -87,7 +79,7 @@ function TopicTable({ label, topics, onRestore }: { label: string; topics: Backu
           </tr>
         }
       >
-        {matching.slice(0, maxRows).map((t) => (
+        {matching.map((t) => (
           <tr key={`${t.name}/${t.id}`}>
             <td>
               {t.name} {t.deleted && <span className="muted">(deleted)</span>}

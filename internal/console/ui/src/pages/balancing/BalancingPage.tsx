@@ -45,7 +45,9 @@ export default function BalancingPage() {
       <Show of={loaded}>
         {(b) =>
           b.unsupported ? (
-            <Empty title="Balancing is not available">{b.unsupported} Use Reassign partitions on the Brokers page instead.</Empty>
+            <Empty title="Balancing is not available" guide="operate/balancing">
+              {b.unsupported} Use Reassign partitions on the Brokers page instead.
+            </Empty>
           ) : (
             <>
               <LoadTable

@@ -64,6 +64,8 @@ export function MoveTable({ label, moves, total, progress }: { label: string; mo
     <>
       <PlainTable
         label={label}
+        limit={maxRows}
+        fixedOrder={total > moves.length}
         head={
           <tr>
             <th>Partition</th>
@@ -73,7 +75,7 @@ export function MoveTable({ label, moves, total, progress }: { label: string; mo
           </tr>
         }
       >
-        {moves.slice(0, maxRows).map((m) => (
+        {moves.map((m) => (
           <tr key={`${m.topic}/${m.partition}`}>
             <td>
               {m.topic}-{m.partition}

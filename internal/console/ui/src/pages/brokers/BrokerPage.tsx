@@ -8,8 +8,10 @@ import { bytes, count } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { useQuery } from "../../lib/url.ts";
 import { ConfigTable } from "../../parts/ConfigTable.tsx";
+import { Search } from "../../parts/Field.tsx";
 import { Findings } from "../../parts/Findings.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
+import { Pager } from "../../parts/Pager.tsx";
 import { Empty, Facts, PlainTable } from "../../parts/Plain.tsx";
 import { BrokerStatus } from "../../parts/Sampled.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
@@ -151,14 +153,7 @@ function Partitions({ broker }: { broker: number }) {
   return (
     <div className="stack">
       <div className="row">
-        <input
-          type="search"
-          className="input"
-          aria-label="Search topics"
-          placeholder="Topic ( / )"
-          defaultValue={params.q}
-          onChange={(e) => set({ q: e.target.value, skip: null }, true)}
-        />
+        <Search label="Search topics" value={params.q} onChange={(q) => set({ q, skip: null }, true)} />
         <select className="input" aria-label="Role" value={params.role} onChange={(e) => set({ role: e.target.value || null, skip: null })}>
           <option value="">All replicas</option>
           <option value="leader">Leaders</option>
@@ -171,6 +166,7 @@ function Partitions({ broker }: { broker: number }) {
           <>
             <PlainTable
               label="Replicas"
+              fixedOrder={page.matched > page.partitions.length}
               head={
                 <tr>
                   <th>Partition</th>
@@ -197,25 +193,7 @@ function Partitions({ broker }: { broker: number }) {
                 </tr>
               ))}
             </PlainTable>
-            <div className="row">
-              <span className="muted">{count(page.matched)} replicas</span>
-              <button
-                type="button"
-                className="btn small"
-                disabled={params.offset === 0}
-                onClick={() => set({ skip: String(Math.max(0, params.offset - pageSize)) })}
-              >
-                Previous
-              </button>
-              <button
-                type="button"
-                className="btn small"
-                disabled={params.offset + pageSize >= page.matched}
-                onClick={() => set({ skip: String(params.offset + pageSize) })}
-              >
-                Next
-              </button>
-            </div>
+            <Pager offset={params.offset} size={pageSize} total={page.matched} onChange={(skip) => set({ skip })} />
           </>
         )}
       </Show>

@@ -5,6 +5,7 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { bytes, count, duration, rate } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
+import { Search } from "../../parts/Field.tsx";
 import { Section, Show } from "../../parts/Page.tsx";
 import { Facts, PlainTable } from "../../parts/Plain.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
@@ -149,14 +150,7 @@ function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (
         }
       >
         <div className="row">
-          <input
-            type="search"
-            className="input"
-            aria-label="Search metrics"
-            placeholder="isr, request produce …"
-            value={q}
-            onChange={(e) => setQ(e.target.value)}
-          />
+          <Search label="Search metrics" value={q} onChange={setQ} />
         </div>
         <DataTable
           label="All metrics"

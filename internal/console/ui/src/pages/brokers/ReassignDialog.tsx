@@ -97,6 +97,7 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
             </p>
             <PlainTable
               label="Plan"
+              limit={200}
               head={
                 <tr>
                   <th>Partition</th>
@@ -105,7 +106,7 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
                 </tr>
               }
             >
-              {plan.partitions.slice(0, 200).map((p) => (
+              {plan.partitions.map((p) => (
                 <tr key={`${p.topic}/${p.partition}`}>
                   <td>
                     {p.topic}-{p.partition}

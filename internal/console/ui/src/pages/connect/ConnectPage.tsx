@@ -51,8 +51,9 @@ export default function ConnectPage() {
       <Show of={loaded}>
         {(all) =>
           all.clusters.length === 0 ? (
-            <Empty title="No Kafka Connect cluster is configured">
-              Set <code>console.connect.urls=http://connect:8083</code>, or pass <code>--connect</code> to <code>brolga console</code>.
+            <Empty title="No Kafka Connect cluster is configured" guide="use/console">
+              Kafka Connect copies data between Kafka and other systems. To manage its connectors here, set{" "}
+              <code>console.connect.urls=http://connect:8083</code>, or pass <code>--connect</code> to <code>brolga console</code>.
             </Empty>
           ) : (
             all.clusters.map((c) => (

@@ -17,12 +17,17 @@ const idleMs = 15_000;
 /** Polls the data flow. After a failed refresh there is no data, because old rates must not look current. */
 export function useDataFlow(query: DataFlowQuery): Loaded<DataFlow> {
   const { id } = useCluster();
-  const loaded = useLoad(JSON.stringify([id, query]), (signal) => get<DataFlow>(api(id, "/data-flow"), { ...query }, signal), 3000);
+  const loaded = useLoad(
+    JSON.stringify([id, query]),
+    (signal) => get<DataFlow>(api(id, "/data-flow"), { ...query }, signal),
+    query.graph ? 5000 : 3000,
+  );
   return loaded.error ? { ...loaded, data: undefined } : loaded;
 }
 
-/** Shows each topic between its producers and its consumers. Lists are collapsed to the given number of rows. */
-export function Flows({ flow, rows }: { flow: DataFlow; rows: number }) {
+/** Says what is missing, and shows each topic between its producers and consumers. Lists are collapsed to the given number of rows. */
+export function Flows({ flow, rows, hideConsole }: { flow: DataFlow; rows: number; hideConsole?: boolean }) {
+  const listed = (t: TopicFlow) => ({ ...t, consumers: t.consumers.filter((c) => !(hideConsole && c.console)) });
   return (
     <div className={css.flows}>
       {flow.unsupported && (
@@ -50,7 +55,7 @@ export function Flows({ flow, rows }: { flow: DataFlow; rows: number }) {
         </div>
       )}
       {flow.topics.map((t) => (
-        <Topic key={t.topic.name} flow={t} rows={rows} partial={flow.restricted || !t.written || flow.warnings.length > 0} />
+        <Topic key={t.topic.name} flow={listed(t)} rows={rows} partial={flow.restricted || !t.written || flow.warnings.length > 0} />
       ))}
       {flow.topics.length > 0 && !flow.unsupported && (
         <p className={css.detail}>
@@ -189,6 +194,7 @@ function Client({ client: c, exact, partitions }: { client: FlowClient; exact: b
         {c.combined ? <em>{combinedNames[c.combined]}</em> : c.clientId ? <Name of={c.clientId} /> : <em>No client ID</em>}
         <div className={css.detail}>{about.filter(Boolean).join(" · ")}</div>
         {alone && <div className={css.detail}>no known group{coverage && ` · ${coverage}`}</div>}
+        {c.rereading && <Status level="warning">reads far more than is written</Status>}
         {c.shared && <div className={css.detail}>Another application on this host uses the same client ID.</div>}
       </div>
       <div className="num nowrap">

@@ -12,6 +12,7 @@ import { Name } from "../../parts/Name.tsx";
 
 interface Props {
   total: number;
+  partial?: boolean;
   row: (i: number) => GroupRow | undefined;
   onRange?: (first: number, last: number) => void;
   sort?: Sort;
@@ -92,7 +93,7 @@ function columns(cluster: string): Column<GroupRow>[] {
       sortable: true,
       cell: (g) => (g.finding ? <GroupFinding finding={g.finding} /> : <GroupState state={g.state} stale={g.staleSince !== undefined} />),
     },
-    { id: "type", title: "Type", width: "72px", cell: (g) => g.type || g.protocol || "–" },
+    { id: "type", title: "Type", width: "72px", sortable: true, cell: (g) => g.type || g.protocol || "–" },
     { id: "members", title: "Members", width: "64px", num: true, sortable: true, cell: (g) => count(g.members) },
     { id: "topics", title: "Topics", width: "56px", num: true, sortable: true, cell: (g) => count(g.topics) },
     {
@@ -111,6 +112,6 @@ function columns(cluster: string): Column<GroupRow>[] {
       cell: (g) =>
         g.lagHistory.length > 1 && <Sparkline values={withGaps(g.lagHistory)} width={96} label={`Lag of ${g.name} in the last hour`} />,
     },
-    { id: "trend", title: "Trend", width: "72px", cell: (g) => <Trend trend={g.trend} /> },
+    { id: "trend", title: "Trend", width: "72px", sortable: true, cell: (g) => <Trend trend={g.trend} /> },
   ];
 }

@@ -7,7 +7,9 @@ import { count, plural } from "../../lib/format.ts";
 import { useQuery } from "../../lib/url.ts";
 import { useWindow } from "../../lib/window.ts";
 import { BulkDelete } from "../../parts/BulkDelete.tsx";
+import { Search } from "../../parts/Field.tsx";
 import { Page } from "../../parts/Page.tsx";
+import { Empty } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { GroupTable } from "./GroupTable.tsx";
 
@@ -58,14 +60,7 @@ export default function GroupsPage() {
       }
     >
       <div className="row">
-        <input
-          type="search"
-          className="input"
-          placeholder="Search by name ( / )"
-          aria-label="Search groups by name"
-          defaultValue={filter.q}
-          onChange={(e) => set({ q: e.target.value }, true)}
-        />
+        <Search label="Search groups by name" value={filter.q} onChange={(q) => set({ q }, true)} />
         <select className="input" aria-label="State" value={filter.state} onChange={(e) => set({ state: e.target.value || null })}>
           <option value="">All states</option>
           {states.map((s) => (
@@ -103,11 +98,15 @@ export default function GroupsPage() {
         sort={{ by: filter.sort, descending: filter.desc }}
         onSort={(s) => set({ sort: s.by === "name" ? null : s.by, desc: s.descending ? "1" : null }, true)}
         empty={
-          !live.data
-            ? "Loading…"
-            : filter.q || filter.state
-              ? "No matching groups."
-              : "No consumer groups. A group is created when a consumer connects with a group ID."
+          !live.data ? (
+            "Loading…"
+          ) : filter.q || filter.state ? (
+            "No matching groups."
+          ) : (
+            <Empty title="No consumer groups" guide="use/consumer-groups">
+              The consumers of a group share the partitions of a topic. A group is created when a consumer connects with a group ID.
+            </Empty>
+          )
         }
       />
       {deleting && (

@@ -183,6 +183,7 @@ function Preview({ dryRun }: { dryRun: DryRun<ResetResult> }) {
       </p>
       <PlainTable
         label="Offset changes"
+        limit={200}
         head={
           <tr>
             <th>Topic</th>
@@ -195,7 +196,7 @@ function Preview({ dryRun }: { dryRun: DryRun<ResetResult> }) {
           </tr>
         }
       >
-        {r.partitions.slice(0, 200).map((p) => (
+        {r.partitions.map((p) => (
           <tr key={`${p.topic}/${p.partition}`}>
             <td>{p.topic}</td>
             <td className="num">{p.partition}</td>

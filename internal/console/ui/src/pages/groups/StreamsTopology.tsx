@@ -5,6 +5,7 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { count, plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
+import { Search } from "../../parts/Field.tsx";
 import { Section, Show } from "../../parts/Page.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
@@ -28,16 +29,7 @@ export function StreamsTopology({ group }: { group: string }) {
     <Section
       title="Topology"
       aside={loaded.data && <span className="muted">{summary(loaded.data)}</span>}
-      end={
-        <input
-          type="search"
-          className="input"
-          placeholder="Topic, task or member"
-          aria-label="Filter the topology by topic, task or member"
-          value={filter}
-          onChange={(e) => setFilter(e.target.value)}
-        />
-      }
+      end={<Search label="Filter the topology by topic, task or member" hint="Topic, task or member" value={filter} onChange={setFilter} />}
     >
       <Show of={loaded}>{(topology) => <Tasks topology={topology} filter={filter.trim().toLowerCase()} />}</Show>
     </Section>
@@ -95,6 +87,7 @@ function Tasks({ topology, filter }: { topology: Topology; filter: string }) {
         label="Tasks"
         columns={columns}
         total={rows.length}
+        partial={topology.omittedTasks > 0}
         row={(i) => rows[i]}
         rowKey={(r) => taskId(r.subtopology, r.task)}
         minWidth={760}

@@ -26,7 +26,7 @@ export function LabTopic() {
   if (!all) return null;
   if (!shown) {
     return (
-      <Empty title="No replicated topics">
+      <Empty title="No replicated topics" guide="operate/failover">
         <p>Failover requires a topic with more than one replica.</p>
         <Link className="btn primary" href={`${to.cluster(id, "topics")}?create=1`}>
           Create a topic with replication factor 3

@@ -15,6 +15,7 @@ export function PartitionerSteps({ math: m }: { math: Partitioner }) {
         </p>
         <PlainTable
           label="murmur2 steps"
+          fixedOrder
           head={
             <tr>
               <th>Step</th>

@@ -121,8 +121,9 @@ export const steps: Step[] = [
     explanation: (f) => (
       <>
         <p>
-          The topic has {plural(f.records, "record")}. Consuming does not remove them: they remain available to other consumers until{" "}
-          <Term name="retention">retention</Term> deletes them. Each record has an <Term name="offset">offset</Term> within its partition.
+          {f.topicExists && `The topic has ${plural(f.records, "record")}. `}Consuming does not remove records: they remain available to
+          other consumers until <Term name="retention">retention</Term> deletes them. Each record has an <Term name="offset">offset</Term>{" "}
+          within its partition.
         </p>
         <p>Stop the consumer with Ctrl-C. It prints the number of records that it processed.</p>
       </>
@@ -170,7 +171,8 @@ export const steps: Step[] = [
     explanation: (f) => (
       <>
         <p>
-          <Term name="lag">Lag</Term> is now {count(f.groupLag)}. The recent maximum was {count(f.lagWas)}.
+          <Term name="lag">Lag</Term> {f.groupLag === "-1" ? "is unknown until the group commits offsets." : `is now ${count(f.groupLag)}.`}
+          {BigInt(f.lagWas) > 0n && ` The recent maximum was ${count(f.lagWas)}.`}
         </p>
         <p>
           While no consumer is running, the log end offsets advance but the committed offsets do not. The difference is the lag. A consumer
@@ -198,15 +200,17 @@ export const steps: Step[] = [
       ),
     command: (n) => `kafka-topics --bootstrap-server ${n.bootstrap} --describe --topic ${n.topic}`,
     explanation: (f) =>
-      f.brokers < 2 ? (
+      f.brokers + f.brokersOffline < 2 ? (
         <p>
           This cluster has {plural(f.brokers, "broker")}, so there is no other replica to fail over to. Run <code>brolga lab</code> to try
           this step.
         </p>
+      ) : f.brokersOffline === 0 || f.underReplicated === 0 || f.replicationFactor < 2 ? (
+        <p>This step completes when a broker is offline and the topic, which needs several replicas, has lost one of them.</p>
       ) : (
         <>
           <p>
-            {plural(f.brokers, "broker")}, {count(f.brokersOffline)} offline. The topic has{" "}
+            {plural(f.brokers, "broker")} online, {count(f.brokersOffline)} offline. The topic has{" "}
             {plural(f.underReplicated, "under-replicated partition")}.
           </p>
           <p>

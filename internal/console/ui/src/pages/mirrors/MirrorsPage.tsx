@@ -28,10 +28,14 @@ export default function MirrorsPage() {
 
 function Content({ state }: { state: Mirrors }) {
   if (state.unsupported)
-    return <Empty title="Mirroring is not available">This cluster runs Apache Kafka or an earlier release of brolga.</Empty>;
+    return (
+      <Empty title="Mirroring is not available" guide="operate/mirroring">
+        This cluster runs Apache Kafka or an earlier release of brolga.
+      </Empty>
+    );
   if (state.mirrors.length === 0)
     return (
-      <Empty title="This cluster has no mirrors">
+      <Empty title="This cluster has no mirrors" guide="operate/mirroring">
         <p>
           A mirror copies topics and group offsets from another Kafka or brolga cluster, for a migration or for disaster recovery. To check
           a cluster first, put its client settings in a file and run:
@@ -100,7 +104,7 @@ function MirrorSection({ mirror: m }: { mirror: Mirror }) {
       {topics.length === 0 ? (
         <p className="muted">No topics have been copied.</p>
       ) : (
-        <Topics name={m.name} topics={topics.slice(0, shown)} shared={shared.map((same) => same[0])} />
+        <Topics name={m.name} topics={topics} limit={shown} shared={shared.map((same) => same[0])} />
       )}
       {topics.length > shown && (
         <div>
@@ -121,11 +125,12 @@ function MirrorSection({ mirror: m }: { mirror: Mirror }) {
 
 const Lines = ({ lines }: { lines: string[] }) => [...new Set(lines)].map((line) => <div key={line}>{line}</div>);
 
-function Topics({ name, topics, shared }: { name: string; shared: string[]; topics: MirrorTopic[] }) {
+function Topics({ name, topics, limit, shared }: { name: string; limit: number; shared: string[]; topics: MirrorTopic[] }) {
   const { id } = useCluster();
   return (
     <PlainTable
       label={`Topics of mirror ${name}`}
+      limit={limit}
       head={
         <tr>
           <th>Topic</th>

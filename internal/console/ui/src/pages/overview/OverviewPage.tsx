@@ -237,7 +237,8 @@ function Busiest({ overview: o }: { overview: Overview }) {
   const busy = o.topTopics.filter((t) => t.in > 0);
   if (o.topics === 0)
     return (
-      <Empty title="No topics yet">
+      <Empty title="No topics yet" guide="tutorials/first-steps">
+        <p>A topic is a named log that producers write records to and consumers read from.</p>
         <Link className="btn primary" href={`${to.cluster(id, "topics")}?create=1`}>
           Create a topic
         </Link>

@@ -9,6 +9,7 @@ import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
+import { Empty } from "../../parts/Plain.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { QuotaDialog } from "./QuotaDialog.tsx";
 import { describeEntity, formatQuota, quotaKeys, quotaKinds } from "./quotas.ts";
@@ -41,7 +42,11 @@ export default function QuotasPage() {
                 rowKey={(q) => JSON.stringify(q.entity)}
                 minWidth={960}
                 height="40vh"
-                empty="No client quotas are set, so clients are never throttled."
+                empty={
+                  <Empty title="No client quotas are set" guide="operate/quotas">
+                    A quota limits the throughput or request time of a user or client ID. Without one, clients are never throttled.
+                  </Empty>
+                }
               />
               <Command text={l.command} />
             </Section>
@@ -127,6 +132,7 @@ function Usage() {
                 label="Quota usage"
                 columns={usageColumns}
                 total={u.clients.length}
+                partial={u.omitted > 0}
                 row={(i) => u.clients[i]}
                 rowKey={(c) => JSON.stringify([c.broker, c.key, c.client])}
                 minWidth={960}

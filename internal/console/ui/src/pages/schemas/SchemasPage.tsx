@@ -3,13 +3,14 @@ import { get } from "../../api/client.ts";
 import type { SubjectPage } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { useDebounced } from "../../lib/debounce.ts";
-import { count, plural } from "../../lib/format.ts";
+import { plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { useQuery } from "../../lib/url.ts";
-import { Check } from "../../parts/Field.tsx";
+import { Check, Search } from "../../parts/Field.tsx";
 import { Icon } from "../../parts/Icon.tsx";
 import { Page, Show } from "../../parts/Page.tsx";
+import { Pager } from "../../parts/Pager.tsx";
 import { Empty } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { RegisterDialog } from "./RegisterDialog.tsx";
@@ -70,14 +71,7 @@ export default function SchemasPage() {
         </Note>
       )}
       <div className="row">
-        <input
-          type="search"
-          className="input"
-          placeholder="Search by name ( / )"
-          aria-label="Search subjects by name"
-          defaultValue={q}
-          onChange={(e) => set({ q: e.target.value, offset: null }, true)}
-        />
+        <Search label="Search subjects by name" value={q} onChange={(q) => set({ q, offset: null }, true)} />
         <Check label="Show deleted" checked={filter.deleted} onChange={(on) => set({ deleted: on ? "1" : null, offset: null }, true)} />
         <span className="grow" />
         <button type="button" className="btn" onClick={loaded.reload}>
@@ -87,7 +81,7 @@ export default function SchemasPage() {
       <Show of={{ ...loaded, data: last.current }}>
         {(page) =>
           page.total === 0 ? (
-            <Empty title="No subjects yet">
+            <Empty title="No subjects yet" guide="use/schema-registry">
               <p>A subject holds the versions of one schema. You can register the first one here.</p>
               {page.registry.url && (
                 <p>
@@ -99,12 +93,8 @@ export default function SchemasPage() {
             <Empty title="No matching subjects" />
           ) : (
             <>
-              <SubjectTable subjects={page.subjects} />
-              <Pager
-                offset={filter.offset}
-                total={page.matched}
-                onChange={(offset) => set({ offset: offset > 0 ? String(offset) : null })}
-              />
+              <SubjectTable subjects={page.subjects} partial={page.matched > page.subjects.length} />
+              <Pager offset={filter.offset} size={pageSize} total={page.matched} onChange={(offset) => set({ offset })} />
             </>
           )
         }
@@ -114,22 +104,5 @@ export default function SchemasPage() {
         <CompatibilityDialog current={registry?.compatibility} onClose={() => setOpen(undefined)} onDone={loaded.reload} />
       )}
     </Page>
-  );
-}
-
-function Pager({ offset, total, onChange }: { offset: number; total: number; onChange: (offset: number) => void }) {
-  if (offset === 0 && total <= pageSize) return null;
-  return (
-    <nav className="row" aria-label="Pages">
-      <button type="button" className="btn small" disabled={offset === 0} onClick={() => onChange(offset - pageSize)}>
-        Previous
-      </button>
-      <button type="button" className="btn small" disabled={offset + pageSize >= total} onClick={() => onChange(offset + pageSize)}>
-        Next
-      </button>
-      <span className="muted">
-        {count(Math.min(offset + 1, total))}–{count(Math.min(offset + pageSize, total))} of {count(total)}
-      </span>
-    </nav>
   );
 }

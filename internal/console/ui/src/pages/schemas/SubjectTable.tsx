@@ -9,11 +9,12 @@ import { typeLabels } from "./schemas.ts";
 import { Name } from "../../parts/Name.tsx";
 
 /** Lists subjects with their latest versions. */
-export function SubjectTable({ subjects }: { subjects: SubjectRow[] }) {
+export function SubjectTable({ subjects, partial }: { subjects: SubjectRow[]; partial?: boolean }) {
   const { id } = useCluster();
   return (
     <PlainTable
       label="Subjects"
+      fixedOrder={partial}
       head={
         <tr>
           <th>Subject</th>
@@ -90,7 +91,7 @@ export const RegistryNotice = ({ registry }: { registry?: SchemaRegistry }) =>
 /** The empty state for a cluster without a registry. */
 export function NoRegistry() {
   return (
-    <Empty title="No schema registry is configured">
+    <Empty title="No schema registry is configured" guide="use/schema-registry">
       <p>With a schema registry, the console decodes and produces Avro, Protobuf and JSON Schema records, and manages their schemas.</p>
       <p>
         To run the built-in registry, set <code>schema.registry.listener=http://localhost:8081</code> and restart the node.

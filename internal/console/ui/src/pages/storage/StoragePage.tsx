@@ -23,10 +23,14 @@ export default function StoragePage() {
 function Content({ storage: s }: { storage: Storage }) {
   const incomplete = s.brokers.some((b) => b.unreachable);
   if (s.unsupported)
-    return <Empty title="Tiered storage is not reported">This cluster runs Apache Kafka or an earlier release of brolga.</Empty>;
+    return (
+      <Empty title="Tiered storage is not reported" guide="operate/tiered-storage">
+        This cluster runs Apache Kafka or an earlier release of brolga.
+      </Empty>
+    );
   if (!s.inUse && !incomplete)
     return (
-      <Empty title="Tiered storage is not configured">
+      <Empty title="Tiered storage is not configured" guide="operate/tiered-storage">
         Set <code>storage.url</code> on every broker to keep older records in S3 or a directory instead of on the brokers' disks.
       </Empty>
     );

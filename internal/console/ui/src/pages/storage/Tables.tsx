@@ -38,11 +38,12 @@ function Omitted({ total }: { total: number }) {
 /** Lists the sizes of tiered topics, largest remote size first. */
 export function TopicTable({ topics }: { topics: StorageTopic[] }) {
   const { id } = useCluster();
-  const largest = [...topics].sort((a, b) => Number(b.sizes.remoteBytes) - Number(a.sizes.remoteBytes)).slice(0, maxRows);
+  const largest = [...topics].sort((a, b) => Number(b.sizes.remoteBytes) - Number(a.sizes.remoteBytes));
   return (
     <>
       <PlainTable
         label="Tiered topics"
+        limit={maxRows}
         head={
           <tr>
             <th>Topic</th>
@@ -71,9 +72,8 @@ const range = (start: string, end: string) => (BigInt(start) >= BigInt(end) ? "n
 
 /** Lists where the records of each replica are stored. */
 export function ReplicaTable({ label, replicas }: { label: string; replicas: StorageReplica[] }) {
-  const listed = replicas.slice(0, maxRows);
   const errors = groupBy(
-    listed.filter((r) => r.problem),
+    replicas.filter((r) => r.problem),
     (r) => errorKind(r.problem),
   );
   const shared = errors.filter((same) => same.length > 1).slice(0, 3);
@@ -97,6 +97,7 @@ export function ReplicaTable({ label, replicas }: { label: string; replicas: Sto
       ))}
       <PlainTable
         label={label}
+        limit={maxRows}
         head={
           <tr>
             <th>Partition</th>
@@ -108,7 +109,7 @@ export function ReplicaTable({ label, replicas }: { label: string; replicas: Sto
           </tr>
         }
       >
-        {listed.map((r) => (
+        {replicas.map((r) => (
           <tr key={`${r.topic}-${r.partition}/${r.broker}`}>
             <td>
               {r.topic}-{r.partition}

@@ -5,6 +5,7 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { useLoad } from "../../lib/load.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Dialog } from "../../parts/Dialog.tsx";
+import { Search } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Facts } from "../../parts/Plain.tsx";
 
@@ -27,14 +28,7 @@ export function ClientDialog({ client, onClose }: { client: TelemetryClient; onC
           ["Pushes to", `Broker ${broker}`],
         ]}
       />
-      <input
-        className="input"
-        type="search"
-        aria-label="Search metrics"
-        placeholder="Search metrics"
-        value={search}
-        onChange={(e) => setSearch(e.target.value)}
-      />
+      <Search label="Search metrics" value={search} onChange={setSearch} />
       <Show of={loaded}>
         {({ series }) => {
           const rows = series.filter((s) => `${s.metric} ${labelText(s)}`.toLowerCase().includes(search.toLowerCase()));

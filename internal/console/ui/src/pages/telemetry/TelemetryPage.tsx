@@ -5,7 +5,9 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { ago, count, duration } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
+import { Search } from "../../parts/Field.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
+import { Empty } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { ClientDialog } from "./ClientDialog.tsx";
 import { Subscriptions } from "./Subscriptions.tsx";
@@ -31,14 +33,11 @@ export default function TelemetryPage() {
                 </Note>
               ))}
               <div className="row">
-                <input
-                  className="input"
-                  type="search"
-                  aria-label="Search clients"
-                  placeholder="Search clients"
+                <Search
+                  label="Search clients"
                   value={search}
-                  onChange={(e) => {
-                    setSearch(e.target.value);
+                  onChange={(q) => {
+                    setSearch(q);
                     loaded.reload();
                   }}
                 />
@@ -50,11 +49,16 @@ export default function TelemetryPage() {
                 label="Clients"
                 columns={columns(setSelected)}
                 total={t.clients.length}
+                partial={t.truncated}
                 row={(i) => t.clients[i]}
                 rowKey={(c) => `${c.principal} ${c.address} ${c.instanceId}`}
                 onRow={setSelected}
                 minWidth={960}
-                empty={emptyText(t, search)}
+                empty={
+                  <Empty title="No client metrics" guide="operate/client-metrics">
+                    {emptyText(t, search)}
+                  </Empty>
+                }
               />
             </Section>
           </>

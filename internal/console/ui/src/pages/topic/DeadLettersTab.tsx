@@ -10,6 +10,7 @@ import { useSettings } from "../../lib/settings.ts";
 import { useQuery } from "../../lib/url.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Dialog, DialogButtons } from "../../parts/Dialog.tsx";
+import { Search } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Empty, Facts } from "../../parts/Plain.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
@@ -97,14 +98,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
   return (
     <div className="stack">
       <div className="row">
-        <input
-          type="search"
-          className="input"
-          placeholder="Search dead letters"
-          aria-label="Search dead letters"
-          defaultValue={q}
-          onChange={(e) => set({ q: e.target.value, cursor: null }, true)}
-        />
+        <Search label="Search dead letters" value={q} onChange={(q) => set({ q, cursor: null }, true)} />
         {selected.size > 0 && (
           <button
             type="button"
@@ -134,7 +128,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
       <Show of={page}>
         {(p) =>
           p.letters.length === 0 ? (
-            <Empty title={q ? "No matching records" : "No dead letters"}>
+            <Empty title={q ? "No matching records" : "No dead letters"} guide="use/console">
               Records appear here when a consumer fails to process them and writes them to this topic.
             </Empty>
           ) : (
@@ -143,6 +137,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
                 label="Dead letters"
                 columns={columns}
                 total={p.letters.length}
+                partial={Boolean(p.previous || p.next)}
                 row={(i) => p.letters[i]}
                 rowKey={id}
                 minWidth={860}

@@ -59,6 +59,7 @@ export function DeleteRecordsDialog({ topic: t, onClose }: { topic: Topic; onClo
           {dryRun.result && dryRun.result.partitions.length > 0 && (
             <PlainTable
               label="Records to delete"
+              limit={64}
               head={
                 <tr>
                   <th className="num">Partition</th>
@@ -68,7 +69,7 @@ export function DeleteRecordsDialog({ topic: t, onClose }: { topic: Topic; onClo
                 </tr>
               }
             >
-              {dryRun.result.partitions.slice(0, 64).map((p) => (
+              {dryRun.result.partitions.map((p) => (
                 <tr key={p.partition}>
                   <td className="num">{p.partition}</td>
                   <td className="num">{count(p.from)}</td>

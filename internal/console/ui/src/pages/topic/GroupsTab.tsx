@@ -30,12 +30,12 @@ export function GroupsTab({ topic }: { topic: string }) {
       <Show of={{ ...live, loading: false, reload: () => undefined }}>
         {(page) =>
           page.groups.length === 0 ? (
-            <Empty title="No consumer groups for this topic">
+            <Empty title="No consumer groups for this topic" guide="use/consumer-groups">
               A group appears here when it consumes this topic.{" "}
               <Link href={`${to.cluster(id, "learn")}?step=group`}>Open the tutorial</Link>
             </Empty>
           ) : (
-            <GroupTable total={page.groups.length} row={(i) => page.groups[i]} />
+            <GroupTable total={page.groups.length} partial={page.matched > page.groups.length} row={(i) => page.groups[i]} />
           )
         }
       </Show>

@@ -19,7 +19,7 @@ interface Props {
   partitions: number;
   set: (patch: Record<string, string | null>, replace?: boolean) => void;
   onRefresh: () => void;
-  /** Additional actions, shown at the end of the options menu. */
+  /** The actions of the Export menu. */
   more: ReactNode;
 }
 
@@ -61,10 +61,14 @@ export function MessageControls({ view, topic, partitions, set, onRefresh, more 
         selected={view.fields}
         onChange={(fields) => set({ fields: fields.join(",") || null })}
       />
-      <Options view={view} partitions={partitions} set={set} more={more} />
+      <Partitions selected={view.partitions} partitions={partitions} set={set} />
+      <Options view={view} set={set} />
+      <Popover label="Export" name="Export">
+        {more}
+      </Popover>
       {view.position !== "live" && (
-        <button type="button" className="btn" onClick={onRefresh}>
-          <Icon name="refresh" /> Refresh
+        <button type="button" className="btn quiet" aria-label="Refresh" title="Refresh" onClick={onRefresh}>
+          <Icon name="refresh" />
         </button>
       )}
     </div>
@@ -102,19 +106,15 @@ function DeserializerMenu({ topic, selected, set }: { selected: Deserializers } 
   );
 }
 
-/** Less common options. Non-default values are summarized on the button. */
-function Options({ view, partitions, set, more }: Pick<Props, "view" | "partitions" | "set" | "more">) {
-  const selected = view.partitions;
+/** Selects the partitions to read. The selection is summarized on the button. */
+function Partitions({ selected, partitions, set }: { selected: number[] } & Pick<Props, "partitions" | "set">) {
   const toggle = (p: number) => {
     const list = selected.includes(p) ? selected.filter((c) => c !== p) : [...selected, p].sort((a, b) => a - b);
     set({ partitions: list.join(",") || null });
   };
-  const summary = [
-    selected.length > 3 ? `${selected.length} partitions` : selected.length > 0 && `partition ${selected.join(", ")}`,
-    view.isolation === "read_committed" && "committed",
-  ].filter(Boolean);
+  const summary = selected.length > 3 ? `${selected.length} of ${partitions}` : selected.join(", ");
   return (
-    <Popover label={summary.length > 0 ? `Options: ${summary.join(", ")}` : "Options"} name="Options">
+    <Popover label={summary ? `Partitions: ${summary}` : "Partitions"} name="Partitions">
       <div className="row">
         <Term name="partition">Partitions</Term>{" "}
         <button type="button" className="btn small" disabled={selected.length === 0} onClick={() => set({ partitions: null })}>
@@ -126,6 +126,14 @@ function Options({ view, partitions, set, more }: Pick<Props, "view" | "partitio
           <Check key={p} label={String(p)} checked={selected.includes(p)} onChange={() => toggle(p)} />
         ))}
       </div>
+    </Popover>
+  );
+}
+
+/** Less common options. */
+function Options({ view, set }: Pick<Props, "view" | "set">) {
+  return (
+    <Popover label={view.isolation === "read_committed" ? "Options: committed" : "Options"} name="Options">
       <Check label="Committed only" checked={view.isolation === "read_committed"} onChange={(on) => set({ committed: on ? "1" : null })} />
       {view.position !== "live" && (
         <Field label="Records per page">
@@ -136,7 +144,6 @@ function Options({ view, partitions, set, more }: Pick<Props, "view" | "partitio
           </select>
         </Field>
       )}
-      {more}
     </Popover>
   );
 }

@@ -45,6 +45,7 @@ export function MessageTable(p: Props) {
         label="Records"
         columns={phone ? compactColumns(zone, p) : columns(zone, p)}
         total={p.total}
+        partial
         row={p.row}
         rowKey={messageId}
         rowHeight={32}
@@ -114,16 +115,12 @@ function columns(zone: Zone, { view, selected, onOpen }: Props): Column<Message>
     width: view.fields.length > 0 ? "minmax(136px, 2fr)" : "minmax(200px, 4fr)",
     cell: (m) => <Value message={m} q={view.q} />,
   };
-  if (selected)
-    return [
-      { id: "time", title: "Time", width: "200px", cell: (m) => <OpenButton message={m} onOpen={onOpen} at={time(m.timestamp, zone)} /> },
-      value,
-    ];
-  return [
+  const keyWidth = `fit-content(${selected ? 140 : 320}px)`;
+  const all: Column<Message>[] = [
     { id: "partition", title: "Partition", width: "64px", num: true, cell: (m) => m.partition },
-    { id: "offset", title: "Offset", width: "96px", num: true, cell: (m) => <OpenButton message={m} onOpen={onOpen} /> },
+    { id: "offset", title: "Offset", width: "80px", num: true, cell: (m) => <OpenButton message={m} onOpen={onOpen} /> },
     { id: "time", title: "Time", width: "196px", cell: (m) => time(m.timestamp, zone) },
-    { id: "key", title: "Key", preview: true, width: "fit-content(320px)", cell: (m) => <Line payload={m.key} q={view.q} /> },
+    { id: "key", title: "Key", preview: true, width: keyWidth, cell: (m) => <Line payload={m.key} q={view.q} /> },
     ...view.fields.map(
       (name, i): Column<Message> => ({
         id: name,
@@ -145,6 +142,7 @@ function columns(zone: Zone, { view, selected, onOpen }: Props): Column<Message>
     value,
     { id: "size", title: "Size", width: "80px", num: true, cell: (m) => bytes(m.key.size + m.value.size) },
   ];
+  return selected ? [...all.filter((c) => ["partition", "offset", "key"].includes(c.id)), value] : all;
 }
 
 /** Returns a two-line layout for narrow screens, with the value first. */

@@ -53,7 +53,7 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
         set={set}
         onRefresh={() => setGeneration(generation + 1)}
         more={
-          <div className="row" role="group" aria-label="Export">
+          <div className="stack tight">
             <a className="btn small" href={exported("ndjson")} download>
               Export NDJSON
             </a>

@@ -33,7 +33,7 @@ export default function SchemasTab({ topic }: { topic: string }) {
           <>
             <RegistryNotice registry={v.registry} />
             {v.subjects.length === 0 ? (
-              <Empty title="No subjects for this topic">
+              <Empty title="No subjects for this topic" guide="use/schema-registry">
                 <p>
                   By default, serializers register the schemas of this topic under <code>{v.valueSubject}</code> and{" "}
                   <code>{v.keySubject}</code>.

@@ -3,7 +3,7 @@ import { post } from "../../api/client.ts";
 import type { FilterVerdict } from "../../api/types.ts";
 import { Note } from "../../parts/Status.tsx";
 import { FilterHelp } from "./FilterHelp.tsx";
-import { looksLikeFilter } from "./looksLikeFilter.ts";
+import { looksLikeFilter, suggestFilter } from "./looksLikeFilter.ts";
 import css from "./Messages.module.css";
 
 interface Props {
@@ -25,6 +25,7 @@ export function SearchBox({ q, filter, onSet }: Props) {
   const set = useRef(onSet);
   set.current = onSet;
   const expression = text !== "" && looksLikeFilter(text) && !(plain && text === q);
+  const meant = suggestFilter(text);
   const known = verdict?.of === text ? verdict : undefined;
   useEffect(() => setText(value), [value]);
   useEffect(() => {
@@ -68,6 +69,11 @@ export function SearchBox({ q, filter, onSet }: Props) {
       />
       <div id={id} className={text ? css.taken : "sr"}>
         {text && !expression && <span className="muted">Case-insensitive search in key, value and headers</span>}
+        {meant && (
+          <button type="button" className="btn small" onClick={() => setText(meant)}>
+            Did you mean {meant}?
+          </button>
+        )}
         {expression && known?.ok && (
           <span className="muted">
             Expression: <code>{known.meaning}</code>

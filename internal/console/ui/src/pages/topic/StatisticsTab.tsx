@@ -75,7 +75,7 @@ export default function StatisticsTab({ topic }: { topic: string }) {
         <Result topic={topic} result={r} />
       ) : (
         !job && (
-          <Empty title="No statistics yet">
+          <Empty title="No statistics yet" guide="use/console">
             The analysis reads the topic once, without throttling. It continues while you view other pages.
           </Empty>
         )

@@ -5,3 +5,12 @@ const begins = new RegExp(
 
 /** Returns whether the input starts like a filter expression: a field followed by an operator. */
 export const looksLikeFilter = (text: string): boolean => begins.test(text);
+
+/** Matches a string, to skip it, or a name that starts a comparison. */
+const compared = /"(?:[^"\\]|\\.)*"|(?<=(?:^|&&|\|\||\s(?:and|or)\s)[\s(!]*)([A-Za-z_][\w.]*)(?=\s*(?:[=!]=|[<>]=?)\s*\S)/g;
+
+/** Returns the expression that was probably meant by comparisons that lack "value.", or undefined if there are none. */
+export function suggestFilter(text: string): string | undefined {
+  const meant = text.replace(compared, (match, name?: string) => (name && !looksLikeFilter(`${name} ==`) ? `value.${name}` : match));
+  return meant !== text && looksLikeFilter(meant) ? meant : undefined;
+}

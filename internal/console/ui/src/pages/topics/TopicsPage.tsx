@@ -10,8 +10,9 @@ import { useQuery } from "../../lib/url.ts";
 import { useWindow } from "../../lib/window.ts";
 import { BulkDelete } from "../../parts/BulkDelete.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
-import { Check } from "../../parts/Field.tsx";
+import { Check, Search } from "../../parts/Field.tsx";
 import { Page } from "../../parts/Page.tsx";
+import { Empty } from "../../parts/Plain.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { BulkDialog } from "./BulkDialog.tsx";
@@ -73,14 +74,7 @@ export function TopicsPage() {
       }
     >
       <div className="row">
-        <input
-          type="search"
-          className="input"
-          placeholder="Search by name ( / )"
-          aria-label="Search topics by name"
-          defaultValue={filter.q}
-          onChange={(e) => set({ q: e.target.value }, true)}
-        />
+        <Search label="Search topics by name" value={filter.q} onChange={(q) => set({ q }, true)} />
         <Check label="Internal topics" checked={showInternal} onChange={(on) => change({ showInternal: on })} />
         <Check label="Unhealthy only" checked={filter.health === "problem"} onChange={(on) => set({ health: on ? "problem" : null })} />
         {selected.size > 0 && (
@@ -119,11 +113,15 @@ export function TopicsPage() {
         phoneColumns={["select", "name", "lag"]}
         onSort={(s) => set({ sort: s.by === "name" ? null : s.by, desc: s.descending ? "1" : null }, true)}
         empty={
-          !live.data
-            ? "Loading…"
-            : filter.q || filter.health
-              ? "No matching topics. Clear the search to see all topics."
-              : "No topics yet. Create one, or produce to a new topic if auto.create.topics.enable is true."
+          !live.data ? (
+            "Loading…"
+          ) : filter.q || filter.health ? (
+            "No matching topics. Clear the search to see all topics."
+          ) : (
+            <Empty title="No topics yet" guide="tutorials/first-steps">
+              A topic is a named log of records. Create one, or produce to a new topic if auto.create.topics.enable is true.
+            </Empty>
+          )
         }
       />
       {query.get("create") && <CreateTopic onClose={() => set({ create: null })} />}

@@ -60,6 +60,7 @@ export default function TransactionPage({ producer }: { producer: string }) {
                   label="Partitions of the transaction"
                   columns={columns(id)}
                   total={now.partitionList.length}
+                  partial={now.partitions > now.partitionList.length}
                   row={(i) => now.partitionList[i]}
                   rowKey={(p) => `${p.topic}/${p.partition}`}
                   minWidth={720}

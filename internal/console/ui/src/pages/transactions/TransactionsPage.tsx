@@ -7,7 +7,7 @@ import { count, duration } from "../../lib/format.ts";
 import { useQuery } from "../../lib/url.ts";
 import { useWindow } from "../../lib/window.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
-import { Check } from "../../parts/Field.tsx";
+import { Check, Search } from "../../parts/Field.tsx";
 import { Page } from "../../parts/Page.tsx";
 import { Empty } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
@@ -53,13 +53,11 @@ export default function TransactionsPage() {
       }
     >
       <div className="row">
-        <input
-          type="search"
-          className="input"
-          placeholder="Search by ID ( / )"
-          aria-label="Search transactions by transactional ID or producer ID"
-          defaultValue={filter.q}
-          onChange={(e) => set({ q: e.target.value }, true)}
+        <Search
+          label="Search transactions by transactional ID or producer ID"
+          hint="Search by ID"
+          value={filter.q}
+          onChange={(q) => set({ q }, true)}
         />
         <Check label="All transactional IDs" checked={filter.all} onChange={(on) => set({ all: on ? "1" : null })} />
         {filter.topic && (
@@ -75,7 +73,7 @@ export default function TransactionsPage() {
       )}
       {live.data?.problem && <Note level="warning">{live.data.problem}</Note>}
       {live.data?.total === 0 ? (
-        <Empty title={filter.all ? "No transactional IDs" : "No open transactions"}>
+        <Empty title={filter.all ? "No transactional IDs" : "No open transactions"} guide="explanation/guarantees">
           <p>
             A transaction writes to several partitions atomically. Consumers with <code>isolation.level=read_committed</code> receive all of
             its records or none, and cannot read past it while it is open.

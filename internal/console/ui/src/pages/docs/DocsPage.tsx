@@ -1,0 +1,48 @@
+import Markdown, { type MarkdownToJSX } from "markdown-to-jsx/react";
+import { type ComponentProps, useEffect, useMemo } from "react";
+import { Link } from "wouter";
+import { basePath } from "../../api/base.ts";
+import { to, useCluster } from "../../lib/cluster.ts";
+import { useLoad } from "../../lib/load.ts";
+import { Page, Show } from "../../parts/Page.tsx";
+import css from "./Docs.module.css";
+import { anchor, resolveLink, splitPage } from "./markdown.ts";
+
+async function load(page: string, signal: AbortSignal) {
+  const response = await fetch(`${basePath}/docs/${page}.md`, { signal });
+  return splitPage(response.ok ? await response.text() : "# Page not found\nThe documentation of this release has no such page.");
+}
+
+/** Shows a page of the documentation that is embedded in the server. page is its path in docs/, without the extension. */
+export default function DocsPage({ page }: { page: string }) {
+  const { id } = useCluster();
+  const loaded = useLoad(page, (signal) => load(page, signal));
+  useEffect(() => {
+    if (loaded.data) (document.getElementById(location.hash.slice(1)) ?? document.body).scrollIntoView();
+  }, [loaded.data]);
+  const options = useMemo((): MarkdownToJSX.Options => {
+    const a = ({ href = "", children }: ComponentProps<"a">) => {
+      if (/^https?:/.test(href)) return <a href={href}>{children}</a>;
+      const target = resolveLink(page, href);
+      if (!target) return children;
+      const address = to.cluster(id, `docs/${target}`);
+      return target.startsWith(`${page}#`) ? <a href={basePath + address}>{children}</a> : <Link href={address}>{children}</Link>;
+    };
+    const scrollable = { props: { tabIndex: 0 } };
+    return { disableParsingRawHTML: true, slugify: anchor, overrides: { a, img: () => null, pre: scrollable, table: scrollable } };
+  }, [id, page]);
+  return (
+    <Page
+      title={loaded.data?.title ?? "Documentation"}
+      crumbs={page !== "README" && <Link href={to.cluster(id, "docs")}>Documentation</Link>}
+    >
+      <Show of={loaded}>
+        {({ body }) => (
+          <article className={css.page}>
+            <Markdown options={options}>{body}</Markdown>
+          </article>
+        )}
+      </Show>
+    </Page>
+  );
+}

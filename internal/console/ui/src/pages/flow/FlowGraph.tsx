@@ -1,0 +1,84 @@
+import { Link } from "wouter";
+import type { DataFlow } from "../../api/types.ts";
+import { to, useCluster } from "../../lib/cluster.ts";
+import { count, plural } from "../../lib/format.ts";
+import { useQuery } from "../../lib/url.ts";
+import { Facts } from "../../parts/Plain.tsx";
+import { Note } from "../../parts/Status.tsx";
+import { useLiveness } from "../../shell/Health.tsx";
+import { FlowDiagram } from "./FlowDiagram.tsx";
+import css from "./Graph.module.css";
+import { buildGraph, lineage, matches, type Node, reach, visiblePart } from "./graph.ts";
+
+/** Shows the graph, or the part of it around the selected node or the search results, and says what is left out. */
+export default function FlowGraph({ flow, search }: { flow: DataFlow; search: string }) {
+  const { id } = useCluster();
+  const [query] = useQuery();
+  const all = buildGraph(flow, useLiveness().verdict?.findings ?? []);
+  const selected = all.find((node) => node.id === query.get("node"));
+  const hrefOf = (node?: Node) =>
+    `${to.cluster(id, "data-flow")}?${new URLSearchParams({ ...Object.fromEntries(query), node: node?.id ?? "" })}`;
+  const found = all.filter((node) => matches(node, search));
+  const related = selected && new Set(lineage(selected));
+  let part = visiblePart(found.sort((a, b) => Math.sign(b.problems.length) - Math.sign(a.problems.length)));
+  if (selected && lineage(selected).some((node) => !part.nodes.includes(node))) part = visiblePart([selected]);
+  const omittedGroups = flow.topics.reduce((sum, t) => sum + t.omittedGroups, 0);
+  const omissions = [
+    part.nodes.length < all.length &&
+      `Showing ${part.nodes.length} of ${count(all.length)} topics and applications. Search or select one to see those around it.`,
+    flow.matched > flow.topics.length && `Only the list has the other ${plural(flow.matched - flow.topics.length, "topic")} in use.`,
+    omittedGroups > 0 && `Some topics have too many groups: only their own pages list the other ${count(omittedGroups)}.`,
+  ];
+  return (
+    <>
+      <p className={`muted ${css.omissions}`} role="status">
+        {omissions.filter(Boolean).join(" ")}
+      </p>
+      {part.nodes.length > 0 && <FlowDiagram {...part} selected={selected} related={related} hrefOf={hrefOf} />}
+      {selected && <Selection node={selected} hrefOf={hrefOf} />}
+      <p className={css.legend}>
+        Edges show records per second; topics without clients are only in the list. Clients form one application if their IDs differ only in
+        a suffix, such as a number or a pod name, or start with the ID of a group; a group includes its members. Other clients with a
+        library's default ID stay separate.
+      </p>
+    </>
+  );
+}
+
+function Selection({ node, hrefOf }: { node: Node; hrefOf: (node?: Node) => string }) {
+  const { id } = useCluster();
+  const list = <T,>(items: Iterable<T>, show: (item: T) => React.ReactNode) => {
+    const unique = [...new Set(items)];
+    const listed = unique.slice(0, 20).map((item, i) => <span key={i}>{show(item)}</span>);
+    return (
+      <div className={css.items}>
+        {unique.length === 0 ? "none" : listed}
+        {unique.length > 20 && `and ${count(unique.length - 20)} more`}
+      </div>
+    );
+  };
+  const link = (other: Node) => <Link href={hrefOf(other)}>{other.name}</Link>;
+  const groups = node.edges.flatMap((e) => e.link.group ?? []);
+  const clients = node.edges.flatMap((e) => e.link.clientIds);
+  return (
+    <section className={css.selection} aria-label="Selection">
+      <div className="row">
+        <h2 className="grow">{node.kind === "topic" ? <Link href={to.topic(id, node.name, "flow")}>{node.name}</Link> : node.name}</h2>
+        <Link href={hrefOf()}>Clear selection</Link>
+      </div>
+      {node.problems.map((p) => (
+        <Note key={p.brief} level={p.level}>
+          {p.sentence ?? p.brief}
+        </Note>
+      ))}
+      <Facts
+        facts={[
+          ["Upstream", list(reach(node, "from").keys(), link)],
+          ["Downstream", list(reach(node, "to").keys(), link)],
+          ["Groups", list(groups, (group) => <Link href={to.group(id, group)}>{group}</Link>)],
+          ["Client IDs", list(clients, String)],
+        ]}
+      />
+    </section>
+  );
+}

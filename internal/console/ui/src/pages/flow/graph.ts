@@ -1,0 +1,118 @@
+import type { DataFlow, Finding, FlowLink } from "../../api/types.ts";
+import { count, plural, rate } from "../../lib/format.ts";
+
+export interface Problem {
+  level: "warning" | "bad";
+  brief: string;
+  sentence?: string;
+}
+
+/** A topic or an application. Its ID appears in the URL. */
+export interface Node {
+  id: string;
+  name: string;
+  kind: "topic" | "application";
+  detail: string;
+  /** The most severe comes first. */
+  problems: Problem[];
+  edges: Edge[];
+}
+
+export interface Edge {
+  id: string;
+  from: Node;
+  to: Node;
+  link: FlowLink;
+  problem?: Problem;
+}
+
+/** The most nodes and edges that are drawn. More are unreadable, and take seconds to lay out. */
+export const limits = { nodes: 60, edges: 150 };
+
+const trendLevels: Record<string, Problem["level"]> = { stuck: "bad", growing: "warning" };
+const rereading = "It fetches over five times what is written: it reads records repeatedly, or catches up without committing offsets.";
+
+function problemsOf(findings: Finding[], kind: "topic" | "group", name?: string): Problem[] {
+  return findings.flatMap((f) => {
+    const concerned = name && (f[kind] === name || f.affects.some((a) => a.kind === kind && a.name === name));
+    // A finding about a group names its topic, but the topic is not at fault.
+    if (!concerned || (kind === "topic" && f.group) || (f.status !== "warning" && f.status !== "bad")) return [];
+    return { level: f.status, brief: f.brief ?? f.code, sentence: f.sentence };
+  });
+}
+
+function linkProblem(link: FlowLink): Problem | undefined {
+  const level = Number(link.lag) > 0 && trendLevels[link.trend];
+  if (level) return { level, brief: `${link.trend}, lag ${count(link.lag)}` };
+  return link.rereading ? { level: "warning", brief: "may be re-reading", sentence: rereading } : undefined;
+}
+
+function application(link: FlowLink): Node {
+  const node = { kind: "application" as const, problems: [], edges: [] };
+  const c = link.client;
+  if (!c) return { ...node, id: `app:${link.application}`, name: link.application, detail: "application" };
+  const id = ["client", link.topic, link.writes, c.clientId, c.host, c.principal, c.library, c.combined].join(":");
+  return { ...node, id, name: c.combined ? "Other clients" : c.clientId || "No client ID", detail: c.host ?? "combined" };
+}
+
+/** Connects the topics and applications, and marks their problems. */
+export function buildGraph(flow: Pick<DataFlow, "topics" | "links">, findings: Finding[]): Node[] {
+  const nodes = new Map<string, Node>();
+  for (const { topic: t, written } of flow.topics) {
+    const problems = problemsOf(findings, "topic", t.name);
+    if (t.offline > 0) problems.unshift({ level: "bad", brief: `${plural(t.offline, "partition")} offline` });
+    else if (t.underReplicated > 0) problems.unshift({ level: "warning", brief: "under-replicated" });
+    const id = `topic:${t.name}`;
+    nodes.set(id, { id, name: t.name, kind: "topic", detail: `topic, ${rate(written?.records || t.in)}`, problems, edges: [] });
+  }
+  for (const link of flow.links) {
+    const created = application(link);
+    const app = nodes.get(created.id) ?? created;
+    const topic = nodes.get(`topic:${link.topic}`)!;
+    const [from, to] = link.writes ? [app, topic] : [topic, app];
+    const edge = { id: [from.id, to.id, link.group].join(" "), from, to, link, problem: linkProblem(link) };
+    nodes.set(app.id, app);
+    app.edges.push(edge);
+    topic.edges.push(edge);
+    for (const problem of [...(edge.problem ? [edge.problem] : []), ...problemsOf(findings, "group", link.group)])
+      if (!app.problems.some((p) => p.brief === problem.brief)) app.problems.push(problem);
+  }
+  for (const node of nodes.values()) node.problems.sort((a, b) => Number(b.level === "bad") - Number(a.level === "bad"));
+  return [...nodes.values()];
+}
+
+/** Returns the nodes that records come from or go to, nearest first, with their distances. The start itself is left out. */
+export function reach(start: Node, towards: "from" | "to"): Map<Node, number> {
+  const distances = new Map([[start, 0]]);
+  for (const [node, distance] of distances)
+    for (const edge of node.edges) if (!distances.has(edge[towards])) distances.set(edge[towards], distance + 1);
+  distances.delete(start);
+  return distances;
+}
+
+/** Returns a node and everything upstream and downstream of it, nearest first. */
+export function lineage(node: Node): Node[] {
+  const related = [...reach(node, "from"), ...reach(node, "to")].sort((a, b) => a[1] - b[1]);
+  return [...new Set([node, ...related.map(([other]) => other)])];
+}
+
+/** Returns whether a node's name, or one of an application's group or client IDs, contains the text. */
+export function matches(node: Node, text: string): boolean {
+  const ids = node.kind === "topic" ? [] : node.edges.flatMap(({ link }) => [link.group ?? "", ...link.clientIds]);
+  return [node.name, ...ids].some((name) => name.toLowerCase().includes(text.trim().toLowerCase()));
+}
+
+/** Selects what to draw: each of the starts in turn with its lineage, as far as the limits allow. */
+export function visiblePart(starts: Node[]): { nodes: Node[]; edges: Edge[] } {
+  const shown = new Set<Node>();
+  const edges = new Set<Edge>();
+  for (const start of starts) {
+    for (const node of lineage(start)) {
+      const added = node.edges.filter((e) => !edges.has(e) && shown.has(e.from === node ? e.to : e.from));
+      if (shown.size === limits.nodes || edges.size + added.length > limits.edges) return { nodes: [...shown], edges: [...edges] };
+      shown.add(node);
+      for (const edge of added) edges.add(edge);
+    }
+  }
+  return { nodes: [...shown], edges: [...edges] };
+}
