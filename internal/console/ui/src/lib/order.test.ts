@@ -9,7 +9,9 @@ test("formatted values sort like the values themselves", () => {
   const values = [0, 2, 10, 999, 1500, 59_000, 61_000, 119_000, 3_700_000, 7_100_000, 90_000_000, 2 ** 31, 2 ** 41];
   const now = Date.UTC(2026, 5, 15, 12);
   const columns = [
-    ...[bytes, count, duration, (n: number) => rate(n / 7, " records"), (n: number) => `≤ ${count(n)}`].map((f) => values.map((n) => f(n))),
+    ...[bytes, count, duration].map((format) => values.map((n) => format(n))),
+    values.map((n) => rate(n / 7, " records")),
+    values.map((n) => `≤ ${count(n)}`),
     values.map((n) => `${bytes(n)}/s`),
     [0, 5000, 120_000, 7_200_000].map((n) => ago(now - n, now)),
     [2 * 86_400_000, 86_400_000, 10_000_000, 0].map((n) => recent(now - n, "UTC", now)),

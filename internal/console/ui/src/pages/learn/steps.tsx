@@ -121,9 +121,8 @@ export const steps: Step[] = [
     explanation: (f) => (
       <>
         <p>
-          {f.topicExists && `The topic has ${plural(f.records, "record")}. `}Consuming does not remove records: they remain available to
-          other consumers until <Term name="retention">retention</Term> deletes them. Each record has an <Term name="offset">offset</Term>{" "}
-          within its partition.
+          {f.topicExists && `The topic has ${plural(f.records, "record")}. `}Consuming does not remove records: they remain available until{" "}
+          <Term name="retention">retention</Term> deletes them. Each record has an <Term name="offset">offset</Term> within its partition.
         </p>
         <p>Stop the consumer with Ctrl-C. It prints the number of records that it processed.</p>
       </>
