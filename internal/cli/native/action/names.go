@@ -38,7 +38,7 @@ func (s *Selector) AddFlag(cmd *cobra.Command) {
 func MatchableTopics(c Call) (names []string, _ error) {
 	topics, err := c.Cluster.Topics()
 	for _, t := range topics {
-		if !t.IsInternal() && t.Name != metadata.SchemasTopic {
+		if !t.IsInternal() {
 			names = append(names, t.Name)
 		}
 	}
