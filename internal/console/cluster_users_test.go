@@ -252,6 +252,7 @@ func TestLabControlRequiresClusterAlter(t *testing.T) {
 	stop := view.LabAction{Action: view.LabStop}
 	w.login("ada", "pw")
 	w.rejected("POST", "/api/v1/lab/brokers/1", stop, 403, "FORBIDDEN")
+	w.rejected("POST", "/api/v1/lab/demo/billing", stop, 403, "FORBIDDEN")
 	w.extra = http.Header{}
 	w.login("root", "pw")
 	get[view.Done](w, "POST", "/api/v1/lab/brokers/1", stop)

@@ -40,9 +40,12 @@ func (c *command) addMap(option string, pairs map[string]string) *command {
 	return c
 }
 
-func (c *command) String() string {
-	quoted := make([]string, len(c.words))
-	for i, w := range c.words {
+func (c *command) String() string { return CommandLine(c.words...) }
+
+// CommandLine joins words into a command for a POSIX shell, and quotes those that need it.
+func CommandLine(words ...string) string {
+	quoted := make([]string, len(words))
+	for i, w := range words {
 		quoted[i] = shellQuote(w)
 	}
 	return strings.Join(quoted, " ")

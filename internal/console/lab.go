@@ -17,7 +17,7 @@ func (c *call) labStatus() (view.Lab, error) {
 	if c.s.o.Lab == nil {
 		return view.Lab{}, failure.NotFound("The console is not running in lab mode.")
 	}
-	return view.Lab{Brokers: c.s.o.Lab.Brokers()}, nil
+	return view.Lab{Brokers: c.s.o.Lab.Brokers(), Demo: c.s.o.Lab.Demo()}, nil
 }
 
 // homeCluster returns the cluster that authorizes the console's users, or nil.
@@ -57,7 +57,7 @@ func (c *call) requireClusterAlter(deniedMessage string) error {
 // requireLabControl is like requireClusterAlter, but falls back to the last known result for starting or resuming a broker
 // while the cluster is unreachable. Otherwise a lab whose brokers are all stopped could not be restarted.
 func (c *call) requireLabControl(action view.LabVerb) error {
-	err := c.requireClusterAlter("You need ALTER on the cluster to stop and start brokers.")
+	err := c.requireClusterAlter("You need ALTER on the cluster to control the lab.")
 	var denied *failure.Error
 	if err == nil || errors.As(err, &denied) || action != view.LabStart && action != view.LabResume {
 		return err
@@ -80,19 +80,39 @@ func (c *call) labControl(in view.LabAction) (view.Done, error) {
 	if !slices.ContainsFunc(c.s.o.Lab.Brokers(), func(b view.LabBroker) bool { return b.ID == id }) {
 		return view.Done{}, failure.NotFound(fmt.Sprintf("Broker %d is not part of the lab.", id))
 	}
-	if err := c.requireLabControl(in.Action); err != nil {
+	event := view.Event{Broker: &id, Sentence: fmt.Sprintf("%s broker %d.", in.Action, id)}
+	return c.labChange(fmt.Sprint(id), in.Action, event, func() error { return c.s.o.Lab.Control(c, id, in.Action) })
+}
+
+// demoControl starts or stops an application or an incident of the demo.
+func (c *call) demoControl(in view.LabAction) (view.Done, error) {
+	name := c.pathValue("name")
+	if in.Action != view.LabStart && in.Action != view.LabStop {
+		return view.Done{}, failure.Invalid("action", "The action must be start or stop.")
+	}
+	if !slices.ContainsFunc(c.s.o.Lab.Demo(), func(p view.DemoPart) bool { return p.Name == name }) {
+		return view.Done{}, failure.NotFound("The lab has no such application or incident. The demo needs brolga lab --demo.")
+	}
+	event := view.Event{Sentence: fmt.Sprintf("%s %s.", in.Action, name)}
+	return c.labChange(name, in.Action, event, func() error { return c.s.o.Lab.ControlDemo(c, name, in.Action) })
+}
+
+// labChange authorizes, performs and logs an action on target.
+func (c *call) labChange(target string, action view.LabVerb, event view.Event, perform func() error) (view.Done, error) {
+	if err := c.requireLabControl(action); err != nil {
 		return view.Done{}, err
 	}
-	done := view.Done{DryRun: c.dryRun, Command: c.s.o.Lab.Command(id, in.Action), Message: fmt.Sprintf("%s: broker %d.", in.Action, id)}
+	event.Sentence = "Lab: " + event.Sentence
+	done := view.Done{DryRun: c.dryRun, Command: c.s.o.Lab.Command(target, action), Message: event.Sentence}
 	if c.dryRun {
 		return done, nil
 	}
-	if err := c.s.o.Lab.Control(c, id, in.Action); err != nil {
+	if err := perform(); err != nil {
 		return view.Done{}, &failure.Error{Status: 409, Code: failure.CodeNotAvailable, Message: wording.Clip(err.Error(), 300)}
 	}
 	for _, k := range c.visibleClusters() {
 		if k.Source == view.SourceBuiltIn {
-			c.logChange(k, view.Event{Broker: &id, Sentence: fmt.Sprintf("Lab: %s broker %d.", in.Action, id)})
+			c.logChange(k, event)
 			k.Meta.PollNow()
 		}
 	}

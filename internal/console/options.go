@@ -67,6 +67,10 @@ type LabControl interface {
 	// Control performs an action on a broker and returns when it is done. The error is a message
 	// for the user.
 	Control(ctx context.Context, broker int32, verb view.LabVerb) error
-	// Command returns the command line that performs the same action.
-	Command(broker int32, verb view.LabVerb) string
+	// Demo returns the parts of the demo, if it is running.
+	Demo() []view.DemoPart
+	// ControlDemo starts or stops a part of the demo. The error is a message for the user.
+	ControlDemo(ctx context.Context, name string, verb view.LabVerb) error
+	// Command returns the command line that performs an action on a broker or a part of the demo.
+	Command(target string, verb view.LabVerb) string
 }

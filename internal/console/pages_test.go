@@ -32,7 +32,16 @@ func (l *labStub) Control(_ context.Context, _ int32, verb view.LabVerb) error {
 	return nil
 }
 
-func (l *labStub) Command(int32, view.LabVerb) string { return "brolga lab stop 1" }
+func (l *labStub) Demo() []view.DemoPart { return []view.DemoPart{{Name: "billing"}} }
+
+func (l *labStub) ControlDemo(_ context.Context, name string, verb view.LabVerb) error {
+	l.done = append(l.done, string(verb)+" "+name)
+	return nil
+}
+
+func (l *labStub) Command(target string, verb view.LabVerb) string {
+	return "brolga lab " + string(verb) + " " + target
+}
 
 func TestLab(t *testing.T) {
 	stub := &labStub{}
@@ -51,6 +60,12 @@ func TestLab(t *testing.T) {
 	w.rejected("POST", "/api/v1/lab/brokers/1", view.LabAction{Action: view.LabKill}, 409, "NOT_AVAILABLE")
 	w.rejected("POST", "/api/v1/lab/brokers/1", view.LabAction{Action: "burn"}, 400, "INVALID_REQUEST")
 	w.rejected("POST", "/api/v1/lab/brokers/7", view.LabAction{Action: view.LabStop}, 404, "NOT_FOUND")
+	w.rejected("POST", "/api/v1/lab/demo/billing", view.LabAction{Action: view.LabKill}, 400, "INVALID_REQUEST")
+	w.rejected("POST", "/api/v1/lab/demo/nobody", view.LabAction{Action: view.LabStop}, 404, "NOT_FOUND")
+	get[view.Done](w, "POST", "/api/v1/lab/demo/billing", view.LabAction{Action: view.LabStop})
+	if len(stub.done) != 2 || stub.done[1] != "stop billing" {
+		t.Errorf("the lab received the actions %v", stub.done)
+	}
 	none := newTestEnv(t)
 	none.rejected("GET", "/api/v1/lab", nil, 404, "NOT_FOUND")
 	if get[view.Meta](none, "GET", "/api/v1/meta", nil).Lab {

@@ -203,9 +203,11 @@ func (t *routeTable) learn() {
 	t.get("/clusters/{cluster}/learn", "getLearnFacts", "Get the cluster state that tracks progress through the guided "+
 		"tour.", withQuery((*call).learnFacts))
 	t.tag = "lab"
-	t.get("/lab", "getLab", "List the brokers of the lab.", noInput((*call).labStatus)).Lab = true
+	t.get("/lab", "getLab", "List the brokers of the lab and the parts of its demo.", noInput((*call).labStatus)).Lab = true
 	t.post("/lab/brokers/{broker}", "controlLab", "Start, stop, kill, pause or resume a lab "+
 		"broker.", change((*call).labControl)).Lab = true
+	t.post("/lab/demo/{name}", "controlDemo", "Start or stop an application or an incident of the demo.",
+		change((*call).demoControl)).Lab = true
 }
 
 func (t *routeTable) streams() {

@@ -3,6 +3,15 @@ package view
 // Lab contains the brokers of a lab, which can be stopped and started.
 type Lab struct {
 	Brokers []LabBroker `json:"brokers"`
+	Demo    []DemoPart  `json:"demo,omitempty" doc:"Present if the lab was started with --demo."`
+}
+
+// DemoPart is an application of the demo shop, or an incident that it can stage.
+type DemoPart struct {
+	Name        string `json:"name"`
+	Description string `json:"description"`
+	Incident    bool   `json:"incident"`
+	Running     bool   `json:"running"`
 }
 
 // LabBroker is one broker of a lab.
@@ -31,7 +40,7 @@ func (LabState) Values() []string {
 	return []string{"running", "paused", "stopped", "starting", "stopping"}
 }
 
-// LabAction performs an action on a broker of a lab.
+// LabAction performs an action on a broker of a lab, or starts or stops a part of the demo.
 type LabAction struct {
 	Action LabVerb `json:"action"`
 }

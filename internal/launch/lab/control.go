@@ -19,12 +19,14 @@ import (
 type request struct {
 	Verb   view.LabVerb `json:"verb,omitempty"`
 	Broker int32        `json:"broker,omitempty"`
+	Name   string       `json:"name,omitempty"` // a part of the demo, instead of Broker
 }
 
 // reply is the response to a request.
 type reply struct {
 	Error   string           `json:"error,omitempty"`
 	Brokers []view.LabBroker `json:"brokers"`
+	Demo    []view.DemoPart  `json:"demo,omitempty"`
 	Console string           `json:"console,omitempty"`
 }
 
@@ -86,13 +88,21 @@ func (c *control) runConn(ctx context.Context, conn net.Conn) {
 	resp := reply{Console: c.lab.o.Console}
 	if err := json.Unmarshal(line, &r); err != nil {
 		resp.Error = "Malformed control request"
-	} else if r.Verb != "" {
-		if err := c.lab.Control(ctx, r.Broker, r.Verb); err != nil {
-			resp.Error = err.Error()
-		}
+	} else if err := c.perform(ctx, r); err != nil {
+		resp.Error = err.Error()
 	}
-	resp.Brokers = c.lab.Brokers()
+	resp.Brokers, resp.Demo = c.lab.Brokers(), c.lab.Demo()
 	_ = json.NewEncoder(conn).Encode(resp) // the client may have disconnected
+}
+
+func (c *control) perform(ctx context.Context, r request) error {
+	switch {
+	case r.Verb == "":
+		return nil
+	case r.Name != "":
+		return c.lab.ControlDemo(ctx, r.Name, r.Verb)
+	}
+	return c.lab.Control(ctx, r.Broker, r.Verb)
 }
 
 func (c *control) close() {

@@ -1,7 +1,8 @@
 // Package lab implements `brolga lab`, which starts a multi-node cluster on one machine for learning and for
 // experimenting with failures. Each broker is a process with its own configuration file, data directory and log.
 //
-// The package does not speak the Kafka protocol: a broker is ready when it logs its startup message. The console runs
+// Apart from starting the demo (package demo), the package does not speak the Kafka protocol:
+// a broker is ready when it logs its startup message. The console runs
 // in the lab's own process, so that it keeps working when brokers are stopped.
 //
 // # Invariants

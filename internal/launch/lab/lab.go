@@ -9,10 +9,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/launch/demo"
 	"github.com/brolga-io/brolga/internal/web"
 )
 
@@ -22,6 +25,7 @@ type Lab struct {
 	brokers []*broker
 	spawner *spawner
 	control *control
+	shop    atomic.Pointer[demo.Shop] // nil unless the demo is running
 }
 
 // Open creates the files of a lab and opens its control socket; no broker runs yet.
@@ -116,13 +120,21 @@ func (l *Lab) checkPorts() error {
 	return nil
 }
 
-// StartAll starts all brokers and waits until they are ready.
+// StartAll starts all brokers, waits until they are ready, and then starts the demo if it was requested.
 func (l *Lab) StartAll(ctx context.Context) error {
-	return l.each(func(b *broker) error { return b.start(ctx) })
+	if err := l.each(func(b *broker) error { return b.start(ctx) }); err != nil || !l.o.Demo {
+		return err
+	}
+	shop, err := demo.Start(ctx, demo.Options{Bootstrap: l.o.bootstrap(), Registry: l.o.registry.urls(), Replicas: min(3, l.o.Brokers)})
+	l.shop.Store(shop)
+	return err
 }
 
-// Close stops all brokers and closes the control socket.
+// Close stops the demo and all brokers, and closes the control socket.
 func (l *Lab) Close() error {
+	if shop := l.shop.Swap(nil); shop != nil {
+		shop.Close()
+	}
 	err := l.each(func(b *broker) error {
 		if b.view().PID == 0 {
 			return nil
@@ -194,7 +206,24 @@ func (l *Lab) hasQuorumWith(id int32) bool {
 	return running > l.o.voters()/2
 }
 
-// Command returns the command line that is equivalent to Control.
-func (l *Lab) Command(id int32, verb view.LabVerb) string {
-	return fmt.Sprintf("brolga lab %s %d", verb, id)
+// Demo returns the applications and incidents of the demo, if it is running.
+func (l *Lab) Demo() []view.DemoPart {
+	if shop := l.shop.Load(); shop != nil {
+		return shop.Parts()
+	}
+	return nil
+}
+
+// ControlDemo starts or stops an application or an incident of the demo.
+func (l *Lab) ControlDemo(ctx context.Context, name string, verb view.LabVerb) error {
+	shop := l.shop.Load()
+	if shop == nil {
+		return fmt.Errorf("Invalid broker ID %s: expected a number such as 1, 2 or 3, because this lab runs without --demo", name)
+	}
+	return shop.Control(ctx, name, verb == view.LabStart)
+}
+
+// Command returns the command line that is equivalent to Control or ControlDemo. It works in any directory.
+func (l *Lab) Command(target string, verb view.LabVerb) string {
+	return console.CommandLine("brolga", "lab", string(verb), target, "--dir", l.o.Dir)
 }

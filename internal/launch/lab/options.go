@@ -38,6 +38,8 @@ type Options struct {
 	Console string
 	// Secure enables TLS, authentication and authorization.
 	Secure bool
+	// Demo runs the demo shop. It needs the schema registry, and cannot be combined with Secure.
+	Demo bool
 	// Program is the binary that is started as `Program server …`.
 	Program string
 	Log     *slog.Logger
@@ -63,6 +65,10 @@ func (o *Options) check() error {
 	case o.Port < 1 || o.Port+o.Brokers > 1<<16 || o.ControllerPort < 1 || o.ControllerPort+o.Brokers > 1<<16,
 		min(o.registry.first, o.proxy.first) < 0 || max(o.registry.wanted(o.Brokers-1), o.proxy.wanted(o.Brokers-1)) >= 1<<16:
 		return errors.New("Ports must be in the range 1 to 65535")
+	case o.Demo && o.Secure:
+		return errors.New("The demo does not support --secure; omit one of the two flags")
+	case o.Demo && o.registry.first == 0:
+		return errors.New("The demo needs the schema registry; omit --registry-port 0")
 	}
 	abs, err := filepath.Abs(o.Dir)
 	if err != nil {

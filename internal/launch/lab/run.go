@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth/provision"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
@@ -31,8 +32,11 @@ func Command(env *process.Env) *cobra.Command {
 		Short: "Run a local multi-broker cluster for learning and failure testing",
 		Long: `Starts a cluster on this machine, with one process per broker, and the web console.
 It runs until you press Ctrl-C, and keeps its data for the next run.
-You can stop, kill, pause and start brokers from a second terminal.`,
-		Example: "brolga lab --brokers 3\n\n# In a second terminal\nbrolga lab kill 2",
+You can stop, kill, pause and start brokers from a second terminal.
+
+With --demo, a small shop runs on the cluster. start and stop then also accept the names of its
+applications, and of the incidents poison-record and slow-consumer.`,
+		Example: "brolga lab --brokers 3\nbrolga lab --demo\n\n# In a second terminal\nbrolga lab kill 2\nbrolga lab start poison-record",
 		RunE:    func(*cobra.Command, []string) error { return runLab(o, env.Stdout) },
 	}
 	root.Flags().StringVar(&o.Dir, "dir", o.Dir, "`directory` for the lab's configuration and data")
@@ -44,13 +48,13 @@ You can stop, kill, pause and start brokers from a second terminal.`,
 	root.Flags().StringVar(&o.Console, "console", o.Console, "address of the web console, or none")
 	root.Flags().BoolVar(&o.Secure, "secure", false, "enable TLS, authentication and ACLs; client files are written to the lab's "+
 		"directory")
+	root.Flags().BoolVar(&o.Demo, "demo", false, "run a small shop with schemas, several applications, a queue and dead letters")
 	for _, v := range []struct {
 		verb view.LabVerb
 		does string
 	}{
-		{view.LabStop, "Stop a broker gracefully " +
-			"(SIGTERM)"}, {view.LabKill, "Kill a broker (SIGKILL)"}, {view.LabStart, "Start a stopped " +
-			"broker"},
+		{view.LabStop, "Stop a broker gracefully (SIGTERM), or a part of the demo"}, {view.LabKill, "Kill a broker (SIGKILL)"},
+		{view.LabStart, "Start a stopped broker, or a part of the demo"},
 		{view.LabPause, "Pause a broker (SIGSTOP)"}, {view.LabResume, "Resume a paused broker (SIGCONT)"},
 	} {
 		root.AddCommand(native.New(env, native.Spec{
@@ -60,7 +64,7 @@ You can stop, kill, pause and start brokers from a second terminal.`,
 		}))
 	}
 	root.AddCommand(native.New(env, native.Spec{
-		Use: "status", Short: "Show the state of the brokers", Example: "brolga lab status",
+		Use: "status", Short: "Show the state of the brokers and the demo", Example: "brolga lab status",
 		Run: func(c *native.Call, _ []string) error { return sendVerb(c, o.Dir, "", "0") },
 	}))
 	for _, cmd := range root.Commands() {
@@ -86,24 +90,26 @@ func (o *Options) brokerIDs(context.Context, *native.Call) (ids []string, _ erro
 }
 
 // sendVerb sends a command to the running lab and prints the brokers' states.
-func sendVerb(c *native.Call, dir string, verb view.LabVerb, broker string) error {
-	id, err := strconv.ParseInt(broker, 10, 32)
-	if err != nil {
-		return native.Usagef("Invalid broker ID %s: expected a number such as 1, 2 or 3", broker)
+func sendVerb(c *native.Call, dir string, verb view.LabVerb, target string) error {
+	r := request{Verb: verb, Name: target}
+	if id, err := strconv.ParseInt(target, 10, 32); err == nil {
+		r = request{Verb: verb, Broker: int32(id)}
+	} else if verb != view.LabStart && verb != view.LabStop {
+		return native.Usagef("Invalid broker ID %s: expected a number such as 1, 2 or 3", target)
 	}
-	dir, err = filepath.Abs(dir)
-	if err != nil {
-		return err
-	}
-	resp, err := send(dir, request{Verb: verb, Broker: int32(id)})
+	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return err
 	}
-	return c.Print(resp.Brokers, func() { printStatus(c.Env.Stdout, resp.Brokers) })
+	resp, err := send(dir, r)
+	if err != nil {
+		return err
+	}
+	return c.Print(resp.Brokers, func() { printStatus(c.Env.Stdout, resp.Brokers, resp.Demo) })
 }
 
-// printStatus prints a line for each broker.
-func printStatus(w io.Writer, brokers []view.LabBroker) {
+// printStatus prints a line for each broker and each part of the demo.
+func printStatus(w io.Writer, brokers []view.LabBroker, demo []view.DemoPart) {
 	table := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
 	fmt.Fprintln(table, "BROKER\tSTATE\tADDRESS\tPID")
 	for _, b := range brokers {
@@ -112,6 +118,12 @@ func printStatus(w io.Writer, brokers []view.LabBroker) {
 			pid = strconv.Itoa(b.PID)
 		}
 		fmt.Fprintf(table, "%d\t%s\t%s\t%s\n", b.ID, b.State, b.Address, pid)
+	}
+	if len(demo) > 0 {
+		fmt.Fprintln(table, "\nDEMO\tSTATE")
+	}
+	for _, p := range demo {
+		fmt.Fprintf(table, "%s\t%s\n", p.Name, map[bool]view.LabState{true: view.LabRunning, false: view.LabStopped}[p.Running])
 	}
 	_ = table.Flush() // the terminal may be closed
 	if slices.ContainsFunc(brokers, func(b view.LabBroker) bool { return b.State == view.LabStarting }) {
@@ -167,29 +179,34 @@ func runLab(o Options, stdout io.Writer) error {
 }
 
 // printWelcome prints the lab's endpoints and some commands to try.
-func printWelcome(w io.Writer, l *Lab, console bool) {
+func printWelcome(w io.Writer, l *Lab, hasConsole bool) {
 	fmt.Fprintln(w)
-	printStatus(w, l.Brokers())
+	printStatus(w, l.Brokers(), nil)
 	fmt.Fprintf(w, "\nBootstrap servers   %s\n", strings.Join(l.o.bootstrap(), ","))
-	if console {
+	if hasConsole {
 		fmt.Fprintf(w, "Web console         %s\n", l.o.Console)
 	}
-	if console && l.o.secured != nil {
+	if hasConsole && l.o.secured != nil {
 		fmt.Fprintf(w, "                    log in as %s with the password from client.properties below\n", provision.AdminUser)
 	}
 	l.o.registry.print(w, "Schema registry")
 	l.o.proxy.print(w, "HTTP proxy")
-	at := l.o.bootstrap()[0]
+	connection := []string{"-b", l.o.bootstrap()[0]}
 	if l.o.secured != nil {
 		clients := l.o.secured.Clients()
 		fmt.Fprintf(w, "Client files        %s\n", clients)
-		at += " --command-config " + filepath.Join(clients, "client.properties")
+		connection = append(connection, "--command-config", filepath.Join(clients, "client.properties"))
 	}
-	fmt.Fprintf(w, `
-Try in a second terminal:
-  brolga topics --bootstrap-server %[1]s --create --topic testreplicated --partitions 2 --replication-factor %[2]d
-  brolga topics --bootstrap-server %[1]s --describe --topic testreplicated
-  brolga lab stop 2        # describe the topic again, then run: brolga lab start 2
-Ctrl-C stops everything; the data is kept in %[3]s
-`, at, min(3, l.o.Brokers), l.o.Dir)
+	at := console.CommandLine(connection...)
+	broker := fmt.Sprint(min(2, l.o.Brokers))
+	try := []string{
+		fmt.Sprintf("brolga topic create testreplicated --partitions 2 --replication-factor %d %s", min(3, l.o.Brokers), at),
+		"brolga topic describe testreplicated " + at,
+		l.Command(broker, view.LabStop), l.Command(broker, view.LabStart),
+	}
+	if l.o.Demo {
+		try = []string{"brolga consume orders --tail 5 " + at, l.Command("poison-record", view.LabStart), "brolga group describe billing " + at}
+	}
+	fmt.Fprintf(w, "\nTry in a second terminal:\n  %s\n", strings.Join(try, "\n  "))
+	fmt.Fprintf(w, "Ctrl-C stops everything; the data is kept in %s\n", l.o.Dir)
 }

@@ -3415,6 +3415,8 @@ export interface PartitionTally {
 
 export interface Lab {
   brokers: LabBroker[];
+  /** Present if the lab was started with --demo. */
+  demo?: DemoPart[];
 }
 
 export interface LabBroker {
@@ -3427,6 +3429,13 @@ export interface LabBroker {
 }
 
 export type LabState = "running" | "paused" | "stopped" | "starting" | "stopping";
+
+export interface DemoPart {
+  name: string;
+  description: string;
+  incident: boolean;
+  running: boolean;
+}
 
 export interface LabAction {
   action: LabVerb;
@@ -3667,6 +3676,7 @@ export const routes = {
   getLearnFacts: { method: "GET", path: "/clusters/{cluster}/learn", form: "application/json", changes: false },
   getLab: { method: "GET", path: "/lab", form: "application/json", changes: false },
   controlLab: { method: "POST", path: "/lab/brokers/{broker}", form: "application/json", changes: true },
+  controlDemo: { method: "POST", path: "/lab/demo/{name}", form: "application/json", changes: true },
   openStream: { method: "GET", path: "/stream", form: "text/event-stream", changes: false },
   look: { method: "POST", path: "/look", form: "application/json", changes: false },
   subscribe: { method: "POST", path: "/stream/{stream}", form: "application/json", changes: false },
@@ -3914,10 +3924,12 @@ export interface Api {
   getPartitioner: { params: undefined; query: PartitionerQuery; body: undefined; answer: Partitioner };
   /** Get the cluster state that tracks progress through the guided tour. */
   getLearnFacts: { params: { cluster: string }; query: LearnQuery; body: undefined; answer: LearnFacts };
-  /** List the brokers of the lab. */
+  /** List the brokers of the lab and the parts of its demo. */
   getLab: { params: undefined; query: undefined; body: undefined; answer: Lab };
   /** Start, stop, kill, pause or resume a lab broker. */
   controlLab: { params: { broker: string }; query: DryRun; body: LabAction; answer: Done };
+  /** Start or stop an application or an incident of the demo. */
+  controlDemo: { params: { name: string }; query: DryRun; body: LabAction; answer: Done };
   /** Open a push channel that sends a snapshot of each subscription, followed by up to four deltas per second. */
   openStream: { params: undefined; query: undefined; body: undefined; answer: StreamEvent };
   /** Get a one-time snapshot of subscriptions, for pages that cannot share a stream. */

@@ -1,17 +1,18 @@
 import { useState } from "react";
-import { ApiError, post } from "../../api/client.ts";
+import { post } from "../../api/client.ts";
 import { useLive } from "../../api/live.ts";
 import type { Done, Lab, LabBroker, LabState, LabVerb, Overview } from "../../api/types.ts";
 import { useCluster } from "../../lib/cluster.ts";
 import { useLoad } from "../../lib/load.ts";
 import { Command } from "../../parts/Command.tsx";
 import { ago } from "../../lib/format.ts";
-import { toast } from "../../lib/toast.ts";
 import { Page, Section, Show } from "../../parts/Page.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { type Level, Note, Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { EventList } from "../overview/EventList.tsx";
+import { useLabAction } from "./action.ts";
+import { LabDemo } from "./LabDemo.tsx";
 import { LabTopic } from "./LabTopic.tsx";
 
 const levels: Record<LabState, Level> = { running: "good", paused: "warning", stopped: "bad", starting: "info", stopping: "info" };
@@ -46,7 +47,7 @@ export default function LabPage() {
         <Term name="leader">leaders</Term> change.
       </Note>
       <Show of={{ ...lab, loading: false, reload: () => undefined }}>
-        {({ brokers }) => (
+        {({ brokers, demo }) => (
           <>
             <PlainTable
               label="Lab brokers"
@@ -68,6 +69,7 @@ export default function LabPage() {
               ))}
             </PlainTable>
             {brokers[0] && <EquivalentCommand broker={brokers[0].id} done={command} />}
+            {demo && <LabDemo parts={demo} />}
           </>
         )}
       </Show>
@@ -95,20 +97,8 @@ interface RowProps {
 }
 
 function Row({ broker: b, overview, readOnly, onDone }: RowProps) {
-  const [busy, setBusy] = useState(false);
+  const { busy, act } = useLabAction(`/lab/brokers/${b.id}`, onDone);
   const tile = overview?.brokers.find((t) => t.id === b.id);
-  const act = async (action: LabVerb) => {
-    setBusy(true);
-    try {
-      const done = await post<Done>(`/lab/brokers/${b.id}`, { action });
-      toast("good", done.message, done.command);
-      onDone(done.command);
-    } catch (e) {
-      const problem = ApiError.of(e);
-      toast("bad", `${problem.message} ${problem.hint}`);
-    }
-    setBusy(false);
-  };
   return (
     <tr>
       <td>Broker {b.id}</td>

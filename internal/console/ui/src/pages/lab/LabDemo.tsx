@@ -1,0 +1,55 @@
+import type { DemoPart } from "../../api/types.ts";
+import { useCluster } from "../../lib/cluster.ts";
+import { Section } from "../../parts/Page.tsx";
+import { PlainTable } from "../../parts/Plain.tsx";
+import { Status } from "../../parts/Status.tsx";
+import { useLabAction } from "./action.ts";
+
+/** Causes and ends the incidents of the demo shop, and stops and starts its applications. */
+export function LabDemo({ parts }: { parts: DemoPart[] }) {
+  const head = (
+    <tr>
+      <th>Incident or application</th>
+      <th>State</th>
+      <th>Action</th>
+      <th>Description</th>
+    </tr>
+  );
+  return (
+    <Section title="Demo shop">
+      <PlainTable label="Demo shop" head={head}>
+        {parts.map((p) => (
+          <Row key={p.name} part={p} />
+        ))}
+      </PlainTable>
+    </Section>
+  );
+}
+
+function Row({ part: p }: { part: DemoPart }) {
+  const { readOnly } = useCluster();
+  const { busy, act } = useLabAction(`/lab/demo/${p.name}`);
+  const [start, stop] = p.incident ? ["Cause", "End"] : ["Start", "Stop"];
+  const [on, off] = p.incident ? ["happening", "none"] : ["running", "stopped"];
+  const label = p.running ? stop : start;
+  return (
+    <tr>
+      <td>{p.name}</td>
+      <td>
+        <Status level={p.running === p.incident ? "warning" : "good"}>{p.running ? on : off}</Status>
+      </td>
+      <td>
+        <button
+          type="button"
+          className="btn small"
+          disabled={busy || readOnly}
+          aria-label={`${label} ${p.name}`}
+          onClick={() => void act(p.running ? "stop" : "start")}
+        >
+          {label}
+        </button>
+      </td>
+      <td style={{ whiteSpace: "normal" }}>{p.description}</td>
+    </tr>
+  );
+}

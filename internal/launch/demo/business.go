@@ -1,0 +1,190 @@
+package demo
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+const invalidCurrency = "???"
+
+type order struct {
+	ID       string   `json:"id"`
+	Total    float64  `json:"total"`
+	Currency string   `json:"currency"`
+	Customer customer `json:"customer"`
+	Items    []item   `json:"items"`
+}
+
+type customer struct {
+	Name    string `json:"name"`
+	Email   string `json:"email"`
+	City    string `json:"city"`
+	Country string `json:"country"`
+}
+
+type item struct {
+	Product  string  `json:"product"`
+	Quantity int     `json:"quantity"`
+	Price    float64 `json:"price"`
+}
+
+func (s *Shop) applications() []*application {
+	return []*application{
+		{name: "storefront", description: "Writes page-views as plain JSON.", step: every(s.browse)},
+		{name: "checkout", description: "Writes orders in Avro.", step: every(s.checkout)},
+		{name: "billing", description: "Turns orders into invoices, in Protobuf.", options: groupOptions("billing", "orders"), step: s.bill},
+		{name: "shipping", description: "Turns orders into shipments, with a JSON Schema.", options: groupOptions("shipping", "orders"),
+			step: s.ship},
+		{name: "mailer", description: "Sends invoices from a queue. Those with an invalid address go to dlq.mailer.",
+			options: []kgo.Opt{kgo.ShareGroup("mailer"), kgo.ConsumeTopics("invoices")}, step: s.mail},
+		{name: "analytics", description: "Reads page-views and shipments.", options: groupOptions("analytics", "page-views", "shipments"),
+			step: func(ctx context.Context, client *kgo.Client) {
+				client.MarkCommitRecords(client.PollFetches(ctx).Records()...)
+			}},
+	}
+}
+
+// every returns the step of a producer that calls next about eight times per second, in waves of five minutes.
+func every(next func(n int) []*kgo.Record) func(context.Context, *kgo.Client) {
+	n := 0
+	return func(ctx context.Context, client *kgo.Client) {
+		wave := math.Sin(2 * math.Pi * float64(time.Now().Unix()) / 300)
+		var records []*kgo.Record
+		for range int(4 + wave + rand.Float64()) {
+			n++
+			records = append(records, next(n)...)
+		}
+		finish(ctx, client, nil, records)
+		sleep(ctx, 500*time.Millisecond)
+	}
+}
+
+func (s *Shop) browse(int) (views []*kgo.Record) {
+	session := fmt.Sprintf("session-%04x", rand.N(1<<16))
+	device := pick("phone", "phone", "desktop", "tablet")
+	for range 1 + rand.N(3) {
+		page := pick("/", "/search", "/cart", "/products/"+newItem().Product)
+		value := fmt.Appendf(nil, `{"page":%q,"device":%q,"loadMs":%d}`, page, device, 40+rand.N(400))
+		views = append(views, &kgo.Record{Topic: "page-views", Key: []byte(session), Value: value})
+	}
+	return views
+}
+
+func (s *Shop) checkout(n int) []*kgo.Record {
+	o := newOrder()
+	if slices.Contains([]int{3, 11, 24}, n) || n%500 == 0 { // a few dead letters at once, and then one per minute
+		o.Customer.Email = strings.Replace(o.Customer.Email, "@", ".", 1)
+	}
+	return s.encode("orders", o.ID, o)
+}
+
+func (s *Shop) bill(ctx context.Context, client *kgo.Client) {
+	var consumed, invoices []*kgo.Record
+	for _, r := range client.PollFetches(ctx).Records() {
+		if slices.Contains(client.PauseFetchPartitions(nil)[r.Topic], r.Partition) {
+			continue
+		}
+		var o order
+		valid := s.decode(r, &o) && o.Currency != invalidCurrency
+		switch poison := s.poison.Load(); {
+		case poison != nil && o.Currency == invalidCurrency:
+			client.PauseFetchPartitions(map[string][]int32{r.Topic: {r.Partition}})
+			continue
+		case poison != nil && r.Partition == poison.Partition && r.Offset > poison.Offset:
+			s.poison.CompareAndSwap(poison, nil) // someone has skipped it
+		}
+		consumed = append(consumed, r)
+		if valid {
+			invoices = append(invoices, s.encode("invoices", o.ID, map[string]any{
+				"order": o.ID, "email": o.Customer.Email, "amount": o.Total, "tax": cents(o.Total * 0.2), "currency": o.Currency,
+			})...)
+		}
+	}
+	finish(ctx, client, consumed, invoices)
+}
+
+func (s *Shop) ship(ctx context.Context, client *kgo.Client) {
+	limit := 100
+	if s.slow.Load() {
+		limit = 1
+		sleep(ctx, 300*time.Millisecond)
+	}
+	consumed := client.PollRecords(ctx, limit).Records()
+	var shipments []*kgo.Record
+	for _, r := range consumed {
+		if o := new(order); s.decode(r, o) {
+			shipments = append(shipments, s.encode("shipments", o.ID, map[string]any{
+				"order": o.ID, "carrier": pick("post", "post", "express", "courier"), "city": o.Customer.City, "parcels": len(o.Items),
+			})...)
+		}
+	}
+	finish(ctx, client, consumed, shipments)
+}
+
+func (s *Shop) mail(ctx context.Context, client *kgo.Client) {
+	for _, r := range client.PollFetches(ctx).Records() {
+		var invoice struct{ Email string }
+		if s.decode(r, &invoice) && strings.Contains(invoice.Email, "@") {
+			r.Ack(kgo.AckAccept)
+		} else {
+			r.Ack(kgo.AckReject)
+		}
+	}
+}
+
+// encode returns a record in the topic's format, or none if value does not match the schema, which records of users can cause.
+func (s *Shop) encode(topic, key string, value any) []*kgo.Record {
+	f := s.formats[topic]
+	text, _ := json.Marshal(value) // if it fails, so does Encode
+	payload, err := f.schema.Encode(text, nil)
+	if err != nil {
+		return nil
+	}
+	return []*kgo.Record{{Topic: topic, Key: []byte(key), Value: append(f.schema.Type().AppendID(nil, f.id, nil), payload...),
+		Headers: []kgo.RecordHeader{{Key: "trace", Value: fmt.Appendf(nil, "%016x", rand.Uint64())}}}}
+}
+
+// decode reports whether r is in its topic's format. Users can write anything to the topics.
+func (s *Shop) decode(r *kgo.Record, value any) bool {
+	f := s.formats[r.Topic]
+	message, payload, err := f.schema.Type().Payload(r.Value, nil)
+	if err != nil {
+		return false
+	}
+	text, err := f.schema.DecodePlain(payload, message)
+	return err == nil && json.Unmarshal(text, value) == nil
+}
+
+func newOrder() order {
+	type place struct{ city, country, currency string }
+	at := pick(place{"Berlin", "DE", "EUR"}, place{"Lyon", "FR", "EUR"}, place{"Porto", "PT", "EUR"}, place{"Leeds", "GB", "GBP"},
+		place{"Denver", "US", "USD"}, place{"Boston", "US", "USD"}, place{"Darwin", "AU", "AUD"}, place{"Halifax", "CA", "CAD"})
+	first := pick("Amara", "Ben", "Chloe", "Diego", "Elif", "Farid", "Greta", "Hana", "Ivan", "Jonas", "Keiko", "Lena", "Mateo", "Nia")
+	last := pick("Adler", "Brown", "Costa", "Dubois", "Evans", "Fischer", "Garcia", "Haddad", "Ito", "Jensen", "Khan", "Novak", "Okafor")
+	o := order{ID: fmt.Sprintf("order-%06X", rand.N(1<<24)), Currency: at.currency}
+	o.Customer = customer{Name: first + " " + last, Email: strings.ToLower(first+"."+last) + "@example.com", City: at.city, Country: at.country}
+	for range 1 + rand.N(3) {
+		next := newItem()
+		o.Items = append(o.Items, next)
+		o.Total = cents(o.Total + next.Price*float64(next.Quantity))
+	}
+	return o
+}
+
+func newItem() item {
+	n := pick(1, 1, 1, 2, 3)
+	return pick(item{"binoculars", n, 189}, item{"field-guide", n, 24.9}, item{"rain-jacket", n, 119.5}, item{"notebook", n, 6.5},
+		item{"thermos", n, 27.95}, item{"bird-feeder", n, 34}, item{"wool-socks", n, 12.9}, item{"headlamp", n, 42.5})
+}
+
+func pick[T any](choices ...T) T { return choices[rand.N(len(choices))] }
+
+func cents(amount float64) float64 { return math.Round(amount*100) / 100 }
