@@ -1,16 +1,19 @@
 #!/usr/bin/env bash
-# Regenerates the screenshots in docs/use from the browser tests, which capture the pages they
-# visit if CONSOLE_SCREENSHOTS is set. The images are replaced only if the tests pass.
+# Replaces the pictures in docs/use/screenshots with new ones of brolga lab --demo. It takes about five minutes.
+# To review every page in both themes instead, run:
+#   CONSOLE_SCREENSHOTS=DIRECTORY scripts/test-external.sh ./test/console -run '^TestPages$' -timeout 30m
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-captured=$(mktemp -d)
-trap 'rm -rf "$captured"' EXIT
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
 
-# The skipped tests are slow and capture nothing.
-CONSOLE_SCREENSHOTS=$captured scripts/test-external.sh ./test/console -timeout 30m -skip '^Test(Many|Live|Tabs|Keyboard|TenTasks|Numbers)'
+# The console shows its commit, which is marked as dirty as soon as the pictures or the UI have changed.
+commit=$(scripts/version.sh commit)
+go build -ldflags "$(BROLGA_COMMIT=${commit%-dirty} scripts/version.sh ldflags)" -o "$work/brolga" ./cmd/brolga
 
-# Every page in the light theme, and one example each of the dark theme and a narrow screen.
-cp "$captured/message-light.png" docs/use/console.png
-rm docs/use/screenshots/*.png
-cp "$captured"/*-light.png "$captured"/overview-{dark,phone}.png docs/use/screenshots/
+BROLGA=$work/brolga CONSOLE_SCREENSHOTS=$work scripts/test-external.sh ./test/console -timeout 15m -run '^TestScreenshots$'
+
+rm -f docs/use/screenshots/*.png
+mkdir -p docs/use/screenshots
+cp "$work"/*.png docs/use/screenshots/

@@ -49,7 +49,7 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 		return view.Access{}, err
 	}
 	result := view.Access{
-		Command: k.command("kafka-acls", "--list").addResource(a.resource, a.name, auth.Literal).add("--resource-pattern-type", "match").String(),
+		Command: k.brolgaCommand("acl", "list").addResource(a.resource, a.name).String(),
 	}
 	if k.Authorizer != nil {
 		a.settings, result.Complete = *k.Authorizer, true

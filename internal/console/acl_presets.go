@@ -23,7 +23,10 @@ func (c *call) addACLPreset(in view.ACLPreset) (view.ACLPresetResult, error) {
 		return view.ACLPresetResult{}, err
 	}
 	v, err := c.addMissingACLs(c.k, acls)
-	v.Command = c.k.command("kafka-acls", "--add").add(options...).String()
+	v.Command = c.k.brolgaCommand("acl", "create").add(options...).String()
+	if in.Idempotent {
+		v.Command += " &&\n" + c.k.aclCommand("create", acls[len(acls)-1]).String()
+	}
 	return v, err
 }
 
@@ -79,14 +82,14 @@ func overridingDeny(index *auth.Index, a auth.ACL) *auth.ACL {
 	return d.By
 }
 
-// presetACLs returns the ACLs that kafka-acls --producer and --consumer create (AclCommand), and the tool's options.
+// presetACLs returns the ACLs that kafka-acls --producer and --consumer create (AclCommand), and the options of brolga acl create.
 func presetACLs(in view.ACLPreset) (acls []auth.ACL, options []string, err error) {
 	if err := checkPreset(in); err != nil {
 		return nil, nil, err
 	}
-	options = []string{"--allow-principal", in.Principal}
+	options = []string{"--principal", in.Principal}
 	if in.Host != "" && in.Host != auth.Wildcard {
-		options = append(options, "--allow-host", in.Host)
+		options = append(options, "--host", in.Host)
 	}
 	add := func(field string, resource view.ACLResource, name string, operations ...view.ACLOperation) {
 		for _, op := range operations {
@@ -124,10 +127,9 @@ func presetACLs(in view.ACLPreset) (acls []auth.ACL, options []string, err error
 	}
 	if in.Idempotent {
 		add("idempotent", "CLUSTER", "", "IDEMPOTENT_WRITE")
-		options = append(options, "--idempotent")
 	}
 	if in.Pattern == view.PatternPrefixed {
-		options = append(options, "--resource-pattern-type", "prefixed")
+		options = append(options, "--prefixed")
 	}
 	return acls, options, err
 }

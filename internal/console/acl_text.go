@@ -10,14 +10,14 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// aclResources maps each resource type to its name in the API and the kafka-acls option that selects it.
+// aclResources maps each resource type to its name in the API and the option of brolga acl that selects it.
 var aclResources = map[auth.ResourceType]struct {
 	name   view.ACLResource
 	option string
 }{
 	auth.Topic: {"TOPIC", "--topic"}, auth.Group: {"GROUP", "--group"}, auth.Cluster: {"CLUSTER", "--cluster"},
 	auth.TransactionalID: {"TRANSACTIONAL_ID", "--transactional-id"}, auth.DelegationToken: {"DELEGATION_TOKEN", "--delegation-token"},
-	auth.UserResource: {"USER", "--user-principal"},
+	auth.UserResource: {"USER", "--token-owner"},
 }
 
 // parseResource returns the resource type with the given name, or 0 if the name is unknown.
@@ -112,39 +112,14 @@ func compareACLs(a, b view.ACL) int {
 	return slices.Compare(order(a), order(b))
 }
 
-// toolOperationName returns the name of an operation as kafka-acls spells it, such as DescribeConfigs for DESCRIBE_CONFIGS.
-func toolOperationName(op auth.Operation) string {
-	var b strings.Builder
-	for part := range strings.SplitSeq(op.String(), "_") {
-		b.WriteString(part[:1] + strings.ToLower(part[1:]))
-	}
-	return b.String()
-}
-
-// aclCommand returns the kafka-acls command that adds or removes an ACL.
+// aclCommand returns the command that creates or deletes an ACL.
 func (k *cluster) aclCommand(verb string, a auth.ACL) *command {
-	line := k.command("kafka-acls", verb)
-	if verb == "--remove" {
-		line.add("--force")
-	}
-	word := "allow"
-	if a.Permission == auth.Deny {
-		word = "deny"
-	}
-	line.add("--"+word+"-principal", a.Principal)
-	if a.Host != auth.Wildcard || verb == "--remove" {
-		line.add("--"+word+"-host", a.Host)
-	}
-	return line.add("--operation", toolOperationName(a.Operation)).addResource(a.ResourceType, a.ResourceName, a.PatternType)
+	operation := strings.ToLower(strings.ReplaceAll(a.Operation.String(), "_", "-"))
+	line := k.brolgaCommand("acl", verb, "--principal", a.Principal, "--operation", operation).addResource(a.ResourceType, a.ResourceName)
+	line.addIf(a.PatternType == auth.Prefixed, "--prefixed").addIf(a.Permission == auth.Deny, "--deny")
+	return line.addIf(a.Host != auth.Wildcard || verb == "delete", "--host", a.Host).addIf(verb == "delete", "--yes")
 }
 
-func (c *command) addResource(kind auth.ResourceType, name string, pattern auth.PatternType) *command {
-	c.add(aclResources[kind].option)
-	if kind != auth.Cluster {
-		c.add(name)
-	}
-	if pattern == auth.Prefixed {
-		c.add("--resource-pattern-type", "prefixed")
-	}
-	return c
+func (c *command) addResource(kind auth.ResourceType, name string) *command {
+	return c.add(aclResources[kind].option).addIf(kind != auth.Cluster, name)
 }

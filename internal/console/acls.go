@@ -36,7 +36,7 @@ func (c *call) listACLs(q view.ACLQuery) (view.ACLPage, error) {
 	if err != nil {
 		return view.ACLPage{}, err
 	}
-	page := view.ACLPage{Total: len(all), Command: c.k.command("kafka-acls", "--list").String()}
+	page := view.ACLPage{Total: len(all), Command: c.k.brolgaCommand("acl", "list").String()}
 	search := strings.ToLower(q.Search)
 	var matched []view.ACL
 	for _, a := range all {
@@ -55,7 +55,7 @@ func (c *call) listACLs(q view.ACLQuery) (view.ACLPage, error) {
 }
 
 func (c *call) addACL(in view.ACL) (view.Done, error) {
-	k, a, done, err := c.aclChange("--add", in)
+	k, a, done, err := c.aclChange("create", in)
 	if err != nil {
 		return done, err
 	}
@@ -83,7 +83,7 @@ func (c *operation) createACLs(k *cluster, acls ...auth.ACL) error {
 }
 
 func (c *call) removeACL(in view.ACL) (view.Done, error) {
-	k, a, done, err := c.aclChange("--remove", in)
+	k, a, done, err := c.aclChange("delete", in)
 	if err != nil || c.dryRun {
 		done.Risks = riskSentences(manage.ACLDeletionRisks(a)...)
 		return done, err
@@ -104,7 +104,7 @@ func (c *operation) deleteACLs(k *cluster, acls ...auth.ACL) (int, error) {
 	return len(deleted), err
 }
 
-// aclChange validates an ACL and builds the response for adding or removing it. verb is --add or --remove.
+// aclChange validates an ACL and builds the response for adding or removing it. verb is create or delete.
 func (c *call) aclChange(verb string, in view.ACL) (*cluster, auth.ACL, view.Done, error) {
 	a, err := parseACL(in)
 	if err != nil {
@@ -112,7 +112,7 @@ func (c *call) aclChange(verb string, in view.ACL) (*cluster, auth.ACL, view.Don
 	}
 	done := view.Done{
 		DryRun: c.dryRun, Command: c.k.aclCommand(verb, a).String(),
-		Message: "The ACL was " + map[string]string{"--add": "added", "--remove": "removed"}[verb] + ".",
+		Message: "The ACL was " + map[string]string{"create": "added", "delete": "removed"}[verb] + ".",
 	}
 	if c.dryRun {
 		done.Message = describeACL(a) + "."

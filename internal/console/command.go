@@ -1,31 +1,104 @@
 package console
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// command is a shell command line under construction.
-type command struct{ words []string }
-
-// command starts a command line that runs a Kafka tool against the cluster, such as kafka-topics --bootstrap-server
-// host:9092.
-func (k *cluster) command(tool string, words ...string) *command {
-	c := &command{}
-	c.add(tool, "--bootstrap-server", strings.Join(k.Bootstrap, ","))
-	if k.Login != nil {
-		c.add("--command-config", "client.properties")
-	}
-	return c.add(words...)
+// command is a shell command line under construction. Every command that the console offers is built with it.
+type command struct {
+	words      []string
+	names      []string // see on
+	connection []string
 }
 
-// brolgaCommand starts the command line of one of brolga's own commands. The connection options follow the words.
+// brolgaCommand starts the command line of one of brolga's own commands.
 func (k *cluster) brolgaCommand(words ...string) *command {
-	line := k.command("")
-	line.words = slices.Concat([]string{"brolga"}, words, line.words[1:])
+	return (&command{words: []string{"brolga"}, connection: k.connectionFlags("-b")}).add(words...)
+}
+
+// registryCommand is brolgaCommand for a command that also uses the schema registry.
+func (k *cluster) registryCommand(words ...string) *command {
+	line := k.brolgaCommand(words...)
+	if r := k.registry; r != nil && r.BuiltIn == nil && len(r.URLs) > 0 && k.Source != view.SourceBuiltIn { // else brolga finds it
+		line.connection = append(line.connection, "--registry", r.ClientURLs()[0])
+		if r.User != "" {
+			line.connection = append(line.connection, "--registry-user", r.User)
+		}
+	}
 	return line
 }
+
+// command starts the command line of a Kafka tool, for a task that has no native command. It does not need a link to the tool.
+func (k *cluster) command(tool string, words ...string) *command {
+	return new(command).add("brolga", tool).add(k.connectionFlags("--bootstrap-server")...).add(words...)
+}
+
+// connectionFlags returns the options with which a user connects. The Connect card explains client.properties.
+func (k *cluster) connectionFlags(bootstrapFlag string) []string {
+	flags := []string{bootstrapFlag, k.userBootstrap()}
+	if k.Login != nil || !strings.EqualFold(cmp.Or(k.Protocol, k.Properties["security.protocol"], "PLAINTEXT"), "PLAINTEXT") {
+		flags = append(flags, "--command-config", "client.properties")
+	}
+	return flags
+}
+
+// userBootstrap returns addresses that work on the user's machine, where the container names that the console uses do not.
+func (k *cluster) userBootstrap() string {
+	if published := k.published(); len(published) > 0 {
+		return published[slices.Min(slices.Collect(maps.Keys(published)))]
+	}
+	return strings.Join(k.Bootstrap, ",")
+}
+
+func (k *cluster) published() sampler.Published {
+	if p := k.Published.Newest.Load(); p != nil {
+		return *p
+	}
+	return nil
+}
+
+// on adds positional arguments that users have chosen, and that could therefore look like options.
+func (c *command) on(names ...string) *command {
+	if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "-") }) {
+		c.names = append([]string{"--"}, names...)
+		return c
+	}
+	return c.add(names...)
+}
+
+// addIf adds words if the condition holds.
+func (c *command) addIf(condition bool, words ...string) *command {
+	if condition {
+		c.add(words...)
+	}
+	return c
+}
+
+// reading returns the command line with lines as its standard input.
+func (c *command) reading(lines ...string) string {
+	return `printf '%s\n' ` + CommandLine(lines...) + " | " + c.String()
+}
+
+// commaList formats partitions as in 0,2.
+func commaList(partitions []int32) string {
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(partitions), "[]"), " ", ",")
+}
+
+// topicScope formats a topic and its partitions, if any, as in orders:0,2.
+func topicScope(topic string, partitions []int32) string {
+	return strings.TrimSuffix(topic+":"+commaList(partitions), ":")
+}
+
+// timeFlag formats milliseconds since 1970.
+func timeFlag(ms view.Int64) string { return time.UnixMilli(int64(ms)).UTC().Format(time.RFC3339Nano) }
 
 func (c *command) add(words ...string) *command {
 	c.words = append(c.words, words...)
@@ -40,7 +113,9 @@ func (c *command) addMap(option string, pairs map[string]string) *command {
 	return c
 }
 
-func (c *command) String() string { return CommandLine(c.words...) }
+func (c *command) String() string {
+	return CommandLine(slices.Concat(c.words, c.connection, c.names)...)
+}
 
 // CommandLine joins words into a command for a POSIX shell, and quotes those that need it.
 func CommandLine(words ...string) string {

@@ -5,8 +5,10 @@ import (
 	"net"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
@@ -17,7 +19,8 @@ func (c *call) connect() (view.Connect, error) {
 	if err != nil {
 		return view.Connect{}, err
 	}
-	var v view.Connect
+	k.Published.Fresh(c, k.Now, 10*time.Second)
+	v := view.Connect{Flags: CommandLine(k.connectionFlags("-b")...)}
 	for _, l := range k.Listeners {
 		l.Note = "Listener " + l.Note + ": " + reachability(l.Host)
 		v.Advertised = append(v.Advertised, l)
@@ -25,15 +28,19 @@ func (c *call) connect() (view.Connect, error) {
 	if len(k.Listeners) == 0 {
 		for _, b := range m.Brokers {
 			if b.Online {
-				v.Advertised = append(v.Advertised, view.Advertised{Broker: b.ID, Host: b.Host, Port: b.Port, Note: reachability(b.Host)})
+				note := "It is " + reachability(b.Host)
+				v.Advertised = append(v.Advertised, view.Advertised{Broker: b.ID, Host: b.Host, Port: b.Port, Note: note})
 			}
 		}
 	}
 	host, inside := k.addresses(v.Advertised)
+	if len(k.published()) > 0 {
+		host = k.userBootstrap()
+	}
 	v.Bootstrap = host
-	v.Snippets = snippets(host, inside)
+	v.Snippets = snippets(host, inside, CommandLine(k.connectionFlags("-b")[2:]...))
 	if k.Login != nil {
-		v.Bootstrap = strings.Join(k.Bootstrap, ",")
+		v.Bootstrap = k.userBootstrap()
 		v.Snippets = loginSnippets(k)
 	}
 	return v, nil
@@ -66,20 +73,20 @@ func reachability(host string) string {
 		return "reachable only from the broker's host. Inside a container, this address refers to the container itself."
 	case ip != nil && ip.IsPrivate():
 		return "reachable from the same private network."
-	case ip == nil && !strings.Contains(host, "."):
+	case sampler.IsUnqualified(host):
 		return "an unqualified host name, resolvable only in the container network or the local network."
 	}
 	return "reachable by any client that can resolve this address and connect to it."
 }
 
 // snippets returns examples for the command-line tools and six programming languages.
-func snippets(host, inside string) []view.Snippet {
+func snippets(host, inside, security string) []view.Snippet {
 	fill := func(text, address string) string {
 		return strings.ReplaceAll(strings.TrimPrefix(text, "\n"), "BOOTSTRAP", address)
 	}
 	return []view.Snippet{
-		{ID: "host", Title: "On this machine", Language: "sh", Text: fill(snippetTools, host)},
-		{ID: "container", Title: "In a container", Language: "sh", Text: fill(snippetTools, inside)},
+		{ID: "host", Title: "On this machine", Language: "sh", Text: fill(snippetTools, strings.TrimSpace(host+" "+security))},
+		{ID: "container", Title: "In a container", Language: "sh", Text: fill(snippetTools, strings.TrimSpace(inside+" "+security))},
 		{ID: "java", Title: "Java", Language: "java", Text: fill(snippetJava, host)},
 		{ID: "python", Title: "Python", Language: "python", Text: fill(snippetPython, host)},
 		{ID: "node", Title: "Node.js", Language: "javascript", Text: fill(snippetNode, host)},
@@ -103,8 +110,7 @@ func loginSnippets(k *cluster) []view.Snippet {
 	if k.Login.Mechanism == auth.OAuthBearer {
 		settings = "security.protocol=" + k.Protocol + snippetOAuth
 	}
-	tools := strings.ReplaceAll(strings.TrimPrefix(snippetTools, "\n"),
-		"BOOTSTRAP", strings.Join(k.Bootstrap, ",")+" --command-config client.properties")
+	tools := strings.ReplaceAll(strings.TrimPrefix(snippetTools, "\n"), "-b BOOTSTRAP", CommandLine(k.connectionFlags("-b")...))
 	return []view.Snippet{
 		{ID: "properties", Title: "client.properties", Language: "properties", Text: settings},
 		{ID: "host", Title: "Command line", Language: "sh", Text: tools},
@@ -119,9 +125,9 @@ sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginMo
 `
 
 const snippetTools = `
-kafka-topics --bootstrap-server BOOTSTRAP --create --topic mytopic --partitions 5
-echo hello | kafka-console-producer --bootstrap-server BOOTSTRAP --topic mytopic
-kafka-console-consumer --bootstrap-server BOOTSTRAP --topic mytopic --from-beginning
+brolga topic create mytopic --partitions 5 -b BOOTSTRAP
+echo hello | brolga produce mytopic -b BOOTSTRAP
+brolga consume mytopic -b BOOTSTRAP
 `
 
 const snippetJava = `

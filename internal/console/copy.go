@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -55,7 +56,7 @@ func (c *call) resend(in view.Resend) (view.Produced, error) {
 		records = append(records, &kgo.Record{Topic: to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers,
 			Timestamp: c.s.now(), Partition: k.choosePartition(to, in.Partition, r.Key)})
 	}
-	result := view.Produced{Done: view.Done{DryRun: c.dryRun, Command: resendCommand(k, t.Name, to.Name, in.Messages[0])}}
+	result := view.Produced{Done: view.Done{DryRun: c.dryRun, Command: resendCommand(k, t.Name, k.rawProducer(to.Name, options.Compression), in)}}
 	result.Warnings = schemasWarning(altersSchemas, to.Name)
 	if c.dryRun {
 		result.Message = fmt.Sprintf("%s will be produced to %s.", wording.Count(len(records), "record"), to.Name)
@@ -71,10 +72,20 @@ func (c *call) resend(in view.Resend) (view.Produced, error) {
 	return result, nil
 }
 
-func resendCommand(k *cluster, from, to string, ref view.RecordRef) string {
-	return k.command("kafka-console-consumer", "--topic", from, "--partition", strconv.Itoa(int(ref.Partition)),
-		"--offset", strconv.FormatInt(int64(ref.Offset), 10), "--max-messages", "1", "--property", "print.key=true").String() +
-		" | " + k.command("kafka-console-producer", "--topic", to, "--property", "parse.key=true").String()
+// resendCommand returns a pipe that copies the same records, or "" if there are too many.
+func resendCommand(k *cluster, from string, producer *command, in view.Resend) string {
+	var reads []string
+	for _, ref := range in.Messages {
+		q := view.MessageQuery{Position: view.PositionOffset, Partitions: []int32{ref.Partition}, Offset: &ref.Offset}
+		reads = append(reads, k.consumeCommand(from, q).add("--until-offset", text(ref.Offset+1), "--raw", "--json").String())
+	}
+	if in.Partition != nil {
+		producer.add("--partition", fmt.Sprint(*in.Partition))
+	}
+	if source := strings.Join(reads, " && "); len(source) <= maxCommandText {
+		return "(" + source + ") | " + producer.addIf(in.Partition == nil, "--repartition").add("--new-timestamps").String()
+	}
+	return ""
 }
 
 // copyMessages copies the records that match a query to another topic, in order and with an optional rate limit. It
@@ -93,8 +104,10 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 		j.limiter = ratelimit.New(time.Now, float64(in.PerSecond), 0)
 	}
 	end := view.CopyEnd{Done: view.Done{DryRun: c.dryRun, Warnings: schemasWarning(altersSchemas, to.Name)}}
-	if p.selectsAll() { // Kafka's tools cannot express the other selections
-		end.Command = copyCommand(p.k, p.topic.Name, to.Name)
+	forward := cmp.Or(in.Position, view.PositionNewest) != view.PositionNewest
+	if forward && in.Limit <= 0 && in.Cursor == "" && in.PerSecond == 0 && !in.AddOriginHeads { // a pipe cannot do the rest
+		producer := p.k.rawProducer(to.Name, "").addIf(!in.KeepPartition, "--repartition").addIf(!in.KeepTimestamp, "--new-timestamps")
+		end.Command = p.k.consumeCommand(p.topic.Name, in.MessageQuery).add("--json").String() + " | " + producer.String()
 	}
 	s := p.scan(longBudget)
 	if c.dryRun {
@@ -229,18 +242,4 @@ func (j *copyJob) flush(client *kgo.Client, s *scan) error {
 		return err
 	}
 	return sched.Sleep(j.c, wait)
-}
-
-// selectsAll reports whether the query covers the whole topic.
-func (p *queryPlan) selectsAll() bool {
-	q := p.query
-	return p.filter == nil && q.Until == nil && q.Limit <= 0 && q.Cursor == "" && q.Isolation != view.ReadCommitted &&
-		q.Position != view.PositionOffset && q.Position != view.PositionTime && len(p.bounds) == len(p.topic.Partitions)
-}
-
-func copyCommand(k *cluster, from, to string) string {
-	show := []string{"--property", "print.key=true", "--property", "print.headers=true", "--property", "null.literal=NULL"}
-	parse := []string{"--property", "parse.key=true", "--property", "parse.headers=true", "--property", "null.marker=NULL"}
-	return k.command("kafka-console-consumer", "--topic", from, "--from-beginning", "--timeout-ms", "5000").add(show...).String() +
-		" | " + k.command("kafka-console-producer", "--topic", to).add(parse...).String()
 }

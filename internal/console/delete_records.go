@@ -1,10 +1,10 @@
 package console
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/sampler"
@@ -109,25 +109,21 @@ func choosePartitions(t *sampler.Topic, chosen []int32) ([]int32, error) {
 	return chosen, nil
 }
 
-// deleteRecordsCommand returns the kafka-delete-records command, including the creation of its
-// input file.
-func deleteRecordsCommand(k *cluster, topic string, to map[int32]int64) string {
-	type line struct {
-		Topic     string `json:"topic"`
-		Partition int32  `json:"partition"`
-		Offset    int64  `json:"offset"`
+// deleteRecordsCommand returns the commands that delete the same records. to has the first offset that each partition keeps.
+func deleteRecordsCommand(k *cluster, topic string, in view.DeleteRecords, to map[int32]int64) string {
+	line := func(partitions []int32, selection ...string) string {
+		c := k.brolgaCommand("topic", "delete-records").on(topic).addIf(len(partitions) > 0, "--partition", commaList(partitions))
+		return c.add(selection...).add("--yes").String()
 	}
-	plan := struct {
-		Partitions []line `json:"partitions"`
-		Version    int    `json:"version"`
-	}{Version: 1}
+	switch {
+	case in.All:
+		return line(in.Partitions, "--all")
+	case in.Timestamp != nil:
+		return line(in.Partitions, "--before-time", timeFlag(*in.Timestamp))
+	}
+	var lines []string
 	for _, p := range slices.Sorted(maps.Keys(to)) {
-		plan.Partitions = append(plan.Partitions, line{topic, p, to[p]})
+		lines = append(lines, line([]int32{p}, "--before-offset", fmt.Sprint(to[p])))
 	}
-	b, err := json.Marshal(plan)
-	if err != nil {
-		panic("BUG: " + err.Error()) // numbers and strings always encode successfully
-	}
-	return "echo " + shellQuote(string(b)) + " > delete.json && " +
-		k.command("kafka-delete-records", "--offset-json-file", "delete.json").String()
+	return strings.Join(lines, " &&\n")
 }

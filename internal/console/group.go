@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -15,7 +14,6 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
-	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/manage"
 )
 
@@ -175,7 +173,7 @@ func (c *call) deleteGroup() (view.Done, error) {
 	if err != nil {
 		return view.Done{}, err
 	}
-	done := view.Done{DryRun: c.dryRun, Command: k.command(health.GroupTool(s.Kind), "--delete", "--group", s.Name).String(),
+	done := view.Done{DryRun: c.dryRun, Command: k.brolgaCommand("group", "delete").on(s.Name).add("--yes").String(),
 		Message: fmt.Sprintf("Group %s was deleted.", s.Name)}
 	if len(s.Members) > 0 {
 		return view.Done{}, nonEmptyGroup(s)
@@ -213,10 +211,6 @@ func (c *operation) deleteGroupOffsets(group string, in view.DeleteOffsets) (vie
 		return view.DeletedOffsets{}, failure.Invalid("partitions", "The offsets of a share group can only be deleted for a whole topic.")
 	}
 	set := kadm.TopicsSet{}
-	line := in.Topic
-	for i, p := range in.Partitions {
-		line += map[bool]string{true: ":", false: ","}[i == 0] + strconv.Itoa(int(p))
-	}
 	for p := range s.Commits {
 		if p.Topic == in.Topic && (len(in.Partitions) == 0 || slices.Contains(in.Partitions, p.Partition)) {
 			set.Add(p.Topic, p.Partition)
@@ -225,9 +219,8 @@ func (c *operation) deleteGroupOffsets(group string, in view.DeleteOffsets) (vie
 	if len(set) == 0 {
 		return view.DeletedOffsets{}, failure.Invalid("topic", "The group has no committed offsets for these partitions.")
 	}
-	topicOption, _ := topicOptions(s.Kind)
 	result := view.DeletedOffsets{Done: view.Done{DryRun: c.dryRun,
-		Command: k.command(health.GroupTool(s.Kind), "--delete-offsets", "--group", s.Name, topicOption, line).String()}}
+		Command: k.brolgaCommand("group", "delete-offsets").on(s.Name).add("--topic", topicScope(in.Topic, in.Partitions), "--yes").String()}}
 	if c.dryRun {
 		result.Message = fmt.Sprintf("%s will be removed.", wording.Count(len(set[in.Topic]), "committed offset"))
 		for _, p := range slices.Sorted(maps.Keys(set[in.Topic])) {

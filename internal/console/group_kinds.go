@@ -15,14 +15,6 @@ const (
 	kindStreams = "streams"
 )
 
-// topicOptions returns the options of a group type's tool that select one topic and all topics.
-func topicOptions(kind string) (one, all string) {
-	if kind == kindStreams {
-		return "--input-topic", "--all-input-topics"
-	}
-	return "--topic", "--all-topics"
-}
-
 // waitingViews returns the partitions that a member is waiting for, and their current owners.
 func waitingViews(s *sampler.Group, m sampler.Member) []view.Waiting {
 	var all []view.Waiting

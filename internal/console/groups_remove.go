@@ -2,7 +2,6 @@ package console
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -10,7 +9,6 @@ import (
 	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
-	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/manage"
 )
 
@@ -28,20 +26,10 @@ func (c *operation) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) 
 		return view.BulkResult{}, err
 	}
 	g = k.CurrentGroups(c, g, names...)
-	lines := map[string]*command{} // by tool
 	problems := map[string]error{}
 	var free []string
 	for _, name := range names {
-		s := g.Get(name)
-		tool := health.GroupTool("")
-		if s != nil {
-			tool = health.GroupTool(s.Kind)
-		}
-		if lines[tool] == nil {
-			lines[tool] = k.command(tool, "--delete")
-		}
-		lines[tool].add("--group", name)
-		switch {
+		switch s := g.Get(name); {
 		case s == nil:
 			problems[name] = failure.NotFound("Group not found.")
 		case len(s.Members) > 0:
@@ -55,11 +43,10 @@ func (c *operation) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) 
 			return view.BulkResult{}, err
 		}
 	}
-	var text []string
-	for _, tool := range slices.Sorted(maps.Keys(lines)) {
-		text = append(text, lines[tool].String())
+	result := view.BulkResult{Done: view.Done{DryRun: c.dryRun}}
+	if len(free) > 0 { // the command deletes nothing if one group has members
+		result.Command = k.brolgaCommand("group", "delete").on(free...).add("--yes").String()
 	}
-	result := view.BulkResult{Done: view.Done{DryRun: c.dryRun, Command: strings.Join(text, "\n")}}
 	for _, name := range names {
 		item := view.ItemResult{Name: name, OK: problems[name] == nil}
 		if !item.OK {

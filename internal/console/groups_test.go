@@ -75,7 +75,7 @@ func TestGroups(t *testing.T) {
 	c.CloseAllowingRebalance()
 	waittest.Until(t, "the group is empty", func() bool { return get[view.Group](w, "GET", "groups/Pizza", nil).State == "Empty" })
 	g = get[view.Group](w, "GET", "groups/Pizza", nil)
-	if g.Why[0].Code != "no_members" || !strings.Contains(g.Why[0].Command, "kafka-consumer-groups") {
+	if g.Why[0].Code != "no_members" || !strings.Contains(g.Why[0].Command, "brolga group describe") {
 		t.Errorf("why: %+v", g.Why)
 	}
 	page := get[view.GroupPage](w, "GET", "groups?q=PIZ&state=empty&topic=t", nil)

@@ -96,12 +96,7 @@ func (k *cluster) finding(f health.Finding, bootstrap []string) view.Finding {
 		v.Broker = &f.Brokers[0]
 	}
 	page, words := findingSubject(f)
-	line := k.brolgaCommand(words...)
-	if f.Command != nil {
-		line = k.command(f.Command[0], f.Command[1:]...)
-	}
-	line.words[slices.Index(line.words, "--bootstrap-server")+1] = strings.Join(bootstrap, ",")
-	v.Command = line.String()
+	v.Command = k.findingCommand(f, words, bootstrap)
 	if page == "connect" {
 		v.Command = k.connectStatusCommand()
 	}
@@ -115,6 +110,27 @@ func (k *cluster) finding(f health.Finding, bootstrap []string) view.Finding {
 		addAffected(&v, "page", []string{"brokers"})
 	}
 	return v
+}
+
+// findingCommand returns the command that shows the details of a finding. words are those of its subject.
+func (k *cluster) findingCommand(f health.Finding, words, bootstrap []string) string {
+	line := k.brolgaCommand(words...)
+	switch {
+	case f.Command == nil:
+	case slices.Contains(f.Command, "--group"):
+		line = k.brolgaCommand("group", "describe").on(f.Groups[0])
+	case f.Command[0] == "kafka-topics":
+		topics, _ := firstOf(f.Topics, 5)
+		line = k.brolgaCommand("topic", "describe").on(topics...)
+	default:
+		line = k.command(f.Command[0], f.Command[1:]...)
+	}
+	if line.connection != nil {
+		line.connection[1] = strings.Join(bootstrap, ",")
+	} else {
+		line.words[slices.Index(line.words, "--bootstrap-server")+1] = strings.Join(bootstrap, ",")
+	}
+	return line.String()
 }
 
 func addAffected[T any](v *view.Finding, kind string, all []T) {
@@ -174,12 +190,12 @@ func (k *cluster) workingBootstrap(r health.Report) []string {
 	}
 	m := k.Meta.Newest.Load()
 	if len(failed) == 0 || m == nil {
-		return k.Bootstrap
+		return []string{k.userBootstrap()}
 	}
 	for _, b := range m.Brokers {
 		if b.Online && !slices.Contains(failed, b.ID) {
-			return []string{b.Address()}
+			return []string{cmp.Or(k.published()[b.ID], b.Address())}
 		}
 	}
-	return k.Bootstrap
+	return []string{k.userBootstrap()}
 }

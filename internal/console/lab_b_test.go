@@ -12,7 +12,7 @@ func TestLabPartB(t *testing.T) {
 	w := newTestEnv(t)
 	// 0. Create mytopic with 5 partitions.
 	made := get[view.Done](w, "POST", "topics", view.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 3})
-	if !strings.Contains(made.Command, "kafka-topics --bootstrap-server") ||
+	if !strings.Contains(made.Command, "brolga topic create") ||
 		!strings.HasSuffix(made.Command, "--create --topic mytopic --partitions 5 --replication-factor 3") {
 		t.Errorf("the command line is %s", made.Command)
 	}

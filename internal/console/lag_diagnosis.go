@@ -19,11 +19,9 @@ func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 	all := lagReasons(k, s, e, blocked, v)
 	topics := slices.DeleteFunc(s.Topics(), func(topic string) bool { return v.Lag > 0 && s.Lag(e, topic) <= 0 })
 	for i := range all {
-		line := k.command(health.GroupTool(s.Kind), "--describe", "--group", s.Name)
+		line := k.brolgaCommand("group", "describe").on(s.Name)
 		if all[i].Code == "open_transaction" {
 			line = k.command("kafka-transactions", "list")
-		} else if len(s.Members) > 0 {
-			line.add("--members", "--verbose")
 		}
 		all[i].Command = line.String()
 		addAffected(&all[i], "topic", topics)

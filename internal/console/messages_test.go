@@ -231,7 +231,7 @@ func TestProduceChecks(t *testing.T) {
 	}
 	dry := get[view.Produced](w, "POST", "topics/t/messages?dryRun=true", view.Produce{Messages: []view.NewMessage{{Key: &text}}})
 	if !dry.DryRun || dry.Written != 0 || dry.Records[0].Partition != partitionOf([]byte("x"), 2) ||
-		!strings.Contains(dry.Command, "kafka-console-producer") {
+		!strings.Contains(dry.Command, "brolga produce") {
 		t.Errorf("dry run %+v", dry)
 	}
 	one := int32(1)

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -37,7 +38,7 @@ func (c *call) produce(in view.Produce) (view.Produced, error) {
 	result := view.Produced{Done: view.Done{DryRun: c.dryRun, Command: produceCommand(k, t.Name, in, records)}}
 	result.Warnings = schemasWarning(altersSchemas, t.Name)
 	if len(encoder.encoders) > 0 {
-		result.Command = encoder.command(t.Name, in)
+		result.Command = cmp.Or(encoder.command(t.Name, in), result.Command)
 	}
 	if c.dryRun {
 		result.Message = fmt.Sprintf("%s will be produced.", wording.Count(len(records), "record"))

@@ -11,7 +11,6 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/schema"
 )
 
 // maxProduceSchemas is the maximum number of different schemas in one produce request.
@@ -71,12 +70,12 @@ func (e *recordEncoder) encoder(in view.RecordSchema, topic string, key bool) (e
 	return encoder, err
 }
 
-// command returns the command line of the schema-aware console producer for a single value without a key or headers,
+// command returns a command line that shows the JSON of a single value without a key or headers,
 // and "" for any other request.
 func (e *recordEncoder) command(topic string, in view.Produce) string {
 	m := in.Messages[0]
 	if len(in.Messages) > 1 || in.Copies > 1 || m.ValueSchema == nil || m.Value == nil || m.Key != nil || len(m.Headers)+len(m.Keep) > 0 ||
-		m.ValueSchema.InHeader || m.Encoding == view.EncodingBase64 || len(e.registry.URLs) == 0 {
+		m.ValueSchema.InHeader || m.Encoding == view.EncodingBase64 || len(e.registry.URLs) == 0 || m.Partition != nil || m.Timestamp != nil {
 		return ""
 	}
 	encoder := e.encoders[*m.ValueSchema]
@@ -84,8 +83,5 @@ func (e *recordEncoder) command(topic string, in view.Produce) string {
 	if json.Compact(&text, []byte(*m.Value)) != nil || text.Len() > maxCommandText || encoder.ID().IsGUID() || !encoder.IsFirstMessage() {
 		return ""
 	}
-	format := map[schema.Type]string{schema.Avro: "avro", schema.Protobuf: "protobuf", schema.JSON: "json-schema"}[encoder.Type()]
-	line := e.k.command("kafka-"+format+"-console-producer", "--topic", topic,
-		"--property", "schema.registry.url="+e.registry.URLs[0], "--property", "value.schema.id="+encoder.ID().String())
-	return `printf '%s\n' ` + shellQuote(text.String()) + " | " + line.String()
+	return e.k.registryCommand("produce").on(topic).add("--value", text.String(), "--value-schema", encoder.ID().String()).String()
 }

@@ -85,34 +85,6 @@ func TestReusedRecordPartsAreIdentical(t *testing.T) {
 	w.rejected("POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{From: &view.RecordRef{Offset: 99}}}}, 404, "NOT_FOUND")
 }
 
-// TestProduceCommand verifies that the generated command line either writes the same records as the request or is
-// omitted.
-func TestProduceCommand(t *testing.T) {
-	k := &cluster{Cluster: &sampler.Cluster{Options: ClusterOptions{Bootstrap: []string{"b:9092"}}}}
-	text := func(s string) []byte { return []byte(s) }
-	const tool = "kafka-console-producer --bootstrap-server b:9092 --topic t"
-	for _, c := range []struct {
-		want    string
-		copies  int
-		records []*kgo.Record
-	}{
-		{`printf '%s\n' one two 'it'\''s' | ` + tool, 0, []*kgo.Record{{Value: text("one")}, {Value: text("two")}, {Value: text("it's")}}},
-		{`printf '%s\n' 'k	v' | ` + tool + " --property parse.key=true", 0, []*kgo.Record{{Key: text("k"), Value: text("v")}}},
-		{`printf '%s\n' 'NULL	k	NULL' 'a:1,b:NULL	NULL	v' | ` + tool +
-			" --property parse.headers=true --property parse.key=true --property null.marker=NULL", 0,
-			[]*kgo.Record{{Key: text("k")}, {Value: text("v"), Headers: []kgo.RecordHeader{{Key: "a", Value: text("1")}, {Key: "b"}}}}},
-		{`for i in $(seq 2); do printf '%s\n' x; done | ` + tool, 2, []*kgo.Record{{Value: text("x")}, {Value: text("x")}}},
-		{"", 0, []*kgo.Record{{Value: text("two\nlines")}}},
-		{"", 0, []*kgo.Record{{Value: []byte{0xff}}}},
-		{"", 0, []*kgo.Record{{Key: text("a\tb"), Value: text("v")}}},
-		{tool + " < messages.txt", 0, []*kgo.Record{{Value: text(strings.Repeat("x", 5000))}}},
-	} {
-		if got := produceCommand(k, "t", view.Produce{Copies: c.copies}, c.records); got != c.want {
-			t.Errorf("%s\nnot\n%s", got, c.want)
-		}
-	}
-}
-
 func TestProduceDoesNotResendWithANewSequence(t *testing.T) {
 	w := newTestEnv(t)
 	w.topic("t", 1)

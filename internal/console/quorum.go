@@ -7,8 +7,7 @@ import (
 
 // quorumCommand returns the kafka-metadata-quorum command that shows the same information.
 func (k *cluster) quorumCommand() string {
-	c := &command{}
-	return c.add("kafka-metadata-quorum", "--bootstrap-server").add(k.Bootstrap[0]).add("describe", "--replication").String()
+	return k.command("kafka-metadata-quorum", "describe", "--replication").String()
 }
 
 func (c *call) quorum() (view.Quorum, error) {

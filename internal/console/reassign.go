@@ -282,11 +282,8 @@ func reassignCommand(k *cluster, in view.Reassign) string {
 	if len(in.Partitions[0].Replicas) == 0 {
 		verb = "--cancel"
 	}
-	line := k.command("kafka-reassign-partitions", "--reassignment-json-file", "move.json", verb)
-	if in.Throttle > 0 {
-		line.add("--throttle", text(in.Throttle))
-	}
-	return "echo " + shellQuote(reassignmentJSON(in)) + " > move.json && " + line.String()
+	line := k.command("kafka-reassign-partitions", "--reassignment-json-file", "/dev/stdin", verb)
+	return line.addIf(in.Throttle > 0, "--throttle", text(in.Throttle)).reading(reassignmentJSON(in))
 }
 
 // without returns the elements of a that are not in b.

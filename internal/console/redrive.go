@@ -446,11 +446,13 @@ func (j *redriveJob) message() string {
 	return text
 }
 
-// command returns the command line that redrives a single record. It returns "" for several records, because the Kafka
-// tools cannot route each to its own topic.
+// command returns the equivalent command line, or "" if it would be too long.
 func (j *redriveJob) command() string {
-	if len(j.in.Records) != 1 || len(j.targets) != 1 {
+	filter := recordsFilter(j.in.Records)
+	if len(filter) > maxCommandText {
 		return ""
 	}
-	return resendCommand(j.p.k, j.p.topic.Name, j.now().Targets[0].Name, j.in.Records[0])
+	line := j.p.k.registryCommand("redrive").on(j.p.topic.Name).addSearch(filter, j.in.Search, j.in.Deserializers)
+	line.addIf(j.in.Again, "--again").addIf(j.in.ByKey, "--repartition").addIf(j.in.IgnoreTimestamps, "--ignore-timestamps")
+	return line.add("--yes").String()
 }

@@ -7,7 +7,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -16,7 +15,6 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
-	"github.com/brolga-io/brolga/internal/health"
 )
 
 // resetGroup changes the committed offsets of a group. With dryRun it only returns the old and
@@ -337,42 +335,31 @@ func (r *reset) commit(v *view.ResetResult) error {
 	return nil
 }
 
-// command returns the kafka-consumer-groups command. If the tool has no option for the type of
-// reset, the command uses a plan in a file.
+// command returns the equivalent command line. If no option selects the same offsets, it reads them from standard input.
 func (r *reset) command() string {
-	line := r.k.command(health.GroupTool(r.s.Kind), "--reset-offsets", "--group", r.s.Name)
-	if r.in.To != view.ResetPlan && r.in.To != view.ResetGroup {
-		oneTopic, allTopics := topicOptions(r.s.Kind)
-		if len(r.in.Scope) == 0 {
-			line.add(allTopics)
-		}
-		for _, part := range r.in.Scope {
-			name := part.Topic
-			for i, p := range part.Partitions {
-				name += map[bool]string{true: ":", false: ","}[i == 0] + fmt.Sprint(p)
-			}
-			line.add(oneTopic, name)
-		}
-	}
+	line := r.k.brolgaCommand("group", "reset-offsets").on(r.s.Name)
 	switch r.in.To {
-	case view.ResetEarliest, view.ResetLatest, view.ResetCurrent:
+	case view.ResetEarliest, view.ResetLatest:
 		line.add("--to-" + string(r.in.To))
 	case view.ResetOffset:
 		line.add("--to-offset", fmt.Sprint(*r.in.Offset))
 	case view.ResetShift:
 		line.add("--shift-by", fmt.Sprint(*r.in.Shift))
 	case view.ResetTime:
-		line.add("--to-datetime", time.UnixMilli(int64(*r.in.Timestamp)).UTC().Format("2006-01-02T15:04:05.000"))
+		line.add("--to-time", timeFlag(*r.in.Timestamp))
 	case view.ResetDuration:
-		line.add("--by-duration", fmt.Sprintf("PT%.3fS", float64(*r.in.DurationMs)/1000))
+		line.add("--to-time", fmt.Sprintf("%ds", *r.in.DurationMs/1000))
 	default:
-		var plan strings.Builder
+		var plan []string
 		for _, p := range r.partitions {
 			if at, ok := r.after[p]; ok {
-				fmt.Fprintf(&plan, "%s,%d,%d\n", p.Topic, p.Partition, at)
+				plan = append(plan, fmt.Sprintf("%s,%d,%d", p.Topic, p.Partition, at))
 			}
 		}
-		return "printf '%s' " + shellQuote(plan.String()) + " > plan.csv && " + line.add("--from-file", "plan.csv", "--execute").String()
+		return line.add("--from-file", "/dev/stdin", "--yes").reading(plan...)
 	}
-	return line.add("--execute").String()
+	for _, part := range r.in.Scope {
+		line.add("--topic", topicScope(part.Topic, part.Partitions))
+	}
+	return line.add("--yes").String()
 }

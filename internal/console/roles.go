@@ -78,7 +78,7 @@ func (c *call) applyRoleChange(q adminapi.RoleChange, verb, sentence string) (vi
 	if err := auth.CheckRoleName(q.Role); err != nil {
 		return view.Done{}, failure.Invalid("name", fmt.Sprintf("Invalid role: %v.", err))
 	}
-	line := c.k.brolgaCommand(slices.Concat([]string{"role", verb, q.Role}, q.Add, q.Remove)...)
+	line := c.k.brolgaCommand("role", verb).on(slices.Concat([]string{q.Role}, q.Add, q.Remove)...)
 	done := view.Done{DryRun: c.dryRun, Message: sentence, Command: line.String()}
 	if c.dryRun {
 		return done, nil

@@ -113,6 +113,8 @@ func (t *routeTable) messages() {
 		download[view.ExportQuery](spec.File, (*call).exportMessages))
 	t.get(c+"/messages/tail", "tailMessages", "Stream new records as server-sent events. Use controlTail to pause and resume.",
 		events[view.TailQuery, view.TailEvent]((*call).tailMessages))
+	t.get(c+"/messages/command", "getMessagesCommand", "Get the command line that prints the records of a query.",
+		withQuery((*call).messagesCommand))
 	t.post("/tails/{stream}", "controlTail", "Pause or resume a live tail.", withBody((*call).controlTail)).Changes = false
 	t.get(c+"/messages/{partition}/{offset}", "getMessage", "Get a single record in full.", withQuery((*call).fullMessage))
 	t.get(c+"/messages/{partition}/{offset}/{part}", "downloadPayload", "Download the raw bytes of a record's key, value or header-<n>.",

@@ -21,7 +21,7 @@ func (c *operation) listUsers() (view.UserList, error) {
 	if err != nil {
 		return view.UserList{}, err
 	}
-	list := view.UserList{Command: c.k.command("kafka-configs", "--describe", "--entity-type", "users").String()}
+	list := view.UserList{Command: c.k.brolgaCommand("user", "list").String()}
 	list.Mechanisms = c.k.enabledScramMechanisms(c)
 	for _, name := range slices.Sorted(maps.Keys(users)) {
 		row := view.User{Name: name}
@@ -116,7 +116,7 @@ func (c *operation) setCredential(in view.NewPassword, iterations int32) (view.D
 		return view.Done{}, failure.Invalid("password", fmt.Sprintf("The password must be at most %d bytes long.", login.MaxClusterPassword))
 	}
 	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism),
-		Command: k.userCommand(in.Name, "--add-config", fmt.Sprintf("%s=[password=%s]", in.Mechanism, passwordPlaceholder)).String()}
+		Command: c.passwordCommand(in).String()}
 	if !slices.Contains(enabled, in.Mechanism) {
 		done.Warnings = []string{fmt.Sprintf("%s cannot log in with %s until it is added to sasl.enabled.mechanisms.", in.Name, in.Mechanism)}
 	}
@@ -154,12 +154,8 @@ func (c *operation) deleteCredentials(name string) (view.Done, error) {
 	if len(mechanisms) == 0 {
 		return view.Done{}, failure.NotFound("User not found: " + name + ".")
 	}
-	var commands []string // one per mechanism: Kafka rejects two changes to the same user in one request
-	for _, m := range mechanisms {
-		commands = append(commands, k.userCommand(name, "--delete-config", m.String()).String())
-	}
 	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("User %s was deleted.", name),
-		Command: strings.Join(commands, " &&\n")}
+		Command: k.brolgaCommand("user", "delete").on(name).add("--yes").String()}
 	if c.dryRun {
 		risks, err := k.manager().UserDeletionRisks(c, name, mechanisms...)
 		done.Risks = riskSentences(risks...)
@@ -181,8 +177,17 @@ func (c *call) recheckSessions(user string, err error) {
 	}
 }
 
-func (k *cluster) userCommand(name string, words ...string) *command {
-	return k.command("kafka-configs", "--alter", "--entity-type", "users", "--entity-name", name).add(words...)
+// passwordCommand returns the command that sets the password for one mechanism. The native commands prompt for it.
+func (c *operation) passwordCommand(in view.NewPassword) *command {
+	users, _ := c.k.Admin.DescribeUserSCRAMs(c, in.Name) // an unknown user is an error
+	switch has := users[in.Name].CredInfos; {
+	case len(has) == 0:
+		return c.k.brolgaCommand("user", "create").on(in.Name).add("--mechanism", string(in.Mechanism))
+	case len(has) == 1 && has[0].Mechanism == scramMechanism(in.Mechanism):
+		return c.k.brolgaCommand("user", "set-password").on(in.Name)
+	}
+	credential := fmt.Sprintf("%s=[password=%s]", in.Mechanism, passwordPlaceholder) // set-password would change the other mechanism too
+	return c.k.command("kafka-configs", "--alter", "--entity-type", "users", "--entity-name", in.Name, "--add-config", credential)
 }
 
 // scramMechanism returns the number of a mechanism in the protocol, or 0.

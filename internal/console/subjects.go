@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -232,11 +233,17 @@ func (c *call) registerSchema(in view.NewSchema) (view.Registered, error) {
 	if err := c.memory.add(schemaByteCost * int64(len(in.Schema))); err != nil {
 		return view.Registered{}, err
 	}
-	v, request, err := a.Register(c, subject, in, c.dryRun)
+	v, err := a.Register(c, subject, in, c.dryRun)
 	if err != nil {
 		return view.Registered{}, err
 	}
-	v.Command = a.curl(request)
+	line := a.k.registryCommand("schema", "register").on(subject, "/dev/stdin").addIf(in.Normalize, "--normalize")
+	for _, r := range in.References {
+		line.add("--reference", fmt.Sprintf("%s=%s:%d", r.Name, r.Subject, r.Version))
+	}
+	if len(in.Schema) <= maxCommandText {
+		v.Command = line.add("--type", strings.ToLower(cmp.Or(string(in.Type), "AVRO"))).reading(in.Schema)
+	}
 	if !c.dryRun && !v.Existing {
 		c.logSchemaChange(a, subject, v.Message)
 	}
@@ -264,11 +271,12 @@ func (c *call) deleteSubject(in view.SubjectDeletion) (view.Done, error) {
 	if err != nil {
 		return view.Done{}, err
 	}
-	done, requests, err := a.Delete(c, subject, in, c.dryRun)
+	done, err := a.Delete(c, subject, in, c.dryRun)
 	if err != nil {
 		return view.Done{}, err
 	}
-	done.Command = a.curl(requests...)
+	line := a.k.registryCommand("schema", "delete").on(subject).addIf(in.Version != 0, "--version", fmt.Sprint(in.Version))
+	done.Command = line.addIf(in.Permanent, "--permanent").add("--yes").String()
 	if !c.dryRun {
 		c.logSchemaChange(a, subject, done.Message)
 	} else if topic, _ := a.topicOf(subject); topic != "" && in.Permanent {
@@ -282,8 +290,8 @@ func (c *call) logSchemaChange(a *registryAccess, subject, sentence string) {
 	c.logChange(a.k, view.Event{Topic: topic, Sentence: sentence})
 }
 
-// curl returns the command line for a sequence of requests. It omits the password, so curl prompts for it.
-func (a *registryAccess) curl(requests ...schemas.Request) string {
+// curl returns the command line for a request that has no native command. It omits the password, so curl prompts for it.
+func (a *registryAccess) curl(q schemas.Request) string {
 	if len(a.URLs) == 0 {
 		return ""
 	}
@@ -291,20 +299,7 @@ func (a *registryAccess) curl(requests ...schemas.Request) string {
 	if a.BuiltIn != nil && a.k.Login != nil {
 		user = a.k.Login.User
 	}
-	var lines []string
-	for _, q := range requests {
-		line := (&command{}).add("curl", "-X", q.Method)
-		if user != "" {
-			line.add("-u", user)
-		}
-		if q.Body != nil {
-			body, err := json.Marshal(q.Body)
-			if err != nil || len(body) > maxCommandText {
-				body = []byte("@request.json")
-			}
-			line.add("--json", string(body))
-		}
-		lines = append(lines, line.add(a.ClientURLs()[0]+q.Path+q.Query()).String())
-	}
-	return strings.Join(lines, " && ")
+	line := new(command).add("curl", "-X", q.Method).addIf(user != "", "-u", user)
+	body, _ := json.Marshal(q.Body) // a compatibility level can always be encoded
+	return line.addIf(q.Body != nil, "--json", string(body)).add(a.ClientURLs()[0] + q.Path).String()
 }

@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -143,7 +144,9 @@ func (c *operation) changeTopicConfigs(topic string, in view.ConfigChange) (view
 	if err != nil {
 		return view.Done{}, err
 	}
-	done := view.Done{Command: k.alterConfigsCommand(in, "--entity-type", "topics", "--entity-name", t.Name).String(), DryRun: c.dryRun,
+	line := k.brolgaCommand("topic", "alter").on(t.Name).addMap("--set", in.Set)
+	line.addIf(len(in.Unset) > 0, "--unset", strings.Join(in.Unset, ","))
+	done := view.Done{Command: line.add("--yes").String(), DryRun: c.dryRun,
 		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), t.Name), Risks: risks}
 	done.Warnings = schemasWarning(risksSchemas, t.Name)
 	if !c.dryRun {
@@ -169,7 +172,7 @@ func (c *operation) addPartitions(topic string, in view.AddPartitions) (view.Don
 	if err := k.manager().AddPartitions(c, t.Name, int32(min(in.Total, math.MaxInt32)), c.dryRun); err != nil {
 		return view.Done{}, err
 	}
-	done := view.Done{Command: k.command("kafka-topics", "--alter", "--topic", t.Name, "--partitions", strconv.Itoa(in.Total)).String(),
+	done := view.Done{Command: k.brolgaCommand("topic", "add-partitions").on(t.Name).add("--total", strconv.Itoa(in.Total), "--yes").String(),
 		DryRun: c.dryRun, Message: fmt.Sprintf("Topic %s will have %s.", t.Name, wording.Count(in.Total, "partition")),
 		Warnings: []string{"Keys may map to different partitions after this change. Existing records are not moved."}}
 	done.Warnings = append(schemasWarning(splitsSchemas, t.Name), done.Warnings...)
@@ -199,11 +202,12 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 		result.Warnings = append(result.Warnings, "Records that exist only on the offline replicas will be permanently lost.")
 		result.Warnings = append(result.Warnings, schemasWarning(losesSchemas, t.Name)...)
 	}
-	line := k.command("kafka-leader-election", "--election-type", word, "--topic", t.Name)
-	if len(partitions) == 1 {
-		line.add("--partition", strconv.Itoa(int(partitions[0])))
+	var elections []string
+	for _, p := range partitions {
+		elections = append(elections, fmt.Sprintf(`{"topic":%q,"partition":%d}`, t.Name, p))
 	}
-	result.Command = line.String()
+	line := k.command("kafka-leader-election", "--election-type", word, "--path-to-json-file", "/dev/stdin")
+	result.Command = line.reading(`{"partitions":[` + strings.Join(elections, ",") + "]}")
 	if c.dryRun {
 		result.Message = fmt.Sprintf("A leader election will be triggered for %s.", wording.Count(len(partitions), "partition"))
 		return result, nil

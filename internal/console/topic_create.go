@@ -55,13 +55,8 @@ func (c *operation) createTopic(in view.NewTopic) (view.Done, error) {
 	if err != nil {
 		return view.Done{}, withConfigField(err, view.ConfigChange{Set: in.Configs})
 	}
-	line := k.command("kafka-topics", "--create", "--topic", in.Name)
-	if in.Partitions > 0 {
-		line.add("--partitions", strconv.Itoa(int(in.Partitions)))
-	}
-	if in.ReplicationFactor > 0 {
-		line.add("--replication-factor", strconv.Itoa(int(in.ReplicationFactor)))
-	}
+	line := k.brolgaCommand("topic", "create").on(in.Name).addIf(in.Partitions > 0, "--partitions", fmt.Sprint(in.Partitions))
+	line.addIf(in.ReplicationFactor > 0, "--replication-factor", fmt.Sprint(in.ReplicationFactor))
 	done := view.Done{Command: line.addMap("--config", in.Configs).String(), DryRun: c.dryRun, Warnings: topicWarnings(in)}
 	if c.dryRun {
 		done.Message = fmt.Sprintf("Topic %s will be created.", in.Name)

@@ -46,7 +46,7 @@ func (c *call) deleteTopic() (view.Done, error) {
 	if err != nil {
 		return view.Done{}, err
 	}
-	done := view.Done{Command: k.command("kafka-topics", "--delete", "--topic", topicPattern(t.Name)).String(), DryRun: c.dryRun,
+	done := view.Done{Command: k.brolgaCommand("topic", "delete").on(t.Name).add("--yes").String(), DryRun: c.dryRun,
 		Message: fmt.Sprintf("Topic %s was deleted.", t.Name)}
 	done.Warnings = schemasWarning(losesSchemas, t.Name)
 	if t.IsInternal() && t.Name != schemasTopic {
@@ -129,7 +129,7 @@ func (c *operation) deleteRecords(topic string, in view.DeleteRecords) (view.Del
 	if err != nil {
 		return view.DeletedRecords{}, err
 	}
-	result := view.DeletedRecords{Done: view.Done{DryRun: c.dryRun, Command: deleteRecordsCommand(k, t.Name, targets)}}
+	result := view.DeletedRecords{Done: view.Done{DryRun: c.dryRun, Command: deleteRecordsCommand(k, t.Name, in, targets)}}
 	result.Warnings = schemasWarning(losesSchemas, t.Name)
 	var responses kadm.DeleteRecordsResponses
 	if !c.dryRun {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
@@ -48,7 +47,7 @@ func (c *operation) deleteTopics(k *cluster, topics []string) (view.BulkResult, 
 		}
 	}
 	result := view.BulkResult{
-		Done: view.Done{DryRun: c.dryRun, Command: k.command("kafka-topics", "--delete", "--topic", topicPattern(names...)).String()},
+		Done: view.Done{DryRun: c.dryRun, Command: k.brolgaCommand("topic", "delete").on(names...).add("--if-exists", "--yes").String()},
 	}
 	result.Warnings = schemasWarning(losesSchemas, there...)
 	if c.dryRun && len(problems) < len(names) {
@@ -68,11 +67,6 @@ func (c *operation) deleteTopics(k *cluster, topics []string) (view.BulkResult, 
 	}
 	result.Message = bulkMessage(c.dryRun, "topic", "deleted", len(names), len(problems))
 	return result, nil
-}
-
-// topicPattern returns the regular expression that selects topics in kafka-topics.
-func topicPattern(names ...string) string {
-	return strings.ReplaceAll(strings.Join(names, ","), ".", `\.`)
 }
 
 // removeTopics deletes topics, waits for them to disappear from the metadata, and records the failures in problems.

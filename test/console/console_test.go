@@ -28,10 +28,8 @@ func TestPartBOfTheLab(t *testing.T) {
 }
 
 func TestPages(t *testing.T) {
-	harness.NotInProfile(t, "it expects a cluster without an authorizer")
-	w := newWorld(t, withMetrics(t)...)
-	w.fill()
-	runBrowser(t, "pages.test.mjs", w.env()...)
+	harness.NotInProfile(t, "it runs its own cluster")
+	runBrowser(t, "pages.test.mjs", startDemo(t, 1)...)
 }
 
 // withMetrics returns the overrides that enable the metrics listener. Apache Kafka has no such listener.
@@ -64,9 +62,7 @@ func TestLab(t *testing.T) {
 
 func TestKeyboard(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.fill()
-	runBrowser(t, "keyboard.test.mjs", w.env()...)
+	runBrowser(t, "keyboard.test.mjs", startDemo(t, 1)...)
 }
 
 func TestChanges(t *testing.T) {
@@ -96,14 +92,9 @@ func TestFaults(t *testing.T) {
 }
 
 func TestOverview(t *testing.T) {
-	harness.NotInProfile(t, "it needs the metrics of every broker, and only one has a metrics listener")
-	if harness.Kafka() {
-		t.Skip("Apache Kafka has no metrics.listener")
-	}
+	harness.NotInProfile(t, "it runs its own cluster")
 	t.Parallel()
-	w := newWorld(t, withMetrics(t)...)
-	w.fill()
-	runBrowser(t, "overview.test.mjs", w.env()...)
+	runBrowser(t, "overview.test.mjs", startDemo(t, 1)...)
 }
 
 func TestList(t *testing.T) {

@@ -99,7 +99,8 @@ func (w *world) runFlood(messages, seconds int) {
 	}
 }
 
-// fill creates test data: a topic with various kinds of records, and a group that has consumed some of them.
+// fill creates a fixture for tests that need exact values or an idle group: 200 records of various kinds, and a group that has
+// consumed 50 of them. Other tests use startDemo.
 func (w *world) fill() {
 	w.t.Helper()
 	harness.CreateTopic(w.t, w.broker.Address, "orders", 5)

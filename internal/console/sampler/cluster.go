@@ -38,6 +38,7 @@ type Cluster struct {
 	BrokerMetrics    *Poller[BrokerMetrics]
 	Transactions     *Poller[Transactions]
 	TransactionalIDs *Poller[TransactionalIDs]
+	Published        *Poller[Published]
 	TopicConfigs     *TopicConfigs
 	Store            *history.Store // shared with the Collector; read it with Viewer
 	Denials          Denials
@@ -125,6 +126,7 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 	k.BrokerMetrics.onUpdate = func(_, _ *BrokerMetrics) { k.Changes.Add(1) }
 	k.Transactions = newPoller(time.Second, 0, k.fetchTransactions)
 	k.TransactionalIDs = newPoller(2*time.Second, 0, k.fetchTransactionalIDs)
+	k.Published = newPoller(10*time.Second, unwatchedInterval, k.fetchPublished)
 	k.grants = newPoller(time.Second, 0, k.fetchGrants)
 	if o.Collector == nil {
 		k.Meta.slow = idleMetadataInterval
@@ -176,7 +178,7 @@ func (k *Cluster) Start() {
 	k.running.Go(func() { k.runTopicConfigs(k.ctx) })
 	for _, run := range []func(context.Context, func() time.Time, func() bool){
 		k.Meta.run, k.Ends.run, k.Groups.run, k.LogDirs.run, k.BrokerMetrics.run, k.Transactions.run, k.TransactionalIDs.run,
-		k.grants.run,
+		k.grants.run, k.Published.run,
 	} {
 		k.running.Go(func() { run(k.ctx, k.Now, k.watched) })
 	}

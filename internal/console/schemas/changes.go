@@ -23,19 +23,7 @@ import (
 type Request struct {
 	Method, Path string
 	Permanent    bool // adds permanent=true
-	Normalize    bool // adds normalize=true
 	Body         any  // nil for none
-}
-
-// Query returns the request's query string, including the question mark, or "".
-func (q Request) Query() string {
-	switch {
-	case q.Permanent:
-		return "?permanent=true"
-	case q.Normalize:
-		return "?normalize=true"
-	}
-	return ""
 }
 
 // maxReferences is the maximum number of direct references in a schema entered by a user.
@@ -62,13 +50,12 @@ func definitionOf(in view.SchemaText) (schemaclient.Definition, error) {
 }
 
 // Register registers a schema under a subject, unless the subject already has it. A dry run checks the schema and its
-// compatibility instead. The result has no command; the equivalent request is returned separately.
-func (r *Registry) Register(ctx context.Context, subject string, in view.NewSchema, dryRun bool) (view.Registered, Request, error) {
+// compatibility instead. The result has no command.
+func (r *Registry) Register(ctx context.Context, subject string, in view.NewSchema, dryRun bool) (view.Registered, error) {
 	d, err := definitionOf(in.SchemaText)
 	v := view.Registered{Done: view.Done{DryRun: dryRun}}
-	q := Request{Method: http.MethodPost, Path: schemaclient.SubjectPath(subject) + "/versions", Normalize: in.Normalize, Body: d}
 	if err != nil {
-		return v, q, err
+		return v, err
 	}
 	plain := ctx
 	if in.Normalize {
@@ -79,15 +66,15 @@ func (r *Registry) Register(ctx context.Context, subject string, in view.NewSche
 	case lookupErr == nil:
 		v.ID, v.Version, v.Existing = int(found.ID), found.Version, true
 		v.Message = fmt.Sprintf("Subject %s already has this schema as version %d.", subject, v.Version)
-		return v, q, nil
+		return v, nil
 	case !dryRun:
 		if found, err = r.client.Register(ctx, subject, d); err != nil {
-			return v, q, explain(err)
+			return v, explain(err)
 		}
 		r.forgetUsages()
 		v.ID, v.Version = int(found.ID), found.Version
 		v.Message = fmt.Sprintf("Version %d of subject %s was registered with ID %d.", v.Version, subject, v.ID)
-		return v, q, nil
+		return v, nil
 	case errorCode(lookupErr) == sr.ErrSubjectNotFound.Code:
 		v.Message = fmt.Sprintf("Subject %s will be created.", subject)
 		d.Subject = subject
@@ -103,7 +90,7 @@ func (r *Registry) Register(ctx context.Context, subject string, in view.NewSche
 	if notice := r.Describe(plain, subject).Notice; notice != "" {
 		v.Blocked = notice
 	}
-	return v, q, explain(err)
+	return v, explain(err)
 }
 
 // checkCompatibility checks a schema against the versions that the subject's compatibility level covers.
@@ -195,17 +182,17 @@ func tense(dryRun bool) string {
 }
 
 // Delete deletes a subject or one version. A permanent deletion is preceded by a soft one, as registries require.
-func (r *Registry) Delete(ctx context.Context, subject string, in view.SubjectDeletion, dryRun bool) (view.Done, []Request, error) {
+func (r *Registry) Delete(ctx context.Context, subject string, in view.SubjectDeletion, dryRun bool) (view.Done, error) {
 	done := view.Done{DryRun: dryRun}
 	s, err := r.Subject(ctx, subject)
 	if err != nil {
-		return done, nil, err
+		return done, err
 	}
 	what, path, deleted := "Subject "+subject, schemaclient.SubjectPath(subject), s.Deleted
 	if in.Version != 0 {
 		i := slices.IndexFunc(s.History, func(v view.SubjectVersion) bool { return v.Version == in.Version })
 		if i < 0 {
-			return done, nil, failure.NotFound(fmt.Sprintf("Subject %s has no version %d.", subject, in.Version))
+			return done, failure.NotFound(fmt.Sprintf("Subject %s has no version %d.", subject, in.Version))
 		}
 		what, path, deleted = fmt.Sprintf("Version %d of subject %s", in.Version, subject), versionPath(subject, in.Version), s.History[i].Deleted
 	}
@@ -219,10 +206,10 @@ func (r *Registry) Delete(ctx context.Context, subject string, in view.SubjectDe
 		done.Message = fmt.Sprintf("%s %s permanently deleted.", what, tense(dryRun))
 	}
 	if len(requests) == 0 {
-		return done, nil, failure.Invalid("permanent", what+" is already soft-deleted.")
+		return done, failure.Invalid("permanent", what+" is already soft-deleted.")
 	}
 	if dryRun {
-		return done, requests, nil
+		return done, nil
 	}
 	defer r.forgetUsages()
 	for i, q := range requests {
@@ -231,11 +218,11 @@ func (r *Registry) Delete(ctx context.Context, subject string, in view.SubjectDe
 			params = append(params, sr.RawParams(map[string][]string{"permanent": {"true"}}))
 		}
 		if err := r.do(ctx, q.Method, q.Path, nil, nil, params...); err != nil && i == 0 {
-			return done, nil, explain(err)
+			return done, explain(err)
 		} else if err != nil {
 			done.Message = what + " was soft-deleted."
 			done.Warnings = append(done.Warnings, "It could not be deleted permanently. "+reason(err))
 		}
 	}
-	return done, requests, nil
+	return done, nil
 }

@@ -241,3 +241,9 @@ type FilterVerdict struct {
 	Tried    bool   `json:"tried"`
 	Matches  bool   `json:"matches" doc:"Whether the record matches. Meaningful only if tried is true."`
 }
+
+// CommandQuery selects the records that a command is to print.
+type CommandQuery struct {
+	MessageQuery
+	Follow bool `json:"follow,omitempty" doc:"Print new records instead."`
+}

@@ -160,7 +160,8 @@ type GroupLag struct {
 
 // Connect contains what users need to connect their own clients.
 type Connect struct {
-	Bootstrap  string       `json:"bootstrap" doc:"Bootstrap servers for clients on the console's host."`
+	Flags      string       `json:"flags" doc:"The connection options of brolga's commands, quoted for a shell."`
+	Bootstrap  string       `json:"bootstrap" doc:"Bootstrap servers for clients on the user's machine."`
 	Advertised []Advertised `json:"advertised" doc:"The advertised listeners of the brokers."`
 	Snippets   []Snippet    `json:"snippets"`
 }

@@ -45,6 +45,8 @@ func (o *Options) properties(id int32) []byte {
 	line("offsets.topic.replication.factor", "%d", copies)
 	line("transaction.state.log.replication.factor", "%d", copies)
 	line("transaction.state.log.min.isr", "%d", inSync)
+	line("share.coordinator.state.topic.replication.factor", "%d", copies)
+	line("share.coordinator.state.topic.min.isr", "%d", inSync)
 	line("group.initial.rebalance.delay.ms", "0")
 	if id == 1 && o.Console != web.Off {
 		// brolga doctor and brolga group ask a broker's own console about stuck groups. Nobody needs its address.

@@ -28,7 +28,7 @@ test("an offset reset is previewed, applied and undone", { timeout: 180_000 }, a
     await page.getByRole("button", { name: "Reset offsets…" }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByText("50 records will be consumed again and 0 will be skipped.").waitFor();
-    await assertCommand(dialog, /kafka-consumer-groups .*--reset-offsets .*--to-earliest/);
+    await assertCommand(dialog, /brolga group reset-offsets .*--to-earliest/);
     await dialog.getByRole("button", { name: "Reset", exact: true }).click();
     await page.getByRole("button", { name: "Undo reset…" }).click();
     await dialog.getByRole("button", { name: "Undo", exact: true }).click();
@@ -48,9 +48,9 @@ test("a validation error is shown on its field", { timeout: 180_000 }, async (t)
     await page.locator("dialog [aria-invalid=true]").waitFor();
     await value.fill("604800001");
     await page.locator("dialog [aria-invalid=true]").waitFor({ state: "detached" });
-    await assertCommand(page.getByRole("dialog"), /kafka-configs .*retention\.ms=604800001/);
+    await assertCommand(page.getByRole("dialog"), /brolga topic alter .*retention\.ms=604800001/);
     await value.fill("8 days");
-    await assertCommand(page.getByRole("dialog"), /kafka-configs .*retention\.ms=691200000/);
+    await assertCommand(page.getByRole("dialog"), /brolga topic alter .*retention\.ms=691200000/);
     await page.getByRole("button", { name: "Set", exact: true }).click();
     const first = page.getByRole("table", { name: "Configs" }).getByRole("row").nth(2); // the first row under "Overrides"
     await first.getByText("8 days").waitFor();

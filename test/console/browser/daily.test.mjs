@@ -14,7 +14,7 @@ test("offsets can be set for a topic that the group has not consumed", { timeout
     await page.getByRole("button", { name: "Reset offsets…" }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByRole("combobox", { name: "Topic" }).fill("tail");
-    await assertCommand(dialog, /--reset-offsets --group Pizza --topic tail --to-earliest --execute/);
+    await assertCommand(dialog, /reset-offsets Pizza --to-earliest --topic tail --yes/);
     for (const theme of themes) {
       await inTheme(page, theme);
       await assertAccessible(page, `set offsets, ${theme}`);
@@ -42,7 +42,7 @@ test("offsets can be set for a new group, and groups can be deleted in bulk", { 
     await page.getByRole("button", { name: "Select all 2" }).click();
     await page.getByRole("button", { name: "Delete…" }).click();
     const dialog = page.getByRole("dialog");
-    await assertCommand(dialog, /kafka-consumer-groups .*--delete --group bulk-1 --group bulk-2/);
+    await assertCommand(dialog, /brolga group delete bulk-1 bulk-2/);
     for (const theme of themes) {
       await inTheme(page, theme);
       await assertAccessible(page, `delete groups, ${theme}`);
@@ -67,7 +67,7 @@ test("topics can be deleted in bulk", { timeout: 180_000 }, async (t) => {
     await page.getByRole("checkbox", { name: "Select old.2" }).check();
     await page.getByRole("button", { name: "Delete", exact: true }).click();
     const dialog = page.getByRole("dialog");
-    await assertCommand(dialog, /kafka-topics .*--delete --topic 'old\\.1,old\\.2'/);
+    await assertCommand(dialog, /brolga topic delete old\.1 old\.2/);
     await dialog.getByLabel("Type 2 to confirm").fill("2");
     await dialog.getByRole("button", { name: "Delete", exact: true }).click();
     await dialog.waitFor({ state: "detached" });

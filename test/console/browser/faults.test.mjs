@@ -123,6 +123,6 @@ test("the equivalent command includes every line", { timeout: 180_000 }, async (
     const dialog = page.getByRole("dialog");
     await dialog.getByRole("textbox", { name: "Value", exact: true }).fill("one\ntwo\nthree");
     await dialog.getByLabel("One record per line").check();
-    await assertCommand(dialog, /printf '%s\\n' one two three \| kafka-console-producer/);
+    await assertCommand(dialog, /"one".*"two".*"three".* \| brolga produce tail/);
   });
 });

@@ -37,10 +37,10 @@ test("the console can be navigated by keyboard", { timeout: 180_000 }, async (t)
 
     await page.keyboard.press("Control+k");
     await focusOn(page, /^Go to$/);
-    await page.keyboard.type("Pizza");
-    await page.getByRole("option", { name: /Pizza/ }).waitFor();
+    await page.keyboard.type("billing");
+    await page.getByRole("option", { name: /billing/ }).waitFor();
     await page.keyboard.press("Enter");
-    await page.getByRole("heading", { level: 1, name: "Pizza" }).waitFor();
+    await page.getByRole("heading", { level: 1, name: "billing" }).waitFor();
 
     await page.getByRole("button", { name: "More" }).focus();
     await page.keyboard.press("Enter");

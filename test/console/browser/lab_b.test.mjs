@@ -12,7 +12,7 @@ async function produce(page, { key, value, copies }) {
   await dialog.getByRole("textbox", { name: "Key", exact: true }).fill(key ?? "");
   await dialog.getByRole("textbox", { name: "Value", exact: true }).fill(value);
   await dialog.getByLabel("Copies").fill(String(copies));
-  await assertCommand(dialog, "kafka-console-producer");
+  await assertCommand(dialog, "brolga produce");
   await dialog.getByRole("button", { name: `Send ${copies} records` }).click();
   await dialog.waitFor({ state: "detached" });
 }
@@ -42,7 +42,7 @@ test("part B: create a topic and produce records with and without a key", { time
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("Name", { exact: true }).fill("mytopic");
     await dialog.getByLabel("Partitions", { exact: true }).fill("5");
-    await assertCommand(dialog, /kafka-topics .*--create --topic mytopic .*--partitions 5/);
+    await assertCommand(dialog, /brolga topic create mytopic --partitions 5/);
     await dialog.getByRole("button", { name: "Create", exact: true }).click();
     await page.getByRole("heading", { level: 1, name: "mytopic" }).waitFor();
 

@@ -1,9 +1,10 @@
 // Tests the tutorial: steps detect actions taken in the console or on the command line, and explain the results.
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { after, test } from "node:test";
 import { murmur2 } from "./murmur2.mjs";
 import { close, shot, visit, withPage } from "./page.mjs";
-import { interrupt, killTools, run, tool } from "./tool.mjs";
+import { interrupt, killTools, offered, run, tool } from "./tool.mjs";
 
 after(close);
 after(killTools);
@@ -119,5 +120,35 @@ test("steps detect a group and its lag", { timeout: 240_000 }, async (t) => {
     await send(keyed(17, 3));
     await page.getByText("is now 3.").waitFor(slow);
     await waitForCompleted(page, 6);
+  });
+});
+
+test("the command of each step does what the step asks for", { timeout: 240_000 }, async (t) => {
+  await withPage(t, {}, async (page) => {
+    await visit(page, `learn?topic=typed&group=${encodeURIComponent("it's mine")}`, "Learn");
+    const start = async (step, lines) => {
+      await open(page, step);
+      await page.getByRole("heading", { level: 2, name: step }).waitFor();
+      return offered(await page.locator("code", { hasText: /^brolga .* -b / }).innerText(), lines);
+    };
+    const output = async (step, lines) => {
+      const process_ = await start(step, lines);
+      const [text, [code]] = await Promise.all([process_.stdout.toArray(), once(process_, "close")]);
+      assert.equal(code, 0, step);
+      return text.join("");
+    };
+    await output("Create a topic");
+    await waitForCompleted(page, 1);
+    await output("Produce without a key", Array(10).fill("hello"));
+    await waitForCompleted(page, 2);
+    await output("Produce with a key", keyed(0, 10));
+    await waitForCompleted(page, 3);
+    assert.equal((await output("Read from the beginning")).trim().split("\n").length, 20);
+    const member = await start("Read as a group");
+    await page.getByText(/The group is Stable, with 1 member\./).waitFor(slow);
+    await page.getByText(/add up to 20,/).waitFor(slow);
+    assert.match(await output("Build up and drain lag"), /typed/);
+    await interrupt(member);
+    assert.match(await output("Stop a broker"), /ISR/);
   });
 });

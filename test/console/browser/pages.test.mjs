@@ -1,5 +1,5 @@
-// Checks every page for accessibility in both themes, responsive layout and load time. The Lab page is tested
-// separately, because it exists only under "brolga lab".
+// Checks every page for accessibility in both themes, responsive layout and load time, with the demo's data.
+// With CONSOLE_SCREENSHOTS=DIRECTORY, it also captures each page for review.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { best, mainThread } from "./frames.mjs";
@@ -16,25 +16,32 @@ const pages = [
   ["topics", "topics", "Topics"],
   ["create-topic", "topics?create=1", "Topics"],
   ["messages", "topics/orders/messages", "orders"],
-  ["search", `topics/orders/messages?filter=${encodeURIComponent("value.amount > 190 && has(headers.trace)")}`, "orders"],
+  ["search", `topics/orders/messages?filter=${encodeURIComponent("value.total > 190 && has(headers.trace)")}`, "orders"],
   ["message", "topics/orders/messages?message=0-0", "orders"],
   ["produce", "topics/orders/messages?produce=1", "orders"],
   ["partitions", "topics/orders/partitions", "orders"],
   ["topic-groups", "topics/orders/groups", "orders"],
   ["topic-config", "topics/orders/config", "orders"],
   ["producers", "topics/orders/flow", "orders"],
-  ["data-flow-idle", "data-flow", "Data flow"],
+  ["data-flow", "data-flow", "Data flow"],
   ["groups", "groups", "Consumer groups"],
-  ["group", "groups/Pizza", "Pizza"],
+  ["group", "groups/billing", "billing"],
   [
     "reset",
-    "groups/Pizza",
-    "Pizza",
+    "groups/billing",
+    "billing",
     async (page) => {
       await page.getByRole("button", { name: "Reset offsets…" }).click();
       await page.getByText("will be consumed again").waitFor();
     },
   ],
+  ["queue", "groups/mailer", "mailer"],
+  ["dead-letters", "topics/dlq.mailer/dead-letters", "dlq.mailer"],
+  ["schemas", "schemas", "Schemas"],
+  ["subject", "schemas/orders-value", "orders-value"],
+  ["transactions", "transactions", "Transactions"],
+  ["storage", "storage", "Tiered storage"],
+  ["lab", "lab", "Lab"],
   ["brokers", "brokers", "Brokers"],
   ["balancing", "balancing", "Balancing"],
   ["backups", "backups", "Backups"],

@@ -36,7 +36,7 @@ test("typed, empty and null keys are produced correctly", { timeout: 180_000 }, 
     await dialog.getByRole("textbox", { name: "Value", exact: true }).fill("v");
     await key.click();
     await page.keyboard.type("typed");
-    await assertCommand(dialog, /parse\.key=true/);
+    await assertCommand(dialog, /"key":"typed"/);
     await send();
 
     await page.getByRole("button", { name: "Produce", exact: true }).click();

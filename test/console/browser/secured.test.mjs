@@ -108,7 +108,7 @@ test("an ACL can be added, checked and removed", { timeout: 90_000 }, async (t) 
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("Principal", { exact: true }).fill("bob");
     await dialog.getByLabel("Name", { exact: true }).fill("tail");
-    await assertCommand(dialog, /kafka-acls .*--add --allow-principal User:bob --operation Read --topic tail$/);
+    await assertCommand(dialog, /acl create --principal User:bob --operation read --topic tail -b \S+ --command-config client.properties$/);
     await dialog.getByRole("button", { name: "Add", exact: true }).click();
     const remove = page.getByRole("button", { name: "Remove ALLOW READ for User:bob on tail" });
     await remove.waitFor();
@@ -138,7 +138,7 @@ test("changing a password logs the user out", { timeout: 90_000 }, async (t) => 
       await page.getByRole("button", { name: button }).click();
       if (name) await dialog.getByLabel("Name", { exact: true }).fill(name);
       await dialog.getByLabel("Password", { exact: true }).fill(password);
-      await assertCommand(dialog, /kafka-configs .*password=PASSWORD/);
+      await assertCommand(dialog, /brolga user (create|set-password) |password=PASSWORD/);
       await dialog.locator("button[type=submit]").click();
       await dialog.waitFor({ state: "detached" });
     };

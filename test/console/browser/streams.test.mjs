@@ -91,7 +91,7 @@ test("a reset moves the offsets of the input topics only", { timeout: 180_000 },
     const dialog = page.getByRole("dialog");
     await dialog.getByText("9 records will be consumed again and 0 will be skipped.").waitFor();
     assert.equal(await dialog.getByRole("row").filter({ hasText: "repartition" }).count(), 0);
-    await assertCommand(dialog, /kafka-streams-groups .*--reset-offsets .*--all-input-topics .*--to-earliest/);
+    await assertCommand(dialog, /brolga group reset-offsets .*--to-earliest/);
     await dialog.getByRole("button", { name: "Reset", exact: true }).click();
     await diagram(page)
       .getByRole("img", { name: /^Subtopology 0: 2 tasks, lag 20/ })

@@ -37,3 +37,12 @@ export async function interrupt(process_) {
 export function killTools() {
   for (const process_ of running) process_.kill("SIGKILL");
 }
+
+/** Starts a command line that the console has offered. lines are written to its standard input. */
+export function offered(command, lines = []) {
+  const process_ = spawn("bash", ["-c", command.replace(/^brolga/, 'exec "$BROLGA_BINARY"')]);
+  running.add(process_);
+  process_.once("close", () => running.delete(process_));
+  process_.stdin.end(lines.map((l) => `${l}\n`).join(""));
+  return process_;
+}

@@ -377,7 +377,9 @@ export interface EventPage {
 }
 
 export interface Connect {
-  /** Bootstrap servers for clients on the console's host. */
+  /** The connection options of brolga's commands, quoted for a shell. */
+  flags: string;
+  /** Bootstrap servers for clients on the user's machine. */
   bootstrap: string;
   /** The advertised listeners of the brokers. */
   advertised: Advertised[];
@@ -1043,6 +1045,39 @@ export interface TailStatus {
   unavailablePartitions?: number[];
   /** Names the unavailable partitions and the cause. */
   warning?: string;
+}
+
+export interface CommandQuery {
+  /** Default: newest. */
+  position?: Position;
+  /** Default: all. Repeat the parameter for several. */
+  partitions?: number[];
+  /** Start offset, if position is offset. */
+  offset?: Int64;
+  /** Start time in milliseconds since 1970, if position is time. */
+  timestamp?: Int64;
+  /** End time, exclusive. */
+  until?: Int64;
+  /** Filter expression; see checkFilter. */
+  filter?: string;
+  /** Case-insensitive text to find in the key, value or headers. */
+  q?: string;
+  /** Default: read_uncommitted. */
+  isolation?: Isolation;
+  /** Records per page. Default: 50, at most limits.pageSize. In a scan or export, 0 means all. */
+  limit?: number;
+  /** The next or previous cursor of an earlier page. The other parameters must not change. */
+  cursor?: string;
+  /** Include transaction markers. */
+  control?: boolean;
+  /** Up to 20 fields to extract from each record, in filter syntax, such as value.customer.id. */
+  fields?: string[];
+  /** Default: auto, unless the cluster is configured with another. */
+  keyDeserializer?: Deserializer;
+  /** Default: auto, unless the cluster is configured with another. */
+  valueDeserializer?: Deserializer;
+  /** Print new records instead. */
+  follow?: boolean;
 }
 
 export interface TailControl {
@@ -3585,6 +3620,7 @@ export const routes = {
   scanMessages: { method: "POST", path: "/clusters/{cluster}/topics/{topic}/messages/scan", form: "application/x-ndjson", changes: false },
   exportMessages: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/messages/export", form: "application/octet-stream", changes: false },
   tailMessages: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/messages/tail", form: "text/event-stream", changes: false },
+  getMessagesCommand: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/messages/command", form: "application/json", changes: false },
   controlTail: { method: "POST", path: "/tails/{stream}", form: "application/json", changes: false },
   getMessage: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/messages/{partition}/{offset}", form: "application/json", changes: false },
   downloadPayload: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/messages/{partition}/{offset}/{part}", form: "application/octet-stream", changes: false },
@@ -3746,6 +3782,8 @@ export interface Api {
   exportMessages: { params: { cluster: string; topic: string }; query: ExportQuery; body: undefined; answer: undefined };
   /** Stream new records as server-sent events. Use controlTail to pause and resume. */
   tailMessages: { params: { cluster: string; topic: string }; query: TailQuery; body: undefined; answer: TailEvent };
+  /** Get the command line that prints the records of a query. */
+  getMessagesCommand: { params: { cluster: string; topic: string }; query: CommandQuery; body: undefined; answer: Done };
   /** Pause or resume a live tail. */
   controlTail: { params: { stream: string }; query: undefined; body: TailControl; answer: Done };
   /** Get a single record in full. */

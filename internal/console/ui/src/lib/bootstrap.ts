@@ -3,9 +3,12 @@ import type { Connect } from "../api/types.ts";
 import { api, useCluster } from "./cluster.ts";
 import { useLoad } from "./load.ts";
 
-/** Returns the bootstrap server for commands that are generated in the browser. */
-export function useBootstrap(): string {
+/** Returns the connection options for the commands that are written in the browser, with a leading space. */
+export function useConnectionFlags(): string {
   const { id } = useCluster();
   const connect = useLoad(`connect/${id}`, (signal) => get<Connect>(api(id, "/connect"), {}, signal)).data;
-  return connect?.bootstrap.split(",")[0] || "localhost:9092";
+  return connect ? ` ${connect.flags}` : "";
 }
+
+/** Quotes an argument for a POSIX shell. */
+export const quoted = (word: string) => (/^[\w.:,@%+=/-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);

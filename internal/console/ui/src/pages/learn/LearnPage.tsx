@@ -1,7 +1,7 @@
 import { useRef, useState } from "react";
 import { useLive } from "../../api/live.ts";
 import type { LearnFacts } from "../../api/types.ts";
-import { useBootstrap } from "../../lib/bootstrap.ts";
+import { useConnectionFlags } from "../../lib/bootstrap.ts";
 import { useCluster } from "../../lib/cluster.ts";
 import { useQuery } from "../../lib/url.ts";
 import { CommandLine } from "../../parts/Command.tsx";
@@ -19,7 +19,8 @@ export default function LearnPage() {
   const [query, set] = useQuery();
   const requested = { topic: query.get("topic") || "mytopic", group: query.get("group") || "Pizza", key: query.get("key") || "my key" };
   const live = useLive<LearnFacts>({ kind: "learn", cluster: id, learn: requested });
-  const names: Names = { cluster: id, lab, bootstrap: useBootstrap(), ...requested };
+  const flags = useConnectionFlags();
+  const names: Names = { cluster: id, lab, ...requested };
   const facts = live.data;
   const seen = trackProgress(names, facts, steps);
   const done = (s: Step) => seen.has(s.id);
@@ -66,7 +67,7 @@ export default function LearnPage() {
             <div className="stack">
               <Section title={current.title} aside={<span role="status">{done(current) && <Status level="good">done</Status>}</span>}>
                 <p className={css.text}>{current.instructions(names)}</p>
-                <CommandLine text={current.command(names)} />
+                <CommandLine text={current.command(names) + flags} />
               </Section>
               <Section title="Result">
                 <div className={`stack tight ${css.text}`}>{current.explanation(f, names)}</div>

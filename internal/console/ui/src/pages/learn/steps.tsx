@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import type { LearnFacts } from "../../api/types.ts";
+import { quoted } from "../../lib/bootstrap.ts";
 import { to } from "../../lib/cluster.ts";
 import { count, plural } from "../../lib/format.ts";
 import { Term } from "../../parts/Term.tsx";
@@ -12,7 +13,6 @@ export interface Names {
   cluster: string;
   /** Whether the console can stop brokers. */
   lab: boolean;
-  bootstrap: string;
   topic: string;
   group: string;
   key: string;
@@ -44,7 +44,7 @@ export const steps: Step[] = [
         <Link href={`${to.cluster(n.cluster, "topics")}?create=1`}>open the form</Link> or run:
       </>
     ),
-    command: (n) => `kafka-topics --bootstrap-server ${n.bootstrap} --create --topic ${n.topic} --partitions 5`,
+    command: (n) => `brolga topic create ${quoted(n.topic)} --partitions 5`,
     explanation: (f, n) =>
       f.topicExists ? (
         <>
@@ -68,7 +68,7 @@ export const steps: Step[] = [
         command and type some lines:
       </>
     ),
-    command: (n) => `kafka-console-producer --bootstrap-server ${n.bootstrap} --topic ${n.topic}`,
+    command: (n) => `brolga produce ${quoted(n.topic)}`,
     explanation: (f) => (
       <>
         <PartitionCounts facts={f} of="keyless" />
@@ -90,8 +90,7 @@ export const steps: Step[] = [
         run this command and type lines such as <code>{n.key}:hello</code>:
       </>
     ),
-    command: (n) =>
-      `kafka-console-producer --bootstrap-server ${n.bootstrap} --topic ${n.topic} --property parse.key=true --property key.separator=:`,
+    command: (n) => `brolga produce ${quoted(n.topic)} --key-separator :`,
     explanation: (f, n) => (
       <>
         <PartitionCounts facts={f} of="withKey" />
@@ -113,11 +112,10 @@ export const steps: Step[] = [
     instructions: (n) => (
       <>
         View the <Link href={`${to.topic(n.cluster, n.topic)}?from=oldest`}>records, oldest first</Link>, in the console, or run this
-        command for a few seconds:
+        command:
       </>
     ),
-    command: (n) =>
-      `kafka-console-consumer --bootstrap-server ${n.bootstrap} --topic ${n.topic} --from-beginning --property print.partition=true --property print.key=true`,
+    command: (n) => `brolga consume ${quoted(n.topic)}`,
     explanation: (f) => (
       <>
         <p>
@@ -138,7 +136,7 @@ export const steps: Step[] = [
         <Link href={to.group(n.cluster, n.group)}>page</Link>:
       </>
     ),
-    command: (n) => `kafka-console-consumer --bootstrap-server ${n.bootstrap} --topic ${n.topic} --from-beginning --group ${n.group}`,
+    command: (n) => `brolga consume ${quoted(n.topic)} --group ${quoted(n.group)} --follow`,
     explanation: (f, n) =>
       f.groupExists ? (
         <>
@@ -166,7 +164,7 @@ export const steps: Step[] = [
         <Link href={to.group(n.cluster, n.group)}>lag</Link>. Then restart the consumer with the same group:
       </>
     ),
-    command: (n) => `kafka-consumer-groups --bootstrap-server ${n.bootstrap} --describe --group ${n.group}`,
+    command: (n) => `brolga group describe ${quoted(n.group)}`,
     explanation: (f) => (
       <>
         <p>
@@ -197,7 +195,7 @@ export const steps: Step[] = [
           one broker, and describe the topic:
         </>
       ),
-    command: (n) => `kafka-topics --bootstrap-server ${n.bootstrap} --describe --topic ${n.topic}`,
+    command: (n) => `brolga topic describe ${quoted(n.topic)}`,
     explanation: (f) =>
       f.brokers + f.brokersOffline < 2 ? (
         <p>

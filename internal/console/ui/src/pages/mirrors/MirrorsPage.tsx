@@ -2,6 +2,7 @@ import { useState } from "react";
 import { Link } from "wouter";
 import { get } from "../../api/client.ts";
 import type { Mirror, MirrorLag, Mirrors, MirrorTopic } from "../../api/types.ts";
+import { useConnectionFlags } from "../../lib/bootstrap.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
 import { groupBy } from "../../lib/errors.ts";
 import { bytes, count, duration, plural } from "../../lib/format.ts";
@@ -27,6 +28,7 @@ export default function MirrorsPage() {
 }
 
 function Content({ state }: { state: Mirrors }) {
+  const flags = useConnectionFlags();
   if (state.unsupported)
     return (
       <Empty title="Mirroring is not available" guide="operate/mirroring">
@@ -40,7 +42,7 @@ function Content({ state }: { state: Mirrors }) {
           A mirror copies topics and group offsets from another Kafka or brolga cluster, for a migration or for disaster recovery. To check
           a cluster first, put its client settings in a file and run:
         </p>
-        <CommandLine text="brolga mirror assess old.properties" />
+        <CommandLine text={`brolga mirror assess old.properties${flags}`} />
       </Empty>
     );
   return state.mirrors.map((m) => <MirrorSection key={m.name} mirror={m} />);

@@ -3,12 +3,11 @@ import { address, get, seg } from "../../api/client.ts";
 import type { Header, Message, Produced, Redrive } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { time } from "../../lib/format.ts";
-import { useBootstrap } from "../../lib/bootstrap.ts";
 import { useLoad } from "../../lib/load.ts";
 import { messageId, oneLine } from "../../lib/message.ts";
 import { useSettings } from "../../lib/settings.ts";
 import { disabledBy } from "../../lib/permissions.ts";
-import { Command, CopyButton } from "../../parts/Command.tsx";
+import { CopyButton } from "../../parts/Command.tsx";
 import { Icon } from "../../parts/Icon.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Facts } from "../../parts/Plain.tsx";
@@ -18,6 +17,7 @@ import css from "./Messages.module.css";
 import { OutcomeBadge } from "./MessageTable.tsx";
 import { PayloadView } from "./PayloadView.tsx";
 import { ProduceDialog } from "./ProduceDialog.tsx";
+import { RecordsCommand } from "./RecordsCommand.tsx";
 import { RedriveDialog } from "./RedriveDialog.tsx";
 import { ResendDialog } from "./ResendDialog.tsx";
 
@@ -37,7 +37,6 @@ interface Props {
 /** Shows the details of a record next to the list. */
 export function MessagePanel({ topic, partitions, deserializers, selected, onClose, onWritten }: Props) {
   const { id, denied, readOnly } = useCluster();
-  const bootstrap = useBootstrap();
   const [maxBytes, setMaxBytes] = useState(initialBytes);
   const [dialog, setDialog] = useState<"resend" | "edit">();
   const [redrive, setRedrive] = useState<Redrive>();
@@ -83,8 +82,9 @@ export function MessagePanel({ topic, partitions, deserializers, selected, onClo
             <PayloadView name="Value" payload={m.value} download={address(`${path}/value`)} onMore={more} />
             <Headers headers={m.headers} path={path} />
             <MessageFacts message={m} />
-            <Command
-              text={`kafka-console-consumer --bootstrap-server ${bootstrap} --topic ${topic} --partition ${m.partition} --offset ${m.offset} --max-messages 1 --property print.key=true --property print.headers=true`}
+            <RecordsCommand
+              topic={topic}
+              query={{ position: "offset", partitions: [m.partition], offset: m.offset, limit: 1, ...deserializers }}
             />
             {redrive && <RedriveDialog topic={topic} request={redrive} onClose={() => setRedrive(undefined)} />}
             {dialog === "resend" && <ResendDialog topic={topic} message={m} onClose={() => setDialog(undefined)} />}

@@ -3,9 +3,7 @@ import { address, seg } from "../../api/client.ts";
 import type { Message, Produced } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { messageId } from "../../lib/message.ts";
-import { useBootstrap } from "../../lib/bootstrap.ts";
 import { useQuery } from "../../lib/url.ts";
-import { Command } from "../../parts/Command.tsx";
 import { CopyDialog } from "./CopyDialog.tsx";
 import { readDeserializers } from "./deserializers.ts";
 import { LiveTail } from "./LiveTail.tsx";
@@ -16,7 +14,7 @@ import { rememberedFields } from "./fieldNames.ts";
 import css from "./Messages.module.css";
 import { apiQuery, readView } from "./messageQuery.ts";
 import { MessageScan } from "./MessageScan.tsx";
-import { viewCommand } from "./viewCommand.ts";
+import { RecordsCommand } from "./RecordsCommand.tsx";
 
 interface Props {
   topic: string;
@@ -33,7 +31,6 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
   const [generation, setGeneration] = useState(0);
   const [copying, setCopying] = useState(false);
   const view = readView(query, rememberedFields(topic), readDeserializers(id, topic, query));
-  const bootstrap = useBootstrap();
   const selected = query.get("message") ?? "";
   // Opening a record pushes a history entry; moving between records replaces it.
   const open = (m: Message) => set({ message: messageId(m) }, selected !== "", selected ? history.state : { opened: true });
@@ -89,10 +86,7 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
           />
         )}
       </div>
-      <Command text={viewCommand(topic, view, bootstrap)} />
-      {view.filter && (
-        <p className="muted">The command-line tools do not support filter expressions, so this command prints the unfiltered records.</p>
-      )}
+      <RecordsCommand topic={topic} query={{ ...apiQuery(view), follow: view.position === "live" }} />
       {copying && <CopyDialog topic={topic} view={view} onClose={() => setCopying(false)} />}
     </div>
   );

@@ -1,0 +1,112 @@
+package console
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/console/serde"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+// maxCommandText is the maximum length of the records embedded in a command line.
+const maxCommandText = 4000
+
+// produceCommand returns a command that writes the same bytes, or "" if they are too long for a command line.
+func produceCommand(k *cluster, topic string, in view.Produce, records []*kgo.Record) string {
+	copies := max(1, in.Copies)
+	var lines []string
+	for i, m := range in.Messages {
+		lines = append(lines, recordLine(m, records[i*copies]))
+	}
+	source := `printf '%s\n' ` + CommandLine(lines...)
+	if len(source) > maxCommandText {
+		return ""
+	}
+	if copies > 1 {
+		source += fmt.Sprintf(" | awk '{ for (i = 0; i < %d; i++) print }'", copies)
+	}
+	return source + " | " + k.rawProducer(topic, string(in.Compression)).String()
+}
+
+// rawProducer returns a command that writes the JSON records on its standard input without applying a schema.
+func (k *cluster) rawProducer(topic, compression string) *command {
+	line := k.brolgaCommand("produce").on(topic).add("--input", "json", "--raw")
+	return line.addIf(compression != "" && compression != "none", "--compression", compression)
+}
+
+// recordLine formats the record r, which was made from m, for brolga produce --input json.
+func recordLine(m view.NewMessage, r *kgo.Record) string {
+	set := func(object map[string]any, name string, b []byte) map[string]any {
+		if b == nil {
+			object[name] = nil
+		} else if serde.IsText(b) {
+			object[name] = string(b)
+		} else {
+			object[name], object[name+"Encoding"] = base64.StdEncoding.EncodeToString(b), "base64"
+		}
+		return object
+	}
+	record := set(set(map[string]any{}, "key", r.Key), "value", r.Value)
+	var headers []any
+	for _, h := range r.Headers {
+		headers = append(headers, set(set(map[string]any{}, "name", []byte(h.Key)), "value", h.Value))
+		record["headers"] = headers
+	}
+	if m.Partition != nil {
+		record["partition"] = r.Partition
+	}
+	if m.Timestamp != nil {
+		record["timestamp"] = r.Timestamp.UnixMilli()
+	}
+	line, _ := json.Marshal(record) // strings and numbers can always be encoded
+	return string(line)
+}
+
+// consumeCommand returns a command that prints the records of a query, whatever its limit.
+func (k *cluster) consumeCommand(topic string, q view.MessageQuery) *command {
+	line := k.registryCommand("consume").on(topic).addIf(len(q.Partitions) > 0, "--partition", commaList(q.Partitions))
+	if q.Position == view.PositionOffset && q.Offset != nil {
+		line.add("--offset", text(*q.Offset))
+	}
+	if q.Position == view.PositionTime && q.Timestamp != nil {
+		line.add("--since", timeFlag(*q.Timestamp))
+	}
+	if q.Until != nil {
+		line.add("--until", timeFlag(*q.Until))
+	}
+	return line.addSearch(q.Filter, q.Search, q.Deserializers).addIf(q.Isolation != view.ReadCommitted, "--isolation", "read_uncommitted")
+}
+
+func (c *command) addSearch(filter, search string, d view.Deserializers) *command {
+	c.addIf(filter != "", "--filter", filter).addIf(search != "", "--search", search)
+	c.addIf(d.KeyDeserializer != "", "--key-deserializer", string(d.KeyDeserializer))
+	return c.addIf(d.ValueDeserializer != "", "--value-deserializer", string(d.ValueDeserializer))
+}
+
+// messagesCommand returns the command that prints what the Records tab shows.
+func (c *call) messagesCommand(q view.CommandQuery) (view.Done, error) {
+	line := c.k.consumeCommand(c.pathValue("topic"), q.MessageQuery)
+	switch limit := fmt.Sprint(cmp.Or(q.Limit, 50)); {
+	case q.Follow:
+		line.add("--tail", "0", "--follow")
+	case cmp.Or(q.Position, view.PositionNewest) != view.PositionNewest:
+		line.add("--count", limit)
+	case q.Filter == "" && q.Search == "": // --tail counts records before they are filtered, and would miss matches
+		line.add("--tail", limit)
+	}
+	return view.Done{Command: line.String()}, nil
+}
+
+// recordsFilter returns a filter expression that selects records, or "" if there are none.
+func recordsFilter(refs []view.RecordRef) string {
+	var terms []string
+	for _, ref := range refs {
+		terms = append(terms, fmt.Sprintf("partition == %d && offset == %d", ref.Partition, ref.Offset))
+	}
+	return strings.Join(terms, " || ")
+}
