@@ -126,7 +126,8 @@ func TestPasswordChangeEndsSessions(t *testing.T) {
 	w.login("root", "pw")
 	root := w.extra
 	trial := get[view.Done](w, "POST", "users?dryRun=true", view.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-256", Password: "n3w"})
-	if !strings.Contains(trial.Command, "--command-config client.properties --alter --entity-type users --entity-name ada") ||
+	if !strings.HasPrefix(trial.Command, "brolga user set-password ada") ||
+		!strings.HasSuffix(trial.Command, "--command-config client.properties") ||
 		strings.Contains(trial.Command, "n3w") {
 		t.Errorf("command %s", trial.Command)
 	}

@@ -118,18 +118,18 @@ func TestResetTargets(t *testing.T) {
 		after   string
 		command string
 	}{
-		"earliest": {view.Reset{To: view.ResetEarliest}, "[0 0]", "--all-topics --to-earliest --execute"},
+		"earliest": {view.Reset{To: view.ResetEarliest}, "[0 0]", "--to-earliest --yes"},
 		"latest":   {view.Reset{To: view.ResetLatest}, "[20 20]", "--to-latest"},
-		"current":  {view.Reset{To: view.ResetCurrent}, "[10 12]", "--to-current"},
+		"current":  {view.Reset{To: view.ResetCurrent}, "[10 12]", "t,0,10 t,1,12"},
 		"offset":   {view.Reset{To: view.ResetOffset, Offset: number(7)}, "[7 7]", "--to-offset 7"},
 		"beyond":   {view.Reset{To: view.ResetOffset, Offset: number(700)}, "[20 20]", "--to-offset 700"},
 		"shift":    {view.Reset{To: view.ResetShift, Shift: number(-3)}, "[7 9]", "--shift-by -3"},
-		"time":     {view.Reset{To: view.ResetTime, Timestamp: number(1_700_000_010_000)}, "[5 5]", "--to-datetime 2023-11-14T22:13:30.000"},
-		"duration": {view.Reset{To: view.ResetDuration, DurationMs: number(0)}, "[5 5]", "--by-duration PT"},
-		"group":    {view.Reset{To: view.ResetGroup, FromGroup: "other"}, "[20 20]", "--from-file plan.csv --execute"},
+		"time":     {view.Reset{To: view.ResetTime, Timestamp: number(1_700_000_010_000)}, "[5 5]", "--to-time 2023-11-14T22:13:30Z"},
+		"duration": {view.Reset{To: view.ResetDuration, DurationMs: number(0)}, "[5 5]", "s --yes"},
+		"group":    {view.Reset{To: view.ResetGroup, FromGroup: "other"}, "[20 20]", "t,0,20 t,1,20"},
 		"plan":     {view.Reset{To: view.ResetPlan, Offsets: base[:1]}, "[10]", "t,0,10"},
 		"scope": {view.Reset{To: view.ResetLatest, Scope: []view.TopicPartitions{{Topic: "t", Partitions: []int32{1}}}},
-			"[20]", "--topic t:1 --to-latest"},
+			"[20]", "--to-latest --topic t:1"},
 	} {
 		get[view.ResetResult](w, "POST", "groups/g/reset", view.Reset{To: view.ResetPlan, Offsets: base})
 		if form.in.To == view.ResetDuration {
@@ -184,7 +184,8 @@ func TestResetTargets(t *testing.T) {
 
 // TestWhy verifies the diagnosis of a group's lag.
 func TestWhy(t *testing.T) {
-	k := &cluster{Cluster: &sampler.Cluster{Options: ClusterOptions{Bootstrap: []string{"x:1"}}, Meta: &sampler.Poller[sampler.Metadata]{}}}
+	k := &cluster{Cluster: &sampler.Cluster{Options: ClusterOptions{Bootstrap: []string{"x:1"}}, Meta: &sampler.Poller[sampler.Metadata]{},
+		Published: &sampler.Poller[sampler.Published]{}}}
 	k.Meta.Newest.Store(&sampler.Metadata{
 		Topics: map[string]*sampler.Topic{"t": {Name: "t", Partitions: []sampler.Partition{{Leader: 1}, {Leader: 1}, {Leader: -1}}}},
 	})

@@ -82,7 +82,7 @@ func TestDenialsAndPresets(t *testing.T) {
 	runBrowser(t, "access.test.mjs", envOf(t, url, f.Bootstrap())...)
 }
 
-// TestPresetsEqualKafkaACLs runs the command of each preset with Apache Kafka's tool, and verifies that it creates exactly
+// TestPresetsEqualKafkaACLs runs Apache Kafka's tool for each preset, and verifies that it creates exactly
 // the ACLs of the preview.
 func TestPresetsEqualKafkaACLs(t *testing.T) {
 	t.Parallel()
@@ -106,24 +106,24 @@ func TestPresetsEqualKafkaACLs(t *testing.T) {
 	}
 	call("GET", "/meta", "", &meta)
 	acls := "/clusters/" + meta.DefaultCluster + "/acls"
-	for i, options := range []string{
-		`"producer":true`,
-		`"consumer":true,"group":"g","host":"10.0.0.1"`,
-		`"producer":true,"idempotent":true,"transactionalId":"tx"`,
-		`"producer":true,"consumer":true,"group":"g","idempotent":true,"transactionalId":"tx","pattern":"PREFIXED"`,
+	for i, c := range []struct{ options, flags string }{
+		{`"producer":true`, "--producer"},
+		{`"consumer":true,"group":"g","host":"10.0.0.1"`, "--consumer --group g --allow-host 10.0.0.1"},
+		{`"producer":true,"idempotent":true,"transactionalId":"tx"`, "--producer --idempotent --transactional-id tx"},
+		{`"producer":true,"consumer":true,"group":"g","idempotent":true,"transactionalId":"tx","pattern":"PREFIXED"`,
+			"--producer --consumer --group g --idempotent --transactional-id tx --resource-pattern-type prefixed"},
 	} {
-		preset := fmt.Sprintf(`{"principal":"User:app%d","topics":["a","b"],%s}`, i, options)
+		preset := fmt.Sprintf(`{"principal":"User:app%d","topics":["a","b"],%s}`, i, c.options)
 		var preview view.ACLPresetResult
-		call("POST", acls+"/preset?dryRun=true", preset, &preview)
-		command := strings.Fields(preview.Command)
-		if r := harness.JavaTools().Run(t, "", command[0], command[1:]...); r.Code != 0 {
-			t.Fatalf("%s: %+v", preview.Command, r)
+		flags := fmt.Sprintf("--bootstrap-server %s --add --allow-principal User:app%d --topic a --topic b %s", w.broker.Address, i, c.flags)
+		if r := harness.JavaTools().Run(t, "", "kafka-acls", strings.Fields(flags)...); r.Code != 0 {
+			t.Fatalf("%s: %+v", flags, r)
 		}
 		var created view.ACLPage
 		call("POST", acls+"/preset?dryRun=true", preset, &preview)
 		call("GET", fmt.Sprintf("%s?q=app%d", acls, i), "", &created)
 		if preview.Message != "All of these ACLs already exist." || len(created.ACLs) != len(preview.ACLs) {
-			t.Errorf("%s created %+v, but the preview has %+v", preview.Command, created.ACLs, preview.ACLs)
+			t.Errorf("%s created %+v, but the preview has %+v", flags, created.ACLs, preview.ACLs)
 		}
 	}
 }

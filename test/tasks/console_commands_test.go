@@ -117,8 +117,6 @@ func changes() []offer {
 		{"deleteRole", "/roles/team", "", exported, ""},
 		{"setPassword", "/users", `{"name":"a b","mechanism":"SCRAM-SHA-256","password":"secret"}`, "brolga user list", ""},
 		{"setPassword", "/users", `{"name":"a b","mechanism":"SCRAM-SHA-512","password":"secret"}`, "brolga user list", ""},
-		{"setPassword", "/users", `{"name":"c","mechanism":"SCRAM-SHA-512","password":"secret"}`, "brolga user list --json",
-			"brolga kafka-configs $B --alter --user c --add-config SCRAM-SHA-512=[iterations=5000,password=x]"},
 		{"deleteUser", "/users/a%20b", "", "brolga user list", ""},
 		{"changeQuotas", "/quotas", `{"entity":{"user":"a b","clientId":""},"set":[{"key":"producer_byte_rate","value":2e7}]}`, exported, ""},
 		{"registerSchema", "/subjects/a%20b/versions", `{"type":"JSON","schema":"{\"title\": \"it's\"}"}`, schemas, ""},
@@ -152,7 +150,7 @@ func views() []offer {
 	return []offer{
 		{route: "listAcls", path: "/acls", state: "User:p"},
 		{route: "getAccess", path: "/access?resource=TOPIC&name=src2&operation=READ", state: "User:p"},
-		{route: "listUsers", path: "/users", state: "SCRAM-SHA-512"},
+		{route: "listUsers", path: "/users", state: "SCRAM-SHA-512", before: "echo secret | brolga user create c --password-file -"},
 		{route: "listRoles", path: "/roles", state: "User:member", before: "brolga role add team User:member"},
 		{route: "listQuotas", path: "/quotas", state: "producer_byte_rate"},
 		{route: "getQuorum", path: "/quorum", state: "Leader"},

@@ -61,7 +61,7 @@ func TestDemo(t *testing.T) {
 		return expect(len(offered) > 0, "no finding")
 	})
 	for _, command := range offered {
-		if out, _ := w.user.command(command).CombinedOutput(); !regexp.MustCompile(`(?i)broker 2|ISR|under-replicated`).Match(out) {
+		if out, _ := w.user.command(command).CombinedOutput(); !regexp.MustCompile(`(?i)broker 2|1,2 +1 |Observer`).Match(out) {
 			t.Errorf("the command of a finding does not show the outage: %s\n%s", command, out)
 		}
 	}
