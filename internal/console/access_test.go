@@ -84,8 +84,8 @@ func TestACLs(t *testing.T) {
 		Permission: view.PermissionDeny,
 	}
 	done := get[view.Done](w, "POST", "acls?dryRun=true", deny)
-	if want := "--command-config client.properties --add --deny-principal User:ada --operation Read --topic ord " +
-		"--resource-pattern-type prefixed"; !strings.HasSuffix(done.Command, want) {
+	if want := "acl create --principal User:ada --operation read --topic ord --prefixed --deny -b "; !strings.Contains(done.Command, want) ||
+		!strings.HasSuffix(done.Command, "--command-config client.properties") {
 		t.Errorf("command %s", done.Command)
 	}
 	may := func(user string) string {

@@ -56,7 +56,8 @@ func (c *call) resend(in view.Resend) (view.Produced, error) {
 		records = append(records, &kgo.Record{Topic: to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers,
 			Timestamp: c.s.now(), Partition: k.choosePartition(to, in.Partition, r.Key)})
 	}
-	result := view.Produced{Done: view.Done{DryRun: c.dryRun, Command: resendCommand(k, t.Name, k.rawProducer(to.Name, options.Compression), in)}}
+	producer := k.rawProducer(to.Name, options.Compression)
+	result := view.Produced{Done: view.Done{DryRun: c.dryRun, Command: resendCommand(k, t.Name, producer, in)}}
 	result.Warnings = schemasWarning(altersSchemas, to.Name)
 	if c.dryRun {
 		result.Message = fmt.Sprintf("%s will be produced to %s.", wording.Count(len(records), "record"), to.Name)

@@ -12,8 +12,7 @@ func TestLabPartB(t *testing.T) {
 	w := newTestEnv(t)
 	// 0. Create mytopic with 5 partitions.
 	made := get[view.Done](w, "POST", "topics", view.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 3})
-	if !strings.Contains(made.Command, "brolga topic create") ||
-		!strings.HasSuffix(made.Command, "--create --topic mytopic --partitions 5 --replication-factor 3") {
+	if !strings.HasPrefix(made.Command, "brolga topic create mytopic --partitions 5 --replication-factor 3 -b ") {
 		t.Errorf("the command line is %s", made.Command)
 	}
 	// 1. Find it, with its replicas, in-sync replicas and configs.

@@ -459,12 +459,15 @@ func TestExhaustedBudgetIsNotSuccess(t *testing.T) {
 	}
 }
 
-func TestOnlyAWholeCopyHasACommand(t *testing.T) {
+func TestOnlyACopyThatAPipeCanMakeHasACommand(t *testing.T) {
 	w := newTestEnv(t)
 	w.topic("t", 2)
 	w.topic("to", 1)
-	for i, q := range []view.MessageQuery{{}, {Search: "a"}, {Until: new(view.Int64(5))}, {Limit: 1}, {Partitions: []int32{0}}} {
-		_, text := w.send("POST", "topics/t/messages/copy?dryRun=true", view.CopyRange{MessageQuery: q, To: "to"})
+	oldest := view.MessageQuery{Position: view.PositionOldest, Search: "a"}
+	for i, q := range []view.CopyRange{{MessageQuery: oldest}, {}, {MessageQuery: oldest, PerSecond: 1},
+		{MessageQuery: oldest, AddOriginHeads: true}, {MessageQuery: view.MessageQuery{Position: view.PositionOldest, Limit: 1}}} {
+		q.To = "to"
+		_, text := w.send("POST", "topics/t/messages/copy?dryRun=true", q)
 		if command := readLines[view.CopyEvent](t, text)[0].End.Command; (command != "") != (i == 0) {
 			t.Errorf("%+v: got command %q", q, command)
 		}

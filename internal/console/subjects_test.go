@@ -164,8 +164,8 @@ func TestAddedClusterKeepsItsRegistry(t *testing.T) {
 	_, list := restarted.send("GET", "/api/v1/clusters/other/subjects", nil)
 	_, deletion := restarted.send("POST", "/api/v1/clusters/other/subjects/orders-value/delete?dryRun=true", struct{}{})
 	_, clusters := restarted.send("GET", "/api/v1/clusters", nil)
-	if all := list + deletion + clusters + w.log.String(); !strings.Contains(list, "orders-value") || !strings.Contains(deletion, "-u ada") ||
-		strings.Contains(all, "hunter2") {
+	if all := list + deletion + clusters + w.log.String(); !strings.Contains(list, "orders-value") ||
+		!strings.Contains(deletion, "--registry-user ada") || strings.Contains(all, "hunter2") {
 		t.Errorf("responses and log:\n%s", all)
 	}
 }

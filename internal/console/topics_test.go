@@ -31,13 +31,13 @@ func TestTopicLifecycle(t *testing.T) {
 	dry := get[view.Done](w, "POST", "topics?dryRun=true", view.NewTopic{
 		Name: "x.y", Partitions: 1, ReplicationFactor: 1, Configs: map[string]string{"min.insync.replicas": "2", "retention.ms": "1000"},
 	})
-	if !dry.DryRun || len(dry.Warnings) != 2 || !strings.HasSuffix(dry.Command, "--config min.insync.replicas=2 --config retention.ms=1000") {
+	if !dry.DryRun || len(dry.Warnings) != 2 || !strings.Contains(dry.Command, "--config min.insync.replicas=2 --config retention.ms=1000") {
 		t.Errorf("dry run %+v", dry)
 	}
 	w.rejected("GET", "topics/x.y", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
 
 	change := get[view.Done](w, "PATCH", "topics/orders/configs", view.ConfigChange{Set: map[string]string{"retention.ms": "1000"}})
-	if !strings.HasSuffix(change.Command, "--alter --entity-type topics --entity-name orders --add-config retention.ms=1000") {
+	if !strings.HasPrefix(change.Command, "brolga topic alter orders --set retention.ms=1000 --yes") {
 		t.Errorf("command %s", change.Command)
 	}
 	configs := get[view.ConfigList](w, "GET", "topics/orders/configs", nil).Configs
@@ -91,7 +91,7 @@ func TestDeleteRecords(t *testing.T) {
 	}
 	dry := get[view.DeletedRecords](w, "POST", "topics/t/delete-records?dryRun=true",
 		view.DeleteRecords{Offsets: []view.BeforeOffset{{Partition: 1, Offset: 5}}})
-	if !strings.Contains(dry.Message, "5 records will") || !strings.Contains(dry.Command, `"offset":5`) || starts() != "[0 0]" {
+	if !strings.Contains(dry.Message, "5 records will") || !strings.Contains(dry.Command, "--before-offset 5") || starts() != "[0 0]" {
 		t.Errorf("dry run %+v", dry)
 	}
 	get[view.DeletedRecords](w, "POST", "topics/t/delete-records", view.DeleteRecords{Offsets: []view.BeforeOffset{{Partition: 1, Offset: 5}}})

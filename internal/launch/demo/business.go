@@ -170,7 +170,8 @@ func newOrder() order {
 	first := pick("Amara", "Ben", "Chloe", "Diego", "Elif", "Farid", "Greta", "Hana", "Ivan", "Jonas", "Keiko", "Lena", "Mateo", "Nia")
 	last := pick("Adler", "Brown", "Costa", "Dubois", "Evans", "Fischer", "Garcia", "Haddad", "Ito", "Jensen", "Khan", "Novak", "Okafor")
 	o := order{ID: fmt.Sprintf("order-%06X", rand.N(1<<24)), Currency: at.currency}
-	o.Customer = customer{Name: first + " " + last, Email: strings.ToLower(first+"."+last) + "@example.com", City: at.city, Country: at.country}
+	email := strings.ToLower(first+"."+last) + "@example.com"
+	o.Customer = customer{Name: first + " " + last, Email: email, City: at.city, Country: at.country}
 	for range 1 + rand.N(3) {
 		next := newItem()
 		o.Items = append(o.Items, next)

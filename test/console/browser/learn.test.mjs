@@ -149,6 +149,6 @@ test("the command of each step does what the step asks for", { timeout: 240_000 
     await page.getByText(/add up to 20,/).waitFor(slow);
     assert.match(await output("Build up and drain lag"), /typed/);
     await interrupt(member);
-    assert.match(await output("Stop a broker"), /ISR/);
+    assert.match(await output("Stop a broker"), /IN-SYNC/);
   });
 });
