@@ -2771,8 +2771,6 @@ export interface FlowGroup {
   state: string;
   /** Lag in this topic; -1 if unknown. */
   lag: Int64;
-  /** Trend of the group's lag in all of its topics. */
-  trend: Trend;
   /** Set if the lag is outdated. */
   staleSince?: number;
   /** Records of this topic committed per second; -1 if unknown. */
@@ -2800,7 +2798,7 @@ export interface FlowLink {
   partial?: boolean;
   /** The group's last known lag in this topic; -1 if unknown. */
   lag?: Int64;
-  /** Trend of the group's lag in all of its topics. */
+  /** Trend of the group's lag in this topic. */
   trend: Trend;
   /** Whether one of the clients appears to read records repeatedly. */
   rereading?: boolean;

@@ -8,6 +8,7 @@ import { type Loaded, useLoad } from "../../lib/load.ts";
 import { Icon } from "../../parts/Icon.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
+import { GroupFinding } from "../../parts/Trend.tsx";
 import css from "./Flow.module.css";
 import { Name } from "../../parts/Name.tsx";
 
@@ -160,6 +161,7 @@ function Group({ group: g, rows, exact }: { group: FlowGroup; rows: number; exac
             <Icon name="groups" size={14} /> <Name of={g.name} />
           </Link>
           <div className={css.detail}>{about.join(" · ")}</div>
+          <GroupFinding finding={g.finding} />
         </div>
         <div className={css.lag}>
           lag <Sampled staleSince={g.staleSince}>{g.lag === "-1" ? "unknown" : count(g.lag)}</Sampled>

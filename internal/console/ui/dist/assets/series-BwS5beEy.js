@@ -1,1 +1,0 @@
-var e=e=>e.map(e=>e<0?null:e);function t(e){let t=t=>typeof e[t]==`number`;return Array.from(e,(e,t)=>t).filter(e=>t(e)&&!t(e-1)&&!t(e+1))}var n=(e,t)=>[Math.min(e,t-60),t];export{n,e as r,t};
