@@ -17,6 +17,7 @@ type command struct {
 	words      []string
 	names      []string // see on
 	connection []string
+	impossible bool // the command could not work, so none is offered
 }
 
 // brolgaCommand starts the command line of one of brolga's own commands.
@@ -27,6 +28,7 @@ func (k *cluster) brolgaCommand(words ...string) *command {
 // registryCommand is brolgaCommand for a command that also uses the schema registry.
 func (k *cluster) registryCommand(words ...string) *command {
 	line := k.brolgaCommand(words...)
+	line.impossible = words[0] == "schema" && k.registry != nil && len(k.registry.URLs) == 0 // it is not listening
 	if r := k.registry; r != nil && r.BuiltIn == nil && len(r.URLs) > 0 && k.Source != view.SourceBuiltIn { // else brolga finds it
 		line.connection = append(line.connection, "--registry", r.ClientURLs()[0])
 		if r.User != "" {
@@ -84,6 +86,9 @@ func (c *command) addIf(condition bool, words ...string) *command {
 
 // reading returns the command line with lines as its standard input.
 func (c *command) reading(lines ...string) string {
+	if c.impossible {
+		return ""
+	}
 	return `printf '%s\n' ` + CommandLine(lines...) + " | " + c.String()
 }
 
@@ -114,6 +119,9 @@ func (c *command) addMap(option string, pairs map[string]string) *command {
 }
 
 func (c *command) String() string {
+	if c.impossible {
+		return ""
+	}
 	return CommandLine(slices.Concat(c.words, c.connection, c.names)...)
 }
 

@@ -27,9 +27,11 @@ func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 		addAffected(&all[i], "topic", topics)
 	}
 	if f := s.Progress.Problems.Finding(); f != nil {
-		f.Groups = nil // this is its page
+		own := k.finding(*f, []string{k.userBootstrap()})
+		own.Group = "" // this is its page
+		own.Affects = slices.DeleteFunc(own.Affects, func(a view.Affected) bool { return a.Kind != "topic" })
 		all = slices.DeleteFunc(all, func(reason view.Finding) bool { return reason.Code == "behind" || reason.Code == "caught_up" })
-		all = slices.Insert(all, 0, k.finding(*f, k.Bootstrap))
+		all = slices.Insert(all, 0, own)
 	}
 	return all
 }
