@@ -116,6 +116,7 @@ nfpms:
       - { src: docs/explanation, dst: /usr/share/doc/brolga/docs/explanation, type: tree }
       - { src: docs/operate, dst: /usr/share/doc/brolga/docs/operate, type: tree }
       - { src: docs/reference, dst: /usr/share/doc/brolga/docs/reference, type: tree }
+      - { src: docs/use/*.md, dst: /usr/share/doc/brolga/docs/use/ }
 
 # The archive, the packages and the image of a platform contain the same binary.
 sboms:

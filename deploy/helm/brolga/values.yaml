@@ -75,7 +75,7 @@ users: []
 provisioning:
   # Also change existing topics and quotas to match these values. The Job fails if a change could discard records.
   updateExisting: false
-  # Roles, further ACLs and quotas to create, in the format of brolga apply (docs/use/apply.md).
+  # Roles, further ACLs and quotas to create, in the format of brolga apply (docs/reference/apply.md).
   roles: []
   acls: []
   quotas: []
@@ -156,7 +156,7 @@ httpProxy:
   enabled: false
   # A consumer instance of the v2 API exists in only one pod, so an Ingress in front of several needs sticky sessions.
   replicas: 1
-  # Properties of the proxy, such as access.control.allow.origin. See docs/use/http-proxy.md.
+  # Properties of the proxy, such as access.control.allow.origin. See docs/reference/http-proxy-api.md.
   config: {}
   # A Secret with tls.crt, tls.key and ca.crt, from the same authority as tls.existingSecret, which is the default.
   tlsSecret: ""
