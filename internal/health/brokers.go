@@ -16,7 +16,7 @@ func (f *Failure) reason() string {
 	case FailedTimeout:
 		return "does not respond (the process is frozen or overloaded, or the network is partitioned)"
 	case FailedLookup:
-		return "cannot be resolved"
+		return "cannot be resolved (its container is stopped, or the name is wrong)"
 	case FailedCertificate:
 		return "presents an expired certificate"
 	}

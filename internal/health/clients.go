@@ -3,6 +3,7 @@ package health
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // BlockedPhrase describes a blocked group, like the phrases of Group.Problem.
@@ -62,6 +63,7 @@ func (e *evaluation) checkBlocked(blocked []BlockedGroup) {
 		subject = "open transactions are"
 	case oldest.Hanging:
 		subject = "a hanging transaction is"
+		f.Command = describeProducers(oldest.Partitions[0]) // no coordinator lists it
 	case oldest.TransactionalID != "":
 		subject = "open transaction " + oldest.TransactionalID + " is"
 	}
@@ -73,6 +75,12 @@ func (e *evaluation) checkBlocked(blocked []BlockedGroup) {
 		f.Since = e.now.Add(-oldest.Open)
 	}
 	e.add(f)
+}
+
+// describeProducers returns the command that shows where the open transactions of a partition such as orders-2 start.
+func describeProducers(partition string) []string {
+	i := strings.LastIndexByte(partition, '-')
+	return []string{"kafka-transactions", "describe-producers", "--topic", partition[:i], "--partition", partition[i+1:]}
 }
 
 func (e *evaluation) checkConnect(clusters []ConnectCluster) {

@@ -291,3 +291,13 @@ func TestEveryFindingHasAlertRuleAndDocumentation(t *testing.T) {
 		}
 	}
 }
+
+// kafka-transactions list asks the coordinators, which do not know a hanging transaction.
+func TestHangingTransactionOffersACommandThatShowsIt(t *testing.T) {
+	e := &evaluation{}
+	e.checkBlocked([]BlockedGroup{{Group: "g", Partitions: []string{"page-views-2"}, Hanging: true}})
+	const want = "kafka-transactions describe-producers --topic page-views --partition 2"
+	if got := strings.Join(e.Find(GroupBlocked).Command, " "); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -142,6 +142,17 @@ func (p Progress) CatchUp() (time.Duration, bool) {
 	return time.Duration(min(estimate, float64(longest))), estimate < float64(longest)
 }
 
+// LowestBacklog returns when the backlog was last at its lowest among the recent commits, or the zero time if there is none.
+func (p Progress) LowestBacklog() time.Time {
+	var lowest commit
+	for i, c := range p.commits {
+		if i == 0 || c.backlog <= lowest.backlog {
+			lowest = c
+		}
+	}
+	return lowest.at
+}
+
 // Growing reports whether the backlog has grown over several consecutive commits.
 func (p Progress) Growing() bool {
 	n := len(p.commits)

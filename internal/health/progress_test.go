@@ -116,3 +116,14 @@ func TestOffsetResetIsNotGrowth(t *testing.T) {
 		t.Errorf("warning after %v", at)
 	}
 }
+
+func TestLowestBacklogIsWhereTheGrowthBegan(t *testing.T) {
+	var p Progress
+	start := time.Unix(1000, 0)
+	for i, end := range []int64{20, 120, 220, 320, 500, 700, 900} {
+		p = p.Observe(start.Add(time.Duration(i)*10*time.Second), int64(i*5+min(i, 3)*95), end)
+	}
+	if got := p.LowestBacklog().Sub(start); got != 40*time.Second { // the first commit that left records unread
+		t.Errorf("the backlog was lowest after %s, want 40s", got)
+	}
+}

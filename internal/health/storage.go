@@ -74,14 +74,14 @@ func (d LogDir) Problem() Name {
 }
 
 func (e *evaluation) checkLogDirs(dirs []LogDir) {
-	const freeSpace = "Delete topics, reduce their retention or enlarge the disk."
+	const freeSpace = "Check first whether other files fill the disk. If the logs do, enlarge it, or reduce retention or delete topics."
 	for _, kind := range []struct {
 		name                    Name
 		summary, effect, remedy string
 	}{
 		{LogDirOffline, "offline log directory on ", " Its replicas are unavailable.",
 			"Check the broker's log for the I/O error, repair or replace the disk, and restart the broker."},
-		{DiskFull, "disk full on ", " Produce requests are rejected.", freeSpace},
+		{DiskFull, "disk full on ", " Produce requests are rejected for the partitions that the broker leads on it.", freeSpace},
 		{DiskLow, "low disk space on ", "", freeSpace},
 	} {
 		f := Finding{Name: kind.name, Remedy: kind.remedy, Command: []string{"kafka-log-dirs", "--describe"}}

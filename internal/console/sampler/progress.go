@@ -213,6 +213,7 @@ func (s *Group) judgePartitions(before health.Group, e *Ends) {
 				Offset: s.Commits[p].Offset, Since: s.At.Add(-progress.Waiting()), Client: progress.client})
 		case progress.Growing(), progress.Busy() && member.Growing():
 			now.Problems.Behind = append(now.Problems.Behind, p.Topic)
+			now.Problems.BehindSince = cmp.Or(now.Problems.BehindSince, member.LowestBacklog())
 		case progress.Paused() && !member.busy:
 			now.addTrend(p.Topic, view.TrendGrowing)
 		case catchUp > 0, memberCatchUp > 0:
@@ -241,7 +242,7 @@ func (s *Group) holdGrowth(was GroupProgress, lag int64) {
 		now.growth = was.growth
 	}
 	if len(now.Problems.Behind) > 0 {
-		now.growth = growth{first: cmp.Or(now.growth.first, s.At), last: s.At, lag: lag}
+		now.growth = growth{first: cmp.Or(now.growth.first, now.Problems.BehindSince, s.At), last: s.At, lag: lag}
 	} else if !now.growth.last.IsZero() && lag > now.growth.lag && len(s.Members) > 0 {
 		now.Problems.Behind = was.Problems.Behind
 	}
