@@ -28,7 +28,7 @@ func (k *cluster) brokerRows(m *sampler.Metadata) []view.BrokerRow {
 	e, d := k.Ends.Newest.Load(), k.LogDirs.Newest.Load()
 	rows := make([]view.BrokerRow, 0, len(m.Brokers))
 	at, fresh := map[int32]int{}, k.Freshness()
-	for i, tile := range brokerTiles(m, d) {
+	for i, tile := range k.brokerTiles(m, d) {
 		row := view.BrokerRow{BrokerTile: tile, FreeBytes: -1, TotalBytes: -1}
 		if online := m.Online(); online > 0 && m.Partitions > 0 {
 			row.LeaderShare = float64(tile.Leaders) * float64(online) / float64(m.Partitions)

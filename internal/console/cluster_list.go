@@ -28,6 +28,9 @@ func (c *call) listClusters() (view.ClusterList, error) {
 func (k *cluster) row() view.Cluster {
 	v := view.Cluster{ID: k.ID, Name: k.Name, Source: k.Source, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly}
 	v.Status, v.Problem = k.Status()
+	if len(k.published()) > 0 {
+		v.ContainerServers = CommandLine(strings.Join(k.Bootstrap, ","))
+	}
 	if v.Status == view.StatusOffline && k.Source == view.SourceAdded && allLoopback(k.Bootstrap) {
 		v.Problem += " " + loopbackHint
 	}

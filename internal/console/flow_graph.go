@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // maxGraphTopics limits a graph to 20 requests for each broker.
@@ -65,6 +66,9 @@ func applicationsOf(groups *sampler.Groups) applications {
 func (apps applications) ofClient(id string) string {
 	if clientStem(id) == "" {
 		return ""
+	}
+	if strings.HasPrefix(id, wire.NodeClientPrefix) { // such as the brokers that write a share group's dead letters
+		return "brolga"
 	}
 	id = strings.TrimPrefix(id, "producer-") // Java's default ID for a transactional producer continues with the transactional ID
 	stem := clientStem(id)

@@ -49,6 +49,7 @@ func TestClientsAreGroupedIntoApplications(t *testing.T) {
 		"billing": "billing", "billing-producer-2": "billing", "producer-billing-tx-1": "billing", "shipping.labels": "shipping",
 		streams + "-StreamThread-1-0_1-producer": "bank", "shard-1-producer": "shard-1", "stopped-3": "stopped",
 		"checkout-7f9c6b5d48-x2k4p": "checkout", "checkout_12": "checkout", "mailroom": "mailroom", "orders-api": "orders-api",
+		"brolga-node-2-dead letters": "brolga", "brolga-node-3-dead letters": "brolga",
 		"": "", "rdkafka": "", "sarama": "", "kgo": "", "producer-1": "", "consumer-null-1": "", "kafka-python-producer-1": "",
 	} {
 		if got := apps.ofClient(id); got != want {

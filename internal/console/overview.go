@@ -20,7 +20,7 @@ func (c *call) overview() (view.Overview, error) {
 	v := view.Overview{ClusterID: m.ClusterID, Version: k.VersionGuess(),
 		InternalTopics: m.Internal, Topics: len(m.Names) - m.Internal,
 		InternalPartitions: m.InternalPartitions, Partitions: m.Partitions - m.InternalPartitions,
-		Brokers: brokerTiles(m, d), Bytes: -1, AsOf: view.Millis(m.At.UnixMilli())}
+		Brokers: k.brokerTiles(m, d), Bytes: -1, AsOf: view.Millis(m.At.UnixMilli())}
 	var nonEmpty []view.TopicRow
 	for _, name := range m.Names {
 		t := m.Topics[name]
@@ -87,11 +87,11 @@ func (c *call) laggingGroups(k *cluster, g *sampler.Groups, e *sampler.Ends, top
 }
 
 // brokerTiles counts the leaders and replicas of each broker.
-func brokerTiles(m *sampler.Metadata, d *sampler.LogDirs) []view.BrokerTile {
+func (k *cluster) brokerTiles(m *sampler.Metadata, d *sampler.LogDirs) []view.BrokerTile {
 	at := map[int32]*view.BrokerTile{}
 	tiles := make([]view.BrokerTile, len(m.Brokers))
 	for i, b := range m.Brokers {
-		tiles[i] = view.BrokerTile{ID: b.ID, Host: b.Host, Port: b.Port, Rack: b.Rack, Online: b.Online,
+		tiles[i] = view.BrokerTile{ID: b.ID, Host: b.Host, Port: b.Port, Published: k.published()[b.ID], Rack: b.Rack, Online: b.Online,
 			Bytes: view.Int64(d.BrokerBytes(b.ID))}
 		at[b.ID] = &tiles[i]
 	}

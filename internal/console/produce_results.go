@@ -60,7 +60,8 @@ func explainProduceError(err error) error {
 			Message: "The broker has lost track of this producer. " + unknownOutcome}
 	case errors.Is(err, kgo.ErrRecordTimeout), errors.Is(err, kgo.ErrRecordRetries), errors.Is(err, context.DeadlineExceeded):
 		return &failure.Error{Status: 504, Code: failure.CodeTimedOut, Message: "The produce request timed out. " + unknownOutcome,
-			Hint: "Check the topic for partitions that have no leader or too few in-sync replicas."}
+			Hint: "Check the topic for partitions that have no leader or too few in-sync replicas, and run brolga doctor " +
+				"to check that every broker is reachable from here."}
 	}
 	return err
 }

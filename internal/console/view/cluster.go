@@ -6,6 +6,7 @@ type Cluster struct {
 	Name             string        `json:"name"`
 	Source           ClusterSource `json:"source"`
 	BootstrapServers []string      `json:"bootstrapServers"`
+	ContainerServers string        `json:"containerServers,omitempty" doc:"Replaces the address in commands that run in the brokers' containers."`
 	Status           ClusterStatus `json:"status"`
 	Problem          string        `json:"problem,omitempty" doc:"Reason why the cluster is not online."`
 	ClusterID        string        `json:"clusterId,omitempty" doc:"The Kafka cluster ID."`

@@ -105,6 +105,7 @@ type BrokerTile struct {
 	ID         int32       `json:"id"`
 	Host       string      `json:"host"`
 	Port       int32       `json:"port"`
+	Published  string      `json:"published,omitempty" doc:"The host:port outside of the container network, if the host is a container."`
 	Rack       string      `json:"rack,omitempty"`
 	Online     bool        `json:"online" doc:"Whether state is online."`
 	State      BrokerState `json:"state"`

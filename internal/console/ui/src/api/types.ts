@@ -104,6 +104,8 @@ export interface Cluster {
   name: string;
   source: ClusterSource;
   bootstrapServers: string[];
+  /** Replaces the address in commands that run in the brokers' containers. */
+  containerServers?: string;
   status: ClusterStatus;
   /** Reason why the cluster is not online. */
   problem?: string;
@@ -266,6 +268,8 @@ export interface BrokerTile {
   id: number;
   host: string;
   port: number;
+  /** The host:port outside of the container network, if the host is a container. */
+  published?: string;
   rack?: string;
   /** Whether state is online. */
   online: boolean;
@@ -2035,6 +2039,8 @@ export interface BrokerRow {
   id: number;
   host: string;
   port: number;
+  /** The host:port outside of the container network, if the host is a container. */
+  published?: string;
   rack?: string;
   /** Whether state is online. */
   online: boolean;
@@ -2064,6 +2070,8 @@ export interface Broker {
   id: number;
   host: string;
   port: number;
+  /** The host:port outside of the container network, if the host is a container. */
+  published?: string;
   rack?: string;
   /** Whether state is online. */
   online: boolean;

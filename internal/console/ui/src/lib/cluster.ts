@@ -16,6 +16,8 @@ export interface ClusterContext {
   connect: boolean;
   /** Whether a schema registry is configured. */
   schemaRegistry: boolean;
+  /** The bootstrap servers inside the brokers' containers, if the commands use other addresses. */
+  containerServers?: string;
   /** The deserializers that apply unless the user selects others. */
   defaults: Deserializers;
   limits: Limits;

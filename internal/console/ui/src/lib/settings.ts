@@ -6,11 +6,13 @@ export interface Settings {
   theme: "auto" | "light" | "dark";
   zone: Zone;
   showInternal: boolean;
+  /** Whether commands are for a shell in a broker's container. */
+  inContainer: boolean;
 }
 
 const key = "brolga.settings";
 const listeners = new Set<() => void>();
-let current: Settings = { theme: "auto", zone: "local", showInternal: false, ...stored() };
+let current: Settings = { theme: "auto", zone: "local", showInternal: false, inContainer: false, ...stored() };
 
 function stored(): Partial<Settings> {
   try {

@@ -1,7 +1,11 @@
 import { useId, useRef, useState } from "react";
 import { ApiError } from "../api/client.ts";
+import { useCluster } from "../lib/cluster.ts";
+import { forContainer } from "../lib/container.ts";
+import { change, useSettings } from "../lib/settings.ts";
 import { toast } from "../lib/toast.ts";
 import css from "./Command.module.css";
+import { Check } from "./Field.tsx";
 import { Icon } from "./Icon.tsx";
 
 /** Copies text to the clipboard, fetching it first if necessary, and briefly shows a confirmation. */
@@ -42,8 +46,22 @@ function copyBySelection(text: string): void {
   area.remove();
 }
 
+/** Returns a command for the shell that the user has chosen, and a checkbox to choose it if that makes a difference. */
+function useShell(command: string, onChange?: (text: string) => void) {
+  const { containerServers } = useCluster();
+  const { inContainer } = useSettings();
+  const adapted = containerServers ? forContainer(command, containerServers) : command;
+  const choose = (checked: boolean) => {
+    change({ inContainer: checked });
+    onChange?.(checked ? adapted : command);
+  };
+  const choice = adapted !== command && <Check label="Inside a container" checked={inContainer} onChange={choose} />;
+  return { text: inContainer ? adapted : command, choice };
+}
+
 /** Shows a command or an address with a copy button. */
-export function CommandLine({ text }: { text: string }) {
+export function CommandLine(p: { text: string }) {
+  const { text, choice } = useShell(p.text);
   if (!text) return null;
   return (
     <div className={css.command}>
@@ -59,13 +77,15 @@ export function CommandLine({ text }: { text: string }) {
           ),
         )}
       </code>
+      {choice}
       <CopyButton text={text} label="Copy command" />
     </div>
   );
 }
 
 /** A button that copies and displays the command equivalent to the current view or action. */
-export function Command({ text }: { text: string }) {
+export function Command(p: { text: string }) {
+  const { text, choice } = useShell(p.text, (changed) => void write(changed));
   const id = useId();
   const button = useRef<HTMLButtonElement>(null);
   const shown = useRef<HTMLDivElement>(null);
@@ -88,6 +108,7 @@ export function Command({ text }: { text: string }) {
           <Icon name="good" size={14} /> Copied
         </p>
         <code className={css.text}>{text}</code>
+        {choice}
       </div>
     </>
   );

@@ -47,6 +47,7 @@ function Shell({ meta }: { meta: Meta }) {
   const transactions = row?.transactions ?? false;
   const connect = row?.connect ?? false;
   const schemaRegistry = row?.schemaRegistry ?? false;
+  const containerServers = row?.containerServers;
   const { keyDeserializer, valueDeserializer } = row?.defaults ?? {};
   const [page = "", name = ""] = path.split("/").slice(3);
   const denied = useDenied(id, page, decodeSegment(name), readOnly);
@@ -58,11 +59,12 @@ function Shell({ meta }: { meta: Meta }) {
       transactions,
       connect,
       schemaRegistry,
+      containerServers,
       defaults: { keyDeserializer, valueDeserializer },
       limits: meta.limits,
       denied,
     }),
-    [id, readOnly, transactions, connect, schemaRegistry, keyDeserializer, valueDeserializer, meta, denied],
+    [id, readOnly, transactions, connect, schemaRegistry, containerServers, keyDeserializer, valueDeserializer, meta, denied],
   );
 
   // Reset focus and scroll position on navigation, for keyboard and screen reader users. Switching tabs does not

@@ -17,6 +17,7 @@ import { BrokerStatus } from "../../parts/Sampled.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { Tabs } from "../../parts/Tabs.tsx";
 import { useLiveness } from "../../shell/Health.tsx";
+import { Address } from "./Address.tsx";
 
 const MetricsTab = lazy(() => import("./MetricsTab.tsx"));
 
@@ -32,7 +33,7 @@ export default function BrokerPage({ broker, tab }: { broker: number; tab: strin
       aside={
         b && (
           <span className="row muted">
-            <BrokerStatus state={b.state} pill /> {b.host}:{b.port}
+            <BrokerStatus state={b.state} pill /> <Address of={b} />
             {b.controller && " · controller"}
           </span>
         )
@@ -71,7 +72,11 @@ function Health({ broker: b }: { broker: Broker }) {
   const findings = verdict?.findings.filter((f) => f.affects.some((a) => a.kind === "broker" && a.name === String(b.id))) ?? [];
   return (
     <>
-      {findings.length > 0 ? <Findings findings={findings} /> : verdict && <p className="muted">No finding names this broker.</p>}
+      {findings.length > 0 ? (
+        <Findings findings={findings} />
+      ) : (
+        verdict && <p className="muted">No problems were found with this broker.</p>
+      )}
       <Facts
         facts={[
           ["Leaders", count(b.leaders)],

@@ -15,6 +15,7 @@ import { Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { ReassignmentList } from "./ReassignmentList.tsx";
 import { ReassignDialog } from "./ReassignDialog.tsx";
+import { Address } from "./Address.tsx";
 
 /** The Brokers page: brokers, the metadata quorum and reassignments. */
 export default function BrokersPage() {
@@ -75,7 +76,7 @@ function Row({ broker: b }: { broker: BrokerRow }) {
       </td>
       <td className="wrap">{b.online && b.problem ? <Status level="warning">{b.problem}</Status> : <BrokerStatus state={b.state} />}</td>
       <td className="mono wrap">
-        {b.host}:{b.port}
+        <Address of={b} />
       </td>
       <td>{b.rack || "–"}</td>
       <td className="num">{count(b.leaders)}</td>

@@ -60,7 +60,7 @@ export default function DataFlowPage() {
         {(flow) => (
           <>
             <Flows flow={graph ? { ...flow, topics: [] } : flow} rows={4} hideConsole />
-            <Suspense>{graph && matched > 0 && <FlowGraph flow={flow} search={q} />}</Suspense>
+            <Suspense fallback={<p className="muted">Loading…</p>}>{graph && matched > 0 && <FlowGraph flow={flow} search={q} />}</Suspense>
             {matched === 0 && (
               <Empty title={q ? "No matching topics or clients" : "No traffic yet"} guide="use/console">
                 This page shows which applications write and read each topic. Clients appear here as soon as they produce or consume. They

@@ -96,7 +96,7 @@ export function FlowDiagram({ nodes, edges, selected, related, hrefOf }: Props) 
                   {shorten(node.name, maxCharacters)}
                 </text>
                 <text y={30} className={css.detail}>
-                  {shorten(detail, Math.floor((at.width - 16) / 5.8))}
+                  {shorten(detail, Math.floor((at.width - 16) / 6.4))}
                 </text>
               </g>
             </Link>

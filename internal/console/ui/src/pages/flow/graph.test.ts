@@ -31,7 +31,7 @@ test("the problem of a group marks its application, not its topic", () => {
   const finding: Partial<Finding> = { status: "warning", brief: "Group stalled", group: "g", topic: "orders", affects: [] };
   const { node } = graphOf([link("billing", "orders", false, { group: "g", lag: "1200", trend: "stuck" })], [finding]);
   const briefs = node("app:billing").problems.map((p) => `${p.level} ${p.brief}`);
-  assert.deepEqual(briefs, ["bad stuck, lag 1,200", "warning Group stalled"]);
+  assert.deepEqual(briefs, ["warning Group stalled", "warning stuck, lag 1,200"]);
   assert.deepEqual(node("topic:orders").problems, []);
 });
 

@@ -29,7 +29,14 @@ export interface Edge {
 /** The most nodes and edges that are drawn. More are unreadable, and take seconds to lay out. */
 export const limits = { nodes: 60, edges: 150 };
 
-const trendLevels: Record<string, Problem["level"]> = { stuck: "bad", growing: "warning" };
+const trendLevels: Record<string, Problem["level"]> = { stuck: "warning", growing: "warning" };
+/** Labels that fit into a node, by the code of a finding. */
+const labels: Record<string, string> = {
+  group_stalled: "stuck",
+  group_rebalancing: "rebalance loop",
+  group_blocked: "blocked",
+  lag_growing: "falling behind",
+};
 const rereading = "It fetches over five times what is written: it reads records repeatedly, or catches up without committing offsets.";
 
 function problemsOf(findings: Finding[], kind: "topic" | "group", name?: string): Problem[] {
@@ -37,7 +44,7 @@ function problemsOf(findings: Finding[], kind: "topic" | "group", name?: string)
     const concerned = name && (f[kind] === name || f.affects.some((a) => a.kind === kind && a.name === name));
     // A finding about a group names its topic, but the topic is not at fault.
     if (!concerned || (kind === "topic" && f.group) || (f.status !== "warning" && f.status !== "bad")) return [];
-    return { level: f.status, brief: f.brief ?? f.code, sentence: f.sentence };
+    return { level: f.status, brief: labels[f.code] ?? f.brief ?? f.code, sentence: f.sentence };
   });
 }
 
@@ -74,7 +81,7 @@ export function buildGraph(flow: Pick<DataFlow, "topics" | "links">, findings: F
     nodes.set(app.id, app);
     app.edges.push(edge);
     topic.edges.push(edge);
-    for (const problem of [...(edge.problem ? [edge.problem] : []), ...problemsOf(findings, "group", link.group)])
+    for (const problem of [...problemsOf(findings, "group", link.group), ...(edge.problem ? [edge.problem] : [])])
       if (!app.problems.some((p) => p.brief === problem.brief)) app.problems.push(problem);
   }
   for (const node of nodes.values()) node.problems.sort((a, b) => Number(b.level === "bad") - Number(a.level === "bad"));

@@ -152,7 +152,7 @@ function Summary({ group: g }: { group: Group }) {
 /** Returns a one-line summary of a group's type, assignor, epoch and coordinator. */
 function about(g: Group): string {
   return [
-    g.finding && g.state,
+    g.finding && `current state ${g.state}`,
     kinds[g.type] ?? g.type,
     g.assignor && `assignor ${g.assignor}`,
     g.epoch !== undefined && `epoch ${g.epoch}`,

@@ -186,13 +186,13 @@ export const steps: Step[] = [
     instructions: (n) =>
       n.lab ? (
         <>
-          Create a topic with replication factor 3, stop a broker on the <Link href={to.cluster(n.cluster, "lab")}>Lab page</Link>, and
-          describe the topic:
+          Create <code>{n.topic}</code> again with replication factor 3, stop a broker on the{" "}
+          <Link href={to.cluster(n.cluster, "lab")}>Lab page</Link>, and describe the topic:
         </>
       ) : (
         <>
-          Start three brokers with <code>brolga lab</code> or the three-broker Compose file. Create a topic with replication factor 3, stop
-          one broker, and describe the topic:
+          Start three brokers with <code>brolga lab</code> or the three-broker Compose file. Create <code>{n.topic}</code> again with
+          replication factor 3. Stop a broker, for example with <code>docker stop kafka3</code>, and describe the topic:
         </>
       ),
     command: (n) => `brolga topic describe ${quoted(n.topic)}`,

@@ -19,6 +19,7 @@ import { ConnectCard } from "./ConnectCard.tsx";
 import { EventList } from "./EventList.tsx";
 import css from "./Overview.module.css";
 import { Name } from "../../parts/Name.tsx";
+import { Address } from "../brokers/Address.tsx";
 
 const Charts = lazy(() => import("./Charts.tsx")); // loaded separately, so that the page renders sooner
 
@@ -177,7 +178,7 @@ function Brokers({ brokers }: { brokers: BrokerTile[] }) {
             <BrokerStatus state={b.state} />
           </td>
           <td className="mono">
-            {b.host}:{b.port}
+            <Address of={b} />
           </td>
           <td className="num">{count(b.leaders)}</td>
           <td className="num">{count(b.replicas)}</td>
