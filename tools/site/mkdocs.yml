@@ -21,7 +21,7 @@ validation:
 
 markdown_extensions:
   - tables
-  - pymdownx.highlight
+  - pymdownx.highlight: { pygments_lang_class: true }
   - pymdownx.magiclink
   - pymdownx.superfences:
       custom_fences:

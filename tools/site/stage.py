@@ -56,7 +56,7 @@ def stage(source):
         shutil.copy(source, path)
         return
     path.touch()  # ends the recursion if pages link to each other
-    is_documentation = source.suffix == ".md" and (source.is_relative_to(DOCS) or source.parent == ROOT)
+    is_documentation = source.suffix == ".md" and (source.is_relative_to(DOCS) or source.name in {"CHANGELOG.md", "SECURITY.md"})
     path.write_text(markdown(source) if is_documentation else NOT_SEARCHED + markdown(source))
 
 
