@@ -157,7 +157,8 @@ func (d *doctor) checkControllers(s *nodeSettings) {
 // checkVoters reports a quorum that cannot tolerate a failure. voters is 0 if unknown.
 func (d *doctor) checkVoters(voters int) {
 	add := "# Start a new controller with controller.quorum.bootstrap.servers set to this cluster, then run on its machine:"
-	fix := []string{add, d.tool("metadata-quorum") + " --command-config controller.properties add-controller"}
+	tool, _, _ := strings.Cut(d.tool("metadata-quorum"), " --command-config") // add-controller reads the controller's own file
+	fix := []string{add, tool + " --command-config controller.properties add-controller"}
 	switch {
 	case voters == 1:
 		d.addFinding(warning, nil,
