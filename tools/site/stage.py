@@ -14,6 +14,7 @@ ROOT = Path(sys.argv[1]).resolve()
 SITE = Path(sys.argv[2]).resolve()
 DOCS = ROOT / "docs"
 CODE_OR_LINK = re.compile(r"^```.*?^```|\]\((?P<path>[^)#\s:]+)(?P<anchor>#[^)\s]*)?\)", re.MULTILINE | re.DOTALL)
+USER_DIRECTORIES = {DOCS / name for name in ("tutorials", "use", "operate", "explanation", "reference")}
 IMAGES = {".png", ".svg"}
 NOT_SEARCHED = "---\nsearch:\n  exclude: true\n---\n"
 
@@ -56,8 +57,8 @@ def stage(source):
         shutil.copy(source, path)
         return
     path.touch()  # ends the recursion if pages link to each other
-    is_documentation = source.suffix == ".md" and (source.is_relative_to(DOCS) or source.name in {"CHANGELOG.md", "SECURITY.md"})
-    path.write_text(markdown(source) if is_documentation else NOT_SEARCHED + markdown(source))
+    is_for_users = source.parent in USER_DIRECTORIES or source.name in {"CHANGELOG.md", "SECURITY.md"}
+    path.write_text(markdown(source) if is_for_users and source.suffix == ".md" else NOT_SEARCHED + markdown(source))
 
 
 for page in sorted(DOCS.rglob("*.md")):
