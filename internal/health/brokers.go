@@ -71,7 +71,7 @@ func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[Brok
 	}
 	add(BrokerDown, StateDown, "down", down,
 		"Start or restart "+nodes("broker", ids[StateDown])+", or repair the network. "+
-			"To remove a broker permanently, run brolga cluster decommission. With Apache Kafka, reassign its replicas and " +
+			"To remove a broker permanently, run brolga cluster decommission. With Apache Kafka, reassign its replicas and "+
 			"unregister it.")
 	add(BrokerUnreachable, StateUnreachable, "running but unreachable",
 		sentences(connectionFailures(byState[StateUnreachable])),

@@ -91,13 +91,18 @@ func (g Group) Finding() *Finding {
 		if len(g.Stuck) > 0 {
 			f.Cause += " The group is also " + g.stuckAt() + ", so the member may be failing on a record."
 		}
-		f.Remedy = "Check that client's log for crashes, and for processing that takes longer than max.poll.interval.ms."
+		f.Remedy = "Check that client's log for crashes, and for processing that takes longer than max.poll.interval.ms. " +
+			"If it is started and stopped on purpose, as by an autoscaler, each change still interrupts the other members."
 	case GroupStalled:
 		first := g.Stuck[0]
 		f.Since = first.Since
-		f.Cause = fmt.Sprintf("Records have kept arriving in %s-%d, but group %s does not get past offset %d. Its client %s "+
+		f.Cause = fmt.Sprintf("Records are waiting in %s-%d, but group %s does not get past offset %d. Its client %s "+
 			"is probably failing on that record or one soon after it, or it hangs.",
 			first.Topic, first.Partition, g.Name, first.Offset, first.Client)
+		if len(g.Stuck) > 1 && g.Stuck[1].Client == first.Client {
+			f.Cause = fmt.Sprintf("Client %s of group %s has stopped committing in several partitions. It hangs, or fails on a record in any "+
+				"one of them. Find that record in its log before you skip anything.", first.Client, g.Name)
+		}
 		f.Remedy = "Check that client's log. If it cannot process a record, fix the consumer, or stop the group and skip the record."
 		if g.Type == "share" {
 			f.Cause = "Records are arriving, but the members of " + g.Name + " do not acknowledge them."

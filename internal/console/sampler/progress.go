@@ -33,6 +33,8 @@ type partitionProgress struct {
 	health.Progress
 	member, client string    // of its latest owner, if any
 	consumed       time.Time // when it last had an owner or a commit
+	attempts       int       // members that have taken over its backlog since the latest commit
+	idle           bool      // nobody is consuming it, so Progress is not followed
 }
 
 // memberProgress follows the sum of a member's partitions. A consumer with a backlog reads them in turn, so each of them alternates
@@ -42,11 +44,21 @@ type memberProgress struct {
 	partitions int
 	done, end  int64
 	busy       bool // with the backlog of some partition
+	waiting    int  // partitions that have gone without a commit for health.CommitPause
 }
+
+// readsInTurn reports whether a backlog explains why some of the member's partitions wait. If most of them advance, it does not.
+func (m memberProgress) readsInTurn() bool { return m.busy && 2*m.waiting > m.partitions }
 
 // maxStandalonePause is how long a partition without an owner counts as consumed. Its consumer may be restarting, or may assign
 // partitions manually.
 const maxStandalonePause = 30 * time.Second
+
+// maxRestartPause replaces maxStandalonePause for a partition whose consumers fail. It is twice the longest backoff of Kubernetes.
+const maxRestartPause = 10 * time.Minute
+
+// minBacklog is the lag from which a consumer that takes over a partition is expected to commit. Transaction markers explain a smaller one.
+const minBacklog = 10
 
 // trendOrder lists the trends such that a topic or a group has the last one that any of its partitions has.
 var trendOrder = []view.Trend{view.TrendUnknown, view.TrendSteady, view.TrendFalling, view.TrendGrowing, view.TrendStuck}
@@ -112,7 +124,8 @@ func (s *Group) confirm(found health.Group) health.Group {
 	topics := s.Topics()
 	found = found.Restrict(func(topic string) bool { return slices.Contains(topics, topic) })
 	found.Stuck = slices.DeleteFunc(found.Stuck, func(p health.StuckPartition) bool {
-		return len(s.Members) == 0 || s.Commits[TopicPartition{p.Topic, p.Partition}].Offset != p.Offset
+		c, visible := s.Commits[TopicPartition{p.Topic, p.Partition}]
+		return !visible || c.Offset != p.Offset
 	})
 	return found
 }
@@ -141,8 +154,12 @@ func (s *Group) trackProgress(was *Group, e *Ends, unreadable func(p TopicPartit
 		}
 		progress, tracked := was.Progress.partitions[p]
 		before, known := was.Commits[p]
+		done, end := c.progress(ends.End)
 		switch owner, owned := owners[p]; {
 		case owned:
+			if owner.ID != progress.member && end-done > minBacklog {
+				progress.attempts++
+			}
 			progress.member, progress.client = owner.ID, owner.describeClient()
 			progress.consumed = s.At
 		case known && c.Offset != before.Offset && progress.Stuck(): // skipped, which says nothing about the usual commit interval
@@ -150,10 +167,19 @@ func (s *Group) trackProgress(was *Group, e *Ends, unreadable func(p TopicPartit
 		case known && c.Offset != before.Offset, tracked && rebalancing:
 			progress.consumed = s.At
 		}
+		if c.Offset != before.Offset {
+			progress.attempts = 0
+		}
 		wasStuck := progress.Stuck()
-		done, end := c.progress(ends.End)
 		progress.Progress = progress.Observe(s.At, done, end)
-		if s.At.Sub(progress.consumed) > maxStandalonePause || unreadable(p, progress.Stuck() && !wasStuck) {
+		pause := s.At.Sub(progress.consumed)
+		progress.idle = pause > maxStandalonePause && progress.attempts < 2 && !wasStuck
+		if pause > maxRestartPause || progress.idle && progress.attempts == 0 || unreadable(p, progress.Stuck() && !wasStuck) {
+			continue
+		}
+		if progress.idle { // remember the attempt, in case the next one fails too
+			progress.Progress = health.Progress{}
+			now.partitions[p] = progress
 			continue
 		}
 		now.partitions[p] = progress
@@ -162,6 +188,9 @@ func (s *Group) trackProgress(was *Group, e *Ends, unreadable func(p TopicPartit
 		m.done += done
 		m.end += end
 		m.busy = m.busy || progress.Busy()
+		if progress.Waiting() >= health.CommitPause {
+			m.waiting++
+		}
 		now.members[progress.member] = m
 	}
 	for id, m := range now.members {
@@ -182,13 +211,13 @@ func (s *Group) trackProgress(was *Group, e *Ends, unreadable func(p TopicPartit
 // judgePartitions derives the trends, the estimate and the problems from the progress of the partitions.
 func (s *Group) judgePartitions(before health.Group, e *Ends) {
 	now, predictable := &s.Progress, true
-	wasStuck := map[TopicPartition]bool{} // a backlog elsewhere does not excuse these
+	wasStuck := map[TopicPartition]bool{} // these stay stuck if their consumer leaves, or has a backlog elsewhere
 	for _, p := range before.Stuck {
 		wasStuck[TopicPartition{p.Topic, p.Partition}] = true
 	}
 	for _, p := range slices.SortedFunc(maps.Keys(s.Commits), ComparePartitions) {
 		progress, tracked := now.partitions[p]
-		if !tracked {
+		if !tracked || progress.idle {
 			ends := e.Get(p.Topic, p.Partition)
 			lag, known := s.Commits[p].Lag(ends)
 			predictable = predictable && known && lag == 0
@@ -208,13 +237,13 @@ func (s *Group) judgePartitions(before health.Group, e *Ends) {
 		now.CatchUp, predictable = max(now.CatchUp, catchUp), predictable && ok
 		memberCatchUp, _ := member.CatchUp()
 		switch {
-		case owned && progress.Stuck() && (!member.busy || wasStuck[p]):
+		case progress.Stuck() && (wasStuck[p] || owned && !member.readsInTurn()):
 			now.Problems.Stuck = append(now.Problems.Stuck, health.StuckPartition{Group: s.Name, Topic: p.Topic, Partition: p.Partition,
 				Offset: s.Commits[p].Offset, Since: s.At.Add(-progress.Waiting()), Client: progress.client})
-		case progress.Growing(), progress.Busy() && member.Growing():
+		case progress.Growing(), progress.Busy() && member.Growing() && (member.readsInTurn() || len(before.Behind) > 0):
 			now.Problems.Behind = append(now.Problems.Behind, p.Topic)
 			now.Problems.BehindSince = cmp.Or(now.Problems.BehindSince, member.LowestBacklog())
-		case progress.Paused() && !member.busy:
+		case progress.Paused() && !member.readsInTurn():
 			now.addTrend(p.Topic, view.TrendGrowing)
 		case catchUp > 0, memberCatchUp > 0:
 			now.addTrend(p.Topic, view.TrendFalling)
@@ -285,6 +314,9 @@ func (c churn) observe(was, now *Group) churn {
 		} else if c.newcomers[key(m)] {
 			left = &was.Members[i]
 		}
+	}
+	if len(now.Members) == 0 && !harmful {
+		return churn{} // all workers of such a job have finished
 	}
 	if left != nil && harmful {
 		if now.At.Sub(c.last) > maxLoopPeriod {

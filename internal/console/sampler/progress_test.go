@@ -80,6 +80,34 @@ func TestProgressNamesTheCause(t *testing.T) {
 				g.positions[p] += 20
 			}
 		}, "", view.TrendFalling, true},
+		"poison and a backlog elsewhere": {func(g *simulatedGroup) {
+			g.readAllBut(2)
+			g.positions[3] = max(0, g.end-300)
+		}, "stuck at t-2, offset 0", view.TrendStuck, false},
+		"poison without new records": {func(g *simulatedGroup) { g.end = 3000; g.readAllBut(2) }, "stuck at t-2, offset 0", view.TrendStuck, false},
+		"evicted": {func(g *simulatedGroup) {
+			g.readAllBut(2)
+			if g.second > 400 {
+				g.members = nil
+			}
+		}, "stuck at t-2, offset 0", view.TrendStuck, false},
+		"restarts with a backoff": {func(g *simulatedGroup) {
+			g.members = nil
+			if g.second%120 < 45 {
+				g.members = []string{fmt.Sprint("a#", g.second/120)}
+				g.readAllBut(2)
+			}
+		}, "stuck at t-2, offset 0", view.TrendStuck, false},
+		"job with two workers": {func(g *simulatedGroup) {
+			g.members = nil
+			if g.second%90 < 60 {
+				g.members = []string{fmt.Sprint("a#", g.second/90)}
+				g.readAllBut(-1)
+			}
+			if g.second%90 < 30 {
+				g.members = append(g.members, fmt.Sprint("b#", g.second/90))
+			}
+		}, "", view.TrendSteady, false},
 		"rebalance loop": {func(g *simulatedGroup) {
 			g.readAllBut(-1)
 			g.members = []string{"a", fmt.Sprint("b#", g.second/40)}
