@@ -103,6 +103,10 @@ func offsetRows(s *sampler.Group, e *sampler.Ends) []view.GroupOffset {
 				v := view.Int64(lag)
 				row.Lag = &v
 			}
+			if commit.Out > 0 && ends.End >= 0 && e.SampledBefore(s.At) { // a group that keeps up commits past the sampled end
+				ends.End = max(ends.End, commit.Offset)
+				row.End = view.Int64(ends.End)
+			}
 			row.Problem = offsetProblem(ends, commit.Offset)
 		}
 		if row.Stuck = stuck[p]; row.Stuck {

@@ -256,3 +256,15 @@ func TestGroupsInOnePartitionHaveTheirOwnTimeLag(t *testing.T) {
 		return len(g) == 2 && g[0].TimeBehind != nil && g[1].TimeBehind != nil && *g[0].TimeBehind-*g[1].TimeBehind > 25_000
 	})
 }
+
+// The end offsets are sampled before the committed ones, so a healthy group can seem to be ahead of the log.
+func TestOnlyAGroupAtRestIsBeyondTheEnd(t *testing.T) {
+	ends := &sampler.Ends{Topics: map[string][]sampler.PartitionEnds{"t": {{End: 10}}}}
+	for rate, warned := range map[float64]bool{0: true, 2: false} {
+		commits := map[sampler.TopicPartition]sampler.Commit{{Topic: "t"}: {Offset: 12, Out: rate}}
+		row := offsetRows(&sampler.Group{At: time.Unix(1, 0), Commits: commits}, ends)[0]
+		if (row.Problem != "") != warned {
+			t.Errorf("at %v records/s: %+v", rate, row)
+		}
+	}
+}

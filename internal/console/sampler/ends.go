@@ -18,6 +18,9 @@ type Ends struct {
 	failed   bool                       // the request failed for at least one partition
 }
 
+// SampledBefore reports whether the offsets were read before t. e may be nil.
+func (e *Ends) SampledBefore(t time.Time) bool { return e != nil && e.at.Before(t) }
+
 // PartitionEnds holds a partition's log start offset, its high watermark, and the rate of incoming records per second.
 type PartitionEnds struct {
 	Start, End int64 // -1 if unknown
