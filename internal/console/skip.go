@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/deadletter"
@@ -28,6 +30,9 @@ const (
 func (c *operation) skipRecords(group string, in *view.Skip) (none view.ResetResult, _ error) {
 	if in == nil {
 		return none, failure.Invalid("skip", "Select the records to skip.")
+	}
+	if c.k.authorizedOperations(c, auth.Group, group).denies(auth.Read) { // the commit would fail only after the copies were written
+		return none, failure.Forbidden(failure.Need("READ", "group "+group))
 	}
 	if err := c.checkCommitted(group, in); err != nil {
 		return none, err
@@ -54,7 +59,7 @@ func (c *operation) skipRecords(group string, in *view.Skip) (none view.ResetRes
 	if err != nil {
 		return none, err
 	}
-	line := c.k.brolgaCommand("group", "reset-offsets", group, "--topic", fmt.Sprintf("%s:%d", in.Topic, in.Partition))
+	line := c.k.brolgaCommand("group", "reset-offsets").on(group).add("--topic", fmt.Sprintf("%s:%d", in.Topic, in.Partition))
 	line.add("--skip-through", fmt.Sprint(*in.Through))
 	action := "skipped"
 	if in.DeadLetterTopic != "" {
@@ -139,11 +144,34 @@ func (c *operation) deadLettersOf(group string, in *view.Skip, records []*kgo.Re
 	if err != nil {
 		return nil, err
 	}
+	if err := c.checkDeadLetterTopic(to); err != nil {
+		return nil, err
+	}
 	for _, r := range records {
 		copies = append(copies, &kgo.Record{Topic: to.Name, Key: r.Key, Value: r.Value, Headers: deadletter.Skipped(r, group),
 			Partition: in.Partition % int32(len(to.Partitions))}) // one partition keeps them in order
 	}
-	return copies, c.k.checkTopic(c, auth.Write, to.Name)
+	return copies, nil
+}
+
+// checkDeadLetterTopic fails unless the topic accepts the copies and keeps them all.
+func (c *operation) checkDeadLetterTopic(t *sampler.Topic) error {
+	if t.IsInternal() {
+		return failure.Invalid("deadLetterTopic", t.Name+" is an internal topic.")
+	}
+	if err := cmp.Or(c.k.checkTopic(c, auth.Write, t.Name), c.k.checkTopic(c, auth.DescribeConfigs, t.Name)); err != nil {
+		return err
+	}
+	configs, err := c.k.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{t.Name}, []string{"cleanup.policy"})
+	if err != nil {
+		return err
+	}
+	for _, entry := range configs[t.Name] {
+		if entry.Name == "cleanup.policy" && entry.Value != nil && !strings.Contains(*entry.Value, "compact") {
+			return nil
+		}
+	}
+	return failure.Invalid("deadLetterTopic", "Select a topic with cleanup.policy=delete. Compaction would keep only one copy for each key.")
 }
 
 // commitSkip writes the dead letters and then moves the offset.

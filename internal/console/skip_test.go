@@ -45,6 +45,14 @@ func TestSkip(t *testing.T) {
 	if status, body := w.send("POST", "groups/g/reset", skip(3, 4, "tiny")); status == 200 || status == 404 {
 		t.Errorf("the copy is rejected: %d %s", status, body)
 	}
+	configs = map[string]*string{"cleanup.policy": new("compact,delete")}
+	if _, err := kadm.NewClient(w.client()).CreateTopic(t.Context(), 1, 1, configs, "compacted"); err != nil {
+		t.Fatal(err)
+	}
+	w.topic(schemasTopic, 1)
+	for _, unsuitable := range []string{"compacted", schemasTopic} {
+		w.rejected("POST", "groups/g/reset?dryRun=true", skip(3, 4, unsuitable), 400, "INVALID_REQUEST")
+	}
 	expect("after the failures", 3, 0)
 
 	get[view.ResetResult](w, "POST", "groups/g/reset", skip(3, 4, "dlq"))

@@ -39,6 +39,8 @@ interface Props<T extends Done> {
 export interface DryRun<T> {
   result?: T;
   error?: ApiError;
+  /** The change that was tried, as JSON. It differs from the form's while the next dry run is pending. */
+  of?: string;
 }
 
 /** Transient error codes, which do not disable the submit button. */
@@ -74,7 +76,7 @@ export function useDryRun<T extends Done>(change: Change | undefined): DryRun<T>
         (e: unknown) => ({ error: ApiError.of(e) }),
       );
       if (stop.signal.aborted) return;
-      setDryRun(now);
+      setDryRun({ ...now, of: key });
       if (rejected(now) && !now.error?.denied) timer = window.setTimeout(() => void send(), retryMs);
     };
     timer = window.setTimeout(() => void send(), 200);
@@ -111,7 +113,9 @@ export function ChangeDialog<T extends Done = Done>(p: Props<T>) {
   const dryRun = { ...latest, error: problem };
   const risks = found ?? latest.result?.risks ?? [];
   const accepts = (all: string[]) => all.every((risk) => accepted.includes(risk));
-  const confirmed = (!p.confirm || typed === p.confirm) && (!p.checkRisks || accepts(risks));
+  // A destructive change must be the one that its preview shows.
+  const previewed = !p.danger || typeof p.children !== "function" || latest.of === changeKey;
+  const confirmed = previewed && (!p.confirm || typed === p.confirm) && (!p.checkRisks || accepts(risks));
   const submit = async (e: FormEvent) => {
     e.preventDefault();
     if (!p.change || !confirmed || busy) return;

@@ -9,8 +9,9 @@ import css from "./Docs.module.css";
 import { anchor, resolveLink, splitPage } from "./markdown.ts";
 
 async function load(page: string, signal: AbortSignal) {
-  const response = await fetch(`${basePath}/docs/${page}.md`, { signal });
-  return splitPage(response.ok ? await response.text() : "# Page not found\nThe documentation of this release has no such page.");
+  // Any other character could lead the browser to a path outside of the documentation.
+  const response = /^[\w/-]+$/.test(page) ? await fetch(`${basePath}/docs/${page}.md`, { signal }) : undefined;
+  return splitPage(response?.ok ? await response.text() : "# Page not found\nThe documentation of this release has no such page.");
 }
 
 /** Shows a page of the documentation that is embedded in the server. page is its path in docs/, without the extension. */
