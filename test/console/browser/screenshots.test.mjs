@@ -34,7 +34,10 @@ test("the pictures show the demo", { timeout: 600_000 }, async (t) => {
           .getByRole("button", { name: /^Open partition/ })
           .first()
           .click();
+      const viewport = page.viewportSize();
+      if (name === "data-flow") await page.setViewportSize({ ...viewport, height: 500 }); // the README's picture has no empty half
       await save(name);
+      await page.setViewportSize(viewport);
     }
     await save("overview-dark", "dark");
 
