@@ -19,7 +19,9 @@ var topicID = regexp.MustCompile(`TopicId: \S{22}`)
 // checkOutput compares the output of a command with that in its document.
 func checkOutput(t *testing.T, c harness.DocumentedCommand, r result) {
 	t.Helper()
-	normalize := func(text string) string { return topicID.ReplaceAllString(harness.NormalizeTerminalOutput(text), "TopicId: x") }
+	normalize := func(text string) string {
+		return topicID.ReplaceAllString(harness.NormalizeTerminalOutput(text), "TopicId: x")
+	}
 	if got, want := normalize(r.stdout+r.stderr), normalize(c.Text); got != want {
 		t.Errorf("%v printed\n%s\nwant\n%s", c.Words, got, want)
 	}

@@ -84,7 +84,10 @@ func TestProgressNamesTheCause(t *testing.T) {
 			g.readAllBut(2)
 			g.positions[3] = max(0, g.end-300)
 		}, "stuck at t-2, offset 0", view.TrendStuck, false},
-		"poison without new records": {func(g *simulatedGroup) { g.end = 3000; g.readAllBut(2) }, "stuck at t-2, offset 0", view.TrendStuck, false},
+		"poison without new records": {func(g *simulatedGroup) {
+			g.end = 3000
+			g.readAllBut(2)
+		}, "stuck at t-2, offset 0", view.TrendStuck, false},
 		"evicted": {func(g *simulatedGroup) {
 			g.readAllBut(2)
 			if g.second > 400 {
