@@ -19,9 +19,8 @@ type Progress struct {
 	produced       time.Time // latest observation of new records
 	commits        []commit  // oldest first
 
-	// overdue is the time since the latest commit during which records kept arriving. Idle time does not count unless the backlog is
-	// large, because transaction markers and incomplete batches leave a healthy group with a constant lag. usual is its recent maximum at a
-	// commit.
+	// overdue is the time since the latest commit during which records kept arriving. Idle time does not count, because transaction
+	// markers and incomplete batches leave a healthy group with a constant lag. usual is its recent maximum at a commit.
 	overdue, usual time.Duration
 }
 
@@ -41,8 +40,6 @@ const (
 	// The total increase must exceed minGrowth records and what is produced in growthMargin.
 	minGrowth    = 10
 	growthMargin = 5 * time.Second
-	// largeBacklog is a lag that counts as overdue even if no more records arrive.
-	largeBacklog = 1000
 	// activeWindow is how long a partition counts as active after a record was produced to it.
 	activeWindow = time.Minute
 )
@@ -60,8 +57,7 @@ func (p Progress) Observe(at time.Time, committed, end int64) Progress {
 	if p.at.IsZero() || committed < p.committed || end < p.end {
 		p = Progress{committed: committed, end: end} // first sample, offset reset or truncation
 	}
-	arriving := p.end-p.waitingEnd >= minGrowth && p.active()
-	if !p.waitingSince.IsZero() && (arriving || p.end-p.committed >= largeBacklog) {
+	if !p.waitingSince.IsZero() && p.end-p.waitingEnd >= minGrowth && p.active() {
 		p.overdue += min(at.Sub(p.at), activeWindow)
 	}
 	if committed > p.committed {

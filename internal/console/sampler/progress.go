@@ -47,8 +47,11 @@ type memberProgress struct {
 	waiting    int  // partitions that have gone without a commit for health.CommitPause
 }
 
-// readsInTurn reports whether a backlog explains why some of the member's partitions wait. If most of them advance, it does not.
-func (m memberProgress) readsInTurn() bool { return m.busy && 2*m.waiting > m.partitions }
+// readsInTurn reports whether a backlog explains why some of the member's partitions wait: either most of them do, or it is catching up.
+func (m memberProgress) readsInTurn() bool {
+	catchUp, _ := m.CatchUp()
+	return catchUp > 0 || m.busy && 2*m.waiting > m.partitions
+}
 
 // maxStandalonePause is how long a partition without an owner counts as consumed. Its consumer may be restarting, or may assign
 // partitions manually.

@@ -84,10 +84,15 @@ func TestProgressNamesTheCause(t *testing.T) {
 			g.readAllBut(2)
 			g.positions[3] = max(0, g.end-300)
 		}, "stuck at t-2, offset 0", view.TrendStuck, false},
-		"poison without new records": {func(g *simulatedGroup) {
-			g.end = 3000
-			g.readAllBut(2)
-		}, "stuck at t-2, offset 0", view.TrendStuck, false},
+		"catching up in turn": {func(g *simulatedGroup) {
+			g.end = max(g.end, 56_000)
+			budget := int64(300)
+			for p := range g.positions {
+				read := min(budget, g.end-g.positions[p])
+				g.positions[p] += read
+				budget -= read
+			}
+		}, "", view.TrendFalling, false},
 		"evicted": {func(g *simulatedGroup) {
 			g.readAllBut(2)
 			if g.second > 400 {
