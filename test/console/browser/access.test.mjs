@@ -86,11 +86,19 @@ test("a preset previews and creates the ACLs of kafka-acls", { timeout: 120_000 
     await dialog.getByLabel("Allow IDEMPOTENT_WRITE").check();
     await dialog.getByText("8 ACLs will be added.").waitFor();
     await review(page, "preset");
-    const args = "--producer --consumer --topic shop. --group shop- --transactional-id shop-tx --prefixed";
-    await assertCommand(dialog, `brolga acl create --principal User:shop ${args}`);
+    const args = "--producer --consumer --topic shop. --group shop- --transactional-id shop-tx";
+    await assertCommand(dialog, `brolga acl create --principal User:shop ${args} --prefixed`);
     await dialog.getByRole("button", { name: "Add ACLs" }).click();
     await page.getByText("8 ACLs were added for User:shop.").waitFor();
-    await run("acls", ["--add", "--allow-principal", "User:tool", ...args.split(" ")]);
+    await run("acls", [
+      "--add",
+      "--allow-principal",
+      "User:tool",
+      ...args.split(" "),
+      "--idempotent",
+      "--resource-pattern-type",
+      "prefixed",
+    ]);
     const lines = async (user) => (await aclsOf(user)).replaceAll(`User:${user}`, "").split("\n").sort();
     assert.deepEqual(await lines("shop"), await lines("tool"));
   });

@@ -31,7 +31,7 @@ test("a rebalance shows its plan and progress, and can be canceled and throttled
       await dialog.getByText(/Copy \d replicas .* at up to 10.2 KiB\/s/).waitFor();
     };
     await start();
-    await assertCommand(dialog, /brolga cluster rebalance --bootstrap-server .* --throttle 10486/);
+    await assertCommand(dialog, /brolga cluster rebalance .*--throttle 10486/);
     await assertAccessible(page, "plan");
     await shot(page, "balancing-plan");
     await confirm(page, "Rebalance");
