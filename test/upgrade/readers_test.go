@@ -36,9 +36,6 @@ func TestGroupAcrossAnUpgrade(t *testing.T) {
 	t.Parallel()
 	all := releases(t)
 	latest := all[len(all)-1]
-	if latest == thisBuild {
-		harness.NightlyOnly(t)
-	}
 	from, to := olderBinary(t, latest), harness.Binary(t)
 	f := fleet.New(t, 3, "min.insync.replicas=2")
 	startAll(t, f, from)
@@ -51,7 +48,7 @@ func TestGroupAcrossAnUpgrade(t *testing.T) {
 	load, r := begin(t, ctx, f), &readers{f: f}
 	r.replace(t, ctx, kgo.ServerSideBalancer())
 	r.awaitProgress(t)
-	for _, program := range upgradeAndRollBack(from, to) {
+	for _, program := range []string{to, from} {
 		f.Server.Binary = program
 		for _, n := range f.Nodes {
 			n.Stop(t)

@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,7 +24,6 @@ import (
 )
 
 const (
-	thisBuild  = "current" // stands in for an earlier release until there is one
 	partitions = 3
 	topic      = "load"
 	timeout    = 90 * time.Second
@@ -38,14 +36,12 @@ func releases(t *testing.T) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if listed := regexp.MustCompile(`(?m)^[^#\s]+`).FindAllString(string(text), -1); len(listed) > 0 {
-		return listed
+	listed := regexp.MustCompile(`(?m)^[^#\s]+`).FindAllString(string(text), -1)
+	if len(listed) == 0 {
+		t.Fatal("releases.txt lists no release")
 	}
-	return []string{thisBuild}
+	return listed
 }
-
-// upgradeAndRollBack returns the executables with which all nodes restart in turn. Between equal builds, one round is enough.
-func upgradeAndRollBack(from, to string) []string { return slices.Compact([]string{to, from}) }
 
 // TestRollingUpgrade verifies a rolling upgrade from each release to this one, and the rollback.
 func TestRollingUpgrade(t *testing.T) {
@@ -65,9 +61,6 @@ func TestRollingUpgrade(t *testing.T) {
 // olderBinary returns the executable of an earlier release.
 func olderBinary(t *testing.T, release string) string {
 	t.Helper()
-	if release == thisBuild {
-		return harness.Binary(t)
-	}
 	var reason strings.Builder
 	c := exec.CommandContext(t.Context(), filepath.Join(harness.Root(t), "scripts", "build-commit.sh"), release)
 	c.Stderr = &reason
@@ -89,7 +82,7 @@ func upgrade(t *testing.T, release string) {
 		t.Fatal(err)
 	}
 	load := begin(t, ctx, f)
-	for step, program := range upgradeAndRollBack(from, to) {
+	for step, program := range []string{to, from} {
 		f.Server.Binary = program
 		for _, n := range f.Nodes {
 			n.Stop(t)
