@@ -46,7 +46,7 @@ help:
 
 ## test: run the in-process tests, with samples of the long matrices, and the lab; needs only Go
 test: build
-	@echo "Compiling and running the tests. Each package is listed as it finishes; the first run takes about six minutes on two cores."
+	@echo "Compiling and running the tests. Each package is listed as it finishes; the first run takes about five minutes on two cores."
 	$(WITH_BINARY) $(GOTEST) -short -p 4 -parallel 4 -timeout 15m ./...
 
 ## test-matrices: run the crash, corruption and simulation matrices, which make test shortens
