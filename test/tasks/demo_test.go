@@ -4,12 +4,14 @@ package tasks
 
 import (
 	"fmt"
+	"os"
 	"regexp"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -22,6 +24,7 @@ func TestDemo(t *testing.T) {
 	t.Parallel()
 	port, console := harness.FreePorts(t, 4), "http://"+freeAddress(t)
 	w := &twin{shell: newShell(t, fmt.Sprintf("localhost:%d", port)), user: newShell(t, "127.0.0.1:1"), api: console + "/api/v1"}
+	w.env = append(w.env, diskspace.FakeVariable+"="+os.Getenv(diskspace.FakeVariable)) // a nearly full disk would add a finding
 	w.exits(1, "brolga lab --demo --secure", "does not support --secure")
 	w.exits(1, "brolga lab --demo --registry-port 0", "needs the schema registry")
 	arguments := fmt.Sprintf(`lab --demo --brokers 2 --dir "it's" --port %d --controller-port %d --registry-port %d --http-proxy-port 0 `+
@@ -39,6 +42,9 @@ func TestDemo(t *testing.T) {
 	banner, stop := start()
 	w.soonExits(0, "brolga consume dlq.mailer", `"email":"[a-z.]+\.example\.com"`)
 	w.soonExits(0, "brolga consume shipments -n 1", `"carrier"`)
+	for partition := range int32(6) { // a record can be skipped only after a commit
+		w.awaitCommit(partition, 1)
+	}
 
 	_, commands, _ := strings.Cut(banner[:strings.Index(banner, "Ctrl-C")], "second terminal:")
 	w.user.exits(0, commands, `"currency".* poison-record running .*billing`)
@@ -68,8 +74,9 @@ func TestDemo(t *testing.T) {
 	control("brokers/2", "start")
 	w.awaitCommit(0, w.committed()[0]+2)
 	stop()
-	start()
+	_, stop = start()
 	w.awaitCommit(0, w.committed()[0]+2)
+	stop() // the end of the test would kill the lab, and leave its brokers writing to the directory
 }
 
 func expect(ok bool, state any) error {
