@@ -143,7 +143,7 @@ func (d *decision) checkFeatures(req *wire.BrokerRegistrationRequest) *apiError 
 		return reject(wire.InvalidRegistration, "Request features do not contain '%s'", metadata.MetadataVersion)
 	}
 	for name, level := range d.image.FinalizedFeatures() {
-		if !known[name] && name != metadata.RetiredStorageVersion {
+		if !known[name] {
 			return unsupportedLevel(name, level, 0, 0)
 		}
 	}

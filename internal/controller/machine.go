@@ -128,6 +128,13 @@ func (m *machine) Loaded(int64) {
 	m.shard.Submit(m.activate, nil)
 }
 
+// activate is the decision after which the controller is active.
+func (m *machine) activate(int64) shard.Result {
+	d := &decision{machine: m, image: m.image()}
+	d.skipUnrecordedProducerIDs()
+	return shard.Result{Records: d.encode(d.image.Feature(metadata.MetadataVersion)), Done: m.becameActive}
+}
+
 // becameActive calls Options.Active, unless leadership was lost in the meantime.
 func (m *machine) becameActive(err error) {
 	switch {

@@ -2,17 +2,22 @@ package metadata
 
 import "testing"
 
-func TestOnlyUnknownLevelsAreRejected(t *testing.T) {
-	for version := range LatestBrolgaLevel + 2 {
-		for storage := range int16(4) {
-			image := &Image{features: map[string]int16{BrolgaVersion: version, RetiredStorageVersion: storage}}
-			known := version <= LatestBrolgaLevel && storage <= 2
-			if err := image.CheckBrolgaFeatures(); (err == nil) != known {
-				t.Errorf("levels %d and %d: %v", version, storage, err)
-			}
-			if got := image.HasOwnFormats(); got != (version+storage > 0) {
-				t.Errorf("levels %d and %d: HasOwnFormats is %v", version, storage, got)
-			}
+func TestBrolgaLevels(t *testing.T) {
+	for _, c := range []struct {
+		version, storage               int16
+		ownFormats, development, newer bool
+	}{
+		{version: 0},
+		{version: 0, storage: 1, development: true},
+		{version: 1, development: true},
+		{version: 5, storage: 2, development: true},
+		{version: OwnFormatsLevel, ownFormats: true},
+		{version: LatestBrolgaLevel + 1, ownFormats: true, newer: true},
+	} {
+		image := &Image{features: map[string]int16{BrolgaVersion: c.version, developmentStorageVersion: c.storage}}
+		err := image.CheckBrolgaFeatures()
+		if image.HasOwnFormats() != c.ownFormats || image.IsFromDevelopmentBuild() != c.development || (err != nil) != c.newer {
+			t.Errorf("%+v: got %v, %v and %v", c, image.HasOwnFormats(), image.IsFromDevelopmentBuild(), err)
 		}
 	}
 }

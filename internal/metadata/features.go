@@ -25,12 +25,8 @@ const (
 	LatestBrolgaLevel = OwnFormatsLevel
 )
 
-// RetiredStorageVersion is a second feature that development builds finalized, up to lastStorageLevel. The active controller
-// replaces it, and the levels of BrolgaVersion that those builds used, with OwnFormatsLevel.
-const (
-	RetiredStorageVersion = "brolga.storage.version"
-	lastStorageLevel      = 2
-)
+// developmentStorageVersion is a second feature that development builds finalized.
+const developmentStorageVersion = "brolga.storage.version"
 
 // OwnFormatsFeatures lists, for operators, what is disabled unless Image.HasOwnFormats.
 const OwnFormatsFeatures = "tiered storage, backups, mirroring, balancing, roles and group ACLs, the journal of log.durability=fsync, " +
@@ -50,27 +46,25 @@ func OwnFormatsRequired(what string) string {
 // BrolgaLevel returns the finalized level of BrolgaVersion.
 func (i *Image) BrolgaLevel() int16 { return i.Feature(BrolgaVersion) }
 
-// HasOwnFormats reports whether the cluster may write what Apache Kafka cannot read. Any level of a development build counts,
-// because Kafka does not start with a feature that it does not know.
-func (i *Image) HasOwnFormats() bool {
-	return i.BrolgaLevel() > 0 || i.Feature(RetiredStorageVersion) > 0
-}
+// HasOwnFormats reports whether the cluster may write what Apache Kafka cannot read.
+func (i *Image) HasOwnFormats() bool { return i.BrolgaLevel() >= OwnFormatsLevel }
 
-// CheckBrolgaFeatures returns an error if one of brolga's own features is finalized at a level that this release cannot read.
+// CheckBrolgaFeatures returns an error if BrolgaVersion is finalized at a level of a newer release.
 func (i *Image) CheckBrolgaFeatures() error {
-	for _, name := range []string{RetiredStorageVersion, BrolgaVersion} {
-		if !CanRead(name, i.Feature(name)) {
-			return fmt.Errorf("%s is %d", name, i.Feature(name))
-		}
+	if i.BrolgaLevel() > LatestBrolgaLevel {
+		return fmt.Errorf("%s is %d", BrolgaVersion, i.BrolgaLevel())
 	}
 	return nil
 }
 
+// IsFromDevelopmentBuild reports whether the metadata has the feature levels of a build from before 0.1.0, which no release
+// supports.
+func (i *Image) IsFromDevelopmentBuild() bool {
+	return !i.HasOwnFormats() && (i.BrolgaLevel() > 0 || i.Feature(developmentStorageVersion) > 0)
+}
+
 // CanRead reports whether this release can use metadata in which the feature is finalized at the given level.
 func CanRead(feature string, level int16) bool {
-	if feature == RetiredStorageVersion {
-		return level <= lastStorageLevel
-	}
 	spec, _ := LookupFeature(feature)
 	return level >= spec.Min && level <= spec.Max
 }

@@ -48,9 +48,22 @@ func (n *Node) preflight(ctx context.Context) (err error) {
 	}
 	dry.plan = n.plan
 	if err = bootstrap.Explain(o, dry.openMetadata()); err == nil {
-		err = dry.metadataLog.ReplayStored(newPublisher(dry.log))
+		err = dry.checkStoredMetadata()
 	}
 	return errors.Join(append(dry.stopController(), err, dry.metadata.Close())...)
+}
+
+// checkStoredMetadata verifies that this release can read the node's metadata log and snapshot.
+func (n *Node) checkStoredMetadata() error {
+	p := newPublisher(n.log)
+	if err := n.metadataLog.ReplayStored(p); err != nil {
+		return err
+	}
+	if p.Image().IsFromDevelopmentBuild() {
+		return errors.New("the data was written by a development build from before 0.1.0, which this release does not support; " +
+			"start that build again, or set log.dirs to empty directories to create a new cluster")
+	}
+	return nil
 }
 
 // checkListeners verifies that all listeners can be opened. It releases the ports again, because other nodes treat an

@@ -20,10 +20,8 @@ import (
 )
 
 const (
-	// developmentBuild had two features. Its data must open, but it cannot share a cluster with this build.
-	developmentBuild = "93bce1a8"
-	enableFormats    = "upgrade --feature brolga.version=6"
-	createTiered     = "kafka-topics --create --topic tiered --config remote.storage.enable=true --config local.retention.ms=1 " +
+	enableFormats = "upgrade --feature brolga.version=6"
+	createTiered  = "kafka-topics --create --topic tiered --config remote.storage.enable=true --config local.retention.ms=1 " +
 		"--config segment.bytes=1048576"
 	records = 30 // of 100 kB each, in every topic of a node
 )
@@ -61,36 +59,6 @@ func withBootstrap(f *fleet.Fleet, command []string) []string {
 	return slices.Concat(address, command[1:])
 }
 
-func expectExit(t *testing.T, n *fleet.Node, want string) {
-	t.Helper()
-	if code := n.Wait(t, timeout); code == 0 || !strings.Contains(n.Log(), want) {
-		t.Fatalf("node %d exited with %d, want an error with %q:\n%s", n.ID, code, want, n.Log())
-	}
-}
-
-func TestFullRestartFromTheDevelopmentBuild(t *testing.T) {
-	t.Parallel()
-	older := olderBinary(t, developmentBuild)
-	f := fleet.New(t, 3, "min.insync.replicas=2", "log.durability=fsync")
-	startAll(t, f, older)
-	expect(t, f, true, "Created", fmt.Sprintf("kafka-topics --create --topic %s --partitions %d --replication-factor 3", topic, partitions))
-	load := begin(t, t.Context(), f)
-	load.awaitProgress(t)
-	f.Nodes[0].Kill() // leaves a journal
-	f.Nodes[1].Stop(t)
-	f.Nodes[2].Stop(t)
-
-	startAll(t, f, harness.Binary(t))
-	load.awaitProgress(t)
-	awaitInSync(t, t.Context(), f.Admin(t))
-	load.check(t, t.Context(), f)
-
-	f.Nodes[0].Stop(t)
-	f.Server.Binary = older
-	f.Nodes[0].Start(t)
-	expectExit(t, f.Nodes[0], "newer release")
-}
-
 // node is a cluster of one node with a schema registry and an object store.
 type node struct {
 	*testing.T
@@ -126,11 +94,11 @@ func (n node) expect(succeeds bool, want, command string) {
 	expect(n.T, n.Fleet, succeeds, want, command)
 }
 
-// mentionsLevel reports whether the output of a command names one of brolga's features.
+// mentionsLevel reports whether the output of a command names brolga's feature.
 func (n node) mentionsLevel(command string) bool {
 	words := strings.Fields(command)
 	out := harness.BrolgaTools().Run(n.T, "", words[0], withBootstrap(n.Fleet, words)...).Stdout
-	return strings.Contains(out, "brolga.version") || strings.Contains(out, "brolga.storage.version")
+	return strings.Contains(out, "brolga.version")
 }
 
 func valueOf(offset int64) string { return strings.Repeat(fmt.Sprintf("%9d ", offset), 10_000) }
@@ -227,7 +195,7 @@ func (n node) startKafka() {
 	n.Kafka = ""
 }
 
-// TestLevels takes over a directory of Apache Kafka with this build, and with the development build at the levels of its features.
+// TestLevels takes over a directory of Apache Kafka, and either raises brolga.version or returns to Kafka.
 func TestLevels(t *testing.T) {
 	t.Parallel()
 	kafka := newNode(t, "")
@@ -246,68 +214,14 @@ func TestLevels(t *testing.T) {
 		n.expect(true, "upgraded to 6", "kafka-features "+enableFormats)
 		n.expectOwnFormats(id)
 	})
-	t.Run("new cluster", func(t *testing.T) {
-		n := newNode(t, "")
-		n.start(olderBinary(t, developmentBuild))
-		n.expect(true, "Created", "kafka-topics --create --topic orders")
-		n.write("orders")
-		n.upgradeFrom(5, 2)
-	})
-	sample := [][2]int{{0, 0}, {0, 2}, {2, 0}}
-	for version := range 6 {
-		for storage := range 3 {
-			t.Run(fmt.Sprintf("version %d storage %d", version, storage), func(t *testing.T) {
-				if !slices.Contains(sample, [2]int{version, storage}) {
-					harness.NightlyOnly(t)
-				}
-				n := newNode(t, kafkaData)
-				n.start(olderBinary(t, developmentBuild))
-				n.expect(true, "upgraded", fmt.Sprintf("kafka-features upgrade --feature brolga.version=%d --feature brolga.storage.version=%d",
-					version, storage))
-				n.upgradeFrom(version, storage)
-			})
-		}
-	}
-}
-
-// upgradeFrom has the running development build use what its levels allow, and then continues with this build.
-func (n node) upgradeFrom(version, storage int) {
-	topics := []string{"orders"}
-	id := n.register("string")
-	if storage >= 1 {
-		n.expect(true, "Created", createTiered)
-		n.write("tiered")
-		waittest.Until(n.T, "a segment is only in the store", func() bool {
-			offsets, err := n.Admin(n.T).ListLocalLogStartOffsets(n.Context(), "tiered")
-			return err == nil && offsets["tiered"][0].Offset > 0
-		})
-		topics = append(topics, "tiered")
-	}
-	if storage >= 2 {
-		n.expect(true, "", "brolga backup create old")
-	}
-	n.stop()
-
-	n.start(harness.Binary(n.T))
-	n.read(topics...)
-	if version == 0 && storage == 0 {
+	t.Run("return to Kafka", func(t *testing.T) {
+		n := newNode(t, kafkaData)
+		n.start(harness.Binary(t))
+		n.register("string")
+		n.read("orders")
 		n.expectKafkaFormats()
 		n.stop()
 		n.startKafka()
-		n.read(topics...)
-		return
-	}
-	n.expectOwnFormats(id)
-	if storage >= 2 {
-		restored := newNode(n.T, "")
-		restored.Restore(n.T, "--from", n.store, "--at", "old")
-		restored.read(topics...)
-		restored.expect(true, "", "brolga role add readers User:alice")
-		if restored.mentionsLevel("kafka-features describe") {
-			n.Error("the restored cluster has a level of the development build")
-		}
-		if next := restored.register("int"); next < 1_000_000 {
-			n.Errorf("the restored cluster has not skipped schema IDs: got %d", next)
-		}
-	}
+		n.read("orders")
+	})
 }
