@@ -3,22 +3,27 @@ package wire
 import (
 	"bytes"
 	"reflect"
+	"slices"
 	"testing"
 )
 
-// fuzzMessage is the fuzz target for one type of message. The seeds are the default message
-// and random ones in each version.
-func fuzzMessage(f *testing.F, name string) {
-	info := lookupMessage(f, name)
-	fill := newFiller(12)
-	for version := info.low; version <= info.high; version++ {
-		m := info.new()
-		m.SetDefaults()
-		f.Add(version, m.Append(nil, version))
-		fill.fill(reflect.ValueOf(m).Elem())
-		f.Add(version, m.Append(nil, version))
+// FuzzMessage covers every generated message, including the private ones. The seeds are the default message and a random
+// one in each version.
+func FuzzMessage(f *testing.F) {
+	messages := slices.Concat(allMessages, allPrivateMessages)
+	for index, info := range messages {
+		fill := newFiller(12)
+		for version := info.low; version <= info.high; version++ {
+			m := info.new()
+			m.SetDefaults()
+			f.Add(uint16(index), version, m.Append(nil, version))
+			fill.fill(reflect.ValueOf(m).Elem())
+			f.Add(uint16(index), version, m.Append(nil, version))
+		}
 	}
-	f.Fuzz(func(t *testing.T, version int16, body []byte) {
+	f.Fuzz(func(t *testing.T, index uint16, version int16, body []byte) {
+		info := messages[int(index)%len(messages)]
+		t.Log(info.name)
 		checkDecode(t, info.new, version, version < info.low || version > info.high, body)
 	})
 }

@@ -2,8 +2,6 @@
 
 package wire
 
-import "testing"
-
 var allPrivateMessages = []messageInfo{
 	{"AdminRequest", "request", 10030, 0, 0, 0, func() Message { return new(AdminRequest) }},
 	{"BackupMessage", "data", -1, 0, 0, -1, func() Message { return new(BackupMessage) }},
@@ -38,36 +36,3 @@ var allPrivateMessages = []messageInfo{
 	{"UpdateStorageRequest", "request", 10041, 0, 0, 0, func() Message { return new(UpdateStorageRequest) }},
 	{"UpdateStorageResponse", "response", 10041, 0, 0, 0, func() Message { return new(UpdateStorageResponse) }},
 }
-
-func FuzzAdminRequest(f *testing.F)             { fuzzMessage(f, "AdminRequest") }
-func FuzzBackupMessage(f *testing.F)            { fuzzMessage(f, "BackupMessage") }
-func FuzzBackupRecord(f *testing.F)             { fuzzMessage(f, "BackupRecord") }
-func FuzzBackupRequest(f *testing.F)            { fuzzMessage(f, "BackupRequest") }
-func FuzzChangeStorageRequest(f *testing.F)     { fuzzMessage(f, "ChangeStorageRequest") }
-func FuzzDocumentResponse(f *testing.F)         { fuzzMessage(f, "DocumentResponse") }
-func FuzzMirrorPartitionRecord(f *testing.F)    { fuzzMessage(f, "MirrorPartitionRecord") }
-func FuzzMirrorRecord(f *testing.F)             { fuzzMessage(f, "MirrorRecord") }
-func FuzzMirrorReleaseRecord(f *testing.F)      { fuzzMessage(f, "MirrorReleaseRecord") }
-func FuzzMirrorTopicRecord(f *testing.F)        { fuzzMessage(f, "MirrorTopicRecord") }
-func FuzzProducerIdJumpRecord(f *testing.F)     { fuzzMessage(f, "ProducerIdJumpRecord") }
-func FuzzRaftMessagesRequest(f *testing.F)      { fuzzMessage(f, "RaftMessagesRequest") }
-func FuzzRaftMessagesResponse(f *testing.F)     { fuzzMessage(f, "RaftMessagesResponse") }
-func FuzzRemoteLogRecord(f *testing.F)          { fuzzMessage(f, "RemoteLogRecord") }
-func FuzzRemoveBackupRecord(f *testing.F)       { fuzzMessage(f, "RemoveBackupRecord") }
-func FuzzRemoveRemoteLogRecord(f *testing.F)    { fuzzMessage(f, "RemoveRemoteLogRecord") }
-func FuzzRemoveRemoteLogsRecord(f *testing.F)   { fuzzMessage(f, "RemoveRemoteLogsRecord") }
-func FuzzReportDiskUsageRequest(f *testing.F)   { fuzzMessage(f, "ReportDiskUsageRequest") }
-func FuzzReportDiskUsageResponse(f *testing.F)  { fuzzMessage(f, "ReportDiskUsageResponse") }
-func FuzzReportLogEndsRequest(f *testing.F)     { fuzzMessage(f, "ReportLogEndsRequest") }
-func FuzzReportLogEndsResponse(f *testing.F)    { fuzzMessage(f, "ReportLogEndsResponse") }
-func FuzzRestoreRecord(f *testing.F)            { fuzzMessage(f, "RestoreRecord") }
-func FuzzRestoredTopicRecord(f *testing.F)      { fuzzMessage(f, "RestoredTopicRecord") }
-func FuzzRoleMemberRecord(f *testing.F)         { fuzzMessage(f, "RoleMemberRecord") }
-func FuzzSchemaIdsRecord(f *testing.F)          { fuzzMessage(f, "SchemaIdsRecord") }
-func FuzzSchemaTopicRecord(f *testing.F)        { fuzzMessage(f, "SchemaTopicRecord") }
-func FuzzSchemaUsageRecord(f *testing.F)        { fuzzMessage(f, "SchemaUsageRecord") }
-func FuzzStorageRecord(f *testing.F)            { fuzzMessage(f, "StorageRecord") }
-func FuzzUpdateRemoteLogsRequest(f *testing.F)  { fuzzMessage(f, "UpdateRemoteLogsRequest") }
-func FuzzUpdateRemoteLogsResponse(f *testing.F) { fuzzMessage(f, "UpdateRemoteLogsResponse") }
-func FuzzUpdateStorageRequest(f *testing.F)     { fuzzMessage(f, "UpdateStorageRequest") }
-func FuzzUpdateStorageResponse(f *testing.F)    { fuzzMessage(f, "UpdateStorageResponse") }

@@ -46,10 +46,3 @@ func (v versions) literal() string {
 	}
 	return fmt.Sprintf("versionRange{%d, %d}", v.low(), v.high)
 }
-
-// emitFuzz writes a fuzz target for each message.
-func emitFuzz(w *writer, messages []*message) {
-	for _, m := range messages {
-		w.line("func Fuzz%s(f *testing.F) { fuzzMessage(f, %q) }", m.Name, m.Name)
-	}
-}

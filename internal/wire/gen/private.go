@@ -55,7 +55,6 @@ func writePrivate(from, to string) error {
 		emitMessage(code, m)
 	}
 	emitMessageInfos(tests, "allPrivateMessages", messages)
-	emitFuzz(tests, messages)
 	out := &output{dir: to, source: "in the directory private", written: map[string]bool{}}
 	if err := out.write("gen_private.go", code); err != nil {
 		return err

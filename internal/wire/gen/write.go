@@ -44,7 +44,6 @@ func writeAll(dir, kafka string, messages []*message, codes []errorCode) error {
 		{"gen_records.go", func(w *writer) { emitRecords(w, messages) }},
 		{"gen_error_codes.go", func(w *writer) { emitErrorCodes(w, codes) }},
 		{"gen_messages_test.go", func(w *writer) { emitMessageList(w, messages) }},
-		{"gen_fuzz_test.go", func(w *writer) { emitFuzz(w, messages) }},
 	}
 	for _, f := range files {
 		w := &writer{}
@@ -62,7 +61,7 @@ func (o *output) write(name string, body *writer) error {
 	w.line("")
 	w.line("package wire")
 	w.line("")
-	for _, name := range []string{"slices", "strconv", "testing"} {
+	for _, name := range []string{"slices", "strconv"} {
 		if strings.Contains(body.String(), name+".") {
 			w.line("import %q", name)
 			w.line("")
