@@ -17,18 +17,22 @@
 //
 // # Running
 //
-// go test runs 20 seeds and the pinned runs. With BROLGA_TEST_FULL=1, it runs 200 seeds and checks that every kind of
-// fault took effect. BROLGA_SIM_SEEDS and BROLGA_SIM_FIRST_SEED select other seeds, and `make simulate` runs a large
-// number.
+// go test runs a few seeds of each variant, and the pinned runs. With BROLGA_TEST_FULL=1, it runs up to 200 seeds of each and
+// checks that every kind of fault took effect. BROLGA_SIM_SEEDS and BROLGA_SIM_FIRST_SEED select other seeds, as
+// `make simulate` does.
 //
-// TestTieredSeeds runs the same workload with tiered topics, a faulty object store and garbage collection. Its additional
-// invariants are listed in tiered_logs.go.
+// # Variants
 //
-// TestBackupSeeds takes backups of a transactional application and compares each with the committed logs. It then restores one
-// into a new cluster, in which the application continues. Its invariants are listed in backup.go.
+// The function variants in simulator_test.go lists the kinds of runs, which are the subtests of TestSeeds and TestReplay:
 //
-// TestMirrorSeeds moves that application to a second cluster through a mirror, with faults in both. Its invariants are listed in
-// mirror_checks.go.
+//   - plain runs producers, consumers, groups and transactions under process, network and disk faults.
+//   - tiered adds tiered topics, a faulty object store and garbage collection. Its invariants are listed in tiered_logs.go.
+//   - backup takes backups of a transactional application and compares each with the committed logs. It then restores one into
+//     a new cluster, in which the application continues. Its invariants are listed in backup.go.
+//   - mirror moves that application to a second cluster through a mirror, with faults in both. Its invariants are listed in
+//     mirror_checks.go.
+//   - handover adds the faults that make a leader hand over.
+//   - paced gives the share group a retry backoff and a delivery delay.
 //
 // # Scope
 //

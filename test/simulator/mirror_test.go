@@ -2,27 +2,17 @@ package simulator
 
 import "testing"
 
-// TestMirrorSeeds moves a bank between two clusters under faults. The invariants are listed in mirror_checks.go.
-func TestMirrorSeeds(t *testing.T) {
-	sum := runSeeds(t, bySize(1, 2, 200), func(seed uint64) Run { return Of(seed).mirrored() })
-	if sum.runs < 200 {
+// checkMirrors fails the test if the runs have exercised too little of mirroring to be meaningful.
+func (s *summary) checkMirrors(t *testing.T) {
+	if s.runs < 200 {
 		return
 	}
 	for _, event := range []string{
 		"promotion", "reversal", "failover of " + bankMirror, "restart offset", "repeated stop", "fault during a stop", "unclean election",
 		"failure of " + recreatedTopic, "failure of " + keyedTopic, "restored while MIRRORING", "restored while STOPPED",
 	} {
-		if sum.effective[event] == 0 {
+		if s.effective[event] == 0 {
 			t.Errorf("no run had this event: %s", event)
-		}
-	}
-}
-
-// TestMirrorReplay is TestReplay for mirrored runs.
-func TestMirrorReplay(t *testing.T) {
-	for seed := uint64(1); seed <= bySize(0, 1, 6); seed++ {
-		if one, two := Of(seed).mirrored().Do(t, nil), Of(seed).mirrored().Do(t, nil); one.Hash != two.Hash {
-			t.Errorf("seed %d: %d events with hash %x, and then %d with %x", seed, one.Events, one.Hash, two.Events, two.Hash)
 		}
 	}
 }

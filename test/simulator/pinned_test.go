@@ -34,6 +34,11 @@ func (r Run) mirrored() Run {
 	return r
 }
 
+func (r Run) paced() Run {
+	r.Paced = true
+	return r
+}
+
 func (r Run) lasting(d time.Duration) Run {
 	r.Span = d
 	return r

@@ -1,9 +1,12 @@
 package simulator
 
 import (
+	"cmp"
 	"fmt"
 	"os"
+	"reflect"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -42,47 +45,71 @@ func bySize(short, normal, full uint64) uint64 {
 	return normal
 }
 
-// TestSeeds runs BROLGA_SIM_SEEDS seeds, starting with BROLGA_SIM_FIRST_SEED. A seed that
+// variant is a kind of run. Every test that takes a range of seeds covers all variants, as subtests.
+type variant struct {
+	name string
+	of   func(Run) Run
+	// seeds and replays are the numbers of seeds in TestSeeds and TestReplay.
+	seeds, replays uint64
+	// checks verify that the runs have exercised enough to be meaningful.
+	checks []func(*summary, *testing.T)
+}
+
+// variants is described in the package documentation.
+func variants() []variant {
+	type checks = []func(*summary, *testing.T)
+	plain := func(r Run) Run { return r }
+	return []variant{
+		{"plain", plain, bySize(5, 20, 200), bySize(1, 2, 6), checks{(*summary).checkEffects}},
+		{"tiered", Run.tiered, bySize(1, 2, 200), bySize(0, 1, 6), checks{(*summary).checkEffects, (*summary).checkTiering}},
+		{"backup", Run.backedUp, bySize(1, 3, 100), bySize(0, 1, 6), checks{(*summary).checkBackups}},
+		{"mirror", Run.mirrored, bySize(1, 2, 200), bySize(0, 1, 6), checks{(*summary).checkMirrors}},
+		{"handover", Run.withHandover, bySize(1, 7, 200), bySize(0, 1, 6), nil},
+		{"paced", Run.paced, bySize(1, 3, 200), bySize(0, 1, 6), nil},
+	}
+}
+
+func forEachVariant(t *testing.T, test func(*testing.T, variant)) {
+	for _, v := range variants() {
+		t.Run(v.name, func(t *testing.T) {
+			t.Parallel()
+			test(t, v)
+		})
+	}
+}
+
+// TestEveryOptionHasAVariant verifies that no kind of run is omitted from the searches.
+func TestEveryOptionHasAVariant(t *testing.T) {
+	bySeed := []string{"Fsync", "DieInStart"}
+	for field := range reflect.TypeFor[Run]().Fields() {
+		if field.Type.Kind() != reflect.Bool || slices.Contains(bySeed, field.Name) {
+			continue
+		}
+		enables := func(v variant) bool { return reflect.ValueOf(v.of(Run{})).FieldByName(field.Name).Bool() }
+		if !slices.ContainsFunc(variants(), enables) {
+			t.Errorf("no variant sets Run.%s", field.Name)
+		}
+	}
+}
+
+// TestSeeds runs BROLGA_SIM_SEEDS seeds of each variant, starting with BROLGA_SIM_FIRST_SEED. A seed that
 // fails is shrunk and printed in the format of TestPinned; BROLGA_SIM_SHRINK limits how many are.
 func TestSeeds(t *testing.T) {
-	runSeeds(t, bySize(5, 20, 200), Of).checkEffects(t)
+	forEachVariant(t, func(t *testing.T, v variant) {
+		sum := runSeeds(t, v)
+		for _, check := range v.checks {
+			check(sum, t)
+		}
+	})
 }
 
-// TestTieredSeeds is TestSeeds with tiered topics, a faulty object store and garbage collection.
-func TestTieredSeeds(t *testing.T) {
-	sum := runSeeds(t, bySize(1, 2, 200), func(seed uint64) Run { return Of(seed).tiered() })
-	sum.checkEffects(t)
-	sum.checkTiering(t)
-}
-
-// TestBackupSeeds takes backups of a bank under faults and checks each of them. It then destroys the cluster, restores a backup
-// and lets the bank continue. The invariants are listed in backup.go.
-func TestBackupSeeds(t *testing.T) {
-	runSeeds(t, bySize(1, 3, 100), func(seed uint64) Run { return Of(seed).backedUp() }).checkBackups(t)
-}
-
-// TestHandoverSeeds is TestSeeds with the faults that make a leader hand over.
-func TestHandoverSeeds(t *testing.T) {
-	runSeeds(t, bySize(1, 7, 200), func(seed uint64) Run { return Of(seed).withHandover() })
-}
-
-// TestPacedSeeds is TestSeeds with a share group that has a retry backoff and a delivery delay.
-func TestPacedSeeds(t *testing.T) {
-	runSeeds(t, bySize(1, 3, 200), func(seed uint64) Run { return Of(seed).paced() })
-}
-
-func (r Run) paced() Run {
-	r.Paced = true
-	return r
-}
-
-func runSeeds(t *testing.T, otherwise uint64, runOf func(seed uint64) Run) *summary {
-	seeds, first := number(t, "BROLGA_SIM_SEEDS", otherwise), number(t, "BROLGA_SIM_FIRST_SEED", 1)
+func runSeeds(t *testing.T, v variant) *summary {
+	seeds, first := number(t, "BROLGA_SIM_SEEDS", v.seeds), number(t, "BROLGA_SIM_FIRST_SEED", 1)
 	more := number(t, "BROLGA_SIM_TXNS", 0) // for runs that concentrate on transactions
 	began := time.Now()
 	sum := newSummary()
 	for seed := first; seed < first+seeds; seed++ {
-		r := runOf(seed)
+		r := v.of(Of(seed))
 		r.MoreTxns = int(more)
 		result := r.Do(t, nil)
 		sum.add(result)
@@ -94,7 +121,7 @@ func runSeeds(t *testing.T, otherwise uint64, runOf func(seed uint64) Run) *summ
 			}
 		}
 		if n := seed - first + 1; n%1000 == 0 {
-			fmt.Printf("%d seeds: %s\n", n, sum.line(time.Since(began)))
+			t.Logf("%d seeds: %s", n, sum.line(time.Since(began)))
 		}
 	}
 	t.Logf("%d seeds from %d on: %s", seeds, first, sum.line(time.Since(began)))
@@ -103,49 +130,37 @@ func runSeeds(t *testing.T, otherwise uint64, runOf func(seed uint64) Run) *summ
 
 // TestReplay verifies that repeating a seed produces the same events.
 func TestReplay(t *testing.T) {
-	for seed := uint64(1); seed <= bySize(1, 2, 6); seed++ {
-		one, two := Of(seed).Do(t, nil), Of(seed).Do(t, nil)
-		if one.Hash != two.Hash || one.Events != two.Events {
-			t.Errorf("seed %d: %d events with hash %x, and then %d with %x", seed, one.Events, one.Hash, two.Events, two.Hash)
+	forEachVariant(t, func(t *testing.T, v variant) {
+		for seed := uint64(1); seed <= v.replays; seed++ {
+			r := v.of(Of(seed))
+			one, two := r.Do(t, nil), r.Do(t, nil)
+			if one.Hash != two.Hash || one.Events != two.Events {
+				t.Errorf("seed %d: %d events with hash %x, and then %d with %x", seed, one.Events, one.Hash, two.Events, two.Hash)
+			}
 		}
-		if other := Of(seed+100).Do(t, nil); other.Hash == one.Hash {
-			t.Errorf("seeds %d and %d produce the same run", seed, seed+100)
-		}
+	})
+}
+
+func TestHashDependsOnTheSeed(t *testing.T) {
+	if Of(1).lasting(time.Second).Do(t, nil).Hash == Of(101).lasting(time.Second).Do(t, nil).Hash {
+		t.Error("seeds 1 and 101 produce the same run")
 	}
 }
 
-// TestTieredReplay is TestReplay for tiered runs.
-func TestTieredReplay(t *testing.T) {
-	for seed := uint64(1); seed <= bySize(0, 1, 6); seed++ {
-		if one, two := Of(seed).tiered().Do(t, nil), Of(seed).tiered().Do(t, nil); one.Hash != two.Hash {
-			t.Errorf("seed %d: %d events with hash %x, and then %d with %x", seed, one.Events, one.Hash, two.Events, two.Hash)
-		}
-	}
-}
-
-// TestBackupReplay is TestReplay for runs with backups.
-func TestBackupReplay(t *testing.T) {
-	for seed := uint64(1); seed <= bySize(0, 1, 6); seed++ {
-		if one, two := Of(seed).backedUp().Do(t, nil), Of(seed).backedUp().Do(t, nil); one.Hash != two.Hash {
-			t.Errorf("seed %d: %d events with hash %x, and then %d with %x", seed, one.Events, one.Hash, two.Events, two.Hash)
-		}
-	}
-}
-
-// TestTrace prints the events of the seed in BROLGA_SIM_TRACE. BROLGA_SIM_MILLIS and BROLGA_SIM_ONLY restrict it to a
-// shrunk run. BROLGA_SIM_TIERED=1 selects the run of TestTieredSeeds, and BROLGA_SIM_BACKUPS=1 that of TestBackupSeeds.
-// BROLGA_SIM_HANDOVER=1 selects that of TestHandoverSeeds, and BROLGA_SIM_MIRROR=1 that of TestMirrorSeeds.
+// TestTrace prints the events of the seed in BROLGA_SIM_TRACE, in the variant BROLGA_SIM_VARIANT or else the plain one.
+// BROLGA_SIM_MILLIS and BROLGA_SIM_ONLY restrict it to a shrunk run.
 func TestTrace(t *testing.T) {
 	seed := number(t, "BROLGA_SIM_TRACE", 0)
 	if seed == 0 {
 		t.Skip("set BROLGA_SIM_TRACE to the seed to trace")
 	}
-	r := Of(seed)
+	name := cmp.Or(os.Getenv("BROLGA_SIM_VARIANT"), "plain")
+	index := slices.IndexFunc(variants(), func(v variant) bool { return v.name == name })
+	if index < 0 {
+		t.Fatalf("unknown variant %q", name)
+	}
+	r := variants()[index].of(Of(seed))
 	r.MoreTxns = int(number(t, "BROLGA_SIM_TXNS", 0))
-	r.Tiered = number(t, "BROLGA_SIM_TIERED", 0) == 1
-	r.Handover = number(t, "BROLGA_SIM_HANDOVER", 0) == 1
-	r.Mirrored = number(t, "BROLGA_SIM_MIRROR", 0) == 1
-	r.Backups = number(t, "BROLGA_SIM_BACKUPS", 0) == 1
 	if span := number(t, "BROLGA_SIM_MILLIS", 0); span > 0 {
 		r.Span = time.Duration(span) * time.Millisecond
 	}

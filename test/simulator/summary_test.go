@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // summary aggregates the results of many runs.
@@ -21,19 +19,9 @@ type summary struct {
 	backups                         BackupCounts
 	simulated                       time.Duration
 	effective                       map[string]int
-	cpu                             time.Duration // CPU time used before the runs
 }
 
-func newSummary() *summary { return &summary{effective: map[string]int{}, cpu: processorTime()} }
-
-// processorTime returns the CPU time that this process has used.
-func processorTime() time.Duration {
-	var u unix.Rusage
-	if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {
-		return 0
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
-}
+func newSummary() *summary { return &summary{effective: map[string]int{}} }
 
 func (s *summary) add(r Result) {
 	s.runs++
@@ -56,12 +44,11 @@ func (s *summary) add(r Result) {
 }
 
 func (s *summary) line(took time.Duration) string {
-	cpu := processorTime() - s.cpu
-	return fmt.Sprintf("%d failed; %.1f simulated hours in %v (%v CPU), %.0f times real time (%.0f per processor), %d events; "+
+	return fmt.Sprintf("%d failed; %.1f simulated hours in %v, %.0f times real time, %d events; "+
 		"%d records sent, %d acknowledged, %d read, %d transactions, %d with a known outcome, share group offsets changed "+
 		"%d times and rejected %d times, %d elections, %d faults planned: %s",
-		s.failed, s.simulated.Hours(), took.Round(time.Millisecond), cpu.Round(time.Millisecond), s.simulated.Seconds()/took.Seconds(),
-		s.simulated.Seconds()/cpu.Seconds(), s.events, s.sent, s.acked, s.read, s.txns, s.txnsEnded, s.moves, s.denied,
+		s.failed, s.simulated.Hours(), took.Round(time.Millisecond), s.simulated.Seconds()/took.Seconds(),
+		s.events, s.sent, s.acked, s.read, s.txns, s.txnsEnded, s.moves, s.denied,
 		s.led, s.planned, s.faults())
 }
 
