@@ -1,12 +1,12 @@
 // Command bench compares brolga with a minimal Go broker (package baseline) and with Apache Kafka, interleaving the
 // runs on one machine.
 //
-//	bench workload [-cases LIST] [-report DIR]      compare clusters under real clients (make bench-workload)
-//	bench [-brolga bin/brolga] [-pairs 5] [name …]  compare with the baseline broker (make bench)
-//	bench kafka [-pairs 5] [-warm 1m] [name …]      compare with Apache Kafka (make bench-kafka)
-//	bench scale [-partitions 50000] [-replicas 3]   time a probe's writes during routine operations (make bench-scale)
-//	bench steady [-duration 30m] [-report DIR]      chart brolga and Kafka under a steady load (make bench-steady)
-//	bench guard                                     check for regressions (make bench-guard)
+//	bench workload [-cases LIST] [-report DIR]      compare clusters under real clients (make bench NAME=workload)
+//	bench [-brolga bin/brolga] [-pairs 5] [name …]  compare with the baseline broker (make bench NAME=baseline)
+//	bench kafka [-pairs 5] [-warm 1m] [name …]      compare with Apache Kafka (make bench NAME=kafka)
+//	bench scale [-partitions 50000] [-replicas 3]   time a probe's writes during routine operations (make bench NAME=scale)
+//	bench steady [-duration 30m] [-report DIR]      chart brolga and Kafka under a steady load (make bench NAME=steady)
+//	bench guard                                     check for regressions (make bench NAME=guard)
 //	bench guard -record [-pairs 5]                  print a new baseline.json
 //	bench baseline -addr HOST:PORT -dir DIR         run the baseline broker (a follower with -leader)
 //

@@ -36,7 +36,7 @@ const (
 	guardAttempts = 3
 )
 
-// guarded lists the rows that make bench-guard checks. Each is measured as a ratio to the baseline broker in the same
+// guarded lists the rows that make bench NAME=guard checks. Each is measured as a ratio to the baseline broker in the same
 // run, which is largely independent of the machine's speed.
 var guarded = []string{
 	"produce-100b", "produce-unbatched", "produce-sequential", "replicated-100b", "fetch-catch-up", "fetch-tail", "startup", "idle-memory",
@@ -134,16 +134,16 @@ func printBaseline(a, b kind, o *options, c calibration) error {
 	return encoder.Encode(ratios)
 }
 
-// firstReference is the commit to compare with until there is a release.
-const firstReference = "93bce1a8"
-
 // lastRelease builds the newest release in test/upgrade on first use.
 func lastRelease() (kind, error) {
 	text, err := os.ReadFile("test/upgrade/releases.txt")
 	if err != nil {
 		return kind{}, err
 	}
-	names := append([]string{firstReference}, regexp.MustCompile(`(?m)^[^#\s]+`).FindAllString(string(text), -1)...)
+	names := regexp.MustCompile(`(?m)^[^#\s]+`).FindAllString(string(text), -1)
+	if len(names) == 0 {
+		return kind{}, errors.New("test/upgrade/releases.txt lists no release")
+	}
 	build := exec.Command("scripts/build-commit.sh", names[len(names)-1])
 	build.Stderr = os.Stderr
 	path, err := build.Output()

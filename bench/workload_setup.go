@@ -99,7 +99,7 @@ func (s *suite) delaySyncs(ctx context.Context) error {
 			return err
 		})
 		if err != nil {
-			return fmt.Errorf("failed to delay syncs; run make build-torture and add -brolga bin/brolga-faults: %w", err)
+			return fmt.Errorf("failed to delay syncs; build brolga with -tags faults and pass it as -brolga: %w", err)
 		}
 	}
 	return nil

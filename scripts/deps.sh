@@ -16,15 +16,15 @@
 #   network   nft and ip, for network faults
 #   docker    a Docker engine and Compose
 #   s3        MinIO in bin/tools/s3; needs micromamba
-#   compose   Compose v2, for the tutorial; SeaweedFS in bin/tools/seaweedfs (make nightly only)
-#   brokers   Kafka 2.4, 3.3 and 3.9, for test/takeover and test/mirror; a tiered storage plug-in for Kafka (make nightly only)
-#   versions  the client releases in test/compat/releases.txt; needs micromamba (make nightly only)
-#   release   docker, python, junit, console and kafkajs; GoReleaser in bin/tools; qemu-user (make nightly only)
-#   spring    the Maven plugins and dependencies of examples/spring-boot (make nightly only)
-#   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target (make nightly only)
-#   prometheus  Prometheus and promtool in bin/tools/prometheus (make nightly only)
-#   spin      the Spin model checker and a C compiler (make nightly only)
-#   helm      prometheus; Helm and a Kubernetes control plane in bin/tools/helm; needs micromamba (make nightly only)
+#   compose   Compose v2, for the tutorial; SeaweedFS in bin/tools/seaweedfs (make release-check only)
+#   brokers   Kafka 2.4, 3.3 and 3.9, for test/takeover and test/mirror; a tiered storage plug-in for Kafka (make release-check only)
+#   versions  the client releases in test/compat/releases.txt; needs micromamba (make release-check only)
+#   release   docker, python, junit, console and kafkajs; GoReleaser in bin/tools; qemu-user (make release-check only)
+#   spring    the Maven plugins and dependencies of examples/spring-boot (make release-check only)
+#   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target (make release-check only)
+#   prometheus  Prometheus and promtool in bin/tools/prometheus (make release-check only)
+#   spin      the Spin model checker and a C compiler (make release-check only)
+#   helm      prometheus; Helm and a Kubernetes control plane in bin/tools/helm; needs micromamba (make release-check only)
 #
 # Missing system programs are installed from Debian's packages, which needs root or sudo.
 set -euo pipefail

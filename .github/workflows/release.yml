@@ -22,14 +22,18 @@ jobs:
 
   ci:
     needs: version
-    uses: ./.github/workflows/ci.yml
+    uses: ./.github/workflows/tiers.yml
+    with:
+      target: ci
 
-  nightly:
+  release-check:
     needs: version
-    uses: ./.github/workflows/nightly.yml
+    uses: ./.github/workflows/tiers.yml
+    with:
+      target: release-check
 
   publish:
-    needs: [ci, nightly]
+    needs: [ci, release-check]
     runs-on: ubuntu-latest
     timeout-minutes: 45
     permissions:

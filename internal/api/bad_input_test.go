@@ -347,6 +347,6 @@ func TestInvalidClientSoftwareNameIsRejected(t *testing.T) {
 func needsFullSpeed(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("make test runs it, without the race detector")
+		t.Skip("make release-check runs it, without the race detector")
 	}
 }

@@ -27,7 +27,7 @@ const (
 	scaleRacks    = 10
 )
 
-// size returns the cluster size. The default lets TestScale finish in seconds; `make bench-controller` sets a larger
+// size returns the cluster size. The default lets TestScale finish in seconds; `make bench NAME=controller` sets a larger
 // one.
 func size(t testing.TB, name string, otherwise int) int {
 	text := os.Getenv(name)
@@ -43,7 +43,7 @@ func size(t testing.TB, name string, otherwise int) int {
 
 // TestScale runs a large cluster through its life cycle. The limits are CPU time per affected partition or broker, set
 // to several times the usual value, so they fail if the cost of a step grows with the cluster size. They are enforced
-// with BROLGA_TEST_FULL=1 and in `make bench-controller`.
+// with BROLGA_TEST_FULL=1 and in `make bench NAME=controller`.
 func TestScale(t *testing.T) {
 	const µs = time.Microsecond
 	// Disable session expiry and rebalancing, so that slow steps trigger no background work.

@@ -107,12 +107,12 @@ var accessRemedies = []struct {
 	advice, variants []string
 	follow           func(s *scene)
 	// open sets allow.everyone.if.no.acl.found in the source.
-	open, nightly bool
+	open, slow bool
 	// there and here are ann's permissions for t afterwards, in the source and in the destination.
 	there, here string
 }{
 	{
-		name: "grant what assess prints", there: "read write", nightly: true,
+		name: "grant what assess prints", there: "read write", slow: true,
 		advice: []string{"kafka-acls --bootstrap-server %s --command-config %s --add --allow-principal User:mirror"},
 		follow: grantsOfAssess(""),
 	},
@@ -158,7 +158,7 @@ var accessRemedies = []struct {
 		},
 	},
 	{
-		name: "grant what has been denied", open: true, there: "read write", nightly: true,
+		name: "grant what has been denied", open: true, there: "read write", slow: true,
 		advice: []string{
 			"grant the mirror's principal", "Grant READ on the topic", "Grant DESCRIBE_CONFIGS on the topic", "check the credentials",
 		},
@@ -180,7 +180,7 @@ var accessRemedies = []struct {
 		},
 	},
 	{
-		name: "use an administrator's credentials", nightly: true,
+		name: "use an administrator's credentials", slow: true,
 		advice: []string{
 			"Run assess as an administrator", "Run verify as an administrator", "add --skip-acls", "Use a principal with DESCRIBE",
 		},
@@ -212,7 +212,7 @@ var accessRemedies = []struct {
 		},
 	},
 	{
-		name: "delete an ACL that only the destination has", nightly: true,
+		name: "delete an ACL that only the destination has", slow: true,
 		advice: []string{"Delete it unless that is intended", "To delete them, add --prune"},
 		follow: func(s *scene) {
 			s.do(s.dest, allowAnn)
@@ -247,7 +247,7 @@ var accessRemedies = []struct {
 		},
 	},
 	{
-		name: "create users and cluster ACLs", nightly: true,
+		name: "create users and cluster ACLs", slow: true,
 		advice: []string{"Create them in the destination with kafka-configs", "Create the ones that applications need in the destination"},
 		follow: func(s *scene) {
 			setUp := func(c *cluster) {
@@ -268,8 +268,8 @@ func TestFollowingARemedyKeepsAccess(t *testing.T) {
 	t.Parallel()
 	for _, r := range accessRemedies {
 		t.Run(r.name, func(t *testing.T) {
-			if r.nightly {
-				nightlyOnly(t)
+			if r.slow {
+				fullOnly(t)
 			}
 			s := newSecureScene(t, r.open)
 			r.follow(s)

@@ -17,7 +17,7 @@ import (
 // commandRemedies are mostly those of rejected commands.
 var commandRemedies = []remedy{
 	{
-		name: "discard the copies and define the mirror again", records: "0:a 1:b", offset: 1, nightly: true,
+		name: "discard the copies and define the mirror again", records: "0:a 1:b", offset: 1, slow: true,
 		advice: []string{
 			"To discard them, pause the mirror, save what the source lacks, and delete them", "Update or delete it, or choose another name",
 		},
@@ -32,7 +32,7 @@ var commandRemedies = []remedy{
 		},
 	},
 	{
-		name: "create a new mirror after a failover", records: "0:a 1:b", offset: 1, whole: true, nightly: true,
+		name: "create a new mirror after a failover", records: "0:a 1:b", offset: 1, whole: true, slow: true,
 		advice:   []string{"Create a new one"},
 		variants: []string{"Update it or create a new one"},
 		follow: func(s *scene) {
@@ -77,7 +77,7 @@ var commandRemedies = []remedy{
 		},
 	},
 	{
-		name: "correct the connection file", records: "0:a 1:b 2:c", offset: 3, nightly: true,
+		name: "correct the connection file", records: "0:a 1:b 2:c", offset: 3, slow: true,
 		advice: []string{
 			"check bootstrap.servers", "check that the source runs", "to permit everything, add %s=.*", "does not permit the topic: add it to",
 			"Add it to %s on every broker", "add it to both", "Fix the cause and try again",
@@ -106,7 +106,7 @@ var commandRemedies = []remedy{
 		},
 	},
 	{
-		name: "raise the source's limits before copying back", records: "0:a 1:b \\d:cc+", offset: 1, back: true, nightly: true,
+		name: "raise the source's limits before copying back", records: "0:a 1:b \\d:cc+", offset: 1, back: true, slow: true,
 		advice:   []string{"Raise the topic's max.message.bytes", "Raise the topic's message.timestamp"},
 		variants: []string{"raise that config in the source"},
 		follow: func(s *scene) {
@@ -123,7 +123,7 @@ var commandRemedies = []remedy{
 		},
 	},
 	{
-		name: "set what assess finds different", records: "0:a 1:b", offset: 1, nightly: true,
+		name: "set what assess finds different", records: "0:a 1:b", offset: 1, slow: true,
 		advice: []string{
 			"If an application depends on it, set it in the destination", "Set it in the destination with kafka-configs --alter --group",
 			"set it on the copy", "Raise it in the source",
@@ -148,7 +148,7 @@ var commandRemedies = []remedy{
 		},
 	},
 	{
-		name: "raise the throttle", records: "0:a 1:b( \\d+:c+){3}", offset: 1, nightly: true,
+		name: "raise the throttle", records: "0:a 1:b( \\d+:c+){3}", offset: 1, slow: true,
 		variants: []string{"raise the throttle with brolga mirror update"},
 		follow: func(s *scene) {
 			s.do(s.dest, "brolga mirror update m --throttle 1KiB")
@@ -158,7 +158,7 @@ var commandRemedies = []remedy{
 		},
 	},
 	{
-		name: "rename a group whose name has another type here", records: "0:a 1:b", offset: 1, nightly: true,
+		name: "rename a group whose name has another type here", records: "0:a 1:b", offset: 1, slow: true,
 		advice: []string{"give one of the applications another group ID"},
 		follow: func(s *scene) {
 			s.source.setStart("q", "t", 1)
@@ -171,7 +171,7 @@ var commandRemedies = []remedy{
 		},
 	},
 	{
-		name: "create a new topic whose name the mirror reserves", records: "0:a 1:b", offset: 1, nightly: true,
+		name: "create a new topic whose name the mirror reserves", records: "0:a 1:b", offset: 1, slow: true,
 		variants: []string{"if the topic is new, create it with kafka-topics", "If it is new, exclude it with brolga mirror update"},
 		follow: func(s *scene) {
 			s.do(s.dest, "kafka-topics --create --topic new")

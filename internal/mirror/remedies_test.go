@@ -31,9 +31,9 @@ func (c *cluster) command(line string, input func(*process.Env)) (code int, outp
 	return code, stdout + stderr
 }
 
-func nightlyOnly(t *testing.T) {
+func fullOnly(t *testing.T) {
 	if os.Getenv("BROLGA_TEST_FULL") != "1" {
-		t.Skip("runs in make nightly (BROLGA_TEST_FULL=1)")
+		t.Skip("runs in make release-check (BROLGA_TEST_FULL=1)")
 	}
 }
 
@@ -176,8 +176,8 @@ type remedy struct {
 	// runbook has the commands of the runbook that the row runs.
 	runbook []string
 	follow  func(s *scene)
-	// nightly rows run only with BROLGA_TEST_FULL=1.
-	nightly bool
+	// slow rows run only with BROLGA_TEST_FULL=1.
+	slow bool
 	// records and offset are those of t and g afterwards: in the destination, or in the source if back is set.
 	records string
 	offset  int64
@@ -427,7 +427,7 @@ var stateRemedies = []remedy{
 		},
 	},
 	{
-		name: "roll back twice", records: "0:a 1:b 2:c 4:d 5:e 7:f", offset: 1, back: true, nightly: true,
+		name: "roll back twice", records: "0:a 1:b 2:c 4:d 5:e 7:f", offset: 1, back: true, slow: true,
 		follow: func(s *scene) {
 			s.rollBack("c", "d")
 			s.see(s.dest, promoteT, "if the migration was rolled back")
@@ -458,7 +458,7 @@ var stateRemedies = []remedy{
 		},
 	},
 	{
-		name: "exclude a promoted topic that was deleted", records: "0:a 1:b", offset: 1, back: true, nightly: true,
+		name: "exclude a promoted topic that was deleted", records: "0:a 1:b", offset: 1, back: true, slow: true,
 		advice: []string{"exclude it from the mirror"},
 		follow: func(s *scene) {
 			s.do(s.dest, promoteT)
@@ -470,7 +470,7 @@ var stateRemedies = []remedy{
 		},
 	},
 	{
-		name: "resume a mirror that omits a new topic", records: "0:a 1:b", offset: 1, nightly: true,
+		name: "resume a mirror that omits a new topic", records: "0:a 1:b", offset: 1, slow: true,
 		advice: []string{"the mirror is paused; run brolga mirror resume …"},
 		follow: func(s *scene) {
 			s.do(s.dest, "brolga mirror pause m")
@@ -543,8 +543,8 @@ func TestFollowingARemedyKeepsRecordsAndOffsets(t *testing.T) {
 	t.Parallel()
 	for _, r := range remedies {
 		t.Run(r.name, func(t *testing.T) {
-			if r.nightly {
-				nightlyOnly(t)
+			if r.slow {
+				fullOnly(t)
 			}
 			s := newScene(t)
 			r.follow(s)

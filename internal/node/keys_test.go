@@ -20,7 +20,7 @@ import (
 const keyTable = "testdata/key_tests.txt"
 
 // TestEveryKey requires that each broker configuration key either has a test that fails when the key is ignored, or is
-// declared to have no effect. "make mutants-keys" verifies that these tests fail.
+// declared to have no effect. "make explore PART=keys" verifies that these tests fail.
 func TestEveryKey(t *testing.T) {
 	t.Parallel()
 	checks := map[string][]check{}

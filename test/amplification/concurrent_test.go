@@ -57,7 +57,7 @@ func TestConcurrentWithOnlyTheBackstop(t *testing.T) {
 
 // TestConcurrentInAContainer lets the kernel enforce the limit, which then also covers stacks and the page cache.
 func TestConcurrentInAContainer(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	const image = "brolga/amplification"
 	engine := func(command string) {
 		script := exec.Command("scripts/docker.sh", command)

@@ -51,7 +51,7 @@ func longName(user string, i int) string {
 
 // TestFilledNodeServesAndRestarts lets one user store as much as the node accepts.
 func TestFilledNodeServesAndRestarts(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	for what, store := range stores {
 		t.Run(what, func(t *testing.T) { fillAndRestart(t, what, store) }) // any of them fills the whole budget
 	}

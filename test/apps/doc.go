@@ -5,6 +5,6 @@
 // everything that is visible to read_committed consumers. Only one application runs at a time, because a small machine
 // cannot run more than one JVM.
 //
-// The tests run in make test-apps, which is part of make nightly. With COMPAT_TARGET=kafka, the same tests run against
+// The tests run in make release-check PART=apps. With COMPAT_TARGET=kafka, the same tests run against
 // Apache Kafka, which validates the tests themselves.
 package apps

@@ -15,7 +15,7 @@ import (
 	"github.com/brolga-io/brolga/test/s3"
 )
 
-// The benchmarks measure backup and restore against their performance targets. `make bench-backup` runs them.
+// The benchmarks measure backup and restore against their performance targets. `make bench NAME=backup` runs them.
 
 // BenchmarkRequests takes 100 backups of 10 changing and 100 idle partitions, which makes small segments merge three times.
 func BenchmarkRequests(b *testing.B) {

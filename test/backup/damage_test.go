@@ -14,7 +14,7 @@ import (
 
 // The only backup of a topic has lost its oldest object. Both kinds of restore recover the other records.
 func TestRestoreFromADamagedBackup(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	url := "file://" + dir

@@ -14,7 +14,7 @@ import (
 
 // TestApplyWorksWithKafka repeats the main path of the tests in internal/cli/brolga/apply against Apache Kafka.
 func TestApplyWorksWithKafka(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	harness.NotInProfile(t, "it does not use brolga's broker")
 	t.Parallel()
 	login := fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t))

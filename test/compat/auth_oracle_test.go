@@ -4,6 +4,7 @@ package compat
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"encoding/base64"
@@ -64,6 +65,16 @@ func mustAgree(t *testing.T, checks []comparison) int {
 
 func anyOf[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
 
+// oracleSeed returns BROLGA_ORACLE_SEED, with which make explore selects new inputs.
+func oracleSeed(t *testing.T) uint64 {
+	t.Helper()
+	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("BROLGA_ORACLE_SEED"), "1"), 10, 64)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return seed
+}
+
 // TestACLOracle compares random authorization decisions with those of StandardAuthorizer. Two intended differences are
 // excluded: Kafka compares single addresses as text, and in Kafka a name that starts with * escapes a wildcard DENY.
 // BROLGA_ACL_ROUNDS=10 checks a million decisions.
@@ -76,7 +87,7 @@ func TestACLOracle(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	first, queries := uint64(time.Now().UnixNano()), 0
+	first, queries := oracleSeed(t), 0
 	for round := range rounds {
 		seed := first + uint64(round)
 		queries += mustAgree(t, randomDecisions(rand.New(rand.NewPCG(seed, 0))))
@@ -151,7 +162,7 @@ func randomDecisions(r *rand.Rand) []comparison {
 // TestNameOracle compares the formatting of certificate names and the results of principal mapping rules with Java's.
 func TestNameOracle(t *testing.T) {
 	t.Parallel()
-	r := rand.New(rand.NewPCG(uint64(time.Now().UnixNano()), 1))
+	r := rand.New(rand.NewPCG(oracleSeed(t), 1))
 	types := []asn1.ObjectIdentifier{{2, 5, 4, 3}, {2, 5, 4, 3}, {2, 5, 4, 6}, {2, 5, 4, 7}, {2, 5, 4, 8}, {2, 5, 4, 9},
 		{2, 5, 4, 10}, {2, 5, 4, 11}, {2, 5, 4, 5},
 		{0, 9, 2342, 19200300, 100, 1, 25}, {0, 9, 2342, 19200300, 100, 1, 1}, {1, 2, 840, 113549, 1, 9, 1}}

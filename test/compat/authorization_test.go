@@ -200,7 +200,7 @@ func (u *authzBroker) outcomes(t *testing.T, keys []int16, n names) map[string]s
 // TestAuthorizationMatchesKafka compares the authorization of every supported API between brolga and Apache Kafka under the
 // same ACLs: no ACLs, each ACL alone, and each ACL denied to a principal that is allowed everything else.
 func TestAuthorizationMatchesKafka(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	t.Parallel()
 	keys, oldest := servedToClients(t)
 	sides := []*authzBroker{startAuthz(t, "brolga", harness.Start, oldest), startAuthz(t, "kafka", harness.StartKafka, oldest)}

@@ -89,7 +89,7 @@ func (p *pipe) awaitLines(t *testing.T) {
 // TestConnectStandalone verifies that a standalone Connect worker creates the topic, copies lines from file to file,
 // and resumes after a restart of the worker or the broker.
 func TestConnectStandalone(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	t.Parallel()
 	b := harness.Start(t)
 	p := newPipe(t, b)

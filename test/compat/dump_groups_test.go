@@ -68,7 +68,7 @@ type groupValue struct {
 // group coordinator writes.
 func TestKafkaDumpsOurGroups(t *testing.T) {
 	harness.NotInProfile(t, "it reads the files of a single broker")
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	t.Parallel()
 	b := harness.Start(t, diskOverrides...)
 	harness.CreateTopic(t, b.Address, "read", 3)

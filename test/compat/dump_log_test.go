@@ -49,7 +49,7 @@ func partitionFiles(t *testing.T, b *harness.Broker, partition, suffix string) [
 // records that clients receive.
 func TestKafkaDumpsOurFiles(t *testing.T) {
 	harness.NotInProfile(t, "it reads local segments, which the profile evicts")
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	t.Parallel()
 	b := harness.Start(t, diskOverrides...)
 	d := fillDisk(t, b)

@@ -18,7 +18,7 @@ import (
 // coordinator writes: each state of a transactional ID, with the partitions of an open transaction.
 func TestKafkaDumpsOurTransactions(t *testing.T) {
 	harness.NotInProfile(t, "it reads local segments, which the profile evicts")
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	t.Parallel()
 	b := harness.Start(t, diskOverrides...)
 	harness.CreateTopic(t, b.Address, "orders", 1)

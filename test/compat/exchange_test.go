@@ -21,7 +21,7 @@ import (
 // TestOpensKafkasDirectories verifies that brolga can use partition directories that Apache Kafka has written and
 // closed.
 func TestOpensKafkasDirectories(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	harness.NotInProfile(t, "it moves the directories of a single node")
 	t.Parallel()
 	from, to := harness.StartKafka(t, diskOverrides...), harness.Start(t, diskOverrides...)
@@ -37,7 +37,7 @@ func TestOpensKafkasDirectories(t *testing.T) {
 // TestKafkaOpensOurDirectories verifies that Apache Kafka can use partition directories that brolga has written and
 // closed, and finds nothing to repair.
 func TestKafkaOpensOurDirectories(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	harness.NotInProfile(t, "it moves the directories of a single node")
 	t.Parallel()
 	from, to := harness.Start(t, diskOverrides...), harness.StartKafka(t, diskOverrides...)

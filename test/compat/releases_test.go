@@ -16,7 +16,7 @@ import (
 // TestClientReleases runs earlier releases against a broker with its defaults, and then with the subscription from
 // docs/operate/client-metrics.md, of which a consumer has no metrics.
 func TestClientReleases(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	t.Parallel()
 	for _, client := range harness.Releases(t) {
 		t.Run(client.Name(), func(t *testing.T) {

@@ -76,7 +76,7 @@ func (r *registry) close(t *testing.T) {
 // TestSchemaStore exercises the storage layer of a Schema Registry: one instance writes, all instances read, the topic
 // is compacted to the latest record of each key, and every restart reads it to the end.
 func TestSchemaStore(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	t.Parallel()
 	b := harness.Start(t, "log.roll.ms=300", "log.cleaner.backoff.ms=100", "log.cleaner.min.cleanable.ratio=0.001",
 		"log.cleaner.delete.retention.ms=100")

@@ -90,7 +90,7 @@ func TestShareConsumersSurviveAnOutage(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name != "leader stops" {
-				harness.NightlyOnly(t)
+				harness.FullOnly(t)
 			}
 			f := fleet.Start(t, 3, "share.coordinator.state.topic.num.partitions=3", "group.share.min.heartbeat.interval.ms=100",
 				"group.share.heartbeat.interval.ms=300")

@@ -3,7 +3,7 @@
 // records, restart the broker), and reports each browser test as a subtest. Tests run in parallel unless they measure
 // performance.
 //
-//	CONSOLE_SCREENSHOTS=dir make test-browser   saves a screenshot of every page
-//	CONSOLE_LONG=1 make test-browser            tails 100,000 records for 60 s instead of 20 s, checks frame rates,
+//	CONSOLE_SCREENSHOTS=dir make release-check PART=browser   saves a screenshot of every page
+//	CONSOLE_LONG=1 make release-check PART=browser            tails 100,000 records for 60 s instead of 20 s, checks frame rates,
 //	                                            and limits page load to 300 ms
 package console

@@ -130,7 +130,7 @@ func TestPackages(t *testing.T) {
 		s.awaitGone(t)
 	})
 	t.Run("spring-boot", func(t *testing.T) {
-		harness.NightlyOnly(t)
+		harness.FullOnly(t)
 		t.Parallel()
 		newMavenProject(t, "spring-boot", packages).run("mvn --offline -B test", "Tests run: 2, Failures: 0, Errors: 0, Skipped: 0")
 	})

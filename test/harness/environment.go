@@ -32,14 +32,14 @@ func FailMissing(t testing.TB, what string) {
 	t.Fatalf("%s is not installed; run make deps", what)
 }
 
-// Full reports whether slow tests and full matrices are enabled by BROLGA_TEST_FULL=1, as in make nightly.
+// Full reports whether slow tests and full matrices are enabled by BROLGA_TEST_FULL=1, as in make release-check.
 func Full() bool { return os.Getenv("BROLGA_TEST_FULL") == "1" }
 
-// NightlyOnly skips a test that is too slow for CI, unless Full is true.
-func NightlyOnly(t testing.TB) {
+// FullOnly skips a test that is too slow for CI, unless Full is true.
+func FullOnly(t testing.TB) {
 	t.Helper()
 	if !Full() {
-		t.Skip("runs in make nightly (BROLGA_TEST_FULL=1)")
+		t.Skip("runs in make release-check (BROLGA_TEST_FULL=1)")
 	}
 }
 

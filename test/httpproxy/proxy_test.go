@@ -155,7 +155,7 @@ func byPartition(text string) (all [3][]string) {
 }
 
 func TestClientsWhileBrokersAndProxiesAreKilled(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	const topic = "orders-response"
 	python := filepath.Join(harness.Root(t), "test/compat/python/venv/bin/python")
 	if exec.Command(python, "-c", "import kafka_rest").Run() != nil {
@@ -253,7 +253,7 @@ func TestClientsWhileBrokersAndProxiesAreKilled(t *testing.T) {
 }
 
 func TestWithASecuredApacheKafka(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	secured := fmt.Sprint("127.0.0.1:", harness.FreePort(t))
 	f := fleet.NewSource(t, harness.KafkaPinned, 1, "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
 		"super.users=User:ANONYMOUS;User:admin", "sasl.enabled.mechanisms=PLAIN", "offsets.topic.replication.factor=1",

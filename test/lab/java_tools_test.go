@@ -9,7 +9,7 @@ import (
 )
 
 func TestToolsPrintTheSameAsKafkas(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	harness.NotInProfile(t, "two clusters place their replicas differently")
 	t.Parallel()
 	compare(t, runPartsCAndD(t, harness.BrolgaTools()), runPartsCAndD(t, harness.JavaTools()))

@@ -26,7 +26,7 @@ import (
 	"github.com/brolga-io/brolga/test/torture/proxy"
 )
 
-// The benchmarks measure mirroring against its performance targets. `make bench-mirror` runs them.
+// The benchmarks measure mirroring against its performance targets. `make bench NAME=mirror` runs them.
 
 const (
 	recordBytes    = 1024

@@ -64,7 +64,7 @@ func libraries() []harness.Client {
 }
 
 func TestClientsMoveByRestart(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	t.Parallel()
 	old, c := launch(t, newSource(t, harness.KafkaPinned)), startDestination(t)
 	c.mirrorFrom(old)
@@ -110,7 +110,7 @@ func advertise(t testing.TB, f *fleet.Fleet, front string) (forward func(proxy.F
 // TestClientsMoveByAddressChange keeps group members running while their address starts to lead to the destination, as after a change
 // of DNS.
 func TestClientsMoveByAddressChange(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	t.Parallel()
 	address := fmt.Sprint("127.0.0.1:", harness.FreePort(t))
 	source, destination := newSource(t, harness.KafkaPinned), fleet.New(t, 1, small...)

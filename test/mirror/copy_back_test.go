@@ -88,7 +88,7 @@ func startCopy(old, c *cluster, topic, command string, records int64) *harness.P
 }
 
 func survivesKills(t *testing.T, old, c *cluster, topic, command string) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	const total = 250_000
 	written := numbered(topic, 10, total)
 	c.produce(written...)

@@ -23,7 +23,7 @@ import (
 
 // eachRelease runs a test for each kind of Kafka source. The two earlier releases use ZooKeeper.
 func eachRelease(t *testing.T, test func(*testing.T, harness.KafkaRelease)) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	for _, release := range []harness.KafkaRelease{harness.Kafka24, harness.Kafka39, harness.KafkaPinned} {
 		t.Run(string(release), func(t *testing.T) {
 			t.Parallel()
@@ -184,7 +184,7 @@ func TestChangedHistoryKeepsTheCopy(t *testing.T) {
 }
 
 func TestOldMessageFormatIsRejected(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	t.Parallel()
 	old, c := launch(t, newSource(t, harness.Kafka24)), startDestination(t)
 	old.client = old.Client(t, kgo.DisableIdempotentWrite(), kgo.UnknownTopicRetries(-1))
@@ -199,7 +199,7 @@ func TestOldMessageFormatIsRejected(t *testing.T) {
 }
 
 func TestFrozenSourceHasUnknownLag(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	t.Parallel()
 	old, c := launch(t, newSource(t, harness.KafkaPinned)), startDestination(t)
 	old.create("orders", 1)

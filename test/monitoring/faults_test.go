@@ -31,7 +31,7 @@ import (
 )
 
 func alertSite(t *testing.T, nodes int) *site {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	t.Parallel()
 	return newSite(t, nodes)
 }

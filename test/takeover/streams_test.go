@@ -74,7 +74,7 @@ func (n *node) describeApp(c *harness.WireClient) (state, description string) {
 // TestStreamsGroup moves a streams group from Kafka to brolga and back. Its members keep their epochs and tasks, and each
 // coordinator adds another member.
 func TestStreamsGroup(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	n := newNode(t, setup{release: harness.KafkaPinned})
 	var threads []*streamsThread
 	var before string

@@ -42,7 +42,7 @@ func TestRoundTrip(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if i > 0 {
-				harness.NightlyOnly(t)
+				harness.FullOnly(t)
 			}
 			roundTrip(newNode(t, c.setup))
 		})

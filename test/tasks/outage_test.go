@@ -16,7 +16,7 @@ import (
 
 // TestLostBroker checks that streams survive a failover, and that no command passes off the remaining partitions as all.
 func TestLostBroker(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	cluster := harness.StartEverything(t)
 	s := newShell(t, cluster.Address)
 	s.run(`brolga topic create single -p 3 -r 1 -c min.insync.replicas=1; brolga topic create safe -p 3 -r 3

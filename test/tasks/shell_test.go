@@ -143,7 +143,7 @@ func TestBrolga(t *testing.T) {
 }
 
 func TestKafka(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	runScenarios(start(t, harness.StartKafka))
 }
 

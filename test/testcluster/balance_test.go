@@ -37,7 +37,7 @@ type balancing struct {
 // runBalancing starts all but the last spare of n members, of which the first three are controllers.
 func runBalancing(t *testing.T, c *Cluster, n, spare int, f func(b balancing)) {
 	if testing.Short() {
-		t.Skip("make test-matrices runs this scenario")
+		t.Skip("make release-check runs this scenario")
 	}
 	t.Parallel()
 	c.Seed, c.observers = number(t, firstSeedVariable, 1), n-3

@@ -57,7 +57,7 @@ type sweepState struct {
 //	BROLGA_TEST_FULL=1 go test ./test/testcluster -v -run 'TestFileFaults/^kill$/plain-0:first.log/delete'
 func TestFileFaults(t *testing.T) {
 	if testing.Short() {
-		t.Skip("make test-matrices runs the sweep")
+		t.Skip("make release-check runs the sweep")
 	}
 	t.Parallel()
 	var all, compared faultsweep.Results

@@ -18,7 +18,7 @@ import (
 // By default, each kind of fault occurs once with each durability. A full run has 300 events.
 func TestOrdinaryFaults(t *testing.T) {
 	if testing.Short() {
-		t.Skip("make test-matrices runs this scenario")
+		t.Skip("make release-check runs this scenario")
 	}
 	t.Parallel()
 	seeds, events := uint64(1), len(ordinaryFaults)

@@ -24,7 +24,7 @@ import (
 // runStoppable starts n members, which are allowed to exit, and calls f.
 func runStoppable(t *testing.T, c *Cluster, n int, f func(c *Cluster)) {
 	if testing.Short() {
-		t.Skip("make test-matrices runs this scenario")
+		t.Skip("make release-check runs this scenario")
 	}
 	t.Parallel()
 	c.Seed = number(t, firstSeedVariable, 1)

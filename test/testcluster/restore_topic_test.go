@@ -24,7 +24,7 @@ type topicRestoring struct {
 
 func runTopicRestoring(t *testing.T, f func(r topicRestoring)) {
 	if testing.Short() {
-		t.Skip("make test-matrices runs this scenario")
+		t.Skip("make release-check runs this scenario")
 	}
 	t.Parallel()
 	settings := []string{"storage.url=file://" + t.TempDir(), "transaction.state.log.num.partitions=2",

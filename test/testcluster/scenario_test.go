@@ -73,7 +73,7 @@ var shortScenarios = []string{
 // runScenario runs a scenario with several seeds.
 func runScenario(t *testing.T, s scenario) {
 	if testing.Short() && !slices.Contains(shortScenarios, t.Name()) {
-		t.Skip("make test-matrices runs this scenario")
+		t.Skip("make release-check runs this scenario")
 	}
 	t.Parallel()
 	first, n := number(t, firstSeedVariable, 1), number(t, seedsVariable, 1)

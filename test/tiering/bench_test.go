@@ -20,7 +20,7 @@ import (
 	"github.com/brolga-io/brolga/test/s3"
 )
 
-// Each benchmark reports ratios within one run. `make bench-tiered` runs them.
+// Each benchmark reports ratios within one run. `make bench NAME=tiered` runs them.
 
 const (
 	benchSegmentMiB = 32

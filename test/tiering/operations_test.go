@@ -257,7 +257,7 @@ func TestNewReplicaCopiesOnlyTheLocalTail(t *testing.T) {
 
 // TestTenTimesTheDisks gives each broker a small file system, and writes ten times their total size.
 func TestTenTimesTheDisks(t *testing.T) {
-	harness.NightlyOnly(t)
+	harness.FullOnly(t)
 	const nodes, diskMiB = 3, 64
 	if err := disk.Available(); err != nil {
 		t.Fatal(err)

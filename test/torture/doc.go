@@ -2,7 +2,7 @@
 // record was lost, modified, duplicated or reordered. See test/README.md.
 //
 //	torture -seconds 60 -seed 1 -faults kill,pause     one round (make torture)
-//	torture -rounds 100 -parallel 3                    rounds with consecutive seeds (make torture-long)
+//	torture -rounds 100 -parallel 3                    rounds with consecutive seeds (make torture ROUNDS=100)
 //
 // A round prints each fault and whether it took effect. The last line gives the result: PASSED (exit code 0), FAILED
 // (1), ERROR (2) or INCONCLUSIVE (3). ERROR means that the harness itself failed. INCONCLUSIVE means that too few

@@ -50,7 +50,7 @@ func TestRollingUpgrade(t *testing.T) {
 	for i, release := range all {
 		t.Run(release, func(t *testing.T) {
 			if i < len(all)-1 {
-				harness.NightlyOnly(t)
+				harness.FullOnly(t)
 			}
 			t.Parallel()
 			upgrade(t, release)
