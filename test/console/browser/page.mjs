@@ -103,9 +103,14 @@ export async function assertCommand(place, text) {
   await place.page().keyboard.press("Escape");
 }
 
-/** Waits until nothing on the page is loading. */
+/** Waits until nothing on the page is loading. That includes the fonts and the list of clusters, which change the layout. */
 export const settled = (page) =>
-  page.waitForFunction(() => ![...document.querySelectorAll("main [role=status]")].some((e) => e.textContent === "Loading…"));
+  page.waitForFunction(
+    () =>
+      ![...document.querySelectorAll("main [role=status]")].some((e) => e.textContent === "Loading…") &&
+      document.querySelector("header select[aria-label=Cluster]")?.length !== 0 &&
+      document.fonts.status === "loaded",
+  );
 
 /** Returns the text of the table cells that are cut off or need horizontal scrolling. Previews of records are exempt. */
 export const clippedCells = (page) =>

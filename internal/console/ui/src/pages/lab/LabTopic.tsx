@@ -23,7 +23,7 @@ export function LabTopic() {
   const replicated = (all?.topics ?? []).filter((t) => t.replicationFactor > 1);
   const requested = query.get("topic");
   const shown = replicated.find((t) => t.name === requested) ?? replicated.find((t) => !t.internal) ?? replicated[0];
-  if (!all) return null;
+  if (!all) return <div role="status">Loading…</div>;
   if (!shown) {
     return (
       <Empty title="No replicated topics" guide="operate/failover">
