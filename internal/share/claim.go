@@ -42,7 +42,7 @@ func (p *partition) claim(f *fetchState, maxBytes int) (c claim, ok bool, reason
 	case epoch != p.epoch:
 		p.closeLocked(errStateReset)
 		return c, false, nil
-	case p.r == nil || p.checking:
+	case p.r == nil || p.checking || p.stalled:
 		return c, false, nil
 	case p.reading:
 		p.contended = true
@@ -172,6 +172,7 @@ func (f *fetchState) take(c *claim) bool {
 		p.source.Sent(c.records.Len())
 		out := f.out.part(p.key.topic, p.key.number)
 		out.Records, out.Acquired, out.source = c.records, a.acquired, p.source
+		f.confirmations = append(f.confirmations, p.confirm(f.since))
 		f.records, f.bytes = f.records-a.taken, f.bytes-c.records.Len()
 	}
 	p.unclaim(&f.waiter, rest || a.full || a.r == nil || c.records.NextOffset < c.end)

@@ -15,6 +15,7 @@
 //	ShareFetch        fetch.go         a member's session looks for partitions with available records
 //	                  claim.go         batches are read, and acquire.go locks their available records
 //	                  delay.go         acquisition stops at the first batch that is not due
+//	                  confirm.go       the response is sent once a write has shown that this broker is still the leader
 //	ShareAcknowledge  results.go       acknowledge.go applies the member's acknowledgements
 //	                  writer.go        the response is sent once the coordinator has stored them
 //	lock timeout      partition.go     the record becomes available again

@@ -60,6 +60,7 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 	defer s.mu.Unlock()
 	c := l.o.Group(key.group)
 	out := &Fetch{LockMs: int32(c.LockMs)}
+	since := l.changes.Load()
 	var results []Result
 	for i := range req.Topics {
 		t := &req.Topics[i]
@@ -78,6 +79,7 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 			s.drop(t.TopicId, number)
 		}
 	}
+	acks := len(results)
 	switch {
 	case req.ShareSessionEpoch == finalEpoch:
 		l.end(s)
@@ -85,13 +87,19 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 		s.pruneDropped()
 		f := &fetchState{l: l, s: s, c: &c, mayRead: mayRead, out: out, strict: req.ShareAcquireMode == recordLimit,
 			records: int64(req.MaxRecords), bytes: min(int(req.MaxBytes), l.o.MaxBytes), minBytes: int(req.MinBytes),
-			batchSize: int64(req.BatchSize)}
+			batchSize: int64(req.BatchSize), since: since}
 		f.waiter.ch = make(chan struct{}, 1)
 		f.run(time.Duration(req.MaxWaitMs) * time.Millisecond)
+		results = append(results, f.confirmations...)
 	}
 	l.awaitResults(results)
-	for _, r := range results {
+	for _, r := range results[:acks] {
 		out.part(r.Topic, r.Number).ResultErr = r.Err
+	}
+	for _, r := range results[acks:] {
+		if r.Err != nil {
+			s.withhold(out.part(r.Topic, r.Number), r.Err)
+		}
 	}
 	return out, nil
 }
@@ -174,6 +182,9 @@ type fetchState struct {
 	minBytes  int
 	batchSize int64 // see acquireLimits
 	awaited   []*partition
+
+	since         uint64   // Leader.changes when the fetch arrived or last waited
+	confirmations []Result // one for each partition with acquired records; see confirm.go
 }
 
 // run polls the partitions until there is a response or maxWait has elapsed.
@@ -207,6 +218,7 @@ func (f *fetchState) run(maxWait time.Duration) {
 		case <-f.s.conn.Stopping():
 			return
 		}
+		f.since = f.l.changes.Load()
 		*f.c = f.l.o.Group(f.s.key.group) // the settings may have changed
 		f.out.LockMs = int32(f.c.LockMs)
 		if last {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metrics"
@@ -100,6 +101,8 @@ type Leader struct {
 	o LeaderOptions
 	// running tracks the background goroutines that read and write state.
 	running sync.WaitGroup
+	// changes numbers the changes of all partitions, so that a fetch can tell which of them came after it.
+	changes atomic.Uint64
 
 	mu         sync.Mutex
 	partitions map[partitionKey]*partition

@@ -404,6 +404,12 @@ func (s *fakeStates) Read(q *wire.ReadShareGroupStateRequest) *wire.ReadShareGro
 	}
 }
 
+func (s *fakeStates) writeCount() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.writes
+}
+
 // slow delays each write.
 func (s *fakeStates) slow(delay time.Duration) {
 	s.mu.Lock()

@@ -43,6 +43,9 @@ type partition struct {
 	changes     uint64 // sequence number of the last change
 	written     uint64 // sequence number of the last persisted change
 	pendingAcks []pendingAck
+	// stalled is set from the timeout of a confirmation until the next successful write. No records are acquired meanwhile, so that
+	// fetches do not keep the records of other partitions waiting.
+	stalled bool
 	// deadLettering is set while records are being sent to the dead-letter topic. ended is closed when the partition is
 	// closed.
 	deadLettering bool

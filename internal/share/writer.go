@@ -6,7 +6,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// pendingAck is an acknowledgement that is waiting for a change to be persisted.
+// pendingAck is an acknowledgement or a fetch that is waiting for a change to be persisted.
 type pendingAck struct {
 	change uint64
 	to     chan error // capacity 1
@@ -22,7 +22,7 @@ func wallMs() int64 { return time.Now().UnixMilli() }
 // writeLocked schedules a write of the changes to the coordinator. One write is in flight at a time, and the next one
 // includes all changes made in the meantime.
 func (p *partition) writeLocked() {
-	p.changes++
+	p.changes = p.l.changes.Add(1)
 	if !p.writing && p.closed == nil {
 		p.writing = p.l.start(p.write)
 	}
@@ -61,6 +61,10 @@ func (p *partition) write() {
 		}
 		p.written = written
 		p.r.markPersisted()
+		if p.stalled {
+			p.stalled = false
+			p.wakeLocked(nil)
+		}
 		rest := p.pendingAcks[:0]
 		for _, a := range p.pendingAcks {
 			if a.change <= written {

@@ -1,0 +1,52 @@
+package share
+
+import "github.com/brolga-io/brolga/internal/wire"
+
+// A deposed leader may not know yet that it has been replaced, and its state lacks what members have since accepted on its successor.
+// The successor has fenced it at the coordinator, however. A fetch therefore returns records only once a write has succeeded that was
+// scheduled after the fetch arrived or last waited. A fetch with acknowledgements usually has such a write already.
+
+// confirm returns the pending outcome of a write that was scheduled after the change numbered since. If there is no such write, it
+// schedules one, which may be empty.
+func (p *partition) confirm(since uint64) Result {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	out := Result{Topic: p.key.topic, Number: p.key.number, Err: p.closed}
+	if p.closed == nil {
+		if p.changes <= since {
+			p.writeLocked()
+		}
+		out.outcome = p.awaitWriteLocked()
+	}
+	return out
+}
+
+// withhold removes the records from a response, because their confirmation has failed with err.
+func (s *session) withhold(out *FetchedPart, err error) {
+	s.named[topicPartition{out.Topic, out.Number}].p.takeBack(s.m, out.Acquired)
+	out.Records.Release()
+	out.Records, out.Acquired = Records{}, nil
+	if err != wire.RequestTimedOut { // after a timeout, the member simply fetches again
+		out.Err = clientError(err)
+	}
+}
+
+// takeBack undoes an acquisition that the member has not seen, so that it does not count toward the delivery limit.
+func (p *partition) takeBack(m *member, taken []Acquired) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.closed != nil {
+		return
+	}
+	for _, a := range taken {
+		p.r.change(a.First, a.Last, func(s *offsetRange) {
+			if s.state == acquired && s.owner == m {
+				s.state, s.owner, s.deadlineMs = available, nil, 0
+				s.count--
+			}
+		})
+	}
+	p.r.compact()
+	p.stalled = p.written < p.changes
+	p.wakeLocked(nil)
+}
