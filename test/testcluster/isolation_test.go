@@ -131,21 +131,27 @@ func TestStuckPartitionDoesNotDelayOtherShareGroups(t *testing.T) {
 		for _, group := range append(namesInPartition(0, 1, "healthy", key), namesInPartition(1, 6, "stuck", key)...) {
 			consumers = append(consumers, c.Client(kgo.ShareGroup(group), kgo.ConsumeTopics("t"), kgo.FetchMaxWait(50*time.Millisecond)))
 		}
-		// accept produces until the consumer gets a record, and acknowledges the records.
-		accept := func(consumer *kgo.Client) {
-			for got := false; !got; {
+		// receive produces until the consumer gets records.
+		receive := func(consumer *kgo.Client) (got []*kgo.Record) {
+			for len(got) == 0 {
 				if err := producer.ProduceSync(ctx, &kgo.Record{Topic: "t"}).FirstErr(); err != nil {
 					t.Fatal(err)
 				}
 				poll, stop := context.WithTimeout(ctx, time.Second)
-				consumer.PollFetches(poll).EachRecord(func(r *kgo.Record) { r.Ack(kgo.AckAccept); got = true })
+				got = consumer.PollFetches(poll).Records()
 				stop()
+			}
+			return got
+		}
+		accept := func(records []*kgo.Record) {
+			for _, r := range records {
+				r.Ack(kgo.AckAccept)
 			}
 		}
 		rounds := func() time.Duration {
 			begin := time.Now()
 			for range 10 {
-				accept(consumers[0])
+				accept(receive(consumers[0]))
 				if err := consumers[0].FlushAcks(ctx); err != nil {
 					t.Fatal(err)
 				}
@@ -153,14 +159,18 @@ func TestStuckPartitionDoesNotDelayOtherShareGroups(t *testing.T) {
 			return time.Since(begin)
 		}
 		for _, consumer := range consumers {
-			accept(consumer)
+			accept(receive(consumer))
 		}
 		rounds()
 		before := rounds()
+		var held [][]*kgo.Record
+		for _, consumer := range consumers[1:] {
+			held = append(held, receive(consumer)) // after the fault, this would wait until the follower has left the ISR
+		}
 		c.Members[2].Pause()
 		var flushing sync.WaitGroup
-		for _, consumer := range consumers[1:] {
-			accept(consumer)
+		for i, consumer := range consumers[1:] {
+			accept(held[i])
 			flushing.Go(func() { _ = consumer.FlushAcks(ctx) })
 		}
 		if after := rounds(); after > 2*before {
