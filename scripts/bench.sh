@@ -39,7 +39,8 @@ case $name in
     ;;
   backup | mirror) once "./test/$name" "$@" ;;
   controller)
-    BROKERS=${BROKERS:-1000} PARTITIONS=${PARTITIONS:-1000000} go test ./internal/controller -count 1 -timeout 30m -run '^TestScale$' -v "$@"
+    export BROKERS=${BROKERS:-1000} PARTITIONS=${PARTITIONS:-1000000}
+    go test ./internal/controller -count 1 -timeout 30m -run '^TestScale$' -v "$@"
     ;;
   packages) go test ./... -run '^$' -bench . -benchmem "$@" ;;
   *)

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Installs the test dependencies other than Go. No other make target installs anything.
+# Installs the test dependencies other than Go. test/tiers.txt lists the groups that each part of the tests needs.
 # Dependencies that are already up to date are skipped.
 #
-#   scripts/deps.sh            everything that .ci/run needs
+#   scripts/deps.sh            everything that make ci needs
 #   scripts/deps.sh GROUP…     only these groups
 #
 #   console   build and lint tools for the console, in internal/console/ui/node_modules
@@ -16,15 +16,15 @@
 #   network   nft and ip, for network faults
 #   docker    a Docker engine and Compose
 #   s3        MinIO in bin/tools/s3; needs micromamba
-#   compose   Compose v2, for the tutorial; SeaweedFS in bin/tools/seaweedfs (make release-check only)
-#   brokers   Kafka 2.4, 3.3 and 3.9, for test/takeover and test/mirror; a tiered storage plug-in for Kafka (make release-check only)
-#   versions  the client releases in test/compat/releases.txt; needs micromamba (make release-check only)
-#   release   docker, python, junit, console and kafkajs; GoReleaser in bin/tools; qemu-user (make release-check only)
-#   spring    the Maven plugins and dependencies of examples/spring-boot (make release-check only)
-#   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target (make release-check only)
-#   prometheus  Prometheus and promtool in bin/tools/prometheus (make release-check only)
-#   spin      the Spin model checker and a C compiler (make release-check only)
-#   helm      prometheus; Helm and a Kubernetes control plane in bin/tools/helm; needs micromamba (make release-check only)
+#   compose   Compose v2, for the tutorial; SeaweedFS in bin/tools/seaweedfs
+#   brokers   Kafka 2.4, 3.3 and 3.9, for test/takeover and test/mirror; a tiered storage plug-in for Kafka
+#   versions  the client releases in test/compat/releases.txt; needs micromamba
+#   release   docker, python, junit, console and kafkajs; GoReleaser in bin/tools; qemu-user
+#   spring    the Maven plugins and dependencies of examples/spring-boot
+#   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target
+#   prometheus  Prometheus and promtool in bin/tools/prometheus
+#   spin      the Spin model checker and a C compiler
+#   helm      prometheus; Helm and a Kubernetes control plane in bin/tools/helm; needs micromamba
 #
 # Missing system programs are installed from Debian's packages, which needs root or sudo.
 set -euo pipefail

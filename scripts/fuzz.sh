@@ -22,7 +22,7 @@ total=0
 failed=()
 packages=$(grep -rl --include='*_test.go' '^func Fuzz' internal | xargs -n 1 dirname | sort -u)
 for pkg in $packages; do
-  # go test -fuzz would link the binary again for each of the several hundred targets.
+  # go test -fuzz would link the binary again for each target.
   go test -c -fuzz . -o "$work/fuzz.test" "./$pkg"
   targets=$(cd "$pkg" && "$work/fuzz.test" -test.list '^Fuzz')
   for target in $targets; do

@@ -55,9 +55,8 @@ ci_smoke() {
 # make release-check
 
 release_check_matrices() {
-  local packages
-  mapfile -t packages < <(packages_with 'testing\.Short\(\)|"BROLGA_TEST_FULL"' | grep -vx ./test/simulator)
-  BROLGA_TEST_FULL=1 unit $(go list -e -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' "${packages[@]}") -p 3 -parallel 4 -timeout 55m
+  BROLGA_TEST_FULL=1 unit $(packages_with 'testing\.Short\(\)|"BROLGA_TEST_FULL"' | grep -vx ./test/simulator) \
+    -p 3 -parallel 4 -timeout 55m
 }
 
 release_check_simulator() {

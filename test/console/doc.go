@@ -3,7 +3,6 @@
 // records, restart the broker), and reports each browser test as a subtest. Tests run in parallel unless they measure
 // performance.
 //
-//	CONSOLE_SCREENSHOTS=dir make release-check PART=browser   saves a screenshot of every page
-//	CONSOLE_LONG=1 make release-check PART=browser            tails 100,000 records for 60 s instead of 20 s, checks frame rates,
-//	                                            and limits page load to 300 ms
+// make release-check PART=browser runs all of them. With CONSOLE_SCREENSHOTS=dir, it saves a screenshot of every page. With
+// CONSOLE_LONG=1, it tails 100,000 records for 60 s instead of 20 s, checks frame rates, and limits page load to 300 ms.
 package console

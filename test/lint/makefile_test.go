@@ -77,7 +77,7 @@ func TestTiersNameExistingTests(t *testing.T) {
 	}
 	for _, path := range []string{"Makefile", "scripts/tiers.sh", "scripts/bench.sh"} {
 		for _, name := range regexp.MustCompile(`\bTest[A-Z]\w*`).FindAllString(readTracked(t, path), -1) {
-			if !slices.Contains(tests, name) && name != "TestGoFiles" {
+			if !slices.Contains(tests, name) {
 				t.Errorf("%s names %s, which does not exist", path, name)
 			}
 		}
