@@ -650,6 +650,11 @@
   reason: Both orders are valid.
   patterns:
     - {field: 'ShareFetch\..*\.AcquiredRecords.*', request: 'AcknowledgeTypes:\{[0-9 ]*2', extent: sequence}
+- name: share-confirmed-delivery
+  section: Share groups
+  brolga: A ShareFetch returns records only after a write to the share coordinator, which may be empty.
+  kafka: It returns them at once, even while the coordinator is unavailable.
+  reason: A deposed leader does not deliver records that were accepted on its successor.
 - name: share-new-session
   section: Share groups
   brolga: A member that opens a new share session releases the records of its old one.
