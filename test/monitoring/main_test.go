@@ -97,7 +97,7 @@ func (s *site) produce(topic string, batches, size int) {
 }
 
 // direct returns a connection that does not retry. It uses the last versions that have topic names.
-func (s *site) direct(n *fleet.Node) *kgo.Broker {
+func (s *site) direct(n *fleet.Node, hooks ...kgo.Hook) *kgo.Broker {
 	versions := kversion.Stable()
 	for key, version := range map[kmsg.Key]int16{
 		kmsg.Produce: 12, kmsg.Fetch: 12, kmsg.OffsetCommit: 9, kmsg.TxnOffsetCommit: 3, kmsg.AddPartitionsToTxn: 3, kmsg.JoinGroup: 3,
@@ -105,7 +105,7 @@ func (s *site) direct(n *fleet.Node) *kgo.Broker {
 	} {
 		versions.SetMaxKeyVersion(key.Int16(), version)
 	}
-	return s.Client(s, kgo.SeedBrokers(n.Address), kgo.MaxVersions(versions)).SeedBrokers()[0]
+	return s.Client(s, kgo.SeedBrokers(n.Address), kgo.MaxVersions(versions), kgo.WithHooks(hooks...)).SeedBrokers()[0]
 }
 
 func produceRequest(topic string, timeoutMs int32) *kmsg.ProduceRequest {

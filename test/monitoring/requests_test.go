@@ -46,21 +46,52 @@ func countErrors(v reflect.Value, counts map[string]float64) {
 	}
 }
 
+// onWrite is called with the API key of each request that a client has sent.
+type onWrite func(key int16)
+
+func (f onWrite) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, _ error) {
+	f(key)
+}
+
+// scrapeSettled returns the node's metrics once they include all earlier requests of an API. The times of a request are recorded
+// after its response has been sent, so they may be missing when the client continues.
+func (s *site) scrapeSettled(n *fleet.Node, api string) harness.Metrics {
+	s.Helper()
+	label := fmt.Sprintf("request=%q", api)
+	waittest.Eventually(s, waittest.Timeout, func() error {
+		m := harness.Scrape(s, n.Get("metrics.listener"))
+		for _, metric := range []string{"totaltimems_count", "localtimems_count", "remotetimems_count"} {
+			if got, want := m.Sum(prefix+metric, label), m.Sum(prefix+"requests_total", label); got != want {
+				return fmt.Errorf("%s is %v after %v %s requests", metric, got, want, api)
+			}
+		}
+		return nil
+	})
+	return harness.Scrape(s, n.Get("metrics.listener"))
+}
+
 // compare sends a request that waits, and compares the change in the node's metrics with what the client has observed. frozen, unless
 // it is nil, is stopped for the duration of the wait.
 func (s *site) compare(n, frozen *fleet.Node, req kmsg.Request, want wire.ErrorCode) kmsg.Response {
 	s.Helper()
-	conn := s.direct(n)
 	api, _ := wire.LookupAPI(req.Key())
-	before := harness.Scrape(s, n.Get("metrics.listener"))
+	before := s.scrapeSettled(n, api.Name)
 	if frozen != nil {
 		frozen.Freeze(s)
-		time.AfterFunc(waitMs*time.Millisecond, func() { frozen.Signal(syscall.SIGCONT) })
 	}
-	begin := time.Now()
-	resp, err := conn.Request(s.Context(), req)
-	tookMs := time.Since(begin).Seconds() * 1000
+	// The wait begins when the request is sent. On a busy machine, connecting can take most of waitMs.
+	sent := make(chan time.Time, 1)
+	resp, err := s.direct(n, onWrite(func(key int16) {
+		if key != req.Key() {
+			return
+		}
+		sent <- time.Now()
+		if frozen != nil {
+			time.AfterFunc(waitMs*time.Millisecond, func() { frozen.Signal(syscall.SIGCONT) })
+		}
+	})).Request(s.Context(), req)
 	s.must(err)
+	tookMs := time.Since(<-sent).Seconds() * 1000
 	codes := map[string]float64{}
 	countErrors(reflect.ValueOf(resp).Elem(), codes)
 	if tookMs < waitMs/2 || want == wire.None && len(codes) > 0 || want != wire.None && codes[want.Name()] == 0 {
@@ -153,9 +184,14 @@ func (s *site) checkAbandonedProduce(n *fleet.Node) {
 		return harness.Scrape(s, n.Get("metrics.listener")).Sum(prefix+"totaltimems_sum", `"Produce"`)
 	}
 	before := total()
-	ctx, cancel := context.WithTimeout(s.Context(), waitMs*time.Millisecond)
+	ctx, cancel := context.WithCancel(s.Context())
 	defer cancel()
-	if _, err := s.direct(n).Request(ctx, produceRequest("t", 2000)); err == nil {
+	conn := s.direct(n, onWrite(func(key int16) {
+		if key == wire.APIKeyProduce {
+			time.AfterFunc(waitMs*time.Millisecond, cancel)
+		}
+	}))
+	if _, err := conn.Request(ctx, produceRequest("t", 2000)); err == nil {
 		s.Fatal("the request did not wait")
 	}
 	waittest.Eventually(s, 10*time.Second, func() error {
