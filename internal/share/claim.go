@@ -138,8 +138,10 @@ func (f *fetchState) take(c *claim) bool {
 		}
 		if a.r == nil {
 			now := p.l.nowMs()
+			// The lock must outlast the wait for the confirmation, or it could use up delivery attempts. startLocks shortens it.
+			deadlineMs := now + ackTimeout.Milliseconds() + f.c.LockMs
 			a = p.r.acquire(f.s.m, c.from, acquireLimits{
-				records: f.records, strict: f.strict, batchSize: f.batchSize, deadlineMs: now + f.c.LockMs, nowMs: now,
+				records: f.records, strict: f.strict, batchSize: f.batchSize, deadlineMs: deadlineMs, nowMs: now,
 			}, f.c.policy())
 		}
 		a.limits.locks = p.r.window(f.c)

@@ -21,9 +21,21 @@ func (p *partition) confirm(since uint64) Result {
 	return out
 }
 
+// startLocks makes the locks of a confirmed acquisition last lockMs from now, when the member receives the records.
+func (p *partition) startLocks(m *member, taken []Acquired, lockMs int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.closed != nil {
+		return
+	}
+	deadlineMs := p.l.nowMs() + lockMs
+	p.r.changeAcquired(m, taken, func(s *offsetRange) { s.deadlineMs = deadlineMs })
+	p.r.deadlineMs = min(p.r.deadlineMs, deadlineMs)
+	p.setAlarmLocked()
+}
+
 // withhold removes the records from a response, because their confirmation has failed with err.
-func (s *session) withhold(out *FetchedPart, err error) {
-	s.named[topicPartition{out.Topic, out.Number}].p.takeBack(s.m, out.Acquired)
+func (out *FetchedPart) withhold(err error) {
 	out.Records.Release()
 	out.Records, out.Acquired = Records{}, nil
 	if err != wire.RequestTimedOut { // after a timeout, the member simply fetches again
@@ -38,15 +50,22 @@ func (p *partition) takeBack(m *member, taken []Acquired) {
 	if p.closed != nil {
 		return
 	}
+	p.r.changeAcquired(m, taken, func(s *offsetRange) {
+		s.state, s.owner, s.deadlineMs = available, nil, 0
+		s.count--
+	})
+	p.stalled = p.written < p.changes
+	p.wakeLocked(nil)
+}
+
+// changeAcquired applies a change to those records of an acquisition that the member still holds.
+func (r *records) changeAcquired(m *member, taken []Acquired, apply func(*offsetRange)) {
 	for _, a := range taken {
-		p.r.change(a.First, a.Last, func(s *offsetRange) {
+		r.change(a.First, a.Last, func(s *offsetRange) {
 			if s.state == acquired && s.owner == m {
-				s.state, s.owner, s.deadlineMs = available, nil, 0
-				s.count--
+				apply(s)
 			}
 		})
 	}
-	p.r.compact()
-	p.stalled = p.written < p.changes
-	p.wakeLocked(nil)
+	r.compact()
 }

@@ -87,3 +87,51 @@ func TestUnconfirmedRecordsAreWithheld(t *testing.T) {
 		}
 	})
 }
+
+// A lock that is shorter than the wait for a confirmation must not expire before the member has the records. Other members would
+// acquire them in turn, and the delivery limit would archive records that nobody has seen.
+func TestShortLocksDoNotExpireDuringAConfirmation(t *testing.T) {
+	withLeader(t, func(w *leaderEnv) {
+		w.c.LockMs, w.c.Deliveries = 1000, 2
+		w.l.o.MaxSessions = 10
+		var members []*consumer
+		for _, id := range []string{"a", "b", "c"} {
+			m := w.consumer(id)
+			m.wait = time.Second
+			w.expect(m.poll(), "")
+			members = append(members, m)
+		}
+		w.states.slow(20 * time.Second)
+		w.produce(1)
+		got := make(chan string)
+		for _, m := range members {
+			m.wait = 10 * time.Second
+			go func() { got <- m.poll() }()
+		}
+		synctest.Wait()
+		w.states.slow(0)
+		for range members {
+			w.expect(<-got, "")
+		}
+		time.Sleep(time.Minute)
+		w.expect(members[0].poll(), "0-0:1 ")
+	})
+}
+
+func TestLockStartsAfterTheConfirmation(t *testing.T) {
+	withLeader(t, func(w *leaderEnv) {
+		w.c.LockMs = 1000
+		a, b := w.consumer("a"), w.consumer("b")
+		a.wait, b.wait = time.Second, time.Minute
+		w.expect(a.poll(), "")
+		w.produce(10)
+		w.states.slow(3 * time.Second)
+		w.expect(a.poll(), "0-9:1 ")
+		w.states.slow(0)
+		delivered := time.Now()
+		w.expect(b.poll(), "0-9:2 ")
+		if held := time.Since(delivered); held != time.Second {
+			t.Errorf("the lock lasted %v after the delivery, expected 1s", held)
+		}
+	})
+}

@@ -97,8 +97,12 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 		out.part(r.Topic, r.Number).ResultErr = r.Err
 	}
 	for _, r := range results[acks:] {
-		if r.Err != nil {
-			s.withhold(out.part(r.Topic, r.Number), r.Err)
+		p, part := s.named[topicPartition{r.Topic, r.Number}].p, out.part(r.Topic, r.Number)
+		if r.Err == nil {
+			p.startLocks(s.m, part.Acquired, int64(out.LockMs))
+		} else {
+			p.takeBack(s.m, part.Acquired)
+			part.withhold(r.Err)
 		}
 	}
 	return out, nil
