@@ -71,6 +71,10 @@ func (s *survivor) read() (err error) {
 	}
 	// The only voter has no other controller to turn to, so its operator may accept even the loss of everything.
 	lastResort := s.stored.Damage != nil && (s.cfg.IsStandalone() || len(s.cfg.Voters()) == 1)
+	if s.replay.image.IsFromDevelopmentBuild() {
+		return errors.New("the data was written by a development build from before 0.1.0, which this release does not support; " +
+			"recover it with that build")
+	}
 	if s.replay.image.Feature(metadata.MetadataVersion) == 0 && !lastResort {
 		return fmt.Errorf("%s contains no metadata: run the command on a controller that still has its data, or copy that "+
 			"directory from a stopped broker or a backup first", s.dir)
