@@ -31,16 +31,16 @@ clean:
 help:
 	@awk -F ': ' '/^### / { print "\n" substr($$0, 5) } /^## / { printf "  %-14s %s\n", substr($$1, 4), $$2 }' Makefile
 
-### Test (PART=name selects one of the parts in test/tiers.txt)
+### Test
 
 ## test: run the in-process tests, with samples of the long matrices, and the lab; needs only Go
 test: build
 	@echo "Compiling and running the tests. Each package is listed as it finishes; the first run takes 5 to 15 minutes on two cores."
 	@BROLGA="$(CURDIR)/bin/brolga" scripts/go-test.sh ./... -short -p 4 -parallel 4 -timeout 25m
 
-## ci: run the checks that every change must pass, and install what they need
-## release-check: run the checks that a release must also pass, and install what they need
-## explore: search for bugs with new seeds, fuzzing and mutants; SEED=n repeats a search
+## ci: run the checks that every change must pass, and install what they need; PART=name (see test/tiers.txt)
+## release-check: run the checks that a release must also pass, and install what they need; PART=name (see test/tiers.txt)
+## explore: search for bugs with new seeds, fuzzing and mutants; PART=name, and SEED=n to repeat a search
 ci release-check explore:
 	@scripts/tiers.sh $@ $(PART)
 
@@ -56,8 +56,8 @@ deps:
 
 ## simulate: run the deterministic simulator; SEEDS=1000 FIRST=1 VARIANT=tiered (default all)
 simulate:
-	BROLGA_SIM_SEEDS=$(or $(SEEDS),1000) BROLGA_SIM_FIRST_SEED=$(or $(FIRST),1) \
-	  go test ./test/simulator -count 1 -timeout 280m -v -run '^TestSeeds$$/^$(or $(VARIANT),.*)$$'
+	BROLGA_SIM_SEEDS=$(or $(SEEDS),1000) BROLGA_SIM_FIRST_SEED=$(or $(FIRST),1) BROLGA_SIM_VARIANT=$(VARIANT) \
+	  go test ./test/simulator -count 1 -timeout 280m -v -run '^TestSeeds$$'
 
 ## torture: inject faults into a real cluster and verify every record; SECONDS=60 SEED=1 ROUNDS=1 FAULTS=kill,pause
 torture: build

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Runs every fuzz target in internal/ for FUZZTIME (default 10s) each, and lists the targets that failed.
+# The target for all messages of the wire protocol gets 30 times as long.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -9,7 +10,12 @@ corpus="$(go env GOCACHE)/fuzz/$(go list -m)" # shared with go test -fuzz
 
 # fuzz PACKAGE TARGET
 fuzz() {
-  (cd "$1" && "$work/fuzz.test" -test.run '^$' -test.fuzz "^$2\$" -test.fuzztime "${FUZZTIME:-10s}" \
+  local time=${FUZZTIME:-10s}
+  # This target covers some 300 messages, which unauthenticated clients can send.
+  if [ "$1 $2" = "internal/wire FuzzMessage" ] && [[ $time =~ ^([0-9]+)([smhx])$ ]]; then
+    time=$((30 * BASH_REMATCH[1]))${BASH_REMATCH[2]}
+  fi
+  (cd "$1" && "$work/fuzz.test" -test.run '^$' -test.fuzz "^$2\$" -test.fuzztime "$time" \
     -test.fuzzcachedir "$corpus/$1") | tee "$work/output"
 }
 

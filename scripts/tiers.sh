@@ -15,7 +15,7 @@ external() { scripts/go-test.sh "$@" -tags integration; }
 browser() { scripts/go-test.sh --rerun ./test/console -tags integration "$@"; }
 
 # packages_with PATTERN prints the packages whose Go files match the pattern.
-packages_with() { git grep -lE "$1" -- '*.go' | xargs -n 1 dirname | sort -u | sed 's,^,./,'; }
+packages_with() { grep -rlE --include '*.go' "$1" ./embedded ./internal ./test | xargs -n 1 dirname | sort -u; }
 
 # Tests that start external processes. CI runs their samples, and the release check all their cases.
 clients=(./test/compat ./test/ephemeral ./test/httpproxy ./internal/cli)
@@ -137,6 +137,7 @@ step() { "$@" || failed_step=$?; }
 
 # rows TARGET prints the name, the limit and the dependencies of each part.
 rows() { sed -n "s/^$1  *//p" test/tiers.txt; }
+names() { rows "$1" | cut -d ' ' -f 1; }
 
 # run_part TARGET PART DEPENDENCY… is the process to which the time limit applies.
 run_part() {
@@ -153,7 +154,7 @@ run_part() {
 # with_limit MINUTES COMMAND… forwards Ctrl-C, which does not reach the process group that timeout creates.
 with_limit() {
   timeout --kill-after=20 "$1m" "${@:2}" </dev/null &
-  trap 'kill $!' INT TERM
+  trap 'kill $!' HUP INT TERM
   wait $!
 }
 
@@ -161,14 +162,14 @@ run_target() { # target part…
   local target=$1 part limit dependencies started result status=0 summary=()
   shift
   for part in "$@"; do
-    if ! rows "$target" | grep -q "^$part "; then
-      echo "make $target has no part named $part. Its parts are:" $("$0" --list "$target") >&2
+    if ! grep -qxF -- "$part" <<<"$(names "$target")"; then
+      echo "make $target has no part named $part. Its parts are:" $(names "$target") >&2
       return 2
     fi
   done
   log=$(mktemp)
   trap 'rm -f "$log"' EXIT
-  trap 'exit 130' INT TERM
+  trap 'exit 130' HUP INT TERM
   while read -r -u 3 part limit dependencies; do
     [[ $# = 0 || " $* " = *" $part "* ]] || continue
     printf '\n==== make %s PART=%s\n' "$target" "$part"
@@ -185,10 +186,10 @@ run_target() { # target part…
 }
 
 case ${1:-} in
-  --list) rows "$2" | cut -d ' ' -f 1 ;;
+  --list) names "$2" ;;
   --part) run_part "${@:2}" ;;
   ci | release-check)
-    export CI=true RAPID_SEED=1 # a test that cannot run here fails instead of being skipped
+    export CI=true RAPID_SEED=1 # with CI, the tests of network and disk faults fail if they cannot run
     run_target "$@"
     ;;
   explore)

@@ -1,7 +1,6 @@
 package simulator
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"reflect"
@@ -69,8 +68,18 @@ func variants() []variant {
 	}
 }
 
+// selectedVariants returns the variant that BROLGA_SIM_VARIANT names, or else all.
+func selectedVariants(t *testing.T) []variant {
+	name := os.Getenv("BROLGA_SIM_VARIANT")
+	selected := slices.DeleteFunc(variants(), func(v variant) bool { return name != "" && v.name != name })
+	if len(selected) == 0 {
+		t.Fatalf("there is no variant named %s; go doc ./test/simulator lists them", name)
+	}
+	return selected
+}
+
 func forEachVariant(t *testing.T, test func(*testing.T, variant)) {
-	for _, v := range variants() {
+	for _, v := range selectedVariants(t) {
 		t.Run(v.name, func(t *testing.T) {
 			t.Parallel()
 			test(t, v)
@@ -154,12 +163,7 @@ func TestTrace(t *testing.T) {
 	if seed == 0 {
 		t.Skip("set BROLGA_SIM_TRACE to the seed to trace")
 	}
-	name := cmp.Or(os.Getenv("BROLGA_SIM_VARIANT"), "plain")
-	index := slices.IndexFunc(variants(), func(v variant) bool { return v.name == name })
-	if index < 0 {
-		t.Fatalf("unknown variant %q", name)
-	}
-	r := variants()[index].of(Of(seed))
+	r := selectedVariants(t)[0].of(Of(seed))
 	r.MoreTxns = int(number(t, "BROLGA_SIM_TXNS", 0))
 	if span := number(t, "BROLGA_SIM_MILLIS", 0); span > 0 {
 		r.Span = time.Duration(span) * time.Millisecond

@@ -17,7 +17,10 @@ const childEnvVar = "BROLGA_TORTURE_TEST"
 // TestNamespaces creates namespaces and runs the tests that need them.
 func TestNamespaces(t *testing.T) {
 	if err := Isolation(); err != nil {
-		t.Skip("a world of its own cannot be had: ", err)
+		if os.Getenv("CI") == "true" {
+			t.Fatal(err)
+		}
+		t.Skip("cannot create namespaces: ", err)
 	}
 	if os.Getenv(childEnvVar) != "" {
 		t.Skip("inside already")

@@ -11,12 +11,11 @@ import (
 	"testing"
 )
 
-// newDisk returns a disk for a test. If mounting is not possible, it skips the test, or fails it if skipping is
-// disallowed.
+// newDisk returns a disk for a test. If mounting is not possible, it skips the test, or fails it in CI.
 func newDisk(t *testing.T, sizeMiB int) *Disk {
 	t.Helper()
 	if err := Available(); err != nil {
-		if os.Getenv("CI") == "true" && os.Geteuid() == 0 {
+		if os.Getenv("CI") == "true" {
 			t.Fatal(err)
 		}
 		t.Skipf("cannot create a disk: %v", err)
