@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -304,9 +305,13 @@ func (c *client) growth(image *metadata.Image, v *view) map[string]int64 {
 	for _, name := range names {
 		var grown int64
 		for _, q := range ends[name] {
-			if q.err == nil {
-				state, _ := image.MirrorPartition(image.TopicByName(name).ID, q.number)
-				grown += max(0, q.offset-state.StopOffset)
+			state, _ := image.MirrorPartition(image.TopicByName(name).ID, q.number)
+			if q.err != nil || q.offset <= state.StopOffset {
+				continue
+			}
+			// Once one partition has new records, the others need not be read.
+			if grown > 0 || !c.hasOnlyMarkers(v.topic(name), q.partitionName, state.StopOffset, q.offset) {
+				grown += q.offset - state.StopOffset
 			}
 		}
 		if grown > 0 {
@@ -320,6 +325,26 @@ func (c *client) growth(image *metadata.Image, v *view) map[string]int64 {
 		}
 	}
 	return growth
+}
+
+// hasOnlyMarkers reports whether every offset of the source from start up to end is known to hold a transaction marker. A producer that
+// stops between adding a partition to its transaction and writing to it causes such a marker, possibly long after a promotion.
+func (c *client) hasOnlyMarkers(s *sourceTopic, p partitionName, start, end int64) bool {
+	t := &task{partitionName: p, sourceID: s.id, source: s.partitions[p.number]}
+	markers := &cursor{task: t, at: start, until: end, maxBytes: 4 << 10}
+	var found int64
+	markers.visit = func(batches [][]byte) error {
+		for _, raw := range batches {
+			if h, err := batch.ParseHeader(raw); err != nil || !h.IsControl() {
+				markers.at = end
+				return err
+			}
+			found++
+		}
+		return nil
+	}
+	err := c.with(t.source.address, func(l *link) error { return l.scan([]*cursor{markers}) })
+	return err == nil && found == end-start
 }
 
 // copySchemaIDs reserves the IDs that a brolga source has assigned, including those whose schemas are not copied yet.

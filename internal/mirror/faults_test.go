@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/batch"
@@ -366,6 +367,30 @@ func TestUnverifiedCopyKeepsWhatTheSourceHasLost(t *testing.T) {
 	source.deleteRecords("u", 1)
 	dest.expect("u", "1:b") // log starts are being followed
 	dest.expect("t", "0:a 1:b")
+}
+
+// A producer that is stopped between adding a partition to its transaction and writing to it leaves no open transaction in the log,
+// so the promotion proceeds. The marker that ends the transaction is not a record that the copy lacks.
+func TestLateMarkerIsNotGrowth(t *testing.T) {
+	source, dest, _ := newPair(t, false)
+	client := source.connect(kgo.MaxVersions(kversion.V3_0_0()))
+	producer, err := (&kmsg.InitProducerIDRequest{TransactionalID: new("x"), TransactionTimeoutMillis: 60_000, ProducerID: -1,
+		ProducerEpoch: -1}).RequestWith(source.ctx(), client)
+	check(t, err)
+	_, err = client.Request(source.ctx(), &kmsg.AddPartitionsToTxnRequest{TransactionalID: "x", ProducerID: producer.ProducerID,
+		ProducerEpoch: producer.ProducerEpoch, Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: "t", Partitions: []int32{0}}}})
+	check(t, err)
+	dest.run("promote", topics(), done)
+
+	stop := source.end("t")
+	_, err = client.Request(source.ctx(),
+		&kmsg.EndTxnRequest{TransactionalID: "x", ProducerID: producer.ProducerID, ProducerEpoch: producer.ProducerEpoch})
+	check(t, err)
+	waittest.Until(t, "the marker", func() bool { return source.end("t") > stop })
+	dest.run("promote", topics(), done)
+
+	source.produce("t", "c")
+	dest.run("promote", topics(), `"done":false.*lacks the source's newer records`)
 }
 
 func TestCommandsWarnOfWhatTheyLeaveBehind(t *testing.T) {
