@@ -35,11 +35,11 @@ func (p *partition) startLocks(m *member, taken []Acquired, lockMs int64) {
 }
 
 // withhold removes the records from a response, because their confirmation has failed with err.
-func (out *FetchedPart) withhold(err error) {
-	out.Records.Release()
-	out.Records, out.Acquired = Records{}, nil
+func (p *FetchedPart) withhold(err error) {
+	p.Records.Release()
+	p.Records, p.Acquired = Records{}, nil
 	if err != wire.RequestTimedOut { // after a timeout, the member simply fetches again
-		out.Err = clientError(err)
+		p.Err = clientError(err)
 	}
 }
 
