@@ -174,6 +174,10 @@ func (a *Account) retain(n, margin int64) bool {
 	if r.forRetained+r.ownRequests >= retained/margin && r.forRetained >= (retained+r.ownRequests)/lastMargin {
 		return true
 	}
+	// The requests of others can exceed the limit for a moment, and unlike a request, a connection cannot wait for that to pass.
+	if a.total() <= smallAccountBytes && a.all.retained.Load() <= a.all.limits.Total()/lastMargin {
+		return true
+	}
 	a.Release(n)
 	return false
 }

@@ -3,6 +3,7 @@ package memory
 import (
 	"errors"
 	"fmt"
+	"strconv"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -88,6 +89,22 @@ func TestBusyUserWithManyConnectionsCanStillConnect(t *testing.T) {
 	}
 	if !s.meter("alice").Admit(mib) {
 		t.Errorf("no connection is admitted with %d MiB in use", s.Used()/mib)
+	}
+}
+
+// Requests can exceed the limit for a moment, for example when an overdraft ends before its response has been sent.
+func TestOthersCanConnectWhileRequestsExceedTheLimit(t *testing.T) {
+	s := withTotal(160 * mib)
+	s.meter("alice").Add(170 * mib)
+	if s.meter("alice").Admit(16 << 10) {
+		t.Error("the user who holds everything can connect")
+	}
+	users := 0
+	for users < 100 && s.meter(strconv.Itoa(users)).Admit(mib/2) {
+		users++
+	}
+	if users != 20 {
+		t.Errorf("%d other users got half a MiB, want 20", users)
 	}
 }
 
