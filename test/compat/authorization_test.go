@@ -217,8 +217,15 @@ func TestAuthorizationMatchesKafka(t *testing.T) {
 			cases = append(cases, []rule{{all.kind, all.name, op, 3}}, append(slices.Clone(everything), rule{all.kind, all.name, op, 2}))
 		}
 	}
+	// The intended difference cluster-delete: in Kafka, ALL on the cluster overrides a topic's ACL that denies DESCRIBE.
+	hiddenTopic := append(slices.Clone(everything), rule{kmsg.ACLResourceTypeTopic, "t", kmsg.ACLOperationDescribe, 2})
 	compare := func(what string, change func(names) names) {
 		ours, theirs := sides[0].outcomes(t, keys, change(sides[0].names)), sides[1].outcomes(t, keys, change(sides[1].names))
+		if what == fmt.Sprint(hiddenTopic) {
+			for _, question := range []string{"DeleteTopics  (newest)", "DeleteTopics  (oldest)"} {
+				theirs[question] = fmt.Sprint(kerr.TopicAuthorizationFailed.Code, " ")
+			}
+		}
 		for _, question := range slices.Sorted(maps.Keys(theirs)) {
 			if ours[question] != theirs[question] {
 				t.Errorf("%s: %s: brolga %q, Kafka %q", what, question, ours[question], theirs[question])
