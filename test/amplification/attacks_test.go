@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/wire"
@@ -56,6 +57,11 @@ var scenarios = map[string]scenario{
 	"unfinished_large": func(*node) attack { return unfinished(100, 100_000_000, 20_000_000) },
 	"unfinished_small": func(*node) attack { return unfinished(2000, 1_000_000, 990_000) },
 	"idle_connections": func(n *node) attack {
+		// Descriptors are not divided among users, so this attack on memory must not use them up.
+		var limit syscall.Rlimit
+		if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil || limit.Max < 20_000 {
+			n.t.Fatalf("this test needs ulimit -Hn 20000 or more; got %d, %v", limit.Max, err)
+		}
 		req := emptyPartitions(n, 2000)  // a connection may keep the buffers of its last request
 		turns := make(chan struct{}, 20) // all at once would be an attack on the CPU, which only quotas divide
 		return attack{user: stranger, connections: 10_000, completes: true, run: func(conn net.Conn, _ int) {

@@ -111,6 +111,7 @@ func runScenarios(t *testing.T, template *node, all map[string]scenario, configu
 		t.Run(name, func(t *testing.T) {
 			n := newNode(t, t.TempDir())
 			n.known, n.overrides = maps.Clone(template.known), slices.Clone(template.overrides)
+			n.overrides = append(n.overrides, "http.proxy.listener=none") // it would reserve a quarter of the connections
 			configure(n)
 			if err := os.CopyFS(n.dir, os.DirFS(template.dir)); err != nil {
 				t.Fatal(err)
@@ -160,7 +161,10 @@ func (n *node) withstand(a attack, duration time.Duration) {
 	defer pace.Stop()
 	for end := time.Now().Add(duration); time.Now().Before(end) || a.completes && int(finished.Load()) < len(conns); <-pace.C {
 		if err := n.serveNeighbor(large); err != nil {
-			n.t.Fatalf("%v; the live heap is %d MiB", err, n.retained()>>20)
+			heap := n.retained()
+			n.kill()
+			log := n.stderr.String()
+			n.t.Fatalf("%v; the live heap is %d MiB, and the log ends with:\n%s", err, heap>>20, log[max(0, len(log)-3000):])
 		}
 	}
 	n.t.Logf("%d of %d connections have finished sending; the live heap is %d MiB", finished.Load(), len(conns), n.retained()>>20)

@@ -53,7 +53,7 @@ func TestMain(m *testing.M) {
 		}
 		os.Exit(1)
 	}()
-	os.Exit(daemon.RunWith(os.Args[2:], daemon.Options{Started: func() { fmt.Fprintln(reports, 0, 0) }}, io.Discard, os.Stderr))
+	os.Exit(daemon.RunWith(os.Args[2:], daemon.Options{Started: func() { fmt.Fprintln(reports, 0, 0) }}, os.Stderr, os.Stderr))
 }
 
 func must[T any](value T, err error) T {
