@@ -88,7 +88,8 @@ release_check_packages() {
 }
 
 release_check_models() { external ./test/models -parallel 2 -timeout 55m; }
-release_check_amplification() { BROLGA_TEST_FULL=1 external ./test/amplification -timeout 55m; }
+release_check_amplification() { BROLGA_TEST_FULL=1 external ./test/amplification -timeout 55m -skip '^TestConcurrent$'; }
+release_check_floods() { BROLGA_TEST_FULL=1 external ./test/amplification -timeout 55m -run '^TestConcurrent$'; }
 release_check_torture() { scripts/torture.sh; }
 
 # make explore
@@ -113,7 +114,9 @@ explore_torture() {
     FAULTS=store,kill/store,pause/store,kill,partition/store,reassign,kill
 }
 
-explore_amplification() { BROLGA_AMPLIFICATION_SEED=$SEED release_check_amplification; }
+explore_amplification() {
+  BROLGA_TEST_FULL=1 BROLGA_AMPLIFICATION_SEED=$SEED external ./test/amplification -timeout 120m -run '^TestAmplification$'
+}
 
 explore_profiles() {
   local -x BROLGA_TEST_FULL=1 BROLGA_TEST_PROFILE
