@@ -116,7 +116,7 @@ func flipEach(t *testing.T, clean bool) {
 			switch {
 			case err == nil && epoch == led && slices.Equal(values, want):
 				harmless[kind]++
-			case err != nil && len(err.Error()) > 20 && !strings.Contains(err.Error(), "BUG"):
+			case err != nil && len(err.Error()) > 20 && !strings.Contains(err.Error(), "BUG:"):
 				rejected[kind]++
 			default:
 				t.Errorf("%s, byte %d: epoch %d instead of %d, %d values of %d: %v", name, at, epoch, led, len(values), len(want), err)

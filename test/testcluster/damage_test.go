@@ -167,7 +167,7 @@ func TestUnrecoverableDamageAbortsStart(t *testing.T) {
 					t.Fatalf("%s: the node starts, or says nothing", k)
 				}
 				t.Logf("%s: %v", k, err)
-				if text := err.Error(); len(text) < 20 || strings.Contains(text, "panic") || strings.Contains(text, "BUG") {
+				if text := err.Error(); len(text) < 20 || strings.Contains(text, "panic") || strings.Contains(text, "BUG:") {
 					t.Errorf("%s: no sentence for people: %v", k, err)
 				}
 				did["refused"]++

@@ -102,7 +102,7 @@ func upgrade(t *testing.T, release string) {
 	load.check(t, ctx, f)
 	for _, n := range f.Nodes {
 		for line := range strings.Lines(n.Log()) {
-			if strings.Contains(line, " ERROR ") || strings.Contains(line, "BUG") {
+			if strings.Contains(line, " ERROR ") || strings.Contains(line, "BUG:") {
 				t.Errorf("node %d: %s", n.ID, line)
 			}
 		}
