@@ -409,7 +409,12 @@ func (s *standby) failOver() {
 	check(s.t, s.compare(originals, copies, report))
 
 	s.dest.create("plain", 1)
-	defaults := s.dest.contents()["plain"].configs
+	var plain *topicContents
+	waittest.Until(s.t, "the client's cached metadata has the new topic", func() bool {
+		plain = s.dest.contents()["plain"]
+		return plain != nil
+	})
+	defaults := plain.configs
 	for name, original := range originals {
 		for key, want := range original.configs {
 			override := want.Source == kmsg.ConfigSourceDynamicTopicConfig || want.MaybeValue() != new(defaults[key]).MaybeValue()
