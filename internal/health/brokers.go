@@ -91,11 +91,38 @@ const maxVoterLag = 5 * time.Second
 // Lagging reports whether a voter other than the leader has stopped replicating the metadata log.
 func (v Voter) Lagging() bool { return v.Behind < 0 || v.Behind > maxVoterLag }
 
-func (e *evaluation) checkQuorum(q Quorum, brokers map[BrokerState][]int32) {
+// serviceWithoutQuorum says whether clients are being served while no controller is active. The ISRs cannot change then, so a
+// partition needs every broker in its own.
+func serviceWithoutQuorum(brokers Brokers, degraded []Partition, partitionsKnown bool) string {
+	var failed []int32
+	for _, b := range brokers.List {
+		if b.Failure != nil && !b.Fenced { // a fenced broker has left the ISRs
+			failed = append(failed, b.ID)
+		}
+	}
+	if len(failed) > 0 {
+		return "Clients are not being served on partitions that have an in-sync replica on " + nodes("broker", failed) + "."
+	}
+	if !brokers.Probed || !partitionsKnown {
+		return "Clients are still being served on partitions that have enough in-sync replicas, all of them running."
+	}
+	unavailable := 0
+	for _, p := range degraded {
+		if p.Leader < 0 || len(p.ISR) < max(2, min(p.MinISR, len(p.Replicas))) {
+			unavailable++
+		}
+	}
+	if unavailable > 0 {
+		return "Clients are being served, except on " + count(unavailable, "partition") + " with too few in-sync replicas."
+	}
+	return "Clients are still being served."
+}
+
+func (e *evaluation) checkQuorum(q Quorum, brokers map[BrokerState][]int32, service string) {
 	command := []string{"kafka-metadata-quorum", "describe", "--replication"}
 	if q.Leader < 0 {
 		e.add(Finding{Name: NoQuorum, Count: 1, Summary: "no quorum of controllers",
-			Cause: "There is no active controller, because a majority of the controllers is down or unreachable. " +
+			Cause: service + " There is no active controller, because a majority of the controllers is down or unreachable. " +
 				"Partition leaders cannot be elected and metadata cannot be changed.",
 			Remedy: "Start the stopped controllers or repair the network between them. " +
 				"If a majority is permanently lost, run brolga quorum recover."})

@@ -37,7 +37,7 @@ func Evaluate(o Observations) Report {
 	e := &evaluation{now: o.Now}
 	brokers, _ := use(e, "brokers", o.Brokers, BrokerDown, BrokerFenced)
 	quorum, quorumKnown := use(e, "controllers", o.Quorum, NoQuorum, ControllerDown)
-	partitions, _ := use(e, "partitions", o.Partitions, OfflinePartitions, UnderMinISR, UnderReplicated)
+	partitions, partitionsKnown := use(e, "partitions", o.Partitions, OfflinePartitions, UnderMinISR, UnderReplicated)
 	dirs, _ := use(e, "log directories", o.LogDirs, LogDirOffline, DiskFull, DiskLow)
 	stores, _ := use(e, "object stores", o.ObjectStores, RemoteDataLost, StorageUnavailable, UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy)
@@ -61,7 +61,7 @@ func Evaluate(o Observations) Report {
 	} else {
 		states := e.checkBrokers(brokers.List, quorumKnown && quorum.Leader >= 0)
 		if quorumKnown {
-			e.checkQuorum(quorum, states)
+			e.checkQuorum(quorum, states, serviceWithoutQuorum(brokers, partitions.Degraded, partitionsKnown))
 		}
 		e.checkPartitions(partitions.Degraded)
 		e.checkLogDirs(dirs)
