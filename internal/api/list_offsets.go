@@ -46,6 +46,7 @@ func timestampServed(timestamp int64, version int16) bool {
 
 func (a *API) listOffsets(c *Call, req *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
 	twice := duplicateOffsets(req)
+	unconfirmed := a.confirmLeaderships(c, req)
 	var remote []offsetLookup
 	resp := &wire.ListOffsetsResponse{}
 	resp.SetDefaults()
@@ -59,7 +60,9 @@ func (a *API) listOffsets(c *Call, req *wire.ListOffsetsRequest) *wire.ListOffse
 			result.PartitionIndex = q.PartitionIndex
 			if twice[topicPartition{t.Name, q.PartitionIndex}] {
 				result.ErrorCode = wire.InvalidRequest
-			} else if l := a.offsetLookup(c, req, t.Name, q, result); l.p != nil && l.p.NeedsStore(q.Timestamp) {
+			} else if l := a.offsetLookup(c, req, t.Name, q, result); unconfirmed[l.p] {
+				result.ErrorCode = wire.NotLeaderOrFollower
+			} else if l.p != nil && l.p.NeedsStore(q.Timestamp) {
 				remote = append(remote, l)
 			} else if l.p != nil {
 				a.searchLocally(c, &l, q.Timestamp)
@@ -71,6 +74,46 @@ func (a *API) listOffsets(c *Call, req *wire.ListOffsetsRequest) *wire.ListOffse
 		a.lookUpRemote(c, req, remote)
 	}
 	return resp
+}
+
+// confirmTimeout is how long a request waits for the followers to confirm their leader.
+const confirmTimeout = 2 * time.Second
+
+// confirmLeaderships returns the partitions of a request whose end offset may be outdated, because this broker has no session with the
+// controller and the followers have not confirmed it as their leader.
+func (a *API) confirmLeaderships(c *Call, req *wire.ListOffsetsRequest) (unconfirmed map[*replica.Partition]bool) {
+	if a.Replicas.Alive() {
+		return nil
+	}
+	unconfirmed = map[*replica.Partition]bool{}
+	for _, t := range req.Topics {
+		for _, q := range t.Partitions {
+			if p, err := a.Replicas.Find(c.Image, t.Name, q.PartitionIndex); err == nil && q.Timestamp != replica.EarliestTimestamp {
+				unconfirmed[p] = true
+			}
+		}
+	}
+	type outcome struct {
+		p   *replica.Partition
+		err error
+	}
+	outcomes, pending := make(chan outcome, len(unconfirmed)), 0
+	for p := range unconfirmed {
+		if epoch, leads := p.Leads(); leads && p.Confirmable() {
+			pending++
+			p.Confirm(epoch, func(err error) { outcomes <- outcome{p, err} })
+		}
+	}
+	timeout := time.After(confirmTimeout)
+	for range pending {
+		select {
+		case o := <-outcomes:
+			unconfirmed[o.p] = o.err != nil
+		case <-timeout:
+			return unconfirmed
+		}
+	}
+	return unconfirmed
 }
 
 // minSearches is the least number of searches that a user can run at a time. They may wait for the disk.

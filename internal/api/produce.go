@@ -200,17 +200,26 @@ func (r *produceRun) recordClient() error {
 	return nil
 }
 
-// promisedAcks returns the effective acks of the request. Transactional requests always use acks=all: the coordinator
+// promisedAcks returns the effective acks of a staged batch. Transactional requests always use acks=all: the coordinator
 // commits all acknowledged records, and a record that exists only on the leader could be lost before then.
-func (q *produceRequest) promisedAcks() int16 {
-	if q.transactional != nil && q.acks == acksOne {
+func (q *produceRequest) promisedAcks(at *replica.Staged) int16 {
+	if q.acks == acksOne && (q.transactional != nil || at.MustReplicate) {
 		return acksAll
 	}
 	return q.acks
 }
 
-// waitMs returns how long the client waits for acks=all.
-func (q *produceRequest) waitMs() int32 { return min(max(q.timeoutMs, 0), maxProduceWaitMs) }
+// minAcksOneWaitMs applies if acks=1 has to wait for replication. Kafka ignores the timeout of such a request, so it may be 0.
+const minAcksOneWaitMs = 5000
+
+// waitMs returns how long the client waits for replication.
+func (q *produceRequest) waitMs() int32 {
+	least := int32(0)
+	if q.acks == acksOne {
+		least = minAcksOneWaitMs
+	}
+	return min(max(q.timeoutMs, least), maxProduceWaitMs)
+}
 
 // stageWithoutResponse stages a request with acks=0. Such a request has no response, so an error is signaled by closing the
 // connection.
@@ -263,7 +272,7 @@ func (r *produceRun) recordStaged(part *replica.Partition, size, responseIndex, 
 		duplicates.Bytes += int64(size)
 	}
 	r.staged = append(r.staged, stagedPart{
-		part: part, dirty: n - 1, required: r.at.Required(), epoch: r.at.Epoch, acks: r.req.promisedAcks(),
+		part: part, dirty: n - 1, required: r.at.Required(), epoch: r.at.Epoch, acks: r.req.promisedAcks(&r.at),
 		responseIndex: responseIndex, errorAt: errorAt, waitMs: r.req.waitMs(), version: r.req.version,
 	})
 }

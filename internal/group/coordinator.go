@@ -42,9 +42,6 @@ type Options struct {
 	RestoredEnd func(partition int32) int64
 	// NewUUID returns 16 random bytes.
 	NewUUID func() wire.UUID
-	// Alive returns false while this broker may have been fenced without noticing, for example after its process was
-	// paused. The coordinator serves no requests during that time. If nil, the broker is always considered alive.
-	Alive   func() bool
 	Metrics *metrics.Group
 	Log     *slog.Logger
 }
@@ -68,7 +65,7 @@ func New(o Options) *Coordinator {
 	c := &Coordinator{opts: o}
 	c.ledger = shard.NewLedger(shard.LedgerOptions{Budget: o.Stored, IDs: "groups", IDBytes: groupBytes, Extra: extraBytes})
 	c.partitions = shard.NewPartitions(shard.PartitionsOptions[*machine]{
-		Ledger: c.ledger, Runtime: o.Runtime, Count: o.Partitions, Alive: o.Alive, CommitTimeoutMs: o.Config.OffsetCommitTimeoutMs,
+		Ledger: c.ledger, Runtime: o.Runtime, Count: o.Partitions, CommitTimeoutMs: o.Config.OffsetCommitTimeoutMs,
 		New: func(number int32) *machine { return newMachine(number, &c.opts) },
 		LoadFailed: func(number, epoch int32, err error) {
 			o.Log.Error("Failed to load groups; they remain unavailable", "topic", offsetsTopic, "partition", number, "epoch", epoch, "err", err)

@@ -65,7 +65,7 @@ func (n *Node) buildBroker() {
 	}
 	if !n.cfg.IsStandalone() {
 		o.Connect, o.AlterPartition, o.BrokerEpoch = n.connectLeader, n.channel.AlterPartition, n.brokerEpoch
-		o.Alive, o.Replication = n.alive, replicationConfig(n.cfg)
+		o.Alive, o.Fenced, o.Replication = n.alive, n.fenced, replicationConfig(n.cfg)
 		o.Replication.SessionTimeout = n.durationOr("broker.session.timeout.ms", defaultSessionMs) // the same timeout as in alive
 		o.ThrottledRates = n.throttled.both
 	}
@@ -86,7 +86,7 @@ func (n *Node) buildBroker() {
 		}, ConsumerGroup: n.consumerGroupConfig, ShareGroup: n.shareGroupConfig, ShareStates: n.sharePersister, ListOffsets: n.listOffsets,
 		Partitions: n.offsetsPartitions, MaxMessageBytes: n.offsetsMaxMessageBytes, NewUUID: bootstrap.NewUUID,
 		Log: n.logger(logging.Group), MetadataVersion: func() int16 { return n.Image().Feature(metadata.MetadataVersion) },
-		Metrics: &n.metrics.Group, Alive: n.alive, StreamsGroup: group.StreamsConfigs(n.effective.Load, n.Image),
+		Metrics: &n.metrics.Group, StreamsGroup: group.StreamsConfigs(n.effective.Load, n.Image),
 		RestoredEnd: func(partition int32) int64 {
 			return n.replicas.RestoredEnd(n.Image(), metadata.OffsetsTopic, partition)
 		},

@@ -69,6 +69,9 @@ func (n *Node) brokerEpoch() int64 {
 // alive reports whether the controller has responded to a heartbeat within the session timeout.
 func (n *Node) alive() bool { return n.registrar != nil && n.registrar.Alive() }
 
+// fenced reports whether the broker knows that it is fenced.
+func (n *Node) fenced() bool { return n.registrar == nil || n.registrar.KnowsFenced() }
+
 // replicationConfig returns the replication settings.
 func replicationConfig(cfg *config.Static) replica.ReplicationConfig {
 	ms := func(key string) time.Duration { return time.Duration(cfg.Long(key)) * time.Millisecond }

@@ -33,7 +33,7 @@ func (n *Node) sharePartitions() int32 {
 // all brokers.
 func (n *Node) buildShareGroups() {
 	n.shareStates = share.New(share.Options{
-		Runtime: n.runtime, Config: shareConfig(n.cfg), Partitions: n.sharePartitions, Alive: n.alive, Log: n.logger(logging.Share),
+		Runtime: n.runtime, Config: shareConfig(n.cfg), Partitions: n.sharePartitions, Log: n.logger(logging.Share),
 		Exists: func(topic wire.UUID, partition int32) bool {
 			t := n.publisher.Image().TopicByID(topic)
 			return t != nil && t.Partition(partition) != nil

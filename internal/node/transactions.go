@@ -42,7 +42,7 @@ func (n *Node) buildTransactions() {
 	n.transactions = txn.New(txn.Options{
 		Stored:  n.stored,
 		Runtime: n.runtime, Config: transactionConfig(n.cfg), Image: n.publisher.Image, Partitions: n.transactionPartitions,
-		IDs: n.producerIDs, Sender: n.txnSender, Alive: n.alive, Log: n.logger(logging.Txn),
+		IDs: n.producerIDs, Sender: n.txnSender, Log: n.logger(logging.Txn),
 	})
 	n.orphans = txn.NewOrphans(txn.OrphanOptions{
 		Runtime: n.runtime, BrokerID: n.cfg.NodeID(), Coordinator: n.transactions, Producers: n.replicas.LeaderProducers,

@@ -105,5 +105,6 @@ func (p *Partition) reviewFollowers() {
 	if released || behind {
 		p.advance()
 	}
+	p.settleConfirmations()
 	p.reviewISR()
 }

@@ -43,6 +43,10 @@ type feedEntry struct {
 	queued  bool // guarded by feed.mu
 	dropped bool // removed from the session; guarded by feed.mu
 	taken   bool // part of the current fetch; owned by the fetch goroutine
+
+	rejected atomic.Bool // the last read of the partition failed or found a divergence
+	// The numbers of the last confirmation that a response has asked for, and that a fetch has given. Owned by the fetch goroutine.
+	probed, confirmed int64
 }
 
 func newFeed(delay time.Duration) *feed {
@@ -156,7 +160,7 @@ func (w *feedEntry) attach(p *Partition) {
 	w.leave()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	w.p = p
+	w.p, w.probed, w.confirmed = p, 0, 0
 	w.prev, w.next = nil, p.feedEntries
 	if w.next != nil {
 		w.next.prev = w

@@ -26,7 +26,7 @@ type Fetch struct {
 	committedOnly bool
 	fromFollower  bool // a follower replica may serve the request
 	rack          string
-	maybeFenced   bool                    // this broker may have been fenced, so it rejects clients
+	maybeFenced   bool                    // this broker has no session with the controller
 	mayRead       func(topic string) bool // nil allows all topics
 	admit         func(bytes int) bool    // nil admits every response
 	turns         *Turns                  // set together with admit
@@ -80,7 +80,7 @@ func (s *Set) BeginFetch(img *metadata.Image, version int16, req *wire.FetchRequ
 	f.img, f.byID = img, version >= firstVersionWithIDs
 	f.replica, f.brokerEpoch = replicaOf(req), req.ReplicaState.ReplicaEpoch
 	f.fromFollower = version >= firstVersionWithRack || f.replica == debuggingReplica
-	f.maybeFenced = f.replica < 0 && !s.alive()
+	f.maybeFenced = f.replica < 0 && !s.Alive()
 	f.rack = s.rackOf(req)
 	f.committedOnly = req.IsolationLevel == readCommitted
 	f.maxBytes = min(max(int(req.MaxBytes), 0), s.o.FetchLimits.MaxBytes)

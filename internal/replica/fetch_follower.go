@@ -106,7 +106,11 @@ func (f *Fetch) readChanged() (bytes int, urgent, updated bool) {
 		if fp.offset == 0 && r.Bytes > 0 {
 			newLogs++
 		}
-		urgent = urgent || r.Err != nil || r.Diverging
+		rejected := r.Err != nil || r.Diverging
+		w.rejected.Store(rejected)
+		if rejected || w.p.probeFollower(w, f.replica) {
+			urgent = true
+		}
 		updated = updated || r.HighWatermark != fp.sentWatermark || r.LogStart != fp.sentLogStart
 		bytes += r.Bytes
 	}
@@ -269,6 +273,9 @@ const (
 func (s *Set) followerWait(wait time.Duration) time.Duration {
 	if s.monotonicMs() < s.shortWaitsUntilMs.Load() {
 		return min(wait, shortFollowerWait)
+	}
+	if limit := s.o.Replication.SessionTimeout / 3; wait > limit && !s.Alive() {
+		return limit // the partitions are served only while the followers' fetches are recent
 	}
 	return wait
 }

@@ -160,6 +160,9 @@ func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
 		end = r.LastStable
 	}
 	offset := r.Part.offset
+	if f.maybeFenced && !r.lead.unreplicated && (offset > p.log.EndOffset() || r.Part.lastEpoch > r.lead.epoch) {
+		return false, ErrNotLeader // the consumer may come from a later leader, and must not reset its offset
+	}
 	if offset >= r.LogStart {
 		if err := r.checkConsumerDivergence(p); err != nil || r.Diverging {
 			return r.Diverging, err
@@ -168,7 +171,7 @@ func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
 	if offset < r.LogStart || offset > p.log.EndOffset() && !p.isCopy() {
 		return false, ErrOffsetOutOfRange
 	}
-	if f.rack != "" && r.lead != nil {
+	if f.rack != "" && r.lead != nil && !f.maybeFenced { // followers without a session reject consumers
 		r.Preferred = p.preferredReplica(f.rack, offset)
 		if r.Preferred != noReplica {
 			return true, nil
@@ -232,10 +235,13 @@ func (r *FetchResult) setDiverging(epoch int32, endOffset int64) {
 // checkRole checks that p can serve the fetch, either as the leader or, if the client supports it, as a follower
 // (KIP-392).
 func (f *Fetch) checkRole(r *FetchResult, p *Partition) (err error) {
-	if f.maybeFenced {
-		return ErrNotLeader
-	}
 	r.lead, err = p.leaderFor(r.Part.leaderEpoch)
+	if f.maybeFenced {
+		if err != nil || !p.servesWithoutSession(r.lead) {
+			return ErrNotLeader
+		}
+		return nil
+	}
 	if err == ErrNotLeader && f.fromFollower {
 		r.follow, err = p.followerFor(r.Part.leaderEpoch)
 	}

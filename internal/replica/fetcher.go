@@ -258,8 +258,12 @@ func (f *fetcher) handle() {
 		for j := range t.Partitions {
 			d := &t.Partitions[j]
 			fp := f.parts[partKey{id: t.TopicId, number: d.PartitionIndex}]
-			if fp != nil && fp.inSession && fp.p.follow.Load() == fp.role {
+			switch {
+			case fp == nil || !fp.inSession:
+			case fp.p.follow.Load() == fp.role:
 				f.handlePart(fp, d)
+			default:
+				f.drop(fp) // the command for the new role may be far back in the inbox, and another fetch would confirm the old leader
 			}
 		}
 	}

@@ -40,6 +40,7 @@ func (c ReplicationConfig) withDefaults() ReplicationConfig {
 	orDefault(&c.WaitMax, 500*time.Millisecond)
 	orDefault(&c.BackoffMax, time.Second)
 	orDefault(&c.LagTimeMax, 30*time.Second)
+	orDefault(&c.SessionTimeout, c.LagTimeMax)
 	return c
 }
 

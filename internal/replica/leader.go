@@ -41,6 +41,9 @@ type AppendInfo = commitlog.AppendInfo
 type Staged struct {
 	AppendInfo
 	Epoch int32 // leader epoch of the append
+	// MustReplicate is set if this broker has no session with the controller. It may have been replaced, so even acks=1 must wait
+	// until the batch is committed.
+	MustReplicate bool
 }
 
 // Required returns the exclusive offset that has to be committed for acks=all.
@@ -79,13 +82,14 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 	if err != nil {
 		return err
 	}
-	if !p.topic.set.alive() {
+	alive := p.topic.set.Alive()
+	if !alive && !p.servesWithoutSession(l) {
 		return ErrNotLeader
 	}
 	if err := l.mirror.checkWritable(); err != nil {
 		return err
 	}
-	if o.AllAcks && len(l.isr) < l.minISR {
+	if (o.AllAcks || !alive) && len(l.isr) < l.minISR {
 		return ErrNotEnoughReplicas
 	}
 	if !p.admit(len(b)) {
@@ -112,7 +116,7 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 		AfterMaxMs:     cfg.TimestampAfterMaxMs,
 	})
 	if err == nil && l.schemas != nil && o.Schemas != nil {
-		err = p.validateSchemas(o.Schemas, l, b)
+		err = p.validateSchemas(o.Schemas, l, alive, b)
 	}
 	if err == nil && l.compression != nil {
 		b, err = l.compression.apply(b, &info)
@@ -123,7 +127,7 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 	if err != nil {
 		return err
 	}
-	at.Epoch = l.epoch
+	at.Epoch, at.MustReplicate = l.epoch, !alive
 	p.log.AwaitDescriptors()
 	at.AppendInfo, err = p.log.Stage(l.epoch, b, commitlog.AppendCheck{Origin: commitlog.Client, Header: &info.Header,
 		NotFirst: p.rejected.blocks(&info.Header, o.NowMs), Guarded: o.Guarded, FromZero: o.FromZero})
@@ -133,13 +137,13 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 	return p.report(err)
 }
 
-func (p *Partition) validateSchemas(v SchemaValidator, l *leadership, b []byte) error {
+func (p *Partition) validateSchemas(v SchemaValidator, l *leadership, wasAlive bool, b []byte) error {
 	err := v.Validate(p.topic.Name, l.schemas, b)
 	if _, invalid := errors.AsType[*batch.Error](err); err != nil && !invalid {
 		return fmt.Errorf("%w: %v", ErrSchemaValidation, err)
 	}
 	// The validator may have blocked, so the checks that preceded it may be out of date.
-	if err == nil && (p.lead.Load() != l || !p.topic.set.alive()) {
+	if err == nil && (p.lead.Load() != l || wasAlive && !p.topic.set.Alive()) {
 		return ErrNotLeader
 	}
 	return err

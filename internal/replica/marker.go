@@ -26,7 +26,7 @@ func (p *Partition) AppendMarker(m Marker, nowMs int64) (required int64, epoch i
 	if err != nil {
 		return 0, 0, err
 	}
-	if !p.topic.set.alive() {
+	if !p.serves(l) {
 		return 0, 0, ErrNotLeader
 	}
 	if skip, err := p.skipsMarker(l, m.ProducerID); skip || err != nil {

@@ -199,7 +199,7 @@ func (p *Partition) mirroringIn(epoch int32) (*leadership, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case !p.topic.set.alive():
+	case !p.serves(l):
 		return nil, ErrNotLeader
 	case l.mirror == nil || l.mirror.state != metadata.Mirroring:
 		return nil, ErrNotMirroring

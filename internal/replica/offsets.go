@@ -41,7 +41,7 @@ func (p *Partition) OffsetFor(q OffsetQuery) (FoundOffset, error) {
 // OffsetForContext is like OffsetFor, but returns wire.RequestTimedOut if ctx ends while it waits for the store.
 func (p *Partition) OffsetForContext(ctx context.Context, q OffsetQuery) (FoundOffset, error) {
 	l, err := p.leaderFor(q.LeaderEpoch)
-	if err == nil && !q.ToLogEnd && !p.topic.set.alive() {
+	if err == nil && !q.ToLogEnd && !p.serves(l) {
 		err = ErrNotLeader
 	}
 	if err != nil {

@@ -40,19 +40,22 @@ type Partition struct {
 	fetcher               atomic.Pointer[fetcher]  // nil unless the replica is following a leader
 	remote                atomic.Pointer[pointer]  // nil unless the partition is tiered or being restored
 	recovery              atomic.Pointer[recovery] // nil unless the log needs state from the remote log
+	// lastConfirmation is the number of calls of Confirm.
+	lastConfirmation atomic.Int64
 	// The times at which the next spot checks are due, in monotonicMs.
 	consumerCheckMs, followerCheckMs atomic.Int64
 
 	// mu guards the fields below. Waiting requests register under it, and the role changes and the high watermark advances
 	// under it, so no wakeup is lost. It is acquired after Set.applyMu, Set.pauseMu and Sessions.mu, and before the log's
 	// mutex, feed.mu, idleParts.mu, isrManager.mu and Checkpoint.mu.
-	mu          sync.Mutex
-	remotes     []remoteReplica // leader only: replication state of the followers
-	seenEnd     int64           // leader only: log end offset when remotes was last compared with it
-	pending     *isrChange      // ISR change proposed to the controller but not yet in the metadata
-	fetches     *fetchWait      // waiting consumer fetches
-	idleFetches partList        // this partition in the consumer sessions that skip it until it changes
-	feedEntries *feedEntry      // fetch sessions of followers
+	mu            sync.Mutex
+	remotes       []remoteReplica // leader only: replication state of the followers
+	seenEnd       int64           // leader only: log end offset when remotes was last compared with it
+	pending       *isrChange      // ISR change proposed to the controller but not yet in the metadata
+	fetches       *fetchWait      // waiting consumer fetches
+	idleFetches   partList        // this partition in the consumer sessions that skip it until it changes
+	feedEntries   *feedEntry      // fetch sessions of followers
+	confirmations []confirmation
 
 	lossOfferedIn int32        // the leader epoch in which lossOffered was set
 	lossOffered   bool         // this replica has proposed to resign because of an accepted loss

@@ -116,32 +116,6 @@ func TestClosestReplica(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// TestBrokerWithoutControllerContact verifies that a broker that has lost contact with the controller, and may have been
-// fenced, rejects clients but still serves followers.
-func TestBrokerWithoutControllerContact(t *testing.T) {
-	inLab(t, func(t *testing.T, l *lab) {
-		l.topic("t", 1, 2)
-		l.mustProduce(1, "t", "a")
-		l.freeze(1)
-		p := l.part(1, "t")
-		if err := p.Stage(someBatch("b"), StageOptions{NowMs: testNowMs}, &Staged{}); err != ErrNotLeader {
-			t.Errorf("produce: %v", err)
-		}
-		if c := l.consume(1, "t", 13, "", -1, 0, 0); c.err != ErrNotLeader {
-			t.Errorf("fetch: %+v", c)
-		}
-		if _, err := p.OffsetFor(OffsetQuery{Timestamp: LatestTimestamp, LeaderEpoch: -1}); err != ErrNotLeader {
-			t.Errorf("offsets: %v", err)
-		}
-		if hw := l.part(2, "t").HighWatermark(); hw != 1 {
-			time.Sleep(time.Second)
-			if hw = l.part(2, "t").HighWatermark(); hw != 1 {
-				t.Errorf("the follower's watermark is %d", hw)
-			}
-		}
-	}, 1, 2)
-}
-
 // TestDeletedRecordsOnFollowers verifies that DeleteRecords reaches followers on an idle partition, and that the low
 // watermark considers only live replicas.
 func TestDeletedRecordsOnFollowers(t *testing.T) {

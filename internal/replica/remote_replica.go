@@ -40,6 +40,8 @@ type remoteReplica struct {
 	fetchMs  int64
 	fetchEnd int64
 	feed     *feed // feed of the session used by the last fetch
+
+	confirmed int64 // number of the last confirmation that the replica has given
 }
 
 // never is a sentinel time that precedes all others.

@@ -101,6 +101,7 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, replicas []in
 		if !sameEpoch {
 			notifyWatchers(watchers)
 		}
+		p.settleConfirmations()
 	}()
 	known, disputed := p.remotes, p.disputedLeaderLocked()
 	p.remotes = nil
@@ -162,6 +163,7 @@ func (p *Partition) endRole(code wire.ErrorCode, next *followerRole) {
 	p.mu.Unlock()
 	// Await checks the role under mu, so no request can start to wait after this call has emptied the list.
 	p.finishProduces(math.MaxInt64, code)
+	p.settleConfirmations()
 	notifyWatchers(watchers)
 }
 

@@ -58,9 +58,11 @@ type Options struct {
 	AlterPartition func(*wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error)
 	// BrokerEpoch returns the epoch of this broker's registration. If it is nil, the epoch is -1.
 	BrokerEpoch func() int64
-	// Alive returns false if this broker has had no contact with the controller for a session timeout. The broker may
-	// then have been fenced, so it stops serving clients. If Alive is nil, the broker is always alive.
-	Alive       func() bool
+	// Alive returns false if this broker is fenced, or has had no contact with the controller for a session timeout and
+	// may therefore have been fenced. If Alive is nil, the broker is always alive.
+	Alive func() bool
+	// Fenced reports whether a broker that is not alive knows that it is fenced, and so serves no clients. It may be nil.
+	Fenced      func() bool
 	Replication ReplicationConfig
 	// Flusher is set for log.durability=fsync and nil for log.durability=os. See SetFlusher.
 	Flusher Flusher
@@ -208,8 +210,8 @@ func unlimited() int64 { return math.MaxInt64 }
 // monotonicMs returns the milliseconds since the set was created, on a monotonic clock.
 func (s *Set) monotonicMs() int64 { return time.Since(s.began).Milliseconds() }
 
-// alive reports whether this broker may serve clients.
-func (s *Set) alive() bool { return s.o.Alive == nil || s.o.Alive() }
+// sessionMs returns broker.session.timeout.ms.
+func (s *Set) sessionMs() int64 { return s.o.Replication.SessionTimeout.Milliseconds() }
 
 // lagMs returns replica.lag.time.max.ms.
 func (s *Set) lagMs() int64 { return s.o.Replication.LagTimeMax.Milliseconds() }
@@ -218,7 +220,7 @@ func (s *Set) lagMs() int64 { return s.o.Replication.LagTimeMax.Milliseconds() }
 // previous leader, which is unaware of the election and serves clients until its session expires. Until then, the high
 // watermark must not advance beyond that member's log (KIP-207).
 func (s *Set) firstFetchTimeoutMs() int64 {
-	return max(s.lagMs(), s.o.Replication.SessionTimeout.Milliseconds())
+	return max(s.lagMs(), s.sessionMs())
 }
 
 // brokerEpochOf returns the epoch of a broker's latest registration, or -1 if it is unknown.

@@ -136,6 +136,15 @@ func (s *shardLog) Committed(epoch int32) int64 {
 	return s.committed
 }
 
+// Confirm implements shard.Confirmer.
+func (s *shardLog) Confirm(epoch int32, done func(error)) { s.p.Confirm(epoch, done) }
+
+// HoldsLease implements shard.Leaseholder.
+func (s *shardLog) HoldsLease() bool { return s.p.HoldsLease() }
+
+// Confirmable implements shard.Leaseholder.
+func (s *shardLog) Confirmable() bool { return s.p.Confirmable() }
+
 // DeleteBefore implements shard.PrefixDeleter. The new start offset need not be persisted immediately, because records
 // restored by a crash are simply replayed again.
 func (s *shardLog) DeleteBefore(epoch int32, offset int64) error {

@@ -58,7 +58,7 @@ func (p *Partition) Readable(committedOnly bool) (epoch int32, start, end int64,
 	if err != nil {
 		return -1, 0, 0, err
 	}
-	if !p.topic.set.alive() {
+	if !p.serves(l) {
 		return l.epoch, 0, 0, ErrNotLeader
 	}
 	if err := p.load(); err != nil {

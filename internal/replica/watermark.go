@@ -1,10 +1,6 @@
 package replica
 
-import (
-	"slices"
-
-	"github.com/brolga-io/brolga/internal/wire"
-)
+import "github.com/brolga-io/brolga/internal/wire"
 
 // HighWatermark returns this replica's high watermark, the exclusive offset up to which records are known to be
 // committed.
@@ -108,7 +104,7 @@ func (p *Partition) raiseLocked(l *leadership) (moved bool) {
 // proposed for it, or is about to join it (Kafka's maximal ISR and shouldWaitForReplicaToJoinIsr), and while r may still act as
 // the leader.
 func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
-	if slices.Contains(l.isr, r.id) || p.pending != nil && p.pending.joining == r.id {
+	if p.inMaximalISRLocked(l, r.id) {
 		return true
 	}
 	if r.deposedMs != never {

@@ -100,6 +100,15 @@ type Confirmer interface {
 	Confirm(epoch int32, done func(err error))
 }
 
+// Leaseholder is implemented by a Confirmer, such as a partition, whose leader usually needs no confirmation because it has a session
+// with the controller.
+type Leaseholder interface {
+	// HoldsLease reports whether no other leader can have committed a record by now.
+	HoldsLease() bool
+	// Confirmable is false if the broker is fenced, or if a confirmation is unlikely to succeed. Requests are then rejected.
+	Confirmable() bool
+}
+
 // Preparer is implemented by a log whose records may not all be available when its replica is elected. The shard stays in the
 // loading state until they are.
 type Preparer interface {

@@ -20,9 +20,6 @@ type PartitionsOptions[M CoordinatorMachine] struct {
 	Runtime *Runtime
 	// Count returns the topic's partition count, or the configured count if the topic does not exist yet.
 	Count func() int32
-	// Alive returns false while this broker may have been fenced without noticing, for example after its process was
-	// paused. No requests are served during that time. If nil, the broker is always considered alive.
-	Alive func() bool
 	// CommitTimeoutMs is how long a response waits for its records to be committed.
 	CommitTimeoutMs int64
 	// Ledger limits the memory of the machines. It may be nil.
@@ -149,13 +146,11 @@ func (p *Partitions[M]) At(number int32) (*Partition[M], wire.ErrorCode) {
 	if p.closed {
 		return nil, wire.CoordinatorNotAvailable
 	}
-	if p.o.Alive != nil && !p.o.Alive() {
+	part := p.byNumber[number]
+	if part == nil || part.Shard.lease != nil && !part.Shard.lease.Confirmable() {
 		return nil, wire.NotCoordinator
 	}
-	if part := p.byNumber[number]; part != nil {
-		return part, wire.None
-	}
-	return nil, wire.NotCoordinator
+	return part, wire.None
 }
 
 // All returns every partition that this broker leads or has led, sorted by number. Callers submit work in this order, which must not

@@ -28,7 +28,8 @@ type Options struct {
 type Shard struct {
 	rt         *Runtime
 	log        Log
-	confirmer  Confirmer // nil if the log needs no confirmation
+	confirmer  Confirmer   // nil if the log needs no confirmation
+	lease      Leaseholder // nil if the log has no lease
 	machine    Machine
 	loadFailed func(epoch int32, err error)
 
@@ -75,6 +76,7 @@ func New(rt *Runtime, o Options) *Shard {
 	s := &Shard{rt: rt, log: o.Log, machine: o.Machine, loadFailed: o.LoadFailed, notLeading: ErrNotLeader}
 	s.loadRetry = sched.Backoff{Min: time.Second, Max: time.Minute}
 	s.confirmer, _ = o.Log.(Confirmer)
+	s.lease, _ = o.Log.(Leaseholder)
 	s.log.OnCommit(s.wakeCommit)
 	return s
 }

@@ -27,7 +27,7 @@ type Config struct {
 	PruneIntervalMs int64
 }
 
-// Options configures a Coordinator. Alive and Log may be nil.
+// Options configures a Coordinator. Log may be nil.
 type Options struct {
 	Runtime *shard.Runtime
 	Config  Config
@@ -37,9 +37,7 @@ type Options struct {
 	// Partitions returns the number of partitions of __share_group_state or, before the topic
 	// exists, share.coordinator.state.topic.num.partitions.
 	Partitions func() int32
-	// Alive returns false while this broker may have been fenced without noticing.
-	Alive func() bool
-	Log   *slog.Logger
+	Log        *slog.Logger
 }
 
 // Coordinator stores the state of the share partitions whose partition of __share_group_state this broker leads. Its
@@ -56,7 +54,7 @@ func New(o Options) *Coordinator {
 	}
 	c := &Coordinator{o: o}
 	c.partitions = shard.NewPartitions(shard.PartitionsOptions[*machine]{
-		Runtime: o.Runtime, Count: o.Partitions, Alive: o.Alive, CommitTimeoutMs: o.Config.WriteTimeoutMs,
+		Runtime: o.Runtime, Count: o.Partitions, CommitTimeoutMs: o.Config.WriteTimeoutMs,
 		New: func(number int32) *machine { return newMachine(number, &c.o) },
 		LoadFailed: func(number, epoch int32, err error) {
 			o.Log.Error("Failed to load share partition state; it remains unavailable", "topic", metadata.ShareStateTopic,

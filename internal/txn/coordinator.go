@@ -54,10 +54,7 @@ type Options struct {
 	Partitions func() int32
 	IDs        *ProducerIDs
 	Sender     Sender
-	// Alive returns false while this broker may have been fenced without noticing. If nil, the broker is always
-	// considered alive.
-	Alive func() bool
-	Log   *slog.Logger
+	Log        *slog.Logger
 }
 
 // Coordinator coordinates the transactional IDs whose partition of __transaction_state this broker leads. Its request
@@ -81,7 +78,7 @@ func New(o Options) *Coordinator {
 	c.markers = newMarkerChannel(o.Runtime, o.Sender)
 	c.ledger = shard.NewLedger(shard.LedgerOptions{Budget: o.Stored, IDs: "transactional IDs", IDBytes: idBytes})
 	c.partitions = shard.NewPartitions(shard.PartitionsOptions[*machine]{
-		Ledger: c.ledger, Runtime: o.Runtime, Count: o.Partitions, Alive: o.Alive, CommitTimeoutMs: o.Config.CommitTimeoutMs,
+		Ledger: c.ledger, Runtime: o.Runtime, Count: o.Partitions, CommitTimeoutMs: o.Config.CommitTimeoutMs,
 		New: func(number int32) *machine { return newMachine(number, &c.o, c.markers) },
 		LoadFailed: func(number, epoch int32, err error) {
 			o.Log.Error("Failed to load transactional IDs; they remain "+

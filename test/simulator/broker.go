@@ -64,6 +64,12 @@ func (r *registrar) alive() bool {
 	return r.lastHeartbeat >= 0 && r.unfenced && r.p.w.now()-r.lastHeartbeat < session
 }
 
+// fenced reports whether the last heartbeat response or the metadata says that this broker is fenced.
+func (r *registrar) fenced() bool {
+	image := r.p.feed.image
+	return !r.unfenced || !r.registered(image) || image.Broker(r.p.node.id).Fenced
+}
+
 // callController sends a request to the node that p believes to be the active controller.
 func (p *process) callController(
 	what string, handle func(c *controller.Controller, caller controller.Caller) (any, error), done func(response any, err error),
@@ -79,6 +85,10 @@ func (p *process) callController(
 func (w *simulation) callController(from int32, sender *process, to int32, what string,
 	handle func(c *controller.Controller, caller controller.Caller) (any, error), done func(response any, err error)) {
 	w.request(from, sender, to, what, requestLimit, func(p *process, reply func(any)) {
+		if w.net.quorumCut(from, to) {
+			reply(errLost)
+			return
+		}
 		caller := controller.Caller{Version: 99, Broker: controller.NoBroker, InProcess: from == p.node.id}
 		p.call(func() {
 			response, err := handle(p.controller, caller)

@@ -87,6 +87,7 @@ func (c *client) pause(least, most time.Duration) time.Duration {
 
 // produced is the response to a Produce request with one batch.
 type produced struct {
-	code   wire.ErrorCode
-	offset int64
+	durable bool // the leader had no session with the controller, so it may not lose the batch even with acks=1
+	code    wire.ErrorCode
+	offset  int64
 }

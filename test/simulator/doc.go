@@ -33,6 +33,7 @@
 //     mirror_checks.go.
 //   - handover adds the faults that make a leader hand over.
 //   - paced gives the share group a retry backoff and a delivery delay.
+//   - outage cuts all or some brokers off from the controllers, alone and together with other faults.
 //
 // # Scope
 //

@@ -40,6 +40,8 @@ func (w *simulation) plan() {
 		all = append(all, tieredFaults()...)
 	} else if w.run.Handover {
 		all = append(all, fault{"full disk", 25, fullDisk}, fault{"dispute", 25, groundlessDispute})
+	} else if w.run.Outages {
+		all = append(all, outageFaults()...)
 	}
 	weights := 0
 	for _, f := range all {

@@ -12,6 +12,8 @@ type network struct {
 	cut  map[link]bool
 	loss float64       // probability that a message is lost
 	slow time.Duration // maximum additional latency of each link
+	// noControllers has the nodes that lose their Raft messages and their requests to controllers.
+	noControllers map[int32]bool
 }
 
 type link struct{ from, to int32 }
@@ -32,7 +34,20 @@ func (n *network) set(from, to int32, cut bool) {
 	n.cut[link{from, to}] = cut
 }
 
-func (n *network) heal() { n.cut, n.loss, n.slow = nil, 0, 0 }
+// setControllers connects nodes to the controllers, or disconnects them.
+func (n *network) setControllers(nodes []*node, connected bool) {
+	if n.noControllers == nil {
+		n.noControllers = map[int32]bool{}
+	}
+	for _, node := range nodes {
+		n.noControllers[node.id] = !connected
+	}
+}
+
+// quorumCut reports whether two nodes cannot exchange messages of the controllers.
+func (n *network) quorumCut(from, to int32) bool { return n.noControllers[from] || n.noControllers[to] }
+
+func (n *network) heal() { n.cut, n.loss, n.slow, n.noControllers = nil, 0, 0, nil }
 
 // delay returns the latency for a message.
 func (n *network) delay() time.Duration {

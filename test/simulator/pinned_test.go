@@ -39,6 +39,11 @@ func (r Run) paced() Run {
 	return r
 }
 
+func (r Run) withOutages() Run {
+	r.Outages = true
+	return r
+}
+
 func (r Run) lasting(d time.Duration) Run {
 	r.Span = d
 	return r

@@ -178,7 +178,7 @@ func (p *process) newGroups() *group.Coordinator {
 		},
 		StreamsGroup: streamsConfig, ShareStates: p.persister, ListOffsets: p.listOffsets,
 		Partitions:      func() int32 { return int32(p.static.Int("offsets.topic.num.partitions")) },
-		MaxMessageBytes: func() int { return 1 << 20 }, NewUUID: p.newUUID, Alive: p.registrar.alive,
+		MaxMessageBytes: func() int { return 1 << 20 }, NewUUID: p.newUUID,
 		RestoredEnd: func(number int32) int64 { return p.replicas.RestoredEnd(p.feed.image, metadata.OffsetsTopic, number) },
 	})
 }
@@ -190,7 +190,7 @@ func (p *process) buildReplicas() {
 		AlterPartition: func(*wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error) {
 			panic("BUG: AlterPartition called on a stepped Set")
 		},
-		BrokerEpoch: func() int64 { return p.registrar.epoch }, Alive: p.registrar.alive, Stepper: p,
+		BrokerEpoch: func() int64 { return p.registrar.epoch }, Alive: p.registrar.alive, Fenced: p.registrar.fenced, Stepper: p,
 		Replication: replica.ReplicationConfig{WaitMax: 300 * time.Millisecond, BackoffMax: 200 * time.Millisecond,
 			LagTimeMax: p.w.run.lag(), SessionTimeout: session, FetchMaxBytes: p.w.run.fetchBytes()},
 	}

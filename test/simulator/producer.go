@@ -31,6 +31,7 @@ type producer struct {
 
 // sentBatch is a batch, with the indexes of its records in the history.
 type sentBatch struct {
+	durable  bool // see produced
 	b        []byte
 	first, n int
 	inFlight bool
@@ -171,6 +172,7 @@ func (p *producer) handleResponse(s *sentBatch, got produced) {
 	switch {
 	case got.code == wire.None:
 		p.w.note("acked %s at %d", p.w.seen.h.Produces[s.first].Value, got.offset)
+		s.durable = got.durable
 		p.record(s, history.OK, got.offset)
 	case !p.idempotent && got.code == wire.NotEnoughReplicas && s.tries == 1:
 		p.record(s, history.Failed, -1)
@@ -201,12 +203,12 @@ func (p *producer) retry(tries int) {
 	})
 }
 
-// record records the outcome of a batch. Only acks=all guarantees durability.
+// record records the outcome of a batch. With acks=1, only a leader without a session guarantees durability.
 func (p *producer) record(s *sentBatch, outcome history.Outcome, offset int64) {
 	for i := range s.n {
 		r := &p.w.seen.h.Produces[s.first+i]
 		r.Ended = p.w.now()
-		if outcome == history.OK && p.all {
+		if outcome == history.OK && (p.all || s.durable) {
 			r.Outcome, r.Offset = outcome, offset+int64(i)
 		}
 	}

@@ -106,6 +106,14 @@ func (q *quorum) campaign() {
 	must(q.rn.Campaign())
 }
 
+// resign makes a leader step down, as a real one does when it has lost its majority. Only a later term makes the Raft core do that here.
+func (q *quorum) resign() {
+	if q.leads {
+		me := uint64(q.p.node.id)
+		q.receive(&raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(me%voters + 1), To: new(me), Term: new(q.term + 1)})
+	}
+}
+
 // receive processes a message from another node.
 func (q *quorum) receive(m *raftpb.Message) {
 	switch m.GetType() {
@@ -151,7 +159,9 @@ func (q *quorum) stored(rd raft.Ready) {
 	}
 	for _, m := range rd.Messages {
 		to := int32(m.GetTo())
-		q.p.w.send(q.p.node.id, to, "raft", func(p *process) { p.quorum.receive(m) })
+		if !q.p.w.net.quorumCut(q.p.node.id, to) {
+			q.p.w.send(q.p.node.id, to, "raft", func(p *process) { p.quorum.receive(m) })
+		}
 		if m.GetType() == raftpb.MsgSnap {
 			q.rn.ReportSnapshot(m.GetTo(), raft.SnapshotFinish)
 		}

@@ -135,15 +135,27 @@ func (r *reader) queryEndOffset(leader int32, then func()) {
 	invoked, id := r.w.now(), r.topicID
 	r.w.request(r.id, nil, leader, "end", requestLimit, func(p *process, reply func(any)) {
 		part, err := p.replicas.FindByID(p.feed.image, id, r.number)
-		var found replica.FoundOffset
-		if err == nil {
-			found, err = part.OffsetFor(replica.OffsetQuery{Timestamp: replica.LatestTimestamp, LeaderEpoch: -1})
+		respond := func(err error) {
+			var found replica.FoundOffset
+			if err == nil {
+				found, err = part.OffsetFor(replica.OffsetQuery{Timestamp: replica.LatestTimestamp, LeaderEpoch: -1})
+			}
+			if err == nil {
+				r.w.note("node %d: %s-%d ends at %d in epoch %d", p.node.id, r.topic, r.number, found.Offset, found.LeaderEpoch)
+				reply(found)
+			} else {
+				reply(codeOf(err))
+			}
 		}
-		if err == nil {
-			r.w.note("node %d: %s-%d ends at %d in epoch %d", p.node.id, r.topic, r.number, found.Offset, found.LeaderEpoch)
-			reply(found)
-		} else {
-			reply(codeOf(err))
+		switch {
+		case err != nil || p.replicas.Alive():
+			respond(err)
+		case part.Confirmable():
+			epoch, _ := part.Leads()
+			part.Confirm(epoch, respond)
+			p.wakeFetches()
+		default:
+			respond(replica.ErrNotLeader)
 		}
 	}, func(response any, err error) {
 		end, ok := response.(replica.FoundOffset)

@@ -34,6 +34,8 @@ type Run struct {
 	Mirrored bool
 	// Paced gives the share group a retry backoff and a delivery delay.
 	Paced bool
+	// Outages adds outages of the controllers: first one alone, and then together with other faults.
+	Outages bool
 
 	Nodes      int  // 3 to 5
 	Fsync      bool // log.durability=fsync
@@ -89,6 +91,9 @@ func (r Run) String() string {
 	}
 	if r.Paced {
 		s += ".paced()"
+	}
+	if r.Outages {
+		s += ".withOutages()"
 	}
 	if r.Only != nil {
 		s += ".only(" + strings.Trim(strings.ReplaceAll(fmt.Sprint(r.Only), " ", ", "), "[]") + ")"
@@ -153,6 +158,9 @@ func (w *simulation) runPhases() {
 	if !w.await(20*time.Second, w.clients.ready) {
 		w.fail("the cluster failed to start: %s", w.unfinished())
 		return
+	}
+	if w.run.Outages {
+		w.surviveOutage()
 	}
 	w.plan()
 	w.runUntil(w.now() + w.run.Span)

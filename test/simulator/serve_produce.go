@@ -35,13 +35,21 @@ func (p *process) serveProduce(req *produceRequest, reply func(any)) {
 		reject(err)
 		return
 	}
+	if !p.registrar.alive() {
+		respond := reply
+		reply = func(response any) {
+			r := response.(produced)
+			r.durable = true
+			respond(r)
+		}
+	}
 	p.maybePreempt("commit", func() {
 		if err := part.Commit(); err != nil {
 			reject(err)
 			return
 		}
 		p.wakeFetches()
-		if !req.all {
+		if !req.all && !at.MustReplicate {
 			reply(produced{offset: at.BaseOffset})
 			return
 		}

@@ -110,7 +110,7 @@ func (p *process) listOffsets(q *wire.ListOffsetsRequest) *wire.ListOffsetsRespo
 
 func (p *process) newShareStates() *share.Coordinator {
 	return share.New(share.Options{
-		Runtime: p.runtime, Partitions: func() int32 { return shareStates }, Alive: p.registrar.alive,
+		Runtime: p.runtime, Partitions: func() int32 { return shareStates },
 		Config: share.Config{UpdatesPerSnapshot: 20, WriteTimeoutMs: 1000, SnapshotAfterMs: 3000, PruneIntervalMs: 1500},
 		Exists: func(topic wire.UUID, number int32) bool {
 			t := p.feed.image.TopicByID(topic)

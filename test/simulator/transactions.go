@@ -24,7 +24,7 @@ func (p *process) buildTransactions() {
 	_, err := ids.Next() // prefetch a block, so that no request is needed later
 	must(err)
 	p.txns = txn.New(txn.Options{
-		Runtime: p.runtime, Image: image, IDs: ids, Sender: txnSender{p}, Alive: p.registrar.alive,
+		Runtime: p.runtime, Image: image, IDs: ids, Sender: txnSender{p},
 		Partitions: func() int32 { return transactionPartitions },
 		Config:     txn.Config{MaxTimeoutMs: 60_000, ExpirationMs: 7 * 24 * 3_600_000, ExpirationCheckMs: 3_600_000, CommitTimeoutMs: 2_000},
 	})

@@ -8,7 +8,7 @@
 //
 // # Invariants
 //
-//   - A broker considers itself fenced if it has had no heartbeat response for a session timeout.
+//   - A broker assumes that it may be fenced if it has had no heartbeat response for a session timeout.
 //   - A probe reports a broker as dead only if its port refuses two connections, which neither a frozen process nor a
 //     network failure causes.
 //

@@ -117,6 +117,11 @@ func (r *Registrar) Alive() bool {
 	return at >= 0 && !r.Fenced.Load() && time.Since(r.begin)-time.Duration(at) < r.Session
 }
 
+// KnowsFenced reports whether the broker is fenced according to its last heartbeat response or its metadata. Every broker starts fenced.
+func (r *Registrar) KnowsFenced() bool {
+	return r.aliveNs.Load() < 0 || r.Fenced.Load() || !r.Unfenced(r.Image())
+}
+
 // register requests a broker epoch until the controller assigns one. The backoff starts at 1 ms, because a single
 // controller becomes active about that quickly.
 func (r *Registrar) register() (epoch int64, err error) {
@@ -179,8 +184,8 @@ func (r *Registrar) recordFailure(err error) {
 		return
 	}
 	r.outageLogged = now
-	r.Log.Warn("Cannot reach the active controller; this broker cannot serve clients without it. Check that the controllers are running "+
-		"and that their addresses are correct",
+	r.Log.Warn("Cannot reach the active controller; this broker cannot start or learn of changes without it. Check that the "+
+		"controllers are running and that their addresses are correct",
 		"controllers", r.Controllers(), "duration", now.Sub(r.outageStart).Round(time.Second).String(), "err", err)
 }
 

@@ -15,8 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// A broker that is fenced, or has had no controller contact for a session timeout, must not serve clients from stale
-// state.
+// A broker that is fenced, or has had no controller contact for a session timeout, must not rely on its leaderships.
 func TestAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := NewRegistrar(RegistrarOptions{Session: 7 * time.Second})
