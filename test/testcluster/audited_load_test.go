@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -153,6 +154,13 @@ func (a *auditedLoad) produce(broker *kgo.Broker, id int32, acks int16, partitio
 			}
 		}
 	}
+}
+
+// acknowledgedSince reports whether a record of the partition has been acknowledged since the given time.
+func (a *auditedLoad) acknowledgedSince(since time.Duration, tp topicPartition, acks int16) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.ContainsFunc(a.new, func(ack acknowledgment) bool { return ack.at >= since && ack.topicPartition == tp && ack.acks == acks })
 }
 
 // verifyNew checks the records since the last call, commits the reader's position, and empties the trimmed topic.

@@ -15,6 +15,7 @@ const windowBytes = 512 << 10
 type stream struct {
 	n       *Network
 	link    link
+	port    int // the listener's
 	chunks  []chunk
 	bytes   int
 	last    time.Time // arrival time of the newest chunk
@@ -41,9 +42,9 @@ type conn struct {
 	moved         chan struct{}
 }
 
-func (n *Network) pairLocked(l link, near, far net.Addr) (*conn, *conn) {
-	there := &stream{n: n, link: l, changed: make(chan struct{})}
-	back := &stream{n: n, link: link{l.to, l.from}, changed: make(chan struct{})}
+func (n *Network) pairLocked(l link, near, far *net.TCPAddr) (*conn, *conn) {
+	there := &stream{n: n, link: l, port: far.Port, changed: make(chan struct{})}
+	back := &stream{n: n, link: link{l.to, l.from}, port: far.Port, changed: make(chan struct{})}
 	a := &conn{n: n, local: l.from, localAddr: near, remoteAddr: far, in: back, out: there, moved: make(chan struct{})}
 	b := &conn{n: n, local: l.to, localAddr: far, remoteAddr: near, in: there, out: back, moved: make(chan struct{})}
 	n.conns[a], n.conns[b] = struct{}{}, struct{}{}
@@ -86,7 +87,7 @@ func (s *stream) readLocked(p []byte) (n int, wait time.Duration, err error) {
 	if s.err == net.ErrClosed {
 		return 0, 0, s.err
 	}
-	if s.n.blockedLocked(s.link) {
+	if s.n.blockedLocked(s.link) || s.n.controllerCutLocked(s.link, s.port) {
 		if !s.counted && len(s.chunks) > 0 {
 			s.n.held, s.counted = s.n.held+1, true
 		}

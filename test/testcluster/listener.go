@@ -7,7 +7,7 @@ type listener struct {
 	n       *Network
 	host    string
 	address string
-	addr    net.Addr
+	addr    *net.TCPAddr
 	backlog chan *conn
 	closed  chan struct{}
 	ended   bool // guarded by n.mu

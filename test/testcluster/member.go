@@ -77,7 +77,7 @@ type process struct {
 // Address is the member's address for clients.
 func (m *Member) Address() string { return fmt.Sprintf("%s:9092", m.Host) }
 
-func (m *Member) controllerAddress() string { return fmt.Sprintf("%s:9093", m.Host) }
+func (m *Member) controllerAddress() string { return fmt.Sprintf("%s:%d", m.Host, controllerPort) }
 
 // format creates the member's directories: the data directory and a separate one for the
 // metadata.

@@ -29,6 +29,8 @@ type Network struct {
 	conns     map[*conn]struct{}
 	down      map[string]bool // hosts without power, which do not respond at all
 	nextPort  uint16
+	// noControllers has the hosts whose connections to and from controller listeners are blocked.
+	noControllers map[string]bool
 
 	// held is the number of reads and dials that were delayed by a fault.
 	held int
@@ -39,7 +41,7 @@ func NewNetwork(rng *rand.Rand, base time.Duration) *Network {
 	return &Network{
 		rng: rng, base: base, changed: make(chan struct{}), cut: map[link]bool{}, paused: map[string]bool{},
 		delay: map[link]time.Duration{}, listeners: map[string]*listener{}, conns: map[*conn]struct{}{},
-		down: map[string]bool{}, nextPort: 20_000,
+		down: map[string]bool{}, nextPort: 20_000, noControllers: map[string]bool{},
 	}
 }
 
@@ -62,6 +64,16 @@ func (n *Network) Split(a, b []string) {
 	}
 }
 
+// CutControllers blocks a host's connections to and from controller listeners. Replication and clients are unaffected.
+func (n *Network) CutControllers(host string) { n.set(func() { n.noControllers[host] = true }) }
+
+// controllerCutLocked reports whether CutControllers blocks a connection over a link to the given port.
+func (n *Network) controllerCutLocked(l link, port int) bool {
+	return port == controllerPort && (n.noControllers[l.from] || n.noControllers[l.to])
+}
+
+const controllerPort = 9093
+
 // Delay adds latency to the traffic from one host to another.
 func (n *Network) Delay(from, to string, d time.Duration) {
 	n.set(func() { n.delay[link{from, to}] = d })
@@ -74,10 +86,11 @@ func (n *Network) Pause(host string) { n.set(func() { n.paused[host] = true }) }
 // Resume ends Pause.
 func (n *Network) Resume(host string) { n.set(func() { delete(n.paused, host) }) }
 
-// Heal ends every Cut, Delay and Pause.
+// Heal ends every Cut, CutControllers, Delay and Pause.
 func (n *Network) Heal() {
 	n.set(func() {
 		clear(n.cut)
+		clear(n.noControllers)
 		clear(n.delay)
 		clear(n.paused)
 	})
@@ -206,7 +219,7 @@ func (n *Network) dialLocked(host, address string, waited time.Duration) (*conn,
 	to := hostOf(address)
 	l := n.listeners[address]
 	there, back := link{host, to}, link{to, host}
-	if n.cut[there] || n.cut[back] || n.down[to] || n.down[host] || n.paused[host] {
+	if n.cut[there] || n.cut[back] || n.down[to] || n.down[host] || n.paused[host] || l != nil && n.controllerCutLocked(there, l.addr.Port) {
 		return nil, -1, nil
 	}
 	if latency := 2*n.base + n.delay[there] + n.delay[back]; waited < latency {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"testing"
@@ -84,6 +85,11 @@ var ordinaryFaults = []struct {
 	{"a power failure", (*ordinaryDay).cutPower},
 	{"an isolated broker", (*ordinaryDay).isolate},
 	{"a broken link", (*ordinaryDay).breakLink},
+	{"an outage of the controllers", (*ordinaryDay).outage},
+	{"an outage and an isolated broker", func(d *ordinaryDay) {
+		d.outageWith(func(m *Member) { d.c.Net.Split([]string{m.Host}, d.c.others(m)) })
+	}},
+	{"an outage and a frozen broker", func(d *ordinaryDay) { d.outageWith(func(m *Member) { d.c.Net.Pause(m.Host) }) }},
 	{"a reassignment", (*ordinaryDay).reassign},
 	{"a reassignment and a restart", func(d *ordinaryDay) {
 		d.reassign()
@@ -177,6 +183,58 @@ func (d *ordinaryDay) breakLink() {
 	d.c.logf("cutting the link from node %d to node %d", ends[0].ID, ends[1].ID)
 	d.c.Net.Cut(ends[0].Host, ends[1].Host)
 	d.healNetwork(ends...)
+}
+
+// outage disconnects the controllers from each other and from the brokers. Every broker that leads a partition must keep acknowledging
+// records, and no leader may change.
+func (d *ordinaryDay) outage() {
+	before := d.c.leaderEpochs()
+	d.cutControllers()
+	time.Sleep(5 * time.Second)
+	since := d.c.now()
+	time.Sleep(2 * time.Second)
+	d.pause(10 * time.Second)
+	for p := range int32(partitionsPerTopic) {
+		for _, acks := range []int16{1, -1} {
+			if tp := (topicPartition{plainTopic, p}); !d.load.acknowledgedSince(since, tp, acks) {
+				d.c.failf("%s acknowledged no record with acks=%d during the outage", tp, acks)
+			}
+		}
+	}
+	d.c.Net.Heal()
+	time.Sleep(10 * time.Second)
+	if after := d.c.leaderEpochs(); !maps.Equal(before, after) {
+		d.c.failf("the leader epochs were %v before the outage, and %v after it", before, after)
+	}
+}
+
+// outageWith begins an outage before or after the controllers have reacted to the fault of one broker. Only safety is required.
+func (d *ordinaryDay) outageWith(fault func(*Member)) {
+	m := d.members(1)[0]
+	d.c.logf("node %d fails", m.ID)
+	fault(m)
+	d.pause(6 * time.Second)
+	d.cutControllers()
+	time.Sleep(4 * time.Second)
+	d.healNetwork(m)
+}
+
+func (d *ordinaryDay) cutControllers() {
+	d.c.logf("disconnecting the controllers")
+	for _, m := range d.c.Members {
+		d.c.Net.CutControllers(m.Host)
+	}
+}
+
+// leaderEpochs returns the leader epoch of every partition.
+func (c *Cluster) leaderEpochs() map[topicPartition]int32 {
+	epochs := map[topicPartition]int32{}
+	for t := range c.newestImage().Topics() {
+		for number, p := range t.Partitions() {
+			epochs[topicPartition{t.Name, number}] = p.LeaderEpoch
+		}
+	}
+	return epochs
 }
 
 // healNetwork ends a network fault after a while. The affected brokers need some more time to learn whether they still lead.
