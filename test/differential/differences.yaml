@@ -9,8 +9,8 @@
   reason: Partitions are unavailable for a shorter time.
 - name: isolated-broker
   section: Clusters
-  brolga: A broker that loses contact with the controller quorum [stops serving reads and writes](../operate/failover.md#controller-failures).
-  kafka: It continues with its last metadata.
+  brolga: A broker that loses contact with the controller quorum [serves only the partitions whose followers keep fetching](../operate/failover.md#controller-failures), and `acks=1` waits for replication.
+  kafka: It serves all its partitions as before.
   reason: Another broker may already lead its partitions.
 - name: request-limits
   section: Clusters
