@@ -48,7 +48,25 @@ func TestThrottledConsumersReadAllPartitions(t *testing.T) {
 	setQuota(t, dialRude(t, b.Address, "admin"), "client-id", "consumer_byte_rate", 7*size)
 	clients := []harness.Client{harness.Librdkafka()}
 	if harness.Full() {
-		clients = append(harness.Clients(), harness.Sarama(), harness.KafkaGo())
+		clients = append(harness.Clients(), harness.Sarama())
+		// kafka-go has a connection for each partition, and opens a new one after every throttled response. The broker cannot make
+		// those take turns, so the order is random. No partition may have to wait until another has been read to its end.
+		t.Run("kafka-go", func(t *testing.T) {
+			member := harness.Join(t, harness.KafkaGo(), b.Address, "kafka-go", topics)
+			defer member.Crash()
+			waittest.Eventually(t, time.Minute, func() error {
+				read := map[string]int{}
+				for _, r := range member.Records(t) {
+					if read[fmt.Sprint(r.Topic, r.Partition)]++; len(read) == 4 && slices.Min(slices.Collect(maps.Values(read))) == measured/8 {
+						return nil
+					}
+					if read[fmt.Sprint(r.Topic, r.Partition)] == backlog {
+						t.Fatalf("the records by partition are %v", read)
+					}
+				}
+				return fmt.Errorf("the records by partition are %v", read)
+			})
+		})
 	}
 	for _, client := range clients {
 		t.Run(client.Name(), func(t *testing.T) {
