@@ -24,6 +24,8 @@ type cleanedSegment struct {
 	group   []source
 	changed bool
 
+	hasEmptyBatch bool
+
 	f       vfs.File // nil until the output differs from the source
 	size    int64    // size of the segment so far
 	written int64    // bytes written to the file
@@ -47,6 +49,7 @@ func (o *cleanedSegment) add(h *batch.Header, raw []byte) error {
 	}
 	o.ix.addBatch(o.group[0].base, h, o.size, o.p.cfg.IndexIntervalBytes)
 	o.size += int64(len(raw))
+	o.hasEmptyBatch = o.hasEmptyBatch || h.Count == 0
 	if !o.changed {
 		return nil
 	}

@@ -39,6 +39,7 @@ func (l *Log) swapIn(group []source, o *cleanedSegment) error {
 	}
 	s := newSegment(base, o.size)
 	s.ix.Store(o.ix)
+	s.hasEmptyBatch.Store(o.hasEmptyBatch)
 	s.txnSum.Store(txnChecksum(0, encodeTxnIndex(o.aborted)))
 	h := l.env.FDs.add(o.f) // this reference keeps the file open until it has its final name
 	o.f = nil

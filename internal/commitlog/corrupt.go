@@ -207,6 +207,8 @@ func (v *segmentView) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (
 			return to, next, nil
 		case !batch.CheckCRC(rest[:h.Size()]):
 			return to, next, v.l.corrupt(v.s, to, next, "CRC mismatch")
+		case h.Count == 0:
+			v.s.hasEmptyBatch.Store(true)
 		}
 		epoch = h.PartitionLeaderEpoch
 		lastPos, lastOffset = to, next

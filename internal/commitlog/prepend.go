@@ -64,11 +64,13 @@ type prefixSegment struct {
 	runs                [][]byte
 	ix                  *indexes
 	txnIndex, producers []byte
+	hasEmptyBatch       bool
 }
 
 func (s *prefixSegment) add(h *batch.Header, raw []byte, indexInterval int64) {
 	s.ix.addBatch(s.base, h, s.size, indexInterval)
 	s.size, s.end = s.size+int64(len(raw)), h.NextOffset()
+	s.hasEmptyBatch = s.hasEmptyBatch || h.Count == 0
 	if n := len(s.runs); n > 0 {
 		if last := s.runs[n-1]; cap(last)-len(last) >= len(raw) && &last[:len(last)+1][len(last)] == &raw[0] {
 			s.runs[n-1] = last[:len(last)+len(raw)]
@@ -213,6 +215,7 @@ func (l *Log) checkPrefixFits(s *prefixSegment) error {
 func (l *Log) installPrefix(p *prefixSegment, path string) error {
 	s := newSegment(p.base, p.size)
 	s.ix.Store(p.ix)
+	s.hasEmptyBatch.Store(p.hasEmptyBatch)
 	s.txnSum.Store(txnChecksum(0, p.txnIndex))
 	if p.producers != nil {
 		l.recordSnapshot(p.base, p.producers)

@@ -28,6 +28,9 @@ type segment struct {
 	// loadedSize is the number of bytes that an earlier process wrote, of which reads have verified the first verifiedSize.
 	loadedSize   int64
 	verifiedSize atomic.Int64
+	// hasEmptyBatch is set before a read can return a batch without records: by whatever writes it, or by the verification of the bytes
+	// that an earlier process wrote (Env.VerifyFiles).
+	hasEmptyBatch atomic.Bool
 
 	// Guarded by Log.mu.
 	entry      *sealedSegment // nil until the manifest lists the segment
@@ -51,6 +54,7 @@ func (s *segment) successor(size int64) *segment {
 	next := newSegment(s.base, size)
 	next.txnSum.Store(s.txnSum.Load())
 	next.loadedSize = min(s.loadedSize, size)
+	next.hasEmptyBatch.Store(s.hasEmptyBatch.Load())
 	if e := s.corrupt.Load(); e != nil && e.Position < size {
 		next.corrupt.Store(e)
 		next.reported.Store(s.reported.Load())

@@ -21,6 +21,8 @@ type Slice struct {
 	tail     *tailCache // may have the batches; nil unless the reader follows the end of the log
 	pos      int64
 	n        int
+	kept     []extent // the contents, if OmitEmptyBatches has left holes in the n bytes
+	omitted  int      // the size of those holes
 
 	// FirstOffset is the base offset of the first batch, or the requested offset if no records lie between the two.
 	// NextOffset is the offset after the last batch. In an empty slice, both equal the requested offset.
@@ -110,7 +112,7 @@ func (s *Slice) source() io.ReaderAt {
 }
 
 // Len returns the number of bytes.
-func (s *Slice) Len() int { return s.n }
+func (s *Slice) Len() int { return s.n - s.omitted }
 
 // truncated reports whether the file may no longer hold the slice's batches. Check it after reading.
 func (s *Slice) truncated() bool {
@@ -131,6 +133,9 @@ func (s *Slice) truncated() bool {
 func (s *Slice) ReadAt(p []byte, off int64) (int, error) {
 	if off < 0 || off >= int64(s.n) {
 		return 0, io.EOF
+	}
+	if s.kept != nil {
+		return s.readKept(p, off)
 	}
 	short := int64(len(p)) > int64(s.n)-off
 	if short {
@@ -154,6 +159,10 @@ func (s *Slice) CopyTo(dst []byte) error {
 	if s.n == 0 {
 		return nil
 	}
+	if s.kept != nil {
+		_, err := s.readKept(dst[:s.Len()], 0)
+		return err
+	}
 	return s.copyAt(dst[:s.n], 0)
 }
 
@@ -171,14 +180,14 @@ func (s *Slice) copyAt(dst []byte, at int) error {
 
 // Bytes returns a copy of the slice's contents.
 func (s *Slice) Bytes() ([]byte, error) {
-	b := make([]byte, s.n)
+	b := make([]byte, s.Len())
 	return b, s.CopyTo(b)
 }
 
-// File returns the file and byte range to pass to sendfile. f is nil if the slice has no open OS file or was
-// truncated.
+// File returns the file and byte range to pass to sendfile. f is nil if the slice has no open OS file, has holes
+// or was truncated.
 func (s *Slice) File() (f *os.File, off int64, n int) {
-	if s.h == nil || s.truncated() {
+	if s.h == nil || s.kept != nil || s.truncated() {
 		return nil, 0, 0
 	}
 	return s.h.f.OSFile(), s.pos, s.n

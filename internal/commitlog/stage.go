@@ -239,6 +239,9 @@ func (l *Log) addLocked(b []byte, h *batch.Header, marker *markerInfo) {
 	list := l.segmentList()
 	s := list[len(list)-1]
 	l.recordEpochLocked(h)
+	if h.Count == 0 {
+		s.hasEmptyBatch.Store(true)
+	}
 	s.ix.Load().addBatch(s.base, h, s.size.Load()+l.staged.bytes, l.Config().IndexIntervalBytes)
 	if h.HasProducerID() {
 		l.updateProducersLocked(h, marker)
