@@ -5,7 +5,7 @@ import "math"
 // batchSpan is the information about a log batch that is needed to acquire its records.
 type batchSpan struct {
 	first, last int64
-	// skipped is set for a batch of an aborted transaction if the group uses read_committed.
+	// skipped is set for an empty batch, and for a batch of an aborted transaction if the group uses read_committed.
 	skipped bool
 	// marker is set for a transaction marker. As in Kafka, markers are acquired like records, because applications wait
 	// for their offsets to be acknowledged. The client acknowledges them as gaps.

@@ -171,6 +171,7 @@ func (f *fetchState) take(c *claim) bool {
 		c.records.Release()
 	} else {
 		c.records.Cut(from, to)
+		c.records.OmitEmptyBatches()
 		p.source.Sent(c.records.Len())
 		out := f.out.part(p.key.topic, p.key.number)
 		out.Records, out.Acquired, out.source = c.records, a.acquired, p.source
@@ -198,7 +199,8 @@ func (r *reader) read(records int64) (spans []span, err error) {
 		if err != nil {
 			return nil, err
 		}
-		b := batchSpan{h.BaseOffset, h.LastOffset(), !h.IsControl() && r.isAborted(&h), h.IsControl(), h.MaxTimestamp}
+		skipped := h.Count == 0 || (!h.IsControl() && r.isAborted(&h))
+		b := batchSpan{h.BaseOffset, h.LastOffset(), skipped, h.IsControl(), h.MaxTimestamp}
 		spans = append(spans, span{b, r.at, end})
 		n += int64(h.LastOffsetDelta) + 1
 		r.at = end

@@ -2,6 +2,7 @@ package share
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -439,6 +440,30 @@ func TestLongGap(t *testing.T) {
 		if took := time.Since(begin); took != 0 {
 			t.Errorf("it took %v", took)
 		}
+	})
+}
+
+func TestEmptyBatchesAreNeitherAcquiredNorSent(t *testing.T) {
+	withLeader(t, func(w *leaderEnv) {
+		w.produce(1)
+		for range 2 {
+			w.appendBatch(batch.AppendEmpty(nil, batch.Header{ProducerID: batch.NoProducerID}))
+		}
+		w.produce(1)
+		a := w.consumer("a")
+		a.wait = time.Second
+		got, err := a.fetch()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer got.Release()
+		b, err := got.Parts[0].Records.Bytes()
+		var sent []int64
+		err = errors.Join(err, batch.ForEach(b, func(h batch.Header, _ []byte) error {
+			sent = append(sent, h.BaseOffset)
+			return nil
+		}))
+		w.expect(fmt.Sprint(got.Parts[0].Acquired, sent, err), "[{0 0 1} {3 3 1}] [0 3] <nil>")
 	})
 }
 
