@@ -13,9 +13,9 @@ package api
 //	v18  high watermark of the fetching replica (KIP-1166)
 //
 // Differences from Kafka: an out-of-range response to a follower includes the leader's log start offset, which saves a request. A
-// failed remote read is KAFKA_STORAGE_ERROR. Followers must use version 15 or later. Batches are never truncated. An unknown isolation
-// level is INVALID_REQUEST. The maximum wait time is capped. Brokers report their condition to each other in tagged fields
-// (wire/private/tagged).
+// failed remote read is KAFKA_STORAGE_ERROR. Followers must use version 15 or later. Batches are never truncated, and a consumer gets an
+// empty batch only as the last one. An unknown isolation level is INVALID_REQUEST. The maximum wait time is capped. Brokers report their
+// condition to each other in tagged fields (wire/private/tagged).
 
 import (
 	"slices"

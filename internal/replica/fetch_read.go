@@ -183,7 +183,7 @@ func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
 	}
 	limit = max(min(limit, int(r.Part.maxBytes)), 0)
 	r.source = p
-	r.Records, r.Aborted, err = p.read(clientRead{offset: offset, end: end, maxBytes: limit, minOne: first,
+	r.Records, r.Aborted, err = f.readRecords(p, clientRead{offset: offset, end: end, maxBytes: limit, minOne: first,
 		committedOnly: f.committedOnly, sequential: r.Part.sequential, ready: f.downloaded})
 	if err == ErrDownloading {
 		f.downloading = true // the other partitions are not delayed

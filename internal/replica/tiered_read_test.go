@@ -101,6 +101,43 @@ func TestRemoteReadSkipsCompactionGaps(t *testing.T) {
 	}, 1, 2)
 }
 
+func TestRemoteReadOmitsEmptyBatches(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 1)
+		l.tier("t")
+		offset := int64(0)
+		for _, segment := range []string{"ee", "ereer", "ee"} {
+			for _, kind := range segment {
+				b := someBatch(fmt.Sprint(offset))
+				batch.SetBaseOffset(b, offset)
+				batch.SetLeaderEpoch(b, 0)
+				if h, _ := batch.ParseHeader(b); kind == 'e' {
+					b = batch.AppendEmpty(nil, h)
+				}
+				_, err := l.part(1, "t").log.AppendAsFollower(b)
+				l.must(errors.Join(err, l.part(1, "t").Commit()))
+				offset++
+			}
+			l.archive("t", 1)
+		}
+		l.mustProduce(1, "t", "9")
+		l.wantOffsets(1, 0, 9, 10)
+		for from, want := range map[int64]string{0: "[3 6]", 7: "[9]"} {
+			l.fetch(1, fetchRequest(from, "t"), func(results []FetchResult) {
+				b, err := results[0].Records.Bytes()
+				var got []int64
+				l.must(errors.Join(results[0].Err, err, batch.ForEach(b, func(h batch.Header, _ []byte) error {
+					got = append(got, h.BaseOffset)
+					return nil
+				})))
+				if fmt.Sprint(got) != want {
+					t.Errorf("from %d: batches at %v, want %s", from, got, want)
+				}
+			})
+		}
+	}, 1)
+}
+
 // KAFKA-16073, Redpanda 4624: readers at the local start see every record, while it keeps moving past them.
 func TestReadersRaceWithUploadsAndEvictions(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {

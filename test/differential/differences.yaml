@@ -238,6 +238,11 @@
   reason: The client learns both from its next metadata request.
   patterns:
     - {field: 'Fetch\.(NodeEndpoints|.*\.CurrentLeader\..*)', brolga: 'null|-1', response: FENCED_LEADER_EPOCH}
+- name: empty-batches
+  section: Topics
+  brolga: Of the batches that compaction has emptied, a consumer gets only one at the end of a response. Share consumers get none.
+  kafka: It sends all that it has kept, which are fewer.
+  reason: kafka-go and KafkaJS cannot read past some sequences of empty batches.
 - name: internal-topics
   section: Topics
   brolga: Clients cannot produce to internal topics.
