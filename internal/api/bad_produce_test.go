@@ -199,8 +199,7 @@ func TestProduceChecksProducerSequenceAndEpoch(t *testing.T) {
 		for version := int16(3); version <= 13; version++ {
 			b := newDataBroker(t)
 			b.topic("t", 1)
-			b.client().produce(version, produceTo("t", 0, 1, records("first"))) // an empty partition requires sequence 0
-			next := int64(1)
+			next := int64(0)
 			for pid, steps := range map[int64][]step{
 				777: {{"id never allocated, sequence 100", 0, 100, 1, 0, 0}},
 				778: {
@@ -236,26 +235,23 @@ func TestProduceChecksProducerSequenceAndEpoch(t *testing.T) {
 	})
 }
 
-// A producer has two batches in flight, and the broker learns of the topic between them (KAFKA-15591).
-func TestFirstBatchToNewTopicIsNotOvertaken(t *testing.T) {
+// A running producer continues its sequence when its topic is deleted and created again.
+func TestNewPartitionAcceptsAnySequence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
-		produce := func(sequence int32, want wire.ErrorCode) {
+		produce := func(want wire.ErrorCode) {
 			t.Helper()
 			o := batch.NoProducer()
-			o.ProducerID, o.ProducerEpoch, o.BaseSequence = 7, 0, sequence
+			o.ProducerID, o.ProducerEpoch, o.BaseSequence = 7, 0, 5
 			bld := batch.NewBuilder(o)
 			bld.Append(recordMs, nil, []byte("v"))
-			got := b.client().produce(12, produceTo("t", 0, 1, bld.Build(nil)))
-			if got.ErrorCode != want || want == wire.None && got.BaseOffset != int64(sequence) {
-				t.Fatalf("sequence %d: %s at offset %d, want %s", sequence, got.ErrorCode.Name(), got.BaseOffset, want.Name())
+			if got := b.client().produce(12, produceTo("t", 0, 1, bld.Build(nil))); got.ErrorCode != want {
+				t.Fatalf("got %s, want %s", got.ErrorCode.Name(), want.Name())
 			}
 		}
-		produce(0, wire.UnknownTopicOrPartition)
+		produce(wire.UnknownTopicOrPartition)
 		b.topic("t", 1)
-		produce(1, wire.OutOfOrderSequenceNumber)
-		produce(0, wire.None)
-		produce(1, wire.None)
+		produce(wire.None)
 	})
 }
 

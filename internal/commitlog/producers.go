@@ -131,7 +131,7 @@ func (ps *producers) check(h *batch.Header, origin Origin) error {
 		if h.ProducerID == ResetProducerID {
 			return fmt.Errorf("producer ID %d is reserved: %w", h.ProducerID, ErrInvalidProducerEpoch)
 		}
-		return nil // an unknown or expired producer may start at any sequence, unless Stage requires 0
+		return nil // an unknown or expired producer may start at any sequence
 	}
 	if h.ProducerEpoch < p.epoch {
 		return fmt.Errorf("producer %d has epoch %d, but the current epoch is %d: "+

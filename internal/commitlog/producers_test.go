@@ -17,7 +17,7 @@ func TestSequences(t *testing.T) {
 		seq   int32
 		n     int
 		err   error
-		dup   int64 // number of the producer's records before the repeated batch, or -1
+		dup   int64 // base offset of the repeated batch, or -1
 	}
 	const none = int64(-1)
 	for name, steps := range map[string][]step{
@@ -38,9 +38,6 @@ func TestSequences(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t)
 			l := w.open()
-			if _, err := l.Append(0, produced(8, 0, 0, 1, w.nowMs), AppendCheck{}); err != nil { // only an empty log requires sequence 0
-				t.Fatal(err)
-			}
 			for i, s := range steps {
 				end := l.EndOffset()
 				info, err := l.Append(0, produced(7, s.epoch, s.seq, s.n, w.nowMs), AppendCheck{})
@@ -54,7 +51,7 @@ func TestSequences(t *testing.T) {
 					}
 				case s.dup == none && (info.Duplicate || info.BaseOffset != end):
 					t.Fatalf("step %d: %+v", i, info)
-				case s.dup != none && (!info.Duplicate || info.BaseOffset != 1+s.dup || l.EndOffset() != end):
+				case s.dup != none && (!info.Duplicate || info.BaseOffset != s.dup || l.EndOffset() != end):
 					t.Fatalf("step %d: %+v, want a duplicate of %d", i, info, s.dup)
 				}
 			}
@@ -65,23 +62,6 @@ func TestSequences(t *testing.T) {
 
 // TestDuplicateOfAStagedBatch verifies that a retry that arrives before the original is committed gets the same offset
 // and depends on the same commit.
-func TestOnlyLogThatNeverHeldRecordsRequiresSequenceZero(t *testing.T) {
-	w := newTestEnv(t)
-	l := w.open()
-	if _, err := l.Append(0, produced(7, 0, 5, 1, w.nowMs), AppendCheck{}); !errors.Is(err, ErrOutOfOrderSequence) {
-		t.Fatalf("the second batch, before the first: %v", err)
-	}
-	if _, err := l.Append(0, produced(7, 0, 0, 5, w.nowMs), AppendCheck{}); err != nil {
-		t.Fatalf("the first batch: %v", err)
-	}
-	if err := errors.Join(l.AdvanceStartOffset(5), l.Close(true)); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := w.open().Append(0, produced(8, 0, 5, 1, w.nowMs), AppendCheck{}); err != nil {
-		t.Errorf("an unknown producer, after all records were deleted: %v", err)
-	}
-}
-
 func TestDuplicateOfAStagedBatch(t *testing.T) {
 	w := newTestEnv(t)
 	l := w.open()

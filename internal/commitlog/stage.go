@@ -15,7 +15,7 @@ type AppendCheck struct {
 	// NotFirst is set if the batch is known not to be its producer's first. It is rejected if the log has no state for
 	// the producer.
 	NotFirst bool
-	// FromZero requires an unknown producer to start at sequence 0 (KIP-890). A log that has never held a record always does.
+	// FromZero requires an unknown producer to start at sequence 0 (KIP-890).
 	FromZero bool
 	// Guarded requires a batch that begins a transaction to be verified; see Guard.
 	Guarded bool
@@ -99,10 +99,7 @@ func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error
 		if dup := l.duplicateLocked(&h, check.Origin); dup != nil {
 			return l.duplicateInfo(dup), nil
 		}
-		// A log that has never held a record cannot have forgotten a producer, so that producer's first batch is still to come. If a
-		// later one were accepted, the first would be rejected for ever (KAFKA-15591).
-		fromZero := check.FromZero || check.Origin == Client && l.next == 0
-		mustBeKnown := check.NotFirst || (fromZero && h.BaseSequence > 0)
+		mustBeKnown := check.NotFirst || (check.FromZero && h.BaseSequence > 0)
 		if mustBeKnown && l.producers.byID[h.ProducerID] == nil {
 			return AppendInfo{}, fmt.Errorf("unknown producer %d cannot start at sequence %d: "+
 				"%w", h.ProducerID, h.BaseSequence, ErrOutOfOrderSequence)

@@ -9,9 +9,11 @@ import (
 )
 
 // A producer with several requests in flight may have its first batch rejected, for example because the ISR is too
-// small or the leader was only just elected, and its second batch accepted. A log that has ever held a record accepts any
-// initial sequence from an unknown producer, so the first batch could then never be written (KAFKA-14359). To prevent this, a
-// partition tracks rejected batches and rejects later ones from the same producer until the first is retried.
+// small or the leader was only just elected, and its second batch accepted. A log accepts any initial sequence from an
+// unknown producer, so the first batch could then never be written (KAFKA-14359). To prevent this, a partition tracks
+// rejected batches and rejects later ones from the same producer until the first is retried. As in Kafka 4.4, the
+// race remains if the first batch arrives before the partition exists. Requiring sequence 0 in a new log would close it, but would also
+// stop the running producers of a topic that is created again.
 
 const (
 	maxRejected = 64

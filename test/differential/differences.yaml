@@ -249,15 +249,6 @@
   kafka: The client ID `__admin_client` can.
   reason: A client ID proves nothing.
 
-- name: first-sequence
-  section: Producers
-  brolga: >-
-    An idempotent producer must start at sequence 0 in a partition that has never held a record. If a topic is
-    recreated, Java producers recover, but librdkafka producers must be replaced.
-  kafka: It accepts any sequence, and then rejects the earlier batch indefinitely.
-  reason: Kafka has made the same change since 4.4 (KAFKA-15591).
-  patterns:
-    - {field: 'Produce\..*\.BaseOffset', kafka: '0', brolga: '-1', request: 'BaseSequence:[1-9]', extent: sequence}
 - name: transactional-gap
   section: Producers
   brolga: With KIP-890, a transactional producer's first batch in a partition must always have sequence 0.

@@ -15,6 +15,9 @@ import (
 //	produce ADDRESS [-P key=value]… TOPIC:CODEC…
 //	  produces the records on standard input (see Record.input) to each topic;
 //	  prints the topic, partition and offset of each, or "error", a name and a message
+//	send ADDRESS [-P key=value]… TOPIC
+//	  sends each line of standard input as a value, with one idempotent producer;
+//	  prints its offset or an error before it reads the next
 //	consume ADDRESS [-P key=value]… COUNT GROUP|- TOPIC…
 //	  prints the first COUNT records (see parseRecord)
 //	transform ADDRESS [-P key=value]… COUNT GROUP FROM TO ID
@@ -118,7 +121,7 @@ func Relay(t testing.TB, c Client, address string, w Transformation) (stop func(
 // KafkaGo returns segmentio/kafka-go. It sends only values, ignores props, and supports the produce and join commands.
 func KafkaGo() Client { return goDriver("kafka-go") }
 
-// Sarama returns IBM/sarama. It is like KafkaGo but also supports transform.
+// Sarama returns IBM/sarama. It is like KafkaGo but also supports send and transform.
 func Sarama() Client { return goDriver("sarama") }
 
 func goDriver(name string) driver {

@@ -3,10 +3,12 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"slices"
 	"strings"
 
@@ -33,6 +35,23 @@ func produceSarama(address, topic string, values [][]byte) error {
 			return err
 		}
 		printFields(topic, partition, offset)
+	}
+	return p.Close()
+}
+
+func sendSarama(address, topic string) error {
+	c := saramaConfig()
+	c.Producer.Idempotent, c.Net.MaxOpenRequests = true, 1
+	p, err := sarama.NewSyncProducer([]string{address}, c)
+	if err != nil {
+		return err
+	}
+	for in := bufio.NewScanner(os.Stdin); in.Scan(); {
+		if _, offset, err := p.SendMessage(&sarama.ProducerMessage{Topic: topic, Value: sarama.StringEncoder(in.Text())}); err != nil {
+			printFields(err)
+		} else {
+			printFields(offset)
+		}
 	}
 	return p.Close()
 }

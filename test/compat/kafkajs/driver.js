@@ -2,6 +2,7 @@
 // record format.
 'use strict'
 
+const readline = require('node:readline')
 const { admin } = require('./admin.js')
 const { Kafka, CompressionTypes, CompressionCodecs, Partitioners, logLevel } = require('kafkajs')
 const lz4 = require('lz4js')
@@ -105,6 +106,20 @@ async function produce(kafka, props, targets) {
   }
 }
 
+async function send(kafka, _props, [topic]) {
+  const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner, idempotent: true })
+  await producer.connect()
+  for await (const value of readline.createInterface({ input: process.stdin })) {
+    try {
+      const [sent] = await producer.send({ topic, messages: [{ value }] })
+      say(sent.baseOffset)
+    } catch (e) {
+      say(e.message)
+    }
+  }
+  await producer.disconnect()
+}
+
 async function consume(kafka, props, [count, group, ...topics]) {
   const consumer = kafka.consumer({ groupId: group === '-' ? `reader-${process.pid}` : group, maxBytes: 32 << 20, maxBytesPerPartition: 8 << 20 })
   await consumer.connect()
@@ -188,7 +203,7 @@ async function main() {
   }
   await addCodecs()
   const kafka = new Kafka({ brokers: bootstrap.split(','), clientId: 'kafkajs', logLevel: logLevel.NOTHING })
-  await { produce, consume, join, transform, admin }[command](kafka, props, rest)
+  await { produce, send, consume, join, transform, admin }[command](kafka, props, rest)
 }
 
 main().catch(e => {

@@ -53,6 +53,13 @@ def produce(conf, targets):
             sys.exit("not all records were delivered")
 
 
+def send(conf, rest):
+    producer = Producer({**conf, "enable.idempotence": True})
+    for line in sys.stdin:
+        producer.produce(rest[0], line.rstrip("\n"), on_delivery=lambda err, m: say(err or m.offset()))
+        producer.flush(60)
+
+
 def poll(consumer, seconds):
     m = consumer.poll(seconds)
     if m is None:
@@ -153,7 +160,9 @@ def main():
             conf[key] = value
         else:
             rest.append(arg)
-    {"produce": produce, "consume": consume, "join": join, "transform": transform, "admin": admin.run, "relay": relay.run}[command](conf, rest)
+    commands = {"produce": produce, "send": send, "consume": consume, "join": join, "transform": transform, "admin": admin.run,
+                "relay": relay.run}
+    commands[command](conf, rest)
 
 
 main()

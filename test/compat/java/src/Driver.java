@@ -46,6 +46,7 @@ public class Driver {
         }
         switch (args[0]) {
             case "produce": produce(props, rest); break;
+            case "send": send(props, rest.get(0)); break;
             case "consume": consume(props, rest); break;
             case "join": join(props, rest); break;
             case "transform": transform(props, rest); break;
@@ -72,6 +73,20 @@ public class Driver {
                     } catch (java.util.concurrent.ExecutionException e) {
                         out.println("error\t" + e.getCause().getClass().getSimpleName() + "\t" + e.getCause().getMessage());
                     }
+                }
+            }
+        }
+    }
+
+    static void send(Properties props, String topic) throws Exception {
+        props.put("enable.idempotence", "true");
+        BufferedReader in = new BufferedReader(new InputStreamReader(System.in));
+        try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(props, new ByteArraySerializer(), new ByteArraySerializer())) {
+            for (String line = in.readLine(); line != null; line = in.readLine()) {
+                try {
+                    out.println(producer.send(new ProducerRecord<>(topic, line.getBytes())).get().offset());
+                } catch (java.util.concurrent.ExecutionException e) {
+                    out.println(e.getCause());
                 }
             }
         }
