@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -49,4 +50,25 @@ func TestZombieIsFencedInOpenTransactionFromKafka(t *testing.T) {
 		w.wantCode("init", code, wire.ProducerFenced)
 		w.want("state", w.state("x"), "Ongoing 7/5")
 	})
+}
+
+// When a new producer initializes, Kafka keeps the transaction version of the one that it fences.
+func TestZombieIsFencedInEmptyTransactionFromKafka(t *testing.T) {
+	for _, previousID := range []int64{noProducerID, 7} { // Kafka 4.2 and 4.4
+		withEnv(t, func(w *testEnv) {
+			value := wire.TransactionLogValue{
+				ProducerId: 7, ProducerEpoch: 5, PreviousProducerId: previousID, NextProducerId: noProducerID,
+				NextProducerEpoch: noProducerEpoch, TransactionTimeoutMs: 60_000, TransactionStartTimestampMs: -1,
+				ClientTransactionVersion: 2,
+			}
+			_, code := shard.Execute(w.c.partitions, "x", func(_ *machine, t *shard.Operation) bool {
+				t.Append(shard.Record{Key: tombstone("x").Key, Value: wire.AppendCoordinatorValue(nil, &value, logValueVersion)})
+				return true
+			})
+			w.wantCode("store", code, wire.None)
+			_, code = w.c.InitProducerID(1, "x", 60_000, Producer{7, 4})
+			w.wantCode("init", code, wire.ProducerFenced)
+			w.want("state", w.state("x"), "Empty 7/5")
+		})
+	}
 }

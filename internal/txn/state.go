@@ -132,7 +132,7 @@ func (tx *transaction) recordIn(id string, version int16) shard.Record {
 	if tx.bumped {
 		v.ClientTransactionVersion = 2
 	}
-	if tx.status != empty {
+	if tx.status != empty || tx.bumped { // see fromLog
 		v.TransactionPartitions = []wire.TransactionLogValuePartitionsSchema{}
 	}
 	for _, p := range tx.partitions {
@@ -191,7 +191,9 @@ func fromLog(v *wire.TransactionLogValue) (*transaction, error) {
 		startMs: v.TransactionStartTimestampMs, updatedMs: v.TransactionLastUpdateTimestampMs,
 	}
 	// Kafka also stores the version in an open transaction, whose producer has evidently learned its epoch.
-	tx.bumped = v.ClientTransactionVersion >= 2 && tx.status != ongoing
+	// It even keeps it in the Empty state of a new producer, which has fenced the previous one. That record has null partitions,
+	// unlike the one that brolga writes when a producer bumps its own epoch.
+	tx.bumped = v.ClientTransactionVersion >= 2 && tx.status != ongoing && v.TransactionPartitions != nil
 	for _, t := range v.TransactionPartitions {
 		for _, number := range t.PartitionIds {
 			tx.partitions = append(tx.partitions, Partition{t.Topic, number})
