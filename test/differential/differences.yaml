@@ -39,6 +39,11 @@
   brolga: A voter cannot be unregistered, and its new address is stored only if the active controller can connect to it.
   kafka: Both are accepted.
   reason: Kafka has made the same changes since 4.4 (KAFKA-20865, KAFKA-20661).
+- name: broker-configs
+  section: Clusters
+  brolga: DescribeConfigs lists additional broker keys, which the [configuration reference](configuration.md) marks.
+  kafka: It lists only its own keys.
+  reason: They configure features that Kafka does not have.
 - name: rejected-push
   section: Clusters
   brolga: A client keeps pushing metrics after a terminating push was rejected, or after a push that decompressed to too many bytes.
@@ -121,6 +126,21 @@
     - {field: 'Share(Acknowledge|Fetch)\..*ErrorCode', kafka: 'INVALID_REQUEST|INVALID_RECORD_STATE', brolga: 'UNKNOWN_TOPIC_.*'}
     - {field: '\w+GroupHeartbeat\.ErrorCode', kafka: UNRELEASED_INSTANCE_ID, brolga: INVALID_REQUEST}
     - {field: 'ConsumerGroupHeartbeat\.ErrorCode', kafka: '.*_.*', brolga: INVALID_REGULAR_EXPRESSION, extent: sequence}
+- name: false-follower
+  section: Errors
+  brolga: A Fetch with a replica ID gets `CLUSTER_AUTHORIZATION_FAILED` unless it comes from that broker, even for a super user.
+  kafka: A super user gets `NOT_LEADER_OR_FOLLOWER` if the ID is not that of a follower.
+  reason: Only a follower may report its progress.
+- name: api-versions-during-login
+  section: Errors
+  brolga: An ApiVersions request that follows SaslHandshake during authentication closes the connection.
+  kafka: It gets `ILLEGAL_SASL_STATE` first.
+  reason: Clients ask for the versions before the handshake.
+- name: replica-not-available
+  section: Errors
+  brolga: Version 0 of Metadata reports no error for a partition that has a replica on a stopped broker.
+  kafka: It reports `REPLICA_NOT_AVAILABLE`.
+  reason: Later versions report no error either.
 - name: old-version-codes
   section: Errors
   brolga: An old version of a request never gets an error code that was added later.
@@ -238,6 +258,16 @@
   reason: The client learns both from its next metadata request.
   patterns:
     - {field: 'Fetch\.(NodeEndpoints|.*\.CurrentLeader\..*)', brolga: 'null|-1', response: FENCED_LEADER_EPOCH}
+- name: whole-batches
+  section: Topics
+  brolga: A Fetch whose size limit falls inside a batch returns only whole batches.
+  kafka: The response ends with a part of that batch.
+  reason: Clients discard the part.
+- name: follower-offsets
+  section: Topics
+  brolga: A follower rejects ListOffsets with `NOT_LEADER_OR_FOLLOWER`, even for the debugging replica ID, -2.
+  kafka: It serves that ID.
+  reason: Applications ask the leader.
 - name: empty-batches
   section: Topics
   brolga: Of the batches that compaction has emptied, a consumer gets only one at the end of a response. Share consumers get none.
@@ -583,6 +613,16 @@
       brolga: *generation
       history: *downgrade
       extent: sequence
+- name: empty-member-offset-fetch
+  section: Consumer, share and streams groups
+  brolga: Version 9 of OffsetFetch succeeds with an empty member ID and the member epoch -1.
+  kafka: It returns `UNKNOWN_MEMBER_ID`, and accepts only a null member ID.
+  reason: Neither identifies a member.
+- name: disabled-consumer-groups
+  section: Consumer, share and streams groups
+  brolga: After `group.version` has been lowered to 0, ConsumerGroupDescribe returns `GROUP_ID_NOT_FOUND`.
+  kafka: It returns `UNSUPPORTED_VERSION`.
+  reason: After either error, the Java admin client describes the group as a classic one.
 - name: classic-offset-fetch
   section: Consumer, share and streams groups
   brolga: OffsetFetch does not check the generation of a classic member in a consumer group.
