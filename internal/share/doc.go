@@ -31,6 +31,7 @@
 //   - An offset is skipped only if it was accepted or archived, or has no deliverable record. A record is never
 //     redelivered after its acceptance was confirmed to the member.
 //   - Waits are never persisted. A partition without sessions stays open while it would otherwise forget one.
+//   - A new session never continues the state of a deleted group, and the leader discards that state within a minute (verify.go).
 //   - There is no polling: any event that makes records available wakes the first waiting fetch.
 //
 // # Concurrency

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metrics"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -42,11 +43,12 @@ const (
 	errRemoteStorage = wire.KafkaStorageError
 )
 
-// StateStore is the client for the share coordinators. *Persister implements it. Both methods block for at most a few
+// StateStore is the client for the share coordinators. *Persister implements it. Its methods block for at most a few
 // seconds and return a row for each requested partition. COORDINATOR_NOT_AVAILABLE means that the outcome is unknown.
 type StateStore interface {
 	Read(*wire.ReadShareGroupStateRequest) *wire.ReadShareGroupStateResponse
 	Write(*wire.WriteShareGroupStateRequest) *wire.WriteShareGroupStateResponse
+	ReadSummary(*wire.ReadShareGroupStateSummaryRequest) *wire.ReadShareGroupStateSummaryResponse
 }
 
 // GroupConfig holds the dynamic settings of one share group.
@@ -110,6 +112,8 @@ type Leader struct {
 	byConn     map[Conn][]*session
 	failures   map[partitionKey]failures
 	closed     bool
+	// verification is the timer of verifyAll.
+	verification sched.Timer
 }
 
 // partitionKey identifies a share partition.
@@ -127,10 +131,12 @@ func NewLeader(o LeaderOptions) *Leader {
 	if o.Metrics == nil {
 		o.Metrics = new(metrics.Share)
 	}
-	return &Leader{
+	l := &Leader{
 		o: o, partitions: map[partitionKey]*partition{}, sessions: map[sessionKey]*session{}, byConn: map[Conn][]*session{},
 		failures: map[partitionKey]failures{},
 	}
+	l.scheduleVerification()
+	return l
 }
 
 // nowMs returns the monotonic time used for lock deadlines.
@@ -140,6 +146,7 @@ func (l *Leader) nowMs() int64 { return l.o.Runtime.MonotonicMs() }
 func (l *Leader) Close() {
 	l.mu.Lock()
 	l.closed = true
+	l.verification.Stop()
 	all := make([]*partition, 0, len(l.partitions))
 	for _, p := range l.partitions {
 		all = append(all, p)

@@ -367,6 +367,7 @@ func (s *fakeSource) lead(epoch int32) {
 type fakeStates struct {
 	mu          sync.Mutex
 	broken      bool
+	deleted     bool
 	leaderEpoch int32
 	stateEpoch  int32
 	start       int64
@@ -390,6 +391,8 @@ func (s *fakeStates) Read(q *wire.ReadShareGroupStateRequest) *wire.ReadShareGro
 	switch {
 	case s.broken:
 		r.ErrorCode = wire.CoordinatorNotAvailable
+	case s.deleted:
+		r.ErrorCode = wire.InvalidRequest
 	case req.LeaderEpoch < s.leaderEpoch:
 		r.ErrorCode = wire.FencedLeaderEpoch
 	}
@@ -402,6 +405,30 @@ func (s *fakeStates) Read(q *wire.ReadShareGroupStateRequest) *wire.ReadShareGro
 			{TopicId: q.Topics[0].TopicId, Partitions: []wire.ReadShareGroupStateResponsePartitionResult{r}},
 		},
 	}
+}
+
+func (s *fakeStates) ReadSummary(*wire.ReadShareGroupStateSummaryRequest) *wire.ReadShareGroupStateSummaryResponse {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	found := item{topic: testTopic, stateEpoch: s.stateEpoch, start: s.start}
+	if s.broken {
+		found = found.failed(wire.CoordinatorNotAvailable, "")
+	}
+	return summaryResponse([]item{found})
+}
+
+// delete deletes the group.
+func (s *fakeStates) delete() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.deleted, s.start, s.records = true, noOffset, nil
+}
+
+// create replaces the group with a new one of the same name.
+func (s *fakeStates) create(stateEpoch int32, start int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.deleted, s.stateEpoch, s.start, s.records = false, stateEpoch, start, nil
 }
 
 func (s *fakeStates) writeCount() int {

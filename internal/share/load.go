@@ -1,10 +1,6 @@
 package share
 
-import (
-	"errors"
-
-	"github.com/brolga-io/brolga/internal/wire"
-)
+import "github.com/brolga-io/brolga/internal/wire"
 
 // open starts loading the partition's state in the background.
 func (p *partition) open() {
@@ -37,8 +33,8 @@ func (p *partition) load() {
 		p.closeLocked(err)
 		return
 	}
-	p.r, p.stateEpoch = r, found.StateEpoch
-	p.l.forgetFailures(p.key, p.stateEpoch)
+	p.r, p.stateEpoch, p.stored = r, found.StateEpoch, stored{r.startWritten, r.end}
+	p.l.forgetFailures(p.key, found.StateEpoch, found.StartOffset)
 	p.reconfigureLocked()
 	for _, w := range p.waiting {
 		w.wake()
@@ -79,25 +75,6 @@ func (p *partition) begin(found *wire.ReadShareGroupStateResponsePartitionResult
 	req := p.request(found.StateEpoch, start, nil)
 	req.Topics[0].Partitions[0].DeliveryCompleteCount = 0 // allows the lag to be computed
 	return newRecords(start, nil), p.store(req)
-}
-
-// check closes the partition if its state epoch has changed, which happens when offsets are deleted or altered.
-func (p *partition) check() {
-	found, err := p.read()
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.checking = false
-	switch {
-	case p.closed != nil:
-	case err != nil && !errors.Is(err, wire.CoordinatorNotAvailable):
-		p.closeLocked(err)
-	case err == nil && found.StateEpoch != p.stateEpoch:
-		p.closeLocked(errStateReset)
-	default:
-		for _, w := range p.waiting {
-			w.wake()
-		}
-	}
 }
 
 // errStateReset closes a partition whose state was altered. Sessions continue with the new state.

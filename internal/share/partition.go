@@ -20,10 +20,11 @@ type partition struct {
 	// r is nil until the state has been read from the coordinator.
 	r          *records
 	stateEpoch int32
+	stored     stored
 	// closed is the reason why the partition was closed, such as a leader change, a state epoch change or topic
 	// deletion.
 	closed error
-	// checking is set while the state epoch is being verified with the coordinator.
+	// checking is set while the state is being verified with the coordinator.
 	checking bool
 	sessions int
 	stop     func() // stops watching the source
@@ -70,7 +71,7 @@ func (p *partition) addSession(epoch int32) bool {
 	}
 	p.sessions++
 	if p.r != nil && !p.checking {
-		// The offsets may have been altered while an earlier member's connection was still open.
+		// The offsets may have been altered, or the group deleted, since the state was loaded.
 		p.checking = p.l.start(p.check)
 	}
 	return true

@@ -143,11 +143,12 @@ func (p *partition) noteFailuresLocked() {
 	l.failures[p.key] = f
 }
 
-// forgetFailures discards the failures from before a share partition's offsets were altered or deleted.
-func (l *Leader) forgetFailures(key partitionKey, stateEpoch int32) {
+// forgetFailures discards the failures from before a share partition's offsets were altered or deleted, given its current state
+// epoch and start offset. A state without a start offset has delivered nothing, whatever its epoch.
+func (l *Leader) forgetFailures(key partitionKey, stateEpoch int32, start int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.failures[key].stateEpoch != stateEpoch {
+	if l.failures[key].stateEpoch != stateEpoch || start == noOffset {
 		delete(l.failures, key)
 	}
 }

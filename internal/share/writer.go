@@ -59,7 +59,10 @@ func (p *partition) write() {
 			p.closeLocked(err)
 			break
 		}
-		p.written = written
+		p.written, p.stored.start = written, start
+		if n := len(changed); n > 0 {
+			p.stored.end = max(p.stored.end, changed[n-1].last+1)
+		}
 		p.r.markPersisted()
 		if p.stalled {
 			p.stalled = false
