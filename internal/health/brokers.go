@@ -13,6 +13,8 @@ func (f *Failure) reason() string {
 	switch f.Kind {
 	case FailedRefused:
 		return "refused the connection (nothing is listening on that port)"
+	case FailedReset:
+		return "reset the connection (the broker may be starting or stopping)"
 	case FailedTimeout:
 		return "does not respond (the process is frozen or overloaded, or the network is partitioned)"
 	case FailedLookup:

@@ -79,6 +79,7 @@ var faults = []struct {
 		allWell + " Groups were not checked for stuck or slow consumers, because no broker has a built-in console that watches them.", ""},
 	{func(o *Observations) { fail(o, 2, FailedRefused); o.Quorum.Value.Voters[1].Behind = time.Minute },
 		"Broker 2 is down.", "kafka2:9092 refused the connection"},
+	{func(o *Observations) { fail(o, 2, FailedReset) }, "Broker 2 is down.", "may be starting"},
 	{func(o *Observations) { fail(o, 2, FailedTimeout).Leaders = 2 }, "Broker 2 is down.", "2 partitions are unavailable"},
 	{func(o *Observations) { o.Brokers.Value.List[1] = Broker{ID: 2, Fenced: true} }, "Broker 2 is down.", "heartbeats"},
 	{func(o *Observations) { o.Brokers.Value.List[1].Fenced = true }, "Broker 2 is fenced.", "starting"},

@@ -105,6 +105,7 @@ type FailureKind int
 const (
 	FailedOther FailureKind = iota
 	FailedRefused
+	FailedReset
 	FailedTimeout
 	FailedLookup
 	FailedCertificate // the server's certificate has expired

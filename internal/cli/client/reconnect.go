@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/sched"
@@ -86,6 +87,11 @@ func (c *Client) withBackoff(dial dialFunc) dialFunc {
 		}
 		return c.rejections.watch(conn), nil
 	}
+}
+
+// WasReset reports whether the peer has reset a connection, which a starting broker does.
+func WasReset(err error) bool {
+	return errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 
 // RootCause returns the text of the innermost error, without the operations and addresses

@@ -292,6 +292,8 @@ func classify(address string, err error) *health.Failure {
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		f.Kind = health.FailedRefused
+	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+		f.Kind = health.FailedReset
 	case errors.As(err, &lookup):
 		f.Kind = health.FailedLookup
 	case !expiredAt(err).IsZero():
