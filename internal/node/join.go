@@ -75,6 +75,9 @@ func (n *Node) join(ctx context.Context) error {
 	default:
 		n.publisher.seen = n.leaveQuorum
 	}
+	for _, l := range n.listeners { // they reset connections until serve is called
+		n.server.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
+	}
 	for _, l := range n.controllerListeners {
 		n.controllerServer.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
 	}

@@ -136,7 +136,7 @@ type Node struct {
 	accounts        *memory.Accounts
 	stopBackstop    chan struct{}
 	storageLoggedNs atomic.Int64 // time of the last warning from logStorageRetry, in Unix nanoseconds
-	// serving is set while the listeners accept connections.
+	// serving is set once the broker listeners serve requests.
 	serving     atomic.Bool
 	metrics     *metrics.Registry
 	metricsHTTP *web.Server

@@ -17,14 +17,11 @@ import (
 // forwardGrace is the time that forwarded requests have to complete during shutdown.
 const forwardGrace = 300 * time.Millisecond
 
-// serve starts accepting clients and logs Kafka's startup messages, which scripts wait for.
+// serve starts serving clients and logs Kafka's startup messages, which scripts wait for.
 func (n *Node) serve() error {
 	id, stored := n.cfg.NodeID(), n.brokerConfigsIn(n.publisher.Image())
 	if err := config.CheckStoredSecurity(n.cfg, stored.cluster, stored.broker); err != nil {
 		return err
-	}
-	for _, l := range n.listeners {
-		n.server.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
 	}
 	n.serving.Store(true)
 	if n.isBroker() {

@@ -24,6 +24,10 @@ func (s *Server) runAccept(name string, l net.Listener, security *Security) {
 		nc, err := l.Accept()
 		if err == nil {
 			backoff.Reset()
+			if s.cfg.Ready != nil && !s.cfg.Ready() {
+				reset(nc)
+				continue
+			}
 			if s.rejectOverQuota(nc, name) {
 				continue // it does not count against the other clients' creation rate
 			}
@@ -42,6 +46,15 @@ func (s *Server) runAccept(name string, l net.Listener, security *Security) {
 			return
 		}
 	}
+}
+
+// reset closes a connection so that its client tries another broker. franz-go would take an orderly close for wrong security
+// settings, and give up.
+func reset(nc net.Conn) {
+	if tcp, ok := nc.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0) // fails only if the connection has already ended
+	}
+	nc.Close()
 }
 
 // start serves a new connection, or closes it if it is not admitted.

@@ -20,8 +20,8 @@ func ClosedPort(t *testing.T) string {
 	return strconv.Itoa(port)
 }
 
-// AwaitPort waits until addr accepts connections.
+// AwaitPort waits until a server that is ready listens at addr.
 func AwaitPort(t *testing.T, addr string) {
 	t.Helper()
-	waittest.Eventually(t, waittest.Timeout, func() error { return proctest.Connect(addr) })
+	waittest.Eventually(t, waittest.Timeout, func() error { return proctest.Serves(addr) })
 }
