@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
 // GroupState is a group as the brokers have just described it. Rates and times are not set.
@@ -39,17 +40,24 @@ func (cl *Client) groupProblem(s *sampler.Group) error {
 	return cl.operation(target{route: "getGroup", group: s.Name}).commandError(s.Problem())
 }
 
-// Groups returns the groups that the user may list, sorted by name. complete is false if a coordinator is unavailable.
-func (cl *Client) Groups() (all []GroupState, complete bool, err error) {
+// Groups returns the groups that the user may list, sorted by name. missing is "" or a clause that says which groups could not be listed.
+func (cl *Client) Groups() (all []GroupState, missing string, err error) {
 	all, err = invoke(cl, target{route: "listGroups"}, func(c *operation) ([]GroupState, error) {
 		g, err := cl.k.LoadGroups(c)
 		if err != nil {
 			return nil, err
 		}
-		complete = !g.Incomplete
+		switch {
+		case len(g.Unanswered) == 1:
+			missing = "the groups of broker " + wording.IDs(g.Unanswered) + " are missing"
+		case len(g.Unanswered) > 1:
+			missing = "the groups of brokers " + wording.IDs(g.Unanswered) + " are missing"
+		case g.Incomplete:
+			missing = "the groups of an unavailable coordinator are missing"
+		}
 		return cl.groupStates(c, g)
 	})
-	return all, complete, err
+	return all, missing, err
 }
 
 // Group returns one group.

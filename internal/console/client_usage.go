@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"errors"
 	"time"
 )
 
@@ -14,15 +15,20 @@ type TopicUsage struct {
 }
 
 // TopicUsage returns the usage of the named topics, or of all if there are no names. Whatever the brokers deny, or do not report within
-// three seconds, is unknown, so that a broker that hangs does not hold up the rest of a command's result.
-func (cl *Client) TopicUsage(names ...string) map[string]TopicUsage {
+// three seconds, is unknown, so that a broker that hangs does not hold up the rest of a command's result. In the latter case, the
+// usage comes with an error.
+func (cl *Client) TopicUsage(names ...string) (_ map[string]TopicUsage, late error) {
 	ctx, cancel := context.WithTimeout(cl.ctx, min(cl.timeout, 3*time.Second))
 	defer cancel()
+	incomplete := errors.New("some record counts or sizes are missing, because a broker did not respond; run brolga doctor to find out why")
 	m, err := cl.k.LoadTopics(ctx, names...)
 	if err != nil {
-		return nil
+		return nil, incomplete
 	}
-	ends, dirs := cl.k.LoadUsage(ctx)
+	ends, dirs, unanswered := cl.k.LoadUsage(ctx)
+	if unanswered {
+		late = incomplete
+	}
 	all := map[string]TopicUsage{}
 	for _, t := range m.Topics {
 		var usage TopicUsage
@@ -35,5 +41,5 @@ func (cl *Client) TopicUsage(names ...string) map[string]TopicUsage {
 		}
 		all[t.Name] = usage
 	}
-	return all
+	return all, late
 }

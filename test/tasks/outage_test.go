@@ -51,6 +51,21 @@ func TestLostBroker(t *testing.T) {
 	}
 }
 
+// TestFrozenBroker uses a long session timeout, so that the metadata keeps listing the broker, as it does without a controller.
+func TestFrozenBroker(t *testing.T) {
+	t.Parallel()
+	cluster := fleet.Start(t, 3, "broker.session.timeout.ms=600000", "offsets.topic.num.partitions=3")
+	s := newShell(t, cluster.Bootstrap())
+	s.run("brolga topic create t -p 3; for g in a b c; do brolga group reset-offsets $g --topic t --to-latest -y; done")
+	s.exits(0, "brolga group list", "a classic.*b classic.*c classic")
+	cluster.Node(1).Freeze(t)
+	defer cluster.Node(1).Kill()
+	s.exits(0, "brolga topic list", "t 3")
+	s.exits(0, "brolga config --name log.retention.ms -b "+cluster.Bootstrap(), "log.retention.ms")
+	s.exits(1, "brolga group list --json", `("memberCount": 0.*){2}the groups of broker 1 are missing`)
+	s.exits(1, "brolga topic list --wide", "t 3 .*sizes are missing")
+}
+
 func TestGroupMemberSurvivesARestart(t *testing.T) {
 	t.Parallel()
 	cluster := fleet.Start(t, 1, "offsets.topic.replication.factor=1")

@@ -88,7 +88,8 @@ type Call struct {
 	unresolved    error // why Target is not set, during completion
 	failureCode   int
 	doubtRegistry bool // the registry and the brokers were selected separately, so they may not belong together
-	reached       bool
+	reached       nodeinfo.Reached
+	wrapDial      func(dialFunc) dialFunc // may be nil
 	printed       bool
 	closers       []func()
 }
@@ -172,7 +173,7 @@ func (s *Spec) run(c *Call, args []string) int {
 		}
 		// Errors of several partitions or groups have been merged as text by now.
 		symptom := regexp.MustCompile(`unreachable|unavailable|unable to dial|run brolga doctor`)
-		c.Target.BrokerLost = c.reached && err != nil && symptom.MatchString(err.Error())
+		c.Target.BrokerLost = c.reached.Servers != nil && err != nil && symptom.MatchString(err.Error())
 		return c.Report(err)
 	}
 	switch {

@@ -21,18 +21,20 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/web"
 )
 
 // Reachable returns nil if a broker responds and accepts the credentials, and otherwise an error that says what to do.
 func (c *Call) Reachable() error {
-	if c.reached || c.unresolved != nil {
+	if c.reached.Servers != nil || c.unresolved != nil {
 		return c.unresolved
 	}
-	err := nodeinfo.Reachable(c.Target.Servers, c.Target.Props)
-	c.reached = err == nil
+	var err error
+	c.reached, err = nodeinfo.Reachable(c.Target.Servers, c.Target.Props)
+	if c.reached.Brokers > 1 { // otherwise there is no other broker to turn to
+		c.wrapDial = (&unresponsive{timeout: firstResponseTimeout(c.Timeout, c.reached.Took)}).wrap
+	}
 	return c.withOrigin(err)
 }
 
@@ -57,9 +59,9 @@ func (c *Call) KafkaOptions() ([]kgo.Opt, error) {
 	if err := c.Reachable(); err != nil {
 		return nil, err
 	}
-	security, err := client.SecurityOptions(c.Target.Props, nil)
+	security, err := client.SecurityOptions(c.Target.Props, c.wrapDial)
 	return slices.Concat(security, adminapi.ClientOptions(), []kgo.Opt{
-		kgo.SeedBrokers(config.SplitList(c.Target.Servers)...),
+		kgo.SeedBrokers(c.reached.Servers...),
 		kgo.ClientID(cmp.Or(c.Target.Props["client.id"], "brolga-cli")),
 		kgo.RetryTimeout(c.Timeout),
 		kgo.AlwaysRetryEOF(), // the security settings work, so an EOF means a stopped broker behind a proxy or a mapped port

@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/config"
 )
 
 // ConnectionArgs holds the options for connecting to a cluster. They have the same names as in Kafka's tools.
@@ -63,18 +64,19 @@ func (a *ConnectionArgs) Open(env *process.Env, opts ...kgo.Opt) (*ClusterView, 
 	if err != nil {
 		return nil, err
 	}
-	if err := Reachable(a.Servers, props); err != nil {
+	found, err := Reachable(a.Servers, props)
+	if err != nil {
 		return nil, err
 	}
 	props.OrDefault("default.api.timeout.ms", "10000")
 	quiet := *env
 	quiet.Stderr = io.Discard // suppress per-attempt warnings; the error below reports the failure
-	client, err := adminclient.New(&quiet, props, a.Servers, opts...)
+	client, err := adminclient.New(&quiet, props, strings.Join(found.Servers, ","), opts...)
 	if err != nil {
 		return nil, err
 	}
 	t := &ClusterView{Client: client, Props: props, Self: -1}
-	if !strings.Contains(a.Servers, ",") {
+	if len(found.Servers) == 1 {
 		t.Only = t.SeedBrokers()[0] // query only the bootstrap broker, because other brokers may be down
 		defer func() { t.Only = nil }()
 	}
@@ -97,37 +99,59 @@ func (a *ConnectionArgs) Open(env *process.Env, opts ...kgo.Opt) (*ClusterView, 
 	return t, nil
 }
 
-// Reachable returns nil if a Kafka broker responds at any of the addresses.
-func Reachable(servers string, props client.Props) error {
+// Reached describes the bootstrap servers that have responded.
+type Reached struct {
+	// Servers are in the order in which they were given. A client must not use the others, because it would wait for a frozen one.
+	Servers []string
+	// Brokers is the number of live brokers in the first response, and Took is how long that took.
+	Brokers int
+	Took    time.Duration
+}
+
+// stragglerWait is how long the other bootstrap servers may take after the first one has responded.
+const stragglerWait = 250 * time.Millisecond
+
+// Reachable returns an error unless a Kafka broker responds at one of the addresses.
+func Reachable(servers string, props client.Props) (found Reached, _ error) {
 	security, err := client.SecurityOptions(props, nil)
 	if err != nil {
-		return err
+		return found, err
 	}
 	timeout, err := props.Millis("default.api.timeout.ms", 8*time.Second)
 	if err != nil {
-		return err
+		return found, err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	addresses := strings.Split(servers, ",")
+	addresses, began := config.SplitList(servers), time.Now()
 	results := make(chan *ProbeResult, len(addresses))
 	for _, address := range addresses { // concurrently, so that a dead broker does not delay every command
-		go func() { results <- tryBroker(ctx, strings.TrimSpace(address), security, timeout) }()
+		go func() { results <- tryBroker(ctx, address, security, timeout) }()
 	}
 	var reasons []string
-	summary := "No broker is reachable"
+	var enough <-chan time.Time
+	summary, responded := "No broker is reachable", map[string]bool{}
+collect:
 	for range addresses {
-		p := <-results
-		if p.SpeaksKafka {
-			return nil
+		select {
+		case <-enough:
+			break collect
+		case p := <-results:
+			responded[p.address] = responded[p.address] || p.SpeaksKafka
+			if p.SpeaksKafka && enough == nil {
+				found.Brokers, found.Took, enough = len(p.brokers), time.Since(began), time.After(stragglerWait)
+			}
+			if p.rejected {
+				summary = "Authentication failed"
+			}
+			reasons = append(reasons, p.address+" "+p.Failure)
 		}
-		if p.rejected {
-			summary = "Authentication failed"
-		}
-		reasons = append(reasons, p.address+" "+p.Failure)
+	}
+	if found.Servers = slices.DeleteFunc(addresses, func(a string) bool { return !responded[a] }); len(found.Servers) > 0 {
+		return found, nil
 	}
 	slices.Sort(reasons)
-	return fmt.Errorf("%s: %s", summary, strings.Join(reasons, "; "))
+	return found, fmt.Errorf("%s: %s", summary, strings.Join(reasons, "; "))
 }
 
 // IsOwnHost reports whether a host name or address belongs to this machine.

@@ -58,6 +58,15 @@ func TestStartingBrokerIsNotMistakenForWrongSecuritySettings(t *testing.T) {
 	}
 }
 
+func TestFrozenBootstrapServerIsLeftOut(t *testing.T) {
+	t.Parallel()
+	frozen, healthy := listen(t, func(*net.TCPConn) { <-t.Context().Done() }), startFake(t)
+	found, err := Reachable(frozen+", "+healthy, client.Props{"default.api.timeout.ms": "60000"})
+	if err != nil || strings.Join(found.Servers, ",") != healthy {
+		t.Errorf("got %+v, %v, want only %s", found, err, healthy)
+	}
+}
+
 func TestCommandsWaitForAStartingBroker(t *testing.T) {
 	t.Parallel()
 	ready := startFake(t)
@@ -71,7 +80,7 @@ func TestCommandsWaitForAStartingBroker(t *testing.T) {
 			_, _ = io.Copy(broker, conn)
 		}
 	})
-	if err := Reachable(address, client.Props{"default.api.timeout.ms": "60000"}); err != nil {
+	if _, err := Reachable(address, client.Props{"default.api.timeout.ms": "60000"}); err != nil {
 		t.Error(err)
 	}
 }

@@ -23,6 +23,7 @@ type Groups struct {
 	// Incomplete is set if a coordinator is unavailable. Its groups are then carried over from the previous snapshot, or
 	// missing if they have never been listed.
 	Incomplete bool
+	Unanswered []int32   // the brokers that have failed to list their groups
 	completeAt time.Time // time of the latest complete list; zero if there has been none
 	leaders    []int32   // of the partitions of __consumer_offsets; nil if unknown
 	requested  []string  // the names that were passed to LoadGroups

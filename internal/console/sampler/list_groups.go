@@ -68,6 +68,7 @@ func hasNilError(errs map[string]error) bool {
 
 // addListedGroups sends ListGroups to all online brokers. It returns those that responded and the error of any other.
 func (k *Cluster) addListedGroups(ctx context.Context, g, prev *Groups) (responded []int32, failed error) {
+	g.Unanswered = nil
 	for _, shard := range k.Client.RequestSharded(ctx, kmsg.NewPtrListGroupsRequest()) {
 		err := shard.Err
 		if err == nil {
@@ -75,6 +76,9 @@ func (k *Cluster) addListedGroups(ctx context.Context, g, prev *Groups) (respond
 		}
 		if err != nil {
 			failed = err
+			if shard.Meta.NodeID >= 0 {
+				g.Unanswered = append(g.Unanswered, shard.Meta.NodeID)
+			}
 			continue
 		}
 		responded = append(responded, shard.Meta.NodeID)

@@ -77,14 +77,14 @@ func (k *Cluster) LoadEnds(ctx context.Context, topics ...string) (*Ends, error)
 }
 
 // LoadUsage requests the offsets of the topics of the latest LoadTopics, and the sizes of all replicas. A snapshot that it fails to get
-// in full is nil, whose methods report everything as unknown.
-func (k *Cluster) LoadUsage(ctx context.Context) (*Ends, *LogDirs) {
+// in full is nil, whose methods report everything as unknown. unanswered is set if the cause is not a missing permission.
+func (k *Cluster) LoadUsage(ctx context.Context) (_ *Ends, _ *LogDirs, unanswered bool) {
 	e, _ := k.fetchEnds(ctx, nil)
 	d, err := k.fetchLogDirs(ctx, nil)
 	if err != nil || slices.ContainsFunc(slices.Collect(maps.Values(d.Brokers)), func(b BrokerDirs) bool { return b.Err != nil }) {
-		return e, nil
+		return e, nil, err != nil || !d.denied()
 	}
-	return e, d
+	return e, d, false
 }
 
 // LoadGroups requests the metadata of all topics, and the members and offsets of the named groups or, without names, of all
@@ -105,6 +105,14 @@ func (k *Cluster) LoadGroups(ctx context.Context, names ...string) (*Groups, err
 	listed := slices.DeleteFunc(slices.Clone(g.Names), func(name string) bool { return g.Groups[name].unlisted })
 	for round := range slices.Chunk(listed, groupsPerRound) {
 		k.describeGroups(ctx, g, nil, round)
+		// The client library asks any broker for the coordinators, and does not try another one if that one is unreachable.
+		failed := slices.DeleteFunc(round, func(name string) bool { return !g.Groups[name].unavailable() })
+		if len(g.Unanswered) > 0 && len(failed) > 0 {
+			for _, name := range failed {
+				g.Groups[name].err = nil
+			}
+			k.describeGroups(ctx, g, nil, failed)
+		}
 	}
 	k.Groups.Newest.Store(g)
 	return g, nil

@@ -49,9 +49,9 @@ func summarizeGroup(g console.GroupState) groupSummary {
 
 // groupNames fails if a coordinator is unavailable, because an argument that looks like a pattern could be the name of one of its groups.
 func groupNames(c action.Call) (names []string, _ error) {
-	groups, complete, err := c.Cluster.Groups()
-	if err == nil && !complete {
-		err = errors.New("cannot match a pattern, because a coordinator is unavailable; run brolga doctor to find out why")
+	groups, missing, err := c.Cluster.Groups()
+	if err == nil && missing != "" {
+		err = errors.New("cannot match a pattern, because " + missing + "; run brolga doctor to find out why")
 	}
 	for _, g := range groups {
 		names = append(names, g.Name)
@@ -93,7 +93,7 @@ func listGroups(c action.Call, selector *action.Selector, args []string, filter 
 	if err != nil {
 		return err
 	}
-	groups, complete, err := c.Cluster.Groups()
+	groups, missing, err := c.Cluster.Groups()
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func listGroups(c action.Call, selector *action.Selector, args []string, filter 
 		}
 		if s.Error != "" && !action.HasCode(g.Problem, kerr.GroupAuthorizationFailed) &&
 			!action.HasCode(g.Problem, kerr.TopicAuthorizationFailed) {
-			complete = false
+			missing = cmp.Or(missing, "a coordinator or a partition of group "+s.Name+" is unavailable")
 		}
 		all = append(all, s)
 		rows = append(rows, action.Row(s.Name, s.Type, s.State, s.MemberCount, s.Lag, cmp.Or(s.Error, s.Finding)))
@@ -123,8 +123,8 @@ func listGroups(c action.Call, selector *action.Selector, args []string, filter 
 	err = c.Print(all, func() {
 		c.List([]string{"GROUP", "TYPE", "STATE", "MEMBERS", "LAG", "NOTE"}, rows, "No groups were found.")
 	})
-	if !complete {
-		return errors.New("the list is incomplete, because a coordinator or a partition is unavailable; run brolga doctor to find out why")
+	if missing != "" {
+		return errors.New("the list is incomplete, because " + missing + "; run brolga doctor to find out why")
 	}
 	return err
 }

@@ -53,7 +53,8 @@ func openSource(env *process.Env, file string) (*cluster, error) {
 	if _, err := client.SecurityOptions(props, nil); err != nil {
 		return nil, fmt.Errorf("Invalid security settings in %s: %w", file, err)
 	}
-	if err := nodeinfo.Reachable(servers, props); err != nil {
+	found, err := nodeinfo.Reachable(servers, props)
+	if err != nil {
 		return nil, fmt.Errorf("Failed to connect to the source in %s. %w", file, err)
 	}
 	quiet := *env
@@ -62,6 +63,7 @@ func openSource(env *process.Env, file string) (*cluster, error) {
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(wire.APIKeyAdmin, 0)
 	versions.SetMaxKeyVersion(kmsg.Fetch.Int16(), 12) // later versions need topic IDs, which a broker may offer without having them
+	servers = strings.Join(found.Servers, ",")
 	conn, err := adminclient.New(&quiet, props, servers, append(adminapi.ClientOptions(), kgo.MaxVersions(versions))...)
 	if err != nil {
 		return nil, err

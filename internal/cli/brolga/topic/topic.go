@@ -77,7 +77,7 @@ func listTopics(c action.Call, selector *action.Selector, args []string, interna
 	var usage map[string]console.TopicUsage
 	if c.Wide() {
 		header = append(header, "RECORDS", "SIZE")
-		usage = c.Cluster.TopicUsage(names...)
+		usage, err = c.Cluster.TopicUsage(names...)
 	}
 	var all []topicSummary
 	var rows [][]string
@@ -149,11 +149,13 @@ func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 	}
 	summary := topicSummary{name, t.Internal, t.Partitions, t.ReplicationFactor, t.UnderReplicated, t.Offline, console.TopicUsage{}}
 	d := topicDetails{ID: t.ID, topicSummary: summary}
+	var incomplete error
 	if c.Wide() {
-		d.TopicUsage = c.Cluster.TopicUsage(name)[name]
+		var usage map[string]console.TopicUsage
+		usage, incomplete = c.Cluster.TopicUsage(name)
+		d.TopicUsage = usage[name]
 	}
 	var partitionRows, configRows [][]string
-	var incomplete error
 	for _, p := range t.PartitionList {
 		v := partitionDetails{Partition: p.Partition, Leader: action.Known(view.Int64(p.Leader)), Error: p.Problem}
 		v.Start, v.End = action.Known(p.Start), action.Known(p.End)
