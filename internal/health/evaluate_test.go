@@ -309,9 +309,11 @@ func TestLostQuorumSaysFirstWhetherClientsAreServed(t *testing.T) {
 			fail(o, 3, FailedRefused).Fenced = true
 			degrade(o, 1, 1, 2)
 		},
-		"Clients are being served, except on 1 partition ":                                     func(o *Observations) { degrade(o, 1, 1) },
-		"Clients are not being served on partitions that have an in-sync replica on broker 2.": func(o *Observations) { fail(o, 2, FailedTimeout) },
-		"Clients are still being served on partitions that ":                                   func(o *Observations) { o.Partitions.MaxAge = 0 },
+		"Clients are being served, except on 1 partition ": func(o *Observations) { degrade(o, 1, 1) },
+		"Clients are not being served on partitions that have an in-sync replica on broker 2.": func(o *Observations) {
+			fail(o, 2, FailedTimeout)
+		},
+		"Clients are still being served on partitions that ": func(o *Observations) { o.Partitions.MaxAge = 0 },
 	} {
 		o := healthy()
 		o.Quorum.Value = Quorum{Leader: -1}
