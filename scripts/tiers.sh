@@ -88,8 +88,9 @@ release_check_packages() {
 }
 
 release_check_models() { external ./test/models -parallel 2 -timeout 55m; }
-release_check_amplification() { BROLGA_TEST_FULL=1 external ./test/amplification -timeout 55m -skip '^TestConcurrent$'; }
+release_check_amplification() { BROLGA_TEST_FULL=1 external ./test/amplification -timeout 55m -skip '^TestConcurrent'; }
 release_check_floods() { BROLGA_TEST_FULL=1 external ./test/amplification -timeout 55m -run '^TestConcurrent$'; }
+release_check_backstop() { BROLGA_TEST_FULL=1 external ./test/amplification -timeout 55m -run '^TestConcurrent.'; }
 release_check_torture() { scripts/torture.sh; }
 
 # make explore
