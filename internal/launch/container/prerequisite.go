@@ -145,8 +145,19 @@ func waitFor(ctx context.Context, address string) error {
 		if err != nil {
 			return err
 		}
-		return c.Close()
+		defer c.Close()
+		return checkNotReset(c)
 	})
+}
+
+// checkNotReset fails for a connection to a starting broker, whose port would still be closed in Kafka. Other servers respond to the end
+// of the input with an orderly close, or not at all.
+func checkNotReset(c net.Conn) error {
+	_ = c.SetDeadline(time.Now().Add(time.Second)) // fails only if the exchange does too
+	if err := exchange(c, strings.NewReader(""), io.Discard); !os.IsTimeout(err) {
+		return err
+	}
+	return nil
 }
 
 // kafkaReady parses the arguments of kafka-ready, in which options may appear at any position.
@@ -229,8 +240,10 @@ func netcat(h Host, args []string) int {
 		return 1
 	}
 	c, err := net.DialTimeout("tcp", net.JoinHostPort(args[0], args[1]), timeout)
-	if err == nil && !scanOnly {
-		err = exchange(c, h)
+	if err == nil && scanOnly {
+		err = checkNotReset(c)
+	} else if err == nil {
+		err = exchange(c, h.Stdin, h.Stdout)
 	}
 	if err != nil {
 		fmt.Fprintln(h.Stderr, err)
@@ -241,9 +254,9 @@ func netcat(h Host, args []string) int {
 }
 
 // exchange sends the input and prints the response.
-func exchange(c net.Conn, h Host) error {
+func exchange(c net.Conn, in io.Reader, out io.Writer) error {
 	const limit = 1 << 20
-	input, err := io.ReadAll(io.LimitReader(h.Stdin, limit))
+	input, err := io.ReadAll(io.LimitReader(in, limit))
 	if err == nil {
 		_, err = c.Write(input)
 	}
@@ -251,7 +264,7 @@ func exchange(c net.Conn, h Host) error {
 		err = tcp.CloseWrite()
 	}
 	if err == nil {
-		_, err = io.Copy(h.Stdout, c)
+		_, err = io.Copy(out, c)
 	}
 	return err
 }

@@ -59,3 +59,24 @@ func TestPrerequisites(t *testing.T) {
 		}
 	}
 }
+
+// Kafka opens its port when it is ready, so compose files start their applications as soon as these commands succeed.
+func TestPortOfStartingBrokerIsNotOpen(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	go func() {
+		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			_ = c.(*net.TCPConn).SetLinger(0)
+			c.Close()
+		}
+	}()
+	host, port, _ := net.SplitHostPort(l.Addr().String())
+	for _, command := range [][]string{{"nc", "-z", host, port}, {"dub", "wait", host, port, "0"}} {
+		if code := Run(command, (&fakeContainer{}).host()); code != 1 {
+			t.Errorf("%s: exit code %d, want 1", command, code)
+		}
+	}
+}
