@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"strconv"
@@ -104,11 +105,7 @@ func Relay(t testing.TB, c Client, address string, w Transformation) (stop func(
 		return franzRelay(t, address, w)
 	}
 	p := d.start(t, "relay", address, nil, w.Group, w.From, w.To, w.TransactionalID)
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("%s stderr:\n%s", d.name, tail(p.Stderr.String(), 8000))
-		}
-	})
+	d.logOnFailure(t, p)
 	return func() {
 		t.Helper()
 		p.Stdin.Close()
@@ -116,6 +113,26 @@ func Relay(t testing.TB, c Client, address string, w Transformation) (stop func(
 			t.Errorf("%s exited with code %d", d.name, code)
 		}
 	}
+}
+
+// StartTransform starts a client that copies records like Client.Transform until the test ends; w.Count is ignored. Unlike with Relay,
+// the Java client and librdkafka exit at the first error that reaches the application.
+func StartTransform(t testing.TB, c Client, address string, w Transformation) {
+	t.Helper()
+	d, ok := c.(driver)
+	if !ok {
+		t.Cleanup(franzRelay(t, address, w))
+		return
+	}
+	d.logOnFailure(t, d.start(t, "transform", address, nil, strconv.Itoa(math.MaxInt32), w.Group, w.From, w.To, w.TransactionalID))
+}
+
+func (d driver) logOnFailure(t testing.TB, p *Process) {
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("%s stderr:\n%s", d.name, tail(p.Stderr.String(), 8000))
+		}
+	})
 }
 
 // KafkaGo returns segmentio/kafka-go. It sends only values, ignores props, and supports the produce and join commands.
