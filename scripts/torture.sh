@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Runs short torture rounds, each with different faults. An inconclusive round is repeated once
-# with a longer duration. Rounds 2 and 3 require root.
+# with a longer duration. Rounds 2, 3 and 6 require root.
 #
-#   scripts/torture.sh [ROUND…]   default: all five
+#   scripts/torture.sh [ROUND…]   default: all six
 set -uo pipefail
 cd "$(dirname "$0")/.."
 
@@ -24,9 +24,9 @@ round() { # seed faults [flag…]
   [ $code = 0 ] || failed+=("$faults: exit code $code")
 }
 
-[ $# -gt 0 ] || set -- 1 2 3 4 5
+[ $# -gt 0 ] || set -- 1 2 3 4 5 6
 for number in "$@"; do
-  if [[ $number = [23] && $(id -u) != 0 ]]; then
+  if [[ $number = [236] && $(id -u) != 0 ]]; then
     failed+=("round $number requires root for network faults and power failures")
     continue
   fi
@@ -36,6 +36,7 @@ for number in "$@"; do
     3) round 3 blackout -durability fsync -library franz-go ;;
     4) round 4 damage,proxy -durability os -library franz-go ;;
     5) round 5 store,kill -durability os -library franz-go -members ;;
+    6) round 6 outage -durability os -library franz-go -roles dedicated -seconds 75 ;; # long enough for each of its four faults
     *) failed+=("unknown round $number") ;;
   esac
 done

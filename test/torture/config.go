@@ -62,6 +62,7 @@ func mixes() []mix {
 		{families: "hang"}, {families: "hang kill"}, {families: "hang pause"}, {families: "hang clock"}, {families: "hang partition"},
 		{families: "errors kill"}, {families: "scarce kill"}, {families: "far kill"}, {families: "far hang"},
 		{families: "store kill"}, {families: "store pause partition"}, {families: "store reassign kill"},
+		{families: "outage"}, {families: "outage kill"},
 	}
 }
 
@@ -86,6 +87,10 @@ func (o *options) unavailableReason(family string) string {
 	case "clock", "hang", "errors":
 		if o.tagged == "" {
 			return "clock and file I/O faults require a binary built with -tags faults (-tagged)"
+		}
+	case "outage":
+		if o.roles == combined || o.roles == "" && o.nodes != 0 {
+			return "an outage of the controllers requires -roles dedicated"
 		}
 	case "scarce":
 		if _, err := exec.LookPath("prlimit"); err != nil {
@@ -151,7 +156,7 @@ func (o *options) config() config {
 	}
 	if s.roles = o.roles; s.roles == "" {
 		s.roles = combined
-		if s.allowsSingleRoles() && rng.IntN(3) == 0 {
+		if s.allowsSingleRoles() && rng.IntN(3) == 0 || s.has("outage") {
 			s.roles = dedicated
 		}
 	}

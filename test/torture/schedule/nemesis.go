@@ -44,7 +44,7 @@ type Nemesis struct {
 func kinds() []kind {
 	return slices.Concat(kills(), pauses(), partitions(), slowLinks(), powerLosses(), diskFaults(), damageFaults(), clockFaults(),
 		rollingRestarts(), quorumFaults(), reassignments(), topicChanges(), linkFaults(), diskHangs(), operationErrors(),
-		resourceLimits(), longThrottles(), storeFaults())
+		resourceLimits(), longThrottles(), storeFaults(), outages())
 }
 
 // Families returns the fault family names that the -faults flag accepts.

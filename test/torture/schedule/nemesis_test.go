@@ -94,7 +94,7 @@ func TestKinds(t *testing.T) {
 	}
 	for _, want := range []string{
 		"kill", "pause", "partition", "slow", "power", "blackout", "full", "eio", "damage", "clock", "rolling",
-		"quorum", "reassign", "topics", "proxy",
+		"quorum", "reassign", "topics", "proxy", "outage",
 	} {
 		if !slices.Contains(Families(), want) {
 			t.Errorf("no family %s", want)
