@@ -53,6 +53,8 @@ func (k *isrManager) start() {
 func (k *isrManager) runISRManager() {
 	review := time.NewTicker(max(k.s.o.Replication.LagTimeMax/2, time.Millisecond))
 	defer review.Stop()
+	unserved := time.NewTicker(max(k.s.o.Replication.SessionTimeout/3, time.Millisecond))
+	defer unserved.Stop()
 	retry := time.NewTimer(0)
 	<-retry.C
 	defer retry.Stop()
@@ -63,6 +65,11 @@ func (k *isrManager) runISRManager() {
 			return
 		case <-review.C:
 			k.s.All((*Partition).reviewFollowers)
+			continue
+		case <-unserved.C:
+			if !k.s.Alive() {
+				k.s.All((*Partition).releaseUnservedWrites)
+			}
 			continue
 		case <-k.wake:
 		case <-retry.C:

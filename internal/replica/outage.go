@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"math"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/shard"
@@ -30,6 +31,14 @@ func (p *Partition) servesWithoutSession(l *leadership) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.allFollowersLocked(l, func(r *remoteReplica) bool { return p.lastFetchMsLocked(r) > sinceMs })
+}
+
+// releaseUnservedWrites rejects the waiting produce requests of a leader that no longer serves clients. If it has been replaced, it may
+// not learn of that for a long time, and its producers would look for the new leader only after their request timeout.
+func (p *Partition) releaseUnservedWrites() {
+	if l := p.lead.Load(); l != nil && !p.serves(l) {
+		p.finishProduces(math.MaxInt64, ErrNotLeader)
+	}
 }
 
 // allFollowersLocked reports whether l is current, its ISR has a follower, and ok holds for every follower in the maximal ISR.

@@ -91,3 +91,30 @@ func TestReplacedLeaderWithoutControllers(t *testing.T) {
 		})
 	}
 }
+
+// TestReplacedLeaderReleasesWrites verifies that a write which a replaced leader accepts, while the last fetches of its followers are
+// still recent, is rejected once they no longer are. The producer would otherwise wait for its request timeout.
+func TestReplacedLeaderReleasesWrites(t *testing.T) {
+	RunWithObservers(t, 1, 4, 1, nil, func(c *Cluster) {
+		c.createAssigned("t", []int32{4, 1, 2})
+		client := c.Client(kgo.MaxVersions(kversion.V3_8_0()))
+		time.Sleep(time.Second)
+		c.Net.CutControllers(c.Members[3].Host)
+		b := batch.NewBuilder(batch.NoProducer())
+		b.Append(time.Now().UnixMilli(), nil, []byte("x"))
+		for code := int16(0); code == 0; time.Sleep(100 * time.Millisecond) {
+			begin := time.Now()
+			req := &kmsg.ProduceRequest{TimeoutMillis: 30_000, Topics: []kmsg.ProduceRequestTopic{
+				{Topic: "t", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: b.Build(nil)}}}}}
+			resp, err := client.SeedBrokers()[3].Request(context.Background(), req)
+			if err != nil {
+				t.Fatal(err)
+			}
+			code = resp.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode
+			if took := time.Since(begin); code != 0 && (code != kerr.NotLeaderForPartition.Code || took > 5*time.Second) {
+				t.Errorf("after %s: %v", took, kerr.ErrorForCode(code))
+			}
+		}
+		c.Net.Heal()
+	})
+}
