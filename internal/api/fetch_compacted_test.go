@@ -125,3 +125,16 @@ func TestKafkaGoWaitsBeforeEmptyBatchesAtTheEnd(t *testing.T) {
 		want(kafkaGo, "r")
 	})
 }
+
+// A mirror checks that the first batch of an open transaction still exists, even if compaction has emptied it.
+func TestMirrorsGetAllEmptyBatches(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newDataBroker(t)
+		b.compacted("t", "eereer")
+		req := fetchFrom("t", 0, 0)
+		req.IncludeEmptyBatches = true
+		if got, _ := layoutOf(t, b.client().fetchOne(12, req).Records); got != "eereer" {
+			t.Errorf("got %q", got)
+		}
+	})
+}

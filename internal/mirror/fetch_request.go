@@ -40,6 +40,7 @@ func (l *link) newFetch(hasID bool, maxBytes int32) *fetchRequest {
 	r.SetDefaults()
 	r.MaxWaitMs, r.MinBytes = int32(fetchWait.Milliseconds()), 1
 	r.MaxBytes, r.SessionEpoch = maxBytes, noSession
+	r.IncludeEmptyBatches = true // see admitUnprotectedGap
 	return r
 }
 

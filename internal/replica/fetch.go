@@ -25,6 +25,7 @@ type Fetch struct {
 	byID          bool // the request uses topic IDs instead of names
 	committedOnly bool
 	fromFollower  bool // a follower replica may serve the request
+	includesEmpty bool // the client is a mirror, which gets all batches
 	needsRecords  bool // the client cannot read a response with only an empty batch
 	rack          string
 	maybeFenced   bool                    // this broker has no session with the controller
@@ -82,7 +83,7 @@ func (s *Set) BeginFetch(img *metadata.Image, version int16, req *wire.FetchRequ
 	f.replica, f.brokerEpoch = replicaOf(req), req.ReplicaState.ReplicaEpoch
 	f.fromFollower = version >= firstVersionWithRack || f.replica == debuggingReplica
 	f.maybeFenced = f.replica < 0 && !s.Alive()
-	f.needsRecords = needsRecords(version, req)
+	f.includesEmpty, f.needsRecords = req.IncludeEmptyBatches, needsRecords(version, req)
 	f.rack = s.rackOf(req)
 	f.committedOnly = req.IsolationLevel == readCommitted
 	f.maxBytes = min(max(int(req.MaxBytes), 0), s.o.FetchLimits.MaxBytes)

@@ -15,7 +15,7 @@ const searchBytes = 64 << 10
 // a consumer's position must still reach the end.
 func (f *Fetch) readRecords(p *Partition, q clientRead) (commitlog.Slice, []commitlog.AbortedTxn, error) {
 	records, aborted, err := p.read(q)
-	if err != nil || !records.OmitEmptyBatches() {
+	if err != nil || f.includesEmpty || !records.OmitEmptyBatches() {
 		return records, aborted, err
 	}
 	records.Release()

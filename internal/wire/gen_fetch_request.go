@@ -16,6 +16,7 @@ type FetchRequest struct {
 	Topics              []FetchRequestFetchTopic
 	ForgottenTopicsData []FetchRequestForgottenTopic // versions 7+
 	RackId              string                       // versions 11+
+	IncludeEmptyBatches bool                         // versions 12+, tag 10000
 }
 
 // APIKey implements Request.
@@ -35,6 +36,7 @@ func (m *FetchRequest) SetDefaults() {
 	m.Topics = m.Topics[:0]
 	m.ForgottenTopicsData = m.ForgottenTopicsData[:0]
 	m.RackId = ""
+	m.IncludeEmptyBatches = false
 }
 
 // Decode implements Message.
@@ -76,6 +78,8 @@ func (m *FetchRequest) Decode(r *Reader, version int16) {
 				} else {
 					tags.skip(r)
 				}
+			case 10000:
+				m.IncludeEmptyBatches = r.Bool()
 			default:
 				tags.skip(r)
 			}
@@ -123,6 +127,12 @@ func (m *FetchRequest) Append(dst []byte, version int16) []byte {
 			dst[count]++
 			dst, field = beginTag(dst, 1)
 			dst = m.ReplicaState.append(dst, version)
+			dst = endTag(dst, field)
+		}
+		if m.IncludeEmptyBatches {
+			dst[count]++
+			dst, field = beginTag(dst, 10000)
+			dst = AppendBool(dst, m.IncludeEmptyBatches)
 			dst = endTag(dst, field)
 		}
 	}

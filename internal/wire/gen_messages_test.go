@@ -509,6 +509,7 @@ var fieldVersions = map[string]fieldInfo{
 	"FetchRequest.SessionEpoch":                                                           {versionRange{7, 18}, never},
 	"FetchRequest.ForgottenTopicsData":                                                    {versionRange{7, 18}, never},
 	"FetchRequest.RackId":                                                                 {versionRange{11, 18}, never},
+	"FetchRequest.IncludeEmptyBatches":                                                    {versionRange{12, 18}, never},
 	"FetchRequestReplicaState.ReplicaId":                                                  {versionRange{15, 18}, never},
 	"FetchRequestReplicaState.ReplicaEpoch":                                               {versionRange{15, 18}, never},
 	"FetchRequestFetchTopic.Topic":                                                        {versionRange{4, 12}, never},
