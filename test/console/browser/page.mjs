@@ -118,6 +118,7 @@ export const clippedCells = (page) =>
     const overflows = (e) => e.clientWidth > 0 && e.scrollWidth > e.clientWidth + 1 && !e.closest(".sr, [data-preview], pre, input");
     const outside = (e) => e.getBoundingClientRect().right > e.closest("[role=region], dialog, body").getBoundingClientRect().right + 1;
     return cells
+      .filter((c) => c.isConnected) // a live update may have removed a row since the query
       .filter((c) => outside(c) || [c, ...c.querySelectorAll("*")].some(overflows))
       .map((c) => c.textContent)
       .slice(0, 5);
