@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // access reports which principals may perform an operation on a resource, and why. It evaluates the cluster's ACLs with

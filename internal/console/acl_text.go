@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // aclResources maps each resource type to its name in the API and the option of brolga acl that selects it.

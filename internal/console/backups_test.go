@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // TestBackupsOfApacheKafka uses a cluster without the Admin API. Package daemon tests the routes against a node.

@@ -14,9 +14,9 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/filter"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 

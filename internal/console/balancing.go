@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/wire"
 )

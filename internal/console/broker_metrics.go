@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 func (t *routeTable) brokerMetrics() {

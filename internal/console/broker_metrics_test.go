@@ -3,8 +3,8 @@ package console
 import (
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 func TestBrokerMetricsOmitGroupAndTopicNames(t *testing.T) {

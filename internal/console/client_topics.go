@@ -3,8 +3,8 @@ package console
 import (
 	"slices"
 
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // Topics returns the topics that the user may describe, sorted by name.

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/sampler"
-	"github.com/brolga-io/brolga/internal/console/schemas"
-	"github.com/brolga-io/brolga/internal/console/serde"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records/schemas"
+	"github.com/brolga-io/brolga/internal/records/serde"
 )
 
 const trustedCertificates = "ssl.truststore.certificates"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // command is a shell command line under construction. Every command that the console offers is built with it.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // connect returns the addresses and code examples for connecting a client to the cluster.

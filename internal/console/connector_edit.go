@@ -10,10 +10,10 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/brolga-io/brolga/internal/console/connectors"
-	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/connectors"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // Limits on a connector's configuration and on what is shown of a worker's validation.

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
-	"github.com/brolga-io/brolga/internal/console/connectors"
+	"github.com/brolga-io/brolga/internal/connectors"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 

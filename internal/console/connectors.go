@@ -10,10 +10,10 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/brolga-io/brolga/internal/console/connectors"
-	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/connectors"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 func (t *routeTable) connectors() {

@@ -10,12 +10,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // resend produces copies of existing records.

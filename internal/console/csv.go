@@ -5,7 +5,7 @@ import (
 	"mime"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // safeCell prefixes an apostrophe to a CSV cell that a spreadsheet would otherwise evaluate as a formula.

@@ -4,7 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // cursor is the position at which a query resumes. For each partition, it holds the next offset and the offset to stop

@@ -6,11 +6,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/filter"
-	"github.com/brolga-io/brolga/internal/console/schemas"
-	"github.com/brolga-io/brolga/internal/console/serde"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/records/filter"
+	"github.com/brolga-io/brolga/internal/records/schemas"
+	"github.com/brolga-io/brolga/internal/records/serde"
 )
 
 // recordDecoder applies the deserializers of a request to records. It is not safe for concurrent use.

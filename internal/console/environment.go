@@ -9,9 +9,9 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/brolga-io/brolga/internal/console/connectors"
-	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/connectors"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 var clusterVariable = sync.OnceValue(func() *regexp.Regexp {

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 func (c *call) listEvents(q view.EventQuery) (view.EventPage, error) {

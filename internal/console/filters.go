@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/brolga-io/brolga/internal/console/filter"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/records/filter"
 )
 
 // checkFilter compiles a filter and, if the request includes a sample record, evaluates the filter against it.

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // groupsWithMembers returns stable groups whose members have the given client IDs and read topic t.

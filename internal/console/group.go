@@ -9,12 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/history"
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // findGroup returns the current state of a group, and the offsets needed to compute its lag.

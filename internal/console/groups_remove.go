@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // deleteGroups deletes several groups and continues past those that cannot be deleted. A dry run reports which

@@ -5,8 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/console/wording"
 	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // describeInternal returns a summary of a __consumer_offsets record. It returns "" for other records and for those it

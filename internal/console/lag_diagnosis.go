@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // explainLag lists the reasons for a group's lag, the most likely one first. blocked are the transactions

@@ -7,9 +7,9 @@ import (
 	"net/http"
 	"sync"
 
-	"github.com/brolga-io/brolga/internal/console/budget"
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/fair"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records/budget"
 	"github.com/brolga-io/brolga/internal/web"
 )
 

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/sso"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/web"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // identity describes the caller of a request.

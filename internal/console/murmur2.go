@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // The constants of murmur2 in org.apache.kafka.common.utils.Utils.

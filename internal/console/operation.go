@@ -4,8 +4,8 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // operation is the work of an API request or of a command. Its methods are those that both can call, so it must not refer to the

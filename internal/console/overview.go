@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // overview returns the cluster's health and totals, mostly from cached samples.

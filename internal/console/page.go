@@ -3,7 +3,7 @@ package console
 import (
 	"net/http"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // page serves a static file or the UI's index page.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/rangeread"
+	"github.com/brolga-io/brolga/internal/records/rangeread"
 )
 
 // partitionReader reads a partition forward or backward. It buffers the records that pass the filter until the scan

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/brolga-io/brolga/internal/console/deadletter"
-	"github.com/brolga-io/brolga/internal/console/filter"
-	"github.com/brolga-io/brolga/internal/console/serde"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/records/deadletter"
+	"github.com/brolga-io/brolga/internal/records/filter"
+	"github.com/brolga-io/brolga/internal/records/serde"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // payload returns at most n bytes of the raw data and of the decoded text, for display.

@@ -13,10 +13,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // produce writes records to a topic. Keyed records are partitioned with murmur2, as in the Java producer. Records

@@ -8,9 +8,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
 // maxProduceSchemas is the maximum number of different schemas in one produce request.

@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // FuzzQuery verifies that any query string is either parsed or rejected.

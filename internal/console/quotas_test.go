@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // TestQuotas uses a cluster that, like Apache Kafka, does not report usage.

@@ -20,12 +20,12 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/config/cmdline"
-	"github.com/brolga-io/brolga/internal/console/connectors"
+	"github.com/brolga-io/brolga/internal/connectors"
 	"github.com/brolga-io/brolga/internal/console/login"
-	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/sso"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/web"
 )
 

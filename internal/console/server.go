@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/login"
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/ui"
 	"github.com/brolga-io/brolga/internal/fair"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/web"
 )

@@ -3,11 +3,11 @@ package console
 import (
 	"net/http"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/sso"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 const (

@@ -3,9 +3,9 @@ package console
 import (
 	"slices"
 
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // The functions in this file mark the stale values of a response. Offsets and counts keep their last

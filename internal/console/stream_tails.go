@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/sched"
 )
 

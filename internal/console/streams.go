@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // streams holds the open push channels and tails, in order to control and limit them.

@@ -9,11 +9,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/sampler"
-	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/pattern"
+	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
 func (t *routeTable) schemas() {

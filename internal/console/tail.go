@@ -10,13 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/filter"
-	"github.com/brolga-io/brolga/internal/console/sampler"
-	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/rangeread"
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/ratelimit"
+	"github.com/brolga-io/brolga/internal/records/filter"
+	"github.com/brolga-io/brolga/internal/records/rangeread"
+	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
 // Limits of a tail.

@@ -15,13 +15,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/history"
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // topicName matches valid topic names (Kafka's class Topic).

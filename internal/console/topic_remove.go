@@ -11,11 +11,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // findTopic returns a topic and the metadata in which it was found.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // listTopics returns a page of topics from cached data. Only the cleanup policies of the listed topics may require a

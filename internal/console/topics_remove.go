@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // deleteTopics deletes several topics with one request. A failure for one topic does not affect the others.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 func TestTopicLifecycle(t *testing.T) {

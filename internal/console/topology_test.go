@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 func countingGroup() *sampler.Group {

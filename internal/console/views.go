@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/login"
-	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // userViews holds the connections and cached responses of one principal, separately for each

@@ -2,7 +2,7 @@
 // Evaluate turns Observations of a cluster into a Report, whose findings each have a stable name,
 // a severity, a cause and a remedy.
 //
-// The console and doctor observe the cluster over the Kafka protocol (package console/sampler). A
+// The console and doctor observe the cluster over the Kafka protocol (package monitor/sampler). A
 // node observes its own state and exports the findings as the metric brolga_health_finding, on which
 // the rules in deploy/monitoring/alerts.yml fire.
 //

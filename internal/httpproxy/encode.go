@@ -14,7 +14,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/brolga-io/brolga/internal/console/serde"
+	"github.com/brolga-io/brolga/internal/records/serde"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )

@@ -11,9 +11,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/console/filter"
-	"github.com/brolga-io/brolga/internal/console/schemas"
-	"github.com/brolga-io/brolga/internal/console/serde"
+	"github.com/brolga-io/brolga/internal/records/filter"
+	"github.com/brolga-io/brolga/internal/records/schemas"
+	"github.com/brolga-io/brolga/internal/records/serde"
 )
 
 // eventRecord is the data of an event. It has the fields of brolga consume --json --nested, without the original bytes.

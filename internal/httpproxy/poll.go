@@ -13,8 +13,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/console/serde"
-	"github.com/brolga-io/brolga/internal/rangeread"
+	"github.com/brolga-io/brolga/internal/records/rangeread"
+	"github.com/brolga-io/brolga/internal/records/serde"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
 

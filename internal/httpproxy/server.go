@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/brolga-io/brolga/internal/auth/weblogin"
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/metrics"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/web"
 )

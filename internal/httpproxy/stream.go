@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/schemas"
-	"github.com/brolga-io/brolga/internal/rangeread"
+	"github.com/brolga-io/brolga/internal/records/rangeread"
+	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/web"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth/oauth"
-	"github.com/brolga-io/brolga/internal/console/connectors"
+	"github.com/brolga-io/brolga/internal/connectors"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )

@@ -15,8 +15,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched"
 )
 

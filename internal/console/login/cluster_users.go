@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/sampler"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // ClusterUser is a cluster user with one set of credentials. Sessions with the same credentials share it. The user

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/sso"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/web"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // maxTokenSessions is the maximum number of single sign-on sessions per user. Each counts towards maxClusterUsers.

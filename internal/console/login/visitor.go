@@ -7,7 +7,7 @@ import (
 	"net/netip"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // VisitorOptions returns the connection options for a user at a client address.

@@ -16,8 +16,8 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/sso/ssotest"
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // env is a client and its identity provider, which share a manual clock.

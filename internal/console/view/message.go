@@ -1,6 +1,6 @@
 package view
 
-import "github.com/brolga-io/brolga/internal/console/serde"
+import "github.com/brolga-io/brolga/internal/records/serde"
 
 // MessageQuery selects the records to read from a topic, and their order.
 type MessageQuery struct {

@@ -12,9 +12,9 @@ import (
 	"sync"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // userDialer connects a console user to this node's cluster without granting the privileges of the node's address. The

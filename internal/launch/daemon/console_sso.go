@@ -6,8 +6,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/sso"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // ssoConfig translates the console.oidc keys.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/httpproxy"
+	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/schema/registry"
 	"github.com/brolga-io/brolga/internal/schema/registry/clusterauth"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"

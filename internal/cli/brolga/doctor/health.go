@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
-	"github.com/brolga-io/brolga/internal/console/connectors"
-	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/connectors"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // observe samples the cluster in the same way as the console. It returns a bootstrap server that

@@ -22,7 +22,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/health"
-	"github.com/brolga-io/brolga/internal/rangeread"
+	"github.com/brolga-io/brolga/internal/records/rangeread"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )

@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/native"
-	"github.com/brolga-io/brolga/internal/rangeread"
+	"github.com/brolga-io/brolga/internal/records/rangeread"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )

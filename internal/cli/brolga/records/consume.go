@@ -19,8 +19,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/console/filter"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/records/filter"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // selectionFlags adds the flags that consume and redrive share.

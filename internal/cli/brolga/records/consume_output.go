@@ -14,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/console/serde"
+	"github.com/brolga-io/brolga/internal/records/serde"
 	"github.com/brolga-io/brolga/internal/schema"
 )
 

@@ -17,10 +17,10 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/console/sampler"
-	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records/schemas"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // The formats of the input.

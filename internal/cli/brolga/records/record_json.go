@@ -20,9 +20,9 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/console/schemas"
-	"github.com/brolga-io/brolga/internal/console/serde"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/records/schemas"
+	"github.com/brolga-io/brolga/internal/records/serde"
 )
 
 // jsonRecord is a line that consume --json prints and produce reads. T is any for printing, and json.RawMessage for

@@ -15,8 +15,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
 	"github.com/brolga-io/brolga/internal/schema"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // redriveCount is the number of dead letters with one outcome.

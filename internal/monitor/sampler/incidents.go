@@ -1,0 +1,104 @@
+package sampler
+
+import (
+	"context"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/monitor/history"
+)
+
+// onsets remembers when the current findings were first seen. It is safe for concurrent use.
+type onsets struct {
+	mu        sync.Mutex
+	first     map[health.Name]time.Time
+	announced map[string]time.Time // when each event's problem was last seen, by sentence
+}
+
+// quietPeriod is how long a problem must be absent before it gets another event.
+const quietPeriod = 5 * time.Minute
+
+// Since returns when a current finding began or, if its observations do not show that, when the console first saw it.
+func (k *Cluster) Since(f health.Finding) time.Time {
+	if !f.Since.IsZero() {
+		return f.Since
+	}
+	o := &k.Collecting().onsets
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.first[f.Name].IsZero() {
+		o.first[f.Name] = k.Now()
+	}
+	return o.first[f.Name]
+}
+
+// recordIncidents notes the start of each finding, whether or not a page is open, and adds an event for each problem of a group.
+func (k *Cluster) recordIncidents(ctx context.Context) {
+	k.AwaitRefresh(ctx, k.Probes)
+	observed := k.observations(ctx)
+	report := health.Evaluate(observed)
+	for _, f := range report.Findings {
+		k.Since(f)
+	}
+	o, batch := &k.onsets, &history.Batch{At: observed.Now}
+	defer k.Store.AddBatch(batch)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	maps.DeleteFunc(o.first, func(name health.Name, _ time.Time) bool { return report.Find(name) == nil })
+	maps.DeleteFunc(o.announced, func(_ string, at time.Time) bool { return batch.At.Sub(at) > quietPeriod })
+	announce := func(group, topic, phrase string) {
+		sentence := "Group " + group + " is " + phrase + "."
+		if o.announced[sentence].IsZero() {
+			batch.Add(view.Event{Kind: view.EventGroup, Status: view.LevelWarning, Group: group, Topic: topic, Sentence: sentence})
+		}
+		o.announced[sentence] = batch.At
+	}
+	for _, b := range observed.Blocked.Value {
+		announce(b.Group, "", health.BlockedPhrase)
+	}
+	for _, g := range observed.Groups.Value {
+		g.Stuck = g.Stuck[:min(1, len(g.Stuck))] // an event is filtered by one topic
+		topic := ""
+		if g.Loop == nil {
+			topic = g.Finding().Topics[0]
+		}
+		_, phrase := g.Problem()
+		announce(g.Name, topic, phrase)
+	}
+}
+
+// ReportedProblems returns, by name, the problems of the groups in g that the brokers' built-in consoles have found. A command uses them,
+// because it does not run for long enough to find any. Brokers that have no console or do not respond in time contribute none.
+// watched is false if there are groups, but no broker has reported on them.
+func (k *Cluster) ReportedProblems(ctx context.Context, g *Groups) (all map[string]health.Group, watched bool) {
+	all = map[string]health.Group{}
+	m := k.Meta.Newest.Load()
+	if m == nil || g == nil || len(g.Groups) == 0 {
+		return all, true
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	reports := make([]adminapi.GroupProblems, len(m.Brokers))
+	var requests sync.WaitGroup
+	for i, b := range m.Brokers {
+		if k.BrokerState(b) == health.StateOnline {
+			requests.Go(func() {
+				_ = callIfSupported(ctx, k.Client.Broker(int(b.ID)), adminapi.GroupProblemsOperation, &reports[i])
+			})
+		}
+	}
+	requests.Wait()
+	for _, report := range reports {
+		watched = watched || report.Watched
+		for _, found := range report.Groups {
+			if s := g.Get(found.Name); s != nil {
+				all[s.Name] = s.confirm(found)
+			}
+		}
+	}
+	return all, watched
+}

@@ -1,0 +1,208 @@
+package schemas
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/wording"
+)
+
+const (
+	requestTimeout   = 15 * time.Second
+	maxResponseBytes = 16 << 20
+	// parallelRequests limits the concurrent registry requests of one console request.
+	parallelRequests = 8
+)
+
+// Dialer has the signature of net.Dialer.DialContext.
+type Dialer = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// Registry is a connection to a schema registry with one set of credentials. It is safe for concurrent use.
+type Registry struct {
+	Config
+	ctx    context.Context
+	now    func() time.Time
+	client *schemaclient.Client
+
+	mu     sync.Mutex
+	usages map[lookupKey]usage
+}
+
+// Open returns a registry without sending a request. dial connects to http URLs and dialTLS to https URLs; dial may be
+// nil. Idle connections are closed when ctx is canceled.
+func Open(ctx context.Context, c Config, dial, dialTLS Dialer, now func() time.Time) (*Registry, error) {
+	var next http.RoundTripper
+	urls := c.URLs
+	if c.BuiltIn != nil {
+		next, urls = c.BuiltIn(c.Principal, c.From), []string{"http://localhost"}
+	} else {
+		t := &http.Transport{
+			DialContext: dial, DialTLSContext: dialTLS, MaxIdleConnsPerHost: parallelRequests, MaxConnsPerHost: 4 * parallelRequests,
+			IdleConnTimeout: 30 * time.Second, MaxResponseHeaderBytes: 64 << 10,
+		}
+		if len(urls) > 1 {
+			t.ResponseHeaderTimeout = requestTimeout / 3 // leaves time for the next server if one is frozen
+		}
+		context.AfterFunc(ctx, t.CloseIdleConnections)
+		next = t
+		if c.Token != nil {
+			next = bearerTransport{t, c.Token}
+		}
+	}
+	o := schemaclient.Options{URLs: urls, Transport: checkedTransport{next}, Timeout: requestTimeout, UserAgent: "brolga-console", Now: now}
+	if c.User != "" {
+		o.Login = url.UserPassword(c.User, c.Password)
+	}
+	client, err := schemaclient.New(o)
+	if err != nil {
+		return nil, err
+	}
+	return &Registry{Config: c, ctx: ctx, now: now, client: client, usages: map[lookupKey]usage{}}, nil
+}
+
+// FromClient returns the registry behind an existing client, with the default subject names.
+func FromClient(ctx context.Context, client *schemaclient.Client, now func() time.Time) *Registry {
+	return &Registry{ctx: ctx, now: now, client: client, usages: map[lookupKey]usage{}}
+}
+
+// bearerTransport adds the current token to each request.
+type bearerTransport struct {
+	next  http.RoundTripper
+	token func() (string, error)
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t bearerTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	token, err := t.token()
+	if err != nil {
+		return nil, err
+	}
+	req = req.Clone(req.Context())
+	req.Header.Set("Authorization", "Bearer "+token)
+	return t.next.RoundTrip(req)
+}
+
+// checkedTransport passes on only responses that can come from a schema registry. A user who enters the URL of another
+// service therefore cannot read that service's responses.
+type checkedTransport struct{ next http.RoundTripper }
+
+// RoundTrip implements http.RoundTripper.
+func (t checkedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	resp, err := schemaclient.Limit(t.next, maxResponseBytes).RoundTrip(req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	var rejection struct {
+		Code int `json:"error_code"`
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case resp.StatusCode >= http.StatusBadRequest:
+		if json.Unmarshal(body, &rejection) != nil || rejection.Code == 0 {
+			body = fmt.Appendf(nil, `{"message":"HTTP status %d"}`, resp.StatusCode)
+		}
+	case resp.StatusCode >= http.StatusMultipleChoices:
+		return nil, errors.New("the response is a redirect, which is not followed; configure the final URL")
+	case len(body) > 0 && !json.Valid(body):
+		return nil, errors.New("the response is not JSON; check the URL")
+	}
+	checked := *resp
+	checked.Body = io.NopCloser(bytes.NewReader(body))
+	return &checked, nil
+}
+
+// do sends a request with the given query parameters.
+func (r *Registry) do(ctx context.Context, method, path string, body, into any, params ...sr.Param) error {
+	return r.client.Do(sr.WithParams(ctx, params...), method, path, body, into)
+}
+
+func (r *Registry) get(ctx context.Context, path string, into any, params ...sr.Param) error {
+	return r.do(ctx, http.MethodGet, path, nil, into, params...)
+}
+
+// errorCode returns the registry's error code in err, or 0.
+func errorCode(err error) int {
+	if e, ok := errors.AsType[*sr.ResponseError](err); ok {
+		return e.ErrorCode
+	}
+	return 0
+}
+
+// explain converts the error of a registry request or of the schema parser to a user-facing error. It returns nil for nil.
+func explain(err error) error {
+	if err == nil {
+		return nil
+	}
+	if own, ok := errors.AsType[*failure.Error](err); ok {
+		return own
+	}
+	f := &failure.Error{Status: http.StatusBadGateway, Code: failure.CodeNotAvailable}
+	response, rejected := errors.AsType[*sr.ResponseError](err)
+	network, unreachable := errors.AsType[*url.Error](err)
+	switch text := sentence(err.Error()); {
+	case errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) || unreachable && network.Timeout():
+		f.Status, f.Code, f.Message = http.StatusGatewayTimeout, failure.CodeTimedOut, "The schema registry did not respond in time."
+	case unreachable:
+		f.Message = "The schema registry is unavailable: " + wording.Clip(network.Err.Error(), 300) + "."
+	case !rejected:
+		return failure.Invalid("schema", text)
+	case response.StatusCode == http.StatusUnauthorized:
+		f.Message = "The schema registry rejected the credentials."
+	case response.StatusCode == http.StatusForbidden:
+		return failure.Forbidden("The schema registry denied access: " + text)
+	case schemaclient.IsNotFound(err):
+		return failure.NotFound(text)
+	case response.ErrorCode == sr.ErrInvalidSchema.Code:
+		return failure.Invalid("schema", text)
+	case response.StatusCode == http.StatusConflict || response.StatusCode == http.StatusUnprocessableEntity:
+		f.Status, f.Code, f.Message = http.StatusConflict, failure.CodeInvalid, text
+	default:
+		f.Message = "The schema registry returned an error: " + text
+	}
+	return f
+}
+
+// reason returns the user-facing message of an error.
+func reason(err error) string {
+	f, _ := failure.Explain(explain(err))
+	return f.Message
+}
+
+// sentence truncates an error message, capitalizes it and adds a period.
+func sentence(text string) string {
+	text = strings.ToValidUTF8(wording.Clip(strings.TrimSuffix(strings.TrimSpace(text), "."), 2000), "")
+	if text != "" && text[0] >= 'a' && text[0] <= 'z' {
+		text = strings.ToUpper(text[:1]) + text[1:]
+	}
+	return text + "."
+}
+
+// forEach calls f with 0 to n-1, at most parallelRequests at a time.
+func forEach(n int, f func(i int)) {
+	var running sync.WaitGroup
+	for worker := range min(n, parallelRequests) {
+		running.Go(func() {
+			for i := worker; i < n; i += parallelRequests {
+				f(i)
+			}
+		})
+	}
+	running.Wait()
+}
