@@ -22,7 +22,7 @@ const (
 
 const (
 	// requestMemory is the budget shared by the bodies, responses and subscriptions of all requests. Fetched records
-	// have a separate budget, sampler.ReadBudget.
+	// have a separate budget, budget.Reads.
 	requestMemory = 192 << 20
 	// userMemory is the part of it that one user can hold. It has room for the largest body.
 	userMemory = 176 << 20

@@ -13,8 +13,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/ui"
 	"github.com/brolga-io/brolga/internal/fair"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/ratelimit"
+	"github.com/brolga-io/brolga/internal/records/budget"
 	"github.com/brolga-io/brolga/internal/web"
 )
 
@@ -31,7 +31,7 @@ type Server struct {
 	streams     *streams
 	inFlight    *fair.Semaphore[string]
 	memory      *fair.Semaphore[string]
-	reads       *sampler.ReadBudget
+	reads       *budget.Reads
 	backupReads atomic.Int32 // see maxBackupReads
 
 	sharedSearches sharedSearches
@@ -59,7 +59,7 @@ func New(o Options) (*Server, error) {
 		return nil, err
 	}
 	s.ssoFailures = ratelimit.New(s.now, loggedFailuresPerMinute/time.Minute.Seconds(), time.Minute)
-	s.memory, s.reads = fair.NewSemaphore[string](requestMemory, userMemory), sampler.NewReadBudget()
+	s.memory, s.reads = fair.NewSemaphore[string](requestMemory, userMemory), budget.NewReads(budget.DefaultReadMemory)
 	s.streams = newStreams()
 	s.sharedSearches.changes = ratelimit.New(o.Now, searchChangesPerSecond, searchChangeWindow)
 	s.sharedSearches.users = map[string]*ratelimit.Limiter{}

@@ -16,7 +16,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth/weblogin"
 	"github.com/brolga-io/brolga/internal/metrics"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records/budget"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/web"
 )
@@ -106,7 +106,7 @@ type Server struct {
 	mux    *http.ServeMux
 	logins *weblogin.Verifier[Caller]
 	limits
-	reads     *sampler.ReadBudget
+	reads     *budget.Reads
 	parsing   sync.Mutex // held while a schema is parsed
 	listeners []*web.Server
 
@@ -134,7 +134,7 @@ func New(o Options) *Server {
 		o.Now = time.Now
 	}
 	s := &Server{
-		o: o, limits: newLimits(o.MaxConns, o.Anonymous == nil), reads: sampler.NewReadBudget(),
+		o: o, limits: newLimits(o.MaxConns, o.Anonymous == nil), reads: budget.NewReads(budget.DefaultReadMemory),
 		sessions: map[sessionKey]*session{}, instances: map[instanceKey]*instance{},
 		timing: timing{
 			delivery: 30 * time.Second, write: 30 * time.Second, check: 5 * time.Second,

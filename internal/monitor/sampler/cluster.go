@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/records/budget"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -82,7 +83,7 @@ const watchTime = 15 * time.Second
 // Open creates the clients of a cluster. It sends no requests before Start.
 func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func() time.Time) (*Cluster, error) {
 	if o.Reads == nil {
-		o.Reads = NewReadBudget()
+		o.Reads = budget.NewReads(budget.DefaultReadMemory)
 	}
 	k := &Cluster{Options: o, ID: id, Log: log.With("cluster", wording.Clip(o.Name, 100)), Now: now,
 		Store: history.New(), TopicConfigs: newTopicConfigs(), sampleNow: make(chan struct{}, 1)}

@@ -26,7 +26,7 @@ func (k *Cluster) Reader(t *Topic, maxBytes int32) *rangeread.Reader {
 	memory := int64(t.PartitionMemory())
 	return &rangeread.Reader{
 		Topic: &topicLeaders{k, t}, Name: t.Name, ID: t.ID,
-		MaxBytes: min(maxBytes, int32(memory)), MaxWait: 100 * time.Millisecond, Patience: readPatience, Slots: k.Reads.fetches,
+		MaxBytes: min(maxBytes, int32(memory)), MaxWait: 100 * time.Millisecond, Patience: readPatience, Slots: k.Reads.Fetches,
 		Decode: func(o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition) (kgo.FetchPartition, int64) {
 			return k.Reads.DecodeRecords(o, p, min(4*int64(maxBytes), memory))
 		},

@@ -23,8 +23,7 @@ const manualReadMemory = 2 << 30
 // started or used concurrently. Its snapshots are those of the latest calls to LoadTopics, LoadEnds and LoadGroups, except that
 // AwaitRefresh repeats LoadTopics.
 func OpenManual(o Options, now func() time.Time) (*Cluster, error) {
-	o.Reads = NewReadBudget()
-	o.Reads.memory = budget.New(manualReadMemory)
+	o.Reads = budget.NewReads(manualReadMemory)
 	k, err := Open(context.Background(), "", o, slog.New(slog.DiscardHandler), now)
 	if err != nil {
 		return nil, err

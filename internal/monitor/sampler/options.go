@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/connectors"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/records/budget"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
@@ -53,7 +54,7 @@ type Options struct {
 	// LocalBrokers lists the brokers on this machine, whose metrics are reachable on localhost.
 	LocalBrokers []int32
 	// Reads is the budget shared by all clusters of the console. If it is nil, the cluster gets its own.
-	Reads *ReadBudget
+	Reads *budget.Reads
 	// Dial connects to a broker. If it is nil, the default dialer is used.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Visit, if set, replaces Dial and gives each principal and client address separate connections.

@@ -1,4 +1,4 @@
-package sampler
+package budget
 
 import (
 	"bufio"
@@ -15,22 +15,24 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/records/budget"
 )
 
-// ReadBudget limits the memory and the concurrent fetches that a console uses to read records, across all clusters.
-type ReadBudget struct {
-	memory  *budget.Pool  // decoded records
-	fetches chan struct{} // semaphore for responses being received or decoded
+// Reads limits the memory and the concurrent fetches that a process uses to read records, across all clusters.
+type Reads struct {
+	memory  *Pool         // decoded records
+	Fetches chan struct{} // semaphore for responses being received or decoded
 }
 
-// NewReadBudget returns a budget of 160 MiB for decoded records and 8 concurrent fetches.
-func NewReadBudget() *ReadBudget {
-	return &ReadBudget{memory: budget.New(160 << 20), fetches: make(chan struct{}, 8)}
+// DefaultReadMemory is the memory for the decoded records of a server, in bytes.
+const DefaultReadMemory = 160 << 20
+
+// NewReads returns a budget of 8 concurrent fetches and the given number of bytes for decoded records.
+func NewReads(memory int64) *Reads {
+	return &Reads{memory: New(memory), Fetches: make(chan struct{}, 8)}
 }
 
 // For returns a view of the budget that charges a user.
-func (b *ReadBudget) For(user string) *ReadBudget { return &ReadBudget{b.memory.For(user), b.fetches} }
+func (b *Reads) For(user string) *Reads { return &Reads{b.memory.For(user), b.Fetches} }
 
 const (
 	// recordOverhead and headerOverhead are the bytes that the client library allocates per record and per header. On
@@ -51,7 +53,7 @@ var errRecordTooLarge = &failure.Error{Status: http.StatusUnprocessableEntity, C
 // excerpt collects as many records of a response as fit within a limit, as uncompressed batches. A batch can expand by
 // a factor of several thousand, so it is decompressed as a stream.
 type excerpt struct {
-	memory   *budget.Pool
+	memory   *Pool
 	from     int64 // the first offset to keep
 	limit    int64 // bytes, including overhead; the first record is kept even if it is larger
 	data     []byte
@@ -63,7 +65,7 @@ type excerpt struct {
 
 // DecodeRecords decodes the first records of a response, using about limit bytes of memory. next is the offset to fetch
 // next.
-func (b *ReadBudget) DecodeRecords(
+func (b *Reads) DecodeRecords(
 	o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition, limit int64,
 ) (part kgo.FetchPartition, next int64) {
 	const magicAt = 16
