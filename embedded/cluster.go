@@ -17,8 +17,8 @@ import (
 	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/node"
-	"github.com/brolga-io/brolga/internal/schema/registry"
-	"github.com/brolga-io/brolga/internal/schema/validation"
+	"github.com/brolga-io/brolga/internal/registry"
+	"github.com/brolga-io/brolga/internal/registry/validation"
 )
 
 // ErrClosed is returned when a node of a closed cluster is started or stopped, or a fault is injected into it.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/launch/seed"
-	"github.com/brolga-io/brolga/internal/schema/registry"
+	"github.com/brolga-io/brolga/internal/registry"
 	"github.com/brolga-io/brolga/internal/web"
 )
 

@@ -21,7 +21,7 @@ var (
 		"group/mirrored_offsets.go", "replica/mirror*.go",
 	}
 	// Of the messages in sharedFiles, only those that mention mirrors count.
-	sharedFiles = []string{"tiering/repair.go", "schema/registry/topiclog/log.go", "api/auto_create.go", "api/streams_internal_topics.go"}
+	sharedFiles = []string{"tiering/repair.go", "registry/topiclog/log.go", "api/auto_create.go", "api/streams_internal_topics.go"}
 )
 
 // imperative matches a clause that tells the reader to do something, or that names a command.

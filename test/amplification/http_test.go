@@ -15,8 +15,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/schema/registry"
-	"github.com/brolga-io/brolga/internal/schema/registry/store"
+	"github.com/brolga-io/brolga/internal/registry"
+	"github.com/brolga-io/brolga/internal/registry/store"
 )
 
 // jsonType is the part of an OpenAPI schema that the generator needs.

@@ -15,7 +15,7 @@ func TestResourcesAreChangedByManage(t *testing.T) {
 	exempt := []string{
 		"manage/",
 		"cli/kafka/", "cli/adminclient/", // reproduce Java's retries and messages
-		"schema/registry/topiclog/", // creates the registry's own topic
+		"registry/topiclog/", // creates the registry's own topic
 	}
 	request := regexp.MustCompile(`^kmsg\.(New|NewPtr)?((Create|Delete)(Topics|ACLs)|CreatePartitions|(Incremental)?AlterConfigs|` +
 		`AlterClientQuotas|AlterUserSCRAMCredentials)Request$`)

@@ -11,8 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/httpproxy"
 	"github.com/brolga-io/brolga/internal/node"
-	"github.com/brolga-io/brolga/internal/schema/registry"
-	"github.com/brolga-io/brolga/internal/schema/validation"
+	"github.com/brolga-io/brolga/internal/registry"
+	"github.com/brolga-io/brolga/internal/registry/validation"
 	"github.com/brolga-io/brolga/internal/server/security"
 )
 

@@ -19,7 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
-	"github.com/brolga-io/brolga/internal/schema/registry"
+	"github.com/brolga-io/brolga/internal/registry"
 	"github.com/brolga-io/brolga/internal/server/security"
 	"github.com/brolga-io/brolga/internal/web"
 )

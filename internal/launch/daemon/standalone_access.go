@@ -16,8 +16,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/cli/client"
-	"github.com/brolga-io/brolga/internal/schema/registry"
-	"github.com/brolga-io/brolga/internal/schema/registry/clusterauth"
+	"github.com/brolga-io/brolga/internal/registry"
+	"github.com/brolga-io/brolga/internal/registry/clusterauth"
 )
 
 // registryAccess holds the settings that determine who may use a standalone registry.

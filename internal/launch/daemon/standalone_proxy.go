@@ -29,7 +29,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/httpproxy"
-	"github.com/brolga-io/brolga/internal/schema/registry/clusterauth"
+	"github.com/brolga-io/brolga/internal/registry/clusterauth"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/web"
 )

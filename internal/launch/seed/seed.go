@@ -15,7 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/apply"
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/manage"
-	"github.com/brolga-io/brolga/internal/schema/registry"
+	"github.com/brolga-io/brolga/internal/registry"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
 
