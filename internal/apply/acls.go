@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 )
 
 // aclEntry is an entry of the acls section. It stands for one ACL per operation.
@@ -131,7 +131,7 @@ func (p *Plan) planACLs(ctx context.Context) error {
 	for _, a := range have {
 		switch {
 		case lines[a] > 0 || !p.prunes(ACLs, describeACL(a)):
-		case manage.GrantsACLChanges(a):
+		case resources.GrantsACLChanges(a):
 			administrators = append(administrators, a)
 		default:
 			extra[a.Permission] = append(extra[a.Permission], a)
@@ -151,12 +151,12 @@ func (p *Plan) addACLs(when phase, action Action, acls []auth.ACL, lines map[aut
 	if action == Delete {
 		send = p.cluster.admin().DeleteACLs
 	}
-	for batch := range slices.Chunk(acls, manage.BatchSize) {
+	for batch := range slices.Chunk(acls, resources.BatchSize) {
 		var changes []*Change
 		for _, a := range batch {
 			change := &Change{Action: action, Resource: "ACL", Name: describeACL(a), Line: lines[a]}
 			if action == Delete {
-				change.Risk = riskText(manage.ACLDeletionRisks(a))
+				change.Risk = riskText(resources.ACLDeletionRisks(a))
 			}
 			changes = append(changes, change)
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
 
@@ -26,8 +26,8 @@ type Cluster struct {
 	Timeout time.Duration
 }
 
-func (c Cluster) admin() manage.Cluster {
-	return manage.Cluster{Kafka: c.Kafka, Timeout: cmp.Or(c.Timeout, defaultTimeout)}
+func (c Cluster) admin() resources.Cluster {
+	return resources.Cluster{Kafka: c.Kafka, Timeout: cmp.Or(c.Timeout, defaultTimeout)}
 }
 
 // checkAlter verifies the permission for the requests that have no validate-only mode: those for ACLs, roles and users.
@@ -37,7 +37,7 @@ func (c Cluster) checkAlter(ctx context.Context) error {
 	resp, err := req.RequestWith(ctx, c.admin())
 	known := err == nil && resp.ErrorCode == 0 && resp.ClusterAuthorizedOperations >= 0 // Kafka before 2.8 cannot tell
 	if known && resp.ClusterAuthorizedOperations&(1<<kmsg.ACLOperationAlter) == 0 {
-		return manage.Rejection{Code: kerr.ClusterAuthorizationFailed, Message: "changing ACLs, roles and users requires Alter on the cluster"}
+		return resources.Rejection{Code: kerr.ClusterAuthorizationFailed, Message: "changing ACLs, roles and users requires Alter on the cluster"}
 	}
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 )
 
 // checkTopicConfig returns the canonical form of a value, or the reason why a file cannot contain the config.
@@ -74,12 +74,12 @@ func isToolState(key string) bool {
 
 // configChange is a change of configs with its description.
 type configChange struct {
-	manage.ConfigChange
+	resources.ConfigChange
 	details map[string]string // by key
 }
 
-func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want map[string]string, have manage.Configs) configChange {
-	c := configChange{manage.ConfigChange{Kind: kind, Name: name, Set: map[string]string{}}, map[string]string{}}
+func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want map[string]string, have resources.Configs) configChange {
+	c := configChange{resources.ConfigChange{Kind: kind, Name: name, Set: map[string]string{}}, map[string]string{}}
 	for _, key := range sortedKeys(want) {
 		before, isSet := have.Dynamic[key]
 		if canonical, err := checkConfig(kind, key, before); isSet && err == nil && canonical == want[key] {
@@ -164,7 +164,7 @@ func (p *Plan) planConfigs(ctx context.Context) error {
 		}
 		change := &Change{Action: action, Resource: "configs", Name: "of the cluster", Details: part.describe(), Risk: risk}
 		change.Line = p.file.sections[Configs]
-		return p.addValidated(ctx, when, change, func(ctx context.Context, dryRun bool) (manage.Risks, error) {
+		return p.addValidated(ctx, when, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
 			sent := part
 			if dryRun && when == shortenDefaults {
 				sent = all // by then, the safe part will have been applied
@@ -184,7 +184,7 @@ func (p *Plan) planConfigs(ctx context.Context) error {
 }
 
 // exportable returns the configs of a resource that a file can contain.
-func (e *exporter) exportable(kind kmsg.ConfigResourceType, name string, have manage.Configs) map[string]string {
+func (e *exporter) exportable(kind kmsg.ConfigResourceType, name string, have resources.Configs) map[string]string {
 	all := map[string]string{}
 	for _, key := range sortedKeys(have.Dynamic) {
 		value, err := checkConfig(kind, key, have.Dynamic[key])

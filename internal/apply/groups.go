@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 )
 
 // group is an entry of the groups section. A group can have configs before it exists.
@@ -53,7 +53,7 @@ func (p *Plan) planGroups(ctx context.Context) error {
 		if len(have[g.Name].Dynamic) == 0 {
 			change.Action = Create
 		}
-		err = p.addValidated(ctx, changeGroups, change, func(ctx context.Context, dryRun bool) (manage.Risks, error) {
+		err = p.addValidated(ctx, changeGroups, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
 			return admin.AlterConfigs(ctx, c.ConfigChange, dryRun)
 		})
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
@@ -174,7 +174,7 @@ func (p *Plan) add(when phase, c *Change, run func(context.Context) error) {
 }
 
 // sender sends a change, or only has the cluster validate it and returns its risks.
-type sender func(ctx context.Context, dryRun bool) (manage.Risks, error)
+type sender func(ctx context.Context, dryRun bool) (resources.Risks, error)
 
 // addValidated adds a change whose request has a validate-only mode. If the cluster rejects it, that is a problem of the
 // file. The result is an error only if the cluster is unavailable, in which case further requests would just time out too.
@@ -183,7 +183,7 @@ func (p *Plan) addValidated(ctx context.Context, when phase, c *Change, send sen
 		return nil
 	}
 	risks, err := send(ctx, true)
-	if r, ok := errors.AsType[manage.Rejection](err); ok && !r.Code.Retriable {
+	if r, ok := errors.AsType[resources.Rejection](err); ok && !r.Code.Retriable {
 		p.problems.addf(c.Line, "cannot %s: %w", c, err)
 		return nil
 	}
@@ -195,7 +195,7 @@ func (p *Plan) addValidated(ctx context.Context, when phase, c *Change, send sen
 	return err
 }
 
-func riskText(risks manage.Risks) string { return strings.Join(risks, "; ") }
+func riskText(risks resources.Risks) string { return strings.Join(risks, "; ") }
 
 // prunes reports whether to delete a resource that the file omits, and records it as unlisted otherwise.
 func (p *Plan) prunes(kind Kind, name string) bool {

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/quota"
 )
 
@@ -93,7 +93,7 @@ func (c Cluster) quotas(ctx context.Context) (map[string]quotaEntry, error) {
 		}
 		all[q.Entity.String()] = q
 	}
-	return all, manage.BrokerError(resp.ErrorCode, resp.ErrorMessage)
+	return all, resources.BrokerError(resp.ErrorCode, resp.ErrorMessage)
 }
 
 func (p *Plan) planQuotas(ctx context.Context) error {
@@ -149,7 +149,7 @@ func (p *Plan) planQuota(ctx context.Context, want quotaEntry, have map[string]s
 			entry.Entity = append(entry.Entity, kadm.ClientQuotaEntityComponent{Type: kind, Name: name})
 		}
 	}
-	return p.addValidated(ctx, changeQuotas, change, func(ctx context.Context, dryRun bool) (manage.Risks, error) {
+	return p.addValidated(ctx, changeQuotas, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
 		return p.cluster.admin().AlterQuota(ctx, entry, dryRun)
 	})
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
@@ -69,7 +69,7 @@ func (c Cluster) topics(ctx context.Context) (map[string]topic, error) {
 		if !isUserTopic(t) {
 			continue
 		}
-		if err := manage.BrokerError(t.ErrorCode, nil); err != nil {
+		if err := resources.BrokerError(t.ErrorCode, nil); err != nil {
 			return nil, fmt.Errorf("failed to describe topic %s: %w", *t.Topic, err)
 		}
 		found := topic{Name: *t.Topic, Partitions: len(t.Partitions), id: t.TopicID}
@@ -95,7 +95,7 @@ func (c Cluster) reassigning(ctx context.Context) (map[string]bool, error) {
 	for _, t := range resp.Topics {
 		all[t.Topic] = true
 	}
-	return all, manage.BrokerError(resp.ErrorCode, resp.ErrorMessage)
+	return all, resources.BrokerError(resp.ErrorCode, resp.ErrorMessage)
 }
 
 func (p *Plan) planTopics(ctx context.Context) error {
@@ -127,7 +127,7 @@ func (p *Plan) planTopics(ctx context.Context) error {
 	for _, name := range sortedKeys(have) {
 		// By convention, such names belong to tools such as Kafka Connect, whose state a file does not describe.
 		if !strings.HasPrefix(name, "_") && p.prunes(Topics, name) {
-			change := &Change{Action: Delete, Resource: "topic", Name: name, Risk: manage.RiskTopicDeletion}
+			change := &Change{Action: Delete, Resource: "topic", Name: name, Risk: resources.RiskTopicDeletion}
 			p.add(deleteTopics, change, func(ctx context.Context) error { return p.cluster.deleteTopic(ctx, have[name]) })
 		}
 	}
@@ -145,8 +145,8 @@ func (p *Plan) planTopicCreation(ctx context.Context, t topic) error {
 	for _, key := range sortedKeys(t.Configs) {
 		change.Details = append(change.Details, key+": "+t.Configs[key])
 	}
-	create := manage.NewTopic{Name: t.Name, Partitions: int32(t.Partitions), ReplicationFactor: int16(t.ReplicationFactor), Configs: t.Configs}
-	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, dryRun bool) (manage.Risks, error) {
+	create := resources.NewTopic{Name: t.Name, Partitions: int32(t.Partitions), ReplicationFactor: int16(t.ReplicationFactor), Configs: t.Configs}
+	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
 		_, err := p.cluster.admin().CreateTopic(ctx, create, dryRun)
 		return nil, err
 	})
@@ -156,12 +156,12 @@ func (t topic) update(details ...string) *Change {
 	return &Change{Action: Update, Resource: "topic", Name: t.Name, Details: details, Line: t.line}
 }
 
-func (p *Plan) planTopicUpdate(ctx context.Context, want, have topic, configs manage.Configs) error {
+func (p *Plan) planTopicUpdate(ctx context.Context, want, have topic, configs resources.Configs) error {
 	p.checkReplicationFactor(ctx, want, have)
 	if c := p.compareConfigs(kmsg.ConfigResourceTypeTopic, want.Name, want.Configs, configs); len(c.details) > 0 {
 		change := want.update(c.describe()...)
 		change.Risk = c.pruningRisk()
-		send := func(ctx context.Context, dryRun bool) (manage.Risks, error) {
+		send := func(ctx context.Context, dryRun bool) (resources.Risks, error) {
 			return p.cluster.admin().AlterConfigs(ctx, c.ConfigChange, dryRun)
 		}
 		if err := p.addValidated(ctx, changeTopics, change, send); err != nil {
@@ -178,7 +178,7 @@ func (p *Plan) planTopicUpdate(ctx context.Context, want, have topic, configs ma
 		return nil
 	}
 	change.Details[0] += " (new records of a key may go to another partition)"
-	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, dryRun bool) (manage.Risks, error) {
+	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
 		return nil, p.cluster.admin().AddPartitions(ctx, want.Name, int32(want.Partitions), dryRun)
 	})
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brolga-io/brolga/internal/auth/provision"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 )
 
 const defaultMechanism = "SCRAM-SHA-512"
@@ -121,11 +121,11 @@ func isBuiltIn(name string) bool { return name == provision.NodeUser }
 func (p *Plan) planCredentialDeletion(ctx context.Context, name, mechanism string) error {
 	admin := p.cluster.admin()
 	switch risks, err := admin.UserDeletionRisks(ctx, name, scramMechanism(mechanism)); {
-	case slices.Contains(risks, manage.RiskOwnUser):
+	case slices.Contains(risks, resources.RiskOwnUser):
 		p.notef("User %s is not pruned, because this command authenticates as that user.", name)
 	case err != nil:
 		return err
-	case slices.Contains(risks, manage.RiskNodeUser):
+	case slices.Contains(risks, resources.RiskNodeUser):
 		p.notef("User %s is not pruned, because it has the ClusterAction permission and the nodes may depend on it.", name)
 	default:
 		change := &Change{Action: Delete, Resource: "user", Name: name, Risk: riskText(risks)}

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 )
 
 // describeACLs returns all ACLs of the cluster. It requires DESCRIBE on the cluster.
@@ -85,7 +85,7 @@ func (c *operation) createACLs(k *cluster, acls ...auth.ACL) error {
 func (c *call) removeACL(in view.ACL) (view.Done, error) {
 	k, a, done, err := c.aclChange("delete", in)
 	if err != nil || c.dryRun {
-		done.Risks = riskSentences(manage.ACLDeletionRisks(a)...)
+		done.Risks = riskSentences(resources.ACLDeletionRisks(a)...)
 		return done, err
 	}
 	removed, err := c.deleteACLs(k, a)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 )
 
 // ACLs returns all ACLs, sorted by resource.
@@ -63,7 +63,7 @@ func (cl *Client) DeleteACLs(in []view.ACL) (int, error) {
 
 // ACLDeletionRisks returns the risks of DeleteACLs as sentences.
 func ACLDeletionRisks(in []view.ACL) []string {
-	return riskSentences(manage.ACLDeletionRisks(aclsOf(in)...)...)
+	return riskSentences(resources.ACLDeletionRisks(aclsOf(in)...)...)
 }
 
 func aclsOf(in []view.ACL) (acls []auth.ACL) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
@@ -23,7 +23,7 @@ type cluster struct {
 }
 
 // manager describes and changes resources with the permissions of the cluster's user.
-func (k *cluster) manager() manage.Cluster { return manage.Cluster{Kafka: k.Client} }
+func (k *cluster) manager() resources.Cluster { return resources.Cluster{Kafka: k.Client} }
 
 // riskSentences words the risks of a change for view.Done.
 func riskSentences(risks ...string) (sentences []string) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 )
 
 // resourceConfigs returns all configs of a resource.
@@ -73,13 +73,13 @@ func sourceName(s kmsg.ConfigSource) view.ConfigSource {
 func (k *cluster) alterConfigs(
 	ctx context.Context, kind kmsg.ConfigResourceType, name string, in view.ConfigChange, dryRun bool,
 ) (risks []string, _ error) {
-	found, err := k.manager().AlterConfigs(ctx, manage.ConfigChange{Kind: kind, Name: name, Set: in.Set, Unset: in.Unset}, dryRun)
+	found, err := k.manager().AlterConfigs(ctx, resources.ConfigChange{Kind: kind, Name: name, Set: in.Set, Unset: in.Unset}, dryRun)
 	return riskSentences(found...), withConfigField(err, in)
 }
 
 // withConfigField sets the field of a broker error to the config that its message mentions.
 func withConfigField(err error, in view.ConfigChange) error {
-	if !errors.As(err, new(manage.Rejection)) {
+	if !errors.As(err, new(resources.Rejection)) {
 		return err
 	}
 	f, _ := failure.Explain(err)

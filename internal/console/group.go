@@ -11,7 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -188,7 +188,7 @@ func (c *call) deleteGroup() (view.Done, error) {
 	}
 	r, err := k.Admin.DeleteGroup(c, s.Name)
 	if err == nil {
-		err = manage.WithMessage(r.Err, r.ErrMessage)
+		err = resources.WithMessage(r.Err, r.ErrMessage)
 	}
 	if err != nil {
 		return view.Done{}, err

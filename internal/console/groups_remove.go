@@ -7,7 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -72,7 +72,7 @@ func (c *operation) removeGroups(k *cluster, names []string, problems map[string
 		case !ok:
 			problems[name] = failure.NotFound("The cluster returned no result for this group.")
 		case r.Err != nil:
-			problems[name] = manage.WithMessage(r.Err, r.ErrMessage)
+			problems[name] = resources.WithMessage(r.Err, r.ErrMessage)
 		default:
 			removed = append(removed, name)
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/balancer/planner"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -207,7 +207,7 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	for _, a := range responses.Sorted() {
 		row := view.PartitionResult{Topic: a.Topic, Partition: a.Partition, OK: a.Err == nil}
 		if a.Err != nil {
-			f, _ := failure.Explain(manage.WithMessage(a.Err, a.ErrMessage))
+			f, _ := failure.Explain(resources.WithMessage(a.Err, a.ErrMessage))
 			row.Problem = f.Message
 		} else {
 			started++

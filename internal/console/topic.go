@@ -18,7 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -270,6 +270,6 @@ func (c *call) topicProducers() (view.ProducerList, error) {
 }
 
 func electionProblem(r kadm.ElectLeadersResult) string {
-	f, _ := failure.Explain(manage.WithMessage(r.Err, r.ErrMessage))
+	f, _ := failure.Explain(resources.WithMessage(r.Err, r.ErrMessage))
 	return f.Message
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched"
@@ -51,7 +51,7 @@ func (c *operation) createTopic(in view.NewTopic) (view.Done, error) {
 		return view.Done{}, err
 	}
 	k.Collecting().Meta.Fresh(c, k.Now, sampler.LiveAge) // the collector must see the cluster without the topic first
-	made, err := k.manager().CreateTopic(c, manage.NewTopic(in), c.dryRun)
+	made, err := k.manager().CreateTopic(c, resources.NewTopic(in), c.dryRun)
 	if err != nil {
 		return view.Done{}, withConfigField(err, view.ConfigChange{Set: in.Configs})
 	}
@@ -114,7 +114,7 @@ func (c *call) topicDefaults() (view.TopicDefaults, error) {
 	if err != nil {
 		return view.TopicDefaults{}, err
 	}
-	made, err := c.k.manager().CreateTopic(c, manage.NewTopic{Name: "brolga-console-" + newToken(8)}, true)
+	made, err := c.k.manager().CreateTopic(c, resources.NewTopic{Name: "brolga-console-" + newToken(8)}, true)
 	if err != nil {
 		return view.TopicDefaults{}, err
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -54,7 +54,7 @@ func (c *call) deleteTopic() (view.Done, error) {
 	}
 	if c.dryRun {
 		done.Message = fmt.Sprintf("Topic %s and all its records will be permanently deleted.", t.Name)
-		done.Risks = riskSentences(manage.RiskTopicDeletion)
+		done.Risks = riskSentences(resources.RiskTopicDeletion)
 		return done, nil
 	}
 	problems := map[string]error{}

@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -51,7 +51,7 @@ func (c *operation) deleteTopics(k *cluster, topics []string) (view.BulkResult, 
 	}
 	result.Warnings = schemasWarning(losesSchemas, there...)
 	if c.dryRun && len(problems) < len(names) {
-		result.Risks = riskSentences(manage.RiskTopicDeletion)
+		result.Risks = riskSentences(resources.RiskTopicDeletion)
 	}
 	if internal > 0 && c.dryRun {
 		result.Warnings = append(result.Warnings,

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -75,7 +75,7 @@ func TooMany(message string) error {
 // log instead of showing it to the user.
 func Explain(err error) (f *Error, ok bool) {
 	var own *Error
-	var rejection manage.Rejection
+	var rejection resources.Rejection
 	var kafka *kerr.Error
 	switch {
 	case errors.As(err, &own):
@@ -164,7 +164,7 @@ func OfBroker(code int16, words *string) error {
 	if code == 0 {
 		return nil
 	}
-	f, _ := Explain(manage.BrokerError(code, words))
+	f, _ := Explain(resources.BrokerError(code, words))
 	return f
 }
 

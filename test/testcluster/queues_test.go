@@ -13,19 +13,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/health"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 )
 
 var smallShareState = []string{"share.coordinator.state.topic.num.partitions=1"}
 
 // configureQueue sets configs of a share group, which starts at the earliest offset.
 func (c *Cluster) configureQueue(group string, configs ...string) {
-	change := manage.ConfigChange{Kind: kmsg.ConfigResourceTypeGroupConfig, Name: group, Set: map[string]string{}}
+	change := resources.ConfigChange{Kind: kmsg.ConfigResourceTypeGroupConfig, Name: group, Set: map[string]string{}}
 	for _, config := range append(configs, "share.auto.offset.reset=earliest") {
 		name, value, _ := strings.Cut(config, "=")
 		change.Set[name] = value
 	}
-	_, err := manage.Cluster{Kafka: c.Client(), Timeout: time.Minute}.AlterConfigs(context.Background(), change, false)
+	_, err := resources.Cluster{Kafka: c.Client(), Timeout: time.Minute}.AlterConfigs(context.Background(), change, false)
 	c.noError(err)
 }
 

@@ -19,7 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth/provision"
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/config/cmdline"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 )
 
 // secrets holds the directories at which Secrets are mounted. They determine the security protocol.
@@ -134,7 +134,7 @@ func (s secrets) connect(addresses ...string) (*kgo.Client, error) {
 // setPassword creates or replaces a user's SCRAM credential.
 func setPassword(ctx context.Context, client *kgo.Client, user, password string) error {
 	credential := kadm.UpsertSCRAM{User: user, Mechanism: kadm.ScramSha512, Password: password}
-	if err := (manage.Cluster{Kafka: client}).SetCredential(ctx, credential); err != nil {
+	if err := (resources.Cluster{Kafka: client}).SetCredential(ctx, credential); err != nil {
 		return fmt.Errorf("failed to set the password of user %s: %w", user, err)
 	}
 	return nil

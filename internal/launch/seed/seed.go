@@ -14,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/apply"
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/registry"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
@@ -68,8 +68,8 @@ func (p Plan) Run(ctx context.Context, connect []kgo.Opt, schemas *registry.Serv
 		}
 	}
 	for _, t := range p.Topics {
-		topic := manage.NewTopic{Name: t.Name, Partitions: t.Partitions, ReplicationFactor: t.Replicas, Configs: t.Configs}
-		if _, err := (manage.Cluster{Kafka: client}).CreateTopic(ctx, topic, false); err != nil {
+		topic := resources.NewTopic{Name: t.Name, Partitions: t.Partitions, ReplicationFactor: t.Replicas, Configs: t.Configs}
+		if _, err := (resources.Cluster{Kafka: client}).CreateTopic(ctx, topic, false); err != nil {
 			return fmt.Errorf("failed to create topic %q: %w", t.Name, err)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 )
 
 // acl is an auth.ACL in the form in which the commands print it.
@@ -188,7 +188,7 @@ func (c *cluster) quotas() (map[string]quota, error) {
 func (c *cluster) alterQuotas(quotas []quota, remove bool) error {
 	for _, q := range quotas {
 		entry := kadm.AlterClientQuotaEntry{Entity: q.entity, Ops: []kadm.AlterClientQuotaOp{{Key: q.Key, Value: q.Value, Remove: remove}}}
-		_, err := call(c, "change the quota "+q.String(), func(ctx context.Context) (manage.Risks, error) {
+		_, err := call(c, "change the quota "+q.String(), func(ctx context.Context) (resources.Risks, error) {
 			return c.manager.AlterQuota(ctx, entry, false)
 		})
 		if err != nil {

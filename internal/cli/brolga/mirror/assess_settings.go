@@ -15,7 +15,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 )
 
 // The values of a setting that has no text.
@@ -142,8 +142,8 @@ func (a *assessment) checkGroupConfigs(groups []string) error {
 		a.unchecked("configs of unused groups", cmp.Or(err, listed.Err))
 	}
 	groups = where(append(groups, without(listed.Names(), groups)...), a.permittedGroups().matches)
-	describe := func(c *cluster) (map[string]manage.Configs, error) {
-		return call(c, "describe the group configs", func(ctx context.Context) (map[string]manage.Configs, error) {
+	describe := func(c *cluster) (map[string]resources.Configs, error) {
+		return call(c, "describe the group configs", func(ctx context.Context) (map[string]resources.Configs, error) {
 			return c.manager.Configs(ctx, kmsg.ConfigResourceTypeGroupConfig, groups...)
 		})
 	}
@@ -151,7 +151,7 @@ func (a *assessment) checkGroupConfigs(groups []string) error {
 	if errors.Is(err, kerr.InvalidRequest) { // groups have configs from Kafka 4.0 on
 		return nil
 	}
-	var copies map[string]manage.Configs
+	var copies map[string]resources.Configs
 	if err == nil && a.destination != nil {
 		copies, err = describe(a.destination)
 	}

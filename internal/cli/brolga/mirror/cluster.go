@@ -24,7 +24,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -35,7 +35,7 @@ type cluster struct {
 	id      string
 	conn    *adminclient.Client
 	admin   *kadm.Client
-	manager manage.Cluster
+	manager resources.Cluster
 	props   client.Props
 	brokers []int32
 }
@@ -74,7 +74,7 @@ func openSource(env *process.Env, file string) (*cluster, error) {
 // newCluster identifies the cluster of a connection, which it closes on failure.
 func newCluster(role string, conn *adminclient.Client, props client.Props) (*cluster, error) {
 	c := &cluster{role: role, conn: conn, admin: kadm.NewClient(conn.Client.Client), props: props}
-	c.manager = manage.Cluster{Kafka: conn.Client.Client}
+	c.manager = resources.Cluster{Kafka: conn.Client.Client}
 	described, err := call(c, "list the brokers", c.admin.BrokerMetadata)
 	if err != nil {
 		conn.Close()
@@ -207,7 +207,7 @@ type topicConfigs struct {
 }
 
 func (c *cluster) configs(topic string) (topicConfigs, error) {
-	all, err := call(c, "describe topic "+topic, func(ctx context.Context) (map[string]manage.Configs, error) {
+	all, err := call(c, "describe topic "+topic, func(ctx context.Context) (map[string]resources.Configs, error) {
 		return c.manager.Configs(ctx, kmsg.ConfigResourceTypeTopic, topic)
 	})
 	return topicConfigs{values: all[topic].Effective, overrides: sortedKeys(all[topic].Dynamic)}, err

@@ -1,4 +1,4 @@
-// Package manage describes and changes the topics, configs, ACLs, quotas and SCRAM users of a cluster, for the console, the native
+// Package resources describes and changes the topics, configs, ACLs, quotas and SCRAM users of a cluster, for the console, the native
 // commands and apply. It also defines the Risks of those changes. The caller decides how to ask for confirmation.
 //
 // The kafka-* tools send their own requests, to reproduce Java's retries and messages. test/lint keeps other packages from doing so.
@@ -11,4 +11,4 @@
 // # Concurrency
 //
 // A Cluster is safe for concurrent use.
-package manage
+package resources
