@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
@@ -37,7 +38,7 @@ func (c Cluster) checkAlter(ctx context.Context) error {
 	resp, err := req.RequestWith(ctx, c.admin())
 	known := err == nil && resp.ErrorCode == 0 && resp.ClusterAuthorizedOperations >= 0 // Kafka before 2.8 cannot tell
 	if known && resp.ClusterAuthorizedOperations&(1<<kmsg.ACLOperationAlter) == 0 {
-		return resources.Rejection{Code: kerr.ClusterAuthorizationFailed, Message: "changing ACLs, roles and users requires Alter on the cluster"}
+		return failure.Rejection{Code: kerr.ClusterAuthorizationFailed, Message: "changing ACLs, roles and users requires Alter on the cluster"}
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
@@ -183,7 +184,7 @@ func (p *Plan) addValidated(ctx context.Context, when phase, c *Change, send sen
 		return nil
 	}
 	risks, err := send(ctx, true)
-	if r, ok := errors.AsType[resources.Rejection](err); ok && !r.Code.Retriable {
+	if r, ok := errors.AsType[failure.Rejection](err); ok && !r.Code.Retriable {
 		p.problems.addf(c.Line, "cannot %s: %w", c, err)
 		return nil
 	}

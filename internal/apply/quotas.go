@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/quota"
 )
@@ -93,7 +94,7 @@ func (c Cluster) quotas(ctx context.Context) (map[string]quotaEntry, error) {
 		}
 		all[q.Entity.String()] = q
 	}
-	return all, resources.BrokerError(resp.ErrorCode, resp.ErrorMessage)
+	return all, failure.BrokerError(resp.ErrorCode, resp.ErrorMessage)
 }
 
 func (p *Plan) planQuotas(ctx context.Context) error {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/metadata"
 )
@@ -69,7 +70,7 @@ func (c Cluster) topics(ctx context.Context) (map[string]topic, error) {
 		if !isUserTopic(t) {
 			continue
 		}
-		if err := resources.BrokerError(t.ErrorCode, nil); err != nil {
+		if err := failure.BrokerError(t.ErrorCode, nil); err != nil {
 			return nil, fmt.Errorf("failed to describe topic %s: %w", *t.Topic, err)
 		}
 		found := topic{Name: *t.Topic, Partitions: len(t.Partitions), id: t.TopicID}
@@ -95,7 +96,7 @@ func (c Cluster) reassigning(ctx context.Context) (map[string]bool, error) {
 	for _, t := range resp.Topics {
 		all[t.Topic] = true
 	}
-	return all, resources.BrokerError(resp.ErrorCode, resp.ErrorMessage)
+	return all, failure.BrokerError(resp.ErrorCode, resp.ErrorMessage)
 }
 
 func (p *Plan) planTopics(ctx context.Context) error {

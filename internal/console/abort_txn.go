@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -69,7 +70,7 @@ func transactionName(s *sampler.Transaction) string {
 // abortAtCoordinator sends InitProducerId for the transactional ID, as a new producer would. The coordinator then
 // aborts the open transaction and fences the old producer.
 func (c *call) abortAtCoordinator(k *cluster, s *sampler.Transaction) (view.AbortedTransaction, error) {
-	done := view.AbortedTransaction{Done: view.Done{
+	done := view.AbortedTransaction{Done: jsontype.Done{
 		Command: k.command("kafka-transactions", "forceTerminateTransaction", "--transactionalId", s.ID).String(),
 		Message: fmt.Sprintf("%s will be aborted in %s.", capital(transactionName(s)), wording.Count(len(s.Partitions), "partition")),
 	}}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // formatDecisions formats access decisions in the form "User:ada@* yes acl".
@@ -83,7 +84,7 @@ func TestACLs(t *testing.T) {
 		Resource: "TOPIC", Pattern: view.PatternPrefixed, Name: "ord", Principal: "User:ada", Host: "*", Operation: "READ",
 		Permission: view.PermissionDeny,
 	}
-	done := get[view.Done](w, "POST", "acls?dryRun=true", deny)
+	done := get[jsontype.Done](w, "POST", "acls?dryRun=true", deny)
 	if want := "acl create --principal User:ada --operation read --topic ord --prefixed --deny -b "; !strings.Contains(done.Command, want) ||
 		!strings.HasSuffix(done.Command, "--command-config client.properties") {
 		t.Errorf("command %s", done.Command)
@@ -95,14 +96,14 @@ func TestACLs(t *testing.T) {
 	if got := may("ada"); got != "User:ada@* yes acl" {
 		t.Error(got)
 	}
-	get[view.Done](w, "POST", "acls", deny)
+	get[jsontype.Done](w, "POST", "acls", deny)
 	if got := may("ada"); got != "User:ada@* no acl" {
 		t.Error(got)
 	}
 	if page := get[view.ACLPage](w, "GET", "acls?q=ada&resource=TOPIC", nil); page.Matched != 2 || page.ACLs[0] != deny {
 		t.Errorf("%+v", page)
 	}
-	get[view.Done](w, "POST", "acls/remove", deny)
+	get[jsontype.Done](w, "POST", "acls/remove", deny)
 	w.rejected("POST", "acls/remove", deny, 404, "NOT_FOUND")
 	if got := may("ada"); got != "User:ada@* yes acl" {
 		t.Error(got)

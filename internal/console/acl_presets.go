@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -36,7 +37,7 @@ func (c *operation) addMissingACLs(k *cluster, acls []auth.ACL) (view.ACLPresetR
 	if err != nil {
 		return view.ACLPresetResult{}, err
 	}
-	v := view.ACLPresetResult{Done: view.Done{DryRun: c.dryRun}}
+	v := view.ACLPresetResult{Done: jsontype.Done{DryRun: c.dryRun}}
 	members, err := k.roleMembers(c, existing)
 	if err != nil {
 		return view.ACLPresetResult{}, err

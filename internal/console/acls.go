@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage/resources"
 )
 
@@ -54,7 +55,7 @@ func (c *call) listACLs(q view.ACLQuery) (view.ACLPage, error) {
 	return page, nil
 }
 
-func (c *call) addACL(in view.ACL) (view.Done, error) {
+func (c *call) addACL(in view.ACL) (jsontype.Done, error) {
 	k, a, done, err := c.aclChange("create", in)
 	if err != nil {
 		return done, err
@@ -82,7 +83,7 @@ func (c *operation) createACLs(k *cluster, acls ...auth.ACL) error {
 	return err
 }
 
-func (c *call) removeACL(in view.ACL) (view.Done, error) {
+func (c *call) removeACL(in view.ACL) (jsontype.Done, error) {
 	k, a, done, err := c.aclChange("delete", in)
 	if err != nil || c.dryRun {
 		done.Risks = riskSentences(resources.ACLDeletionRisks(a)...)
@@ -105,12 +106,12 @@ func (c *operation) deleteACLs(k *cluster, acls ...auth.ACL) (int, error) {
 }
 
 // aclChange validates an ACL and builds the response for adding or removing it. verb is create or delete.
-func (c *call) aclChange(verb string, in view.ACL) (*cluster, auth.ACL, view.Done, error) {
+func (c *call) aclChange(verb string, in view.ACL) (*cluster, auth.ACL, jsontype.Done, error) {
 	a, err := parseACL(in)
 	if err != nil {
-		return nil, a, view.Done{}, err
+		return nil, a, jsontype.Done{}, err
 	}
-	done := view.Done{
+	done := jsontype.Done{
 		DryRun: c.dryRun, Command: c.k.aclCommand(verb, a).String(),
 		Message: "The ACL was " + map[string]string{"create": "added", "delete": "removed"}[verb] + ".",
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -150,7 +151,7 @@ func (c *call) findBackupCoordinator() (backupState, error) {
 }
 
 func backupView(b adminapi.Backup) view.Backup {
-	return view.Backup{Name: b.Name, Named: b.Named, At: view.Millis(b.TimeMs), Complete: b.Complete, Damaged: b.Damaged}
+	return view.Backup{Name: b.Name, Named: b.Named, At: jsontype.Millis(b.TimeMs), Complete: b.Complete, Damaged: b.Damaged}
 }
 
 func (c *call) backups() (v view.Backups, _ error) {
@@ -160,9 +161,9 @@ func (c *call) backups() (v view.Backups, _ error) {
 	} else if err != nil {
 		return v, err
 	}
-	v = view.Backups{URL: s.URL, Unavailable: s.Unavailable, IntervalMs: view.Int64(s.IntervalMs)}
+	v = view.Backups{URL: s.URL, Unavailable: s.Unavailable, IntervalMs: jsontype.Int64(s.IntervalMs)}
 	if b := s.LastGood(); b != nil {
-		v.LastGood = view.Millis(b.TimeMs)
+		v.LastGood = jsontype.Millis(b.TimeMs)
 	}
 	for _, b := range slices.Backward(s.Backups) {
 		v.Backups = append(v.Backups, backupView(b))
@@ -173,8 +174,8 @@ func (c *call) backups() (v view.Backups, _ error) {
 		}
 		if !j.Done || j.Error != "" {
 			v.Jobs = append(v.Jobs, view.BackupJob{
-				ID: j.ID, Name: j.Name, Started: view.Millis(j.StartedMs), Phase: j.Phase, Attempt: j.Attempt, Partitions: j.Partitions,
-				PartitionsDone: j.PartitionsDone, UploadedBytes: view.Int64(j.UploadedBytes), Done: j.Done, Error: j.Error,
+				ID: j.ID, Name: j.Name, Started: jsontype.Millis(j.StartedMs), Phase: j.Phase, Attempt: j.Attempt, Partitions: j.Partitions,
+				PartitionsDone: j.PartitionsDone, UploadedBytes: jsontype.Int64(j.UploadedBytes), Done: j.Done, Error: j.Error,
 			})
 		}
 	}
@@ -214,7 +215,7 @@ func (c *call) addRestoreProgress(v *view.Backups, s *backupState) {
 		}
 		total.Source, total.Lazy = cmp.Or(total.Source, r.SourceURL), total.Lazy || r.Lazy
 		total.SuspendedTopics, total.Partitions = max(total.SuspendedTopics, r.SuspendedTopics), max(total.Partitions, r.Partitions)
-		total.DownloadBytes, total.CopyBytes = total.DownloadBytes+view.Int64(r.DownloadBytes), max(total.CopyBytes, view.Int64(r.CopyBytes))
+		total.DownloadBytes, total.CopyBytes = total.DownloadBytes+jsontype.Int64(r.DownloadBytes), max(total.CopyBytes, jsontype.Int64(r.CopyBytes))
 		if r.Error != "" {
 			total.Errors = append(total.Errors, fmt.Sprintf("Broker %d: %s.", id, r.Error))
 		}
@@ -224,29 +225,29 @@ func (c *call) addRestoreProgress(v *view.Backups, s *backupState) {
 	}
 }
 
-func (c *call) createBackup(in view.NewBackup) (view.Done, error) {
+func (c *call) createBackup(in view.NewBackup) (jsontype.Done, error) {
 	words := []string{"backup", "create"}
 	if in.Name != "" {
 		if !backupName.MatchString(in.Name) {
-			return view.Done{}, failure.Invalid("name", "Start with a letter, and use up to 100 ASCII letters, digits, '.', '_' and '-'.")
+			return jsontype.Done{}, failure.Invalid("name", "Start with a letter, and use up to 100 ASCII letters, digits, '.', '_' and '-'.")
 		}
 		words = append(words, in.Name)
 	}
 	s, err := c.findBackupCoordinator()
 	switch {
 	case err != nil:
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	case s.Unavailable != "":
-		return view.Done{}, failure.Invalid("", s.Unavailable)
+		return jsontype.Done{}, failure.Invalid("", s.Unavailable)
 	case slices.ContainsFunc(s.Backups, func(b adminapi.Backup) bool { return b.Name == in.Name }):
-		return view.Done{}, failure.Invalid("name", "A backup with this name already exists.")
+		return jsontype.Done{}, failure.Invalid("name", "A backup with this name already exists.")
 	}
-	done := view.Done{DryRun: c.dryRun, Command: s.k.brolgaCommand(words...).String(), Message: "A backup will be started."}
+	done := jsontype.Done{DryRun: c.dryRun, Command: s.k.brolgaCommand(words...).String(), Message: "A backup will be started."}
 	if c.dryRun {
 		return done, nil
 	}
 	if _, err := callAdmin[adminapi.BackupJob](c, s.k, s.broker, adminapi.BackupCreateOperation, adminapi.CreateBackup(in)); err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	done.Message = "A backup was started."
 	if in.Name != "" {
@@ -274,7 +275,7 @@ func (c *call) backupTopics(q view.BackupTopicQuery) (v view.BackupTopics, _ err
 	}
 	for _, t := range result.Topics {
 		v.Topics = append(v.Topics, view.BackupTopic{
-			Name: t.Topic, Partitions: t.Partitions, Bytes: view.Int64(t.Bytes), Deleted: t.Deleted, Excluded: t.Excluded,
+			Name: t.Topic, Partitions: t.Partitions, Bytes: jsontype.Int64(t.Bytes), Deleted: t.Deleted, Excluded: t.Excluded,
 			Backup: backupView(t.Backup), ID: t.TopicID,
 		})
 	}
@@ -296,7 +297,7 @@ func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ erro
 	if strings.HasPrefix(in.Topic, "-") {
 		line.add("--")
 	}
-	done.Done = view.Done{DryRun: c.dryRun, Command: line.add(in.Topic).String(), Message: fmt.Sprintf("Topic %s will be created.", in.As)}
+	done.Done = jsontype.Done{DryRun: c.dryRun, Command: line.add(in.Topic).String(), Message: fmt.Sprintf("Topic %s will be created.", in.As)}
 	q := adminapi.RestoreTopic{Topic: in.Topic, At: in.Backup, As: in.As, WithOffsets: in.WithOffsets}
 	if c.dryRun {
 		// The request itself is left to the broker, which accepts it if it repeats an interrupted one.
@@ -332,7 +333,7 @@ func (c *call) finishRestore() (done view.RestoreFinish, _ error) {
 	if err != nil {
 		return done, err
 	}
-	done.Done = view.Done{DryRun: c.dryRun, Command: s.k.brolgaCommand("restore", "finish").String(),
+	done.Done = jsontype.Done{DryRun: c.dryRun, Command: s.k.brolgaCommand("restore", "finish").String(),
 		Message: "Restored records and committed offsets that are older than their retention time will be permanently deleted."}
 	if c.dryRun {
 		done.Deletions = c.restoreDeletions(&s)

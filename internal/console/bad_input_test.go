@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
@@ -162,7 +163,7 @@ func TestStreamBelongsToItsSession(t *testing.T) {
 	w.login("bob", "s3cret")
 	w.rejected("POST", "/api/v1/stream/"+id, view.Subscribe{}, 404, "NOT_FOUND")
 	w.extra = ada
-	get[view.Done](w, "POST", "/api/v1/logout", struct{}{})
+	get[jsontype.Done](w, "POST", "/api/v1/logout", struct{}{})
 	waittest.Until(t, "the stream ends with the session", func() bool {
 		w.s.streams.mu.Lock()
 		defer w.s.streams.mu.Unlock()

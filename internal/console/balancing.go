@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -41,8 +42,8 @@ func (c *call) balancing() (view.Balancing, error) {
 		return view.Balancing{}, balancerError(err)
 	}
 	v := view.Balancing{
-		Automatic: s.Automatic, AutomaticMessage: s.AutomaticMessage, DeadBrokerTimeoutMs: view.Int64(s.DeadBrokerTimeoutMs),
-		DefaultThrottle: view.Int64(s.DefaultThrottle),
+		Automatic: s.Automatic, AutomaticMessage: s.AutomaticMessage, DeadBrokerTimeoutMs: jsontype.Int64(s.DeadBrokerTimeoutMs),
+		DefaultThrottle: jsontype.Int64(s.DefaultThrottle),
 	}
 	dirs := k.LogDirs.Fresh(c, k.Now, k.LogDirs.Interval())
 	for _, b := range s.Brokers {
@@ -51,7 +52,7 @@ func (c *call) balancing() (view.Balancing, error) {
 			load.Bytes = 0
 			for _, dir := range dirs.Brokers[b.ID].Dirs {
 				for _, l := range dir.Logs {
-					load.Bytes += view.Int64(l.Bytes)
+					load.Bytes += jsontype.Int64(l.Bytes)
 				}
 			}
 		}
@@ -59,9 +60,9 @@ func (c *call) balancing() (view.Balancing, error) {
 	}
 	if j := s.Job; j != nil {
 		v.Job = &view.BalancingJob{
-			ID: j.ID, Title: j.Title(), State: string(j.State), Message: j.Message, Started: view.Millis(j.StartedMs), Ended: view.Millis(j.EndedMs),
-			Throttle: view.Int64(j.Throttle), Partitions: j.Partitions, Moved: j.Moved, Skipped: j.Skipped, Bytes: view.Int64(j.Bytes),
-			Copied: view.Int64(j.CopiedBytes), RemainingMs: view.Int64(max(1000*j.RemainingSeconds, -1)), Moving: balancingMoves(j.Moving),
+			ID: j.ID, Title: j.Title(), State: string(j.State), Message: j.Message, Started: jsontype.Millis(j.StartedMs), Ended: jsontype.Millis(j.EndedMs),
+			Throttle: jsontype.Int64(j.Throttle), Partitions: j.Partitions, Moved: j.Moved, Skipped: j.Skipped, Bytes: jsontype.Int64(j.Bytes),
+			Copied: jsontype.Int64(j.CopiedBytes), RemainingMs: jsontype.Int64(max(1000*j.RemainingSeconds, -1)), Moving: balancingMoves(j.Moving),
 		}
 	}
 	return v, nil
@@ -70,7 +71,7 @@ func (c *call) balancing() (view.Balancing, error) {
 func balancingMoves(moves []adminapi.Move) (rows []view.BalancingMove) {
 	for _, m := range moves {
 		rows = append(rows, view.BalancingMove{
-			Topic: m.Topic, Partition: m.Partition, From: m.From, To: m.To, Bytes: view.Int64(m.Bytes), Copied: view.Int64(m.CopiedBytes),
+			Topic: m.Topic, Partition: m.Partition, From: m.From, To: m.To, Bytes: jsontype.Int64(m.Bytes), Copied: jsontype.Int64(m.CopiedBytes),
 		})
 	}
 	return rows
@@ -123,14 +124,14 @@ func (c *call) planBalancing(in view.BalancingQuery) (view.BalancingPlan, error)
 		return view.BalancingPlan{}, balancerError(err)
 	}
 	v := view.BalancingPlan{
-		Done: view.Done{Message: strings.Join(p.Steps, " "), Command: k.balancingCommand(in), DryRun: true, Warnings: p.Warnings},
+		Done: jsontype.Done{Message: strings.Join(p.Steps, " "), Command: k.balancingCommand(in), DryRun: true, Warnings: p.Warnings},
 		ID:   p.ID, Steps: p.Steps, Partitions: p.Partitions, Moves: balancingMoves(p.Moves),
 	}
 	load := func(l adminapi.BrokerLoad) view.BalancingLoad {
 		if !kind.IsJob() {
 			l.Bytes = -1
 		}
-		return view.BalancingLoad{Bytes: view.Int64(l.Bytes), Replicas: l.Replicas, Leaders: l.Leaders}
+		return view.BalancingLoad{Bytes: jsontype.Int64(l.Bytes), Replicas: l.Replicas, Leaders: l.Leaders}
 	}
 	for _, b := range p.Brokers {
 		v.Brokers = append(v.Brokers, view.BalancingBroker{
@@ -143,21 +144,21 @@ func (c *call) planBalancing(in view.BalancingQuery) (view.BalancingPlan, error)
 // maxBalancingID is longer than any ID of a plan or a job.
 const maxBalancingID = 64
 
-func (c *call) startBalancing(in view.StartBalancing) (view.Done, error) {
+func (c *call) startBalancing(in view.StartBalancing) (jsontype.Done, error) {
 	k := c.k
 	switch err := checkBalancingQuery(in.Query); {
 	case err != nil:
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	case in.Plan == "" || len(in.Plan) > maxBalancingID:
-		return view.Done{}, failure.Invalid("plan", "Specify the ID of a plan.")
+		return jsontype.Done{}, failure.Invalid("plan", "Specify the ID of a plan.")
 	}
-	done := view.Done{DryRun: c.dryRun, Command: k.balancingCommand(in.Query), Message: "The plan will be executed."}
+	done := jsontype.Done{DryRun: c.dryRun, Command: k.balancingCommand(in.Query), Message: "The plan will be executed."}
 	if c.dryRun {
 		return done, nil
 	}
 	s, err := k.balancer().Start(c, in.Plan)
 	if err != nil {
-		return view.Done{}, balancerError(err)
+		return jsontype.Done{}, balancerError(err)
 	}
 	if s.Job != nil && s.Job.ID == in.Plan {
 		done.Message = fmt.Sprintf("The %s has started.", s.Job.Title())
@@ -177,15 +178,15 @@ func (c *call) startBalancing(in view.StartBalancing) (view.Done, error) {
 	return done, nil
 }
 
-func (c *call) changeBalancing(in view.ChangeBalancing) (view.Done, error) {
+func (c *call) changeBalancing(in view.ChangeBalancing) (jsontype.Done, error) {
 	k := c.k
 	switch {
 	case in.Job == "" || len(in.Job) > maxBalancingID:
-		return view.Done{}, failure.Invalid("job", "Specify the ID of the running operation.")
+		return jsontype.Done{}, failure.Invalid("job", "Specify the ID of the running operation.")
 	case !in.Cancel && in.Throttle < adminapi.MinThrottle:
-		return view.Done{}, failure.Invalid("throttle", "The throttle must be at least 1 KiB/s.")
+		return jsontype.Done{}, failure.Invalid("throttle", "The throttle must be at least 1 KiB/s.")
 	}
-	done := view.Done{DryRun: c.dryRun, Command: k.clusterCommand("cancel").String(), Message: "The operation will be changed."}
+	done := jsontype.Done{DryRun: c.dryRun, Command: k.clusterCommand("cancel").String(), Message: "The operation will be changed."}
 	if !in.Cancel {
 		done.Command = k.clusterCommand("throttle", text(in.Throttle)).String()
 	}
@@ -201,9 +202,9 @@ func (c *call) changeBalancing(in view.ChangeBalancing) (view.Done, error) {
 	}
 	switch {
 	case err != nil:
-		return view.Done{}, balancerError(err)
+		return jsontype.Done{}, balancerError(err)
 	case s.Job == nil:
-		return view.Done{}, failure.NotFound("No operation is running.")
+		return jsontype.Done{}, failure.NotFound("No operation is running.")
 	case in.Cancel:
 		done.Message = strings.TrimSpace(fmt.Sprintf("The %s was canceled. %s", s.Job.Title(), s.Job.Message))
 	default:

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -30,7 +31,7 @@ func (c *call) brokerMetrics() (view.BrokerMetrics, error) {
 		return view.BrokerMetrics{}, nil
 	}
 	samples := m.Brokers[id]
-	v := view.BrokerMetrics{Known: true, AsOf: view.Millis(m.At.UnixMilli()), Requests: requestTimes(samples)}
+	v := view.BrokerMetrics{Known: true, AsOf: jsontype.Millis(m.At.UnixMilli()), Requests: requestTimes(samples)}
 	for _, name := range slices.Sorted(maps.Keys(samples)) {
 		// DESCRIBE_CONFIGS on the cluster does not allow the caller to see the names of groups and topics.
 		if _, labels, _ := strings.Cut(name, "{"); label(labels, "group") != "" || label(labels, "topic") != "" {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -21,7 +22,7 @@ func (c *call) listBrokers() (view.BrokerList, error) {
 		return view.BrokerList{}, err
 	}
 	return view.BrokerList{Brokers: k.brokerRows(m), Controller: k.ActiveController(m), ClusterID: m.ClusterID,
-		Version: k.VersionGuess(), AsOf: view.Millis(m.At.UnixMilli())}, nil
+		Version: k.VersionGuess(), AsOf: jsontype.Millis(m.At.UnixMilli())}, nil
 }
 
 func (k *cluster) brokerRows(m *sampler.Metadata) []view.BrokerRow {
@@ -69,8 +70,8 @@ func addDirs(row *view.BrokerRow, b sampler.BrokerDirs) {
 			row.Problem = fmt.Sprintf("Log directory %s is offline.", dir.Path)
 		}
 		if dir.Total >= 0 && dir.Free >= 0 {
-			row.FreeBytes = max(0, row.FreeBytes) + view.Int64(dir.Free)
-			row.TotalBytes = max(0, row.TotalBytes) + view.Int64(dir.Total)
+			row.FreeBytes = max(0, row.FreeBytes) + jsontype.Int64(dir.Free)
+			row.TotalBytes = max(0, row.TotalBytes) + jsontype.Int64(dir.Total)
 		}
 	}
 }
@@ -82,23 +83,23 @@ func (c *call) broker() (view.Broker, error) {
 	}
 	rows := k.brokerRows(m)
 	i := slices.IndexFunc(rows, func(r view.BrokerRow) bool { return r.ID == id })
-	v := view.Broker{BrokerRow: rows[i], AsOf: view.Millis(m.At.UnixMilli())}
+	v := view.Broker{BrokerRow: rows[i], AsOf: jsontype.Millis(m.At.UnixMilli())}
 	d := k.LogDirs.Newest.Load()
 	if d == nil || k.Freshness().Sizes(id).Stale {
 		return v, nil
 	}
 	const largest = 50
 	for _, dir := range d.Brokers[id].Dirs {
-		row := view.LogDir{Path: dir.Path, FreeBytes: view.Int64(dir.Free), TotalBytes: view.Int64(dir.Total), Replicas: len(dir.Logs)}
+		row := view.LogDir{Path: dir.Path, FreeBytes: jsontype.Int64(dir.Free), TotalBytes: jsontype.Int64(dir.Total), Replicas: len(dir.Logs)}
 		if dir.Err != nil {
 			f, _ := failure.Explain(dir.Err)
 			row.Problem = f.Message
 		}
 		for n, l := range dir.Logs {
-			row.Bytes += view.Int64(l.Bytes)
+			row.Bytes += jsontype.Int64(l.Bytes)
 			if n < largest {
 				row.Largest = append(row.Largest, view.LogDirLog{
-					Topic: l.Topic, Partition: l.Partition, Bytes: view.Int64(l.Bytes), Lag: view.Int64(l.Lag), Future: l.Future,
+					Topic: l.Topic, Partition: l.Partition, Bytes: jsontype.Int64(l.Bytes), Lag: jsontype.Int64(l.Lag), Future: l.Future,
 				})
 			}
 		}
@@ -173,23 +174,23 @@ func (c *call) brokerConfigs() (view.ConfigList, error) {
 	return k.resourceConfigs(c, kmsg.ConfigResourceTypeBroker, name)
 }
 
-func (c *call) changeBrokerConfigs(in view.ConfigChange) (view.Done, error) {
+func (c *call) changeBrokerConfigs(in view.ConfigChange) (jsontype.Done, error) {
 	k, name, err := c.brokerResource()
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	if err := checkConfigChange(in); err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	risks, err := k.alterConfigs(c, kmsg.ConfigResourceTypeBroker, name, in, c.dryRun)
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	who, entity := "broker "+name, []string{"--entity-type", "brokers", "--entity-name", name}
 	if name == "" {
 		who, entity = "all brokers", []string{"--entity-type", "brokers", "--entity-default"}
 	}
-	done := view.Done{DryRun: c.dryRun, Risks: risks, Command: k.alterConfigsCommand(in, entity...).String(),
+	done := jsontype.Done{DryRun: c.dryRun, Risks: risks, Command: k.alterConfigsCommand(in, entity...).String(),
 		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)}
 	if !c.dryRun {
 		done.Message = fmt.Sprintf("%s of %s changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)

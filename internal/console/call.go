@@ -107,7 +107,7 @@ func (c *call) respondError(err error) {
 }
 
 // explainError is explain for the topic and the group that the request names.
-func (c *call) explainError(err error) (*failure.Error, view.Problem) {
+func (c *call) explainError(err error) (*failure.Error, failure.Problem) {
 	return c.explain(err, c.requestedTopic(), c.pathValue("group"))
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage/resources"
 )
 
@@ -84,14 +85,14 @@ func (cl *Client) Users() (view.UserList, error) {
 }
 
 // SetPassword creates or replaces one credential of a user. An iteration count of 0 selects the default.
-func (cl *Client) SetPassword(user, password string, credential view.ScramCredential) (view.Done, error) {
-	return invoke(cl, target{route: "setPassword"}, func(c *operation) (view.Done, error) {
+func (cl *Client) SetPassword(user, password string, credential view.ScramCredential) (jsontype.Done, error) {
+	return invoke(cl, target{route: "setPassword"}, func(c *operation) (jsontype.Done, error) {
 		in := view.NewPassword{Name: user, Mechanism: credential.Mechanism, Password: password}
 		return c.setCredential(in, credential.Iterations)
 	})
 }
 
 // DeleteUser deletes all SCRAM credentials of a user.
-func (cl *Client) DeleteUser(user string) (view.Done, error) {
-	return invoke(cl, target{route: "deleteUser"}, func(c *operation) (view.Done, error) { return c.deleteCredentials(user) })
+func (cl *Client) DeleteUser(user string) (jsontype.Done, error) {
+	return invoke(cl, target{route: "deleteUser"}, func(c *operation) (jsontype.Done, error) { return c.deleteCredentials(user) })
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 	"github.com/brolga-io/brolga/internal/records/schemas"
@@ -35,7 +36,7 @@ type Selection struct {
 	// Offset and UntilOffset apply to each partition. Like Since and Until, the first is inclusive and the second exclusive.
 	// A negative Offset counts back from the end.
 	Offset, UntilOffset *int64
-	Since, Until        *view.Int64 // Unix time in milliseconds
+	Since, Until        *jsontype.Int64 // Unix time in milliseconds
 	// Warn receives what the user should know about the records, as soon as it is known.
 	Warn func(string)
 }
@@ -63,7 +64,7 @@ func (cl *Client) Reader(in Selection) (*Reader, error) {
 		q.Isolation = view.ReadCommitted
 	}
 	if in.Since != nil { // only a query with an end time checks the timestamp of each record
-		q.Position, q.Timestamp, q.Until = view.PositionTime, in.Since, cmp.Or(in.Until, new(view.Int64(math.MaxInt64)))
+		q.Position, q.Timestamp, q.Until = view.PositionTime, in.Since, cmp.Or(in.Until, new(jsontype.Int64(math.MaxInt64)))
 	}
 	p, err := invoke(cl, target{topic: in.Topic}, func(c *operation) (*queryPlan, error) {
 		p, err := c.planStrictQuery(in.Topic, q)

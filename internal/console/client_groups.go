@@ -7,6 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -118,12 +119,12 @@ func (cl *Client) GroupConfigs(group string) (map[string]string, error) {
 }
 
 // ChangeGroupConfigs sets and removes configs of a group atomically. The group does not have to exist.
-func (cl *Client) ChangeGroupConfigs(group string, in view.ConfigChange) (view.Done, error) {
-	return invoke(cl, target{route: "changeGroupConfigs", group: group}, func(c *operation) (view.Done, error) {
+func (cl *Client) ChangeGroupConfigs(group string, in view.ConfigChange) (jsontype.Done, error) {
+	return invoke(cl, target{route: "changeGroupConfigs", group: group}, func(c *operation) (jsontype.Done, error) {
 		if err := checkConfigChange(in); err != nil {
-			return view.Done{}, err
+			return jsontype.Done{}, err
 		}
-		done := view.Done{DryRun: c.dryRun, Message: "The configs of group " + group + " were changed."}
+		done := jsontype.Done{DryRun: c.dryRun, Message: "The configs of group " + group + " were changed."}
 		if c.dryRun {
 			done.Message = "The configs of group " + group + " will be changed."
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -48,20 +49,20 @@ func (cl *Client) TopicConfigs(topic string) (view.ConfigList, error) {
 }
 
 // CreateTopic creates a topic, and waits briefly for its leaders.
-func (cl *Client) CreateTopic(in view.NewTopic) (view.Done, error) {
-	return invoke(cl, target{route: "createTopic", topic: in.Name}, func(c *operation) (view.Done, error) { return c.createTopic(in) })
+func (cl *Client) CreateTopic(in view.NewTopic) (jsontype.Done, error) {
+	return invoke(cl, target{route: "createTopic", topic: in.Name}, func(c *operation) (jsontype.Done, error) { return c.createTopic(in) })
 }
 
 // ChangeTopicConfigs sets and removes configs of a topic atomically.
-func (cl *Client) ChangeTopicConfigs(topic string, in view.ConfigChange) (view.Done, error) {
-	return invoke(cl, target{route: "changeTopicConfigs", topic: topic}, func(c *operation) (view.Done, error) {
+func (cl *Client) ChangeTopicConfigs(topic string, in view.ConfigChange) (jsontype.Done, error) {
+	return invoke(cl, target{route: "changeTopicConfigs", topic: topic}, func(c *operation) (jsontype.Done, error) {
 		return c.changeTopicConfigs(topic, in)
 	})
 }
 
 // AddPartitions increases the partition count of a topic to total.
-func (cl *Client) AddPartitions(topic string, total int) (view.Done, error) {
-	return invoke(cl, target{route: "addPartitions", topic: topic}, func(c *operation) (view.Done, error) {
+func (cl *Client) AddPartitions(topic string, total int) (jsontype.Done, error) {
+	return invoke(cl, target{route: "addPartitions", topic: topic}, func(c *operation) (jsontype.Done, error) {
 		return c.addPartitions(topic, view.AddPartitions{Total: total})
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -46,21 +47,21 @@ func (k *cluster) row() view.Cluster {
 	return v
 }
 
-func (c *call) addCluster(in view.NewCluster) (view.Done, error) {
+func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
 	// The console would connect from its own host, which may reach listeners that the user cannot.
 	if err := c.requireClusterAlter("You need ALTER on this cluster to add other clusters."); err != nil {
 		if home, _ := c.viewOf(c.homeCluster()); home != nil {
 			err = home.nameOutage(c, err)
 		}
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	if err := checkNewCluster(&in); err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	note := c.resolveLoopback(&in)
-	done := view.Done{DryRun: c.dryRun, Command: "brolga console --bootstrap-server " + shellQuote(strings.Join(in.BootstrapServers, ","))}
+	done := jsontype.Done{DryRun: c.dryRun, Command: "brolga console --bootstrap-server " + shellQuote(strings.Join(in.BootstrapServers, ","))}
 	if registry, err := addedRegistry(in.SchemaRegistry); err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	} else if registry.Configured() {
 		done.Command += " --schema-registry " + shellQuote(strings.Join(registry.URLs, ","))
 	}
@@ -75,7 +76,7 @@ func (c *call) addCluster(in view.NewCluster) (view.Done, error) {
 	}
 	k, err := c.s.clusters.add(in, owner)
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	done.Message = fmt.Sprintf("Cluster %s was added.", k.Name) + note
 	c.s.log.Info("Cluster added through the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name,
@@ -139,12 +140,12 @@ func (c *call) tryCluster(in view.NewCluster) (string, error) {
 	return fmt.Sprintf("Connection successful: found %s, %s and %s.", brokers, topics, wording.Count(len(subjects), "subject")), err
 }
 
-func (c *call) removeCluster() (view.Done, error) {
+func (c *call) removeCluster() (jsontype.Done, error) {
 	k := c.k
 	if k.Source != view.SourceAdded {
-		return view.Done{}, failure.Forbidden("Only clusters that were added in the console can be removed.")
+		return jsontype.Done{}, failure.Forbidden("Only clusters that were added in the console can be removed.")
 	}
-	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Cluster %s will be removed from the list. The cluster itself is not "+
+	done := jsontype.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Cluster %s will be removed from the list. The cluster itself is not "+
 		"affected.", k.Name)}
 	if c.dryRun {
 		return done, nil

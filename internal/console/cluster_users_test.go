@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
@@ -88,7 +89,7 @@ func TestUsersSeeOnlyAuthorizedResources(t *testing.T) {
 	for _, header := range cookies {
 		connections = append(connections, w.s.identify(&http.Request{Header: header}).session.ClusterUser.Views.ctx)
 	}
-	get[view.Done](w, "POST", "/api/v1/logout", struct{}{})
+	get[jsontype.Done](w, "POST", "/api/v1/logout", struct{}{})
 	w.rejected("GET", "topics", nil, 401, "UNAUTHENTICATED")
 	waittest.Until(t, "connections end with the last session", func() bool {
 		return len(slices.DeleteFunc(slices.Clone(connections), func(ctx context.Context) bool { return ctx.Err() != nil })) == 2
@@ -125,13 +126,13 @@ func TestPasswordChangeEndsSessions(t *testing.T) {
 	w.extra = http.Header{}
 	w.login("root", "pw")
 	root := w.extra
-	trial := get[view.Done](w, "POST", "users?dryRun=true", view.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-256", Password: "n3w"})
+	trial := get[jsontype.Done](w, "POST", "users?dryRun=true", view.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-256", Password: "n3w"})
 	if !strings.HasPrefix(trial.Command, "brolga user set-password ada") ||
 		!strings.HasSuffix(trial.Command, "--command-config client.properties") ||
 		strings.Contains(trial.Command, "n3w") {
 		t.Errorf("command %s", trial.Command)
 	}
-	get[view.Done](w, "POST", "users", view.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-256", Password: "n3w"})
+	get[jsontype.Done](w, "POST", "users", view.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-256", Password: "n3w"})
 	waittest.Until(t, "ada is asked for her new password", func() bool {
 		w.extra = ada
 		status, _ := w.send("GET", "topics", nil)
@@ -148,7 +149,7 @@ func TestPasswordChangeEndsSessions(t *testing.T) {
 		got.Users[0].Credentials[0].Mechanism != "SCRAM-SHA-256" {
 		t.Errorf("users %+v", got)
 	}
-	get[view.Done](w, "DELETE", "users/ada", nil)
+	get[jsontype.Done](w, "DELETE", "users/ada", nil)
 	w.rejected("DELETE", "users/ada", nil, 404, "RESOURCE_NOT_FOUND")
 }
 
@@ -157,7 +158,7 @@ func TestAddedClustersArePrivate(t *testing.T) {
 	file := t.TempDir() + "/clusters.json"
 	w := newSecured(t, func(o *Options) { o.StateFile = file })
 	w.login("root", "pw")
-	get[view.Done](w, "POST", "/api/v1/clusters", view.NewCluster{Name: "mine", BootstrapServers: []string{"localhost:1"}})
+	get[jsontype.Done](w, "POST", "/api/v1/clusters", view.NewCluster{Name: "mine", BootstrapServers: []string{"localhost:1"}})
 	if all := get[view.ClusterList](w, "GET", "/api/v1/clusters", nil).Clusters; len(all) != 2 {
 		t.Errorf("root sees %+v", all)
 	}
@@ -256,7 +257,7 @@ func TestLabControlRequiresClusterAlter(t *testing.T) {
 	w.rejected("POST", "/api/v1/lab/demo/billing", stop, 403, "FORBIDDEN")
 	w.extra = http.Header{}
 	w.login("root", "pw")
-	get[view.Done](w, "POST", "/api/v1/lab/brokers/1", stop)
+	get[jsontype.Done](w, "POST", "/api/v1/lab/brokers/1", stop)
 	if len(lab.done) != 1 {
 		t.Errorf("the lab received the actions %v", lab.done)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -103,7 +104,9 @@ func topicScope(topic string, partitions []int32) string {
 }
 
 // timeFlag formats milliseconds since 1970.
-func timeFlag(ms view.Int64) string { return time.UnixMilli(int64(ms)).UTC().Format(time.RFC3339Nano) }
+func timeFlag(ms jsontype.Int64) string {
+	return time.UnixMilli(int64(ms)).UTC().Format(time.RFC3339Nano)
+}
 
 func (c *command) add(words ...string) *command {
 	c.words = append(c.words, words...)

@@ -79,7 +79,7 @@ func (k *cluster) alterConfigs(
 
 // withConfigField sets the field of a broker error to the config that its message mentions.
 func withConfigField(err error, in view.ConfigChange) error {
-	if !errors.As(err, new(resources.Rejection)) {
+	if !errors.As(err, new(failure.Rejection)) {
 		return err
 	}
 	f, _ := failure.Explain(err)

@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/connectors"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -124,21 +125,21 @@ func (c *call) editConnector(in view.ConnectorEdit) (view.ConnectorResult, error
 	return v, nil
 }
 
-func (c *call) deleteConnector() (view.Done, error) {
+func (c *call) deleteConnector() (jsontype.Done, error) {
 	k, at, err := c.findConnectCluster()
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	name := c.pathValue("connector")
 	if _, err := at.Config(c, name); err != nil {
-		return view.Done{}, connectProblem(err)
+		return jsontype.Done{}, connectProblem(err)
 	}
-	done := view.Done{DryRun: c.dryRun, Message: "Connector " + name + " will be deleted.", Command: curl(at, connectors.Delete(name))}
+	done := jsontype.Done{DryRun: c.dryRun, Message: "Connector " + name + " will be deleted.", Command: curl(at, connectors.Delete(name))}
 	if c.dryRun {
 		return done, nil
 	}
 	if err := at.Do(c, connectors.Delete(name)); err != nil {
-		return view.Done{}, connectProblem(err)
+		return jsontype.Done{}, connectProblem(err)
 	}
 	done.Message = "Connector " + name + " was deleted."
 	c.logChange(k, view.Event{Sentence: "Connector " + name + " was deleted from " + at.Name + "."})
@@ -150,7 +151,7 @@ func (c *call) deleteConnector() (view.Done, error) {
 func (c *call) validateConnector(
 	at connectors.Cluster, config connectors.Config, stored connectors.Secrets,
 ) (view.ConnectorResult, connectors.Secrets, error) {
-	v, values := view.ConnectorResult{Done: view.Done{DryRun: c.dryRun}}, config.Strings()
+	v, values := view.ConnectorResult{Done: jsontype.Done{DryRun: c.dryRun}}, config.Strings()
 	switch {
 	case strings.Trim(values[connectors.ClassKey], ". ") == "":
 		return v, nil, failure.Invalid("config."+connectors.ClassKey, "Select a plug-in (connector.class).")

@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/connectors"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -60,7 +61,7 @@ func (c *call) listConnectors() (view.ConnectClusters, error) {
 	if err != nil {
 		return view.ConnectClusters{}, err
 	}
-	v := view.ConnectClusters{Clusters: make([]view.ConnectCluster, len(all)), AsOf: view.Millis(c.s.now().UnixMilli())}
+	v := view.ConnectClusters{Clusters: make([]view.ConnectCluster, len(all)), AsOf: jsontype.Millis(c.s.now().UnixMilli())}
 	var running sync.WaitGroup
 	for i, at := range all {
 		running.Go(func() { v.Clusters[i] = c.connectCluster(at) })
@@ -162,10 +163,10 @@ func (c *call) connectorConfig() (view.ConnectorConfig, error) {
 	return view.ConnectorConfig{Config: secrets.Hide(one.Info.Config), Secrets: slices.Sorted(maps.Keys(secrets))}, nil
 }
 
-func (c *call) changeConnector(in view.ConnectorChange) (view.Done, error) {
+func (c *call) changeConnector(in view.ConnectorChange) (jsontype.Done, error) {
 	k, at, err := c.findConnectCluster()
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	name := c.pathValue("connector")
 	var r connectors.Request
@@ -184,14 +185,14 @@ func (c *call) changeConnector(in view.ConnectorChange) (view.Done, error) {
 	case in.Action == view.ConnectorStop:
 		r, message = connectors.Put(name, "stop"), message+"will be stopped."
 	default:
-		return view.Done{}, failure.Invalid("action", "The action must be one of restart, restartFailed, pause, resume or stop.")
+		return jsontype.Done{}, failure.Invalid("action", "The action must be one of restart, restartFailed, pause, resume or stop.")
 	}
-	done := view.Done{DryRun: c.dryRun, Message: message, Command: curl(at, r)}
+	done := jsontype.Done{DryRun: c.dryRun, Message: message, Command: curl(at, r)}
 	if c.dryRun {
 		return done, nil
 	}
 	if err := at.Do(c, r); err != nil {
-		return view.Done{}, connectProblem(err)
+		return jsontype.Done{}, connectProblem(err)
 	}
 	c.logChange(k, view.Event{Sentence: message})
 	return done, nil

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/sched"
@@ -57,7 +58,7 @@ func (c *call) resend(in view.Resend) (view.Produced, error) {
 			Timestamp: c.s.now(), Partition: k.choosePartition(to, in.Partition, r.Key)})
 	}
 	producer := k.rawProducer(to.Name, options.Compression)
-	result := view.Produced{Done: view.Done{DryRun: c.dryRun, Command: resendCommand(k, t.Name, producer, in)}}
+	result := view.Produced{Done: jsontype.Done{DryRun: c.dryRun, Command: resendCommand(k, t.Name, producer, in)}}
 	result.Warnings = schemasWarning(altersSchemas, to.Name)
 	if c.dryRun {
 		result.Message = fmt.Sprintf("%s will be produced to %s.", wording.Count(len(records), "record"), to.Name)
@@ -104,7 +105,7 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 	if in.PerSecond > 0 {
 		j.limiter = ratelimit.New(time.Now, float64(in.PerSecond), 0)
 	}
-	end := view.CopyEnd{Done: view.Done{DryRun: c.dryRun, Warnings: schemasWarning(altersSchemas, to.Name)}}
+	end := view.CopyEnd{Done: jsontype.Done{DryRun: c.dryRun, Warnings: schemasWarning(altersSchemas, to.Name)}}
 	forward := cmp.Or(in.Position, view.PositionNewest) != view.PositionNewest
 	if forward && in.Limit <= 0 && in.Cursor == "" && in.PerSecond == 0 && !in.AddOriginHeads { // a pipe cannot do the rest
 		producer := p.k.rawProducer(to.Name, "").addIf(!in.KeepPartition, "--repartition").addIf(!in.KeepTimestamp, "--new-timestamps")
@@ -161,7 +162,7 @@ type copyJob struct {
 	send    func(view.CopyEvent) error
 	limiter *ratelimit.Limiter // records per second; nil if unlimited
 	batch   []*kgo.Record
-	written view.Int64
+	written jsontype.Int64
 	count   int
 }
 
@@ -233,7 +234,7 @@ func (j *copyJob) flush(client *kgo.Client, s *scan) error {
 		j.batch = nil
 		return explainProduceError(err)
 	}
-	j.written += view.Int64(len(j.batch))
+	j.written += jsontype.Int64(len(j.batch))
 	var wait time.Duration
 	if j.limiter != nil {
 		wait = j.limiter.Take(len(j.batch))

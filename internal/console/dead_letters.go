@@ -7,6 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -39,8 +40,8 @@ func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, err
 		page.Problem = f.Message
 	}
 	for partition, b := range p.bounds {
-		page.Total += view.Int64(b.End - b.Start)
-		page.SentBack += view.Int64(memory.at[partition].Count(b.Start))
+		page.Total += jsontype.Int64(b.End - b.Start)
+		page.SentBack += jsontype.Int64(memory.at[partition].Count(b.Start))
 	}
 	s := p.scan(pageBudget)
 	err = s.run(c, func(r *kgo.Record) error {
@@ -60,13 +61,13 @@ func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, err
 }
 
 func deadLetter(r *kgo.Record, d recordDecoder, memory *redriveLog) view.DeadLetter {
-	v := view.DeadLetter{Partition: r.Partition, Offset: view.Int64(r.Offset), Timestamp: view.Int64(r.Timestamp.UnixMilli()),
+	v := view.DeadLetter{Partition: r.Partition, Offset: jsontype.Int64(r.Offset), Timestamp: jsontype.Int64(r.Timestamp.UnixMilli()),
 		Key: payload(d.part(r, true), previewBytes), Value: payload(d.part(r, false), previewBytes),
 		SentBack: memory.has(r.Partition, r.Offset)}
 	if o := deadletter.Of(r.Headers); o != nil {
 		text := func(s string, most int) string { return strings.ToValidUTF8(wording.Clip(s, most), "\uFFFD") }
 		v.Origin = &view.Origin{By: view.OriginKind(o.By), Topic: text(o.Topic, 249), Partition: o.Partition,
-			Offset: view.Int64(o.Offset), Reader: text(o.Reader, 249),
+			Offset: jsontype.Int64(o.Offset), Reader: text(o.Reader, 249),
 			Error: text(o.Error, 500), Message: text(o.Message, 2000), Trace: text(o.Trace, 16<<10), Attempts: o.Attempts}
 	}
 	return v

@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -50,7 +51,7 @@ func (c *call) listDenials(q view.DenialQuery) (view.DenialList, error) {
 	if err != nil {
 		return view.DenialList{}, err
 	}
-	v := view.DenialList{AsOf: view.Millis(c.s.now().UnixMilli())}
+	v := view.DenialList{AsOf: jsontype.Millis(c.s.now().UnixMilli())}
 	for _, node := range slices.Sorted(maps.Keys(all.failed)) {
 		v.Warnings = append(v.Warnings, fmt.Sprintf("The denials of %s are missing: %s", node, denialProblem(all.failed[node]).Message))
 	}
@@ -165,8 +166,8 @@ func denialView(d adminapi.Denial) (v view.Denial, ok bool) {
 	missing, ok := aclView(lacked)
 	v = view.Denial{
 		Principal: d.Principal, Host: d.Host, Resource: missing.Resource, Name: d.ResourceName, Operation: missing.Operation,
-		Request: d.Request, ClientID: d.ClientID, Console: d.Console, Count: view.Int64(d.Count),
-		First: view.Millis(d.FirstMs), Last: view.Millis(d.LastMs),
+		Request: d.Request, ClientID: d.ClientID, Console: d.Console, Count: jsontype.Int64(d.Count),
+		First: jsontype.Millis(d.FirstMs), Last: jsontype.Millis(d.LastMs),
 	}
 	var rule auth.ACL
 	if r := d.Rule; r != nil {

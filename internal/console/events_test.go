@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
@@ -25,7 +26,7 @@ func TestTopicChangesAreListedOnce(t *testing.T) {
 	for _, name := range []string{"a", "b", "c"} {
 		w.topic(name, 1)
 	}
-	get[view.Done](w, "POST", "topics/a/partitions", map[string]int{"total": 2})
+	get[jsontype.Done](w, "POST", "topics/a/partitions", map[string]int{"total": 2})
 	if _, err := kadm.NewClient(w.client()).DeleteTopic(t.Context(), "a"); err != nil {
 		t.Fatal(err)
 	}
@@ -51,9 +52,9 @@ func TestHistoryOfARemoteClusterIsFiltered(t *testing.T) {
 		o.Clusters[0].CollectAs = &root
 	})
 	w.login("root", "pw")
-	get[view.Done](w, "POST", "topics", view.NewTopic{Name: "hidden", Partitions: 1, ReplicationFactor: 1})
-	get[view.Done](w, "DELETE", "topics/secret", nil)
-	get[view.Done](w, "DELETE", "topics/orders", nil)
+	get[jsontype.Done](w, "POST", "topics", view.NewTopic{Name: "hidden", Partitions: 1, ReplicationFactor: 1})
+	get[jsontype.Done](w, "DELETE", "topics/secret", nil)
+	get[jsontype.Done](w, "DELETE", "topics/orders", nil)
 	waittest.Until(t, "root sees all events", func() bool { return len(w.eventSentences()) == 3 })
 	root := maps.Clone(w.extra)
 	w.extra = http.Header{}

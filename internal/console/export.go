@@ -15,6 +15,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
@@ -22,8 +23,8 @@ import (
 // text. All other parts contain their raw bytes in Encoding.
 type exportedRecord struct {
 	Partition         int32            `json:"partition"`
-	Offset            view.Int64       `json:"offset"`
-	Timestamp         view.Int64       `json:"timestamp"`
+	Offset            jsontype.Int64   `json:"offset"`
+	Timestamp         jsontype.Int64   `json:"timestamp"`
 	Key               *string          `json:"key"`
 	Value             *string          `json:"value"`
 	KeyDeserializer   string           `json:"keyDeserializer,omitempty"`
@@ -186,7 +187,7 @@ func cell(s *string) string {
 // exportLine writes the parts that were not decoded as text if all of them are UTF-8, otherwise in base64.
 func exportLine(d decodedRecord) exportedRecord {
 	r := d.record
-	l := exportedRecord{Partition: r.Partition, Offset: view.Int64(r.Offset), Timestamp: view.Int64(r.Timestamp.UnixMilli())}
+	l := exportedRecord{Partition: r.Partition, Offset: jsontype.Int64(r.Offset), Timestamp: jsontype.Int64(r.Timestamp.UnixMilli())}
 	isBinary := func(p decodedPart) bool { return !utf8.Valid(p.Text) }
 	if isBinary(d.key) || isBinary(d.value) || slices.ContainsFunc(d.headers, isBinary) {
 		l.Encoding = view.EncodingBase64

@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -98,18 +99,18 @@ func (b *flowBuilder) client(parts []flowPart, all map[adminapi.FlowClient][]flo
 	first := parts[0]
 	v := view.FlowClient{
 		ClientID: first.ClientID, Principal: first.Principal, Host: first.Host, Combined: first.Combined,
-		Library: strings.TrimSpace(first.SoftwareName + " " + first.SoftwareVersion), Rate: flowRate(parts), IdleMs: view.Millis(first.IdleMs),
+		Library: strings.TrimSpace(first.SoftwareName + " " + first.SoftwareVersion), Rate: flowRate(parts), IdleMs: jsontype.Millis(first.IdleMs),
 		Console: first.API == adminapi.FlowFetch && first.ClientID == adminapi.ConsoleClientID,
 	}
 	v.Partial = !b.complete || first.Combined == "" && mayHaveOverflowed(parts, all)
 	lag, known := int64(0), !v.Partial
 	for _, p := range parts {
-		v.IdleMs = min(v.IdleMs, view.Millis(p.IdleMs))
+		v.IdleMs = min(v.IdleMs, jsontype.Millis(p.IdleMs))
 		lag, known = lag+p.Lag, known && p.Lag >= 0
 		v.LagPartitions += p.LagPartitions
 	}
 	if known && v.LagPartitions > 0 {
-		v.Lag = new(view.Int64(lag))
+		v.Lag = new(jsontype.Int64(lag))
 	}
 	return v
 }
@@ -227,7 +228,7 @@ func (b *flowBuilder) addGroups(v *view.TopicFlow, consumers map[memberKey][]vie
 }
 
 func (b *flowBuilder) group(s *sampler.Group, topic string) view.FlowGroup {
-	row := view.GroupRow{Lag: view.Int64(s.Lag(b.ends, topic)), Trend: s.Progress.Trend(topic)}
+	row := view.GroupRow{Lag: jsontype.Int64(s.Lag(b.ends, topic)), Trend: s.Progress.Trend(topic)}
 	b.markStale(s, &row)
 	g := view.FlowGroup{Name: s.Name, Type: s.Kind, State: s.State, Lag: row.Lag, StaleSince: row.StaleSince,
 		Trend: row.Trend, Finding: b.finding(s, topic)}

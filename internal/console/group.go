@@ -11,7 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/manage/resources"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -38,10 +38,10 @@ func (c *call) group() (view.Group, error) {
 		return view.Group{}, err
 	}
 	v := view.Group{GroupRow: k.groupRow(s, e), Assignor: s.Assignor, Epoch: s.Epoch,
-		Out: s.Out(), AsOf: view.Millis(s.At.UnixMilli())}
+		Out: s.Out(), AsOf: jsontype.Millis(s.At.UnixMilli())}
 	v.Offsets = c.groupOffsets(k, s, e)
 	v.MemberList = memberViews(s, e)
-	oldest := view.Millis(-1)
+	oldest := jsontype.Millis(-1)
 	for _, o := range v.Offsets {
 		v.In += o.In
 		if o.TimeBehind != nil {
@@ -52,7 +52,7 @@ func (c *call) group() (view.Group, error) {
 		v.TimeBehind = &oldest
 	}
 	if drain := s.Progress.CatchUp; v.Lag > 0 && drain > 0 {
-		v.DrainMs = new(view.Millis(drain.Milliseconds()))
+		v.DrainMs = new(jsontype.Millis(drain.Milliseconds()))
 	}
 	v.History = c.groupCharts(k, time.Hour, s.Name)[s.Name].Lag
 	markGroup(k.Freshness(), s, &v)
@@ -92,20 +92,20 @@ func offsetRows(s *sampler.Group, e *sampler.Ends) []view.GroupOffset {
 	var first, rows []view.GroupOffset
 	for _, p := range all {
 		ends := e.Get(p.Topic, p.Partition)
-		row := view.GroupOffset{Topic: p.Topic, Partition: p.Partition, Start: view.Int64(ends.Start), End: view.Int64(ends.End), In: ends.In}
+		row := view.GroupOffset{Topic: p.Topic, Partition: p.Partition, Start: jsontype.Int64(ends.Start), End: jsontype.Int64(ends.End), In: ends.In}
 		if m, ok := owner[p]; ok {
 			row.Member, row.ClientID, row.Host = m.ID, m.ClientID, m.Host
 		}
 		if commit, ok := s.Commits[p]; ok {
-			at := view.Int64(commit.Offset)
+			at := jsontype.Int64(commit.Offset)
 			row.Committed, row.Metadata, row.Out = &at, wording.Clip(commit.Metadata, 200), commit.Out
 			if lag, ok := commit.Lag(ends); ok {
-				v := view.Int64(lag)
+				v := jsontype.Int64(lag)
 				row.Lag = &v
 			}
 			if commit.Out > 0 && ends.End >= 0 && e.SampledBefore(s.At) { // a group that keeps up commits past the sampled end
 				ends.End = max(ends.End, commit.Offset)
-				row.End = view.Int64(ends.End)
+				row.End = jsontype.Int64(ends.End)
 			}
 			row.Problem = offsetProblem(ends, commit.Offset)
 		}
@@ -132,7 +132,7 @@ func (c *call) groupOffsets(k *cluster, s *sampler.Group, e *sampler.Ends) []vie
 		if age, ok := ages[sampler.TopicPartition{Topic: r.Topic, Partition: r.Partition}]; ok {
 			rows[i].TimeBehind = &age
 		} else if r.Lag != nil && *r.Lag == 0 {
-			zero := view.Millis(0)
+			zero := jsontype.Millis(0)
 			rows[i].TimeBehind = &zero
 		}
 	}
@@ -163,7 +163,7 @@ func memberViews(s *sampler.Group, e *sampler.Ends) []view.Member {
 			last.Partitions = append(last.Partitions, p.Partition)
 			if commit, ok := s.Commits[p]; ok {
 				lag, _ := commit.Lag(e.Get(p.Topic, p.Partition))
-				v.Lag += view.Int64(lag)
+				v.Lag += jsontype.Int64(lag)
 			}
 		}
 		all = append(all, v)
@@ -171,16 +171,16 @@ func memberViews(s *sampler.Group, e *sampler.Ends) []view.Member {
 	return all
 }
 
-func (c *call) deleteGroup() (view.Done, error) {
+func (c *call) deleteGroup() (jsontype.Done, error) {
 	k := c.k
 	s, _, err := c.findGroup(c.pathValue("group"))
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
-	done := view.Done{DryRun: c.dryRun, Command: k.brolgaCommand("group", "delete").on(s.Name).add("--yes").String(),
+	done := jsontype.Done{DryRun: c.dryRun, Command: k.brolgaCommand("group", "delete").on(s.Name).add("--yes").String(),
 		Message: fmt.Sprintf("Group %s was deleted.", s.Name)}
 	if len(s.Members) > 0 {
-		return view.Done{}, nonEmptyGroup(s)
+		return jsontype.Done{}, nonEmptyGroup(s)
 	}
 	if c.dryRun {
 		done.Message = fmt.Sprintf("Group %s and its %s will be deleted.", s.Name, wording.Count(len(s.Commits), "committed offset"))
@@ -188,10 +188,10 @@ func (c *call) deleteGroup() (view.Done, error) {
 	}
 	r, err := k.Admin.DeleteGroup(c, s.Name)
 	if err == nil {
-		err = resources.WithMessage(r.Err, r.ErrMessage)
+		err = failure.WithMessage(r.Err, r.ErrMessage)
 	}
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	c.logObservedChange(k, history.GroupDeleted, done.Message, s.Name)
 	k.AwaitRefresh(c, k.Groups)
@@ -223,7 +223,7 @@ func (c *operation) deleteGroupOffsets(group string, in view.DeleteOffsets) (vie
 	if len(set) == 0 {
 		return view.DeletedOffsets{}, failure.Invalid("topic", "The group has no committed offsets for these partitions.")
 	}
-	result := view.DeletedOffsets{Done: view.Done{DryRun: c.dryRun,
+	result := view.DeletedOffsets{Done: jsontype.Done{DryRun: c.dryRun,
 		Command: k.brolgaCommand("group", "delete-offsets").on(s.Name).add("--topic", topicScope(in.Topic, in.Partitions), "--yes").String()}}
 	if c.dryRun {
 		result.Message = fmt.Sprintf("%s will be removed.", wording.Count(len(set[in.Topic]), "committed offset"))

@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -43,7 +44,7 @@ func (c *call) listGroups(q view.GroupQuery) (view.GroupPage, error) {
 		c.addTimesBehind(k, g, rows)
 	}
 	sortGroups(rows, q.Sort, q.Desc)
-	page := view.GroupPage{Total: len(g.Names), Matched: len(rows), States: states, AsOf: view.Millis(g.At.UnixMilli())}
+	page := view.GroupPage{Total: len(g.Names), Matched: len(rows), States: states, AsOf: jsontype.Millis(g.At.UnixMilli())}
 	page.Groups = pageOf(rows, q.Offset, q.Limit)
 	shown := c.refreshRows(k, g, e, page.Groups)
 	if q.Sort != "timeBehind" {
@@ -85,12 +86,12 @@ func (c *call) topicGroups(q view.GroupQuery) (view.GroupPage, error) {
 	shown := c.refreshRows(k, g, e, first)
 	for i, row := range rows {
 		if row.Lag >= 0 {
-			rows[i].Lag = view.Int64(cmp.Or(shown.Get(row.Name), g.Get(row.Name)).Lag(e, t.Name))
+			rows[i].Lag = jsontype.Int64(cmp.Or(shown.Get(row.Name), g.Get(row.Name)).Lag(e, t.Name))
 		}
 	}
 	c.addTimesBehind(k, shown, first)
 	sortGroups(rows, q.Sort, q.Desc)
-	return view.GroupPage{Total: len(rows), Matched: len(rows), States: states, AsOf: view.Millis(g.At.UnixMilli()),
+	return view.GroupPage{Total: len(rows), Matched: len(rows), States: states, AsOf: jsontype.Millis(g.At.UnixMilli()),
 		Groups: pageOf(rows, q.Offset, q.Limit)}, nil
 }
 
@@ -118,7 +119,7 @@ func (k *cluster) groupRows(g *sampler.Groups, e *sampler.Ends, q view.GroupQuer
 
 func (k *cluster) groupRow(s *sampler.Group, e *sampler.Ends) view.GroupRow {
 	return view.GroupRow{Name: s.Name, Type: s.Kind, State: s.State, Protocol: s.ProtocolType, Coordinator: s.Coordinator,
-		Members: len(s.Members), Topics: len(s.Topics()), Lag: view.Int64(s.Lag(e, "")), Trend: s.Progress.Trend(""),
+		Members: len(s.Members), Topics: len(s.Topics()), Lag: jsontype.Int64(s.Lag(e, "")), Trend: s.Progress.Trend(""),
 		Finding: k.groupFinding(s, "")}
 }
 
@@ -187,7 +188,7 @@ func (c *call) addTimesBehind(k *cluster, g *sampler.Groups, rows []view.GroupRo
 		if age, ok := ages[r.Name]; ok {
 			rows[i].TimeBehind = &age
 		} else if r.Lag == 0 && r.StaleSince == nil {
-			zero := view.Millis(0)
+			zero := jsontype.Millis(0)
 			rows[i].TimeBehind = &zero
 		}
 	}
@@ -195,7 +196,7 @@ func (c *call) addTimesBehind(k *cluster, g *sampler.Groups, rows []view.GroupRo
 
 // timesBehind returns the age of the next record that each group will read, in the partition
 // with the largest lag.
-func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[string]view.Millis {
+func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[string]jsontype.Millis {
 	e := k.Ends.Newest.Load()
 	worst := map[string]sampler.TopicPartition{}
 	for _, name := range names {
@@ -210,7 +211,7 @@ func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[st
 	}
 	ctx, cancel := context.WithTimeout(c, time.Second)
 	defer cancel()
-	times := map[string]view.Millis{}
+	times := map[string]jsontype.Millis{}
 	for len(worst) > 0 { // a round reads one offset per partition, but groups can be at different ones
 		want := map[sampler.TopicPartition]int64{}
 		for name, p := range worst {

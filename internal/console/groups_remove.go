@@ -7,7 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/manage/resources"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -43,7 +43,7 @@ func (c *operation) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) 
 			return view.BulkResult{}, err
 		}
 	}
-	result := view.BulkResult{Done: view.Done{DryRun: c.dryRun}}
+	result := view.BulkResult{Done: jsontype.Done{DryRun: c.dryRun}}
 	if len(free) > 0 { // the command deletes nothing if one group has members
 		result.Command = k.brolgaCommand("group", "delete").on(free...).add("--yes").String()
 	}
@@ -72,7 +72,7 @@ func (c *operation) removeGroups(k *cluster, names []string, problems map[string
 		case !ok:
 			problems[name] = failure.NotFound("The cluster returned no result for this group.")
 		case r.Err != nil:
-			problems[name] = resources.WithMessage(r.Err, r.ErrMessage)
+			problems[name] = failure.WithMessage(r.Err, r.ErrMessage)
 		default:
 			removed = append(removed, name)
 		}

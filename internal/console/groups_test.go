@@ -15,6 +15,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
@@ -58,7 +59,7 @@ func TestGroups(t *testing.T) {
 		g.Offsets[0].Member != m.ID {
 		t.Errorf("group %+v", g)
 	}
-	if g.TimeBehind == nil || *g.TimeBehind < view.Millis(time.Since(time.Unix(1_700_000_040, 0)).Milliseconds()) {
+	if g.TimeBehind == nil || *g.TimeBehind < jsontype.Millis(time.Since(time.Unix(1_700_000_040, 0)).Milliseconds()) {
 		t.Errorf("time behind %v", g.TimeBehind)
 	}
 	if !slices.ContainsFunc(g.Why, func(f view.Finding) bool {
@@ -99,7 +100,7 @@ func TestGroups(t *testing.T) {
 	if g := get[view.Group](w, "GET", "groups/Pizza", nil); len(g.Offsets) != 1 {
 		t.Errorf("after it %+v", g.Offsets)
 	}
-	get[view.Done](w, "DELETE", "groups/Pizza", nil)
+	get[jsontype.Done](w, "DELETE", "groups/Pizza", nil)
 	w.rejected("GET", "groups/Pizza", nil, 404, "GROUP_ID_NOT_FOUND")
 }
 
@@ -112,7 +113,7 @@ func TestResetTargets(t *testing.T) {
 	w.fill("t", 2, 40, strconv.Itoa) // 20 in each partition, one every two seconds
 	w.consume("other", "t", 40).CloseAllowingRebalance()
 	base := []view.PlannedOffset{{Topic: "t", Partition: 0, Offset: 10}, {Topic: "t", Partition: 1, Offset: 12}}
-	number := func(n int64) *view.Int64 { v := view.Int64(n); return &v }
+	number := func(n int64) *jsontype.Int64 { v := jsontype.Int64(n); return &v }
 	for name, form := range map[string]struct {
 		in      view.Reset
 		after   string
@@ -140,7 +141,7 @@ func TestResetTargets(t *testing.T) {
 		preview := get[view.ResetResult](w, "POST", "groups/g/reset?dryRun=true", form.in)
 		done := get[view.ResetResult](w, "POST", "groups/g/reset", form.in)
 		frozen.Store(nil)
-		var after []view.Int64
+		var after []jsontype.Int64
 		for _, row := range done.Partitions {
 			after = append(after, row.After)
 			if row.Before == nil || row.Change != row.After-*row.Before {
@@ -234,7 +235,7 @@ func TestWhy(t *testing.T) {
 			view.Group{GroupRow: view.GroupRow{Lag: 100}, Out: 5, In: 10}, "lag_growing"},
 		"between commits": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(500, 5), nil,
 			view.Group{GroupRow: view.GroupRow{Lag: 505}, Out: 5, In: 10}, "behind"},
-		"stale": {sampler.Group{}, ends(5), nil, view.Group{GroupRow: view.GroupRow{StaleSince: new(view.Millis(1))}}, "status_unknown"},
+		"stale": {sampler.Group{}, ends(5), nil, view.Group{GroupRow: view.GroupRow{StaleSince: new(jsontype.Millis(1))}}, "status_unknown"},
 		"no leader": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0, 0)}, ends(50, 50, 50), nil,
 			view.Group{GroupRow: view.GroupRow{Lag: 150}, Out: 5}, "no_leader"},
 	} {

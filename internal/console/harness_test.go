@@ -18,6 +18,8 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/web"
 )
@@ -102,7 +104,7 @@ func get[A any](w *testEnv, method, path string, body any) A {
 }
 
 // rejected sends a request that must fail with the given status and error code.
-func (w *testEnv) rejected(method, path string, body any, status int, code string) view.Problem {
+func (w *testEnv) rejected(method, path string, body any, status int, code string) failure.Problem {
 	w.t.Helper()
 	got, text := w.send(method, path, body)
 	var f view.Failure
@@ -135,7 +137,7 @@ func (w *testEnv) send(method, path string, body any) (int, string) {
 // topic creates a topic.
 func (w *testEnv) topic(name string, partitions int) {
 	w.t.Helper()
-	get[view.Done](w, "POST", "topics", view.NewTopic{Name: name, Partitions: int32(partitions), ReplicationFactor: 3})
+	get[jsontype.Done](w, "POST", "topics", view.NewTopic{Name: name, Partitions: int32(partitions), ReplicationFactor: 3})
 }
 
 // client returns a client of the cluster.

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // evaluateHealth applies the health model to what the user is authorized to see.
@@ -79,11 +80,11 @@ func (k *cluster) verdict(r health.Report) view.Verdict {
 
 func (k *cluster) finding(f health.Finding, bootstrap []string) view.Finding {
 	v := view.Finding{Status: view.LevelWarning, Code: string(f.Name), Brief: f.Title(), Sentence: f.Cause, Fix: f.Remedy,
-		Topic: cmp.Or(f.Topics...), Group: cmp.Or(f.Groups...), Producer: (*view.Int64)(f.Producer),
-		Since: new(view.Millis(k.Since(f).UnixMilli())), CausedBy: string(f.CausedBy)}
+		Topic: cmp.Or(f.Topics...), Group: cmp.Or(f.Groups...), Producer: (*jsontype.Int64)(f.Producer),
+		Since: new(jsontype.Millis(k.Since(f).UnixMilli())), CausedBy: string(f.CausedBy)}
 	const maxStuck = 6
 	for _, p := range f.Stuck[:min(len(f.Stuck), maxStuck)] {
-		v.Stuck = append(v.Stuck, view.StuckPartition{Group: p.Group, Topic: p.Topic, Partition: p.Partition, Offset: view.Int64(p.Offset)})
+		v.Stuck = append(v.Stuck, view.StuckPartition{Group: p.Group, Topic: p.Topic, Partition: p.Partition, Offset: jsontype.Int64(p.Offset)})
 	}
 	switch f.Name.Severity() {
 	case health.Critical:

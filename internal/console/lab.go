@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -69,46 +70,46 @@ func (c *call) requireLabControl(action view.LabVerb) error {
 }
 
 // labControl starts or stops a broker of the lab.
-func (c *call) labControl(in view.LabAction) (view.Done, error) {
+func (c *call) labControl(in view.LabAction) (jsontype.Done, error) {
 	id, err := c.brokerID()
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	if !slices.Contains(in.Action.Values(), string(in.Action)) {
-		return view.Done{}, failure.Invalid("action", "The action must be one of start, stop, kill, pause or resume.")
+		return jsontype.Done{}, failure.Invalid("action", "The action must be one of start, stop, kill, pause or resume.")
 	}
 	if !slices.ContainsFunc(c.s.o.Lab.Brokers(), func(b view.LabBroker) bool { return b.ID == id }) {
-		return view.Done{}, failure.NotFound(fmt.Sprintf("Broker %d is not part of the lab.", id))
+		return jsontype.Done{}, failure.NotFound(fmt.Sprintf("Broker %d is not part of the lab.", id))
 	}
 	event := view.Event{Broker: &id, Sentence: fmt.Sprintf("%s broker %d.", in.Action, id)}
 	return c.labChange(fmt.Sprint(id), in.Action, event, func() error { return c.s.o.Lab.Control(c, id, in.Action) })
 }
 
 // demoControl starts or stops an application or an incident of the demo.
-func (c *call) demoControl(in view.LabAction) (view.Done, error) {
+func (c *call) demoControl(in view.LabAction) (jsontype.Done, error) {
 	name := c.pathValue("name")
 	if in.Action != view.LabStart && in.Action != view.LabStop {
-		return view.Done{}, failure.Invalid("action", "The action must be start or stop.")
+		return jsontype.Done{}, failure.Invalid("action", "The action must be start or stop.")
 	}
 	if !slices.ContainsFunc(c.s.o.Lab.Demo(), func(p view.DemoPart) bool { return p.Name == name }) {
-		return view.Done{}, failure.NotFound("The lab has no such application or incident. The demo needs brolga lab --demo.")
+		return jsontype.Done{}, failure.NotFound("The lab has no such application or incident. The demo needs brolga lab --demo.")
 	}
 	event := view.Event{Sentence: fmt.Sprintf("%s %s.", in.Action, name)}
 	return c.labChange(name, in.Action, event, func() error { return c.s.o.Lab.ControlDemo(c, name, in.Action) })
 }
 
 // labChange authorizes, performs and logs an action on target.
-func (c *call) labChange(target string, action view.LabVerb, event view.Event, perform func() error) (view.Done, error) {
+func (c *call) labChange(target string, action view.LabVerb, event view.Event, perform func() error) (jsontype.Done, error) {
 	if err := c.requireLabControl(action); err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	event.Sentence = "Lab: " + event.Sentence
-	done := view.Done{DryRun: c.dryRun, Command: c.s.o.Lab.Command(target, action), Message: event.Sentence}
+	done := jsontype.Done{DryRun: c.dryRun, Command: c.s.o.Lab.Command(target, action), Message: event.Sentence}
 	if c.dryRun {
 		return done, nil
 	}
 	if err := perform(); err != nil {
-		return view.Done{}, &failure.Error{Status: 409, Code: failure.CodeNotAvailable, Message: wording.Clip(err.Error(), 300)}
+		return jsontype.Done{}, &failure.Error{Status: 409, Code: failure.CodeNotAvailable, Message: wording.Clip(err.Error(), 300)}
 	}
 	for _, k := range c.visibleClusters() {
 		if k.Source == view.SourceBuiltIn {

@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // TestLabPartB runs part B of the lab, using the same requests as the UI.
 func TestLabPartB(t *testing.T) {
 	w := newTestEnv(t)
 	// 0. Create mytopic with 5 partitions.
-	made := get[view.Done](w, "POST", "topics", view.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 3})
+	made := get[jsontype.Done](w, "POST", "topics", view.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 3})
 	if !strings.HasPrefix(made.Command, "brolga topic create mytopic --partitions 5 --replication-factor 3 -b ") {
 		t.Errorf("the command line is %s", made.Command)
 	}

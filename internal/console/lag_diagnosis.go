@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -124,7 +125,7 @@ func blockedFindings(blocked []health.BlockedGroup) []view.Finding {
 	for _, b := range blocked[:min(limit, len(blocked))] {
 		f := view.Finding{Status: view.LevelWarning, Code: "open_transaction", Group: b.Group, Sentence: b.Cause(), Fix: b.Remedy()}
 		if b.Producer >= 0 {
-			f.Producer = new(view.Int64(b.Producer))
+			f.Producer = new(jsontype.Int64(b.Producer))
 		}
 		all = append(all, f)
 	}

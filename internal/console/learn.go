@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -65,7 +66,7 @@ func (c *call) learnFacts(q view.LearnQuery) (view.LearnFacts, error) {
 	q.Topic = cmp.Or(q.Topic, tourTopic)
 	q.Group = cmp.Or(q.Group, tourGroup)
 	q.Key = cmp.Or(q.Key, tourKey)
-	v := view.LearnFacts{Brokers: m.Online(), BrokersOffline: len(m.Brokers) - m.Online(), GroupLag: -1, AsOf: view.Millis(m.At.UnixMilli())}
+	v := view.LearnFacts{Brokers: m.Online(), BrokersOffline: len(m.Brokers) - m.Online(), GroupLag: -1, AsOf: jsontype.Millis(m.At.UnixMilli())}
 	e := k.Ends.Fresh(c, k.Now, sampler.LiveAge)
 	t := m.Topics[q.Topic]
 	if t != nil && len(t.Partitions) > 0 {
@@ -74,7 +75,7 @@ func (c *call) learnFacts(q view.LearnQuery) (view.LearnFacts, error) {
 		v.ReplicationFactor = t.ReplicationFactor
 		v.UnderReplicated = t.UnderReplicated
 		records, _, _ := e.Records(t.Name, len(t.Partitions))
-		v.Records = view.Int64(records)
+		v.Records = jsontype.Int64(records)
 		v.Partitioner = explainPartition([]byte(q.Key), int32(len(t.Partitions)))
 		if err := c.addCounts(k, t, e, q.Key, &v); err != nil {
 			return view.LearnFacts{}, err
@@ -85,15 +86,15 @@ func (c *call) learnFacts(q view.LearnQuery) (view.LearnFacts, error) {
 	g := k.Groups.Fresh(c, k.Now, sampler.LiveAge)
 	if s := g.Get(q.Group); s != nil {
 		v.GroupExists, v.GroupState, v.GroupMembers = true, s.State, len(s.Members)
-		v.GroupLag = view.Int64(s.Lag(e, q.Topic))
+		v.GroupLag = jsontype.Int64(s.Lag(e, q.Topic))
 		for p, commit := range s.Commits {
 			if p.Topic == q.Topic {
-				v.GroupCommitted += view.Int64(commit.Offset)
+				v.GroupCommitted += jsontype.Int64(commit.Offset)
 			}
 		}
 	}
 	v.Readers = g.Readers(q.Topic)
-	v.LagWas = view.Int64(slices.Max(append(c.groupCharts(k, 10*time.Minute, q.Group)[q.Group].Lag.Values, 0, float64(v.GroupLag))))
+	v.LagWas = jsontype.Int64(slices.Max(append(c.groupCharts(k, 10*time.Minute, q.Group)[q.Group].Lag.Values, 0, float64(v.GroupLag))))
 	return v, nil
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -247,9 +248,9 @@ func (p *queryPlan) scan(budget scanBudget) *scan {
 		r := newPartitionReader(number, s.forward, at, stop, p.topic.PartitionMemory())
 		s.readers = append(s.readers, r)
 		if n := stop - at; s.forward {
-			s.progress.Total += view.Int64(max(0, n))
+			s.progress.Total += jsontype.Int64(max(0, n))
 		} else {
-			s.progress.Total += view.Int64(max(0, -n))
+			s.progress.Total += jsontype.Int64(max(0, -n))
 		}
 	}
 	return s
@@ -263,7 +264,7 @@ func (p *queryPlan) ranges() []view.OffsetBounds {
 	var all []view.OffsetBounds
 	for _, number := range slices.Sorted(maps.Keys(p.bounds)) {
 		b := p.bounds[number]
-		all = append(all, view.OffsetBounds{Partition: number, Start: view.Int64(b.Start), End: view.Int64(b.End)})
+		all = append(all, view.OffsetBounds{Partition: number, Start: jsontype.Int64(b.Start), End: jsontype.Int64(b.End)})
 	}
 	return all
 }

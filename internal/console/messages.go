@@ -11,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 )
@@ -41,7 +42,7 @@ func (c *call) listMessages(q view.MessageQuery) (view.MessagePage, error) {
 		return view.MessagePage{}, err
 	}
 	page.Progress = s.progress
-	page.Progress.Matched = view.Int64(len(page.Messages))
+	page.Progress.Matched = jsontype.Int64(len(page.Messages))
 	if s.times != nil {
 		page.Progress.Total = max(c.estimateInRange(p, s.times), page.Progress.Matched)
 	}
@@ -85,7 +86,7 @@ func (c *call) scanMessages(q view.MessageQuery, write func(view.ScanEvent) erro
 		return err
 	}
 	end := view.ScanEnd{Progress: s.progress}
-	end.Progress.Matched = view.Int64(sent)
+	end.Progress.Matched = jsontype.Int64(sent)
 	if next, left := s.cursor(); left {
 		end.Next = next.encode()
 	}

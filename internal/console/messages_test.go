@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // TestPagingReturnsEveryRecordOnce verifies that paging in either direction returns every record once, in timestamp order,
@@ -215,7 +216,7 @@ func TestPartitionerMatchesJava(t *testing.T) {
 func TestProduceChecks(t *testing.T) {
 	w := newTestEnv(t)
 	w.topic("t", 2)
-	text, bad, p9, early := "x", "***", int32(9), view.Int64(-5)
+	text, bad, p9, early := "x", "***", int32(9), jsontype.Int64(-5)
 	for want, in := range map[string]view.Produce{
 		"messages":             {},
 		"copies":               {Messages: []view.NewMessage{{Value: &text}}, Copies: maxProduceMessages + 1},
@@ -235,7 +236,7 @@ func TestProduceChecks(t *testing.T) {
 		t.Errorf("dry run %+v", dry)
 	}
 	one := int32(1)
-	at := view.Int64(1234)
+	at := jsontype.Int64(1234)
 	got := get[view.Produced](w, "POST", "topics/t/messages", view.Produce{
 		Acks: "leader", Messages: []view.NewMessage{{Partition: &one, Timestamp: &at, Headers: []view.NewHeader{{Name: "a", Value: nil}}}},
 	})
@@ -311,7 +312,7 @@ func TestTail(t *testing.T) {
 	if int(status.Dropped)+int(status.Sent) != 501+3 || status.Dropped == 0 || status.Sent > 3+501 {
 		t.Errorf("status %+v", status)
 	}
-	get[view.Done](w, "POST", "/api/v1/tails/"+id, view.TailControl{Paused: true})
+	get[jsontype.Done](w, "POST", "/api/v1/tails/"+id, view.TailControl{Paused: true})
 	get[view.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &live}}})
 	for !status.Paused {
 		read()
@@ -319,7 +320,7 @@ func TestTail(t *testing.T) {
 	if status.Seen != 501 {
 		t.Errorf("the paused tail saw %d records", status.Seen)
 	}
-	get[view.Done](w, "POST", "/api/v1/tails/"+id, view.TailControl{})
+	get[jsontype.Done](w, "POST", "/api/v1/tails/"+id, view.TailControl{})
 	for status.Seen < 502 {
 		read()
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 func (t *routeTable) mirrors() {
@@ -43,7 +44,7 @@ func (k *cluster) mirrorView(m *adminapi.Mirror) view.Mirror {
 		v.Error = cmp.Or(m.Error, "the source is unreachable")
 	}
 	if m.Settings.Throttle != nil {
-		v.Throttle = view.Int64(*m.Settings.Throttle)
+		v.Throttle = jsontype.Int64(*m.Settings.Throttle)
 	}
 	for _, issue := range slices.Concat(m.Conflicts, m.SkippedGroups) {
 		v.Remarks = append(v.Remarks, "Not copied: "+issue.String())
@@ -58,7 +59,7 @@ func (k *cluster) mirrorView(m *adminapi.Mirror) view.Mirror {
 }
 
 func mirrorLagView(lag adminapi.MirrorLag) view.MirrorLag {
-	return view.MirrorLag{Records: (*view.Int64)(lag.LagRecords), Seconds: lag.LagSeconds}
+	return view.MirrorLag{Records: (*jsontype.Int64)(lag.LagRecords), Seconds: lag.LagSeconds}
 }
 
 func mirrorTopicView(t *adminapi.MirrorTopic) view.MirrorTopic {

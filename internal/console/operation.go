@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 )
 
@@ -27,7 +26,7 @@ type target struct{ route, topic, group string }
 
 // explain converts an error to its user-facing form. The cause of an unexpected error is logged under a random ID
 // and is not sent to the client.
-func (c *operation) explain(err error, topic, group string) (*failure.Error, view.Problem) {
+func (c *operation) explain(err error, topic, group string) (*failure.Error, failure.Problem) {
 	f, ok := failure.Explain(err)
 	f = target{c.target.route, topic, group}.nameMissingACL(f)
 	c.trail.failed(f)

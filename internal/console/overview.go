@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -20,7 +21,7 @@ func (c *call) overview() (view.Overview, error) {
 	v := view.Overview{ClusterID: m.ClusterID, Version: k.VersionGuess(),
 		InternalTopics: m.Internal, Topics: len(m.Names) - m.Internal,
 		InternalPartitions: m.InternalPartitions, Partitions: m.Partitions - m.InternalPartitions,
-		Brokers: k.brokerTiles(m, d), Bytes: -1, AsOf: view.Millis(m.At.UnixMilli())}
+		Brokers: k.brokerTiles(m, d), Bytes: -1, AsOf: jsontype.Millis(m.At.UnixMilli())}
 	var nonEmpty []view.TopicRow
 	for _, name := range m.Names {
 		t := m.Topics[name]
@@ -30,9 +31,9 @@ func (c *call) overview() (view.Overview, error) {
 			continue
 		}
 		records, in, _ := e.Records(name, len(t.Partitions))
-		v.Records += view.Int64(records)
+		v.Records += jsontype.Int64(records)
 		if records > 0 && len(nonEmpty) <= pageSize {
-			nonEmpty = append(nonEmpty, view.TopicRow{Name: name, Records: view.Int64(records)})
+			nonEmpty = append(nonEmpty, view.TopicRow{Name: name, Records: jsontype.Int64(records)})
 		}
 		if in > 0 {
 			v.TopTopics = append(v.TopTopics, view.TopicRate{Topic: name, In: in})
@@ -45,7 +46,7 @@ func (c *call) overview() (view.Overview, error) {
 	if d != nil {
 		for id := range d.Brokers {
 			if n := d.BrokerBytes(id); n >= 0 {
-				v.Bytes = max(0, v.Bytes) + view.Int64(n)
+				v.Bytes = max(0, v.Bytes) + jsontype.Int64(n)
 			}
 		}
 	}
@@ -67,7 +68,7 @@ func (c *call) laggingGroups(k *cluster, g *sampler.Groups, e *sampler.Ends, top
 	for _, name := range g.Names {
 		s := g.Groups[name]
 		if lag := s.Lag(e, ""); lag > 0 {
-			all = append(all, view.GroupLag{Group: name, State: s.State, Lag: view.Int64(lag), Trend: s.Progress.Trend(""),
+			all = append(all, view.GroupLag{Group: name, State: s.State, Lag: jsontype.Int64(lag), Trend: s.Progress.Trend(""),
 				Finding: k.groupFinding(s, "")})
 		}
 	}
@@ -92,7 +93,7 @@ func (k *cluster) brokerTiles(m *sampler.Metadata, d *sampler.LogDirs) []view.Br
 	tiles := make([]view.BrokerTile, len(m.Brokers))
 	for i, b := range m.Brokers {
 		tiles[i] = view.BrokerTile{ID: b.ID, Host: b.Host, Port: b.Port, Published: k.published()[b.ID], Rack: b.Rack, Online: b.Online,
-			Bytes: view.Int64(d.BrokerBytes(b.ID))}
+			Bytes: jsontype.Int64(d.BrokerBytes(b.ID))}
 		at[b.ID] = &tiles[i]
 	}
 	for _, t := range m.Topics {

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
@@ -49,11 +50,11 @@ func TestLab(t *testing.T) {
 	if lab := get[view.Lab](w, "GET", "/api/v1/lab", nil); len(lab.Brokers) != 1 {
 		t.Errorf("lab %+v", lab)
 	}
-	if d := get[view.Done](w, "POST", "/api/v1/lab/brokers/1?dryRun=true",
+	if d := get[jsontype.Done](w, "POST", "/api/v1/lab/brokers/1?dryRun=true",
 		view.LabAction{Action: view.LabStop}); d.Command != "brolga lab stop 1" || len(stub.done) != 0 {
 		t.Errorf("dry run %+v", d)
 	}
-	get[view.Done](w, "POST", "/api/v1/lab/brokers/1", view.LabAction{Action: view.LabStop})
+	get[jsontype.Done](w, "POST", "/api/v1/lab/brokers/1", view.LabAction{Action: view.LabStop})
 	if len(stub.done) != 1 {
 		t.Error("no action was performed")
 	}
@@ -62,7 +63,7 @@ func TestLab(t *testing.T) {
 	w.rejected("POST", "/api/v1/lab/brokers/7", view.LabAction{Action: view.LabStop}, 404, "NOT_FOUND")
 	w.rejected("POST", "/api/v1/lab/demo/billing", view.LabAction{Action: view.LabKill}, 400, "INVALID_REQUEST")
 	w.rejected("POST", "/api/v1/lab/demo/nobody", view.LabAction{Action: view.LabStop}, 404, "NOT_FOUND")
-	get[view.Done](w, "POST", "/api/v1/lab/demo/billing", view.LabAction{Action: view.LabStop})
+	get[jsontype.Done](w, "POST", "/api/v1/lab/demo/billing", view.LabAction{Action: view.LabStop})
 	if len(stub.done) != 2 || stub.done[1] != "stop billing" {
 		t.Errorf("the lab received the actions %v", stub.done)
 	}
@@ -135,10 +136,10 @@ func TestAddedClustersSurviveRestart(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "deep", "clusters.json")
 	w := newTestEnv(t, func(o *Options) { o.StateFile = file })
 	in := view.NewCluster{Name: "Other one", BootstrapServers: w.fake.ListenAddrs()[:1]}
-	if d := get[view.Done](w, "POST", "/api/v1/clusters?dryRun=true", in); !strings.Contains(d.Message, "3 brokers") {
+	if d := get[jsontype.Done](w, "POST", "/api/v1/clusters?dryRun=true", in); !strings.Contains(d.Message, "3 brokers") {
 		t.Errorf("tried: %+v", d)
 	}
-	get[view.Done](w, "POST", "/api/v1/clusters", in)
+	get[jsontype.Done](w, "POST", "/api/v1/clusters", in)
 	w.rejected("POST", "/api/v1/clusters", in, 409, "INVALID_REQUEST")
 	info, err := os.Stat(file)
 	if err != nil || info.Mode().Perm() != 0o600 {
@@ -151,7 +152,7 @@ func TestAddedClustersSurviveRestart(t *testing.T) {
 	}
 	get[view.TopicPage](again, "GET", "/api/v1/clusters/other-one/topics", nil)
 	again.rejected("DELETE", "/api/v1/clusters/fake", nil, 403, "FORBIDDEN")
-	get[view.Done](again, "DELETE", "/api/v1/clusters/other-one", nil)
+	get[jsontype.Done](again, "DELETE", "/api/v1/clusters/other-one", nil)
 	again.rejected("GET", "/api/v1/clusters/other-one/topics", nil, 404, "NOT_FOUND")
 	if b, err := os.ReadFile(file); err != nil || strings.Contains(string(b), "Other") {
 		t.Errorf("the file still has %s (%v)", b, err)

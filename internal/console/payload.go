@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/records/serde"
@@ -74,10 +75,10 @@ func textKind(b []byte) view.PayloadKind {
 func message(d decodedRecord, n int) view.Message {
 	r := d.record
 	m := view.Message{
-		Partition: r.Partition, Offset: view.Int64(r.Offset), Timestamp: view.Int64(r.Timestamp.UnixMilli()),
+		Partition: r.Partition, Offset: jsontype.Int64(r.Offset), Timestamp: jsontype.Int64(r.Timestamp.UnixMilli()),
 		LogAppendTime: r.Attrs.TimestampType() == 1, Key: payload(d.key, n), Value: payload(d.value, n),
 		Compression: codecName(r.Attrs.CompressionType()), LeaderEpoch: r.LeaderEpoch,
-		ProducerID: view.Int64(r.ProducerID), ProducerEpoch: int32(r.ProducerEpoch), Transactional: r.Attrs.IsTransactional(),
+		ProducerID: jsontype.Int64(r.ProducerID), ProducerEpoch: int32(r.ProducerEpoch), Transactional: r.Attrs.IsTransactional(),
 		DeadLetter: deadletter.Of(r.Headers) != nil,
 	}
 	const headerOverhead, minHeaderBytes = 128, 8 << 10

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 func TestDeniedActionsNameTheMissingACL(t *testing.T) {
@@ -52,9 +53,9 @@ func TestOnlyEnabledScramMechanismsAreOffered(t *testing.T) {
 		t.Errorf("offered %v", got)
 	}
 	disabled := view.NewPassword{Name: "eve", Password: "pw", Mechanism: "SCRAM-SHA-512"}
-	if done := get[view.Done](w, "POST", "users?dryRun=true", disabled); len(done.Warnings) != 1 {
+	if done := get[jsontype.Done](w, "POST", "users?dryRun=true", disabled); len(done.Warnings) != 1 {
 		t.Errorf("no warning for a disabled mechanism: %+v", done)
 	}
-	get[view.Done](w, "POST", "users", view.NewPassword{Name: "eve", Password: "pw"})
+	get[jsontype.Done](w, "POST", "users", view.NewPassword{Name: "eve", Password: "pw"})
 	w.login("eve", "pw")
 }

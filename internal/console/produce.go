@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -35,7 +36,7 @@ func (c *call) produce(in view.Produce) (view.Produced, error) {
 	if err := k.checkTopic(c, auth.Write, t.Name); err != nil {
 		return view.Produced{}, err
 	}
-	result := view.Produced{Done: view.Done{DryRun: c.dryRun, Command: produceCommand(k, t.Name, in, records)}}
+	result := view.Produced{Done: jsontype.Done{DryRun: c.dryRun, Command: produceCommand(k, t.Name, in, records)}}
 	result.Warnings = schemasWarning(altersSchemas, t.Name)
 	if len(encoder.encoders) > 0 {
 		result.Command = cmp.Or(encoder.command(t.Name, in), result.Command)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // maxListedRecords is the maximum number of records that a response lists individually.
@@ -17,14 +18,14 @@ const maxListedRecords = 1000
 
 // addProduced adds the result for a record.
 func addProduced(p *view.Produced, r *kgo.Record, err error, written bool) {
-	at := view.RecordAt{Partition: r.Partition, Offset: -1, Timestamp: view.Int64(r.Timestamp.UnixMilli())}
+	at := view.RecordAt{Partition: r.Partition, Offset: -1, Timestamp: jsontype.Int64(r.Timestamp.UnixMilli())}
 	if err != nil {
 		f, _ := failure.Explain(explainProduceError(err))
 		at.Problem = f.Message
 		p.Failed++
 	} else {
 		if written {
-			at.Offset = view.Int64(r.Offset)
+			at.Offset = jsontype.Int64(r.Offset)
 			p.Written++
 		}
 		addToRange(p, at)

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -66,7 +66,7 @@ func setValue(v reflect.Value, text string) error {
 	if u, ok := v.Addr().Interface().(encoding.TextUnmarshaler); ok {
 		return u.UnmarshalText([]byte(text))
 	}
-	if e, ok := v.Interface().(view.Enum); ok && !slices.Contains(e.Values(), text) {
+	if e, ok := v.Interface().(jsontype.Enum); ok && !slices.Contains(e.Values(), text) {
 		return fmt.Errorf("invalid value %q: must be one of %s", wording.Clip(text, 50), strings.Join(e.Values(), ", "))
 	}
 	switch v.Kind() {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -20,8 +21,8 @@ const maxQueuePartitions = 200
 func queueRow(p sampler.TopicPartition, c sampler.Commit) view.QueuePartition {
 	row := view.QueuePartition{Topic: p.Topic, Partition: p.Partition}
 	if q := c.Queue; q != nil {
-		row.Ready, row.Held = new(view.Int64(q.Ready)), new(view.Int64(q.InFlight))
-		row.Waiting, row.GivenUp = new(view.Int64(q.Retrying+q.Delayed)), new(view.Int64(q.Archived))
+		row.Ready, row.Held = new(jsontype.Int64(q.Ready)), new(jsontype.Int64(q.InFlight))
+		row.Waiting, row.GivenUp = new(jsontype.Int64(q.Retrying+q.Delayed)), new(jsontype.Int64(q.Archived))
 		row.Estimated = q.Estimated
 	}
 	return row
@@ -66,11 +67,11 @@ func (c *call) queue() (view.Queue, error) {
 		row := queueRow(p, s.Commits[p])
 		r, ok := returned[p]
 		if ok {
-			row.Again = new(view.Int64(r.Again))
+			row.Again = new(jsontype.Int64(r.Again))
 		}
 		// The coordinator forgets archived records once the start offset has passed them, so its 0 means nothing.
 		if r.GivenUp > 0 && (row.GivenUp == nil || int64(*row.GivenUp) < r.GivenUp) {
-			row.GivenUp = new(view.Int64(r.GivenUp))
+			row.GivenUp = new(jsontype.Int64(r.GivenUp))
 		}
 		v.Partitions = append(v.Partitions, row)
 	}

@@ -3,6 +3,7 @@ package console
 import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // quorumCommand returns the kafka-metadata-quorum command that shows the same information.
@@ -15,7 +16,7 @@ func (c *call) quorum() (view.Quorum, error) {
 	if err != nil {
 		return view.Quorum{}, err
 	}
-	v := view.Quorum{Leader: p.LeaderID, LeaderEpoch: p.LeaderEpoch, HighWatermark: view.Int64(p.HighWatermark), Command: c.k.quorumCommand()}
+	v := view.Quorum{Leader: p.LeaderID, LeaderEpoch: p.LeaderEpoch, HighWatermark: jsontype.Int64(p.HighWatermark), Command: c.k.quorumCommand()}
 	var end, now int64 // of the leader
 	for _, s := range p.CurrentVoters {
 		if s.ReplicaID == p.LeaderID {
@@ -39,16 +40,16 @@ func (c *call) quorum() (view.Quorum, error) {
 }
 
 func quorumNode(id int32, at, end, fetched, caughtUp int64) view.QuorumNode {
-	n := view.QuorumNode{ID: id, LogEnd: view.Int64(at), Lag: view.Int64(max(0, end-at))}
+	n := view.QuorumNode{ID: id, LogEnd: jsontype.Int64(at), Lag: jsontype.Int64(max(0, end-at))}
 	n.LastFetch, n.LastCaughtUp = optionalMillis(fetched), optionalMillis(caughtUp)
 	return n
 }
 
 // optionalMillis converts a timestamp, returning nil if it is negative (unknown).
-func optionalMillis(ms int64) *view.Millis {
+func optionalMillis(ms int64) *jsontype.Millis {
 	if ms < 0 {
 		return nil
 	}
-	at := view.Millis(ms)
+	at := jsontype.Millis(ms)
 	return &at
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -109,7 +110,7 @@ func (c *call) listQuotas() (view.QuotaList, error) {
 }
 
 // changeQuotas applies a change. A dry run has the controller validate it.
-func (c *call) changeQuotas(in view.QuotaChange) (view.Done, error) {
+func (c *call) changeQuotas(in view.QuotaChange) (jsontype.Done, error) {
 	var (
 		entry                 kadm.AlterClientQuotaEntry
 		subject, set, removed []string
@@ -135,7 +136,7 @@ func (c *call) changeQuotas(in view.QuotaChange) (view.Done, error) {
 		removed = append(removed, string(key))
 	}
 	if err := checkQuotaChange(entry); err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	changes := slices.Clone(set)
 	if len(set) > 0 {
@@ -150,13 +151,13 @@ func (c *call) changeQuotas(in view.QuotaChange) (view.Done, error) {
 		err = failure.Invalid("", f.Message)
 	}
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	message := "Quotas of " + strings.Join(subject, " with ") + " changed: " + strings.Join(changes, ", ") + "."
 	if !c.dryRun {
 		c.logChange(c.k, view.Event{Sentence: message})
 	}
-	return view.Done{DryRun: c.dryRun, Message: message, Command: command.String(), Risks: riskSentences(risks...)}, nil
+	return jsontype.Done{DryRun: c.dryRun, Message: message, Command: command.String(), Risks: riskSentences(risks...)}, nil
 }
 
 // maxQuotaName limits the names in a change, which the protocol could not encode at any length.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // TestQuotas uses a cluster that, like Apache Kafka, does not report usage.
@@ -19,11 +20,11 @@ func TestQuotas(t *testing.T) {
 		{User: new("ada"), ClientID: new("")}, {User: new("ada")}, {User: new("bob")}, {User: new(""), ClientID: new("c")}, {ClientID: new("c")},
 	}
 	for _, i := range []int{3, 2, 4, 0, 1} {
-		get[view.Done](w, "POST", "quotas", view.QuotaChange{Entity: byPrecedence[i], Set: set})
+		get[jsontype.Done](w, "POST", "quotas", view.QuotaChange{Entity: byPrecedence[i], Set: set})
 	}
 	remove := view.QuotaChange{Entity: byPrecedence[0], Remove: []view.QuotaKey{"producer_byte_rate"}}
 	const options = "--entity-name ada --entity-type clients --entity-default --delete-config producer_byte_rate"
-	if done := get[view.Done](w, "POST", "quotas?dryRun=true", remove); !strings.Contains(strings.Join(strings.Fields(
+	if done := get[jsontype.Done](w, "POST", "quotas?dryRun=true", remove); !strings.Contains(strings.Join(strings.Fields(
 		strings.ReplaceAll(done.Command, "\\", "")), " "), options) {
 		t.Errorf("command %s", done.Command)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/balancer/planner"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/manage/resources"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -52,7 +52,7 @@ func (c *call) reassignments() (view.Reassignments, error) {
 		return view.Reassignments{}, err
 	}
 	d := k.LogDirs.Newest.Load()
-	v := view.Reassignments{AsOf: view.Millis(c.s.now().UnixMilli())}
+	v := view.Reassignments{AsOf: jsontype.Millis(c.s.now().UnixMilli())}
 	for _, m := range moves {
 		v.Moves = append(v.Moves, reassignmentView(m, d, k.Meta.Newest.Load()))
 	}
@@ -71,9 +71,9 @@ func reassignmentView(m kadm.ListPartitionReassignmentsResponse, d *sampler.LogD
 	}
 	p := sampler.TopicPartition{Topic: m.Topic, Partition: m.Partition}
 	if size := d.Largest(p); size >= 0 {
-		v.Bytes, v.Copied = view.Int64(size), view.Int64(size)
+		v.Bytes, v.Copied = jsontype.Int64(size), jsontype.Int64(size)
 		for _, id := range m.AddingReplicas {
-			v.Copied = min(v.Copied, view.Int64(max(0, d.Replica(p, id).Bytes)))
+			v.Copied = min(v.Copied, jsontype.Int64(max(0, d.Replica(p, id).Bytes)))
 		}
 		if size > 0 {
 			v.Done = float64(v.Copied) / float64(size)
@@ -137,7 +137,7 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 		at := partitions[result.Failures[0].Partition]
 		return view.Plan{}, failure.Invalid("brokers", fmt.Sprintf("Cannot place %s-%d: %v.", at.Topic, at.Partition, result.Failures[0].Err))
 	}
-	v, plan := view.Plan{MovedBytes: view.Int64(result.MovedBytes)}, view.Reassign{}
+	v, plan := view.Plan{MovedBytes: jsontype.Int64(result.MovedBytes)}, view.Reassign{}
 	for _, move := range result.Moves {
 		at, before := partitions[move.Partition], cluster.Partitions[move.Partition].Replicas
 		v.Partitions = append(v.Partitions, view.PlannedMove{Topic: at.Topic, Partition: at.Partition, Before: before, After: move.Replicas})
@@ -181,7 +181,7 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	if err := checkReassign(m, in); err != nil {
 		return view.Reassigned{}, err
 	}
-	result := view.Reassigned{Done: view.Done{DryRun: c.dryRun, Command: reassignCommand(k, in),
+	result := view.Reassigned{Done: jsontype.Done{DryRun: c.dryRun, Command: reassignCommand(k, in),
 		Message: fmt.Sprintf("%s will be reassigned.", wording.Count(len(in.Partitions), "partition"))}}
 	if c.dryRun {
 		return result, nil
@@ -207,7 +207,7 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	for _, a := range responses.Sorted() {
 		row := view.PartitionResult{Topic: a.Topic, Partition: a.Partition, OK: a.Err == nil}
 		if a.Err != nil {
-			f, _ := failure.Explain(resources.WithMessage(a.Err, a.ErrMessage))
+			f, _ := failure.Explain(failure.WithMessage(a.Err, a.ErrMessage))
 			row.Problem = f.Message
 		} else {
 			started++

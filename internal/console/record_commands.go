@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/records/serde"
 )
 
@@ -89,7 +90,7 @@ func (c *command) addSearch(filter, search string, d view.Deserializers) *comman
 }
 
 // messagesCommand returns the command that prints what the Records tab shows.
-func (c *call) messagesCommand(q view.CommandQuery) (view.Done, error) {
+func (c *call) messagesCommand(q view.CommandQuery) (jsontype.Done, error) {
 	line := c.k.consumeCommand(c.pathValue("topic"), q.MessageQuery)
 	switch limit := fmt.Sprint(cmp.Or(q.Limit, 50)); {
 	case q.Follow:
@@ -99,7 +100,7 @@ func (c *call) messagesCommand(q view.CommandQuery) (view.Done, error) {
 	case q.Filter == "" && q.Search == "": // --tail counts records before they are filtered, and would miss matches
 		line.add("--tail", limit)
 	}
-	return view.Done{Command: line.String()}, nil
+	return jsontype.Done{Command: line.String()}, nil
 }
 
 // recordsFilter returns a filter expression that selects records, or "" if there are none.

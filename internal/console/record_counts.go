@@ -11,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -36,7 +37,7 @@ type markerCache struct {
 
 type markerResult struct {
 	topicID [16]byte
-	records view.Int64
+	records jsontype.Int64
 	at      time.Time
 	absent  bool
 }

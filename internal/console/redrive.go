@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/records/filter"
@@ -96,7 +97,7 @@ func (j *redriveJob) run() (err error) {
 	} else if !j.log.whole {
 		warnings = append(warnings, "Too many individual records were redriven to track all of them.")
 	}
-	end := view.RedriveEnd{Done: view.Done{DryRun: c.dryRun, Warnings: warnings, Command: j.command()}, RedriveProgress: j.now()}
+	end := view.RedriveEnd{Done: jsontype.Done{DryRun: c.dryRun, Warnings: warnings, Command: j.command()}, RedriveProgress: j.now()}
 	end.Message = j.message()
 	if !c.dryRun && j.progress.Sent > 0 {
 		c.logChange(p.k, view.Event{Topic: p.topic.Name, Sentence: end.Message})
@@ -146,7 +147,7 @@ const (
 )
 
 func (j *redriveJob) runChosen() error {
-	j.progress.Total = view.Int64(len(j.in.Records))
+	j.progress.Total = jsontype.Int64(len(j.in.Records))
 	for _, ref := range j.in.Records {
 		r, err := j.c.readRecord(j.p.k, j.p.topic, ref.Partition, int64(ref.Offset))
 		if err != nil {
@@ -423,7 +424,7 @@ func (j *redriveJob) now() view.RedriveProgress {
 func sortedCounts(counts map[string]int64) []view.TopicCount {
 	var all []view.TopicCount
 	for name, n := range counts {
-		all = append(all, view.TopicCount{Name: name, Count: view.Int64(n)})
+		all = append(all, view.TopicCount{Name: name, Count: jsontype.Int64(n)})
 	}
 	slices.SortFunc(all, func(a, b view.TopicCount) int {
 		if a.Count != b.Count {

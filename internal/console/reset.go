@@ -13,6 +13,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -269,15 +270,15 @@ func (r *reset) offsetsOfGroup() (map[sampler.TopicPartition]int64, error) {
 
 // result builds the response from the old and new offsets.
 func (r *reset) result() view.ResetResult {
-	v := view.ResetResult{Done: view.Done{DryRun: r.c.dryRun, Command: r.command()}}
+	v := view.ResetResult{Done: jsontype.Done{DryRun: r.c.dryRun, Command: r.command()}}
 	for _, p := range r.partitions {
 		after, moves := r.after[p]
 		row := view.ResetRow{
-			Topic: p.Topic, Partition: p.Partition, Start: view.Int64(r.bounds[p].Start), End: view.Int64(r.bounds[p].End), Note: r.notes[p],
+			Topic: p.Topic, Partition: p.Partition, Start: jsontype.Int64(r.bounds[p].Start), End: jsontype.Int64(r.bounds[p].End), Note: r.notes[p],
 		}
 		before, had := r.s.Commits[p]
 		if had {
-			at := view.Int64(before.Offset)
+			at := jsontype.Int64(before.Offset)
 			row.Before = &at
 			v.Undo = append(v.Undo, view.PlannedOffset{Topic: p.Topic, Partition: p.Partition, Offset: at})
 		}
@@ -287,9 +288,9 @@ func (r *reset) result() view.ResetResult {
 			}
 			after = before.Offset
 		}
-		row.After, row.Lag = view.Int64(after), view.Int64(max(0, r.bounds[p].End-after))
+		row.After, row.Lag = jsontype.Int64(after), jsontype.Int64(max(0, r.bounds[p].End-after))
 		if had {
-			row.Change = view.Int64(clamp(after, r.bounds[p]) - clamp(before.Offset, r.bounds[p]))
+			row.Change = jsontype.Int64(clamp(after, r.bounds[p]) - clamp(before.Offset, r.bounds[p]))
 			if row.Change > 0 {
 				v.Skip += row.Change
 			} else {

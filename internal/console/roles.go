@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/wire"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -51,13 +52,13 @@ func (k *cluster) roleMembers(ctx context.Context, acls []auth.ACL) (members []a
 	return members, nil
 }
 
-func (c *call) changeRole(in view.RoleChange) (view.Done, error) {
+func (c *call) changeRole(in view.RoleChange) (jsontype.Done, error) {
 	if len(in.Members) == 0 {
-		return view.Done{}, failure.Invalid("members", "Enter at least one member.")
+		return jsontype.Done{}, failure.Invalid("members", "Enter at least one member.")
 	}
 	for _, member := range in.Members {
 		if err := auth.CheckMember(member); err != nil {
-			return view.Done{}, failure.Invalid("members", fmt.Sprintf("Invalid member %.100q: %v.", member, err))
+			return jsontype.Done{}, failure.Invalid("members", fmt.Sprintf("Invalid member %.100q: %v.", member, err))
 		}
 	}
 	members := wording.Clip(strings.Join(in.Members, ", "), 200)
@@ -68,23 +69,23 @@ func (c *call) changeRole(in view.RoleChange) (view.Done, error) {
 	return c.applyRoleChange(adminapi.RoleChange{Role: in.Name, Add: in.Members}, "add", fmt.Sprintf("Added %s to role %s.", members, in.Name))
 }
 
-func (c *call) deleteRole() (view.Done, error) {
+func (c *call) deleteRole() (jsontype.Done, error) {
 	name := c.pathValue("role")
 	return c.applyRoleChange(adminapi.RoleChange{Role: name, Delete: true}, "delete", fmt.Sprintf("Removed all members of role %s.", name))
 }
 
 // applyRoleChange makes a change. verb is the equivalent subcommand of brolga role.
-func (c *call) applyRoleChange(q adminapi.RoleChange, verb, sentence string) (view.Done, error) {
+func (c *call) applyRoleChange(q adminapi.RoleChange, verb, sentence string) (jsontype.Done, error) {
 	if err := auth.CheckRoleName(q.Role); err != nil {
-		return view.Done{}, failure.Invalid("name", fmt.Sprintf("Invalid role: %v.", err))
+		return jsontype.Done{}, failure.Invalid("name", fmt.Sprintf("Invalid role: %v.", err))
 	}
 	line := c.k.brolgaCommand("role", verb).on(slices.Concat([]string{q.Role}, q.Add, q.Remove)...)
-	done := view.Done{DryRun: c.dryRun, Message: sentence, Command: line.String()}
+	done := jsontype.Done{DryRun: c.dryRun, Message: sentence, Command: line.String()}
 	if c.dryRun {
 		return done, nil
 	}
 	if _, err := adminapi.Call[adminapi.RoleChanged](c, c.k.Client, adminapi.RoleChangeOperation, q); err != nil {
-		return view.Done{}, roleProblem(err)
+		return jsontype.Done{}, roleProblem(err)
 	}
 	c.logChange(c.k, view.Event{Sentence: sentence})
 	return done, nil

@@ -14,6 +14,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -100,7 +101,7 @@ func (s *scan) run(ctx context.Context, each func(*kgo.Record) error) error {
 		r.buf[0], r.buf = nil, r.buf[1:]
 	}
 	s.progress.Stopped = s.stopped
-	s.progress.Millis = view.Millis(s.now().Sub(s.started).Milliseconds())
+	s.progress.Millis = jsontype.Millis(s.now().Sub(s.started).Milliseconds())
 	return nil
 }
 
@@ -221,7 +222,7 @@ func (s *scan) checkFinished() error {
 // checkBudget checks the budget and reports the progress.
 func (s *scan) checkBudget() error {
 	now := s.now()
-	s.progress.Millis = view.Millis(now.Sub(s.started).Milliseconds())
+	s.progress.Millis = jsontype.Millis(now.Sub(s.started).Milliseconds())
 	switch {
 	case now.Sub(s.started) > s.budget.time:
 		s.stopped = "time"
@@ -238,7 +239,7 @@ func (s *scan) checkBudget() error {
 // matches applies the time range and the filter to a record.
 func (s *scan) matches(r *kgo.Record) bool {
 	s.progress.Scanned++
-	s.progress.Bytes += view.Int64(recordBytes(r))
+	s.progress.Bytes += jsontype.Int64(recordBytes(r))
 	if s.times != nil && !s.times.admit(r) {
 		return false
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/schema"
 )
@@ -218,7 +219,7 @@ func TestFramedRecordsSurviveRoundTrips(t *testing.T) {
 	w.writeOrders(originals...)
 	_, export := w.send("GET", "topics/orders/messages/export?position=oldest&raw=true", nil)
 	for i, line := range readLines[exportedRecord](t, export) {
-		at := view.RecordRef{Offset: view.Int64(i)}
+		at := view.RecordRef{Offset: jsontype.Int64(i)}
 		full := get[view.Message](w, "GET", fmt.Sprint("topics/orders/messages/0/", i), nil)
 		edited := view.NewMessage{From: &at, Value: &full.Value.Editable, ValueSchema: full.Value.Schema}
 		imported := view.NewMessage{Value: line.Value, Encoding: line.Encoding, ValueSchema: line.ValueSchema}

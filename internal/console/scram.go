@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -91,14 +92,14 @@ func (k *cluster) saslMechanisms(ctx context.Context) (enabled []string) {
 const passwordPlaceholder = "PASSWORD"
 
 // setPassword creates a user or changes a user's password.
-func (c *call) setPassword(in view.NewPassword) (view.Done, error) {
+func (c *call) setPassword(in view.NewPassword) (jsontype.Done, error) {
 	done, err := c.setCredential(in, 0)
 	c.recheckSessions(in.Name, err)
 	return done, err
 }
 
 // setCredential is setPassword with an iteration count, for which 0 selects the default.
-func (c *operation) setCredential(in view.NewPassword, iterations int32) (view.Done, error) {
+func (c *operation) setCredential(in view.NewPassword, iterations int32) (jsontype.Done, error) {
 	k := c.k
 	enabled := k.enabledScramMechanisms(c)
 	if in.Mechanism == "" && len(enabled) > 0 {
@@ -107,15 +108,15 @@ func (c *operation) setCredential(in view.NewPassword, iterations int32) (view.D
 	mechanism := scramMechanism(in.Mechanism)
 	switch {
 	case in.Name == "":
-		return view.Done{}, failure.Invalid("name", "User name is required.")
+		return jsontype.Done{}, failure.Invalid("name", "User name is required.")
 	case mechanism == 0:
-		return view.Done{}, failure.Invalid("mechanism", "Select a mechanism.")
+		return jsontype.Done{}, failure.Invalid("mechanism", "Select a mechanism.")
 	case in.Password == "":
-		return view.Done{}, failure.Invalid("password", "Password is required.")
+		return jsontype.Done{}, failure.Invalid("password", "Password is required.")
 	case len(in.Password) > login.MaxClusterPassword:
-		return view.Done{}, failure.Invalid("password", fmt.Sprintf("The password must be at most %d bytes long.", login.MaxClusterPassword))
+		return jsontype.Done{}, failure.Invalid("password", fmt.Sprintf("The password must be at most %d bytes long.", login.MaxClusterPassword))
 	}
-	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism),
+	done := jsontype.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism),
 		Command: c.passwordCommand(in).String()}
 	if !slices.Contains(enabled, in.Mechanism) {
 		done.Warnings = []string{fmt.Sprintf("%s cannot log in with %s until it is added to sasl.enabled.mechanisms.", in.Name, in.Mechanism)}
@@ -125,36 +126,36 @@ func (c *operation) setCredential(in view.NewPassword, iterations int32) (view.D
 	}
 	change := kadm.UpsertSCRAM{User: in.Name, Mechanism: mechanism, Iterations: iterations, Password: in.Password}
 	if err := k.manager().SetCredential(c, change); err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	c.logChange(k, view.Event{Sentence: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism)})
 	return done, nil
 }
 
-func (c *call) deleteUser() (view.Done, error) {
+func (c *call) deleteUser() (jsontype.Done, error) {
 	done, err := c.deleteCredentials(c.pathValue("user"))
 	c.recheckSessions(c.pathValue("user"), err)
 	return done, err
 }
 
 // deleteCredentials deletes all SCRAM credentials of a user. The user's ACLs are not removed.
-func (c *operation) deleteCredentials(name string) (view.Done, error) {
+func (c *operation) deleteCredentials(name string) (jsontype.Done, error) {
 	k := c.k
 	all, err := k.Admin.DescribeUserSCRAMs(c, name)
 	if err == nil {
 		err = all[name].Err
 	}
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	var mechanisms []kadm.ScramMechanism
 	for _, info := range all[name].CredInfos {
 		mechanisms = append(mechanisms, info.Mechanism)
 	}
 	if len(mechanisms) == 0 {
-		return view.Done{}, failure.NotFound("User not found: " + name + ".")
+		return jsontype.Done{}, failure.NotFound("User not found: " + name + ".")
 	}
-	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("User %s was deleted.", name),
+	done := jsontype.Done{DryRun: c.dryRun, Message: fmt.Sprintf("User %s was deleted.", name),
 		Command: k.brolgaCommand("user", "delete").on(name).add("--yes").String()}
 	if c.dryRun {
 		risks, err := k.manager().UserDeletionRisks(c, name, mechanisms...)
@@ -163,7 +164,7 @@ func (c *operation) deleteCredentials(name string) (view.Done, error) {
 	}
 	for _, m := range mechanisms {
 		if err := k.manager().DeleteCredential(c, name, m); err != nil {
-			return view.Done{}, err
+			return jsontype.Done{}, err
 		}
 	}
 	c.logChange(k, view.Event{Sentence: fmt.Sprintf("User %s was deleted.", name)})

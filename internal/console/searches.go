@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // storedSearch is a saved search in the state file or, without Cluster, in the cluster metadata (see searches_shared.go).
@@ -93,37 +94,37 @@ func (c *call) listSearches() (view.SavedSearches, error) {
 }
 
 // saveSearch saves a search, replacing any of the same name.
-func (c *call) saveSearch(in view.SavedSearch) (view.Done, error) {
+func (c *call) saveSearch(in view.SavedSearch) (jsontype.Done, error) {
 	k, topic, err := c.authorizeSearches()
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	in.Name = strings.TrimSpace(in.Name)
 	switch {
 	case in.Name == "" || len(in.Name) > maxSearchNameBytes:
-		return view.Done{}, failure.Invalid("name", fmt.Sprintf("Enter a name of at most %d bytes.", maxSearchNameBytes))
+		return jsontype.Done{}, failure.Invalid("name", fmt.Sprintf("Enter a name of at most %d bytes.", maxSearchNameBytes))
 	case len(in.Query) > maxSearchQueryBytes:
-		return view.Done{}, errSearchTooLong()
+		return jsontype.Done{}, errSearchTooLong()
 	}
 	if c.dryRun {
-		return view.Done{DryRun: true, Message: "The search will be saved."}, nil
+		return jsontype.Done{DryRun: true, Message: "The search will be saved."}, nil
 	}
-	return view.Done{Message: "Search " + in.Name + " was saved for all console users."}, c.changeSearch(k, topic, in.Name, &in)
+	return jsontype.Done{Message: "Search " + in.Name + " was saved for all console users."}, c.changeSearch(k, topic, in.Name, &in)
 }
 
-func (c *call) removeSearch() (view.Done, error) {
+func (c *call) removeSearch() (jsontype.Done, error) {
 	k, topic, err := c.authorizeSearches()
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	name := c.pathValue("search")
 	if !slices.ContainsFunc(c.searchesOf(k, topic), func(s view.SavedSearch) bool { return s.Name == name }) {
-		return view.Done{}, failure.NotFound("Saved search not found.")
+		return jsontype.Done{}, failure.NotFound("Saved search not found.")
 	}
 	if c.dryRun {
-		return view.Done{DryRun: true, Message: "The search will be removed."}, nil
+		return jsontype.Done{DryRun: true, Message: "The search will be removed."}, nil
 	}
-	return view.Done{Message: "Search " + name + " was removed."}, c.changeSearch(k, topic, name, nil)
+	return jsontype.Done{Message: "Search " + name + " was removed."}, c.changeSearch(k, topic, name, nil)
 }
 
 // searchesOf returns the saved searches of a topic, sorted by name.

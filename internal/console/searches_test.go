@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // TestSavedSearchesSurviveRestart verifies that a saved search is available to all users and survives a restart.
@@ -17,9 +18,9 @@ func TestSavedSearchesSurviveRestart(t *testing.T) {
 	for _, s := range []view.SavedSearch{
 		{Name: "late", Query: "q=a"}, {Name: " big ", Query: "filter=value.a%20%3E%205"}, {Name: "late", Query: "q=b"},
 	} {
-		get[view.Done](w, "POST", "topics/t/searches", s)
+		get[jsontype.Done](w, "POST", "topics/t/searches", s)
 	}
-	get[view.Done](w, "POST", "topics/t/searches?dryRun=true", view.SavedSearch{Name: "only tried"})
+	get[jsontype.Done](w, "POST", "topics/t/searches?dryRun=true", view.SavedSearch{Name: "only tried"})
 	const want = "[{big filter=value.a%20%3E%205} {late q=b}]"
 	if got := get[view.SavedSearches](w, "GET", "topics/t/searches", nil).Searches; fmt.Sprint(got) != want {
 		t.Errorf("saved %v", got)
@@ -33,7 +34,7 @@ func TestSavedSearchesSurviveRestart(t *testing.T) {
 	if got := get[view.SavedSearches](again, "GET", "topics/t/searches", nil).Searches; fmt.Sprint(got) != want {
 		t.Errorf("after a restart %v", got)
 	}
-	get[view.Done](again, "DELETE", "topics/t/searches/late", nil)
+	get[jsontype.Done](again, "DELETE", "topics/t/searches/late", nil)
 	if got := get[view.SavedSearches](again, "GET", "topics/t/searches", nil).Searches; len(got) != 1 || got[0].Name != "big" {
 		t.Errorf("after removing one: %v", got)
 	}
@@ -45,8 +46,8 @@ func TestSavedSearchesSurviveRestart(t *testing.T) {
 func TestLocalSearchesOfARecreatedTopicAreHidden(t *testing.T) {
 	w := newTestEnv(t)
 	w.topic("t", 1)
-	get[view.Done](w, "POST", "topics/t/searches", view.SavedSearch{Name: "old", Query: "q=a"})
-	get[view.Done](w, "DELETE", "topics/t", nil)
+	get[jsontype.Done](w, "POST", "topics/t/searches", view.SavedSearch{Name: "old", Query: "q=a"})
+	get[jsontype.Done](w, "DELETE", "topics/t", nil)
 	w.topic("t", 1)
 	if got := get[view.SavedSearches](w, "GET", "topics/t/searches", nil).Searches; len(got) != 0 {
 		t.Errorf("the new topic has %v", got)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/version"
 )
@@ -82,7 +83,7 @@ func (s *Server) securedCluster() *sampler.Cluster {
 func (s *Server) LoginRequired() bool { return s.logins.Required() }
 
 func (c *call) logout() (view.LoggedOut, error) {
-	out := view.LoggedOut{Done: view.Done{Message: "Logged out."}}
+	out := view.LoggedOut{Done: jsontype.Done{Message: "Logged out."}}
 	if tokens := c.identity.session.Tokens(); tokens != nil {
 		out.URL = tokens.LogoutURL()
 	}

@@ -78,9 +78,9 @@ func (c *call) finishSSO() error {
 }
 
 // takeLoginError returns the error that finishSSO left for this browser, or nil.
-func (c *call) takeLoginError() *view.Problem {
+func (c *call) takeLoginError() *failure.Problem {
 	cookie, err := c.r.Cookie(loginErrorCookie)
-	var problem view.Problem
+	var problem failure.Problem
 	if err != nil || c.s.logins.SSO == nil || !c.s.logins.SSO.Open(loginErrorCookie, cookie.Value, &problem) {
 		return nil
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -85,7 +86,7 @@ func (c *operation) checkCommitted(group string, in *view.Skip) error {
 	case !ok || o.Err != nil || o.At < 0:
 		return failure.Invalid("", fmt.Sprintf("The group has no committed offset for %s-%d, or is a share group.", in.Topic, in.Partition))
 	case in.From == nil:
-		in.From = new(view.Int64(o.At))
+		in.From = new(jsontype.Int64(o.At))
 	case o.At != int64(*in.From):
 		return &failure.Error{Status: http.StatusConflict, Code: failure.CodeInvalid,
 			Message: fmt.Sprintf("The committed offset of %s-%d is no longer %d.", in.Topic, in.Partition, *in.From),
@@ -105,7 +106,7 @@ func (c *operation) readSkipped(in *view.Skip) (records []*kgo.Record, previews 
 	}
 	s, size := p.scan(pageBudget), 0
 	err = s.run(c, func(r *kgo.Record) error {
-		in.Through = cmp.Or(in.Through, new(view.Int64(r.Offset)))
+		in.Through = cmp.Or(in.Through, new(jsontype.Int64(r.Offset)))
 		skipped := r.Offset <= int64(*in.Through)
 		if skipped {
 			records, size = append(records, r), size+recordBytes(r)
@@ -116,7 +117,7 @@ func (c *operation) readSkipped(in *view.Skip) (records []*kgo.Record, previews 
 		case len(previews) == len(records)+followingRecords:
 			return errStopScan
 		}
-		previews = append(previews, view.SkipRecord{Offset: view.Int64(r.Offset), Skipped: skipped,
+		previews = append(previews, view.SkipRecord{Offset: jsontype.Int64(r.Offset), Skipped: skipped,
 			Key: payload(p.decoder.part(r, true), skipPreviewBytes), Value: payload(p.decoder.part(r, false), skipPreviewBytes)})
 		return nil
 	})

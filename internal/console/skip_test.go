@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 func TestSkip(t *testing.T) {
@@ -15,7 +16,7 @@ func TestSkip(t *testing.T) {
 	w.topic("dlq", 2)
 	w.fill("t", 1, 20, strconv.Itoa)
 	member := w.consume("g", "t", 3)
-	skip := func(from, through view.Int64, deadLetters string) view.Reset {
+	skip := func(from, through jsontype.Int64, deadLetters string) view.Reset {
 		return view.Reset{To: view.ResetSkip, Skip: &view.Skip{Topic: "t", From: &from, Through: &through, DeadLetterTopic: deadLetters}}
 	}
 	expect := func(when string, committed int64, letters int) []view.DeadLetter {

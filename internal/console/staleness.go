@@ -5,6 +5,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -14,14 +15,14 @@ import (
 const unknownRate = -1
 
 // staleSince returns nil for current values, and 0 for values that have never been sampled.
-func staleSince(s sampler.Staleness) *view.Millis {
+func staleSince(s sampler.Staleness) *jsontype.Millis {
 	switch {
 	case !s.Stale:
 		return nil
 	case s.Since.IsZero():
-		return new(view.Millis(0))
+		return new(jsontype.Millis(0))
 	}
-	return new(view.Millis(s.Since.UnixMilli()))
+	return new(jsontype.Millis(s.Since.UnixMilli()))
 }
 
 func markTopicRow(f *sampler.Freshness, t *sampler.Topic, row *view.TopicRow) {
@@ -72,7 +73,7 @@ func markGroup(f *sampler.Freshness, s *sampler.Group, v *view.Group) {
 // markHistory ends the charts in a gap while the collector waits for an unresponsive broker, so that
 // their last values are not shown as the current ones.
 func (k *cluster) markHistory(h *view.ClusterHistory) {
-	now := view.Millis(k.Now().UnixMilli())
+	now := jsontype.Millis(k.Now().UnixMilli())
 	if n := len(h.Times); n == 0 || h.Times[n-1] >= now || !k.Freshness().Interrupted() {
 		return
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/tally"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 )
 
@@ -67,7 +68,7 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 			b.Start = max(b.Start, b.End-(int64(q.Newest)+int64(len(bounds))-1)/int64(len(bounds)))
 		}
 		n.partitions[p] = &view.PartitionCount{Partition: p}
-		n.v.Total += view.Int64(b.End - b.Start)
+		n.v.Total += jsontype.Int64(b.End - b.Start)
 		if b.End > b.Start {
 			positions = append(positions, rangeread.Position{Partition: p, Offset: b.Start, End: b.End})
 		}
@@ -115,7 +116,7 @@ func (n *statisticsScan) read(
 		for _, r := range f.Records {
 			n.add(r)
 		}
-		n.v.Seen += view.Int64(f.Next - at.Offset)
+		n.v.Seen += jsontype.Int64(f.Next - at.Offset)
 		at.Offset = f.Next
 		if at.Offset < at.End {
 			rest = append(rest, at)
@@ -145,7 +146,7 @@ func (n *statisticsScan) add(r *kgo.Record) {
 	case r.Key != nil:
 		n.v.Tombstones++
 	}
-	if ms := view.Int64(r.Timestamp.UnixMilli()); ms >= 0 {
+	if ms := jsontype.Int64(r.Timestamp.UnixMilli()); ms >= 0 {
 		n.times.Add(int64(ms))
 		if n.v.Oldest < 0 || ms < n.v.Oldest {
 			n.v.Oldest = ms
@@ -154,7 +155,7 @@ func (n *statisticsScan) add(r *kgo.Record) {
 	}
 	p := n.partitions[r.Partition]
 	p.Records++
-	p.Bytes += view.Int64(len(r.Key) + len(r.Value) + headers)
+	p.Bytes += jsontype.Int64(len(r.Key) + len(r.Value) + headers)
 }
 
 // statistics returns the results so far.
@@ -162,19 +163,19 @@ func (n *statisticsScan) statistics(now time.Time) view.Statistics {
 	const topKeys = 20
 	v := n.v
 	v.Unavailable = n.deleted.addWarning(v.Unavailable)
-	v.Millis = view.Millis(now.Sub(n.started).Milliseconds())
+	v.Millis = jsontype.Millis(now.Sub(n.started).Milliseconds())
 	v.Keys, v.Values, v.Headers = sizeStatistics(&n.sizes.key), sizeStatistics(&n.sizes.value), sizeStatistics(&n.sizes.headers)
 	distinct, exact := n.keys.Distinct()
-	v.Distinct, v.Estimated = view.Int64(distinct), !exact
+	v.Distinct, v.Estimated = jsontype.Int64(distinct), !exact
 	for _, k := range n.keys.Top(topKeys) {
 		v.TopKeys = append(v.TopKeys, view.KeyCount{
-			Key: payload(n.decoder.part(&kgo.Record{Key: []byte(k.Key)}, true), previewBytes), Count: view.Int64(k.Count), Over: view.Int64(k.Over),
+			Key: payload(n.decoder.part(&kgo.Record{Key: []byte(k.Key)}, true), previewBytes), Count: jsontype.Int64(k.Count), Over: jsontype.Int64(k.Over),
 		})
 	}
-	v.StepMs = view.Millis(n.times.StepMs())
+	v.StepMs = jsontype.Millis(n.times.StepMs())
 	at, counts := n.times.Series()
 	for i := range at {
-		v.Times.Times, v.Times.Values = append(v.Times.Times, view.Millis(at[i])), append(v.Times.Values, float64(counts[i]))
+		v.Times.Times, v.Times.Values = append(v.Times.Times, jsontype.Millis(at[i])), append(v.Times.Values, float64(counts[i]))
 	}
 	for _, p := range slices.Sorted(maps.Keys(n.partitions)) {
 		v.Partitions = append(v.Partitions, *n.partitions[p])
@@ -183,10 +184,10 @@ func (n *statisticsScan) statistics(now time.Time) view.Statistics {
 }
 
 func sizeStatistics(s *tally.Sizes) view.SizeStatistics {
-	v := view.SizeStatistics{Count: view.Int64(s.Count), Sum: view.Int64(s.Sum), Max: view.Int64(s.Max),
-		Median: view.Int64(s.Quantile(0.5)), P95: view.Int64(s.Quantile(0.95)), P99: view.Int64(s.Quantile(0.99))}
+	v := view.SizeStatistics{Count: jsontype.Int64(s.Count), Sum: jsontype.Int64(s.Sum), Max: jsontype.Int64(s.Max),
+		Median: jsontype.Int64(s.Quantile(0.5)), P95: jsontype.Int64(s.Quantile(0.95)), P99: jsontype.Int64(s.Quantile(0.99))}
 	for _, b := range s.Bars() {
-		v.Buckets = append(v.Buckets, view.SizeBar{Below: view.Int64(b.Below), Count: view.Int64(b.Count)})
+		v.Buckets = append(v.Buckets, view.SizeBar{Below: jsontype.Int64(b.Below), Count: jsontype.Int64(b.Count)})
 	}
 	return v
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -74,20 +75,20 @@ func addStorageStatus(v *view.Storage, broker int32, s *adminapi.StorageStatus) 
 	v.InUse = v.InUse || s.InUse()
 	v.Brokers = append(v.Brokers, view.StorageBroker{ID: broker, URL: s.URL, Error: s.Error})
 	if s.Collection != nil {
-		v.Collected = view.Millis(s.Collection.CompletedMs)
+		v.Collected = jsontype.Millis(s.Collection.CompletedMs)
 	}
 	for _, p := range s.Partitions[:min(len(s.Partitions), adminapi.MaxStoragePartitions-len(v.Replicas))] {
 		v.Replicas = append(v.Replicas, view.StorageReplica{
 			Topic: p.Topic, Partition: p.Partition, Broker: broker, Leader: p.Leader, Problem: p.Problem, Sizes: storageSizes(p.TieredSizes),
-			StartOffset: view.Int64(p.StartOffset), LocalStartOffset: view.Int64(p.LocalStartOffset),
-			RemoteEndOffset: view.Int64(p.RemoteEndOffset), EndOffset: view.Int64(p.EndOffset),
+			StartOffset: jsontype.Int64(p.StartOffset), LocalStartOffset: jsontype.Int64(p.LocalStartOffset),
+			RemoteEndOffset: jsontype.Int64(p.RemoteEndOffset), EndOffset: jsontype.Int64(p.EndOffset),
 		})
 	}
 }
 
 func storageSizes(s adminapi.TieredSizes) view.StorageSizes {
 	return view.StorageSizes{
-		LocalBytes: view.Int64(s.LocalBytes), RemoteBytes: view.Int64(s.RemoteBytes),
-		LagBytes: view.Int64(s.LagBytes), LagMs: view.Int64(s.LagMs),
+		LocalBytes: jsontype.Int64(s.LocalBytes), RemoteBytes: jsontype.Int64(s.RemoteBytes),
+		LagBytes: jsontype.Int64(s.LagBytes), LagMs: jsontype.Int64(s.LagMs),
 	}
 }

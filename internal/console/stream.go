@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -95,7 +96,7 @@ func (c *call) openStream(_ struct{}, out *eventWriter) error {
 
 func (ch *pushStream) send(e view.StreamEvent) error {
 	ch.seq++
-	e.Seq = view.Int64(ch.seq)
+	e.Seq = jsontype.Int64(ch.seq)
 	b, err := encode(e)
 	if err != nil {
 		return err
@@ -216,7 +217,7 @@ func (ch *pushStream) reportDropped(n int64) error {
 		return nil
 	}
 	ch.dropped += n
-	return ch.send(view.StreamEvent{Dropped: &view.Dropped{Events: view.Int64(ch.dropped)}})
+	return ch.send(view.StreamEvent{Dropped: &view.Dropped{Events: jsontype.Int64(ch.dropped)}})
 }
 
 // update sends the changes to a subscription since its last update.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/fair"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // apply applies a delta to a value, as the UI does.
@@ -151,7 +152,7 @@ func TestEverySubscriptionKindMatchesItsRoute(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	producer := view.Int64(id)
+	producer := jsontype.Int64(id)
 	c := &call{operation: operation{Context: t.Context(), log: w.s.log}, s: w.s, memory: &lease{pool: w.s.memory}, route: &route{}}
 	for _, kind := range view.SubKind("").Values() {
 		b, err := c.subscriptionData(view.Subscription{

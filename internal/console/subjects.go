@@ -11,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/pattern"
 	"github.com/brolga-io/brolga/internal/records/schemas"
@@ -250,14 +251,14 @@ func (c *call) registerSchema(in view.NewSchema) (view.Registered, error) {
 	return v, nil
 }
 
-func (c *call) setCompatibility(in view.CompatibilityChange) (view.Done, error) {
+func (c *call) setCompatibility(in view.CompatibilityChange) (jsontype.Done, error) {
 	a, subject, err := c.findSubject()
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	done, request, err := a.SetCompatibility(c, subject, in.Compatibility, c.dryRun)
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	done.Command = a.curl(request)
 	if !c.dryRun {
@@ -266,14 +267,14 @@ func (c *call) setCompatibility(in view.CompatibilityChange) (view.Done, error) 
 	return done, nil
 }
 
-func (c *call) deleteSubject(in view.SubjectDeletion) (view.Done, error) {
+func (c *call) deleteSubject(in view.SubjectDeletion) (jsontype.Done, error) {
 	a, subject, err := c.findSubject()
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	done, err := a.Delete(c, subject, in, c.dryRun)
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	line := a.k.registryCommand("schema", "delete").on(subject).addIf(in.Version != 0, "--version", fmt.Sprint(in.Version))
 	done.Command = line.addIf(in.Permanent, "--permanent").add("--yes").String()

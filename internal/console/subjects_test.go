@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
@@ -128,7 +129,7 @@ func TestExternalRegistryRequiresAlter(t *testing.T) {
 
 	w.extra = http.Header{}
 	w.login("root", "pw")
-	get[view.Done](w, "POST", "subjects/secret-value/delete", view.SubjectDeletion{Permanent: true})
+	get[jsontype.Done](w, "POST", "subjects/secret-value/delete", view.SubjectDeletion{Permanent: true})
 	if log := w.log.String(); r.SubjectExists("secret-value") || !strings.Contains(log, `secret-value was permanently deleted." user=root`) {
 		t.Errorf("the deletion was not performed and audited:\n%s", log)
 	}
@@ -158,7 +159,7 @@ func TestAddedClusterKeepsItsRegistry(t *testing.T) {
 	try("denied access")
 	registry.URL, registry.Username = strings.Replace(secure.URL, "//", "//ada:hunter2@", 1), ""
 	try("1 subject")
-	get[view.Done](w, "POST", "/api/v1/clusters", in)
+	get[jsontype.Done](w, "POST", "/api/v1/clusters", in)
 
 	restarted := newTestEnv(t, withState)
 	_, list := restarted.send("GET", "/api/v1/clusters/other/subjects", nil)

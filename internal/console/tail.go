@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/records/filter"
@@ -43,8 +44,8 @@ type tail struct {
 	pending []view.Message
 	charged int64 // total messageBytes of the unsent records
 	status  view.TailStatus
-	before  view.Int64 // status.Seen one second ago
-	problem string     // last error sent; cleared when a record arrives
+	before  jsontype.Int64 // status.Seen one second ago
+	problem string         // last error sent; cleared when a record arrives
 }
 
 // tailOutput receives the events of a tail. It is either a dedicated connection or a shared push channel.
@@ -140,7 +141,7 @@ func (t *tail) sendRecent(p *queryPlan, n int) error {
 		return t.sendError(err)
 	}
 	slices.Reverse(newest)
-	t.status.Sent += view.Int64(len(newest))
+	t.status.Sent += jsontype.Int64(len(newest))
 	if len(newest) == 0 {
 		return nil
 	}
@@ -342,7 +343,7 @@ func (t *tail) flush() error {
 	}
 	batch := t.pending
 	defer t.dropPending()
-	t.status.Sent += view.Int64(len(batch))
+	t.status.Sent += jsontype.Int64(len(batch))
 	t.limit.Take(len(batch))
 	return t.out.send(view.TailEvent{Messages: batch})
 }
@@ -382,13 +383,13 @@ func (t *tail) sendError(err error) error {
 	return t.out.send(view.TailEvent{Error: &p})
 }
 
-func (c *call) controlTail(in view.TailControl) (view.Done, error) {
+func (c *call) controlTail(in view.TailControl) (jsontype.Done, error) {
 	if err := c.sendToStream(in); err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	word := "was resumed"
 	if in.Paused {
 		word = "was paused"
 	}
-	return view.Done{Message: "The tail " + word + "."}, nil
+	return jsontype.Done{Message: "The tail " + word + "."}, nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
@@ -55,7 +56,7 @@ func TestTailsInAStream(t *testing.T) {
 			t.Fatalf("status %+v", last)
 		}
 	}
-	get[view.Done](w, "POST", "/api/v1/tails/"+hello["a"], view.TailControl{Paused: true})
+	get[jsontype.Done](w, "POST", "/api/v1/tails/"+hello["a"], view.TailControl{Paused: true})
 	for !last.Paused {
 		read()
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -116,7 +117,7 @@ func (k *cluster) addTelemetryClients(ctx context.Context, search string, v *vie
 		case results[i] != nil:
 			v.Truncated = v.Truncated || results[i].Truncated
 			for _, cl := range results[i].Clients {
-				if old, ok := latest[cl.TelemetryInstance]; !ok || old.Pushed < view.Millis(cl.PushedMs) {
+				if old, ok := latest[cl.TelemetryInstance]; !ok || old.Pushed < jsontype.Millis(cl.PushedMs) {
 					latest[cl.TelemetryInstance] = telemetryClient(b.ID, cl)
 				}
 			}
@@ -131,7 +132,7 @@ func (k *cluster) addTelemetryClients(ctx context.Context, search string, v *vie
 func telemetryClient(broker int32, c adminapi.TelemetryClient) view.TelemetryClient {
 	return view.TelemetryClient{
 		Broker: broker, Principal: c.Principal, Address: c.Address, InstanceID: c.InstanceID, ClientID: c.ClientID,
-		SoftwareName: c.SoftwareName, SoftwareVersion: c.SoftwareVersion, IntervalMs: c.IntervalMs, Pushed: view.Millis(c.PushedMs),
+		SoftwareName: c.SoftwareName, SoftwareVersion: c.SoftwareVersion, IntervalMs: c.IntervalMs, Pushed: jsontype.Millis(c.PushedMs),
 		Series: c.Series, Dropped: c.Dropped, Terminated: c.Terminated,
 	}
 }
@@ -162,17 +163,17 @@ func (c *call) clientSeries(q view.ClientSeriesQuery) (view.ClientSeries, error)
 	return v, nil
 }
 
-func (c *call) saveSubscription(in view.MetricsSubscription) (view.Done, error) {
+func (c *call) saveSubscription(in view.MetricsSubscription) (jsontype.Done, error) {
 	metrics, match := strings.Join(in.Metrics, ","), strings.Join(in.Match, ",")
 	switch {
 	case in.Name == "":
-		return view.Done{}, failure.Invalid("name", "Name is required.")
+		return jsontype.Done{}, failure.Invalid("name", "Name is required.")
 	case metrics == "":
-		return view.Done{}, failure.Invalid("metrics", "Enter the prefix of a metric name, or * for all metrics.")
+		return jsontype.Done{}, failure.Invalid("metrics", "Enter the prefix of a metric name, or * for all metrics.")
 	case len(in.Name)+len(metrics)+len(match) > maxSubscriptionBytes:
-		return view.Done{}, failure.Invalid("metrics", fmt.Sprintf("A subscription must be at most %d bytes long.", maxSubscriptionBytes))
+		return jsontype.Done{}, failure.Invalid("metrics", fmt.Sprintf("A subscription must be at most %d bytes long.", maxSubscriptionBytes))
 	case slices.ContainsFunc(in.Match, func(entry string) bool { return strings.Contains(entry, ",") }):
-		return view.Done{}, failure.Invalid("match", "A pattern cannot contain a comma.")
+		return jsontype.Done{}, failure.Invalid("match", "A pattern cannot contain a comma.")
 	}
 	change := view.ConfigChange{Set: map[string]string{"metrics": metrics, "interval.ms": text(in.IntervalMs), "match": match}}
 	if match == "" {
@@ -183,20 +184,20 @@ func (c *call) saveSubscription(in view.MetricsSubscription) (view.Done, error) 
 	return c.changeSubscription(c.k, in.Name, change, "saved", line.add("--match", match))
 }
 
-func (c *call) deleteSubscription() (view.Done, error) {
+func (c *call) deleteSubscription() (jsontype.Done, error) {
 	name := c.pathValue("subscription")
 	if len(name) > maxSubscriptionBytes {
-		return view.Done{}, failure.NotFound("Subscription not found.")
+		return jsontype.Done{}, failure.NotFound("Subscription not found.")
 	}
 	change := view.ConfigChange{Unset: []string{"interval.ms", "match", "metrics"}}
 	return c.changeSubscription(c.k, name, change, "deleted", c.k.command("kafka-client-metrics", "--delete", "--name", name))
 }
 
-func (c *call) changeSubscription(k *cluster, name string, change view.ConfigChange, outcome string, line *command) (view.Done, error) {
+func (c *call) changeSubscription(k *cluster, name string, change view.ConfigChange, outcome string, line *command) (jsontype.Done, error) {
 	if _, err := k.alterConfigs(c, kmsg.ConfigResourceTypeClientMetrics, name, change, c.dryRun); err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
-	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Subscription %s was %s.", name, outcome), Command: line.String()}
+	done := jsontype.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Subscription %s was %s.", name, outcome), Command: line.String()}
 	if !c.dryRun {
 		c.logChange(k, view.Event{Sentence: done.Message})
 	}

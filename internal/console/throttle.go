@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -56,8 +57,8 @@ func (c *call) throttle() (view.Throttle, error) {
 			}
 			if n, err := strconv.ParseInt(*config.Value, 10, 64); err == nil {
 				set = true
-				if v.BytesPerSecond < 0 || view.Int64(n) < v.BytesPerSecond {
-					v.BytesPerSecond = view.Int64(n)
+				if v.BytesPerSecond < 0 || jsontype.Int64(n) < v.BytesPerSecond {
+					v.BytesPerSecond = jsontype.Int64(n)
 				}
 			}
 		}
@@ -108,16 +109,16 @@ func (k *cluster) setRates(ctx context.Context, brokers []int32, bytesPerSecond 
 
 // changeThrottle changes the rate on the brokers that have a throttle. A rate of 0 removes the throttle from those
 // brokers and from all topics.
-func (c *call) changeThrottle(in view.NewThrottle) (view.Done, error) {
+func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
 	k := c.k
 	now, err := c.throttle()
 	switch {
 	case err != nil:
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	case in.BytesPerSecond < 0:
-		return view.Done{}, failure.Invalid("bytesPerSecond", "The throttle must not be negative. Use 0 to remove it.")
+		return jsontype.Done{}, failure.Invalid("bytesPerSecond", "The throttle must not be negative. Use 0 to remove it.")
 	case len(now.Brokers) == 0 && in.BytesPerSecond > 0:
-		return view.Done{}, failure.Invalid("", "No broker has a throttle. Set one when starting a reassignment.")
+		return jsontype.Done{}, failure.Invalid("", "No broker has a throttle. Set one when starting a reassignment.")
 	}
 	names := make([]string, len(now.Brokers))
 	for i, id := range now.Brokers {
@@ -125,17 +126,17 @@ func (c *call) changeThrottle(in view.NewThrottle) (view.Done, error) {
 	}
 	if in.BytesPerSecond > 0 {
 		limit := text(in.BytesPerSecond)
-		done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Reassignment throttle set to %s bytes per second.", limit)}
+		done := jsontype.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Reassignment throttle set to %s bytes per second.", limit)}
 		done.Command = k.forEachBroker(names, view.ConfigChange{Set: map[string]string{leaderRate: limit, followerRate: limit}})
 		if !c.dryRun {
 			if err := k.setRates(c, now.Brokers, int64(in.BytesPerSecond)); err != nil {
-				return view.Done{}, err
+				return jsontype.Done{}, err
 			}
 			c.logChange(k, view.Event{Sentence: done.Message})
 		}
 		return done, nil
 	}
-	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("The reassignment throttle was removed from "+
+	done := jsontype.Done{DryRun: c.dryRun, Message: fmt.Sprintf("The reassignment throttle was removed from "+
 		"%s.", wording.Count(len(names), "broker"))}
 	unset := view.ConfigChange{Unset: []string{leaderRate, followerRate}}
 	done.Command = k.forEachBroker(names, unset)
@@ -144,7 +145,7 @@ func (c *call) changeThrottle(in view.NewThrottle) (view.Done, error) {
 	}
 	for _, name := range names {
 		if _, err := k.alterConfigs(c, kmsg.ConfigResourceTypeBroker, name, unset, false); err != nil {
-			return view.Done{}, err
+			return jsontype.Done{}, err
 		}
 	}
 	c.logChange(k, view.Event{Sentence: done.Message})

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // timeRange selects records by timestamp. Producers choose timestamps, so the first record past the end time does not end the range.
@@ -66,14 +67,14 @@ func (t *timeRange) warning() string {
 }
 
 // estimateInRange returns the number of offsets left before the end time, assuming that timestamps are in order.
-func (c *call) estimateInRange(p *queryPlan, t *timeRange) (n view.Int64) {
+func (c *call) estimateInRange(p *queryPlan, t *timeRange) (n jsontype.Int64) {
 	for at, listed := range c.offsetsForTime(p, t.until) {
 		next, stop := p.cursor.At[at.Partition], p.cursor.Stop[at.Partition]
 		end := max(next, stop)
 		if listed.Err == nil && listed.Offset >= 0 {
 			end = min(end, listed.Offset)
 		}
-		n += view.Int64(max(0, end-min(next, stop)))
+		n += jsontype.Int64(max(0, end-min(next, stop)))
 	}
 	return n
 }

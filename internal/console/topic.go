@@ -18,7 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/manage/resources"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -40,7 +40,7 @@ func (c *call) topic() (view.Topic, error) {
 	if r := readers[t.Name]; r != nil && len(r.names) <= pageSize {
 		readers = readersByTopic(k.CurrentGroups(c, g, r.names...), e)
 	}
-	v := view.Topic{TopicRow: topicRow(t, e, d, readers), ID: topicID(t.ID), AsOf: view.Millis(m.At.UnixMilli())}
+	v := view.Topic{TopicRow: topicRow(t, e, d, readers), ID: topicID(t.ID), AsOf: jsontype.Millis(m.At.UnixMilli())}
 	if r := readers[t.Name]; r != nil {
 		v.GroupNames = r.names
 	}
@@ -102,11 +102,11 @@ func partitionView(t *sampler.Topic, number int32, e *sampler.Ends, d *sampler.L
 	ends := e.Get(t.Name, number)
 	v := view.Partition{
 		Partition: number, Leader: p.Leader, LeaderEpoch: p.Epoch, Preferred: len(p.Replicas) > 0 && p.Leader == p.Replicas[0],
-		Start: view.Int64(ends.Start), End: view.Int64(ends.End), Records: -1, In: ends.In,
-		Bytes: view.Int64(d.Replica(sampler.TopicPartition{Topic: t.Name, Partition: number}, p.Leader).Bytes),
+		Start: jsontype.Int64(ends.Start), End: jsontype.Int64(ends.End), Records: -1, In: ends.In,
+		Bytes: jsontype.Int64(d.Replica(sampler.TopicPartition{Topic: t.Name, Partition: number}, p.Leader).Bytes),
 	}
 	if ends.Start >= 0 && ends.End >= 0 {
-		v.Records = view.Int64(max(0, ends.End-ends.Start))
+		v.Records = jsontype.Int64(max(0, ends.End-ends.Start))
 	}
 	switch {
 	case p.Leader < 0:
@@ -118,7 +118,7 @@ func partitionView(t *sampler.Topic, number int32, e *sampler.Ends, d *sampler.L
 	for _, id := range p.Replicas {
 		size := d.Replica(sampler.TopicPartition{Topic: t.Name, Partition: number}, id)
 		v.Replicas = append(v.Replicas, view.Replica{Broker: id, InSync: slices.Contains(p.ISR, id), Offline: slices.Contains(p.Offline, id),
-			Bytes: view.Int64(size.Bytes), Lag: view.Int64(size.Lag)})
+			Bytes: jsontype.Int64(size.Bytes), Lag: jsontype.Int64(size.Lag)})
 	}
 	return v
 }
@@ -131,22 +131,22 @@ func (c *operation) topicConfigs(topic string) (view.ConfigList, error) {
 	return c.k.resourceConfigs(c, kmsg.ConfigResourceTypeTopic, t.Name)
 }
 
-func (c *operation) changeTopicConfigs(topic string, in view.ConfigChange) (view.Done, error) {
+func (c *operation) changeTopicConfigs(topic string, in view.ConfigChange) (jsontype.Done, error) {
 	k := c.k
 	_, t, err := k.findTopic(c, topic)
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	if err := checkConfigChange(in); err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	risks, err := k.alterConfigs(c, kmsg.ConfigResourceTypeTopic, t.Name, in, c.dryRun)
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	line := k.brolgaCommand("topic", "alter").on(t.Name).addMap("--set", in.Set)
 	line.addIf(len(in.Unset) > 0, "--unset", strings.Join(in.Unset, ","))
-	done := view.Done{Command: line.add("--yes").String(), DryRun: c.dryRun,
+	done := jsontype.Done{Command: line.add("--yes").String(), DryRun: c.dryRun,
 		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), t.Name), Risks: risks}
 	done.Warnings = schemasWarning(risksSchemas, t.Name)
 	if !c.dryRun {
@@ -158,21 +158,21 @@ func (c *operation) changeTopicConfigs(topic string, in view.ConfigChange) (view
 }
 
 // addPartitions increases a topic's partition count, which changes the mapping of keys to partitions.
-func (c *operation) addPartitions(topic string, in view.AddPartitions) (view.Done, error) {
+func (c *operation) addPartitions(topic string, in view.AddPartitions) (jsontype.Done, error) {
 	k := c.k
 	_, t, err := k.findTopic(c, topic)
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	if in.Total <= len(t.Partitions) {
-		return view.Done{}, failure.Invalid("total",
+		return jsontype.Done{}, failure.Invalid("total",
 			fmt.Sprintf("Topic %s already has %s. The partition count can only be "+
 				"increased.", t.Name, wording.Count(len(t.Partitions), "partition")))
 	}
 	if err := k.manager().AddPartitions(c, t.Name, int32(min(in.Total, math.MaxInt32)), c.dryRun); err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
-	done := view.Done{Command: k.brolgaCommand("topic", "add-partitions").on(t.Name).add("--total", strconv.Itoa(in.Total), "--yes").String(),
+	done := jsontype.Done{Command: k.brolgaCommand("topic", "add-partitions").on(t.Name).add("--total", strconv.Itoa(in.Total), "--yes").String(),
 		DryRun: c.dryRun, Message: fmt.Sprintf("Topic %s will have %s.", t.Name, wording.Count(in.Total, "partition")),
 		Warnings: []string{"Keys may map to different partitions after this change. Existing records are not moved."}}
 	done.Warnings = append(schemasWarning(splitsSchemas, t.Name), done.Warnings...)
@@ -196,7 +196,7 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 		return view.Elected{}, err
 	}
 	how, word := kadm.ElectPreferredReplica, "preferred"
-	result := view.Elected{Done: view.Done{DryRun: c.dryRun}}
+	result := view.Elected{Done: jsontype.Done{DryRun: c.dryRun}}
 	if in.Unclean {
 		how, word = kadm.ElectLiveReplica, "unclean"
 		result.Warnings = append(result.Warnings, "Records that exist only on the offline replicas will be permanently lost.")
@@ -258,10 +258,10 @@ func (c *call) topicProducers() (view.ProducerList, error) {
 	}
 	var list view.ProducerList
 	for _, p := range described.SortedProducers() {
-		row := view.Producer{Partition: p.Partition, ProducerID: view.Int64(p.ProducerID), Epoch: int32(p.ProducerEpoch),
-			LastSequence: p.LastSequence, LastWrite: view.Int64(p.LastTimestamp)}
+		row := view.Producer{Partition: p.Partition, ProducerID: jsontype.Int64(p.ProducerID), Epoch: int32(p.ProducerEpoch),
+			LastSequence: p.LastSequence, LastWrite: jsontype.Int64(p.LastTimestamp)}
 		if p.CurrentTxnStartOffset >= 0 {
-			from := view.Int64(p.CurrentTxnStartOffset)
+			from := jsontype.Int64(p.CurrentTxnStartOffset)
 			row.OpenTxnFrom = &from
 		}
 		list.Producers = append(list.Producers, row)
@@ -270,6 +270,6 @@ func (c *call) topicProducers() (view.ProducerList, error) {
 }
 
 func electionProblem(r kadm.ElectLeadersResult) string {
-	f, _ := failure.Explain(resources.WithMessage(r.Err, r.ErrMessage))
+	f, _ := failure.Explain(failure.WithMessage(r.Err, r.ErrMessage))
 	return f.Message
 }

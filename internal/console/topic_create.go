@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
@@ -45,19 +46,19 @@ func checkTopicName(name string) error {
 }
 
 // createTopic creates a topic. With dryRun the controller only validates it.
-func (c *operation) createTopic(in view.NewTopic) (view.Done, error) {
+func (c *operation) createTopic(in view.NewTopic) (jsontype.Done, error) {
 	k := c.k
 	if err := checkNewTopic(in); err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	k.Collecting().Meta.Fresh(c, k.Now, sampler.LiveAge) // the collector must see the cluster without the topic first
 	made, err := k.manager().CreateTopic(c, resources.NewTopic(in), c.dryRun)
 	if err != nil {
-		return view.Done{}, withConfigField(err, view.ConfigChange{Set: in.Configs})
+		return jsontype.Done{}, withConfigField(err, view.ConfigChange{Set: in.Configs})
 	}
 	line := k.brolgaCommand("topic", "create").on(in.Name).addIf(in.Partitions > 0, "--partitions", fmt.Sprint(in.Partitions))
 	line.addIf(in.ReplicationFactor > 0, "--replication-factor", fmt.Sprint(in.ReplicationFactor))
-	done := view.Done{Command: line.addMap("--config", in.Configs).String(), DryRun: c.dryRun, Warnings: topicWarnings(in)}
+	done := jsontype.Done{Command: line.addMap("--config", in.Configs).String(), DryRun: c.dryRun, Warnings: topicWarnings(in)}
 	if c.dryRun {
 		done.Message = fmt.Sprintf("Topic %s will be created.", in.Name)
 		return done, nil
@@ -140,21 +141,21 @@ func (c *call) topicDefaults() (view.TopicDefaults, error) {
 }
 
 // cloneTopic creates a topic with the partitions, replicas and configs of another one.
-func (c *call) cloneTopic(in view.CloneTopic) (view.Done, error) {
+func (c *call) cloneTopic(in view.CloneTopic) (jsontype.Done, error) {
 	m, err := c.k.Metadata(c)
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	t, err := m.Topic(c.pathValue("topic"))
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	configs, err := c.k.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{t.Name}, nil)
 	if failure.Denied(err) {
 		err = failure.NeedOnTopic("DESCRIBE_CONFIGS", t.Name)
 	}
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
 	own := map[string]string{}
 	for _, cfg := range configs[t.Name] {

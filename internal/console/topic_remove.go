@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -41,12 +42,12 @@ func (c *call) findTopic() (*cluster, *sampler.Metadata, *sampler.Topic, error) 
 	return c.k, m, t, err
 }
 
-func (c *call) deleteTopic() (view.Done, error) {
+func (c *call) deleteTopic() (jsontype.Done, error) {
 	k, _, t, err := c.findTopic()
 	if err != nil {
-		return view.Done{}, err
+		return jsontype.Done{}, err
 	}
-	done := view.Done{Command: k.brolgaCommand("topic", "delete").on(t.Name).add("--yes").String(), DryRun: c.dryRun,
+	done := jsontype.Done{Command: k.brolgaCommand("topic", "delete").on(t.Name).add("--yes").String(), DryRun: c.dryRun,
 		Message: fmt.Sprintf("Topic %s was deleted.", t.Name)}
 	done.Warnings = schemasWarning(losesSchemas, t.Name)
 	if t.IsInternal() && t.Name != schemasTopic {
@@ -107,7 +108,7 @@ func (c *call) bulkTopics(in view.BulkTopics) (view.BulkResult, error) {
 	return result, nil
 }
 
-func (c *call) bulkOne(in view.BulkTopics, name string) (view.Done, error) {
+func (c *call) bulkOne(in view.BulkTopics, name string) (jsontype.Done, error) {
 	if in.Action == view.ActionPurge {
 		done, err := c.deleteRecords(name, view.DeleteRecords{All: true})
 		return done.Done, err
@@ -129,7 +130,7 @@ func (c *operation) deleteRecords(topic string, in view.DeleteRecords) (view.Del
 	if err != nil {
 		return view.DeletedRecords{}, err
 	}
-	result := view.DeletedRecords{Done: view.Done{DryRun: c.dryRun, Command: deleteRecordsCommand(k, t.Name, in, targets)}}
+	result := view.DeletedRecords{Done: jsontype.Done{DryRun: c.dryRun, Command: deleteRecordsCommand(k, t.Name, in, targets)}}
 	result.Warnings = schemasWarning(losesSchemas, t.Name)
 	var responses kadm.DeleteRecordsResponses
 	if !c.dryRun {
@@ -143,7 +144,7 @@ func (c *operation) deleteRecords(topic string, in view.DeleteRecords) (view.Del
 	}
 	records := int64(0)
 	for _, p := range slices.Sorted(maps.Keys(targets)) {
-		row := view.DeletedRange{Partition: p, From: view.Int64(from[p]), To: view.Int64(targets[p])}
+		row := view.DeletedRange{Partition: p, From: jsontype.Int64(from[p]), To: jsontype.Int64(targets[p])}
 		if r, ok := responses.Lookup(t.Name, p); ok && r.Err != nil {
 			row.Problem = c.itemProblem(t.Name, r.Err)
 		} else if !c.dryRun && !ok {

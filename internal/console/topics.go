@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -21,7 +22,7 @@ func (c *call) listTopics(q view.TopicQuery) (view.TopicPage, error) {
 	}
 	k.AwaitSamples(c)
 	topics, total := matchingTopics(m, q)
-	page := view.TopicPage{Total: total, Matched: len(topics), AsOf: view.Millis(m.At.UnixMilli())}
+	page := view.TopicPage{Total: total, Matched: len(topics), AsOf: jsontype.Millis(m.At.UnixMilli())}
 	if q.Sort == "" || q.Sort == "name" { // only the rows of the page are needed
 		if q.Desc {
 			slices.Reverse(topics)
@@ -126,15 +127,15 @@ func readersByTopic(g *sampler.Groups, e *sampler.Ends) map[string]*readers {
 func topicRow(t *sampler.Topic, e *sampler.Ends, d *sampler.LogDirs, readers map[string]*readers) view.TopicRow {
 	row := view.TopicRow{
 		Name: t.Name, Internal: t.IsInternal(), Partitions: len(t.Partitions), ReplicationFactor: t.ReplicationFactor,
-		UnderReplicated: t.UnderReplicated, Offline: t.Offline, Bytes: view.Int64(d.TopicBytes(t.Name, len(t.Partitions))), Lag: -1,
+		UnderReplicated: t.UnderReplicated, Offline: t.Offline, Bytes: jsontype.Int64(d.TopicBytes(t.Name, len(t.Partitions))), Lag: -1,
 	}
 	records, in, ok := e.Records(t.Name, len(t.Partitions))
-	row.Records, row.In = view.Int64(records), in
+	row.Records, row.In = jsontype.Int64(records), in
 	if !ok {
 		row.Records = -1
 	}
 	if r := readers[t.Name]; r != nil {
-		row.Groups, row.Lag = len(r.names), view.Int64(r.lag)
+		row.Groups, row.Lag = len(r.names), jsontype.Int64(r.lag)
 	}
 	return row
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -47,7 +48,7 @@ func (c *operation) deleteTopics(k *cluster, topics []string) (view.BulkResult, 
 		}
 	}
 	result := view.BulkResult{
-		Done: view.Done{DryRun: c.dryRun, Command: k.brolgaCommand("topic", "delete").on(names...).add("--if-exists", "--yes").String()},
+		Done: jsontype.Done{DryRun: c.dryRun, Command: k.brolgaCommand("topic", "delete").on(names...).add("--if-exists", "--yes").String()},
 	}
 	result.Warnings = schemasWarning(losesSchemas, there...)
 	if c.dryRun && len(problems) < len(names) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -28,7 +29,7 @@ func TestTopicLifecycle(t *testing.T) {
 			t.Errorf("field %q, not %q", p.Field, field)
 		}
 	}
-	dry := get[view.Done](w, "POST", "topics?dryRun=true", view.NewTopic{
+	dry := get[jsontype.Done](w, "POST", "topics?dryRun=true", view.NewTopic{
 		Name: "x.y", Partitions: 1, ReplicationFactor: 1, Configs: map[string]string{"min.insync.replicas": "2", "retention.ms": "1000"},
 	})
 	if !dry.DryRun || len(dry.Warnings) != 2 || !strings.Contains(dry.Command, "--config min.insync.replicas=2 --config retention.ms=1000") {
@@ -36,7 +37,7 @@ func TestTopicLifecycle(t *testing.T) {
 	}
 	w.rejected("GET", "topics/x.y", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
 
-	change := get[view.Done](w, "PATCH", "topics/orders/configs", view.ConfigChange{Set: map[string]string{"retention.ms": "1000"}})
+	change := get[jsontype.Done](w, "PATCH", "topics/orders/configs", view.ConfigChange{Set: map[string]string{"retention.ms": "1000"}})
 	if !strings.HasPrefix(change.Command, "brolga topic alter orders --set retention.ms=1000 --yes") {
 		t.Errorf("command %s", change.Command)
 	}
@@ -49,12 +50,12 @@ func TestTopicLifecycle(t *testing.T) {
 	w.rejected("PATCH", "topics/orders/configs", view.ConfigChange{Set: map[string]string{"a": "1"}, Unset: []string{"a"}},
 		400, "INVALID_REQUEST")
 
-	get[view.Done](w, "POST", "topics/orders/clone", view.CloneTopic{Name: "copy"})
+	get[jsontype.Done](w, "POST", "topics/orders/clone", view.CloneTopic{Name: "copy"})
 	if c := get[view.Topic](w, "GET", "topics/copy", nil); c.Partitions != 2 || c.ReplicationFactor != 3 || c.Records != 0 {
 		t.Errorf("the clone is %+v", c.TopicRow)
 	}
 	w.rejected("POST", "topics/orders/partitions", view.AddPartitions{Total: 2}, 400, "INVALID_REQUEST")
-	get[view.Done](w, "POST", "topics/orders/partitions", view.AddPartitions{Total: 4})
+	get[jsontype.Done](w, "POST", "topics/orders/partitions", view.AddPartitions{Total: 4})
 	if c := get[view.Topic](w, "GET", "topics/orders", nil); c.Partitions != 4 {
 		t.Errorf("%d partitions", c.Partitions)
 	}
@@ -68,7 +69,7 @@ func TestTopicLifecycle(t *testing.T) {
 		!bulk.Results[0].OK || bulk.Results[1].OK {
 		t.Errorf("bulk %+v", bulk)
 	}
-	get[view.Done](w, "DELETE", "topics/orders", nil)
+	get[jsontype.Done](w, "DELETE", "topics/orders", nil)
 	if page := get[view.TopicPage](w, "GET", "topics", nil); page.Total != 0 {
 		t.Errorf("left: %+v", page.Topics)
 	}
@@ -83,7 +84,7 @@ func TestDeleteRecords(t *testing.T) {
 	w.topic("t", 2)
 	w.fill("t", 2, 40, func(int) string { return "x" })
 	starts := func() string {
-		var all []view.Int64
+		var all []jsontype.Int64
 		for _, p := range get[view.Topic](w, "GET", "topics/t", nil).PartitionList {
 			all = append(all, p.Start)
 		}
@@ -98,7 +99,7 @@ func TestDeleteRecords(t *testing.T) {
 	if got := starts(); got != "[0 5]" {
 		t.Errorf("starts %s", got)
 	}
-	at := view.Int64(1_700_000_020_000)
+	at := jsontype.Int64(1_700_000_020_000)
 	get[view.DeletedRecords](w, "POST", "topics/t/delete-records", view.DeleteRecords{Timestamp: &at})
 	if got := starts(); got != "[10 10]" {
 		t.Errorf("starts %s", got)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -80,11 +81,11 @@ func topologyView(s *sampler.Group, meta *sampler.Metadata, e *sampler.Ends) vie
 }
 
 // addLag adds to a sum, which is nil while it has no terms.
-func addLag(sum *view.Int64, lag int64) *view.Int64 {
+func addLag(sum *jsontype.Int64, lag int64) *jsontype.Int64 {
 	if sum == nil {
-		sum = new(view.Int64)
+		sum = new(jsontype.Int64)
 	}
-	*sum += view.Int64(lag)
+	*sum += jsontype.Int64(lag)
 	return sum
 }
 
@@ -103,7 +104,7 @@ func taskAssignments(members []sampler.Member) map[sampler.Task]view.StreamsTask
 			return func(id sampler.Task, t *view.StreamsTask) {
 				replica := view.StandbyTask{Member: i, Warmup: warmup}
 				if lag, ok := m.Streams.RestoreLag[id]; ok {
-					replica.Lag = new(view.Int64(lag))
+					replica.Lag = new(jsontype.Int64(lag))
 				}
 				t.Standbys = append(t.Standbys, replica)
 			}

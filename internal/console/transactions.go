@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -40,7 +41,7 @@ func (c *call) listTransactions(q view.TransactionQuery) (view.TransactionPage, 
 		}
 		all, missing = t.WithIdle(ids), cmp.Or(missing, ids.Missing)
 	}
-	page := view.TransactionPage{Total: len(all), AsOf: view.Millis(t.At.UnixMilli())}
+	page := view.TransactionPage{Total: len(all), AsOf: jsontype.Millis(t.At.UnixMilli())}
 	if missing != nil {
 		f, _ := failure.Explain(missing)
 		page.Problem = "Some transactions may be missing: " + f.Message
@@ -115,20 +116,20 @@ func transactionView(
 	s *sampler.Transaction, t *sampler.Transactions, topic string, maxPartitions int,
 	blocking map[sampler.TopicPartition]sampler.BlockingTransaction, waitCtx map[sampler.TopicPartition][]string,
 ) view.Transaction {
-	v := view.Transaction{ID: s.ID, State: s.State, Hanging: s.Hanging(), Coordinator: s.Coordinator, ProducerID: view.Int64(s.Producer),
-		Epoch: s.Epoch, TimeoutMs: view.Millis(s.TimeoutMs), Partitions: len(s.Partitions), AsOf: view.Millis(t.At.UnixMilli())}
+	v := view.Transaction{ID: s.ID, State: s.State, Hanging: s.Hanging(), Coordinator: s.Coordinator, ProducerID: jsontype.Int64(s.Producer),
+		Epoch: s.Epoch, TimeoutMs: jsontype.Millis(s.TimeoutMs), Partitions: len(s.Partitions), AsOf: jsontype.Millis(t.At.UnixMilli())}
 	if s.Began >= 0 {
-		began := view.Millis(s.Began)
+		began := jsontype.Millis(s.Began)
 		v.Began = &began
 	}
 	for _, p := range s.Partitions {
 		row := view.TransactionPartition{Topic: p.Topic, Partition: p.Partition, Hanging: p.Hanging != nil}
 		if p.From >= 0 {
-			from := view.Int64(p.From)
+			from := jsontype.Int64(p.From)
 			row.From = &from
 		}
 		if h, ok := blocking[p.TopicPartition]; ok && h.Transaction == s {
-			row.HoldsUp, row.Waiting, row.Groups = true, view.Int64(h.End-h.Stable), waitCtx[p.TopicPartition]
+			row.HoldsUp, row.Waiting, row.Groups = true, jsontype.Int64(h.End-h.Stable), waitCtx[p.TopicPartition]
 			v.Groups = append(v.Groups, row.Groups...)
 		}
 		if (topic == "" || p.Topic == topic) && len(v.PartitionList) < maxPartitions {

@@ -14,7 +14,6 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
-	"github.com/brolga-io/brolga/internal/records/rangeread"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -30,7 +29,7 @@ func isUnavailable(err error) bool {
 		return false
 	}
 	return kerr.IsRetriable(err) || failure.Unreachable(err) || errors.Is(err, context.DeadlineExceeded) ||
-		errors.Is(err, rangeread.ErrStalled) || errors.Is(err, rangeread.ErrThrottled)
+		errors.Is(err, failure.ErrStalled) || errors.Is(err, failure.ErrThrottled)
 }
 
 // availableBounds returns the offset ranges of the partitions that can be read, and the other
@@ -96,9 +95,9 @@ func (u unavailable) view() view.Unavailable {
 		cause = "no leader"
 	case errors.Is(err, kerr.KafkaStorageError):
 		cause = "storage error: a disk or the object store has failed"
-	case errors.Is(err, rangeread.ErrStalled):
+	case errors.Is(err, failure.ErrStalled):
 		cause = "no records returned: the object store may be slow or unavailable"
-	case errors.Is(err, rangeread.ErrThrottled):
+	case errors.Is(err, failure.ErrThrottled):
 		cause = "throttled by a quota"
 	case errors.Is(err, kerr.CorruptMessage):
 		cause = "corrupt records"
@@ -115,7 +114,7 @@ func (u unavailable) view() view.Unavailable {
 		warning = fmt.Sprintf("Partitions %s are unavailable (%s). Their records are not included.", list, cause)
 	}
 	for _, p := range numbers[:min(len(numbers), maxListedRanges)] {
-		if failed, ok := errors.AsType[*rangeread.Error](u[p]); ok {
+		if failed, ok := errors.AsType[*failure.ReadError](u[p]); ok {
 			warning += fmt.Sprintf(" Reading partition %d stopped at offset %d.", p, failed.Offset)
 		}
 	}

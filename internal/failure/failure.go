@@ -9,9 +9,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/manage/resources"
-	"github.com/brolga-io/brolga/internal/records/rangeread"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -47,8 +44,8 @@ type Error struct {
 func (f *Error) Error() string { return f.Code + ": " + f.Message }
 
 // Problem returns the error in its API form.
-func (f *Error) Problem() view.Problem {
-	return view.Problem{Code: f.Code, Message: f.Message, Field: f.Field, Hint: f.Hint}
+func (f *Error) Problem() Problem {
+	return Problem{Code: f.Code, Message: f.Message, Field: f.Field, Hint: f.Hint}
 }
 
 // Invalid returns a 400 error for a request field, or for the whole request if field is empty.
@@ -75,7 +72,7 @@ func TooMany(message string) error {
 // log instead of showing it to the user.
 func Explain(err error) (f *Error, ok bool) {
 	var own *Error
-	var rejection resources.Rejection
+	var rejection Rejection
 	var kafka *kerr.Error
 	switch {
 	case errors.As(err, &own):
@@ -86,11 +83,11 @@ func Explain(err error) (f *Error, ok bool) {
 		return f, true
 	case errors.As(err, &kafka):
 		return ofKafka(kafka), true
-	case errors.Is(err, rangeread.ErrStalled):
+	case errors.Is(err, ErrStalled):
 		return &Error{Status: http.StatusGatewayTimeout, Code: CodeTimedOut,
 			Message: "The broker returned no records. The object store may be slow or unavailable.",
 			Hint:    "Check the Overview page.", CommandHint: "Run brolga doctor."}, true
-	case errors.Is(err, rangeread.ErrThrottled):
+	case errors.Is(err, ErrThrottled):
 		return &Error{Status: http.StatusServiceUnavailable, Code: CodeTimedOut,
 			Message: "The broker is throttling these requests.", Hint: "Check the quotas of your user."}, true
 	case errors.Is(err, context.DeadlineExceeded):
@@ -164,13 +161,13 @@ func OfBroker(code int16, words *string) error {
 	if code == 0 {
 		return nil
 	}
-	f, _ := Explain(resources.BrokerError(code, words))
+	f, _ := Explain(BrokerError(code, words))
 	return f
 }
 
 // OfPartition returns the user-facing form of err, prefixed with the partition in which it occurred.
 func OfPartition(topic string, partition int32, err error) error {
-	read, whileReading := errors.AsType[*rangeread.Error](err)
+	read, whileReading := errors.AsType[*ReadError](err)
 	if whileReading && errors.Is(err, kerr.TopicAuthorizationFailed) {
 		return NeedOnTopic("READ", topic)
 	}

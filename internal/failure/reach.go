@@ -7,7 +7,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/records/rangeread"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -15,7 +14,7 @@ import (
 func Unreachable(err error) bool {
 	var network net.Error
 	var op *net.OpError
-	return errors.As(err, &network) || errors.As(err, &op) || errors.Is(err, kgo.ErrClientClosed) || rangeread.BrokerLost(err) ||
+	return errors.As(err, &network) || errors.As(err, &op) || errors.Is(err, kgo.ErrClientClosed) || BrokerLost(err) ||
 		strings.Contains(err.Error(), "unable to dial") || strings.Contains(err.Error(), "broker closed")
 }
 
@@ -37,7 +36,7 @@ func reachProblem(err error) string {
 		return op.Addr.String() + " did not respond in time."
 	case errors.As(err, &op) && op.Addr != nil:
 		return "cannot connect to " + op.Addr.String() + " (" + op.Err.Error() + ")."
-	case rangeread.BrokerLost(err) && !errors.As(err, new(*kgo.ErrFirstReadEOF)):
+	case BrokerLost(err) && !errors.As(err, new(*kgo.ErrFirstReadEOF)):
 		return "the connection to a broker was lost."
 	}
 	return wording.Clip(err.Error(), 200)

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -71,7 +72,7 @@ func TestConsole(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
 	a := openConsole(t, b)
-	request[view.Done](a, "POST", "topics", view.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 1})
+	request[jsontype.Done](a, "POST", "topics", view.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 1})
 	text, key := "hello", "my key"
 	keyless := request[view.Produced](a, "POST", "topics/mytopic/messages",
 		view.Produce{Messages: []view.NewMessage{{Value: &text}}, Copies: 10})
@@ -96,7 +97,7 @@ func TestConsole(t *testing.T) {
 	if topic := request[view.Topic](a, "GET", "topics/mytopic", nil); topic.Records != 0 {
 		t.Errorf("after purging there are %d records", topic.Records)
 	}
-	request[view.Done](a, "DELETE", "topics/mytopic", nil)
+	request[jsontype.Done](a, "DELETE", "topics/mytopic", nil)
 	if page := request[view.TopicPage](a, "GET", "topics", nil); page.Total != 0 {
 		t.Errorf("after deletion: got %+v", page.Topics)
 	}
@@ -134,11 +135,11 @@ func consoleGroup(t *testing.T, a *api, b *harness.Broker) {
 	if r.Reread != 20 {
 		t.Errorf("reset %+v", r)
 	}
-	request[view.Done](a, "DELETE", "groups/Pizza", nil)
+	request[jsontype.Done](a, "DELETE", "groups/Pizza", nil)
 }
 
 func consoleConfigs(t *testing.T, a *api) {
-	request[view.Done](a, "PATCH", "topics/mytopic/configs", view.ConfigChange{Set: map[string]string{"retention.ms": "123456"}})
+	request[jsontype.Done](a, "PATCH", "topics/mytopic/configs", view.ConfigChange{Set: map[string]string{"retention.ms": "123456"}})
 	waittest.Eventually(t, 10*time.Second, func() error {
 		for _, c := range request[view.ConfigList](a, "GET", "topics/mytopic/configs", nil).Configs {
 			if c.Name == "retention.ms" && *c.Value == "123456" && c.Source == "topic" {
@@ -151,7 +152,7 @@ func consoleConfigs(t *testing.T, a *api) {
 	if len(d.Configs) < 20 || d.Partitions < 1 || d.Brokers != harness.Nodes() {
 		t.Errorf("defaults: %d configs, %d partitions", len(d.Configs), d.Partitions)
 	}
-	request[view.Done](a, "PATCH", "brokers/default/configs", view.ConfigChange{Set: map[string]string{"log.cleaner.threads": "2"}})
+	request[jsontype.Done](a, "PATCH", "brokers/default/configs", view.ConfigChange{Set: map[string]string{"log.cleaner.threads": "2"}})
 	if configs := request[view.ConfigList](a, "GET", "brokers/1/configs", nil).Configs; len(configs) < 100 {
 		t.Errorf("a broker has %d configs", len(configs))
 	}

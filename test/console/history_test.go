@@ -17,6 +17,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
@@ -93,7 +94,7 @@ func TestHistoryOfASecuredCluster(t *testing.T) {
 		json.Unmarshal([]byte(first.await("GET", cluster+"/history", "")), &h)
 		return h
 	}
-	created := view.Millis(time.Now().UnixMilli())
+	created := jsontype.Millis(time.Now().UnixMilli())
 	waittest.Eventually(t, time.Minute, func() error { // by then, the collector has reached all brokers
 		if h := charts(); len(h.Times) == 0 || h.Times[len(h.Times)-1] < created+4000 || h.RecordsIn[len(h.Times)-1] != 0 {
 			return fmt.Errorf("no recent sample in %v", h)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // field is a field of a struct in its JSON form.
@@ -52,11 +53,11 @@ const (
 
 func shapeOf(t reflect.Type) shape {
 	switch {
-	case t == reflect.TypeFor[view.Int64]():
+	case t == reflect.TypeFor[jsontype.Int64]():
 		return shapeInt64
 	case t == reflect.TypeFor[json.RawMessage]():
 		return shapeAny
-	case t.Implements(reflect.TypeFor[view.Enum]()):
+	case t.Implements(reflect.TypeFor[jsontype.Enum]()):
 		return shapeEnum
 	}
 	switch t.Kind() {
@@ -82,7 +83,7 @@ func shapeOf(t reflect.Type) shape {
 
 // values returns the values of an enum.
 func values(t reflect.Type) []string {
-	return reflect.Zero(t).Interface().(view.Enum).Values()
+	return reflect.Zero(t).Interface().(jsontype.Enum).Values()
 }
 
 // named collects the structs and enums that routes use, in the order of their first use.

@@ -8,10 +8,11 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/spec"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 type inner struct {
-	Offset view.Int64 `json:"offset" doc:"Where."`
+	Offset jsontype.Int64 `json:"offset" doc:"Where."`
 }
 
 type thing struct {

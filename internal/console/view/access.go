@@ -1,5 +1,7 @@
 package view
 
+import "github.com/brolga-io/brolga/internal/jsontype"
+
 // ACL is a Kafka access control entry together with its resource pattern.
 type ACL struct {
 	Resource   ACLResource   `json:"resource"`
@@ -83,7 +85,7 @@ type ACLPreset struct {
 
 // ACLPresetResult lists the ACLs of a preset.
 type ACLPresetResult struct {
-	Done
+	jsontype.Done
 	ACLs []PresetACL `json:"acls"`
 }
 

@@ -1,51 +1,53 @@
 package view
 
+import "github.com/brolga-io/brolga/internal/jsontype"
+
 // BrokerList contains the brokers of a cluster.
 type BrokerList struct {
-	Brokers    []BrokerRow `json:"brokers"`
-	Controller int32       `json:"controller"`
-	ClusterID  string      `json:"clusterId"`
-	Version    string      `json:"version"`
-	AsOf       Millis      `json:"asOf"`
+	Brokers    []BrokerRow     `json:"brokers"`
+	Controller int32           `json:"controller"`
+	ClusterID  string          `json:"clusterId"`
+	Version    string          `json:"version"`
+	AsOf       jsontype.Millis `json:"asOf"`
 }
 
 // BrokerRow is a broker in the list.
 type BrokerRow struct {
 	BrokerTile
-	LeaderShare float64 `json:"leaderShare" doc:"Leader count relative to an even distribution; 1 is balanced."`
-	Preferred   int     `json:"preferred" doc:"Number of partitions for which the broker is the preferred leader."`
-	LogDirs     int     `json:"logDirs"`
-	FreeBytes   Int64   `json:"freeBytes" doc:"Free disk space; -1 if unknown."`
-	TotalBytes  Int64   `json:"totalBytes" doc:"Total disk space; -1 if unknown."`
-	In          float64 `json:"in" doc:"Records written per second to the partitions that the broker leads; -1 if unknown."`
-	Problem     string  `json:"problem,omitempty"`
+	LeaderShare float64        `json:"leaderShare" doc:"Leader count relative to an even distribution; 1 is balanced."`
+	Preferred   int            `json:"preferred" doc:"Number of partitions for which the broker is the preferred leader."`
+	LogDirs     int            `json:"logDirs"`
+	FreeBytes   jsontype.Int64 `json:"freeBytes" doc:"Free disk space; -1 if unknown."`
+	TotalBytes  jsontype.Int64 `json:"totalBytes" doc:"Total disk space; -1 if unknown."`
+	In          float64        `json:"in" doc:"Records written per second to the partitions that the broker leads; -1 if unknown."`
+	Problem     string         `json:"problem,omitempty"`
 }
 
 // Broker is a broker with all details.
 type Broker struct {
 	BrokerRow
-	LogDirList []LogDir `json:"logDirList"`
-	AsOf       Millis   `json:"asOf"`
+	LogDirList []LogDir        `json:"logDirList"`
+	AsOf       jsontype.Millis `json:"asOf"`
 }
 
 // LogDir is a log directory of a broker.
 type LogDir struct {
-	Path       string      `json:"path"`
-	Problem    string      `json:"problem,omitempty"`
-	Bytes      Int64       `json:"bytes" doc:"Total size of the replicas in the directory."`
-	FreeBytes  Int64       `json:"freeBytes" doc:"Free disk space; -1 if unknown."`
-	TotalBytes Int64       `json:"totalBytes" doc:"Total disk space; -1 if unknown."`
-	Replicas   int         `json:"replicas"`
-	Largest    []LogDirLog `json:"largest" doc:"The 50 largest replicas."`
+	Path       string         `json:"path"`
+	Problem    string         `json:"problem,omitempty"`
+	Bytes      jsontype.Int64 `json:"bytes" doc:"Total size of the replicas in the directory."`
+	FreeBytes  jsontype.Int64 `json:"freeBytes" doc:"Free disk space; -1 if unknown."`
+	TotalBytes jsontype.Int64 `json:"totalBytes" doc:"Total disk space; -1 if unknown."`
+	Replicas   int            `json:"replicas"`
+	Largest    []LogDirLog    `json:"largest" doc:"The 50 largest replicas."`
 }
 
 // LogDirLog is a replica in a log directory.
 type LogDirLog struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
-	Bytes     Int64  `json:"bytes"`
-	Lag       Int64  `json:"lag" doc:"Offset lag of the replica."`
-	Future    bool   `json:"future" doc:"Whether the replica is being moved here from another log directory."`
+	Topic     string         `json:"topic"`
+	Partition int32          `json:"partition"`
+	Bytes     jsontype.Int64 `json:"bytes"`
+	Lag       jsontype.Int64 `json:"lag" doc:"Offset lag of the replica."`
+	Future    bool           `json:"future" doc:"Whether the replica is being moved here from another log directory."`
 }
 
 // BrokerPartitionQuery selects replicas of a broker.
@@ -73,23 +75,23 @@ type BrokerPartition struct {
 
 // Quorum is the state of the metadata quorum.
 type Quorum struct {
-	Leader        int32         `json:"leader"`
-	LeaderEpoch   int32         `json:"leaderEpoch"`
-	HighWatermark Int64         `json:"highWatermark"`
-	Voters        []QuorumNode  `json:"voters"`
-	Observers     []QuorumNode  `json:"observers"`
-	Command       string        `json:"command" doc:"Equivalent command line."`
-	Listeners     []QuorumPlace `json:"listeners"`
+	Leader        int32          `json:"leader"`
+	LeaderEpoch   int32          `json:"leaderEpoch"`
+	HighWatermark jsontype.Int64 `json:"highWatermark"`
+	Voters        []QuorumNode   `json:"voters"`
+	Observers     []QuorumNode   `json:"observers"`
+	Command       string         `json:"command" doc:"Equivalent command line."`
+	Listeners     []QuorumPlace  `json:"listeners"`
 }
 
 // QuorumNode is a voter or observer.
 type QuorumNode struct {
-	ID           int32   `json:"id"`
-	LogEnd       Int64   `json:"logEnd"`
-	Lag          Int64   `json:"lag"`
-	LastFetch    *Millis `json:"lastFetch,omitempty"`
-	LastCaughtUp *Millis `json:"lastCaughtUp,omitempty"`
-	Lagging      bool    `json:"lagging,omitempty" doc:"Set for a voter that is not replicating the metadata log."`
+	ID           int32            `json:"id"`
+	LogEnd       jsontype.Int64   `json:"logEnd"`
+	Lag          jsontype.Int64   `json:"lag"`
+	LastFetch    *jsontype.Millis `json:"lastFetch,omitempty"`
+	LastCaughtUp *jsontype.Millis `json:"lastCaughtUp,omitempty"`
+	Lagging      bool             `json:"lagging,omitempty" doc:"Set for a voter that is not replicating the metadata log."`
 }
 
 // QuorumPlace is a listener endpoint of a controller.

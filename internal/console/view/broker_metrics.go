@@ -1,9 +1,11 @@
 package view
 
+import "github.com/brolga-io/brolga/internal/jsontype"
+
 // BrokerMetrics contains the metrics of a broker.
 type BrokerMetrics struct {
 	Known    bool             `json:"known" doc:"False if the broker is not a brolga broker or the console cannot reach its metrics.listener."`
-	AsOf     Millis           `json:"asOf"`
+	AsOf     jsontype.Millis  `json:"asOf"`
 	Requests []RequestMetrics `json:"requests" doc:"Sorted by total time, in descending order."`
 	Values   []Metric         `json:"values" doc:"All metric values, sorted by name."`
 }

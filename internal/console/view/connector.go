@@ -1,9 +1,11 @@
 package view
 
+import "github.com/brolga-io/brolga/internal/jsontype"
+
 // ConnectClusters are the Kafka Connect clusters of a cluster.
 type ConnectClusters struct {
 	Clusters []ConnectCluster `json:"clusters"`
-	AsOf     Millis           `json:"asOf"`
+	AsOf     jsontype.Millis  `json:"asOf"`
 }
 
 // ConnectCluster is a Kafka Connect cluster with its connectors.
@@ -69,7 +71,7 @@ type ConnectorEdit struct {
 
 // ConnectorResult is the result of creating or editing a connector. The command has placeholders instead of secrets.
 type ConnectorResult struct {
-	Done
+	jsontype.Done
 	Fields []ConnectorField `json:"fields" doc:"The configs that the worker validated, in the worker's order."`
 	Errors int              `json:"errors" doc:"Number of invalid configs. Only a dry run succeeds if there are any."`
 }

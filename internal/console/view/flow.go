@@ -1,5 +1,7 @@
 package view
 
+import "github.com/brolga-io/brolga/internal/jsontype"
+
 // DataFlowQuery selects a page of topics.
 type DataFlowQuery struct {
 	Search   string       `json:"q,omitempty" doc:"Case-insensitive substring of a topic, group, client ID, principal, host or library."`
@@ -29,17 +31,17 @@ type DataFlow struct {
 
 // FlowLink is the traffic between a topic and an application, or one of the application's groups.
 type FlowLink struct {
-	Application string      `json:"application" doc:"Derived from group and client IDs. Empty if they do not identify an application."`
-	Client      *FlowClient `json:"client,omitempty" doc:"The only client of a link without an application."`
-	Topic       string      `json:"topic"`
-	Writes      bool        `json:"writes"`
-	Group       string      `json:"group,omitempty"`
-	ClientIDs   []string    `json:"clientIds"`
-	Records     float64     `json:"records" doc:"Per second; -1 if unknown. A group's commit rate if its fetches cannot be told apart."`
-	Partial     bool        `json:"partial,omitempty" doc:"Whether the traffic on some broker may be missing from the rate."`
-	Lag         *Int64      `json:"lag,omitempty" doc:"The group's last known lag in this topic; -1 if unknown."`
-	Trend       Trend       `json:"trend" doc:"Trend of the group's lag in this topic."`
-	Rereading   bool        `json:"rereading,omitempty" doc:"Whether one of the clients appears to read records repeatedly."`
+	Application string          `json:"application" doc:"Derived from group and client IDs. Empty if they do not identify an application."`
+	Client      *FlowClient     `json:"client,omitempty" doc:"The only client of a link without an application."`
+	Topic       string          `json:"topic"`
+	Writes      bool            `json:"writes"`
+	Group       string          `json:"group,omitempty"`
+	ClientIDs   []string        `json:"clientIds"`
+	Records     float64         `json:"records" doc:"Per second; -1 if unknown. A group's commit rate if its fetches cannot be told apart."`
+	Partial     bool            `json:"partial,omitempty" doc:"Whether the traffic on some broker may be missing from the rate."`
+	Lag         *jsontype.Int64 `json:"lag,omitempty" doc:"The group's last known lag in this topic; -1 if unknown."`
+	Trend       Trend           `json:"trend" doc:"Trend of the group's lag in this topic."`
+	Rereading   bool            `json:"rereading,omitempty" doc:"Whether one of the clients appears to read records repeatedly."`
 }
 
 // TopicFlow is a topic with the clients that have used it in the last five minutes.
@@ -60,32 +62,32 @@ type FlowRate struct {
 
 // FlowClient stands for all connections that have the same principal, client ID, host and library.
 type FlowClient struct {
-	ClientID      string    `json:"clientId"`
-	Principal     string    `json:"principal,omitempty"`
-	Host          string    `json:"host,omitempty"`
-	Library       string    `json:"library,omitempty" doc:"Name and version, if the client sends them (KIP-511)."`
-	Combined      string    `json:"combined,omitempty" doc:"overflow or hidden, if this is the sum of several clients."`
-	Rate          *FlowRate `json:"rate,omitempty" doc:"Absent for a group member that no broker reports."`
-	IdleMs        Millis    `json:"idleMs" doc:"Time since the last request."`
-	Lag           *Int64    `json:"lag,omitempty" doc:"Offsets not yet fetched. Only for consumers without a group, if all brokers reported."`
-	LagPartitions int       `json:"lagPartitions,omitempty" doc:"Number of partitions that the lag covers."`
-	Partial       bool      `json:"partial,omitempty" doc:"Whether the traffic on some broker may be missing from the rate."`
-	Members       int       `json:"members,omitempty" doc:"Number of members of the group that have this client ID and host."`
-	Shared        bool      `json:"shared,omitempty" doc:"Whether another group, user or library has the same client ID and host."`
-	Console       bool      `json:"console,omitempty" doc:"Whether this is a consumer with the console's client ID."`
-	Rereading     bool      `json:"rereading,omitempty" doc:"Whether it fetches far more than is written and than its group commits."`
+	ClientID      string          `json:"clientId"`
+	Principal     string          `json:"principal,omitempty"`
+	Host          string          `json:"host,omitempty"`
+	Library       string          `json:"library,omitempty" doc:"Name and version, if the client sends them (KIP-511)."`
+	Combined      string          `json:"combined,omitempty" doc:"overflow or hidden, if this is the sum of several clients."`
+	Rate          *FlowRate       `json:"rate,omitempty" doc:"Absent for a group member that no broker reports."`
+	IdleMs        jsontype.Millis `json:"idleMs" doc:"Time since the last request."`
+	Lag           *jsontype.Int64 `json:"lag,omitempty" doc:"Offsets not yet fetched. Only for consumers without a group, if all brokers reported."`
+	LagPartitions int             `json:"lagPartitions,omitempty" doc:"Number of partitions that the lag covers."`
+	Partial       bool            `json:"partial,omitempty" doc:"Whether the traffic on some broker may be missing from the rate."`
+	Members       int             `json:"members,omitempty" doc:"Number of members of the group that have this client ID and host."`
+	Shared        bool            `json:"shared,omitempty" doc:"Whether another group, user or library has the same client ID and host."`
+	Console       bool            `json:"console,omitempty" doc:"Whether this is a consumer with the console's client ID."`
+	Rereading     bool            `json:"rereading,omitempty" doc:"Whether it fetches far more than is written and than its group commits."`
 }
 
 // FlowGroup is a group that reads a topic.
 type FlowGroup struct {
-	Name           string       `json:"name"`
-	Type           string       `json:"type"`
-	State          string       `json:"state"`
-	Lag            Int64        `json:"lag" doc:"Lag in this topic; -1 if unknown."`
-	StaleSince     *Millis      `json:"staleSince,omitempty" doc:"Set if the lag is outdated."`
-	Committed      float64      `json:"committed" doc:"Records of this topic committed per second; -1 if unknown."`
-	Trend          Trend        `json:"trend" doc:"Trend of the lag in this topic."`
-	Finding        string       `json:"finding,omitempty" doc:"The group's health finding, unless it is about other topics."`
-	Clients        []FlowClient `json:"clients"`
-	OmittedClients int          `json:"omittedClients"`
+	Name           string           `json:"name"`
+	Type           string           `json:"type"`
+	State          string           `json:"state"`
+	Lag            jsontype.Int64   `json:"lag" doc:"Lag in this topic; -1 if unknown."`
+	StaleSince     *jsontype.Millis `json:"staleSince,omitempty" doc:"Set if the lag is outdated."`
+	Committed      float64          `json:"committed" doc:"Records of this topic committed per second; -1 if unknown."`
+	Trend          Trend            `json:"trend" doc:"Trend of the lag in this topic."`
+	Finding        string           `json:"finding,omitempty" doc:"The group's health finding, unless it is about other topics."`
+	Clients        []FlowClient     `json:"clients"`
+	OmittedClients int              `json:"omittedClients"`
 }

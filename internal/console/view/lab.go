@@ -1,5 +1,7 @@
 package view
 
+import "github.com/brolga-io/brolga/internal/jsontype"
+
 // Lab contains the brokers of a lab, which can be stopped and started.
 type Lab struct {
 	Brokers []LabBroker `json:"brokers"`
@@ -16,11 +18,11 @@ type DemoPart struct {
 
 // LabBroker is one broker of a lab.
 type LabBroker struct {
-	ID      int32    `json:"id"`
-	State   LabState `json:"state"`
-	Address string   `json:"address" doc:"Client address, as host:port."`
-	PID     int      `json:"pid"`
-	Since   Millis   `json:"since"`
+	ID      int32           `json:"id"`
+	State   LabState        `json:"state"`
+	Address string          `json:"address" doc:"Client address, as host:port."`
+	PID     int             `json:"pid"`
+	Since   jsontype.Millis `json:"since"`
 }
 
 // LabState is the state of a broker of a lab.

@@ -1,5 +1,7 @@
 package view
 
+import "github.com/brolga-io/brolga/internal/jsontype"
+
 // PartitionerQuery requests the partition for a key.
 type PartitionerQuery struct {
 	Key        string   `json:"key,omitempty"`
@@ -45,31 +47,31 @@ type LearnFacts struct {
 	Brokers           int              `json:"brokers"`
 	BrokersOffline    int              `json:"brokersOffline"`
 	UnderReplicated   int              `json:"underReplicated" doc:"Number of under-replicated partitions in the topic."`
-	Records           Int64            `json:"records"`
+	Records           jsontype.Int64   `json:"records"`
 	Readers           int              `json:"readers" doc:"Number of consumers, in any group, that are currently reading the topic."`
-	Keyless           Int64            `json:"keyless" doc:"Records without a key among the last 1000 records of the topic."`
-	Keyed             Int64            `json:"keyed"`
-	WithKey           Int64            `json:"withKey" doc:"Records with the tour's key."`
+	Keyless           jsontype.Int64   `json:"keyless" doc:"Records without a key among the last 1000 records of the topic."`
+	Keyed             jsontype.Int64   `json:"keyed"`
+	WithKey           jsontype.Int64   `json:"withKey" doc:"Records with the tour's key."`
 	PerPartition      []PartitionTally `json:"perPartition"`
 	KeyPartitions     []int32          `json:"keyPartitions" doc:"Partitions that contain the tour's key, normally exactly one."`
 	Partitioner       Partitioner      `json:"partitioner"`
 	GroupExists       bool             `json:"groupExists"`
 	GroupState        string           `json:"groupState,omitempty"`
 	GroupMembers      int              `json:"groupMembers"`
-	GroupLag          Int64            `json:"groupLag"`
-	GroupCommitted    Int64            `json:"groupCommitted" doc:"Sum of the group's committed offsets in the topic."`
-	LagWas            Int64            `json:"lagWas" doc:"The largest recent lag of the group."`
-	AsOf              Millis           `json:"asOf"`
+	GroupLag          jsontype.Int64   `json:"groupLag"`
+	GroupCommitted    jsontype.Int64   `json:"groupCommitted" doc:"Sum of the group's committed offsets in the topic."`
+	LagWas            jsontype.Int64   `json:"lagWas" doc:"The largest recent lag of the group."`
+	AsOf              jsontype.Millis  `json:"asOf"`
 }
 
 // PartitionTally counts the recent records of a partition.
 type PartitionTally struct {
-	Partition int32 `json:"partition"`
-	Records   Int64 `json:"records"`
-	Keyless   Int64 `json:"keyless"`
-	Keyed     Int64 `json:"keyed"`
-	WithKey   Int64 `json:"withKey"`
-	Leader    int32 `json:"leader"`
-	InSync    int   `json:"inSync"`
-	Replicas  int   `json:"replicas"`
+	Partition int32          `json:"partition"`
+	Records   jsontype.Int64 `json:"records"`
+	Keyless   jsontype.Int64 `json:"keyless"`
+	Keyed     jsontype.Int64 `json:"keyed"`
+	WithKey   jsontype.Int64 `json:"withKey"`
+	Leader    int32          `json:"leader"`
+	InSync    int            `json:"inSync"`
+	Replicas  int            `json:"replicas"`
 }

@@ -1,21 +1,25 @@
 package view
 
-import "github.com/brolga-io/brolga/internal/records/serde"
+import (
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records/serde"
+)
 
 // MessageQuery selects the records to read from a topic, and their order.
 type MessageQuery struct {
-	Position   Position  `json:"position,omitempty" doc:"Default: newest."`
-	Partitions []int32   `json:"partitions,omitempty" doc:"Default: all. Repeat the parameter for several."`
-	Offset     *Int64    `json:"offset,omitempty" doc:"Start offset, if position is offset."`
-	Timestamp  *Int64    `json:"timestamp,omitempty" doc:"Start time in milliseconds since 1970, if position is time."`
-	Until      *Int64    `json:"until,omitempty" doc:"End time, exclusive."`
-	Filter     string    `json:"filter,omitempty" doc:"Filter expression; see checkFilter."`
-	Search     string    `json:"q,omitempty" doc:"Case-insensitive text to find in the key, value or headers."`
-	Isolation  Isolation `json:"isolation,omitempty" doc:"Default: read_uncommitted."`
-	Limit      int       `json:"limit,omitempty" doc:"Records per page. Default: 50, at most limits.pageSize. In a scan or export, 0 means all."`
-	Cursor     string    `json:"cursor,omitempty" doc:"The next or previous cursor of an earlier page. The other parameters must not change."`
-	Control    bool      `json:"control,omitempty" doc:"Include transaction markers."`
-	Fields     []string  `json:"fields,omitempty" doc:"Up to 20 fields to extract from each record, in filter syntax, such as value.customer.id."`
+	Position   Position        `json:"position,omitempty" doc:"Default: newest."`
+	Partitions []int32         `json:"partitions,omitempty" doc:"Default: all. Repeat the parameter for several."`
+	Offset     *jsontype.Int64 `json:"offset,omitempty" doc:"Start offset, if position is offset."`
+	Timestamp  *jsontype.Int64 `json:"timestamp,omitempty" doc:"Start time in milliseconds since 1970, if position is time."`
+	Until      *jsontype.Int64 `json:"until,omitempty" doc:"End time, exclusive."`
+	Filter     string          `json:"filter,omitempty" doc:"Filter expression; see checkFilter."`
+	Search     string          `json:"q,omitempty" doc:"Case-insensitive text to find in the key, value or headers."`
+	Isolation  Isolation       `json:"isolation,omitempty" doc:"Default: read_uncommitted."`
+	Limit      int             `json:"limit,omitempty" doc:"Records per page. Default: 50, at most limits.pageSize. In a scan or export, 0 means all."`
+	Cursor     string          `json:"cursor,omitempty" doc:"The next or previous cursor of an earlier page. The other parameters must not change."`
+	Control    bool            `json:"control,omitempty" doc:"Include transaction markers."`
+	Fields     []string        `json:"fields,omitempty" doc:"Up to 20 fields to extract from each record, in filter syntax, such as value.customer.id."`
 	Deserializers
 }
 
@@ -75,44 +79,44 @@ type MessagePage struct {
 
 // OffsetBounds holds the log start offset and log end offset of a partition.
 type OffsetBounds struct {
-	Partition int32 `json:"partition"`
-	Start     Int64 `json:"start"`
-	End       Int64 `json:"end"`
+	Partition int32          `json:"partition"`
+	Start     jsontype.Int64 `json:"start"`
+	End       jsontype.Int64 `json:"end"`
 }
 
 // Progress is the progress of a scan.
 type Progress struct {
-	Scanned  Int64  `json:"scanned" doc:"Records scanned."`
-	Matched  Int64  `json:"matched" doc:"Records that matched the filter."`
-	Total    Int64  `json:"total" doc:"Upper bound on the number of records in the range at the start of the scan."`
-	Bytes    Int64  `json:"bytes" doc:"Bytes scanned."`
-	Errors   Int64  `json:"errors" doc:"Records for which the filter could not be evaluated, for example because of invalid JSON."`
-	Problem  string `json:"problem,omitempty" doc:"The first filter error."`
-	Millis   Millis `json:"millis" doc:"Elapsed time."`
-	Complete bool   `json:"complete" doc:"Whether the whole range was read. If not, continue with next."`
-	Stopped  string `json:"stopped,omitempty" doc:"The limit that stopped the scan: limit, time or bytes."`
+	Scanned  jsontype.Int64  `json:"scanned" doc:"Records scanned."`
+	Matched  jsontype.Int64  `json:"matched" doc:"Records that matched the filter."`
+	Total    jsontype.Int64  `json:"total" doc:"Upper bound on the number of records in the range at the start of the scan."`
+	Bytes    jsontype.Int64  `json:"bytes" doc:"Bytes scanned."`
+	Errors   jsontype.Int64  `json:"errors" doc:"Records for which the filter could not be evaluated, for example because of invalid JSON."`
+	Problem  string          `json:"problem,omitempty" doc:"The first filter error."`
+	Millis   jsontype.Millis `json:"millis" doc:"Elapsed time."`
+	Complete bool            `json:"complete" doc:"Whether the whole range was read. If not, continue with next."`
+	Stopped  string          `json:"stopped,omitempty" doc:"The limit that stopped the scan: limit, time or bytes."`
 	Unavailable
 }
 
 // Message is a Kafka record, prepared for display.
 type Message struct {
-	Partition     int32     `json:"partition"`
-	Offset        Int64     `json:"offset"`
-	Timestamp     Int64     `json:"timestamp" doc:"Milliseconds since 1970; -1 if absent."`
-	LogAppendTime bool      `json:"logAppendTime" doc:"Whether the timestamp was set by the broker rather than the producer."`
-	Key           Payload   `json:"key"`
-	Value         Payload   `json:"value"`
-	Headers       []Header  `json:"headers"`
-	Compression   string    `json:"compression" doc:"none, gzip, snappy, lz4, zstd."`
-	LeaderEpoch   int32     `json:"leaderEpoch"`
-	ProducerID    Int64     `json:"producerId" doc:"-1 if there is none."`
-	ProducerEpoch int32     `json:"producerEpoch"`
-	Transactional bool      `json:"transactional"`
-	Outcome       Outcome   `json:"outcome,omitempty" doc:"Outcome of the record's transaction, if it is transactional. Not available in a live tail."`
-	Control       string    `json:"control,omitempty" doc:"commit or abort, if the record is a transaction marker."`
-	Fields        []*string `json:"fields,omitempty" doc:"The requested fields, in order; null for a missing field."`
-	Note          string    `json:"note,omitempty" doc:"Summary of the record, for internal topics."`
-	DeadLetter    bool      `json:"deadLetter,omitempty" doc:"Whether the headers name a topic to which the record can be redriven."`
+	Partition     int32          `json:"partition"`
+	Offset        jsontype.Int64 `json:"offset"`
+	Timestamp     jsontype.Int64 `json:"timestamp" doc:"Milliseconds since 1970; -1 if absent."`
+	LogAppendTime bool           `json:"logAppendTime" doc:"Whether the timestamp was set by the broker rather than the producer."`
+	Key           Payload        `json:"key"`
+	Value         Payload        `json:"value"`
+	Headers       []Header       `json:"headers"`
+	Compression   string         `json:"compression" doc:"none, gzip, snappy, lz4, zstd."`
+	LeaderEpoch   int32          `json:"leaderEpoch"`
+	ProducerID    jsontype.Int64 `json:"producerId" doc:"-1 if there is none."`
+	ProducerEpoch int32          `json:"producerEpoch"`
+	Transactional bool           `json:"transactional"`
+	Outcome       Outcome        `json:"outcome,omitempty" doc:"Outcome of the record's transaction, if it is transactional. Not available in a live tail."`
+	Control       string         `json:"control,omitempty" doc:"commit or abort, if the record is a transaction marker."`
+	Fields        []*string      `json:"fields,omitempty" doc:"The requested fields, in order; null for a missing field."`
+	Note          string         `json:"note,omitempty" doc:"Summary of the record, for internal topics."`
+	DeadLetter    bool           `json:"deadLetter,omitempty" doc:"Whether the headers name a topic to which the record can be redriven."`
 }
 
 // Outcome is the outcome of a transaction.
@@ -188,10 +192,10 @@ type FullMessage struct {
 
 // ScanEvent is a line of the response to a scan. Exactly one field is set.
 type ScanEvent struct {
-	Message  *Message  `json:"message,omitempty"`
-	Progress *Progress `json:"progress,omitempty" doc:"Sent about four times per second."`
-	End      *ScanEnd  `json:"end,omitempty" doc:"Final event on success."`
-	Error    *Problem  `json:"error,omitempty" doc:"Final event on failure."`
+	Message  *Message         `json:"message,omitempty"`
+	Progress *Progress        `json:"progress,omitempty" doc:"Sent about four times per second."`
+	End      *ScanEnd         `json:"end,omitempty" doc:"Final event on success."`
+	Error    *failure.Problem `json:"error,omitempty" doc:"Final event on failure."`
 }
 
 // ScanEnd is the result of a scan.
@@ -215,12 +219,12 @@ func (ExportFormat) Values() []string { return []string{"ndjson", "csv"} }
 
 // FilterCheck is a filter to validate, and optionally a record to test it against.
 type FilterCheck struct {
-	Filter    string  `json:"filter"`
-	Cluster   string  `json:"cluster,omitempty" doc:"Together with topic, partition and offset, identifies a record to test the filter against."`
-	Topic     string  `json:"topic,omitempty"`
-	Partition int32   `json:"partition,omitempty"`
-	Offset    *Int64  `json:"offset,omitempty"`
-	Sample    *Sample `json:"sample,omitempty" doc:"A sample record to test the filter against."`
+	Filter    string          `json:"filter"`
+	Cluster   string          `json:"cluster,omitempty" doc:"Together with topic, partition and offset, identifies a record to test the filter against."`
+	Topic     string          `json:"topic,omitempty"`
+	Partition int32           `json:"partition,omitempty"`
+	Offset    *jsontype.Int64 `json:"offset,omitempty"`
+	Sample    *Sample         `json:"sample,omitempty" doc:"A sample record to test the filter against."`
 	Deserializers
 }
 

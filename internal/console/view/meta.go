@@ -1,19 +1,24 @@
 package view
 
+import (
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
+)
+
 // Meta contains the console settings that the UI loads at startup.
 type Meta struct {
-	Version        string   `json:"version" doc:"Console version."`
-	KafkaVersion   string   `json:"kafkaVersion" doc:"The Kafka version that brolga is compatible with."`
-	LoginRequired  bool     `json:"loginRequired"`
-	ClusterLogin   bool     `json:"clusterLogin" doc:"Whether users log in with their cluster credentials and have the permissions of that principal."`
-	PasswordLogin  bool     `json:"passwordLogin" doc:"Whether users can log in with a password."`
-	SingleSignOn   bool     `json:"singleSignOn" doc:"Whether users can log in with an identity provider."`
-	LoginError     *Problem `json:"loginError,omitempty" doc:"Why this browser's last single sign-on failed. It is reported once."`
-	User           string   `json:"user,omitempty" doc:"Name of the logged-in user."`
-	ReadOnly       bool     `json:"readOnly" doc:"Whether the console or the user is read-only."`
-	Lab            bool     `json:"lab" doc:"Whether the /lab routes for stopping and starting brokers are available."`
-	DefaultCluster string   `json:"defaultCluster,omitempty" doc:"ID of the cluster to show first."`
-	Limits         Limits   `json:"limits"`
+	Version        string           `json:"version" doc:"Console version."`
+	KafkaVersion   string           `json:"kafkaVersion" doc:"The Kafka version that brolga is compatible with."`
+	LoginRequired  bool             `json:"loginRequired"`
+	ClusterLogin   bool             `json:"clusterLogin" doc:"Whether users log in with their cluster credentials and have the permissions of that principal."`
+	PasswordLogin  bool             `json:"passwordLogin" doc:"Whether users can log in with a password."`
+	SingleSignOn   bool             `json:"singleSignOn" doc:"Whether users can log in with an identity provider."`
+	LoginError     *failure.Problem `json:"loginError,omitempty" doc:"Why this browser's last single sign-on failed. It is reported once."`
+	User           string           `json:"user,omitempty" doc:"Name of the logged-in user."`
+	ReadOnly       bool             `json:"readOnly" doc:"Whether the console or the user is read-only."`
+	Lab            bool             `json:"lab" doc:"Whether the /lab routes for stopping and starting brokers are available."`
+	DefaultCluster string           `json:"defaultCluster,omitempty" doc:"ID of the cluster to show first."`
+	Limits         Limits           `json:"limits"`
 }
 
 // Limits are the limits for requests.
@@ -50,7 +55,7 @@ type SSORedirect struct {
 
 // LoggedOut is the result of a logout.
 type LoggedOut struct {
-	Done
+	jsontype.Done
 	URL string `json:"url,omitempty" doc:"Page that also ends the user's session with the identity provider."`
 }
 

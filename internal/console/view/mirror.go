@@ -1,5 +1,7 @@
 package view
 
+import "github.com/brolga-io/brolga/internal/jsontype"
+
 // Mirrors is the state of a cluster's mirrors.
 type Mirrors struct {
 	Unsupported bool     `json:"unsupported" doc:"Whether the brokers have no mirroring, as with Apache Kafka."`
@@ -8,22 +10,22 @@ type Mirrors struct {
 
 // MirrorLag is how far a copy is behind its source.
 type MirrorLag struct {
-	Records *Int64   `json:"records" doc:"Null if unknown."`
-	Seconds *float64 `json:"seconds" doc:"Null if unknown."`
+	Records *jsontype.Int64 `json:"records" doc:"Null if unknown."`
+	Seconds *float64        `json:"seconds" doc:"Null if unknown."`
 }
 
 // Mirror copies topics and group offsets from another cluster.
 type Mirror struct {
-	Name             string        `json:"name"`
-	SourceClusterID  string        `json:"sourceClusterId"`
-	State            string        `json:"state"`
-	Error            string        `json:"error,omitempty" doc:"A problem that is being retried."`
-	Throttle         Int64         `json:"throttle" doc:"In bytes per second; 0 if there is no limit."`
-	Lag              MirrorLag     `json:"lag"`
-	OffsetAgeSeconds *float64      `json:"offsetAgeSeconds" doc:"The age of the stored group offsets; null if unknown."`
-	Remarks          []string      `json:"remarks" doc:"The topics and groups that are not being copied, and why."`
-	Topics           []MirrorTopic `json:"topics"`
-	PromoteCommand   string        `json:"promoteCommand"`
+	Name             string         `json:"name"`
+	SourceClusterID  string         `json:"sourceClusterId"`
+	State            string         `json:"state"`
+	Error            string         `json:"error,omitempty" doc:"A problem that is being retried."`
+	Throttle         jsontype.Int64 `json:"throttle" doc:"In bytes per second; 0 if there is no limit."`
+	Lag              MirrorLag      `json:"lag"`
+	OffsetAgeSeconds *float64       `json:"offsetAgeSeconds" doc:"The age of the stored group offsets; null if unknown."`
+	Remarks          []string       `json:"remarks" doc:"The topics and groups that are not being copied, and why."`
+	Topics           []MirrorTopic  `json:"topics"`
+	PromoteCommand   string         `json:"promoteCommand"`
 }
 
 // MirrorTopic is a topic that is or was mirrored.

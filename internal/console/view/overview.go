@@ -1,27 +1,29 @@
 package view
 
+import "github.com/brolga-io/brolga/internal/jsontype"
+
 // Overview contains the data for a cluster's Overview page.
 type Overview struct {
-	Verdict            Verdict      `json:"verdict"`
-	ClusterID          string       `json:"clusterId"`
-	Version            string       `json:"version"`
-	Controller         int32        `json:"controller" doc:"Node ID of the active controller, which need not be a broker; -1 if there is none."`
-	Brokers            []BrokerTile `json:"brokers"`
-	Topics             int          `json:"topics"`
-	InternalTopics     int          `json:"internalTopics"`
-	Partitions         int          `json:"partitions" doc:"Excludes internal topics, as do topics and records."`
-	InternalPartitions int          `json:"internalPartitions"`
-	UnderReplicated    int          `json:"underReplicated" doc:"Partitions with fewer in-sync replicas than replicas, including internal ones."`
-	Offline            int          `json:"offline" doc:"Partitions without a leader, including internal ones."`
-	Groups             int          `json:"groups"`
-	Records            Int64        `json:"records" doc:"Sum of end offset minus start offset over all partitions."`
-	RecordsExact       bool         `json:"recordsExact" doc:"If false, records is an upper bound (compaction, transaction markers)."`
-	Bytes              Int64        `json:"bytes" doc:"Disk usage of all replicas; -1 if unknown."`
-	TopTopics          []TopicRate  `json:"topTopics" doc:"The busiest topics, at most 5."`
-	LaggingGroups      []GroupLag   `json:"laggingGroups" doc:"Up to 5 groups that have lag."`
-	Events             []Event      `json:"events" doc:"The 20 most recent events."`
-	FirstRun           bool         `json:"firstRun" doc:"Whether the cluster has no user topics yet, in which case the UI shows how to connect."`
-	AsOf               Millis       `json:"asOf"`
+	Verdict            Verdict         `json:"verdict"`
+	ClusterID          string          `json:"clusterId"`
+	Version            string          `json:"version"`
+	Controller         int32           `json:"controller" doc:"Node ID of the active controller, which need not be a broker; -1 if there is none."`
+	Brokers            []BrokerTile    `json:"brokers"`
+	Topics             int             `json:"topics"`
+	InternalTopics     int             `json:"internalTopics"`
+	Partitions         int             `json:"partitions" doc:"Excludes internal topics, as do topics and records."`
+	InternalPartitions int             `json:"internalPartitions"`
+	UnderReplicated    int             `json:"underReplicated" doc:"Partitions with fewer in-sync replicas than replicas, including internal ones."`
+	Offline            int             `json:"offline" doc:"Partitions without a leader, including internal ones."`
+	Groups             int             `json:"groups"`
+	Records            jsontype.Int64  `json:"records" doc:"Sum of end offset minus start offset over all partitions."`
+	RecordsExact       bool            `json:"recordsExact" doc:"If false, records is an upper bound (compaction, transaction markers)."`
+	Bytes              jsontype.Int64  `json:"bytes" doc:"Disk usage of all replicas; -1 if unknown."`
+	TopTopics          []TopicRate     `json:"topTopics" doc:"The busiest topics, at most 5."`
+	LaggingGroups      []GroupLag      `json:"laggingGroups" doc:"Up to 5 groups that have lag."`
+	Events             []Event         `json:"events" doc:"The 20 most recent events."`
+	FirstRun           bool            `json:"firstRun" doc:"Whether the cluster has no user topics yet, in which case the UI shows how to connect."`
+	AsOf               jsontype.Millis `json:"asOf"`
 
 	Stale           OverviewStaleness `json:"stale"`
 	BytesIncomplete bool              `json:"bytesIncomplete" doc:"Set if bytes lacks the current sizes of a broker."`
@@ -29,8 +31,8 @@ type Overview struct {
 
 // OverviewStaleness marks outdated totals with the time of their last sample, or 0 if there is none.
 type OverviewStaleness struct {
-	Records *Millis `json:"records,omitempty"`
-	Groups  *Millis `json:"groups,omitempty"`
+	Records *jsontype.Millis `json:"records,omitempty"`
+	Groups  *jsontype.Millis `json:"groups,omitempty"`
 }
 
 // Verdict is the health of a cluster.
@@ -39,36 +41,36 @@ type Verdict struct {
 	Sentence string    `json:"sentence" doc:"A summary of all findings."`
 	Findings []Finding `json:"findings" doc:"Findings, most severe first."`
 
-	StaleSince *Millis `json:"staleSince,omitempty" doc:"Set if the metadata is outdated: the time of the last sample, or 0 if there is none."`
+	StaleSince *jsontype.Millis `json:"staleSince,omitempty" doc:"Set if the metadata is outdated: the time of the last sample, or 0 if there is none."`
 }
 
 // Finding is a problem of a cluster, or a reason for the lag of a group.
 type Finding struct {
-	Status   Level  `json:"status"`
-	Code     string `json:"code" doc:"A stable name such as broker_down, no_quorum or under_replicated. See docs/reference/metrics.md."`
-	Brief    string `json:"brief,omitempty" doc:"Short title of the finding."`
-	Sentence string `json:"sentence" doc:"Cause of the finding."`
-	Fix      string `json:"fix,omitempty" doc:"Suggested remedy."`
-	Command  string `json:"command,omitempty" doc:"A command that shows details."`
-	Topic    string `json:"topic,omitempty"`
-	Group    string `json:"group,omitempty"`
-	Broker   *int32 `json:"broker,omitempty"`
-	Producer *Int64 `json:"producer,omitempty" doc:"ID of the producer whose transaction is the cause."`
+	Status   Level           `json:"status"`
+	Code     string          `json:"code" doc:"A stable name such as broker_down, no_quorum or under_replicated. See docs/reference/metrics.md."`
+	Brief    string          `json:"brief,omitempty" doc:"Short title of the finding."`
+	Sentence string          `json:"sentence" doc:"Cause of the finding."`
+	Fix      string          `json:"fix,omitempty" doc:"Suggested remedy."`
+	Command  string          `json:"command,omitempty" doc:"A command that shows details."`
+	Topic    string          `json:"topic,omitempty"`
+	Group    string          `json:"group,omitempty"`
+	Broker   *int32          `json:"broker,omitempty"`
+	Producer *jsontype.Int64 `json:"producer,omitempty" doc:"ID of the producer whose transaction is the cause."`
 
 	Affects []Affected `json:"affects" doc:"What the finding affects: at most 20 brokers, topics and groups each."`
 	Omitted int        `json:"omitted,omitempty" doc:"Number of affected resources that are not listed."`
 
-	Since    *Millis          `json:"since,omitempty" doc:"When the problem began, or when the console first saw it."`
+	Since    *jsontype.Millis `json:"since,omitempty" doc:"When the problem began, or when the console first saw it."`
 	CausedBy string           `json:"causedBy,omitempty" doc:"The code of the finding that explains this one."`
 	Stuck    []StuckPartition `json:"stuck,omitempty" doc:"At most 6 partitions in which a group is stuck."`
 }
 
 // StuckPartition is a committed offset that does not advance.
 type StuckPartition struct {
-	Group     string `json:"group"`
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
-	Offset    Int64  `json:"offset"`
+	Group     string         `json:"group"`
+	Topic     string         `json:"topic"`
+	Partition int32          `json:"partition"`
+	Offset    jsontype.Int64 `json:"offset"`
 }
 
 // Affected is something that a finding affects.
@@ -102,37 +104,37 @@ func (BrokerState) Values() []string {
 
 // BrokerTile is a broker on the overview.
 type BrokerTile struct {
-	ID         int32       `json:"id"`
-	Host       string      `json:"host"`
-	Port       int32       `json:"port"`
-	Published  string      `json:"published,omitempty" doc:"The host:port outside of the container network, if the host is a container."`
-	Rack       string      `json:"rack,omitempty"`
-	Online     bool        `json:"online" doc:"Whether state is online."`
-	State      BrokerState `json:"state"`
-	Controller bool        `json:"controller"`
-	Leaders    int         `json:"leaders"`
-	Replicas   int         `json:"replicas"`
-	OutOfSync  int         `json:"outOfSync" doc:"Number of the broker's replicas that are not in the ISR."`
-	Bytes      Int64       `json:"bytes" doc:"Disk usage; -1 if unknown."`
+	ID         int32          `json:"id"`
+	Host       string         `json:"host"`
+	Port       int32          `json:"port"`
+	Published  string         `json:"published,omitempty" doc:"The host:port outside of the container network, if the host is a container."`
+	Rack       string         `json:"rack,omitempty"`
+	Online     bool           `json:"online" doc:"Whether state is online."`
+	State      BrokerState    `json:"state"`
+	Controller bool           `json:"controller"`
+	Leaders    int            `json:"leaders"`
+	Replicas   int            `json:"replicas"`
+	OutOfSync  int            `json:"outOfSync" doc:"Number of the broker's replicas that are not in the ISR."`
+	Bytes      jsontype.Int64 `json:"bytes" doc:"Disk usage; -1 if unknown."`
 }
 
 // Series is a time series, oldest value first. Times and Values have the same length.
 type Series struct {
-	Times  []Millis  `json:"times"`
-	Values []float64 `json:"values"`
+	Times  []jsontype.Millis `json:"times"`
+	Values []float64         `json:"values"`
 }
 
 // ClusterHistory contains the time series of a cluster. Each series has the same length as Times; -1 means unknown.
 type ClusterHistory struct {
-	Times      []Millis  `json:"times"`
-	RecordsIn  []float64 `json:"recordsIn" doc:"Records written per second."`
-	RecordsOut []float64 `json:"recordsOut" doc:"Records committed by groups per second."`
-	Lag        []float64 `json:"lag" doc:"Total lag of all groups, in records."`
-	LogGrowth  []float64 `json:"logGrowth" doc:"Log growth of the leader replicas, in bytes per second."`
-	BytesIn    []float64 `json:"bytesIn" doc:"Bytes produced per second. Available only if all brokers expose metrics.listener."`
-	BytesOut   []float64 `json:"bytesOut" doc:"Bytes fetched by consumers per second."`
-	ProduceMs  []float64 `json:"produceMs" doc:"Highest p99 Produce request time among the brokers that report it."`
-	FetchMs    []float64 `json:"fetchMs" doc:"Highest p99 Fetch request time, excluding the time spent waiting for data."`
+	Times      []jsontype.Millis `json:"times"`
+	RecordsIn  []float64         `json:"recordsIn" doc:"Records written per second."`
+	RecordsOut []float64         `json:"recordsOut" doc:"Records committed by groups per second."`
+	Lag        []float64         `json:"lag" doc:"Total lag of all groups, in records."`
+	LogGrowth  []float64         `json:"logGrowth" doc:"Log growth of the leader replicas, in bytes per second."`
+	BytesIn    []float64         `json:"bytesIn" doc:"Bytes produced per second. Available only if all brokers expose metrics.listener."`
+	BytesOut   []float64         `json:"bytesOut" doc:"Bytes fetched by consumers per second."`
+	ProduceMs  []float64         `json:"produceMs" doc:"Highest p99 Produce request time among the brokers that report it."`
+	FetchMs    []float64         `json:"fetchMs" doc:"Highest p99 Fetch request time, excluding the time spent waiting for data."`
 
 	LatencyProblem string `json:"latencyProblem,omitempty" doc:"Why the brokers' metrics are unavailable."`
 }
@@ -150,13 +152,13 @@ type TopicRate struct {
 
 // GroupLag is the lag of a group.
 type GroupLag struct {
-	Group      string  `json:"group"`
-	State      string  `json:"state"`
-	Lag        Int64   `json:"lag"`
-	TimeBehind *Millis `json:"timeBehind,omitempty" doc:"Milliseconds."`
-	Trend      Trend   `json:"trend"`
-	Finding    string  `json:"finding,omitempty" doc:"The group's health finding."`
-	StaleSince *Millis `json:"staleSince,omitempty" doc:"Set if the lag is outdated: the time of the last sample, or 0 if there is none."`
+	Group      string           `json:"group"`
+	State      string           `json:"state"`
+	Lag        jsontype.Int64   `json:"lag"`
+	TimeBehind *jsontype.Millis `json:"timeBehind,omitempty" doc:"Milliseconds."`
+	Trend      Trend            `json:"trend"`
+	Finding    string           `json:"finding,omitempty" doc:"The group's health finding."`
+	StaleSince *jsontype.Millis `json:"staleSince,omitempty" doc:"Set if the lag is outdated: the time of the last sample, or 0 if there is none."`
 }
 
 // Connect contains what users need to connect their own clients.

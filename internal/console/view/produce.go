@@ -1,5 +1,10 @@
 package view
 
+import (
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
+)
+
 // Produce contains the records to produce.
 type Produce struct {
 	Messages    []NewMessage `json:"messages"`
@@ -11,14 +16,14 @@ type Produce struct {
 // NewMessage is a record to produce. An absent or null key or value is Kafka's null. The parts listed in Keep are
 // copied in full from the record identified by From.
 type NewMessage struct {
-	Partition *int32        `json:"partition,omitempty" doc:"Default: the partition for the key (murmur2, like Java's default partitioner), or round-robin if there is no key."`
-	Key       *string       `json:"key,omitempty"`
-	Value     *string       `json:"value,omitempty"`
-	Encoding  Encoding      `json:"encoding,omitempty" doc:"Encoding of the key, value and headers. Default: text."`
-	Headers   []NewHeader   `json:"headers,omitempty"`
-	Timestamp *Int64        `json:"timestamp,omitempty" doc:"Default: now."`
-	From      *RecordRef    `json:"from,omitempty" doc:"Source record in the same topic. Allowed only if the request has a single record."`
-	Keep      []PayloadPart `json:"keep,omitempty" doc:"The parts to copy from the source record."`
+	Partition *int32          `json:"partition,omitempty" doc:"Default: the partition for the key (murmur2, like Java's default partitioner), or round-robin if there is no key."`
+	Key       *string         `json:"key,omitempty"`
+	Value     *string         `json:"value,omitempty"`
+	Encoding  Encoding        `json:"encoding,omitempty" doc:"Encoding of the key, value and headers. Default: text."`
+	Headers   []NewHeader     `json:"headers,omitempty"`
+	Timestamp *jsontype.Int64 `json:"timestamp,omitempty" doc:"Default: now."`
+	From      *RecordRef      `json:"from,omitempty" doc:"Source record in the same topic. Allowed only if the request has a single record."`
+	Keep      []PayloadPart   `json:"keep,omitempty" doc:"The parts to copy from the source record."`
 
 	KeySchema   *RecordSchema `json:"keySchema,omitempty" doc:"If set, the key is JSON that is validated and serialized with this schema."`
 	ValueSchema *RecordSchema `json:"valueSchema,omitempty" doc:"If set, the value is JSON that is validated and serialized with this schema."`
@@ -57,7 +62,7 @@ func (Acks) Values() []string { return []string{"all", "leader", "none"} }
 
 // Produced contains the partitions and offsets of the produced records.
 type Produced struct {
-	Done
+	jsontype.Done
 	Written    int            `json:"written"`
 	Failed     int            `json:"failed"`
 	Problem    string         `json:"problem,omitempty" doc:"The first failure."`
@@ -67,18 +72,18 @@ type Produced struct {
 
 // RecordAt is the position of a written record.
 type RecordAt struct {
-	Partition int32  `json:"partition"`
-	Offset    Int64  `json:"offset" doc:"-1 if acks is none or writing failed."`
-	Timestamp Int64  `json:"timestamp"`
-	Problem   string `json:"problem,omitempty"`
+	Partition int32          `json:"partition"`
+	Offset    jsontype.Int64 `json:"offset" doc:"-1 if acks is none or writing failed."`
+	Timestamp jsontype.Int64 `json:"timestamp"`
+	Problem   string         `json:"problem,omitempty"`
 }
 
 // WrittenRange is the range of offsets written to a partition.
 type WrittenRange struct {
-	Partition int32 `json:"partition"`
-	Count     int   `json:"count"`
-	First     Int64 `json:"first"`
-	Last      Int64 `json:"last"`
+	Partition int32          `json:"partition"`
+	Count     int            `json:"count"`
+	First     jsontype.Int64 `json:"first"`
+	Last      jsontype.Int64 `json:"last"`
 }
 
 // Resend produces copies of existing records.
@@ -90,8 +95,8 @@ type Resend struct {
 
 // RecordRef identifies a record of a topic.
 type RecordRef struct {
-	Partition int32 `json:"partition"`
-	Offset    Int64 `json:"offset"`
+	Partition int32          `json:"partition"`
+	Offset    jsontype.Int64 `json:"offset"`
 }
 
 // CopyRange copies the records that match a query to another topic.
@@ -106,20 +111,20 @@ type CopyRange struct {
 
 // CopyEvent is a line of the response to a copy. Exactly one field is set.
 type CopyEvent struct {
-	Progress *CopyProgress `json:"progress,omitempty"`
-	End      *CopyEnd      `json:"end,omitempty"`
-	Error    *Problem      `json:"error,omitempty"`
+	Progress *CopyProgress    `json:"progress,omitempty"`
+	End      *CopyEnd         `json:"end,omitempty"`
+	Error    *failure.Problem `json:"error,omitempty"`
 }
 
 // CopyProgress is the progress of a copy.
 type CopyProgress struct {
 	Progress
-	Written Int64 `json:"written"`
+	Written jsontype.Int64 `json:"written"`
 }
 
 // CopyEnd is the result of a copy.
 type CopyEnd struct {
-	Done
+	jsontype.Done
 	CopyProgress
 }
 
@@ -137,21 +142,21 @@ type TailQuery struct {
 
 // TailEvent is an event of a tail. Exactly one field is set.
 type TailEvent struct {
-	Hello    *StreamHello `json:"hello,omitempty" doc:"Always the first event."`
-	Messages []Message    `json:"messages,omitempty" doc:"New records, oldest first. Sent at most four times per second."`
-	Status   *TailStatus  `json:"status,omitempty" doc:"Sent once per second."`
-	Error    *Problem     `json:"error,omitempty" doc:"The tail continues after an error unless this is the last event."`
+	Hello    *StreamHello     `json:"hello,omitempty" doc:"Always the first event."`
+	Messages []Message        `json:"messages,omitempty" doc:"New records, oldest first. Sent at most four times per second."`
+	Status   *TailStatus      `json:"status,omitempty" doc:"Sent once per second."`
+	Error    *failure.Problem `json:"error,omitempty" doc:"The tail continues after an error unless this is the last event."`
 }
 
 // TailStatus contains the counters of a tail.
 type TailStatus struct {
-	Paused  bool    `json:"paused"`
-	Seen    Int64   `json:"seen" doc:"Records fetched from the brokers."`
-	Matched Int64   `json:"matched"`
-	Sent    Int64   `json:"sent"`
-	Dropped Int64   `json:"dropped" doc:"Matching records that were dropped because of the rate or memory limit."`
-	Errors  Int64   `json:"errors" doc:"Records for which the filter could not be evaluated."`
-	Rate    float64 `json:"rate" doc:"Current number of records fetched per second."`
+	Paused  bool           `json:"paused"`
+	Seen    jsontype.Int64 `json:"seen" doc:"Records fetched from the brokers."`
+	Matched jsontype.Int64 `json:"matched"`
+	Sent    jsontype.Int64 `json:"sent"`
+	Dropped jsontype.Int64 `json:"dropped" doc:"Matching records that were dropped because of the rate or memory limit."`
+	Errors  jsontype.Int64 `json:"errors" doc:"Records for which the filter could not be evaluated."`
+	Rate    float64        `json:"rate" doc:"Current number of records fetched per second."`
 	Unavailable
 }
 

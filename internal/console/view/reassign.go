@@ -1,21 +1,23 @@
 package view
 
+import "github.com/brolga-io/brolga/internal/jsontype"
+
 // Reassignments contains the reassignments in progress.
 type Reassignments struct {
-	Moves []Move `json:"moves"`
-	AsOf  Millis `json:"asOf"`
+	Moves []Move          `json:"moves"`
+	AsOf  jsontype.Millis `json:"asOf"`
 }
 
 // Move is a reassignment in progress.
 type Move struct {
-	Topic     string  `json:"topic"`
-	Partition int32   `json:"partition"`
-	Replicas  []int32 `json:"replicas"`
-	Adding    []int32 `json:"adding"`
-	Removing  []int32 `json:"removing"`
-	Bytes     Int64   `json:"bytes" doc:"Bytes to copy to each new replica; -1 if unknown."`
-	Copied    Int64   `json:"copied" doc:"Bytes copied by the slowest new replica; -1 if unknown."`
-	Done      float64 `json:"done" doc:"Progress, from 0 to 1."`
+	Topic     string         `json:"topic"`
+	Partition int32          `json:"partition"`
+	Replicas  []int32        `json:"replicas"`
+	Adding    []int32        `json:"adding"`
+	Removing  []int32        `json:"removing"`
+	Bytes     jsontype.Int64 `json:"bytes" doc:"Bytes to copy to each new replica; -1 if unknown."`
+	Copied    jsontype.Int64 `json:"copied" doc:"Bytes copied by the slowest new replica; -1 if unknown."`
+	Done      float64        `json:"done" doc:"Progress, from 0 to 1."`
 }
 
 // PlanQuery selects the topics to reassign and the brokers to use.
@@ -27,9 +29,9 @@ type PlanQuery struct {
 
 // Plan is a proposed reassignment.
 type Plan struct {
-	Partitions []PlannedMove `json:"partitions" doc:"Only the partitions whose assignment changes."`
-	MovedBytes Int64         `json:"movedBytes" doc:"Total bytes to copy; -1 if unknown."`
-	JSON       string        `json:"json" doc:"The plan in the JSON format of kafka-reassign-partitions."`
+	Partitions []PlannedMove  `json:"partitions" doc:"Only the partitions whose assignment changes."`
+	MovedBytes jsontype.Int64 `json:"movedBytes" doc:"Total bytes to copy; -1 if unknown."`
+	JSON       string         `json:"json" doc:"The plan in the JSON format of kafka-reassign-partitions."`
 }
 
 // PlannedMove is the old and new assignment of a partition.
@@ -42,19 +44,19 @@ type PlannedMove struct {
 
 // Reassign starts reassignments. An empty list of replicas cancels the one in progress.
 type Reassign struct {
-	Partitions []NewReplicas `json:"partitions"`
-	Throttle   Int64         `json:"throttle,omitempty" doc:"Replication throttle per broker, in bytes per second. Default: none. It remains in effect until it is removed with changeThrottle."`
+	Partitions []NewReplicas  `json:"partitions"`
+	Throttle   jsontype.Int64 `json:"throttle,omitempty" doc:"Replication throttle per broker, in bytes per second. Default: none. It remains in effect until it is removed with changeThrottle."`
 }
 
 // Throttle is the current reassignment throttle.
 type Throttle struct {
-	BytesPerSecond Int64   `json:"bytesPerSecond" doc:"Lowest throttle of any broker; -1 if none is set."`
-	Brokers        []int32 `json:"brokers" doc:"The brokers that have a throttle."`
+	BytesPerSecond jsontype.Int64 `json:"bytesPerSecond" doc:"Lowest throttle of any broker; -1 if none is set."`
+	Brokers        []int32        `json:"brokers" doc:"The brokers that have a throttle."`
 }
 
 // NewThrottle changes the reassignment throttle.
 type NewThrottle struct {
-	BytesPerSecond Int64 `json:"bytesPerSecond" doc:"0 removes the throttle."`
+	BytesPerSecond jsontype.Int64 `json:"bytesPerSecond" doc:"0 removes the throttle."`
 }
 
 // NewReplicas is the new assignment of a partition.
@@ -66,6 +68,6 @@ type NewReplicas struct {
 
 // Reassigned contains the result for each partition.
 type Reassigned struct {
-	Done
+	jsontype.Done
 	Partitions []PartitionResult `json:"partitions"`
 }

@@ -1,5 +1,7 @@
 package view
 
+import "github.com/brolga-io/brolga/internal/jsontype"
+
 // SchemaRegistry describes the schema registry of a cluster.
 type SchemaRegistry struct {
 	Configured    bool          `json:"configured" doc:"If false, all other fields are absent."`
@@ -124,7 +126,7 @@ type NewSchema struct {
 
 // Registered is the result of registering a schema.
 type Registered struct {
-	Done
+	jsontype.Done
 	ID       int      `json:"id,omitempty" doc:"Absent in the dry run of a new version."`
 	Version  int      `json:"version,omitempty"`
 	Existing bool     `json:"existing,omitempty" doc:"Whether the subject already had this schema."`

@@ -1,5 +1,7 @@
 package view
 
+import "github.com/brolga-io/brolga/internal/jsontype"
+
 // StorageQuery selects the replicas that Storage lists.
 type StorageQuery struct {
 	Topic string `json:"topic,omitempty" doc:"List all replicas of this topic. By default, only replicas with a problem are listed."`
@@ -12,7 +14,7 @@ type Storage struct {
 	Brokers     []StorageBroker  `json:"brokers"`
 	Topics      []StorageTopic   `json:"topics"`
 	Replicas    []StorageReplica `json:"replicas" doc:"At most 10,000."`
-	Collected   Millis           `json:"collected,omitempty" doc:"When garbage collection last completed."`
+	Collected   jsontype.Millis  `json:"collected,omitempty" doc:"When garbage collection last completed."`
 }
 
 // StorageBroker is a broker's connection to the object store.
@@ -25,10 +27,10 @@ type StorageBroker struct {
 
 // StorageSizes are the sizes of tiered partitions. Records that are uploaded but not yet evicted count as both local and remote.
 type StorageSizes struct {
-	LocalBytes  Int64 `json:"localBytes" doc:"Of one replica."`
-	RemoteBytes Int64 `json:"remoteBytes"`
-	LagBytes    Int64 `json:"lagBytes" doc:"The size of the segments that are due for upload."`
-	LagMs       Int64 `json:"lagMs" doc:"How long the oldest of them has been waiting."`
+	LocalBytes  jsontype.Int64 `json:"localBytes" doc:"Of one replica."`
+	RemoteBytes jsontype.Int64 `json:"remoteBytes"`
+	LagBytes    jsontype.Int64 `json:"lagBytes" doc:"The size of the segments that are due for upload."`
+	LagMs       jsontype.Int64 `json:"lagMs" doc:"How long the oldest of them has been waiting."`
 }
 
 // StorageTopic is a tiered topic, as reported by its leaders.
@@ -40,14 +42,14 @@ type StorageTopic struct {
 
 // StorageReplica is a replica of a tiered partition.
 type StorageReplica struct {
-	Topic            string       `json:"topic"`
-	Partition        int32        `json:"partition"`
-	Broker           int32        `json:"broker"`
-	Leader           bool         `json:"leader"`
-	StartOffset      Int64        `json:"startOffset"`
-	LocalStartOffset Int64        `json:"localStartOffset"`
-	RemoteEndOffset  Int64        `json:"remoteEndOffset"`
-	EndOffset        Int64        `json:"endOffset"`
-	Sizes            StorageSizes `json:"sizes"`
-	Problem          string       `json:"problem,omitempty"`
+	Topic            string         `json:"topic"`
+	Partition        int32          `json:"partition"`
+	Broker           int32          `json:"broker"`
+	Leader           bool           `json:"leader"`
+	StartOffset      jsontype.Int64 `json:"startOffset"`
+	LocalStartOffset jsontype.Int64 `json:"localStartOffset"`
+	RemoteEndOffset  jsontype.Int64 `json:"remoteEndOffset"`
+	EndOffset        jsontype.Int64 `json:"endOffset"`
+	Sizes            StorageSizes   `json:"sizes"`
+	Problem          string         `json:"problem,omitempty"`
 }

@@ -1,17 +1,22 @@
 package view
 
-import "encoding/json"
+import (
+	"encoding/json"
+
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
+)
 
 // StreamEvent is the payload of a server-sent event on the push channel. The event ID equals Seq. Exactly one of the
 // other fields is set.
 type StreamEvent struct {
-	Seq      Int64        `json:"seq"`
-	Hello    *StreamHello `json:"hello,omitempty" doc:"Always the first event."`
-	Snapshot *Snapshot    `json:"snapshot,omitempty"`
-	Delta    *Delta       `json:"delta,omitempty"`
-	Dropped  *Dropped     `json:"dropped,omitempty"`
-	Tail     *TailPush    `json:"tail,omitempty"`
-	Error    *SubError    `json:"error,omitempty"`
+	Seq      jsontype.Int64 `json:"seq"`
+	Hello    *StreamHello   `json:"hello,omitempty" doc:"Always the first event."`
+	Snapshot *Snapshot      `json:"snapshot,omitempty"`
+	Delta    *Delta         `json:"delta,omitempty"`
+	Dropped  *Dropped       `json:"dropped,omitempty"`
+	Tail     *TailPush      `json:"tail,omitempty"`
+	Error    *SubError      `json:"error,omitempty"`
 }
 
 // TailPush is an event of a tail that shares a stream.
@@ -47,13 +52,13 @@ type Op struct {
 
 // Dropped notifies a slow client that it has missed updates.
 type Dropped struct {
-	Events Int64 `json:"events" doc:"Number of updates missed since the stream was opened."`
+	Events jsontype.Int64 `json:"events" doc:"Number of updates missed since the stream was opened."`
 }
 
 // SubError reports why a subscription currently has no data. The server retries automatically.
 type SubError struct {
-	Sub     string  `json:"sub"`
-	Problem Problem `json:"problem"`
+	Sub     string          `json:"sub"`
+	Problem failure.Problem `json:"problem"`
 }
 
 // Subscribe changes the subscriptions of a stream.
@@ -89,7 +94,7 @@ type Subscription struct {
 	Topic        string            `json:"topic,omitempty" doc:"Used if kind is topic or topicGroups."`
 	Group        string            `json:"group,omitempty" doc:"Used if kind is group."`
 	Broker       *int32            `json:"broker,omitempty" doc:"Used if kind is broker."`
-	Producer     *Int64            `json:"producer,omitempty" doc:"Used if kind is transaction."`
+	Producer     *jsontype.Int64   `json:"producer,omitempty" doc:"Used if kind is transaction."`
 	Topics       *TopicQuery       `json:"topics,omitempty" doc:"Used if kind is topics."`
 	Groups       *GroupQuery       `json:"groups,omitempty" doc:"Used if kind is groups or topicGroups."`
 	Transactions *TransactionQuery `json:"transactions,omitempty" doc:"Used if kind is transactions."`

@@ -1,5 +1,7 @@
 package view
 
+import "github.com/brolga-io/brolga/internal/jsontype"
+
 // TelemetryQuery selects the clients of a Telemetry.
 type TelemetryQuery struct {
 	Search string `json:"q,omitempty" doc:"Text that the client ID, instance ID, software, address or principal must contain."`
@@ -25,18 +27,18 @@ type MetricsSubscription struct {
 
 // TelemetryClient is a client instance that has a subscription.
 type TelemetryClient struct {
-	Broker          int32  `json:"broker" doc:"The broker that received the last push."`
-	Principal       string `json:"principal"`
-	Address         string `json:"address"`
-	InstanceID      string `json:"instanceId"`
-	ClientID        string `json:"clientId"`
-	SoftwareName    string `json:"softwareName"`
-	SoftwareVersion string `json:"softwareVersion"`
-	IntervalMs      int32  `json:"intervalMs"`
-	Pushed          Millis `json:"pushed" doc:"The time of the last push, or 0."`
-	Series          int    `json:"series"`
-	Dropped         int    `json:"dropped" doc:"The data points of the last push that exceeded a limit or have an unsupported type."`
-	Terminated      bool   `json:"terminated" doc:"The client has shut down."`
+	Broker          int32           `json:"broker" doc:"The broker that received the last push."`
+	Principal       string          `json:"principal"`
+	Address         string          `json:"address"`
+	InstanceID      string          `json:"instanceId"`
+	ClientID        string          `json:"clientId"`
+	SoftwareName    string          `json:"softwareName"`
+	SoftwareVersion string          `json:"softwareVersion"`
+	IntervalMs      int32           `json:"intervalMs"`
+	Pushed          jsontype.Millis `json:"pushed" doc:"The time of the last push, or 0."`
+	Series          int             `json:"series"`
+	Dropped         int             `json:"dropped" doc:"The data points of the last push that exceeded a limit or have an unsupported type."`
+	Terminated      bool            `json:"terminated" doc:"The client has shut down."`
 }
 
 // ClientSeriesQuery identifies a TelemetryClient.

@@ -1,5 +1,7 @@
 package view
 
+import "github.com/brolga-io/brolga/internal/jsontype"
+
 // TopicQuery selects a page of topics.
 type TopicQuery struct {
 	Search   string    `json:"q,omitempty" doc:"Case-insensitive substring of the name. If there are several words, all must match."`
@@ -21,29 +23,29 @@ func (TopicSort) Values() []string {
 
 // TopicPage is a page of topics.
 type TopicPage struct {
-	Topics  []TopicRow `json:"topics"`
-	Total   int        `json:"total" doc:"Number of topics in the cluster. Internal topics are counted only if internal is set."`
-	Matched int        `json:"matched" doc:"Number of topics that match the query."`
-	AsOf    Millis     `json:"asOf"`
+	Topics  []TopicRow      `json:"topics"`
+	Total   int             `json:"total" doc:"Number of topics in the cluster. Internal topics are counted only if internal is set."`
+	Matched int             `json:"matched" doc:"Number of topics that match the query."`
+	AsOf    jsontype.Millis `json:"asOf"`
 }
 
 // TopicRow is a topic in the list.
 type TopicRow struct {
-	Name              string  `json:"name"`
-	Internal          bool    `json:"internal"`
-	Partitions        int     `json:"partitions"`
-	ReplicationFactor int     `json:"replicationFactor"`
-	UnderReplicated   int     `json:"underReplicated"`
-	Offline           int     `json:"offline"`
-	Records           Int64   `json:"records" doc:"Sum of end offset minus start offset over all partitions; -1 if unknown."`
-	Exact             bool    `json:"exact" doc:"Whether records is the exact number, because the topic is not compacted and has no transaction markers."`
-	Bytes             Int64   `json:"bytes" doc:"Disk usage of all replicas; -1 if unknown."`
-	In                float64 `json:"in" doc:"Records written per second; -1 if unknown."`
-	Groups            int     `json:"groups" doc:"Number of groups with committed offsets in the topic."`
-	Lag               Int64   `json:"lag" doc:"Largest lag of any group; -1 if there are no groups."`
-	CleanupPolicy     string  `json:"cleanupPolicy,omitempty"`
+	Name              string         `json:"name"`
+	Internal          bool           `json:"internal"`
+	Partitions        int            `json:"partitions"`
+	ReplicationFactor int            `json:"replicationFactor"`
+	UnderReplicated   int            `json:"underReplicated"`
+	Offline           int            `json:"offline"`
+	Records           jsontype.Int64 `json:"records" doc:"Sum of end offset minus start offset over all partitions; -1 if unknown."`
+	Exact             bool           `json:"exact" doc:"Whether records is the exact number, because the topic is not compacted and has no transaction markers."`
+	Bytes             jsontype.Int64 `json:"bytes" doc:"Disk usage of all replicas; -1 if unknown."`
+	In                float64        `json:"in" doc:"Records written per second; -1 if unknown."`
+	Groups            int            `json:"groups" doc:"Number of groups with committed offsets in the topic."`
+	Lag               jsontype.Int64 `json:"lag" doc:"Largest lag of any group; -1 if there are no groups."`
+	CleanupPolicy     string         `json:"cleanupPolicy,omitempty"`
 
-	StaleSince *Millis `json:"staleSince,omitempty" doc:"Set if the offsets are outdated: the time of the last sample, or 0 if there is none."`
+	StaleSince *jsontype.Millis `json:"staleSince,omitempty" doc:"Set if the offsets are outdated: the time of the last sample, or 0 if there is none."`
 }
 
 // NewTopic is a topic to be created.
@@ -91,7 +93,7 @@ func (TopicAction) Values() []string { return []string{"delete", "purge", "confi
 
 // BulkResult contains the result for each topic or group.
 type BulkResult struct {
-	Done
+	jsontype.Done
 	Results []ItemResult `json:"results"`
 }
 
@@ -105,11 +107,11 @@ type ItemResult struct {
 // Topic is a topic with all details.
 type Topic struct {
 	TopicRow
-	ID               string      `json:"id"`
-	Tiered           bool        `json:"tiered" doc:"remote.storage.enable; false if unknown."`
-	MinISR           int         `json:"minIsr" doc:"min.insync.replicas; 0 if unknown."`
-	PartitionList    []Partition `json:"partitionList"`
-	GroupNames       []string    `json:"groupNames"`
-	DeletionDisabled bool        `json:"deletionDisabled" doc:"Whether topic deletion is disabled on the brokers."`
-	AsOf             Millis      `json:"asOf"`
+	ID               string          `json:"id"`
+	Tiered           bool            `json:"tiered" doc:"remote.storage.enable; false if unknown."`
+	MinISR           int             `json:"minIsr" doc:"min.insync.replicas; 0 if unknown."`
+	PartitionList    []Partition     `json:"partitionList"`
+	GroupNames       []string        `json:"groupNames"`
+	DeletionDisabled bool            `json:"deletionDisabled" doc:"Whether topic deletion is disabled on the brokers."`
+	AsOf             jsontype.Millis `json:"asOf"`
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // Timeouts for starting and stopping a broker.
@@ -52,7 +53,7 @@ type broker struct {
 func (b *broker) view() view.LabBroker {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	v := view.LabBroker{ID: b.id, State: b.state, Address: b.address, Since: view.Millis(b.since.UnixMilli())}
+	v := view.LabBroker{ID: b.id, State: b.state, Address: b.address, Since: jsontype.Millis(b.since.UnixMilli())}
 	if b.cmd != nil {
 		v.PID = b.cmd.Process.Pid
 	}

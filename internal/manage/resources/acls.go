@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // ACLs returns all ACLs. Without an authorizer, the error is kerr.SecurityDisabled.
@@ -28,7 +29,7 @@ func (c Cluster) ACLs(ctx context.Context) (all []auth.ACL, _ error) {
 			})
 		}
 	}
-	return all, BrokerError(resp.ErrorCode, resp.ErrorMessage)
+	return all, failure.BrokerError(resp.ErrorCode, resp.ErrorMessage)
 }
 
 // CreateACLs creates ACLs in one request. It returns those that it has created, and the first error.
@@ -46,7 +47,7 @@ func (c Cluster) CreateACLs(ctx context.Context, acls []auth.ACL) (created []aut
 		return nil, cmp.Or(err, errOmitted)
 	}
 	for i, r := range resp.Results {
-		err = cmp.Or(err, BrokerError(r.ErrorCode, r.ErrorMessage))
+		err = cmp.Or(err, failure.BrokerError(r.ErrorCode, r.ErrorMessage))
 		if r.ErrorCode == 0 {
 			created = append(created, acls[i])
 		}
@@ -70,9 +71,9 @@ func (c Cluster) DeleteACLs(ctx context.Context, acls []auth.ACL) (deleted []aut
 		return nil, cmp.Or(err, errOmitted)
 	}
 	for i, r := range resp.Results {
-		err = cmp.Or(err, BrokerError(r.ErrorCode, r.ErrorMessage))
+		err = cmp.Or(err, failure.BrokerError(r.ErrorCode, r.ErrorMessage))
 		for _, match := range r.MatchingACLs {
-			err = cmp.Or(err, BrokerError(match.ErrorCode, match.ErrorMessage))
+			err = cmp.Or(err, failure.BrokerError(match.ErrorCode, match.ErrorMessage))
 			if match.ErrorCode == 0 {
 				deleted = append(deleted, acls[i])
 			}

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // Configs holds the configs of a topic or a broker.
@@ -40,7 +42,7 @@ func describeConfigs(ctx context.Context, c kmsg.Requestor, kind kmsg.ConfigReso
 			return nil, cmp.Or(err, errOmitted)
 		}
 		for _, r := range resp.Resources {
-			if err := BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
+			if err := failure.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
 				return nil, fmt.Errorf("failed to describe the configs of %s: %w", cmp.Or(r.ResourceName, "the cluster"), err)
 			}
 			set := Configs{Dynamic: map[string]string{}, Effective: map[string]string{}}
@@ -73,7 +75,7 @@ func (c Cluster) ConfiguredGroups(ctx context.Context) (names []string, _ error)
 		names = append(names, r.Name)
 	}
 	slices.Sort(names)
-	return names, BrokerError(resp.ErrorCode, nil)
+	return names, failure.BrokerError(resp.ErrorCode, nil)
 }
 
 // ConfigChange is one atomic change of the configs of a resource. The broker "" stands for the cluster-wide defaults.
@@ -98,7 +100,7 @@ func (c Cluster) AlterConfigs(ctx context.Context, change ConfigChange, dryRun b
 	if err != nil || len(resp.Resources) != 1 {
 		return nil, cmp.Or(err, errOmitted)
 	}
-	if err := BrokerError(resp.Resources[0].ErrorCode, resp.Resources[0].ErrorMessage); err != nil || !dryRun {
+	if err := failure.BrokerError(resp.Resources[0].ErrorCode, resp.Resources[0].ErrorMessage); err != nil || !dryRun {
 		return nil, err
 	}
 	return c.ConfigRisks(ctx, change)

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // AlterQuota sets and removes limits of one entity. A dry run returns the risks.
@@ -23,5 +25,5 @@ func (c Cluster) AlterQuota(ctx context.Context, entry kadm.AlterClientQuotaEntr
 	if dryRun && slices.ContainsFunc(entry.Ops, func(op kadm.AlterClientQuotaOp) bool { return op.Remove }) {
 		risks = Risks{"the removed limits will no longer apply"}
 	}
-	return risks, WithMessage(results[0].Err, results[0].ErrMessage)
+	return risks, failure.WithMessage(results[0].Err, results[0].ErrMessage)
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // RiskTopicDeletion is the risk of DeleteTopics.
@@ -33,7 +35,7 @@ func (c Cluster) CreateTopic(ctx context.Context, t NewTopic, dryRun bool) (crea
 	if err != nil || len(resp.Topics) != 1 {
 		return created, cmp.Or(err, errOmitted)
 	}
-	return resp.Topics[0], BrokerError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
+	return resp.Topics[0], failure.BrokerError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
 }
 
 // AddPartitions increases the partition count of a topic to total.
@@ -44,7 +46,7 @@ func (c Cluster) AddPartitions(ctx context.Context, topic string, total int32, d
 	if err != nil || len(resp.Topics) != 1 {
 		return cmp.Or(err, errOmitted)
 	}
-	return BrokerError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
+	return failure.BrokerError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
 }
 
 // DeleteTopics deletes topics in one request, and returns the result of each by name. A topic with an entry in ids is deleted by
@@ -71,7 +73,7 @@ func (c Cluster) DeleteTopics(ctx context.Context, names []string, ids map[strin
 		if r.Topic != nil && *r.Topic != "" {
 			name = *r.Topic
 		}
-		results[name] = BrokerError(r.ErrorCode, r.ErrorMessage)
+		results[name] = failure.BrokerError(r.ErrorCode, r.ErrorMessage)
 	}
 	return results, nil
 }

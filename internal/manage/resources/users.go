@@ -14,6 +14,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // The risks of deleting a user that the caller or the cluster needs.
@@ -33,10 +34,10 @@ func (c Cluster) Users(ctx context.Context) (map[string]map[kadm.ScramMechanism]
 	if err != nil {
 		return nil, err
 	}
-	err = BrokerError(resp.ErrorCode, resp.ErrorMessage)
+	err = failure.BrokerError(resp.ErrorCode, resp.ErrorMessage)
 	all := map[string]map[kadm.ScramMechanism]int32{}
 	for _, result := range resp.Results {
-		err = cmp.Or(err, BrokerError(result.ErrorCode, result.ErrorMessage))
+		err = cmp.Or(err, failure.BrokerError(result.ErrorCode, result.ErrorMessage))
 		all[result.User] = map[kadm.ScramMechanism]int32{}
 		for _, info := range result.CredentialInfos {
 			all[result.User][kadm.ScramMechanism(info.Mechanism)] = info.Iterations
@@ -63,7 +64,7 @@ func (c Cluster) alterUser(ctx context.Context, user string, deletions []kadm.De
 	if !found {
 		return cmp.Or(err, errOmitted)
 	}
-	return WithMessage(result.Err, result.ErrMessage)
+	return failure.WithMessage(result.Err, result.ErrMessage)
 }
 
 // UserDeletionRisks returns the risks of deleting the credentials of a user for some mechanisms.

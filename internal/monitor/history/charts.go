@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // Unknown marks a value that could not be measured. Charts show it as a gap.
@@ -23,8 +23,8 @@ const (
 
 // Samples are kept as they are for recentPeriod, and are then merged into one per mergedStep.
 const (
-	recentPeriod view.Millis = 60 * 60 * 1000
-	mergedStep   view.Millis = 60 * 1000
+	recentPeriod jsontype.Millis = 60 * 60 * 1000
+	mergedStep   jsontype.Millis = 60 * 1000
 )
 
 // Sample is the state of a cluster at one time. Rates are averages since the previous sample.
@@ -82,7 +82,7 @@ type row struct {
 
 // point is a stored sample. Its rows are immutable and sorted by ID. Consecutive points share equal rows.
 type point struct {
-	since, at      view.Millis
+	since, at      jsontype.Millis
 	known          Known
 	brokers        BrokerValues
 	topics, groups []row
@@ -90,7 +90,7 @@ type point struct {
 
 type series struct {
 	key      seriesKey
-	lastSeen view.Millis
+	lastSeen jsontype.Millis
 }
 
 type charts struct {
@@ -154,7 +154,7 @@ func appendPoint(list []point, p point) []point {
 }
 
 // intern replaces names by IDs.
-func (c *charts) intern(named []namedRow, now view.Millis) []row {
+func (c *charts) intern(named []namedRow, now jsontype.Millis) []row {
 	rows := make([]row, len(named))
 	if len(named) > maxRows {
 		slices.SortStableFunc(named, func(a, b namedRow) int { return compareRows(a.row, b.row) })
@@ -201,7 +201,7 @@ func sum[T float32 | float64](a, b T) T {
 }
 
 // idOf returns the ID of a series, or 0 if it cannot have one.
-func (c *charts) idOf(key seriesKey, now view.Millis) seriesID {
+func (c *charts) idOf(key seriesKey, now jsontype.Millis) seriesID {
 	if c.ids == nil {
 		c.ids, c.series = map[seriesKey]seriesID{}, make([]series, 1)
 	}
@@ -222,7 +222,7 @@ func (c *charts) idOf(key seriesKey, now view.Millis) seriesID {
 }
 
 // compact merges old points, and drops expired points and the series that only they refer to.
-func (c *charts) compact(now view.Millis) {
+func (c *charts) compact(now jsontype.Millis) {
 	for c.recent[0].at/mergedStep < (now-recentPeriod)/mergedStep || len(c.recent) > maxRecentPoints {
 		n, first := 1, c.recent[0]
 		for n < len(c.recent)-1 && c.recent[n].at/mergedStep == first.at/mergedStep &&
@@ -233,7 +233,7 @@ func (c *charts) compact(now view.Millis) {
 		c.recent = slices.Delete(c.recent, 0, n)
 	}
 	n := 0
-	for n < len(c.merged) && (c.merged[n].at < now-view.Millis(Retention.Milliseconds()) || len(c.merged)-n > maxMergedPoints) {
+	for n < len(c.merged) && (c.merged[n].at < now-jsontype.Millis(Retention.Milliseconds()) || len(c.merged)-n > maxMergedPoints) {
 		n++
 	}
 	if n == 0 {

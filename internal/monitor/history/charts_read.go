@@ -5,15 +5,18 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // maxSampleAge is the age of the newest point at which a chart ends in a gap.
-const maxSampleAge view.Millis = 150 * 1000
+const maxSampleAge jsontype.Millis = 150 * 1000
 
 // walk calls visit for each point of a period, and for an unknown point wherever collection was interrupted.
 func (c *charts) walk(now time.Time, period time.Duration, visit func(*point)) {
-	gap := func(at view.Millis) { visit(&point{at: at, brokers: BrokerValues{Unknown, Unknown, Unknown, Unknown}}) }
-	from, previous := millis(now.Add(-period)), view.Millis(0)
+	gap := func(at jsontype.Millis) {
+		visit(&point{at: at, brokers: BrokerValues{Unknown, Unknown, Unknown, Unknown}})
+	}
+	from, previous := millis(now.Add(-period)), jsontype.Millis(0)
 	for _, list := range [][]point{c.merged, c.recent} {
 		for i := range list {
 			p := &list[i]
@@ -86,7 +89,7 @@ func (s *Store) Groups(v *Viewer, now time.Time, period time.Duration, names ...
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	type chart struct {
-		times                   []view.Millis
+		times                   []jsontype.Millis
 		lag, committed, members []float64
 		current                 GroupValues
 		present                 bool

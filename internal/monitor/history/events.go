@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -23,13 +24,13 @@ const (
 const (
 	// causeWindow is how long changes are attributed to a broker that went offline or came online. Replicas leave
 	// the ISR after replica.lag.time.max.ms, and preferred leaders return up to five minutes later.
-	causeWindow view.Millis = 6 * 60 * 1000
+	causeWindow jsontype.Millis = 6 * 60 * 1000
 	// similarWindow is how long similar partition changes without a known cause are merged.
-	similarWindow view.Millis = 30 * 1000
+	similarWindow jsontype.Millis = 30 * 1000
 	// rebalanceWindow is how long the membership changes of a group are merged.
-	rebalanceWindow view.Millis = 60 * 1000
+	rebalanceWindow jsontype.Millis = 60 * 1000
 	// attributionWindow is the longest time between a change in the console and its observation.
-	attributionWindow view.Millis = 30 * 1000
+	attributionWindow jsontype.Millis = 30 * 1000
 )
 
 // Change is a type of change that the collector observes.
@@ -94,8 +95,8 @@ func (c *cause) isBroker() bool {
 
 type eventLog struct {
 	all     []*event // oldest first
-	lastID  view.Int64
-	removed []view.Int64 // merged into other events, but still in the file
+	lastID  jsontype.Int64
+	removed []jsontype.Int64 // merged into other events, but still in the file
 	pending map[subject]attribution
 }
 
@@ -107,7 +108,7 @@ type subject struct {
 
 type attribution struct {
 	author Author
-	at     view.Millis
+	at     jsontype.Millis
 }
 
 // Batch collects the differences between two snapshots of a cluster.
@@ -241,7 +242,7 @@ func (s *Store) Attribute(at time.Time, author Author, change Change, names []st
 	s.notify()
 }
 
-func (l *eventLog) takeAuthor(of subject, now view.Millis) *Author {
+func (l *eventLog) takeAuthor(of subject, now jsontype.Millis) *Author {
 	a, ok := l.pending[of]
 	delete(l.pending, of)
 	if !ok || a.at < now-attributionWindow {
@@ -256,7 +257,7 @@ func (l *eventLog) add(e *event) {
 		e.Group, e.Restricted = unnamed, true
 	}
 	e.Sentence = wording.Clip(e.Sentence, maxSentenceBytes)
-	l.lastID = max(l.lastID+1, view.Int64(e.At))
+	l.lastID = max(l.lastID+1, jsontype.Int64(e.At))
 	e.ID = l.lastID
 	l.all = append(l.all, e)
 }
@@ -271,8 +272,8 @@ func (l *eventLog) remove(e *event) {
 func (e *event) weight() int { return len(e.Counts) + len(e.Details) }
 
 // trim enforces the retention and the size limits. Routine events are dropped first, so that they cannot displace an incident.
-func (l *eventLog) trim(now view.Millis) {
-	l.all = slices.DeleteFunc(l.all, func(e *event) bool { return e.At < now-view.Millis(Retention.Milliseconds()) })
+func (l *eventLog) trim(now jsontype.Millis) {
+	l.all = slices.DeleteFunc(l.all, func(e *event) bool { return e.At < now-jsontype.Millis(Retention.Milliseconds()) })
 	n, weight := len(l.all), 0
 	for _, e := range l.all {
 		weight += e.weight()
@@ -348,7 +349,7 @@ type eventKey struct {
 }
 
 // eventOf returns the event that an effect belongs to, and creates it if necessary. found caches the lookups of a batch.
-func (l *eventLog) eventOf(e Effect, now view.Millis, found map[eventKey]*event) *event {
+func (l *eventLog) eventOf(e Effect, now jsontype.Millis, found map[eventKey]*event) *event {
 	similar := eventKey{cause: cause{e.Change, e.From}}
 	var author *Author
 	var causes []cause
@@ -383,7 +384,7 @@ func (l *eventLog) eventOf(e Effect, now view.Millis, found map[eventKey]*event)
 }
 
 // latest returns the most recent event with a cause, or nil if further effects no longer belong to it.
-func (l *eventLog) latest(c cause, now view.Millis) *event {
+func (l *eventLog) latest(c cause, now jsontype.Millis) *event {
 	window := similarWindow
 	if c.isBroker() {
 		window = causeWindow

@@ -15,7 +15,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // A file has one record per line: the CRC-32 of a JSON object in hex, a space, and the object. The first record is the
@@ -25,7 +25,7 @@ type record struct {
 	Series  map[uint32]seriesKey `json:"series,omitempty"` // numbers are never reused within a file
 	Point   *pointRecord         `json:"point,omitempty"`
 	Event   *event               `json:"event,omitempty"`
-	Removed []view.Int64         `json:"removed,omitempty"`
+	Removed []jsontype.Int64     `json:"removed,omitempty"`
 }
 
 type header struct {
@@ -34,12 +34,12 @@ type header struct {
 }
 
 type pointRecord struct {
-	Since   view.Millis  `json:"since"`
-	At      view.Millis  `json:"at"`
-	Known   Known        `json:"known"`
-	Brokers BrokerValues `json:"brokers"`
-	Topics  []byte       `json:"topics,omitempty"` // rows of rowBytes each
-	Groups  []byte       `json:"groups,omitempty"`
+	Since   jsontype.Millis `json:"since"`
+	At      jsontype.Millis `json:"at"`
+	Known   Known           `json:"known"`
+	Brokers BrokerValues    `json:"brokers"`
+	Topics  []byte          `json:"topics,omitempty"` // rows of rowBytes each
+	Groups  []byte          `json:"groups,omitempty"`
 }
 
 const (
@@ -56,7 +56,7 @@ type changes struct {
 	series  []series
 	points  []point
 	events  []*event
-	removed []view.Int64
+	removed []jsontype.Int64
 }
 
 // takeChanges returns everything or only what is unsaved, and marks it as saved.
@@ -141,7 +141,7 @@ func (e *encoder) encodeRows(rows []row, series []series, added map[uint32]serie
 func (s *Store) decode(r io.Reader, now time.Time) (damaged int, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	keys, events := map[uint32]seriesKey{}, map[view.Int64]*event{}
+	keys, events := map[uint32]seriesKey{}, map[jsontype.Int64]*event{}
 	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, maxLineBytes)
 	for first := true; lines.Scan(); first = false {

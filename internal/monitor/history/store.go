@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/sched"
 )
 
@@ -89,4 +89,4 @@ func (s *Store) notify() {
 	sched.Notify(s.changed)
 }
 
-func millis(t time.Time) view.Millis { return view.Millis(t.UnixMilli()) }
+func millis(t time.Time) jsontype.Millis { return jsontype.Millis(t.UnixMilli()) }

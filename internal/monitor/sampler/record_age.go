@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 )
 
@@ -24,8 +24,8 @@ const maxAges = 5000
 
 // RecordAges returns the age of the record at the given offset of each partition. It omits those that cannot be fetched
 // within a second.
-func (k *Cluster) RecordAges(ctx context.Context, want map[TopicPartition]int64) map[TopicPartition]view.Millis {
-	found := map[TopicPartition]view.Millis{}
+func (k *Cluster) RecordAges(ctx context.Context, want map[TopicPartition]int64) map[TopicPartition]jsontype.Millis {
+	found := map[TopicPartition]jsontype.Millis{}
 	now := k.Now().UnixMilli()
 	byTopic := map[string][]rangeread.Position{}
 	k.timestampCache.mu.Lock()
@@ -34,7 +34,7 @@ func (k *Cluster) RecordAges(ctx context.Context, want map[TopicPartition]int64)
 	}
 	for p, offset := range want {
 		if at, ok := k.timestampCache.known[recordPosition{p, offset}]; ok {
-			found[p] = view.Millis(max(0, now-at))
+			found[p] = jsontype.Millis(max(0, now-at))
 			continue
 		}
 		byTopic[p.Topic] = append(byTopic[p.Topic], rangeread.Position{Partition: p.Partition, Offset: offset})
@@ -60,7 +60,7 @@ func (k *Cluster) RecordAges(ctx context.Context, want map[TopicPartition]int64)
 			}
 			at := got.Records[0].Timestamp.UnixMilli()
 			p := TopicPartition{topic, number}
-			found[p] = view.Millis(max(0, now-at))
+			found[p] = jsontype.Millis(max(0, now-at))
 			k.timestampCache.put(recordPosition{p, want[p]}, at)
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // maxResponseBytes limits the records in one response.
@@ -41,7 +43,7 @@ func (r *Reader) Poll(ctx context.Context, positions []Position) map[int32]Resul
 }
 
 func (at Position) failed(err error) Result {
-	return Result{Next: at.Offset, Err: &Error{Offset: at.Offset, Err: err}}
+	return Result{Next: at.Offset, Err: &failure.ReadError{Offset: at.Offset, Err: err}}
 }
 
 // pollLeader fetches from one broker. As long as some partitions advance, it repeats the request for those that got nothing,
@@ -57,7 +59,7 @@ func (r *Reader) pollLeader(ctx context.Context, broker kmsg.Requestor, position
 				all[at.Partition] = at.failed(err)
 			case errors.Is(all[at.Partition].Err, kerr.OffsetOutOfRange):
 				all[at.Partition] = r.outOfRange(ctx, broker, at)
-			case errors.Is(all[at.Partition].Err, ErrStalled):
+			case errors.Is(all[at.Partition].Err, failure.ErrStalled):
 				rest = append(rest, at)
 			}
 		}
@@ -86,9 +88,9 @@ func (r *Reader) fetch(ctx context.Context, broker kmsg.Requestor, positions []P
 	if err := kerr.ErrorForCode(resp.ErrorCode); err != nil {
 		return err
 	}
-	withheld := ErrStalled
+	withheld := failure.ErrStalled
 	if resp.ThrottleMillis > 0 {
-		withheld = ErrThrottled
+		withheld = failure.ErrThrottled
 	}
 	parts := map[int32]*kmsg.FetchResponseTopicPartition{}
 	for _, t := range resp.Topics {

@@ -12,41 +12,25 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/sched"
 )
 
-// Causes of a failed read, besides Kafka's error codes and network errors.
+// Causes of a failed read, besides Kafka's error codes, network errors, failure.ErrStalled and failure.ErrThrottled.
 var (
-	// ErrStalled indicates that the leader has not returned records that should exist.
-	ErrStalled = errors.New("the broker returned no records; the object store may be slow or unavailable")
-	// ErrThrottled indicates that the leader has withheld the records because of a quota.
-	ErrThrottled = errors.New("the broker is throttling this client because of a quota")
 	// ErrDeleted indicates that the records below Result.Next have been deleted. Reading can continue there.
 	ErrDeleted = errors.New("the records were deleted")
 	// ErrDiverged indicates that the log no longer has the record before the position (KIP-595).
 	ErrDiverged = errors.New("the log was truncated")
 )
-
-// Error is the failure to read at an offset.
-type Error struct {
-	Offset int64
-	Err    error
-}
-
-func (e *Error) Error() string {
-	return fmt.Sprintf("failed to read at offset %d: %v", e.Offset, e.Err)
-}
-func (e *Error) Unwrap() error { return e.Err }
 
 // Position is where to read in a partition.
 type Position struct {
@@ -65,7 +49,7 @@ type Epochs struct{ Leader, LastRecord int32 }
 type Result struct {
 	Records []*kgo.Record // within the range
 	Next    int64         // next offset to read; at most End
-	Err     error         // nil or an *Error
+	Err     error         // nil or a *failure.ReadError
 }
 
 // Topic locates the partitions of a topic.
@@ -116,9 +100,9 @@ func (r *Reader) Read(ctx context.Context, positions []Position) map[int32]Resul
 				all[at.Partition] = got // otherwise the earlier error has the cause
 			}
 			switch {
-			case errors.Is(got.Err, ErrThrottled):
+			case errors.Is(got.Err, failure.ErrThrottled):
 				deadline = began.Add(max(r.Patience, throttledPatience))
-			case errors.Is(got.Err, ErrStalled):
+			case errors.Is(got.Err, failure.ErrStalled):
 			case isTransient(got.Err):
 				moved = true
 			default:
@@ -154,10 +138,5 @@ func isTransient(err error) bool {
 	if err == nil || errors.Is(err, kerr.CorruptMessage) {
 		return false
 	}
-	return kerr.IsRetriable(err) || BrokerLost(err) || errors.Is(err, io.EOF) || errors.As(err, new(net.Error))
-}
-
-// BrokerLost reports whether a franz-go request failed because its connection broke or its broker has left the metadata.
-func BrokerLost(err error) bool {
-	return kgo.IsRetryableBrokerErr(err) || strings.HasSuffix(err.Error(), "unknown broker") // the library does not export this error
+	return kerr.IsRetriable(err) || failure.BrokerLost(err) || errors.Is(err, io.EOF) || errors.As(err, new(net.Error))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // step modifies the empty response of a partition whose log has the offsets 4 to 9.
@@ -94,15 +95,15 @@ func TestRangeIsCompleteOrFails(t *testing.T) {
 		"ends in a gap":        {steps: []step{records(4, 8), records(20), empty}},
 		"start was deleted":    {steps: []step{code(kerr.OffsetOutOfRange), records(4, 8, 10)}},
 		"leader change":        {steps: []step{records(4), hangUp, code(kerr.NotLeaderForPartition), lagging, records(8, 10)}, refreshes: 3},
-		"store never responds": {steps: []step{records(4), empty}, err: ErrStalled},
-		"always throttled":     {steps: []step{records(4), throttled}, err: ErrThrottled},
+		"store never responds": {steps: []step{records(4), empty}, err: failure.ErrStalled},
+		"always throttled":     {steps: []step{records(4), throttled}, err: failure.ErrThrottled},
 		"truncated":            {steps: []step{records(4), code(kerr.OffsetOutOfRange)}, err: kerr.OffsetOutOfRange},
 		"corrupt":              {steps: []step{records(4), code(kerr.CorruptMessage), records(8, 10)}, err: kerr.CorruptMessage},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			topic := &script{steps: c.steps}
 			got, err := (&Reader{Topic: topic, Patience: 5 * time.Second}).ReadAll(t.Context(), Position{End: 10})
-			failed, _ := errors.AsType[*Error](err)
+			failed, _ := errors.AsType[*failure.ReadError](err)
 			switch {
 			case !errors.Is(err, c.err) || err != nil && failed.Offset != 5 || topic.refreshes != c.refreshes:
 				t.Errorf("%s: %v after %d refreshes", name, err, topic.refreshes)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -53,7 +54,7 @@ func definitionOf(in view.SchemaText) (schemaclient.Definition, error) {
 // compatibility instead. The result has no command.
 func (r *Registry) Register(ctx context.Context, subject string, in view.NewSchema, dryRun bool) (view.Registered, error) {
 	d, err := definitionOf(in.SchemaText)
-	v := view.Registered{Done: view.Done{DryRun: dryRun}}
+	v := view.Registered{Done: jsontype.Done{DryRun: dryRun}}
 	if err != nil {
 		return v, err
 	}
@@ -143,8 +144,8 @@ func readableReasons(messages []string) (reasons []string, with string) {
 // subject's own config.
 func (r *Registry) SetCompatibility(
 	ctx context.Context, subject string, level view.Compatibility, dryRun bool,
-) (view.Done, Request, error) {
-	done, verb := view.Done{DryRun: dryRun}, tense(dryRun)
+) (jsontype.Done, Request, error) {
+	done, verb := jsontype.Done{DryRun: dryRun}, tense(dryRun)
 	body := map[string]view.Compatibility{"compatibility": level}
 	q := Request{Method: http.MethodPut, Path: schemaclient.SettingPath("config", subject), Body: body}
 	switch {
@@ -182,8 +183,8 @@ func tense(dryRun bool) string {
 }
 
 // Delete deletes a subject or one version. A permanent deletion is preceded by a soft one, as registries require.
-func (r *Registry) Delete(ctx context.Context, subject string, in view.SubjectDeletion, dryRun bool) (view.Done, error) {
-	done := view.Done{DryRun: dryRun}
+func (r *Registry) Delete(ctx context.Context, subject string, in view.SubjectDeletion, dryRun bool) (jsontype.Done, error) {
+	done := jsontype.Done{DryRun: dryRun}
 	s, err := r.Subject(ctx, subject)
 	if err != nil {
 		return done, err

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
@@ -60,7 +61,7 @@ func (c *Check) Result() view.SchemaCheckResult {
 	for _, p := range report.Problems {
 		problem := view.SchemaProblem{Reason: sentence(p.Reason), SchemaID: p.SchemaID, Count: p.Count}
 		for _, e := range p.Examples {
-			at := view.RecordRef{Partition: e.Partition, Offset: view.Int64(e.Offset)}
+			at := view.RecordRef{Partition: e.Partition, Offset: jsontype.Int64(e.Offset)}
 			problem.Examples = append(problem.Examples, view.UnreadableRecord{RecordRef: at, Data: e.Data})
 		}
 		v.Problems = append(v.Problems, problem)

@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 type offsetChange struct {
@@ -57,9 +58,9 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 			"brolga group reset-offsets billing --to-time 2h\n\n# Skip a record that the group is stuck on\n" +
 			"brolga group reset-offsets billing --topic orders:3 --skip-through 1297 --dead-letter-topic orders-dlq",
 		Run: action.Connected(func(c action.Call, args []string) (err error) {
-			in.To, in.Offset, in.Shift = targets[action.Given(c.Call, targetFlags...)[0]], (*view.Int64)(to), (*view.Int64)(shift)
+			in.To, in.Offset, in.Shift = targets[action.Given(c.Call, targetFlags...)[0]], (*jsontype.Int64)(to), (*jsontype.Int64)(shift)
 			if through != nil {
-				return skipRecords(c, args[0], in.Scope, view.Skip{Through: (*view.Int64)(through), DeadLetterTopic: deadLetters})
+				return skipRecords(c, args[0], in.Scope, view.Skip{Through: (*jsontype.Int64)(through), DeadLetterTopic: deadLetters})
 			}
 			if file != "" {
 				if in.Offsets, err = readOffsets(file); err != nil {
@@ -103,7 +104,7 @@ func readOffsets(path string) (plan []view.PlannedOffset, _ error) {
 		if badPartition != nil || badOffset != nil {
 			return nil, fmt.Errorf("invalid line %q in %s: expected topic,partition,offset", strings.Join(fields, ","), path)
 		}
-		plan = append(plan, view.PlannedOffset{Topic: fields[0], Partition: int32(partition), Offset: view.Int64(at)})
+		plan = append(plan, view.PlannedOffset{Topic: fields[0], Partition: int32(partition), Offset: jsontype.Int64(at)})
 	}
 	return plan, nil
 }
@@ -176,7 +177,7 @@ func deleteOffsets(c action.Call, group string, scope []view.TopicPartitions) er
 		committed[action.PartitionName(o.Topic, o.Partition)] = (*int64)(o.Committed)
 	}
 	return c.Execute("Delete these offsets of group "+group+"?", func(bool) (*action.Change, error) {
-		ch := action.ChangeOf(view.Done{}, "TOPIC", "PARTITION", "BEFORE", "AFTER")
+		ch := action.ChangeOf(jsontype.Done{}, "TOPIC", "PARTITION", "BEFORE", "AFTER")
 		for _, part := range scope {
 			result, err := c.Cluster.DeleteGroupOffsets(group, view.DeleteOffsets(part))
 			if err != nil {

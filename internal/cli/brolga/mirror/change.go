@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/native"
-	"github.com/brolga-io/brolga/internal/records/rangeread"
+	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -28,7 +28,7 @@ func (t *tool) change(operation string, arguments any) (*adminapi.MirrorResult, 
 	defer cancel()
 	for {
 		result, err := adminapi.ChangeMirror(ctx, conn.Client.Client, operation, arguments)
-		if err == nil || !errors.Is(err, wire.NotCoordinator) && !rangeread.BrokerLost(err) && !errors.As(err, new(net.Error)) {
+		if err == nil || !errors.Is(err, wire.NotCoordinator) && !failure.BrokerLost(err) && !errors.As(err, new(net.Error)) {
 			return result, err
 		}
 		if sched.Sleep(ctx, 250*time.Millisecond) != nil {

@@ -24,8 +24,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/manage/resources"
-	"github.com/brolga-io/brolga/internal/records/rangeread"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -90,7 +90,7 @@ func call[T any](c *cluster, action string, try func(context.Context) (T, error)
 	var last error
 	err := c.conn.Retry(action, func(ctx context.Context) error {
 		result, last = try(ctx)
-		if last != nil && rangeread.BrokerLost(last) {
+		if last != nil && failure.BrokerLost(last) {
 			return kerr.NetworkException
 		}
 		return last

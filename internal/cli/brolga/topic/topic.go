@@ -13,8 +13,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -157,7 +157,7 @@ func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 	}
 	var partitionRows, configRows [][]string
 	for _, p := range t.PartitionList {
-		v := partitionDetails{Partition: p.Partition, Leader: action.Known(view.Int64(p.Leader)), Error: p.Problem}
+		v := partitionDetails{Partition: p.Partition, Leader: action.Known(jsontype.Int64(p.Leader)), Error: p.Problem}
 		v.Start, v.End = action.Known(p.Start), action.Known(p.End)
 		for _, r := range p.Replicas {
 			v.Replicas = append(v.Replicas, r.Broker)

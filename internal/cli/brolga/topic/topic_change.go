@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 func topicCreate(env *process.Env) *cobra.Command {
@@ -189,7 +190,7 @@ func deleteRecords(c action.Call, topic string, in view.DeleteRecords, before *i
 	}
 	if before != nil {
 		for _, p := range in.Partitions {
-			in.Offsets = append(in.Offsets, view.BeforeOffset{Partition: p, Offset: view.Int64(*before)})
+			in.Offsets = append(in.Offsets, view.BeforeOffset{Partition: p, Offset: jsontype.Int64(*before)})
 		}
 	}
 	return c.Execute("Delete these records from topic "+topic+"?", func(bool) (*action.Change, error) {

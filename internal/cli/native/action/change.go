@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // Change is the plan or the outcome of a command that changes something.
@@ -28,7 +29,7 @@ type Change struct {
 }
 
 // ChangeOf starts a Change with the message, warnings and risks of an operation. header names the columns of its table.
-func ChangeOf(done view.Done, header ...string) *Change {
+func ChangeOf(done jsontype.Done, header ...string) *Change {
 	return &Change{Message: done.Message, Warnings: slices.Concat(done.Warnings, done.Risks), Header: header}
 }
 

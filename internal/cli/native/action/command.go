@@ -14,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -158,7 +158,7 @@ func Row(cells ...any) []string {
 }
 
 // Known returns nil for the console's -1.
-func Known(n view.Int64) *int64 {
+func Known(n jsontype.Int64) *int64 {
 	if n < 0 {
 		return nil
 	}

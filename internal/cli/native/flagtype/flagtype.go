@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
 // ParsedFlag is a flag without a default whose values go to a function.
@@ -111,10 +112,10 @@ const TimeHelp = "A time is an age such as 90s, 15m, 2h or 7d, a date such as 20
 	"or Unix time in milliseconds. Dates and times without a zone are in UTC."
 
 // Instant accepts the times that TimeHelp describes, as Unix time in milliseconds.
-func Instant(env *process.Env, into **view.Int64) pflag.Value {
+func Instant(env *process.Env, into **jsontype.Int64) pflag.Value {
 	return &ParsedFlag{Parse: func(text string) error {
 		at, err := parseTime(text, env.Now())
-		*into = new(view.Int64(max(0, at.UnixMilli())))
+		*into = new(jsontype.Int64(max(0, at.UnixMilli())))
 		return err
 	}}
 }

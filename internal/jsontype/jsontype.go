@@ -1,10 +1,19 @@
-package view
+package jsontype
 
 import (
 	"encoding/json"
 	"fmt"
 	"strconv"
 )
+
+// Done is the response to a change. With ?dryRun=true it only describes the effect.
+type Done struct {
+	Message  string   `json:"message" doc:"Summary of the change."`
+	Command  string   `json:"command" doc:"Equivalent command line."`
+	DryRun   bool     `json:"dryRun" doc:"Whether the request was only validated and nothing was changed."`
+	Warnings []string `json:"warnings"`
+	Risks    []string `json:"risks,omitempty" doc:"How the change can destroy records or change access. Only a dry run has them."`
+}
 
 // Int64 is a 64-bit integer that is encoded as a JSON string. It can be decoded from either a string or a number.
 type Int64 int64
