@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/console/subjects"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
@@ -136,7 +137,7 @@ func (c *call) tryCluster(in view.NewCluster) (string, error) {
 	if k.registry == nil {
 		return fmt.Sprintf("Connection successful: found %s and %s.", brokers, topics), nil
 	}
-	subjects, err := k.registry.Subjects(ctx, false)
+	subjects, err := subjects.Admin{Registry: k.registry}.Subjects(ctx, false)
 	return fmt.Sprintf("Connection successful: found %s, %s and %s.", brokers, topics, wording.Count(len(subjects), "subject")), err
 }
 

@@ -10,9 +10,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/console/subjects"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
 // Default and maximum number of records in a schema check, and the limits of its scan.
@@ -61,7 +61,7 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 	})
 	v := check.Result()
 	switch {
-	case errors.Is(err, schemas.ErrTooManyIDs):
+	case errors.Is(err, subjects.ErrTooManyIDs):
 		v.Warnings = append(v.Warnings, "The check stopped early because the records have too many different schema IDs.")
 	case err != nil:
 		return none, err

@@ -9,12 +9,12 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/console/subjects"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/pattern"
-	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
 func (t *routeTable) schemas() {
@@ -47,7 +47,7 @@ const (
 // An external one sees only the console's credentials, so the console requires ALTER on the cluster, as for Kafka
 // Connect. Users without it can only read the subjects of the topics that they can describe.
 type registryAccess struct {
-	*schemas.Registry
+	subjects.Admin
 	k        *cluster
 	metadata *sampler.Metadata // nil if the cluster is unreachable
 	denied   error             // set if the caller is restricted
@@ -61,7 +61,7 @@ func (c *call) registryOf(k *cluster) (*registryAccess, error) {
 	if k.registry == nil {
 		return nil, errNoRegistry()
 	}
-	a := &registryAccess{Registry: k.registry, k: k}
+	a := &registryAccess{Admin: subjects.Admin{Registry: k.registry}, k: k}
 	if !a.AuthorizesUsers() {
 		a.denied = c.requireClusterAlter("You need ALTER on the cluster to change schemas, and to view subjects other than those of your topics.")
 		if a.denied != nil && !failure.Denied(a.denied) {
@@ -292,7 +292,7 @@ func (c *call) logSchemaChange(a *registryAccess, subject, sentence string) {
 }
 
 // curl returns the command line for a request that has no native command. It omits the password, so curl prompts for it.
-func (a *registryAccess) curl(q schemas.Request) string {
+func (a *registryAccess) curl(q subjects.Request) string {
 	if len(a.URLs) == 0 {
 		return ""
 	}

@@ -179,7 +179,7 @@ func (d *Decoder) decodeWith(l *lookup, data schemaclient.Data, out *Decoded) (o
 	v, name := out.Schema, ""
 	v.Type, v.ID = view.SchemaType(l.schema.Type()), cmp.Or(v.ID, l.usage.number)
 	if err != nil {
-		out.Problem = "The data does not match its schema. " + sentence(err.Error())
+		out.Problem = "The data does not match its schema. " + Sentence(err.Error())
 	} else {
 		name = l.schema.RecordName(f.Message)
 		if l.schema.Type() == schema.Protobuf {
@@ -228,11 +228,11 @@ func (d *Decoder) find(k lookupKey, budget budgetKey) (found *lookup, problem st
 		d.bytes += l.schema.Size()
 		return l, ""
 	}
-	problem = fmt.Sprintf("Failed to load schema %s. %s", k.id, reason(l.err))
-	if errorCode(l.err) == sr.ErrSchemaNotFound.Code {
+	problem = fmt.Sprintf("Failed to load schema %s. %s", k.id, Reason(l.err))
+	if ErrorCode(l.err) == sr.ErrSchemaNotFound.Code {
 		problem = fmt.Sprintf("Schema %s is not in the schema registry, or you are not allowed to read it.", k.id)
-	} else if errorCode(l.err) == 0 {
-		d.outage = reason(l.err)
+	} else if ErrorCode(l.err) == 0 {
+		d.outage = Reason(l.err)
 	}
 	if !l.counted {
 		l.counted = true
@@ -266,7 +266,7 @@ func (r *Registry) run(l *lookup, k lookupKey) {
 	defer close(l.done)
 	ctx, cancel := context.WithTimeout(r.ctx, requestTimeout)
 	defer cancel()
-	if l.schema, l.err = r.client.Schema(ctx, k.id, k.subject); l.err == nil {
+	if l.schema, l.err = r.Client.Schema(ctx, k.id, k.subject); l.err == nil {
 		l.usage = r.usageOf(ctx, k)
 	}
 }
@@ -282,7 +282,7 @@ func (r *Registry) usageOf(ctx context.Context, k lookupKey) usage {
 	u = usage{number: int(k.id.Number), expires: r.now().Add(usageTTL)}
 	prefix, _ := schemaclient.SplitContext(k.subject)
 	if k.id.IsGUID() {
-		ids, err := r.client.SchemaIDsByGUID(ctx, k.id.String())
+		ids, err := r.Client.SchemaIDsByGUID(ctx, k.id.String())
 		if err != nil || len(ids) == 0 {
 			return u
 		}
@@ -291,7 +291,7 @@ func (r *Registry) usageOf(ctx context.Context, k lookupKey) usage {
 			prefix = ":" + ids[0].Context + ":"
 		}
 	}
-	if r.get(ctx, fmt.Sprintf("/schemas/ids/%d/versions", u.number), &u.versions, sr.ShowDeleted, sr.Subject(prefix)) != nil {
+	if r.Get(ctx, fmt.Sprintf("/schemas/ids/%d/versions", u.number), &u.versions, sr.ShowDeleted, sr.Subject(prefix)) != nil {
 		return u
 	}
 	// A popular schema has thousands of subjects. Keep the topic's own, or else the first few.
@@ -308,8 +308,8 @@ func (r *Registry) usageOf(ctx context.Context, k lookupKey) usage {
 	return u
 }
 
-// forgetUsages is called after versions were added or removed.
-func (r *Registry) forgetUsages() {
+// ForgetUsages is called after versions were added or removed.
+func (r *Registry) ForgetUsages() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	clear(r.usages)

@@ -1,5 +1,5 @@
-// Package schemas connects the console to a schema registry, either the one in the same process or an external one
-// with Confluent's REST API. It manages subjects, and decodes and encodes records in Confluent's wire format.
+// Package schemas decodes and encodes records in Confluent's wire format, with the schemas of a registry: either the one in the same
+// process or an external one with Confluent's REST API. [Decoder.Part] decodes a key or a value in any format, with or without a schema.
 //
 // A [Registry] caches schemas without regard to permissions. It belongs to one view of a cluster, so users with
 // different credentials never share one.

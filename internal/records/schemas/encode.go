@@ -34,7 +34,7 @@ func (r *Registry) Encoder(ctx context.Context, in view.RecordSchema, topicSubje
 		return nil, failure.Invalid("", "Invalid schema ID or version.")
 	case in.ID != 0 || in.GUID != "":
 		if e.id, err = parseID(int32(in.ID), in.GUID); err == nil {
-			e.schema, err = r.client.Schema(ctx, e.id, topicSubject)
+			e.schema, err = r.Client.Schema(ctx, e.id, topicSubject)
 		}
 	case in.Subject != "":
 		err = r.selectVersion(ctx, e, in)
@@ -42,7 +42,7 @@ func (r *Registry) Encoder(ctx context.Context, in view.RecordSchema, topicSubje
 		return nil, failure.Invalid("", "A schema must be selected by id, guid or subject.")
 	}
 	if err != nil {
-		return nil, explain(err)
+		return nil, Explain(err)
 	}
 	if in.Message != "" {
 		messages := e.schema.Messages()
@@ -56,7 +56,7 @@ func (r *Registry) Encoder(ctx context.Context, in view.RecordSchema, topicSubje
 }
 
 func (r *Registry) selectVersion(ctx context.Context, e *Encoder, in view.RecordSchema) error {
-	d, err := r.definition(ctx, in.Subject, in.Version)
+	d, err := r.Definition(ctx, in.Subject, in.Version)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (r *Registry) selectVersion(ctx context.Context, e *Encoder, in view.Record
 	if e.id, err = parseID(d.ID, d.GUID); err != nil {
 		return err
 	}
-	e.schema, err = r.client.Parse(ctx, d)
+	e.schema, err = r.Client.Parse(ctx, d)
 	return err
 }
 
@@ -96,6 +96,9 @@ func (e *Encoder) Message() string {
 	return e.schema.RecordName(e.message)
 }
 
+// Example returns generated JSON that Encode accepts.
+func (e *Encoder) Example() []byte { return e.schema.Example(e.message) }
+
 // IsFirstMessage reports whether the encoder uses the first message of a Protobuf schema, or another type of schema.
 func (e *Encoder) IsFirstMessage() bool {
 	return len(e.message) == 0 || slices.Equal(e.message, []int{0})
@@ -117,7 +120,7 @@ func (e *Encoder) Encode(r *kgo.Record, key bool) error {
 	}
 	payload, err := serde.Convert(*data, func(text []byte) ([]byte, error) { return e.schema.EncodePlain(text, e.message) })
 	if err != nil {
-		return failure.Invalid(field, fmt.Sprintf("The %s does not match the schema. %s", field, sentence(err.Error())))
+		return failure.Invalid(field, fmt.Sprintf("The %s does not match the schema. %s", field, Sentence(err.Error())))
 	}
 	id := e.schema.Type().AppendID(nil, e.id, e.message)
 	if e.inHeader {

@@ -24,8 +24,8 @@ import (
 const (
 	requestTimeout   = 15 * time.Second
 	maxResponseBytes = 16 << 20
-	// parallelRequests limits the concurrent registry requests of one console request.
-	parallelRequests = 8
+	// ParallelRequests limits the concurrent registry requests of one operation.
+	ParallelRequests = 8
 )
 
 // Dialer has the signature of net.Dialer.DialContext.
@@ -36,7 +36,7 @@ type Registry struct {
 	Config
 	ctx    context.Context
 	now    func() time.Time
-	client *schemaclient.Client
+	Client *schemaclient.Client
 
 	mu     sync.Mutex
 	usages map[lookupKey]usage
@@ -51,7 +51,7 @@ func Open(ctx context.Context, c Config, dial, dialTLS Dialer, now func() time.T
 		next, urls = c.BuiltIn(c.Principal, c.From), []string{"http://localhost"}
 	} else {
 		t := &http.Transport{
-			DialContext: dial, DialTLSContext: dialTLS, MaxIdleConnsPerHost: parallelRequests, MaxConnsPerHost: 4 * parallelRequests,
+			DialContext: dial, DialTLSContext: dialTLS, MaxIdleConnsPerHost: ParallelRequests, MaxConnsPerHost: 4 * ParallelRequests,
 			IdleConnTimeout: 30 * time.Second, MaxResponseHeaderBytes: 64 << 10,
 		}
 		if len(urls) > 1 {
@@ -71,12 +71,12 @@ func Open(ctx context.Context, c Config, dial, dialTLS Dialer, now func() time.T
 	if err != nil {
 		return nil, err
 	}
-	return &Registry{Config: c, ctx: ctx, now: now, client: client, usages: map[lookupKey]usage{}}, nil
+	return &Registry{Config: c, ctx: ctx, now: now, Client: client, usages: map[lookupKey]usage{}}, nil
 }
 
 // FromClient returns the registry behind an existing client, with the default subject names.
 func FromClient(ctx context.Context, client *schemaclient.Client, now func() time.Time) *Registry {
-	return &Registry{ctx: ctx, now: now, client: client, usages: map[lookupKey]usage{}}
+	return &Registry{ctx: ctx, now: now, Client: client, usages: map[lookupKey]usage{}}
 }
 
 // bearerTransport adds the current token to each request.
@@ -128,25 +128,26 @@ func (t checkedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	return &checked, nil
 }
 
-// do sends a request with the given query parameters.
-func (r *Registry) do(ctx context.Context, method, path string, body, into any, params ...sr.Param) error {
-	return r.client.Do(sr.WithParams(ctx, params...), method, path, body, into)
+// Do sends a request with the given query parameters.
+func (r *Registry) Do(ctx context.Context, method, path string, body, into any, params ...sr.Param) error {
+	return r.Client.Do(sr.WithParams(ctx, params...), method, path, body, into)
 }
 
-func (r *Registry) get(ctx context.Context, path string, into any, params ...sr.Param) error {
-	return r.do(ctx, http.MethodGet, path, nil, into, params...)
+// Get is Do for a GET request.
+func (r *Registry) Get(ctx context.Context, path string, into any, params ...sr.Param) error {
+	return r.Do(ctx, http.MethodGet, path, nil, into, params...)
 }
 
-// errorCode returns the registry's error code in err, or 0.
-func errorCode(err error) int {
+// ErrorCode returns the registry's error code in err, or 0.
+func ErrorCode(err error) int {
 	if e, ok := errors.AsType[*sr.ResponseError](err); ok {
 		return e.ErrorCode
 	}
 	return 0
 }
 
-// explain converts the error of a registry request or of the schema parser to a user-facing error. It returns nil for nil.
-func explain(err error) error {
+// Explain converts the error of a registry request or of the schema parser to a user-facing error. It returns nil for nil.
+func Explain(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -156,7 +157,7 @@ func explain(err error) error {
 	f := &failure.Error{Status: http.StatusBadGateway, Code: failure.CodeNotAvailable}
 	response, rejected := errors.AsType[*sr.ResponseError](err)
 	network, unreachable := errors.AsType[*url.Error](err)
-	switch text := sentence(err.Error()); {
+	switch text := Sentence(err.Error()); {
 	case errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) || unreachable && network.Timeout():
 		f.Status, f.Code, f.Message = http.StatusGatewayTimeout, failure.CodeTimedOut, "The schema registry did not respond in time."
 	case unreachable:
@@ -179,30 +180,17 @@ func explain(err error) error {
 	return f
 }
 
-// reason returns the user-facing message of an error.
-func reason(err error) string {
-	f, _ := failure.Explain(explain(err))
+// Reason returns the user-facing message of an error.
+func Reason(err error) string {
+	f, _ := failure.Explain(Explain(err))
 	return f.Message
 }
 
-// sentence truncates an error message, capitalizes it and adds a period.
-func sentence(text string) string {
+// Sentence truncates an error message, capitalizes it and adds a period.
+func Sentence(text string) string {
 	text = strings.ToValidUTF8(wording.Clip(strings.TrimSuffix(strings.TrimSpace(text), "."), 2000), "")
 	if text != "" && text[0] >= 'a' && text[0] <= 'z' {
 		text = strings.ToUpper(text[:1]) + text[1:]
 	}
 	return text + "."
-}
-
-// forEach calls f with 0 to n-1, at most parallelRequests at a time.
-func forEach(n int, f func(i int)) {
-	var running sync.WaitGroup
-	for worker := range min(n, parallelRequests) {
-		running.Go(func() {
-			for i := worker; i < n; i += parallelRequests {
-				f(i)
-			}
-		})
-	}
-	running.Wait()
 }

@@ -1,4 +1,4 @@
-package schemas
+package subjects
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
@@ -27,16 +28,16 @@ type Check struct {
 }
 
 // NewCheck parses a schema, which need not be registered, for checking keys or values.
-func (r *Registry) NewCheck(ctx context.Context, in view.SchemaText, key bool) (*Check, error) {
+func (r Admin) NewCheck(ctx context.Context, in view.SchemaText, key bool) (*Check, error) {
 	d, err := definitionOf(in)
 	if err != nil {
 		return nil, err
 	}
-	reader, err := r.client.Parse(ctx, d)
+	reader, err := r.Client.Parse(ctx, d)
 	if err != nil {
-		return nil, explain(err)
+		return nil, schemas.Explain(err)
 	}
-	return &Check{checker: schemaclient.Checker{Client: r.client, Reader: reader, Key: key}, ids: map[schema.ID]bool{}}, nil
+	return &Check{checker: schemaclient.Checker{Client: r.Client, Reader: reader, Key: key}, ids: map[schema.ID]bool{}}, nil
 }
 
 // Add checks one record. After an error, the record is not counted.
@@ -48,7 +49,7 @@ func (c *Check) Add(ctx context.Context, r *kgo.Record) error {
 			return ErrTooManyIDs
 		}
 	}
-	return explain(c.checker.Add(ctx, r))
+	return schemas.Explain(c.checker.Add(ctx, r))
 }
 
 // Checked returns the number of records that were checked.
@@ -59,7 +60,7 @@ func (c *Check) Result() view.SchemaCheckResult {
 	report := c.checker.Report
 	v := view.SchemaCheckResult{Checked: report.Checked, Null: report.Null, Unreadable: report.Unreadable}
 	for _, p := range report.Problems {
-		problem := view.SchemaProblem{Reason: sentence(p.Reason), SchemaID: p.SchemaID, Count: p.Count}
+		problem := view.SchemaProblem{Reason: schemas.Sentence(p.Reason), SchemaID: p.SchemaID, Count: p.Count}
 		for _, e := range p.Examples {
 			at := view.RecordRef{Partition: e.Partition, Offset: jsontype.Int64(e.Offset)}
 			problem.Examples = append(problem.Examples, view.UnreadableRecord{RecordRef: at, Data: e.Data})

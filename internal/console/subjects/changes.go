@@ -1,4 +1,4 @@
-package schemas
+package subjects
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -52,7 +53,7 @@ func definitionOf(in view.SchemaText) (schemaclient.Definition, error) {
 
 // Register registers a schema under a subject, unless the subject already has it. A dry run checks the schema and its
 // compatibility instead. The result has no command.
-func (r *Registry) Register(ctx context.Context, subject string, in view.NewSchema, dryRun bool) (view.Registered, error) {
+func (r Admin) Register(ctx context.Context, subject string, in view.NewSchema, dryRun bool) (view.Registered, error) {
 	d, err := definitionOf(in.SchemaText)
 	v := view.Registered{Done: jsontype.Done{DryRun: dryRun}}
 	if err != nil {
@@ -62,28 +63,28 @@ func (r *Registry) Register(ctx context.Context, subject string, in view.NewSche
 	if in.Normalize {
 		ctx = sr.WithParams(ctx, sr.Normalize)
 	}
-	found, lookupErr := r.client.Lookup(ctx, subject, d)
+	found, lookupErr := r.Client.Lookup(ctx, subject, d)
 	switch {
 	case lookupErr == nil:
 		v.ID, v.Version, v.Existing = int(found.ID), found.Version, true
 		v.Message = fmt.Sprintf("Subject %s already has this schema as version %d.", subject, v.Version)
 		return v, nil
 	case !dryRun:
-		if found, err = r.client.Register(ctx, subject, d); err != nil {
-			return v, explain(err)
+		if found, err = r.Client.Register(ctx, subject, d); err != nil {
+			return v, schemas.Explain(err)
 		}
-		r.forgetUsages()
+		r.ForgetUsages()
 		v.ID, v.Version = int(found.ID), found.Version
 		v.Message = fmt.Sprintf("Version %d of subject %s was registered with ID %d.", v.Version, subject, v.ID)
 		return v, nil
-	case errorCode(lookupErr) == sr.ErrSubjectNotFound.Code:
+	case schemas.ErrorCode(lookupErr) == sr.ErrSubjectNotFound.Code:
 		v.Message = fmt.Sprintf("Subject %s will be created.", subject)
 		d.Subject = subject
 		// No route validates the first version of a subject. An external registry may accept more than our parser.
-		if _, err = r.client.Parse(plain, d); err != nil && !r.AuthorizesUsers() {
-			v.Warnings, err = []string{"The registry may reject this schema. " + reason(err)}, nil
+		if _, err = r.Client.Parse(plain, d); err != nil && !r.AuthorizesUsers() {
+			v.Warnings, err = []string{"The registry may reject this schema. " + schemas.Reason(err)}, nil
 		}
-	case errorCode(lookupErr) == sr.ErrInvalidSchema.Code:
+	case schemas.ErrorCode(lookupErr) == sr.ErrInvalidSchema.Code:
 		err = lookupErr
 	default:
 		err = r.checkCompatibility(ctx, subject, d, &v)
@@ -91,14 +92,14 @@ func (r *Registry) Register(ctx context.Context, subject string, in view.NewSche
 	if notice := r.Describe(plain, subject).Notice; notice != "" {
 		v.Blocked = notice
 	}
-	return v, explain(err)
+	return v, schemas.Explain(err)
 }
 
 // checkCompatibility checks a schema against the versions that the subject's compatibility level covers.
-func (r *Registry) checkCompatibility(ctx context.Context, subject string, d schemaclient.Definition, v *view.Registered) error {
+func (r Admin) checkCompatibility(ctx context.Context, subject string, d schemaclient.Definition, v *view.Registered) error {
 	var result sr.CheckCompatibilityResult
 	path := "/compatibility" + schemaclient.SubjectPath(subject) + "/versions"
-	if err := r.do(ctx, http.MethodPost, path, d, &result, sr.Verbose); err != nil {
+	if err := r.Do(ctx, http.MethodPost, path, d, &result, sr.Verbose); err != nil {
 		return err
 	}
 	v.Message = "The schema is compatible and will be added as a new version."
@@ -135,14 +136,14 @@ func readableReasons(messages []string) (reasons []string, with string) {
 			}
 			m += " (" + parts[1] + ")"
 		}
-		reasons = append(reasons, sentence(m))
+		reasons = append(reasons, schemas.Sentence(m))
 	}
 	return reasons, with
 }
 
 // SetCompatibility sets the level of a subject, or the global level if subject is "". An empty level removes the
 // subject's own config.
-func (r *Registry) SetCompatibility(
+func (r Admin) SetCompatibility(
 	ctx context.Context, subject string, level view.Compatibility, dryRun bool,
 ) (jsontype.Done, Request, error) {
 	done, verb := jsontype.Done{DryRun: dryRun}, tense(dryRun)
@@ -153,7 +154,7 @@ func (r *Registry) SetCompatibility(
 		q.Method, q.Body = http.MethodDelete, nil
 		done.Message = fmt.Sprintf("The compatibility level of subject %s %s reset to the global level.", subject, verb)
 		var config map[string]any
-		if err := r.get(ctx, q.Path, &config); schemaclient.IsNotFound(err) {
+		if err := r.Get(ctx, q.Path, &config); schemaclient.IsNotFound(err) {
 			done.Message = fmt.Sprintf("Subject %s already uses the global compatibility level.", subject)
 			return done, q, nil
 		}
@@ -172,7 +173,7 @@ func (r *Registry) SetCompatibility(
 	if dryRun {
 		return done, q, nil
 	}
-	return done, q, explain(r.do(ctx, q.Method, q.Path, q.Body, nil))
+	return done, q, schemas.Explain(r.Do(ctx, q.Method, q.Path, q.Body, nil))
 }
 
 func tense(dryRun bool) string {
@@ -183,7 +184,7 @@ func tense(dryRun bool) string {
 }
 
 // Delete deletes a subject or one version. A permanent deletion is preceded by a soft one, as registries require.
-func (r *Registry) Delete(ctx context.Context, subject string, in view.SubjectDeletion, dryRun bool) (jsontype.Done, error) {
+func (r Admin) Delete(ctx context.Context, subject string, in view.SubjectDeletion, dryRun bool) (jsontype.Done, error) {
 	done := jsontype.Done{DryRun: dryRun}
 	s, err := r.Subject(ctx, subject)
 	if err != nil {
@@ -212,17 +213,17 @@ func (r *Registry) Delete(ctx context.Context, subject string, in view.SubjectDe
 	if dryRun {
 		return done, nil
 	}
-	defer r.forgetUsages()
+	defer r.ForgetUsages()
 	for i, q := range requests {
 		var params []sr.Param
 		if q.Permanent {
 			params = append(params, sr.RawParams(map[string][]string{"permanent": {"true"}}))
 		}
-		if err := r.do(ctx, q.Method, q.Path, nil, nil, params...); err != nil && i == 0 {
-			return done, explain(err)
+		if err := r.Do(ctx, q.Method, q.Path, nil, nil, params...); err != nil && i == 0 {
+			return done, schemas.Explain(err)
 		} else if err != nil {
 			done.Message = what + " was soft-deleted."
-			done.Warnings = append(done.Warnings, "It could not be deleted permanently. "+reason(err))
+			done.Warnings = append(done.Warnings, "It could not be deleted permanently. "+schemas.Reason(err))
 		}
 	}
 	return done, nil
