@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -49,7 +50,7 @@ func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransacti
 	if err != nil || c.dryRun || done.Blocked != "" {
 		return done, err
 	}
-	c.logChange(k, view.Event{Sentence: done.Message})
+	c.logChange(k, history.Event{Sentence: done.Message})
 	k.AwaitRefresh(c, k.Transactions)
 	return done, nil
 }

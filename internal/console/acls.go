@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage/resources"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 )
 
 // describeACLs returns all ACLs of the cluster. It requires DESCRIBE on the cluster.
@@ -78,7 +79,7 @@ func checkEffective(a auth.ACL) error {
 func (c *operation) createACLs(k *cluster, acls ...auth.ACL) error {
 	created, err := k.manager().CreateACLs(c, acls)
 	for _, a := range created {
-		c.logChange(k, view.Event{Sentence: "ACL added: " + describeACL(a) + "."})
+		c.logChange(k, history.Event{Sentence: "ACL added: " + describeACL(a) + "."})
 	}
 	return err
 }
@@ -100,7 +101,7 @@ func (c *call) removeACL(in view.ACL) (jsontype.Done, error) {
 func (c *operation) deleteACLs(k *cluster, acls ...auth.ACL) (int, error) {
 	deleted, err := k.manager().DeleteACLs(c, acls)
 	for _, a := range deleted {
-		c.logChange(k, view.Event{Sentence: "ACL removed: " + describeACL(a) + "."})
+		c.logChange(k, history.Event{Sentence: "ACL removed: " + describeACL(a) + "."})
 	}
 	return len(deleted), err
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -253,7 +254,7 @@ func (c *call) createBackup(in view.NewBackup) (jsontype.Done, error) {
 	if in.Name != "" {
 		done.Message = fmt.Sprintf("Backup %s was started.", in.Name)
 	}
-	c.logChange(s.k, view.Event{Sentence: done.Message})
+	c.logChange(s.k, history.Event{Sentence: done.Message})
 	return done, nil
 }
 
@@ -323,7 +324,7 @@ func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ erro
 		done.Message += fmt.Sprintf(" Groups with restored offsets: %d.", len(result.Groups))
 	}
 	done.Warnings = result.Warnings
-	c.logChange(s.k, view.Event{Sentence: done.Message, Topic: in.As})
+	c.logChange(s.k, history.Event{Sentence: done.Message, Topic: in.As})
 	s.k.AwaitRefresh(c, s.k.Meta)
 	return done, nil
 }
@@ -343,7 +344,7 @@ func (c *call) finishRestore() (done view.RestoreFinish, _ error) {
 		return done, err
 	}
 	done.Message = "Retention has resumed for all restored topics."
-	c.logChange(s.k, view.Event{Sentence: done.Message})
+	c.logChange(s.k, history.Event{Sentence: done.Message})
 	return done, nil
 }
 

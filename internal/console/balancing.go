@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -174,7 +175,7 @@ func (c *call) startBalancing(in view.StartBalancing) (jsontype.Done, error) {
 			done.Message = fmt.Sprintf("The plan was executed. In maintenance: %s.", adminapi.BrokersText(resting))
 		}
 	}
-	c.logChange(k, view.Event{Sentence: done.Message})
+	c.logChange(k, history.Event{Sentence: done.Message})
 	return done, nil
 }
 
@@ -210,6 +211,6 @@ func (c *call) changeBalancing(in view.ChangeBalancing) (jsontype.Done, error) {
 	default:
 		done.Message = fmt.Sprintf("The %s is throttled to %s/s per broker.", s.Job.Title(), health.FormatBytes(s.Job.Throttle))
 	}
-	c.logChange(k, view.Event{Sentence: done.Message})
+	c.logChange(k, history.Event{Sentence: done.Message})
 	return done, nil
 }

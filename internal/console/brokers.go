@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -194,7 +195,7 @@ func (c *call) changeBrokerConfigs(in view.ConfigChange) (jsontype.Done, error) 
 		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)}
 	if !c.dryRun {
 		done.Message = fmt.Sprintf("%s of %s changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)
-		c.logChange(k, view.Event{Sentence: done.Message})
+		c.logChange(k, history.Event{Sentence: done.Message})
 	}
 	return done, nil
 }

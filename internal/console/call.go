@@ -13,6 +13,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -160,7 +161,7 @@ func (c *call) viewOf(k *cluster) (*cluster, error) {
 		if c.identity.session != nil && c.identity.session.ClusterUser != nil {
 			return c.identity.session.ClusterUser.Views.at(c.identity.ip)
 		}
-	case k.Source == view.SourceAdded: // the console connects to it from its own host
+	case k.Source == sampler.SourceAdded: // the console connects to it from its own host
 		const message = "You need ALTER on the console's own cluster to use clusters that were added in the console."
 		if err := c.requireClusterAlter(message); err != nil {
 			return nil, err

@@ -8,14 +8,15 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // clusterHistory returns the charts of the overview.
-func (c *call) clusterHistory(q view.HistoryQuery) (view.ClusterHistory, error) {
+func (c *call) clusterHistory(q view.HistoryQuery) (history.ClusterHistory, error) {
 	k := c.k
 	period, err := historyPeriod(q)
 	if err != nil {
-		return view.ClusterHistory{}, err
+		return history.ClusterHistory{}, err
 	}
 	viewer := c.viewer(k)
 	h := k.Store.Cluster(viewer, k.Now(), period)
@@ -23,7 +24,7 @@ func (c *call) clusterHistory(q view.HistoryQuery) (view.ClusterHistory, error) 
 	switch {
 	case !viewer.DescribeConfigs:
 		h.LatencyProblem = failure.Need(auth.DescribeConfigs.String(), "the cluster")
-	case k.Source == view.SourceAdded:
+	case k.Source == sampler.SourceAdded:
 		h.LatencyProblem = "Broker metrics are not read from clusters that were added in the console."
 	case k.Collecting().BrokerMetrics.Problem() != nil:
 		h.LatencyProblem = "No broker has a metrics.listener that the console can reach. Apache Kafka does not support this setting."
@@ -32,14 +33,14 @@ func (c *call) clusterHistory(q view.HistoryQuery) (view.ClusterHistory, error) 
 }
 
 // groupHistory returns the charts of a group.
-func (c *call) groupHistory(q view.HistoryQuery) (view.GroupHistory, error) {
+func (c *call) groupHistory(q view.HistoryQuery) (history.GroupHistory, error) {
 	s, _, err := c.findGroup(c.pathValue("group"))
 	if err != nil {
-		return view.GroupHistory{}, err
+		return history.GroupHistory{}, err
 	}
 	period, err := historyPeriod(q)
 	if err != nil {
-		return view.GroupHistory{}, err
+		return history.GroupHistory{}, err
 	}
 	return c.groupCharts(c.k, period, s.Name)[s.Name], nil
 }
@@ -54,7 +55,7 @@ func historyPeriod(q view.HistoryQuery) (time.Duration, error) {
 	return time.Duration(q.Minutes) * time.Minute, nil
 }
 
-func (c *call) groupCharts(k *cluster, period time.Duration, names ...string) map[string]view.GroupHistory {
+func (c *call) groupCharts(k *cluster, period time.Duration, names ...string) map[string]history.GroupHistory {
 	return k.Store.Groups(c.viewer(k), k.Now(), period, names...)
 }
 

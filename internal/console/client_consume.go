@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
@@ -28,7 +29,7 @@ type Selection struct {
 	Topic          string
 	Partitions     []int32
 	Filter, Search string
-	view.Deserializers
+	records.Deserializers
 	Uncommitted bool // include aborted and open transactions
 	Raw         bool // apply the filter to the stored bytes
 	// KeepUndecodable selects the records that might match the filter if they could be decoded.
@@ -371,7 +372,7 @@ type Decoded struct {
 	// Text is the raw data unless Deserializer is set.
 	Text         []byte
 	Deserializer string
-	Schema       *view.RecordSchema
+	Schema       *schemas.RecordSchema
 	// Problem says why the data could not be decoded.
 	Problem string
 	// NoRegistry is the cause of Problem if the data only appears to have a schema, and no registry was available to ask.

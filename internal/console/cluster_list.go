@@ -33,14 +33,14 @@ func (k *cluster) row() view.Cluster {
 	if len(k.published()) > 0 {
 		v.ContainerServers = CommandLine(strings.Join(k.Bootstrap, ","))
 	}
-	if v.Status == view.StatusOffline && k.Source == view.SourceAdded && allLoopback(k.Bootstrap) {
+	if v.Status == sampler.StatusOffline && k.Source == sampler.SourceAdded && allLoopback(k.Bootstrap) {
 		v.Problem += " " + loopbackHint
 	}
 	if m := k.Meta.Newest.Load(); m != nil {
 		v.ClusterID, v.Brokers, v.Topics = m.ClusterID, k.OnlineBrokers(m), len(m.Names)-m.Internal
 		v.Partitions = m.Partitions - m.InternalPartitions
-		if r := health.Evaluate(k.ObserveBrokers()); v.Status == view.StatusOnline && r.Critical() {
-			v.Status, v.Problem = view.StatusDegraded, r.Summary
+		if r := health.Evaluate(k.ObserveBrokers()); v.Status == sampler.StatusOnline && r.Critical() {
+			v.Status, v.Problem = sampler.StatusDegraded, r.Summary
 		}
 	}
 	v.Version, v.Transactions = k.VersionGuess(), k.ListsTransactions.Load()
@@ -143,7 +143,7 @@ func (c *call) tryCluster(in view.NewCluster) (string, error) {
 
 func (c *call) removeCluster() (jsontype.Done, error) {
 	k := c.k
-	if k.Source != view.SourceAdded {
+	if k.Source != sampler.SourceAdded {
 		return jsontype.Done{}, failure.Forbidden("Only clusters that were added in the console can be removed.")
 	}
 	done := jsontype.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Cluster %s will be removed from the list. The cluster itself is not "+

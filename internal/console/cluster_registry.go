@@ -9,6 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/records/serde"
 )
@@ -21,7 +22,7 @@ func (s *Server) openRegistry(ctx context.Context, o ClusterOptions) (*schemas.R
 		return nil, nil
 	}
 	var dial, dialTLS schemas.Dialer
-	if o.Source == view.SourceAdded || o.Registry.UseLogin {
+	if o.Source == sampler.SourceAdded || o.Registry.UseLogin {
 		dial = o.Dial // rejects forbidden addresses, or connects from the user's address
 	}
 	if o.Registry.BuiltIn == nil {
@@ -69,7 +70,7 @@ type registryVariables map[string]string
 
 // apply configures the cluster's registry and default deserializers.
 func (v registryVariables) apply(o *ClusterOptions) (err error) {
-	o.Deserializers = view.Deserializers{
+	o.Deserializers = records.Deserializers{
 		KeyDeserializer: kafkaUISerde(v["DEFAULTKEYSERDE"]), ValueDeserializer: kafkaUISerde(v["DEFAULTVALUESERDE"]),
 	}
 	r := &o.Registry
@@ -100,8 +101,8 @@ func (v registryVariables) apply(o *ClusterOptions) (err error) {
 }
 
 // kafkaUISerde returns the deserializer that corresponds to one of Kafka UI's serdes, or "" if there is none.
-func kafkaUISerde(name string) view.Deserializer {
-	return map[string]view.Deserializer{
+func kafkaUISerde(name string) records.Deserializer {
+	return map[string]records.Deserializer{
 		"schemaregistry": serde.Schema, "string": serde.String, "int32": serde.Int, "int64": serde.Long, "uuidbinary": serde.UUID,
 		"hex": serde.Hex, "messagepack": serde.MessagePack,
 	}[strings.ToLower(name)]

@@ -39,7 +39,7 @@ func newSecured(t *testing.T, change ...func(*Options)) *testEnv {
 	t.Cleanup(fake.Close)
 	return newTestEnv(t, append([]func(*Options){func(o *Options) {
 		o.Clusters = []ClusterOptions{
-			{Name: "fake", Source: view.SourceBuiltIn, Bootstrap: fake.ListenAddrs(), Mechanisms: sampler.LoginMechanisms, Dial: dialRejecting},
+			{Name: "fake", Source: sampler.SourceBuiltIn, Bootstrap: fake.ListenAddrs(), Mechanisms: sampler.LoginMechanisms, Dial: dialRejecting},
 		}
 	}}, change...)...)
 }

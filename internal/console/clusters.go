@@ -106,7 +106,7 @@ func (cs *clusters) addedOptions(c view.NewCluster) (ClusterOptions, error) {
 		return sampler.DialAdded(ctx, network, address, cs.s.o.IsOwnEndpoint)
 	}
 	registry, err := addedRegistry(c.SchemaRegistry)
-	return ClusterOptions{Name: c.Name, Source: view.SourceAdded, Bootstrap: c.BootstrapServers,
+	return ClusterOptions{Name: c.Name, Source: sampler.SourceAdded, Bootstrap: c.BootstrapServers,
 		ReadOnly: c.ReadOnly, Properties: c.Properties, Dial: dial, Registry: registry}, err
 }
 
@@ -117,7 +117,7 @@ func (cs *clusters) saveLocked() error {
 	}
 	saved := savedState{Version: stateVersion, Clusters: []savedCluster{}, Searches: cs.searches}
 	for _, k := range cs.all {
-		if k.Source == view.SourceAdded {
+		if k.Source == sampler.SourceAdded {
 			saved.Clusters = append(saved.Clusters, savedCluster{view.NewCluster{
 				Name: k.Name, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly, Properties: k.Properties, SchemaRegistry: savedRegistry(k.Registry),
 			}, k.Owner})

@@ -29,7 +29,7 @@ func (c *call) connect() (view.Connect, error) {
 		for _, b := range m.Brokers {
 			if b.Online {
 				note := "It is " + reachability(b.Host)
-				v.Advertised = append(v.Advertised, view.Advertised{Broker: b.ID, Host: b.Host, Port: b.Port, Note: note})
+				v.Advertised = append(v.Advertised, sampler.Advertised{Broker: b.ID, Host: b.Host, Port: b.Port, Note: note})
 			}
 		}
 	}
@@ -47,7 +47,7 @@ func (c *call) connect() (view.Connect, error) {
 }
 
 // addresses returns the bootstrap addresses for clients on the host and for clients in containers.
-func (k *cluster) addresses(all []view.Advertised) (host, inside string) {
+func (k *cluster) addresses(all []sampler.Advertised) (host, inside string) {
 	for _, a := range all {
 		address := net.JoinHostPort(a.Host, strconv.Itoa(int(a.Port)))
 		if isLoopback(a.Host) {

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -76,7 +77,7 @@ func (c *call) createConnector(in view.NewConnector) (view.ConnectorResult, erro
 		return v, editProblem(err, secrets)
 	}
 	v.Message = "Connector " + name + " was created."
-	c.logChange(k, view.Event{Sentence: fmt.Sprintf("Connector %s (%s) was created on %s.", name, in.Config[connectors.ClassKey], at.Name)})
+	c.logChange(k, history.Event{Sentence: fmt.Sprintf("Connector %s (%s) was created on %s.", name, in.Config[connectors.ClassKey], at.Name)})
 	return v, nil
 }
 
@@ -121,7 +122,7 @@ func (c *call) editConnector(in view.ConnectorEdit) (view.ConnectorResult, error
 	}
 	v.Message = "Connector " + name + " was updated."
 	keys := wording.Clip(strings.Join(slices.Sorted(maps.Keys(patch)), ", "), 500)
-	c.logChange(k, view.Event{Sentence: fmt.Sprintf("Connector %s on %s was updated: %s.", name, at.Name, keys)})
+	c.logChange(k, history.Event{Sentence: fmt.Sprintf("Connector %s on %s was updated: %s.", name, at.Name, keys)})
 	return v, nil
 }
 
@@ -142,7 +143,7 @@ func (c *call) deleteConnector() (jsontype.Done, error) {
 		return jsontype.Done{}, connectProblem(err)
 	}
 	done.Message = "Connector " + name + " was deleted."
-	c.logChange(k, view.Event{Sentence: "Connector " + name + " was deleted from " + at.Name + "."})
+	c.logChange(k, history.Event{Sentence: "Connector " + name + " was deleted from " + at.Name + "."})
 	return done, nil
 }
 

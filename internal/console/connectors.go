@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -194,7 +195,7 @@ func (c *call) changeConnector(in view.ConnectorChange) (jsontype.Done, error) {
 	if err := at.Do(c, r); err != nil {
 		return jsontype.Done{}, connectProblem(err)
 	}
-	c.logChange(k, view.Event{Sentence: message})
+	c.logChange(k, history.Event{Sentence: message})
 	return done, nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/sched"
@@ -126,7 +127,7 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 	end.Warnings = append(end.Warnings, s.warnings()...)
 	end.Progress, end.Written = s.progress, j.written
 	end.Message = fmt.Sprintf("%s copied from %s to %s.", wording.Count(int(j.written), "record"), p.topic.Name, to.Name)
-	c.logChange(p.k, view.Event{Topic: to.Name, Sentence: end.Message})
+	c.logChange(p.k, history.Event{Topic: to.Name, Sentence: end.Message})
 	p.k.Ends.PollNow()
 	return write(view.CopyEvent{End: &end})
 }

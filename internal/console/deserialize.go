@@ -6,8 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/records/serde"
@@ -23,7 +23,7 @@ type recordDecoder struct {
 // partDecoder is the deserializer for a key, a value or a header. The zero value detects the format.
 type partDecoder struct{ name string }
 
-func newRecordDecoder(k *cluster, topic string, in view.Deserializers) (d recordDecoder, err error) {
+func newRecordDecoder(k *cluster, topic string, in records.Deserializers) (d recordDecoder, err error) {
 	d.schemas = schemas.NewDecoder(k.registry, topic)
 	if d.key, err = newPartDecoder("keyDeserializer", cmp.Or(in.KeyDeserializer, k.Deserializers.KeyDeserializer)); err != nil {
 		return d, err
@@ -32,7 +32,7 @@ func newRecordDecoder(k *cluster, topic string, in view.Deserializers) (d record
 	return d, err
 }
 
-func newPartDecoder(field string, name view.Deserializer) (partDecoder, error) {
+func newPartDecoder(field string, name records.Deserializer) (partDecoder, error) {
 	if _, ok := serde.Lookup(string(name)); !ok && name != serde.Schema {
 		return partDecoder{}, failure.Invalid(field, "Unknown deserializer. Use one of "+strings.Join(name.Values(), ", ")+".")
 	}
@@ -54,7 +54,7 @@ func undecoded(raw []byte) decodedPart { return decodedPart{raw: raw, Value: ser
 func (p decodedPart) converted() bool { return p.Format != "" && p.Format != serde.String }
 
 // schema returns the schema that the part was written with, or nil.
-func (p decodedPart) schema() *view.RecordSchema {
+func (p decodedPart) schema() *schemas.RecordSchema {
 	if p.framed == nil {
 		return nil
 	}

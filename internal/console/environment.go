@@ -10,7 +10,6 @@ import (
 	"sync"
 
 	"github.com/brolga-io/brolga/internal/connectors"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -50,7 +49,7 @@ func EnvironmentClusters(environ []string) ([]ClusterOptions, error) {
 		}
 		o := byNumber[n]
 		if o == nil {
-			o = &ClusterOptions{Source: view.SourceEnvironment, Properties: map[string]string{}}
+			o = &ClusterOptions{Source: sampler.SourceEnvironment, Properties: map[string]string{}}
 			byNumber[n], registry[n] = o, registryVariables{}
 		}
 		registry[n][strings.ReplaceAll(m[2], "_", "")] = value

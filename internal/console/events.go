@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
-func (c *call) listEvents(q view.EventQuery) (view.EventPage, error) {
+func (c *call) listEvents(q history.EventQuery) (history.EventPage, error) {
 	if q.Limit <= 0 || q.Limit > pageSize {
 		q.Limit = 100
 	}
@@ -36,7 +36,7 @@ func (c *operation) author() history.Author {
 
 // logChange logs a change that the caller made, and adds it to the events. For a change that the collector observes, use
 // logObservedChange.
-func (c *operation) logChange(k *cluster, e view.Event) {
+func (c *operation) logChange(k *cluster, e history.Event) {
 	k.Store.AddChange(k.Now(), c.author(), e)
 	c.audit(k, e.Sentence)
 }
@@ -65,7 +65,7 @@ func (s *Server) historyFile(o ClusterOptions) string {
 	switch {
 	case s.o.HistoryDir == "":
 		return ""
-	case o.Source == view.SourceBuiltIn:
+	case o.Source == sampler.SourceBuiltIn:
 		return filepath.Join(s.o.HistoryDir, "console-history.dat")
 	}
 	digest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", o.Source, o.Owner, o.Name))

@@ -11,11 +11,12 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 func (w *testEnv) eventSentences() (all []string) {
-	for _, e := range get[view.EventPage](w, "GET", "events", nil).Events {
+	for _, e := range get[history.EventPage](w, "GET", "events", nil).Events {
 		all = append(all, e.Sentence)
 	}
 	return all

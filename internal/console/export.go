@@ -33,10 +33,10 @@ type exportedRecord struct {
 	Headers           []exportedHeader `json:"headers"`
 
 	// A schema is present only if the part was decoded with it. Otherwise the error says why not.
-	KeySchema   *view.RecordSchema `json:"keySchema,omitempty"`
-	ValueSchema *view.RecordSchema `json:"valueSchema,omitempty"`
-	KeyError    string             `json:"keyError,omitempty"`
-	ValueError  string             `json:"valueError,omitempty"`
+	KeySchema   *schemas.RecordSchema `json:"keySchema,omitempty"`
+	ValueSchema *schemas.RecordSchema `json:"valueSchema,omitempty"`
+	KeyError    string                `json:"keyError,omitempty"`
+	ValueError  string                `json:"valueError,omitempty"`
 }
 
 type exportedHeader struct {

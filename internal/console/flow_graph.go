@@ -113,7 +113,7 @@ func (apps applications) clientLinks(topic string, clients []view.FlowClient, wr
 		i := slices.IndexFunc(links, func(l view.FlowLink) bool { return app != "" && l.Application == app })
 		if i < 0 {
 			i = len(links)
-			links = append(links, view.FlowLink{Application: app, Topic: topic, Writes: writes, Trend: view.TrendUnknown})
+			links = append(links, view.FlowLink{Application: app, Topic: topic, Writes: writes, Trend: sampler.TrendUnknown})
 		}
 		if app == "" {
 			links[i].Client = &c

@@ -248,7 +248,7 @@ func (c *operation) deleteGroupOffsets(group string, in view.DeleteOffsets) (vie
 		result.Partitions = append(result.Partitions, row)
 	}
 	result.Message = fmt.Sprintf("%s of %s removed.", wording.Count(removed, "committed offset"), s.Name)
-	c.logChange(k, view.Event{Group: s.Name, Topic: in.Topic, Sentence: result.Message})
+	c.logChange(k, history.Event{Group: s.Name, Topic: in.Topic, Sentence: result.Message})
 	k.AwaitRefresh(c, k.Groups)
 	return result, nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
@@ -87,7 +88,7 @@ func TestGroups(t *testing.T) {
 		t.Errorf("topic: got %+v", of)
 	}
 	waittest.Until(t, "the chart shows the lag", func() bool {
-		return slices.Contains(get[view.GroupHistory](w, "GET", "groups/Pizza/history", nil).Lag.Values, 10)
+		return slices.Contains(get[history.GroupHistory](w, "GET", "groups/Pizza/history", nil).Lag.Values, 10)
 	})
 	_, _, csv := w.raw("GET", "/api/v1/clusters/fake/groups.csv", "")
 	if !strings.Contains(csv, "Pizza,classic,Empty") {

@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/web"
 )
@@ -44,7 +45,7 @@ func newTestEnv(t *testing.T, change ...func(*Options)) *testEnv {
 	t.Cleanup(fake.Close)
 	w := &testEnv{t: t, fake: fake, log: &safeBuffer{}, extra: http.Header{}}
 	o := Options{Log: slog.New(slog.NewTextHandler(w.log, nil)), Now: time.Now,
-		Clusters: []ClusterOptions{{Name: "fake", Source: view.SourceCommandLine, Bootstrap: fake.ListenAddrs()}}}
+		Clusters: []ClusterOptions{{Name: "fake", Source: sampler.SourceCommandLine, Bootstrap: fake.ListenAddrs()}}}
 	for _, c := range change {
 		c(&o)
 	}

@@ -13,6 +13,8 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // evaluateHealth applies the health model to what the user is authorized to see.
@@ -28,7 +30,7 @@ func (c *call) evaluateHealth(k *cluster) health.Report {
 // collector. It does nothing if there is no such collector.
 func (s *Server) ObserveClients(o *health.Observations) {
 	for _, k := range s.clusters.list() {
-		if k.Source == view.SourceBuiltIn && (!k.perUser() || k.Collector != nil) && !s.o.Locked {
+		if k.Source == sampler.SourceBuiltIn && (!k.perUser() || k.Collector != nil) && !s.o.Locked {
 			k.Collecting().ObserveClients(o)
 		}
 	}
@@ -61,9 +63,9 @@ func explainOutage(r health.Report, err error) error {
 
 // verdict converts a health report for the API.
 func (k *cluster) verdict(r health.Report) view.Verdict {
-	v := view.Verdict{Status: view.LevelGood, Sentence: r.Summary}
+	v := view.Verdict{Status: history.LevelGood, Sentence: r.Summary}
 	if len(r.Unchecked) > 0 {
-		v.Status = view.LevelInfo
+		v.Status = history.LevelInfo
 	}
 	bootstrap := k.workingBootstrap(r)
 	for _, f := range r.Findings {
@@ -79,7 +81,7 @@ func (k *cluster) verdict(r health.Report) view.Verdict {
 }
 
 func (k *cluster) finding(f health.Finding, bootstrap []string) view.Finding {
-	v := view.Finding{Status: view.LevelWarning, Code: string(f.Name), Brief: f.Title(), Sentence: f.Cause, Fix: f.Remedy,
+	v := view.Finding{Status: history.LevelWarning, Code: string(f.Name), Brief: f.Title(), Sentence: f.Cause, Fix: f.Remedy,
 		Topic: cmp.Or(f.Topics...), Group: cmp.Or(f.Groups...), Producer: (*jsontype.Int64)(f.Producer),
 		Since: new(jsontype.Millis(k.Since(f).UnixMilli())), CausedBy: string(f.CausedBy)}
 	const maxStuck = 6
@@ -88,9 +90,9 @@ func (k *cluster) finding(f health.Finding, bootstrap []string) view.Finding {
 	}
 	switch f.Name.Severity() {
 	case health.Critical:
-		v.Status = view.LevelBad
+		v.Status = history.LevelBad
 	case health.Unknown:
-		v.Status = view.LevelUnknown
+		v.Status = history.LevelUnknown
 	case health.Warning:
 	}
 	if len(f.Brokers) > 0 {

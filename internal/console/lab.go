@@ -11,6 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -81,7 +83,7 @@ func (c *call) labControl(in view.LabAction) (jsontype.Done, error) {
 	if !slices.ContainsFunc(c.s.o.Lab.Brokers(), func(b view.LabBroker) bool { return b.ID == id }) {
 		return jsontype.Done{}, failure.NotFound(fmt.Sprintf("Broker %d is not part of the lab.", id))
 	}
-	event := view.Event{Broker: &id, Sentence: fmt.Sprintf("%s broker %d.", in.Action, id)}
+	event := history.Event{Broker: &id, Sentence: fmt.Sprintf("%s broker %d.", in.Action, id)}
 	return c.labChange(fmt.Sprint(id), in.Action, event, func() error { return c.s.o.Lab.Control(c, id, in.Action) })
 }
 
@@ -94,12 +96,12 @@ func (c *call) demoControl(in view.LabAction) (jsontype.Done, error) {
 	if !slices.ContainsFunc(c.s.o.Lab.Demo(), func(p view.DemoPart) bool { return p.Name == name }) {
 		return jsontype.Done{}, failure.NotFound("The lab has no such application or incident. The demo needs brolga lab --demo.")
 	}
-	event := view.Event{Sentence: fmt.Sprintf("%s %s.", in.Action, name)}
+	event := history.Event{Sentence: fmt.Sprintf("%s %s.", in.Action, name)}
 	return c.labChange(name, in.Action, event, func() error { return c.s.o.Lab.ControlDemo(c, name, in.Action) })
 }
 
 // labChange authorizes, performs and logs an action on target.
-func (c *call) labChange(target string, action view.LabVerb, event view.Event, perform func() error) (jsontype.Done, error) {
+func (c *call) labChange(target string, action view.LabVerb, event history.Event, perform func() error) (jsontype.Done, error) {
 	if err := c.requireLabControl(action); err != nil {
 		return jsontype.Done{}, err
 	}
@@ -112,7 +114,7 @@ func (c *call) labChange(target string, action view.LabVerb, event view.Event, p
 		return jsontype.Done{}, &failure.Error{Status: 409, Code: failure.CodeNotAvailable, Message: wording.Clip(err.Error(), 300)}
 	}
 	for _, k := range c.visibleClusters() {
-		if k.Source == view.SourceBuiltIn {
+		if k.Source == sampler.SourceBuiltIn {
 			c.logChange(k, event)
 			k.Meta.PollNow()
 		}

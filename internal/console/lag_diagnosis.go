@@ -9,6 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -39,15 +40,15 @@ func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 
 func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.BlockedGroup, v *view.Group) []view.Finding {
 	all := blockedFindings(blocked)
-	add := func(level view.Level, code, fix, sentence string, args ...any) {
+	add := func(level history.Level, code, fix, sentence string, args ...any) {
 		all = append(all, view.Finding{Status: level, Code: code, Group: s.Name, Fix: fix, Sentence: fmt.Sprintf(sentence, args...)})
 	}
 	if offline := offlinePartitions(k, s); len(offline) > 0 {
-		add(view.LevelBad, "no_leader", "Start the brokers that host their replicas.", "The group reads %s, including %s-%d.",
+		add(history.LevelBad, "no_leader", "Start the brokers that host their replicas.", "The group reads %s, including %s-%d.",
 			wording.Count(len(offline), "offline partition"), offline[0].Topic, offline[0].Partition)
 	}
 	if v.StaleSince != nil {
-		add(view.LevelUnknown, string(health.StatusUnknown), "See the overview for the cause.",
+		add(history.LevelUnknown, string(health.StatusUnknown), "See the overview for the cause.",
 			"The current lag is unknown, because the group's coordinator or a partition leader is not responding.")
 		return all
 	}
@@ -58,10 +59,10 @@ func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 	case len(all) > 0 && v.Lag <= 0:
 		return all
 	case v.Lag < 0:
-		add(view.LevelInfo, "no_offsets", "", "The group has no committed offsets: it has not committed yet, or it stores them externally.")
+		add(history.LevelInfo, "no_offsets", "", "The group has no committed offsets: it has not committed yet, or it stores them externally.")
 		return all
 	case v.Lag == 0:
-		add(view.LevelGood, "caught_up", "", "The group is caught up.")
+		add(history.LevelGood, "caught_up", "", "The group is caught up.")
 		return all
 	}
 	assigned, idle := 0, 0
@@ -77,42 +78,42 @@ func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 	case problem == health.GroupRebalancing:
 		idle = 0
 	case len(s.Members) == 0 && s.Kind == kindStreams:
-		add(view.LevelInfo, "no_members", "Start an instance with this application.id.", "The group has no active members.")
+		add(history.LevelInfo, "no_members", "Start an instance with this application.id.", "The group has no active members.")
 	case len(s.Members) == 0:
-		add(view.LevelInfo, "no_members", "Start a consumer with this group.id.", "The group has no active members.")
+		add(history.LevelInfo, "no_members", "Start a consumer with this group.id.", "The group has no active members.")
 	case strings.Contains(s.State, "Rebalance") || s.State == "Assigning" || s.State == "Reconciling":
 		idle = 0
-		add(view.LevelInfo, "rebalancing", "If this persists, check the consumer logs, session.timeout.ms and max.poll.interval.ms.",
+		add(history.LevelInfo, "rebalancing", "If this persists, check the consumer logs, session.timeout.ms and max.poll.interval.ms.",
 			"The group is rebalancing (%s).", s.State)
 	case s.Progress.Waiting < health.CommitPause || len(blocked) > 0 || problem != "":
 	case s.Kind == kindShare:
-		add(view.LevelInfo, "not_accepting", "Check that consumers acknowledge records.", "The start offset has not advanced for %s.", waiting)
+		add(history.LevelInfo, "not_accepting", "Check that consumers acknowledge records.", "The start offset has not advanced for %s.", waiting)
 	default:
-		add(view.LevelInfo, "not_committing", "Check that the consumers are processing records and committing offsets.",
+		add(history.LevelInfo, "not_committing", "Check that the consumers are processing records and committing offsets.",
 			"Partition %s-%d has lag, but has had no offset commit for %s.", slowest.Topic, slowest.Partition, waiting)
 	}
 	if problem == health.LagGrowing {
 		if hot, share := hotPartition(s, e, int64(v.Lag)); hot != nil && len(s.Commits) > 1 {
-			add(view.LevelInfo, "hot_partition", "Distribute the keys more evenly.",
+			add(history.LevelInfo, "hot_partition", "Distribute the keys more evenly.",
 				"Partition %s-%d accounts for %.0f%% of the lag.", hot.Topic, hot.Partition, share*100)
 		}
 		if n := len(s.Members); n > 0 && n < assigned {
-			add(view.LevelInfo, "few_members", "", "The group has %s for %s.", wording.Count(n, "member"), wording.Count(assigned, "partition"))
+			add(history.LevelInfo, "few_members", "", "The group has %s for %s.", wording.Count(n, "member"), wording.Count(assigned, "partition"))
 		}
 	}
 	if waitingRecords(s) > 0 {
-		add(view.LevelInfo, "waiting", "", "The lag includes records that are waiting for the retry backoff or the delivery delay.")
+		add(history.LevelInfo, "waiting", "", "The lag includes records that are waiting for the retry backoff or the delivery delay.")
 	}
 	if idle > 0 {
-		add(view.LevelInfo, "idle_members", "Members beyond the number of partitions do not add throughput.", "%s no assigned partitions.",
+		add(history.LevelInfo, "idle_members", "Members beyond the number of partitions do not add throughput.", "%s no assigned partitions.",
 			wording.CountThat(idle, "member", "has", "have"))
 	}
 	if v.DrainMs != nil {
-		add(view.LevelGood, "catching_up", "", "At the current rate, the group will catch up in about %s.",
+		add(history.LevelGood, "catching_up", "", "At the current rate, the group will catch up in about %s.",
 			health.FormatDuration(time.Duration(*v.DrainMs)*time.Millisecond))
 	}
 	if len(all) == 0 {
-		add(view.LevelInfo, "behind", "", "The committed offsets are %s behind. Some lag between commits is normal.",
+		add(history.LevelInfo, "behind", "", "The committed offsets are %s behind. Some lag between commits is normal.",
 			wording.Count(int(v.Lag), "record"))
 	}
 	return all
@@ -123,7 +124,7 @@ func blockedFindings(blocked []health.BlockedGroup) []view.Finding {
 	const limit = 3
 	var all []view.Finding
 	for _, b := range blocked[:min(limit, len(blocked))] {
-		f := view.Finding{Status: view.LevelWarning, Code: "open_transaction", Group: b.Group, Sentence: b.Cause(), Fix: b.Remedy()}
+		f := view.Finding{Status: history.LevelWarning, Code: "open_transaction", Group: b.Group, Sentence: b.Cause(), Fix: b.Remedy()}
 		if b.Producer >= 0 {
 			f.Producer = new(jsontype.Int64(b.Producer))
 		}

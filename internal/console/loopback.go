@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // People enter the address that works on their own machine, such as localhost:9092. To a console in a container, that is the
@@ -51,7 +52,7 @@ func (c *call) resolveLoopback(in *view.NewCluster) (note string) {
 	}
 	entered := in.BootstrapServers[0]
 	for _, k := range c.visibleClusters() {
-		if status, _ := k.Status(); status != view.StatusOffline && k.advertisesLoopback(ctx, loopbackPort(entered)) {
+		if status, _ := k.Status(); status != sampler.StatusOffline && k.advertisesLoopback(ctx, loopbackPort(entered)) {
 			in.BootstrapServers, in.ReadOnly = k.Bootstrap, in.ReadOnly || k.ReadOnly
 			return fmt.Sprintf(" %s belongs to cluster %s, which the console reaches at %s.", entered, k.Name, strings.Join(k.Bootstrap, ","))
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -55,7 +56,7 @@ func (c *call) overview() (view.Overview, error) {
 		v.LaggingGroups = c.laggingGroups(k, g, e, top)
 	}
 	const newest = 20
-	v.Events = k.Store.Events(c.viewer(k), k.Now(), view.EventQuery{Limit: newest}).Events
+	v.Events = k.Store.Events(c.viewer(k), k.Now(), history.EventQuery{Limit: newest}).Events
 	v.FirstRun = v.Topics == 0
 	v.Verdict, v.Controller = k.verdict(report), k.ActiveController(m)
 	k.markOverview(m, report, &v)

@@ -15,6 +15,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
@@ -77,7 +79,7 @@ func TestLab(t *testing.T) {
 func TestOverviewAndBrokers(t *testing.T) {
 	w := newTestEnv(t)
 	empty := get[view.Overview](w, "GET", "overview", nil)
-	if !empty.FirstRun || empty.Verdict.Status != view.LevelGood || !strings.Contains(empty.Verdict.Sentence, "3 brokers") {
+	if !empty.FirstRun || empty.Verdict.Status != history.LevelGood || !strings.Contains(empty.Verdict.Sentence, "3 brokers") {
 		t.Errorf("overview %+v", empty.Verdict)
 	}
 	w.topic("t", 6)
@@ -147,7 +149,7 @@ func TestAddedClustersSurviveRestart(t *testing.T) {
 	}
 	again := newTestEnv(t, func(o *Options) { o.StateFile = file })
 	list := get[view.ClusterList](again, "GET", "/api/v1/clusters", nil).Clusters
-	if len(list) != 2 || list[1].ID != "other-one" || list[1].Source != view.SourceAdded {
+	if len(list) != 2 || list[1].ID != "other-one" || list[1].Source != sampler.SourceAdded {
 		t.Fatalf("kept %+v", list)
 	}
 	get[view.TopicPage](again, "GET", "/api/v1/clusters/other-one/topics", nil)
@@ -180,7 +182,7 @@ func TestOfflineCluster(t *testing.T) {
 		t.Errorf("problem %+v", p)
 	}
 	waittest.Until(t, "the list says so", func() bool {
-		return get[view.ClusterList](w, "GET", "/api/v1/clusters", nil).Clusters[1].Status == view.StatusOffline
+		return get[view.ClusterList](w, "GET", "/api/v1/clusters", nil).Clusters[1].Status == sampler.StatusOffline
 	})
 }
 

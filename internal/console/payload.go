@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/records/serde"
@@ -24,7 +25,7 @@ func payload(part decodedPart, n int) view.Payload {
 		return p
 	}
 	p.Format = view.KindBinary
-	p.Deserializer = view.Deserializer(part.Format)
+	p.Deserializer = records.Deserializer(part.Format)
 	p.Error = part.problem
 	p.Schema = part.schema()
 	shown := truncate(b, n)

@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -165,9 +166,9 @@ func (c *call) copyKeptParts(k *cluster, t *sampler.Topic, m view.NewMessage, r 
 	}
 	for _, part := range m.Keep {
 		switch part {
-		case view.PartKey:
+		case schemas.PartKey:
 			r.Key = old.Key
-		case view.PartValue:
+		case schemas.PartValue:
 			r.Value = old.Value
 		default:
 			return failure.Invalid("keep", "The part must be one of "+strings.Join(part.Values(), ", ")+".")

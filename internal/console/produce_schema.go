@@ -21,34 +21,34 @@ type recordEncoder struct {
 	c        *call
 	k        *cluster
 	registry *registryAccess // nil until it is needed
-	encoders map[view.RecordSchema]*schemas.Encoder
+	encoders map[schemas.RecordSchema]*schemas.Encoder
 }
 
 // encode serializes the parts of r for which m names a schema. Parts that are kept from another record are not changed.
 func (e *recordEncoder) encode(m view.NewMessage, r *kgo.Record) error {
 	for _, part := range []struct {
-		name   view.PayloadPart
-		schema *view.RecordSchema
-	}{{view.PartKey, m.KeySchema}, {view.PartValue, m.ValueSchema}} {
+		name   schemas.PayloadPart
+		schema *schemas.RecordSchema
+	}{{schemas.PartKey, m.KeySchema}, {schemas.PartValue, m.ValueSchema}} {
 		if part.schema == nil || keeps(m, part.name) {
 			continue
 		}
-		encoder, err := e.encoder(*part.schema, r.Topic, part.name == view.PartKey)
+		encoder, err := e.encoder(*part.schema, r.Topic, part.name == schemas.PartKey)
 		if err != nil {
 			return err
 		}
-		if err := encoder.Encode(r, part.name == view.PartKey); err != nil {
+		if err := encoder.Encode(r, part.name == schemas.PartKey); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func keeps(m view.NewMessage, part view.PayloadPart) bool {
+func keeps(m view.NewMessage, part schemas.PayloadPart) bool {
 	return m.From != nil && slices.Contains(m.Keep, part)
 }
 
-func (e *recordEncoder) encoder(in view.RecordSchema, topic string, key bool) (encoder *schemas.Encoder, err error) {
+func (e *recordEncoder) encoder(in schemas.RecordSchema, topic string, key bool) (encoder *schemas.Encoder, err error) {
 	if encoder = e.encoders[in]; encoder != nil {
 		return encoder, nil
 	}
@@ -59,7 +59,7 @@ func (e *recordEncoder) encoder(in view.RecordSchema, topic string, key bool) (e
 		if e.registry, err = e.c.registryOf(e.k); err != nil {
 			return nil, err
 		}
-		e.encoders = map[view.RecordSchema]*schemas.Encoder{}
+		e.encoders = map[schemas.RecordSchema]*schemas.Encoder{}
 	}
 	if in.ID == 0 && in.GUID == "" && !e.registry.visible(in.Subject) {
 		return nil, e.registry.denied

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
 // TestReusedRecordPartsAreIdentical verifies that the parts copied from a source record are byte-identical, regardless of content
@@ -31,13 +32,13 @@ func TestReusedRecordPartsAreIdentical(t *testing.T) {
 	}
 	in := view.Produce{
 		Compression: "snappy", Messages: []view.NewMessage{
-			{From: from, Keep: []view.PayloadPart{view.PartKey, view.PartValue}, Headers: headers},
+			{From: from, Keep: []schemas.PayloadPart{schemas.PartKey, schemas.PartValue}, Headers: headers},
 		},
 	}
 	if got := get[view.Produced](w, "POST", "topics/t/messages", in); got.Written != 1 || got.Command != "" {
 		t.Errorf("written %+v", got)
 	}
-	in.Messages[0].Keep, in.Messages[0].Value, in.Messages[0].Headers = []view.PayloadPart{view.PartKey}, &edited,
+	in.Messages[0].Keep, in.Messages[0].Value, in.Messages[0].Headers = []schemas.PayloadPart{schemas.PartKey}, &edited,
 		append(headers[2:3:3], view.NewHeader{Name: "new"})
 	get[view.Produced](w, "POST", "topics/t/messages", in)
 
@@ -73,8 +74,8 @@ func TestReusedRecordPartsAreIdentical(t *testing.T) {
 
 	five := int32(5)
 	for field, m := range map[string]view.NewMessage{
-		"messages.0.from":      {Keep: []view.PayloadPart{view.PartKey}},
-		"messages.0.keep":      {From: from, Keep: []view.PayloadPart{"offset"}},
+		"messages.0.from":      {Keep: []schemas.PayloadPart{schemas.PartKey}},
+		"messages.0.keep":      {From: from, Keep: []schemas.PayloadPart{"offset"}},
 		"messages.0.headers.0": {From: from, Headers: []view.NewHeader{{Keep: &five}}},
 	} {
 		if p := w.rejected("POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{m}}, 400, "INVALID_REQUEST"); p.Field != field {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 )
 
 // FuzzQuery verifies that any query string is either parsed or rejected.
@@ -22,7 +23,7 @@ func FuzzQuery(f *testing.F) {
 			return
 		}
 		for _, into := range []any{
-			&view.TopicQuery{}, &view.MessageQuery{}, &view.ExportQuery{}, &view.GroupQuery{}, &view.EventQuery{},
+			&view.TopicQuery{}, &view.MessageQuery{}, &view.ExportQuery{}, &view.GroupQuery{}, &history.EventQuery{},
 			&view.TailQuery{}, &view.PartitionerQuery{},
 		} {
 			if err := fillQuery(reflect.ValueOf(into).Elem(), values); err != nil {

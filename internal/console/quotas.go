@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -155,7 +156,7 @@ func (c *call) changeQuotas(in view.QuotaChange) (jsontype.Done, error) {
 	}
 	message := "Quotas of " + strings.Join(subject, " with ") + " changed: " + strings.Join(changes, ", ") + "."
 	if !c.dryRun {
-		c.logChange(c.k, view.Event{Sentence: message})
+		c.logChange(c.k, history.Event{Sentence: message})
 	}
 	return jsontype.Done{DryRun: c.dryRun, Message: message, Command: command.String(), Risks: riskSentences(risks...)}, nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -218,7 +219,7 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	if len(in.Partitions[0].Replicas) == 0 {
 		result.Message = fmt.Sprintf("Reassignment of %s canceled.", wording.Count(started, "partition"))
 	}
-	c.logChange(k, view.Event{Topic: in.Partitions[0].Topic, Sentence: result.Message})
+	c.logChange(k, history.Event{Topic: in.Partitions[0].Topic, Sentence: result.Message})
 	k.AwaitRefresh(c, k.Meta)
 	return result, nil
 }

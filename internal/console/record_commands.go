@@ -11,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/serde"
 )
 
@@ -83,7 +84,7 @@ func (k *cluster) consumeCommand(topic string, q view.MessageQuery) *command {
 	return line.addSearch(q.Filter, q.Search, q.Deserializers).addIf(q.Isolation != view.ReadCommitted, "--isolation", "read_uncommitted")
 }
 
-func (c *command) addSearch(filter, search string, d view.Deserializers) *command {
+func (c *command) addSearch(filter, search string, d records.Deserializers) *command {
 	c.addIf(filter != "", "--filter", filter).addIf(search != "", "--search", search)
 	c.addIf(d.KeyDeserializer != "", "--key-deserializer", string(d.KeyDeserializer))
 	return c.addIf(d.ValueDeserializer != "", "--value-deserializer", string(d.ValueDeserializer))

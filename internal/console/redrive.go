@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/records/filter"
@@ -100,7 +101,7 @@ func (j *redriveJob) run() (err error) {
 	end := view.RedriveEnd{Done: jsontype.Done{DryRun: c.dryRun, Warnings: warnings, Command: j.command()}, RedriveProgress: j.now()}
 	end.Message = j.message()
 	if !c.dryRun && j.progress.Sent > 0 {
-		c.logChange(p.k, view.Event{Topic: p.topic.Name, Sentence: end.Message})
+		c.logChange(p.k, history.Event{Topic: p.topic.Name, Sentence: end.Message})
 		p.k.Ends.PollNow()
 	}
 	return j.send(view.RedriveEvent{End: &end})

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -331,7 +332,7 @@ func (r *reset) commit(v *view.ResetResult) error {
 	}
 	v.Message = fmt.Sprintf("%s reset: %s will be consumed again and %d skipped.",
 		wording.Count(len(r.after)-failed, "committed offset"), wording.Count(int(v.Reread), "record"), v.Skip)
-	r.c.logChange(r.k, view.Event{Group: r.s.Name, Sentence: "Group " + r.s.Name + ": " + v.Message})
+	r.c.logChange(r.k, history.Event{Group: r.s.Name, Sentence: "Group " + r.s.Name + ": " + v.Message})
 	r.k.AwaitRefresh(r.c, r.k.Groups)
 	return nil
 }

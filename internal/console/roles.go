@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/wire"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -87,7 +88,7 @@ func (c *call) applyRoleChange(q adminapi.RoleChange, verb, sentence string) (js
 	if _, err := adminapi.Call[adminapi.RoleChanged](c, c.k.Client, adminapi.RoleChangeOperation, q); err != nil {
 		return jsontype.Done{}, roleProblem(err)
 	}
-	c.logChange(c.k, view.Event{Sentence: sentence})
+	c.logChange(c.k, history.Event{Sentence: sentence})
 	return done, nil
 }
 

@@ -23,8 +23,8 @@ import (
 	"github.com/brolga-io/brolga/internal/connectors"
 	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/sso"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/web"
 )
@@ -125,7 +125,7 @@ func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
 			return errors.New("must not be empty")
 		}
 		a.Clusters = append(a.Clusters, ClusterOptions{
-			Name: servers[0], Source: view.SourceCommandLine, Bootstrap: servers, Properties: map[string]string{},
+			Name: servers[0], Source: sampler.SourceCommandLine, Bootstrap: servers, Properties: map[string]string{},
 		})
 		return nil
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/subjects"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
 // Default and maximum number of records in a schema check, and the limits of its scan.
@@ -48,7 +49,7 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 	}
 	ctx, cancel := context.WithTimeout(c, 2*checkTime)
 	defer cancel()
-	check, err := a.NewCheck(ctx, in.SchemaText, in.Part == view.PartKey)
+	check, err := a.NewCheck(ctx, in.SchemaText, in.Part == schemas.PartKey)
 	if err != nil {
 		return none, err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -128,7 +129,7 @@ func (c *operation) setCredential(in view.NewPassword, iterations int32) (jsonty
 	if err := k.manager().SetCredential(c, change); err != nil {
 		return jsontype.Done{}, err
 	}
-	c.logChange(k, view.Event{Sentence: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism)})
+	c.logChange(k, history.Event{Sentence: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism)})
 	return done, nil
 }
 
@@ -167,7 +168,7 @@ func (c *operation) deleteCredentials(name string) (jsontype.Done, error) {
 			return jsontype.Done{}, err
 		}
 	}
-	c.logChange(k, view.Event{Sentence: fmt.Sprintf("User %s was deleted.", name)})
+	c.logChange(k, history.Event{Sentence: fmt.Sprintf("User %s was deleted.", name)})
 	return done, nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -182,7 +183,7 @@ func (c *operation) commitSkip(group string, in *view.Skip, copies []*kgo.Record
 		err = c.writeRecords(c.k, copies, sampler.ProducerOptions{}, &written)
 	}
 	if written.Written > 0 {
-		c.logChange(c.k, view.Event{Topic: in.DeadLetterTopic,
+		c.logChange(c.k, history.Event{Topic: in.DeadLetterTopic,
 			Sentence: fmt.Sprintf("%s copied from %s to %s.", wording.Count(written.Written, "record"), in.Topic, in.DeadLetterTopic)})
 	}
 	if err == nil && written.Failed > 0 {

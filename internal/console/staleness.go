@@ -6,6 +6,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -48,7 +49,7 @@ func markGroupRow(f *sampler.Freshness, s *sampler.Group, row *view.GroupRow) {
 	if row.StaleSince = staleSince(f.Lag(s)); row.StaleSince == nil {
 		return
 	}
-	row.Trend, row.TimeBehind = view.TrendUnknown, nil
+	row.Trend, row.TimeBehind = sampler.TrendUnknown, nil
 	if row.Lag == 0 {
 		row.Lag = -1 // it would claim that the group is caught up
 	}
@@ -72,7 +73,7 @@ func markGroup(f *sampler.Freshness, s *sampler.Group, v *view.Group) {
 
 // markHistory ends the charts in a gap while the collector waits for an unresponsive broker, so that
 // their last values are not shown as the current ones.
-func (k *cluster) markHistory(h *view.ClusterHistory) {
+func (k *cluster) markHistory(h *history.ClusterHistory) {
 	now := jsontype.Millis(k.Now().UnixMilli())
 	if n := len(h.Times); n == 0 || h.Times[n-1] >= now || !k.Freshness().Interrupted() {
 		return
@@ -129,7 +130,7 @@ func (k *cluster) markOverview(m *sampler.Metadata, r health.Report, v *view.Ove
 		l := &v.LaggingGroups[i]
 		if s := k.Groups.Newest.Load().Get(l.Group); s != nil {
 			if l.StaleSince = staleSince(f.Lag(s)); l.StaleSince != nil {
-				l.Trend, l.TimeBehind = view.TrendUnknown, nil
+				l.Trend, l.TimeBehind = sampler.TrendUnknown, nil
 			}
 		}
 	}

@@ -13,8 +13,10 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/pattern"
+	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
 func (t *routeTable) schemas() {
@@ -90,7 +92,7 @@ func (c *call) findSubject() (*registryAccess, string, error) {
 	return a, subject, err
 }
 
-func (a *registryAccess) topicOf(subject string) (string, view.PayloadPart) {
+func (a *registryAccess) topicOf(subject string) (string, schemas.PayloadPart) {
 	return a.TopicOf(subject, func(topic string) bool { return a.metadata != nil && a.metadata.Topics[topic] != nil })
 }
 
@@ -207,7 +209,7 @@ func (c *call) schemaVersion() (view.SchemaVersion, error) {
 		return view.SchemaVersion{}, err
 	}
 	v, err := a.Version(c, subject, version)
-	v.ReferencedBy = slices.DeleteFunc(v.ReferencedBy, func(by view.SubjectVersion) bool { return !a.visible(by.Subject) })
+	v.ReferencedBy = slices.DeleteFunc(v.ReferencedBy, func(by schemas.SubjectVersion) bool { return !a.visible(by.Subject) })
 	return v, err
 }
 
@@ -288,7 +290,7 @@ func (c *call) deleteSubject(in view.SubjectDeletion) (jsontype.Done, error) {
 
 func (c *call) logSchemaChange(a *registryAccess, subject, sentence string) {
 	topic, _ := a.topicOf(subject)
-	c.logChange(a.k, view.Event{Topic: topic, Sentence: sentence})
+	c.logChange(a.k, history.Event{Topic: topic, Sentence: sentence})
 }
 
 // curl returns the command line for a request that has no native command. It omits the password, so curl prompts for it.

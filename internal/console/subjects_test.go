@@ -18,6 +18,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
@@ -124,7 +125,7 @@ func TestExternalRegistryRequiresAlter(t *testing.T) {
 	w.rejected("PATCH", "schema-registry/config", view.CompatibilityChange{Compatibility: "NONE"}, 403, "FORBIDDEN")
 	secret := []view.SchemaReference{{Name: "Order", Subject: "secret-value", Version: 1}}
 	w.rejected("POST", "topics/orders/schema-check", view.SchemaText{Schema: `"Order"`, References: secret}, 403, "FORBIDDEN")
-	m := view.NewMessage{Value: new("{}"), ValueSchema: &view.RecordSchema{Subject: "secret-value"}}
+	m := view.NewMessage{Value: new("{}"), ValueSchema: &schemas.RecordSchema{Subject: "secret-value"}}
 	w.rejected("POST", "topics/orders/messages?dryRun=true", view.Produce{Messages: []view.NewMessage{m}}, 403, "FORBIDDEN")
 
 	w.extra = http.Header{}
@@ -227,7 +228,7 @@ func TestRegistryVariablesOfKafkaUI(t *testing.T) {
 	}
 	o := all[0]
 	if !reflect.DeepEqual(o.Registry, want) || len(o.Properties) != 1 ||
-		o.Deserializers != (view.Deserializers{KeyDeserializer: "long", ValueDeserializer: "schema"}) {
+		o.Deserializers != (records.Deserializers{KeyDeserializer: "long", ValueDeserializer: "schema"}) {
 		t.Errorf("options = %+v", o)
 	}
 	if topic, part := want.TopicOf("k.orders", func(name string) bool { return name == "orders" }); topic != "orders" || part != "key" {

@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -199,7 +200,7 @@ func (c *call) changeSubscription(k *cluster, name string, change view.ConfigCha
 	}
 	done := jsontype.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Subscription %s was %s.", name, outcome), Command: line.String()}
 	if !c.dryRun {
-		c.logChange(k, view.Event{Sentence: done.Message})
+		c.logChange(k, history.Event{Sentence: done.Message})
 	}
 	return done, nil
 }

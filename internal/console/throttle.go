@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -132,7 +133,7 @@ func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
 			if err := k.setRates(c, now.Brokers, int64(in.BytesPerSecond)); err != nil {
 				return jsontype.Done{}, err
 			}
-			c.logChange(k, view.Event{Sentence: done.Message})
+			c.logChange(k, history.Event{Sentence: done.Message})
 		}
 		return done, nil
 	}
@@ -148,7 +149,7 @@ func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
 			return jsontype.Done{}, err
 		}
 	}
-	c.logChange(k, view.Event{Sentence: done.Message})
+	c.logChange(k, history.Event{Sentence: done.Message})
 	return done, k.clearThrottledReplicas(c)
 }
 

@@ -151,7 +151,7 @@ func (c *operation) changeTopicConfigs(topic string, in view.ConfigChange) (json
 	done.Warnings = schemasWarning(risksSchemas, t.Name)
 	if !c.dryRun {
 		done.Message = fmt.Sprintf("%s of %s changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), t.Name)
-		c.logChange(k, view.Event{Topic: t.Name, Sentence: done.Message})
+		c.logChange(k, history.Event{Topic: t.Name, Sentence: done.Message})
 		k.TopicConfigs.Invalidate(t.Name)
 	}
 	return done, nil
@@ -232,7 +232,7 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 		result.Partitions = append(result.Partitions, row)
 	}
 	result.Message = fmt.Sprintf("Elected new leaders for %s; %d needed no election.", wording.Count(moved, "partition"), unchanged)
-	c.logChange(k, view.Event{Topic: t.Name, Sentence: result.Message})
+	c.logChange(k, history.Event{Topic: t.Name, Sentence: result.Message})
 	k.AwaitRefresh(c, k.Meta)
 	return result, nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage/resources"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -160,7 +161,7 @@ func (c *operation) deleteRecords(topic string, in view.DeleteRecords) (view.Del
 		return result, nil
 	}
 	result.Message = fmt.Sprintf("%s deleted from %s.", wording.Count(int(records), "record"), t.Name)
-	c.logChange(k, view.Event{Topic: t.Name, Sentence: result.Message})
+	c.logChange(k, history.Event{Topic: t.Name, Sentence: result.Message})
 	k.RefreshStarts()
 	k.AwaitRefresh(c, k.Ends)
 	return result, nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -73,7 +74,7 @@ func TestTopicLifecycle(t *testing.T) {
 	if page := get[view.TopicPage](w, "GET", "topics", nil); page.Total != 0 {
 		t.Errorf("left: %+v", page.Topics)
 	}
-	events := get[view.EventPage](w, "GET", "events?topic=orders", nil)
+	events := get[history.EventPage](w, "GET", "events?topic=orders", nil)
 	if len(events.Events) < 5 || events.Events[0].Kind == "" {
 		t.Errorf("events %+v", events.Events)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -124,7 +125,7 @@ func taskAssignments(members []sampler.Member) map[sampler.Task]view.StreamsTask
 
 // notReadyFinding explains why the coordinator assigns no tasks in a streams group. meta may be nil.
 func notReadyFinding(s *sampler.Group, meta *sampler.Metadata) view.Finding {
-	f := view.Finding{Status: view.LevelWarning, Code: "not_ready", Group: s.Name, Sentence: "No tasks are assigned, because the " +
+	f := view.Finding{Status: history.LevelWarning, Code: "not_ready", Group: s.Name, Sentence: "No tasks are assigned, because the " +
 		"group's topics are not ready.", Fix: "Check the application's log. Joined topics must have the same number of partitions."}
 	if s.Topology == nil || meta == nil {
 		return f

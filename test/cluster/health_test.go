@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth/authtest"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
@@ -124,7 +125,7 @@ func TestHealthThroughOutage(t *testing.T) {
 	f.Nodes[1].Freeze(t)
 	f.Nodes[2].Kill()
 	v := o.await("Brokers 2, 3 are down; no quorum", health.BrokerDown, health.NoQuorum)
-	if v.Verdict.Status != view.LevelBad || v.Verdict.StaleSince == nil || v.Stale.Records == nil || v.Controller != -1 ||
+	if v.Verdict.Status != history.LevelBad || v.Verdict.StaleSince == nil || v.Stale.Records == nil || v.Controller != -1 ||
 		!v.Brokers[0].Online || v.Brokers[1].Online || v.Brokers[2].Online {
 		t.Errorf("the overview does not show the outage: %+v", v)
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -160,7 +161,7 @@ func consoleConfigs(t *testing.T, a *api) {
 
 func consoleCluster(t *testing.T, a *api) {
 	o := request[view.Overview](a, "GET", "overview", nil)
-	if o.Verdict.Status != view.LevelGood || len(o.Brokers) != harness.Nodes() || o.ClusterID == "" || o.FirstRun {
+	if o.Verdict.Status != history.LevelGood || len(o.Brokers) != harness.Nodes() || o.ClusterID == "" || o.FirstRun {
 		t.Errorf("overview %+v", o)
 	}
 	if q := request[view.Quorum](a, "GET", "quorum", nil); len(q.Voters) != harness.Nodes() || q.Leader != o.Controller {

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
@@ -90,7 +90,7 @@ func TestHistoryOfASecuredCluster(t *testing.T) {
 	first.await("POST", cluster+"/topics/t/searches", search)
 	second.login()
 	second.await("GET", cluster+"/topics/t/searches", "", search)
-	charts := func() (h view.ClusterHistory) {
+	charts := func() (h history.ClusterHistory) {
 		json.Unmarshal([]byte(first.await("GET", cluster+"/history", "")), &h)
 		return h
 	}

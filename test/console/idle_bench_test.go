@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -48,7 +49,7 @@ func BenchmarkIdleTopics(b *testing.B) {
 			wait := func(ticks int) {
 				for range ticks {
 					if <-tick.C; page == "overview" {
-						getJSON[view.ClusterHistory](b, api+"/history")
+						getJSON[history.ClusterHistory](b, api+"/history")
 					}
 				}
 			}

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -138,7 +139,7 @@ func disagreements(t *testing.T, api string, want numbers) string {
 	compare("broker tile", "bytes", o.Brokers[0].Bytes)
 	compare("brokers", "bytes", getJSON[view.BrokerList](t, api+"/brokers").Brokers[0].Bytes)
 	last := func(values []float64) int64 { return int64(append([]float64{-1}, values...)[len(values)]) }
-	compare("chart", "lag", last(getJSON[view.ClusterHistory](t, api+"/history").Lag))
+	compare("chart", "lag", last(getJSON[history.ClusterHistory](t, api+"/history").Lag))
 
 	topics := getJSON[view.TopicPage](t, api+"/topics")
 	compare("topics", "topics", topics.Total)
@@ -175,7 +176,7 @@ func TestNumbersAgreeWithTheTools(t *testing.T) {
 	t.Parallel()
 	broker, api := startWithConsole(t)
 	waittest.Eventually(t, waittest.Timeout, func() error { // the burst must follow a sample
-		if !slices.Contains(getJSON[view.ClusterHistory](t, api+"/history").Lag, 0) {
+		if !slices.Contains(getJSON[history.ClusterHistory](t, api+"/history").Lag, 0) {
 			return errors.New("the charts have no sample")
 		}
 		return nil
@@ -223,7 +224,7 @@ func TestNumbersAgreeWithTheTools(t *testing.T) {
 
 	// The area under the chart of the rate is the number of records.
 	waittest.Eventually(t, waittest.Timeout, func() error {
-		h, total := getJSON[view.ClusterHistory](t, api+"/history"), 0.0
+		h, total := getJSON[history.ClusterHistory](t, api+"/history"), 0.0
 		for i := 1; i < len(h.Times); i++ {
 			total += max(0, h.RecordsIn[i]) * float64(h.Times[i]-h.Times[i-1]) / 1000
 		}

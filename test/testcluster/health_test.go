@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -314,7 +314,7 @@ func TestHealthOfStuckPartition(t *testing.T) {
 		})()
 		time.Sleep(health.StalledAfter + time.Minute)
 		h.await(health.GroupStalled, "group g is stuck at t-0, offset 0")
-		events := h.console.Store.Events(h.console.Viewer(context.Background()), time.Now(), view.EventQuery{Group: "g", Limit: 1}).Events
+		events := h.console.Store.Events(h.console.Viewer(context.Background()), time.Now(), history.EventQuery{Group: "g", Limit: 1}).Events
 		if len(events) != 1 || events[0].Sentence != "Group g is stuck at t-0, offset 0." {
 			t.Errorf("events: %+v", events)
 		}

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/console/spec"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 )
 
 type inner struct {
@@ -18,7 +18,7 @@ type inner struct {
 type thing struct {
 	inner
 	Names  []string          `json:"names"`
-	Level  view.Level        `json:"level,omitempty"`
+	Level  history.Level     `json:"level,omitempty"`
 	Maybe  *int32            `json:"maybe"`
 	Absent *float64          `json:"absent,omitempty"`
 	Map    map[string]string `json:"map"`

@@ -192,7 +192,7 @@ func (r Admin) Delete(ctx context.Context, subject string, in view.SubjectDeleti
 	}
 	what, path, deleted := "Subject "+subject, schemaclient.SubjectPath(subject), s.Deleted
 	if in.Version != 0 {
-		i := slices.IndexFunc(s.History, func(v view.SubjectVersion) bool { return v.Version == in.Version })
+		i := slices.IndexFunc(s.History, func(v schemas.SubjectVersion) bool { return v.Version == in.Version })
 		if i < 0 {
 			return done, failure.NotFound(fmt.Sprintf("Subject %s has no version %d.", subject, in.Version))
 		}

@@ -151,8 +151,8 @@ func (r Admin) row(ctx context.Context, name string, global view.Compatibility) 
 	return row, versions, nil
 }
 
-func typeOf(d schemaclient.Definition) view.SchemaType {
-	return view.SchemaType(cmp.Or(d.Type, schema.Avro))
+func typeOf(d schemaclient.Definition) schemas.SchemaType {
+	return schemas.SchemaType(cmp.Or(d.Type, schema.Avro))
 }
 
 // Subject returns a subject with all its versions, including soft-deleted ones.
@@ -171,7 +171,7 @@ func (r Admin) Subject(ctx context.Context, name string) (view.Subject, error) {
 	slices.Sort(live)
 	for _, version := range all {
 		_, isLive := slices.BinarySearch(live, version)
-		v.History = append(v.History, view.SubjectVersion{Subject: name, Version: version, Deleted: row.Deleted || !isLive})
+		v.History = append(v.History, schemas.SubjectVersion{Subject: name, Version: version, Deleted: row.Deleted || !isLive})
 	}
 	return v, nil
 }
@@ -183,7 +183,7 @@ func (r Admin) Version(ctx context.Context, subject string, version int) (view.S
 		return view.SchemaVersion{}, schemas.Explain(err)
 	}
 	v := view.SchemaVersion{
-		SubjectVersion: view.SubjectVersion{Subject: subject, Version: d.Version, Deleted: d.Deleted},
+		SubjectVersion: schemas.SubjectVersion{Subject: subject, Version: d.Version, Deleted: d.Deleted},
 		SchemaText:     view.SchemaText{Type: typeOf(d), Schema: d.Schema},
 		ID:             int(d.ID), GUID: d.GUID, Metadata: unlessNull(d.Metadata), RuleSet: unlessNull(d.RuleSet),
 	}
@@ -216,19 +216,19 @@ func unlessNull(text []byte) string {
 	return string(text)
 }
 
-func (r Admin) referencedBy(ctx context.Context, subject string, version int) ([]view.SubjectVersion, error) {
+func (r Admin) referencedBy(ctx context.Context, subject string, version int) ([]schemas.SubjectVersion, error) {
 	var ids []int
 	if err := r.Get(ctx, versionPath(subject, version)+"/referencedby", &ids); err != nil {
 		return nil, err
 	}
 	ids = ids[:min(len(ids), maxReferencing)]
 	prefix, _ := schemaclient.SplitContext(subject)
-	found, errs := make([][]view.SubjectVersion, len(ids)), make([]error, len(ids))
+	found, errs := make([][]schemas.SubjectVersion, len(ids)), make([]error, len(ids))
 	forEach(len(ids), func(i int) {
 		errs[i] = r.Get(ctx, fmt.Sprintf("/schemas/ids/%d/versions", ids[i]), &found[i], sr.Subject(prefix))
 	})
 	all := slices.Concat(found...)
-	slices.SortFunc(all, func(a, b view.SubjectVersion) int {
+	slices.SortFunc(all, func(a, b schemas.SubjectVersion) int {
 		return cmp.Or(cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Version, b.Version))
 	})
 	return all, cmp.Or(errs...)
@@ -236,7 +236,7 @@ func (r Admin) referencedBy(ctx context.Context, subject string, version int) ([
 
 // Example returns a generated record for a version, as JSON. message is the name of a Protobuf message, or "".
 func (r Admin) Example(ctx context.Context, subject string, version int, message string) (string, error) {
-	e, err := r.Encoder(ctx, view.RecordSchema{Subject: subject, Version: version, Message: message}, "")
+	e, err := r.Encoder(ctx, schemas.RecordSchema{Subject: subject, Version: version, Message: message}, "")
 	if err != nil {
 		return "", err
 	}

@@ -3,6 +3,7 @@ package view
 import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 // DeadLetterQuery selects a page of dead letters, newest first.
@@ -10,7 +11,7 @@ type DeadLetterQuery struct {
 	Search string `json:"q,omitempty" doc:"Case-insensitive text to find in the key, value or headers."`
 	Limit  int    `json:"limit,omitempty" doc:"Default: 50."`
 	Cursor string `json:"cursor,omitempty" doc:"The next or previous cursor of an earlier page. The other parameters must not change."`
-	Deserializers
+	records.Deserializers
 }
 
 // DeadLetterPage is a page of dead letters.
@@ -64,7 +65,7 @@ type Redrive struct {
 	ByKey   bool        `json:"byKey,omitempty" doc:"Partition by key instead of using the original partition."`
 
 	IgnoreTimestamps bool `json:"ignoreTimestamps,omitempty" doc:"Accept an original record that is newer than its dead letter."`
-	Deserializers
+	records.Deserializers
 }
 
 // RedriveEvent is a line of the response to a redrive. Exactly one field is set.

@@ -1,6 +1,9 @@
 package view
 
-import "github.com/brolga-io/brolga/internal/jsontype"
+import (
+	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
+)
 
 // DataFlowQuery selects a page of topics.
 type DataFlowQuery struct {
@@ -40,7 +43,7 @@ type FlowLink struct {
 	Records     float64         `json:"records" doc:"Per second; -1 if unknown. A group's commit rate if its fetches cannot be told apart."`
 	Partial     bool            `json:"partial,omitempty" doc:"Whether the traffic on some broker may be missing from the rate."`
 	Lag         *jsontype.Int64 `json:"lag,omitempty" doc:"The group's last known lag in this topic; -1 if unknown."`
-	Trend       Trend           `json:"trend" doc:"Trend of the group's lag in this topic."`
+	Trend       sampler.Trend   `json:"trend" doc:"Trend of the group's lag in this topic."`
 	Rereading   bool            `json:"rereading,omitempty" doc:"Whether one of the clients appears to read records repeatedly."`
 }
 
@@ -86,7 +89,7 @@ type FlowGroup struct {
 	Lag            jsontype.Int64   `json:"lag" doc:"Lag in this topic; -1 if unknown."`
 	StaleSince     *jsontype.Millis `json:"staleSince,omitempty" doc:"Set if the lag is outdated."`
 	Committed      float64          `json:"committed" doc:"Records of this topic committed per second; -1 if unknown."`
-	Trend          Trend            `json:"trend" doc:"Trend of the lag in this topic."`
+	Trend          sampler.Trend    `json:"trend" doc:"Trend of the lag in this topic."`
 	Finding        string           `json:"finding,omitempty" doc:"The group's health finding, unless it is about other topics."`
 	Clients        []FlowClient     `json:"clients"`
 	OmittedClients int              `json:"omittedClients"`

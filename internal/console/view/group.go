@@ -1,6 +1,10 @@
 package view
 
-import "github.com/brolga-io/brolga/internal/jsontype"
+import (
+	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
+)
 
 // GroupQuery selects a page of groups.
 type GroupQuery struct {
@@ -42,28 +46,13 @@ type GroupRow struct {
 	Topics      int              `json:"topics"`
 	Lag         jsontype.Int64   `json:"lag" doc:"Total lag; -1 if it is unknown or the group has no committed offsets."`
 	TimeBehind  *jsontype.Millis `json:"timeBehind,omitempty" doc:"Age of the oldest unconsumed record; absent if unknown."`
-	Trend       Trend            `json:"trend"`
+	Trend       sampler.Trend    `json:"trend"`
 	Finding     string           `json:"finding,omitempty" doc:"The group's health finding, such as: stuck at orders-2, offset 1297."`
 
 	LagHistory []float64 `json:"lagHistory" doc:"Lag over the last hour, as at most 30 points. Set only in lists."`
 
 	StaleSince *jsontype.Millis `json:"staleSince,omitempty" doc:"Set if the lag is outdated: the time of the last sample, or 0 if there is none."`
 }
-
-// Trend is the direction in which a lag changes.
-type Trend string
-
-// Lag trends.
-const (
-	TrendUnknown Trend = "unknown"
-	TrendSteady  Trend = "steady"
-	TrendGrowing Trend = "growing"
-	TrendFalling Trend = "falling"
-	TrendStuck   Trend = "stuck"
-)
-
-// Values implements Enum.
-func (Trend) Values() []string { return []string{"unknown", "steady", "growing", "falling", "stuck"} }
 
 // Group is a group with all details.
 type Group struct {
@@ -76,7 +65,7 @@ type Group struct {
 	Out        float64          `json:"out" doc:"Records committed per second; -1 if unknown."`
 	DrainMs    *jsontype.Millis `json:"drainMs,omitempty" doc:"Estimated time to reach zero lag. Absent unless every partition with a backlog is catching up."`
 	Why        []Finding        `json:"why" doc:"Reasons for the lag, most likely first. A group without lag has one finding with status good."`
-	History    Series           `json:"history" doc:"Lag over time."`
+	History    history.Series   `json:"history" doc:"Lag over time."`
 	AsOf       jsontype.Millis  `json:"asOf"`
 }
 
@@ -147,13 +136,6 @@ type QueuePartition struct {
 	Held      *jsontype.Int64 `json:"held" doc:"Records currently acquired by members; null if the broker does not report it, as with Apache Kafka."`
 	Again     *jsontype.Int64 `json:"again" doc:"Records released and awaiting redelivery; null if unknown."`
 	GivenUp   *jsontype.Int64 `json:"givenUp" doc:"Archived records, possibly without those before the last leader change; null if unknown."`
-}
-
-// GroupHistory contains the charts of a group.
-type GroupHistory struct {
-	Lag     Series `json:"lag"`
-	Members Series `json:"members"`
-	Out     Series `json:"out" doc:"Records committed per second; -1 if unknown."`
 }
 
 // DeleteGroups names groups to delete.

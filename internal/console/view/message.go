@@ -3,7 +3,8 @@ package view
 import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
-	"github.com/brolga-io/brolga/internal/records/serde"
+	"github.com/brolga-io/brolga/internal/records"
+	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
 // MessageQuery selects the records to read from a topic, and their order.
@@ -20,20 +21,8 @@ type MessageQuery struct {
 	Cursor     string          `json:"cursor,omitempty" doc:"The next or previous cursor of an earlier page. The other parameters must not change."`
 	Control    bool            `json:"control,omitempty" doc:"Include transaction markers."`
 	Fields     []string        `json:"fields,omitempty" doc:"Up to 20 fields to extract from each record, in filter syntax, such as value.customer.id."`
-	Deserializers
+	records.Deserializers
 }
-
-// Deserializers selects how keys and values are decoded for display, search, columns and export.
-type Deserializers struct {
-	KeyDeserializer   Deserializer `json:"keyDeserializer,omitempty" doc:"Default: auto, unless the cluster is configured with another."`
-	ValueDeserializer Deserializer `json:"valueDeserializer,omitempty" doc:"Default: auto, unless the cluster is configured with another."`
-}
-
-// Deserializer is the name of a deserializer. auto detects the format of each record.
-type Deserializer string
-
-// Values implements Enum.
-func (Deserializer) Values() []string { return append(serde.Names(), serde.Schema) }
 
 // Unavailable describes the partitions that are missing from a result. It is empty if there are none.
 type Unavailable struct {
@@ -149,13 +138,13 @@ type Payload struct {
 	Format    PayloadKind `json:"format" doc:"The format of text if it is present, otherwise of data."`
 	Hit       string      `json:"hit,omitempty" doc:"Excerpt around the search match, if the match lies beyond the end of data."`
 
-	Deserializer  Deserializer `json:"deserializer,omitempty" doc:"The deserializer that was applied. Absent if the data was not decoded."`
-	Text          string       `json:"text,omitempty" doc:"The decoded data, if it differs from data. Structured formats are converted to JSON."`
-	TextTruncated bool         `json:"textTruncated,omitempty" doc:"Whether text is truncated."`
-	Error         string       `json:"error,omitempty" doc:"Why the selected deserializer or the schema could not be applied. The raw data is shown and searched instead."`
+	Deserializer  records.Deserializer `json:"deserializer,omitempty" doc:"The deserializer that was applied. Absent if the data was not decoded."`
+	Text          string               `json:"text,omitempty" doc:"The decoded data, if it differs from data. Structured formats are converted to JSON."`
+	TextTruncated bool                 `json:"textTruncated,omitempty" doc:"Whether text is truncated."`
+	Error         string               `json:"error,omitempty" doc:"Why the selected deserializer or the schema could not be applied. The raw data is shown and searched instead."`
 
-	Schema   *RecordSchema `json:"schema,omitempty" doc:"The schema that the data was written with."`
-	Editable string        `json:"editable,omitempty" doc:"Only in getMessage: JSON to produce the data again with schema. Unlike text, it names the branches of Avro unions."`
+	Schema   *schemas.RecordSchema `json:"schema,omitempty" doc:"The schema that the data was written with."`
+	Editable string                `json:"editable,omitempty" doc:"Only in getMessage: JSON to produce the data again with schema. Unlike text, it names the branches of Avro unions."`
 }
 
 // Encoding is how bytes are represented in JSON.
@@ -187,7 +176,7 @@ func (PayloadKind) Values() []string { return []string{"empty", "json", "text", 
 // FullMessage limits the size of a single record in a response.
 type FullMessage struct {
 	MaxBytes int `json:"maxBytes,omitempty" doc:"Limit for each of the key and the value. Default: 1048576, at most 8388608. downloadPayload has no limit."`
-	Deserializers
+	records.Deserializers
 }
 
 // ScanEvent is a line of the response to a scan. Exactly one field is set.
@@ -225,7 +214,7 @@ type FilterCheck struct {
 	Partition int32           `json:"partition,omitempty"`
 	Offset    *jsontype.Int64 `json:"offset,omitempty"`
 	Sample    *Sample         `json:"sample,omitempty" doc:"A sample record to test the filter against."`
-	Deserializers
+	records.Deserializers
 }
 
 // Sample is a user-supplied record for testing a filter.

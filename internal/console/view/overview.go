@@ -1,6 +1,10 @@
 package view
 
-import "github.com/brolga-io/brolga/internal/jsontype"
+import (
+	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
+)
 
 // Overview contains the data for a cluster's Overview page.
 type Overview struct {
@@ -21,7 +25,7 @@ type Overview struct {
 	Bytes              jsontype.Int64  `json:"bytes" doc:"Disk usage of all replicas; -1 if unknown."`
 	TopTopics          []TopicRate     `json:"topTopics" doc:"The busiest topics, at most 5."`
 	LaggingGroups      []GroupLag      `json:"laggingGroups" doc:"Up to 5 groups that have lag."`
-	Events             []Event         `json:"events" doc:"The 20 most recent events."`
+	Events             []history.Event `json:"events" doc:"The 20 most recent events."`
 	FirstRun           bool            `json:"firstRun" doc:"Whether the cluster has no user topics yet, in which case the UI shows how to connect."`
 	AsOf               jsontype.Millis `json:"asOf"`
 
@@ -37,16 +41,16 @@ type OverviewStaleness struct {
 
 // Verdict is the health of a cluster.
 type Verdict struct {
-	Status   Level     `json:"status" doc:"The status of the first finding. Without findings it is good, or info if the user lacks permissions."`
-	Sentence string    `json:"sentence" doc:"A summary of all findings."`
-	Findings []Finding `json:"findings" doc:"Findings, most severe first."`
+	Status   history.Level `json:"status" doc:"The status of the first finding. Without findings it is good, or info if the user lacks permissions."`
+	Sentence string        `json:"sentence" doc:"A summary of all findings."`
+	Findings []Finding     `json:"findings" doc:"Findings, most severe first."`
 
 	StaleSince *jsontype.Millis `json:"staleSince,omitempty" doc:"Set if the metadata is outdated: the time of the last sample, or 0 if there is none."`
 }
 
 // Finding is a problem of a cluster, or a reason for the lag of a group.
 type Finding struct {
-	Status   Level           `json:"status"`
+	Status   history.Level   `json:"status"`
 	Code     string          `json:"code" doc:"A stable name such as broker_down, no_quorum or under_replicated. See docs/reference/metrics.md."`
 	Brief    string          `json:"brief,omitempty" doc:"Short title of the finding."`
 	Sentence string          `json:"sentence" doc:"Cause of the finding."`
@@ -79,21 +83,6 @@ type Affected struct {
 	Name string `json:"name"`
 }
 
-// Level is the severity of a finding or event.
-type Level string
-
-// Severity levels.
-const (
-	LevelGood    Level = "good"
-	LevelInfo    Level = "info"
-	LevelWarning Level = "warning"
-	LevelBad     Level = "bad"
-	LevelUnknown Level = "unknown"
-)
-
-// Values implements Enum.
-func (Level) Values() []string { return []string{"good", "info", "warning", "bad", "unknown"} }
-
 // BrokerState is the observed state of a broker; see health.BrokerState.
 type BrokerState string
 
@@ -118,27 +107,6 @@ type BrokerTile struct {
 	Bytes      jsontype.Int64 `json:"bytes" doc:"Disk usage; -1 if unknown."`
 }
 
-// Series is a time series, oldest value first. Times and Values have the same length.
-type Series struct {
-	Times  []jsontype.Millis `json:"times"`
-	Values []float64         `json:"values"`
-}
-
-// ClusterHistory contains the time series of a cluster. Each series has the same length as Times; -1 means unknown.
-type ClusterHistory struct {
-	Times      []jsontype.Millis `json:"times"`
-	RecordsIn  []float64         `json:"recordsIn" doc:"Records written per second."`
-	RecordsOut []float64         `json:"recordsOut" doc:"Records committed by groups per second."`
-	Lag        []float64         `json:"lag" doc:"Total lag of all groups, in records."`
-	LogGrowth  []float64         `json:"logGrowth" doc:"Log growth of the leader replicas, in bytes per second."`
-	BytesIn    []float64         `json:"bytesIn" doc:"Bytes produced per second. Available only if all brokers expose metrics.listener."`
-	BytesOut   []float64         `json:"bytesOut" doc:"Bytes fetched by consumers per second."`
-	ProduceMs  []float64         `json:"produceMs" doc:"Highest p99 Produce request time among the brokers that report it."`
-	FetchMs    []float64         `json:"fetchMs" doc:"Highest p99 Fetch request time, excluding the time spent waiting for data."`
-
-	LatencyProblem string `json:"latencyProblem,omitempty" doc:"Why the brokers' metrics are unavailable."`
-}
-
 // HistoryQuery selects the time range of a history.
 type HistoryQuery struct {
 	Minutes int `json:"minutes,omitempty" doc:"Default: 60, at most 1440."`
@@ -156,25 +124,17 @@ type GroupLag struct {
 	State      string           `json:"state"`
 	Lag        jsontype.Int64   `json:"lag"`
 	TimeBehind *jsontype.Millis `json:"timeBehind,omitempty" doc:"Milliseconds."`
-	Trend      Trend            `json:"trend"`
+	Trend      sampler.Trend    `json:"trend"`
 	Finding    string           `json:"finding,omitempty" doc:"The group's health finding."`
 	StaleSince *jsontype.Millis `json:"staleSince,omitempty" doc:"Set if the lag is outdated: the time of the last sample, or 0 if there is none."`
 }
 
 // Connect contains what users need to connect their own clients.
 type Connect struct {
-	Flags      string       `json:"flags" doc:"The connection options of brolga's commands, quoted for a shell."`
-	Bootstrap  string       `json:"bootstrap" doc:"Bootstrap servers for clients on the user's machine."`
-	Advertised []Advertised `json:"advertised" doc:"The advertised listeners of the brokers."`
-	Snippets   []Snippet    `json:"snippets"`
-}
-
-// Advertised is the advertised address of a broker.
-type Advertised struct {
-	Broker int32  `json:"broker"`
-	Host   string `json:"host"`
-	Port   int32  `json:"port"`
-	Note   string `json:"note,omitempty" doc:"Describes which clients can probably reach the address."`
+	Flags      string               `json:"flags" doc:"The connection options of brolga's commands, quoted for a shell."`
+	Bootstrap  string               `json:"bootstrap" doc:"Bootstrap servers for clients on the user's machine."`
+	Advertised []sampler.Advertised `json:"advertised" doc:"The advertised listeners of the brokers."`
+	Snippets   []Snippet            `json:"snippets"`
 }
 
 // Snippet is a code example.

@@ -3,6 +3,8 @@ package view
 import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records"
+	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
 // Produce contains the records to produce.
@@ -16,30 +18,18 @@ type Produce struct {
 // NewMessage is a record to produce. An absent or null key or value is Kafka's null. The parts listed in Keep are
 // copied in full from the record identified by From.
 type NewMessage struct {
-	Partition *int32          `json:"partition,omitempty" doc:"Default: the partition for the key (murmur2, like Java's default partitioner), or round-robin if there is no key."`
-	Key       *string         `json:"key,omitempty"`
-	Value     *string         `json:"value,omitempty"`
-	Encoding  Encoding        `json:"encoding,omitempty" doc:"Encoding of the key, value and headers. Default: text."`
-	Headers   []NewHeader     `json:"headers,omitempty"`
-	Timestamp *jsontype.Int64 `json:"timestamp,omitempty" doc:"Default: now."`
-	From      *RecordRef      `json:"from,omitempty" doc:"Source record in the same topic. Allowed only if the request has a single record."`
-	Keep      []PayloadPart   `json:"keep,omitempty" doc:"The parts to copy from the source record."`
+	Partition *int32                `json:"partition,omitempty" doc:"Default: the partition for the key (murmur2, like Java's default partitioner), or round-robin if there is no key."`
+	Key       *string               `json:"key,omitempty"`
+	Value     *string               `json:"value,omitempty"`
+	Encoding  Encoding              `json:"encoding,omitempty" doc:"Encoding of the key, value and headers. Default: text."`
+	Headers   []NewHeader           `json:"headers,omitempty"`
+	Timestamp *jsontype.Int64       `json:"timestamp,omitempty" doc:"Default: now."`
+	From      *RecordRef            `json:"from,omitempty" doc:"Source record in the same topic. Allowed only if the request has a single record."`
+	Keep      []schemas.PayloadPart `json:"keep,omitempty" doc:"The parts to copy from the source record."`
 
-	KeySchema   *RecordSchema `json:"keySchema,omitempty" doc:"If set, the key is JSON that is validated and serialized with this schema."`
-	ValueSchema *RecordSchema `json:"valueSchema,omitempty" doc:"If set, the value is JSON that is validated and serialized with this schema."`
+	KeySchema   *schemas.RecordSchema `json:"keySchema,omitempty" doc:"If set, the key is JSON that is validated and serialized with this schema."`
+	ValueSchema *schemas.RecordSchema `json:"valueSchema,omitempty" doc:"If set, the value is JSON that is validated and serialized with this schema."`
 }
-
-// PayloadPart is the key or the value of a record.
-type PayloadPart string
-
-// Parts of a record.
-const (
-	PartKey   PayloadPart = "key"
-	PartValue PayloadPart = "value"
-)
-
-// Values implements Enum.
-func (PayloadPart) Values() []string { return []string{"key", "value"} }
 
 // NewHeader is a header to write.
 type NewHeader struct {
@@ -137,7 +127,7 @@ type TailQuery struct {
 	Fields     []string  `json:"fields,omitempty" doc:"Fields to extract, as in listMessages."`
 	Back       int       `json:"back,omitempty" doc:"Number of existing records to send first, at most 1000."`
 	PerSecond  int       `json:"perSecond,omitempty" doc:"Maximum number of records sent per second. Default: 500, at most 5000. After a pause, a burst of ten times as many is allowed, at most 5000. Excess records are dropped and counted."`
-	Deserializers
+	records.Deserializers
 }
 
 // TailEvent is an event of a tail. Exactly one field is set.

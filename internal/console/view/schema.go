@@ -1,6 +1,9 @@
 package view
 
-import "github.com/brolga-io/brolga/internal/jsontype"
+import (
+	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records/schemas"
+)
 
 // SchemaRegistry describes the schema registry of a cluster.
 type SchemaRegistry struct {
@@ -20,12 +23,6 @@ type NewSchemaRegistry struct {
 	Password     string `json:"password,omitempty"`
 	Certificates string `json:"certificates,omitempty" doc:"PEM certificates to trust instead of the public authorities."`
 }
-
-// SchemaType is the language of a schema.
-type SchemaType string
-
-// Values implements Enum.
-func (SchemaType) Values() []string { return []string{"AVRO", "PROTOBUF", "JSON"} }
 
 // Compatibility is a compatibility level.
 type Compatibility string
@@ -54,38 +51,31 @@ type SubjectPage struct {
 
 // SubjectRow summarizes a subject and its latest version.
 type SubjectRow struct {
-	Name          string        `json:"name"`
-	Type          SchemaType    `json:"type,omitempty"`
-	Versions      int           `json:"versions,omitempty" doc:"Number of versions. Soft-deleted ones count only if the subject is deleted."`
-	Latest        int           `json:"latest,omitempty" doc:"The latest version."`
-	ID            int           `json:"id,omitempty" doc:"Schema ID of the latest version."`
-	Compatibility Compatibility `json:"compatibility,omitempty" doc:"The effective level."`
-	Inherited     bool          `json:"inherited,omitempty" doc:"Whether the subject has no level of its own."`
-	Deleted       bool          `json:"deleted,omitempty" doc:"Whether all versions are soft-deleted."`
-	Topic         string        `json:"topic,omitempty" doc:"The existing topic that the subject is named after."`
-	Part          PayloadPart   `json:"part,omitempty" doc:"The part of that topic's records that the subject describes."`
-	Problem       string        `json:"problem,omitempty" doc:"Why the details are missing."`
+	Name          string              `json:"name"`
+	Type          schemas.SchemaType  `json:"type,omitempty"`
+	Versions      int                 `json:"versions,omitempty" doc:"Number of versions. Soft-deleted ones count only if the subject is deleted."`
+	Latest        int                 `json:"latest,omitempty" doc:"The latest version."`
+	ID            int                 `json:"id,omitempty" doc:"Schema ID of the latest version."`
+	Compatibility Compatibility       `json:"compatibility,omitempty" doc:"The effective level."`
+	Inherited     bool                `json:"inherited,omitempty" doc:"Whether the subject has no level of its own."`
+	Deleted       bool                `json:"deleted,omitempty" doc:"Whether all versions are soft-deleted."`
+	Topic         string              `json:"topic,omitempty" doc:"The existing topic that the subject is named after."`
+	Part          schemas.PayloadPart `json:"part,omitempty" doc:"The part of that topic's records that the subject describes."`
+	Problem       string              `json:"problem,omitempty" doc:"Why the details are missing."`
 }
 
 // Subject is a subject with its versions.
 type Subject struct {
 	SubjectRow
-	Registry SchemaRegistry   `json:"registry" doc:"Mode and notice are those that apply to this subject."`
-	History  []SubjectVersion `json:"history" doc:"All versions, oldest first."`
-}
-
-// SubjectVersion identifies a version of a subject.
-type SubjectVersion struct {
-	Subject string `json:"subject"`
-	Version int    `json:"version"`
-	Deleted bool   `json:"deleted,omitempty" doc:"Whether the version is soft-deleted."`
+	Registry SchemaRegistry           `json:"registry" doc:"Mode and notice are those that apply to this subject."`
+	History  []schemas.SubjectVersion `json:"history" doc:"All versions, oldest first."`
 }
 
 // SchemaText is a schema as it is registered.
 type SchemaText struct {
-	Type       SchemaType        `json:"type,omitempty" doc:"Default: AVRO."`
-	Schema     string            `json:"schema"`
-	References []SchemaReference `json:"references,omitempty"`
+	Type       schemas.SchemaType `json:"type,omitempty" doc:"Default: AVRO."`
+	Schema     string             `json:"schema"`
+	References []SchemaReference  `json:"references,omitempty"`
 }
 
 // SchemaReference is a version that a schema depends on.
@@ -97,15 +87,15 @@ type SchemaReference struct {
 
 // SchemaVersion is a version of a subject with its schema.
 type SchemaVersion struct {
-	SubjectVersion
+	schemas.SubjectVersion
 	SchemaText
-	ID           int              `json:"id"`
-	GUID         string           `json:"guid,omitempty"`
-	Metadata     string           `json:"metadata,omitempty" doc:"The version's metadata as JSON."`
-	RuleSet      string           `json:"ruleSet,omitempty" doc:"The version's rule set as JSON. The console does not run rules."`
-	Messages     []string         `json:"messages" doc:"Full names of the Protobuf messages."`
-	ReferencedBy []SubjectVersion `json:"referencedBy" doc:"The versions that reference this one, for at most 100 schemas."`
-	Problem      string           `json:"problem,omitempty" doc:"Why messages or referencedBy may be incomplete."`
+	ID           int                      `json:"id"`
+	GUID         string                   `json:"guid,omitempty"`
+	Metadata     string                   `json:"metadata,omitempty" doc:"The version's metadata as JSON."`
+	RuleSet      string                   `json:"ruleSet,omitempty" doc:"The version's rule set as JSON. The console does not run rules."`
+	Messages     []string                 `json:"messages" doc:"Full names of the Protobuf messages."`
+	ReferencedBy []schemas.SubjectVersion `json:"referencedBy" doc:"The versions that reference this one, for at most 100 schemas."`
+	Problem      string                   `json:"problem,omitempty" doc:"Why messages or referencedBy may be incomplete."`
 }
 
 // ExampleQuery selects the Protobuf message of an example.
@@ -156,8 +146,8 @@ type TopicSubjects struct {
 // SchemaCheck is a schema to check against the newest records of a topic.
 type SchemaCheck struct {
 	SchemaText
-	Part    PayloadPart `json:"part,omitempty" doc:"Default: value."`
-	Records int         `json:"records,omitempty" doc:"Number of records to check. Default: 1000, at most 100000."`
+	Part    schemas.PayloadPart `json:"part,omitempty" doc:"Default: value."`
+	Records int                 `json:"records,omitempty" doc:"Number of records to check. Default: 1000, at most 100000."`
 }
 
 // SchemaCheckResult reports which records a schema could not read.
@@ -182,16 +172,4 @@ type SchemaProblem struct {
 type UnreadableRecord struct {
 	RecordRef
 	Data string `json:"data" doc:"The key or value, decoded with its own schema if possible. Truncated to about 1 KiB."`
-}
-
-// RecordSchema identifies the schema of a key or a value. When producing, id or guid takes precedence over subject and
-// version.
-type RecordSchema struct {
-	ID       int        `json:"id,omitempty"`
-	GUID     string     `json:"guid,omitempty"`
-	Subject  string     `json:"subject,omitempty"`
-	Version  int        `json:"version,omitempty" doc:"When producing, the default is the latest version."`
-	Type     SchemaType `json:"type,omitempty" doc:"Ignored when producing."`
-	Message  string     `json:"message,omitempty" doc:"Full name of the Protobuf message. When producing, the default is the first one."`
-	InHeader bool       `json:"inHeader,omitempty" doc:"Whether the schema is identified by a header rather than by a prefix of the data."`
 }

@@ -3,12 +3,14 @@ package view
 import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 // StatisticsQuery selects the records to compute statistics for.
 type StatisticsQuery struct {
 	Newest jsontype.Int64 `json:"newest,omitempty" doc:"Approximate number of recent records to scan, spread evenly across partitions. Default: all."`
-	Deserializers
+	records.Deserializers
 }
 
 // StatisticsEvent is a line of a statistics response. Exactly one field is set.
@@ -36,7 +38,7 @@ type Statistics struct {
 	TopKeys   []KeyCount     `json:"topKeys" doc:"The most frequent keys, at most 20."`
 
 	StepMs     jsontype.Millis  `json:"stepMs" doc:"Width of a time bucket."`
-	Times      Series           `json:"times" doc:"Record count per time bucket."`
+	Times      history.Series   `json:"times" doc:"Record count per time bucket."`
 	Oldest     jsontype.Int64   `json:"oldest" doc:"Smallest timestamp; -1 if there is none."`
 	Newest     jsontype.Int64   `json:"newest" doc:"Largest timestamp; -1 if there is none."`
 	Partitions []PartitionCount `json:"partitions"`

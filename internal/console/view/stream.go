@@ -5,6 +5,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 )
 
 // StreamEvent is the payload of a server-sent event on the push channel. The event ID equals Seq. Exactly one of the
@@ -88,18 +89,18 @@ type Looks struct {
 
 // Subscription is data that the server keeps up to date.
 type Subscription struct {
-	Name         string            `json:"name" doc:"A name chosen by the client."`
-	Kind         SubKind           `json:"kind"`
-	Cluster      string            `json:"cluster,omitempty"`
-	Topic        string            `json:"topic,omitempty" doc:"Used if kind is topic or topicGroups."`
-	Group        string            `json:"group,omitempty" doc:"Used if kind is group."`
-	Broker       *int32            `json:"broker,omitempty" doc:"Used if kind is broker."`
-	Producer     *jsontype.Int64   `json:"producer,omitempty" doc:"Used if kind is transaction."`
-	Topics       *TopicQuery       `json:"topics,omitempty" doc:"Used if kind is topics."`
-	Groups       *GroupQuery       `json:"groups,omitempty" doc:"Used if kind is groups or topicGroups."`
-	Transactions *TransactionQuery `json:"transactions,omitempty" doc:"Used if kind is transactions."`
-	Events       *EventQuery       `json:"events,omitempty" doc:"Used if kind is events."`
-	Learn        *LearnQuery       `json:"learn,omitempty" doc:"Used if kind is learn."`
+	Name         string              `json:"name" doc:"A name chosen by the client."`
+	Kind         SubKind             `json:"kind"`
+	Cluster      string              `json:"cluster,omitempty"`
+	Topic        string              `json:"topic,omitempty" doc:"Used if kind is topic or topicGroups."`
+	Group        string              `json:"group,omitempty" doc:"Used if kind is group."`
+	Broker       *int32              `json:"broker,omitempty" doc:"Used if kind is broker."`
+	Producer     *jsontype.Int64     `json:"producer,omitempty" doc:"Used if kind is transaction."`
+	Topics       *TopicQuery         `json:"topics,omitempty" doc:"Used if kind is topics."`
+	Groups       *GroupQuery         `json:"groups,omitempty" doc:"Used if kind is groups or topicGroups."`
+	Transactions *TransactionQuery   `json:"transactions,omitempty" doc:"Used if kind is transactions."`
+	Events       *history.EventQuery `json:"events,omitempty" doc:"Used if kind is events."`
+	Learn        *LearnQuery         `json:"learn,omitempty" doc:"Used if kind is learn."`
 }
 
 // SubKind is the type of a subscription. Each type has a route with the same response.

@@ -21,7 +21,6 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/connectors"
 	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records/schemas"
@@ -90,7 +89,7 @@ func checkConsole(cfg *config.Static, listeners *security.Listeners) error {
 	o.Locked = access.Mode == config.ConsoleLocked
 	if access.Listener != "" && cfg.HasRole(config.RoleBroker) {
 		own := console.ClusterOptions{
-			Name: "brolga", Source: view.SourceBuiltIn, Mechanisms: access.Mechanisms, Bootstrap: []string{"localhost:9092"},
+			Name: "brolga", Source: sampler.SourceBuiltIn, Mechanisms: access.Mechanisms, Bootstrap: []string{"localhost:9092"},
 		}
 		o.Clusters = append([]console.ClusterOptions{own}, o.Clusters...)
 	}
@@ -202,7 +201,7 @@ func (n *instance) ownCluster(access config.ConsoleAccess) (console.ClusterOptio
 		return console.ClusterOptions{}, false
 	}
 	o := console.ClusterOptions{
-		Name: "brolga", Source: view.SourceBuiltIn, Mechanisms: mechanisms, Protocol: n.cfg.ListenerProtocol(name).String(),
+		Name: "brolga", Source: sampler.SourceBuiltIn, Mechanisms: mechanisms, Protocol: n.cfg.ListenerProtocol(name).String(),
 		Authorizer: n.Security().Authorizer(), LocalBrokers: []int32{n.cfg.NodeID()},
 		Version: "brolga " + version.Current().Version + ", compatible with Kafka " + version.Kafka,
 	}
@@ -210,7 +209,7 @@ func (n *instance) ownCluster(access config.ConsoleAccess) (console.ClusterOptio
 	o.SavedSearches = func() map[string]string { return n.Image().SavedSearches() }
 	collector := o
 	for _, e := range b.Endpoints {
-		o.Listeners = append(o.Listeners, view.Advertised{Broker: n.cfg.NodeID(), Host: e.Host, Port: int32(e.Port), Note: e.Name})
+		o.Listeners = append(o.Listeners, sampler.Advertised{Broker: n.cfg.NodeID(), Host: e.Host, Port: int32(e.Port), Note: e.Name})
 		if e.Name != name {
 			continue
 		}

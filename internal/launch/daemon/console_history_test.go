@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
@@ -36,7 +36,7 @@ func containing(part string) func(string) bool {
 }
 
 func lagChart(text string) []float64 {
-	var h view.ClusterHistory
+	var h history.ClusterHistory
 	json.Unmarshal([]byte(text), &h)
 	return h.Lag
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth/provision"
 	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/version"
 	"github.com/brolga-io/brolga/internal/web"
 )
@@ -17,7 +17,7 @@ func serveConsole(l *Lab) (stop func(), err error) {
 	if l.o.Console == web.Off {
 		return nil, nil
 	}
-	own := console.ClusterOptions{Name: "lab", Source: view.SourceBuiltIn,
+	own := console.ClusterOptions{Name: "lab", Source: sampler.SourceBuiltIn,
 		Version:   "brolga " + version.Current().Version + ", compatible with Kafka " + version.Kafka,
 		Bootstrap: l.o.bootstrap(), Properties: l.o.clientProperties()}
 	for _, b := range l.brokers {

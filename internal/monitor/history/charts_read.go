@@ -4,7 +4,6 @@ import (
 	"math"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
 )
 
@@ -41,7 +40,7 @@ func (v *Viewer) seesSeries(key seriesKey) bool {
 
 // Cluster returns the charts of a cluster for the period before now. They are totals of the topics and groups that the
 // viewer may describe. The brokers' byte rates cannot be split by topic, so they require permission for everything.
-func (s *Store) Cluster(v *Viewer, now time.Time, period time.Duration) view.ClusterHistory {
+func (s *Store) Cluster(v *Viewer, now time.Time, period time.Duration) ClusterHistory {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	visible := make([]bool, len(s.charts.series))
@@ -59,7 +58,7 @@ func (s *Store) Cluster(v *Viewer, now time.Time, period time.Duration) view.Clu
 		}
 		return rate, value
 	}
-	var h view.ClusterHistory
+	var h ClusterHistory
 	s.charts.walk(now, period, func(p *point) {
 		records, growth := total(p.topics)
 		committed, lag := total(p.groups)
@@ -85,7 +84,7 @@ func appendValue(line *[]float64, value float64, known bool) {
 
 // Groups returns the charts of some groups for the period before now, counting only the topics that the viewer may
 // describe. A chart begins with the group's first sample; groups without samples are omitted.
-func (s *Store) Groups(v *Viewer, now time.Time, period time.Duration, names ...string) map[string]view.GroupHistory {
+func (s *Store) Groups(v *Viewer, now time.Time, period time.Duration, names ...string) map[string]GroupHistory {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	type chart struct {
@@ -125,12 +124,12 @@ func (s *Store) Groups(v *Viewer, now time.Time, period time.Duration, names ...
 			c.current, c.present = GroupValues{}, false
 		}
 	})
-	all := map[string]view.GroupHistory{}
+	all := map[string]GroupHistory{}
 	for name, c := range byName {
 		if len(c.times) > 0 {
-			all[name] = view.GroupHistory{
-				Lag: view.Series{Times: c.times, Values: c.lag}, Out: view.Series{Times: c.times, Values: c.committed},
-				Members: view.Series{Times: c.times, Values: c.members},
+			all[name] = GroupHistory{
+				Lag: Series{Times: c.times, Values: c.lag}, Out: Series{Times: c.times, Values: c.committed},
+				Members: Series{Times: c.times, Values: c.members},
 			}
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -72,7 +71,7 @@ const quorumSubject = "*"
 
 // event is a stored event. Its sentence lacks the summary of its effects, which depends on the viewer.
 type event struct {
-	view.Event
+	Event
 	Author     *Author            `json:"author,omitempty"`
 	Restricted bool               `json:"restricted,omitempty"` // only for viewers who may describe everything
 	Cause      *cause             `json:"cause,omitempty"`
@@ -120,16 +119,16 @@ type Batch struct {
 }
 
 // Add adds an event that is not merged with others.
-func (b *Batch) Add(e view.Event) { b.add(&event{Event: e}) }
+func (b *Batch) Add(e Event) { b.add(&event{Event: e}) }
 
 // AddBroker adds the event of a broker that went offline or came online. Later effects are attributed to it.
-func (b *Batch) AddBroker(change Change, e view.Event) {
+func (b *Batch) AddBroker(change Change, e Event) {
 	b.add(&event{Event: e, Cause: &cause{change, *e.Broker}})
 }
 
 // AddGroup adds a change of a group.
 func (b *Batch) AddGroup(change Change, group, sentence string) {
-	e := view.Event{Kind: view.EventGroup, Status: view.LevelInfo, Group: group, Sentence: sentence}
+	e := Event{Kind: EventGroup, Status: LevelInfo, Group: group, Sentence: sentence}
 	b.add(&event{Event: e, Cause: &cause{Change: change}})
 }
 
@@ -177,8 +176,8 @@ func (s *Store) AddBatch(b *Batch) {
 		l.eventOf(e, now, found).append(e)
 	}
 	if b.omitted > 0 {
-		l.add(&event{Restricted: true, Event: view.Event{
-			At: now, Kind: view.EventGroup, Status: view.LevelInfo, Sentence: fmt.Sprintf("%d more changes were not recorded.", b.omitted),
+		l.add(&event{Restricted: true, Event: Event{
+			At: now, Kind: EventGroup, Status: LevelInfo, Sentence: fmt.Sprintf("%d more changes were not recorded.", b.omitted),
 		}})
 	}
 	l.trim(now)
@@ -187,10 +186,10 @@ func (s *Store) AddBatch(b *Batch) {
 
 // AddChange stores a change that a user made in the console and that the collector does not observe. The sentence can
 // name any resource, so only its author and administrators see it.
-func (s *Store) AddChange(at time.Time, author Author, e view.Event) {
+func (s *Store) AddChange(at time.Time, author Author, e Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	e.At, e.Kind, e.Status = millis(at), view.EventChange, view.LevelInfo
+	e.At, e.Kind, e.Status = millis(at), EventChange, LevelInfo
 	s.events.add(&event{Event: e, Author: &author})
 	s.events.trim(e.At)
 	s.notify()
@@ -211,7 +210,7 @@ func (s *Store) Attribute(at time.Time, author Author, change Change, names []st
 		if e.At < now-attributionWindow {
 			break
 		}
-		if e.Cause == nil || (e.Kind == view.EventGroup) != (change == GroupDeleted) || e.Kind != view.EventGroup && e.Kind != view.EventTopic {
+		if e.Cause == nil || (e.Kind == EventGroup) != (change == GroupDeleted) || e.Kind != EventGroup && e.Kind != EventTopic {
 			continue
 		}
 		subjects := slices.Collect(maps.Keys(e.Counts))
@@ -283,7 +282,7 @@ func (l *eventLog) trim(now jsontype.Millis) {
 		left := len(l.all)
 		l.all = slices.DeleteFunc(l.all, func(e *event) bool {
 			left--
-			routine := e.Kind == view.EventGroup || e.Kind == view.EventTopic || e.Kind == view.EventChange
+			routine := e.Kind == EventGroup || e.Kind == EventTopic || e.Kind == EventChange
 			if n <= maxEvents && weight <= maxEventWeight || routineOnly && (!routine || left < keepNewest) {
 				return false
 			}
@@ -300,11 +299,11 @@ func (l *eventLog) mergeRebalance(e *event) {
 		if old.At < e.At-rebalanceWindow {
 			return
 		}
-		if old.Kind != view.EventGroup || old.Group != e.Group {
+		if old.Kind != EventGroup || old.Group != e.Group {
 			continue
 		}
 		if old.Cause != nil && old.Cause.Change == MembersChanged {
-			e.Details = append(slices.Clone(old.Details), view.EventDetail{Sentence: old.Sentence})
+			e.Details = append(slices.Clone(old.Details), EventDetail{Sentence: old.Sentence})
 			e.Details = e.Details[max(0, len(e.Details)-maxDetails):]
 			l.remove(old)
 		}
@@ -376,7 +375,7 @@ func (l *eventLog) eventOf(e Effect, now jsontype.Millis, found map[eventKey]*ev
 	}
 	if found[similar] == nil {
 		found[similar] = &event{
-			Event: view.Event{At: now, Kind: e.Change.eventKind(), Status: view.LevelInfo}, Cause: &cause{e.Change, e.From}, Author: author,
+			Event: Event{At: now, Kind: e.Change.eventKind(), Status: LevelInfo}, Cause: &cause{e.Change, e.From}, Author: author,
 		}
 		l.add(found[similar])
 	}
@@ -402,16 +401,16 @@ func (l *eventLog) latest(c cause, now jsontype.Millis) *event {
 	return nil
 }
 
-func (c Change) eventKind() view.EventKind {
+func (c Change) eventKind() EventKind {
 	switch c {
 	case ControllerChanged:
-		return view.EventController
+		return EventController
 	case LeaderChanged, LeaderLost:
-		return view.EventLeader
+		return EventLeader
 	case ISRShrunk, ISRExpanded:
-		return view.EventISR
+		return EventISR
 	default:
-		return view.EventTopic
+		return EventTopic
 	}
 }
 
@@ -432,7 +431,7 @@ func (e *event) append(effect Effect) {
 	e.saved = false
 	e.countsOf(effect.Topic)[effect.Change]++
 	if len(e.Details) < maxDetails {
-		e.Details = append(e.Details, view.EventDetail{
+		e.Details = append(e.Details, EventDetail{
 			Topic: effect.Topic, Partition: effect.Partition, Sentence: wording.Clip(effect.Sentence, maxSentenceBytes),
 		})
 	}

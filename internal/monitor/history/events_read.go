@@ -5,13 +5,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // Events returns up to q.Limit events that match a query, newest first, as the viewer may see them.
-func (s *Store) Events(v *Viewer, now time.Time, q view.EventQuery) view.EventPage {
-	var page view.EventPage
+func (s *Store) Events(v *Viewer, now time.Time, q EventQuery) EventPage {
+	var page EventPage
 	if q.Topic != "" && (q.Topic == quorumSubject || !v.Topic(q.Topic)) {
 		return page
 	}
@@ -48,20 +47,20 @@ func (v *Viewer) seesSubject(topic string) bool {
 }
 
 // render returns the part of an event that a viewer may see, or false if there is none.
-func (e *event) render(v *Viewer) (view.Event, bool) {
+func (e *event) render(v *Viewer) (Event, bool) {
 	if e.Topic != "" && !v.Topic(e.Topic) || e.Group != "" && !v.Group(e.Group) || e.Restricted && !v.Everything {
-		return view.Event{}, false
+		return Event{}, false
 	}
-	if e.Kind == view.EventController && !v.Describe {
-		return view.Event{}, false
+	if e.Kind == EventController && !v.Describe {
+		return Event{}, false
 	}
 	shown := e.Event
 	switch {
 	case e.Author == nil:
 	case *e.Author == v.Author || v.Alter && v.Everything:
 		shown.User = e.Author.User
-	case e.Kind == view.EventChange:
-		return view.Event{}, false
+	case e.Kind == EventChange:
+		return Event{}, false
 	}
 	if len(e.Counts) == 0 {
 		return shown, true
@@ -94,9 +93,9 @@ func (e *event) render(v *Viewer) (view.Event, bool) {
 		shown.Sentence = joinSentence(e.Sentence, sum.summary())
 	}
 	if sum[LeaderLost] > 0 {
-		shown.Status = view.LevelBad
+		shown.Status = LevelBad
 	} else if sum[ISRShrunk] > 0 && !e.Cause.isBroker() {
-		shown.Status = view.LevelWarning
+		shown.Status = LevelWarning
 	}
 	return shown, shown.Sentence != ""
 }

@@ -11,8 +11,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/brolga-io/brolga/internal/console/view"
 )
 
 var discard = slog.New(slog.DiscardHandler)
@@ -32,7 +30,7 @@ func fill(s *Store, flush func() bool) {
 }
 
 func contents(s *Store, v *Viewer) []any {
-	return []any{s.Cluster(v, at(20), Retention), s.Groups(v, at(20), Retention, "ag"), s.Events(v, at(20), view.EventQuery{Limit: 99})}
+	return []any{s.Cluster(v, at(20), Retention), s.Groups(v, at(20), Retention, "ag"), s.Events(v, at(20), EventQuery{Limit: 99})}
 }
 
 func reopen(path string) *Store {

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/brolga-io/brolga/internal/console/view"
 )
 
 var epoch = time.Unix(1_800_000_000, 0)
@@ -42,7 +40,7 @@ func checkLine(t *testing.T, name string, got []float64, want ...float64) {
 func checkEvents(t *testing.T, s *Store, v *Viewer, want ...string) {
 	t.Helper()
 	var got []string
-	for _, e := range s.Events(v, at(100), view.EventQuery{Limit: 100}).Events {
+	for _, e := range s.Events(v, at(100), EventQuery{Limit: 100}).Events {
 		got = append(got, strings.TrimSpace(e.Sentence+" "+e.User))
 	}
 	if !slices.Equal(got, want) {
@@ -138,25 +136,25 @@ func TestEventsExcludeHiddenResources(t *testing.T) {
 	addTopicChanges(s, 1, TopicCreated, "a1", "secret", "secret2")
 	addTopicChanges(s, 2, TopicDeleted, "secret2")
 	b := &Batch{At: at(3)}
-	b.AddBroker(BrokerOffline, view.Event{Kind: view.EventBroker, Broker: new(int32(2)), Sentence: "Down."})
+	b.AddBroker(BrokerOffline, Event{Kind: EventBroker, Broker: new(int32(2)), Sentence: "Down."})
 	b.AddEffect(Effect{Change: ISRShrunk, From: 2, Topic: "a1", Sentence: "a1"})
 	b.AddEffect(Effect{Change: LeaderLost, From: 2, Topic: "secret", Sentence: "secret"})
 	b.AddEffect(Effect{Change: ControllerChanged, From: 2, To: 1, Sentence: "secret controller"})
 	b.AddGroup(GroupCreated, "hidden", "hidden")
 	b.AddGroup(GroupCreated, "a"+strings.Repeat("x", maxNameBytes), "long")
 	s.AddBatch(b)
-	s.AddChange(at(4), Author{User: "root"}, view.Event{Topic: "a1", Sentence: "Copied from secret."})
-	s.AddChange(at(5), Author{User: "alice"}, view.Event{Topic: "a1", Sentence: "Own."})
-	s.AddChange(at(6), Author{User: "alice"}, view.Event{Topic: "secret", Sentence: "Revoked since."})
+	s.AddChange(at(4), Author{User: "root"}, Event{Topic: "a1", Sentence: "Copied from secret."})
+	s.AddChange(at(5), Author{User: "alice"}, Event{Topic: "a1", Sentence: "Own."})
+	s.AddChange(at(6), Author{User: "alice"}, Event{Topic: "secret", Sentence: "Revoked since."})
 
 	checkEvents(t, s, admin(), "Revoked since. alice", "Own. alice", "Copied from secret. root", "long", "hidden",
 		"Down: 1 partition went offline, 1 replica left the ISR, the active controller changed.", "secret2", "3 topics were created.")
 	checkEvents(t, s, alice(), "Own. alice", "Down: 1 replica left the ISR.", "a1")
-	page := s.Events(alice(), at(100), view.EventQuery{Limit: 3})
+	page := s.Events(alice(), at(100), EventQuery{Limit: 3})
 	if text := fmt.Sprint(page); page.More || strings.Contains(text, "secret") || page.Events[1].MoreDetails != 0 {
 		t.Errorf("hidden resources show in %s", text)
 	}
-	if page := s.Events(alice(), at(100), view.EventQuery{Limit: 9, Topic: "secret"}); len(page.Events) > 0 {
+	if page := s.Events(alice(), at(100), EventQuery{Limit: 9, Topic: "secret"}); len(page.Events) > 0 {
 		t.Errorf("a query for a hidden topic found %v", page.Events)
 	}
 }
@@ -178,7 +176,7 @@ func TestRebalanceIsOneEvent(t *testing.T) {
 		b.AddGroup(MembersChanged, "g", fmt.Sprint(i))
 		s.AddBatch(b)
 	}
-	if events := s.Events(admin(), at(3), view.EventQuery{Limit: 9}).Events; len(events) != 1 || len(events[0].Details) != 2 {
+	if events := s.Events(admin(), at(3), EventQuery{Limit: 9}).Events; len(events) != 1 || len(events[0].Details) != 2 {
 		t.Errorf("got %+v", events)
 	}
 }
@@ -186,15 +184,15 @@ func TestRebalanceIsOneEvent(t *testing.T) {
 func TestRoutineEventsDoNotDisplaceIncidents(t *testing.T) {
 	s := New()
 	b := &Batch{At: at(0)}
-	b.Add(view.Event{Kind: view.EventBroker, Sentence: "incident"})
+	b.Add(Event{Kind: EventBroker, Sentence: "incident"})
 	s.AddBatch(b)
 	for range maxEvents + 100 {
-		s.AddChange(at(1), Author{}, view.Event{Sentence: "routine"})
+		s.AddChange(at(1), Author{}, Event{Sentence: "routine"})
 	}
 	if all := s.events.all; len(all) != maxEvents || all[0].Sentence != "incident" {
 		t.Errorf("%d events are stored, the oldest is %q", len(all), all[0].Sentence)
 	}
-	if page := s.Events(admin(), at(2).Add(Retention), view.EventQuery{Limit: 9}); len(page.Events) > 0 {
+	if page := s.Events(admin(), at(2).Add(Retention), EventQuery{Limit: 9}); len(page.Events) > 0 {
 		t.Errorf("expired events are listed: %v", page.Events)
 	}
 }
@@ -203,7 +201,7 @@ func TestBrokerOutageIsListedOnce(t *testing.T) {
 	s := New()
 	for i, change := range []Change{BrokerUnresponsive, BrokerOffline, BrokerUnresponsive, BrokerOnline, BrokerUnresponsive} {
 		b := &Batch{At: at(i)}
-		b.AddBroker(change, view.Event{Kind: view.EventBroker, Broker: new(int32(2)), Sentence: fmt.Sprint(i)})
+		b.AddBroker(change, Event{Kind: EventBroker, Broker: new(int32(2)), Sentence: fmt.Sprint(i)})
 		s.AddBatch(b)
 	}
 	checkEvents(t, s, alice(), "4", "3", "1")

@@ -19,7 +19,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/web"
 )
@@ -62,7 +61,7 @@ var errNoMetrics = errors.New("broker metrics are unavailable")
 func (k *Cluster) fetchBrokerMetrics(ctx context.Context, _ *BrokerMetrics) (*BrokerMetrics, error) {
 	m := k.Meta.Newest.Load()
 	// The broker chooses the metrics address, so a user-added cluster could direct the console to any host and port.
-	if m == nil || k.Source == view.SourceAdded {
+	if m == nil || k.Source == SourceAdded {
 		return nil, errNoMetrics
 	}
 	v := &BrokerMetrics{At: k.Now(), Brokers: map[int32]Samples{}, Charts: k.metrics.allUntil.Load() <= k.Now().UnixNano()}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 )
 
@@ -38,7 +37,7 @@ func (k *Cluster) watchBrokers(ctx context.Context) {
 		switch {
 		case err == nil:
 			if clusterFailures >= outageFailures {
-				batch.Add(view.Event{Kind: view.EventBroker, Status: view.LevelGood, Sentence: "The cluster is reachable again."})
+				batch.Add(history.Event{Kind: history.EventBroker, Status: history.LevelGood, Sentence: "The cluster is reachable again."})
 			}
 			clusterFailures = 0
 			online := resp.(*kmsg.MetadataResponse).Brokers
@@ -48,7 +47,7 @@ func (k *Cluster) watchBrokers(ctx context.Context) {
 			brokerFailures = addOutageEvents(batch, brokerFailures, k.pingBrokers(ctx, online))
 		case m != nil:
 			if clusterFailures++; clusterFailures == outageFailures {
-				batch.Add(view.Event{Kind: view.EventBroker, Status: view.LevelBad, Sentence: "The cluster is unreachable: no broker responds."})
+				batch.Add(history.Event{Kind: history.EventBroker, Status: history.LevelBad, Sentence: "The cluster is unreachable: no broker responds."})
 			}
 		}
 		if ctx.Err() != nil {
@@ -100,18 +99,18 @@ func addOutageEvents(batch *history.Batch, failures map[int32]int, responds map[
 	updated := make(map[int32]int, len(responds))
 	for id, ok := range responds {
 		n, known := failures[id]
-		e := view.Event{Kind: view.EventBroker, Broker: &id}
+		e := history.Event{Kind: history.EventBroker, Broker: &id}
 		switch {
 		case ok:
 			updated[id] = 0
 			if n >= outageFailures {
-				e.Status, e.Sentence = view.LevelGood, fmt.Sprintf("Broker %d is responding again.", id)
+				e.Status, e.Sentence = history.LevelGood, fmt.Sprintf("Broker %d is responding again.", id)
 				batch.AddBroker(history.BrokerOnline, e)
 			}
 		case known:
 			updated[id] = n + 1
 			if n+1 == outageFailures {
-				e.Status, e.Sentence = view.LevelBad, fmt.Sprintf("Broker %d is down or unreachable.", id)
+				e.Status, e.Sentence = history.LevelBad, fmt.Sprintf("Broker %d is down or unreachable.", id)
 				batch.AddBroker(history.BrokerUnresponsive, e)
 			}
 		}

@@ -13,7 +13,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/records/budget"
@@ -88,7 +87,7 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 	k := &Cluster{Options: o, ID: id, Log: log.With("cluster", wording.Clip(o.Name, 100)), Now: now,
 		Store: history.New(), TopicConfigs: newTopicConfigs(), sampleNow: make(chan struct{}, 1)}
 	k.Store = k.Collecting().Store
-	security, secure, err := SecurityOptions(o.Properties, o.Source != view.SourceAdded)
+	security, secure, err := SecurityOptions(o.Properties, o.Source != SourceAdded)
 	if err != nil {
 		return nil, err
 	}
@@ -235,16 +234,16 @@ func awaitRefresh(ctx context.Context, timeout time.Duration, parts ...refresher
 type refresher interface{ refresh(context.Context) }
 
 // Status returns the connection status of the cluster and, if it is offline, the reason.
-func (k *Cluster) Status() (view.ClusterStatus, string) {
+func (k *Cluster) Status() (ClusterStatus, string) {
 	err := k.Meta.Problem()
 	switch {
 	case err != nil:
 		f, _ := failure.Explain(err)
-		return view.StatusOffline, f.Message
+		return StatusOffline, f.Message
 	case k.Meta.Newest.Load() == nil:
-		return view.StatusConnecting, ""
+		return StatusConnecting, ""
 	}
-	return view.StatusOnline, ""
+	return StatusOnline, ""
 }
 
 // Metadata returns the cluster's metadata. It is at most a second old, unless the cluster is large or slow to respond.

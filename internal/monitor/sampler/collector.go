@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/sched"
 )
@@ -62,9 +61,9 @@ func (k *Cluster) addRestartEvent() {
 	if last.IsZero() {
 		return
 	}
-	e, who := view.Event{Kind: view.EventBroker, Status: view.LevelInfo, Broker: k.HostBroker}, "The console"
+	e, who := history.Event{Kind: history.EventBroker, Status: history.LevelInfo, Broker: k.HostBroker}, "The console"
 	if k.HostBroker != nil {
-		e.Status, who = view.LevelWarning, fmt.Sprintf("Broker %d", *k.HostBroker)
+		e.Status, who = history.LevelWarning, fmt.Sprintf("Broker %d", *k.HostBroker)
 	}
 	e.Sentence = fmt.Sprintf("%s restarted; the history has a gap of %s.", who, max(time.Second, k.Now().Sub(last).Round(time.Second)))
 	b := &history.Batch{At: k.Now()}

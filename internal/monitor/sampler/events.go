@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -46,19 +45,19 @@ func (k *Cluster) onMetadata(was, now *Metadata) {
 func addBrokerEvents(batch *history.Batch, was, now *Metadata) {
 	for _, b := range now.Brokers {
 		before, known := was.Broker(b.ID)
-		event := func(status view.Level, text string) view.Event {
-			return view.Event{Kind: view.EventBroker, Status: status, Broker: &b.ID, Sentence: fmt.Sprintf("Broker %d %s.", b.ID, text)}
+		event := func(status history.Level, text string) history.Event {
+			return history.Event{Kind: history.EventBroker, Status: status, Broker: &b.ID, Sentence: fmt.Sprintf("Broker %d %s.", b.ID, text)}
 		}
 		switch {
 		case b.Online && !known:
-			batch.AddBroker(history.BrokerOnline, event(view.LevelGood, fmt.Sprintf("joined the cluster at %s:%d", b.Host, b.Port)))
+			batch.AddBroker(history.BrokerOnline, event(history.LevelGood, fmt.Sprintf("joined the cluster at %s:%d", b.Host, b.Port)))
 		case b.Online && !before.Online:
-			batch.AddBroker(history.BrokerOnline, event(view.LevelGood, "is back online"))
+			batch.AddBroker(history.BrokerOnline, event(history.LevelGood, "is back online"))
 		case !b.Online && known && before.Online:
-			batch.AddBroker(history.BrokerOffline, event(view.LevelBad, "went offline"))
+			batch.AddBroker(history.BrokerOffline, event(history.LevelBad, "went offline"))
 		}
 		if b.Online && before.Host != "" && (b.Host != before.Host || b.Port != before.Port) {
-			batch.Add(event(view.LevelInfo, fmt.Sprintf("now advertises %s:%d", b.Host, b.Port)))
+			batch.Add(event(history.LevelInfo, fmt.Sprintf("now advertises %s:%d", b.Host, b.Port)))
 		}
 	}
 }
@@ -86,7 +85,7 @@ func (w *controllerWatch) addEvents(b *history.Batch, m *Metadata) {
 		w.missing = m.At
 	case w.known && !w.outage && m.At.Sub(w.missing) >= minControllerOutage:
 		w.outage = true
-		b.Add(view.Event{Kind: view.EventController, Status: view.LevelBad, Sentence: "The controller quorum has no leader."})
+		b.Add(history.Event{Kind: history.EventController, Status: history.LevelBad, Sentence: "The controller quorum has no leader."})
 	}
 }
 

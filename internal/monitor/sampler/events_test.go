@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 )
 
@@ -22,13 +21,13 @@ func twoBrokers(second int64, secondOnline bool, n int, leader int32, isr ...int
 }
 
 // checkEvents replays metadata responses and compares the resulting events, newest first.
-func checkEvents(t *testing.T, responses []*Metadata, want ...string) []view.Event {
+func checkEvents(t *testing.T, responses []*Metadata, want ...string) []history.Event {
 	t.Helper()
 	k := &Cluster{Store: history.New(), Options: Options{Unrestricted: true}}
 	for i, m := range responses[1:] {
 		k.onMetadata(responses[i], m)
 	}
-	events := k.Store.Events(k.Viewer(t.Context()), time.Unix(2000, 0), view.EventQuery{Limit: 100}).Events
+	events := k.Store.Events(k.Viewer(t.Context()), time.Unix(2000, 0), history.EventQuery{Limit: 100}).Events
 	var got []string
 	for _, e := range events {
 		got = append(got, e.Sentence)
@@ -84,7 +83,7 @@ func TestUnresponsiveBroker(t *testing.T) {
 		failures = addOutageEvents(b, failures, map[int32]bool{1: true, 2: responds, 3: false})
 		k.Store.AddBatch(b)
 	}
-	events := k.Store.Events(k.Viewer(t.Context()), time.Unix(1000, 0), view.EventQuery{Limit: 9}).Events
+	events := k.Store.Events(k.Viewer(t.Context()), time.Unix(1000, 0), history.EventQuery{Limit: 9}).Events
 	if len(events) != 2 || events[0].Sentence != "Broker 2 is responding again." || events[1].Sentence != "Broker 2 is down or unreachable." {
 		t.Errorf("got %+v", events)
 	}

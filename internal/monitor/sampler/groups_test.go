@@ -12,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 )
 
@@ -116,7 +115,7 @@ func (f *groupFixture) checkEvents(want ...string) {
 	f.t.Helper()
 	all := func(string) bool { return true }
 	var got []string
-	for _, e := range f.Store.Events(&history.Viewer{Topic: all, Group: all}, f.Now(), view.EventQuery{Limit: 9}).Events {
+	for _, e := range f.Store.Events(&history.Viewer{Topic: all, Group: all}, f.Now(), history.EventQuery{Limit: 9}).Events {
 		got = append(got, e.Sentence)
 	}
 	if !slices.Equal(got, want) {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 )
@@ -53,7 +52,7 @@ func (k *Cluster) recordIncidents(ctx context.Context) {
 	announce := func(group, topic, phrase string) {
 		sentence := "Group " + group + " is " + phrase + "."
 		if o.announced[sentence].IsZero() {
-			batch.Add(view.Event{Kind: view.EventGroup, Status: view.LevelWarning, Group: group, Topic: topic, Sentence: sentence})
+			batch.Add(history.Event{Kind: history.EventGroup, Status: history.LevelWarning, Group: group, Topic: topic, Sentence: sentence})
 		}
 		o.announced[sentence] = batch.At
 	}

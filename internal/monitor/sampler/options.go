@@ -10,8 +10,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/connectors"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/budget"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
@@ -19,7 +19,7 @@ import (
 // Options configures a Cluster.
 type Options struct {
 	Name      string
-	Source    view.ClusterSource
+	Source    ClusterSource
 	Bootstrap []string // host:port
 	ReadOnly  bool
 	// Version is the brokers' release, if known.
@@ -48,9 +48,9 @@ type Options struct {
 	// Registry is the cluster's schema registry.
 	Registry schemas.Config
 	// Deserializers apply to the requests that name none.
-	Deserializers view.Deserializers
+	Deserializers records.Deserializers
 	// Listeners holds the advertised listeners of the broker in this process. The note of each is the listener name.
-	Listeners []view.Advertised
+	Listeners []Advertised
 	// LocalBrokers lists the brokers on this machine, whose metrics are reachable on localhost.
 	LocalBrokers []int32
 	// Reads is the budget shared by all clusters of the console. If it is nil, the cluster gets its own.

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -22,7 +21,7 @@ type GroupProgress struct {
 	Waiting time.Duration
 	Slowest TopicPartition
 
-	trends     map[string]view.Trend // by topic
+	trends     map[string]Trend // by topic
 	partitions map[TopicPartition]partitionProgress
 	members    map[string]memberProgress // by member ID; "" stands for consumers that are not members
 	churn      churn
@@ -64,21 +63,21 @@ const maxRestartPause = 10 * time.Minute
 const minBacklog = 10
 
 // trendOrder lists the trends such that a topic or a group has the last one that any of its partitions has.
-var trendOrder = []view.Trend{view.TrendUnknown, view.TrendSteady, view.TrendFalling, view.TrendGrowing, view.TrendStuck}
+var trendOrder = []Trend{TrendUnknown, TrendSteady, TrendFalling, TrendGrowing, TrendStuck}
 
-func compareTrends(a, b view.Trend) int {
+func compareTrends(a, b Trend) int {
 	return slices.Index(trendOrder, a) - slices.Index(trendOrder, b)
 }
 
 // Trend returns the trend of the group's lag in one topic, or in all topics if topic is empty.
-func (p GroupProgress) Trend(topic string) view.Trend {
+func (p GroupProgress) Trend(topic string) Trend {
 	if topic != "" || len(p.trends) == 0 {
-		return cmp.Or(p.trends[topic], view.TrendUnknown)
+		return cmp.Or(p.trends[topic], TrendUnknown)
 	}
 	return slices.MaxFunc(slices.Collect(maps.Values(p.trends)), compareTrends)
 }
 
-func (p *GroupProgress) addTrend(topic string, t view.Trend) {
+func (p *GroupProgress) addTrend(topic string, t Trend) {
 	if compareTrends(t, p.trends[topic]) > 0 {
 		p.trends[topic] = t
 	}
@@ -111,12 +110,12 @@ func (k *Cluster) trackProgress(ctx context.Context, g, prev *Groups, e *Ends) {
 			}
 		}
 		for _, topic := range s.Progress.Problems.Behind {
-			s.Progress.addTrend(topic, view.TrendGrowing)
+			s.Progress.addTrend(topic, TrendGrowing)
 		}
 		for _, p := range s.Progress.Problems.Stuck {
-			s.Progress.addTrend(p.Topic, view.TrendStuck)
+			s.Progress.addTrend(p.Topic, TrendStuck)
 		}
-		if s.Progress.Trend("") != view.TrendFalling {
+		if s.Progress.Trend("") != TrendFalling {
 			s.Progress.CatchUp = 0
 		}
 	}
@@ -141,7 +140,7 @@ func (m Member) describeClient() string {
 // if turnsStuck is set.
 func (s *Group) trackProgress(was *Group, e *Ends, unreadable func(p TopicPartition, turnsStuck bool) bool) {
 	s.Progress = GroupProgress{Problems: health.Group{Name: s.Name, Type: s.Kind},
-		trends: map[string]view.Trend{}, partitions: map[TopicPartition]partitionProgress{}, members: map[string]memberProgress{}}
+		trends: map[string]Trend{}, partitions: map[TopicPartition]partitionProgress{}, members: map[string]memberProgress{}}
 	now := &s.Progress
 	owners := map[TopicPartition]Member{}
 	for _, m := range s.Members {
@@ -225,9 +224,9 @@ func (s *Group) judgePartitions(before health.Group, e *Ends) {
 			lag, known := s.Commits[p].Lag(ends)
 			predictable = predictable && known && lag == 0
 			if lag > 0 && ends.In > 0 {
-				now.addTrend(p.Topic, view.TrendGrowing)
+				now.addTrend(p.Topic, TrendGrowing)
 			} else if known {
-				now.addTrend(p.Topic, view.TrendSteady)
+				now.addTrend(p.Topic, TrendSteady)
 			}
 			continue
 		}
@@ -247,11 +246,11 @@ func (s *Group) judgePartitions(before health.Group, e *Ends) {
 			now.Problems.Behind = append(now.Problems.Behind, p.Topic)
 			now.Problems.BehindSince = cmp.Or(now.Problems.BehindSince, member.LowestBacklog())
 		case progress.Paused() && !member.readsInTurn():
-			now.addTrend(p.Topic, view.TrendGrowing)
+			now.addTrend(p.Topic, TrendGrowing)
 		case catchUp > 0, memberCatchUp > 0:
-			now.addTrend(p.Topic, view.TrendFalling)
+			now.addTrend(p.Topic, TrendFalling)
 		default:
-			now.addTrend(p.Topic, view.TrendSteady)
+			now.addTrend(p.Topic, TrendSteady)
 		}
 	}
 	if !predictable {

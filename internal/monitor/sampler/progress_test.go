@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
 )
 
@@ -65,25 +64,25 @@ func TestProgressNamesTheCause(t *testing.T) {
 	for name, c := range map[string]struct {
 		step     func(g *simulatedGroup)
 		finding  string // the only one, which must not come and go
-		trend    view.Trend
+		trend    Trend
 		estimate bool
 	}{
-		"healthy":                {func(g *simulatedGroup) { g.readAllBut(-1) }, "", view.TrendSteady, false},
-		"poison":                 {func(g *simulatedGroup) { g.readAllBut(2) }, "stuck at t-2, offset 0", view.TrendStuck, false},
-		"slow":                   {func(g *simulatedGroup) { g.readInTurn(10) }, "falling behind", view.TrendGrowing, false},
-		"slightly slow":          {func(g *simulatedGroup) { g.readInTurn(40) }, "falling behind", view.TrendGrowing, false},
-		"stopped":                {func(g *simulatedGroup) { g.members = nil }, "", view.TrendGrowing, false},
-		"poison without members": {func(g *simulatedGroup) { g.members = nil; g.readAllBut(2) }, "", view.TrendGrowing, false},
+		"healthy":                {func(g *simulatedGroup) { g.readAllBut(-1) }, "", TrendSteady, false},
+		"poison":                 {func(g *simulatedGroup) { g.readAllBut(2) }, "stuck at t-2, offset 0", TrendStuck, false},
+		"slow":                   {func(g *simulatedGroup) { g.readInTurn(10) }, "falling behind", TrendGrowing, false},
+		"slightly slow":          {func(g *simulatedGroup) { g.readInTurn(40) }, "falling behind", TrendGrowing, false},
+		"stopped":                {func(g *simulatedGroup) { g.members = nil }, "", TrendGrowing, false},
+		"poison without members": {func(g *simulatedGroup) { g.members = nil; g.readAllBut(2) }, "", TrendGrowing, false},
 		"catching up": {func(g *simulatedGroup) {
 			g.end = max(g.end, 100_000)
 			for p := range g.positions {
 				g.positions[p] += 20
 			}
-		}, "", view.TrendFalling, true},
+		}, "", TrendFalling, true},
 		"poison and a backlog elsewhere": {func(g *simulatedGroup) {
 			g.readAllBut(2)
 			g.positions[3] = max(0, g.end-300)
-		}, "stuck at t-2, offset 0", view.TrendStuck, false},
+		}, "stuck at t-2, offset 0", TrendStuck, false},
 		"catching up in turn": {func(g *simulatedGroup) {
 			g.end = max(g.end, 56_000)
 			budget := int64(300)
@@ -92,20 +91,20 @@ func TestProgressNamesTheCause(t *testing.T) {
 				g.positions[p] += read
 				budget -= read
 			}
-		}, "", view.TrendFalling, false},
+		}, "", TrendFalling, false},
 		"evicted": {func(g *simulatedGroup) {
 			g.readAllBut(2)
 			if g.second > 400 {
 				g.members = nil
 			}
-		}, "stuck at t-2, offset 0", view.TrendStuck, false},
+		}, "stuck at t-2, offset 0", TrendStuck, false},
 		"restarts with a backoff": {func(g *simulatedGroup) {
 			g.members = nil
 			if g.second%120 < 45 {
 				g.members = []string{fmt.Sprint("a#", g.second/120)}
 				g.readAllBut(2)
 			}
-		}, "stuck at t-2, offset 0", view.TrendStuck, false},
+		}, "stuck at t-2, offset 0", TrendStuck, false},
 		"job with two workers": {func(g *simulatedGroup) {
 			g.members = nil
 			if g.second%90 < 60 {
@@ -115,25 +114,25 @@ func TestProgressNamesTheCause(t *testing.T) {
 			if g.second%90 < 30 {
 				g.members = append(g.members, fmt.Sprint("b#", g.second/90))
 			}
-		}, "", view.TrendSteady, false},
+		}, "", TrendSteady, false},
 		"rebalance loop": {func(g *simulatedGroup) {
 			g.readAllBut(-1)
 			g.members = []string{"a", fmt.Sprint("b#", g.second/40)}
-		}, "in a rebalance loop", view.TrendSteady, false},
+		}, "in a rebalance loop", TrendSteady, false},
 		"rolling restart": {func(g *simulatedGroup) {
 			g.readAllBut(-1)
 			g.members = nil
 			for i := range 30 {
 				g.members = append(g.members, fmt.Sprint("a#", i+min(30, g.second/30)))
 			}
-		}, "", view.TrendSteady, false},
+		}, "", TrendSteady, false},
 		"periodic job": {func(g *simulatedGroup) {
 			g.members = nil
 			if g.second%60 < 10 {
 				g.members = []string{fmt.Sprint("a#", g.second/60)}
 				g.readAllBut(-1)
 			}
-		}, "", view.TrendSteady, false},
+		}, "", TrendSteady, false},
 	} {
 		for _, sampleEvery := range []int{1, 15, pageOpensAndCloses} {
 			k, g := &Cluster{healthSamplers: healthSamplers{Blocked: &Poller[BlockedGroups]{}}}, &simulatedGroup{members: []string{"a"}}

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/web"
 )
 
@@ -102,9 +101,9 @@ func (c *Config) SubjectOf(topic string, key bool) string {
 
 // TopicOf returns the existing topic that a subject is named after, or "". The part is "" for a name of the form
 // <topic>-<record name>, which TopicRecordNameStrategy uses for both keys and values.
-func (c *Config) TopicOf(subject string, exists func(topic string) bool) (topic string, part view.PayloadPart) {
-	for _, part := range []view.PayloadPart{view.PartKey, view.PartValue} {
-		prefix, suffix, _ := strings.Cut(c.template(part == view.PartKey), "%s")
+func (c *Config) TopicOf(subject string, exists func(topic string) bool) (topic string, part PayloadPart) {
+	for _, part := range []PayloadPart{PartKey, PartValue} {
+		prefix, suffix, _ := strings.Cut(c.template(part == PartKey), "%s")
 		rest, hasPrefix := strings.CutPrefix(subject, prefix)
 		if topic, hasSuffix := strings.CutSuffix(rest, suffix); hasPrefix && hasSuffix && exists(topic) {
 			return topic, part

@@ -10,7 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/records/serde"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/schema"
@@ -91,7 +90,7 @@ type lookup struct {
 // usage lists the versions that have a schema.
 type usage struct {
 	number   int
-	versions []view.SubjectVersion
+	versions []SubjectVersion
 	expires  time.Time
 }
 
@@ -102,9 +101,9 @@ func NewDecoder(r *Registry, topic string) *Decoder {
 
 // Decoded is a key or a value in Confluent's wire format. Either Text or Problem is set.
 type Decoded struct {
-	Text    []byte             // JSON
-	Schema  *view.RecordSchema // nil if the data has no schema ID
-	Problem string             // why the data was not decoded
+	Text    []byte        // JSON
+	Schema  *RecordSchema // nil if the data has no schema ID
+	Problem string        // why the data was not decoded
 	// Temporary is true if the registry has not answered, so that a new Decoder may succeed.
 	Temporary bool
 
@@ -137,7 +136,7 @@ func (d *Decoder) Decode(r *kgo.Record, key, detect bool) (out Decoded, ok bool)
 	default:
 		strength = likely
 	}
-	out.Schema = &view.RecordSchema{ID: int(id.Number), InHeader: data.Header != nil}
+	out.Schema = &RecordSchema{ID: int(id.Number), InHeader: data.Header != nil}
 	if id.IsGUID() {
 		out.Schema.GUID = id.String()
 	}
@@ -177,7 +176,7 @@ func (d *Decoder) decodeWith(l *lookup, data schemaclient.Data, out *Decoded) (o
 		out.Text, err = serde.Convert(f.Payload, func(b []byte) ([]byte, error) { return l.schema.DecodePlain(b, f.Message) })
 	}
 	v, name := out.Schema, ""
-	v.Type, v.ID = view.SchemaType(l.schema.Type()), cmp.Or(v.ID, l.usage.number)
+	v.Type, v.ID = SchemaType(l.schema.Type()), cmp.Or(v.ID, l.usage.number)
 	if err != nil {
 		out.Problem = "The data does not match its schema. " + Sentence(err.Error())
 	} else {
@@ -187,7 +186,7 @@ func (d *Decoder) decodeWith(l *lookup, data schemaclient.Data, out *Decoded) (o
 		}
 	}
 	out.writer = f
-	i := slices.IndexFunc(l.usage.versions, func(u view.SubjectVersion) bool {
+	i := slices.IndexFunc(l.usage.versions, func(u SubjectVersion) bool {
 		return u.Subject == data.Subject || u.Subject == d.topic+"-"+name
 	})
 	if len(l.usage.versions) > 0 {
@@ -295,7 +294,7 @@ func (r *Registry) usageOf(ctx context.Context, k lookupKey) usage {
 		return u
 	}
 	// A popular schema has thousands of subjects. Keep the topic's own, or else the first few.
-	if i := slices.IndexFunc(u.versions, func(v view.SubjectVersion) bool { return v.Subject == k.subject }); i >= 0 {
+	if i := slices.IndexFunc(u.versions, func(v SubjectVersion) bool { return v.Subject == k.subject }); i >= 0 {
 		u.versions = u.versions[i : i+1]
 	}
 	u.versions = slices.Clone(u.versions[:min(len(u.versions), 20)])

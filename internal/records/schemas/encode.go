@@ -10,7 +10,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/records/serde"
 	"github.com/brolga-io/brolga/internal/schema"
@@ -26,7 +25,7 @@ type Encoder struct {
 }
 
 // Encoder fetches the selected schema. topicSubject selects the context in which an ID is looked up.
-func (r *Registry) Encoder(ctx context.Context, in view.RecordSchema, topicSubject string) (*Encoder, error) {
+func (r *Registry) Encoder(ctx context.Context, in RecordSchema, topicSubject string) (*Encoder, error) {
 	e := &Encoder{inHeader: in.InHeader}
 	var err error
 	switch {
@@ -55,7 +54,7 @@ func (r *Registry) Encoder(ctx context.Context, in view.RecordSchema, topicSubje
 	return e, nil
 }
 
-func (r *Registry) selectVersion(ctx context.Context, e *Encoder, in view.RecordSchema) error {
+func (r *Registry) selectVersion(ctx context.Context, e *Encoder, in RecordSchema) error {
 	d, err := r.Definition(ctx, in.Subject, in.Version)
 	if err != nil {
 		return err

@@ -117,21 +117,21 @@ func (p *producer) addHeader(text string) error {
 	return nil
 }
 
-func schemaFlag(into **view.RecordSchema) pflag.Value {
+func schemaFlag(into **schemas.RecordSchema) pflag.Value {
 	return &flagtype.ParsedFlag{Parse: func(text string) error {
 		colon := strings.LastIndexByte(text, ':') // the name of a subject in a context also has colons
 		subject, last := text[:max(0, colon)], text[colon+1:]
 		switch n, err := strconv.Atoi(last); {
 		case last == "latest":
-			*into = &view.RecordSchema{Subject: subject}
+			*into = &schemas.RecordSchema{Subject: subject}
 		case err != nil:
-			*into = &view.RecordSchema{Subject: text}
+			*into = &schemas.RecordSchema{Subject: text}
 		case n < 1:
 			return errors.New("IDs and versions start at 1")
 		case colon < 0:
-			*into = &view.RecordSchema{ID: n}
+			*into = &schemas.RecordSchema{ID: n}
 		default:
-			*into = &view.RecordSchema{Subject: subject, Version: n}
+			*into = &schemas.RecordSchema{Subject: subject, Version: n}
 		}
 		return nil
 	}}

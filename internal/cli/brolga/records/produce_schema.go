@@ -10,15 +10,14 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/native"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
 // serializer turns the keys or the values of the input into the bytes to write.
 type serializer struct {
-	part     string             // "key" or "value"
-	selected *view.RecordSchema // nil unless a flag selects the schema
+	part     string                // "key" or "value"
+	selected *schemas.RecordSchema // nil unless a flag selects the schema
 	message  string
 
 	encoder  *schemas.Encoder // nil without a schema
@@ -38,7 +37,7 @@ func (p *producer) findSchemas(topic string) error {
 	selected := false
 	for _, s := range []*serializer{&p.keys, &p.values} {
 		if s.message != "" {
-			s.selected = cmp.Or(s.selected, &view.RecordSchema{})
+			s.selected = cmp.Or(s.selected, &schemas.RecordSchema{})
 		}
 		selected = selected || s.selected != nil
 	}
@@ -88,7 +87,7 @@ func (p *producer) useTopicSchema(ctx context.Context, s *serializer, registry *
 	resolved, err := registry.ResolveSubject(ctx, s.subject)
 	if resolved != "" {
 		s.resolved = resolved
-		s.encoder, err = registry.Encoder(ctx, view.RecordSchema{Subject: s.subject}, s.subject)
+		s.encoder, err = registry.Encoder(ctx, schemas.RecordSchema{Subject: s.subject}, s.subject)
 		s.decoder = p.decoder
 		s.notify = p.Env.Errln
 	}

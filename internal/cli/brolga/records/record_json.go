@@ -20,7 +20,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/records/serde"
 )
@@ -54,9 +53,9 @@ type jsonRecord[T any] struct {
 
 // original has the bytes of a key or a value that was decoded. Encoding the text again would not always restore them.
 type original struct {
-	Bytes        []byte             `json:"base64"`
-	Deserializer string             `json:"deserializer"`
-	Schema       *view.RecordSchema `json:"schema,omitempty"`
+	Bytes        []byte                `json:"base64"`
+	Deserializer string                `json:"deserializer"`
+	Schema       *schemas.RecordSchema `json:"schema,omitempty"`
 	// Exact is the text with the branches of Avro unions, if that differs. It is used to serialize the data with another schema.
 	Exact string `json:"exact,omitempty"`
 	// TextCRC reveals an edit of the decoded text, which producing Bytes would silently drop.

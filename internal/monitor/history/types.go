@@ -1,4 +1,4 @@
-package view
+package history
 
 import "github.com/brolga-io/brolga/internal/jsontype"
 
@@ -58,4 +58,47 @@ type EventQuery struct {
 type EventPage struct {
 	Events []Event `json:"events"`
 	More   bool    `json:"more"`
+}
+
+// GroupHistory contains the charts of a group.
+type GroupHistory struct {
+	Lag     Series `json:"lag"`
+	Members Series `json:"members"`
+	Out     Series `json:"out" doc:"Records committed per second; -1 if unknown."`
+}
+
+// Level is the severity of a finding or event.
+type Level string
+
+// Severity levels.
+const (
+	LevelGood    Level = "good"
+	LevelInfo    Level = "info"
+	LevelWarning Level = "warning"
+	LevelBad     Level = "bad"
+	LevelUnknown Level = "unknown"
+)
+
+// Values implements Enum.
+func (Level) Values() []string { return []string{"good", "info", "warning", "bad", "unknown"} }
+
+// Series is a time series, oldest value first. Times and Values have the same length.
+type Series struct {
+	Times  []jsontype.Millis `json:"times"`
+	Values []float64         `json:"values"`
+}
+
+// ClusterHistory contains the time series of a cluster. Each series has the same length as Times; -1 means unknown.
+type ClusterHistory struct {
+	Times      []jsontype.Millis `json:"times"`
+	RecordsIn  []float64         `json:"recordsIn" doc:"Records written per second."`
+	RecordsOut []float64         `json:"recordsOut" doc:"Records committed by groups per second."`
+	Lag        []float64         `json:"lag" doc:"Total lag of all groups, in records."`
+	LogGrowth  []float64         `json:"logGrowth" doc:"Log growth of the leader replicas, in bytes per second."`
+	BytesIn    []float64         `json:"bytesIn" doc:"Bytes produced per second. Available only if all brokers expose metrics.listener."`
+	BytesOut   []float64         `json:"bytesOut" doc:"Bytes fetched by consumers per second."`
+	ProduceMs  []float64         `json:"produceMs" doc:"Highest p99 Produce request time among the brokers that report it."`
+	FetchMs    []float64         `json:"fetchMs" doc:"Highest p99 Fetch request time, excluding the time spent waiting for data."`
+
+	LatencyProblem string `json:"latencyProblem,omitempty" doc:"Why the brokers' metrics are unavailable."`
 }
