@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/console/sso"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched"
@@ -18,7 +19,8 @@ import (
 type ClusterUser[V any] struct {
 	sampler.Login
 	Views    V
-	from     netip.Addr // client address of the first login
+	sso      *sso.Session // Login.Tokens; nil for a password
+	from     netip.Addr   // client address of the first login
 	sessions int
 	recheck  chan struct{}
 	ctx      context.Context
@@ -81,6 +83,7 @@ func (s *Store[V]) join(id string, o sampler.Options, from netip.Addr) (*Cluster
 	}
 	ctx, stop := context.WithCancel(s.ctx)
 	p := &ClusterUser[V]{Login: *o.Login, from: from, sessions: 1, recheck: make(chan struct{}, 1), ctx: ctx, stop: stop}
+	p.sso, _ = p.Tokens.(*sso.Session)
 	var err error
 	if p.Views, err = s.o.Connect(ctx, id, o, from); err != nil {
 		stop()
@@ -104,7 +107,7 @@ func (s *Store[V]) leave(p *ClusterUser[V]) {
 
 // watch ends a user's sessions once the cluster no longer accepts the password.
 func (s *Store[V]) watch(p *ClusterUser[V], o sampler.Options) {
-	if p.Tokens != nil {
+	if p.sso != nil {
 		s.refreshTokens(p)
 		return
 	}

@@ -139,7 +139,7 @@ func (n *Session[V]) Tokens() *sso.Session {
 	if n == nil || n.ClusterUser == nil {
 		return nil
 	}
-	return n.ClusterUser.Tokens
+	return n.ClusterUser.sso
 }
 
 // limitTokenSessions ends a user's least recently used single sign-on sessions until at most limit remain.

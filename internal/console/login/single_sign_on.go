@@ -94,7 +94,7 @@ func (s *Store[V]) LogInWithToken(tokens *sso.Session, from netip.Addr, previous
 // refreshTokens keeps a user's token valid, and ends the session when that is no longer possible.
 func (s *Store[V]) refreshTokens(p *ClusterUser[V]) {
 	for {
-		next, err := p.Tokens.Refresh()
+		next, err := p.sso.Refresh()
 		if err != nil {
 			s.endTokenSession(p, err)
 			return

@@ -16,14 +16,21 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/sso"
 )
 
 // Login holds a user's SASL credentials.
 type Login struct {
 	Mechanism, User, Password string
 	// Tokens replaces Password for OAUTHBEARER.
-	Tokens *sso.Session
+	Tokens Tokens
+}
+
+// Tokens provides the access token of a user.
+type Tokens interface {
+	// Token returns the current token.
+	Token() (string, error)
+	// Rejected reports that the cluster has rejected the current token, and returns the error for the user.
+	Rejected() error
 }
 
 // LoginMechanisms lists the supported SASL mechanisms in order of preference. SCRAM comes first because it does not
