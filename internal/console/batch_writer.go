@@ -35,7 +35,7 @@ type batchWriter struct {
 func newBatchWriter(k *cluster, options sampler.ProducerOptions, timeout time.Duration) (*batchWriter, error) {
 	// Retries end shortly before the timeout, so that the error is the broker's.
 	const backoff = 250 * time.Millisecond
-	client, err := k.NewProducer(options, kgo.ManualFlushing(), kgo.MaxBufferedRecords(maxRoundBytes),
+	client, err := sampler.NewProducer(k.ClientOptions, options, kgo.ManualFlushing(), kgo.MaxBufferedRecords(maxRoundBytes),
 		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }), kgo.RecordRetries(1+int(timeout/backoff)*3/4))
 	return &batchWriter{client: client, timeout: timeout, limit: maxRoundBytes, count: maxRoundBytes, known: map[string]bool{}}, err
 }

@@ -171,7 +171,7 @@ type copyJob struct {
 const copyBatch = 500
 
 func (j *copyJob) run(s *scan) error {
-	client, err := j.p.k.NewProducer(sampler.ProducerOptions{})
+	client, err := sampler.NewProducer(j.p.k.ClientOptions, sampler.ProducerOptions{})
 	if err != nil {
 		return err
 	}

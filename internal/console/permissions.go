@@ -27,7 +27,7 @@ func (o operations) allows(op auth.Operation) bool { return o != unknownOperatio
 
 func (o operations) denies(op auth.Operation) bool { return o != unknownOperations && o&(1<<op) == 0 }
 
-func (o operations) denied(among ...auth.Operation) []view.ACLOperation {
+func deniedAmong(o operations, among ...auth.Operation) []view.ACLOperation {
 	var denied []view.ACLOperation
 	for _, op := range among {
 		if o.denies(op) {
@@ -125,16 +125,17 @@ func describedOperations(errorCode int16, authorized int32) operations {
 func (c *call) permissions(q view.PermissionQuery) (view.Permissions, error) {
 	onCluster := c.k.authorizedOperations(c, auth.Cluster, "")
 	// Without DESCRIBE, brokers report no operations at all. Only ALTER implies DESCRIBE.
-	v := view.Permissions{DeniedOnCluster: onCluster.denied(auth.Describe, auth.Alter)}
+	v := view.Permissions{DeniedOnCluster: deniedAmong(onCluster, auth.Describe, auth.Alter)}
 	if onCluster.allows(auth.Describe) {
-		v.DeniedOnCluster = onCluster.denied(auth.Alter, auth.Create, auth.DescribeConfigs, auth.AlterConfigs, auth.ClusterAction)
+		v.DeniedOnCluster = deniedAmong(onCluster, auth.Alter, auth.Create, auth.DescribeConfigs, auth.AlterConfigs, auth.ClusterAction)
 	}
 	if q.Topic != "" {
-		v.DeniedOnTopic = c.k.authorizedOperations(c, auth.Topic, q.Topic).
-			denied(auth.Read, auth.Write, auth.Delete, auth.Alter, auth.DescribeConfigs, auth.AlterConfigs)
+		v.DeniedOnTopic = deniedAmong(c.k.authorizedOperations(c, auth.Topic, q.Topic),
+			auth.Read, auth.Write, auth.Delete, auth.Alter, auth.DescribeConfigs, auth.AlterConfigs)
 	}
 	if q.Group != "" {
-		v.DeniedOnGroup = c.k.authorizedOperations(c, auth.Group, q.Group).denied(auth.Describe, auth.Read, auth.Delete)
+		v.DeniedOnGroup = deniedAmong(c.k.authorizedOperations(c, auth.Group, q.Group),
+			auth.Describe, auth.Read, auth.Delete)
 	}
 	return v, nil
 }

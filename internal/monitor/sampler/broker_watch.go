@@ -41,7 +41,7 @@ func (k *Cluster) watchBrokers(ctx context.Context) {
 			}
 			clusterFailures = 0
 			online := resp.(*kmsg.MetadataResponse).Brokers
-			if m == nil || k.Meta.Problem() != nil || !m.sameOnlineBrokers(online) {
+			if m == nil || k.Meta.Problem() != nil || !sameOnlineBrokers(m, online) {
 				k.Meta.PollNow()
 			}
 			brokerFailures = addOutageEvents(batch, brokerFailures, k.pingBrokers(ctx, online))
@@ -64,7 +64,7 @@ func newBrokerListRequest() *kmsg.MetadataRequest {
 	return req
 }
 
-func (m *Metadata) sameOnlineBrokers(online []kmsg.MetadataResponseBroker) bool {
+func sameOnlineBrokers(m *Metadata, online []kmsg.MetadataResponseBroker) bool {
 	return len(online) == m.Online() && !slices.ContainsFunc(online, func(b kmsg.MetadataResponseBroker) bool {
 		known, _ := m.Broker(b.NodeID)
 		return !known.Online

@@ -116,7 +116,7 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 	k.Admin = kadm.NewClient(k.Client)
 	k.Admin.SetTimeoutMillis(10_000)
 	k.direct.byBroker = map[int32]*prober{}
-	k.Producers = newProducers(k)
+	k.Producers = newProducers(k.ClientOptions, now)
 	k.Meta = newPoller(time.Second, unwatchedInterval, k.FetchMetadata)
 	k.Ends = newPoller(time.Second, unwatchedInterval, k.fetchEnds)
 	k.Groups = newPoller(time.Second, unwatchedInterval, k.fetchGroups)

@@ -196,7 +196,7 @@ func (s snapshot) sampleSince(previous snapshot) history.Sample {
 }
 
 // isNew reports whether a partition of t was created after m was requested.
-func (m *Metadata) isNew(t *Topic, partition int) bool {
+func isNew(m *Metadata, t *Topic, partition int) bool {
 	before := m.Topics[t.Name]
 	return before == nil || before.ID != t.ID || partition >= len(before.Partitions) && before.Problem == nil
 }
@@ -210,7 +210,7 @@ func (e *Ends) recordRate(earlier *Ends, t *Topic) float64 {
 		case p.Leader < 0 && t.Offline < len(t.Partitions): // it accepts no records, but the other partitions do
 		case now.Err != nil:
 			return history.Unknown
-		case earlier.meta.isNew(t, i):
+		case isNew(earlier.meta, t, i):
 			appended += now.End - max(0, now.Start)
 		case was.Err != nil || was.End < 0:
 			return history.Unknown
@@ -225,11 +225,11 @@ func (e *Ends) recordRate(earlier *Ends, t *Topic) float64 {
 func (d *LogDirs) growthRate(earlier *LogDirs, t *Topic, earlierMeta *Metadata) float64 {
 	grown := int64(0)
 	for i, p := range t.Partitions {
-		at := TopicPartition{t.Name, int32(i)}
+		at := TopicPartition{Topic: t.Name, Partition: int32(i)}
 		now, was := d.Largest(at), earlier.Largest(at)
 		switch {
 		case p.Leader < 0 && t.Offline < len(t.Partitions):
-		case earlierMeta.isNew(t, i):
+		case isNew(earlierMeta, t, i):
 			grown += max(0, now)
 		case now < 0 || was < 0:
 			return history.Unknown

@@ -15,7 +15,7 @@ func snapshotOf(second int64, ends map[string]int64) snapshot {
 	at := time.Unix(second, 0)
 	e := &Ends{at: at, meta: &Metadata{Topics: map[string]*Topic{}}, Topics: map[string][]PartitionEnds{}}
 	for name, end := range ends {
-		e.meta.addTopic(&Topic{Name: name, Partitions: []Partition{{Leader: 1}}})
+		addTopic(e.meta, &Topic{Name: name, Partitions: []Partition{{Leader: 1}}})
 		e.Topics[name] = []PartitionEnds{{End: end}}
 		if end < 0 {
 			e.Topics[name][0] = PartitionEnds{End: 100, Err: kerr.RequestTimedOut}

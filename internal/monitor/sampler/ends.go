@@ -50,9 +50,9 @@ func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 			if meta.Leader < 0 {
 				continue
 			}
-			ends[TopicPartition{t.Name, int32(p)}] = AtEnd
-			if allStarts || prev.Get(t.Name, int32(p)).Start < 0 || prev.meta.isNew(t, p) {
-				starts[TopicPartition{t.Name, int32(p)}] = AtStart
+			ends[TopicPartition{Topic: t.Name, Partition: int32(p)}] = AtEnd
+			if allStarts || prev.Get(t.Name, int32(p)).Start < 0 || isNew(prev.meta, t, p) {
+				starts[TopicPartition{Topic: t.Name, Partition: int32(p)}] = AtStart
 			}
 		}
 	}
@@ -65,9 +65,9 @@ func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 	for _, t := range m.Topics {
 		list := make([]PartitionEnds, len(t.Partitions))
 		for p := range list {
-			at := TopicPartition{t.Name, int32(p)}
+			at := TopicPartition{Topic: t.Name, Partition: int32(p)}
 			was := prev.Get(t.Name, int32(p))
-			if prev != nil && prev.meta.isNew(t, p) {
+			if prev != nil && isNew(prev.meta, t, p) {
 				was = PartitionEnds{Start: -1, End: -1}
 				if start, ok := first[at]; ok && start.Err == nil {
 					was.End = start.Offset // all its records were appended since the previous response

@@ -16,7 +16,7 @@ func twoBrokers(second int64, secondOnline bool, n int, leader int32, isr ...int
 		At: time.Unix(1000+second, 0), Controller: 1, Topics: map[string]*Topic{},
 		Brokers: []Broker{{ID: 1, Online: true}, {ID: 2, Online: secondOnline}},
 	}
-	m.addTopic(&Topic{Name: "t", Partitions: slices.Repeat([]Partition{{Leader: leader, ISR: isr, Replicas: []int32{2, 1}}}, n)})
+	addTopic(m, &Topic{Name: "t", Partitions: slices.Repeat([]Partition{{Leader: leader, ISR: isr, Replicas: []int32{2, 1}}}, n)})
 	return m
 }
 
@@ -59,7 +59,7 @@ func TestControlledShutdownIsOneEvent(t *testing.T) {
 func TestSimilarChangesAreOneEvent(t *testing.T) {
 	more := twoBrokers(200, true, 1, 1, 1, 2)
 	for i := range 3 {
-		more.addTopic(&Topic{Name: fmt.Sprint("u", i), Partitions: []Partition{{Leader: 1}}})
+		addTopic(more, &Topic{Name: fmt.Sprint("u", i), Partitions: []Partition{{Leader: 1}}})
 	}
 	checkEvents(t, []*Metadata{twoBrokers(0, true, 1, 2, 1, 2), twoBrokers(1, true, 1, 1, 1, 2), more, twoBrokers(201, true, 2, 1, 1, 2)},
 		"3 topics were deleted.", "Topic t was expanded from 1 to 2 partitions.", "3 topics were created.", "t-0: leader changed from 2 to 1.")

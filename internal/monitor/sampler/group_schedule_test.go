@@ -115,7 +115,7 @@ func TestViewedGroupIsCurrentAndOthersAreMarkedStale(t *testing.T) {
 		t.Error("exactly the group that was skipped must be stale")
 	}
 	s := f.CurrentGroups(t.Context(), g, name, name, "unknown").Get(name)
-	at := TopicPartition{"t", 0}
+	at := TopicPartition{Topic: "t", Partition: 0}
 	if s.Commits[at].Offset != 2 || f.Freshness().Commits(s).Stale || g.Get(name).Commits[at].Offset != 1 {
 		t.Errorf("the current offset is %d, and the one in the snapshot %d", s.Commits[at].Offset, g.Get(name).Commits[at].Offset)
 	}

@@ -56,7 +56,7 @@ func (k *Cluster) addShareOffsets(ctx context.Context, g, prev *Groups, names []
 			if o.Lag >= 0 {
 				commit.ShareLag = &o.Lag
 			}
-			s.Commits[TopicPartition{o.Topic, o.Partition}] = commit
+			s.Commits[TopicPartition{Topic: o.Topic, Partition: o.Partition}] = commit
 		})
 	}
 	k.addQueues(ctx, g, fetched)
@@ -72,7 +72,7 @@ func sortedPartitions(set kadm.TopicsSet) []TopicPartition {
 	var all []TopicPartition
 	for topic, partitions := range set {
 		for p := range partitions {
-			all = append(all, TopicPartition{topic, p})
+			all = append(all, TopicPartition{Topic: topic, Partition: p})
 		}
 	}
 	slices.SortFunc(all, ComparePartitions)

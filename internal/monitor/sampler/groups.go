@@ -183,7 +183,7 @@ func (s *Group) setClassic(meta *Metadata, d kadm.DescribedGroup, ok bool, err e
 			for _, t := range a.Topics {
 				for _, p := range t.Partitions {
 					if filter.keeps(t.Topic, p) {
-						member.Assigned = append(member.Assigned, TopicPartition{t.Topic, p})
+						member.Assigned = append(member.Assigned, TopicPartition{Topic: t.Topic, Partition: p})
 					}
 				}
 			}
@@ -250,7 +250,7 @@ func (k *Cluster) addCommits(ctx context.Context, g, prev *Groups, names []strin
 			if o.Err != nil || o.At < 0 {
 				return
 			}
-			at := TopicPartition{o.Topic, o.Partition}
+			at := TopicPartition{Topic: o.Topic, Partition: o.Partition}
 			s.Commits[at] = Commit{Offset: o.At, Metadata: o.Metadata}.withRate(was, at, now)
 		})
 	}

@@ -165,10 +165,10 @@ func (k *Cluster) Diagnose(ctx context.Context) health.Observations {
 	if health.Evaluate(k.ObserveBrokers()).Find(health.BrokerIsolated) != nil {
 		k.AwaitRefresh(ctx, k.Meta) // the metadata may have come from the isolated broker
 	}
-	if m := k.Meta.Newest.Load(); m != nil && len(m.underReplicatedTopics()) > 0 {
+	if m := k.Meta.Newest.Load(); m != nil && len(underReplicatedTopics(m)) > 0 {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		k.fetchTopicConfigs(ctx, m.underReplicatedTopics())
+		k.fetchTopicConfigs(ctx, underReplicatedTopics(m))
 	}
 	o := k.observations(ctx)
 	reported, watched := k.ReportedProblems(ctx, k.Groups.Newest.Load())
@@ -376,7 +376,7 @@ func (k *Cluster) certificates(p *Probe) health.Sample[[]health.Certificate] {
 	return s
 }
 
-func (m *Metadata) underReplicatedTopics() []string {
+func underReplicatedTopics(m *Metadata) []string {
 	var names []string
 	for _, name := range m.degraded {
 		if m.Topics[name].UnderReplicated > 0 && len(names) < maxMinISRTopics {
@@ -388,7 +388,7 @@ func (m *Metadata) underReplicatedTopics() []string {
 
 func (k *Cluster) partitionStates(ctx context.Context, m *Metadata) health.Partitions {
 	states := health.Partitions{Total: m.Partitions - m.InternalPartitions}
-	configs := k.TopicConfigs.Get(ctx, k.Now(), m.underReplicatedTopics())
+	configs := k.TopicConfigs.Get(ctx, k.Now(), underReplicatedTopics(m))
 	for _, name := range m.degraded {
 		for number, p := range m.Topics[name].Partitions {
 			if p.Leader < 0 || len(p.ISR) < len(p.Replicas) {

@@ -46,7 +46,7 @@ func (k *Cluster) ListOffsets(ctx context.Context, isolation int8, want map[Topi
 	}
 	for p := range want {
 		if _, ok := found[p]; !ok {
-			found[p] = ListedOffset{-1, -1, kerr.UnknownTopicOrPartition}
+			found[p] = ListedOffset{Offset: -1, timestamp: -1, Err: kerr.UnknownTopicOrPartition}
 		}
 	}
 	return found
@@ -123,14 +123,14 @@ func addListedOffsets(found map[TopicPartition]ListedOffset, shard kgo.ResponseS
 	if shard.Err != nil {
 		for _, t := range shard.Req.(*kmsg.ListOffsetsRequest).Topics {
 			for _, p := range t.Partitions {
-				found[TopicPartition{t.Topic, p.Partition}] = ListedOffset{-1, -1, shard.Err}
+				found[TopicPartition{Topic: t.Topic, Partition: p.Partition}] = ListedOffset{Offset: -1, timestamp: -1, Err: shard.Err}
 			}
 		}
 		return
 	}
 	for _, t := range shard.Resp.(*kmsg.ListOffsetsResponse).Topics {
 		for _, p := range t.Partitions {
-			found[TopicPartition{t.Topic, p.Partition}] = ListedOffset{p.Offset, p.Timestamp, kerr.ErrorForCode(p.ErrorCode)}
+			found[TopicPartition{Topic: t.Topic, Partition: p.Partition}] = ListedOffset{Offset: p.Offset, timestamp: p.Timestamp, Err: kerr.ErrorForCode(p.ErrorCode)}
 		}
 	}
 }
@@ -142,20 +142,20 @@ type Bounds struct{ Start, End int64 }
 func (k *Cluster) TopicBounds(ctx context.Context, topic string, partitions []int32, isolation int8) (map[int32]Bounds, error) {
 	starts, ends := map[TopicPartition]int64{}, map[TopicPartition]int64{}
 	for _, p := range partitions {
-		starts[TopicPartition{topic, p}], ends[TopicPartition{topic, p}] = AtStart, AtEnd
+		starts[TopicPartition{Topic: topic, Partition: p}], ends[TopicPartition{Topic: topic, Partition: p}] = AtStart, AtEnd
 	}
 	first := k.ListOffsets(ctx, isolation, starts)
 	last := k.ListOffsets(ctx, isolation, ends)
 	all := map[int32]Bounds{}
 	for _, p := range partitions {
-		s, e := first[TopicPartition{topic, p}], last[TopicPartition{topic, p}]
+		s, e := first[TopicPartition{Topic: topic, Partition: p}], last[TopicPartition{Topic: topic, Partition: p}]
 		if s.Err != nil {
 			return nil, failure.OfPartition(topic, p, s.Err)
 		}
 		if e.Err != nil {
 			return nil, failure.OfPartition(topic, p, e.Err)
 		}
-		all[p] = Bounds{s.Offset, e.Offset}
+		all[p] = Bounds{Start: s.Offset, End: e.Offset}
 	}
 	return all, nil
 }

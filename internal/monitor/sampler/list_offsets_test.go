@@ -40,7 +40,7 @@ func TestListOffsetsOfManyPartitions(t *testing.T) {
 	}
 	want := map[TopicPartition]int64{{"missing", 0}: AtEnd}
 	for p := range int32(partitions) {
-		want[TopicPartition{"t", p}] = AtEnd
+		want[TopicPartition{Topic: "t", Partition: p}] = AtEnd
 	}
 	found, sum := k.ListOffsets(t.Context(), 0, want), int64(0)
 	for p := range want {

@@ -86,7 +86,7 @@ func (d *LogDirs) addBroker(broker int32, resp *kmsg.DescribeLogDirsResponse) []
 		dir := LogDir{Path: r.Dir, Err: kerr.ErrorForCode(r.ErrorCode), Free: r.UsableBytes, Total: r.TotalBytes}
 		for _, t := range r.Topics {
 			for _, p := range t.Partitions {
-				l := ReplicaLog{TopicPartition{t.Topic, p.Partition}, p.Size, p.OffsetLag, p.IsFuture}
+				l := ReplicaLog{TopicPartition{Topic: t.Topic, Partition: p.Partition}, p.Size, p.OffsetLag, p.IsFuture}
 				dir.Logs = append(dir.Logs, l)
 				if l.Future {
 					continue
@@ -141,7 +141,7 @@ func (d *LogDirs) TopicBytes(topic string, partitions int) int64 {
 	}
 	sum, known := int64(0), false
 	for p := range partitions {
-		for _, s := range d.Sizes[TopicPartition{topic, int32(p)}] {
+		for _, s := range d.Sizes[TopicPartition{Topic: topic, Partition: int32(p)}] {
 			sum += s.Bytes
 			known = true
 		}

@@ -29,7 +29,7 @@ type Login struct {
 type Tokens interface {
 	// Token returns the current token.
 	Token() (string, error)
-	// Rejected reports that the cluster has rejected the current token, and returns the error for the user.
+	// Rejected returns the error to show if the cluster rejects the token.
 	Rejected() error
 }
 

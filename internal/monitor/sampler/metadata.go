@@ -87,11 +87,11 @@ func (k *Cluster) newMetadata(resp *kmsg.MetadataResponse, prev *Metadata) *Meta
 		if t.Topic == nil || t.ErrorCode == kerr.UnknownTopicOrPartition.Code {
 			continue
 		}
-		m.addTopic(newTopic(t))
+		addTopic(m, newTopic(t))
 	}
 	slices.Sort(m.Names)
 	slices.Sort(m.degraded)
-	m.addBrokers(resp, prev, k.Probes.Newest.Load())
+	addBrokers(m, resp, prev, k.Probes.Newest.Load())
 	return m
 }
 
@@ -116,7 +116,7 @@ func newTopic(t kmsg.MetadataResponseTopic) *Topic {
 	return topic
 }
 
-func (m *Metadata) addTopic(t *Topic) {
+func addTopic(m *Metadata, t *Topic) {
 	m.Topics[t.Name] = t
 	m.Names = append(m.Names, t.Name)
 	m.Partitions += len(t.Partitions)
@@ -131,7 +131,7 @@ func (m *Metadata) addTopic(t *Topic) {
 
 // addBrokers adds the brokers in the response as online. Brokers that still host replicas or are still registered are
 // added as offline. If the registrations are unknown, the brokers that were seen before are added instead.
-func (m *Metadata) addBrokers(resp *kmsg.MetadataResponse, prev *Metadata, probe *Probe) {
+func addBrokers(m *Metadata, resp *kmsg.MetadataResponse, prev *Metadata, probe *Probe) {
 	known := map[int32]Broker{}
 	for _, t := range m.Topics {
 		for _, p := range t.Partitions {
@@ -156,7 +156,7 @@ func (m *Metadata) addBrokers(resp *kmsg.MetadataResponse, prev *Metadata, probe
 		if b.Rack != nil {
 			rack = *b.Rack
 		}
-		known[b.NodeID] = Broker{b.NodeID, b.Host, b.Port, rack, true}
+		known[b.NodeID] = Broker{ID: b.NodeID, Host: b.Host, Port: b.Port, Rack: rack, Online: true}
 	}
 	for _, b := range known {
 		m.Brokers = append(m.Brokers, b)

@@ -11,7 +11,8 @@ import (
 
 // Producers is a pool of producer clients, one for each combination of compression and acks. Idle clients are closed.
 type Producers struct {
-	k *Cluster
+	clientOptions []kgo.Opt
+	now           func() time.Time
 
 	mu        sync.Mutex
 	byOptions map[ProducerOptions]*producer
@@ -37,8 +38,9 @@ const producerIdleTime = time.Minute
 // MaxBatchBytes is the maximum size of a produced batch.
 const MaxBatchBytes = 32 << 20
 
-func newProducers(k *Cluster) *Producers {
-	return &Producers{k: k, byOptions: map[ProducerOptions]*producer{}}
+// newProducers returns an empty pool, whose clients connect with clientOptions.
+func newProducers(clientOptions []kgo.Opt, now func() time.Time) *Producers {
+	return &Producers{clientOptions: clientOptions, now: now, byOptions: map[ProducerOptions]*producer{}}
 }
 
 // Acquire returns a client with the given options, and a function that releases it. A client that is released as failed is not
@@ -51,7 +53,7 @@ func (ps *Producers) Acquire(options ProducerOptions) (client *kgo.Client, relea
 	}
 	p := ps.byOptions[options]
 	if p == nil {
-		client, err := ps.k.NewProducer(options)
+		client, err := NewProducer(ps.clientOptions, options)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -63,14 +65,14 @@ func (ps *Producers) Acquire(options ProducerOptions) (client *kgo.Client, relea
 }
 
 // NewProducer returns a producer that is not shared. The caller must close it.
-func (k *Cluster) NewProducer(options ProducerOptions, extra ...kgo.Opt) (*kgo.Client, error) {
-	return kgo.NewClient(slices.Concat(k.ClientOptions, producerClientOptions(options), extra)...)
+func NewProducer(clientOptions []kgo.Opt, options ProducerOptions, extra ...kgo.Opt) (*kgo.Client, error) {
+	return kgo.NewClient(slices.Concat(clientOptions, producerClientOptions(options), extra)...)
 }
 
 func (ps *Producers) release(options ProducerOptions, p *producer, failed bool) {
 	ps.mu.Lock()
 	p.users--
-	p.idle = ps.k.Now()
+	p.idle = ps.now()
 	if failed && ps.byOptions[options] == p {
 		delete(ps.byOptions, options)
 		p.discarded = true
@@ -84,7 +86,7 @@ func (ps *Producers) release(options ProducerOptions, p *producer, failed bool) 
 
 func producerClientOptions(options ProducerOptions) []kgo.Opt {
 	opts := []kgo.Opt{
-		// The caller selects the partition, so that the page can show the choice and explain it.
+		// The caller selects the partition, so that it can show the choice and explain it.
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		// Limit retries instead of setting a delivery timeout, which would be measured from the record's timestamp,
 		// possibly years ago.
@@ -128,7 +130,7 @@ func (ps *Producers) closeIdle() {
 	var idle []*kgo.Client
 	ps.mu.Lock()
 	for options, p := range ps.byOptions {
-		if p.users == 0 && ps.k.Now().Sub(p.idle) > producerIdleTime {
+		if p.users == 0 && ps.now().Sub(p.idle) > producerIdleTime {
 			idle = append(idle, p.client)
 			delete(ps.byOptions, options)
 		}
@@ -139,6 +141,7 @@ func (ps *Producers) closeIdle() {
 	}
 }
 
+// close closes all clients. Acquire fails afterward.
 func (ps *Producers) close() {
 	ps.mu.Lock()
 	all := ps.byOptions

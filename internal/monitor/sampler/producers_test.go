@@ -10,7 +10,7 @@ import (
 // Idle producer clients are closed.
 func TestIdleProducersAreClosed(t *testing.T) {
 	now := time.Now()
-	ps := newProducers(&Cluster{Now: func() time.Time { return now }, ClientOptions: []kgo.Opt{kgo.SeedBrokers("127.0.0.1:1")}})
+	ps := newProducers([]kgo.Opt{kgo.SeedBrokers("127.0.0.1:1")}, func() time.Time { return now })
 	defer ps.close()
 	_, give, err := ps.Acquire(ProducerOptions{})
 	if err != nil {

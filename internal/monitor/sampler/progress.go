@@ -126,7 +126,7 @@ func (s *Group) confirm(found health.Group) health.Group {
 	topics := s.Topics()
 	found = found.Restrict(func(topic string) bool { return slices.Contains(topics, topic) })
 	found.Stuck = slices.DeleteFunc(found.Stuck, func(p health.StuckPartition) bool {
-		c, visible := s.Commits[TopicPartition{p.Topic, p.Partition}]
+		c, visible := s.Commits[TopicPartition{Topic: p.Topic, Partition: p.Partition}]
 		return !visible || c.Offset != p.Offset
 	})
 	return found
@@ -215,7 +215,7 @@ func (s *Group) judgePartitions(before health.Group, e *Ends) {
 	now, predictable := &s.Progress, true
 	wasStuck := map[TopicPartition]bool{} // these stay stuck if their consumer leaves, or has a backlog elsewhere
 	for _, p := range before.Stuck {
-		wasStuck[TopicPartition{p.Topic, p.Partition}] = true
+		wasStuck[TopicPartition{Topic: p.Topic, Partition: p.Partition}] = true
 	}
 	for _, p := range slices.SortedFunc(maps.Keys(s.Commits), ComparePartitions) {
 		progress, tracked := now.partitions[p]

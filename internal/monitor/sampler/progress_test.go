@@ -47,7 +47,7 @@ func (g *simulatedGroup) snapshot() (*Groups, *Ends) {
 		s.Members = append(s.Members, Member{ID: id, ClientID: client, Host: "/h"})
 	}
 	for i, offset := range g.committed {
-		p := TopicPartition{"t", int32(i)}
+		p := TopicPartition{Topic: "t", Partition: int32(i)}
 		s.Commits[p] = Commit{Offset: offset}
 		e.Topics["t"] = append(e.Topics["t"], PartitionEnds{End: g.end, In: 10})
 		if len(s.Members) > 0 {

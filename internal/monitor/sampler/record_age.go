@@ -59,7 +59,7 @@ func (k *Cluster) RecordAges(ctx context.Context, want map[TopicPartition]int64)
 				continue
 			}
 			at := got.Records[0].Timestamp.UnixMilli()
-			p := TopicPartition{topic, number}
+			p := TopicPartition{Topic: topic, Partition: number}
 			found[p] = jsontype.Millis(max(0, now-at))
 			k.timestampCache.put(recordPosition{p, want[p]}, at)
 		}

@@ -114,7 +114,7 @@ func (k *Cluster) readShareState(
 			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
 				return err
 			}
-			all[TopicPartition{names[t.TopicID], p.Partition}] = countShareStates(p.StateBatches)
+			all[TopicPartition{Topic: names[t.TopicID], Partition: p.Partition}] = countShareStates(p.StateBatches)
 		}
 	}
 	return nil
@@ -168,7 +168,7 @@ func (k *Cluster) addQueues(ctx context.Context, g *Groups, names []string) {
 				}
 				mu.Lock()
 				for i, q := range queues {
-					commits, p := g.Groups[q.Group].Commits, TopicPartition{q.Topic, q.Partition}
+					commits, p := g.Groups[q.Group].Commits, TopicPartition{Topic: q.Topic, Partition: q.Partition}
 					c := commits[p]
 					c.Queue = got.Statuses[i]
 					commits[p] = c

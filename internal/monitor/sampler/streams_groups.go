@@ -105,7 +105,7 @@ func (s *Group) setStreams(d *kmsg.StreamsGroupDescribeResponseGroup, meta *Meta
 			for _, topic := range inputs[task.Subtopology] {
 				// Inputs that are not copartitioned may have fewer partitions than the subtopology has tasks.
 				if meta == nil || meta.Topics[topic] == nil || int(task.Partition) < len(meta.Topics[topic].Partitions) {
-					all = append(all, TopicPartition{topic, task.Partition})
+					all = append(all, TopicPartition{Topic: topic, Partition: task.Partition})
 				}
 			}
 		}

@@ -173,7 +173,7 @@ func (k *Cluster) describeAtBroker(ctx context.Context, broker int32, list []*Tr
 		s.Began = d.StartTimestamp
 		for _, t := range d.Topics {
 			for _, p := range t.Partitions {
-				s.Partitions = append(s.Partitions, TransactionPartition{TopicPartition: TopicPartition{t.Topic, p}, From: -1})
+				s.Partitions = append(s.Partitions, TransactionPartition{TopicPartition: TopicPartition{Topic: t.Topic, Partition: p}, From: -1})
 			}
 		}
 		slices.SortFunc(s.Partitions, func(a, b TransactionPartition) int { return ComparePartitions(a.TopicPartition, b.TopicPartition) })
@@ -186,7 +186,7 @@ func (k *Cluster) findStableOffsets(ctx context.Context, e *Ends) map[TopicParti
 	for topic, list := range e.Topics {
 		for p, ends := range list {
 			if ends.Err == nil && ends.End > max(0, ends.Start) {
-				query[TopicPartition{topic, int32(p)}] = AtEnd
+				query[TopicPartition{Topic: topic, Partition: int32(p)}] = AtEnd
 			}
 		}
 	}
@@ -243,7 +243,7 @@ func (k *Cluster) appendOpen(open []openProducer, resp *kmsg.DescribeProducersRe
 			for _, a := range p.ActiveProducers {
 				if a.CurrentTxnStartOffset >= 0 {
 					open = append(open, openProducer{
-						HangingTransaction{TopicPartition{t.Topic, p.Partition}, a.ProducerID, a.ProducerEpoch, a.CurrentTxnStartOffset, a.CoordinatorEpoch},
+						HangingTransaction{TopicPartition{Topic: t.Topic, Partition: p.Partition}, a.ProducerID, a.ProducerEpoch, a.CurrentTxnStartOffset, a.CoordinatorEpoch},
 						a.LastTimestamp,
 					})
 				}
