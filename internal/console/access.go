@@ -67,7 +67,7 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 	result.DependsOnGroups = slices.ContainsFunc(a.named(), func(p auth.Principal) bool { return p.Type == auth.GroupType })
 	// If groups matter, they could be why the brokers authorize the user.
 	if !result.Complete && !result.DependsOnGroups && k.Login != nil && !a.host.IsValid() &&
-		k.authorizedOperations(c, a.resource, a.name).allows(a.operation) {
+		k.AuthorizedOperations(c, a.resource, a.name).Allows(a.operation) {
 		a.confirmed = auth.User(k.Login.User)
 	}
 	result.Verdicts = a.decisions()

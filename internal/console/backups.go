@@ -16,12 +16,12 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -81,9 +81,9 @@ func callAdmin[T any](ctx context.Context, k *cluster, broker int32, operation s
 }
 
 // callAnyBroker runs an operation without arguments on the first broker that responds.
-func callAnyBroker[T any](ctx context.Context, k *cluster, m *sampler.Metadata, operation string) (result *T, broker int32, err error) {
+func callAnyBroker[T any](ctx context.Context, k *cluster, m *clusterinfo.Metadata, operation string) (result *T, broker int32, err error) {
 	const maxTries = 3
-	online := slices.DeleteFunc(slices.Clone(m.Brokers), func(b sampler.Broker) bool { return !b.Online })
+	online := slices.DeleteFunc(slices.Clone(m.Brokers), func(b clusterinfo.Broker) bool { return !b.Online })
 	err = context.DeadlineExceeded
 	for _, b := range online[:min(len(online), maxTries)] {
 		broker = b.ID
@@ -119,7 +119,7 @@ func readBackup[T any](c *call, k *cluster, coordinator int32, operation string,
 type backupState struct {
 	*adminapi.BackupStatus
 	k *cluster
-	m *sampler.Metadata
+	m *clusterinfo.Metadata
 	// broker reported the status. It is the storage coordinator, unless that is missing or failed with coordinatorErr.
 	broker         int32
 	coordinatorErr error
@@ -267,7 +267,7 @@ func (c *call) backupTopics(q view.BackupTopicQuery) (v view.BackupTopics, _ err
 		return v, err
 	}
 	// The page asks for the list as soon as it opens, so spare the broker from logging a denial.
-	if s.k.authorizedOperations(c, auth.Cluster, "").denies(auth.Alter) {
+	if s.k.AuthorizedOperations(c, auth.Cluster, "").Denies(auth.Alter) {
 		return v, failure.Forbidden(failure.Need("ALTER", "the cluster"))
 	}
 	result, err := readBackup[adminapi.BackupTopics](c, s.k, s.broker, adminapi.BackupTopicsOperation, adminapi.BackupQuery{Name: q.Backup})

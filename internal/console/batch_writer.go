@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 // maxRoundBytes keeps a batch below the default of max.message.bytes.
@@ -32,10 +32,10 @@ type batchWriter struct {
 	broken         error // why nothing more is sent
 }
 
-func newBatchWriter(k *cluster, options sampler.ProducerOptions, timeout time.Duration) (*batchWriter, error) {
+func newBatchWriter(k *cluster, options records.ProducerOptions, timeout time.Duration) (*batchWriter, error) {
 	// Retries end shortly before the timeout, so that the error is the broker's.
 	const backoff = 250 * time.Millisecond
-	client, err := sampler.NewProducer(k.ClientOptions, options, kgo.ManualFlushing(), kgo.MaxBufferedRecords(maxRoundBytes),
+	client, err := records.NewProducerClient(k.ClientOptions, options, kgo.ManualFlushing(), kgo.MaxBufferedRecords(maxRoundBytes),
 		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }), kgo.RecordRetries(1+int(timeout/backoff)*3/4))
 	return &batchWriter{client: client, timeout: timeout, limit: maxRoundBytes, count: maxRoundBytes, known: map[string]bool{}}, err
 }

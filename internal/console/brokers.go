@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
@@ -26,7 +27,7 @@ func (c *call) listBrokers() (view.BrokerList, error) {
 		Version: k.VersionGuess(), AsOf: jsontype.Millis(m.At.UnixMilli())}, nil
 }
 
-func (k *cluster) brokerRows(m *sampler.Metadata) []view.BrokerRow {
+func (k *cluster) brokerRows(m *clusterinfo.Metadata) []view.BrokerRow {
 	e, d := k.Ends.Newest.Load(), k.LogDirs.Newest.Load()
 	rows := make([]view.BrokerRow, 0, len(m.Brokers))
 	at, fresh := map[int32]int{}, k.Freshness()
@@ -110,7 +111,7 @@ func (c *call) broker() (view.Broker, error) {
 }
 
 // findBroker looks up the broker named in the request path.
-func (c *call) findBroker() (*cluster, *sampler.Metadata, int32, error) {
+func (c *call) findBroker() (*cluster, *clusterinfo.Metadata, int32, error) {
 	id, err := c.brokerID()
 	if err != nil {
 		return nil, nil, 0, err
@@ -145,7 +146,7 @@ func (c *call) brokerPartitions(q view.BrokerPartitionQuery) (view.BrokerPartiti
 	return view.BrokerPartitions{Partitions: pageOf(all, q.Offset, q.Limit), Matched: len(all)}, nil
 }
 
-func inRole(p sampler.Partition, id int32, role string) bool {
+func inRole(p clusterinfo.Partition, id int32, role string) bool {
 	switch role {
 	case "leader":
 		return p.Leader == id

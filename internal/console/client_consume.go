@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
@@ -72,7 +73,7 @@ func (cl *Client) Reader(in Selection) (*Reader, error) {
 		if err != nil {
 			return nil, err
 		}
-		return p, cl.k.checkTopic(c, auth.Read, in.Topic)
+		return p, cl.k.CheckTopic(c, auth.Read, in.Topic)
 	})
 	if err != nil {
 		return nil, err
@@ -154,7 +155,7 @@ func (r *Reader) Resume(group string) error {
 	s, err := invoke(r.cl, target{group: group}, func(*operation) (*sampler.Group, error) {
 		s := cmp.Or(r.cl.k.Groups.Newest.Load().Get(group), &sampler.Group{})
 		switch {
-		case s.Kind == kindShare:
+		case s.Kind == sampler.KindShare:
 			return nil, failure.Invalid("group", "Group "+group+" is a share group. Use kafka-console-share-consumer.")
 		case len(s.Members) > 0:
 			return nil, nonEmptyGroup(s)
@@ -166,7 +167,7 @@ func (r *Reader) Resume(group string) error {
 	}
 	r.resumed = map[int32]int64{}
 	for partition := range r.p.bounds {
-		if commit, ok := s.Commits[sampler.TopicPartition{Topic: r.in.Topic, Partition: partition}]; ok {
+		if commit, ok := s.Commits[clusterinfo.TopicPartition{Topic: r.in.Topic, Partition: partition}]; ok {
 			r.seek(partition, max(0, commit.Offset))
 			r.resumed[partition] = commit.Offset
 		}
@@ -245,9 +246,9 @@ func (r *Reader) warnOfOpenTransactions() {
 	if r.in.Uncommitted {
 		return
 	}
-	want := map[sampler.TopicPartition]int64{}
+	want := map[clusterinfo.TopicPartition]int64{}
 	for partition := range r.p.bounds {
-		want[sampler.TopicPartition{Topic: r.in.Topic, Partition: partition}] = sampler.AtEnd
+		want[clusterinfo.TopicPartition{Topic: r.in.Topic, Partition: partition}] = clusterinfo.AtEnd
 	}
 	// In this order, records that are written between the two requests do not look like an open transaction.
 	ends := r.cl.k.ListOffsets(r.c, 0, want)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
@@ -94,7 +95,7 @@ func (cl *Client) groupStates(c *operation, g *sampler.Groups) (all []GroupState
 			GroupRow: cl.k.groupRow(s, e), Assignor: s.Assignor, Offsets: offsetRows(s, e), MemberList: memberViews(s, e),
 		}}
 		for i, row := range state.Offsets {
-			p := sampler.TopicPartition{Topic: row.Topic, Partition: row.Partition}
+			p := clusterinfo.TopicPartition{Topic: row.Topic, Partition: row.Partition}
 			if s.Commits[p].Queue != nil {
 				state.Queue = append(state.Queue, queueRow(p, s.Commits[p]))
 			}

@@ -9,9 +9,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
@@ -27,20 +28,20 @@ type Producer struct {
 	Warnings []string
 
 	c       *operation
-	topic   *sampler.Topic
+	topic   *clusterinfo.Topic
 	writer  *batchWriter
 	online  []int32 // the partitions for records without a key
 	unkeyed int     // bytes, from a random start
 }
 
 // Producer checks that the topic exists and may be written to.
-func (cl *Client) Producer(topic string, options sampler.ProducerOptions) (*Producer, error) {
+func (cl *Client) Producer(topic string, options records.ProducerOptions) (*Producer, error) {
 	return invoke(cl, target{route: "produceMessages", topic: topic}, func(c *operation) (_ *Producer, err error) {
 		p := &Producer{c: cl.operation(c.target), Warnings: schemasWarning(altersSchemas, topic)}
-		if _, p.topic, err = cl.k.findTopic(c, topic); err != nil {
+		if _, p.topic, err = cl.k.FindTopic(c, topic); err != nil {
 			return nil, err
 		}
-		if err := cl.k.checkTopic(c, auth.Write, topic); err != nil {
+		if err := cl.k.CheckTopic(c, auth.Write, topic); err != nil {
 			return nil, err
 		}
 		for number, partition := range p.topic.Partitions {

@@ -3,14 +3,14 @@ package console
 import (
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // Topics returns the topics that the user may describe, sorted by name.
-func (cl *Client) Topics() ([]*sampler.Topic, error) {
-	return invoke(cl, target{route: "listTopics"}, func(c *operation) (all []*sampler.Topic, _ error) {
+func (cl *Client) Topics() ([]*clusterinfo.Topic, error) {
+	return invoke(cl, target{route: "listTopics"}, func(c *operation) (all []*clusterinfo.Topic, _ error) {
 		m, err := cl.k.LoadTopics(c)
 		if err != nil {
 			return nil, err

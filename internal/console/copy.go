@@ -10,12 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/ratelimit"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -39,11 +40,11 @@ func (c *call) resend(in view.Resend) (view.Produced, error) {
 	if in.Partition != nil && (*in.Partition < 0 || int(*in.Partition) >= len(to.Partitions)) {
 		return view.Produced{}, failure.Invalid("partition", fmt.Sprintf("Topic %s has partitions 0 to %d.", to.Name, len(to.Partitions)-1))
 	}
-	if err := k.checkTopic(c, auth.Write, to.Name); err != nil {
+	if err := k.CheckTopic(c, auth.Write, to.Name); err != nil {
 		return view.Produced{}, err
 	}
-	var records []*kgo.Record
-	var options sampler.ProducerOptions // uses the first record's compression, because the topic may accept no other
+	var batch []*kgo.Record
+	var options records.ProducerOptions // uses the first record's compression, because the topic may accept no other
 	for i, ref := range in.Messages {
 		r, err := c.readRecord(k, t, ref.Partition, int64(ref.Offset))
 		if err != nil {
@@ -55,20 +56,20 @@ func (c *call) resend(in view.Resend) (view.Produced, error) {
 		if i == 0 {
 			options.Compression = codecName(r.Attrs.CompressionType())
 		}
-		records = append(records, &kgo.Record{Topic: to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers,
+		batch = append(batch, &kgo.Record{Topic: to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers,
 			Timestamp: c.s.now(), Partition: k.choosePartition(to, in.Partition, r.Key)})
 	}
 	producer := k.rawProducer(to.Name, options.Compression)
 	result := view.Produced{Done: jsontype.Done{DryRun: c.dryRun, Command: resendCommand(k, t.Name, producer, in)}}
 	result.Warnings = schemasWarning(altersSchemas, to.Name)
 	if c.dryRun {
-		result.Message = fmt.Sprintf("%s will be produced to %s.", wording.Count(len(records), "record"), to.Name)
-		for _, r := range records {
+		result.Message = fmt.Sprintf("%s will be produced to %s.", wording.Count(len(batch), "record"), to.Name)
+		for _, r := range batch {
 			addProduced(&result, r, nil, false)
 		}
 		return result, nil
 	}
-	if err := c.writeRecords(k, records, options, &result); err != nil {
+	if err := c.writeRecords(k, batch, options, &result); err != nil {
 		return view.Produced{}, err
 	}
 	k.Ends.PollNow()
@@ -134,7 +135,7 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 
 // copyTarget validates and returns the destination topic. It must differ from the source, because copying a topic to
 // itself would never finish.
-func (c *call) copyTarget(p *queryPlan, in view.CopyRange) (*sampler.Topic, error) {
+func (c *call) copyTarget(p *queryPlan, in view.CopyRange) (*clusterinfo.Topic, error) {
 	m, err := p.k.Metadata(c)
 	if err != nil {
 		return nil, err
@@ -151,14 +152,14 @@ func (c *call) copyTarget(p *queryPlan, in view.CopyRange) (*sampler.Topic, erro
 	case in.PerSecond < 0:
 		return nil, failure.Invalid("perSecond", "The rate must not be negative.")
 	}
-	return to, p.k.checkTopic(c, auth.Write, to.Name)
+	return to, p.k.CheckTopic(c, auth.Write, to.Name)
 }
 
 // copyJob is a copy in progress.
 type copyJob struct {
 	c       *call
 	p       *queryPlan
-	to      *sampler.Topic
+	to      *clusterinfo.Topic
 	in      view.CopyRange
 	send    func(view.CopyEvent) error
 	limiter *ratelimit.Limiter // records per second; nil if unlimited
@@ -171,7 +172,7 @@ type copyJob struct {
 const copyBatch = 500
 
 func (j *copyJob) run(s *scan) error {
-	client, err := sampler.NewProducer(j.p.k.ClientOptions, sampler.ProducerOptions{})
+	client, err := records.NewProducerClient(j.p.k.ClientOptions, records.ProducerOptions{})
 	if err != nil {
 		return err
 	}

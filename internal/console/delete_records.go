@@ -6,14 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // deleteTargets returns the current and the new start offset of each partition.
-func (c *operation) deleteTargets(k *cluster, t *sampler.Topic, in view.DeleteRecords) (to, from map[int32]int64, err error) {
+func (c *operation) deleteTargets(k *cluster, t *clusterinfo.Topic, in view.DeleteRecords) (to, from map[int32]int64, err error) {
 	ways := 0
 	for _, given := range []bool{in.All, in.Timestamp != nil, len(in.Offsets) > 0} {
 		if given {
@@ -58,9 +58,9 @@ func (c *operation) deleteBefore(k *cluster, topic string, timestamp int64, to, 
 	if timestamp < 0 {
 		return failure.Invalid("timestamp", "The timestamp must not be before 1970.")
 	}
-	want := map[sampler.TopicPartition]int64{}
+	want := map[clusterinfo.TopicPartition]int64{}
 	for p := range to {
-		want[sampler.TopicPartition{Topic: topic, Partition: p}] = timestamp
+		want[clusterinfo.TopicPartition{Topic: topic, Partition: p}] = timestamp
 	}
 	for p, l := range k.ListOffsets(c, 0, want) {
 		switch {
@@ -89,7 +89,7 @@ func deleteAt(offsets []view.BeforeOffset, to, from map[int32]int64) error {
 }
 
 // choosePartitions validates, sorts and deduplicates partition numbers. An empty list selects all partitions.
-func choosePartitions(t *sampler.Topic, chosen []int32) ([]int32, error) {
+func choosePartitions(t *clusterinfo.Topic, chosen []int32) ([]int32, error) {
 	if len(chosen) == 0 {
 		all := make([]int32, len(t.Partitions))
 		for i := range all {

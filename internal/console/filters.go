@@ -53,7 +53,7 @@ func (c *call) sampleRecord(in view.FilterCheck) (*filter.Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, t, err := k.findTopic(c, in.Topic)
+	_, t, err := k.FindTopic(c, in.Topic)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
@@ -51,7 +52,7 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 		}
 		rows = b.selectTopics(k.describeTopics(topics), used, q)
 	} else if t := m.Topics[q.Topic]; t != nil {
-		rows = k.describeTopics([]*sampler.Topic{t})
+		rows = k.describeTopics([]*clusterinfo.Topic{t})
 	}
 	const defaultLimit = 20
 	v.Matched = len(rows)
@@ -121,7 +122,7 @@ func flowBytes(t *view.TopicFlow) int64 {
 // flowSurvey remembers which brokers have failed, so that a request waits for each at most once.
 type flowSurvey struct {
 	k       *cluster
-	brokers []sampler.Broker
+	brokers []clusterinfo.Broker
 	errs    []error
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
@@ -246,11 +247,11 @@ func (b *flowBuilder) group(s *sampler.Group, topic string) view.FlowGroup {
 // topicMembers counts the members of a group that may be reading a topic. hosts lists where each client ID fetches from.
 func topicMembers(s *sampler.Group, topic string, hosts map[string][]string) map[memberKey]int {
 	api, members := adminapi.FlowFetch, map[memberKey]int{}
-	if s.Kind == kindShare {
+	if s.Kind == sampler.KindShare {
 		api = adminapi.FlowShareFetch
 	}
 	for _, m := range s.Members {
-		assigned := slices.ContainsFunc(m.Assigned, func(p sampler.TopicPartition) bool { return p.Topic == topic })
+		assigned := slices.ContainsFunc(m.Assigned, func(p clusterinfo.TopicPartition) bool { return p.Topic == topic })
 		rebalancing := s.State != "Stable" && len(m.Assigned)+len(m.Subscribed) == 0 // a classic group describes neither until it is stable
 		if assigned || rebalancing || slices.Contains(m.Subscribed, topic) {
 			key := memberKey{api, adminapi.ClipFlowText(m.ClientID), memberHost(m)}

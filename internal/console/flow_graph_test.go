@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
@@ -96,7 +97,7 @@ func TestAConsumerThatOutpacesItsTopicIsFlagged(t *testing.T) {
 		b := flowBuilder{reports: []*adminapi.Flows{{WindowMs: 20_000, Topics: map[string][]adminapi.Flow{"t": {flow}}}}, complete: true}
 		if c.member {
 			b.groups = groupsWithMembers(map[string][]string{"g": {"app"}})
-			b.groups.Groups["g"].Commits = map[sampler.TopicPartition]sampler.Commit{{Topic: "t"}: {Out: c.committedPerSecond}}
+			b.groups.Groups["g"].Commits = map[clusterinfo.TopicPartition]sampler.Commit{{Topic: "t"}: {Out: c.committedPerSecond}}
 			b.readers = map[string]*readers{"t": {names: []string{"g"}}}
 			b.markStale = func(*sampler.Group, *view.GroupRow) {}
 			b.finding = func(*sampler.Group, string) string { return "" }

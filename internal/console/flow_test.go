@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -45,7 +46,7 @@ func TestFlowsOfSeveralBrokersAreAddedUp(t *testing.T) {
 
 func TestMissingBrokersAreNamedOncePerReason(t *testing.T) {
 	s := flowSurvey{
-		brokers: []sampler.Broker{{ID: 1}, {ID: 2}, {ID: 3}, {ID: 4}},
+		brokers: []clusterinfo.Broker{{ID: 1}, {ID: 2}, {ID: 3}, {ID: 4}},
 		errs:    []error{nil, context.DeadlineExceeded, wire.UnsupportedVersion, wire.BrokerNotAvailable},
 	}
 	got := s.warnings()

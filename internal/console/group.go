@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
@@ -67,8 +68,8 @@ const maxTimedPartitions = 200
 // offsetRows returns a row for each partition that is assigned to a member or has a
 // committed offset.
 func offsetRows(s *sampler.Group, e *sampler.Ends) []view.GroupOffset {
-	owner := map[sampler.TopicPartition]sampler.Member{}
-	partitions := map[sampler.TopicPartition]bool{}
+	owner := map[clusterinfo.TopicPartition]sampler.Member{}
+	partitions := map[clusterinfo.TopicPartition]bool{}
 	for _, m := range s.Members {
 		const maxRepeated = 300 // a client chooses these IDs, and each of its rows has them
 		m.ID, m.ClientID = wording.Clip(m.ID, maxRepeated), wording.Clip(m.ClientID, maxRepeated)
@@ -80,14 +81,14 @@ func offsetRows(s *sampler.Group, e *sampler.Ends) []view.GroupOffset {
 	for p := range s.Commits {
 		partitions[p] = true
 	}
-	all := make([]sampler.TopicPartition, 0, len(partitions))
+	all := make([]clusterinfo.TopicPartition, 0, len(partitions))
 	for p := range partitions {
 		all = append(all, p)
 	}
-	slices.SortFunc(all, sampler.ComparePartitions)
-	stuck := map[sampler.TopicPartition]bool{}
+	slices.SortFunc(all, clusterinfo.ComparePartitions)
+	stuck := map[clusterinfo.TopicPartition]bool{}
 	for _, p := range s.Progress.Problems.Stuck {
-		stuck[sampler.TopicPartition{Topic: p.Topic, Partition: p.Partition}] = true
+		stuck[clusterinfo.TopicPartition{Topic: p.Topic, Partition: p.Partition}] = true
 	}
 	var first, rows []view.GroupOffset
 	for _, p := range all {
@@ -121,15 +122,15 @@ func offsetRows(s *sampler.Group, e *sampler.Ends) []view.GroupOffset {
 // groupOffsets is offsetRows with the age of the next record in each partition.
 func (c *call) groupOffsets(k *cluster, s *sampler.Group, e *sampler.Ends) []view.GroupOffset {
 	rows := offsetRows(s, e)
-	want := map[sampler.TopicPartition]int64{}
+	want := map[clusterinfo.TopicPartition]int64{}
 	for _, r := range rows {
 		if r.Lag != nil && *r.Lag > 0 && len(want) < maxTimedPartitions {
-			want[sampler.TopicPartition{Topic: r.Topic, Partition: r.Partition}] = int64(max(*r.Committed, r.Start))
+			want[clusterinfo.TopicPartition{Topic: r.Topic, Partition: r.Partition}] = int64(max(*r.Committed, r.Start))
 		}
 	}
 	ages := k.RecordAges(c, want)
 	for i, r := range rows {
-		if age, ok := ages[sampler.TopicPartition{Topic: r.Topic, Partition: r.Partition}]; ok {
+		if age, ok := ages[clusterinfo.TopicPartition{Topic: r.Topic, Partition: r.Partition}]; ok {
 			rows[i].TimeBehind = &age
 		} else if r.Lag != nil && *r.Lag == 0 {
 			zero := jsontype.Millis(0)
@@ -211,7 +212,7 @@ func (c *operation) deleteGroupOffsets(group string, in view.DeleteOffsets) (vie
 	if err != nil {
 		return view.DeletedOffsets{}, err
 	}
-	if s.Kind == kindShare && len(in.Partitions) > 0 {
+	if s.Kind == sampler.KindShare && len(in.Partitions) > 0 {
 		return view.DeletedOffsets{}, failure.Invalid("partitions", "The offsets of a share group can only be deleted for a whole topic.")
 	}
 	set := kadm.TopicsSet{}

@@ -5,14 +5,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
-)
-
-// Group types that have their own command-line tools and admin APIs.
-const (
-	kindShare   = "share"
-	kindStreams = "streams"
 )
 
 // waitingViews returns the partitions that a member is waiting for, and their current owners.
@@ -26,14 +21,14 @@ func waitingViews(s *sampler.Group, m sampler.Member) []view.Waiting {
 
 // setOffsets sets the committed offsets of an empty group, or the start offsets of an empty share group. It returns the
 // per-partition errors.
-func (k *cluster) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm.Offsets) (map[sampler.TopicPartition]error, error) {
-	failed := map[sampler.TopicPartition]error{}
-	if s.Kind == kindShare {
+func (k *cluster) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm.Offsets) (map[clusterinfo.TopicPartition]error, error) {
+	failed := map[clusterinfo.TopicPartition]error{}
+	if s.Kind == sampler.KindShare {
 		responses, err := k.Admin.AlterShareGroupOffsets(ctx, s.Name, offsets)
 		for topic, partitions := range responses {
 			for partition, o := range partitions {
 				if o != nil {
-					failed[sampler.TopicPartition{Topic: topic, Partition: partition}] = o
+					failed[clusterinfo.TopicPartition{Topic: topic, Partition: partition}] = o
 				}
 			}
 		}
@@ -41,7 +36,7 @@ func (k *cluster) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm
 	}
 	responses, err := k.Admin.CommitOffsets(ctx, s.Name, offsets)
 	responses.EachError(func(o kadm.OffsetResponse) {
-		failed[sampler.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = o.Err
+		failed[clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = o.Err
 	})
 	return failed, err
 }
@@ -49,7 +44,7 @@ func (k *cluster) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm
 // deleteOffsets deletes a group's offsets for some partitions of a topic. For a share group, it deletes the offsets of
 // the whole topic, because the protocol offers nothing finer.
 func (k *cluster) deleteOffsets(ctx context.Context, s *sampler.Group, topic string, set kadm.TopicsSet) (map[int32]error, error) {
-	if s.Kind == kindShare {
+	if s.Kind == sampler.KindShare {
 		responses, err := k.Admin.DeleteShareGroupOffsets(ctx, s.Name, topic)
 		failed := map[int32]error{}
 		for partition := range set[topic] {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
@@ -198,7 +199,7 @@ func (c *call) addTimesBehind(k *cluster, g *sampler.Groups, rows []view.GroupRo
 // with the largest lag.
 func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[string]jsontype.Millis {
 	e := k.Ends.Newest.Load()
-	worst := map[string]sampler.TopicPartition{}
+	worst := map[string]clusterinfo.TopicPartition{}
 	for _, name := range names {
 		s := g.Groups[name]
 		most := int64(0)
@@ -213,7 +214,7 @@ func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[st
 	defer cancel()
 	times := map[string]jsontype.Millis{}
 	for len(worst) > 0 { // a round reads one offset per partition, but groups can be at different ones
-		want := map[sampler.TopicPartition]int64{}
+		want := map[clusterinfo.TopicPartition]int64{}
 		for name, p := range worst {
 			want[p] = g.Groups[name].Commits[p].Offset
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
@@ -186,10 +187,10 @@ func TestResetTargets(t *testing.T) {
 
 // TestWhy verifies the diagnosis of a group's lag.
 func TestWhy(t *testing.T) {
-	k := &cluster{Cluster: &sampler.Cluster{Options: ClusterOptions{Bootstrap: []string{"x:1"}}, Meta: &sampler.Poller[sampler.Metadata]{},
+	k := &cluster{Cluster: &sampler.Cluster{Options: ClusterOptions{Bootstrap: []string{"x:1"}}, Meta: &sampler.Poller[clusterinfo.Metadata]{},
 		Published: &sampler.Poller[sampler.Published]{}}}
-	k.Meta.Newest.Store(&sampler.Metadata{
-		Topics: map[string]*sampler.Topic{"t": {Name: "t", Partitions: []sampler.Partition{{Leader: 1}, {Leader: 1}, {Leader: -1}}}},
+	k.Meta.Newest.Store(&clusterinfo.Metadata{
+		Topics: map[string]*clusterinfo.Topic{"t": {Name: "t", Partitions: []clusterinfo.Partition{{Leader: 1}, {Leader: 1}, {Leader: -1}}}},
 	})
 	ends := func(values ...int64) *sampler.Ends {
 		e := &sampler.Ends{Topics: map[string][]sampler.PartitionEnds{}}
@@ -198,16 +199,16 @@ func TestWhy(t *testing.T) {
 		}
 		return e
 	}
-	at := func(values ...int64) map[sampler.TopicPartition]sampler.Commit {
-		m := map[sampler.TopicPartition]sampler.Commit{}
+	at := func(values ...int64) map[clusterinfo.TopicPartition]sampler.Commit {
+		m := map[clusterinfo.TopicPartition]sampler.Commit{}
 		for p, v := range values {
-			m[sampler.TopicPartition{Topic: "t", Partition: int32(p)}] = sampler.Commit{Offset: v}
+			m[clusterinfo.TopicPartition{Topic: "t", Partition: int32(p)}] = sampler.Commit{Offset: v}
 		}
 		return m
 	}
 	waiting := sampler.GroupProgress{Waiting: time.Minute}
 	growing := sampler.GroupProgress{Problems: health.Group{Name: "g", Behind: []string{"t"}, BehindSince: time.Unix(1, 0)}}
-	members := []sampler.Member{{ID: "m", Assigned: []sampler.TopicPartition{{Topic: "t", Partition: 0}, {Topic: "t", Partition: 1}}}}
+	members := []sampler.Member{{ID: "m", Assigned: []clusterinfo.TopicPartition{{Topic: "t", Partition: 0}, {Topic: "t", Partition: 1}}}}
 	for name, c := range map[string]struct {
 		s    sampler.Group
 		e    *sampler.Ends
@@ -223,7 +224,7 @@ func TestWhy(t *testing.T) {
 			nil, view.Group{GroupRow: view.GroupRow{Lag: 5}}, "rebalancing"},
 		"silent": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0), Progress: waiting}, ends(5, 5), nil,
 			view.Group{GroupRow: view.GroupRow{Lag: 10}}, "not_committing"},
-		"slow queue": {sampler.Group{Kind: kindShare, State: "Stable", Members: members, Commits: at(0, 0), Progress: waiting},
+		"slow queue": {sampler.Group{Kind: sampler.KindShare, State: "Stable", Members: members, Commits: at(0, 0), Progress: waiting},
 			ends(5, 5), nil, view.Group{GroupRow: view.GroupRow{Lag: 10}}, "not_accepting"},
 		"transaction": {sampler.Group{State: "Stable", Members: members, Commits: at(3)}, ends(5),
 			[]health.BlockedGroup{{Group: "g", Partitions: []string{"t-0"}, TransactionalID: "x", Open: 3 * time.Minute}},
@@ -263,7 +264,7 @@ func TestGroupsInOnePartitionHaveTheirOwnTimeLag(t *testing.T) {
 func TestOnlyAGroupAtRestIsBeyondTheEnd(t *testing.T) {
 	ends := &sampler.Ends{Topics: map[string][]sampler.PartitionEnds{"t": {{End: 10}}}}
 	for rate, warned := range map[float64]bool{0: true, 2: false} {
-		commits := map[sampler.TopicPartition]sampler.Commit{{Topic: "t"}: {Offset: 12, Out: rate}}
+		commits := map[clusterinfo.TopicPartition]sampler.Commit{{Topic: "t"}: {Offset: 12, Out: rate}}
 		row := offsetRows(&sampler.Group{At: time.Unix(1, 0), Commits: commits}, ends)[0]
 		if (row.Problem != "") != warned {
 			t.Errorf("at %v records/s: %+v", rate, row)

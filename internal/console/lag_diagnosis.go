@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
@@ -77,7 +78,7 @@ func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 	switch {
 	case problem == health.GroupRebalancing:
 		idle = 0
-	case len(s.Members) == 0 && s.Kind == kindStreams:
+	case len(s.Members) == 0 && s.Kind == sampler.KindStreams:
 		add(history.LevelInfo, "no_members", "Start an instance with this application.id.", "The group has no active members.")
 	case len(s.Members) == 0:
 		add(history.LevelInfo, "no_members", "Start a consumer with this group.id.", "The group has no active members.")
@@ -86,7 +87,7 @@ func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 		add(history.LevelInfo, "rebalancing", "If this persists, check the consumer logs, session.timeout.ms and max.poll.interval.ms.",
 			"The group is rebalancing (%s).", s.State)
 	case s.Progress.Waiting < health.CommitPause || len(blocked) > 0 || problem != "":
-	case s.Kind == kindShare:
+	case s.Kind == sampler.KindShare:
 		add(history.LevelInfo, "not_accepting", "Check that consumers acknowledge records.", "The start offset has not advanced for %s.", waiting)
 	default:
 		add(history.LevelInfo, "not_committing", "Check that the consumers are processing records and committing offsets.",
@@ -143,23 +144,23 @@ func blockingTransactions(k *cluster, s *sampler.Group) []health.BlockedGroup {
 }
 
 // offlinePartitions returns the partitions without a leader for which the group has committed offsets.
-func offlinePartitions(k *cluster, s *sampler.Group) []sampler.TopicPartition {
+func offlinePartitions(k *cluster, s *sampler.Group) []clusterinfo.TopicPartition {
 	m := k.Meta.Newest.Load()
 	if m == nil {
 		return nil
 	}
-	var offline []sampler.TopicPartition
+	var offline []clusterinfo.TopicPartition
 	for p := range s.Commits {
 		if t := m.Topics[p.Topic]; t != nil && int(p.Partition) < len(t.Partitions) && t.Partitions[p.Partition].Leader < 0 {
 			offline = append(offline, p)
 		}
 	}
-	slices.SortFunc(offline, sampler.ComparePartitions)
+	slices.SortFunc(offline, clusterinfo.ComparePartitions)
 	return offline
 }
 
 // hotPartition returns the partition that accounts for most of the lag and its share, or nil.
-func hotPartition(s *sampler.Group, e *sampler.Ends, lag int64) (*sampler.TopicPartition, float64) {
+func hotPartition(s *sampler.Group, e *sampler.Ends, lag int64) (*clusterinfo.TopicPartition, float64) {
 	const minShare, minLag = 0.8, 100
 	if lag < minLag {
 		return nil, 0

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
@@ -112,7 +113,7 @@ type cachedCounts struct {
 const maxCachedCounts = 100
 
 // addCounts counts the recent records of a topic by partition and key.
-func (c *call) addCounts(k *cluster, t *sampler.Topic, e *sampler.Ends, key string, v *view.LearnFacts) error {
+func (c *call) addCounts(k *cluster, t *clusterinfo.Topic, e *sampler.Ends, key string, v *view.LearnFacts) error {
 	ends := make([]int64, len(t.Partitions))
 	for p := range ends {
 		ends[p] = e.Get(t.Name, int32(p)).End
@@ -148,7 +149,7 @@ func (c *call) addCounts(k *cluster, t *sampler.Topic, e *sampler.Ends, key stri
 	return nil
 }
 
-func (c *call) countMessages(t *sampler.Topic, key string) ([]view.PartitionTally, error) {
+func (c *call) countMessages(t *clusterinfo.Topic, key string) ([]view.PartitionTally, error) {
 	p, err := c.planQuery(t.Name, view.MessageQuery{})
 	if err != nil {
 		return nil, err

@@ -8,14 +8,14 @@ import (
 	"sync"
 
 	"github.com/brolga-io/brolga/internal/fair"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/budget"
 	"github.com/brolga-io/brolga/internal/web"
 )
 
 // Size limits for request bodies, in bytes. bodyLimit selects the limit for a route.
 const (
-	maxBodyBytes     = sampler.MaxBatchBytes // for produced records, including JSON escaping
+	maxBodyBytes     = records.MaxBatchBytes // for produced records, including JSON escaping
 	defaultBodyBytes = 2 << 20
 	loginBodyBytes   = 16 << 10
 )

@@ -10,10 +10,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -21,8 +21,8 @@ import (
 // queryPlan is a validated query, with the offsets to read.
 type queryPlan struct {
 	k      *cluster
-	topic  *sampler.Topic
-	bounds map[int32]sampler.Bounds
+	topic  *clusterinfo.Topic
+	bounds map[int32]clusterinfo.Bounds
 	cursor cursor
 	filter *filter.Program
 	fields []filter.Field
@@ -38,7 +38,7 @@ type queryPlan struct {
 // planQuery determines where a query starts and ends in each available partition.
 func (c *operation) planQuery(topic string, q view.MessageQuery) (*queryPlan, error) {
 	k := c.k
-	_, t, err := k.findTopic(c, topic)
+	_, t, err := k.FindTopic(c, topic)
 	if err != nil {
 		return nil, err
 	}
@@ -180,12 +180,12 @@ func (c *operation) setOffsets(p *queryPlan) error {
 			return failure.Invalid("timestamp", "A timestamp is required when the position is \"time\".")
 		}
 	}
-	times := map[sampler.TopicPartition]sampler.ListedOffset{}
+	times := map[clusterinfo.TopicPartition]clusterinfo.ListedOffset{}
 	if q.Position == view.PositionTime {
 		times = c.offsetsForTime(p, int64(*q.Timestamp))
 	}
 	for number, b := range p.bounds {
-		at := sampler.TopicPartition{Topic: p.topic.Name, Partition: number}
+		at := clusterinfo.TopicPartition{Topic: p.topic.Name, Partition: number}
 		switch {
 		case !p.cursor.Forward:
 			p.cursor.At[number], p.cursor.Stop[number] = b.End, b.Start
@@ -214,10 +214,10 @@ func (c *operation) setOffsets(p *queryPlan) error {
 	return nil
 }
 
-func (c *operation) offsetsForTime(p *queryPlan, timestamp int64) map[sampler.TopicPartition]sampler.ListedOffset {
-	want := map[sampler.TopicPartition]int64{}
+func (c *operation) offsetsForTime(p *queryPlan, timestamp int64) map[clusterinfo.TopicPartition]clusterinfo.ListedOffset {
+	want := map[clusterinfo.TopicPartition]int64{}
 	for number := range p.bounds {
-		want[sampler.TopicPartition{Topic: p.topic.Name, Partition: number}] = timestamp
+		want[clusterinfo.TopicPartition{Topic: p.topic.Name, Partition: number}] = timestamp
 	}
 	return p.k.ListOffsets(c, 0, want)
 }
@@ -257,7 +257,7 @@ func (p *queryPlan) scan(budget scanBudget) *scan {
 }
 
 // clamp limits an offset to the bounds of the log.
-func clamp(offset int64, b sampler.Bounds) int64 { return min(max(offset, b.Start), b.End) }
+func clamp(offset int64, b clusterinfo.Bounds) int64 { return min(max(offset, b.Start), b.End) }
 
 // ranges returns the bounds of the partitions to read.
 func (p *queryPlan) ranges() []view.OffsetBounds {

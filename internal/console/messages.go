@@ -9,10 +9,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 )
 
@@ -111,7 +111,7 @@ func (c *call) findMessage() (*kgo.Record, error) {
 }
 
 // readRecord fetches the record at an offset, which may be a control record.
-func (c *operation) readRecord(k *cluster, t *sampler.Topic, partition int32, offset int64) (*kgo.Record, error) {
+func (c *operation) readRecord(k *cluster, t *clusterinfo.Topic, partition int32, offset int64) (*kgo.Record, error) {
 	if partition < 0 || int(partition) >= len(t.Partitions) {
 		return nil, failure.NotFound("Partition not found.")
 	}

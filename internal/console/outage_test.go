@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
@@ -43,7 +44,7 @@ func (d *departedLeader) Refresh(context.Context) error {
 }
 
 // sample returns a sampler of the fake cluster that does not poll, and the current metadata.
-func (w *testEnv) sample() (*sampler.Cluster, *sampler.Metadata) {
+func (w *testEnv) sample() (*sampler.Cluster, *clusterinfo.Metadata) {
 	k, err := sampler.Open(w.t.Context(), "fake", sampler.Options{Bootstrap: w.fake.ListenAddrs()}, w.s.log, time.Now)
 	if err != nil {
 		w.t.Fatal(err)

@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 )
 
@@ -16,7 +16,7 @@ import (
 // indirectly, through the records that a read_committed fetch omits.
 type outcomes struct {
 	k     *cluster
-	topic *sampler.Topic
+	topic *clusterinfo.Topic
 	known map[int32]committed
 }
 

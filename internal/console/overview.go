@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
@@ -89,7 +90,7 @@ func (c *call) laggingGroups(k *cluster, g *sampler.Groups, e *sampler.Ends, top
 }
 
 // brokerTiles counts the leaders and replicas of each broker.
-func (k *cluster) brokerTiles(m *sampler.Metadata, d *sampler.LogDirs) []view.BrokerTile {
+func (k *cluster) brokerTiles(m *clusterinfo.Metadata, d *sampler.LogDirs) []view.BrokerTile {
 	at := map[int32]*view.BrokerTile{}
 	tiles := make([]view.BrokerTile, len(m.Brokers))
 	for i, b := range m.Brokers {

@@ -2,14 +2,11 @@ package console
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
-	"math"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -17,137 +14,33 @@ import (
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
-// operations is a bit field of authorized operations, as defined by KIP-430.
-type operations int32
-
-// unknownOperations is the protocol's value for "not reported".
-const unknownOperations operations = math.MinInt32
-
-func (o operations) allows(op auth.Operation) bool { return o != unknownOperations && o&(1<<op) != 0 }
-
-func (o operations) denies(op auth.Operation) bool { return o != unknownOperations && o&(1<<op) == 0 }
-
-func deniedAmong(o operations, among ...auth.Operation) []view.ACLOperation {
+func deniedAmong(o sampler.Operations, among ...auth.Operation) []view.ACLOperation {
 	var denied []view.ACLOperation
 	for _, op := range among {
-		if o.denies(op) {
+		if o.Denies(op) {
 			denied = append(denied, view.ACLOperation(op.String()))
 		}
 	}
 	return denied
 }
 
-// authorizedOperations requests the current user's permissions on the cluster, a topic or a group.
-// The result is not cached, and is unknownOperations if the request fails.
-func (k *cluster) authorizedOperations(ctx context.Context, kind auth.ResourceType, name string) operations {
-	switch kind {
-	case auth.Cluster:
-		req := kmsg.NewPtrDescribeClusterRequest()
-		req.IncludeClusterAuthorizedOperations = true
-		if resp, err := req.RequestWith(ctx, k.Client); err == nil && resp.ErrorCode == 0 {
-			return operations(resp.ClusterAuthorizedOperations)
-		}
-	case auth.Topic:
-		if found, ok := k.topicOperations(ctx, name)[name]; ok {
-			return found
-		}
-	case auth.Group:
-		return k.groupOperations(ctx, name)
-	}
-	return unknownOperations
-}
-
-// topicOperations returns the current user's permissions on those of the topics that it can describe.
-func (k *cluster) topicOperations(ctx context.Context, names ...string) map[string]operations {
-	req := kmsg.NewPtrMetadataRequest()
-	req.IncludeTopicAuthorizedOperations = true
-	for _, name := range names {
-		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})
-	}
-	resp, err := req.RequestWith(ctx, k.Client)
-	if err != nil {
-		return nil
-	}
-	found := map[string]operations{}
-	for _, t := range resp.Topics {
-		if t.Topic != nil && t.ErrorCode == 0 {
-			found[*t.Topic] = operations(t.AuthorizedOperations)
-		}
-	}
-	return found
-}
-
-func (k *cluster) groupOperations(ctx context.Context, name string) operations {
-	g := k.Groups.Fresh(ctx, k.Now, k.Groups.Interval()).Get(name)
-	switch {
-	case g == nil:
-	case k.Denials.Recent(sampler.GroupDenial(name), k.Now()) != nil:
-		return 0
-	case g.Kind == "consumer":
-		req := kmsg.NewPtrConsumerGroupDescribeRequest()
-		req.Groups, req.IncludeAuthorizedOperations = []string{name}, true
-		if resp, err := req.RequestWith(ctx, k.Client); err == nil && len(resp.Groups) == 1 {
-			return describedOperations(resp.Groups[0].ErrorCode, resp.Groups[0].AuthorizedOperations)
-		}
-	case g.Kind == kindStreams:
-		req := kmsg.NewPtrStreamsGroupDescribeRequest()
-		req.Groups, req.IncludeAuthorizedOperations = []string{name}, true
-		if resp, err := req.RequestWith(ctx, k.Client.Broker(int(g.Coordinator))); err == nil && len(resp.Groups) == 1 {
-			return describedOperations(resp.Groups[0].ErrorCode, resp.Groups[0].AuthorizedOperations)
-		}
-	case g.Kind == kindShare:
-		req := kmsg.NewPtrShareGroupDescribeRequest()
-		req.GroupIDs, req.IncludeAuthorizedOperations = []string{name}, true
-		if resp, err := req.RequestWith(ctx, k.Client); err == nil && len(resp.Groups) == 1 {
-			return describedOperations(resp.Groups[0].ErrorCode, resp.Groups[0].AuthorizedOperations)
-		}
-	default:
-		req := kmsg.NewPtrDescribeGroupsRequest()
-		req.Groups, req.IncludeAuthorizedOperations = []string{name}, true
-		if resp, err := req.RequestWith(ctx, k.Client); err == nil && len(resp.Groups) == 1 {
-			return describedOperations(resp.Groups[0].ErrorCode, resp.Groups[0].AuthorizedOperations)
-		}
-	}
-	return unknownOperations
-}
-
-func describedOperations(errorCode int16, authorized int32) operations {
-	switch errorCode {
-	case 0:
-		return operations(authorized)
-	case kerr.GroupAuthorizationFailed.Code:
-		return 0 // READ and DELETE would imply DESCRIBE
-	}
-	return unknownOperations
-}
-
 // permissions returns the operations whose controls the UI disables.
 func (c *call) permissions(q view.PermissionQuery) (view.Permissions, error) {
-	onCluster := c.k.authorizedOperations(c, auth.Cluster, "")
+	onCluster := c.k.AuthorizedOperations(c, auth.Cluster, "")
 	// Without DESCRIBE, brokers report no operations at all. Only ALTER implies DESCRIBE.
 	v := view.Permissions{DeniedOnCluster: deniedAmong(onCluster, auth.Describe, auth.Alter)}
-	if onCluster.allows(auth.Describe) {
+	if onCluster.Allows(auth.Describe) {
 		v.DeniedOnCluster = deniedAmong(onCluster, auth.Alter, auth.Create, auth.DescribeConfigs, auth.AlterConfigs, auth.ClusterAction)
 	}
 	if q.Topic != "" {
-		v.DeniedOnTopic = deniedAmong(c.k.authorizedOperations(c, auth.Topic, q.Topic),
+		v.DeniedOnTopic = deniedAmong(c.k.AuthorizedOperations(c, auth.Topic, q.Topic),
 			auth.Read, auth.Write, auth.Delete, auth.Alter, auth.DescribeConfigs, auth.AlterConfigs)
 	}
 	if q.Group != "" {
-		v.DeniedOnGroup = deniedAmong(c.k.authorizedOperations(c, auth.Group, q.Group),
+		v.DeniedOnGroup = deniedAmong(c.k.AuthorizedOperations(c, auth.Group, q.Group),
 			auth.Describe, auth.Read, auth.Delete)
 	}
 	return v, nil
-}
-
-// checkTopic fails if the brokers report that the user lacks a permission on a topic. It lets a dry run
-// report the missing ACL, and keeps a producer from failing in InitProducerId with a misleading error
-// about the cluster.
-func (k *cluster) checkTopic(ctx context.Context, op auth.Operation, topic string) error {
-	if k.authorizedOperations(ctx, auth.Topic, topic).denies(op) {
-		return failure.NeedOnTopic(op.String(), topic)
-	}
-	return nil
 }
 
 // requiredOperations are the operations that a route needs on each resource type. Unlisted routes need

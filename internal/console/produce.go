@@ -13,10 +13,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -30,26 +31,26 @@ func (c *call) produce(in view.Produce) (view.Produced, error) {
 		return view.Produced{}, err
 	}
 	encoder := &recordEncoder{c: c, k: k}
-	records, err := c.newRecords(k, t, in, encoder)
+	batch, err := c.newRecords(k, t, in, encoder)
 	if err != nil {
 		return view.Produced{}, err
 	}
-	if err := k.checkTopic(c, auth.Write, t.Name); err != nil {
+	if err := k.CheckTopic(c, auth.Write, t.Name); err != nil {
 		return view.Produced{}, err
 	}
-	result := view.Produced{Done: jsontype.Done{DryRun: c.dryRun, Command: produceCommand(k, t.Name, in, records)}}
+	result := view.Produced{Done: jsontype.Done{DryRun: c.dryRun, Command: produceCommand(k, t.Name, in, batch)}}
 	result.Warnings = schemasWarning(altersSchemas, t.Name)
 	if len(encoder.encoders) > 0 {
 		result.Command = cmp.Or(encoder.command(t.Name, in), result.Command)
 	}
 	if c.dryRun {
-		result.Message = fmt.Sprintf("%s will be produced.", wording.Count(len(records), "record"))
-		for _, r := range records {
+		result.Message = fmt.Sprintf("%s will be produced.", wording.Count(len(batch), "record"))
+		for _, r := range batch {
 			addProduced(&result, r, nil, false)
 		}
 		return result, nil
 	}
-	if err := c.writeRecords(k, records, sampler.ProducerOptions{Compression: string(in.Compression), Acks: string(in.Acks)},
+	if err := c.writeRecords(k, batch, records.ProducerOptions{Compression: string(in.Compression), Acks: string(in.Acks)},
 		&result); err != nil {
 		return view.Produced{}, err
 	}
@@ -58,7 +59,7 @@ func (c *call) produce(in view.Produce) (view.Produced, error) {
 }
 
 // newRecords validates the records in a request and assigns their partitions.
-func (c *call) newRecords(k *cluster, t *sampler.Topic, in view.Produce, encoder *recordEncoder) ([]*kgo.Record, error) {
+func (c *call) newRecords(k *cluster, t *clusterinfo.Topic, in view.Produce, encoder *recordEncoder) ([]*kgo.Record, error) {
 	copies := max(1, in.Copies)
 	switch {
 	case len(in.Messages) == 0:
@@ -74,7 +75,7 @@ func (c *call) newRecords(k *cluster, t *sampler.Topic, in view.Produce, encoder
 	case len(t.Partitions) == 0:
 		return nil, failure.Invalid("", "The topic has no partitions yet. Try again in a moment.")
 	}
-	records := make([]*kgo.Record, 0, len(in.Messages)*copies)
+	batch := make([]*kgo.Record, 0, len(in.Messages)*copies)
 	total := int64(0)
 	for i, m := range in.Messages {
 		r, err := c.newRecord(k, t, m)
@@ -100,18 +101,18 @@ func (c *call) newRecords(k *cluster, t *sampler.Topic, in view.Produce, encoder
 		for range copies {
 			copied := *r
 			copied.Partition = k.choosePartition(t, m.Partition, r.Key)
-			records = append(records, &copied)
+			batch = append(batch, &copied)
 		}
 	}
 	// Copies share their bytes until the producer puts them into batches.
 	const copyOverhead = 400
-	extra := int64(len(records)-len(in.Messages))*copyOverhead + min(max(0, total-int64(len(c.body))), 2*sampler.MaxBatchBytes)
-	return records, c.memory.add(extra)
+	extra := int64(len(batch)-len(in.Messages))*copyOverhead + min(max(0, total-int64(len(c.body))), 2*records.MaxBatchBytes)
+	return batch, c.memory.add(extra)
 }
 
 // choosePartition returns the requested partition if there is one, otherwise the partition for the key. For a nil key,
 // it selects partitions round-robin.
-func (k *cluster) choosePartition(t *sampler.Topic, requested *int32, key []byte) int32 {
+func (k *cluster) choosePartition(t *clusterinfo.Topic, requested *int32, key []byte) int32 {
 	switch {
 	case requested != nil:
 		return *requested
@@ -121,7 +122,7 @@ func (k *cluster) choosePartition(t *sampler.Topic, requested *int32, key []byte
 	return int32((k.nextPartition.Add(1) - 1) % uint64(len(t.Partitions)))
 }
 
-func (c *call) newRecord(k *cluster, t *sampler.Topic, m view.NewMessage) (*kgo.Record, error) {
+func (c *call) newRecord(k *cluster, t *clusterinfo.Topic, m view.NewMessage) (*kgo.Record, error) {
 	r := &kgo.Record{Topic: t.Name}
 	var err error
 	if m.Partition != nil && (*m.Partition < 0 || int(*m.Partition) >= len(t.Partitions)) {
@@ -150,7 +151,7 @@ func (c *call) newRecord(k *cluster, t *sampler.Topic, m view.NewMessage) (*kgo.
 }
 
 // copyKeptParts copies the parts that the new record shares with an existing one.
-func (c *call) copyKeptParts(k *cluster, t *sampler.Topic, m view.NewMessage, r *kgo.Record) error {
+func (c *call) copyKeptParts(k *cluster, t *clusterinfo.Topic, m view.NewMessage, r *kgo.Record) error {
 	if m.From == nil {
 		if len(m.Keep) > 0 || slices.ContainsFunc(m.Headers, func(h view.NewHeader) bool { return h.Keep != nil }) {
 			return failure.Invalid("from", "A source record is required to reuse its key, value or headers.")
@@ -209,7 +210,7 @@ const produceTimeout = 20 * time.Second
 
 // writeRecords produces records in order and adds each outcome to result. It returns an error only if no record was
 // written.
-func (c *operation) writeRecords(k *cluster, records []*kgo.Record, options sampler.ProducerOptions, result *view.Produced) error {
+func (c *operation) writeRecords(k *cluster, records []*kgo.Record, options records.ProducerOptions, result *view.Produced) error {
 	client, release, err := k.Producers.Acquire(options)
 	if err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
@@ -18,7 +19,7 @@ import (
 const maxQueuePartitions = 200
 
 // queueRow returns the counts that the leader of a share partition has reported.
-func queueRow(p sampler.TopicPartition, c sampler.Commit) view.QueuePartition {
+func queueRow(p clusterinfo.TopicPartition, c sampler.Commit) view.QueuePartition {
 	row := view.QueuePartition{Topic: p.Topic, Partition: p.Partition}
 	if q := c.Queue; q != nil {
 		row.Ready, row.Held = new(jsontype.Int64(q.Ready)), new(jsontype.Int64(q.InFlight))
@@ -45,13 +46,13 @@ func (c *call) queue() (view.Queue, error) {
 	if err != nil {
 		return view.Queue{}, err
 	}
-	if s.Kind != kindShare {
+	if s.Kind != sampler.KindShare {
 		return view.Queue{}, failure.Invalid("group", "The group is not a share group.")
 	}
-	partitions := slices.SortedFunc(maps.Keys(s.Commits), sampler.ComparePartitions)
+	partitions := slices.SortedFunc(maps.Keys(s.Commits), clusterinfo.ComparePartitions)
 	partitions = partitions[:min(len(partitions), maxQueuePartitions)]
 	var v view.Queue
-	var returned map[sampler.TopicPartition]sampler.Returned
+	var returned map[clusterinfo.TopicPartition]sampler.Returned
 	key := sampler.DenialKey{Request: "ReadShareGroupState"}
 	if err = k.Denials.Recent(key, k.Now()); err == nil {
 		returned, err = k.Returned(c, s.Name, partitions)

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/brolga-io/brolga/internal/balancer/planner"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
@@ -65,12 +66,12 @@ func (c *call) reassignments() (view.Reassignments, error) {
 
 // reassignmentView estimates the progress of a reassignment: by bytes or, if these are
 // unknown, by the number of replicas that are in sync.
-func reassignmentView(m kadm.ListPartitionReassignmentsResponse, d *sampler.LogDirs, meta *sampler.Metadata) view.Move {
+func reassignmentView(m kadm.ListPartitionReassignmentsResponse, d *sampler.LogDirs, meta *clusterinfo.Metadata) view.Move {
 	v := view.Move{
 		Topic: m.Topic, Partition: m.Partition, Replicas: m.Replicas, Adding: m.AddingReplicas, Removing: m.RemovingReplicas,
 		Bytes: -1, Copied: -1,
 	}
-	p := sampler.TopicPartition{Topic: m.Topic, Partition: m.Partition}
+	p := clusterinfo.TopicPartition{Topic: m.Topic, Partition: m.Partition}
 	if size := d.Largest(p); size >= 0 {
 		v.Bytes, v.Copied = jsontype.Int64(size), jsontype.Int64(size)
 		for _, id := range m.AddingReplicas {
@@ -109,7 +110,7 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 	for _, b := range cluster.Brokers {
 		listed[b.ID] = true
 	}
-	var partitions []sampler.TopicPartition
+	var partitions []clusterinfo.TopicPartition
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(in.Topics))) {
 		t, err := m.Topic(name)
 		if err != nil {
@@ -121,7 +122,7 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 				"of selected brokers.", chosen))
 		}
 		for number, p := range t.Partitions {
-			at := sampler.TopicPartition{Topic: name, Partition: int32(number)}
+			at := clusterinfo.TopicPartition{Topic: name, Partition: int32(number)}
 			partitions = append(partitions, at)
 			cluster.Partitions = append(cluster.Partitions, planner.Partition{
 				Replicas: p.Replicas, Bytes: max(d.Largest(at), 0), ReplicationFactor: factor,
@@ -152,7 +153,7 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 }
 
 // chooseBrokers describes the chosen brokers, or all that are online. d may be nil.
-func chooseBrokers(m *sampler.Metadata, d *sampler.LogDirs, chosen []int32) ([]planner.Broker, error) {
+func chooseBrokers(m *clusterinfo.Metadata, d *sampler.LogDirs, chosen []int32) ([]planner.Broker, error) {
 	var brokers []planner.Broker
 	for _, b := range m.Brokers {
 		if b.Online && (len(chosen) == 0 || slices.Contains(chosen, b.ID)) {
@@ -224,7 +225,7 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	return result, nil
 }
 
-func checkReassign(m *sampler.Metadata, in view.Reassign) error {
+func checkReassign(m *clusterinfo.Metadata, in view.Reassign) error {
 	if in.Throttle < 0 {
 		return failure.Invalid("throttle", "The throttle must not be negative. Use 0 for no throttle.")
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
@@ -63,7 +64,7 @@ func (k *cluster) markExactCounts(ctx context.Context, rows []view.TopicRow) {
 	if cache.results == nil || len(cache.results) > maxMarkerResults {
 		cache.results = map[string]markerResult{}
 	}
-	var due []*sampler.Topic
+	var due []*clusterinfo.Topic
 	partitions := 0
 	for _, r := range candidates {
 		t := m.Topics[r.Name]
@@ -92,7 +93,7 @@ func (k *cluster) markExactCounts(ctx context.Context, rows []view.TopicRow) {
 
 // topicsWithoutMarkers returns the topics in which no producer has used a transaction, and whose records are recent enough
 // for the brokers to remember all producers.
-func (k *cluster) topicsWithoutMarkers(ctx context.Context, topics []*sampler.Topic) []string {
+func (k *cluster) topicsWithoutMarkers(ctx context.Context, topics []*clusterinfo.Topic) []string {
 	if len(topics) == 0 {
 		return nil
 	}
@@ -102,17 +103,17 @@ func (k *cluster) topicsWithoutMarkers(ctx context.Context, topics []*sampler.To
 	for i, t := range topics {
 		names[i] = t.Name
 	}
-	permitted := k.topicOperations(ctx, names...)
+	permitted := k.TopicOperations(ctx, names...)
 	req := kmsg.NewPtrDescribeProducersRequest()
-	unchecked, since := map[string]int{}, map[sampler.TopicPartition]int64{}
+	unchecked, since := map[string]int{}, map[clusterinfo.TopicPartition]int64{}
 	for _, t := range topics {
-		if ops, ok := permitted[t.Name]; !ok || ops.denies(auth.Read) {
+		if ops, ok := permitted[t.Name]; !ok || ops.Denies(auth.Read) {
 			continue
 		}
 		topic := kmsg.DescribeProducersRequestTopic{Topic: t.Name}
 		for p := range int32(len(t.Partitions)) {
 			topic.Partitions = append(topic.Partitions, p)
-			since[sampler.TopicPartition{Topic: t.Name, Partition: p}] = k.Now().Add(-producerMemory).UnixMilli()
+			since[clusterinfo.TopicPartition{Topic: t.Name, Partition: p}] = k.Now().Add(-producerMemory).UnixMilli()
 		}
 		req.Topics, unchecked[t.Name] = append(req.Topics, topic), len(t.Partitions)
 	}
@@ -129,7 +130,7 @@ func (k *cluster) topicsWithoutMarkers(ctx context.Context, topics []*sampler.To
 		}
 		for _, t := range shard.Resp.(*kmsg.DescribeProducersResponse).Topics {
 			for _, p := range t.Partitions {
-				first, e := recent[sampler.TopicPartition{Topic: t.Topic, Partition: p.Partition}], ends.Get(t.Topic, p.Partition)
+				first, e := recent[clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}], ends.Get(t.Topic, p.Partition)
 				allRecent := e.Start == e.End || first.Err == nil && first.Offset == e.Start
 				if p.ErrorCode == 0 && allRecent && !slices.ContainsFunc(p.ActiveProducers, transactional) {
 					unchecked[t.Topic]--

@@ -13,11 +13,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -78,7 +79,7 @@ func (j *redriveJob) run() (err error) {
 		return err
 	}
 	if !c.dryRun {
-		if j.writer, err = newBatchWriter(p.k, sampler.ProducerOptions{}, cmp.Or(p.patience, produceTimeout)); err != nil {
+		if j.writer, err = newBatchWriter(p.k, records.ProducerOptions{}, cmp.Or(p.patience, produceTimeout)); err != nil {
 			return err
 		}
 		defer j.writer.close()
@@ -116,7 +117,7 @@ type redriveJob struct {
 	send     func(view.RedriveEvent) error
 	writer   *batchWriter // nil in a dry run
 	log      *redriveLog
-	metadata *sampler.Metadata
+	metadata *clusterinfo.Metadata
 	budget   scanBudget
 	// mustTrack makes the job fail instead of sending records that a later redrive would send again.
 	mustTrack bool
@@ -239,7 +240,7 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 		return nil, failure.Invalid("", "The destination is "+schemasTopic+", which only the schema registry should write to.")
 	}
 	if _, checked := j.denied[t.Name]; !checked {
-		j.denied[t.Name] = j.p.k.checkTopic(j.c, auth.Write, t.Name)
+		j.denied[t.Name] = j.p.k.CheckTopic(j.c, auth.Write, t.Name)
 	}
 	if err := j.denied[t.Name]; err != nil {
 		return nil, err
@@ -264,7 +265,7 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 const NoOrigin = "The record has no header that identifies its original topic."
 
 // destination returns the topic to send a dead letter to. o is nil if its headers do not name an origin.
-func (j *redriveJob) destination(o *deadletter.Origin) (*sampler.Topic, error) {
+func (j *redriveJob) destination(o *deadletter.Origin) (*clusterinfo.Topic, error) {
 	switch {
 	case j.to != "":
 		return j.metadata.Topic(j.to)
@@ -274,7 +275,7 @@ func (j *redriveJob) destination(o *deadletter.Origin) (*sampler.Topic, error) {
 	return j.originalTopic(o)
 }
 
-func (j *redriveJob) originalTopic(o *deadletter.Origin) (*sampler.Topic, error) {
+func (j *redriveJob) originalTopic(o *deadletter.Origin) (*clusterinfo.Topic, error) {
 	t, err := j.metadata.Topic(o.Topic)
 	if err != nil {
 		return nil, failure.NotFound("The original topic " + wording.Clip(validUTF8(o.Topic), 249) +

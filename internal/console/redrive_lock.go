@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 // redriveSessionTimeout is how long the lock outlives a process that was killed.
@@ -61,7 +61,7 @@ func (l *redriveLock) join(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, redriveSessionTimeout)
 	defer cancel()
 	join := kmsg.NewPtrJoinGroupRequest()
-	join.Group, join.InstanceID, join.ProtocolType = l.group, &l.instance, sampler.RedriveProtocolType
+	join.Group, join.InstanceID, join.ProtocolType = l.group, &l.instance, records.RedriveProtocolType
 	join.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: l.instance}}
 	join.SessionTimeoutMillis = int32(redriveSessionTimeout.Milliseconds())
 	join.RebalanceTimeoutMillis = join.SessionTimeoutMillis

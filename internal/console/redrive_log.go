@@ -9,7 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/sched"
 )
@@ -18,7 +19,7 @@ import (
 // of a group, so all consoles share it.
 type redriveLog struct {
 	k     *cluster
-	topic *sampler.Topic
+	topic *clusterinfo.Topic
 	lock  *redriveLock // nil if it is not held
 	at    map[int32]*deadletter.Offsets
 	dirty map[int32]bool
@@ -26,7 +27,7 @@ type redriveLog struct {
 }
 
 // redriveGroup returns the name of the group that stores a topic's redrive progress.
-func redriveGroup(topic string) string { return sampler.RedriveGroupPrefix + topic }
+func redriveGroup(topic string) string { return records.RedriveGroupPrefix + topic }
 
 // awaitCoordinator repeats a request for a few seconds while the group's coordinator is starting or moving. The cluster's client
 // gives up sooner than Kafka needs to create __consumer_offsets for the first group.
@@ -43,7 +44,7 @@ func awaitCoordinator(ctx context.Context, request func(context.Context) error) 
 }
 
 // loadRedriveLog fetches the redrive progress of the partitions in bounds.
-func (k *cluster) loadRedriveLog(ctx context.Context, topic *sampler.Topic, bounds map[int32]sampler.Bounds) (*redriveLog, error) {
+func (k *cluster) loadRedriveLog(ctx context.Context, topic *clusterinfo.Topic, bounds map[int32]clusterinfo.Bounds) (*redriveLog, error) {
 	m := &redriveLog{k: k, topic: topic, at: map[int32]*deadletter.Offsets{}, dirty: map[int32]bool{}, whole: true}
 	var responses kadm.OffsetResponses
 	err := awaitCoordinator(ctx, func(ctx context.Context) (err error) {
@@ -61,7 +62,7 @@ func (k *cluster) loadRedriveLog(ctx context.Context, topic *sampler.Topic, boun
 	return m.startAt(bounds), responses.Error()
 }
 
-func (m *redriveLog) startAt(bounds map[int32]sampler.Bounds) *redriveLog {
+func (m *redriveLog) startAt(bounds map[int32]clusterinfo.Bounds) *redriveLog {
 	for partition, b := range bounds {
 		o := m.at[partition]
 		if o == nil {

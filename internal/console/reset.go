@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
@@ -36,7 +37,7 @@ func (c *operation) resetGroup(group string, in view.Reset) (view.ResetResult, e
 	}
 	s := k.CurrentGroups(c, g, group).Get(group)
 	if s == nil {
-		s = &sampler.Group{Name: group, State: "Empty", Commits: map[sampler.TopicPartition]sampler.Commit{}}
+		s = &sampler.Group{Name: group, State: "Empty", Commits: map[clusterinfo.TopicPartition]sampler.Commit{}}
 	}
 	if err := s.Problem(); err != nil && !failure.Denied(err) {
 		return view.ResetResult{}, err // its offsets may be out of date
@@ -69,14 +70,14 @@ type reset struct {
 	k          *cluster
 	s          *sampler.Group
 	in         view.Reset
-	partitions []sampler.TopicPartition
-	bounds     map[sampler.TopicPartition]sampler.Bounds
-	after      map[sampler.TopicPartition]int64
-	notes      map[sampler.TopicPartition]string
+	partitions []clusterinfo.TopicPartition
+	bounds     map[clusterinfo.TopicPartition]clusterinfo.Bounds
+	after      map[clusterinfo.TopicPartition]int64
+	notes      map[clusterinfo.TopicPartition]string
 }
 
 // resetPartitions returns the partitions whose offsets will change.
-func (c *operation) resetPartitions(k *cluster, s *sampler.Group, in view.Reset) ([]sampler.TopicPartition, error) {
+func (c *operation) resetPartitions(k *cluster, s *sampler.Group, in view.Reset) ([]clusterinfo.TopicPartition, error) {
 	m, err := k.Metadata(c)
 	if err != nil {
 		return nil, err
@@ -91,7 +92,7 @@ func (c *operation) resetPartitions(k *cluster, s *sampler.Group, in view.Reset)
 			return nil, failure.Invalid("offsets", "The plan is empty.")
 		}
 	}
-	set := map[sampler.TopicPartition]bool{}
+	set := map[clusterinfo.TopicPartition]bool{}
 	if len(scope) == 0 {
 		for p := range s.Commits {
 			// Rewinding a repartition topic together with its source would process records twice.
@@ -113,24 +114,24 @@ func (c *operation) resetPartitions(k *cluster, s *sampler.Group, in view.Reset)
 			return nil, err
 		}
 		for _, p := range chosen {
-			set[sampler.TopicPartition{Topic: t.Name, Partition: p}] = true
+			set[clusterinfo.TopicPartition{Topic: t.Name, Partition: p}] = true
 		}
 	}
-	return slices.SortedFunc(maps.Keys(set), sampler.ComparePartitions), nil
+	return slices.SortedFunc(maps.Keys(set), clusterinfo.ComparePartitions), nil
 }
 
 // findOffsets determines the new offsets.
 func (r *reset) findOffsets() error {
-	r.after, r.notes, r.bounds = map[sampler.TopicPartition]int64{}, map[sampler.TopicPartition]string{},
-		map[sampler.TopicPartition]sampler.Bounds{}
-	starts, ends := r.listOffsets(sampler.AtStart), r.listOffsets(sampler.AtEnd)
+	r.after, r.notes, r.bounds = map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]string{},
+		map[clusterinfo.TopicPartition]clusterinfo.Bounds{}
+	starts, ends := r.listOffsets(clusterinfo.AtStart), r.listOffsets(clusterinfo.AtEnd)
 	for _, p := range r.partitions {
-		for _, l := range []sampler.ListedOffset{starts[p], ends[p]} {
+		for _, l := range []clusterinfo.ListedOffset{starts[p], ends[p]} {
 			if l.Err != nil {
 				return failure.OfPartition(p.Topic, p.Partition, l.Err)
 			}
 		}
-		r.bounds[p] = sampler.Bounds{Start: starts[p].Offset, End: ends[p].Offset}
+		r.bounds[p] = clusterinfo.Bounds{Start: starts[p].Offset, End: ends[p].Offset}
 	}
 	want, err := r.targetOffsets()
 	if err != nil {
@@ -150,8 +151,8 @@ func (r *reset) findOffsets() error {
 	return nil
 }
 
-func (r *reset) listOffsets(timestamp int64) map[sampler.TopicPartition]sampler.ListedOffset {
-	want := map[sampler.TopicPartition]int64{}
+func (r *reset) listOffsets(timestamp int64) map[clusterinfo.TopicPartition]clusterinfo.ListedOffset {
+	want := map[clusterinfo.TopicPartition]int64{}
 	for _, p := range r.partitions {
 		want[p] = timestamp
 	}
@@ -159,15 +160,15 @@ func (r *reset) listOffsets(timestamp int64) map[sampler.TopicPartition]sampler.
 }
 
 // targetOffsets returns the requested offsets, which may be outside the log.
-func (r *reset) targetOffsets() (map[sampler.TopicPartition]int64, error) {
+func (r *reset) targetOffsets() (map[clusterinfo.TopicPartition]int64, error) {
 	in := r.in
 	switch in.To {
 	case view.ResetEarliest:
-		return r.forEach(func(p sampler.TopicPartition) int64 { return r.bounds[p].Start }), nil
+		return r.forEach(func(p clusterinfo.TopicPartition) int64 { return r.bounds[p].Start }), nil
 	case view.ResetLatest:
-		return r.forEach(func(p sampler.TopicPartition) int64 { return r.bounds[p].End }), nil
+		return r.forEach(func(p clusterinfo.TopicPartition) int64 { return r.bounds[p].End }), nil
 	case view.ResetCurrent:
-		return r.forEach(func(p sampler.TopicPartition) int64 {
+		return r.forEach(func(p clusterinfo.TopicPartition) int64 {
 			if c, ok := r.s.Commits[p]; ok {
 				return c.Offset
 			}
@@ -177,7 +178,7 @@ func (r *reset) targetOffsets() (map[sampler.TopicPartition]int64, error) {
 		if in.Offset == nil {
 			return nil, failure.Invalid("offset", "An offset is required.")
 		}
-		return r.forEach(func(sampler.TopicPartition) int64 { return int64(*in.Offset) }), nil
+		return r.forEach(func(clusterinfo.TopicPartition) int64 { return int64(*in.Offset) }), nil
 	case view.ResetShift:
 		return r.shiftedOffsets()
 	case view.ResetTime:
@@ -193,28 +194,28 @@ func (r *reset) targetOffsets() (map[sampler.TopicPartition]int64, error) {
 	case view.ResetGroup:
 		return r.offsetsOfGroup()
 	case view.ResetPlan:
-		want := map[sampler.TopicPartition]int64{}
+		want := map[clusterinfo.TopicPartition]int64{}
 		for _, o := range in.Offsets {
-			want[sampler.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = int64(o.Offset)
+			want[clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = int64(o.Offset)
 		}
 		return want, nil
 	}
 	return nil, failure.Invalid("to", "The reset target must be one of "+strings.Join(in.To.Values(), ", ")+".")
 }
 
-func (r *reset) forEach(offset func(sampler.TopicPartition) int64) map[sampler.TopicPartition]int64 {
-	want := map[sampler.TopicPartition]int64{}
+func (r *reset) forEach(offset func(clusterinfo.TopicPartition) int64) map[clusterinfo.TopicPartition]int64 {
+	want := map[clusterinfo.TopicPartition]int64{}
 	for _, p := range r.partitions {
 		want[p] = offset(p)
 	}
 	return want
 }
 
-func (r *reset) shiftedOffsets() (map[sampler.TopicPartition]int64, error) {
+func (r *reset) shiftedOffsets() (map[clusterinfo.TopicPartition]int64, error) {
 	if r.in.Shift == nil {
 		return nil, failure.Invalid("shift", "The number of records to shift by is required.")
 	}
-	want := map[sampler.TopicPartition]int64{}
+	want := map[clusterinfo.TopicPartition]int64{}
 	for _, p := range r.partitions {
 		c, ok := r.s.Commits[p]
 		if !ok {
@@ -227,8 +228,8 @@ func (r *reset) shiftedOffsets() (map[sampler.TopicPartition]int64, error) {
 
 // offsetsForTime returns the offset of the first record at or after timestamp in each partition, or the end offset if
 // there is none.
-func (r *reset) offsetsForTime(timestamp int64) (map[sampler.TopicPartition]int64, error) {
-	want := map[sampler.TopicPartition]int64{}
+func (r *reset) offsetsForTime(timestamp int64) (map[clusterinfo.TopicPartition]int64, error) {
+	want := map[clusterinfo.TopicPartition]int64{}
 	for p, l := range r.listOffsets(timestamp) {
 		switch {
 		case l.Err != nil:
@@ -243,7 +244,7 @@ func (r *reset) offsetsForTime(timestamp int64) (map[sampler.TopicPartition]int6
 	return want, nil
 }
 
-func (r *reset) offsetsOfGroup() (map[sampler.TopicPartition]int64, error) {
+func (r *reset) offsetsOfGroup() (map[clusterinfo.TopicPartition]int64, error) {
 	g, _, err := r.c.latestGroups(r.k)
 	if err != nil {
 		return nil, err
@@ -255,7 +256,7 @@ func (r *reset) offsetsOfGroup() (map[sampler.TopicPartition]int64, error) {
 	if err := other.Problem(); err != nil {
 		return nil, err
 	}
-	want := map[sampler.TopicPartition]int64{}
+	want := map[clusterinfo.TopicPartition]int64{}
 	for _, p := range r.partitions {
 		if c, ok := other.Commits[p]; ok {
 			want[p] = c.Offset
@@ -317,7 +318,7 @@ func (r *reset) commit(v *view.ResetResult) error {
 	}
 	failed := 0
 	for i, row := range v.Partitions {
-		if err := problems[sampler.TopicPartition{Topic: row.Topic, Partition: row.Partition}]; err != nil {
+		if err := problems[clusterinfo.TopicPartition{Topic: row.Topic, Partition: row.Partition}]; err != nil {
 			if errors.Is(err, kerr.TopicAuthorizationFailed) {
 				err = failure.NeedOnTopic("READ", row.Topic)
 			}
@@ -328,7 +329,7 @@ func (r *reset) commit(v *view.ResetResult) error {
 		}
 	}
 	if failed > 0 && failed == len(r.after) {
-		return problems[slices.SortedFunc(maps.Keys(problems), sampler.ComparePartitions)[0]]
+		return problems[slices.SortedFunc(maps.Keys(problems), clusterinfo.ComparePartitions)[0]]
 	}
 	v.Message = fmt.Sprintf("%s reset: %s will be consumed again and %d skipped.",
 		wording.Count(len(r.after)-failed, "committed offset"), wording.Count(int(v.Reread), "record"), v.Skip)

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
@@ -68,7 +69,7 @@ func (k *cluster) saslMechanisms(ctx context.Context) (enabled []string) {
 	if err != nil {
 		return nil
 	}
-	i := slices.IndexFunc(m.Brokers, func(b sampler.Broker) bool { return b.Online })
+	i := slices.IndexFunc(m.Brokers, func(b clusterinfo.Broker) bool { return b.Online })
 	if i < 0 {
 		return nil
 	}

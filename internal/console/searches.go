@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // storedSearch is a saved search in the state file or, without Cluster, in the cluster metadata (see searches_shared.go).
@@ -75,11 +76,11 @@ func (c *call) authorizeSearches() (*cluster, searchTopic, error) {
 	if err != nil {
 		return nil, searchTopic{}, err
 	}
-	topic, allowed := searchTopic{Topic: name}, unknownOperations
+	topic, allowed := searchTopic{Topic: name}, sampler.UnknownOperations
 	if len(resp.Topics) == 1 && resp.Topics[0].ErrorCode == 0 {
-		topic, allowed = newSearchTopic(name, resp.Topics[0].TopicID), operations(resp.Topics[0].AuthorizedOperations)
+		topic, allowed = newSearchTopic(name, resp.Topics[0].TopicID), sampler.Operations(resp.Topics[0].AuthorizedOperations)
 	}
-	if perUser && !k.Unrestricted && !allowed.allows(auth.Read) {
+	if perUser && !k.Unrestricted && !allowed.Allows(auth.Read) {
 		return nil, searchTopic{}, failure.NeedOnTopic(auth.Read.String(), name)
 	}
 	return k, topic, nil

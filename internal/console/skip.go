@@ -11,11 +11,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -33,7 +34,7 @@ func (c *operation) skipRecords(group string, in *view.Skip) (none view.ResetRes
 	if in == nil {
 		return none, failure.Invalid("skip", "Select the records to skip.")
 	}
-	if c.k.authorizedOperations(c, auth.Group, group).denies(auth.Read) { // the commit would fail only after the copies were written
+	if c.k.AuthorizedOperations(c, auth.Group, group).Denies(auth.Read) { // the commit would fail only after the copies were written
 		return none, failure.Forbidden(failure.Need("READ", "group "+group))
 	}
 	if err := c.checkCommitted(group, in); err != nil {
@@ -142,7 +143,7 @@ func (c *operation) deadLettersOf(group string, in *view.Skip, records []*kgo.Re
 	case in.Topic:
 		return nil, failure.Invalid("deadLetterTopic", "The dead-letter topic must differ from the topic of the records.")
 	}
-	_, to, err := c.k.findTopic(c, in.DeadLetterTopic)
+	_, to, err := c.k.FindTopic(c, in.DeadLetterTopic)
 	if err != nil {
 		return nil, err
 	}
@@ -157,11 +158,11 @@ func (c *operation) deadLettersOf(group string, in *view.Skip, records []*kgo.Re
 }
 
 // checkDeadLetterTopic fails unless the topic accepts the copies and keeps them all.
-func (c *operation) checkDeadLetterTopic(t *sampler.Topic) error {
+func (c *operation) checkDeadLetterTopic(t *clusterinfo.Topic) error {
 	if t.IsInternal() {
 		return failure.Invalid("deadLetterTopic", t.Name+" is an internal topic.")
 	}
-	if err := cmp.Or(c.k.checkTopic(c, auth.Write, t.Name), c.k.checkTopic(c, auth.DescribeConfigs, t.Name)); err != nil {
+	if err := cmp.Or(c.k.CheckTopic(c, auth.Write, t.Name), c.k.CheckTopic(c, auth.DescribeConfigs, t.Name)); err != nil {
 		return err
 	}
 	configs, err := c.k.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{t.Name}, []string{"cleanup.policy"})
@@ -180,7 +181,7 @@ func (c *operation) checkDeadLetterTopic(t *sampler.Topic) error {
 func (c *operation) commitSkip(group string, in *view.Skip, copies []*kgo.Record, move view.Reset) (result view.ResetResult, err error) {
 	var written view.Produced
 	if len(copies) > 0 {
-		err = c.writeRecords(c.k, copies, sampler.ProducerOptions{}, &written)
+		err = c.writeRecords(c.k, copies, records.ProducerOptions{}, &written)
 	}
 	if written.Written > 0 {
 		c.logChange(c.k, history.Event{Topic: in.DeadLetterTopic,

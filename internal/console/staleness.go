@@ -3,6 +3,7 @@ package console
 import (
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
@@ -26,7 +27,7 @@ func staleSince(s sampler.Staleness) *jsontype.Millis {
 	return new(jsontype.Millis(s.Since.UnixMilli()))
 }
 
-func markTopicRow(f *sampler.Freshness, t *sampler.Topic, row *view.TopicRow) {
+func markTopicRow(f *sampler.Freshness, t *clusterinfo.Topic, row *view.TopicRow) {
 	if row.StaleSince = staleSince(f.Topic(t)); row.StaleSince != nil || row.Records < 0 {
 		row.In = unknownRate
 	}
@@ -35,7 +36,7 @@ func markTopicRow(f *sampler.Freshness, t *sampler.Topic, row *view.TopicRow) {
 	}
 }
 
-func markTopic(f *sampler.Freshness, t *sampler.Topic, v *view.Topic) {
+func markTopic(f *sampler.Freshness, t *clusterinfo.Topic, v *view.Topic) {
 	markTopicRow(f, t, &v.TopicRow)
 	for i := range v.PartitionList {
 		p := &v.PartitionList[i]
@@ -63,7 +64,7 @@ func markGroup(f *sampler.Freshness, s *sampler.Group, v *view.Group) {
 	v.In, v.Out, v.DrainMs = unknownRate, unknownRate, nil
 	for i := range v.Offsets {
 		o := &v.Offsets[i]
-		stale := f.Commits(s).With(f.End(sampler.TopicPartition{Topic: o.Topic, Partition: o.Partition}))
+		stale := f.Commits(s).With(f.End(clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}))
 		o.StaleSince = staleSince(stale)
 		if stale.Stale {
 			o.In, o.Out, o.TimeBehind = unknownRate, unknownRate, nil
@@ -85,7 +86,7 @@ func (k *cluster) markHistory(h *history.ClusterHistory) {
 }
 
 // markBroker replaces the state in the metadata by the observed one.
-func (k *cluster) markBroker(f *sampler.Freshness, b sampler.Broker, tile *view.BrokerTile) {
+func (k *cluster) markBroker(f *sampler.Freshness, b clusterinfo.Broker, tile *view.BrokerTile) {
 	state := k.BrokerState(b)
 	tile.State, tile.Online = view.BrokerState(state), state == health.StateOnline
 	tile.Controller = b.ID == k.ActiveController(k.Meta.Newest.Load())
@@ -94,7 +95,7 @@ func (k *cluster) markBroker(f *sampler.Freshness, b sampler.Broker, tile *view.
 	}
 }
 
-func (k *cluster) markBrokerRow(f *sampler.Freshness, b sampler.Broker, row *view.BrokerRow) {
+func (k *cluster) markBrokerRow(f *sampler.Freshness, b clusterinfo.Broker, row *view.BrokerRow) {
 	k.markBroker(f, b, &row.BrokerTile)
 	if f.Sizes(b.ID).Stale {
 		row.FreeBytes, row.TotalBytes = -1, -1
@@ -104,7 +105,7 @@ func (k *cluster) markBrokerRow(f *sampler.Freshness, b sampler.Broker, row *vie
 	}
 }
 
-func (k *cluster) markOverview(m *sampler.Metadata, r health.Report, v *view.Overview) {
+func (k *cluster) markOverview(m *clusterinfo.Metadata, r health.Report, v *view.Overview) {
 	f := k.Freshness()
 	records, bytes := f.UserTopics(), sampler.Staleness{}
 	for i, b := range m.Brokers {

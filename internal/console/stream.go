@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // Intervals and limits of a push channel.
@@ -269,7 +269,7 @@ func (ch *pushStream) update(s *subscription) error {
 
 // clusterState holds the values whose changes are pushed without regard to minUpdateInterval.
 type clusterState struct {
-	metadata   *sampler.Metadata
+	metadata   *clusterinfo.Metadata
 	online     int
 	controller int32
 }

@@ -9,12 +9,12 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/subjects"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/pattern"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
@@ -51,8 +51,8 @@ const (
 type registryAccess struct {
 	subjects.Admin
 	k        *cluster
-	metadata *sampler.Metadata // nil if the cluster is unreachable
-	denied   error             // set if the caller is restricted
+	metadata *clusterinfo.Metadata // nil if the cluster is unreachable
+	denied   error                 // set if the caller is restricted
 }
 
 func errNoRegistry() error {

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
@@ -220,7 +221,7 @@ func (t *tail) fetch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, topic, err := k.findTopic(t.c, t.topic)
+	_, topic, err := k.FindTopic(t.c, t.topic)
 	if err != nil {
 		return err
 	}
@@ -261,11 +262,11 @@ func (t *tail) fetch(ctx context.Context) error {
 
 // addRecovered starts following the partitions that were unavailable when the tail began, at the first
 // record written since then.
-func (t *tail) addRecovered(ctx context.Context, topic *sampler.Topic) {
-	want := map[sampler.TopicPartition]int64{}
+func (t *tail) addRecovered(ctx context.Context, topic *clusterinfo.Topic) {
+	want := map[clusterinfo.TopicPartition]int64{}
 	for number := range t.query.unavailable {
 		if int(number) < len(topic.Partitions) && topic.Partitions[number].Leader >= 0 {
-			want[sampler.TopicPartition{Topic: t.topic, Partition: number}] = sampler.AtEnd
+			want[clusterinfo.TopicPartition{Topic: t.topic, Partition: number}] = clusterinfo.AtEnd
 		}
 	}
 	// The end is read first, so that no record is missed between the two requests.
@@ -367,9 +368,9 @@ func (t *tail) skip() {
 }
 
 func (t *tail) seekToEnd(partitions ...int32) {
-	want := map[sampler.TopicPartition]int64{}
+	want := map[clusterinfo.TopicPartition]int64{}
 	for _, p := range partitions {
-		want[sampler.TopicPartition{Topic: t.topic, Partition: p}] = sampler.AtEnd
+		want[clusterinfo.TopicPartition{Topic: t.topic, Partition: p}] = clusterinfo.AtEnd
 	}
 	for p, l := range t.k.ListOffsets(t.c, 0, want) {
 		if l.Err == nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
@@ -146,7 +147,7 @@ func (c *call) clientSeries(q view.ClientSeriesQuery) (view.ClientSeries, error)
 	if err != nil {
 		return view.ClientSeries{}, err
 	}
-	if !slices.ContainsFunc(m.Brokers, func(b sampler.Broker) bool { return b.ID == q.Broker && b.Online }) {
+	if !slices.ContainsFunc(m.Brokers, func(b clusterinfo.Broker) bool { return b.ID == q.Broker && b.Online }) {
 		return view.ClientSeries{}, failure.NotFound(fmt.Sprintf("Broker %d is not online.", q.Broker))
 	}
 	result, err := adminapi.Call[adminapi.TelemetrySeries](c, c.k.Client.Broker(int(q.Broker)), adminapi.TelemetrySeriesOperation,

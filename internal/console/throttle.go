@@ -10,11 +10,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -72,7 +72,7 @@ func (c *call) throttle() (view.Throttle, error) {
 }
 
 // setThrottle throttles the reassignments that are about to start, as kafka-reassign-partitions --throttle does.
-func (k *cluster) setThrottle(ctx context.Context, m *sampler.Metadata, in view.Reassign) error {
+func (k *cluster) setThrottle(ctx context.Context, m *clusterinfo.Metadata, in view.Reassign) error {
 	from, to := map[string][]string{}, map[string][]string{}
 	brokers := map[int32]bool{}
 	for _, p := range in.Partitions {

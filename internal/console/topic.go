@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
@@ -56,7 +57,7 @@ func (c *call) topic() (view.Topic, error) {
 
 // addReassignments marks replicas that are being added or removed. If all replicas are in sync, none
 // is being added.
-func (c *call) addReassignments(k *cluster, t *sampler.Topic, v *view.Topic) {
+func (c *call) addReassignments(k *cluster, t *clusterinfo.Topic, v *view.Topic) {
 	if t.UnderReplicated == 0 {
 		return
 	}
@@ -97,13 +98,13 @@ func topicID(id [16]byte) string {
 	return base64.RawURLEncoding.EncodeToString(id[:])
 }
 
-func partitionView(t *sampler.Topic, number int32, e *sampler.Ends, d *sampler.LogDirs) view.Partition {
+func partitionView(t *clusterinfo.Topic, number int32, e *sampler.Ends, d *sampler.LogDirs) view.Partition {
 	p := t.Partitions[number]
 	ends := e.Get(t.Name, number)
 	v := view.Partition{
 		Partition: number, Leader: p.Leader, LeaderEpoch: p.Epoch, Preferred: len(p.Replicas) > 0 && p.Leader == p.Replicas[0],
 		Start: jsontype.Int64(ends.Start), End: jsontype.Int64(ends.End), Records: -1, In: ends.In,
-		Bytes: jsontype.Int64(d.Replica(sampler.TopicPartition{Topic: t.Name, Partition: number}, p.Leader).Bytes),
+		Bytes: jsontype.Int64(d.Replica(clusterinfo.TopicPartition{Topic: t.Name, Partition: number}, p.Leader).Bytes),
 	}
 	if ends.Start >= 0 && ends.End >= 0 {
 		v.Records = jsontype.Int64(max(0, ends.End-ends.Start))
@@ -116,7 +117,7 @@ func partitionView(t *sampler.Topic, number int32, e *sampler.Ends, d *sampler.L
 		v.Problem = f.Message
 	}
 	for _, id := range p.Replicas {
-		size := d.Replica(sampler.TopicPartition{Topic: t.Name, Partition: number}, id)
+		size := d.Replica(clusterinfo.TopicPartition{Topic: t.Name, Partition: number}, id)
 		v.Replicas = append(v.Replicas, view.Replica{Broker: id, InSync: slices.Contains(p.ISR, id), Offline: slices.Contains(p.Offline, id),
 			Bytes: jsontype.Int64(size.Bytes), Lag: jsontype.Int64(size.Lag)})
 	}
@@ -124,7 +125,7 @@ func partitionView(t *sampler.Topic, number int32, e *sampler.Ends, d *sampler.L
 }
 
 func (c *operation) topicConfigs(topic string) (view.ConfigList, error) {
-	_, t, err := c.k.findTopic(c, topic)
+	_, t, err := c.k.FindTopic(c, topic)
 	if err != nil {
 		return view.ConfigList{}, err
 	}
@@ -133,7 +134,7 @@ func (c *operation) topicConfigs(topic string) (view.ConfigList, error) {
 
 func (c *operation) changeTopicConfigs(topic string, in view.ConfigChange) (jsontype.Done, error) {
 	k := c.k
-	_, t, err := k.findTopic(c, topic)
+	_, t, err := k.FindTopic(c, topic)
 	if err != nil {
 		return jsontype.Done{}, err
 	}
@@ -160,7 +161,7 @@ func (c *operation) changeTopicConfigs(topic string, in view.ConfigChange) (json
 // addPartitions increases a topic's partition count, which changes the mapping of keys to partitions.
 func (c *operation) addPartitions(topic string, in view.AddPartitions) (jsontype.Done, error) {
 	k := c.k
-	_, t, err := k.findTopic(c, topic)
+	_, t, err := k.FindTopic(c, topic)
 	if err != nil {
 		return jsontype.Done{}, err
 	}
@@ -243,7 +244,7 @@ func (c *call) topicProducers() (view.ProducerList, error) {
 	if err != nil {
 		return view.ProducerList{}, err
 	}
-	if err := k.checkTopic(c, auth.Read, t.Name); err != nil {
+	if err := k.CheckTopic(c, auth.Read, t.Name); err != nil {
 		return view.ProducerList{}, err
 	}
 	set := kadm.TopicsSet{}

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,35 +10,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/history"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
-// findTopic returns a topic and the metadata in which it was found.
-func (k *cluster) findTopic(ctx context.Context, name string) (*sampler.Metadata, *sampler.Topic, error) {
-	m, err := k.Metadata(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	t, err := m.Topic(name)
-	if err != nil {
-		// The topic may be newer than the cached metadata.
-		k.AwaitRefresh(ctx, k.Meta)
-		if m = k.Meta.Newest.Load(); m != nil {
-			t, err = m.Topic(name)
-		}
-	}
-	return m, t, err
-}
-
 // findTopic looks up the topic named in the request path.
-func (c *call) findTopic() (*cluster, *sampler.Metadata, *sampler.Topic, error) {
-	m, t, err := c.k.findTopic(c, c.pathValue("topic"))
+func (c *call) findTopic() (*cluster, *clusterinfo.Metadata, *clusterinfo.Topic, error) {
+	m, t, err := c.k.FindTopic(c, c.pathValue("topic"))
 	return c.k, m, t, err
 }
 
@@ -120,11 +102,11 @@ func (c *call) bulkOne(in view.BulkTopics, name string) (jsontype.Done, error) {
 // deleteRecords advances the log start offsets of a topic's partitions.
 func (c *operation) deleteRecords(topic string, in view.DeleteRecords) (view.DeletedRecords, error) {
 	k := c.k
-	_, t, err := k.findTopic(c, topic)
+	_, t, err := k.FindTopic(c, topic)
 	if err != nil {
 		return view.DeletedRecords{}, err
 	}
-	if err := k.checkTopic(c, auth.Delete, t.Name); err != nil {
+	if err := k.CheckTopic(c, auth.Delete, t.Name); err != nil {
 		return view.DeletedRecords{}, err
 	}
 	targets, from, err := c.deleteTargets(k, t, in)

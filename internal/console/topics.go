@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
@@ -47,7 +48,7 @@ func pageOf[T any](list []T, offset, limit int) []T {
 }
 
 // matchingTopics returns the topics that match a query, sorted by name, and their number without the search and health filters.
-func matchingTopics(m *sampler.Metadata, q view.TopicQuery) (topics []*sampler.Topic, total int) {
+func matchingTopics(m *clusterinfo.Metadata, q view.TopicQuery) (topics []*clusterinfo.Topic, total int) {
 	words := strings.Fields(strings.ToLower(q.Search))
 	for _, name := range m.Names {
 		t := m.Topics[name]
@@ -63,14 +64,14 @@ func matchingTopics(m *sampler.Metadata, q view.TopicQuery) (topics []*sampler.T
 }
 
 // topicRows returns the rows of all topics that match a query, in its order, and the total from matchingTopics.
-func (k *cluster) topicRows(m *sampler.Metadata, q view.TopicQuery) (rows []view.TopicRow, total int) {
+func (k *cluster) topicRows(m *clusterinfo.Metadata, q view.TopicQuery) (rows []view.TopicRow, total int) {
 	topics, total := matchingTopics(m, q)
 	rows = k.describeTopics(topics)
 	sortTopics(rows, q.Sort, q.Desc)
 	return rows, total
 }
 
-func (k *cluster) describeTopics(topics []*sampler.Topic) []view.TopicRow {
+func (k *cluster) describeTopics(topics []*clusterinfo.Topic) []view.TopicRow {
 	e, d, g := k.Ends.Newest.Load(), k.LogDirs.Newest.Load(), k.Groups.Newest.Load()
 	readers, fresh := readersByTopic(g, e), k.Freshness()
 	rows := make([]view.TopicRow, len(topics))
@@ -124,7 +125,7 @@ func readersByTopic(g *sampler.Groups, e *sampler.Ends) map[string]*readers {
 	return all
 }
 
-func topicRow(t *sampler.Topic, e *sampler.Ends, d *sampler.LogDirs, readers map[string]*readers) view.TopicRow {
+func topicRow(t *clusterinfo.Topic, e *sampler.Ends, d *sampler.LogDirs, readers map[string]*readers) view.TopicRow {
 	row := view.TopicRow{
 		Name: t.Name, Internal: t.IsInternal(), Partitions: len(t.Partitions), ReplicationFactor: t.ReplicationFactor,
 		UnderReplicated: t.UnderReplicated, Offline: t.Offline, Bytes: jsontype.Int64(d.TopicBytes(t.Name, len(t.Partitions))), Lag: -1,

@@ -36,8 +36,8 @@ func (c *operation) deleteTopics(k *cluster, topics []string) (view.BulkResult, 
 		}
 	}
 	if c.dryRun && len(there) > 0 {
-		for name, authorized := range k.topicOperations(c, there...) {
-			if authorized.denies(auth.Delete) {
+		for name, authorized := range k.TopicOperations(c, there...) {
+			if authorized.Denies(auth.Delete) {
 				problems[name] = failure.NeedOnTopic("DELETE", name)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
@@ -117,23 +118,23 @@ func TestDeleteRecords(t *testing.T) {
 }
 
 // clusterWithTopics returns a cluster whose cached metadata contains n topics.
-func clusterWithTopics(n int) (*cluster, *sampler.Metadata) {
-	m := &sampler.Metadata{Topics: map[string]*sampler.Topic{}, Brokers: []sampler.Broker{{ID: 1, Online: true}}}
+func clusterWithTopics(n int) (*cluster, *clusterinfo.Metadata) {
+	m := &clusterinfo.Metadata{Topics: map[string]*clusterinfo.Topic{}, Brokers: []clusterinfo.Broker{{ID: 1, Online: true}}}
 	e := &sampler.Ends{Topics: map[string][]sampler.PartitionEnds{}}
-	d := &sampler.LogDirs{Sizes: map[sampler.TopicPartition]map[int32]sampler.ReplicaSize{}}
+	d := &sampler.LogDirs{Sizes: map[clusterinfo.TopicPartition]map[int32]sampler.ReplicaSize{}}
 	for i := range n {
-		t := &sampler.Topic{Name: fmt.Sprintf("topic-%05d", i), ReplicationFactor: 1}
+		t := &clusterinfo.Topic{Name: fmt.Sprintf("topic-%05d", i), ReplicationFactor: 1}
 		for p := range 3 {
-			t.Partitions = append(t.Partitions, sampler.Partition{Leader: 1, Replicas: []int32{1}, ISR: []int32{1}})
+			t.Partitions = append(t.Partitions, clusterinfo.Partition{Leader: 1, Replicas: []int32{1}, ISR: []int32{1}})
 			e.Topics[t.Name] = append(e.Topics[t.Name], sampler.PartitionEnds{Start: 0, End: int64(i * p), In: float64(i % 17)})
-			d.Sizes[sampler.TopicPartition{Topic: t.Name, Partition: int32(p)}] = map[int32]sampler.ReplicaSize{1: {Bytes: int64(i), Lag: 0}}
+			d.Sizes[clusterinfo.TopicPartition{Topic: t.Name, Partition: int32(p)}] = map[int32]sampler.ReplicaSize{1: {Bytes: int64(i), Lag: 0}}
 		}
 		m.Topics[t.Name], m.Names = t, append(m.Names, t.Name)
 	}
 	k := &cluster{
 		Cluster: &sampler.Cluster{
 			Ends: &sampler.Poller[sampler.Ends]{}, LogDirs: &sampler.Poller[sampler.LogDirs]{}, Groups: &sampler.Poller[sampler.Groups]{},
-			Meta: &sampler.Poller[sampler.Metadata]{}, Now: time.Now,
+			Meta: &sampler.Poller[clusterinfo.Metadata]{}, Now: time.Now,
 		},
 	}
 	k.Probes = &sampler.Poller[sampler.Probe]{}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
@@ -22,7 +23,7 @@ func (c *call) topology() (view.Topology, error) {
 	if err != nil {
 		return view.Topology{}, err
 	}
-	if s.Kind != kindStreams {
+	if s.Kind != sampler.KindStreams {
 		return view.Topology{}, failure.Invalid("group", "The group is not a streams group.")
 	}
 	meta := c.k.Meta.Newest.Load()
@@ -39,7 +40,7 @@ func (c *call) topology() (view.Topology, error) {
 	return v, nil
 }
 
-func topologyView(s *sampler.Group, meta *sampler.Metadata, e *sampler.Ends) view.Topology {
+func topologyView(s *sampler.Group, meta *clusterinfo.Metadata, e *sampler.Ends) view.Topology {
 	v := view.Topology{Epoch: s.Topology.Epoch}
 	for _, m := range s.Members {
 		v.Members = append(v.Members, view.TopologyMember{ID: m.ID, ClientID: m.ClientID, Host: m.Host, Process: m.Streams.Process})
@@ -65,7 +66,7 @@ func topologyView(s *sampler.Group, meta *sampler.Metadata, e *sampler.Ends) vie
 			task := assigned[sampler.Task{Subtopology: sub.ID, Partition: partition}]
 			task.Partition = partition
 			for _, input := range row.Inputs {
-				commit, committed := s.Commits[sampler.TopicPartition{Topic: input.Name, Partition: partition}]
+				commit, committed := s.Commits[clusterinfo.TopicPartition{Topic: input.Name, Partition: partition}]
 				if lag, known := commit.Lag(e.Get(input.Name, partition)); committed && known {
 					task.Lag, row.Lag = addLag(task.Lag, lag), addLag(row.Lag, lag)
 				}
@@ -124,7 +125,7 @@ func taskAssignments(members []sampler.Member) map[sampler.Task]view.StreamsTask
 }
 
 // notReadyFinding explains why the coordinator assigns no tasks in a streams group. meta may be nil.
-func notReadyFinding(s *sampler.Group, meta *sampler.Metadata) view.Finding {
+func notReadyFinding(s *sampler.Group, meta *clusterinfo.Metadata) view.Finding {
 	f := view.Finding{Status: history.LevelWarning, Code: "not_ready", Group: s.Name, Sentence: "No tasks are assigned, because the " +
 		"group's topics are not ready.", Fix: "Check the application's log. Joined topics must have the same number of partitions."}
 	if s.Topology == nil || meta == nil {

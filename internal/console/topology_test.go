@@ -5,20 +5,21 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 func countingGroup() *sampler.Group {
-	return &sampler.Group{Name: "app", Kind: kindStreams, Topology: &sampler.Topology{Subtopologies: []sampler.Subtopology{
+	return &sampler.Group{Name: "app", Kind: sampler.KindStreams, Topology: &sampler.Topology{Subtopologies: []sampler.Subtopology{
 		{ID: "0", Sources: []string{"a", "b"}, RepartitionSinks: []string{"keys"}},
 		{ID: "1", RepartitionSources: []string{"keys"}, Changelogs: []string{"counts"}},
 	}}}
 }
 
-func metadataOf(partitions map[string]int) *sampler.Metadata {
-	m := &sampler.Metadata{Topics: map[string]*sampler.Topic{}}
+func metadataOf(partitions map[string]int) *clusterinfo.Metadata {
+	m := &clusterinfo.Metadata{Topics: map[string]*clusterinfo.Topic{}}
 	for name, n := range partitions {
-		m.Topics[name] = &sampler.Topic{Name: name, Partitions: make([]sampler.Partition, n)}
+		m.Topics[name] = &clusterinfo.Topic{Name: name, Partitions: make([]clusterinfo.Partition, n)}
 	}
 	return m
 }
@@ -32,7 +33,7 @@ func TestTopologyShowsOwnersStandbysAndLag(t *testing.T) {
 		{ID: "running", Streams: &sampler.StreamsMember{Active: []sampler.Task{first, second}, TargetActive: []sampler.Task{first},
 			Warmup: []sampler.Task{stateful}}},
 	}
-	s.Commits = map[sampler.TopicPartition]sampler.Commit{
+	s.Commits = map[clusterinfo.TopicPartition]sampler.Commit{
 		{Topic: "a"}: {Offset: 7}, {Topic: "b"}: {Offset: 15}, {Topic: "a", Partition: 1}: {Offset: 1},
 	}
 	ends := &sampler.Ends{Topics: map[string][]sampler.PartitionEnds{"a": {{End: 10}, {End: 2}}, "b": {{End: 20}}, "keys": {{End: 9}}}}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
@@ -114,7 +115,7 @@ func sortTxns(rows []*sampler.Transaction, by view.TransactionSort, desc bool) {
 // only its partitions are listed.
 func transactionView(
 	s *sampler.Transaction, t *sampler.Transactions, topic string, maxPartitions int,
-	blocking map[sampler.TopicPartition]sampler.BlockingTransaction, waitCtx map[sampler.TopicPartition][]string,
+	blocking map[clusterinfo.TopicPartition]sampler.BlockingTransaction, waitCtx map[clusterinfo.TopicPartition][]string,
 ) view.Transaction {
 	v := view.Transaction{ID: s.ID, State: s.State, Hanging: s.Hanging(), Coordinator: s.Coordinator, ProducerID: jsontype.Int64(s.Producer),
 		Epoch: s.Epoch, TimeoutMs: jsontype.Millis(s.TimeoutMs), Partitions: len(s.Partitions), AsOf: jsontype.Millis(t.At.UnixMilli())}
@@ -174,9 +175,9 @@ func (c *call) transaction() (view.Transaction, error) {
 
 // waitingGroups returns, for each partition, the groups that are blocked by an open transaction.
 func (c *call) waitingGroups(
-	k *cluster, blocking map[sampler.TopicPartition]sampler.BlockingTransaction,
-) map[sampler.TopicPartition][]string {
-	found := map[sampler.TopicPartition][]string{}
+	k *cluster, blocking map[clusterinfo.TopicPartition]sampler.BlockingTransaction,
+) map[clusterinfo.TopicPartition][]string {
+	found := map[clusterinfo.TopicPartition][]string{}
 	if len(blocking) == 0 {
 		return found
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
@@ -191,11 +191,11 @@ func TestHangingTransaction(t *testing.T) {
 	if open := list(); len(open) != 0 {
 		t.Errorf("still open: %+v", open)
 	}
-	stable := k.ListOffsets(t.Context(), 1, map[sampler.TopicPartition]int64{
-		{Topic: "t", Partition: 0}: sampler.AtEnd, {Topic: "t", Partition: 1}: sampler.AtEnd,
+	stable := k.ListOffsets(t.Context(), 1, map[clusterinfo.TopicPartition]int64{
+		{Topic: "t", Partition: 0}: clusterinfo.AtEnd, {Topic: "t", Partition: 1}: clusterinfo.AtEnd,
 	})
-	if stable[sampler.TopicPartition{Topic: "t", Partition: 0}].Offset != 2 ||
-		stable[sampler.TopicPartition{Topic: "t", Partition: 1}].Offset != 2 {
+	if stable[clusterinfo.TopicPartition{Topic: "t", Partition: 0}].Offset != 2 ||
+		stable[clusterinfo.TopicPartition{Topic: "t", Partition: 1}].Offset != 2 {
 		t.Errorf("last stable offsets %+v", stable)
 	}
 }

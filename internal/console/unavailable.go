@@ -11,9 +11,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -35,25 +35,25 @@ func isUnavailable(err error) bool {
 // availableBounds returns the offset ranges of the partitions that can be read, and the other
 // partitions. It fails if none can be read.
 func (k *cluster) availableBounds(
-	ctx context.Context, t *sampler.Topic, partitions []int32, isolation int8,
-) (map[int32]sampler.Bounds, unavailable, error) {
+	ctx context.Context, t *clusterinfo.Topic, partitions []int32, isolation int8,
+) (map[int32]clusterinfo.Bounds, unavailable, error) {
 	skipped := unavailable{}
-	starts, ends := map[sampler.TopicPartition]int64{}, map[sampler.TopicPartition]int64{}
+	starts, ends := map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]int64{}
 	for _, p := range partitions {
 		if t.Partitions[p].Leader < 0 {
 			skipped[p] = kerr.LeaderNotAvailable
 			continue
 		}
-		at := sampler.TopicPartition{Topic: t.Name, Partition: p}
-		starts[at], ends[at] = sampler.AtStart, sampler.AtEnd
+		at := clusterinfo.TopicPartition{Topic: t.Name, Partition: p}
+		starts[at], ends[at] = clusterinfo.AtStart, clusterinfo.AtEnd
 	}
 	// The requests run concurrently, so that an unresponsive broker costs only one timeout.
-	var first map[sampler.TopicPartition]sampler.ListedOffset
+	var first map[clusterinfo.TopicPartition]clusterinfo.ListedOffset
 	var running sync.WaitGroup
 	running.Go(func() { first = k.ListOffsets(ctx, isolation, starts) })
 	last := k.ListOffsets(ctx, isolation, ends)
 	running.Wait()
-	bounds := map[int32]sampler.Bounds{}
+	bounds := map[int32]clusterinfo.Bounds{}
 	for at, end := range last {
 		start := first[at]
 		if start.Err != nil {
@@ -61,7 +61,7 @@ func (k *cluster) availableBounds(
 		}
 		switch {
 		case end.Err == nil:
-			bounds[at.Partition] = sampler.Bounds{Start: start.Offset, End: max(start.Offset, end.Offset)}
+			bounds[at.Partition] = clusterinfo.Bounds{Start: start.Offset, End: max(start.Offset, end.Offset)}
 		case isUnavailable(end.Err):
 			skipped[at.Partition] = end.Err
 		default:

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/health"
 )
 
@@ -17,7 +18,7 @@ type BlockedGroups struct {
 	At     time.Time
 	Groups []health.BlockedGroup // the oldest transaction first
 	// stable holds the last stable offsets of the partitions in which an active group has unread records.
-	stable map[TopicPartition]stableOffset
+	stable map[clusterinfo.TopicPartition]stableOffset
 	// undecided is set if a group waits behind a transaction whose age is not known yet.
 	undecided bool
 }
@@ -38,22 +39,22 @@ func (k *Cluster) fetchBlockedGroups(ctx context.Context, prev *BlockedGroups) (
 	if g == nil || e == nil {
 		return nil, errNotSampled
 	}
-	b := &BlockedGroups{At: k.Now(), stable: map[TopicPartition]stableOffset{}}
+	b := &BlockedGroups{At: k.Now(), stable: map[clusterinfo.TopicPartition]stableOffset{}}
 	if prev == nil {
 		prev = &BlockedGroups{}
 	}
-	want := map[TopicPartition]int64{}
+	want := map[clusterinfo.TopicPartition]int64{}
 	for _, s := range g.Groups {
 		for _, p := range s.unread(e) {
 			if was, ok := prev.stable[p]; ok && was.offset == e.Get(p.Topic, p.Partition).End {
 				b.stable[p] = was
 			} else {
-				want[p] = AtEnd
+				want[p] = clusterinfo.AtEnd
 			}
 		}
 	}
 	const readCommitted = 1
-	held := map[TopicPartition]BlockingTransaction{}
+	held := map[clusterinfo.TopicPartition]BlockingTransaction{}
 	for p, l := range k.ListOffsets(ctx, readCommitted, want) {
 		if l.Err != nil {
 			continue // reported as an offline partition or an unavailable broker
@@ -79,8 +80,8 @@ func (k *Cluster) fetchBlockedGroups(ctx context.Context, prev *BlockedGroups) (
 }
 
 // unread returns the assigned partitions that may have records that the group has not read.
-func (s *Group) unread(e *Ends) []TopicPartition {
-	var all []TopicPartition
+func (s *Group) unread(e *Ends) []clusterinfo.TopicPartition {
+	var all []clusterinfo.TopicPartition
 	for _, m := range s.Members {
 		for _, p := range m.Assigned {
 			if ends := e.Get(p.Topic, p.Partition); ends.Err == nil && s.Commits[p].Offset < ends.End {
@@ -91,7 +92,7 @@ func (s *Group) unread(e *Ends) []TopicPartition {
 	return all
 }
 
-func (k *Cluster) addBlockedGroups(ctx context.Context, b *BlockedGroups, g *Groups, held map[TopicPartition]BlockingTransaction) {
+func (k *Cluster) addBlockedGroups(ctx context.Context, b *BlockedGroups, g *Groups, held map[clusterinfo.TopicPartition]BlockingTransaction) {
 	if t := k.LatestTransactions(ctx); t != nil {
 		for _, open := range t.Open {
 			for _, p := range open.Partitions {
@@ -102,7 +103,7 @@ func (k *Cluster) addBlockedGroups(ctx context.Context, b *BlockedGroups, g *Gro
 			}
 		}
 	}
-	partitions := slices.SortedFunc(maps.Keys(held), ComparePartitions)
+	partitions := slices.SortedFunc(maps.Keys(held), clusterinfo.ComparePartitions)
 	for _, name := range g.Names {
 		s, first := g.Groups[name], len(b.Groups)
 		for _, p := range partitions {
@@ -133,6 +134,6 @@ func (k *Cluster) addBlockedGroups(ctx context.Context, b *BlockedGroups, g *Gro
 }
 
 // isAssigned reports whether a partition is assigned to a member.
-func (s *Group) isAssigned(p TopicPartition) bool {
+func (s *Group) isAssigned(p clusterinfo.TopicPartition) bool {
 	return slices.ContainsFunc(s.Members, func(m Member) bool { return slices.Contains(m.Assigned, p) })
 }

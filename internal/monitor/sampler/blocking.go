@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 )
 
@@ -14,7 +15,7 @@ const blockingAfter = 10 * time.Second
 
 // BlockingTransaction is an open transaction that keeps read_committed consumers from reading the rest of a partition.
 type BlockingTransaction struct {
-	TopicPartition
+	clusterinfo.TopicPartition
 	Stable      int64 // last stable offset
 	End         int64
 	Transaction *Transaction // nil if the brokers do not support ListTransactions
@@ -22,8 +23,8 @@ type BlockingTransaction struct {
 }
 
 // BlockingTransactions returns the transactions that have blocked a partition for a while.
-func (k *Cluster) BlockingTransactions(t *Transactions, e *Ends) map[TopicPartition]BlockingTransaction {
-	all := map[TopicPartition]BlockingTransaction{}
+func (k *Cluster) BlockingTransactions(t *Transactions, e *Ends) map[clusterinfo.TopicPartition]BlockingTransaction {
+	all := map[clusterinfo.TopicPartition]BlockingTransaction{}
 	if t.TooOld {
 		for p, stable := range t.stableOffsets {
 			all[p] = BlockingTransaction{p, stable, e.Get(p.Topic, p.Partition).End, nil, -1}
@@ -72,7 +73,7 @@ type emptyRanges struct {
 }
 
 type offsetRange struct {
-	TopicPartition
+	clusterinfo.TopicPartition
 	from, to int64
 }
 
@@ -83,7 +84,7 @@ const (
 )
 
 // isEmptyRange reports whether a range contains no committed records.
-func (k *Cluster) isEmptyRange(ctx context.Context, p TopicPartition, from, to int64) bool {
+func (k *Cluster) isEmptyRange(ctx context.Context, p clusterinfo.TopicPartition, from, to int64) bool {
 	if to-from > maxRangeLength {
 		return false
 	}

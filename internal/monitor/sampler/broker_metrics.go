@@ -19,6 +19,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/web"
 )
@@ -98,7 +99,7 @@ func (k *Cluster) fetchBrokerMetrics(ctx context.Context, _ *BrokerMetrics) (*Br
 }
 
 // metricsURL returns the URL of a broker's metrics according to its metrics.listener, or "" if it has none.
-func (k *Cluster) metricsURL(ctx context.Context, b Broker) (string, error) {
+func (k *Cluster) metricsURL(ctx context.Context, b clusterinfo.Broker) (string, error) {
 	s := k.metrics
 	s.mu.Lock()
 	address, known := s.urls[b.ID]

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 )
 
@@ -64,7 +65,7 @@ func newBrokerListRequest() *kmsg.MetadataRequest {
 	return req
 }
 
-func sameOnlineBrokers(m *Metadata, online []kmsg.MetadataResponseBroker) bool {
+func sameOnlineBrokers(m *clusterinfo.Metadata, online []kmsg.MetadataResponseBroker) bool {
 	return len(online) == m.Online() && !slices.ContainsFunc(online, func(b kmsg.MetadataResponseBroker) bool {
 		known, _ := m.Broker(b.NodeID)
 		return !known.Online

@@ -13,8 +13,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/budget"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -29,9 +31,9 @@ type Cluster struct {
 	Client        *kgo.Client
 	Admin         *kadm.Client
 	ClientOptions []kgo.Opt // for creating additional clients
-	Producers     *Producers
+	Producers     *records.Producers
 
-	Meta             *Poller[Metadata]
+	Meta             *Poller[clusterinfo.Metadata]
 	Ends             *Poller[Ends]
 	Groups           *Poller[Groups]
 	LogDirs          *Poller[LogDirs]
@@ -116,7 +118,7 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 	k.Admin = kadm.NewClient(k.Client)
 	k.Admin.SetTimeoutMillis(10_000)
 	k.direct.byBroker = map[int32]*prober{}
-	k.Producers = newProducers(k.ClientOptions, now)
+	k.Producers = records.NewProducers(k.ClientOptions, now)
 	k.Meta = newPoller(time.Second, unwatchedInterval, k.FetchMetadata)
 	k.Ends = newPoller(time.Second, unwatchedInterval, k.fetchEnds)
 	k.Groups = newPoller(time.Second, unwatchedInterval, k.fetchGroups)
@@ -182,7 +184,7 @@ func (k *Cluster) Start() {
 	} {
 		k.running.Go(func() { run(k.ctx, k.Now, k.watched) })
 	}
-	k.running.Go(func() { k.Producers.run(k.ctx) })
+	k.running.Go(func() { k.Producers.Run(k.ctx) })
 	k.startHealth()
 }
 
@@ -196,7 +198,7 @@ func (k *Cluster) Close() {
 		k.search.Close()
 	}
 	k.running.Wait()
-	k.Producers.close()
+	k.Producers.Close()
 	k.metrics.http.CloseIdleConnections()
 }
 
@@ -247,7 +249,7 @@ func (k *Cluster) Status() (ClusterStatus, string) {
 }
 
 // Metadata returns the cluster's metadata. It is at most a second old, unless the cluster is large or slow to respond.
-func (k *Cluster) Metadata(ctx context.Context) (*Metadata, error) {
+func (k *Cluster) Metadata(ctx context.Context) (*clusterinfo.Metadata, error) {
 	if m := k.Meta.Fresh(ctx, k.Now, time.Second); m != nil {
 		return m, nil
 	}

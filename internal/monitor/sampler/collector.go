@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/sched"
 )
@@ -196,13 +197,13 @@ func (s snapshot) sampleSince(previous snapshot) history.Sample {
 }
 
 // isNew reports whether a partition of t was created after m was requested.
-func isNew(m *Metadata, t *Topic, partition int) bool {
+func isNew(m *clusterinfo.Metadata, t *clusterinfo.Topic, partition int) bool {
 	before := m.Topics[t.Name]
 	return before == nil || before.ID != t.ID || partition >= len(before.Partitions) && before.Problem == nil
 }
 
 // recordRate returns the records appended to a topic per second since an earlier response, or history.Unknown.
-func (e *Ends) recordRate(earlier *Ends, t *Topic) float64 {
+func (e *Ends) recordRate(earlier *Ends, t *clusterinfo.Topic) float64 {
 	appended := int64(0)
 	for i, p := range t.Partitions {
 		now, was := e.Get(t.Name, int32(i)), earlier.Get(t.Name, int32(i))
@@ -222,10 +223,10 @@ func (e *Ends) recordRate(earlier *Ends, t *Topic) float64 {
 }
 
 // growthRate returns the bytes by which the largest replicas of a topic grew per second, or history.Unknown.
-func (d *LogDirs) growthRate(earlier *LogDirs, t *Topic, earlierMeta *Metadata) float64 {
+func (d *LogDirs) growthRate(earlier *LogDirs, t *clusterinfo.Topic, earlierMeta *clusterinfo.Metadata) float64 {
 	grown := int64(0)
 	for i, p := range t.Partitions {
-		at := TopicPartition{Topic: t.Name, Partition: int32(i)}
+		at := clusterinfo.TopicPartition{Topic: t.Name, Partition: int32(i)}
 		now, was := d.Largest(at), earlier.Largest(at)
 		switch {
 		case p.Leader < 0 && t.Offline < len(t.Partitions):
@@ -265,7 +266,7 @@ func (s *Group) chartValues(earlier *Group, e *Ends) []history.GroupValues {
 	return values
 }
 
-func (s *Group) commitRate(earlier *Group, p TopicPartition) float64 {
+func (s *Group) commitRate(earlier *Group, p clusterinfo.TopicPartition) float64 {
 	if earlier != nil && s.At.After(earlier.At) {
 		if was, ok := earlier.Commits[p]; ok && was.paced() == s.Commits[p].paced() {
 			return float64(max(0, s.Commits[p].completed()-was.completed())) / s.At.Sub(earlier.At).Seconds()

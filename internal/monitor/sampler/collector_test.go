@@ -7,15 +7,16 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 )
 
 // snapshotOf returns a snapshot of topics with one partition each. A negative end offset stands for a failed request.
 func snapshotOf(second int64, ends map[string]int64) snapshot {
 	at := time.Unix(second, 0)
-	e := &Ends{at: at, meta: &Metadata{Topics: map[string]*Topic{}}, Topics: map[string][]PartitionEnds{}}
+	e := &Ends{at: at, meta: &clusterinfo.Metadata{Topics: map[string]*clusterinfo.Topic{}}, Topics: map[string][]PartitionEnds{}}
 	for name, end := range ends {
-		addTopic(e.meta, &Topic{Name: name, Partitions: []Partition{{Leader: 1}}})
+		addTopic(e.meta, &clusterinfo.Topic{Name: name, Partitions: []clusterinfo.Partition{{Leader: 1}}})
 		e.Topics[name] = []PartitionEnds{{End: end}}
 		if end < 0 {
 			e.Topics[name][0] = PartitionEnds{End: 100, Err: kerr.RequestTimedOut}
@@ -50,7 +51,7 @@ func TestRecordRateOfASample(t *testing.T) {
 
 func TestLagOfASample(t *testing.T) {
 	s := snapshotOf(110, map[string]int64{"t": 50_000, "u": -1})
-	commits := map[TopicPartition]Commit{{"t", 0}: {Offset: 20_000}, {"u", 0}: {Offset: 1}, {"deleted", 0}: {Offset: 1}}
+	commits := map[clusterinfo.TopicPartition]Commit{{"t", 0}: {Offset: 20_000}, {"u", 0}: {Offset: 1}, {"deleted", 0}: {Offset: 1}}
 	s.groups = &Groups{Names: []string{"g"}, Groups: map[string]*Group{"g": {Name: "g", At: s.at, Commits: commits}}}
 	want := []history.GroupValues{{Group: "g", Topic: "t", Lag: 30_000}, {Group: "g", Topic: "u", Lag: -1, Committed: -1}}
 	if got := s.sampleSince(snapshotOf(100, nil)); !got.Known.Groups || !reflect.DeepEqual(got.Groups, want) {

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 )
 
 // directClients holds the clients for CallBroker.
@@ -17,7 +18,7 @@ type directClients struct {
 
 // CallBroker runs an operation that a broker answers from its own state. It has a separate connection, because the cluster's
 // is blocked by any request that waits for an absent controller, which would make a live broker look unreachable.
-func CallBroker[T any](ctx context.Context, k *Cluster, b Broker, operation string, arguments any) (*T, error) {
+func CallBroker[T any](ctx context.Context, k *Cluster, b clusterinfo.Broker, operation string, arguments any) (*T, error) {
 	to, err := k.direct.connect(k.ClientOptions, b)
 	if err != nil {
 		return nil, err
@@ -25,7 +26,7 @@ func CallBroker[T any](ctx context.Context, k *Cluster, b Broker, operation stri
 	return adminapi.Call[T](ctx, retrying{to}, operation, arguments)
 }
 
-func (d *directClients) connect(options []kgo.Opt, b Broker) (*kgo.Broker, error) {
+func (d *directClients) connect(options []kgo.Opt, b clusterinfo.Broker) (*kgo.Broker, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.byBroker == nil {

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 )
 
 // Ends is an immutable snapshot of the start and end offsets of all partitions.
@@ -14,7 +16,7 @@ type Ends struct {
 	at       time.Time
 	startsAt time.Time
 	Topics   map[string][]PartitionEnds // indexed by partition
-	meta     *Metadata                  // the partitions that were requested
+	meta     *clusterinfo.Metadata      // the partitions that were requested
 	failed   bool                       // the request failed for at least one partition
 }
 
@@ -42,7 +44,7 @@ func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 	if m == nil {
 		return nil, errors.Join(k.Meta.Problem(), context.DeadlineExceeded)
 	}
-	ends, starts := map[TopicPartition]int64{}, map[TopicPartition]int64{}
+	ends, starts := map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]int64{}
 	now := k.Now()
 	allStarts := k.startOffsetsChanged.Swap(false) || prev == nil || now.Sub(prev.startsAt) > max(startsAge, startsIntervals*k.Ends.floor())
 	for _, t := range m.Topics {
@@ -50,9 +52,9 @@ func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 			if meta.Leader < 0 {
 				continue
 			}
-			ends[TopicPartition{Topic: t.Name, Partition: int32(p)}] = AtEnd
+			ends[clusterinfo.TopicPartition{Topic: t.Name, Partition: int32(p)}] = clusterinfo.AtEnd
 			if allStarts || prev.Get(t.Name, int32(p)).Start < 0 || isNew(prev.meta, t, p) {
-				starts[TopicPartition{Topic: t.Name, Partition: int32(p)}] = AtStart
+				starts[clusterinfo.TopicPartition{Topic: t.Name, Partition: int32(p)}] = clusterinfo.AtStart
 			}
 		}
 	}
@@ -65,7 +67,7 @@ func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 	for _, t := range m.Topics {
 		list := make([]PartitionEnds, len(t.Partitions))
 		for p := range list {
-			at := TopicPartition{Topic: t.Name, Partition: int32(p)}
+			at := clusterinfo.TopicPartition{Topic: t.Name, Partition: int32(p)}
 			was := prev.Get(t.Name, int32(p))
 			if prev != nil && isNew(prev.meta, t, p) {
 				was = PartitionEnds{Start: -1, End: -1}
@@ -85,7 +87,7 @@ func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 }
 
 // nextEnds returns a partition's offsets and rate, updated from the ListOffsets results.
-func nextEnds(was PartitionEnds, first, last map[TopicPartition]ListedOffset, at TopicPartition, elapsed time.Duration) PartitionEnds {
+func nextEnds(was PartitionEnds, first, last map[clusterinfo.TopicPartition]clusterinfo.ListedOffset, at clusterinfo.TopicPartition, elapsed time.Duration) PartitionEnds {
 	now := was
 	if s, ok := first[at]; ok && s.Err == nil {
 		now.Start = s.Offset

@@ -5,12 +5,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // onMetadata records the differences between two metadata responses as events.
-func (k *Cluster) onMetadata(was, now *Metadata) {
+func (k *Cluster) onMetadata(was, now *clusterinfo.Metadata) {
 	k.Changes.Add(1)
 	if k.Collector != nil {
 		return
@@ -42,7 +43,7 @@ func (k *Cluster) onMetadata(was, now *Metadata) {
 	k.Store.AddBatch(b)
 }
 
-func addBrokerEvents(batch *history.Batch, was, now *Metadata) {
+func addBrokerEvents(batch *history.Batch, was, now *clusterinfo.Metadata) {
 	for _, b := range now.Brokers {
 		before, known := was.Broker(b.ID)
 		event := func(status history.Level, text string) history.Event {
@@ -73,7 +74,7 @@ type controllerWatch struct {
 // minControllerOutage is how long there must be no active controller before an event is recorded. An election is shorter.
 const minControllerOutage = 4 * time.Second
 
-func (w *controllerWatch) addEvents(b *history.Batch, m *Metadata) {
+func (w *controllerWatch) addEvents(b *history.Batch, m *clusterinfo.Metadata) {
 	switch {
 	case m.Controller >= 0:
 		if w.known && (w.outage || m.Controller != w.last) {
@@ -89,7 +90,7 @@ func (w *controllerWatch) addEvents(b *history.Batch, m *Metadata) {
 	}
 }
 
-func addPartitionEvents(b *history.Batch, was, now *Topic) {
+func addPartitionEvents(b *history.Batch, was, now *clusterinfo.Topic) {
 	if len(now.Partitions) > len(was.Partitions) {
 		b.AddEffect(history.Effect{Change: history.PartitionsAdded, Topic: now.Name,
 			Sentence: fmt.Sprintf("Topic %s was expanded from %d to %d partitions.", now.Name, len(was.Partitions), len(now.Partitions))})

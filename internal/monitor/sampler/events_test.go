@@ -7,21 +7,22 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 )
 
 // twoBrokers returns the metadata of a cluster with brokers 1 and 2, whose topic t has n equal partitions.
-func twoBrokers(second int64, secondOnline bool, n int, leader int32, isr ...int32) *Metadata {
-	m := &Metadata{
-		At: time.Unix(1000+second, 0), Controller: 1, Topics: map[string]*Topic{},
-		Brokers: []Broker{{ID: 1, Online: true}, {ID: 2, Online: secondOnline}},
+func twoBrokers(second int64, secondOnline bool, n int, leader int32, isr ...int32) *clusterinfo.Metadata {
+	m := &clusterinfo.Metadata{
+		At: time.Unix(1000+second, 0), Controller: 1, Topics: map[string]*clusterinfo.Topic{},
+		Brokers: []clusterinfo.Broker{{ID: 1, Online: true}, {ID: 2, Online: secondOnline}},
 	}
-	addTopic(m, &Topic{Name: "t", Partitions: slices.Repeat([]Partition{{Leader: leader, ISR: isr, Replicas: []int32{2, 1}}}, n)})
+	addTopic(m, &clusterinfo.Topic{Name: "t", Partitions: slices.Repeat([]clusterinfo.Partition{{Leader: leader, ISR: isr, Replicas: []int32{2, 1}}}, n)})
 	return m
 }
 
 // checkEvents replays metadata responses and compares the resulting events, newest first.
-func checkEvents(t *testing.T, responses []*Metadata, want ...string) []history.Event {
+func checkEvents(t *testing.T, responses []*clusterinfo.Metadata, want ...string) []history.Event {
 	t.Helper()
 	k := &Cluster{Store: history.New(), Options: Options{Unrestricted: true}}
 	for i, m := range responses[1:] {
@@ -39,7 +40,7 @@ func checkEvents(t *testing.T, responses []*Metadata, want ...string) []history.
 }
 
 func TestBrokerFailureAndRecoveryAreTwoEvents(t *testing.T) {
-	events := checkEvents(t, []*Metadata{
+	events := checkEvents(t, []*clusterinfo.Metadata{
 		twoBrokers(0, true, 60, 2, 2, 1), twoBrokers(1, false, 60, 1, 2, 1), twoBrokers(11, false, 60, 1, 1),
 		twoBrokers(20, true, 60, 1, 1), twoBrokers(22, true, 60, 1, 1, 2), twoBrokers(320, true, 60, 2, 1, 2),
 	}, "Broker 2 is back online: 60 partitions changed leader, 60 replicas joined the ISR.",
@@ -51,7 +52,7 @@ func TestBrokerFailureAndRecoveryAreTwoEvents(t *testing.T) {
 
 // In a controlled shutdown, a broker hands over its partitions before it goes offline.
 func TestControlledShutdownIsOneEvent(t *testing.T) {
-	checkEvents(t, []*Metadata{
+	checkEvents(t, []*clusterinfo.Metadata{
 		twoBrokers(0, true, 3, 2, 2, 1), twoBrokers(1, true, 3, 1, 2, 1), twoBrokers(2, true, 3, 1, 1), twoBrokers(3, false, 3, 1, 1),
 	}, "Broker 2 went offline: 3 partitions changed leader, 3 replicas left the ISR.")
 }
@@ -59,14 +60,14 @@ func TestControlledShutdownIsOneEvent(t *testing.T) {
 func TestSimilarChangesAreOneEvent(t *testing.T) {
 	more := twoBrokers(200, true, 1, 1, 1, 2)
 	for i := range 3 {
-		addTopic(more, &Topic{Name: fmt.Sprint("u", i), Partitions: []Partition{{Leader: 1}}})
+		addTopic(more, &clusterinfo.Topic{Name: fmt.Sprint("u", i), Partitions: []clusterinfo.Partition{{Leader: 1}}})
 	}
-	checkEvents(t, []*Metadata{twoBrokers(0, true, 1, 2, 1, 2), twoBrokers(1, true, 1, 1, 1, 2), more, twoBrokers(201, true, 2, 1, 1, 2)},
+	checkEvents(t, []*clusterinfo.Metadata{twoBrokers(0, true, 1, 2, 1, 2), twoBrokers(1, true, 1, 1, 1, 2), more, twoBrokers(201, true, 2, 1, 1, 2)},
 		"3 topics were deleted.", "Topic t was expanded from 1 to 2 partitions.", "3 topics were created.", "t-0: leader changed from 2 to 1.")
 }
 
 func TestControllerOutage(t *testing.T) {
-	var responses []*Metadata
+	var responses []*clusterinfo.Metadata
 	for i, controller := range []int32{1, 1, -1, 1, -1, -1, -1, 1} {
 		responses = append(responses, twoBrokers(int64(5*i), true, 1, 1, 1, 2))
 		responses[i].Controller = controller

@@ -8,21 +8,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 )
-
-// PartitionMemory returns the per-partition limit, in bytes, on the decoded records that a reader of the topic may
-// hold.
-func (t *Topic) PartitionMemory() int {
-	const total, minimum, limit = 32 << 20, 16 << 10, 4 << 20
-	return min(max(total/max(1, len(t.Partitions)), minimum), limit)
-}
 
 // readPatience is how long a read waits for a leader or the object store, which lets a page name the cause within ten seconds.
 const readPatience = 7 * time.Second
 
 // Reader returns a reader of a topic that stays within the console's memory budget. maxBytes applies to each partition.
-func (k *Cluster) Reader(t *Topic, maxBytes int32) *rangeread.Reader {
+func (k *Cluster) Reader(t *clusterinfo.Topic, maxBytes int32) *rangeread.Reader {
 	memory := int64(t.PartitionMemory())
 	return &rangeread.Reader{
 		Topic: &topicLeaders{k, t}, Name: t.Name, ID: t.ID,
@@ -36,7 +30,7 @@ func (k *Cluster) Reader(t *Topic, maxBytes int32) *rangeread.Reader {
 // topicLeaders locates partitions with the cluster's polled metadata.
 type topicLeaders struct {
 	k     *Cluster
-	topic *Topic
+	topic *clusterinfo.Topic
 }
 
 // Leader implements rangeread.Topic.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/health"
 )
 
@@ -30,7 +31,7 @@ func (s Staleness) With(other Staleness) Staleness {
 type Freshness struct {
 	k      *Cluster
 	now    time.Time
-	meta   *Metadata
+	meta   *clusterinfo.Metadata
 	ends   *Ends
 	endsAt time.Time
 	silent map[int32]time.Time // brokers that do not respond, and since when
@@ -65,7 +66,7 @@ func (f *Freshness) broker(id int32) Staleness {
 // Interrupted reports whether a broker that the metadata lists as online does not respond. Requests for
 // cluster-wide samples then fail or time out.
 func (f *Freshness) Interrupted() bool {
-	return f.meta != nil && slices.ContainsFunc(f.meta.Brokers, func(b Broker) bool { return b.Online && f.broker(b.ID).Stale })
+	return f.meta != nil && slices.ContainsFunc(f.meta.Brokers, func(b clusterinfo.Broker) bool { return b.Online && f.broker(b.ID).Stale })
 }
 
 // Metadata returns the staleness of the leaders, ISRs and broker registrations. Without an active
@@ -79,7 +80,7 @@ func (f *Freshness) Metadata(r health.Report) Staleness {
 }
 
 // Partition returns the staleness of a partition's offsets and rate.
-func (f *Freshness) Partition(t *Topic, number int32) Staleness {
+func (f *Freshness) Partition(t *clusterinfo.Topic, number int32) Staleness {
 	s := f.age(f.endsAt)
 	if ends := f.ends.Get(t.Name, number); ends.Err != nil {
 		return s.With(Staleness{true, ends.At})
@@ -91,7 +92,7 @@ func (f *Freshness) Partition(t *Topic, number int32) Staleness {
 }
 
 // Topic returns the staleness of the offsets and rates of all partitions of a topic.
-func (f *Freshness) Topic(t *Topic) Staleness {
+func (f *Freshness) Topic(t *clusterinfo.Topic) Staleness {
 	if f.uniform() {
 		return f.age(f.endsAt)
 	}
@@ -118,11 +119,11 @@ func (f *Freshness) UserTopics() Staleness {
 
 // uniform reports whether all partitions have the same staleness, so that none has to be examined.
 func (f *Freshness) uniform() bool {
-	return f.meta == nil || len(f.meta.degraded) == 0 && len(f.silent) == 0 && (f.ends == nil || !f.ends.failed)
+	return f.meta == nil || len(f.meta.Degraded) == 0 && len(f.silent) == 0 && (f.ends == nil || !f.ends.failed)
 }
 
 // End returns the staleness of a partition's offsets and rate, or the zero value if it does not exist.
-func (f *Freshness) End(p TopicPartition) Staleness {
+func (f *Freshness) End(p clusterinfo.TopicPartition) Staleness {
 	if f.meta != nil {
 		if t := f.meta.Topics[p.Topic]; t != nil && p.Partition >= 0 && int(p.Partition) < len(t.Partitions) {
 			return f.Partition(t, p.Partition)

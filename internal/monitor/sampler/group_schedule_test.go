@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 )
 
 // manyGroups is a broker with 2,000 groups, of which every fourth has members, and a Cluster that is polled by hand.
@@ -115,7 +117,7 @@ func TestViewedGroupIsCurrentAndOthersAreMarkedStale(t *testing.T) {
 		t.Error("exactly the group that was skipped must be stale")
 	}
 	s := f.CurrentGroups(t.Context(), g, name, name, "unknown").Get(name)
-	at := TopicPartition{Topic: "t", Partition: 0}
+	at := clusterinfo.TopicPartition{Topic: "t", Partition: 0}
 	if s.Commits[at].Offset != 2 || f.Freshness().Commits(s).Stale || g.Get(name).Commits[at].Offset != 1 {
 		t.Errorf("the current offset is %d, and the one in the snapshot %d", s.Commits[at].Offset, g.Get(name).Commits[at].Offset)
 	}

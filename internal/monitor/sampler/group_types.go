@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 )
 
 // addShareMembers fills in the members of share groups (KIP-932). Several members may be assigned the same partition.
@@ -47,7 +49,7 @@ func (k *Cluster) addShareOffsets(ctx context.Context, g, prev *Groups, names []
 			continue
 		}
 		fetched = append(fetched, name)
-		s.Commits, s.At = map[TopicPartition]Commit{}, now
+		s.Commits, s.At = map[clusterinfo.TopicPartition]Commit{}, now
 		d.Offsets.Each(func(o kadm.ShareOffset) {
 			if o.Err != nil || o.StartOffset < 0 {
 				return
@@ -56,7 +58,7 @@ func (k *Cluster) addShareOffsets(ctx context.Context, g, prev *Groups, names []
 			if o.Lag >= 0 {
 				commit.ShareLag = &o.Lag
 			}
-			s.Commits[TopicPartition{Topic: o.Topic, Partition: o.Partition}] = commit
+			s.Commits[clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = commit
 		})
 	}
 	k.addQueues(ctx, g, fetched)
@@ -68,20 +70,20 @@ func (k *Cluster) addShareOffsets(ctx context.Context, g, prev *Groups, names []
 	}
 }
 
-func sortedPartitions(set kadm.TopicsSet) []TopicPartition {
-	var all []TopicPartition
+func sortedPartitions(set kadm.TopicsSet) []clusterinfo.TopicPartition {
+	var all []clusterinfo.TopicPartition
 	for topic, partitions := range set {
 		for p := range partitions {
-			all = append(all, TopicPartition{Topic: topic, Partition: p})
+			all = append(all, clusterinfo.TopicPartition{Topic: topic, Partition: p})
 		}
 	}
-	slices.SortFunc(all, ComparePartitions)
+	slices.SortFunc(all, clusterinfo.ComparePartitions)
 	return all
 }
 
 // Waiting is a partition in a member's target assignment that another member must revoke first.
 type Waiting struct {
-	TopicPartition
+	clusterinfo.TopicPartition
 	Holder string // ID of the current owner, or "" if the partition has been revoked
 }
 
@@ -103,3 +105,9 @@ func (s *Group) WaitsFor(m Member) []Waiting {
 	}
 	return all
 }
+
+// Group types that have their own command-line tools and admin APIs.
+const (
+	KindShare   = "share"
+	KindStreams = "streams"
+)

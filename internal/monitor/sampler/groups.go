@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/failure"
 )
 
@@ -40,7 +41,7 @@ type Group struct {
 	Coordinator  int32
 	Members      []Member
 	Topology     *Topology // nil unless this is a streams group that has been described
-	Commits      map[TopicPartition]Commit
+	Commits      map[clusterinfo.TopicPartition]Commit
 	At           time.Time // when Members and Commits were requested
 	Progress     GroupProgress
 	err          error
@@ -59,11 +60,11 @@ func (s *Group) unavailable() bool { return s.err != nil && !failure.Denied(s.er
 // Member is a member of a group with its assigned partitions.
 type Member struct {
 	ID, Instance, ClientID, Host, Rack string
-	Assigned                           []TopicPartition
-	Target                             []TopicPartition // target assignment (consumer and streams groups only)
-	Subscribed                         []string         // topic names, followed by the subscription pattern, if any
-	Epoch                              *int32           // nil in classic groups
-	Streams                            *StreamsMember   // nil unless the group is a streams group
+	Assigned                           []clusterinfo.TopicPartition
+	Target                             []clusterinfo.TopicPartition // target assignment (consumer and streams groups only)
+	Subscribed                         []string                     // topic names, followed by the subscription pattern, if any
+	Epoch                              *int32                       // nil in classic groups
+	Streams                            *StreamsMember               // nil unless the group is a streams group
 }
 
 // Commit is a committed offset and the rate at which it advances.
@@ -76,13 +77,6 @@ type Commit struct {
 	// Queue is the status of a share partition, or nil if its leader has not reported one.
 	Queue *adminapi.QueueStatus
 }
-
-// RedriveGroupPrefix is the prefix of the groups in which the console tracks redriven dead letters. No consumer joins
-// these groups, so Groups omits them.
-const RedriveGroupPrefix = "sent-back."
-
-// RedriveProtocolType is the protocol type with which a redrive joins such a group to lock it.
-const RedriveProtocolType = "brolga-redrive"
 
 // fetchGroups lists all groups and describes those that are due.
 func (k *Cluster) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error) {
@@ -149,7 +143,7 @@ const (
 
 // assignmentFilter selects the assigned partitions of one group that are kept.
 type assignmentFilter struct {
-	meta    *Metadata // may be nil
+	meta    *clusterinfo.Metadata // may be nil
 	unknown int
 }
 
@@ -166,7 +160,7 @@ func (f *assignmentFilter) keeps(topic string, partition int32) bool {
 	return f.unknown <= maxUnknownPartitions
 }
 
-func (s *Group) setClassic(meta *Metadata, d kadm.DescribedGroup, ok bool, err error) {
+func (s *Group) setClassic(meta *clusterinfo.Metadata, d kadm.DescribedGroup, ok bool, err error) {
 	if !ok || d.Err != nil {
 		s.err = errors.Join(err, d.Err)
 		return
@@ -183,12 +177,12 @@ func (s *Group) setClassic(meta *Metadata, d kadm.DescribedGroup, ok bool, err e
 			for _, t := range a.Topics {
 				for _, p := range t.Partitions {
 					if filter.keeps(t.Topic, p) {
-						member.Assigned = append(member.Assigned, TopicPartition{Topic: t.Topic, Partition: p})
+						member.Assigned = append(member.Assigned, clusterinfo.TopicPartition{Topic: t.Topic, Partition: p})
 					}
 				}
 			}
 		}
-		slices.SortFunc(member.Assigned, ComparePartitions)
+		slices.SortFunc(member.Assigned, clusterinfo.ComparePartitions)
 		member.Assigned = slices.Clone(slices.Compact(member.Assigned))
 		s.Members = append(s.Members, member)
 	}
@@ -245,12 +239,12 @@ func (k *Cluster) addCommits(ctx context.Context, g, prev *Groups, names []strin
 			continue
 		}
 		was := prev.Get(name)
-		s.Commits, s.At = map[TopicPartition]Commit{}, now
+		s.Commits, s.At = map[clusterinfo.TopicPartition]Commit{}, now
 		r.Fetched.Each(func(o kadm.OffsetResponse) {
 			if o.Err != nil || o.At < 0 {
 				return
 			}
-			at := TopicPartition{Topic: o.Topic, Partition: o.Partition}
+			at := clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}
 			s.Commits[at] = Commit{Offset: o.At, Metadata: o.Metadata}.withRate(was, at, now)
 		})
 	}
@@ -268,7 +262,7 @@ func (s *Group) setError(err error) {
 }
 
 // withRate returns the commit with the rate at which it has advanced since the group's previous state, which may be nil.
-func (c Commit) withRate(was *Group, at TopicPartition, now time.Time) Commit {
+func (c Commit) withRate(was *Group, at clusterinfo.TopicPartition, now time.Time) Commit {
 	if was == nil {
 		return c
 	}
@@ -296,7 +290,7 @@ func (g *Groups) Readers(topic string) int {
 	}
 	for _, s := range g.Groups {
 		for _, m := range s.Members {
-			if slices.ContainsFunc(m.Assigned, func(p TopicPartition) bool { return p.Topic == topic }) {
+			if slices.ContainsFunc(m.Assigned, func(p clusterinfo.TopicPartition) bool { return p.Topic == topic }) {
 				n++
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 )
 
@@ -37,7 +38,7 @@ func newGroupFixture(t *testing.T) *groupFixture {
 		}
 		return 0
 	}
-	var self atomic.Pointer[Broker]
+	var self atomic.Pointer[clusterinfo.Broker]
 	broker.Control(func(req kmsg.Request) (kmsg.Response, error, bool) {
 		broker.KeepControl()
 		switch resp := req.ResponseKind().(type) {
@@ -87,7 +88,7 @@ func (f *groupFixture) setB(listed bool, err *kerr.Error) {
 
 func (f *groupFixture) setOffsetsLeader(id int32) {
 	m := *f.Meta.Newest.Load()
-	m.Topics = map[string]*Topic{"__consumer_offsets": {Partitions: []Partition{{Leader: id}}}}
+	m.Topics = map[string]*clusterinfo.Topic{"__consumer_offsets": {Partitions: []clusterinfo.Partition{{Leader: id}}}}
 	f.Meta.Newest.Store(&m)
 }
 
@@ -190,11 +191,11 @@ func TestHistoryOfAnUnavailableGroupRequiresPermission(t *testing.T) {
 
 // With a backoff, the start offset stays at a waiting record while the members complete the ones after it.
 func TestShareProgressCountsRecordsAfterTheStartOffset(t *testing.T) {
-	at, now := TopicPartition{Topic: "jobs"}, time.Now()
+	at, now := clusterinfo.TopicPartition{Topic: "jobs"}, time.Now()
 	commit := func(end int64) Commit {
 		return Commit{Offset: 7, ShareLag: new(int64(1)), Queue: &adminapi.QueueStatus{Paced: true, DueEnd: end, Retrying: 1}}
 	}
-	was := &Group{At: now.Add(-time.Second), Commits: map[TopicPartition]Commit{at: commit(1000)}}
+	was := &Group{At: now.Add(-time.Second), Commits: map[clusterinfo.TopicPartition]Commit{at: commit(1000)}}
 	c := commit(2000).withRate(was, at, now)
 	if lag, _ := c.Lag(PartitionEnds{End: 2000}); lag != 1 || c.Out <= 0 {
 		t.Errorf("lag %d at %v records per second", lag, c.Out)

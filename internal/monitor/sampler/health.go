@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/connectors"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/sched"
@@ -183,7 +184,7 @@ func (k *Cluster) ObserveBrokers() health.Observations {
 	return k.observeBrokers(k.Probes.Newest.Load(), k.Meta.Newest.Load())
 }
 
-func (k *Cluster) observeBrokers(p *Probe, m *Metadata) health.Observations {
+func (k *Cluster) observeBrokers(p *Probe, m *clusterinfo.Metadata) health.Observations {
 	o := health.Observations{Now: k.Now()}
 	o.Brokers.MaxAge = maxProbeAge
 	if p != nil {
@@ -238,7 +239,7 @@ func (k *Cluster) observeClients(o *health.Observations, maxAge time.Duration) {
 	}
 }
 
-func (p *Probe) observeAll(m *Metadata) []health.Broker {
+func (p *Probe) observeAll(m *clusterinfo.Metadata) []health.Broker {
 	var all []health.Broker
 	for _, b := range p.brokers(m) {
 		all = append(all, p.observe(b))
@@ -247,7 +248,7 @@ func (p *Probe) observeAll(m *Metadata) []health.Broker {
 }
 
 // BrokerState returns the state of a broker. Without a current probe, it is based on the metadata alone.
-func (k *Cluster) BrokerState(b Broker) health.BrokerState {
+func (k *Cluster) BrokerState(b clusterinfo.Broker) health.BrokerState {
 	p := k.Probes.Newest.Load()
 	if p == nil || k.Now().Sub(p.At) > maxProbeAge {
 		p = &Probe{}
@@ -273,7 +274,7 @@ func (k *Cluster) RespondingBootstrap() string {
 }
 
 // OnlineBrokers returns the number of brokers whose BrokerState is online.
-func (k *Cluster) OnlineBrokers(m *Metadata) int {
+func (k *Cluster) OnlineBrokers(m *clusterinfo.Metadata) int {
 	n := 0
 	for _, b := range m.Brokers {
 		if k.BrokerState(b) == health.StateOnline {
@@ -284,7 +285,7 @@ func (k *Cluster) OnlineBrokers(m *Metadata) int {
 }
 
 // ActiveController returns the node ID of the active controller, or -1 if there is none or it is unknown.
-func (k *Cluster) ActiveController(m *Metadata) int32 {
+func (k *Cluster) ActiveController(m *clusterinfo.Metadata) int32 {
 	if p := k.Probes.Newest.Load(); p != nil && k.Now().Sub(p.At) <= maxProbeAge {
 		return p.quorum().Value.Leader
 	}
@@ -292,7 +293,7 @@ func (k *Cluster) ActiveController(m *Metadata) int32 {
 }
 
 // countLeaders sets the number of leaderships of the brokers that do not respond.
-func countLeaders(brokers []health.Broker, m *Metadata) {
+func countLeaders(brokers []health.Broker, m *clusterinfo.Metadata) {
 	for i, b := range brokers {
 		if b.Failure == nil || b.Fenced || m == nil {
 			continue
@@ -376,9 +377,9 @@ func (k *Cluster) certificates(p *Probe) health.Sample[[]health.Certificate] {
 	return s
 }
 
-func underReplicatedTopics(m *Metadata) []string {
+func underReplicatedTopics(m *clusterinfo.Metadata) []string {
 	var names []string
-	for _, name := range m.degraded {
+	for _, name := range m.Degraded {
 		if m.Topics[name].UnderReplicated > 0 && len(names) < maxMinISRTopics {
 			names = append(names, name)
 		}
@@ -386,10 +387,10 @@ func underReplicatedTopics(m *Metadata) []string {
 	return names
 }
 
-func (k *Cluster) partitionStates(ctx context.Context, m *Metadata) health.Partitions {
+func (k *Cluster) partitionStates(ctx context.Context, m *clusterinfo.Metadata) health.Partitions {
 	states := health.Partitions{Total: m.Partitions - m.InternalPartitions}
 	configs := k.TopicConfigs.Get(ctx, k.Now(), underReplicatedTopics(m))
-	for _, name := range m.degraded {
+	for _, name := range m.Degraded {
 		for number, p := range m.Topics[name].Partitions {
 			if p.Leader < 0 || len(p.ISR) < len(p.Replicas) {
 				states.Degraded = append(states.Degraded, health.Partition{

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 // coordinatorCheckTimeout limits checkCoordinators, so that an unresponsive broker leaves time to describe the other groups.
@@ -83,7 +84,7 @@ func (k *Cluster) addListedGroups(ctx context.Context, g, prev *Groups) (respond
 		}
 		responded = append(responded, shard.Meta.NodeID)
 		for _, l := range shard.Resp.(*kmsg.ListGroupsResponse).Groups {
-			redrive := strings.HasPrefix(l.Group, RedriveGroupPrefix) && (l.ProtocolType == "" || l.ProtocolType == RedriveProtocolType)
+			redrive := strings.HasPrefix(l.Group, records.RedriveGroupPrefix) && (l.ProtocolType == "" || l.ProtocolType == records.RedriveProtocolType)
 			if redrive && !slices.Contains(g.requested, l.Group) {
 				continue
 			}

@@ -9,26 +9,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/failure"
 )
 
-// Special timestamps in a ListOffsets request.
-const (
-	AtEnd   int64 = -1
-	AtStart int64 = -2
-)
-
-// ListedOffset is the ListOffsets result for one partition.
-type ListedOffset struct {
-	Offset    int64
-	timestamp int64
-	Err       error
-}
-
 // ListOffsets requests, for each partition, the first offset at or after a timestamp. The result has an entry for every
 // requested partition, with Err set if the lookup failed.
-func (k *Cluster) ListOffsets(ctx context.Context, isolation int8, want map[TopicPartition]int64) map[TopicPartition]ListedOffset {
-	found := make(map[TopicPartition]ListedOffset, len(want))
+func (k *Cluster) ListOffsets(ctx context.Context, isolation int8, want map[clusterinfo.TopicPartition]int64) map[clusterinfo.TopicPartition]clusterinfo.ListedOffset {
+	found := make(map[clusterinfo.TopicPartition]clusterinfo.ListedOffset, len(want))
 	remaining, client := want, k.Client
 	for _, timestamp := range want {
 		if timestamp >= 0 {
@@ -46,7 +34,7 @@ func (k *Cluster) ListOffsets(ctx context.Context, isolation int8, want map[Topi
 	}
 	for p := range want {
 		if _, ok := found[p]; !ok {
-			found[p] = ListedOffset{Offset: -1, timestamp: -1, Err: kerr.UnknownTopicOrPartition}
+			found[p] = clusterinfo.ListedOffset{Offset: -1, Timestamp: -1, Err: kerr.UnknownTopicOrPartition}
 		}
 	}
 	return found
@@ -66,9 +54,9 @@ const maxRoutedPartitions = 500
 // listOffsetsAtLeaders sends requests to the leaders in m and adds the results to found. It returns the part of want for
 // which m is out of date.
 func (k *Cluster) listOffsetsAtLeaders(
-	ctx context.Context, m *Metadata, isolation int8, want map[TopicPartition]int64, found map[TopicPartition]ListedOffset,
-) map[TopicPartition]int64 {
-	byLeader, remaining := map[int32]map[TopicPartition]int64{}, map[TopicPartition]int64{}
+	ctx context.Context, m *clusterinfo.Metadata, isolation int8, want map[clusterinfo.TopicPartition]int64, found map[clusterinfo.TopicPartition]clusterinfo.ListedOffset,
+) map[clusterinfo.TopicPartition]int64 {
+	byLeader, remaining := map[int32]map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]int64{}
 	for p, timestamp := range want {
 		t := m.Topics[p.Topic]
 		if t == nil || p.Partition < 0 || int(p.Partition) >= len(t.Partitions) || t.Partitions[p.Partition].Leader < 0 {
@@ -77,7 +65,7 @@ func (k *Cluster) listOffsetsAtLeaders(
 		}
 		leader := t.Partitions[p.Partition].Leader
 		if byLeader[leader] == nil {
-			byLeader[leader] = make(map[TopicPartition]int64, len(want)/max(1, m.Online()))
+			byLeader[leader] = make(map[clusterinfo.TopicPartition]int64, len(want)/max(1, m.Online()))
 		}
 		byLeader[leader][p] = timestamp
 	}
@@ -100,7 +88,7 @@ func (k *Cluster) listOffsetsAtLeaders(
 	return remaining
 }
 
-func newListOffsetsRequest(isolation int8, want map[TopicPartition]int64) *kmsg.ListOffsetsRequest {
+func newListOffsetsRequest(isolation int8, want map[clusterinfo.TopicPartition]int64) *kmsg.ListOffsetsRequest {
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.IsolationLevel = isolation
 	req.TimeoutMillis = int32(readPatience.Milliseconds())
@@ -119,43 +107,40 @@ func newListOffsetsRequest(isolation int8, want map[TopicPartition]int64) *kmsg.
 	return req
 }
 
-func addListedOffsets(found map[TopicPartition]ListedOffset, shard kgo.ResponseShard) {
+func addListedOffsets(found map[clusterinfo.TopicPartition]clusterinfo.ListedOffset, shard kgo.ResponseShard) {
 	if shard.Err != nil {
 		for _, t := range shard.Req.(*kmsg.ListOffsetsRequest).Topics {
 			for _, p := range t.Partitions {
-				found[TopicPartition{Topic: t.Topic, Partition: p.Partition}] = ListedOffset{Offset: -1, timestamp: -1, Err: shard.Err}
+				found[clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = clusterinfo.ListedOffset{Offset: -1, Timestamp: -1, Err: shard.Err}
 			}
 		}
 		return
 	}
 	for _, t := range shard.Resp.(*kmsg.ListOffsetsResponse).Topics {
 		for _, p := range t.Partitions {
-			found[TopicPartition{Topic: t.Topic, Partition: p.Partition}] = ListedOffset{Offset: p.Offset, timestamp: p.Timestamp, Err: kerr.ErrorForCode(p.ErrorCode)}
+			found[clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = clusterinfo.ListedOffset{Offset: p.Offset, Timestamp: p.Timestamp, Err: kerr.ErrorForCode(p.ErrorCode)}
 		}
 	}
 }
 
-// Bounds holds the start offset and the end offset (exclusive) of a partition.
-type Bounds struct{ Start, End int64 }
-
 // TopicBounds requests the bounds of the given partitions. With read_committed, the end is the last stable offset.
-func (k *Cluster) TopicBounds(ctx context.Context, topic string, partitions []int32, isolation int8) (map[int32]Bounds, error) {
-	starts, ends := map[TopicPartition]int64{}, map[TopicPartition]int64{}
+func (k *Cluster) TopicBounds(ctx context.Context, topic string, partitions []int32, isolation int8) (map[int32]clusterinfo.Bounds, error) {
+	starts, ends := map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]int64{}
 	for _, p := range partitions {
-		starts[TopicPartition{Topic: topic, Partition: p}], ends[TopicPartition{Topic: topic, Partition: p}] = AtStart, AtEnd
+		starts[clusterinfo.TopicPartition{Topic: topic, Partition: p}], ends[clusterinfo.TopicPartition{Topic: topic, Partition: p}] = clusterinfo.AtStart, clusterinfo.AtEnd
 	}
 	first := k.ListOffsets(ctx, isolation, starts)
 	last := k.ListOffsets(ctx, isolation, ends)
-	all := map[int32]Bounds{}
+	all := map[int32]clusterinfo.Bounds{}
 	for _, p := range partitions {
-		s, e := first[TopicPartition{Topic: topic, Partition: p}], last[TopicPartition{Topic: topic, Partition: p}]
+		s, e := first[clusterinfo.TopicPartition{Topic: topic, Partition: p}], last[clusterinfo.TopicPartition{Topic: topic, Partition: p}]
 		if s.Err != nil {
 			return nil, failure.OfPartition(topic, p, s.Err)
 		}
 		if e.Err != nil {
 			return nil, failure.OfPartition(topic, p, e.Err)
 		}
-		all[p] = Bounds{Start: s.Offset, End: e.Offset}
+		all[p] = clusterinfo.Bounds{Start: s.Offset, End: e.Offset}
 	}
 	return all, nil
 }

@@ -7,6 +7,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/clusterinfo"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 // A large request goes to the leaders in the cached metadata, and is retried for partitions whose leader has changed.
@@ -22,7 +25,7 @@ func TestListOffsetsOfManyPartitions(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer k.Close()
-	producer, release, err := k.Producers.Acquire(ProducerOptions{})
+	producer, release, err := k.Producers.Acquire(records.ProducerOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,9 +41,9 @@ func TestListOffsetsOfManyPartitions(t *testing.T) {
 	if err := fake.MoveTopicPartition("t", 7, (m.Topics["t"].Partitions[7].Leader+1)%3); err != nil {
 		t.Fatal(err)
 	}
-	want := map[TopicPartition]int64{{"missing", 0}: AtEnd}
+	want := map[clusterinfo.TopicPartition]int64{{"missing", 0}: clusterinfo.AtEnd}
 	for p := range int32(partitions) {
-		want[TopicPartition{Topic: "t", Partition: p}] = AtEnd
+		want[clusterinfo.TopicPartition{Topic: "t", Partition: p}] = clusterinfo.AtEnd
 	}
 	found, sum := k.ListOffsets(t.Context(), 0, want), int64(0)
 	for p := range want {

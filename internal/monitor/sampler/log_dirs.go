@@ -5,18 +5,19 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 )
 
 // LogDirs is an immutable snapshot of the log directories of all brokers.
 type LogDirs struct {
 	at      time.Time
 	Brokers map[int32]BrokerDirs
-	Sizes   map[TopicPartition]map[int32]ReplicaSize // by broker
+	Sizes   map[clusterinfo.TopicPartition]map[int32]ReplicaSize // by broker
 }
 
 // BrokerDirs holds the log directories of a broker, or the error that the request returned.
@@ -36,7 +37,7 @@ type LogDir struct {
 // ReplicaLog describes the log of a replica. Future is true while the replica is being moved to this directory
 // (KIP-113).
 type ReplicaLog struct {
-	TopicPartition
+	clusterinfo.TopicPartition
 	Bytes, Lag int64
 	Future     bool
 }
@@ -61,7 +62,7 @@ func (k *Cluster) fetchLogDirs(ctx context.Context, prev *LogDirs) (*LogDirs, er
 	}
 	req := kmsg.NewPtrDescribeLogDirsRequest()
 	d := &LogDirs{
-		at: k.Now(), Brokers: map[int32]BrokerDirs{}, Sizes: map[TopicPartition]map[int32]ReplicaSize{},
+		at: k.Now(), Brokers: map[int32]BrokerDirs{}, Sizes: map[clusterinfo.TopicPartition]map[int32]ReplicaSize{},
 	}
 	var failed error
 	for _, shard := range k.Client.RequestSharded(ctx, req) {
@@ -86,7 +87,7 @@ func (d *LogDirs) addBroker(broker int32, resp *kmsg.DescribeLogDirsResponse) []
 		dir := LogDir{Path: r.Dir, Err: kerr.ErrorForCode(r.ErrorCode), Free: r.UsableBytes, Total: r.TotalBytes}
 		for _, t := range r.Topics {
 			for _, p := range t.Partitions {
-				l := ReplicaLog{TopicPartition{Topic: t.Topic, Partition: p.Partition}, p.Size, p.OffsetLag, p.IsFuture}
+				l := ReplicaLog{clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}, p.Size, p.OffsetLag, p.IsFuture}
 				dir.Logs = append(dir.Logs, l)
 				if l.Future {
 					continue
@@ -101,7 +102,7 @@ func (d *LogDirs) addBroker(broker int32, resp *kmsg.DescribeLogDirsResponse) []
 			if a.Bytes != b.Bytes {
 				return cmp.Compare(b.Bytes, a.Bytes)
 			}
-			return ComparePartitions(a.TopicPartition, b.TopicPartition)
+			return clusterinfo.ComparePartitions(a.TopicPartition, b.TopicPartition)
 		})
 		dirs = append(dirs, dir)
 	}
@@ -117,7 +118,7 @@ func largest(sizes map[int32]ReplicaSize) int64 {
 }
 
 // Largest returns the size in bytes of a partition's largest replica, or -1 if it is unknown.
-func (d *LogDirs) Largest(p TopicPartition) int64 {
+func (d *LogDirs) Largest(p clusterinfo.TopicPartition) int64 {
 	if d == nil {
 		return -1
 	}
@@ -125,7 +126,7 @@ func (d *LogDirs) Largest(p TopicPartition) int64 {
 }
 
 // Replica returns the size and lag of a replica, or -1 for both if they are unknown.
-func (d *LogDirs) Replica(p TopicPartition, broker int32) ReplicaSize {
+func (d *LogDirs) Replica(p clusterinfo.TopicPartition, broker int32) ReplicaSize {
 	if d != nil {
 		if s, ok := d.Sizes[p][broker]; ok {
 			return s
@@ -141,7 +142,7 @@ func (d *LogDirs) TopicBytes(topic string, partitions int) int64 {
 	}
 	sum, known := int64(0), false
 	for p := range partitions {
-		for _, s := range d.Sizes[TopicPartition{Topic: topic, Partition: int32(p)}] {
+		for _, s := range d.Sizes[clusterinfo.TopicPartition{Topic: topic, Partition: int32(p)}] {
 			sum += s.Bytes
 			known = true
 		}
@@ -168,12 +169,4 @@ func (d *LogDirs) BrokerBytes(id int32) int64 {
 		}
 	}
 	return sum
-}
-
-// ComparePartitions orders partitions by topic name, then by partition number.
-func ComparePartitions(a, b TopicPartition) int {
-	if c := strings.Compare(a.Topic, b.Topic); c != 0 {
-		return c
-	}
-	return int(a.Partition - b.Partition)
 }

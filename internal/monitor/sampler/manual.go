@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/records/budget"
 )
@@ -28,15 +29,17 @@ func OpenManual(o Options, now func() time.Time) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	k.Meta = &Poller[Metadata]{manual: true, timeout: k.Meta.timeout}
+	k.Meta = &Poller[clusterinfo.Metadata]{manual: true, timeout: k.Meta.timeout}
 	k.Ends = &Poller[Ends]{manual: true}
 	k.Groups = &Poller[Groups]{manual: true}
 	return k, nil
 }
 
 // LoadTopics requests the metadata of the named topics, or of all topics if there are no names. It never creates a topic.
-func (k *Cluster) LoadTopics(ctx context.Context, names ...string) (*Metadata, error) {
-	k.Meta.fetch = func(ctx context.Context, _ *Metadata) (*Metadata, error) { return k.fetchTopics(ctx, names...) }
+func (k *Cluster) LoadTopics(ctx context.Context, names ...string) (*clusterinfo.Metadata, error) {
+	k.Meta.fetch = func(ctx context.Context, _ *clusterinfo.Metadata) (*clusterinfo.Metadata, error) {
+		return k.fetchTopics(ctx, names...)
+	}
 	m, err := k.fetchTopics(ctx, names...)
 	if err == nil {
 		k.Meta.Newest.Store(m)
@@ -44,7 +47,7 @@ func (k *Cluster) LoadTopics(ctx context.Context, names ...string) (*Metadata, e
 	return m, err
 }
 
-func (k *Cluster) fetchTopics(ctx context.Context, names ...string) (*Metadata, error) {
+func (k *Cluster) fetchTopics(ctx context.Context, names ...string) (*clusterinfo.Metadata, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	for _, name := range names {
 		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})

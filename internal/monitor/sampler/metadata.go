@@ -3,69 +3,15 @@ package sampler
 import (
 	"context"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/wording"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 )
 
-// TopicPartition identifies a partition.
-type TopicPartition struct {
-	Topic     string
-	Partition int32
-}
-
-// Metadata is an immutable snapshot of a cluster's brokers and topics.
-type Metadata struct {
-	At                 time.Time
-	ClusterID          string
-	Controller         int32
-	Brokers            []Broker // sorted by ID, including offline brokers
-	Topics             map[string]*Topic
-	Names              []string // sorted
-	Internal           int
-	Partitions         int // including internal topics
-	InternalPartitions int
-
-	degraded []string // topics with offline or under-replicated partitions, sorted
-}
-
-// Broker describes a broker and its advertised address.
-type Broker struct {
-	ID     int32
-	Host   string
-	Port   int32
-	Rack   string
-	Online bool
-}
-
-// Topic describes a topic. UnderReplicated and Offline are partition counts.
-type Topic struct {
-	Name              string
-	ID                [16]byte
-	Internal          bool
-	Partitions        []Partition // indexed by partition
-	ReplicationFactor int         // the maximum over all partitions
-	UnderReplicated   int
-	Offline           int
-	Problem           error
-}
-
-// Partition describes a partition. Leader is -1 if it is offline.
-type Partition struct {
-	Leader   int32
-	Epoch    int32
-	Replicas []int32
-	ISR      []int32
-	Offline  []int32
-}
-
 // FetchMetadata requests the metadata of all topics from any broker.
-func (k *Cluster) FetchMetadata(ctx context.Context, prev *Metadata) (*Metadata, error) {
+func (k *Cluster) FetchMetadata(ctx context.Context, prev *clusterinfo.Metadata) (*clusterinfo.Metadata, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.AllowAutoTopicCreation = false
 	response, err := k.requestAny(ctx, req)
@@ -78,8 +24,8 @@ func (k *Cluster) FetchMetadata(ctx context.Context, prev *Metadata) (*Metadata,
 	return m, nil
 }
 
-func (k *Cluster) newMetadata(resp *kmsg.MetadataResponse, prev *Metadata) *Metadata {
-	m := &Metadata{At: k.Now(), Controller: resp.ControllerID, Topics: make(map[string]*Topic, len(resp.Topics))}
+func (k *Cluster) newMetadata(resp *kmsg.MetadataResponse, prev *clusterinfo.Metadata) *clusterinfo.Metadata {
+	m := &clusterinfo.Metadata{At: k.Now(), Controller: resp.ControllerID, Topics: make(map[string]*clusterinfo.Topic, len(resp.Topics))}
 	if resp.ClusterID != nil {
 		m.ClusterID = *resp.ClusterID
 	}
@@ -90,20 +36,20 @@ func (k *Cluster) newMetadata(resp *kmsg.MetadataResponse, prev *Metadata) *Meta
 		addTopic(m, newTopic(t))
 	}
 	slices.Sort(m.Names)
-	slices.Sort(m.degraded)
+	slices.Sort(m.Degraded)
 	addBrokers(m, resp, prev, k.Probes.Newest.Load())
 	return m
 }
 
-func newTopic(t kmsg.MetadataResponseTopic) *Topic {
-	topic := &Topic{Name: *t.Topic, ID: t.TopicID, Internal: t.IsInternal, Problem: kerr.ErrorForCode(t.ErrorCode)}
+func newTopic(t kmsg.MetadataResponseTopic) *clusterinfo.Topic {
+	topic := &clusterinfo.Topic{Name: *t.Topic, ID: t.TopicID, Internal: t.IsInternal, Problem: kerr.ErrorForCode(t.ErrorCode)}
 	slices.SortFunc(t.Partitions, func(a, b kmsg.MetadataResponseTopicPartition) int { return int(a.Partition - b.Partition) })
-	topic.Partitions = make([]Partition, 0, len(t.Partitions))
+	topic.Partitions = make([]clusterinfo.Partition, 0, len(t.Partitions))
 	for i, p := range t.Partitions {
 		if p.Partition != int32(i) {
 			break // after a gap, indexes would no longer match partition numbers
 		}
-		topic.Partitions = append(topic.Partitions, Partition{
+		topic.Partitions = append(topic.Partitions, clusterinfo.Partition{
 			Leader: p.Leader, Epoch: p.LeaderEpoch, Replicas: p.Replicas, ISR: p.ISR, Offline: p.OfflineReplicas})
 		topic.ReplicationFactor = max(topic.ReplicationFactor, len(p.Replicas))
 		if len(p.ISR) < len(p.Replicas) {
@@ -116,12 +62,12 @@ func newTopic(t kmsg.MetadataResponseTopic) *Topic {
 	return topic
 }
 
-func addTopic(m *Metadata, t *Topic) {
+func addTopic(m *clusterinfo.Metadata, t *clusterinfo.Topic) {
 	m.Topics[t.Name] = t
 	m.Names = append(m.Names, t.Name)
 	m.Partitions += len(t.Partitions)
 	if t.UnderReplicated+t.Offline > 0 {
-		m.degraded = append(m.degraded, t.Name)
+		m.Degraded = append(m.Degraded, t.Name)
 	}
 	if t.IsInternal() {
 		m.Internal++
@@ -131,16 +77,16 @@ func addTopic(m *Metadata, t *Topic) {
 
 // addBrokers adds the brokers in the response as online. Brokers that still host replicas or are still registered are
 // added as offline. If the registrations are unknown, the brokers that were seen before are added instead.
-func addBrokers(m *Metadata, resp *kmsg.MetadataResponse, prev *Metadata, probe *Probe) {
-	known := map[int32]Broker{}
+func addBrokers(m *clusterinfo.Metadata, resp *kmsg.MetadataResponse, prev *clusterinfo.Metadata, probe *Probe) {
+	known := map[int32]clusterinfo.Broker{}
 	for _, t := range m.Topics {
 		for _, p := range t.Partitions {
 			for _, id := range p.Replicas {
-				known[id] = Broker{ID: id}
+				known[id] = clusterinfo.Broker{ID: id}
 			}
 		}
 	}
-	var others []Broker
+	var others []clusterinfo.Broker
 	switch {
 	case probe != nil && probe.Registered != nil && m.At.Sub(probe.At) <= maxProbeAge:
 		others = probe.Registered
@@ -156,46 +102,27 @@ func addBrokers(m *Metadata, resp *kmsg.MetadataResponse, prev *Metadata, probe 
 		if b.Rack != nil {
 			rack = *b.Rack
 		}
-		known[b.NodeID] = Broker{ID: b.NodeID, Host: b.Host, Port: b.Port, Rack: rack, Online: true}
+		known[b.NodeID] = clusterinfo.Broker{ID: b.NodeID, Host: b.Host, Port: b.Port, Rack: rack, Online: true}
 	}
 	for _, b := range known {
 		m.Brokers = append(m.Brokers, b)
 	}
-	slices.SortFunc(m.Brokers, func(a, b Broker) int { return int(a.ID - b.ID) })
+	slices.SortFunc(m.Brokers, func(a, b clusterinfo.Broker) int { return int(a.ID - b.ID) })
 }
 
-// Broker returns the broker with the given ID.
-func (m *Metadata) Broker(id int32) (Broker, bool) {
-	i := slices.IndexFunc(m.Brokers, func(b Broker) bool { return b.ID == id })
-	if i < 0 {
-		return Broker{}, false
+// FindTopic returns a topic and the metadata in which it was found.
+func (k *Cluster) FindTopic(ctx context.Context, name string) (*clusterinfo.Metadata, *clusterinfo.Topic, error) {
+	m, err := k.Metadata(ctx)
+	if err != nil {
+		return nil, nil, err
 	}
-	return m.Brokers[i], true
-}
-
-// Online returns the number of online brokers.
-func (m *Metadata) Online() int {
-	n := 0
-	for _, b := range m.Brokers {
-		if b.Online {
-			n++
+	t, err := m.Topic(name)
+	if err != nil {
+		// The topic may be newer than the cached metadata.
+		k.AwaitRefresh(ctx, k.Meta)
+		if m = k.Meta.Newest.Load(); m != nil {
+			t, err = m.Topic(name)
 		}
 	}
-	return n
-}
-
-// Topic returns the named topic, or a 404 error if it does not exist.
-func (m *Metadata) Topic(name string) (*Topic, error) {
-	t := m.Topics[name]
-	if t == nil {
-		return nil, &failure.Error{
-			Status: 404, Code: kerr.UnknownTopicOrPartition.Message, Message: "Topic " + wording.Clip(name, 249) + " does not exist.",
-		}
-	}
-	return t, t.Problem
-}
-
-// IsInternal reports whether the topic is marked as internal, belongs to the schema registry, or starts with two underscores.
-func (t *Topic) IsInternal() bool {
-	return t.Internal || t.Name == "_schemas" || strings.HasPrefix(t.Name, "__")
+	return m, t, err
 }

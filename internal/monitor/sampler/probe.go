@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
 )
@@ -25,7 +25,7 @@ import (
 type Probe struct {
 	At time.Time
 	// Registered lists the brokers, including fenced ones (KIP-1073). It is nil if the cluster cannot.
-	Registered []Broker
+	Registered []clusterinfo.Broker
 	endpoints  map[string]*endpoint // by address
 	// source is the responding endpoint with the most reliable view of the cluster, or nil.
 	source *endpoint
@@ -68,14 +68,6 @@ func (p *prober) connect(options []kgo.Opt, addresses []string) ([]*kgo.Broker, 
 		p.client, p.addresses = client, addresses
 	}
 	return p.client.SeedBrokers(), nil
-}
-
-// Address returns the advertised host:port, or "" if it is unknown.
-func (b Broker) Address() string {
-	if b.Host == "" {
-		return ""
-	}
-	return net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
 }
 
 // fetchProbe contacts all brokers and bootstrap servers.
@@ -161,13 +153,13 @@ func (p *Probe) each(k *Cluster, check func(*endpoint)) {
 	}
 }
 
-func (p *Probe) hasUnprobed(m *Metadata) bool {
-	return slices.ContainsFunc(p.brokers(m), func(b Broker) bool { return b.Host != "" && p.endpoints[b.Address()] == nil })
+func (p *Probe) hasUnprobed(m *clusterinfo.Metadata) bool {
+	return slices.ContainsFunc(p.brokers(m), func(b clusterinfo.Broker) bool { return b.Host != "" && p.endpoints[b.Address()] == nil })
 }
 
 // brokers merges the brokers of the metadata, which may be nil, with those that the probe has discovered.
-func (p *Probe) brokers(m *Metadata) []Broker {
-	byID := map[int32]Broker{}
+func (p *Probe) brokers(m *clusterinfo.Metadata) []clusterinfo.Broker {
+	byID := map[int32]clusterinfo.Broker{}
 	if m != nil {
 		for _, b := range m.Brokers {
 			byID[b.ID] = b
@@ -181,7 +173,7 @@ func (p *Probe) brokers(m *Metadata) []Broker {
 	for _, b := range p.Registered {
 		byID[b.ID] = b
 	}
-	return slices.SortedFunc(maps.Values(byID), func(a, b Broker) int { return cmp.Compare(a.ID, b.ID) })
+	return slices.SortedFunc(maps.Values(byID), func(a, b clusterinfo.Broker) int { return cmp.Compare(a.ID, b.ID) })
 }
 
 // avoidIsolatedBrokers directs requestAny to a broker that is in contact with the active controller
@@ -237,7 +229,7 @@ func (p *Probe) lastFetch(id int32) time.Time {
 }
 
 // observe combines the metadata of a broker with the result of its probe.
-func (p *Probe) observe(b Broker) health.Broker {
+func (p *Probe) observe(b clusterinfo.Broker) health.Broker {
 	o := health.Broker{ID: b.ID, Fenced: !b.Online}
 	e := p.endpoints[b.Address()]
 	switch {
@@ -256,7 +248,7 @@ const fetchSlack = 500 * time.Millisecond
 
 // conclusive reports whether the state of every broker has settled. Distinguishing a broker that is down from one that
 // is only unreachable from the console can take several probes.
-func (p *Probe) conclusive(m *Metadata) bool {
+func (p *Probe) conclusive(m *clusterinfo.Metadata) bool {
 	for _, b := range p.brokers(m) {
 		o, fetched := p.observe(b), p.lastFetch(b.ID)
 		if o.Failure != nil && b.Online && !o.SeenByController && !fetched.IsZero() && p.source.quorumAt.Sub(fetched) < probeTimeout {
@@ -278,10 +270,10 @@ type endpoint struct {
 	err          error // why the endpoint did not respond
 	failingSince time.Time
 
-	live, registered []Broker  // according to this broker; see Probe.Registered
-	describeDenied   bool      // no DESCRIBE permission on the cluster
-	configsDenied    bool      // no DESCRIBE_CONFIGS permission on the cluster
-	deniedUntil      time.Time // when to request the permissions again
+	live, registered []clusterinfo.Broker // according to this broker; see Probe.Registered
+	describeDenied   bool                 // no DESCRIBE permission on the cluster
+	configsDenied    bool                 // no DESCRIBE_CONFIGS permission on the cluster
+	deniedUntil      time.Time            // when to request the permissions again
 
 	noController bool
 	controller   int32

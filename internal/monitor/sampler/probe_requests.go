@@ -17,6 +17,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/logdir/diskspace"
@@ -118,7 +119,7 @@ func (e *endpoint) describeCluster(ctx context.Context, k *Cluster) error {
 	}
 	e.controller, e.live, e.registered = resp.ControllerID, nil, nil
 	for _, n := range resp.Brokers {
-		broker := Broker{ID: n.NodeID, Host: n.Host, Port: n.Port, Online: !n.IsFenced}
+		broker := clusterinfo.Broker{ID: n.NodeID, Host: n.Host, Port: n.Port, Online: !n.IsFenced}
 		if n.Rack != nil {
 			broker.Rack = *n.Rack
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -19,10 +20,10 @@ type GroupProgress struct {
 	CatchUp  time.Duration // 0 unless every partition that has a backlog is catching up
 	// Waiting is the longest time that a member's partition has had unread records without a commit, and Slowest is that partition.
 	Waiting time.Duration
-	Slowest TopicPartition
+	Slowest clusterinfo.TopicPartition
 
 	trends     map[string]Trend // by topic
-	partitions map[TopicPartition]partitionProgress
+	partitions map[clusterinfo.TopicPartition]partitionProgress
 	members    map[string]memberProgress // by member ID; "" stands for consumers that are not members
 	churn      churn
 	growth     growth
@@ -100,7 +101,7 @@ func (k *Cluster) trackProgress(ctx context.Context, g, prev *Groups, e *Ends) {
 		if !s.At.After(was.At) {
 			continue // listGroups has carried the progress over
 		}
-		s.trackProgress(was, e, func(p TopicPartition, turnsStuck bool) bool {
+		s.trackProgress(was, e, func(p clusterinfo.TopicPartition, turnsStuck bool) bool {
 			return len(blocked) > 0 && blocked[[2]string{name, fmt.Sprintf("%s-%d", p.Topic, p.Partition)}] ||
 				turnsStuck && s.Kind != "share" && k.isEmptyRange(ctx, p, s.Commits[p].Offset, e.Get(p.Topic, p.Partition).End)
 		})
@@ -126,7 +127,7 @@ func (s *Group) confirm(found health.Group) health.Group {
 	topics := s.Topics()
 	found = found.Restrict(func(topic string) bool { return slices.Contains(topics, topic) })
 	found.Stuck = slices.DeleteFunc(found.Stuck, func(p health.StuckPartition) bool {
-		c, visible := s.Commits[TopicPartition{Topic: p.Topic, Partition: p.Partition}]
+		c, visible := s.Commits[clusterinfo.TopicPartition{Topic: p.Topic, Partition: p.Partition}]
 		return !visible || c.Offset != p.Offset
 	})
 	return found
@@ -138,11 +139,11 @@ func (m Member) describeClient() string {
 
 // trackProgress sets s.Progress. unreadable reports whether a partition has no records that the group could read. It may send a request
 // if turnsStuck is set.
-func (s *Group) trackProgress(was *Group, e *Ends, unreadable func(p TopicPartition, turnsStuck bool) bool) {
+func (s *Group) trackProgress(was *Group, e *Ends, unreadable func(p clusterinfo.TopicPartition, turnsStuck bool) bool) {
 	s.Progress = GroupProgress{Problems: health.Group{Name: s.Name, Type: s.Kind},
-		trends: map[string]Trend{}, partitions: map[TopicPartition]partitionProgress{}, members: map[string]memberProgress{}}
+		trends: map[string]Trend{}, partitions: map[clusterinfo.TopicPartition]partitionProgress{}, members: map[string]memberProgress{}}
 	now := &s.Progress
-	owners := map[TopicPartition]Member{}
+	owners := map[clusterinfo.TopicPartition]Member{}
 	for _, m := range s.Members {
 		for _, p := range m.Assigned {
 			owners[p] = m
@@ -213,11 +214,11 @@ func (s *Group) trackProgress(was *Group, e *Ends, unreadable func(p TopicPartit
 // judgePartitions derives the trends, the estimate and the problems from the progress of the partitions.
 func (s *Group) judgePartitions(before health.Group, e *Ends) {
 	now, predictable := &s.Progress, true
-	wasStuck := map[TopicPartition]bool{} // these stay stuck if their consumer leaves, or has a backlog elsewhere
+	wasStuck := map[clusterinfo.TopicPartition]bool{} // these stay stuck if their consumer leaves, or has a backlog elsewhere
 	for _, p := range before.Stuck {
-		wasStuck[TopicPartition{Topic: p.Topic, Partition: p.Partition}] = true
+		wasStuck[clusterinfo.TopicPartition{Topic: p.Topic, Partition: p.Partition}] = true
 	}
-	for _, p := range slices.SortedFunc(maps.Keys(s.Commits), ComparePartitions) {
+	for _, p := range slices.SortedFunc(maps.Keys(s.Commits), clusterinfo.ComparePartitions) {
 		progress, tracked := now.partitions[p]
 		if !tracked || progress.idle {
 			ends := e.Get(p.Topic, p.Partition)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/health"
 )
 
@@ -40,14 +41,14 @@ func (g *simulatedGroup) readInTurn(records int) {
 }
 
 func (g *simulatedGroup) snapshot() (*Groups, *Ends) {
-	s := &Group{Name: "g", State: "Stable", At: time.Unix(int64(1e9+g.second), 0), Commits: map[TopicPartition]Commit{}}
+	s := &Group{Name: "g", State: "Stable", At: time.Unix(int64(1e9+g.second), 0), Commits: map[clusterinfo.TopicPartition]Commit{}}
 	e := &Ends{Topics: map[string][]PartitionEnds{}}
 	for _, id := range g.members {
 		client, _, _ := strings.Cut(id, "#")
 		s.Members = append(s.Members, Member{ID: id, ClientID: client, Host: "/h"})
 	}
 	for i, offset := range g.committed {
-		p := TopicPartition{Topic: "t", Partition: int32(i)}
+		p := clusterinfo.TopicPartition{Topic: "t", Partition: int32(i)}
 		s.Commits[p] = Commit{Offset: offset}
 		e.Topics["t"] = append(e.Topics["t"], PartitionEnds{End: g.end, In: 10})
 		if len(s.Members) > 0 {
@@ -136,7 +137,7 @@ func TestProgressNamesTheCause(t *testing.T) {
 	} {
 		for _, sampleEvery := range []int{1, 15, pageOpensAndCloses} {
 			k, g := &Cluster{healthSamplers: healthSamplers{Blocked: &Poller[BlockedGroups]{}}}, &simulatedGroup{members: []string{"a"}}
-			k.Meta = &Poller[Metadata]{}
+			k.Meta = &Poller[clusterinfo.Metadata]{}
 			var prev *Groups
 			var findings []string
 			for ; g.second <= 900; g.second++ {
@@ -175,7 +176,7 @@ func TestProgressNamesTheCause(t *testing.T) {
 
 // A user's own samples lack the topics that the user may not describe.
 func TestConfirmDropsHiddenTopicsAndOldOffsets(t *testing.T) {
-	s := &Group{Members: []Member{{}}, Commits: map[TopicPartition]Commit{{"t", 0}: {Offset: 5}, {"t", 1}: {Offset: 6}}}
+	s := &Group{Members: []Member{{}}, Commits: map[clusterinfo.TopicPartition]Commit{{"t", 0}: {Offset: 5}, {"t", 1}: {Offset: 6}}}
 	got := s.confirm(health.Group{Behind: []string{"hidden"},
 		Stuck: []health.StuckPartition{{Topic: "hidden"}, {Topic: "t", Offset: 5}, {Topic: "t", Partition: 1, Offset: 5}}})
 	if _, phrase := got.Problem(); phrase != "stuck at t-0, offset 5" || len(got.Behind) > 0 {

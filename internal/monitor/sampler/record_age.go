@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 )
@@ -16,7 +17,7 @@ type timestampCache struct {
 }
 
 type recordPosition struct {
-	TopicPartition
+	clusterinfo.TopicPartition
 	offset int64
 }
 
@@ -24,8 +25,8 @@ const maxAges = 5000
 
 // RecordAges returns the age of the record at the given offset of each partition. It omits those that cannot be fetched
 // within a second.
-func (k *Cluster) RecordAges(ctx context.Context, want map[TopicPartition]int64) map[TopicPartition]jsontype.Millis {
-	found := map[TopicPartition]jsontype.Millis{}
+func (k *Cluster) RecordAges(ctx context.Context, want map[clusterinfo.TopicPartition]int64) map[clusterinfo.TopicPartition]jsontype.Millis {
+	found := map[clusterinfo.TopicPartition]jsontype.Millis{}
 	now := k.Now().UnixMilli()
 	byTopic := map[string][]rangeread.Position{}
 	k.timestampCache.mu.Lock()
@@ -59,7 +60,7 @@ func (k *Cluster) RecordAges(ctx context.Context, want map[TopicPartition]int64)
 				continue
 			}
 			at := got.Records[0].Timestamp.UnixMilli()
-			p := TopicPartition{Topic: topic, Partition: number}
+			p := clusterinfo.TopicPartition{Topic: topic, Partition: number}
 			found[p] = jsontype.Millis(max(0, now-at))
 			k.timestampCache.put(recordPosition{p, want[p]}, at)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -29,7 +30,7 @@ const (
 
 // Returned reads the state of a group's share partitions from the share coordinators. It requires CLUSTER_ACTION on the
 // cluster.
-func (k *Cluster) Returned(ctx context.Context, group string, partitions []TopicPartition) (map[TopicPartition]Returned, error) {
+func (k *Cluster) Returned(ctx context.Context, group string, partitions []clusterinfo.TopicPartition) (map[clusterinfo.TopicPartition]Returned, error) {
 	m, err := k.Metadata(ctx)
 	if err != nil {
 		return nil, err
@@ -37,7 +38,7 @@ func (k *Cluster) Returned(ctx context.Context, group string, partitions []Topic
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	const shareCoordinator = 2
 	find.CoordinatorType = shareCoordinator
-	named := map[string]TopicPartition{}
+	named := map[string]clusterinfo.TopicPartition{}
 	for _, p := range partitions {
 		if t := m.Topics[p.Topic]; t != nil {
 			key := group + ":" + wire.UUID(t.ID).String() + ":" + strconv.Itoa(int(p.Partition))
@@ -52,14 +53,14 @@ func (k *Cluster) Returned(ctx context.Context, group string, partitions []Topic
 	if err != nil {
 		return nil, err
 	}
-	byNode := map[int32][]TopicPartition{}
+	byNode := map[int32][]clusterinfo.TopicPartition{}
 	for _, c := range found.Coordinators {
 		if err := kerr.ErrorForCode(c.ErrorCode); err != nil {
 			return nil, err
 		}
 		byNode[c.NodeID] = append(byNode[c.NodeID], named[c.Key])
 	}
-	all := map[TopicPartition]Returned{}
+	all := map[clusterinfo.TopicPartition]Returned{}
 	for node, list := range byNode {
 		if err := k.readShareState(ctx, m, node, group, list, all); err != nil {
 			return nil, err
@@ -71,7 +72,7 @@ func (k *Cluster) Returned(ctx context.Context, group string, partitions []Topic
 // readShareState reads the state from one coordinator. It first requests the stored leader epochs, because reading with a
 // newer epoch would update the coordinator's state.
 func (k *Cluster) readShareState(
-	ctx context.Context, m *Metadata, node int32, group string, partitions []TopicPartition, all map[TopicPartition]Returned,
+	ctx context.Context, m *clusterinfo.Metadata, node int32, group string, partitions []clusterinfo.TopicPartition, all map[clusterinfo.TopicPartition]Returned,
 ) error {
 	broker := k.Client.Broker(int(node))
 	summary := kmsg.NewPtrReadShareGroupStateSummaryRequest()
@@ -114,7 +115,7 @@ func (k *Cluster) readShareState(
 			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
 				return err
 			}
-			all[TopicPartition{Topic: names[t.TopicID], Partition: p.Partition}] = countShareStates(p.StateBatches)
+			all[clusterinfo.TopicPartition{Topic: names[t.TopicID], Partition: p.Partition}] = countShareStates(p.StateBatches)
 		}
 	}
 	return nil
@@ -168,7 +169,7 @@ func (k *Cluster) addQueues(ctx context.Context, g *Groups, names []string) {
 				}
 				mu.Lock()
 				for i, q := range queues {
-					commits, p := g.Groups[q.Group].Commits, TopicPartition{Topic: q.Topic, Partition: q.Partition}
+					commits, p := g.Groups[q.Group].Commits, clusterinfo.TopicPartition{Topic: q.Topic, Partition: q.Partition}
 					c := commits[p]
 					c.Queue = got.Statuses[i]
 					commits[p] = c

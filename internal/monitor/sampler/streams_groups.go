@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/failure"
 )
 
@@ -85,7 +86,7 @@ func (k *Cluster) addStreamsMembers(ctx context.Context, g *Groups, names []stri
 
 // setStreams stores the description of a streams group. A member's assigned partitions are the inputs of its active
 // tasks, so lag and health are computed as for any other group. meta may be nil.
-func (s *Group) setStreams(d *kmsg.StreamsGroupDescribeResponseGroup, meta *Metadata) {
+func (s *Group) setStreams(d *kmsg.StreamsGroupDescribeResponseGroup, meta *clusterinfo.Metadata) {
 	if s.err = kerr.ErrorForCode(d.ErrorCode); s.err != nil {
 		if failure.Denied(s.err) {
 			s.Members, s.Topology = nil, nil
@@ -100,16 +101,16 @@ func (s *Group) setStreams(d *kmsg.StreamsGroupDescribeResponseGroup, meta *Meta
 	for _, sub := range s.Topology.Subtopologies {
 		inputs[sub.ID] = sub.Inputs()
 	}
-	partitions := func(tasks []Task) (all []TopicPartition) {
+	partitions := func(tasks []Task) (all []clusterinfo.TopicPartition) {
 		for _, task := range tasks {
 			for _, topic := range inputs[task.Subtopology] {
 				// Inputs that are not copartitioned may have fewer partitions than the subtopology has tasks.
 				if meta == nil || meta.Topics[topic] == nil || int(task.Partition) < len(meta.Topics[topic].Partitions) {
-					all = append(all, TopicPartition{Topic: topic, Partition: task.Partition})
+					all = append(all, clusterinfo.TopicPartition{Topic: topic, Partition: task.Partition})
 				}
 			}
 		}
-		slices.SortFunc(all, ComparePartitions)
+		slices.SortFunc(all, clusterinfo.ComparePartitions)
 		return all
 	}
 	s.Members = make([]Member, 0, len(d.Members))

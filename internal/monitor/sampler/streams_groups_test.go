@@ -7,6 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 )
 
 func TestStreamsMembersAreAssignedTheInputsOfActiveTasks(t *testing.T) {
@@ -27,7 +29,7 @@ func TestStreamsMembersAreAssignedTheInputsOfActiveTasks(t *testing.T) {
 		}},
 	}
 	var s Group
-	s.setStreams(d, &Metadata{Topics: map[string]*Topic{"narrow": {Partitions: make([]Partition, 1)}}})
+	s.setStreams(d, &clusterinfo.Metadata{Topics: map[string]*clusterinfo.Topic{"narrow": {Partitions: make([]clusterinfo.Partition, 1)}}})
 	got := fmt.Sprint(s.Topology.Subtopologies[0].ID, s.Members[0].Assigned, s.Members[0].Streams.RestoreLag)
 	if want := "2[{keys 0} {narrow 0} {wide 0} {wide 1}] map[{10 1}:3]"; got != want {
 		t.Errorf("got %s, want %s", got, want)

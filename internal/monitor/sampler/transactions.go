@@ -13,17 +13,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // Transactions is an immutable snapshot of the open transactions.
 type Transactions struct {
 	At            time.Time
-	Open          []*Transaction                   // sorted by producer ID
-	stableOffsets map[TopicPartition]int64         // last stable offsets of partitions with open transactions
-	hangingSince  map[HangingTransaction]time.Time // when each was first seen
-	Missing       error                            // set if some coordinators did not respond
-	TooOld        bool                             // the brokers do not support ListTransactions
+	Open          []*Transaction                       // sorted by producer ID
+	stableOffsets map[clusterinfo.TopicPartition]int64 // last stable offsets of partitions with open transactions
+	hangingSince  map[HangingTransaction]time.Time     // when each was first seen
+	Missing       error                                // set if some coordinators did not respond
+	TooOld        bool                                 // the brokers do not support ListTransactions
 }
 
 // Transaction describes a producer's current or last transaction.
@@ -39,7 +40,7 @@ type Transaction struct {
 
 // TransactionPartition is a partition that is part of a transaction.
 type TransactionPartition struct {
-	TopicPartition
+	clusterinfo.TopicPartition
 	From    int64               // offset of the transaction's first record, or -1 if unknown
 	Hanging *HangingTransaction // nil if the coordinator is tracking it
 	Last    int64               // timestamp of the last record, if hanging
@@ -47,7 +48,7 @@ type TransactionPartition struct {
 
 // HangingTransaction is a transaction that is open in a partition but unknown to every coordinator (KIP-664).
 type HangingTransaction struct {
-	TopicPartition
+	clusterinfo.TopicPartition
 	Producer         int64
 	Epoch            int32
 	From             int64
@@ -173,25 +174,27 @@ func (k *Cluster) describeAtBroker(ctx context.Context, broker int32, list []*Tr
 		s.Began = d.StartTimestamp
 		for _, t := range d.Topics {
 			for _, p := range t.Partitions {
-				s.Partitions = append(s.Partitions, TransactionPartition{TopicPartition: TopicPartition{Topic: t.Topic, Partition: p}, From: -1})
+				s.Partitions = append(s.Partitions, TransactionPartition{TopicPartition: clusterinfo.TopicPartition{Topic: t.Topic, Partition: p}, From: -1})
 			}
 		}
-		slices.SortFunc(s.Partitions, func(a, b TransactionPartition) int { return ComparePartitions(a.TopicPartition, b.TopicPartition) })
+		slices.SortFunc(s.Partitions, func(a, b TransactionPartition) int {
+			return clusterinfo.ComparePartitions(a.TopicPartition, b.TopicPartition)
+		})
 	}
 }
 
 // findStableOffsets returns the last stable offsets of partitions with open transactions.
-func (k *Cluster) findStableOffsets(ctx context.Context, e *Ends) map[TopicPartition]int64 {
-	query := map[TopicPartition]int64{}
+func (k *Cluster) findStableOffsets(ctx context.Context, e *Ends) map[clusterinfo.TopicPartition]int64 {
+	query := map[clusterinfo.TopicPartition]int64{}
 	for topic, list := range e.Topics {
 		for p, ends := range list {
 			if ends.Err == nil && ends.End > max(0, ends.Start) {
-				query[TopicPartition{Topic: topic, Partition: int32(p)}] = AtEnd
+				query[clusterinfo.TopicPartition{Topic: topic, Partition: int32(p)}] = clusterinfo.AtEnd
 			}
 		}
 	}
 	const readCommitted = 1
-	stableOffsets := map[TopicPartition]int64{}
+	stableOffsets := map[clusterinfo.TopicPartition]int64{}
 	for p, l := range k.ListOffsets(ctx, readCommitted, query) {
 		if l.Err == nil && l.Offset < e.Get(p.Topic, p.Partition).End {
 			stableOffsets[p] = l.Offset
@@ -207,14 +210,14 @@ type openProducer struct {
 }
 
 // findOpenProducers returns the producers that have an open transaction in any of the given partitions.
-func (k *Cluster) findOpenProducers(ctx context.Context, stableOffsets map[TopicPartition]int64) []openProducer {
-	partitions := make([]TopicPartition, 0, len(stableOffsets))
+func (k *Cluster) findOpenProducers(ctx context.Context, stableOffsets map[clusterinfo.TopicPartition]int64) []openProducer {
+	partitions := make([]clusterinfo.TopicPartition, 0, len(stableOffsets))
 	for p := range stableOffsets {
 		if k.Denials.Recent(DenialKey{"DescribeProducers", p.Topic}, k.Now()) == nil {
 			partitions = append(partitions, p)
 		}
 	}
-	slices.SortFunc(partitions, ComparePartitions)
+	slices.SortFunc(partitions, clusterinfo.ComparePartitions)
 	var open []openProducer
 	for part := range slices.Chunk(partitions, maxDescribed) {
 		req := kmsg.NewPtrDescribeProducersRequest()
@@ -243,7 +246,7 @@ func (k *Cluster) appendOpen(open []openProducer, resp *kmsg.DescribeProducersRe
 			for _, a := range p.ActiveProducers {
 				if a.CurrentTxnStartOffset >= 0 {
 					open = append(open, openProducer{
-						HangingTransaction{TopicPartition{Topic: t.Topic, Partition: p.Partition}, a.ProducerID, a.ProducerEpoch, a.CurrentTxnStartOffset, a.CoordinatorEpoch},
+						HangingTransaction{clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}, a.ProducerID, a.ProducerEpoch, a.CurrentTxnStartOffset, a.CoordinatorEpoch},
 						a.LastTimestamp,
 					})
 				}
@@ -294,7 +297,9 @@ func (t *Transactions) combine(known []*Transaction, prev *Transactions, open []
 		})
 	}
 	for _, s := range byProducer {
-		slices.SortFunc(s.Partitions, func(a, b TransactionPartition) int { return ComparePartitions(a.TopicPartition, b.TopicPartition) })
+		slices.SortFunc(s.Partitions, func(a, b TransactionPartition) int {
+			return clusterinfo.ComparePartitions(a.TopicPartition, b.TopicPartition)
+		})
 		t.Open = append(t.Open, s)
 	}
 }
@@ -307,8 +312,8 @@ func (s *Transaction) Open() bool {
 // setStart records where a transaction starts in a partition. It returns false if the
 // transaction does not include the partition.
 func (s *Transaction) setStart(o openProducer) bool {
-	at, ok := slices.BinarySearchFunc(s.Partitions, o.TopicPartition, func(p TransactionPartition, at TopicPartition) int {
-		return ComparePartitions(p.TopicPartition, at)
+	at, ok := slices.BinarySearchFunc(s.Partitions, o.TopicPartition, func(p TransactionPartition, at clusterinfo.TopicPartition) int {
+		return clusterinfo.ComparePartitions(p.TopicPartition, at)
 	})
 	if ok {
 		s.Partitions[at].From = o.From

@@ -5,12 +5,14 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 )
 
 // No transaction is reported as hanging while a coordinator is unavailable.
 func TestUnavailableCoordinatorsCauseNoHangingTransactions(t *testing.T) {
 	now := time.Now()
-	o := openProducer{HangingTransaction{TopicPartition{Topic: "t", Partition: 0}, 7, 1, 5, -1}, 0}
+	o := openProducer{HangingTransaction{clusterinfo.TopicPartition{Topic: "t", Partition: 0}, 7, 1, 5, -1}, 0}
 	before := &Transactions{hangingSince: map[HangingTransaction]time.Time{o.HangingTransaction: now.Add(-time.Hour)}}
 	for name, c := range map[string]struct {
 		missing error
@@ -30,9 +32,9 @@ func TestUnavailableCoordinatorsCauseNoHangingTransactions(t *testing.T) {
 	// The same producer's transaction in another partition does not account for it.
 	part := &Transactions{At: now, hangingSince: map[HangingTransaction]time.Time{}}
 	known := &Transaction{
-		ID: "x", State: Ongoing, Producer: 7, Epoch: 1, Partitions: []TransactionPartition{{TopicPartition: TopicPartition{Topic: "t", Partition: 1}, From: -1}},
+		ID: "x", State: Ongoing, Producer: 7, Epoch: 1, Partitions: []TransactionPartition{{TopicPartition: clusterinfo.TopicPartition{Topic: "t", Partition: 1}, From: -1}},
 	}
-	part.combine([]*Transaction{known}, before, []openProducer{o, {HangingTransaction{TopicPartition{Topic: "t", Partition: 1}, 7, 1, 9, 0}, 0}}, true)
+	part.combine([]*Transaction{known}, before, []openProducer{o, {HangingTransaction{clusterinfo.TopicPartition{Topic: "t", Partition: 1}, 7, 1, 9, 0}, 0}}, true)
 	if s := part.Get(7); s == nil || len(s.Partitions) != 2 || s.Partitions[0].Hanging == nil || s.Partitions[1].Hanging != nil ||
 		s.Partitions[1].From != 9 {
 		t.Errorf("open %+v", part.Open)

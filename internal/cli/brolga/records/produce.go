@@ -18,7 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -37,7 +37,7 @@ type producer struct {
 	headers                                      []kgo.RecordHeader
 	partition                                    *int64
 	keys, values                                 serializer
-	options                                      sampler.ProducerOptions
+	options                                      records.ProducerOptions
 	tombstone, repartition, newTimestamps, force bool
 	raw                                          bool
 
@@ -50,7 +50,7 @@ type producer struct {
 // ProduceCommand returns brolga produce.
 func ProduceCommand(env *process.Env) *cobra.Command {
 	p := &producer{
-		keys: serializer{part: "key"}, values: serializer{part: "value"}, options: sampler.ProducerOptions{Compression: "none", Acks: "all"},
+		keys: serializer{part: "key"}, values: serializer{part: "value"}, options: records.ProducerOptions{Compression: "none", Acks: "all"},
 	}
 	cmd := native.New(env, native.Spec{
 		Use: "produce TOPIC", Short: "Write records to a topic", Connect: native.ClusterAndRegistry, Effect: native.Changes,

@@ -16,12 +16,12 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 const (
 	// maxLineBytes leaves room for the largest record in base64.
-	maxLineBytes = 2 * sampler.MaxBatchBytes
+	maxLineBytes = 2 * records.MaxBatchBytes
 	// readAheadBytes and readAheadRecords limit the records that have been read, but not written.
 	readAheadBytes   = 4 << 20
 	readAheadRecords = 20_000
@@ -148,9 +148,9 @@ func (p *producer) readValueFile(c *native.Call) (err error) {
 		defer file.Close()
 		in = file
 	}
-	p.value, err = io.ReadAll(io.LimitReader(in, sampler.MaxBatchBytes+1))
-	if len(p.value) > sampler.MaxBatchBytes {
-		return fmt.Errorf("the value is larger than %d MiB", sampler.MaxBatchBytes>>20)
+	p.value, err = io.ReadAll(io.LimitReader(in, records.MaxBatchBytes+1))
+	if len(p.value) > records.MaxBatchBytes {
+		return fmt.Errorf("the value is larger than %d MiB", records.MaxBatchBytes>>20)
 	}
 	return err
 }

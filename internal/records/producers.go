@@ -1,4 +1,4 @@
-package sampler
+package records
 
 import (
 	"context"
@@ -38,8 +38,8 @@ const producerIdleTime = time.Minute
 // MaxBatchBytes is the maximum size of a produced batch.
 const MaxBatchBytes = 32 << 20
 
-// newProducers returns an empty pool, whose clients connect with clientOptions.
-func newProducers(clientOptions []kgo.Opt, now func() time.Time) *Producers {
+// NewProducers returns an empty pool, whose clients connect with clientOptions.
+func NewProducers(clientOptions []kgo.Opt, now func() time.Time) *Producers {
 	return &Producers{clientOptions: clientOptions, now: now, byOptions: map[ProducerOptions]*producer{}}
 }
 
@@ -53,7 +53,7 @@ func (ps *Producers) Acquire(options ProducerOptions) (client *kgo.Client, relea
 	}
 	p := ps.byOptions[options]
 	if p == nil {
-		client, err := NewProducer(ps.clientOptions, options)
+		client, err := NewProducerClient(ps.clientOptions, options)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -64,8 +64,8 @@ func (ps *Producers) Acquire(options ProducerOptions) (client *kgo.Client, relea
 	return p.client, func(failed bool) { ps.release(options, p, failed) }, nil
 }
 
-// NewProducer returns a producer that is not shared. The caller must close it.
-func NewProducer(clientOptions []kgo.Opt, options ProducerOptions, extra ...kgo.Opt) (*kgo.Client, error) {
+// NewProducerClient returns a producer that is not shared. The caller must close it.
+func NewProducerClient(clientOptions []kgo.Opt, options ProducerOptions, extra ...kgo.Opt) (*kgo.Client, error) {
 	return kgo.NewClient(slices.Concat(clientOptions, producerClientOptions(options), extra)...)
 }
 
@@ -112,8 +112,8 @@ func producerClientOptions(options ProducerOptions) []kgo.Opt {
 	return append(opts, kgo.ProducerBatchCompression(kgo.NoCompression()))
 }
 
-// run periodically closes idle clients until ctx is canceled.
-func (ps *Producers) run(ctx context.Context) {
+// Run periodically closes idle clients until ctx is canceled.
+func (ps *Producers) Run(ctx context.Context) {
 	tick := time.NewTicker(producerIdleTime / 2)
 	defer tick.Stop()
 	for {
@@ -141,8 +141,8 @@ func (ps *Producers) closeIdle() {
 	}
 }
 
-// close closes all clients. Acquire fails afterward.
-func (ps *Producers) close() {
+// Close closes all clients. Acquire fails afterward.
+func (ps *Producers) Close() {
 	ps.mu.Lock()
 	all := ps.byOptions
 	ps.byOptions, ps.closed = map[ProducerOptions]*producer{}, true

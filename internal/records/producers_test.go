@@ -1,4 +1,4 @@
-package sampler
+package records
 
 import (
 	"testing"
@@ -10,8 +10,8 @@ import (
 // Idle producer clients are closed.
 func TestIdleProducersAreClosed(t *testing.T) {
 	now := time.Now()
-	ps := newProducers([]kgo.Opt{kgo.SeedBrokers("127.0.0.1:1")}, func() time.Time { return now })
-	defer ps.close()
+	ps := NewProducers([]kgo.Opt{kgo.SeedBrokers("127.0.0.1:1")}, func() time.Time { return now })
+	defer ps.Close()
 	_, give, err := ps.Acquire(ProducerOptions{})
 	if err != nil {
 		t.Fatal(err)
