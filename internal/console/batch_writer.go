@@ -32,7 +32,7 @@ type batchWriter struct {
 	broken         error // why nothing more is sent
 }
 
-func newBatchWriter(k *cluster, options records.ProducerOptions, timeout time.Duration) (*batchWriter, error) {
+func newBatchWriter(k *source, options records.ProducerOptions, timeout time.Duration) (*batchWriter, error) {
 	// Retries end shortly before the timeout, so that the error is the broker's.
 	const backoff = 250 * time.Millisecond
 	client, err := records.NewProducerClient(k.ClientOptions, options, kgo.ManualFlushing(), kgo.MaxBufferedRecords(maxRoundBytes),

@@ -53,7 +53,7 @@ func NewClient(ctx context.Context, o ClientOptions) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	cl := &Client{ctx: ctx, k: &cluster{Cluster: k}, timeout: o.Timeout}
+	cl := &Client{ctx: ctx, k: newCluster(k, nil), timeout: o.Timeout}
 	cl.registry = sync.OnceValues(func() (*schemas.Registry, error) {
 		client, err := o.Registry()
 		if err != nil {

@@ -13,11 +13,10 @@ import (
 // cluster is a sampled cluster plus the state that its requests share.
 type cluster struct {
 	*sampler.Cluster
-	registry         *schemas.Registry // nil if there is none
+	Records          *source
 	markers          markerCache
 	messageCounts    countCache
-	nextPartition    atomic.Uint64 // round-robin counter for records without a key
-	lastAlterAllowed atomic.Bool   // last result of requireClusterAlter, used by requireLabControl
+	lastAlterAllowed atomic.Bool // last result of requireClusterAlter, used by requireLabControl
 	// anonymous holds the views of unauthenticated users if the cluster has an authorizer but requires no login.
 	anonymous *userViews
 }
@@ -49,5 +48,12 @@ func (s *Server) openCluster(ctx context.Context, id string, o ClusterOptions) (
 	if err != nil {
 		return nil, err
 	}
-	return &cluster{Cluster: k, registry: registry}, nil
+	return newCluster(k, registry), nil
+}
+
+// newCluster returns the Cluster for a sampler. registry is nil if there is none.
+func newCluster(k *sampler.Cluster, registry *schemas.Registry) *cluster {
+	return &cluster{Cluster: k, Records: &source{
+		Topics: k, Client: k.Client, ClientOptions: k.ClientOptions, Registry: registry, Deserializers: k.Deserializers, Now: k.Now,
+	}}
 }

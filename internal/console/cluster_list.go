@@ -44,7 +44,7 @@ func (k *cluster) row() view.Cluster {
 		}
 	}
 	v.Version, v.Transactions = k.VersionGuess(), k.ListsTransactions.Load()
-	v.Connect, v.SchemaRegistry, v.Defaults = len(k.Connect) > 0, k.registry != nil, k.Deserializers
+	v.Connect, v.SchemaRegistry, v.Defaults = len(k.Connect) > 0, k.Records.Registry != nil, k.Deserializers
 	return v
 }
 
@@ -134,10 +134,10 @@ func (c *call) tryCluster(in view.NewCluster) (string, error) {
 		return "", err
 	}
 	brokers, topics := wording.Count(m.Online(), "broker"), wording.Count(len(m.Names)-m.Internal, "topic")
-	if k.registry == nil {
+	if k.Records.Registry == nil {
 		return fmt.Sprintf("Connection successful: found %s and %s.", brokers, topics), nil
 	}
-	subjects, err := subjects.Admin{Registry: k.registry}.Subjects(ctx, false)
+	subjects, err := subjects.Admin{Registry: k.Records.Registry}.Subjects(ctx, false)
 	return fmt.Sprintf("Connection successful: found %s, %s and %s.", brokers, topics, wording.Count(len(subjects), "subject")), err
 }
 

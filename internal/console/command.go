@@ -28,8 +28,8 @@ func (k *cluster) brolgaCommand(words ...string) *command {
 // registryCommand is brolgaCommand for a command that also uses the schema registry.
 func (k *cluster) registryCommand(words ...string) *command {
 	line := k.brolgaCommand(words...)
-	line.impossible = words[0] == "schema" && k.registry != nil && len(k.registry.URLs) == 0                   // it is not listening
-	if r := k.registry; r != nil && r.BuiltIn == nil && len(r.URLs) > 0 && k.Source != sampler.SourceBuiltIn { // else brolga finds it
+	line.impossible = words[0] == "schema" && k.Records.Registry != nil && len(k.Records.Registry.URLs) == 0           // it is not listening
+	if r := k.Records.Registry; r != nil && r.BuiltIn == nil && len(r.URLs) > 0 && k.Source != sampler.SourceBuiltIn { // else brolga finds it
 		line.connection = append(line.connection, "--registry", strings.Join(r.ClientURLs(), ","))
 		if r.User != "" {
 			line.connection = append(line.connection, "--registry-user", r.User)

@@ -46,7 +46,7 @@ func (c *call) resend(in view.Resend) (view.Produced, error) {
 	var batch []*kgo.Record
 	var options records.ProducerOptions // uses the first record's compression, because the topic may accept no other
 	for i, ref := range in.Messages {
-		r, err := c.readRecord(k, t, ref.Partition, int64(ref.Offset))
+		r, err := k.Records.readRecord(c, t, ref.Partition, int64(ref.Offset))
 		if err != nil {
 			return view.Produced{}, err
 		}
@@ -57,7 +57,7 @@ func (c *call) resend(in view.Resend) (view.Produced, error) {
 			options.Compression = codecName(r.Attrs.CompressionType())
 		}
 		batch = append(batch, &kgo.Record{Topic: to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers,
-			Timestamp: c.s.now(), Partition: k.choosePartition(to, in.Partition, r.Key)})
+			Timestamp: c.s.now(), Partition: k.Records.choosePartition(to, in.Partition, r.Key)})
 	}
 	producer := k.rawProducer(to.Name, options.Compression)
 	result := view.Produced{Done: jsontype.Done{DryRun: c.dryRun, Command: resendCommand(k, t.Name, producer, in)}}
@@ -69,7 +69,7 @@ func (c *call) resend(in view.Resend) (view.Produced, error) {
 		}
 		return result, nil
 	}
-	if err := c.writeRecords(k, batch, options, &result); err != nil {
+	if err := writeRecords(c, k.Producers, batch, options, &result); err != nil {
 		return view.Produced{}, err
 	}
 	k.Ends.PollNow()
@@ -95,7 +95,7 @@ func resendCommand(k *cluster, from string, producer *command, in view.Resend) s
 // copyMessages copies the records that match a query to another topic, in order and with an optional rate limit. It
 // streams progress events.
 func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error) error {
-	p, err := c.planStrictQuery(c.pathValue("topic"), in.MessageQuery)
+	p, err := c.k.Records.planStrictQuery(c, c.pathValue("topic"), in.MessageQuery)
 	if err != nil {
 		return err
 	}
@@ -110,8 +110,8 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 	end := view.CopyEnd{Done: jsontype.Done{DryRun: c.dryRun, Warnings: schemasWarning(altersSchemas, to.Name)}}
 	forward := cmp.Or(in.Position, view.PositionNewest) != view.PositionNewest
 	if forward && in.Limit <= 0 && in.Cursor == "" && in.PerSecond == 0 && !in.AddOriginHeads { // a pipe cannot do the rest
-		producer := p.k.rawProducer(to.Name, "").addIf(!in.KeepPartition, "--repartition").addIf(!in.KeepTimestamp, "--new-timestamps")
-		end.Command = p.k.consumeCommand(p.topic.Name, in.MessageQuery).add("--json").String() + " | " + producer.String()
+		producer := c.k.rawProducer(to.Name, "").addIf(!in.KeepPartition, "--repartition").addIf(!in.KeepTimestamp, "--new-timestamps")
+		end.Command = c.k.consumeCommand(p.topic.Name, in.MessageQuery).add("--json").String() + " | " + producer.String()
 	}
 	s := p.scan(longBudget)
 	if c.dryRun {
@@ -128,15 +128,15 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 	end.Warnings = append(end.Warnings, s.warnings()...)
 	end.Progress, end.Written = s.progress, j.written
 	end.Message = fmt.Sprintf("%s copied from %s to %s.", wording.Count(int(j.written), "record"), p.topic.Name, to.Name)
-	c.logChange(p.k, history.Event{Topic: to.Name, Sentence: end.Message})
-	p.k.Ends.PollNow()
+	c.logChange(c.k, history.Event{Topic: to.Name, Sentence: end.Message})
+	c.k.Ends.PollNow()
 	return write(view.CopyEvent{End: &end})
 }
 
 // copyTarget validates and returns the destination topic. It must differ from the source, because copying a topic to
 // itself would never finish.
 func (c *call) copyTarget(p *queryPlan, in view.CopyRange) (*clusterinfo.Topic, error) {
-	m, err := p.k.Metadata(c)
+	m, err := c.k.Metadata(c)
 	if err != nil {
 		return nil, err
 	}
@@ -152,7 +152,7 @@ func (c *call) copyTarget(p *queryPlan, in view.CopyRange) (*clusterinfo.Topic, 
 	case in.PerSecond < 0:
 		return nil, failure.Invalid("perSecond", "The rate must not be negative.")
 	}
-	return to, p.k.CheckTopic(c, auth.Write, to.Name)
+	return to, c.k.CheckTopic(c, auth.Write, to.Name)
 }
 
 // copyJob is a copy in progress.
@@ -172,7 +172,7 @@ type copyJob struct {
 const copyBatch = 500
 
 func (j *copyJob) run(s *scan) error {
-	client, err := records.NewProducerClient(j.p.k.ClientOptions, records.ProducerOptions{})
+	client, err := records.NewProducerClient(j.c.k.ClientOptions, records.ProducerOptions{})
 	if err != nil {
 		return err
 	}
@@ -218,7 +218,7 @@ func (j *copyJob) record(r *kgo.Record) *kgo.Record {
 	if j.in.KeepPartition {
 		requested = &r.Partition
 	}
-	n.Partition = j.p.k.choosePartition(j.to, requested, r.Key)
+	n.Partition = j.c.k.Records.choosePartition(j.to, requested, r.Key)
 	if j.in.AddOriginHeads {
 		n.Headers = append(append([]kgo.RecordHeader{}, r.Headers...),
 			kgo.RecordHeader{Key: "brolga-origin-topic", Value: []byte(r.Topic)},

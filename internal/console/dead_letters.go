@@ -1,6 +1,8 @@
 package console
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -8,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -23,7 +26,7 @@ func (t *routeTable) deadLetters() {
 }
 
 func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, error) {
-	p, err := c.planQuery(c.pathValue("topic"), view.MessageQuery{
+	p, err := c.k.Records.planQuery(c, c.pathValue("topic"), view.MessageQuery{
 		Position: view.PositionNewest, Search: q.Search, Cursor: q.Cursor, Deserializers: q.Deserializers,
 	})
 	if err != nil {
@@ -34,14 +37,14 @@ func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, err
 		limit = min(50, pageSize)
 	}
 	page := view.DeadLetterPage{Memory: redriveGroup(p.topic.Name)}
-	memory, err := p.k.loadRedriveLog(c, p.topic, p.bounds)
+	memory, err := p.loadRedriveLog(c)
 	if err != nil {
 		f, _ := failure.Explain(err)
 		page.Problem = f.Message
 	}
 	for partition, b := range p.bounds {
 		page.Total += jsontype.Int64(b.End - b.Start)
-		page.SentBack += jsontype.Int64(memory.at[partition].Count(b.Start))
+		page.SentBack += jsontype.Int64(memory.count(partition, b.Start))
 	}
 	s := p.scan(pageBudget)
 	err = s.run(c, func(r *kgo.Record) error {
@@ -71,4 +74,38 @@ func deadLetter(r *kgo.Record, d recordDecoder, memory *redriveLog) view.DeadLet
 			Error: text(o.Error, 500), Message: text(o.Message, 2000), Trace: text(o.Trace, 16<<10), Attempts: o.Attempts}
 	}
 	return v
+}
+
+// redrive produces dead letters back to their original topics.
+func (c *call) redrive(in view.Redrive, write func(view.RedriveEvent) error) error {
+	const maxRecords = 1000
+	if len(in.Records) > maxRecords {
+		return failure.Invalid("records", fmt.Sprintf("At most %d records can be selected.", maxRecords))
+	}
+	var distinct []view.RecordRef
+	for _, ref := range in.Records {
+		if !slices.Contains(distinct, ref) {
+			distinct = append(distinct, ref)
+		}
+	}
+	in.Records = distinct
+	p, err := c.k.Records.planStrictQuery(c, c.pathValue("topic"), view.MessageQuery{
+		Position: view.PositionOldest, Search: in.Search, Isolation: view.ReadCommitted, Deserializers: in.Deserializers,
+	})
+	if err != nil {
+		return err
+	}
+	j := p.newRedrive(c, RedriveOptions{Redrive: in, DryRun: c.dryRun, Budget: longBudget, Progress: func(now view.RedriveProgress) error {
+		return write(view.RedriveEvent{Progress: &now})
+	}})
+	if err := j.run(); err != nil {
+		return err
+	}
+	end := j.result()
+	end.Command = c.k.redriveCommand(p.topic.Name, in)
+	if !c.dryRun && end.Sent > 0 {
+		c.logChange(c.k, history.Event{Topic: p.topic.Name, Sentence: end.Message})
+		c.k.Ends.PollNow()
+	}
+	return write(view.RedriveEvent{End: &end})
 }

@@ -23,8 +23,8 @@ type recordDecoder struct {
 // partDecoder is the deserializer for a key, a value or a header. The zero value detects the format.
 type partDecoder struct{ name string }
 
-func newRecordDecoder(k *cluster, topic string, in records.Deserializers) (d recordDecoder, err error) {
-	d.schemas = schemas.NewDecoder(k.registry, topic)
+func newRecordDecoder(k *source, topic string, in records.Deserializers) (d recordDecoder, err error) {
+	d.schemas = schemas.NewDecoder(k.Registry, topic)
 	if d.key, err = newPartDecoder("keyDeserializer", cmp.Or(in.KeyDeserializer, k.Deserializers.KeyDeserializer)); err != nil {
 		return d, err
 	}

@@ -47,7 +47,7 @@ type exportedHeader struct {
 
 // exportMessages downloads all records that match a query, without truncating them.
 func (c *call) exportMessages(q view.ExportQuery) error {
-	p, err := c.planQuery(c.pathValue("topic"), q.MessageQuery)
+	p, err := c.k.Records.planQuery(c, c.pathValue("topic"), q.MessageQuery)
 	if err != nil {
 		return err
 	}

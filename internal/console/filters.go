@@ -57,11 +57,11 @@ func (c *call) sampleRecord(in view.FilterCheck) (*filter.Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := c.readRecord(k, t, in.Partition, int64(*in.Offset))
+	r, err := k.Records.readRecord(c, t, in.Partition, int64(*in.Offset))
 	if err != nil {
 		return nil, err
 	}
-	decoder, err := newRecordDecoder(k, t.Name, in.Deserializers)
+	decoder, err := newRecordDecoder(k.Records, t.Name, in.Deserializers)
 	if err != nil {
 		return nil, err
 	}

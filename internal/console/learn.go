@@ -150,7 +150,7 @@ func (c *call) addCounts(k *cluster, t *clusterinfo.Topic, e *sampler.Ends, key 
 }
 
 func (c *call) countMessages(t *clusterinfo.Topic, key string) ([]view.PartitionTally, error) {
-	p, err := c.planQuery(t.Name, view.MessageQuery{})
+	p, err := c.k.Records.planQuery(c, t.Name, view.MessageQuery{})
 	if err != nil {
 		return nil, err
 	}

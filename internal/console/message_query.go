@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -20,7 +21,7 @@ import (
 
 // queryPlan is a validated query, with the offsets to read.
 type queryPlan struct {
-	k      *cluster
+	k      *source
 	topic  *clusterinfo.Topic
 	bounds map[int32]clusterinfo.Bounds
 	cursor cursor
@@ -31,14 +32,13 @@ type queryPlan struct {
 	decoder     recordDecoder
 	unavailable unavailable   // selected partitions that are not read
 	strict      bool          // fail instead of skipping a partition
-	patience    time.Duration // how long to wait for a broker; 0 for the console's defaults
+	patience    time.Duration // how long to wait for a broker; 0 for the defaults
 	exact       bool          // the filter must not compare a key or a value that could not be decoded
 }
 
 // planQuery determines where a query starts and ends in each available partition.
-func (c *operation) planQuery(topic string, q view.MessageQuery) (*queryPlan, error) {
-	k := c.k
-	_, t, err := k.FindTopic(c, topic)
+func (k *source) planQuery(ctx context.Context, topic string, q view.MessageQuery) (*queryPlan, error) {
+	_, t, err := k.FindTopic(ctx, topic)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func (c *operation) planQuery(topic string, q view.MessageQuery) (*queryPlan, er
 	if q.Isolation == view.ReadCommitted {
 		isolation = 1
 	}
-	if p.bounds, p.unavailable, err = k.availableBounds(c, t, partitions, isolation); err != nil {
+	if p.bounds, p.unavailable, err = k.availableBounds(ctx, t, partitions, isolation); err != nil {
 		return nil, err
 	}
 	if q.Cursor != "" {
@@ -72,13 +72,13 @@ func (c *operation) planQuery(topic string, q view.MessageQuery) (*queryPlan, er
 		}
 		return p, err
 	}
-	return p, c.setOffsets(p)
+	return p, p.setOffsets(ctx)
 }
 
 // planStrictQuery is planQuery for operations that write what they read, and therefore must not
 // skip a partition.
-func (c *operation) planStrictQuery(topic string, q view.MessageQuery) (*queryPlan, error) {
-	p, err := c.planQuery(topic, q)
+func (k *source) planStrictQuery(ctx context.Context, topic string, q view.MessageQuery) (*queryPlan, error) {
+	p, err := k.planQuery(ctx, topic, q)
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +167,7 @@ func compile(expression, search string) (*filter.Program, error) {
 }
 
 // setOffsets determines the offsets for the requested position.
-func (c *operation) setOffsets(p *queryPlan) error {
+func (p *queryPlan) setOffsets(ctx context.Context) error {
 	q := p.query
 	p.cursor = cursor{Forward: q.Position != view.PositionNewest && q.Position != "", At: map[int32]int64{}, Stop: map[int32]int64{}}
 	switch q.Position {
@@ -182,7 +182,7 @@ func (c *operation) setOffsets(p *queryPlan) error {
 	}
 	times := map[clusterinfo.TopicPartition]clusterinfo.ListedOffset{}
 	if q.Position == view.PositionTime {
-		times = c.offsetsForTime(p, int64(*q.Timestamp))
+		times = p.offsetsForTime(ctx, int64(*q.Timestamp))
 	}
 	for number, b := range p.bounds {
 		at := clusterinfo.TopicPartition{Topic: p.topic.Name, Partition: number}
@@ -214,12 +214,13 @@ func (c *operation) setOffsets(p *queryPlan) error {
 	return nil
 }
 
-func (c *operation) offsetsForTime(p *queryPlan, timestamp int64) map[clusterinfo.TopicPartition]clusterinfo.ListedOffset {
+// offsetsForTime returns the first offset at or after a timestamp in each available partition.
+func (p *queryPlan) offsetsForTime(ctx context.Context, timestamp int64) map[clusterinfo.TopicPartition]clusterinfo.ListedOffset {
 	want := map[clusterinfo.TopicPartition]int64{}
 	for number := range p.bounds {
 		want[clusterinfo.TopicPartition{Topic: p.topic.Name, Partition: number}] = timestamp
 	}
-	return p.k.ListOffsets(c, 0, want)
+	return p.k.ListOffsets(ctx, 0, want)
 }
 
 // scan creates a scan for a plan.

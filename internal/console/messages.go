@@ -1,6 +1,7 @@
 package console
 
 import (
+	"context"
 	"errors"
 	"maps"
 	"strconv"
@@ -18,7 +19,7 @@ import (
 
 // listMessages returns one page of records.
 func (c *call) listMessages(q view.MessageQuery) (view.MessagePage, error) {
-	p, err := c.planQuery(c.pathValue("topic"), q)
+	p, err := c.k.Records.planQuery(c, c.pathValue("topic"), q)
 	if err != nil {
 		return view.MessagePage{}, err
 	}
@@ -28,7 +29,7 @@ func (c *call) listMessages(q view.MessageQuery) (view.MessagePage, error) {
 	}
 	s := p.scan(pageBudget)
 	page := view.MessagePage{Ranges: p.ranges()}
-	txnOutcomes := newOutcomes(p)
+	txnOutcomes := newOutcomes(c.k, p.topic)
 	err = s.run(c, func(r *kgo.Record) error {
 		if len(page.Messages) == limit {
 			return errStopScan
@@ -66,13 +67,13 @@ func addCursors(page *view.MessagePage, p *queryPlan, s *scan) {
 
 // scanMessages searches a topic, streaming matching records and progress events.
 func (c *call) scanMessages(q view.MessageQuery, write func(view.ScanEvent) error) error {
-	p, err := c.planQuery(c.pathValue("topic"), q)
+	p, err := c.k.Records.planQuery(c, c.pathValue("topic"), q)
 	if err != nil {
 		return err
 	}
 	s := p.scan(longBudget)
 	s.report = func(progress view.Progress) error { return write(view.ScanEvent{Progress: &progress}) }
-	sent, txnOutcomes := 0, newOutcomes(p)
+	sent, txnOutcomes := 0, newOutcomes(c.k, p.topic)
 	err = s.run(c, func(r *kgo.Record) error {
 		if q.Limit > 0 && sent == q.Limit {
 			return errStopScan
@@ -107,17 +108,17 @@ func (c *call) findMessage() (*kgo.Record, error) {
 	if err != nil || offset < 0 {
 		return nil, failure.NotFound("Invalid offset.")
 	}
-	return c.readRecord(k, t, int32(number), offset)
+	return k.Records.readRecord(c, t, int32(number), offset)
 }
 
 // readRecord fetches the record at an offset, which may be a control record.
-func (c *operation) readRecord(k *cluster, t *clusterinfo.Topic, partition int32, offset int64) (*kgo.Record, error) {
+func (k *source) readRecord(ctx context.Context, t *clusterinfo.Topic, partition int32, offset int64) (*kgo.Record, error) {
 	if partition < 0 || int(partition) >= len(t.Partitions) {
 		return nil, failure.NotFound("Partition not found.")
 	}
 	f := k.Reader(t, 1)
 	f.Control = true
-	got := f.Read(c, []rangeread.Position{{Partition: partition, Offset: offset}})[partition]
+	got := f.Read(ctx, []rangeread.Position{{Partition: partition, Offset: offset}})[partition]
 	if got.Err != nil && !errors.Is(got.Err, kerr.OffsetOutOfRange) && !errors.Is(got.Err, rangeread.ErrDeleted) {
 		return nil, failure.OfPartition(t.Name, partition, got.Err)
 	}
@@ -144,7 +145,7 @@ func (c *call) fullMessage(q view.FullMessage) (view.Message, error) {
 	if err != nil {
 		return view.Message{}, err
 	}
-	decoder, err := newRecordDecoder(k, t.Name, q.Deserializers)
+	decoder, err := newRecordDecoder(k.Records, t.Name, q.Deserializers)
 	if err != nil {
 		return view.Message{}, err
 	}
@@ -163,7 +164,7 @@ func (c *call) fullMessage(q view.FullMessage) (view.Message, error) {
 	}
 	m := message(decoded, n)
 	m.Key.Editable, m.Value.Editable = editable(decoded.key, n), editable(decoded.value, n)
-	m.Outcome = newOutcomes(&queryPlan{k: k, topic: t}).outcome(c, r)
+	m.Outcome = newOutcomes(k, t).outcome(c, r)
 	return m, nil
 }
 

@@ -30,8 +30,8 @@ type committed struct {
 // backward.
 const outcomeLookback = 200
 
-func newOutcomes(p *queryPlan) *outcomes {
-	return &outcomes{k: p.k, topic: p.topic, known: map[int32]committed{}}
+func newOutcomes(k *cluster, topic *clusterinfo.Topic) *outcomes {
+	return &outcomes{k: k, topic: topic, known: map[int32]committed{}}
 }
 
 // outcome returns the outcome of a record's transaction, or "" if the record is not transactional or the outcome is

@@ -50,7 +50,7 @@ func (c *call) produce(in view.Produce) (view.Produced, error) {
 		}
 		return result, nil
 	}
-	if err := c.writeRecords(k, batch, records.ProducerOptions{Compression: string(in.Compression), Acks: string(in.Acks)},
+	if err := writeRecords(c, k.Producers, batch, records.ProducerOptions{Compression: string(in.Compression), Acks: string(in.Acks)},
 		&result); err != nil {
 		return view.Produced{}, err
 	}
@@ -100,7 +100,7 @@ func (c *call) newRecords(k *cluster, t *clusterinfo.Topic, in view.Produce, enc
 		}
 		for range copies {
 			copied := *r
-			copied.Partition = k.choosePartition(t, m.Partition, r.Key)
+			copied.Partition = k.Records.choosePartition(t, m.Partition, r.Key)
 			batch = append(batch, &copied)
 		}
 	}
@@ -112,7 +112,7 @@ func (c *call) newRecords(k *cluster, t *clusterinfo.Topic, in view.Produce, enc
 
 // choosePartition returns the requested partition if there is one, otherwise the partition for the key. For a nil key,
 // it selects partitions round-robin.
-func (k *cluster) choosePartition(t *clusterinfo.Topic, requested *int32, key []byte) int32 {
+func (k *source) choosePartition(t *clusterinfo.Topic, requested *int32, key []byte) int32 {
 	switch {
 	case requested != nil:
 		return *requested
@@ -158,7 +158,7 @@ func (c *call) copyKeptParts(k *cluster, t *clusterinfo.Topic, m view.NewMessage
 		}
 		return nil
 	}
-	old, err := c.readRecord(k, t, m.From.Partition, int64(m.From.Offset))
+	old, err := k.Records.readRecord(c, t, m.From.Partition, int64(m.From.Offset))
 	if err != nil {
 		return err
 	}
@@ -210,12 +210,12 @@ const produceTimeout = 20 * time.Second
 
 // writeRecords produces records in order and adds each outcome to result. It returns an error only if no record was
 // written.
-func (c *operation) writeRecords(k *cluster, records []*kgo.Record, options records.ProducerOptions, result *view.Produced) error {
-	client, release, err := k.Producers.Acquire(options)
+func writeRecords(ctx context.Context, ps *records.Producers, records []*kgo.Record, options records.ProducerOptions, result *view.Produced) error {
+	client, release, err := ps.Acquire(options)
 	if err != nil {
 		return err
 	}
-	writeCtx, cancel := context.WithTimeout(c, produceTimeout)
+	writeCtx, cancel := context.WithTimeout(ctx, produceTimeout)
 	defer cancel()
 	responses := client.ProduceSync(writeCtx, records...)
 	release(responses.FirstErr() != nil)

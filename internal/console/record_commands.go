@@ -112,3 +112,14 @@ func recordsFilter(refs []view.RecordRef) string {
 	}
 	return strings.Join(terms, " || ")
 }
+
+// redriveCommand returns the command line of a redrive, or "" if it would be too long.
+func (k *cluster) redriveCommand(topic string, in view.Redrive) string {
+	filter := recordsFilter(in.Records)
+	if len(filter) > maxCommandText {
+		return ""
+	}
+	line := k.registryCommand("redrive").on(topic).addSearch(filter, in.Search, in.Deserializers)
+	line.addIf(in.Again, "--again").addIf(in.ByKey, "--repartition").addIf(in.IgnoreTimestamps, "--ignore-timestamps")
+	return line.add("--yes").String()
+}

@@ -17,68 +17,62 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
-	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
-// redrive produces dead letters back to their original topics. Delivery is at least once: progress is committed after
-// each batch, so a batch interrupted by a lost connection or a broker failure may be produced again.
-func (c *call) redrive(in view.Redrive, write func(view.RedriveEvent) error) error {
-	const maxRecords = 1000
-	if len(in.Records) > maxRecords {
-		return failure.Invalid("records", fmt.Sprintf("At most %d records can be selected.", maxRecords))
-	}
-	var distinct []view.RecordRef
-	for _, ref := range in.Records {
-		if !slices.Contains(distinct, ref) {
-			distinct = append(distinct, ref)
-		}
-	}
-	in.Records = distinct
-	p, err := c.planStrictQuery(c.pathValue("topic"), view.MessageQuery{
-		Position: view.PositionOldest, Search: in.Search, Isolation: view.ReadCommitted, Deserializers: in.Deserializers,
-	})
-	if err != nil {
-		return err
-	}
-	j := &redriveJob{c: &c.operation, p: p, in: in, send: write, budget: longBudget}
-	return j.run()
+// RedriveOptions configure a RedriveJob.
+type RedriveOptions struct {
+	// Redrive selects records of the plan, and says how to send them. Its Search and Deserializers must already be in the plan.
+	view.Redrive
+	To     string // the destination of all records, or "" for their original topics
+	DryRun bool
+	Budget scanBudget
+	// MustTrack makes the job fail with ErrUntrackable instead of sending records that a later redrive would send again.
+	MustTrack bool
+	// Progress is called a few times per second. An error ends the job.
+	Progress func(view.RedriveProgress) error
 }
 
+// newRedrive returns a job for the dead letters of a plan from planStrictQuery. The job ends when ctx is canceled.
+func (p *queryPlan) newRedrive(ctx context.Context, o RedriveOptions) *redriveJob {
+	return &redriveJob{ctx: ctx, p: p, in: o}
+}
+
+// run sends the records. It must be called only once.
 func (j *redriveJob) run() (err error) {
-	c, p := j.c, j.p
+	ctx, p := j.ctx, j.p
 	j.targets, j.reasons, j.unread = map[string]int64{}, map[string]int64{}, maps.Clone(p.cursor.At)
 	j.denied = map[string]error{}
 	var warnings []string
 	var lock *redriveLock
-	if !c.dryRun {
-		switch lock, err = p.k.lockRedrive(c, p.topic.Name); {
+	if !j.in.DryRun {
+		switch lock, err = p.k.lockRedrive(ctx, p.topic.Name); {
 		case err == nil:
 			defer lock.release()
 		case errors.Is(err, errRedriveLocked):
 			return redriveRunning(p.topic.Name)
-		case j.mustTrack:
+		case j.in.MustTrack:
 			return j.untrackable(err)
 		case !failure.Denied(err): // a denial also prevents saving the progress, which has its own warning
 			f, _ := failure.Explain(err)
 			warnings = append(warnings, "Failed to check for another redrive of this topic: "+f.Message)
 		}
 	}
-	if j.log, err = p.k.loadRedriveLog(c, p.topic, p.bounds); err != nil {
-		if j.mustTrack {
+	if j.log, err = p.loadRedriveLog(ctx); err != nil {
+		if j.in.MustTrack {
 			return j.untrackable(err)
 		}
 		f, _ := failure.Explain(err)
 		warnings = append(warnings, "Failed to determine which records were already redriven: "+f.Message)
 	}
 	j.log.lock = lock
-	if j.metadata, err = p.k.Metadata(c); err != nil {
+	if j.metadata, err = p.k.Metadata(ctx); err != nil {
 		return err
 	}
-	if !c.dryRun {
+	if !j.in.DryRun {
 		if j.writer, err = newBatchWriter(p.k, records.ProducerOptions{}, cmp.Or(p.patience, produceTimeout)); err != nil {
 			return err
 		}
@@ -99,28 +93,30 @@ func (j *redriveJob) run() (err error) {
 	} else if !j.log.whole {
 		warnings = append(warnings, "Too many individual records were redriven to track all of them.")
 	}
-	end := view.RedriveEnd{Done: jsontype.Done{DryRun: c.dryRun, Warnings: warnings, Command: j.command()}, RedriveProgress: j.now()}
-	end.Message = j.message()
-	if !c.dryRun && j.progress.Sent > 0 {
-		c.logChange(p.k, history.Event{Topic: p.topic.Name, Sentence: end.Message})
-		p.k.Ends.PollNow()
-	}
-	return j.send(view.RedriveEvent{End: &end})
+	j.done = jsontype.Done{DryRun: j.in.DryRun, Warnings: warnings}
+	return nil
 }
 
-// redriveJob is a redrive in progress.
+// result describes what the job has done, without a command line. The counts are valid even after an error.
+func (j *redriveJob) result() view.RedriveEnd {
+	end := view.RedriveEnd{Done: j.done, RedriveProgress: j.now()}
+	end.Message = j.message()
+	return end
+}
+
+// Incomplete returns an error if the finished job has skipped records that might have been selected.
+func (j *redriveJob) Incomplete() error { return j.incomplete }
+
+// redriveJob produces dead letters back to their original topics. Delivery is at least once: progress is committed after
+// each batch, so a batch interrupted by a lost connection or a broker failure may be produced again.
 type redriveJob struct {
-	c        *operation
+	ctx      context.Context
 	p        *queryPlan
-	in       view.Redrive
-	to       string // the destination of all records, or "" for their original topics
-	send     func(view.RedriveEvent) error
+	in       RedriveOptions
 	writer   *batchWriter // nil in a dry run
 	log      *redriveLog
 	metadata *clusterinfo.Metadata
-	budget   scanBudget
-	// mustTrack makes the job fail instead of sending records that a later redrive would send again.
-	mustTrack bool
+	done     jsontype.Done // set when the job has finished
 
 	batch      []letter
 	batchBytes int
@@ -151,7 +147,7 @@ const (
 func (j *redriveJob) runChosen() error {
 	j.progress.Total = jsontype.Int64(len(j.in.Records))
 	for _, ref := range j.in.Records {
-		r, err := j.c.readRecord(j.p.k, j.p.topic, ref.Partition, int64(ref.Offset))
+		r, err := j.p.k.readRecord(j.ctx, j.p.topic, ref.Partition, int64(ref.Offset))
 		if err != nil {
 			return err
 		}
@@ -163,10 +159,10 @@ func (j *redriveJob) runChosen() error {
 }
 
 func (j *redriveJob) runAll() error {
-	s := j.p.scan(j.budget)
+	s := j.p.scan(j.in.Budget)
 	s.expand = j.withPayload
 	j.progress.Total = s.progress.Total
-	if err := s.run(j.c, j.add); err != nil {
+	if err := s.run(j.ctx, j.add); err != nil {
 		return err
 	}
 	if err := j.flush(); err != nil {
@@ -205,8 +201,7 @@ func (j *redriveJob) add(r *kgo.Record) error {
 	}
 	if now := j.p.k.Now(); now.Sub(j.reported) >= reportEvery {
 		j.reported = now
-		progress := j.now()
-		return j.send(view.RedriveEvent{Progress: &progress})
+		return j.in.Progress(j.now())
 	}
 	return nil
 }
@@ -240,7 +235,7 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 		return nil, failure.Invalid("", "The destination is "+schemasTopic+", which only the schema registry should write to.")
 	}
 	if _, checked := j.denied[t.Name]; !checked {
-		j.denied[t.Name] = j.p.k.CheckTopic(j.c, auth.Write, t.Name)
+		j.denied[t.Name] = j.p.k.CheckTopic(j.ctx, auth.Write, t.Name)
 	}
 	if err := j.denied[t.Name]; err != nil {
 		return nil, err
@@ -267,8 +262,8 @@ const NoOrigin = "The record has no header that identifies its original topic."
 // destination returns the topic to send a dead letter to. o is nil if its headers do not name an origin.
 func (j *redriveJob) destination(o *deadletter.Origin) (*clusterinfo.Topic, error) {
 	switch {
-	case j.to != "":
-		return j.metadata.Topic(j.to)
+	case j.in.To != "":
+		return j.metadata.Topic(j.in.To)
 	case o == nil:
 		return nil, failure.Invalid("", NoOrigin)
 	}
@@ -296,7 +291,7 @@ func (j *redriveJob) original(r *kgo.Record, o *deadletter.Origin) (*kgo.Record,
 	if err != nil {
 		return nil, err
 	}
-	original, err := j.c.readRecord(j.p.k, t, o.Partition, o.Offset)
+	original, err := j.p.k.readRecord(j.ctx, t, o.Partition, o.Offset)
 	if err != nil {
 		if f, _ := failure.Explain(err); f.Code != failure.CodeNotFound {
 			return nil, err
@@ -350,9 +345,9 @@ func (j *redriveJob) flush() error {
 		}
 		return j.checkTracking()
 	}
-	if j.mustTrack && j.progress.Sent == 0 { // find out whether commits succeed before anything is sent
+	if j.in.MustTrack && j.progress.Sent == 0 { // find out whether commits succeed before anything is sent
 		j.log.dirty[batch[0].partition] = true
-		if err := j.log.save(j.c); err != nil {
+		if err := j.log.save(j.ctx); err != nil {
 			return j.untrackable(err)
 		}
 	}
@@ -361,7 +356,7 @@ func (j *redriveJob) flush() error {
 		records[i] = l.back
 	}
 	// Finish the batch even if the request is canceled, so that the progress reflects what was written.
-	failed, first := j.writer.write(context.WithoutCancel(j.c), records)
+	failed, first := j.writer.write(context.WithoutCancel(j.ctx), records)
 	for _, l := range batch {
 		if err := failed[l.back]; err != nil {
 			j.fail(explainProduceError(err))
@@ -370,7 +365,7 @@ func (j *redriveJob) flush() error {
 		j.count(l)
 		j.log.add(l.partition, l.offset)
 	}
-	err := j.log.save(j.c)
+	err := j.log.save(j.ctx)
 	if j.log.lock != nil && lostLock(err) {
 		return redriveLockLost()
 	}
@@ -378,13 +373,13 @@ func (j *redriveJob) flush() error {
 	if j.writer.broken != nil {
 		return explainProduceError(first) // the remaining batches would fail too
 	}
-	return cmp.Or(j.checkTracking(), j.c.Err())
+	return cmp.Or(j.checkTracking(), j.ctx.Err())
 }
 
-// checkTracking enforces mustTrack after a batch.
+// checkTracking enforces MustTrack after a batch.
 func (j *redriveJob) checkTracking() error {
 	switch {
-	case !j.mustTrack:
+	case !j.in.MustTrack:
 		return nil
 	case j.saveErr != nil:
 		return j.untrackable(j.saveErr)
@@ -411,7 +406,7 @@ func (j *redriveJob) untrackable(err error) error {
 func (j *redriveJob) count(l letter) {
 	const maxTargets = 100
 	j.progress.Sent++
-	if _, known := j.targets[l.back.Topic]; known || len(j.targets) < maxTargets || j.budget == noBudget {
+	if _, known := j.targets[l.back.Topic]; known || len(j.targets) < maxTargets || j.in.Budget == noBudget {
 		j.targets[l.back.Topic]++
 	}
 }
@@ -438,7 +433,7 @@ func sortedCounts(counts map[string]int64) []view.TopicCount {
 }
 
 func (j *redriveJob) message() string {
-	verb := map[bool]string{true: "will be redriven", false: "redriven"}[j.c.dryRun]
+	verb := map[bool]string{true: "will be redriven", false: "redriven"}[j.in.DryRun]
 	text := fmt.Sprintf("%s from %s %s.", wording.Count(int(j.progress.Sent), "record"), j.p.topic.Name, verb)
 	if j.progress.Before > 0 {
 		text += fmt.Sprintf(" %d already redriven.", j.progress.Before)
@@ -447,15 +442,4 @@ func (j *redriveJob) message() string {
 		text += fmt.Sprintf(" %d cannot be redriven.", j.progress.Failed)
 	}
 	return text
-}
-
-// command returns the equivalent command line, or "" if it would be too long.
-func (j *redriveJob) command() string {
-	filter := recordsFilter(j.in.Records)
-	if len(filter) > maxCommandText {
-		return ""
-	}
-	line := j.p.k.registryCommand("redrive").on(j.p.topic.Name).addSearch(filter, j.in.Search, j.in.Deserializers)
-	line.addIf(j.in.Again, "--again").addIf(j.in.ByKey, "--repartition").addIf(j.in.IgnoreTimestamps, "--ignore-timestamps")
-	return line.add("--yes").String()
 }

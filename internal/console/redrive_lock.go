@@ -40,7 +40,7 @@ type redriveLock struct {
 
 // lockRedrive acquires the lock of a dead letter topic, which takes as long as the brokers' group.initial.rebalance.delay.ms. It
 // returns errRedriveLocked if the lock is held. The caller must call release.
-func (k *cluster) lockRedrive(ctx context.Context, topic string) (*redriveLock, error) {
+func (k *source) lockRedrive(ctx context.Context, topic string) (*redriveLock, error) {
 	// A JoinGroup request blocks its connection, so the shared client would delay the redrives of other topics.
 	client, err := kgo.NewClient(k.ClientOptions...)
 	if err != nil {

@@ -16,9 +16,9 @@ import (
 )
 
 // redriveLog tracks which records of a dead letter topic have been redriven. It is stored as the committed offsets
-// of a group, so all consoles share it.
+// of a group, so all consoles and commands share it.
 type redriveLog struct {
-	k     *cluster
+	k     *source
 	topic *clusterinfo.Topic
 	lock  *redriveLock // nil if it is not held
 	at    map[int32]*deadletter.Offsets
@@ -43,12 +43,13 @@ func awaitCoordinator(ctx context.Context, request func(context.Context) error) 
 	}
 }
 
-// loadRedriveLog fetches the redrive progress of the partitions in bounds.
-func (k *cluster) loadRedriveLog(ctx context.Context, topic *clusterinfo.Topic, bounds map[int32]clusterinfo.Bounds) (*redriveLog, error) {
+// loadRedriveLog fetches the redrive progress of the partitions of the plan. The result is usable even after an error.
+func (p *queryPlan) loadRedriveLog(ctx context.Context) (*redriveLog, error) {
+	k, topic, bounds := p.k, p.topic, p.bounds
 	m := &redriveLog{k: k, topic: topic, at: map[int32]*deadletter.Offsets{}, dirty: map[int32]bool{}, whole: true}
 	var responses kadm.OffsetResponses
 	err := awaitCoordinator(ctx, func(ctx context.Context) (err error) {
-		responses, err = k.Admin.FetchOffsets(ctx, redriveGroup(topic.Name))
+		responses, err = kadm.NewClient(k.Client).FetchOffsets(ctx, redriveGroup(topic.Name))
 		return err
 	})
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
@@ -74,6 +75,10 @@ func (m *redriveLog) startAt(bounds map[int32]clusterinfo.Bounds) *redriveLog {
 	return m
 }
 
+// count returns how many records of a partition have been redriven, from an offset on.
+func (m *redriveLog) count(partition int32, from int64) int64 { return m.at[partition].Count(from) }
+
+// has reports whether a record has been redriven.
 func (m *redriveLog) has(partition int32, offset int64) bool { return m.at[partition].Has(offset) }
 
 func (m *redriveLog) add(partition int32, offset int64) {

@@ -173,7 +173,8 @@ func TestInterruptedRedriveIsNotUntrackable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := letters.Redrive(view.Redrive{}, "", false, func(view.RedriveProgress) {}); err == nil || errors.Is(err, ErrUntrackable) {
+	o := RedriveOptions{MustTrack: true, Progress: func(view.RedriveProgress) error { return nil }}
+	if _, err := client.Redrive(letters, o); err == nil || errors.Is(err, ErrUntrackable) {
 		t.Errorf("got %v", err)
 	}
 }

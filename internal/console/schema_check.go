@@ -33,11 +33,11 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 	case in.Records < 0 || in.Records > maxCheckRecords:
 		return none, failure.Invalid("records", fmt.Sprintf("The number of records must be between 1 and %d.", maxCheckRecords))
 	}
-	p, err := c.planQuery(c.pathValue("topic"), view.MessageQuery{Position: view.PositionNewest})
+	p, err := c.k.Records.planQuery(c, c.pathValue("topic"), view.MessageQuery{Position: view.PositionNewest})
 	if err != nil {
 		return none, err
 	}
-	a, err := c.registryOf(p.k)
+	a, err := c.registryOf(c.k)
 	if err != nil {
 		return none, err
 	}

@@ -100,7 +100,7 @@ func (c *operation) checkCommitted(group string, in *view.Skip) error {
 // readSkipped returns the records to skip, and previews of them and the next few. It fills in the default of in.Through. Aborted records
 // are left out, because a redrive would bring them to life.
 func (c *operation) readSkipped(in *view.Skip) (records []*kgo.Record, previews []view.SkipRecord, _ error) {
-	p, err := c.planStrictQuery(in.Topic, view.MessageQuery{
+	p, err := c.k.Records.planStrictQuery(c, in.Topic, view.MessageQuery{
 		Position: view.PositionOffset, Partitions: []int32{in.Partition}, Offset: in.From, Isolation: view.ReadCommitted,
 	})
 	if err != nil {
@@ -181,7 +181,7 @@ func (c *operation) checkDeadLetterTopic(t *clusterinfo.Topic) error {
 func (c *operation) commitSkip(group string, in *view.Skip, copies []*kgo.Record, move view.Reset) (result view.ResetResult, err error) {
 	var written view.Produced
 	if len(copies) > 0 {
-		err = c.writeRecords(c.k, copies, records.ProducerOptions{}, &written)
+		err = writeRecords(c, c.k.Producers, copies, records.ProducerOptions{}, &written)
 	}
 	if written.Written > 0 {
 		c.logChange(c.k, history.Event{Topic: in.DeadLetterTopic,

@@ -50,11 +50,11 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 	if err != nil {
 		return err
 	}
-	decoder, err := newRecordDecoder(k, t.Name, q.Deserializers)
+	decoder, err := newRecordDecoder(k.Records, t.Name, q.Deserializers)
 	if err != nil {
 		return err
 	}
-	bounds, skipped, err := k.availableBounds(c, t, all, 0)
+	bounds, skipped, err := k.Records.availableBounds(c, t, all, 0)
 	if err != nil {
 		return err
 	}

@@ -60,10 +60,10 @@ func errNoRegistry() error {
 }
 
 func (c *call) registryOf(k *cluster) (*registryAccess, error) {
-	if k.registry == nil {
+	if k.Records.Registry == nil {
 		return nil, errNoRegistry()
 	}
-	a := &registryAccess{Admin: subjects.Admin{Registry: k.registry}, k: k}
+	a := &registryAccess{Admin: subjects.Admin{Registry: k.Records.Registry}, k: k}
 	if !a.AuthorizesUsers() {
 		a.denied = c.requireClusterAlter("You need ALTER on the cluster to change schemas, and to view subjects other than those of your topics.")
 		if a.denied != nil && !failure.Denied(a.denied) {
@@ -122,7 +122,7 @@ func (a *registryAccess) withTopics(rows []view.SubjectRow) []view.SubjectRow {
 func (c *call) listSubjects(q view.SubjectQuery) (view.SubjectPage, error) {
 	var page view.SubjectPage
 	k := c.k
-	if k.registry == nil {
+	if k.Records.Registry == nil {
 		return page, nil
 	}
 	a, err := c.registryOf(k)
@@ -160,7 +160,7 @@ func (c *call) listSubjects(q view.SubjectQuery) (view.SubjectPage, error) {
 func (c *call) topicSubjects() (view.TopicSubjects, error) {
 	var v view.TopicSubjects
 	k, _, t, err := c.findTopic()
-	if err != nil || k.registry == nil {
+	if err != nil || k.Records.Registry == nil {
 		return v, err
 	}
 	a, err := c.registryOf(k)

@@ -77,7 +77,7 @@ func (c *call) follow(q view.TailQuery, out tailOutput) (err error) {
 	if c.k, err = c.findCluster(c.pathValue("cluster")); err != nil { // a stream restarts a tail with the same call
 		return err
 	}
-	p, err := c.planQuery(c.pathValue("topic"), view.MessageQuery{
+	p, err := c.k.Records.planQuery(c, c.pathValue("topic"), view.MessageQuery{
 		Position: view.PositionNewest, Partitions: q.Partitions, Filter: q.Filter, Search: q.Search, Isolation: q.Isolation, Fields: q.Fields,
 		Deserializers: q.Deserializers,
 	})
@@ -88,7 +88,7 @@ func (c *call) follow(q view.TailQuery, out tailOutput) (err error) {
 	if rate <= 0 {
 		rate = tailRate
 	}
-	t := &tail{c: c, query: p, k: p.k, topic: p.topic.Name, out: out, filter: p.filter, limit: newTailLimiter(min(rate, maxTailRate), c.s.now)}
+	t := &tail{c: c, query: p, k: c.k, topic: p.topic.Name, out: out, filter: p.filter, limit: newTailLimiter(min(rate, maxTailRate), c.s.now)}
 	st, end, err := c.s.streams.open(c)
 	if err != nil {
 		return err
@@ -226,7 +226,7 @@ func (t *tail) fetch(ctx context.Context) error {
 		return err
 	}
 	if k != t.k { // discard the schemas that were loaded with the old permissions
-		t.k, t.query.decoder.schemas = k, schemas.NewDecoder(k.registry, t.topic)
+		t.k, t.query.decoder.schemas = k, schemas.NewDecoder(k.Records.Registry, t.topic)
 	}
 	t.addRecovered(ctx, topic)
 	skipped := maps.Clone(t.query.unavailable)

@@ -68,7 +68,7 @@ func (t *timeRange) warning() string {
 
 // estimateInRange returns the number of offsets left before the end time, assuming that timestamps are in order.
 func (c *call) estimateInRange(p *queryPlan, t *timeRange) (n jsontype.Int64) {
-	for at, listed := range c.offsetsForTime(p, t.until) {
+	for at, listed := range p.offsetsForTime(c, t.until) {
 		next, stop := p.cursor.At[at.Partition], p.cursor.Stop[at.Partition]
 		end := max(next, stop)
 		if listed.Err == nil && listed.Offset >= 0 {

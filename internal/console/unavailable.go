@@ -34,7 +34,7 @@ func isUnavailable(err error) bool {
 
 // availableBounds returns the offset ranges of the partitions that can be read, and the other
 // partitions. It fails if none can be read.
-func (k *cluster) availableBounds(
+func (k *source) availableBounds(
 	ctx context.Context, t *clusterinfo.Topic, partitions []int32, isolation int8,
 ) (map[int32]clusterinfo.Bounds, unavailable, error) {
 	skipped := unavailable{}

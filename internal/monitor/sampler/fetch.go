@@ -46,8 +46,7 @@ func (t *topicLeaders) Broker(id int32) kmsg.Requestor { return retrying{t.k.Cli
 
 // Refresh implements rangeread.Topic.
 func (t *topicLeaders) Refresh(ctx context.Context) error {
-	t.k.AwaitRefresh(ctx, t.k.Meta)
-	m := t.k.Meta.Newest.Load()
+	m := t.k.RefreshMetadata(ctx)
 	if m == nil {
 		return nil
 	}

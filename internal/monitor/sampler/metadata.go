@@ -119,10 +119,15 @@ func (k *Cluster) FindTopic(ctx context.Context, name string) (*clusterinfo.Meta
 	t, err := m.Topic(name)
 	if err != nil {
 		// The topic may be newer than the cached metadata.
-		k.AwaitRefresh(ctx, k.Meta)
-		if m = k.Meta.Newest.Load(); m != nil {
+		if m = k.RefreshMetadata(ctx); m != nil {
 			t, err = m.Topic(name)
 		}
 	}
 	return m, t, err
+}
+
+// RefreshMetadata requests the metadata again, and returns the newest snapshot, or nil if there is none.
+func (k *Cluster) RefreshMetadata(ctx context.Context) *clusterinfo.Metadata {
+	k.AwaitRefresh(ctx, k.Meta)
+	return k.Meta.Newest.Load()
 }

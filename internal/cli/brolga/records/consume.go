@@ -161,7 +161,7 @@ func (s *consumer) open() error {
 		}
 		r, err := reader(s.Call, topic, selection)
 		if err == nil && s.tail != nil {
-			err = r.KeepLast(*s.tail)
+			err = r.KeepLast(s.Context(), *s.tail)
 		}
 		if err != nil {
 			return err

@@ -16,13 +16,13 @@ import (
 // topic has been read completely.
 func (s *consumer) catchUpGroup() error {
 	for _, r := range s.readers {
-		if err := r.Resume(s.group); err != nil {
+		if err := s.Cluster.Resume(r, s.group); err != nil {
 			return err
 		}
 	}
 	err := s.Cluster.Read(s.readers, false, s.print)
 	for _, r := range s.readers {
-		committed := s.commit(func(ctx context.Context) error { return r.Commit(ctx, s.group) })
+		committed := s.commit(func(ctx context.Context) error { return s.Cluster.Commit(ctx, r, s.group) })
 		err = cmp.Or(err, committed)
 	}
 	return err

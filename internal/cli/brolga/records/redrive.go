@@ -58,7 +58,8 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 				return err
 			}
 			return c.Execute("Redrive these records?", func(dryRun bool) (*action.Change, error) {
-				end, err := letters.Redrive(in, to, untracked, redriveProgress(c))
+				o := console.RedriveOptions{Redrive: in, To: to, MustTrack: !untracked, Progress: redriveProgress(c)}
+				end, err := c.Cluster.Redrive(letters, o)
 				if errors.Is(err, console.ErrUntrackable) {
 					err = fmt.Errorf("%w\nWith --untracked, the records are sent anyway, and may be sent twice.", err)
 				}
@@ -110,14 +111,15 @@ func mayHaveSchema(c action.Call, topic string) bool {
 	return resolved != "" || err != nil
 }
 
-func redriveProgress(c action.Call) func(view.RedriveProgress) {
+func redriveProgress(c action.Call) func(view.RedriveProgress) error {
 	const interval = 5 * time.Second
 	last := c.Env.Now()
-	return func(p view.RedriveProgress) {
+	return func(p view.RedriveProgress) error {
 		if now := c.Env.Now(); now.Sub(last) >= interval {
 			last = now
 			c.Env.Errf("%s %d of at most %d records.\n", action.Tense(c.Cluster.DryRun, "Checked", "Processed"), p.Seen, p.Total)
 		}
+		return nil
 	}
 }
 

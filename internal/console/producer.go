@@ -4,6 +4,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -13,7 +14,6 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/records"
-	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
 // AnyPartition is the partition of a record that lets a Producer choose.
@@ -27,42 +27,48 @@ type Producer struct {
 	// Warnings has the reasons not to write to this topic.
 	Warnings []string
 
-	c       *operation
+	o       StreamOptions
 	topic   *clusterinfo.Topic
 	writer  *batchWriter
 	online  []int32 // the partitions for records without a key
 	unkeyed int     // bytes, from a random start
 }
 
-// Producer checks that the topic exists and may be written to.
-func (cl *Client) Producer(topic string, options records.ProducerOptions) (*Producer, error) {
-	return invoke(cl, target{route: "produceMessages", topic: topic}, func(c *operation) (_ *Producer, err error) {
-		p := &Producer{c: cl.operation(c.target), Warnings: schemasWarning(altersSchemas, topic)}
-		if _, p.topic, err = cl.k.FindTopic(c, topic); err != nil {
-			return nil, err
-		}
-		if err := cl.k.CheckTopic(c, auth.Write, topic); err != nil {
-			return nil, err
-		}
-		for number, partition := range p.topic.Partitions {
-			if partition.Leader >= 0 {
-				p.online = append(p.online, int32(number))
-			}
-		}
-		if len(p.online) == 0 {
-			return nil, failure.OfPartition(topic, 0, kerr.LeaderNotAvailable)
-		}
-		p.unkeyed = rand.IntN(len(p.online)) * stickyBytes
-		if p.writer, err = newBatchWriter(cl.k, options, cl.timeout); err != nil {
-			return nil, err
-		}
-		p.writer.stopsAtFailure = true
-		return p, nil
-	})
+// StreamOptions configure a Producer.
+type StreamOptions struct {
+	records.ProducerOptions
+	// Timeout limits the wait for the acknowledgment of a batch.
+	Timeout time.Duration
+	// DryRun makes Write count the records without sending them.
+	DryRun bool
+	// Explain converts the errors of Prepare and Write to the form that the caller reports. It must return nil for nil.
+	Explain func(error) error
 }
 
-// Registry returns the schema registry, or the error of ClientOptions.Registry.
-func (cl *Client) Registry() (*schemas.Registry, error) { return cl.registry() }
+// NewProducer checks that the topic exists and may be written to.
+func (k *source) NewProducer(ctx context.Context, topic string, o StreamOptions) (_ *Producer, err error) {
+	p := &Producer{o: o, Warnings: schemasWarning(altersSchemas, topic)}
+	if _, p.topic, err = k.FindTopic(ctx, topic); err != nil {
+		return nil, err
+	}
+	if err := k.CheckTopic(ctx, auth.Write, topic); err != nil {
+		return nil, err
+	}
+	for number, partition := range p.topic.Partitions {
+		if partition.Leader >= 0 {
+			p.online = append(p.online, int32(number))
+		}
+	}
+	if len(p.online) == 0 {
+		return nil, failure.OfPartition(topic, 0, kerr.LeaderNotAvailable)
+	}
+	p.unkeyed = rand.IntN(len(p.online)) * stickyBytes
+	if p.writer, err = newBatchWriter(k, o.ProducerOptions, o.Timeout); err != nil {
+		return nil, err
+	}
+	p.writer.stopsAtFailure = true
+	return p, nil
+}
 
 // Close closes the producer's connections.
 func (p *Producer) Close() { p.writer.close() }
@@ -85,24 +91,24 @@ func (p *Producer) Prepare(r *kgo.Record) (err error) {
 		r.Partition = p.online[p.unkeyed/stickyBytes%len(p.online)]
 		p.unkeyed += min(recordBytes(r), stickyBytes)
 	}
-	return p.c.commandError(err)
+	return p.o.Explain(err)
 }
 
 // Write produces prepared records, and adds them to the counts and the partitions of result. If it fails, it returns the index
 // of the first record that was not acknowledged. Later records may have been written to other partitions, but not to that one.
 func (p *Producer) Write(ctx context.Context, records []*kgo.Record, result *view.Produced) (firstFailed int, err error) {
 	var failed map[*kgo.Record]error
-	if !p.c.dryRun {
+	if !p.o.DryRun {
 		failed, err = p.writer.write(ctx, records)
 	}
 	for _, r := range records {
 		if failed[r] == nil {
-			addProduced(result, r, nil, !p.c.dryRun)
+			addProduced(result, r, nil, !p.o.DryRun)
 		}
 	}
 	firstFailed = slices.IndexFunc(records, func(r *kgo.Record) bool { return failed[r] != nil })
 	if firstFailed < 0 {
 		return 0, nil
 	}
-	return firstFailed, p.c.commandError(explainProduceError(err))
+	return firstFailed, p.o.Explain(explainProduceError(err))
 }

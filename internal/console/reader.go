@@ -19,7 +19,6 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 	"github.com/brolga-io/brolga/internal/records/schemas"
@@ -45,19 +44,29 @@ type Selection struct {
 
 // Reader reads a Selection, up to the end offsets at the time of its creation unless it follows the topic.
 type Reader struct {
-	cl         *Client
-	c          *operation
+	k          *source
+	o          ReaderOptions
 	in         Selection
 	p          *queryPlan
 	s          *scan
 	noRegistry error
-	resumed    map[int32]int64 // the committed offsets that Resume has found
+	resumed    map[int32]int64 // the committed offsets that Resume was given
 	warned     map[string]bool
 	positions  []rangeread.Position // where poll continues
 }
 
-// Reader validates a selection. It fails if a selected partition is unavailable.
-func (cl *Client) Reader(in Selection) (*Reader, error) {
+// ReaderOptions configure a Reader. All fields are required.
+type ReaderOptions struct {
+	// Patience limits each wait for a broker or the schema registry.
+	Patience time.Duration
+	// Registry returns the schema registry. It is called when a schema is needed, if the cluster has no registry.
+	Registry func() (*schemas.Registry, error)
+	// Explain converts the errors of reading to the form that the caller reports. It must return nil for nil.
+	Explain func(error) error
+}
+
+// NewReader validates a selection. It fails if a selected partition is unavailable.
+func (k *source) NewReader(ctx context.Context, in Selection, o ReaderOptions) (*Reader, error) {
 	q := view.MessageQuery{
 		Position: view.PositionOldest, Partitions: in.Partitions, Filter: in.Filter, Search: in.Search, Until: in.Until,
 		Deserializers: in.Deserializers,
@@ -68,19 +77,16 @@ func (cl *Client) Reader(in Selection) (*Reader, error) {
 	if in.Since != nil { // only a query with an end time checks the timestamp of each record
 		q.Position, q.Timestamp, q.Until = view.PositionTime, in.Since, cmp.Or(in.Until, new(jsontype.Int64(math.MaxInt64)))
 	}
-	p, err := invoke(cl, target{topic: in.Topic}, func(c *operation) (*queryPlan, error) {
-		p, err := c.planStrictQuery(in.Topic, q)
-		if err != nil {
-			return nil, err
-		}
-		return p, cl.k.CheckTopic(c, auth.Read, in.Topic)
-	})
+	p, err := k.planStrictQuery(ctx, in.Topic, q)
 	if err != nil {
 		return nil, err
 	}
-	r := &Reader{cl: cl, c: cl.operation(target{topic: in.Topic}), in: in, p: p, warned: map[string]bool{}}
-	p.decoder.schemas.Wait, p.decoder.schemas.Locate = cl.timeout, r.locateRegistry
-	p.patience, p.decoder.raw = cl.timeout, in.Raw
+	if err := k.CheckTopic(ctx, auth.Read, in.Topic); err != nil {
+		return nil, err
+	}
+	r := &Reader{k: k, o: o, in: in, p: p, warned: map[string]bool{}}
+	p.decoder.schemas.Wait, p.decoder.schemas.Locate = o.Patience, r.locateRegistry
+	p.patience, p.decoder.raw = o.Patience, in.Raw
 	p.exact, p.decoder.schemas.Strict = true, true
 	for _, partition := range slices.Sorted(maps.Keys(p.bounds)) {
 		if in.Offset != nil {
@@ -100,7 +106,7 @@ func (r *Reader) startScan() {
 }
 
 func (r *Reader) locateRegistry() *schemas.Registry {
-	registry, err := r.cl.registry()
+	registry, err := r.o.Registry()
 	r.noRegistry = err
 	return registry
 }
@@ -127,13 +133,13 @@ func (r *Reader) seek(partition int32, offset int64) {
 }
 
 // KeepLast narrows the selection to its last n records.
-func (r *Reader) KeepLast(n int64) error {
+func (r *Reader) KeepLast(ctx context.Context, n int64) error {
 	backward := *r.p
 	backward.cursor = cursor{At: r.p.cursor.Stop, Stop: r.p.cursor.At}
 	s, starts := backward.scan(noBudget), maps.Clone(r.p.cursor.Stop)
 	var err error
 	if n > 0 {
-		err = s.run(r.c, func(record *kgo.Record) error {
+		err = s.run(ctx, func(record *kgo.Record) error {
 			starts[record.Partition] = record.Offset
 			n--
 			if n == 0 {
@@ -147,37 +153,25 @@ func (r *Reader) KeepLast(n int64) error {
 		r.p.cursor.At = starts
 	}
 	r.startScan()
-	return r.c.commandError(err)
+	return r.o.Explain(err)
 }
 
-// Resume starts at the committed offsets of a consumer group, which must have no members.
-func (r *Reader) Resume(group string) error {
-	s, err := invoke(r.cl, target{group: group}, func(*operation) (*sampler.Group, error) {
-		s := cmp.Or(r.cl.k.Groups.Newest.Load().Get(group), &sampler.Group{})
-		switch {
-		case s.Kind == sampler.KindShare:
-			return nil, failure.Invalid("group", "Group "+group+" is a share group. Use kafka-console-share-consumer.")
-		case len(s.Members) > 0:
-			return nil, nonEmptyGroup(s)
-		}
-		return s, nil
-	})
-	if err != nil {
-		return err
-	}
-	r.resumed = map[int32]int64{}
+// Topic returns the name of the topic.
+func (r *Reader) Topic() string { return r.in.Topic }
+
+// Resume starts at a group's committed offsets, by partition.
+func (r *Reader) Resume(committed map[int32]int64) {
 	for partition := range r.p.bounds {
-		if commit, ok := s.Commits[clusterinfo.TopicPartition{Topic: r.in.Topic, Partition: partition}]; ok {
-			r.seek(partition, max(0, commit.Offset))
-			r.resumed[partition] = commit.Offset
+		if offset, ok := committed[partition]; ok {
+			r.seek(partition, max(0, offset))
 		}
 	}
+	r.resumed = committed
 	r.startScan()
-	return nil
 }
 
-// Commit stores how far Read has got as the offsets of a group without members.
-func (r *Reader) Commit(ctx context.Context, group string) error {
+// Offsets returns how far Read has got, as the offsets to commit.
+func (r *Reader) Offsets() kadm.Offsets {
 	offsets := kadm.Offsets{}
 	for _, p := range r.s.readers {
 		// The group can be beyond the last stable offset, and must not be moved back.
@@ -185,14 +179,7 @@ func (r *Reader) Commit(ctx context.Context, group string) error {
 			offsets.AddOffset(r.in.Topic, p.partition, p.position(), -1)
 		}
 	}
-	if len(offsets) == 0 {
-		return nil
-	}
-	failed, err := r.cl.k.setOffsets(ctx, &sampler.Group{Name: group}, offsets)
-	for _, problem := range failed {
-		err = cmp.Or(err, problem)
-	}
-	return r.cl.operation(target{route: "resetGroup", group: group, topic: r.in.Topic}).commandError(err)
+	return offsets
 }
 
 // RecordFunc receives a record, and reports whether it wants another one.
@@ -200,22 +187,14 @@ type RecordFunc func(*kgo.Record) (more bool, err error)
 
 // Read passes on the selected records of one reader after the other. Those of a partition are in offset order, and a topic's
 // partitions are merged by timestamp. With follow, it then waits for new records in all topics. Call Finish on each reader afterward.
-func (cl *Client) Read(readers []*Reader, follow bool, each RecordFunc) error {
-	var topics []string
-	for _, r := range readers {
-		topics = append(topics, r.in.Topic)
-	}
-	// Each reader has loaded only its own topic, and the others would appear to have been deleted.
-	if _, err := cl.k.LoadTopics(cl.ctx, topics...); err != nil {
-		return readers[0].c.commandError(err)
-	}
+func (k *source) Read(ctx context.Context, readers []*Reader, follow bool, each RecordFunc) error {
 	more := true
 	for _, r := range readers {
 		if !follow {
-			r.warnOfOpenTransactions()
+			r.warnOfOpenTransactions(ctx)
 		}
 		var own error // is returned as it is
-		err := r.s.run(r.c, func(record *kgo.Record) error {
+		err := r.s.run(ctx, func(record *kgo.Record) error {
 			if more, own = each(record); !more {
 				r.s.stopped = "limit"
 			}
@@ -225,24 +204,24 @@ func (cl *Client) Read(readers []*Reader, follow bool, each RecordFunc) error {
 		case own != nil:
 			return own
 		case err != nil || !more:
-			return r.explain(err)
+			return r.explain(ctx, err)
 		}
 	}
 	if follow {
-		return cl.follow(readers, each)
+		return k.follow(ctx, readers, each)
 	}
 	return nil
 }
 
 // explain words an error of a fetch.
-func (r *Reader) explain(err error) error {
-	if err != nil && errors.Is(r.s.fetch.Topic.Refresh(r.c), kerr.UnknownTopicID) {
+func (r *Reader) explain(ctx context.Context, err error) error {
+	if err != nil && errors.Is(r.s.fetch.Topic.Refresh(ctx), kerr.UnknownTopicID) {
 		return fmt.Errorf("topic %s was deleted while it was being read", r.in.Topic)
 	}
-	return r.c.commandError(err)
+	return r.o.Explain(err)
 }
 
-func (r *Reader) warnOfOpenTransactions() {
+func (r *Reader) warnOfOpenTransactions(ctx context.Context) {
 	if r.in.Uncommitted {
 		return
 	}
@@ -251,8 +230,8 @@ func (r *Reader) warnOfOpenTransactions() {
 		want[clusterinfo.TopicPartition{Topic: r.in.Topic, Partition: partition}] = clusterinfo.AtEnd
 	}
 	// In this order, records that are written between the two requests do not look like an open transaction.
-	ends := r.cl.k.ListOffsets(r.c, 0, want)
-	for p, stable := range r.cl.k.ListOffsets(r.c, 1, want) {
+	ends := r.k.ListOffsets(ctx, 0, want)
+	for p, stable := range r.k.ListOffsets(ctx, 1, want) {
 		if stable.Err == nil && stable.Offset < ends[p].Offset {
 			r.warn(fmt.Sprintf("An open transaction hides the records of partition %d from offset %d on.", p.Partition, stable.Offset))
 		}
@@ -260,7 +239,7 @@ func (r *Reader) warnOfOpenTransactions() {
 }
 
 // follow continues finished scans without an end.
-func (cl *Client) follow(readers []*Reader, each RecordFunc) error {
+func (k *source) follow(ctx context.Context, readers []*Reader, each RecordFunc) error {
 	const idleWait, partitionCheckInterval = 250 * time.Millisecond, 3 * time.Second
 	for _, r := range readers {
 		r.s.fetch.MaxWait = 0
@@ -276,9 +255,9 @@ func (cl *Client) follow(readers []*Reader, each RecordFunc) error {
 	for wait := time.Duration(0); ; {
 		select {
 		case <-check.C:
-			cl.k.AwaitRefresh(cl.ctx, cl.k.Meta)
+			m := k.RefreshMetadata(ctx)
 			for _, r := range readers {
-				r.addNewPartitions()
+				r.addNewPartitions(ctx, m.Topics[r.in.Topic])
 			}
 		default:
 		}
@@ -286,7 +265,7 @@ func (cl *Client) follow(readers []*Reader, each RecordFunc) error {
 		readers[0].s.fetch.MaxWait = wait
 		wait = idleWait
 		for _, r := range readers {
-			advanced, err := r.poll(each)
+			advanced, err := r.poll(ctx, each)
 			if err != nil || r.s.stopped != "" {
 				return err
 			}
@@ -298,9 +277,9 @@ func (cl *Client) follow(readers []*Reader, each RecordFunc) error {
 }
 
 // poll fetches once from each partition, and reports whether any of them had new offsets.
-func (r *Reader) poll(each RecordFunc) (advanced bool, err error) {
-	results := r.s.fetch.Read(r.c, r.positions)
-	if err := r.c.Err(); err != nil {
+func (r *Reader) poll(ctx context.Context, each RecordFunc) (advanced bool, err error) {
+	results := r.s.fetch.Read(ctx, r.positions)
+	if err := ctx.Err(); err != nil {
 		return false, err
 	}
 	for i, at := range r.positions {
@@ -308,7 +287,7 @@ func (r *Reader) poll(each RecordFunc) (advanced bool, err error) {
 		if errors.Is(got.Err, rangeread.ErrDeleted) {
 			r.Missed(at.Partition, at.Offset, got.Next)
 		} else if got.Err != nil {
-			return false, r.explain(failure.OfPartition(r.in.Topic, at.Partition, got.Err))
+			return false, r.explain(ctx, failure.OfPartition(r.in.Topic, at.Partition, got.Err))
 		}
 		if got.Next > at.Offset {
 			r.positions[i].Offset = got.Next
@@ -327,12 +306,11 @@ func (r *Reader) poll(each RecordFunc) (advanced bool, err error) {
 	return advanced, nil
 }
 
-func (r *Reader) addNewPartitions() {
-	topic := r.cl.k.Meta.Newest.Load().Topics[r.in.Topic]
+func (r *Reader) addNewPartitions(ctx context.Context, topic *clusterinfo.Topic) {
 	if len(r.in.Partitions) > 0 || topic == nil || len(topic.Partitions) <= len(r.positions) {
 		return
 	}
-	if r.s.fetch.Topic.Refresh(r.c) != nil { // the next fetch reports a deleted topic
+	if r.s.fetch.Topic.Refresh(ctx) != nil { // the next fetch reports a deleted topic
 		return
 	}
 	for len(r.positions) < len(topic.Partitions) {
@@ -368,7 +346,7 @@ func (r *Reader) Finish() error {
 	return err
 }
 
-// Decoded is the key or the value of a record, as the console shows it.
+// Decoded is the key or the value of a record after deserialization.
 type Decoded struct {
 	// Text is the raw data unless Deserializer is set.
 	Text         []byte
@@ -408,24 +386,10 @@ func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
 	return Decoded{Text: p.Text, Problem: p.problem}
 }
 
-// Redrive sends the selected dead letters to the topic to or, if that is "", back to their own. The Records and Search of in must be
-// empty. It can be called again after a dry run, and then covers the same offsets. Unless untracked is set, it fails with
-// ErrUntrackable instead of sending records that a later redrive would send again. The counts are valid even after an error.
-func (r *Reader) Redrive(in view.Redrive, to string, untracked bool, progress func(view.RedriveProgress)) (end view.RedriveEnd, err error) {
-	c := r.cl.operation(target{route: "redrive", topic: r.in.Topic})
-	j := &redriveJob{c: c, p: r.p, in: in, to: to, budget: noBudget, mustTrack: !untracked}
-	j.send = func(e view.RedriveEvent) error {
-		if e.End != nil {
-			end = *e.End
-		} else {
-			progress(*e.Progress)
-		}
-		return nil
-	}
-	r.warnOfOpenTransactions()
-	if _, err = r.cl.Topics(); err == nil { // a dead letter can come from any topic
-		err = j.run()
-	}
-	end.RedriveProgress, end.Message = j.now(), j.message()
-	return end, c.commandError(cmp.Or(err, j.incomplete))
+// NewRedrive returns a job for the selected dead letters, without a budget. The Records and Search of o must be empty. Each job of a
+// reader covers the same offsets.
+func (r *Reader) NewRedrive(ctx context.Context, o RedriveOptions) *redriveJob {
+	r.warnOfOpenTransactions(ctx)
+	o.Budget = noBudget
+	return r.p.newRedrive(ctx, o)
 }
