@@ -39,52 +39,21 @@ func newPartDecoder(field string, name records.Deserializer) (partDecoder, error
 	return partDecoder{string(name)}, nil
 }
 
-// decodedPart is a key, a value or a header value after deserialization.
-type decodedPart struct {
-	raw []byte
-	// Value has no Format, and raw as its Text, if the part is null, empty or could not be decoded.
-	serde.Value
-	problem string           // set if a selected deserializer failed, or a schema could not be applied
-	framed  *schemas.Decoded // nil unless the part is in Confluent's wire format
-}
-
-func undecoded(raw []byte) decodedPart { return decodedPart{raw: raw, Value: serde.Value{Text: raw}} }
-
-// converted reports whether Text differs from the raw bytes.
-func (p decodedPart) converted() bool { return p.Format != "" && p.Format != serde.String }
-
-// schema returns the schema that the part was written with, or nil.
-func (p decodedPart) schema() *schemas.RecordSchema {
-	if p.framed == nil {
-		return nil
-	}
-	return p.framed.Schema
-}
-
 func (d partDecoder) detects() bool { return d.name == "" || d.name == serde.Auto }
 
-// decode applies a deserializer that needs no schema.
-func (d partDecoder) decode(raw []byte) decodedPart {
-	return partOf(raw, schemas.Deserialize(raw, d.name))
-}
-
 // part decodes the key or the value of a record.
-func (d recordDecoder) part(r *kgo.Record, key bool) decodedPart {
+func (d recordDecoder) part(r *kgo.Record, key bool) schemas.Part {
 	if key {
-		return partOf(r.Key, d.schemas.Part(r, true, d.key.name))
+		return d.schemas.Part(r, true, d.key.name)
 	}
-	return partOf(r.Value, d.schemas.Part(r, false, d.value.name))
-}
-
-func partOf(raw []byte, p schemas.Part) decodedPart {
-	return decodedPart{raw: raw, Value: p.Value, problem: p.Problem, framed: p.Framed}
+	return d.schemas.Part(r, false, d.value.name)
 }
 
 // decodedRecord is a record with its decoded parts.
 type decodedRecord struct {
 	record     *kgo.Record
-	key, value decodedPart
-	headers    []decodedPart // parallel to record.Headers
+	key, value schemas.Part
+	headers    []schemas.Part // parallel to record.Headers
 }
 
 // maxDecodedHeaderBytes is how many bytes of a record's header values are decoded. The remaining
@@ -95,24 +64,28 @@ func (d recordDecoder) decode(r *kgo.Record) decodedRecord {
 	if d.raw || r.Attrs.IsControl() {
 		return rawRecord(r)
 	}
-	decoded := decodedRecord{record: r, key: d.part(r, true), value: d.part(r, false)}
-	decoded.headers = make([]decodedPart, len(r.Headers))
+	return decodedRecord{record: r, key: d.part(r, true), value: d.part(r, false), headers: DecodeHeaders(r)}
+}
+
+// DecodeHeaders detects the format of each header value, up to a total size of 64 KiB.
+func DecodeHeaders(r *kgo.Record) []schemas.Part {
+	headers := make([]schemas.Part, len(r.Headers))
 	left := maxDecodedHeaderBytes
 	for i, h := range r.Headers {
-		decoded.headers[i] = undecoded(h.Value)
+		headers[i] = schemas.Undecoded(h.Value)
 		if len(h.Value) <= left {
 			left -= len(h.Value)
-			decoded.headers[i] = partDecoder{}.decode(h.Value)
+			headers[i] = schemas.Deserialize(h.Value, serde.Auto)
 		}
 	}
-	return decoded
+	return headers
 }
 
 // rawRecord returns a record without applying any deserializer.
 func rawRecord(r *kgo.Record) decodedRecord {
-	raw := decodedRecord{record: r, key: undecoded(r.Key), value: undecoded(r.Value), headers: make([]decodedPart, len(r.Headers))}
+	raw := decodedRecord{record: r, key: schemas.Undecoded(r.Key), value: schemas.Undecoded(r.Value), headers: make([]schemas.Part, len(r.Headers))}
 	for i, h := range r.Headers {
-		raw.headers[i] = undecoded(h.Value)
+		raw.headers[i] = schemas.Undecoded(h.Value)
 	}
 	return raw
 }
@@ -132,9 +105,9 @@ func (d decodedRecord) forFilter() *filter.Record {
 
 // schemaProblem returns why a key or value with a schema ID was not decoded, or "".
 func (d decodedRecord) schemaProblem() string {
-	for _, p := range []*decodedPart{&d.value, &d.key} {
-		if p.problem != "" && p.schema() != nil {
-			return p.problem
+	for _, p := range []*schemas.Part{&d.value, &d.key} {
+		if p.Problem != "" && p.Schema() != nil {
+			return p.Problem
 		}
 	}
 	return ""
@@ -143,8 +116,8 @@ func (d decodedRecord) schemaProblem() string {
 // size returns the size of the record in bytes, including the decoded text.
 func (d decodedRecord) size() int {
 	n := recordBytes(d.record)
-	for _, p := range append([]decodedPart{d.key, d.value}, d.headers...) {
-		if p.converted() {
+	for _, p := range append([]schemas.Part{d.key, d.value}, d.headers...) {
+		if p.Converted() {
 			n += len(p.Text)
 		}
 	}

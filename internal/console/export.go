@@ -85,7 +85,7 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 			decoded = p.decoder.decode(r)
 		} else if p.filter != nil { // mark the records that are included only because they might match
 			seen := p.decoder.decode(r)
-			decoded.key.problem, decoded.value.problem = seen.key.problem, seen.value.problem
+			decoded.key.Problem, decoded.value.Problem = seen.key.Problem, seen.value.Problem
 		}
 		encoded := exportMemory(decoded)
 		if err := c.memory.add(encoded); err != nil {
@@ -118,7 +118,7 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 func exportMemory(d decodedRecord) int64 {
 	const bytesPerEscape, exclusive = 12, requestMemory * 3 / 4
 	var escapes int64
-	count := func(part decodedPart) {
+	count := func(part schemas.Part) {
 		if !utf8.Valid(part.Text) {
 			return // it is written in base64
 		}
@@ -188,29 +188,29 @@ func cell(s *string) string {
 func exportLine(d decodedRecord) exportedRecord {
 	r := d.record
 	l := exportedRecord{Partition: r.Partition, Offset: jsontype.Int64(r.Offset), Timestamp: jsontype.Int64(r.Timestamp.UnixMilli())}
-	isBinary := func(p decodedPart) bool { return !utf8.Valid(p.Text) }
+	isBinary := func(p schemas.Part) bool { return !utf8.Valid(p.Text) }
 	if isBinary(d.key) || isBinary(d.value) || slices.ContainsFunc(d.headers, isBinary) {
 		l.Encoding = view.EncodingBase64
 	}
-	export := func(p decodedPart) (text *string, deserializer string) {
+	export := func(p schemas.Part) (text *string, deserializer string) {
 		switch {
-		case p.raw == nil:
+		case p.Raw == nil:
 			return nil, ""
-		case p.converted():
+		case p.Converted():
 			return new(string(p.Text)), p.Format
 		case l.Encoding == view.EncodingBase64:
-			return new(base64.StdEncoding.EncodeToString(p.raw)), ""
+			return new(base64.StdEncoding.EncodeToString(p.Raw)), ""
 		}
-		return new(string(p.raw)), ""
+		return new(string(p.Raw)), ""
 	}
 	l.Key, l.KeyDeserializer = export(d.key)
 	l.Value, l.ValueDeserializer = export(d.value)
-	l.KeyError, l.ValueError = d.key.problem, d.value.problem
-	if d.key.converted() {
-		l.KeySchema = d.key.schema()
+	l.KeyError, l.ValueError = d.key.Problem, d.value.Problem
+	if d.key.Converted() {
+		l.KeySchema = d.key.Schema()
 	}
-	if d.value.converted() {
-		l.ValueSchema = d.value.schema()
+	if d.value.Converted() {
+		l.ValueSchema = d.value.Schema()
 	}
 	l.Headers = make([]exportedHeader, len(r.Headers))
 	for i, h := range r.Headers {

@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
+	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
 // listMessages returns one page of records.
@@ -170,11 +171,11 @@ func (c *call) fullMessage(q view.FullMessage) (view.Message, error) {
 
 // editable returns the JSON from which a part can be produced again with its schema, or "" if the part has no schema or
 // the JSON is longer than n bytes.
-func editable(p decodedPart, n int) string {
-	if p.framed == nil || len(p.Text) > n {
+func editable(p schemas.Part, n int) string {
+	if p.Framed == nil || len(p.Text) > n {
 		return ""
 	}
-	if text := p.framed.Editable(); len(text) <= n {
+	if text := p.Framed.Editable(); len(text) <= n {
 		return string(text)
 	}
 	return ""

@@ -13,21 +13,22 @@ import (
 	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/records/filter"
+	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/records/serde"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // payload returns at most n bytes of the raw data and of the decoded text, for display.
-func payload(part decodedPart, n int) view.Payload {
-	b := part.raw
+func payload(part schemas.Part, n int) view.Payload {
+	b := part.Raw
 	p := view.Payload{Null: b == nil, Size: len(b), Encoding: view.EncodingText, Format: view.KindEmpty}
-	if len(b) == 0 && !part.converted() { // with the schema ID in a header, zero bytes can be a message
+	if len(b) == 0 && !part.Converted() { // with the schema ID in a header, zero bytes can be a message
 		return p
 	}
 	p.Format = view.KindBinary
 	p.Deserializer = records.Deserializer(part.Format)
-	p.Error = part.problem
-	p.Schema = part.schema()
+	p.Error = part.Problem
+	p.Schema = part.Schema()
 	shown := truncate(b, n)
 	p.Truncated = len(shown) < len(b)
 	if part.Format == serde.String || serde.IsText(b) {
@@ -35,7 +36,7 @@ func payload(part decodedPart, n int) view.Payload {
 	} else {
 		p.Encoding, p.Data = view.EncodingBase64, base64.StdEncoding.EncodeToString(shown)
 	}
-	if part.converted() {
+	if part.Converted() {
 		p.Format, p.Text = textKind(part.Text), string(truncate(part.Text, n))
 		p.TextTruncated = len(p.Text) < len(part.Text)
 	}

@@ -367,23 +367,23 @@ func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
 		decoder = r.p.decoder.key
 	}
 	switch {
-	case p.converted() && p.framed != nil:
-		return Decoded{Text: p.Text, Deserializer: p.Format, Schema: p.schema(), Exact: p.framed.Editable}
-	case p.converted():
+	case p.Converted() && p.Framed != nil:
+		return Decoded{Text: p.Text, Deserializer: p.Format, Schema: p.Schema(), Exact: p.Framed.Editable}
+	case p.Converted():
 		if decoder.detects() {
 			r.warn("Some binary data looks like the format " + p.Format + ", and is decoded as such. See --raw and the deserializer flags.")
 		}
 		return Decoded{Text: p.Text, Deserializer: p.Format}
-	case p.schema() != nil && r.noRegistry != nil:
-		p.problem = fmt.Sprintf("Data that appears to have a schema is not decoded: %v.", r.noRegistry)
-		r.warn(p.problem)
+	case p.Schema() != nil && r.noRegistry != nil:
+		p.Problem = fmt.Sprintf("Data that appears to have a schema is not decoded: %v.", r.noRegistry)
+		r.warn(p.Problem)
 		if decoder.detects() {
-			return Decoded{Text: p.Text, Problem: p.problem, NoRegistry: r.noRegistry}
+			return Decoded{Text: p.Text, Problem: p.Problem, NoRegistry: r.noRegistry}
 		}
-	case p.problem != "":
-		r.warn(fmt.Sprintf("Offset %d of partition %d: %s", record.Offset, record.Partition, p.problem))
+	case p.Problem != "":
+		r.warn(fmt.Sprintf("Offset %d of partition %d: %s", record.Offset, record.Partition, p.Problem))
 	}
-	return Decoded{Text: p.Text, Problem: p.problem}
+	return Decoded{Text: p.Text, Problem: p.Problem}
 }
 
 // NewRedrive returns a job for the selected dead letters, without a budget. The Records and Search of o must be empty. Each job of a

@@ -282,12 +282,12 @@ func (s *scan) matches(r *kgo.Record) bool {
 func (s *scan) applyFilter(d decodedRecord) (hit bool, problem string, err error) {
 	in := d.forFilter()
 	if s.exact { // a page may show a match in the raw bytes, because the user sees them
-		in.KeyUndecoded, in.ValueUndecoded = d.key.problem != "", d.value.problem != ""
+		in.KeyUndecoded, in.ValueUndecoded = d.key.Problem != "", d.value.Problem != ""
 	}
 	hit, err = s.filter.Match(in)
 	switch {
 	case errors.Is(err, filter.ErrUndecoded):
-		problem = cmp.Or(d.value.problem, d.key.problem)
+		problem = cmp.Or(d.value.Problem, d.key.Problem)
 	case !hit && !s.exact:
 		problem = d.schemaProblem()
 	}
