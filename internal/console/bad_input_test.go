@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
@@ -30,7 +31,7 @@ func TestMessageContentIsReturnedAsData(t *testing.T) {
 		"<script>alert(1)</script>", "javascript:alert(1)", "<svg onload=alert(1)>", "{{7*7}}", "\u202eevil\u202c", "\x1b[31mred\x1b[0m",
 	}
 	for _, text := range nasty {
-		get[view.Produced](w, "POST", "topics/t/messages", view.Produce{
+		get[records.Produced](w, "POST", "topics/t/messages", view.Produce{
 			Messages: []view.NewMessage{{Key: &text, Value: &text, Headers: []view.NewHeader{{Name: text, Value: &text}}}},
 		})
 	}
@@ -51,7 +52,7 @@ func TestMessageContentIsReturnedAsData(t *testing.T) {
 		}
 	}
 	big := strings.Repeat(`{"a":`, 1000) + strings.Repeat("x", 10<<20)
-	get[view.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &big}}, Compression: "zstd"})
+	get[records.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &big}}, Compression: "zstd"})
 	if _, text := w.send("GET", "topics/t/messages?limit=1", nil); len(text) > 4<<10 {
 		t.Errorf("a page with a 10 MB record has %d bytes", len(text))
 	}
@@ -83,7 +84,7 @@ func TestCSVExportEscapesFormulas(t *testing.T) {
 	w := newTestEnv(t)
 	w.topic("t", 1)
 	for _, text := range []string{"=cmd|' /C calc'!A0", "+1", "-1", "@x", "\tx", "\rx"} {
-		get[view.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &text}}})
+		get[records.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &text}}})
 	}
 	_, h, text := w.raw("GET", "/api/v1/clusters/fake/topics/t/messages/export?format=csv&position=oldest", "")
 	if !strings.HasPrefix(h.Get("Content-Disposition"), "attachment") {
@@ -270,7 +271,7 @@ func TestFiltersCannotRunCode(t *testing.T) {
 			t.Errorf("%.40q is accepted: %+v", code, v)
 		}
 	}
-	w.rejected("POST", "topics/t/messages/scan", view.MessageQuery{Filter: "exec(1)"}, 400, "INVALID_REQUEST")
+	w.rejected("POST", "topics/t/messages/scan", records.MessageQuery{Filter: "exec(1)"}, 400, "INVALID_REQUEST")
 }
 
 // TestRequestCostIsLimited verifies that the cost of each request is bounded.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records"
@@ -15,22 +14,22 @@ import (
 func (cl *Client) Registry() (*schemas.Registry, error) { return cl.registry() }
 
 // Producer checks that the topic exists and may be written to.
-func (cl *Client) Producer(topic string, options records.ProducerOptions) (*Producer, error) {
-	return invoke(cl, target{route: "produceMessages", topic: topic}, func(c *operation) (*Producer, error) {
-		o := StreamOptions{ProducerOptions: options, Timeout: cl.timeout, DryRun: c.dryRun, Explain: c.commandError}
+func (cl *Client) Producer(topic string, options records.ProducerOptions) (*records.Producer, error) {
+	return invoke(cl, target{route: "produceMessages", topic: topic}, func(c *operation) (*records.Producer, error) {
+		o := records.StreamOptions{ProducerOptions: options, Timeout: cl.timeout, DryRun: c.dryRun, Explain: c.commandError}
 		return cl.k.Records.NewProducer(c, topic, o)
 	})
 }
 
 // Reader validates a selection. It fails if a selected partition is unavailable.
-func (cl *Client) Reader(in Selection) (*Reader, error) {
-	return invoke(cl, target{topic: in.Topic}, func(c *operation) (*Reader, error) {
-		return cl.k.Records.NewReader(c, in, ReaderOptions{Patience: cl.timeout, Registry: cl.registry, Explain: c.commandError})
+func (cl *Client) Reader(in records.Selection) (*records.Reader, error) {
+	return invoke(cl, target{topic: in.Topic}, func(c *operation) (*records.Reader, error) {
+		return cl.k.Records.NewReader(c, in, records.ReaderOptions{Patience: cl.timeout, Registry: cl.registry, Explain: c.commandError})
 	})
 }
 
 // Read passes on the records of the readers, as records.Cluster.Read does.
-func (cl *Client) Read(readers []*Reader, follow bool, each RecordFunc) error {
+func (cl *Client) Read(readers []*records.Reader, follow bool, each records.RecordFunc) error {
 	var topics []string
 	for _, r := range readers {
 		topics = append(topics, r.Topic())
@@ -43,7 +42,7 @@ func (cl *Client) Read(readers []*Reader, follow bool, each RecordFunc) error {
 }
 
 // Resume makes a reader start at the committed offsets of a consumer group, which must have no members.
-func (cl *Client) Resume(r *Reader, group string) error {
+func (cl *Client) Resume(r *records.Reader, group string) error {
 	s, err := invoke(cl, target{group: group}, func(*operation) (*sampler.Group, error) {
 		s := cmp.Or(cl.k.Groups.Newest.Load().Get(group), &sampler.Group{})
 		switch {
@@ -68,7 +67,7 @@ func (cl *Client) Resume(r *Reader, group string) error {
 }
 
 // Commit stores how far Read has got with a reader as the offsets of a group without members.
-func (cl *Client) Commit(ctx context.Context, r *Reader, group string) error {
+func (cl *Client) Commit(ctx context.Context, r *records.Reader, group string) error {
 	offsets := r.Offsets()
 	if len(offsets) == 0 {
 		return nil
@@ -82,12 +81,12 @@ func (cl *Client) Commit(ctx context.Context, r *Reader, group string) error {
 
 // Redrive sends the dead letters that a reader selects. It can be called again after a dry run, and then covers the same offsets.
 // The counts are valid even after an error.
-func (cl *Client) Redrive(r *Reader, o RedriveOptions) (view.RedriveEnd, error) {
+func (cl *Client) Redrive(r *records.Reader, o records.RedriveOptions) (records.RedriveEnd, error) {
 	o.DryRun = cl.DryRun
 	job := r.NewRedrive(cl.ctx, o)
 	_, err := cl.Topics() // a dead letter can come from any topic
 	if err == nil {
-		err = job.run()
+		err = job.Run()
 	}
-	return job.result(), cl.operation(target{route: "redrive", topic: r.Topic()}).commandError(cmp.Or(err, job.Incomplete()))
+	return job.Result(), cl.operation(target{route: "redrive", topic: r.Topic()}).commandError(cmp.Or(err, job.Incomplete()))
 }

@@ -7,13 +7,14 @@ import (
 
 	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
 // cluster is a sampled cluster plus the state that its requests share.
 type cluster struct {
 	*sampler.Cluster
-	Records          *source
+	Records          *records.Cluster
 	markers          markerCache
 	messageCounts    countCache
 	lastAlterAllowed atomic.Bool // last result of requireClusterAlter, used by requireLabControl
@@ -53,7 +54,7 @@ func (s *Server) openCluster(ctx context.Context, id string, o ClusterOptions) (
 
 // newCluster returns the Cluster for a sampler. registry is nil if there is none.
 func newCluster(k *sampler.Cluster, registry *schemas.Registry) *cluster {
-	return &cluster{Cluster: k, Records: &source{
+	return &cluster{Cluster: k, Records: &records.Cluster{
 		Topics: k, Client: k.Client, ClientOptions: k.ClientOptions, Registry: registry, Deserializers: k.Deserializers, Now: k.Now,
 	}}
 }

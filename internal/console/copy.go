@@ -22,55 +22,55 @@ import (
 )
 
 // resend produces copies of existing records.
-func (c *call) resend(in view.Resend) (view.Produced, error) {
+func (c *call) resend(in view.Resend) (records.Produced, error) {
 	k, m, t, err := c.findTopic()
 	if err != nil {
-		return view.Produced{}, err
+		return records.Produced{}, err
 	}
 	const maxMessages = 1000
 	if len(in.Messages) == 0 || len(in.Messages) > maxMessages {
-		return view.Produced{}, failure.Invalid("messages", fmt.Sprintf("Select between 1 and %d records.", maxMessages))
+		return records.Produced{}, failure.Invalid("messages", fmt.Sprintf("Select between 1 and %d records.", maxMessages))
 	}
 	to := t
 	if in.Topic != "" {
 		if to, err = m.Topic(in.Topic); err != nil {
-			return view.Produced{}, err
+			return records.Produced{}, err
 		}
 	}
 	if in.Partition != nil && (*in.Partition < 0 || int(*in.Partition) >= len(to.Partitions)) {
-		return view.Produced{}, failure.Invalid("partition", fmt.Sprintf("Topic %s has partitions 0 to %d.", to.Name, len(to.Partitions)-1))
+		return records.Produced{}, failure.Invalid("partition", fmt.Sprintf("Topic %s has partitions 0 to %d.", to.Name, len(to.Partitions)-1))
 	}
 	if err := k.CheckTopic(c, auth.Write, to.Name); err != nil {
-		return view.Produced{}, err
+		return records.Produced{}, err
 	}
 	var batch []*kgo.Record
 	var options records.ProducerOptions // uses the first record's compression, because the topic may accept no other
 	for i, ref := range in.Messages {
-		r, err := k.Records.readRecord(c, t, ref.Partition, int64(ref.Offset))
+		r, err := k.Records.ReadRecord(c, t, ref.Partition, int64(ref.Offset))
 		if err != nil {
-			return view.Produced{}, err
+			return records.Produced{}, err
 		}
 		if r.Attrs.IsControl() {
-			return view.Produced{}, failure.Invalid("messages", "Transaction markers cannot be resent.")
+			return records.Produced{}, failure.Invalid("messages", "Transaction markers cannot be resent.")
 		}
 		if i == 0 {
-			options.Compression = codecName(r.Attrs.CompressionType())
+			options.Compression = records.CodecName(r.Attrs.CompressionType())
 		}
 		batch = append(batch, &kgo.Record{Topic: to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers,
-			Timestamp: c.s.now(), Partition: k.Records.choosePartition(to, in.Partition, r.Key)})
+			Timestamp: c.s.now(), Partition: k.Records.ChoosePartition(to, in.Partition, r.Key)})
 	}
 	producer := k.rawProducer(to.Name, options.Compression)
-	result := view.Produced{Done: jsontype.Done{DryRun: c.dryRun, Command: resendCommand(k, t.Name, producer, in)}}
-	result.Warnings = schemasWarning(altersSchemas, to.Name)
+	result := records.Produced{Done: jsontype.Done{DryRun: c.dryRun, Command: resendCommand(k, t.Name, producer, in)}}
+	result.Warnings = records.SchemasWarning(records.AltersSchemas, to.Name)
 	if c.dryRun {
 		result.Message = fmt.Sprintf("%s will be produced to %s.", wording.Count(len(batch), "record"), to.Name)
 		for _, r := range batch {
-			addProduced(&result, r, nil, false)
+			records.AddProduced(&result, r, nil, false)
 		}
 		return result, nil
 	}
-	if err := writeRecords(c, k.Producers, batch, options, &result); err != nil {
-		return view.Produced{}, err
+	if err := records.Write(c, k.Producers, batch, options, &result); err != nil {
+		return records.Produced{}, err
 	}
 	k.Ends.PollNow()
 	return result, nil
@@ -80,7 +80,7 @@ func (c *call) resend(in view.Resend) (view.Produced, error) {
 func resendCommand(k *cluster, from string, producer *command, in view.Resend) string {
 	var reads []string
 	for _, ref := range in.Messages {
-		q := view.MessageQuery{Position: view.PositionOffset, Partitions: []int32{ref.Partition}, Offset: &ref.Offset}
+		q := records.MessageQuery{Position: records.PositionOffset, Partitions: []int32{ref.Partition}, Offset: &ref.Offset}
 		reads = append(reads, k.consumeCommand(from, q).add("--until-offset", text(ref.Offset+1), "--raw", "--json").String())
 	}
 	if in.Partition != nil {
@@ -95,7 +95,7 @@ func resendCommand(k *cluster, from string, producer *command, in view.Resend) s
 // copyMessages copies the records that match a query to another topic, in order and with an optional rate limit. It
 // streams progress events.
 func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error) error {
-	p, err := c.k.Records.planStrictQuery(c, c.pathValue("topic"), in.MessageQuery)
+	p, err := c.k.Records.StrictPlan(c, c.pathValue("topic"), in.MessageQuery)
 	if err != nil {
 		return err
 	}
@@ -107,16 +107,16 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 	if in.PerSecond > 0 {
 		j.limiter = ratelimit.New(time.Now, float64(in.PerSecond), 0)
 	}
-	end := view.CopyEnd{Done: jsontype.Done{DryRun: c.dryRun, Warnings: schemasWarning(altersSchemas, to.Name)}}
-	forward := cmp.Or(in.Position, view.PositionNewest) != view.PositionNewest
+	end := view.CopyEnd{Done: jsontype.Done{DryRun: c.dryRun, Warnings: records.SchemasWarning(records.AltersSchemas, to.Name)}}
+	forward := cmp.Or(in.Position, records.PositionNewest) != records.PositionNewest
 	if forward && in.Limit <= 0 && in.Cursor == "" && in.PerSecond == 0 && !in.AddOriginHeads { // a pipe cannot do the rest
 		producer := c.k.rawProducer(to.Name, "").addIf(!in.KeepPartition, "--repartition").addIf(!in.KeepTimestamp, "--new-timestamps")
-		end.Command = c.k.consumeCommand(p.topic.Name, in.MessageQuery).add("--json").String() + " | " + producer.String()
+		end.Command = c.k.consumeCommand(p.Topic.Name, in.MessageQuery).add("--json").String() + " | " + producer.String()
 	}
-	s := p.scan(longBudget)
+	s := p.Scan(records.LongBudget)
 	if c.dryRun {
-		end.Message = fmt.Sprintf("Up to %d records will be copied from %s to %s.", s.progress.Total, p.topic.Name, to.Name)
-		end.Progress = s.progress
+		end.Message = fmt.Sprintf("Up to %d records will be copied from %s to %s.", s.Progress.Total, p.Topic.Name, to.Name)
+		end.Progress = s.Progress
 		return write(view.CopyEvent{End: &end})
 	}
 	if err := j.run(s); err != nil {
@@ -125,9 +125,9 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 		}
 		return j.explainStop(err)
 	}
-	end.Warnings = append(end.Warnings, s.warnings()...)
-	end.Progress, end.Written = s.progress, j.written
-	end.Message = fmt.Sprintf("%s copied from %s to %s.", wording.Count(int(j.written), "record"), p.topic.Name, to.Name)
+	end.Warnings = append(end.Warnings, s.Warnings()...)
+	end.Progress, end.Written = s.Progress, j.written
+	end.Message = fmt.Sprintf("%s copied from %s to %s.", wording.Count(int(j.written), "record"), p.Topic.Name, to.Name)
 	c.logChange(c.k, history.Event{Topic: to.Name, Sentence: end.Message})
 	c.k.Ends.PollNow()
 	return write(view.CopyEvent{End: &end})
@@ -135,7 +135,7 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 
 // copyTarget validates and returns the destination topic. It must differ from the source, because copying a topic to
 // itself would never finish.
-func (c *call) copyTarget(p *queryPlan, in view.CopyRange) (*clusterinfo.Topic, error) {
+func (c *call) copyTarget(p *records.Plan, in view.CopyRange) (*clusterinfo.Topic, error) {
 	m, err := c.k.Metadata(c)
 	if err != nil {
 		return nil, err
@@ -144,9 +144,9 @@ func (c *call) copyTarget(p *queryPlan, in view.CopyRange) (*clusterinfo.Topic, 
 	switch {
 	case err != nil:
 		return nil, err
-	case to.Name == p.topic.Name:
+	case to.Name == p.Topic.Name:
 		return nil, failure.Invalid("to", "A topic cannot be copied to itself.")
-	case in.KeepPartition && len(to.Partitions) < len(p.topic.Partitions):
+	case in.KeepPartition && len(to.Partitions) < len(p.Topic.Partitions):
 		return nil, failure.Invalid("keepPartition", fmt.Sprintf("Topic %s has only "+
 			"%s.", to.Name, wording.Count(len(to.Partitions), "partition")))
 	case in.PerSecond < 0:
@@ -158,7 +158,7 @@ func (c *call) copyTarget(p *queryPlan, in view.CopyRange) (*clusterinfo.Topic, 
 // copyJob is a copy in progress.
 type copyJob struct {
 	c       *call
-	p       *queryPlan
+	p       *records.Plan
 	to      *clusterinfo.Topic
 	in      view.CopyRange
 	send    func(view.CopyEvent) error
@@ -171,18 +171,18 @@ type copyJob struct {
 // copyBatch is the number of records produced at a time.
 const copyBatch = 500
 
-func (j *copyJob) run(s *scan) error {
+func (j *copyJob) run(s *records.Scan) error {
 	client, err := records.NewProducerClient(j.c.k.ClientOptions, records.ProducerOptions{})
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	s.report = func(p view.Progress) error {
+	s.Report = func(p records.Progress) error {
 		return j.send(view.CopyEvent{Progress: &view.CopyProgress{Progress: p, Written: j.written}})
 	}
-	err = s.run(j.c, func(r *kgo.Record) error {
+	err = s.Run(j.c, func(r *kgo.Record) error {
 		if j.in.Limit > 0 && j.count == j.in.Limit {
-			return errStopScan
+			return records.ErrStopScan
 		}
 		if r.Attrs.IsControl() {
 			return nil
@@ -195,7 +195,7 @@ func (j *copyJob) run(s *scan) error {
 		return j.flush(client, s)
 	})
 	// The records that were read before a failure are still copied, so that the offset in the error is where to continue.
-	return cmp.Or(j.flush(client, s), err, s.checkFinished())
+	return cmp.Or(j.flush(client, s), err, s.CheckFinished())
 }
 
 // explainStop adds the number of copied records to the error that ended a copy.
@@ -218,7 +218,7 @@ func (j *copyJob) record(r *kgo.Record) *kgo.Record {
 	if j.in.KeepPartition {
 		requested = &r.Partition
 	}
-	n.Partition = j.c.k.Records.choosePartition(j.to, requested, r.Key)
+	n.Partition = j.c.k.Records.ChoosePartition(j.to, requested, r.Key)
 	if j.in.AddOriginHeads {
 		n.Headers = append(append([]kgo.RecordHeader{}, r.Headers...),
 			kgo.RecordHeader{Key: "brolga-origin-topic", Value: []byte(r.Topic)},
@@ -228,13 +228,13 @@ func (j *copyJob) record(r *kgo.Record) *kgo.Record {
 	return n
 }
 
-func (j *copyJob) flush(client *kgo.Client, s *scan) error {
+func (j *copyJob) flush(client *kgo.Client, s *records.Scan) error {
 	if len(j.batch) == 0 {
 		return nil
 	}
 	if err := client.ProduceSync(j.c, j.batch...).FirstErr(); err != nil {
 		j.batch = nil
-		return explainProduceError(err)
+		return records.ExplainProduceError(err)
 	}
 	j.written += jsontype.Int64(len(j.batch))
 	var wait time.Duration
@@ -242,8 +242,21 @@ func (j *copyJob) flush(client *kgo.Client, s *scan) error {
 		wait = j.limiter.Take(len(j.batch))
 	}
 	j.batch = j.batch[:0]
-	if err := s.checkBudget(); err != nil {
+	if err := s.CheckBudget(); err != nil {
 		return err
 	}
 	return sched.Sleep(j.c, wait)
+}
+
+// estimateInRange returns the number of offsets left before the end time, assuming that timestamps are in order.
+func (c *call) estimateInRange(p *records.Plan, t *records.TimeRange) (n jsontype.Int64) {
+	for at, listed := range p.OffsetsForTime(c, t.Until) {
+		next, stop := p.Cursor.At[at.Partition], p.Cursor.Stop[at.Partition]
+		end := max(next, stop)
+		if listed.Err == nil && listed.Offset >= 0 {
+			end = min(end, listed.Offset)
+		}
+		n += jsontype.Int64(max(0, end-min(next, stop)))
+	}
+	return n
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -22,12 +23,12 @@ func (t *routeTable) deadLetters() {
 		"status.", withQuery((*call).listDeadLetters))
 	t.post(c+"/redrive", "redrive", "Redrive dead letters to their original topics. Streams progress events and a final result. Close "+
 		"the connection to cancel.",
-		ndjson[view.Redrive, view.RedriveEvent](true, (*call).redrive))
+		ndjson[records.Redrive, view.RedriveEvent](true, (*call).redrive))
 }
 
 func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, error) {
-	p, err := c.k.Records.planQuery(c, c.pathValue("topic"), view.MessageQuery{
-		Position: view.PositionNewest, Search: q.Search, Cursor: q.Cursor, Deserializers: q.Deserializers,
+	p, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{
+		Position: records.PositionNewest, Search: q.Search, Cursor: q.Cursor, Deserializers: q.Deserializers,
 	})
 	if err != nil {
 		return view.DeadLetterPage{}, err
@@ -36,37 +37,37 @@ func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, err
 	if limit <= 0 || limit > pageSize {
 		limit = min(50, pageSize)
 	}
-	page := view.DeadLetterPage{Memory: redriveGroup(p.topic.Name)}
-	memory, err := p.loadRedriveLog(c)
+	page := view.DeadLetterPage{Memory: records.RedriveGroup(p.Topic.Name)}
+	memory, err := p.LoadRedriveLog(c)
 	if err != nil {
 		f, _ := failure.Explain(err)
 		page.Problem = f.Message
 	}
-	for partition, b := range p.bounds {
+	for partition, b := range p.Bounds {
 		page.Total += jsontype.Int64(b.End - b.Start)
-		page.SentBack += jsontype.Int64(memory.count(partition, b.Start))
+		page.SentBack += jsontype.Int64(memory.Count(partition, b.Start))
 	}
-	s := p.scan(pageBudget)
-	err = s.run(c, func(r *kgo.Record) error {
+	s := p.Scan(records.ShortBudget)
+	err = s.Run(c, func(r *kgo.Record) error {
 		if len(page.Letters) == limit {
-			return errStopScan
+			return records.ErrStopScan
 		}
-		page.Letters = append(page.Letters, deadLetter(r, p.decoder, memory))
-		return c.memory.add(int64(min(recordBytes(r), 20<<10))) // a dead letter can include a stack trace
+		page.Letters = append(page.Letters, deadLetter(r, p.Decoder, memory))
+		return c.memory.add(int64(min(records.RecordBytes(r), 20<<10))) // a dead letter can include a stack trace
 	})
 	if err != nil {
 		return view.DeadLetterPage{}, err
 	}
 	var cursors view.MessagePage
 	addCursors(&cursors, p, s)
-	page.Progress, page.Next, page.Previous = s.progress, cursors.Next, cursors.Previous
+	page.Progress, page.Next, page.Previous = s.Progress, cursors.Next, cursors.Previous
 	return page, nil
 }
 
-func deadLetter(r *kgo.Record, d recordDecoder, memory *redriveLog) view.DeadLetter {
+func deadLetter(r *kgo.Record, d records.Decoder, memory *records.RedriveLog) view.DeadLetter {
 	v := view.DeadLetter{Partition: r.Partition, Offset: jsontype.Int64(r.Offset), Timestamp: jsontype.Int64(r.Timestamp.UnixMilli()),
-		Key: payload(d.part(r, true), previewBytes), Value: payload(d.part(r, false), previewBytes),
-		SentBack: memory.has(r.Partition, r.Offset)}
+		Key: records.PayloadOf(d.Part(r, true), records.PreviewBytes), Value: records.PayloadOf(d.Part(r, false), records.PreviewBytes),
+		SentBack: memory.Has(r.Partition, r.Offset)}
 	if o := deadletter.Of(r.Headers); o != nil {
 		text := func(s string, most int) string { return strings.ToValidUTF8(wording.Clip(s, most), "\uFFFD") }
 		v.Origin = &view.Origin{By: view.OriginKind(o.By), Topic: text(o.Topic, 249), Partition: o.Partition,
@@ -77,34 +78,34 @@ func deadLetter(r *kgo.Record, d recordDecoder, memory *redriveLog) view.DeadLet
 }
 
 // redrive produces dead letters back to their original topics.
-func (c *call) redrive(in view.Redrive, write func(view.RedriveEvent) error) error {
+func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) error {
 	const maxRecords = 1000
 	if len(in.Records) > maxRecords {
 		return failure.Invalid("records", fmt.Sprintf("At most %d records can be selected.", maxRecords))
 	}
-	var distinct []view.RecordRef
+	var distinct []records.RecordRef
 	for _, ref := range in.Records {
 		if !slices.Contains(distinct, ref) {
 			distinct = append(distinct, ref)
 		}
 	}
 	in.Records = distinct
-	p, err := c.k.Records.planStrictQuery(c, c.pathValue("topic"), view.MessageQuery{
-		Position: view.PositionOldest, Search: in.Search, Isolation: view.ReadCommitted, Deserializers: in.Deserializers,
+	p, err := c.k.Records.StrictPlan(c, c.pathValue("topic"), records.MessageQuery{
+		Position: records.PositionOldest, Search: in.Search, Isolation: records.ReadCommitted, Deserializers: in.Deserializers,
 	})
 	if err != nil {
 		return err
 	}
-	j := p.newRedrive(c, RedriveOptions{Redrive: in, DryRun: c.dryRun, Budget: longBudget, Progress: func(now view.RedriveProgress) error {
+	j := p.NewRedrive(c, records.RedriveOptions{Redrive: in, DryRun: c.dryRun, Budget: records.LongBudget, Progress: func(now records.RedriveProgress) error {
 		return write(view.RedriveEvent{Progress: &now})
 	}})
-	if err := j.run(); err != nil {
+	if err := j.Run(); err != nil {
 		return err
 	}
-	end := j.result()
-	end.Command = c.k.redriveCommand(p.topic.Name, in)
+	end := j.Result()
+	end.Command = c.k.redriveCommand(p.Topic.Name, in)
 	if !c.dryRun && end.Sent > 0 {
-		c.logChange(c.k, history.Event{Topic: p.topic.Name, Sentence: end.Message})
+		c.logChange(c.k, history.Event{Topic: p.Topic.Name, Sentence: end.Message})
 		c.k.Ends.PollNow()
 	}
 	return write(view.RedriveEvent{End: &end})

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/wording"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 // deleteTargets returns the current and the new start offset of each partition.
@@ -23,7 +23,7 @@ func (c *operation) deleteTargets(k *cluster, t *clusterinfo.Topic, in view.Dele
 	if ways != 1 {
 		return nil, nil, failure.Invalid("", "Specify exactly one of all, timestamp or offsets.")
 	}
-	partitions, err := choosePartitions(t, in.Partitions)
+	partitions, err := records.ChoosePartitions(t, in.Partitions)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -32,7 +32,7 @@ func (c *operation) deleteTargets(k *cluster, t *clusterinfo.Topic, in view.Dele
 		for _, o := range in.Offsets {
 			partitions = append(partitions, o.Partition)
 		}
-		if partitions, err = choosePartitions(t, partitions); err != nil {
+		if partitions, err = records.ChoosePartitions(t, partitions); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -86,27 +86,6 @@ func deleteAt(offsets []view.BeforeOffset, to, from map[int32]int64) error {
 		to[o.Partition] = max(at, from[o.Partition]) // earlier records are already gone
 	}
 	return nil
-}
-
-// choosePartitions validates, sorts and deduplicates partition numbers. An empty list selects all partitions.
-func choosePartitions(t *clusterinfo.Topic, chosen []int32) ([]int32, error) {
-	if len(chosen) == 0 {
-		all := make([]int32, len(t.Partitions))
-		for i := range all {
-			all[i] = int32(i)
-		}
-		return all, nil
-	}
-	chosen = slices.Clone(chosen)
-	slices.Sort(chosen)
-	chosen = slices.Compact(chosen)
-	for _, p := range chosen {
-		if p < 0 || int(p) >= len(t.Partitions) {
-			return nil, failure.Invalid("partitions",
-				fmt.Sprintf("Topic %s has no partition %d. Valid partitions are 0 to %d.", wording.Clip(t.Name, 249), p, len(t.Partitions)-1))
-		}
-	}
-	return chosen, nil
 }
 
 // deleteRecordsCommand returns the commands that delete the same records. to has the first offset that each partition keeps.

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
@@ -50,7 +51,7 @@ func TestDecodedValuesAreListedSearchedAndExported(t *testing.T) {
 		if m.Value.Text != c.text || string(m.Value.Deserializer) != c.deserializer || cell(m.Fields[0]) != c.field {
 			t.Errorf("list: got %+v with field %q, want %+v", m.Value, cell(m.Fields[0]), c)
 		}
-		if full := get[view.Message](w, "GET", "topics/t/messages/0/"+text(offset)+"?valueDeserializer="+c.choice, nil); full.Value != m.Value {
+		if full := get[records.Message](w, "GET", "topics/t/messages/0/"+text(offset)+"?valueDeserializer="+c.choice, nil); full.Value != m.Value {
 			t.Errorf("single record: got %+v, want %+v", full.Value, m.Value)
 		}
 		_, body := w.send("GET", "topics/t/messages/export"+query, nil)

@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
@@ -29,7 +30,7 @@ type exportedRecord struct {
 	Value             *string          `json:"value"`
 	KeyDeserializer   string           `json:"keyDeserializer,omitempty"`
 	ValueDeserializer string           `json:"valueDeserializer,omitempty"`
-	Encoding          view.Encoding    `json:"encoding,omitempty"`
+	Encoding          records.Encoding `json:"encoding,omitempty"`
 	Headers           []exportedHeader `json:"headers"`
 
 	// A schema is present only if the part was decoded with it. Otherwise the error says why not.
@@ -47,16 +48,16 @@ type exportedHeader struct {
 
 // exportMessages downloads all records that match a query, without truncating them.
 func (c *call) exportMessages(q view.ExportQuery) error {
-	p, err := c.k.Records.planQuery(c, c.pathValue("topic"), q.MessageQuery)
+	p, err := c.k.Records.Plan(c, c.pathValue("topic"), q.MessageQuery)
 	if err != nil {
 		return err
 	}
-	p.strict = true // once the headers are sent, the file cannot be marked as partial
-	p.decoder.schemas.Wait = schemas.ExportWait
-	name := p.topic.Name
-	if len(p.unavailable) > 0 {
+	p.Strict = true // once the headers are sent, the file cannot be marked as partial
+	p.Decoder.Schemas.Wait = schemas.ExportWait
+	name := p.Topic.Name
+	if len(p.Unavailable) > 0 {
 		name += "-partial"
-		c.w.Header().Set("Brolga-Warning", p.unavailable.view().Warning)
+		c.w.Header().Set("Brolga-Warning", p.Unavailable.Summary().Warning)
 	}
 	extension, kind := ".ndjson", "application/x-ndjson; charset=utf-8"
 	if q.Format == "csv" {
@@ -71,21 +72,21 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 			"keyError", "valueError",
 		})
 	}
-	s := p.scan(longBudget)
-	s.keepUndecodable = true
-	if s.times != nil {
-		s.times.exhaustive = true // a file cannot name the offsets that were not read
+	s := p.Scan(records.LongBudget)
+	s.KeepUndecodable = true
+	if s.Times != nil {
+		s.Times.Exhaustive = true // a file cannot name the offsets that were not read
 	}
-	err = s.run(c, func(r *kgo.Record) error {
+	err = s.Run(c, func(r *kgo.Record) error {
 		if q.Limit > 0 && out.written == q.Limit {
-			return errStopScan
+			return records.ErrStopScan
 		}
-		decoded := rawRecord(r)
+		decoded := records.RawRecord(r)
 		if !q.Raw {
-			decoded = p.decoder.decode(r)
-		} else if p.filter != nil { // mark the records that are included only because they might match
-			seen := p.decoder.decode(r)
-			decoded.key.Problem, decoded.value.Problem = seen.key.Problem, seen.value.Problem
+			decoded = p.Decoder.Decode(r)
+		} else if p.Filter != nil { // mark the records that are included only because they might match
+			seen := p.Decoder.Decode(r)
+			decoded.Key.Problem, decoded.Value.Problem = seen.Key.Problem, seen.Value.Problem
 		}
 		encoded := exportMemory(decoded)
 		if err := c.memory.add(encoded); err != nil {
@@ -94,9 +95,9 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 		defer c.memory.release(encoded)
 		return out.write(decoded)
 	})
-	err = cmp.Or(err, s.checkFinished())
-	if err == nil && s.deleted.count > 0 {
-		err = &failure.Error{Status: http.StatusConflict, Code: failure.CodeNotAvailable, Message: s.progress.Warning}
+	err = cmp.Or(err, s.CheckFinished())
+	if err == nil && s.Deleted.Count > 0 {
+		err = &failure.Error{Status: http.StatusConflict, Code: failure.CodeNotAvailable, Message: s.Progress.Warning}
 	}
 	_ = out.control.SetWriteDeadline(time.Now().Add(responseTimeout)) // if this fails, so does the write
 	if err != nil && out.written == 0 {
@@ -107,7 +108,7 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 	if err != nil {
 		// An incomplete file must not look complete. Aborting before the final chunk makes the browser report a failed
 		// download.
-		c.s.log.Warn("Export aborted", "topic", p.topic.Name, "err", err)
+		c.s.log.Warn("Export aborted", "topic", p.Topic.Name, "err", err)
 		return ignoreDisconnect(out.control.SetWriteDeadline(time.Unix(1, 0)))
 	}
 	return nil
@@ -115,7 +116,7 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 
 // exportMemory estimates the memory for writing a record. Escapes make the encoder's buffer grow repeatedly, which leaves several
 // copies of it. That surcharge is limited, so that it prevents concurrent exports of such a record but not a single one.
-func exportMemory(d decodedRecord) int64 {
+func exportMemory(d records.DecodedRecord) int64 {
 	const bytesPerEscape, exclusive = 12, requestMemory * 3 / 4
 	var escapes int64
 	count := func(part schemas.Part) {
@@ -128,12 +129,12 @@ func exportMemory(d decodedRecord) int64 {
 			}
 		}
 	}
-	count(d.key)
-	count(d.value)
-	for _, header := range d.headers {
+	count(d.Key)
+	count(d.Value)
+	for _, header := range d.Headers {
 		count(header)
 	}
-	usual := escapedFactor * int64(d.size()+16*len(d.record.Headers))
+	usual := escapedFactor * int64(d.Size()+16*len(d.Record.Headers))
 	return max(usual, min(usual+bytesPerEscape*escapes, exclusive))
 }
 
@@ -148,8 +149,8 @@ type exporter struct {
 	line     exportedRecord
 }
 
-func (e *exporter) write(d decodedRecord) error {
-	r := d.record
+func (e *exporter) write(d records.DecodedRecord) error {
+	r := d.Record
 	// A slow store or a quota can make the wait for a record longer than the timeout for writing it.
 	if time.Since(e.extended) > time.Second {
 		e.extended = time.Now()
@@ -185,12 +186,12 @@ func cell(s *string) string {
 }
 
 // exportLine writes the parts that were not decoded as text if all of them are UTF-8, otherwise in base64.
-func exportLine(d decodedRecord) exportedRecord {
-	r := d.record
+func exportLine(d records.DecodedRecord) exportedRecord {
+	r := d.Record
 	l := exportedRecord{Partition: r.Partition, Offset: jsontype.Int64(r.Offset), Timestamp: jsontype.Int64(r.Timestamp.UnixMilli())}
 	isBinary := func(p schemas.Part) bool { return !utf8.Valid(p.Text) }
-	if isBinary(d.key) || isBinary(d.value) || slices.ContainsFunc(d.headers, isBinary) {
-		l.Encoding = view.EncodingBase64
+	if isBinary(d.Key) || isBinary(d.Value) || slices.ContainsFunc(d.Headers, isBinary) {
+		l.Encoding = records.EncodingBase64
 	}
 	export := func(p schemas.Part) (text *string, deserializer string) {
 		switch {
@@ -198,24 +199,24 @@ func exportLine(d decodedRecord) exportedRecord {
 			return nil, ""
 		case p.Converted():
 			return new(string(p.Text)), p.Format
-		case l.Encoding == view.EncodingBase64:
+		case l.Encoding == records.EncodingBase64:
 			return new(base64.StdEncoding.EncodeToString(p.Raw)), ""
 		}
 		return new(string(p.Raw)), ""
 	}
-	l.Key, l.KeyDeserializer = export(d.key)
-	l.Value, l.ValueDeserializer = export(d.value)
-	l.KeyError, l.ValueError = d.key.Problem, d.value.Problem
-	if d.key.Converted() {
-		l.KeySchema = d.key.Schema()
+	l.Key, l.KeyDeserializer = export(d.Key)
+	l.Value, l.ValueDeserializer = export(d.Value)
+	l.KeyError, l.ValueError = d.Key.Problem, d.Value.Problem
+	if d.Key.Converted() {
+		l.KeySchema = d.Key.Schema()
 	}
-	if d.value.Converted() {
-		l.ValueSchema = d.value.Schema()
+	if d.Value.Converted() {
+		l.ValueSchema = d.Value.Schema()
 	}
 	l.Headers = make([]exportedHeader, len(r.Headers))
 	for i, h := range r.Headers {
-		l.Headers[i].Name = validUTF8(h.Key)
-		l.Headers[i].Value, l.Headers[i].Deserializer = export(d.headers[i])
+		l.Headers[i].Name = records.ValidUTF8(h.Key)
+		l.Headers[i].Value, l.Headers[i].Deserializer = export(d.Headers[i])
 	}
 	return l
 }

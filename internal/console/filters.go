@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/filter"
 )
 
@@ -57,13 +58,13 @@ func (c *call) sampleRecord(in view.FilterCheck) (*filter.Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := k.Records.readRecord(c, t, in.Partition, int64(*in.Offset))
+	r, err := k.Records.ReadRecord(c, t, in.Partition, int64(*in.Offset))
 	if err != nil {
 		return nil, err
 	}
-	decoder, err := newRecordDecoder(k.Records, t.Name, in.Deserializers)
+	decoder, err := records.NewDecoder(k.Records, t.Name, in.Deserializers)
 	if err != nil {
 		return nil, err
 	}
-	return decoder.decode(r).forFilter(), nil
+	return decoder.Decode(r).ForFilter(), nil
 }

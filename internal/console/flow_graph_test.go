@@ -9,6 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 // groupsWithMembers returns stable groups whose members have the given client IDs and read topic t.
@@ -111,7 +112,7 @@ func TestAConsumerThatOutpacesItsTopicIsFlagged(t *testing.T) {
 
 func TestTheSchemasTopicIsInternal(t *testing.T) {
 	w := newTestEnv(t)
-	w.topic(schemasTopic, 1)
+	w.topic(records.SchemasTopic, 1)
 	if got := get[view.TopicPage](w, "GET", "/api/v1/clusters/fake/topics", nil).Topics; len(got) != 0 {
 		t.Errorf("got %+v, want no ordinary topics", got)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 // TestLabPartB runs part B of the lab, using the same requests as the UI.
@@ -35,7 +36,7 @@ func TestLabPartB(t *testing.T) {
 	}
 	//  2. and 3. Ten records without a key are spread across all partitions.
 	value := "hello"
-	keyless := get[view.Produced](w, "POST", "topics/mytopic/messages", view.Produce{Messages: []view.NewMessage{{Value: &value}}, Copies: 10})
+	keyless := get[records.Produced](w, "POST", "topics/mytopic/messages", view.Produce{Messages: []view.NewMessage{{Value: &value}}, Copies: 10})
 	if keyless.Written != 10 || len(keyless.Partitions) != 5 {
 		t.Fatalf("written: %+v", keyless.Partitions)
 	}
@@ -46,7 +47,7 @@ func TestLabPartB(t *testing.T) {
 	}
 	//  4. and 5. Ten records with the same key land in the partition that the Java partitioner selects.
 	key := "my key"
-	keyed := get[view.Produced](w, "POST", "topics/mytopic/messages", view.Produce{
+	keyed := get[records.Produced](w, "POST", "topics/mytopic/messages", view.Produce{
 		Messages: []view.NewMessage{{Key: &key, Value: &value}}, Copies: 10,
 	})
 	if len(keyed.Partitions) != 1 || keyed.Partitions[0].Partition != 3 || keyed.Partitions[0].Count != 10 {

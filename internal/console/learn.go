@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 // partitioner computes the partition for a key, step by step.
@@ -150,7 +151,7 @@ func (c *call) addCounts(k *cluster, t *clusterinfo.Topic, e *sampler.Ends, key 
 }
 
 func (c *call) countMessages(t *clusterinfo.Topic, key string) ([]view.PartitionTally, error) {
-	p, err := c.k.Records.planQuery(c, t.Name, view.MessageQuery{})
+	p, err := c.k.Records.Plan(c, t.Name, records.MessageQuery{})
 	if err != nil {
 		return nil, err
 	}
@@ -159,9 +160,9 @@ func (c *call) countMessages(t *clusterinfo.Topic, key string) ([]view.Partition
 		facts[i].Partition = int32(i)
 	}
 	n := 0
-	err = p.scan(pageBudget).run(c, func(r *kgo.Record) error {
+	err = p.Scan(records.ShortBudget).Run(c, func(r *kgo.Record) error {
 		if n++; n > tourMessages {
-			return errStopScan
+			return records.ErrStopScan
 		}
 		if int(r.Partition) >= len(facts) {
 			return nil

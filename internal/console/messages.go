@@ -1,26 +1,22 @@
 package console
 
 import (
-	"context"
-	"errors"
 	"maps"
 	"strconv"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
-	"github.com/brolga-io/brolga/internal/records/rangeread"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
 // listMessages returns one page of records.
-func (c *call) listMessages(q view.MessageQuery) (view.MessagePage, error) {
-	p, err := c.k.Records.planQuery(c, c.pathValue("topic"), q)
+func (c *call) listMessages(q records.MessageQuery) (view.MessagePage, error) {
+	p, err := c.k.Records.Plan(c, c.pathValue("topic"), q)
 	if err != nil {
 		return view.MessagePage{}, err
 	}
@@ -28,14 +24,14 @@ func (c *call) listMessages(q view.MessageQuery) (view.MessagePage, error) {
 	if limit <= 0 || limit > pageSize {
 		limit = min(50, pageSize)
 	}
-	s := p.scan(pageBudget)
-	page := view.MessagePage{Ranges: p.ranges()}
-	txnOutcomes := newOutcomes(c.k, p.topic)
-	err = s.run(c, func(r *kgo.Record) error {
+	s := p.Scan(records.ShortBudget)
+	page := view.MessagePage{Ranges: p.Ranges()}
+	txnOutcomes := newOutcomes(c.k, p.Topic)
+	err = s.Run(c, func(r *kgo.Record) error {
 		if len(page.Messages) == limit {
-			return errStopScan
+			return records.ErrStopScan
 		}
-		m := p.message(r)
+		m := p.Message(r)
 		m.Outcome = txnOutcomes.outcome(c, r)
 		page.Messages = append(page.Messages, m)
 		return c.memory.add(messageBytes(&m))
@@ -43,54 +39,54 @@ func (c *call) listMessages(q view.MessageQuery) (view.MessagePage, error) {
 	if err != nil {
 		return view.MessagePage{}, err
 	}
-	page.Progress = s.progress
+	page.Progress = s.Progress
 	page.Progress.Matched = jsontype.Int64(len(page.Messages))
-	if s.times != nil {
-		page.Progress.Total = max(c.estimateInRange(p, s.times), page.Progress.Matched)
+	if s.Times != nil {
+		page.Progress.Total = max(c.estimateInRange(p, s.Times), page.Progress.Matched)
 	}
 	addCursors(&page, p, s)
 	return page, nil
 }
 
 // addCursors adds the cursors of the next and previous page.
-func addCursors(page *view.MessagePage, p *queryPlan, s *scan) {
-	if next, left := s.cursor(); left {
-		next.Back = append(append([]map[int32]int64{}, p.cursor.Back...), maps.Clone(p.cursor.At))
-		if len(next.Back) > maxBack {
+func addCursors(page *view.MessagePage, p *records.Plan, s *records.Scan) {
+	if next, left := s.Cursor(); left {
+		next.Back = append(append([]map[int32]int64{}, p.Cursor.Back...), maps.Clone(p.Cursor.At))
+		if len(next.Back) > records.MaxBack {
 			next.Back = next.Back[1:]
 		}
-		page.Next = next.encode()
+		page.Next = next.Encode()
 	}
-	if n := len(p.cursor.Back); n > 0 {
-		page.Previous = cursor{Forward: p.cursor.Forward, At: p.cursor.Back[n-1], Stop: p.cursor.Stop, Back: p.cursor.Back[:n-1]}.encode()
+	if n := len(p.Cursor.Back); n > 0 {
+		page.Previous = records.Cursor{Forward: p.Cursor.Forward, At: p.Cursor.Back[n-1], Stop: p.Cursor.Stop, Back: p.Cursor.Back[:n-1]}.Encode()
 	}
 }
 
 // scanMessages searches a topic, streaming matching records and progress events.
-func (c *call) scanMessages(q view.MessageQuery, write func(view.ScanEvent) error) error {
-	p, err := c.k.Records.planQuery(c, c.pathValue("topic"), q)
+func (c *call) scanMessages(q records.MessageQuery, write func(view.ScanEvent) error) error {
+	p, err := c.k.Records.Plan(c, c.pathValue("topic"), q)
 	if err != nil {
 		return err
 	}
-	s := p.scan(longBudget)
-	s.report = func(progress view.Progress) error { return write(view.ScanEvent{Progress: &progress}) }
-	sent, txnOutcomes := 0, newOutcomes(c.k, p.topic)
-	err = s.run(c, func(r *kgo.Record) error {
+	s := p.Scan(records.LongBudget)
+	s.Report = func(progress records.Progress) error { return write(view.ScanEvent{Progress: &progress}) }
+	sent, txnOutcomes := 0, newOutcomes(c.k, p.Topic)
+	err = s.Run(c, func(r *kgo.Record) error {
 		if q.Limit > 0 && sent == q.Limit {
-			return errStopScan
+			return records.ErrStopScan
 		}
 		sent++
-		m := p.message(r)
+		m := p.Message(r)
 		m.Outcome = txnOutcomes.outcome(c, r)
 		return write(view.ScanEvent{Message: &m})
 	})
 	if err != nil {
 		return err
 	}
-	end := view.ScanEnd{Progress: s.progress}
+	end := view.ScanEnd{Progress: s.Progress}
 	end.Progress.Matched = jsontype.Int64(sent)
-	if next, left := s.cursor(); left {
-		end.Next = next.encode()
+	if next, left := s.Cursor(); left {
+		end.Next = next.Encode()
 	}
 	return write(view.ScanEvent{End: &end})
 }
@@ -109,27 +105,7 @@ func (c *call) findMessage() (*kgo.Record, error) {
 	if err != nil || offset < 0 {
 		return nil, failure.NotFound("Invalid offset.")
 	}
-	return k.Records.readRecord(c, t, int32(number), offset)
-}
-
-// readRecord fetches the record at an offset, which may be a control record.
-func (k *source) readRecord(ctx context.Context, t *clusterinfo.Topic, partition int32, offset int64) (*kgo.Record, error) {
-	if partition < 0 || int(partition) >= len(t.Partitions) {
-		return nil, failure.NotFound("Partition not found.")
-	}
-	f := k.Reader(t, 1)
-	f.Control = true
-	got := f.Read(ctx, []rangeread.Position{{Partition: partition, Offset: offset}})[partition]
-	if got.Err != nil && !errors.Is(got.Err, kerr.OffsetOutOfRange) && !errors.Is(got.Err, rangeread.ErrDeleted) {
-		return nil, failure.OfPartition(t.Name, partition, got.Err)
-	}
-	for _, r := range got.Records {
-		if r.Offset == offset {
-			return r, nil
-		}
-	}
-	return nil, failure.NotFound("No record at offset " + strconv.FormatInt(offset, 10) +
-		". It was deleted, removed by compaction, or has not been written yet.")
+	return k.Records.ReadRecord(c, t, int32(number), offset)
 }
 
 // escapedFactor estimates the memory needed per record byte for JSON encoding, where an escape expands one byte to six.
@@ -141,30 +117,30 @@ const (
 	maxFullBytes = 8 << 20
 )
 
-func (c *call) fullMessage(q view.FullMessage) (view.Message, error) {
+func (c *call) fullMessage(q view.FullMessage) (records.Message, error) {
 	k, _, t, err := c.findTopic()
 	if err != nil {
-		return view.Message{}, err
+		return records.Message{}, err
 	}
-	decoder, err := newRecordDecoder(k.Records, t.Name, q.Deserializers)
+	decoder, err := records.NewDecoder(k.Records, t.Name, q.Deserializers)
 	if err != nil {
-		return view.Message{}, err
+		return records.Message{}, err
 	}
 	r, err := c.findMessage()
 	if err != nil {
-		return view.Message{}, err
+		return records.Message{}, err
 	}
 	n := q.MaxBytes
 	if n <= 0 {
 		n = fullBytes
 	}
 	n = min(n, maxFullBytes)
-	decoded := decoder.decode(r)
-	if err := c.memory.add(escapedFactor * int64(min(decoded.size(), 4*n))); err != nil {
-		return view.Message{}, err
+	decoded := decoder.Decode(r)
+	if err := c.memory.add(escapedFactor * int64(min(decoded.Size(), 4*n))); err != nil {
+		return records.Message{}, err
 	}
-	m := message(decoded, n)
-	m.Key.Editable, m.Value.Editable = editable(decoded.key, n), editable(decoded.value, n)
+	m := records.MessageOf(decoded, n)
+	m.Key.Editable, m.Value.Editable = editable(decoded.Key, n), editable(decoded.Value, n)
 	m.Outcome = newOutcomes(k, t).outcome(c, r)
 	return m, nil
 }
@@ -206,4 +182,15 @@ func (c *call) downloadPayload(struct{}) error {
 	h.Set("Content-Disposition", attachment(r.Topic+"-"+c.pathValue("partition")+"-"+c.pathValue("offset")+"-"+part+".bin"))
 	h.Set("Content-Length", strconv.Itoa(len(b)))
 	return ignoreDisconnect(writeAll(c.w, b))
+}
+
+// messageBytes estimates the memory used by m.
+func messageBytes(m *records.Message) int64 {
+	const overhead = 128
+	n := 3*overhead + len(m.Key.Data) + len(m.Value.Data) + len(m.Key.Text) + len(m.Value.Text) + len(m.Fields)*records.PreviewBytes
+	n += len(m.Key.Error) + len(m.Value.Error)
+	for _, h := range m.Headers {
+		n += overhead + len(h.Name) + len(h.Value.Data) + len(h.Value.Text)
+	}
+	return int64(n)
 }

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/url"
 	"strconv"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 // TestPagingReturnsEveryRecordOnce verifies that paging in either direction returns every record once, in timestamp order,
@@ -117,8 +117,8 @@ func TestScanReportsProgress(t *testing.T) {
 	w := newTestEnv(t)
 	w.topic("t", 3)
 	w.fill("t", 3, 600, func(i int) string { return fmt.Sprintf(`{"n":%d,"id":%d}`, i, 9007199254740993+int64(i)) })
-	_, text := w.send("POST", "topics/t/messages/scan", view.MessageQuery{
-		Position: view.PositionOldest, Filter: "value.n >= 590 && value.id != 9007199254741592",
+	_, text := w.send("POST", "topics/t/messages/scan", records.MessageQuery{
+		Position: records.PositionOldest, Filter: "value.n >= 590 && value.id != 9007199254741592",
 	})
 	events := readLines[view.ScanEvent](t, text)
 	found := 0
@@ -134,13 +134,13 @@ func TestScanReportsProgress(t *testing.T) {
 	if found != 9 || end == nil || !end.Progress.Complete || end.Progress.Scanned != 600 || end.Progress.Matched != 9 || end.Next != "" {
 		t.Fatalf("%d found, end %+v", found, end)
 	}
-	_, text = w.send("POST", "topics/t/messages/scan", view.MessageQuery{Limit: 5})
+	_, text = w.send("POST", "topics/t/messages/scan", records.MessageQuery{Limit: 5})
 	events = readLines[view.ScanEvent](t, text)
 	end = events[len(events)-1].End
 	if len(events) < 6 || end.Next == "" || end.Progress.Stopped != "limit" {
 		t.Errorf("a limited scan: %+v", end)
 	}
-	_, text = w.send("POST", "topics/t/messages/scan", view.MessageQuery{Limit: 5, Cursor: end.Next})
+	_, text = w.send("POST", "topics/t/messages/scan", records.MessageQuery{Limit: 5, Cursor: end.Next})
 	if next := readLines[view.ScanEvent](t, text); next[len(next)-2].Message.Timestamp >= events[len(events)-2].Message.Timestamp {
 		t.Error("the scan cursor does not resume the scan")
 	}
@@ -150,15 +150,15 @@ func TestBigMessages(t *testing.T) {
 	w := newTestEnv(t)
 	w.topic("t", 1)
 	big := strings.Repeat("é", 700_000)
-	get[view.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &big}}, Compression: "zstd"})
+	get[records.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &big}}, Compression: "zstd"})
 	listed := get[view.MessagePage](w, "GET", "topics/t/messages", nil).Messages[0]
-	if v := listed.Value; !v.Truncated || v.Size != len(big) || len(v.Data) > previewBytes || strings.Trim(v.Data, "é") != "" {
+	if v := listed.Value; !v.Truncated || v.Size != len(big) || len(v.Data) > records.PreviewBytes || strings.Trim(v.Data, "é") != "" {
 		t.Errorf("listed: %d of %d bytes", len(v.Data), v.Size)
 	}
 	if listed.Compression != "zstd" {
 		t.Errorf("compression %s", listed.Compression)
 	}
-	full := get[view.Message](w, "GET", "topics/t/messages/0/0?maxBytes=8000000", nil)
+	full := get[records.Message](w, "GET", "topics/t/messages/0/0?maxBytes=8000000", nil)
 	if full.Value.Data != big || full.Value.Truncated {
 		t.Errorf("the full record has %d bytes", len(full.Value.Data))
 	}
@@ -176,12 +176,12 @@ func TestExport(t *testing.T) {
 	w.topic("t", 2)
 	w.fill("t", 2, 10, func(i int) string { return fmt.Sprintf(`{"id":%d}`, 9007199254740993+int64(i)) })
 	raw := "AP8="
-	get[view.Produced](w, "POST", "topics/t/messages", view.Produce{
-		Messages: []view.NewMessage{{Key: &raw, Value: &raw, Encoding: view.EncodingBase64}},
+	get[records.Produced](w, "POST", "topics/t/messages", view.Produce{
+		Messages: []view.NewMessage{{Key: &raw, Value: &raw, Encoding: records.EncodingBase64}},
 	})
 	_, _, text := w.raw("GET", "/api/v1/clusters/fake/topics/t/messages/export?position=oldest", "")
 	rows := readLines[exportedRecord](t, text)
-	if len(rows) != 11 || *rows[3].Value != `{"id":9007199254740996}` || rows[10].Encoding != view.EncodingBase64 || *rows[10].Value != raw {
+	if len(rows) != 11 || *rows[3].Value != `{"id":9007199254740996}` || rows[10].Encoding != records.EncodingBase64 || *rows[10].Value != raw {
 		t.Fatalf("exported %+v", rows)
 	}
 	_, _, text = w.raw("GET", "/api/v1/clusters/fake/topics/t/messages/export?position=oldest&format=csv&limit=2", "")
@@ -198,7 +198,7 @@ func TestPartitionerMatchesJava(t *testing.T) {
 		key := rapid.SliceOfN(rapid.Byte(), 1, 40).Draw(t, "key")
 		n := rapid.IntRange(1, 1000).Draw(t, "partitions")
 		want := theirs.Partition(&kgo.Record{Key: key}, n)
-		if got := partitionOf(key, n); int(got) != want {
+		if got := records.PartitionOf(key, n); int(got) != want {
 			t.Fatalf("key %x of %d: %d, not %d", key, n, got, want)
 		}
 		if v := explainPartition(key, int32(n)); int(v.Partition) != want || !strings.HasSuffix(v.Formula, fmt.Sprintf("= %d", want)) {
@@ -207,7 +207,7 @@ func TestPartitionerMatchesJava(t *testing.T) {
 	})
 	// Values from Kafka's own test of murmur2.
 	for key, want := range map[string]int32{"21": -973932308, "foobar": -790332482, "a-little-bit-long-string": -985981536, "abc": 479470107} {
-		if got := murmur2([]byte(key), nil); got != want {
+		if got := records.Murmur2([]byte(key), nil); got != want {
 			t.Errorf("murmur2(%q) is %d, not %d", key, got, want)
 		}
 	}
@@ -222,7 +222,7 @@ func TestProduceChecks(t *testing.T) {
 		"copies":               {Messages: []view.NewMessage{{Value: &text}}, Copies: maxProduceMessages + 1},
 		"compression":          {Messages: []view.NewMessage{{Value: &text}}, Compression: "rar"},
 		"acks":                 {Messages: []view.NewMessage{{Value: &text}}, Acks: "2"},
-		"messages.1.value":     {Messages: []view.NewMessage{{Value: &text}, {Value: &bad, Encoding: view.EncodingBase64}}},
+		"messages.1.value":     {Messages: []view.NewMessage{{Value: &text}, {Value: &bad, Encoding: records.EncodingBase64}}},
 		"messages.0.partition": {Messages: []view.NewMessage{{Partition: &p9}}},
 		"messages.0.timestamp": {Messages: []view.NewMessage{{Timestamp: &early}}},
 	} {
@@ -230,17 +230,17 @@ func TestProduceChecks(t *testing.T) {
 			t.Errorf("field %q, not %q", p.Field, want)
 		}
 	}
-	dry := get[view.Produced](w, "POST", "topics/t/messages?dryRun=true", view.Produce{Messages: []view.NewMessage{{Key: &text}}})
-	if !dry.DryRun || dry.Written != 0 || dry.Records[0].Partition != partitionOf([]byte("x"), 2) ||
+	dry := get[records.Produced](w, "POST", "topics/t/messages?dryRun=true", view.Produce{Messages: []view.NewMessage{{Key: &text}}})
+	if !dry.DryRun || dry.Written != 0 || dry.Records[0].Partition != records.PartitionOf([]byte("x"), 2) ||
 		!strings.Contains(dry.Command, "brolga produce") {
 		t.Errorf("dry run %+v", dry)
 	}
 	one := int32(1)
 	at := jsontype.Int64(1234)
-	got := get[view.Produced](w, "POST", "topics/t/messages", view.Produce{
+	got := get[records.Produced](w, "POST", "topics/t/messages", view.Produce{
 		Acks: "leader", Messages: []view.NewMessage{{Partition: &one, Timestamp: &at, Headers: []view.NewHeader{{Name: "a", Value: nil}}}},
 	})
-	m := get[view.Message](w, "GET", "topics/t/messages/1/"+strconv.FormatInt(int64(got.Records[0].Offset), 10), nil)
+	m := get[records.Message](w, "GET", "topics/t/messages/1/"+strconv.FormatInt(int64(got.Records[0].Offset), 10), nil)
 	if !m.Key.Null || !m.Value.Null || !m.Headers[0].Value.Null || m.Timestamp != 1234 {
 		t.Errorf("a tombstone was returned as %+v", m)
 	}
@@ -251,14 +251,14 @@ func TestResendAndCopy(t *testing.T) {
 	w.topic("a", 3)
 	w.topic("b", 3)
 	w.fill("a", 3, 60, strconv.Itoa)
-	sent := get[view.Produced](w, "POST", "topics/a/messages/resend", view.Resend{
-		Messages: []view.RecordRef{{Partition: 1, Offset: 3}}, Topic: "b",
+	sent := get[records.Produced](w, "POST", "topics/a/messages/resend", view.Resend{
+		Messages: []records.RecordRef{{Partition: 1, Offset: 3}}, Topic: "b",
 	})
-	if sent.Written != 1 || sent.Records[0].Partition != partitionOf([]byte("key-3"), 3) {
+	if sent.Written != 1 || sent.Records[0].Partition != records.PartitionOf([]byte("key-3"), 3) {
 		t.Errorf("sent %+v", sent)
 	}
 	in := view.CopyRange{To: "b", KeepTimestamp: true, AddOriginHeads: true}
-	in.Position, in.Filter = view.PositionOldest, "value >= 50"
+	in.Position, in.Filter = records.PositionOldest, "value >= 50"
 	_, text := w.send("POST", "topics/a/messages/copy", in)
 	events := readLines[view.CopyEvent](t, text)
 	if end := events[len(events)-1].End; end == nil || end.Written != 10 {
@@ -299,12 +299,12 @@ func TestTail(t *testing.T) {
 		t.Errorf("got past records %v", seen)
 	}
 	live := "live"
-	get[view.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &live}}})
+	get[records.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &live}}})
 	for len(seen) < 4 {
 		read()
 	}
 	// Records over the rate limit are dropped and counted.
-	get[view.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &live}}, Copies: 500})
+	get[records.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &live}}, Copies: 500})
 	for status.Seen < 501 {
 		read()
 	}
@@ -313,7 +313,7 @@ func TestTail(t *testing.T) {
 		t.Errorf("status %+v", status)
 	}
 	get[jsontype.Done](w, "POST", "/api/v1/tails/"+id, view.TailControl{Paused: true})
-	get[view.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &live}}})
+	get[records.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &live}}})
 	for !status.Paused {
 		read()
 	}
@@ -325,27 +325,6 @@ func TestTail(t *testing.T) {
 		read()
 	}
 	w.rejected("POST", "/api/v1/tails/nothing", view.TailControl{}, 404, "NOT_FOUND")
-}
-
-// FuzzCursor verifies that an arbitrary cursor is either rejected or harmless.
-func FuzzCursor(f *testing.F) {
-	f.Add(cursor{Forward: true, At: map[int32]int64{0: 5}, Stop: map[int32]int64{0: 9}}.encode())
-	f.Add("e30")
-	f.Fuzz(func(t *testing.T, text string) {
-		c, err := decodeCursor(text)
-		if err != nil {
-			return
-		}
-		again, err := decodeCursor(c.encode())
-		if err != nil {
-			t.Fatalf("%+v: %v", c, err)
-		}
-		a, _ := json.Marshal(c)
-		b, _ := json.Marshal(again)
-		if string(a) != string(b) {
-			t.Fatalf("%s became %s", a, b)
-		}
-	})
 }
 
 // TestTransactions verifies that read_committed hides aborted records and that markers are shown on request.
@@ -389,7 +368,7 @@ func TestTransactions(t *testing.T) {
 	if err := c.ProduceSync(t.Context(), kgo.StringRecord("2")).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	want := []view.Outcome{view.OutcomeCommitted, view.OutcomeAborted, view.OutcomeOpen}
+	want := []records.Outcome{records.OutcomeCommitted, records.OutcomeAborted, records.OutcomeOpen}
 	for _, order := range []string{"oldest", "newest"} {
 		for _, m := range get[view.MessagePage](w, "GET", "topics/t/messages?position="+order, nil).Messages {
 			if i, _ := strconv.Atoi(m.Value.Data); m.Outcome != want[i] {
@@ -397,10 +376,10 @@ func TestTransactions(t *testing.T) {
 			}
 		}
 	}
-	if m := get[view.Message](w, "GET", "topics/t/messages/0/2", nil); m.Outcome != view.OutcomeAborted {
+	if m := get[records.Message](w, "GET", "topics/t/messages/0/2", nil); m.Outcome != records.OutcomeAborted {
 		t.Errorf("single cluster: got %q", m.Outcome)
 	}
-	if p := w.rejected("POST", "topics/t/messages/resend", view.Resend{Messages: []view.RecordRef{{Offset: 1}}}, 400,
+	if p := w.rejected("POST", "topics/t/messages/resend", view.Resend{Messages: []records.RecordRef{{Offset: 1}}}, 400,
 		"INVALID_REQUEST"); !strings.Contains(p.Message, "marker") {
 		t.Errorf("problem %+v", p)
 	}
@@ -453,20 +432,13 @@ func TestScanSaysWhatItDidNotRead(t *testing.T) {
 	}
 }
 
-func TestExhaustedBudgetIsNotSuccess(t *testing.T) {
-	s := &scan{budget: longBudget, stopped: "time", readers: []*partitionReader{newPartitionReader(2, true, 40, 100, 1)}}
-	if err := s.checkFinished(); err == nil || !strings.Contains(err.Error(), "offsets 40 to 99 of partition 2") {
-		t.Error(err)
-	}
-}
-
 func TestOnlyACopyThatAPipeCanMakeHasACommand(t *testing.T) {
 	w := newTestEnv(t)
 	w.topic("t", 2)
 	w.topic("to", 1)
-	oldest := view.MessageQuery{Position: view.PositionOldest, Search: "a"}
+	oldest := records.MessageQuery{Position: records.PositionOldest, Search: "a"}
 	for i, q := range []view.CopyRange{{MessageQuery: oldest}, {}, {MessageQuery: oldest, PerSecond: 1},
-		{MessageQuery: oldest, AddOriginHeads: true}, {MessageQuery: view.MessageQuery{Position: view.PositionOldest, Limit: 1}}} {
+		{MessageQuery: oldest, AddOriginHeads: true}, {MessageQuery: records.MessageQuery{Position: records.PositionOldest, Limit: 1}}} {
 		q.To = "to"
 		_, text := w.send("POST", "topics/t/messages/copy?dryRun=true", q)
 		if command := readLines[view.CopyEvent](t, text)[0].End.Command; (command != "") != (i == 0) {

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/clusterinfo"
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 )
 
@@ -36,7 +36,7 @@ func newOutcomes(k *cluster, topic *clusterinfo.Topic) *outcomes {
 
 // outcome returns the outcome of a record's transaction, or "" if the record is not transactional or the outcome is
 // unknown.
-func (o *outcomes) outcome(ctx context.Context, r *kgo.Record) view.Outcome {
+func (o *outcomes) outcome(ctx context.Context, r *kgo.Record) records.Outcome {
 	if !r.Attrs.IsTransactional() || r.Attrs.IsControl() {
 		return ""
 	}
@@ -47,13 +47,13 @@ func (o *outcomes) outcome(ctx context.Context, r *kgo.Record) view.Outcome {
 	}
 	switch {
 	case c.offsets[r.Offset]:
-		return view.OutcomeCommitted
+		return records.OutcomeCommitted
 	case c.offsets == nil:
 		return ""
 	case r.Offset < c.next:
-		return view.OutcomeAborted
+		return records.OutcomeAborted
 	}
-	return view.OutcomeOpen
+	return records.OutcomeOpen
 }
 
 // fetchCommitted fetches the committed records in a range. If the fetch fails, the offsets field of the result is nil.

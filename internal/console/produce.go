@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"context"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -25,34 +24,34 @@ import (
 // produce writes records to a topic. Keyed records are partitioned with murmur2, as in the Java producer. Records
 // without a key are distributed round-robin; the Java producer switches partitions per batch, but records entered by
 // hand are not batched.
-func (c *call) produce(in view.Produce) (view.Produced, error) {
+func (c *call) produce(in view.Produce) (records.Produced, error) {
 	k, _, t, err := c.findTopic()
 	if err != nil {
-		return view.Produced{}, err
+		return records.Produced{}, err
 	}
 	encoder := &recordEncoder{c: c, k: k}
 	batch, err := c.newRecords(k, t, in, encoder)
 	if err != nil {
-		return view.Produced{}, err
+		return records.Produced{}, err
 	}
 	if err := k.CheckTopic(c, auth.Write, t.Name); err != nil {
-		return view.Produced{}, err
+		return records.Produced{}, err
 	}
-	result := view.Produced{Done: jsontype.Done{DryRun: c.dryRun, Command: produceCommand(k, t.Name, in, batch)}}
-	result.Warnings = schemasWarning(altersSchemas, t.Name)
+	result := records.Produced{Done: jsontype.Done{DryRun: c.dryRun, Command: produceCommand(k, t.Name, in, batch)}}
+	result.Warnings = records.SchemasWarning(records.AltersSchemas, t.Name)
 	if len(encoder.encoders) > 0 {
 		result.Command = cmp.Or(encoder.command(t.Name, in), result.Command)
 	}
 	if c.dryRun {
 		result.Message = fmt.Sprintf("%s will be produced.", wording.Count(len(batch), "record"))
 		for _, r := range batch {
-			addProduced(&result, r, nil, false)
+			records.AddProduced(&result, r, nil, false)
 		}
 		return result, nil
 	}
-	if err := writeRecords(c, k.Producers, batch, records.ProducerOptions{Compression: string(in.Compression), Acks: string(in.Acks)},
+	if err := records.Write(c, k.Producers, batch, records.ProducerOptions{Compression: string(in.Compression), Acks: string(in.Acks)},
 		&result); err != nil {
-		return view.Produced{}, err
+		return records.Produced{}, err
 	}
 	k.Ends.PollNow()
 	return result, nil
@@ -95,12 +94,12 @@ func (c *call) newRecords(k *cluster, t *clusterinfo.Topic, in view.Produce, enc
 		if r.Timestamp.IsZero() {
 			r.Timestamp = c.s.now()
 		}
-		if total += int64(copies) * int64(recordBytes(r)+8*len(r.Headers)); total > maxProduceBytes {
+		if total += int64(copies) * int64(records.RecordBytes(r)+8*len(r.Headers)); total > maxProduceBytes {
 			return nil, failure.Invalid("copies", fmt.Sprintf("At most %d bytes can be produced per request.", maxProduceBytes))
 		}
 		for range copies {
 			copied := *r
-			copied.Partition = k.Records.choosePartition(t, m.Partition, r.Key)
+			copied.Partition = k.Records.ChoosePartition(t, m.Partition, r.Key)
 			batch = append(batch, &copied)
 		}
 	}
@@ -108,18 +107,6 @@ func (c *call) newRecords(k *cluster, t *clusterinfo.Topic, in view.Produce, enc
 	const copyOverhead = 400
 	extra := int64(len(batch)-len(in.Messages))*copyOverhead + min(max(0, total-int64(len(c.body))), 2*records.MaxBatchBytes)
 	return batch, c.memory.add(extra)
-}
-
-// choosePartition returns the requested partition if there is one, otherwise the partition for the key. For a nil key,
-// it selects partitions round-robin.
-func (k *source) choosePartition(t *clusterinfo.Topic, requested *int32, key []byte) int32 {
-	switch {
-	case requested != nil:
-		return *requested
-	case key != nil:
-		return partitionOf(key, len(t.Partitions))
-	}
-	return int32((k.nextPartition.Add(1) - 1) % uint64(len(t.Partitions)))
 }
 
 func (c *call) newRecord(k *cluster, t *clusterinfo.Topic, m view.NewMessage) (*kgo.Record, error) {
@@ -158,7 +145,7 @@ func (c *call) copyKeptParts(k *cluster, t *clusterinfo.Topic, m view.NewMessage
 		}
 		return nil
 	}
-	old, err := k.Records.readRecord(c, t, m.From.Partition, int64(m.From.Offset))
+	old, err := k.Records.ReadRecord(c, t, m.From.Partition, int64(m.From.Offset))
 	if err != nil {
 		return err
 	}
@@ -188,11 +175,11 @@ func (c *call) copyKeptParts(k *cluster, t *clusterinfo.Topic, m view.NewMessage
 }
 
 // bytesOf decodes text or base64. A nil string yields a nil slice, which is Kafka's null.
-func bytesOf(s *string, e view.Encoding) ([]byte, error) {
+func bytesOf(s *string, e records.Encoding) ([]byte, error) {
 	if s == nil {
 		return nil, nil
 	}
-	if e != view.EncodingBase64 {
+	if e != records.EncodingBase64 {
 		return []byte(*s), nil
 	}
 	b, err := base64.StdEncoding.DecodeString(*s)
@@ -203,43 +190,4 @@ func bytesOf(s *string, e view.Encoding) ([]byte, error) {
 		b = []byte{}
 	}
 	return b, nil
-}
-
-// produceTimeout is the timeout for producing the records of one request.
-const produceTimeout = 20 * time.Second
-
-// writeRecords produces records in order and adds each outcome to result. It returns an error only if no record was
-// written.
-func writeRecords(ctx context.Context, ps *records.Producers, records []*kgo.Record, options records.ProducerOptions, result *view.Produced) error {
-	client, release, err := ps.Acquire(options)
-	if err != nil {
-		return err
-	}
-	writeCtx, cancel := context.WithTimeout(ctx, produceTimeout)
-	defer cancel()
-	responses := client.ProduceSync(writeCtx, records...)
-	release(responses.FirstErr() != nil)
-	var first error
-	// Results arrive in the order of the brokers' responses, but the UI needs them in request order.
-	failed := make(map[*kgo.Record]error, len(responses))
-	for _, a := range responses {
-		failed[a.Record] = a.Err
-	}
-	for _, r := range records {
-		err := failed[r]
-		if err != nil && first == nil {
-			first = err
-		}
-		addProduced(result, r, err, true)
-	}
-	if result.Written == 0 && first != nil {
-		return explainProduceError(first)
-	}
-	result.Message = fmt.Sprintf("%s written.", wording.Count(result.Written, "record"))
-	if result.Failed > 0 {
-		f, _ := failure.Explain(explainProduceError(first))
-		result.Problem = f.Message
-		result.Message += fmt.Sprintf(" %s failed.", wording.Count(result.Failed, "record"))
-	}
-	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
@@ -75,7 +76,7 @@ func (e *recordEncoder) encoder(in schemas.RecordSchema, topic string, key bool)
 func (e *recordEncoder) command(topic string, in view.Produce) string {
 	m := in.Messages[0]
 	if len(in.Messages) > 1 || in.Copies > 1 || m.ValueSchema == nil || m.Value == nil || m.Key != nil || len(m.Headers)+len(m.Keep) > 0 ||
-		m.ValueSchema.InHeader || m.Encoding == view.EncodingBase64 || len(e.registry.URLs) == 0 || m.Partition != nil || m.Timestamp != nil {
+		m.ValueSchema.InHeader || m.Encoding == records.EncodingBase64 || len(e.registry.URLs) == 0 || m.Partition != nil || m.Timestamp != nil {
 		return ""
 	}
 	encoder := e.encoders[*m.ValueSchema]

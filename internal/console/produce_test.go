@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
@@ -24,7 +25,7 @@ func TestReusedRecordPartsAreIdentical(t *testing.T) {
 	if err := w.client(kgo.ProducerBatchMaxBytes(8<<20)).ProduceSync(t.Context(), old).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	from, edited := &view.RecordRef{Partition: 0, Offset: 0}, "edited"
+	from, edited := &records.RecordRef{Partition: 0, Offset: 0}, "edited"
 	var headers []view.NewHeader
 	for i := range old.Headers {
 		n := int32(i)
@@ -35,12 +36,12 @@ func TestReusedRecordPartsAreIdentical(t *testing.T) {
 			{From: from, Keep: []schemas.PayloadPart{schemas.PartKey, schemas.PartValue}, Headers: headers},
 		},
 	}
-	if got := get[view.Produced](w, "POST", "topics/t/messages", in); got.Written != 1 || got.Command != "" {
+	if got := get[records.Produced](w, "POST", "topics/t/messages", in); got.Written != 1 || got.Command != "" {
 		t.Errorf("written %+v", got)
 	}
 	in.Messages[0].Keep, in.Messages[0].Value, in.Messages[0].Headers = []schemas.PayloadPart{schemas.PartKey}, &edited,
 		append(headers[2:3:3], view.NewHeader{Name: "new"})
-	get[view.Produced](w, "POST", "topics/t/messages", in)
+	get[records.Produced](w, "POST", "topics/t/messages", in)
 
 	reader := w.client(kgo.ConsumeTopics("t"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	var all []*kgo.Record
@@ -82,7 +83,7 @@ func TestReusedRecordPartsAreIdentical(t *testing.T) {
 			t.Errorf("field %q, not %q", p.Field, field)
 		}
 	}
-	w.rejected("POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{From: &view.RecordRef{Offset: 99}}}}, 404, "NOT_FOUND")
+	w.rejected("POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{From: &records.RecordRef{Offset: 99}}}}, 404, "NOT_FOUND")
 }
 
 func TestProduceDoesNotResendWithANewSequence(t *testing.T) {
@@ -100,7 +101,7 @@ func TestProduceDoesNotResendWithANewSequence(t *testing.T) {
 	if !strings.Contains(problem.Message, "may have been written") {
 		t.Errorf("got %q", problem.Message)
 	}
-	if got := get[view.Produced](w, "POST", "topics/t/messages", in); got.Written != 1 {
+	if got := get[records.Produced](w, "POST", "topics/t/messages", in); got.Written != 1 {
 		t.Errorf("the next request: %+v", got)
 	}
 }

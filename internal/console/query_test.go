@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 // FuzzQuery verifies that any query string is either parsed or rejected.
@@ -23,7 +24,7 @@ func FuzzQuery(f *testing.F) {
 			return
 		}
 		for _, into := range []any{
-			&view.TopicQuery{}, &view.MessageQuery{}, &view.ExportQuery{}, &view.GroupQuery{}, &history.EventQuery{},
+			&view.TopicQuery{}, &records.MessageQuery{}, &view.ExportQuery{}, &view.GroupQuery{}, &history.EventQuery{},
 			&view.TailQuery{}, &view.PartitionerQuery{},
 		} {
 			if err := fillQuery(reflect.ValueOf(into).Elem(), values); err != nil {

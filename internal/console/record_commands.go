@@ -70,18 +70,18 @@ func recordLine(m view.NewMessage, r *kgo.Record) string {
 }
 
 // consumeCommand returns a command that prints the records of a query, whatever its limit.
-func (k *cluster) consumeCommand(topic string, q view.MessageQuery) *command {
+func (k *cluster) consumeCommand(topic string, q records.MessageQuery) *command {
 	line := k.registryCommand("consume").on(topic).addIf(len(q.Partitions) > 0, "--partition", commaList(q.Partitions))
-	if q.Position == view.PositionOffset && q.Offset != nil {
+	if q.Position == records.PositionOffset && q.Offset != nil {
 		line.add("--offset", text(*q.Offset))
 	}
-	if q.Position == view.PositionTime && q.Timestamp != nil {
+	if q.Position == records.PositionTime && q.Timestamp != nil {
 		line.add("--since", timeFlag(*q.Timestamp))
 	}
 	if q.Until != nil {
 		line.add("--until", timeFlag(*q.Until))
 	}
-	return line.addSearch(q.Filter, q.Search, q.Deserializers).addIf(q.Isolation != view.ReadCommitted, "--isolation", "read_uncommitted")
+	return line.addSearch(q.Filter, q.Search, q.Deserializers).addIf(q.Isolation != records.ReadCommitted, "--isolation", "read_uncommitted")
 }
 
 func (c *command) addSearch(filter, search string, d records.Deserializers) *command {
@@ -96,7 +96,7 @@ func (c *call) messagesCommand(q view.CommandQuery) (jsontype.Done, error) {
 	switch limit := fmt.Sprint(cmp.Or(q.Limit, 50)); {
 	case q.Follow:
 		line.add("--tail", "0", "--follow")
-	case cmp.Or(q.Position, view.PositionNewest) != view.PositionNewest:
+	case cmp.Or(q.Position, records.PositionNewest) != records.PositionNewest:
 		line.add("--count", limit)
 	case q.Filter == "" && q.Search == "": // --tail counts records before they are filtered, and would miss matches
 		line.add("--tail", limit)
@@ -105,7 +105,7 @@ func (c *call) messagesCommand(q view.CommandQuery) (jsontype.Done, error) {
 }
 
 // recordsFilter returns a filter expression that selects records, or "" if there are none.
-func recordsFilter(refs []view.RecordRef) string {
+func recordsFilter(refs []records.RecordRef) string {
 	var terms []string
 	for _, ref := range refs {
 		terms = append(terms, fmt.Sprintf("partition == %d && offset == %d", ref.Partition, ref.Offset))
@@ -114,7 +114,7 @@ func recordsFilter(refs []view.RecordRef) string {
 }
 
 // redriveCommand returns the command line of a redrive, or "" if it would be too long.
-func (k *cluster) redriveCommand(topic string, in view.Redrive) string {
+func (k *cluster) redriveCommand(topic string, in records.Redrive) string {
 	filter := recordsFilter(in.Records)
 	if len(filter) > maxCommandText {
 		return ""

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 // letters writes n dead letters in the format of a Connect sink, with origins that alternate between the partitions of
@@ -33,7 +34,7 @@ func (w *testEnv) letters(topic string, n int) {
 }
 
 // redrive runs a redrive to completion.
-func (w *testEnv) redrive(query string, in view.Redrive) view.RedriveEnd {
+func (w *testEnv) redrive(query string, in records.Redrive) records.RedriveEnd {
 	w.t.Helper()
 	status, text := w.send("POST", "topics/orders-dlq/redrive"+query, in)
 	events := readLines[view.RedriveEvent](w.t, text)
@@ -50,22 +51,22 @@ func TestRedrive(t *testing.T) {
 	w.letters("orders-dlq", 7)
 	w.fill("orders-dlq", 1, 1, func(int) string { return "no dead letter" })
 
-	one := w.redrive("", view.Redrive{Records: []view.RecordRef{{Offset: 5}, {Offset: 5}}})
+	one := w.redrive("", records.Redrive{Records: []records.RecordRef{{Offset: 5}, {Offset: 5}}})
 	if one.Sent != 1 || one.Command == "" {
 		t.Errorf("one: %+v", one)
 	}
-	trial := w.redrive("?dryRun=true", view.Redrive{})
+	trial := w.redrive("?dryRun=true", records.Redrive{})
 	if trial.Sent != 6 || trial.Before != 1 || trial.Failed != 1 || len(trial.Reasons) != 1 || len(trial.Targets) != 1 ||
 		trial.Targets[0].Name != "orders" {
 		t.Errorf("trial: %+v", trial)
 	}
-	if all := w.redrive("", view.Redrive{}); all.Sent != 6 || all.Before != 1 || all.Failed != 1 || len(all.Warnings) != 0 {
+	if all := w.redrive("", records.Redrive{}); all.Sent != 6 || all.Before != 1 || all.Failed != 1 || len(all.Warnings) != 0 {
 		t.Errorf("all: %+v", all)
 	}
-	if twice := w.redrive("", view.Redrive{}); twice.Sent != 0 || twice.Before != 7 {
+	if twice := w.redrive("", records.Redrive{}); twice.Sent != 0 || twice.Before != 7 {
 		t.Errorf("twice: %+v", twice)
 	}
-	if again := w.redrive("", view.Redrive{Again: true, Search: "v3"}); again.Sent != 1 {
+	if again := w.redrive("", records.Redrive{Again: true, Search: "v3"}); again.Sent != 1 {
 		t.Errorf("again: %+v", again)
 	}
 
@@ -96,27 +97,27 @@ func TestRedriveOfDeadLettersWithoutAPayload(t *testing.T) {
 	w.topic("orders", 1)
 	w.topic("orders-dlq", 1)
 	failed := time.Now().Add(-time.Hour)
-	records := []*kgo.Record{
+	batch := []*kgo.Record{
 		{Topic: "orders", Value: []byte("wanted"), Timestamp: failed},
 		{Topic: "orders", Value: []byte("poison"), Timestamp: failed},
 		{Topic: "orders", Value: []byte("written after the topic was re-created")},
 	}
 	for offset := range 3 {
-		records = append(records, &kgo.Record{Topic: "orders-dlq", Timestamp: failed, Headers: []kgo.RecordHeader{
+		batch = append(batch, &kgo.Record{Topic: "orders-dlq", Timestamp: failed, Headers: []kgo.RecordHeader{
 			{Key: "__dlq.errors.topic", Value: []byte("orders")}, {Key: "__dlq.errors.partition", Value: []byte("0")},
 			{Key: "__dlq.errors.offset", Value: fmt.Append(nil, offset)},
 		}})
 	}
-	if err := w.client().ProduceSync(w.t.Context(), records...).FirstErr(); err != nil {
+	if err := w.client().ProduceSync(w.t.Context(), batch...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	if end := w.redrive("", view.Redrive{Search: "wanted"}); end.Sent != 1 || end.Failed != 1 { // the third might have matched
+	if end := w.redrive("", records.Redrive{Search: "wanted"}); end.Sent != 1 || end.Failed != 1 { // the third might have matched
 		t.Errorf("with a search: %+v", end)
 	}
-	if end := w.redrive("", view.Redrive{}); end.Sent != 1 || end.Failed != 1 || !strings.Contains(end.Reasons[0].Name, "re-created") {
+	if end := w.redrive("", records.Redrive{}); end.Sent != 1 || end.Failed != 1 || !strings.Contains(end.Reasons[0].Name, "re-created") {
 		t.Errorf("the rest: %+v", end)
 	}
-	if end := w.redrive("", view.Redrive{IgnoreTimestamps: true}); end.Sent != 1 || end.Failed != 0 {
+	if end := w.redrive("", records.Redrive{IgnoreTimestamps: true}); end.Sent != 1 || end.Failed != 0 {
 		t.Errorf("ignoring timestamps: %+v", end)
 	}
 }
@@ -134,15 +135,15 @@ func TestOnlyOneRedriveOfATopicRunsAtATime(t *testing.T) {
 		return nil, nil, false
 	})
 	var first sync.WaitGroup
-	first.Go(func() { w.send("POST", "topics/orders-dlq/redrive", view.Redrive{}) })
+	first.Go(func() { w.send("POST", "topics/orders-dlq/redrive", records.Redrive{}) })
 	<-writing
-	_, text := w.send("POST", "topics/orders-dlq/redrive", view.Redrive{})
+	_, text := w.send("POST", "topics/orders-dlq/redrive", records.Redrive{})
 	close(resume)
 	first.Wait()
 	if !strings.Contains(text, "Another redrive of orders-dlq is running") {
 		t.Errorf("the second redrive returned %s", text)
 	}
-	if later := w.redrive("", view.Redrive{}); later.Sent != 0 || later.Before != 1 {
+	if later := w.redrive("", records.Redrive{}); later.Sent != 0 || later.Before != 1 {
 		t.Errorf("a later redrive: %+v", later)
 	}
 	if page := get[view.MessagePage](w, "GET", "topics/orders/messages", nil); len(page.Messages) != 1 {
@@ -169,12 +170,12 @@ func TestInterruptedRedriveIsNotUntrackable(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	letters, err := client.Reader(Selection{Topic: "orders-dlq", Raw: true, Warn: func(string) {}})
+	letters, err := client.Reader(records.Selection{Topic: "orders-dlq", Raw: true, Warn: func(string) {}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := RedriveOptions{MustTrack: true, Progress: func(view.RedriveProgress) error { return nil }}
-	if _, err := client.Redrive(letters, o); err == nil || errors.Is(err, ErrUntrackable) {
+	o := records.RedriveOptions{MustTrack: true, Progress: func(records.RedriveProgress) error { return nil }}
+	if _, err := client.Redrive(letters, o); err == nil || errors.Is(err, records.ErrUntrackable) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -183,7 +184,7 @@ func TestRedriveFailsIfItLosesItsLock(t *testing.T) {
 	w := newTestEnv(t)
 	w.topic("orders", 3)
 	w.topic("orders-dlq", 1)
-	w.letters("orders-dlq", 2*redriveBatch)
+	w.letters("orders-dlq", 2*records.RedriveBatch)
 	w.fake.ControlKey(kmsg.OffsetCommit.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		resp := r.ResponseKind().(*kmsg.OffsetCommitResponse)
 		topic := r.(*kmsg.OffsetCommitRequest).Topics[0]
@@ -191,7 +192,7 @@ func TestRedriveFailsIfItLosesItsLock(t *testing.T) {
 			Partitions: []kmsg.OffsetCommitResponseTopicPartition{{ErrorCode: kerr.UnknownMemberID.Code}}}}
 		return resp, nil, true
 	})
-	if _, text := w.send("POST", "topics/orders-dlq/redrive", view.Redrive{}); !strings.Contains(text, "lost its lock") {
+	if _, text := w.send("POST", "topics/orders-dlq/redrive", records.Redrive{}); !strings.Contains(text, "lost its lock") {
 		t.Errorf("the redrive returned %s", text)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -109,7 +110,7 @@ func (c *operation) resetPartitions(k *cluster, s *sampler.Group, in view.Reset)
 		if err != nil {
 			return nil, err
 		}
-		chosen, err := choosePartitions(t, part.Partitions)
+		chosen, err := records.ChoosePartitions(t, part.Partitions)
 		if err != nil {
 			return nil, err
 		}
@@ -142,7 +143,7 @@ func (r *reset) findOffsets() error {
 		if !ok {
 			continue
 		}
-		if inside := clamp(offset, r.bounds[p]); inside != offset {
+		if inside := records.Clamp(offset, r.bounds[p]); inside != offset {
 			r.notes[p] = fmt.Sprintf("Offset %d is out of range, so the nearest valid offset is used.", offset)
 			offset = inside
 		}
@@ -292,7 +293,7 @@ func (r *reset) result() view.ResetResult {
 		}
 		row.After, row.Lag = jsontype.Int64(after), jsontype.Int64(max(0, r.bounds[p].End-after))
 		if had {
-			row.Change = jsontype.Int64(clamp(after, r.bounds[p]) - clamp(before.Offset, r.bounds[p]))
+			row.Change = jsontype.Int64(records.Clamp(after, r.bounds[p]) - records.Clamp(before.Offset, r.bounds[p]))
 			if row.Change > 0 {
 				v.Skip += row.Change
 			} else {

@@ -3,6 +3,7 @@ package console
 import (
 	"github.com/brolga-io/brolga/internal/console/spec"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 // apiRoot is the path of the API below the console's base path.
@@ -108,7 +109,7 @@ func (t *routeTable) messages() {
 	t.get(c+"/messages", "listMessages", "List records, merged across partitions by timestamp.", withQuery((*call).listMessages))
 	t.post(c+"/messages/scan", "scanMessages", "Search records. Streams matches, progress events and a final result. Close the "+
 		"connection to cancel.",
-		ndjson[view.MessageQuery, view.ScanEvent](false, (*call).scanMessages))
+		ndjson[records.MessageQuery, view.ScanEvent](false, (*call).scanMessages))
 	t.get(c+"/messages/export", "exportMessages", "Export the records that match a query as a file.",
 		download[view.ExportQuery](spec.File, (*call).exportMessages))
 	t.get(c+"/messages/tail", "tailMessages", "Stream new records as server-sent events. Use controlTail to pause and resume.",

@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/subjects"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
@@ -33,7 +34,7 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 	case in.Records < 0 || in.Records > maxCheckRecords:
 		return none, failure.Invalid("records", fmt.Sprintf("The number of records must be between 1 and %d.", maxCheckRecords))
 	}
-	p, err := c.k.Records.planQuery(c, c.pathValue("topic"), view.MessageQuery{Position: view.PositionNewest})
+	p, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{Position: records.PositionNewest})
 	if err != nil {
 		return none, err
 	}
@@ -53,10 +54,10 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 	if err != nil {
 		return none, err
 	}
-	s := p.scan(scanBudget{checkTime, checkBytes})
-	err = s.run(ctx, func(r *kgo.Record) error {
+	s := p.Scan(records.Budget{Time: checkTime, Bytes: checkBytes})
+	err = s.Run(ctx, func(r *kgo.Record) error {
 		if check.Checked() == cmp.Or(in.Records, checkRecords) {
-			return errStopScan
+			return records.ErrStopScan
 		}
 		return cmp.Or(ctx.Err(), check.Add(ctx, r))
 	})
@@ -66,11 +67,11 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 		v.Warnings = append(v.Warnings, "The check stopped early because the records have too many different schema IDs.")
 	case err != nil:
 		return none, err
-	case s.stopped != "" && s.stopped != "limit":
+	case s.Stopped != "" && s.Stopped != "limit":
 		v.Warnings = append(v.Warnings, "The check stopped early because it reached its limit of 30 seconds or 1 GiB.")
 	}
-	if s.progress.Warning != "" {
-		v.Warnings = append(v.Warnings, s.progress.Warning)
+	if s.Progress.Warning != "" {
+		v.Warnings = append(v.Warnings, s.Progress.Warning)
 	}
 	if k, _, _, err := c.findTopic(); err == nil {
 		k.AwaitRefresh(c, k.Groups) // unlike a page, the result is not updated when the next sample arrives

@@ -15,6 +15,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/schema"
@@ -72,7 +73,7 @@ func TestFramedRecordsAreDecodedEverywhere(t *testing.T) {
 	}
 	for i, m := range page.Messages {
 		want := schemas.RecordSchema{ID: 1, Subject: "orders-value", Version: 1, Type: "AVRO", InHeader: i == 1}
-		if m.Value.Text != text || *m.Value.Schema != want || *m.Fields[0] != "21" || m.Value.Format != view.KindJSON {
+		if m.Value.Text != text || *m.Value.Schema != want || *m.Fields[0] != "21" || m.Value.Format != records.KindJSON {
 			t.Errorf("record %d: %+v with schema %+v", i, m.Value, m.Value.Schema)
 		}
 	}
@@ -186,7 +187,7 @@ func TestProduceWithSchema(t *testing.T) {
 		t.Errorf("problem = %+v; nothing may be written", p)
 	}
 	example := get[view.SchemaExample](w, "GET", "subjects/events/versions/latest/example?message=B", nil).JSON
-	get[view.Produced](w, "POST", "topics/orders/messages", view.Produce{Messages: []view.NewMessage{
+	get[records.Produced](w, "POST", "topics/orders/messages", view.Produce{Messages: []view.NewMessage{
 		good,
 		{Key: new("7"), KeySchema: &schemas.RecordSchema{ID: 3}, ValueSchema: order},
 		{Value: new(`{"b":5}`), ValueSchema: &schemas.RecordSchema{Subject: "events", Message: "B"}},
@@ -220,8 +221,8 @@ func TestFramedRecordsSurviveRoundTrips(t *testing.T) {
 	w.writeOrders(originals...)
 	_, export := w.send("GET", "topics/orders/messages/export?position=oldest&raw=true", nil)
 	for i, line := range readLines[exportedRecord](t, export) {
-		at := view.RecordRef{Offset: jsontype.Int64(i)}
-		full := get[view.Message](w, "GET", fmt.Sprint("topics/orders/messages/0/", i), nil)
+		at := records.RecordRef{Offset: jsontype.Int64(i)}
+		full := get[records.Message](w, "GET", fmt.Sprint("topics/orders/messages/0/", i), nil)
 		edited := view.NewMessage{From: &at, Value: &full.Value.Editable, ValueSchema: full.Value.Schema}
 		imported := view.NewMessage{Value: line.Value, Encoding: line.Encoding, ValueSchema: line.ValueSchema}
 		for j, h := range line.Headers {
@@ -231,9 +232,9 @@ func TestFramedRecordsSurviveRoundTrips(t *testing.T) {
 		kept := edited
 		kept.Value, kept.Keep = nil, []schemas.PayloadPart{schemas.PartValue}
 		for _, m := range []view.NewMessage{edited, kept, imported} {
-			get[view.Produced](w, "POST", "topics/orders/messages", view.Produce{Messages: []view.NewMessage{m}})
+			get[records.Produced](w, "POST", "topics/orders/messages", view.Produce{Messages: []view.NewMessage{m}})
 		}
-		get[view.Produced](w, "POST", "topics/orders/messages/resend", view.Resend{Messages: []view.RecordRef{at}})
+		get[records.Produced](w, "POST", "topics/orders/messages/resend", view.Resend{Messages: []records.RecordRef{at}})
 	}
 	for i, got := range w.readOrders(10)[2:] {
 		want := originals[i/4]

@@ -9,13 +9,13 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/version"
 )
 
 // Limits for requests and responses.
 const (
 	pageSize           = 500
-	previewBytes       = 256
 	maxProduceMessages = 100_000
 	maxProduceBytes    = 1 << 30 // total of all copies
 	maxFilterBytes     = 4 << 10
@@ -31,7 +31,7 @@ func (c *call) meta() (view.Meta, error) {
 		LoginRequired: c.s.LoginRequired(), ClusterLogin: c.s.clusters.secured() != nil, User: c.identity.name,
 		ReadOnly: c.s.o.ReadOnly || c.identity.readOnly, Lab: c.s.o.Lab != nil,
 		Limits: view.Limits{
-			BodyBytes: maxBodyBytes, ProduceMessages: maxProduceMessages, PreviewBytes: previewBytes,
+			BodyBytes: maxBodyBytes, ProduceMessages: maxProduceMessages, PreviewBytes: records.PreviewBytes,
 			PageSize: pageSize, Streams: maxStreamsPerUser, FilterBytes: maxFilterBytes,
 		},
 	}

@@ -99,40 +99,40 @@ func (c *operation) checkCommitted(group string, in *view.Skip) error {
 
 // readSkipped returns the records to skip, and previews of them and the next few. It fills in the default of in.Through. Aborted records
 // are left out, because a redrive would bring them to life.
-func (c *operation) readSkipped(in *view.Skip) (records []*kgo.Record, previews []view.SkipRecord, _ error) {
-	p, err := c.k.Records.planStrictQuery(c, in.Topic, view.MessageQuery{
-		Position: view.PositionOffset, Partitions: []int32{in.Partition}, Offset: in.From, Isolation: view.ReadCommitted,
+func (c *operation) readSkipped(in *view.Skip) (batch []*kgo.Record, previews []view.SkipRecord, _ error) {
+	p, err := c.k.Records.StrictPlan(c, in.Topic, records.MessageQuery{
+		Position: records.PositionOffset, Partitions: []int32{in.Partition}, Offset: in.From, Isolation: records.ReadCommitted,
 	})
 	if err != nil {
 		return nil, nil, err
 	}
-	s, size := p.scan(pageBudget), 0
-	err = s.run(c, func(r *kgo.Record) error {
+	s, size := p.Scan(records.ShortBudget), 0
+	err = s.Run(c, func(r *kgo.Record) error {
 		in.Through = cmp.Or(in.Through, new(jsontype.Int64(r.Offset)))
 		skipped := r.Offset <= int64(*in.Through)
 		if skipped {
-			records, size = append(records, r), size+recordBytes(r)
+			batch, size = append(batch, r), size+records.RecordBytes(r)
 		}
 		switch {
-		case len(records) > maxSkipRecords, len(records) > 1 && size > maxSkipBytes:
+		case len(batch) > maxSkipRecords, len(batch) > 1 && size > maxSkipBytes:
 			return failure.Invalid("through", fmt.Sprintf("Skip at most %d records or %d MiB at a time.", maxSkipRecords, maxSkipBytes>>20))
-		case len(previews) == len(records)+followingRecords:
-			return errStopScan
+		case len(previews) == len(batch)+followingRecords:
+			return records.ErrStopScan
 		}
 		previews = append(previews, view.SkipRecord{Offset: jsontype.Int64(r.Offset), Skipped: skipped,
-			Key: payload(p.decoder.part(r, true), skipPreviewBytes), Value: payload(p.decoder.part(r, false), skipPreviewBytes)})
+			Key: records.PayloadOf(p.Decoder.Part(r, true), skipPreviewBytes), Value: records.PayloadOf(p.Decoder.Part(r, false), skipPreviewBytes)})
 		return nil
 	})
-	if err = cmp.Or(err, s.checkFinished()); err != nil {
+	if err = cmp.Or(err, s.CheckFinished()); err != nil {
 		return nil, nil, err
 	}
-	switch first, end := max(int64(*in.From), p.bounds[in.Partition].Start), p.bounds[in.Partition].End; {
+	switch first, end := max(int64(*in.From), p.Bounds[in.Partition].Start), p.Bounds[in.Partition].End; {
 	case len(previews) == 0:
 		return nil, nil, failure.Invalid("", "The partition has no committed records at or after the group's offset.")
 	case int64(*in.Through) < first || int64(*in.Through) >= end:
 		return nil, nil, failure.Invalid("through", fmt.Sprintf("The offset must be between %d and %d.", first, end-1))
 	}
-	return records, previews, nil
+	return batch, previews, nil
 }
 
 // deadLettersOf returns the copies of the skipped records, if a dead-letter topic was selected.
@@ -179,9 +179,9 @@ func (c *operation) checkDeadLetterTopic(t *clusterinfo.Topic) error {
 
 // commitSkip writes the dead letters and then moves the offset.
 func (c *operation) commitSkip(group string, in *view.Skip, copies []*kgo.Record, move view.Reset) (result view.ResetResult, err error) {
-	var written view.Produced
+	var written records.Produced
 	if len(copies) > 0 {
-		err = writeRecords(c, c.k.Producers, copies, records.ProducerOptions{}, &written)
+		err = records.Write(c, c.k.Producers, copies, records.ProducerOptions{}, &written)
 	}
 	if written.Written > 0 {
 		c.logChange(c.k, history.Event{Topic: in.DeadLetterTopic,

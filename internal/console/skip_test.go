@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 func TestSkip(t *testing.T) {
@@ -50,8 +51,8 @@ func TestSkip(t *testing.T) {
 	if _, err := kadm.NewClient(w.client()).CreateTopic(t.Context(), 1, 1, configs, "compacted"); err != nil {
 		t.Fatal(err)
 	}
-	w.topic(schemasTopic, 1)
-	for _, unsuitable := range []string{"compacted", schemasTopic} {
+	w.topic(records.SchemasTopic, 1)
+	for _, unsuitable := range []string{"compacted", records.SchemasTopic} {
 		w.rejected("POST", "groups/g/reset?dryRun=true", skip(3, 4, unsuitable), 400, "INVALID_REQUEST")
 	}
 	expect("after the failures", 3, 0)

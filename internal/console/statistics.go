@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 )
 
@@ -25,9 +26,9 @@ func (t *routeTable) statistics() {
 
 // statisticsScan is the state of a statistics scan.
 type statisticsScan struct {
-	decoder    recordDecoder
+	decoder    records.Decoder
 	started    time.Time
-	deleted    offsetRanges
+	deleted    records.OffsetRanges
 	v          view.Statistics
 	keys       *tally.Keys
 	sizes      struct{ key, value, headers tally.Sizes }
@@ -46,21 +47,21 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 	if q.Newest < 0 {
 		return failure.Invalid("newest", "The number of records must not be negative.")
 	}
-	all, err := choosePartitions(t, nil)
+	all, err := records.ChoosePartitions(t, nil)
 	if err != nil {
 		return err
 	}
-	decoder, err := newRecordDecoder(k.Records, t.Name, q.Deserializers)
+	decoder, err := records.NewDecoder(k.Records, t.Name, q.Deserializers)
 	if err != nil {
 		return err
 	}
-	bounds, skipped, err := k.Records.availableBounds(c, t, all, 0)
+	bounds, skipped, err := k.Records.AvailableBounds(c, t, all, 0)
 	if err != nil {
 		return err
 	}
 	n := &statisticsScan{started: c.s.now(), keys: tally.NewKeys(), times: tally.NewTimes(), partitions: map[int32]*view.PartitionCount{}}
 	n.v.Oldest, n.v.Newest = -1, -1
-	n.decoder, n.v.Unavailable = decoder, skipped.view()
+	n.decoder, n.v.Unavailable = decoder, skipped.Summary()
 	var positions []rangeread.Position
 	for _, p := range slices.Sorted(maps.Keys(bounds)) {
 		b := bounds[p]
@@ -109,7 +110,7 @@ func (n *statisticsScan) read(
 		f := got[at.Partition]
 		switch {
 		case errors.Is(f.Err, rangeread.ErrDeleted):
-			n.deleted.add(at.Partition, at.Offset, f.Next)
+			n.deleted.Add(at.Partition, at.Offset, f.Next)
 		case f.Err != nil:
 			return nil, failure.OfPartition(fetch.Name, at.Partition, f.Err)
 		}
@@ -162,14 +163,14 @@ func (n *statisticsScan) add(r *kgo.Record) {
 func (n *statisticsScan) statistics(now time.Time) view.Statistics {
 	const topKeys = 20
 	v := n.v
-	v.Unavailable = n.deleted.addWarning(v.Unavailable)
+	v.Unavailable = n.deleted.AddWarning(v.Unavailable)
 	v.Millis = jsontype.Millis(now.Sub(n.started).Milliseconds())
 	v.Keys, v.Values, v.Headers = sizeStatistics(&n.sizes.key), sizeStatistics(&n.sizes.value), sizeStatistics(&n.sizes.headers)
 	distinct, exact := n.keys.Distinct()
 	v.Distinct, v.Estimated = jsontype.Int64(distinct), !exact
 	for _, k := range n.keys.Top(topKeys) {
 		v.TopKeys = append(v.TopKeys, view.KeyCount{
-			Key: payload(n.decoder.part(&kgo.Record{Key: []byte(k.Key)}, true), previewBytes), Count: jsontype.Int64(k.Count), Over: jsontype.Int64(k.Over),
+			Key: records.PayloadOf(n.decoder.Part(&kgo.Record{Key: []byte(k.Key)}, true), records.PreviewBytes), Count: jsontype.Int64(k.Count), Over: jsontype.Int64(k.Over),
 		})
 	}
 	v.StepMs = jsontype.Millis(n.times.StepMs())

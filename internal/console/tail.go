@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/ratelimit"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 	"github.com/brolga-io/brolga/internal/records/schemas"
@@ -40,9 +41,9 @@ type tail struct {
 	filter  *filter.Program
 	started time.Time
 	limit   *ratelimit.Limiter
-	query   *queryPlan
+	query   *records.Plan
 
-	pending []view.Message
+	pending []records.Message
 	charged int64 // total messageBytes of the unsent records
 	status  view.TailStatus
 	before  jsontype.Int64 // status.Seen one second ago
@@ -77,8 +78,8 @@ func (c *call) follow(q view.TailQuery, out tailOutput) (err error) {
 	if c.k, err = c.findCluster(c.pathValue("cluster")); err != nil { // a stream restarts a tail with the same call
 		return err
 	}
-	p, err := c.k.Records.planQuery(c, c.pathValue("topic"), view.MessageQuery{
-		Position: view.PositionNewest, Partitions: q.Partitions, Filter: q.Filter, Search: q.Search, Isolation: q.Isolation, Fields: q.Fields,
+	p, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{
+		Position: records.PositionNewest, Partitions: q.Partitions, Filter: q.Filter, Search: q.Search, Isolation: q.Isolation, Fields: q.Fields,
 		Deserializers: q.Deserializers,
 	})
 	if err != nil {
@@ -88,15 +89,15 @@ func (c *call) follow(q view.TailQuery, out tailOutput) (err error) {
 	if rate <= 0 {
 		rate = tailRate
 	}
-	t := &tail{c: c, query: p, k: c.k, topic: p.topic.Name, out: out, filter: p.filter, limit: newTailLimiter(min(rate, maxTailRate), c.s.now)}
+	t := &tail{c: c, query: p, k: c.k, topic: p.Topic.Name, out: out, filter: p.Filter, limit: newTailLimiter(min(rate, maxTailRate), c.s.now)}
 	st, end, err := c.s.streams.open(c)
 	if err != nil {
 		return err
 	}
 	defer end()
 	t.next, t.started = map[int32]int64{}, c.s.now()
-	t.status.Unavailable = p.unavailable.view()
-	for number, b := range p.bounds {
+	t.status.Unavailable = p.Unavailable.Summary()
+	for number, b := range p.Bounds {
 		t.next[number] = b.End
 	}
 	defer t.dropPending()
@@ -123,17 +124,17 @@ func newTailLimiter(perSecond int, now func() time.Time) *ratelimit.Limiter {
 }
 
 // sendRecent sends up to n of the most recent existing records.
-func (t *tail) sendRecent(p *queryPlan, n int) error {
+func (t *tail) sendRecent(p *records.Plan, n int) error {
 	if n <= 0 {
 		return nil
 	}
 	defer t.dropPending()
-	var newest []view.Message
-	s := p.scan(pageBudget)
-	err := s.run(t.c, func(r *kgo.Record) error {
-		m := p.message(r)
+	var newest []records.Message
+	s := p.Scan(records.ShortBudget)
+	err := s.Run(t.c, func(r *kgo.Record) error {
+		m := p.Message(r)
 		if len(newest) == n || !t.reserve(&m) {
-			return errStopScan
+			return records.ErrStopScan
 		}
 		newest = append(newest, m)
 		return nil
@@ -226,10 +227,10 @@ func (t *tail) fetch(ctx context.Context) error {
 		return err
 	}
 	if k != t.k { // discard the schemas that were loaded with the old permissions
-		t.k, t.query.decoder.schemas = k, schemas.NewDecoder(k.Records.Registry, t.topic)
+		t.k, t.query.Decoder.Schemas = k, schemas.NewDecoder(k.Records.Registry, t.topic)
 	}
 	t.addRecovered(ctx, topic)
-	skipped := maps.Clone(t.query.unavailable)
+	skipped := maps.Clone(t.query.Unavailable)
 	var positions []rangeread.Position
 	for number, offset := range t.next {
 		if int(number) < len(topic.Partitions) && topic.Partitions[number].Leader < 0 {
@@ -239,7 +240,7 @@ func (t *tail) fetch(ctx context.Context) error {
 		positions = append(positions, rangeread.Position{Partition: number, Offset: offset})
 	}
 	f := k.Reader(topic, 1<<20)
-	f.Committed = t.query.query.Isolation == view.ReadCommitted
+	f.Committed = t.query.Query.Isolation == records.ReadCommitted
 	f.MaxWait = 0
 	for number, got := range f.Poll(ctx, positions) {
 		switch {
@@ -247,7 +248,7 @@ func (t *tail) fetch(ctx context.Context) error {
 			t.next[number] = got.Next
 		case errors.Is(got.Err, kerr.OffsetOutOfRange):
 			t.seekToEnd(number)
-		case got.Err != nil && isUnavailable(got.Err):
+		case got.Err != nil && records.IsUnavailable(got.Err):
 			skipped[number] = got.Err // the next poll retries
 		case got.Err != nil:
 			err = failure.OfPartition(t.topic, number, got.Err)
@@ -256,7 +257,7 @@ func (t *tail) fetch(ctx context.Context) error {
 			t.add(got.Records)
 		}
 	}
-	t.status.Unavailable = skipped.view()
+	t.status.Unavailable = skipped.Summary()
 	return err
 }
 
@@ -264,7 +265,7 @@ func (t *tail) fetch(ctx context.Context) error {
 // record written since then.
 func (t *tail) addRecovered(ctx context.Context, topic *clusterinfo.Topic) {
 	want := map[clusterinfo.TopicPartition]int64{}
-	for number := range t.query.unavailable {
+	for number := range t.query.Unavailable {
 		if int(number) < len(topic.Partitions) && topic.Partitions[number].Leader >= 0 {
 			want[clusterinfo.TopicPartition{Topic: t.topic, Partition: number}] = clusterinfo.AtEnd
 		}
@@ -285,18 +286,18 @@ func (t *tail) addRecovered(ctx context.Context, topic *clusterinfo.Topic) {
 			first = ends[p]
 		}
 		t.next[p.Partition] = first.Offset
-		delete(t.query.unavailable, p.Partition)
+		delete(t.query.Unavailable, p.Partition)
 	}
 }
 
 // add filters new records and appends the matches to pending. If pending is full, the oldest records are dropped.
-func (t *tail) add(records []*kgo.Record) {
+func (t *tail) add(batch []*kgo.Record) {
 	most := max(1, t.limit.Available())
-	for _, r := range records {
+	for _, r := range batch {
 		t.problem = ""
 		t.status.Seen++
 		if t.filter != nil {
-			hit, err := t.filter.Match(t.query.decoder.decode(r).forFilter())
+			hit, err := t.filter.Match(t.query.Decoder.Decode(r).ForFilter())
 			if err != nil {
 				t.status.Errors++
 			}
@@ -305,11 +306,11 @@ func (t *tail) add(records []*kgo.Record) {
 			}
 		}
 		t.status.Matched++
-		m := t.query.message(r)
+		m := t.query.Message(r)
 		for len(t.pending) > 0 && (len(t.pending) >= most || t.charged+messageBytes(&m) > maxPendingBytes) {
 			t.c.memory.release(pendingFactor * messageBytes(&t.pending[0]))
 			t.charged -= messageBytes(&t.pending[0])
-			t.pending[0], t.pending = view.Message{}, t.pending[1:]
+			t.pending[0], t.pending = records.Message{}, t.pending[1:]
 			t.status.Dropped++
 		}
 		if t.reserve(&m) {
@@ -324,7 +325,7 @@ func (t *tail) add(records []*kgo.Record) {
 const pendingFactor = 3
 
 // reserve reserves memory for a record until dropPending is called. It returns false if the budget is exhausted.
-func (t *tail) reserve(m *view.Message) bool {
+func (t *tail) reserve(m *records.Message) bool {
 	n := messageBytes(m)
 	if t.charged+n > maxPendingBytes || t.c.memory.add(pendingFactor*n) != nil {
 		return false

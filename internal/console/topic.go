@@ -22,6 +22,7 @@ import (
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -149,7 +150,7 @@ func (c *operation) changeTopicConfigs(topic string, in view.ConfigChange) (json
 	line.addIf(len(in.Unset) > 0, "--unset", strings.Join(in.Unset, ","))
 	done := jsontype.Done{Command: line.add("--yes").String(), DryRun: c.dryRun,
 		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), t.Name), Risks: risks}
-	done.Warnings = schemasWarning(risksSchemas, t.Name)
+	done.Warnings = records.SchemasWarning(risksSchemas, t.Name)
 	if !c.dryRun {
 		done.Message = fmt.Sprintf("%s of %s changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), t.Name)
 		c.logChange(k, history.Event{Topic: t.Name, Sentence: done.Message})
@@ -176,7 +177,7 @@ func (c *operation) addPartitions(topic string, in view.AddPartitions) (jsontype
 	done := jsontype.Done{Command: k.brolgaCommand("topic", "add-partitions").on(t.Name).add("--total", strconv.Itoa(in.Total), "--yes").String(),
 		DryRun: c.dryRun, Message: fmt.Sprintf("Topic %s will have %s.", t.Name, wording.Count(in.Total, "partition")),
 		Warnings: []string{"Keys may map to different partitions after this change. Existing records are not moved."}}
-	done.Warnings = append(schemasWarning(splitsSchemas, t.Name), done.Warnings...)
+	done.Warnings = append(records.SchemasWarning(splitsSchemas, t.Name), done.Warnings...)
 	if !c.dryRun {
 		done.Message = fmt.Sprintf("Topic %s now has %s.", t.Name, wording.Count(in.Total, "partition"))
 		c.logObservedChange(k, history.PartitionsAdded, done.Message, t.Name)
@@ -192,7 +193,7 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 	if err != nil {
 		return view.Elected{}, err
 	}
-	partitions, err := choosePartitions(t, in.Partitions)
+	partitions, err := records.ChoosePartitions(t, in.Partitions)
 	if err != nil {
 		return view.Elected{}, err
 	}
@@ -201,7 +202,7 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 	if in.Unclean {
 		how, word = kadm.ElectLiveReplica, "unclean"
 		result.Warnings = append(result.Warnings, "Records that exist only on the offline replicas will be permanently lost.")
-		result.Warnings = append(result.Warnings, schemasWarning(losesSchemas, t.Name)...)
+		result.Warnings = append(result.Warnings, records.SchemasWarning(losesSchemas, t.Name)...)
 	}
 	var elections []string
 	for _, p := range partitions {
@@ -248,7 +249,7 @@ func (c *call) topicProducers() (view.ProducerList, error) {
 		return view.ProducerList{}, err
 	}
 	set := kadm.TopicsSet{}
-	all, err := choosePartitions(t, nil)
+	all, err := records.ChoosePartitions(t, nil)
 	if err != nil {
 		return view.ProducerList{}, err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -32,8 +33,8 @@ func (c *call) deleteTopic() (jsontype.Done, error) {
 	}
 	done := jsontype.Done{Command: k.brolgaCommand("topic", "delete").on(t.Name).add("--yes").String(), DryRun: c.dryRun,
 		Message: fmt.Sprintf("Topic %s was deleted.", t.Name)}
-	done.Warnings = schemasWarning(losesSchemas, t.Name)
-	if t.IsInternal() && t.Name != schemasTopic {
+	done.Warnings = records.SchemasWarning(losesSchemas, t.Name)
+	if t.IsInternal() && t.Name != records.SchemasTopic {
 		done.Warnings = append(done.Warnings, "This is an internal topic that stores committed offsets or transaction state.")
 	}
 	if c.dryRun {
@@ -114,7 +115,7 @@ func (c *operation) deleteRecords(topic string, in view.DeleteRecords) (view.Del
 		return view.DeletedRecords{}, err
 	}
 	result := view.DeletedRecords{Done: jsontype.Done{DryRun: c.dryRun, Command: deleteRecordsCommand(k, t.Name, in, targets)}}
-	result.Warnings = schemasWarning(losesSchemas, t.Name)
+	result.Warnings = records.SchemasWarning(losesSchemas, t.Name)
 	var responses kadm.DeleteRecordsResponses
 	if !c.dryRun {
 		offsets := kadm.Offsets{}

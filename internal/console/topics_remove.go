@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -31,7 +32,7 @@ func (c *operation) deleteTopics(k *cluster, topics []string) (view.BulkResult, 
 			continue
 		}
 		there = append(there, name)
-		if t.IsInternal() && name != schemasTopic {
+		if t.IsInternal() && name != records.SchemasTopic {
 			internal++
 		}
 	}
@@ -50,7 +51,7 @@ func (c *operation) deleteTopics(k *cluster, topics []string) (view.BulkResult, 
 	result := view.BulkResult{
 		Done: jsontype.Done{DryRun: c.dryRun, Command: k.brolgaCommand("topic", "delete").on(names...).add("--if-exists", "--yes").String()},
 	}
-	result.Warnings = schemasWarning(losesSchemas, there...)
+	result.Warnings = records.SchemasWarning(losesSchemas, there...)
 	if c.dryRun && len(problems) < len(names) {
 		result.Risks = riskSentences(resources.RiskTopicDeletion)
 	}

@@ -2,11 +2,15 @@ package records
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // Producers is a pool of producer clients, one for each combination of compression and acks. Idle clients are closed.
@@ -150,4 +154,43 @@ func (ps *Producers) Close() {
 	for _, p := range all {
 		p.client.Close()
 	}
+}
+
+// produceTimeout is the timeout for producing the records of one request.
+const produceTimeout = 20 * time.Second
+
+// Write produces records in order and adds each outcome to result. It returns an error only if no record was
+// written.
+func Write(ctx context.Context, ps *Producers, records []*kgo.Record, options ProducerOptions, result *Produced) error {
+	client, release, err := ps.Acquire(options)
+	if err != nil {
+		return err
+	}
+	writeCtx, cancel := context.WithTimeout(ctx, produceTimeout)
+	defer cancel()
+	responses := client.ProduceSync(writeCtx, records...)
+	release(responses.FirstErr() != nil)
+	var first error
+	// Results arrive in the order of the brokers' responses, but the UI needs them in request order.
+	failed := make(map[*kgo.Record]error, len(responses))
+	for _, a := range responses {
+		failed[a.Record] = a.Err
+	}
+	for _, r := range records {
+		err := failed[r]
+		if err != nil && first == nil {
+			first = err
+		}
+		AddProduced(result, r, err, true)
+	}
+	if result.Written == 0 && first != nil {
+		return ExplainProduceError(first)
+	}
+	result.Message = fmt.Sprintf("%s written.", wording.Count(result.Written, "record"))
+	if result.Failed > 0 {
+		f, _ := failure.Explain(ExplainProduceError(first))
+		result.Problem = f.Message
+		result.Message += fmt.Sprintf(" %s failed.", wording.Count(result.Failed, "record"))
+	}
+	return nil
 }

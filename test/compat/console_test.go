@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -75,9 +76,9 @@ func TestConsole(t *testing.T) {
 	a := openConsole(t, b)
 	request[jsontype.Done](a, "POST", "topics", view.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 1})
 	text, key := "hello", "my key"
-	keyless := request[view.Produced](a, "POST", "topics/mytopic/messages",
+	keyless := request[records.Produced](a, "POST", "topics/mytopic/messages",
 		view.Produce{Messages: []view.NewMessage{{Value: &text}}, Copies: 10})
-	keyed := request[view.Produced](a, "POST", "topics/mytopic/messages", view.Produce{
+	keyed := request[records.Produced](a, "POST", "topics/mytopic/messages", view.Produce{
 		Messages: []view.NewMessage{{Key: &key, Value: &text}}, Copies: 10, Compression: "zstd",
 	})
 	if len(keyless.Partitions) != 5 || len(keyed.Partitions) != 1 || keyed.Partitions[0].Partition != 3 {
@@ -117,7 +118,7 @@ func consoleGroup(t *testing.T, a *api, b *harness.Broker) {
 		t.Fatal(err)
 	}
 	text := "later"
-	request[view.Produced](a, "POST", "topics/mytopic/messages", view.Produce{Messages: []view.NewMessage{{Value: &text}}, Copies: 5})
+	request[records.Produced](a, "POST", "topics/mytopic/messages", view.Produce{Messages: []view.NewMessage{{Value: &text}}, Copies: 5})
 	waittest.Eventually(t, 20*time.Second, func() error {
 		page := request[view.GroupPage](a, "GET", "groups", nil)
 		if len(page.Groups) != 1 || page.Groups[0].Lag != 5 || page.Groups[0].Members != 1 {

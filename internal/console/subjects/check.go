@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
@@ -62,7 +63,7 @@ func (c *Check) Result() view.SchemaCheckResult {
 	for _, p := range report.Problems {
 		problem := view.SchemaProblem{Reason: schemas.Sentence(p.Reason), SchemaID: p.SchemaID, Count: p.Count}
 		for _, e := range p.Examples {
-			at := view.RecordRef{Partition: e.Partition, Offset: jsontype.Int64(e.Offset)}
+			at := records.RecordRef{Partition: e.Partition, Offset: jsontype.Int64(e.Offset)}
 			problem.Examples = append(problem.Examples, view.UnreadableRecord{RecordRef: at, Data: e.Data})
 		}
 		v.Problems = append(v.Problems, problem)

@@ -4,6 +4,7 @@ import (
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/records"
 )
 
 // GroupQuery selects a page of groups.
@@ -168,10 +169,10 @@ type Skip struct {
 
 // SkipRecord is the preview of a record at or after a committed offset.
 type SkipRecord struct {
-	Offset  jsontype.Int64 `json:"offset"`
-	Key     Payload        `json:"key"`
-	Value   Payload        `json:"value"`
-	Skipped bool           `json:"skipped"`
+	Offset  jsontype.Int64  `json:"offset"`
+	Key     records.Payload `json:"key"`
+	Value   records.Payload `json:"value"`
+	Skipped bool            `json:"skipped"`
 }
 
 // PlannedOffset is a line of a reset plan.

@@ -1,14 +1,17 @@
 package view
 
-import "github.com/brolga-io/brolga/internal/jsontype"
+import (
+	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records"
+)
 
 // PartitionerQuery requests the partition for a key.
 type PartitionerQuery struct {
-	Key        string   `json:"key,omitempty"`
-	Encoding   Encoding `json:"encoding,omitempty"`
-	Partitions int32    `json:"partitions,omitempty" doc:"Partition count. Default: the partition count of topic."`
-	Cluster    string   `json:"cluster,omitempty"`
-	Topic      string   `json:"topic,omitempty"`
+	Key        string           `json:"key,omitempty"`
+	Encoding   records.Encoding `json:"encoding,omitempty"`
+	Partitions int32            `json:"partitions,omitempty" doc:"Partition count. Default: the partition count of topic."`
+	Cluster    string           `json:"cluster,omitempty"`
+	Topic      string           `json:"topic,omitempty"`
 }
 
 // Partitioner contains the steps by which Java's default partitioner selects a partition.

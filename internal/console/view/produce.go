@@ -21,10 +21,10 @@ type NewMessage struct {
 	Partition *int32                `json:"partition,omitempty" doc:"Default: the partition for the key (murmur2, like Java's default partitioner), or round-robin if there is no key."`
 	Key       *string               `json:"key,omitempty"`
 	Value     *string               `json:"value,omitempty"`
-	Encoding  Encoding              `json:"encoding,omitempty" doc:"Encoding of the key, value and headers. Default: text."`
+	Encoding  records.Encoding      `json:"encoding,omitempty" doc:"Encoding of the key, value and headers. Default: text."`
 	Headers   []NewHeader           `json:"headers,omitempty"`
 	Timestamp *jsontype.Int64       `json:"timestamp,omitempty" doc:"Default: now."`
-	From      *RecordRef            `json:"from,omitempty" doc:"Source record in the same topic. Allowed only if the request has a single record."`
+	From      *records.RecordRef    `json:"from,omitempty" doc:"Source record in the same topic. Allowed only if the request has a single record."`
 	Keep      []schemas.PayloadPart `json:"keep,omitempty" doc:"The parts to copy from the source record."`
 
 	KeySchema   *schemas.RecordSchema `json:"keySchema,omitempty" doc:"If set, the key is JSON that is validated and serialized with this schema."`
@@ -50,48 +50,16 @@ type Acks string
 // Values implements Enum.
 func (Acks) Values() []string { return []string{"all", "leader", "none"} }
 
-// Produced contains the partitions and offsets of the produced records.
-type Produced struct {
-	jsontype.Done
-	Written    int            `json:"written"`
-	Failed     int            `json:"failed"`
-	Problem    string         `json:"problem,omitempty" doc:"The first failure."`
-	Records    []RecordAt     `json:"records" doc:"In request order, at most 1000."`
-	Partitions []WrittenRange `json:"partitions" doc:"Record count and offset range per partition."`
-}
-
-// RecordAt is the position of a written record.
-type RecordAt struct {
-	Partition int32          `json:"partition"`
-	Offset    jsontype.Int64 `json:"offset" doc:"-1 if acks is none or writing failed."`
-	Timestamp jsontype.Int64 `json:"timestamp"`
-	Problem   string         `json:"problem,omitempty"`
-}
-
-// WrittenRange is the range of offsets written to a partition.
-type WrittenRange struct {
-	Partition int32          `json:"partition"`
-	Count     int            `json:"count"`
-	First     jsontype.Int64 `json:"first"`
-	Last      jsontype.Int64 `json:"last"`
-}
-
 // Resend produces copies of existing records.
 type Resend struct {
-	Messages  []RecordRef `json:"messages"`
-	Topic     string      `json:"topic,omitempty" doc:"Destination topic. Default: the source topic."`
-	Partition *int32      `json:"partition,omitempty" doc:"Default: the partition for the key."`
-}
-
-// RecordRef identifies a record of a topic.
-type RecordRef struct {
-	Partition int32          `json:"partition"`
-	Offset    jsontype.Int64 `json:"offset"`
+	Messages  []records.RecordRef `json:"messages"`
+	Topic     string              `json:"topic,omitempty" doc:"Destination topic. Default: the source topic."`
+	Partition *int32              `json:"partition,omitempty" doc:"Default: the partition for the key."`
 }
 
 // CopyRange copies the records that match a query to another topic.
 type CopyRange struct {
-	MessageQuery
+	records.MessageQuery
 	To             string `json:"to" doc:"Destination topic, which must exist."`
 	KeepPartition  bool   `json:"keepPartition,omitempty" doc:"Write to the same partition instead of the one for the key."`
 	KeepTimestamp  bool   `json:"keepTimestamp,omitempty"`
@@ -108,7 +76,7 @@ type CopyEvent struct {
 
 // CopyProgress is the progress of a copy.
 type CopyProgress struct {
-	Progress
+	records.Progress
 	Written jsontype.Int64 `json:"written"`
 }
 
@@ -120,22 +88,22 @@ type CopyEnd struct {
 
 // TailQuery selects the records of a live tail.
 type TailQuery struct {
-	Partitions []int32   `json:"partitions,omitempty" doc:"Default: all."`
-	Filter     string    `json:"filter,omitempty"`
-	Search     string    `json:"q,omitempty"`
-	Isolation  Isolation `json:"isolation,omitempty"`
-	Fields     []string  `json:"fields,omitempty" doc:"Fields to extract, as in listMessages."`
-	Back       int       `json:"back,omitempty" doc:"Number of existing records to send first, at most 1000."`
-	PerSecond  int       `json:"perSecond,omitempty" doc:"Maximum number of records sent per second. Default: 500, at most 5000. After a pause, a burst of ten times as many is allowed, at most 5000. Excess records are dropped and counted."`
+	Partitions []int32           `json:"partitions,omitempty" doc:"Default: all."`
+	Filter     string            `json:"filter,omitempty"`
+	Search     string            `json:"q,omitempty"`
+	Isolation  records.Isolation `json:"isolation,omitempty"`
+	Fields     []string          `json:"fields,omitempty" doc:"Fields to extract, as in listMessages."`
+	Back       int               `json:"back,omitempty" doc:"Number of existing records to send first, at most 1000."`
+	PerSecond  int               `json:"perSecond,omitempty" doc:"Maximum number of records sent per second. Default: 500, at most 5000. After a pause, a burst of ten times as many is allowed, at most 5000. Excess records are dropped and counted."`
 	records.Deserializers
 }
 
 // TailEvent is an event of a tail. Exactly one field is set.
 type TailEvent struct {
-	Hello    *StreamHello     `json:"hello,omitempty" doc:"Always the first event."`
-	Messages []Message        `json:"messages,omitempty" doc:"New records, oldest first. Sent at most four times per second."`
-	Status   *TailStatus      `json:"status,omitempty" doc:"Sent once per second."`
-	Error    *failure.Problem `json:"error,omitempty" doc:"The tail continues after an error unless this is the last event."`
+	Hello    *StreamHello      `json:"hello,omitempty" doc:"Always the first event."`
+	Messages []records.Message `json:"messages,omitempty" doc:"New records, oldest first. Sent at most four times per second."`
+	Status   *TailStatus       `json:"status,omitempty" doc:"Sent once per second."`
+	Error    *failure.Problem  `json:"error,omitempty" doc:"The tail continues after an error unless this is the last event."`
 }
 
 // TailStatus contains the counters of a tail.
@@ -147,7 +115,7 @@ type TailStatus struct {
 	Dropped jsontype.Int64 `json:"dropped" doc:"Matching records that were dropped because of the rate or memory limit."`
 	Errors  jsontype.Int64 `json:"errors" doc:"Records for which the filter could not be evaluated."`
 	Rate    float64        `json:"rate" doc:"Current number of records fetched per second."`
-	Unavailable
+	records.Unavailable
 }
 
 // TailControl pauses or resumes a tail.

@@ -2,6 +2,7 @@ package view
 
 import (
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
@@ -170,6 +171,6 @@ type SchemaProblem struct {
 
 // UnreadableRecord is a record that failed a schema check.
 type UnreadableRecord struct {
-	RecordRef
+	records.RecordRef
 	Data string `json:"data" doc:"The key or value, decoded with its own schema if possible. Truncated to about 1 KiB."`
 }

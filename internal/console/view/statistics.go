@@ -22,7 +22,7 @@ type StatisticsEvent struct {
 
 // Statistics describes the records of a topic.
 type Statistics struct {
-	Unavailable
+	records.Unavailable
 	Records    jsontype.Int64  `json:"records" doc:"Records read so far, excluding transaction markers."`
 	Seen       jsontype.Int64  `json:"seen" doc:"Offsets scanned so far."`
 	Total      jsontype.Int64  `json:"total" doc:"Total number of offsets to scan."`
@@ -63,9 +63,9 @@ type SizeBar struct {
 
 // KeyCount is a frequent key.
 type KeyCount struct {
-	Key   Payload        `json:"key" doc:"The first 200 bytes of the key."`
-	Count jsontype.Int64 `json:"count"`
-	Over  jsontype.Int64 `json:"over" doc:"Maximum amount by which count overestimates."`
+	Key   records.Payload `json:"key" doc:"The first 200 bytes of the key."`
+	Count jsontype.Int64  `json:"count"`
+	Over  jsontype.Int64  `json:"over" doc:"Maximum amount by which count overestimates."`
 }
 
 // PartitionCount describes the records of a partition.

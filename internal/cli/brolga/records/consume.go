@@ -18,13 +18,13 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // selectionFlags adds the flags that consume and redrive share.
-func selectionFlags(env *process.Env, cmd *cobra.Command, in *console.Selection) {
+func selectionFlags(env *process.Env, cmd *cobra.Command, in *records.Selection) {
 	flags := cmd.Flags()
 	flags.Var(&flagtype.ParsedFlag{Parse: func(text string) error {
 		_, err := filter.Compile(text)
@@ -57,7 +57,7 @@ func offsetFlag(into **int64) pflag.Value {
 	}}
 }
 
-func reader(c action.Call, topic string, in console.Selection) (*console.Reader, error) {
+func reader(c action.Call, topic string, in records.Selection) (*records.Reader, error) {
 	if in.Since != nil && in.Until != nil && *in.Since > *in.Until ||
 		flagtype.ValueOr(in.Offset, 0) > flagtype.ValueOr(in.UntilOffset, math.MaxInt64) {
 		return nil, native.Usagef("the range ends before it starts")
@@ -75,7 +75,7 @@ func reader(c action.Call, topic string, in console.Selection) (*console.Reader,
 
 // consumer is an invocation of brolga consume.
 type consumer struct {
-	selection        console.Selection
+	selection        records.Selection
 	selector         action.Selector
 	count, tail      *int64
 	follow, nested   bool
@@ -84,8 +84,8 @@ type consumer struct {
 
 	action.Call
 	topics      []string
-	readers     []*console.Reader // in the order of topics
-	readerOf    map[string]*console.Reader
+	readers     []*records.Reader // in the order of topics
+	readerOf    map[string]*records.Reader
 	table       *table        // nil unless the records are shown as a table
 	encoder     *json.Encoder // writes to encoded
 	encoded     bytes.Buffer
@@ -101,7 +101,7 @@ type consumer struct {
 func ConsumeCommand(env *process.Env) *cobra.Command {
 	s := &consumer{
 		isolation: "read_committed", selector: action.Selector{List: action.MatchableTopics},
-		readerOf: map[string]*console.Reader{}, subjects: map[string]string{}, lacking: map[string]int{},
+		readerOf: map[string]*records.Reader{}, subjects: map[string]string{}, lacking: map[string]int{},
 	}
 	cmd := native.New(env, native.Spec{
 		Use: "consume TOPIC...", Short: "Print, search or follow the records of topics", Connect: native.ClusterAndRegistry, Stream: true,
@@ -224,7 +224,7 @@ func (s *consumer) decodingError() error {
 
 // failed reports whether a key or a value should have been decoded, but was not. Without a registry, data that appears to have a
 // schema may well be in some other format, so it is enough that a JSON record says so.
-func (s *consumer) failed(d console.Decoded) bool {
+func (s *consumer) failed(d records.Decoded) bool {
 	absent := errors.Is(d.NoRegistry, native.ErrNoRegistry) && !errors.Is(d.NoRegistry, native.ErrRegistryUnusable)
 	return d.Problem != "" && !(absent && s.JSON && s.group == "")
 }
@@ -233,7 +233,7 @@ func (s *consumer) print(r *kgo.Record) (more bool, err error) {
 	if err := s.Context().Err(); err != nil {
 		return false, err
 	}
-	key, value := console.Decoded{Text: r.Key}, console.Decoded{Text: r.Value}
+	key, value := records.Decoded{Text: r.Key}, records.Decoded{Text: r.Value}
 	// A table shows the keys too, but must not fail where a pipe would succeed.
 	needsKey := s.JSON || s.format != nil || s.group != "" && s.selection.Filter+s.selection.Search != ""
 	var keyLacks, valueLacks string

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/serde"
 	"github.com/brolga-io/brolga/internal/schema"
 )
@@ -48,7 +48,7 @@ func (t *table) appendRecord(b []byte, r *kgo.Record, key, value string) []byte 
 }
 
 // cell returns a key or a value for a table. lacks is the subject whose schema it should have had, or "".
-func cell(d console.Decoded, lacks string) string {
+func cell(d records.Decoded, lacks string) string {
 	if lacks != "" {
 		return "[not " + lacks + "] " + string(d.Text)
 	}
@@ -56,7 +56,7 @@ func cell(d console.Decoded, lacks string) string {
 }
 
 // lackedSubject returns the subject of the topic's keys or values if it exists, but d was not written with it, and otherwise "".
-func (s *consumer) lackedSubject(r *kgo.Record, d console.Decoded, key bool) string {
+func (s *consumer) lackedSubject(r *kgo.Record, d records.Decoded, key bool) string {
 	deserializer := s.selection.ValueDeserializer
 	if key {
 		deserializer = s.selection.KeyDeserializer

@@ -16,7 +16,6 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
@@ -42,7 +41,7 @@ type producer struct {
 	raw                                          bool
 
 	action.Call
-	out        *console.Producer
+	out        *records.Producer
 	decoder    *schemas.Decoder // nil unless the registry is used
 	warnedKeys bool
 }
@@ -172,9 +171,9 @@ func (p *producer) run(c action.Call, args []string) (err error) {
 			p.Warn(fmt.Sprintf("A header is named %q, because the name ends at the first equals sign.", header.Key))
 		}
 	}
-	var result view.Produced
+	var result records.Produced
 	if p.value != nil || p.tombstone && p.key != nil {
-		r := &kgo.Record{Value: p.value, Partition: console.AnyPartition}
+		r := &kgo.Record{Value: p.value, Partition: records.AnyPartition}
 		if err = p.prepare(&parsedRecord{Record: r}); err == nil {
 			_, err = p.out.Write(c.Env.UntilGraceExpires(), []*kgo.Record{r}, &result)
 		}
@@ -204,13 +203,13 @@ func (p *producer) prepare(r *parsedRecord) error {
 		r.keyOriginal = nil
 	}
 	if p.repartition || p.partition != nil {
-		r.Partition = int32(flagtype.ValueOr(p.partition, console.AnyPartition))
+		r.Partition = int32(flagtype.ValueOr(p.partition, records.AnyPartition))
 	}
 	if p.newTimestamps || r.Timestamp.IsZero() {
 		r.Timestamp = p.Env.Now()
 	}
 	r.Headers = append(r.Headers, p.headers...)
-	kept := p.partition == nil && r.Partition != console.AnyPartition
+	kept := p.partition == nil && r.Partition != records.AnyPartition
 	if kept && int(r.Partition) >= p.out.Partitions() {
 		return fmt.Errorf("the topic has no partition %d; to choose partitions by key, add --repartition", r.Partition)
 	}

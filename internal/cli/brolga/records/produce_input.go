@@ -14,8 +14,6 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/brolga-io/brolga/internal/cli/native"
-	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/records"
 )
 
@@ -36,7 +34,7 @@ type inputRecord struct {
 
 // copyInput writes whatever has been read whenever the previous write has finished. A typed line is therefore sent at once, and
 // a file in large batches.
-func (p *producer) copyInput(result *view.Produced) error {
+func (p *producer) copyInput(result *records.Produced) error {
 	if p.Env.Console {
 		p.Env.Errln("Type one record per line. Press Ctrl-D to finish.")
 	}
@@ -119,7 +117,7 @@ func (p *producer) parseLine(line []byte) (*parsedRecord, error) {
 	if p.input == inputJSON {
 		return fromJSON(line)
 	}
-	r := &kgo.Record{Value: append([]byte{}, line...), Partition: console.AnyPartition}
+	r := &kgo.Record{Value: append([]byte{}, line...), Partition: records.AnyPartition}
 	switch {
 	case p.tombstone && len(line) == 0:
 		return nil, errors.New("the key is empty")

@@ -19,7 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/cli/native"
-	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/records/serde"
 )
@@ -109,7 +109,7 @@ func (h *jsonHeaders) UnmarshalJSON(data []byte) error {
 const encodingBase64 = "base64"
 
 // toJSON converts a record. If nested is set, JSON objects and arrays are not turned into strings.
-func toJSON(r *kgo.Record, key, value console.Decoded, nested bool) *jsonRecord[any] {
+func toJSON(r *kgo.Record, key, value records.Decoded, nested bool) *jsonRecord[any] {
 	j := &jsonRecord[any]{
 		Topic: r.Topic, Partition: &r.Partition, Offset: &r.Offset, Timestamp: new(r.Timestamp.UnixMilli()),
 		KeyError: key.Problem, ValueError: value.Problem, Headers: make([]jsonHeader, len(r.Headers)),
@@ -132,7 +132,7 @@ func toJSON(r *kgo.Record, key, value console.Decoded, nested bool) *jsonRecord[
 }
 
 // nest sets a field to the JSON of d if that is an object or an array. Other JSON could not be told from text or from a tombstone.
-func nest(field *any, d *console.Decoded) {
+func nest(field *any, d *records.Decoded) {
 	var compact bytes.Buffer
 	if json.Compact(&compact, d.Text) != nil || !bytes.ContainsAny(compact.Bytes()[:1], "{[") || !isUnicode(d.Text) {
 		return
@@ -144,7 +144,7 @@ func nest(field *any, d *console.Decoded) {
 	*field = json.RawMessage(d.Text)
 }
 
-func originalOf(raw []byte, d console.Decoded) *original {
+func originalOf(raw []byte, d records.Decoded) *original {
 	if d.Deserializer == "" {
 		return nil
 	}
@@ -256,7 +256,7 @@ func fromJSON(line []byte) (*parsedRecord, error) {
 		j.Value = j.Payload
 	}
 	j.Timestamp = cmp.Or(j.Timestamp, j.TS)
-	r := &kgo.Record{Partition: *cmp.Or(j.Partition, new(int32(console.AnyPartition)))}
+	r := &kgo.Record{Partition: *cmp.Or(j.Partition, new(int32(records.AnyPartition)))}
 	if j.Timestamp != nil {
 		const none, latest = -1, math.MaxInt64 / int64(time.Millisecond) // the client library counts in nanoseconds
 		if *j.Timestamp < none || *j.Timestamp > latest {

@@ -13,8 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -30,8 +29,8 @@ type redriveCount struct {
 
 // RedriveCommand returns brolga redrive.
 func RedriveCommand(env *process.Env) *cobra.Command {
-	var selection console.Selection
-	var in view.Redrive
+	var selection records.Selection
+	var in records.Redrive
 	var untracked bool
 	var to string
 	cmd := native.New(env, native.Spec{
@@ -58,9 +57,9 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 				return err
 			}
 			return c.Execute("Redrive these records?", func(dryRun bool) (*action.Change, error) {
-				o := console.RedriveOptions{Redrive: in, To: to, MustTrack: !untracked, Progress: redriveProgress(c)}
+				o := records.RedriveOptions{Redrive: in, To: to, MustTrack: !untracked, Progress: redriveProgress(c)}
 				end, err := c.Cluster.Redrive(letters, o)
-				if errors.Is(err, console.ErrUntrackable) {
+				if errors.Is(err, records.ErrUntrackable) {
 					err = fmt.Errorf("%w\nWith --untracked, the records are sent anyway, and may be sent twice.", err)
 				}
 				if errors.Is(err, context.Canceled) && !dryRun {
@@ -111,10 +110,10 @@ func mayHaveSchema(c action.Call, topic string) bool {
 	return resolved != "" || err != nil
 }
 
-func redriveProgress(c action.Call) func(view.RedriveProgress) error {
+func redriveProgress(c action.Call) func(records.RedriveProgress) error {
 	const interval = 5 * time.Second
 	last := c.Env.Now()
-	return func(p view.RedriveProgress) error {
+	return func(p records.RedriveProgress) error {
 		if now := c.Env.Now(); now.Sub(last) >= interval {
 			last = now
 			c.Env.Errf("%s %d of at most %d records.\n", action.Tense(c.Cluster.DryRun, "Checked", "Processed"), p.Seen, p.Total)
@@ -123,7 +122,7 @@ func redriveProgress(c action.Call) func(view.RedriveProgress) error {
 	}
 }
 
-func redriveChange(end view.RedriveEnd, beforeConfirmation bool) *action.Change {
+func redriveChange(end records.RedriveEnd, beforeConfirmation bool) *action.Change {
 	ch := action.ChangeOf(end.Done, "RECORDS", "DESTINATION")
 	ch.Changed = end.Sent > 0
 	for _, t := range end.Targets {
@@ -136,7 +135,7 @@ func redriveChange(end view.RedriveEnd, beforeConfirmation bool) *action.Change 
 		ch.Add(redriveCount{Outcome: "failed", Records: int64(r.Count), Error: r.Name}, r.Count, "None: "+r.Name)
 		if !beforeConfirmation || end.Sent == 0 { // a record that cannot be redriven must not hold up the others
 			reason := r.Name
-			if reason == console.NoOrigin {
+			if reason == records.NoOrigin {
 				reason += " Name the destination with --to."
 			}
 			ch.Fail(wording.Count(int(r.Count), "record"), reason)

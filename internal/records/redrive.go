@@ -1,4 +1,4 @@
-package console
+package records
 
 import (
 	"cmp"
@@ -14,10 +14,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/clusterinfo"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
-	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -26,34 +24,34 @@ import (
 // RedriveOptions configure a RedriveJob.
 type RedriveOptions struct {
 	// Redrive selects records of the plan, and says how to send them. Its Search and Deserializers must already be in the plan.
-	view.Redrive
+	Redrive
 	To     string // the destination of all records, or "" for their original topics
 	DryRun bool
-	Budget scanBudget
+	Budget Budget
 	// MustTrack makes the job fail with ErrUntrackable instead of sending records that a later redrive would send again.
 	MustTrack bool
 	// Progress is called a few times per second. An error ends the job.
-	Progress func(view.RedriveProgress) error
+	Progress func(RedriveProgress) error
 }
 
-// newRedrive returns a job for the dead letters of a plan from planStrictQuery. The job ends when ctx is canceled.
-func (p *queryPlan) newRedrive(ctx context.Context, o RedriveOptions) *redriveJob {
+// NewRedrive returns a job for the dead letters of a plan from planStrictQuery. The job ends when ctx is canceled.
+func (p *Plan) NewRedrive(ctx context.Context, o RedriveOptions) *redriveJob {
 	return &redriveJob{ctx: ctx, p: p, in: o}
 }
 
-// run sends the records. It must be called only once.
-func (j *redriveJob) run() (err error) {
+// Run sends the records. It must be called only once.
+func (j *redriveJob) Run() (err error) {
 	ctx, p := j.ctx, j.p
-	j.targets, j.reasons, j.unread = map[string]int64{}, map[string]int64{}, maps.Clone(p.cursor.At)
+	j.targets, j.reasons, j.unread = map[string]int64{}, map[string]int64{}, maps.Clone(p.Cursor.At)
 	j.denied = map[string]error{}
 	var warnings []string
 	var lock *redriveLock
 	if !j.in.DryRun {
-		switch lock, err = p.k.lockRedrive(ctx, p.topic.Name); {
+		switch lock, err = p.k.lockRedrive(ctx, p.Topic.Name); {
 		case err == nil:
 			defer lock.release()
 		case errors.Is(err, errRedriveLocked):
-			return redriveRunning(p.topic.Name)
+			return redriveRunning(p.Topic.Name)
 		case j.in.MustTrack:
 			return j.untrackable(err)
 		case !failure.Denied(err): // a denial also prevents saving the progress, which has its own warning
@@ -61,7 +59,7 @@ func (j *redriveJob) run() (err error) {
 			warnings = append(warnings, "Failed to check for another redrive of this topic: "+f.Message)
 		}
 	}
-	if j.log, err = p.loadRedriveLog(ctx); err != nil {
+	if j.log, err = p.LoadRedriveLog(ctx); err != nil {
 		if j.in.MustTrack {
 			return j.untrackable(err)
 		}
@@ -73,7 +71,7 @@ func (j *redriveJob) run() (err error) {
 		return err
 	}
 	if !j.in.DryRun {
-		if j.writer, err = newBatchWriter(p.k, records.ProducerOptions{}, cmp.Or(p.patience, produceTimeout)); err != nil {
+		if j.writer, err = newBatchWriter(p.k, ProducerOptions{}, cmp.Or(p.patience, produceTimeout)); err != nil {
 			return err
 		}
 		defer j.writer.close()
@@ -97,9 +95,9 @@ func (j *redriveJob) run() (err error) {
 	return nil
 }
 
-// result describes what the job has done, without a command line. The counts are valid even after an error.
-func (j *redriveJob) result() view.RedriveEnd {
-	end := view.RedriveEnd{Done: j.done, RedriveProgress: j.now()}
+// Result describes what the job has done, without a command line. The counts are valid even after an error.
+func (j *redriveJob) Result() RedriveEnd {
+	end := RedriveEnd{Done: j.done, RedriveProgress: j.now()}
 	end.Message = j.message()
 	return end
 }
@@ -111,16 +109,16 @@ func (j *redriveJob) Incomplete() error { return j.incomplete }
 // each batch, so a batch interrupted by a lost connection or a broker failure may be produced again.
 type redriveJob struct {
 	ctx      context.Context
-	p        *queryPlan
+	p        *Plan
 	in       RedriveOptions
 	writer   *batchWriter // nil in a dry run
-	log      *redriveLog
+	log      *RedriveLog
 	metadata *clusterinfo.Metadata
 	done     jsontype.Done // set when the job has finished
 
 	batch      []letter
 	batchBytes int
-	progress   view.RedriveProgress
+	progress   RedriveProgress
 	targets    map[string]int64
 	reasons    map[string]int64
 	reported   time.Time
@@ -140,14 +138,14 @@ type letter struct {
 
 // Maximum number of records and bytes in a batch.
 const (
-	redriveBatch      = 500
+	RedriveBatch      = 500
 	redriveBatchBytes = 8 << 20
 )
 
 func (j *redriveJob) runChosen() error {
 	j.progress.Total = jsontype.Int64(len(j.in.Records))
 	for _, ref := range j.in.Records {
-		r, err := j.p.k.readRecord(j.ctx, j.p.topic, ref.Partition, int64(ref.Offset))
+		r, err := j.p.k.ReadRecord(j.ctx, j.p.Topic, ref.Partition, int64(ref.Offset))
 		if err != nil {
 			return err
 		}
@@ -159,17 +157,17 @@ func (j *redriveJob) runChosen() error {
 }
 
 func (j *redriveJob) runAll() error {
-	s := j.p.scan(j.in.Budget)
+	s := j.p.Scan(j.in.Budget)
 	s.expand = j.withPayload
-	j.progress.Total = s.progress.Total
-	if err := s.run(j.ctx, j.add); err != nil {
+	j.progress.Total = s.Progress.Total
+	if err := s.Run(j.ctx, j.add); err != nil {
 		return err
 	}
 	if err := j.flush(); err != nil {
 		return err
 	}
-	j.warnings, j.incomplete = s.warnings(), s.incomplete()
-	if !s.progress.Complete {
+	j.warnings, j.incomplete = s.Warnings(), s.incomplete()
+	if !s.Progress.Complete {
 		return &failure.Error{
 			Status: 503, Code: failure.CodeTimedOut, Message: fmt.Sprintf("Stopped after %s.", wording.Count(int(j.progress.Seen), "record")),
 			Hint: "Run the redrive again to continue where it stopped.",
@@ -181,20 +179,20 @@ func (j *redriveJob) runAll() error {
 // add adds a dead letter to the batch, and sends the batch if it is full.
 func (j *redriveJob) add(r *kgo.Record) error {
 	j.progress.Seen++
-	if len(j.in.Records) == 0 && j.p.filter == nil && j.p.query.Until == nil {
+	if len(j.in.Records) == 0 && j.p.Filter == nil && j.p.Query.Until == nil {
 		// Transaction markers and compaction leave gaps, each of which would otherwise take up room in the log.
 		j.log.at[r.Partition].AddRange(j.unread[r.Partition], r.Offset)
 		j.unread[r.Partition] = r.Offset + 1
 	}
-	if !j.in.Again && j.log.has(r.Partition, r.Offset) {
+	if !j.in.Again && j.log.Has(r.Partition, r.Offset) {
 		j.progress.Before++
 	} else if back, err := j.restore(r); err != nil {
 		j.fail(err)
 	} else {
 		j.batch = append(j.batch, letter{r.Partition, r.Offset, back})
-		j.batchBytes += recordBytes(r)
+		j.batchBytes += RecordBytes(r)
 	}
-	if len(j.batch) >= redriveBatch || j.batchBytes >= redriveBatchBytes {
+	if len(j.batch) >= RedriveBatch || j.batchBytes >= redriveBatchBytes {
 		if err := j.flush(); err != nil {
 			return err
 		}
@@ -228,11 +226,11 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	if t.Name == j.p.topic.Name {
+	if t.Name == j.p.Topic.Name {
 		return nil, failure.Invalid("", "The destination is the dead letter topic itself.")
 	}
-	if t.Name == schemasTopic { // anyone who can write a dead letter chooses its headers
-		return nil, failure.Invalid("", "The destination is "+schemasTopic+", which only the schema registry should write to.")
+	if t.Name == SchemasTopic { // anyone who can write a dead letter chooses its headers
+		return nil, failure.Invalid("", "The destination is "+SchemasTopic+", which only the schema registry should write to.")
 	}
 	if _, checked := j.denied[t.Name]; !checked {
 		j.denied[t.Name] = j.p.k.CheckTopic(j.ctx, auth.Write, t.Name)
@@ -252,7 +250,7 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 	if !j.in.ByKey && o != nil && o.Topic == t.Name && o.Partition >= 0 && int(o.Partition) < len(t.Partitions) {
 		partition = &o.Partition
 	}
-	back.Partition = j.p.k.choosePartition(t, partition, back.Key)
+	back.Partition = j.p.k.ChoosePartition(t, partition, back.Key)
 	return back, nil
 }
 
@@ -273,7 +271,7 @@ func (j *redriveJob) destination(o *deadletter.Origin) (*clusterinfo.Topic, erro
 func (j *redriveJob) originalTopic(o *deadletter.Origin) (*clusterinfo.Topic, error) {
 	t, err := j.metadata.Topic(o.Topic)
 	if err != nil {
-		return nil, failure.NotFound("The original topic " + wording.Clip(validUTF8(o.Topic), 249) +
+		return nil, failure.NotFound("The original topic " + wording.Clip(ValidUTF8(o.Topic), 249) +
 			" no longer exists, or you may not describe it.")
 	}
 	return t, nil
@@ -291,7 +289,7 @@ func (j *redriveJob) original(r *kgo.Record, o *deadletter.Origin) (*kgo.Record,
 	if err != nil {
 		return nil, err
 	}
-	original, err := j.p.k.readRecord(j.ctx, t, o.Partition, o.Offset)
+	original, err := j.p.k.ReadRecord(j.ctx, t, o.Partition, o.Offset)
 	if err != nil {
 		if f, _ := failure.Explain(err); f.Code != failure.CodeNotFound {
 			return nil, err
@@ -320,12 +318,12 @@ func (j *redriveJob) withPayload(r *kgo.Record) *kgo.Record {
 		whole.Key, whole.Value, whole.Headers = original.Key, original.Value, slices.Concat(original.Headers, r.Headers)
 		return &whole
 	}
-	in := j.p.decoder.decode(r).forFilter()
+	in := j.p.Decoder.Decode(r).ForFilter()
 	in.KeyUndecoded, in.ValueUndecoded, in.HeadersIncomplete = true, true, true
-	if _, undecided := j.p.filter.Match(in); !errors.Is(undecided, filter.ErrUndecoded) {
+	if _, undecided := j.p.Filter.Match(in); !errors.Is(undecided, filter.ErrUndecoded) {
 		return r
 	}
-	if j.in.Again || !j.log.has(r.Partition, r.Offset) {
+	if j.in.Again || !j.log.Has(r.Partition, r.Offset) {
 		j.fail(err)
 	}
 	return nil
@@ -359,7 +357,7 @@ func (j *redriveJob) flush() error {
 	failed, first := j.writer.write(context.WithoutCancel(j.ctx), records)
 	for _, l := range batch {
 		if err := failed[l.back]; err != nil {
-			j.fail(explainProduceError(err))
+			j.fail(ExplainProduceError(err))
 			continue
 		}
 		j.count(l)
@@ -371,7 +369,7 @@ func (j *redriveJob) flush() error {
 	}
 	j.saveErr = cmp.Or(j.saveErr, err)
 	if j.writer.broken != nil {
-		return explainProduceError(first) // the remaining batches would fail too
+		return ExplainProduceError(first) // the remaining batches would fail too
 	}
 	return cmp.Or(j.checkTracking(), j.ctx.Err())
 }
@@ -398,7 +396,7 @@ func (j *redriveJob) untrackable(err error) error {
 	}
 	f, _ := failure.Explain(err)
 	if failure.Denied(err) {
-		return fmt.Errorf("%w. %s", ErrUntrackable, failure.Need("READ", "group "+redriveGroup(j.p.topic.Name)))
+		return fmt.Errorf("%w. %s", ErrUntrackable, failure.Need("READ", "group "+RedriveGroup(j.p.Topic.Name)))
 	}
 	return fmt.Errorf("%w. %s", ErrUntrackable, f.Message)
 }
@@ -411,19 +409,19 @@ func (j *redriveJob) count(l letter) {
 	}
 }
 
-func (j *redriveJob) now() view.RedriveProgress {
+func (j *redriveJob) now() RedriveProgress {
 	p := j.progress
 	p.Targets, p.Reasons = sortedCounts(j.targets), sortedCounts(j.reasons)
 	return p
 }
 
 // sortedCounts returns the counts in descending order.
-func sortedCounts(counts map[string]int64) []view.TopicCount {
-	var all []view.TopicCount
+func sortedCounts(counts map[string]int64) []TopicCount {
+	var all []TopicCount
 	for name, n := range counts {
-		all = append(all, view.TopicCount{Name: name, Count: jsontype.Int64(n)})
+		all = append(all, TopicCount{Name: name, Count: jsontype.Int64(n)})
 	}
-	slices.SortFunc(all, func(a, b view.TopicCount) int {
+	slices.SortFunc(all, func(a, b TopicCount) int {
 		if a.Count != b.Count {
 			return int(b.Count - a.Count)
 		}
@@ -434,7 +432,7 @@ func sortedCounts(counts map[string]int64) []view.TopicCount {
 
 func (j *redriveJob) message() string {
 	verb := map[bool]string{true: "will be redriven", false: "redriven"}[j.in.DryRun]
-	text := fmt.Sprintf("%s from %s %s.", wording.Count(int(j.progress.Sent), "record"), j.p.topic.Name, verb)
+	text := fmt.Sprintf("%s from %s %s.", wording.Count(int(j.progress.Sent), "record"), j.p.Topic.Name, verb)
 	if j.progress.Before > 0 {
 		text += fmt.Sprintf(" %d already redriven.", j.progress.Before)
 	}

@@ -1,4 +1,4 @@
-package console
+package records
 
 import (
 	"cmp"
@@ -16,10 +16,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/clusterinfo"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
-	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
@@ -29,7 +27,7 @@ type Selection struct {
 	Topic          string
 	Partitions     []int32
 	Filter, Search string
-	records.Deserializers
+	Deserializers
 	Uncommitted bool // include aborted and open transactions
 	Raw         bool // apply the filter to the stored bytes
 	// KeepUndecodable selects the records that might match the filter if they could be decoded.
@@ -44,11 +42,11 @@ type Selection struct {
 
 // Reader reads a Selection, up to the end offsets at the time of its creation unless it follows the topic.
 type Reader struct {
-	k          *source
+	k          *Cluster
 	o          ReaderOptions
 	in         Selection
-	p          *queryPlan
-	s          *scan
+	p          *Plan
+	s          *Scan
 	noRegistry error
 	resumed    map[int32]int64 // the committed offsets that Resume was given
 	warned     map[string]bool
@@ -66,18 +64,18 @@ type ReaderOptions struct {
 }
 
 // NewReader validates a selection. It fails if a selected partition is unavailable.
-func (k *source) NewReader(ctx context.Context, in Selection, o ReaderOptions) (*Reader, error) {
-	q := view.MessageQuery{
-		Position: view.PositionOldest, Partitions: in.Partitions, Filter: in.Filter, Search: in.Search, Until: in.Until,
+func (k *Cluster) NewReader(ctx context.Context, in Selection, o ReaderOptions) (*Reader, error) {
+	q := MessageQuery{
+		Position: PositionOldest, Partitions: in.Partitions, Filter: in.Filter, Search: in.Search, Until: in.Until,
 		Deserializers: in.Deserializers,
 	}
 	if !in.Uncommitted {
-		q.Isolation = view.ReadCommitted
+		q.Isolation = ReadCommitted
 	}
 	if in.Since != nil { // only a query with an end time checks the timestamp of each record
-		q.Position, q.Timestamp, q.Until = view.PositionTime, in.Since, cmp.Or(in.Until, new(jsontype.Int64(math.MaxInt64)))
+		q.Position, q.Timestamp, q.Until = PositionTime, in.Since, cmp.Or(in.Until, new(jsontype.Int64(math.MaxInt64)))
 	}
-	p, err := k.planStrictQuery(ctx, in.Topic, q)
+	p, err := k.StrictPlan(ctx, in.Topic, q)
 	if err != nil {
 		return nil, err
 	}
@@ -85,15 +83,15 @@ func (k *source) NewReader(ctx context.Context, in Selection, o ReaderOptions) (
 		return nil, err
 	}
 	r := &Reader{k: k, o: o, in: in, p: p, warned: map[string]bool{}}
-	p.decoder.schemas.Wait, p.decoder.schemas.Locate = o.Patience, r.locateRegistry
-	p.patience, p.decoder.raw = o.Patience, in.Raw
-	p.exact, p.decoder.schemas.Strict = true, true
-	for _, partition := range slices.Sorted(maps.Keys(p.bounds)) {
+	p.Decoder.Schemas.Wait, p.Decoder.Schemas.Locate = o.Patience, r.locateRegistry
+	p.patience, p.Decoder.raw = o.Patience, in.Raw
+	p.exact, p.Decoder.Schemas.Strict = true, true
+	for _, partition := range slices.Sorted(maps.Keys(p.Bounds)) {
 		if in.Offset != nil {
 			r.seek(partition, *in.Offset)
 		}
 		if in.UntilOffset != nil {
-			p.cursor.Stop[partition] = min(p.cursor.Stop[partition], *in.UntilOffset)
+			p.Cursor.Stop[partition] = min(p.Cursor.Stop[partition], *in.UntilOffset)
 		}
 	}
 	r.startScan()
@@ -101,8 +99,8 @@ func (k *source) NewReader(ctx context.Context, in Selection, o ReaderOptions) (
 }
 
 func (r *Reader) startScan() {
-	r.s = r.p.scan(noBudget)
-	r.s.keepUndecodable = r.in.KeepUndecodable
+	r.s = r.p.Scan(noBudget)
+	r.s.KeepUndecodable = r.in.KeepUndecodable
 }
 
 func (r *Reader) locateRegistry() *schemas.Registry {
@@ -122,35 +120,35 @@ func (r *Reader) warn(text string) {
 
 // seek advances the start of a partition.
 func (r *Reader) seek(partition int32, offset int64) {
-	b := r.p.bounds[partition]
+	b := r.p.Bounds[partition]
 	if offset < 0 {
-		offset = clamp(b.End+offset, b)
+		offset = Clamp(b.End+offset, b)
 	}
-	if clamp(offset, b) != offset {
+	if Clamp(offset, b) != offset {
 		r.warn(fmt.Sprintf("Offset %d is outside partition %d, which starts at %d and ends at %d.", offset, partition, b.Start, b.End))
 	}
-	r.p.cursor.At[partition] = max(r.p.cursor.At[partition], clamp(offset, b))
+	r.p.Cursor.At[partition] = max(r.p.Cursor.At[partition], Clamp(offset, b))
 }
 
 // KeepLast narrows the selection to its last n records.
 func (r *Reader) KeepLast(ctx context.Context, n int64) error {
 	backward := *r.p
-	backward.cursor = cursor{At: r.p.cursor.Stop, Stop: r.p.cursor.At}
-	s, starts := backward.scan(noBudget), maps.Clone(r.p.cursor.Stop)
+	backward.Cursor = Cursor{At: r.p.Cursor.Stop, Stop: r.p.Cursor.At}
+	s, starts := backward.Scan(noBudget), maps.Clone(r.p.Cursor.Stop)
 	var err error
 	if n > 0 {
-		err = s.run(ctx, func(record *kgo.Record) error {
+		err = s.Run(ctx, func(record *kgo.Record) error {
 			starts[record.Partition] = record.Offset
 			n--
 			if n == 0 {
-				return errStopScan
+				return ErrStopScan
 			}
 			return nil
 		})
 	}
 	err = cmp.Or(err, s.incomplete())
 	if n == 0 {
-		r.p.cursor.At = starts
+		r.p.Cursor.At = starts
 	}
 	r.startScan()
 	return r.o.Explain(err)
@@ -161,7 +159,7 @@ func (r *Reader) Topic() string { return r.in.Topic }
 
 // Resume starts at a group's committed offsets, by partition.
 func (r *Reader) Resume(committed map[int32]int64) {
-	for partition := range r.p.bounds {
+	for partition := range r.p.Bounds {
 		if offset, ok := committed[partition]; ok {
 			r.seek(partition, max(0, offset))
 		}
@@ -187,16 +185,16 @@ type RecordFunc func(*kgo.Record) (more bool, err error)
 
 // Read passes on the selected records of one reader after the other. Those of a partition are in offset order, and a topic's
 // partitions are merged by timestamp. With follow, it then waits for new records in all topics. Call Finish on each reader afterward.
-func (k *source) Read(ctx context.Context, readers []*Reader, follow bool, each RecordFunc) error {
+func (k *Cluster) Read(ctx context.Context, readers []*Reader, follow bool, each RecordFunc) error {
 	more := true
 	for _, r := range readers {
 		if !follow {
 			r.warnOfOpenTransactions(ctx)
 		}
 		var own error // is returned as it is
-		err := r.s.run(ctx, func(record *kgo.Record) error {
+		err := r.s.Run(ctx, func(record *kgo.Record) error {
 			if more, own = each(record); !more {
-				r.s.stopped = "limit"
+				r.s.Stopped = "limit"
 			}
 			return own
 		})
@@ -226,7 +224,7 @@ func (r *Reader) warnOfOpenTransactions(ctx context.Context) {
 		return
 	}
 	want := map[clusterinfo.TopicPartition]int64{}
-	for partition := range r.p.bounds {
+	for partition := range r.p.Bounds {
 		want[clusterinfo.TopicPartition{Topic: r.in.Topic, Partition: partition}] = clusterinfo.AtEnd
 	}
 	// In this order, records that are written between the two requests do not look like an open transaction.
@@ -239,11 +237,11 @@ func (r *Reader) warnOfOpenTransactions(ctx context.Context) {
 }
 
 // follow continues finished scans without an end.
-func (k *source) follow(ctx context.Context, readers []*Reader, each RecordFunc) error {
+func (k *Cluster) follow(ctx context.Context, readers []*Reader, each RecordFunc) error {
 	const idleWait, partitionCheckInterval = 250 * time.Millisecond, 3 * time.Second
 	for _, r := range readers {
 		r.s.fetch.MaxWait = 0
-		for _, warning := range r.s.warnings() {
+		for _, warning := range r.s.Warnings() {
 			r.warn(warning)
 		}
 		for _, p := range r.s.readers {
@@ -266,7 +264,7 @@ func (k *source) follow(ctx context.Context, readers []*Reader, each RecordFunc)
 		wait = idleWait
 		for _, r := range readers {
 			advanced, err := r.poll(ctx, each)
-			if err != nil || r.s.stopped != "" {
+			if err != nil || r.s.Stopped != "" {
 				return err
 			}
 			if advanced {
@@ -298,7 +296,7 @@ func (r *Reader) poll(ctx context.Context, each RecordFunc) (advanced bool, err 
 				continue
 			}
 			if more, err := each(record); err != nil || !more {
-				r.s.stopped = "limit"
+				r.s.Stopped = "limit"
 				return advanced, err
 			}
 		}
@@ -320,15 +318,15 @@ func (r *Reader) addNewPartitions(ctx context.Context, topic *clusterinfo.Topic)
 
 // Missed notes that the offsets [from, to) were deleted before they could be read.
 func (r *Reader) Missed(partition int32, from, to int64) {
-	r.s.deleted.add(partition, from, to)
+	r.s.Deleted.Add(partition, from, to)
 	r.warn(fmt.Sprintf("Offsets %d to %d of partition %d were deleted before they could be read.", from, to-1, partition))
 }
 
 // Matches applies the selection to a record that has arrived after the reader was created.
 func (r *Reader) Matches(record *kgo.Record) bool {
-	problems := r.s.progress.Errors
+	problems := r.s.Progress.Errors
 	matches := (r.in.Offset == nil || record.Offset >= *r.in.Offset) && r.s.matches(record)
-	if r.s.progress.Errors > problems {
+	if r.s.Progress.Errors > problems {
 		r.warn("Skipping records on which the filter cannot be evaluated: " + r.s.firstProblem)
 	}
 	return matches
@@ -339,7 +337,7 @@ func (r *Reader) Matches(record *kgo.Record) bool {
 func (r *Reader) Finish() error {
 	err := r.s.incomplete()
 	if err == nil {
-		for _, warning := range r.s.warnings() {
+		for _, warning := range r.s.Warnings() {
 			r.in.Warn(warning)
 		}
 	}
@@ -362,9 +360,9 @@ type Decoded struct {
 
 // Decode decodes the key or the value of a record, and warns if that fails.
 func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
-	p, decoder := r.p.decoder.part(record, key), r.p.decoder.value
+	p, decoder := r.p.Decoder.Part(record, key), r.p.Decoder.value
 	if key {
-		decoder = r.p.decoder.key
+		decoder = r.p.Decoder.key
 	}
 	switch {
 	case p.Converted() && p.Framed != nil:
@@ -391,5 +389,5 @@ func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
 func (r *Reader) NewRedrive(ctx context.Context, o RedriveOptions) *redriveJob {
 	r.warnOfOpenTransactions(ctx)
 	o.Budget = noBudget
-	return r.p.newRedrive(ctx, o)
+	return r.p.NewRedrive(ctx, o)
 }

@@ -1,4 +1,4 @@
-package console
+package records
 
 import (
 	"errors"
@@ -102,14 +102,14 @@ func (r *partitionReader) add(f rangeread.Result, keep func(*kgo.Record) bool) {
 		return
 	}
 	for _, rec := range f.Records {
-		r.read += recordBytes(rec)
+		r.read += RecordBytes(rec)
 		if keep(rec) {
 			r.found = append(r.found, rec)
-			r.bytes += recordBytes(rec)
+			r.bytes += RecordBytes(rec)
 		}
 	}
 	for r.bytes > r.maxBytes && len(r.found) > 1 {
-		r.bytes -= recordBytes(r.found[0])
+		r.bytes -= RecordBytes(r.found[0])
 		r.found[0], r.found = nil, r.found[1:]
 		r.from = r.found[0].Offset // earlier records will be read again later
 	}
@@ -147,7 +147,7 @@ func (r *partitionReader) addForward(f rangeread.Result, keep func(*kgo.Record) 
 	r.next = f.Next
 }
 
-func recordBytes(r *kgo.Record) int {
+func RecordBytes(r *kgo.Record) int {
 	n := len(r.Key) + len(r.Value) + 32
 	for _, h := range r.Headers {
 		n += len(h.Key) + len(h.Value)

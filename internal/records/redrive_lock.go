@@ -1,4 +1,4 @@
-package console
+package records
 
 import (
 	"context"
@@ -14,7 +14,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/records"
 )
 
 // redriveSessionTimeout is how long the lock outlives a process that was killed.
@@ -40,13 +39,13 @@ type redriveLock struct {
 
 // lockRedrive acquires the lock of a dead letter topic, which takes as long as the brokers' group.initial.rebalance.delay.ms. It
 // returns errRedriveLocked if the lock is held. The caller must call release.
-func (k *source) lockRedrive(ctx context.Context, topic string) (*redriveLock, error) {
+func (k *Cluster) lockRedrive(ctx context.Context, topic string) (*redriveLock, error) {
 	// A JoinGroup request blocks its connection, so the shared client would delay the redrives of other topics.
 	client, err := kgo.NewClient(k.ClientOptions...)
 	if err != nil {
 		return nil, err
 	}
-	l := &redriveLock{client: client, group: redriveGroup(topic), instance: "redrive-" + rand.Text()}
+	l := &redriveLock{client: client, group: RedriveGroup(topic), instance: "redrive-" + rand.Text()}
 	held, stop := context.WithCancel(context.WithoutCancel(ctx)) // a canceled redrive still commits its last batch
 	l.stop = stop
 	if err := awaitCoordinator(ctx, l.join); err != nil {
@@ -61,7 +60,7 @@ func (l *redriveLock) join(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, redriveSessionTimeout)
 	defer cancel()
 	join := kmsg.NewPtrJoinGroupRequest()
-	join.Group, join.InstanceID, join.ProtocolType = l.group, &l.instance, records.RedriveProtocolType
+	join.Group, join.InstanceID, join.ProtocolType = l.group, &l.instance, RedriveProtocolType
 	join.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: l.instance}}
 	join.SessionTimeoutMillis = int32(redriveSessionTimeout.Milliseconds())
 	join.RebalanceTimeoutMillis = join.SessionTimeoutMillis
@@ -125,7 +124,7 @@ func lostLock(err error) bool {
 func redriveRunning(topic string) error {
 	return &failure.Error{
 		Status: http.StatusConflict, Code: failure.CodeNotAvailable,
-		Message: fmt.Sprintf("Another redrive of %s is running, or group %s has other members.", topic, redriveGroup(topic)),
+		Message: fmt.Sprintf("Another redrive of %s is running, or group %s has other members.", topic, RedriveGroup(topic)),
 		Hint:    fmt.Sprintf("Try again when it has finished. If it was killed, wait %.0f seconds.", redriveSessionTimeout.Seconds()),
 	}
 }
@@ -134,6 +133,6 @@ func redriveLockLost() error {
 	return &failure.Error{
 		Status: http.StatusConflict, Code: failure.CodeNotAvailable,
 		Message: "The redrive lost its lock, so its latest batch was sent but not tracked.",
-		Hint:    fmt.Sprintf("Another redrive may send up to %d of these records again.", redriveBatch),
+		Hint:    fmt.Sprintf("Another redrive may send up to %d of these records again.", RedriveBatch),
 	}
 }

@@ -1,4 +1,4 @@
-package console
+package records
 
 import (
 	"cmp"
@@ -12,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/records"
 )
 
 // maxRoundBytes keeps a batch below the default of max.message.bytes.
@@ -32,10 +31,10 @@ type batchWriter struct {
 	broken         error // why nothing more is sent
 }
 
-func newBatchWriter(k *source, options records.ProducerOptions, timeout time.Duration) (*batchWriter, error) {
+func newBatchWriter(k *Cluster, options ProducerOptions, timeout time.Duration) (*batchWriter, error) {
 	// Retries end shortly before the timeout, so that the error is the broker's.
 	const backoff = 250 * time.Millisecond
-	client, err := records.NewProducerClient(k.ClientOptions, options, kgo.ManualFlushing(), kgo.MaxBufferedRecords(maxRoundBytes),
+	client, err := NewProducerClient(k.ClientOptions, options, kgo.ManualFlushing(), kgo.MaxBufferedRecords(maxRoundBytes),
 		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }), kgo.RecordRetries(1+int(timeout/backoff)*3/4))
 	return &batchWriter{client: client, timeout: timeout, limit: maxRoundBytes, count: maxRoundBytes, known: map[string]bool{}}, err
 }
@@ -83,10 +82,10 @@ func (w *batchWriter) write(ctx context.Context, records []*kgo.Record) (failed 
 // topic it may form several batches, and one of them could overtake another that is rejected.
 func (w *batchWriter) nextRound(records []*kgo.Record) (round []*kgo.Record, size int) {
 	for i, r := range records {
-		if i > 0 && (i == w.count || size+recordBytes(r) > w.limit || !w.known[records[i-1].Topic]) {
+		if i > 0 && (i == w.count || size+RecordBytes(r) > w.limit || !w.known[records[i-1].Topic]) {
 			return records[:i], size
 		}
-		size += recordBytes(r)
+		size += RecordBytes(r)
 	}
 	return records, size
 }

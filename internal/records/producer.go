@@ -1,4 +1,4 @@
-package console
+package records
 
 import (
 	"context"
@@ -11,9 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/clusterinfo"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/records"
 )
 
 // AnyPartition is the partition of a record that lets a Producer choose.
@@ -36,7 +34,7 @@ type Producer struct {
 
 // StreamOptions configure a Producer.
 type StreamOptions struct {
-	records.ProducerOptions
+	ProducerOptions
 	// Timeout limits the wait for the acknowledgment of a batch.
 	Timeout time.Duration
 	// DryRun makes Write count the records without sending them.
@@ -46,8 +44,8 @@ type StreamOptions struct {
 }
 
 // NewProducer checks that the topic exists and may be written to.
-func (k *source) NewProducer(ctx context.Context, topic string, o StreamOptions) (_ *Producer, err error) {
-	p := &Producer{o: o, Warnings: schemasWarning(altersSchemas, topic)}
+func (k *Cluster) NewProducer(ctx context.Context, topic string, o StreamOptions) (_ *Producer, err error) {
+	p := &Producer{o: o, Warnings: SchemasWarning(AltersSchemas, topic)}
 	if _, p.topic, err = k.FindTopic(ctx, topic); err != nil {
 		return nil, err
 	}
@@ -77,38 +75,38 @@ func (p *Producer) Close() { p.writer.close() }
 func (p *Producer) Partitions() int { return len(p.topic.Partitions) }
 
 // PartitionOf returns the partition that the Java producer selects for a serialized key.
-func (p *Producer) PartitionOf(key []byte) int32 { return partitionOf(key, len(p.topic.Partitions)) }
+func (p *Producer) PartitionOf(key []byte) int32 { return PartitionOf(key, len(p.topic.Partitions)) }
 
 // Prepare sets the topic of a serialized record and, unless it has one, its partition.
 func (p *Producer) Prepare(r *kgo.Record) (err error) {
 	r.Topic = p.topic.Name
 	switch {
 	case r.Partition != AnyPartition:
-		_, err = choosePartitions(p.topic, []int32{r.Partition})
+		_, err = ChoosePartitions(p.topic, []int32{r.Partition})
 	case r.Key != nil:
 		r.Partition = p.PartitionOf(r.Key)
 	default:
 		r.Partition = p.online[p.unkeyed/stickyBytes%len(p.online)]
-		p.unkeyed += min(recordBytes(r), stickyBytes)
+		p.unkeyed += min(RecordBytes(r), stickyBytes)
 	}
 	return p.o.Explain(err)
 }
 
 // Write produces prepared records, and adds them to the counts and the partitions of result. If it fails, it returns the index
 // of the first record that was not acknowledged. Later records may have been written to other partitions, but not to that one.
-func (p *Producer) Write(ctx context.Context, records []*kgo.Record, result *view.Produced) (firstFailed int, err error) {
+func (p *Producer) Write(ctx context.Context, records []*kgo.Record, result *Produced) (firstFailed int, err error) {
 	var failed map[*kgo.Record]error
 	if !p.o.DryRun {
 		failed, err = p.writer.write(ctx, records)
 	}
 	for _, r := range records {
 		if failed[r] == nil {
-			addProduced(result, r, nil, !p.o.DryRun)
+			AddProduced(result, r, nil, !p.o.DryRun)
 		}
 	}
 	firstFailed = slices.IndexFunc(records, func(r *kgo.Record) bool { return failed[r] != nil })
 	if firstFailed < 0 {
 		return 0, nil
 	}
-	return firstFailed, p.o.Explain(explainProduceError(err))
+	return firstFailed, p.o.Explain(ExplainProduceError(err))
 }

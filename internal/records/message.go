@@ -1,4 +1,4 @@
-package console
+package records
 
 import (
 	"encoding/base64"
@@ -8,9 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
-	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/records/schemas"
@@ -18,15 +16,18 @@ import (
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
-// payload returns at most n bytes of the raw data and of the decoded text, for display.
-func payload(part schemas.Part, n int) view.Payload {
+// PreviewBytes is how much of a key, a value or a field a list of records shows.
+const PreviewBytes = 256
+
+// PayloadOf returns at most n bytes of the raw data and of the decoded text, for display.
+func PayloadOf(part schemas.Part, n int) Payload {
 	b := part.Raw
-	p := view.Payload{Null: b == nil, Size: len(b), Encoding: view.EncodingText, Format: view.KindEmpty}
+	p := Payload{Null: b == nil, Size: len(b), Encoding: EncodingText, Format: KindEmpty}
 	if len(b) == 0 && !part.Converted() { // with the schema ID in a header, zero bytes can be a message
 		return p
 	}
-	p.Format = view.KindBinary
-	p.Deserializer = records.Deserializer(part.Format)
+	p.Format = KindBinary
+	p.Deserializer = Deserializer(part.Format)
 	p.Error = part.Problem
 	p.Schema = part.Schema()
 	shown := truncate(b, n)
@@ -34,7 +35,7 @@ func payload(part schemas.Part, n int) view.Payload {
 	if part.Format == serde.String || serde.IsText(b) {
 		p.Format, p.Data = textKind(b), string(shown)
 	} else {
-		p.Encoding, p.Data = view.EncodingBase64, base64.StdEncoding.EncodeToString(shown)
+		p.Encoding, p.Data = EncodingBase64, base64.StdEncoding.EncodeToString(shown)
 	}
 	if part.Converted() {
 		p.Format, p.Text = textKind(part.Text), string(truncate(part.Text, n))
@@ -64,22 +65,22 @@ func trimPartialRune(b []byte) []byte {
 }
 
 // textKind distinguishes JSON from other text. Above one megabyte it checks only the first byte.
-func textKind(b []byte) view.PayloadKind {
+func textKind(b []byte) PayloadKind {
 	const enough = 1 << 20
 	if len(b) > enough && (b[0] == '{' || b[0] == '[') || len(b) <= enough && filter.LooksLikeJSON(b) {
-		return view.KindJSON
+		return KindJSON
 	}
-	return view.KindText
+	return KindText
 }
 
-// message converts a record for display, truncating its key, value and each header to n bytes. Headers beyond a total
+// MessageOf converts a record for display, truncating its key, value and each header to n bytes. Headers beyond a total
 // size limit are omitted.
-func message(d decodedRecord, n int) view.Message {
-	r := d.record
-	m := view.Message{
+func MessageOf(d DecodedRecord, n int) Message {
+	r := d.Record
+	m := Message{
 		Partition: r.Partition, Offset: jsontype.Int64(r.Offset), Timestamp: jsontype.Int64(r.Timestamp.UnixMilli()),
-		LogAppendTime: r.Attrs.TimestampType() == 1, Key: payload(d.key, n), Value: payload(d.value, n),
-		Compression: codecName(r.Attrs.CompressionType()), LeaderEpoch: r.LeaderEpoch,
+		LogAppendTime: r.Attrs.TimestampType() == 1, Key: PayloadOf(d.Key, n), Value: PayloadOf(d.Value, n),
+		Compression: CodecName(r.Attrs.CompressionType()), LeaderEpoch: r.LeaderEpoch,
 		ProducerID: jsontype.Int64(r.ProducerID), ProducerEpoch: int32(r.ProducerEpoch), Transactional: r.Attrs.IsTransactional(),
 		DeadLetter: deadletter.Of(r.Headers) != nil,
 	}
@@ -89,8 +90,8 @@ func message(d decodedRecord, n int) view.Message {
 		if left <= 0 {
 			break
 		}
-		name := strings.Clone(wording.Clip(h.Key, max(n, previewBytes)))
-		m.Headers = append(m.Headers, view.Header{Name: validUTF8(name), Value: payload(d.headers[i], n)})
+		name := strings.Clone(wording.Clip(h.Key, max(n, PreviewBytes)))
+		m.Headers = append(m.Headers, Header{Name: ValidUTF8(name), Value: PayloadOf(d.Headers[i], n)})
 		left -= headerOverhead + min(len(h.Key), n) + min(len(h.Value), n)
 	}
 	if r.Attrs.IsControl() {
@@ -103,15 +104,15 @@ func message(d decodedRecord, n int) view.Message {
 	return m
 }
 
-// validUTF8 returns s unchanged if it is valid UTF-8, and as a quoted Go string otherwise.
-func validUTF8(s string) string {
+// ValidUTF8 returns s unchanged if it is valid UTF-8, and as a quoted Go string otherwise.
+func ValidUTF8(s string) string {
 	if utf8.ValidString(s) {
 		return s
 	}
 	return strconv.Quote(s)
 }
 
-func codecName(codec uint8) string {
+func CodecName(codec uint8) string {
 	names := []string{"none", "gzip", "snappy", "lz4", "zstd"}
 	if int(codec) < len(names) {
 		return names[codec]
@@ -131,15 +132,4 @@ func markerName(key []byte) string {
 		return "commit"
 	}
 	return "other"
-}
-
-// messageBytes estimates the memory used by m.
-func messageBytes(m *view.Message) int64 {
-	const overhead = 128
-	n := 3*overhead + len(m.Key.Data) + len(m.Value.Data) + len(m.Key.Text) + len(m.Value.Text) + len(m.Fields)*previewBytes
-	n += len(m.Key.Error) + len(m.Value.Error)
-	for _, h := range m.Headers {
-		n += overhead + len(h.Name) + len(h.Value.Data) + len(h.Value.Text)
-	}
-	return int64(n)
 }

@@ -1,4 +1,4 @@
-package console
+package records
 
 import (
 	"context"
@@ -12,19 +12,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/clusterinfo"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
-// unavailable holds the partitions that a read skips, with the cause for each.
-type unavailable map[int32]error
+// SkippedPartitions holds the partitions that a read skips, with the cause for each.
+type SkippedPartitions map[int32]error
 
 var errMissedFirstPage = errors.New("partition is not in the cursor")
 
-// isUnavailable reports whether an error affects only one partition or its leader, so that the
+// IsUnavailable reports whether an error affects only one partition or its leader, so that the
 // other partitions can still be read.
-func isUnavailable(err error) bool {
+func IsUnavailable(err error) bool {
 	if errors.As(err, new(*failure.Error)) || errors.Is(err, context.Canceled) {
 		return false
 	}
@@ -32,12 +31,12 @@ func isUnavailable(err error) bool {
 		errors.Is(err, failure.ErrStalled) || errors.Is(err, failure.ErrThrottled)
 }
 
-// availableBounds returns the offset ranges of the partitions that can be read, and the other
+// AvailableBounds returns the offset ranges of the partitions that can be read, and the other
 // partitions. It fails if none can be read.
-func (k *source) availableBounds(
+func (k *Cluster) AvailableBounds(
 	ctx context.Context, t *clusterinfo.Topic, partitions []int32, isolation int8,
-) (map[int32]clusterinfo.Bounds, unavailable, error) {
-	skipped := unavailable{}
+) (map[int32]clusterinfo.Bounds, SkippedPartitions, error) {
+	skipped := SkippedPartitions{}
 	starts, ends := map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]int64{}
 	for _, p := range partitions {
 		if t.Partitions[p].Leader < 0 {
@@ -62,7 +61,7 @@ func (k *source) availableBounds(
 		switch {
 		case end.Err == nil:
 			bounds[at.Partition] = clusterinfo.Bounds{Start: start.Offset, End: max(start.Offset, end.Offset)}
-		case isUnavailable(end.Err):
+		case IsUnavailable(end.Err):
 			skipped[at.Partition] = end.Err
 		default:
 			return nil, nil, failure.OfPartition(t.Name, at.Partition, end.Err)
@@ -76,7 +75,7 @@ func (k *source) availableBounds(
 
 // err returns the error of the first unavailable partition, or nil. It is for operations that must
 // not skip partitions.
-func (u unavailable) err(topic string) error {
+func (u SkippedPartitions) err(topic string) error {
 	if len(u) == 0 {
 		return nil
 	}
@@ -84,9 +83,9 @@ func (u unavailable) err(topic string) error {
 	return failure.OfPartition(topic, first, u[first])
 }
 
-func (u unavailable) view() view.Unavailable {
+func (u SkippedPartitions) Summary() Unavailable {
 	if len(u) == 0 {
-		return view.Unavailable{}
+		return Unavailable{}
 	}
 	numbers := slices.Sorted(maps.Keys(u))
 	cause := "leader not responding"
@@ -118,23 +117,23 @@ func (u unavailable) view() view.Unavailable {
 			warning += fmt.Sprintf(" Reading partition %d stopped at offset %d.", p, failed.Offset)
 		}
 	}
-	return view.Unavailable{UnavailablePartitions: numbers, Warning: warning}
+	return Unavailable{UnavailablePartitions: numbers, Warning: warning}
 }
 
 // maxListedRanges limits the offsets that a message names.
 const maxListedRanges = 10
 
-// offsetRanges collects offsets for a message.
-type offsetRanges struct {
+// OffsetRanges collects offsets for a message.
+type OffsetRanges struct {
 	listed []string
-	count  int
+	Count  int
 }
 
-// add adds the offsets [from, to) of a partition.
-func (o *offsetRanges) add(partition int32, from, to int64) {
-	o.count++
+// Add adds the offsets [from, to) of a partition.
+func (o *OffsetRanges) Add(partition int32, from, to int64) {
+	o.Count++
 	switch {
-	case o.count > maxListedRanges:
+	case o.Count > maxListedRanges:
 	case to == from+1:
 		o.listed = append(o.listed, fmt.Sprintf("offset %d of partition %d", from, partition))
 	default:
@@ -142,16 +141,16 @@ func (o *offsetRanges) add(partition int32, from, to int64) {
 	}
 }
 
-func (o *offsetRanges) String() string {
-	if o.count > len(o.listed) {
+func (o *OffsetRanges) String() string {
+	if o.Count > len(o.listed) {
 		return strings.Join(o.listed, ", ") + " and others"
 	}
 	return strings.Join(o.listed, ", ")
 }
 
-// addWarning returns u with a warning that the offsets, if any, were deleted during a read.
-func (o *offsetRanges) addWarning(u view.Unavailable) view.Unavailable {
-	if o.count > 0 {
+// AddWarning returns u with a warning that the offsets, if any, were deleted during a read.
+func (o *OffsetRanges) AddWarning(u Unavailable) Unavailable {
+	if o.Count > 0 {
 		u.Warning = strings.TrimSpace(u.Warning + " Records were deleted before they could be read: " + o.String() + ".")
 	}
 	return u

@@ -1,4 +1,4 @@
-package console
+package records
 
 import (
 	"encoding/base64"
@@ -7,20 +7,20 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 )
 
-// cursor is the position at which a query resumes. For each partition, it holds the next offset and the offset to stop
+// Cursor is the position at which a query resumes. For each partition, it holds the next offset and the offset to stop
 // at. When reading forward, At is inclusive and Stop is exclusive; when reading backward, At is exclusive and Stop is
 // inclusive.
-type cursor struct {
+type Cursor struct {
 	Forward bool              `json:"f,omitempty"`
 	At      map[int32]int64   `json:"a"`
 	Stop    map[int32]int64   `json:"s"`
 	Back    []map[int32]int64 `json:"b,omitempty"` // values of At for the previous pages, most recent last
 }
 
-// maxBack is the maximum number of previous pages that a cursor records.
-const maxBack = 50
+// MaxBack is the maximum number of previous pages that a cursor records.
+const MaxBack = 50
 
-func (c cursor) encode() string {
+func (c Cursor) Encode() string {
 	b, err := json.Marshal(c)
 	if err != nil {
 		panic("BUG: " + err.Error()) // a cursor always encodes successfully
@@ -28,10 +28,10 @@ func (c cursor) encode() string {
 	return base64.RawURLEncoding.EncodeToString(b)
 }
 
-func decodeCursor(text string) (cursor, error) {
+func decodeCursor(text string) (Cursor, error) {
 	wrong := failure.Invalid("cursor", "Invalid cursor.")
 	const longest = 1 << 20
-	var c cursor
+	var c Cursor
 	if len(text) > longest {
 		return c, wrong
 	}
@@ -39,7 +39,7 @@ func decodeCursor(text string) (cursor, error) {
 	if err != nil {
 		return c, wrong
 	}
-	if json.Unmarshal(b, &c) != nil || len(c.At) == 0 || len(c.Back) > maxBack {
+	if json.Unmarshal(b, &c) != nil || len(c.At) == 0 || len(c.Back) > MaxBack {
 		return c, wrong
 	}
 	for p, at := range c.At {

@@ -1,4 +1,4 @@
-package console
+package records
 
 import (
 	"context"
@@ -8,7 +8,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 )
@@ -16,11 +15,11 @@ import (
 // maxListedRecords is the maximum number of records that a response lists individually.
 const maxListedRecords = 1000
 
-// addProduced adds the result for a record.
-func addProduced(p *view.Produced, r *kgo.Record, err error, written bool) {
-	at := view.RecordAt{Partition: r.Partition, Offset: -1, Timestamp: jsontype.Int64(r.Timestamp.UnixMilli())}
+// AddProduced adds the result for a record.
+func AddProduced(p *Produced, r *kgo.Record, err error, written bool) {
+	at := RecordAt{Partition: r.Partition, Offset: -1, Timestamp: jsontype.Int64(r.Timestamp.UnixMilli())}
 	if err != nil {
-		f, _ := failure.Explain(explainProduceError(err))
+		f, _ := failure.Explain(ExplainProduceError(err))
 		at.Problem = f.Message
 		p.Failed++
 	} else {
@@ -35,18 +34,18 @@ func addProduced(p *view.Produced, r *kgo.Record, err error, written bool) {
 	}
 }
 
-func addToRange(p *view.Produced, at view.RecordAt) {
-	i, found := slices.BinarySearchFunc(p.Partitions, at.Partition, func(w view.WrittenRange, n int32) int { return int(w.Partition - n) })
+func addToRange(p *Produced, at RecordAt) {
+	i, found := slices.BinarySearchFunc(p.Partitions, at.Partition, func(w WrittenRange, n int32) int { return int(w.Partition - n) })
 	if !found {
-		p.Partitions = slices.Insert(p.Partitions, i, view.WrittenRange{Partition: at.Partition, First: at.Offset, Last: at.Offset})
+		p.Partitions = slices.Insert(p.Partitions, i, WrittenRange{Partition: at.Partition, First: at.Offset, Last: at.Offset})
 	}
 	w := &p.Partitions[i]
 	w.Count++
 	w.First, w.Last = min(w.First, at.Offset), max(w.Last, at.Offset)
 }
 
-// explainProduceError converts common produce errors to user-facing errors with a hint.
-func explainProduceError(err error) error {
+// ExplainProduceError converts common produce errors to user-facing errors with a hint.
+func ExplainProduceError(err error) error {
 	switch {
 	case errors.Is(err, kerr.MessageTooLarge):
 		return &failure.Error{Status: 413, Code: kerr.MessageTooLarge.Message,

@@ -1,4 +1,4 @@
-package console
+package records
 
 import (
 	"cmp"
@@ -12,7 +12,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/records/filter"
@@ -20,49 +19,49 @@ import (
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
-// scan reads the partitions of a topic in parallel and merges the records by time.
-type scan struct {
+// Scan reads the partitions of a topic in parallel and merges the records by time.
+type Scan struct {
 	fetch    *rangeread.Reader
 	readers  []*partitionReader
 	forward  bool
-	times    *timeRange // nil without an end time
+	Times    *TimeRange // nil without an end time
 	filter   *filter.Program
-	budget   scanBudget
+	budget   Budget
 	patience time.Duration // see queryPlan
 	exact    bool          // see queryPlan
 	now      func() time.Time
 
 	// expand, if not nil, returns the record that the filter sees instead of a stored one, or nil to skip it.
 	expand      func(*kgo.Record) *kgo.Record
-	decoder     recordDecoder
-	unavailable unavailable
+	decoder     Decoder
+	unavailable SkippedPartitions
 	strict      bool // fail instead of skipping a partition that becomes unavailable
-	// keepUndecodable passes on the records whose schema cannot be applied, because they might match the filter.
-	keepUndecodable bool
-	deleted         offsetRanges // offsets that were deleted before they were read
-	undecodable     offsetRanges // offsets on which the filter failed
+	// KeepUndecodable passes on the records whose schema cannot be applied, because they might match the filter.
+	KeepUndecodable bool
+	Deleted         OffsetRanges // offsets that were deleted before they were read
+	undecodable     OffsetRanges // offsets on which the filter failed
 	undecided       int          // records that were skipped because they could not be decoded
 	firstProblem    string
 
 	started  time.Time
-	progress view.Progress
-	stopped  string
-	report   func(view.Progress) error // nil if progress is not needed
+	Progress Progress
+	Stopped  string
+	Report   func(Progress) error // nil if progress is not needed
 	reported time.Time
 }
 
-// scanBudget limits the cost of a scan. When it is used up, the scan stops and returns where
+// Budget limits the cost of a scan. When it is used up, the scan stops and returns where
 // to continue.
-type scanBudget struct {
-	time  time.Duration
-	bytes int64
+type Budget struct {
+	Time  time.Duration
+	Bytes int64
 }
 
-// Budgets for a page, for a scan that reports its progress, and for a command.
+// Budgets for a scan whose caller waits for the result, for one that reports its progress, and for a command.
 var (
-	pageBudget = scanBudget{5 * time.Second, 256 << 20}
-	longBudget = scanBudget{10 * time.Minute, 64 << 30}
-	noBudget   = scanBudget{math.MaxInt64, math.MaxInt64}
+	ShortBudget = Budget{5 * time.Second, 256 << 20}
+	LongBudget  = Budget{10 * time.Minute, 64 << 30}
+	noBudget    = Budget{math.MaxInt64, math.MaxInt64}
 )
 
 // jobPatience is how long a copy, export or redrive waits for a partition once it is under way, when giving up is costly.
@@ -71,12 +70,12 @@ const jobPatience = 25 * time.Second
 // reportEvery is the interval of progress reports.
 const reportEvery = 250 * time.Millisecond
 
-// errStopScan is returned by a callback to end the scan.
-var errStopScan = errors.New("enough")
+// ErrStopScan is returned by a callback to end the scan.
+var ErrStopScan = errors.New("enough")
 
-// run calls each for every matching record until each returns errStopScan, all records have been read, or the budget is
+// Run calls each for every matching record until each returns errStopScan, all records have been read, or the budget is
 // exhausted.
-func (s *scan) run(ctx context.Context, each func(*kgo.Record) error) error {
+func (s *Scan) Run(ctx context.Context, each func(*kgo.Record) error) error {
 	s.started = s.now()
 	for {
 		if err := s.fetchMissing(ctx); err != nil {
@@ -84,15 +83,15 @@ func (s *scan) run(ctx context.Context, each func(*kgo.Record) error) error {
 		}
 		r := s.nextReader()
 		if r == nil {
-			s.progress.Complete = s.stopped == "" && len(s.unavailable) == 0
+			s.Progress.Complete = s.Stopped == "" && len(s.unavailable) == 0
 			break
 		}
-		if s.stopped != "" {
+		if s.Stopped != "" {
 			break
 		}
 		err := each(r.buf[0])
-		if errors.Is(err, errStopScan) {
-			s.stopped = "limit"
+		if errors.Is(err, ErrStopScan) {
+			s.Stopped = "limit"
 			break
 		}
 		if err != nil {
@@ -100,13 +99,13 @@ func (s *scan) run(ctx context.Context, each func(*kgo.Record) error) error {
 		}
 		r.buf[0], r.buf = nil, r.buf[1:]
 	}
-	s.progress.Stopped = s.stopped
-	s.progress.Millis = jsontype.Millis(s.now().Sub(s.started).Milliseconds())
+	s.Progress.Stopped = s.Stopped
+	s.Progress.Millis = jsontype.Millis(s.now().Sub(s.started).Milliseconds())
 	return nil
 }
 
 // nextReader returns the reader with the next record, or nil if there is none.
-func (s *scan) nextReader() *partitionReader {
+func (s *Scan) nextReader() *partitionReader {
 	var best *partitionReader
 	for _, r := range s.readers {
 		if len(r.buf) == 0 {
@@ -119,7 +118,7 @@ func (s *scan) nextReader() *partitionReader {
 	return best
 }
 
-func (s *scan) before(a, b *kgo.Record) bool {
+func (s *Scan) before(a, b *kgo.Record) bool {
 	switch {
 	case a.Timestamp.Equal(b.Timestamp):
 		return (a.Partition < b.Partition) == s.forward
@@ -131,7 +130,7 @@ func (s *scan) before(a, b *kgo.Record) bool {
 
 // fetchMissing fetches until every unfinished partition has a buffered record. The merge needs one from each partition
 // to determine which comes next.
-func (s *scan) fetchMissing(ctx context.Context) error {
+func (s *Scan) fetchMissing(ctx context.Context) error {
 	for {
 		var positions []rangeread.Position
 		for _, r := range s.readers {
@@ -142,7 +141,7 @@ func (s *scan) fetchMissing(ctx context.Context) error {
 		if len(positions) == 0 {
 			return nil
 		}
-		if err := s.checkBudget(); err != nil || s.stopped != "" {
+		if err := s.CheckBudget(); err != nil || s.Stopped != "" {
 			return err
 		}
 		got := s.fetch.Read(ctx, positions)
@@ -155,11 +154,11 @@ func (s *scan) fetchMissing(ctx context.Context) error {
 				continue
 			}
 			if errors.Is(f.Err, rangeread.ErrDeleted) {
-				s.deleted.add(r.partition, min(r.next, r.stop), f.Next)
+				s.Deleted.Add(r.partition, min(r.next, r.stop), f.Next)
 				s.updateWarning()
 			}
 			r.add(f, s.matches)
-			if s.times != nil && s.times.stopIfPassed(r, s.budget.bytes/lookaheadShare/int64(len(s.readers))) {
+			if s.Times != nil && s.Times.stopIfPassed(r, s.budget.Bytes/lookaheadShare/int64(len(s.readers))) {
 				s.updateWarning()
 			}
 			if r.err != nil && !s.skipUnavailable(r) {
@@ -174,8 +173,8 @@ func (s *scan) fetchMissing(ctx context.Context) error {
 
 // skipUnavailable records that a partition has become unavailable. It returns false if the scan must
 // fail instead.
-func (s *scan) skipUnavailable(r *partitionReader) bool {
-	if s.strict || !isUnavailable(r.err) {
+func (s *Scan) skipUnavailable(r *partitionReader) bool {
+	if s.strict || !IsUnavailable(r.err) {
 		return false
 	}
 	s.unavailable[r.partition] = r.err
@@ -183,68 +182,68 @@ func (s *scan) skipUnavailable(r *partitionReader) bool {
 	return true
 }
 
-func (s *scan) updateWarning() {
-	s.progress.Unavailable = s.deleted.addWarning(s.unavailable.view())
-	if s.times != nil && s.times.unread.count > 0 {
-		s.progress.Warning = strings.TrimSpace(s.progress.Warning + " " + s.times.warning())
+func (s *Scan) updateWarning() {
+	s.Progress.Unavailable = s.Deleted.AddWarning(s.unavailable.Summary())
+	if s.Times != nil && s.Times.unread.Count > 0 {
+		s.Progress.Warning = strings.TrimSpace(s.Progress.Warning + " " + s.Times.warning())
 	}
 }
 
-// warnings describes the records of the range that a finished scan has not passed on.
-func (s *scan) warnings() (all []string) {
-	if s.progress.Warning != "" {
-		all = append(all, s.progress.Warning)
+// Warnings describes the records of the range that a finished scan has not passed on.
+func (s *Scan) Warnings() (all []string) {
+	if s.Progress.Warning != "" {
+		all = append(all, s.Progress.Warning)
 	}
-	if n := int(s.progress.Errors); n > 0 {
+	if n := int(s.Progress.Errors); n > 0 {
 		all = append(all, fmt.Sprintf("Skipped %s on which the filter could not be evaluated: %s",
-			wording.Count(n, "record"), s.progress.Problem))
+			wording.Count(n, "record"), s.Progress.Problem))
 	}
 	return all
 }
 
-// checkFinished returns an error if the scan has used up its budget before the end of the range.
-func (s *scan) checkFinished() error {
-	var unread offsetRanges
+// CheckFinished returns an error if the scan has used up its budget before the end of the range.
+func (s *Scan) CheckFinished() error {
+	var unread OffsetRanges
 	for _, r := range s.readers {
 		if at := r.position(); at != r.stop && (len(r.buf) > 0 || !r.done()) {
-			unread.add(r.partition, min(at, r.stop), max(at, r.stop))
+			unread.Add(r.partition, min(at, r.stop), max(at, r.stop))
 		}
 	}
-	if s.stopped == "limit" || unread.count == 0 {
+	if s.Stopped == "limit" || unread.Count == 0 {
 		return nil
 	}
 	return &failure.Error{Status: http.StatusServiceUnavailable, Code: failure.CodeTimedOut,
 		Message: fmt.Sprintf("The limit of %.0f minutes or %d GiB was reached before reading %s.",
-			s.budget.time.Minutes(), s.budget.bytes>>30, &unread),
+			s.budget.Time.Minutes(), s.budget.Bytes>>30, &unread),
 		Hint: "Continue from these offsets, or select a smaller range."}
 }
 
-// checkBudget checks the budget and reports the progress.
-func (s *scan) checkBudget() error {
+// CheckBudget checks the budget and reports the progress.
+func (s *Scan) CheckBudget() error {
 	now := s.now()
-	s.progress.Millis = jsontype.Millis(now.Sub(s.started).Milliseconds())
+	s.Progress.Millis = jsontype.Millis(now.Sub(s.started).Milliseconds())
 	switch {
-	case now.Sub(s.started) > s.budget.time:
-		s.stopped = "time"
-	case int64(s.progress.Bytes) > s.budget.bytes:
-		s.stopped = "bytes"
+	case now.Sub(s.started) > s.budget.Time:
+		s.Stopped = "time"
+	case int64(s.Progress.Bytes) > s.budget.Bytes:
+		s.Stopped = "bytes"
 	}
-	if s.report == nil || now.Sub(s.reported) < reportEvery {
+	if s.Report == nil || now.Sub(s.reported) < reportEvery {
 		return nil
 	}
 	s.reported = now
-	return s.report(s.progress)
+	return s.Report(s.Progress)
 }
 
 // matches applies the time range and the filter to a record.
-func (s *scan) matches(r *kgo.Record) bool {
-	s.progress.Scanned++
-	s.progress.Bytes += jsontype.Int64(recordBytes(r))
-	if s.times != nil && !s.times.admit(r) {
+func (s *Scan) matches(r *kgo.Record) bool {
+	s.Progress.Scanned++
+	s.Progress.Bytes += jsontype.Int64(RecordBytes(r))
+	if s.Times != nil && !s.Times.admit(r) {
 		return false
 	}
 	if s.filter == nil {
-		s.progress.Matched++
+		s.Progress.Matched++
 		return true
 	}
 	if s.expand != nil {
@@ -252,42 +251,42 @@ func (s *scan) matches(r *kgo.Record) bool {
 			return false
 		}
 	}
-	decoded := s.decoder.decode(r)
+	decoded := s.decoder.Decode(r)
 	hit, problem, err := s.applyFilter(decoded)
 	if problem != "" {
-		if s.keepUndecodable {
+		if s.KeepUndecodable {
 			return true
 		}
 		s.undecided++
 		err = errors.New(problem) // the decoded record might have matched
 	}
 	if err != nil {
-		s.progress.Errors++
+		s.Progress.Errors++
 		if s.firstProblem == "" {
 			s.firstProblem = wording.Clip(err.Error(), 200)
 		}
-		if s.undecodable.count <= maxListedRanges {
-			s.undecodable.add(r.Partition, r.Offset, r.Offset+1)
-			s.progress.Problem = fmt.Sprintf("%s (%s)", s.firstProblem, &s.undecodable)
+		if s.undecodable.Count <= maxListedRanges {
+			s.undecodable.Add(r.Partition, r.Offset, r.Offset+1)
+			s.Progress.Problem = fmt.Sprintf("%s (%s)", s.firstProblem, &s.undecodable)
 		}
 		return false
 	}
 	if hit {
-		s.progress.Matched++
+		s.Progress.Matched++
 	}
 	return hit
 }
 
 // applyFilter returns a problem if the result is unknown because the record could not be decoded.
-func (s *scan) applyFilter(d decodedRecord) (hit bool, problem string, err error) {
-	in := d.forFilter()
+func (s *Scan) applyFilter(d DecodedRecord) (hit bool, problem string, err error) {
+	in := d.ForFilter()
 	if s.exact { // a page may show a match in the raw bytes, because the user sees them
-		in.KeyUndecoded, in.ValueUndecoded = d.key.Problem != "", d.value.Problem != ""
+		in.KeyUndecoded, in.ValueUndecoded = d.Key.Problem != "", d.Value.Problem != ""
 	}
 	hit, err = s.filter.Match(in)
 	switch {
 	case errors.Is(err, filter.ErrUndecoded):
-		problem = cmp.Or(d.value.Problem, d.key.Problem)
+		problem = cmp.Or(d.Value.Problem, d.Key.Problem)
 	case !hit && !s.exact:
 		problem = d.schemaProblem()
 	}
@@ -295,20 +294,20 @@ func (s *scan) applyFilter(d decodedRecord) (hit bool, problem string, err error
 }
 
 // incomplete returns an error if the scan has skipped records that might have been selected.
-func (s *scan) incomplete() error {
+func (s *Scan) incomplete() error {
 	switch {
 	case s.undecided > 0:
 		return fmt.Errorf("skipped %s that could not be decoded and might match the filter; to filter the stored bytes, add --raw. %s",
-			wording.Count(s.undecided, "record"), s.progress.Problem)
-	case s.deleted.count > 0:
-		return fmt.Errorf("records were deleted before they could be read: %s", &s.deleted)
+			wording.Count(s.undecided, "record"), s.Progress.Problem)
+	case s.Deleted.Count > 0:
+		return fmt.Errorf("records were deleted before they could be read: %s", &s.Deleted)
 	}
 	return nil
 }
 
-// cursor returns the position at which a later scan can resume, and whether any records remain.
-func (s *scan) cursor() (cursor, bool) {
-	c := cursor{Forward: s.forward, At: map[int32]int64{}, Stop: map[int32]int64{}}
+// Cursor returns the position at which a later scan can resume, and whether any records remain.
+func (s *Scan) Cursor() (Cursor, bool) {
+	c := Cursor{Forward: s.forward, At: map[int32]int64{}, Stop: map[int32]int64{}}
 	left := false
 	for _, r := range s.readers {
 		at := r.position()

@@ -1,0 +1,270 @@
+package records
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/clusterinfo"
+	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/records/filter"
+	"github.com/brolga-io/brolga/internal/wording"
+)
+
+// Plan is a validated query, with the offsets to read.
+type Plan struct {
+	k      *Cluster
+	Topic  *clusterinfo.Topic
+	Bounds map[int32]clusterinfo.Bounds
+	Cursor Cursor
+	Filter *filter.Program
+	fields []filter.Field
+	Query  MessageQuery
+
+	Decoder     Decoder
+	Unavailable SkippedPartitions // selected partitions that are not read
+	Strict      bool              // fail instead of skipping a partition
+	patience    time.Duration     // how long to wait for a broker; 0 for the defaults
+	exact       bool              // the filter must not compare a key or a value that could not be decoded
+}
+
+// Plan determines where a query starts and ends in each available partition.
+func (k *Cluster) Plan(ctx context.Context, topic string, q MessageQuery) (*Plan, error) {
+	_, t, err := k.FindTopic(ctx, topic)
+	if err != nil {
+		return nil, err
+	}
+	p := &Plan{k: k, Topic: t, Query: q}
+	if p.Decoder, err = NewDecoder(k, t.Name, q.Deserializers); err != nil {
+		return nil, err
+	}
+	if p.Filter, err = CompileFilter(q.Filter, q.Search); err != nil {
+		return nil, err
+	}
+	if p.fields, err = compileFields(q.Fields); err != nil {
+		return nil, err
+	}
+	partitions, err := ChoosePartitions(t, q.Partitions)
+	if err != nil {
+		return nil, err
+	}
+	isolation := int8(0)
+	if q.Isolation == ReadCommitted {
+		isolation = 1
+	}
+	if p.Bounds, p.Unavailable, err = k.AvailableBounds(ctx, t, partitions, isolation); err != nil {
+		return nil, err
+	}
+	if q.Cursor != "" {
+		p.Cursor, err = decodeCursor(q.Cursor)
+		for number := range p.Bounds {
+			if _, ok := p.Cursor.At[number]; !ok {
+				p.Unavailable[number] = errMissedFirstPage
+			}
+		}
+		return p, err
+	}
+	return p, p.setOffsets(ctx)
+}
+
+// StrictPlan is planQuery for operations that write what they read, and therefore must not
+// skip a partition.
+func (k *Cluster) StrictPlan(ctx context.Context, topic string, q MessageQuery) (*Plan, error) {
+	p, err := k.Plan(ctx, topic, q)
+	if err != nil {
+		return nil, err
+	}
+	p.Strict = true
+	return p, p.Unavailable.err(p.Topic.Name)
+}
+
+// maxFields is the maximum number of fields extracted from each record.
+const maxFields = 20
+
+func compileFields(names []string) ([]filter.Field, error) {
+	if len(names) > maxFields {
+		return nil, failure.Invalid("fields", fmt.Sprintf("At most %d fields can be selected.", maxFields))
+	}
+	var all []filter.Field
+	for _, name := range names {
+		f, err := filter.CompileField(name)
+		if err != nil {
+			return nil, &failure.Error{
+				Status: 400, Code: failure.CodeInvalid, Field: "fields", Message: wording.Clip(name, 100) + " is not a valid field: " + err.Error(),
+			}
+		}
+		all = append(all, f)
+	}
+	return all, nil
+}
+
+// Message converts a record for a list. The result has a preview of the key and value, the requested fields, and an
+// excerpt around the search match if the match lies beyond the preview.
+func (p *Plan) Message(r *kgo.Record) Message {
+	decoded := p.Decoder.Decode(r)
+	m := MessageOf(decoded, PreviewBytes)
+	if p.Query.Search != "" {
+		lower := strings.ToLower(p.Query.Search)
+		m.Key.Hit, m.Value.Hit = excerpt(decoded.Key.Text, lower, m.Key), excerpt(decoded.Value.Text, lower, m.Value)
+	}
+	if len(p.fields) == 0 {
+		return m
+	}
+	seen := decoded.ForFilter()
+	for _, f := range p.fields {
+		text, ok := f.Text(seen)
+		text = strings.ToValidUTF8(wording.Clip(text, PreviewBytes), "\uFFFD")
+		if ok {
+			m.Fields = append(m.Fields, &text)
+		} else {
+			m.Fields = append(m.Fields, nil)
+		}
+	}
+	return m
+}
+
+// excerpt returns an excerpt of b around the first match of lower. It returns "" if there is no match or the match
+// is already visible in shown.
+func excerpt(b []byte, lower string, shown Payload) string {
+	const before, behind = 40, 120
+	visible := cmp.Or(shown.Text, shown.Data)
+	if shown.Format == KindBinary || len(visible) == len(b) {
+		return ""
+	}
+	i := filter.IndexFold(b, lower)
+	if i < 0 || i+len(lower) <= len(visible) {
+		return ""
+	}
+	return strings.ToValidUTF8(string(b[max(0, i-before):min(len(b), i+len(lower)+behind)]), "")
+}
+
+// CompileFilter combines a filter and a search text into one program.
+func CompileFilter(expression, search string) (*filter.Program, error) {
+	var program *filter.Program
+	if strings.TrimSpace(expression) != "" {
+		var err error
+		if program, err = filter.Compile(expression); err != nil {
+			e := err.(*filter.Error)
+			return nil, &failure.Error{Status: 400, Code: failure.CodeInvalid, Field: "filter", Message: e.Text,
+				Hint: fmt.Sprintf("The error is at position %d.", e.Pos+1)}
+		}
+	}
+	if len(search) > filter.MaxBytes {
+		return nil, failure.Invalid("q", "The search text is too long.")
+	}
+	if search != "" {
+		program = filter.And(filter.Anywhere(search), program)
+	}
+	return program, nil
+}
+
+// setOffsets determines the offsets for the requested position.
+func (p *Plan) setOffsets(ctx context.Context) error {
+	q := p.Query
+	p.Cursor = Cursor{Forward: q.Position != PositionNewest && q.Position != "", At: map[int32]int64{}, Stop: map[int32]int64{}}
+	switch q.Position {
+	case PositionOffset:
+		if q.Offset == nil || *q.Offset < 0 {
+			return failure.Invalid("offset", "A non-negative offset is required when the position is \"offset\".")
+		}
+	case PositionTime:
+		if q.Timestamp == nil || *q.Timestamp < 0 {
+			return failure.Invalid("timestamp", "A timestamp is required when the position is \"time\".")
+		}
+	}
+	times := map[clusterinfo.TopicPartition]clusterinfo.ListedOffset{}
+	if q.Position == PositionTime {
+		times = p.OffsetsForTime(ctx, int64(*q.Timestamp))
+	}
+	for number, b := range p.Bounds {
+		at := clusterinfo.TopicPartition{Topic: p.Topic.Name, Partition: number}
+		switch {
+		case !p.Cursor.Forward:
+			p.Cursor.At[number], p.Cursor.Stop[number] = b.End, b.Start
+			continue
+		case q.Position == PositionOffset:
+			p.Cursor.At[number] = min(max(b.Start, int64(*q.Offset)), b.End)
+		case q.Position == PositionTime:
+			l := times[at]
+			if l.Err != nil && IsUnavailable(l.Err) && len(p.Bounds) > 1 {
+				p.Unavailable[number] = l.Err
+				delete(p.Bounds, number)
+				continue
+			}
+			if l.Err != nil {
+				return failure.OfPartition(p.Topic.Name, number, l.Err)
+			}
+			p.Cursor.At[number] = b.End
+			if l.Offset >= 0 {
+				p.Cursor.At[number] = min(l.Offset, b.End)
+			}
+		default:
+			p.Cursor.At[number] = b.Start
+		}
+		p.Cursor.Stop[number] = b.End
+	}
+	return nil
+}
+
+// OffsetsForTime returns the first offset at or after a timestamp in each available partition.
+func (p *Plan) OffsetsForTime(ctx context.Context, timestamp int64) map[clusterinfo.TopicPartition]clusterinfo.ListedOffset {
+	want := map[clusterinfo.TopicPartition]int64{}
+	for number := range p.Bounds {
+		want[clusterinfo.TopicPartition{Topic: p.Topic.Name, Partition: number}] = timestamp
+	}
+	return p.k.ListOffsets(ctx, 0, want)
+}
+
+// Scan creates a scan for a plan.
+func (p *Plan) Scan(budget Budget) *Scan {
+	s := &Scan{forward: p.Cursor.Forward, filter: p.Filter, budget: budget, now: p.k.Now,
+		decoder: p.Decoder, unavailable: SkippedPartitions{}, strict: p.Strict, exact: p.exact}
+	maps.Copy(s.unavailable, p.Unavailable)
+	s.Progress.Unavailable = s.unavailable.Summary()
+	maxBytes := int32(256 << 10)
+	if p.Filter != nil || budget == LongBudget || budget == noBudget {
+		maxBytes = 1 << 20
+	}
+	s.fetch = p.k.Reader(p.Topic, maxBytes)
+	s.fetch.Committed, s.fetch.Control = p.Query.Isolation == ReadCommitted, p.Query.Control
+	s.patience, s.fetch.Patience = p.patience, cmp.Or(p.patience, s.fetch.Patience)
+	s.Times = newTimeRange(p.Query)
+	for _, number := range slices.Sorted(maps.Keys(p.Cursor.At)) {
+		at, stop := p.Cursor.At[number], p.Cursor.Stop[number]
+		if p.Bounds != nil {
+			b, ok := p.Bounds[number]
+			if !ok {
+				continue // the cursor was created for a different set of partitions
+			}
+			at, stop = Clamp(at, b), Clamp(stop, b)
+		}
+		r := newPartitionReader(number, s.forward, at, stop, p.Topic.PartitionMemory())
+		s.readers = append(s.readers, r)
+		if n := stop - at; s.forward {
+			s.Progress.Total += jsontype.Int64(max(0, n))
+		} else {
+			s.Progress.Total += jsontype.Int64(max(0, -n))
+		}
+	}
+	return s
+}
+
+// Clamp limits an offset to the bounds of the log.
+func Clamp(offset int64, b clusterinfo.Bounds) int64 { return min(max(offset, b.Start), b.End) }
+
+// Ranges returns the bounds of the partitions to read.
+func (p *Plan) Ranges() []OffsetBounds {
+	var all []OffsetBounds
+	for _, number := range slices.Sorted(maps.Keys(p.Bounds)) {
+		b := p.Bounds[number]
+		all = append(all, OffsetBounds{Partition: number, Start: jsontype.Int64(b.Start), End: jsontype.Int64(b.End)})
+	}
+	return all
+}
