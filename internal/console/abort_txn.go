@@ -50,7 +50,7 @@ func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransacti
 	if err != nil || c.dryRun || done.Blocked != "" {
 		return done, err
 	}
-	c.logChange(k, history.Event{Sentence: done.Message})
+	c.logChange(history.Event{Sentence: done.Message})
 	k.AwaitRefresh(c, k.Transactions)
 	return done, nil
 }

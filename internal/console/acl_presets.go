@@ -23,7 +23,7 @@ func (c *call) addACLPreset(in view.ACLPreset) (view.ACLPresetResult, error) {
 	if err != nil {
 		return view.ACLPresetResult{}, err
 	}
-	v, err := c.addMissingACLs(c.k, acls)
+	v, err := c.addMissingACLs(acls)
 	v.Command = c.k.brolgaCommand("acl", "create").add(options...).String()
 	if in.Idempotent {
 		v.Command += " &&\n" + c.k.aclCommand("create", acls[len(acls)-1]).String()
@@ -32,7 +32,8 @@ func (c *call) addACLPreset(in view.ACLPreset) (view.ACLPresetResult, error) {
 }
 
 // addMissingACLs creates those of a principal's ACLs that do not exist, and warns about any that a DENY overrides.
-func (c *operation) addMissingACLs(k *cluster, acls []auth.ACL) (view.ACLPresetResult, error) {
+func (c *operation) addMissingACLs(acls []auth.ACL) (view.ACLPresetResult, error) {
+	k := c.Cluster
 	existing, err := k.describeACLs(c)
 	if err != nil {
 		return view.ACLPresetResult{}, err
@@ -69,7 +70,7 @@ func (c *operation) addMissingACLs(k *cluster, acls []auth.ACL) (view.ACLPresetR
 		return v, nil
 	}
 	v.Message = fmt.Sprintf("%s added for %s.", wording.CountThat(len(missing), "ACL", "was", "were"), acls[0].Principal)
-	return v, c.createACLs(k, missing...)
+	return v, c.createACLs(missing...)
 }
 
 // overridingDeny returns the DENY ACL that makes an ALLOW ineffective, or nil.

@@ -19,7 +19,7 @@ import (
 )
 
 // describeACLs returns all ACLs of the cluster. It requires DESCRIBE on the cluster.
-func (k *cluster) describeACLs(ctx context.Context) ([]auth.ACL, error) {
+func (k *managed) describeACLs(ctx context.Context) ([]auth.ACL, error) {
 	all, err := k.manager().ACLs(ctx)
 	if errors.Is(err, kerr.SecurityDisabled) {
 		return nil, errNoAuthorizer()
@@ -57,14 +57,14 @@ func (c *call) listACLs(q view.ACLQuery) (view.ACLPage, error) {
 }
 
 func (c *call) addACL(in view.ACL) (jsontype.Done, error) {
-	k, a, done, err := c.aclChange("create", in)
+	a, done, err := c.aclChange("create", in)
 	if err != nil {
 		return done, err
 	}
 	if err := checkEffective(a); err != nil || c.dryRun {
 		return done, err
 	}
-	return done, c.createACLs(k, a)
+	return done, c.createACLs(a)
 }
 
 // checkEffective applies only to new ACLs, so that an ineffective one can still be removed.
@@ -76,21 +76,21 @@ func checkEffective(a auth.ACL) error {
 }
 
 // createACLs creates ACLs in one request and logs each one that was created.
-func (c *operation) createACLs(k *cluster, acls ...auth.ACL) error {
-	created, err := k.manager().CreateACLs(c, acls)
+func (c *operation) createACLs(acls ...auth.ACL) error {
+	created, err := c.Cluster.manager().CreateACLs(c, acls)
 	for _, a := range created {
-		c.logChange(k, history.Event{Sentence: "ACL added: " + describeACL(a) + "."})
+		c.logChange(history.Event{Sentence: "ACL added: " + describeACL(a) + "."})
 	}
 	return err
 }
 
 func (c *call) removeACL(in view.ACL) (jsontype.Done, error) {
-	k, a, done, err := c.aclChange("delete", in)
+	a, done, err := c.aclChange("delete", in)
 	if err != nil || c.dryRun {
 		done.Risks = riskSentences(resources.ACLDeletionRisks(a)...)
 		return done, err
 	}
-	removed, err := c.deleteACLs(k, a)
+	removed, err := c.deleteACLs(a)
 	if err == nil && removed == 0 {
 		err = failure.NotFound("The ACL no longer exists.")
 	}
@@ -98,19 +98,19 @@ func (c *call) removeACL(in view.ACL) (jsontype.Done, error) {
 }
 
 // deleteACLs deletes exactly these ACLs in one request, and returns how many of them it has deleted.
-func (c *operation) deleteACLs(k *cluster, acls ...auth.ACL) (int, error) {
-	deleted, err := k.manager().DeleteACLs(c, acls)
+func (c *operation) deleteACLs(acls ...auth.ACL) (int, error) {
+	deleted, err := c.Cluster.manager().DeleteACLs(c, acls)
 	for _, a := range deleted {
-		c.logChange(k, history.Event{Sentence: "ACL removed: " + describeACL(a) + "."})
+		c.logChange(history.Event{Sentence: "ACL removed: " + describeACL(a) + "."})
 	}
 	return len(deleted), err
 }
 
 // aclChange validates an ACL and builds the response for adding or removing it. verb is create or delete.
-func (c *call) aclChange(verb string, in view.ACL) (*cluster, auth.ACL, jsontype.Done, error) {
+func (c *call) aclChange(verb string, in view.ACL) (auth.ACL, jsontype.Done, error) {
 	a, err := parseACL(in)
 	if err != nil {
-		return nil, a, jsontype.Done{}, err
+		return a, jsontype.Done{}, err
 	}
 	done := jsontype.Done{
 		DryRun: c.dryRun, Command: c.k.aclCommand(verb, a).String(),
@@ -119,7 +119,7 @@ func (c *call) aclChange(verb string, in view.ACL) (*cluster, auth.ACL, jsontype
 	if c.dryRun {
 		done.Message = describeACL(a) + "."
 	}
-	return c.k, a, done, nil
+	return a, done, nil
 }
 
 // describeACL returns a human-readable description of an ACL.

@@ -28,7 +28,8 @@ type auditTrail struct {
 	response []byte
 }
 
-func (t *auditTrail) changed(sentence string) {
+// Changed implements manage.Auditor.
+func (t *auditTrail) Changed(sentence string) {
 	if t == nil {
 		return
 	}
@@ -39,10 +40,8 @@ func (t *auditTrail) changed(sentence string) {
 	}
 }
 
-func (t *auditTrail) failed(problem *failure.Error) {
-	if t == nil {
-		return
-	}
+// Failed implements manage.Auditor.
+func (t *auditTrail) Failed(problem *failure.Error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.problem = cmp.Or(t.problem, problem)

@@ -254,7 +254,7 @@ func (c *call) createBackup(in view.NewBackup) (jsontype.Done, error) {
 	if in.Name != "" {
 		done.Message = fmt.Sprintf("Backup %s was started.", in.Name)
 	}
-	c.logChange(s.k, history.Event{Sentence: done.Message})
+	c.logChange(history.Event{Sentence: done.Message})
 	return done, nil
 }
 
@@ -324,7 +324,7 @@ func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ erro
 		done.Message += fmt.Sprintf(" Groups with restored offsets: %d.", len(result.Groups))
 	}
 	done.Warnings = result.Warnings
-	c.logChange(s.k, history.Event{Sentence: done.Message, Topic: in.As})
+	c.logChange(history.Event{Sentence: done.Message, Topic: in.As})
 	s.k.AwaitRefresh(c, s.k.Meta)
 	return done, nil
 }
@@ -344,7 +344,7 @@ func (c *call) finishRestore() (done view.RestoreFinish, _ error) {
 		return done, err
 	}
 	done.Message = "Retention has resumed for all restored topics."
-	c.logChange(s.k, history.Event{Sentence: done.Message})
+	c.logChange(history.Event{Sentence: done.Message})
 	return done, nil
 }
 

@@ -175,7 +175,7 @@ func (c *call) startBalancing(in view.StartBalancing) (jsontype.Done, error) {
 			done.Message = fmt.Sprintf("The plan was executed. In maintenance: %s.", adminapi.BrokersText(resting))
 		}
 	}
-	c.logChange(k, history.Event{Sentence: done.Message})
+	c.logChange(history.Event{Sentence: done.Message})
 	return done, nil
 }
 
@@ -211,6 +211,6 @@ func (c *call) changeBalancing(in view.ChangeBalancing) (jsontype.Done, error) {
 	default:
 		done.Message = fmt.Sprintf("The %s is throttled to %s/s per broker.", s.Job.Title(), health.FormatBytes(s.Job.Throttle))
 	}
-	c.logChange(k, history.Event{Sentence: done.Message})
+	c.logChange(history.Event{Sentence: done.Message})
 	return done, nil
 }

@@ -196,7 +196,7 @@ func (c *call) changeBrokerConfigs(in view.ConfigChange) (jsontype.Done, error) 
 		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)}
 	if !c.dryRun {
 		done.Message = fmt.Sprintf("%s of %s changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)
-		c.logChange(k, history.Event{Sentence: done.Message})
+		c.logChange(history.Event{Sentence: done.Message})
 	}
 	return done, nil
 }

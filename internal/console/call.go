@@ -20,6 +20,10 @@ import (
 // call is one API request or one subscription update. For a subscription update, w and r are nil.
 type call struct {
 	operation
+	// k is the caller's view of the cluster. It is nil for a request that names no cluster. Set it with selectCluster.
+	k         *cluster
+	identity  identity // set it with setIdentity
+	trail     *auditTrail
 	s         *Server
 	w         http.ResponseWriter
 	r         *http.Request
@@ -27,6 +31,19 @@ type call struct {
 	route     *route
 	body      []byte
 	memory    *lease
+}
+
+// selectCluster makes the call and its operations use the caller's current view of a cluster.
+func (c *call) selectCluster(id string) (err error) {
+	c.Cluster = nil
+	if c.k, err = c.findCluster(id); err == nil {
+		c.Cluster = c.k.managed
+	}
+	return err
+}
+
+func (c *call) setIdentity(id identity) {
+	c.identity, c.Caller = id, Caller{Name: id.name, Address: id.address, IP: id.ip}
 }
 
 // readBody decodes a JSON body. Unknown fields are errors, because they would otherwise be

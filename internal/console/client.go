@@ -37,7 +37,7 @@ type Client struct {
 	DryRun bool
 
 	ctx      context.Context
-	k        *cluster
+	k        *managed
 	timeout  time.Duration
 	registry func() (*schemas.Registry, error)
 }
@@ -72,7 +72,7 @@ func (cl *Client) Close() { cl.k.Close() }
 
 // operation returns an operation without a timeout.
 func (cl *Client) operation(t target) *operation {
-	return &operation{Context: cl.ctx, k: cl.k, dryRun: cl.DryRun, target: t, log: cl.k.Log}
+	return &operation{Context: cl.ctx, Cluster: cl.k, dryRun: cl.DryRun, target: t, log: cl.k.Log}
 }
 
 // invoke loads the group or the topic of the target, and calls run within the timeout.

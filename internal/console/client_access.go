@@ -48,7 +48,7 @@ func (cl *Client) CreateACLs(in []view.ACL) (view.ACLPresetResult, error) {
 				acls = append(acls, a)
 			}
 		}
-		return c.addMissingACLs(cl.k, acls)
+		return c.addMissingACLs(acls)
 	})
 }
 
@@ -58,7 +58,7 @@ func (cl *Client) DeleteACLs(in []view.ACL) (int, error) {
 		if c.dryRun {
 			return len(in), nil
 		}
-		return c.deleteACLs(cl.k, aclsOf(in)...)
+		return c.deleteACLs(aclsOf(in)...)
 	})
 }
 

@@ -81,6 +81,6 @@ func (cl *Client) DeleteTopics(names []string, ifExists bool) (view.BulkResult, 
 		if err != nil {
 			return view.BulkResult{}, err
 		}
-		return c.deleteTopics(cl.k, slices.DeleteFunc(slices.Clone(names), func(name string) bool { return ifExists && m.Topics[name] == nil }))
+		return c.deleteTopics(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return ifExists && m.Topics[name] == nil }))
 	})
 }

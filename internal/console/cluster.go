@@ -13,8 +13,7 @@ import (
 
 // cluster is a sampled cluster plus the state that its requests share.
 type cluster struct {
-	*sampler.Cluster
-	Records          *records.Cluster
+	*managed
 	markers          markerCache
 	messageCounts    countCache
 	lastAlterAllowed atomic.Bool // last result of requireClusterAlter, used by requireLabControl
@@ -22,8 +21,14 @@ type cluster struct {
 	anonymous *userViews
 }
 
+// managed is a cluster as one principal sees it: the sampler's snapshots and clients, and the records.
+type managed struct {
+	*sampler.Cluster
+	Records *records.Cluster
+}
+
 // manager describes and changes resources with the permissions of the cluster's user.
-func (k *cluster) manager() resources.Cluster { return resources.Cluster{Kafka: k.Client} }
+func (k *managed) manager() resources.Cluster { return resources.Cluster{Kafka: k.Client} }
 
 // riskSentences words the risks of a change for view.Done.
 func riskSentences(risks ...string) (sentences []string) {
@@ -49,12 +54,12 @@ func (s *Server) openCluster(ctx context.Context, id string, o ClusterOptions) (
 	if err != nil {
 		return nil, err
 	}
-	return newCluster(k, registry), nil
+	return &cluster{managed: newCluster(k, registry)}, nil
 }
 
 // newCluster returns the Cluster for a sampler. registry is nil if there is none.
-func newCluster(k *sampler.Cluster, registry *schemas.Registry) *cluster {
-	return &cluster{Cluster: k, Records: &records.Cluster{
+func newCluster(k *sampler.Cluster, registry *schemas.Registry) *managed {
+	return &managed{Cluster: k, Records: &records.Cluster{
 		Topics: k, Client: k.Client, ClientOptions: k.ClientOptions, Registry: registry, Deserializers: k.Deserializers, Now: k.Now,
 	}}
 }

@@ -21,12 +21,12 @@ type command struct {
 }
 
 // brolgaCommand starts the command line of one of brolga's own commands.
-func (k *cluster) brolgaCommand(words ...string) *command {
+func (k *managed) brolgaCommand(words ...string) *command {
 	return (&command{words: []string{"brolga"}, connection: k.connectionFlags("-b")}).add(words...)
 }
 
 // registryCommand is brolgaCommand for a command that also uses the schema registry.
-func (k *cluster) registryCommand(words ...string) *command {
+func (k *managed) registryCommand(words ...string) *command {
 	line := k.brolgaCommand(words...)
 	line.impossible = words[0] == "schema" && k.Records.Registry != nil && len(k.Records.Registry.URLs) == 0           // it is not listening
 	if r := k.Records.Registry; r != nil && r.BuiltIn == nil && len(r.URLs) > 0 && k.Source != sampler.SourceBuiltIn { // else brolga finds it
@@ -39,12 +39,12 @@ func (k *cluster) registryCommand(words ...string) *command {
 }
 
 // command starts the command line of a Kafka tool, for a task that has no native command. It does not need a link to the tool.
-func (k *cluster) command(tool string, words ...string) *command {
+func (k *managed) command(tool string, words ...string) *command {
 	return new(command).add("brolga", tool).add(k.connectionFlags("--bootstrap-server")...).add(words...)
 }
 
 // connectionFlags returns the options with which a user connects. The Connect card explains client.properties.
-func (k *cluster) connectionFlags(bootstrapFlag string) []string {
+func (k *managed) connectionFlags(bootstrapFlag string) []string {
 	flags := []string{bootstrapFlag, k.userBootstrap()}
 	if k.Login != nil || !strings.EqualFold(cmp.Or(k.Protocol, k.Properties["security.protocol"], "PLAINTEXT"), "PLAINTEXT") {
 		flags = append(flags, "--command-config", "client.properties")
@@ -53,14 +53,14 @@ func (k *cluster) connectionFlags(bootstrapFlag string) []string {
 }
 
 // userBootstrap returns addresses that work on the user's machine, where the container names that the console uses do not.
-func (k *cluster) userBootstrap() string {
+func (k *managed) userBootstrap() string {
 	if published := k.published(); len(published) > 0 {
 		return published[slices.Min(slices.Collect(maps.Keys(published)))]
 	}
 	return strings.Join(k.Bootstrap, ",")
 }
 
-func (k *cluster) published() sampler.Published {
+func (k *managed) published() sampler.Published {
 	if p := k.Published.Newest.Load(); p != nil {
 		return *p
 	}

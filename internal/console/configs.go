@@ -15,7 +15,7 @@ import (
 )
 
 // resourceConfigs returns all configs of a resource.
-func (k *cluster) resourceConfigs(ctx context.Context, kind kmsg.ConfigResourceType, name string) (view.ConfigList, error) {
+func (k *managed) resourceConfigs(ctx context.Context, kind kmsg.ConfigResourceType, name string) (view.ConfigList, error) {
 	all, err := k.DescribeConfigs(ctx, kind, []string{name}, nil)
 	if err != nil {
 		return view.ConfigList{}, err
@@ -70,7 +70,7 @@ func sourceName(s kmsg.ConfigSource) view.ConfigSource {
 }
 
 // alterConfigs atomically sets and deletes configs of a resource. A dry run returns the risks.
-func (k *cluster) alterConfigs(
+func (k *managed) alterConfigs(
 	ctx context.Context, kind kmsg.ConfigResourceType, name string, in view.ConfigChange, dryRun bool,
 ) (risks []string, _ error) {
 	found, err := k.manager().AlterConfigs(ctx, resources.ConfigChange{Kind: kind, Name: name, Set: in.Set, Unset: in.Unset}, dryRun)

@@ -27,7 +27,7 @@ const (
 )
 
 func (c *call) listConnectorPlugins() (view.ConnectorPlugins, error) {
-	_, at, err := c.findConnectCluster()
+	at, err := c.findConnectCluster()
 	if err != nil {
 		return view.ConnectorPlugins{}, err
 	}
@@ -45,7 +45,7 @@ func (c *call) listConnectorPlugins() (view.ConnectorPlugins, error) {
 }
 
 func (c *call) createConnector(in view.NewConnector) (view.ConnectorResult, error) {
-	k, at, err := c.findConnectCluster()
+	at, err := c.findConnectCluster()
 	if err != nil {
 		return view.ConnectorResult{}, err
 	}
@@ -77,13 +77,13 @@ func (c *call) createConnector(in view.NewConnector) (view.ConnectorResult, erro
 		return v, editProblem(err, secrets)
 	}
 	v.Message = "Connector " + name + " was created."
-	c.logChange(k, history.Event{Sentence: fmt.Sprintf("Connector %s (%s) was created on %s.", name, in.Config[connectors.ClassKey], at.Name)})
+	c.logChange(history.Event{Sentence: fmt.Sprintf("Connector %s (%s) was created on %s.", name, in.Config[connectors.ClassKey], at.Name)})
 	return v, nil
 }
 
 // editConnector sends only the configs that change, so the browser never needs the stored secrets.
 func (c *call) editConnector(in view.ConnectorEdit) (view.ConnectorResult, error) {
-	k, at, err := c.findConnectCluster()
+	at, err := c.findConnectCluster()
 	if err != nil {
 		return view.ConnectorResult{}, err
 	}
@@ -122,12 +122,12 @@ func (c *call) editConnector(in view.ConnectorEdit) (view.ConnectorResult, error
 	}
 	v.Message = "Connector " + name + " was updated."
 	keys := wording.Clip(strings.Join(slices.Sorted(maps.Keys(patch)), ", "), 500)
-	c.logChange(k, history.Event{Sentence: fmt.Sprintf("Connector %s on %s was updated: %s.", name, at.Name, keys)})
+	c.logChange(history.Event{Sentence: fmt.Sprintf("Connector %s on %s was updated: %s.", name, at.Name, keys)})
 	return v, nil
 }
 
 func (c *call) deleteConnector() (jsontype.Done, error) {
-	k, at, err := c.findConnectCluster()
+	at, err := c.findConnectCluster()
 	if err != nil {
 		return jsontype.Done{}, err
 	}
@@ -143,7 +143,7 @@ func (c *call) deleteConnector() (jsontype.Done, error) {
 		return jsontype.Done{}, connectProblem(err)
 	}
 	done.Message = "Connector " + name + " was deleted."
-	c.logChange(k, history.Event{Sentence: "Connector " + name + " was deleted from " + at.Name + "."})
+	c.logChange(history.Event{Sentence: "Connector " + name + " was deleted from " + at.Name + "."})
 	return done, nil
 }
 

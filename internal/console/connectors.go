@@ -45,16 +45,16 @@ func (c *call) connectClusters() (*cluster, []connectors.Cluster, error) {
 	return c.k, c.k.Connect, c.requireClusterAlter("You need ALTER on the cluster to view and manage connectors.")
 }
 
-func (c *call) findConnectCluster() (*cluster, connectors.Cluster, error) {
-	k, all, err := c.connectClusters()
+func (c *call) findConnectCluster() (connectors.Cluster, error) {
+	_, all, err := c.connectClusters()
 	if err != nil {
-		return nil, connectors.Cluster{}, err
+		return connectors.Cluster{}, err
 	}
 	i := slices.IndexFunc(all, func(a connectors.Cluster) bool { return a.Name == c.pathValue("connect") })
 	if i < 0 {
-		return nil, connectors.Cluster{}, failure.NotFound("Connect cluster not found.")
+		return connectors.Cluster{}, failure.NotFound("Connect cluster not found.")
 	}
-	return k, all[i], nil
+	return all[i], nil
 }
 
 func (c *call) listConnectors() (view.ConnectClusters, error) {
@@ -148,7 +148,7 @@ func connectProblem(err error) error {
 }
 
 func (c *call) connectorConfig() (view.ConnectorConfig, error) {
-	_, at, err := c.findConnectCluster()
+	at, err := c.findConnectCluster()
 	if err != nil {
 		return view.ConnectorConfig{}, err
 	}
@@ -165,7 +165,7 @@ func (c *call) connectorConfig() (view.ConnectorConfig, error) {
 }
 
 func (c *call) changeConnector(in view.ConnectorChange) (jsontype.Done, error) {
-	k, at, err := c.findConnectCluster()
+	at, err := c.findConnectCluster()
 	if err != nil {
 		return jsontype.Done{}, err
 	}
@@ -195,7 +195,7 @@ func (c *call) changeConnector(in view.ConnectorChange) (jsontype.Done, error) {
 	if err := at.Do(c, r); err != nil {
 		return jsontype.Done{}, connectProblem(err)
 	}
-	c.logChange(k, history.Event{Sentence: message})
+	c.logChange(history.Event{Sentence: message})
 	return done, nil
 }
 

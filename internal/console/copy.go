@@ -121,14 +121,14 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 	}
 	if err := j.run(s); err != nil {
 		if j.written > 0 {
-			c.trail.changed(fmt.Sprintf("%s copied to %s.", wording.Count(int(j.written), "record"), to.Name))
+			c.trail.Changed(fmt.Sprintf("%s copied to %s.", wording.Count(int(j.written), "record"), to.Name))
 		}
 		return j.explainStop(err)
 	}
 	end.Warnings = append(end.Warnings, s.Warnings()...)
 	end.Progress, end.Written = s.Progress, j.written
 	end.Message = fmt.Sprintf("%s copied from %s to %s.", wording.Count(int(j.written), "record"), p.Topic.Name, to.Name)
-	c.logChange(c.k, history.Event{Topic: to.Name, Sentence: end.Message})
+	c.logChange(history.Event{Topic: to.Name, Sentence: end.Message})
 	c.k.Ends.PollNow()
 	return write(view.CopyEvent{End: &end})
 }

@@ -105,7 +105,7 @@ func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) 
 	end := j.Result()
 	end.Command = c.k.redriveCommand(p.Topic.Name, in)
 	if !c.dryRun && end.Sent > 0 {
-		c.logChange(c.k, history.Event{Topic: p.Topic.Name, Sentence: end.Message})
+		c.logChange(history.Event{Topic: p.Topic.Name, Sentence: end.Message})
 		c.k.Ends.PollNow()
 	}
 	return write(view.RedriveEvent{End: &end})

@@ -13,7 +13,7 @@ import (
 )
 
 // deleteTargets returns the current and the new start offset of each partition.
-func (c *operation) deleteTargets(k *cluster, t *clusterinfo.Topic, in view.DeleteRecords) (to, from map[int32]int64, err error) {
+func (c *operation) deleteTargets(t *clusterinfo.Topic, in view.DeleteRecords) (to, from map[int32]int64, err error) {
 	ways := 0
 	for _, given := range []bool{in.All, in.Timestamp != nil, len(in.Offsets) > 0} {
 		if given {
@@ -36,7 +36,7 @@ func (c *operation) deleteTargets(k *cluster, t *clusterinfo.Topic, in view.Dele
 			return nil, nil, err
 		}
 	}
-	ends, err := k.TopicBounds(c, t.Name, partitions, 0)
+	ends, err := c.Cluster.TopicBounds(c, t.Name, partitions, 0)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -46,7 +46,7 @@ func (c *operation) deleteTargets(k *cluster, t *clusterinfo.Topic, in view.Dele
 	}
 	switch {
 	case in.Timestamp != nil:
-		err = c.deleteBefore(k, t.Name, int64(*in.Timestamp), to, from)
+		err = c.deleteBefore(t.Name, int64(*in.Timestamp), to, from)
 	case len(in.Offsets) > 0:
 		err = deleteAt(in.Offsets, to, from)
 	}
@@ -54,7 +54,7 @@ func (c *operation) deleteTargets(k *cluster, t *clusterinfo.Topic, in view.Dele
 }
 
 // deleteBefore sets each new start offset to the offset of the first record at or after timestamp.
-func (c *operation) deleteBefore(k *cluster, topic string, timestamp int64, to, from map[int32]int64) error {
+func (c *operation) deleteBefore(topic string, timestamp int64, to, from map[int32]int64) error {
 	if timestamp < 0 {
 		return failure.Invalid("timestamp", "The timestamp must not be before 1970.")
 	}
@@ -62,7 +62,7 @@ func (c *operation) deleteBefore(k *cluster, topic string, timestamp int64, to, 
 	for p := range to {
 		want[clusterinfo.TopicPartition{Topic: topic, Partition: p}] = timestamp
 	}
-	for p, l := range k.ListOffsets(c, 0, want) {
+	for p, l := range c.Cluster.ListOffsets(c, 0, want) {
 		switch {
 		case l.Err != nil:
 			return failure.OfPartition(topic, p.Partition, l.Err)
@@ -89,7 +89,7 @@ func deleteAt(offsets []view.BeforeOffset, to, from map[int32]int64) error {
 }
 
 // deleteRecordsCommand returns the commands that delete the same records. to has the first offset that each partition keeps.
-func deleteRecordsCommand(k *cluster, topic string, in view.DeleteRecords, to map[int32]int64) string {
+func deleteRecordsCommand(k *managed, topic string, in view.DeleteRecords, to map[int32]int64) string {
 	line := func(partitions []int32, selection ...string) string {
 		c := k.brolgaCommand("topic", "delete-records").on(topic).addIf(len(partitions) > 0, "--partition", commaList(partitions))
 		return c.add(selection...).add("--yes").String()

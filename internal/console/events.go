@@ -27,24 +27,27 @@ func (c *call) viewer(k *cluster) *history.Viewer {
 	return v
 }
 
+// author returns the caller as the history names it.
 func (c *operation) author() history.Author {
-	if c.identity.name == "" {
-		return history.Author{Address: c.identity.ip.String()}
+	if c.Caller.Name == "" {
+		return history.Author{Address: c.Caller.IP.String()}
 	}
-	return history.Author{User: c.identity.name}
+	return history.Author{User: c.Caller.Name}
 }
 
 // logChange logs a change that the caller made, and adds it to the events. For a change that the collector observes, use
 // logObservedChange.
-func (c *operation) logChange(k *cluster, e history.Event) {
+func (c *operation) logChange(e history.Event) {
+	k := c.Cluster
 	k.Store.AddChange(k.Now(), c.author(), e)
-	c.audit(k, e.Sentence)
+	c.audit(e.Sentence)
 }
 
 // logObservedChange logs a change to topics or groups, and names the caller in the event that the collector records for it.
-func (c *operation) logObservedChange(k *cluster, change history.Change, sentence string, names ...string) {
+func (c *operation) logObservedChange(change history.Change, sentence string, names ...string) {
+	k := c.Cluster
 	k.Store.Attribute(k.Now(), c.author(), change, names)
-	c.audit(k, sentence)
+	c.audit(sentence)
 	switch collector := k.Collector; {
 	case collector == nil: // the caller refreshes k
 	case change == history.GroupDeleted:
@@ -54,10 +57,14 @@ func (c *operation) logObservedChange(k *cluster, change history.Change, sentenc
 	}
 }
 
-func (c *operation) audit(k *cluster, sentence string) {
+// audit logs a change that the caller made, without adding it to the events.
+func (c *operation) audit(sentence string) {
+	k := c.Cluster
 	k.Changes.Add(1)
-	c.trail.changed(sentence)
-	k.Log.Info("Changed through the console", "change", wording.Clip(sentence, 256), "user", c.identity.name, "address", c.identity.address)
+	if c.Auditor != nil {
+		c.Auditor.Changed(sentence)
+	}
+	k.Log.Info("Changed through the console", "change", wording.Clip(sentence, 256), "user", c.Caller.Name, "address", c.Caller.Address)
 }
 
 // historyFile returns the path of a cluster's history, or "" if it is only kept in memory.

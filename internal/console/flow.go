@@ -35,7 +35,7 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 	if err != nil {
 		return v, err
 	}
-	groups, ends, err := c.latestGroups(k)
+	groups, ends, err := c.latestGroups()
 	if err != nil || groups.Incomplete {
 		v.Warnings = append(v.Warnings, "Some groups may be missing, because their coordinator did not respond.")
 	}

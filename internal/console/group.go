@@ -20,11 +20,11 @@ import (
 
 // findGroup returns the current state of a group, and the offsets needed to compute its lag.
 func (c *operation) findGroup(name string) (*sampler.Group, *sampler.Ends, error) {
-	g, e, err := c.latestGroups(c.k)
+	g, e, err := c.latestGroups()
 	if err != nil {
 		return nil, nil, err
 	}
-	s := c.k.CurrentGroups(c, g, name).Get(name)
+	s := c.Cluster.CurrentGroups(c, g, name).Get(name)
 	if s == nil {
 		message := "Group not found: " + wording.Clip(name, 200) + "."
 		return nil, nil, &failure.Error{Status: 404, Code: kerr.GroupIDNotFound.Message, Message: message}
@@ -57,7 +57,7 @@ func (c *call) group() (view.Group, error) {
 	}
 	v.History = c.groupCharts(k, time.Hour, s.Name)[s.Name].Lag
 	markGroup(k.Freshness(), s, &v)
-	v.Why = explainLag(k, s, e, blockingTransactions(k, s), &v)
+	v.Why = explainLag(k, s, e, blockingTransactions(c.Cluster, s), &v)
 	return v, nil
 }
 
@@ -194,7 +194,7 @@ func (c *call) deleteGroup() (jsontype.Done, error) {
 	if err != nil {
 		return jsontype.Done{}, err
 	}
-	c.logObservedChange(k, history.GroupDeleted, done.Message, s.Name)
+	c.logObservedChange(history.GroupDeleted, done.Message, s.Name)
 	k.AwaitRefresh(c, k.Groups)
 	return done, nil
 }
@@ -207,7 +207,7 @@ func nonEmptyGroup(s *sampler.Group) error {
 }
 
 func (c *operation) deleteGroupOffsets(group string, in view.DeleteOffsets) (view.DeletedOffsets, error) {
-	k := c.k
+	k := c.Cluster
 	s, _, err := c.findGroup(group)
 	if err != nil {
 		return view.DeletedOffsets{}, err
@@ -249,7 +249,7 @@ func (c *operation) deleteGroupOffsets(group string, in view.DeleteOffsets) (vie
 		result.Partitions = append(result.Partitions, row)
 	}
 	result.Message = fmt.Sprintf("%s of %s removed.", wording.Count(removed, "committed offset"), s.Name)
-	c.logChange(k, history.Event{Group: s.Name, Topic: in.Topic, Sentence: result.Message})
+	c.logChange(history.Event{Group: s.Name, Topic: in.Topic, Sentence: result.Message})
 	k.AwaitRefresh(c, k.Groups)
 	return result, nil
 }

@@ -21,7 +21,7 @@ func waitingViews(s *sampler.Group, m sampler.Member) []view.Waiting {
 
 // setOffsets sets the committed offsets of an empty group, or the start offsets of an empty share group. It returns the
 // per-partition errors.
-func (k *cluster) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm.Offsets) (map[clusterinfo.TopicPartition]error, error) {
+func (k *managed) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm.Offsets) (map[clusterinfo.TopicPartition]error, error) {
 	failed := map[clusterinfo.TopicPartition]error{}
 	if s.Kind == sampler.KindShare {
 		responses, err := k.Admin.AlterShareGroupOffsets(ctx, s.Name, offsets)
@@ -43,7 +43,7 @@ func (k *cluster) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm
 
 // deleteOffsets deletes a group's offsets for some partitions of a topic. For a share group, it deletes the offsets of
 // the whole topic, because the protocol offers nothing finer.
-func (k *cluster) deleteOffsets(ctx context.Context, s *sampler.Group, topic string, set kadm.TopicsSet) (map[int32]error, error) {
+func (k *managed) deleteOffsets(ctx context.Context, s *sampler.Group, topic string, set kadm.TopicsSet) (map[int32]error, error) {
 	if s.Kind == sampler.KindShare {
 		responses, err := k.Admin.DeleteShareGroupOffsets(ctx, s.Name, topic)
 		failed := map[int32]error{}

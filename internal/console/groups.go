@@ -16,7 +16,8 @@ import (
 )
 
 // latestGroups returns the groups, and the offsets needed to compute their lag.
-func (c *operation) latestGroups(k *cluster) (*sampler.Groups, *sampler.Ends, error) {
+func (c *operation) latestGroups() (*sampler.Groups, *sampler.Ends, error) {
+	k := c.Cluster
 	k.AwaitSamples(c)
 	g := k.Groups.Fresh(c, k.Now, sampler.LiveAge)
 	if g == nil {
@@ -36,7 +37,7 @@ func (c *operation) noResponseYet() error {
 
 func (c *call) listGroups(q view.GroupQuery) (view.GroupPage, error) {
 	k := c.k
-	g, e, err := c.latestGroups(k)
+	g, e, err := c.latestGroups()
 	if err != nil {
 		return view.GroupPage{}, err
 	}
@@ -77,7 +78,7 @@ func (c *call) topicGroups(q view.GroupQuery) (view.GroupPage, error) {
 	if err != nil {
 		return view.GroupPage{}, err
 	}
-	g, e, err := c.latestGroups(k)
+	g, e, err := c.latestGroups()
 	if err != nil {
 		return view.GroupPage{}, err
 	}
@@ -118,14 +119,14 @@ func (k *cluster) groupRows(g *sampler.Groups, e *sampler.Ends, q view.GroupQuer
 	return rows, states
 }
 
-func (k *cluster) groupRow(s *sampler.Group, e *sampler.Ends) view.GroupRow {
+func (k *managed) groupRow(s *sampler.Group, e *sampler.Ends) view.GroupRow {
 	return view.GroupRow{Name: s.Name, Type: s.Kind, State: s.State, Protocol: s.ProtocolType, Coordinator: s.Coordinator,
 		Members: len(s.Members), Topics: len(s.Topics()), Lag: jsontype.Int64(s.Lag(e, "")), Trend: s.Progress.Trend(""),
 		Finding: k.groupFinding(s, "")}
 }
 
 // groupFinding returns the phrase for a group's health finding in one topic, or in all topics if topic is empty.
-func (k *cluster) groupFinding(s *sampler.Group, topic string) string {
+func (k *managed) groupFinding(s *sampler.Group, topic string) string {
 	_, phrase := s.Progress.Problems.Restrict(func(t string) bool { return topic == "" || t == topic }).Problem()
 	inTopic := func(partition string) bool {
 		return topic == "" || partition[:strings.LastIndexByte(partition, '-')] == topic
@@ -233,7 +234,7 @@ func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[st
 }
 
 func (c *call) exportGroups(q view.GroupQuery) error {
-	g, e, err := c.latestGroups(c.k)
+	g, e, err := c.latestGroups()
 	if err != nil {
 		return err
 	}

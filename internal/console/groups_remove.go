@@ -15,13 +15,13 @@ import (
 // deleteGroups deletes several groups and continues past those that cannot be deleted. A dry run reports which
 // deletions would fail.
 func (c *operation) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) {
-	k := c.k
+	k := c.Cluster
 	const maxGroups = 5000
 	names := slices.Compact(slices.Sorted(slices.Values(in.Groups)))
 	if len(names) == 0 || len(names) > maxGroups {
 		return view.BulkResult{}, failure.Invalid("groups", fmt.Sprintf("Select between 1 and %d groups.", maxGroups))
 	}
-	g, _, err := c.latestGroups(k)
+	g, _, err := c.latestGroups()
 	if err != nil {
 		return view.BulkResult{}, err
 	}
@@ -39,7 +39,7 @@ func (c *operation) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) 
 		}
 	}
 	if !c.dryRun && len(free) > 0 {
-		if err := c.removeGroups(k, free, problems); err != nil {
+		if err := c.removeGroups(free, problems); err != nil {
 			return view.BulkResult{}, err
 		}
 	}
@@ -59,7 +59,8 @@ func (c *operation) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) 
 }
 
 // removeGroups deletes groups with one request per coordinator and records the failures in problems.
-func (c *operation) removeGroups(k *cluster, names []string, problems map[string]error) error {
+func (c *operation) removeGroups(names []string, problems map[string]error) error {
+	k := c.Cluster
 	responses, err := k.Admin.DeleteGroups(c, names...)
 	if err != nil && len(responses) == 0 {
 		return err
@@ -78,7 +79,7 @@ func (c *operation) removeGroups(k *cluster, names []string, problems map[string
 		}
 	}
 	if len(removed) > 0 {
-		c.logObservedChange(k, history.GroupDeleted, deletedSentence("Group", removed), removed...)
+		c.logObservedChange(history.GroupDeleted, deletedSentence("Group", removed), removed...)
 		k.AwaitRefresh(c, k.Groups)
 	}
 	return nil

@@ -187,8 +187,10 @@ func TestResetTargets(t *testing.T) {
 
 // TestWhy verifies the diagnosis of a group's lag.
 func TestWhy(t *testing.T) {
-	k := &cluster{Cluster: &sampler.Cluster{Options: ClusterOptions{Bootstrap: []string{"x:1"}}, Meta: &sampler.Poller[clusterinfo.Metadata]{},
-		Published: &sampler.Poller[sampler.Published]{}}}
+	k := &cluster{managed: newCluster(&sampler.Cluster{
+		Options: ClusterOptions{Bootstrap: []string{"x:1"}}, Meta: &sampler.Poller[clusterinfo.Metadata]{},
+		Published: &sampler.Poller[sampler.Published]{},
+	}, nil)}
 	k.Meta.Newest.Store(&clusterinfo.Metadata{
 		Topics: map[string]*clusterinfo.Topic{"t": {Name: "t", Partitions: []clusterinfo.Partition{{Leader: 1}, {Leader: 1}, {Leader: -1}}}},
 	})

@@ -115,7 +115,9 @@ func (c *call) labChange(target string, action view.LabVerb, event history.Event
 	}
 	for _, k := range c.visibleClusters() {
 		if k.Source == sampler.SourceBuiltIn {
-			c.logChange(k, event)
+			op := c.operation // the route names no cluster
+			op.Cluster = k.managed
+			op.logChange(event)
 			k.Meta.PollNow()
 		}
 	}

@@ -135,7 +135,7 @@ func blockedFindings(blocked []health.BlockedGroup) []view.Finding {
 }
 
 // blockingTransactions returns the transactions that block a group.
-func blockingTransactions(k *cluster, s *sampler.Group) []health.BlockedGroup {
+func blockingTransactions(k *managed, s *sampler.Group) []health.BlockedGroup {
 	all := k.Blocked.Newest.Load()
 	if all == nil {
 		return nil

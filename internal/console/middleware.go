@@ -116,6 +116,7 @@ func (s *Server) serveRoute(rt *route, w http.ResponseWriter, r *http.Request) {
 	c.memory = &lease{pool: s.memory}
 	defer c.memory.end()
 	c.trail = new(auditTrail)
+	c.Auditor = c.trail
 	defer c.auditRequest()
 	if err := c.serve(); err != nil {
 		c.respondError(err)
@@ -126,7 +127,7 @@ func (s *Server) serveRoute(rt *route, w http.ResponseWriter, r *http.Request) {
 func (c *call) serve() error {
 	s, rt := c.s, c.route
 	c.dryRun = rt.Changes && c.r.URL.Query().Get("dryRun") == "true"
-	c.identity = s.identify(c.r)
+	c.setIdentity(s.identify(c.r))
 	owner := c.identity.owner()
 	c.memory.owner = owner
 	anonymous := s.LoginRequired() && c.identity.session == nil

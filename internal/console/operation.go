@@ -2,23 +2,41 @@ package console
 
 import (
 	"context"
+	"crypto/rand"
+	"encoding/hex"
 	"log/slog"
+	"net/netip"
 
 	"github.com/brolga-io/brolga/internal/failure"
 )
 
-// operation is the work of an API request or of a command. Its methods are those that both can call, so it must not refer to the
-// HTTP request or the server.
+// operation is one caller's work on a cluster: a request to the console, or a step of a command. Its methods validate a change,
+// describe it and, unless dryRun is set, make it. They read the sampler's latest snapshots, and their errors are for failure.Explain.
 type operation struct {
 	context.Context
-	// k is the caller's view of the cluster. It is nil for a request that names no cluster.
-	k      *cluster
-	dryRun bool
-	target target
-	log    *slog.Logger
-	// identity and trail attribute and collect the changes. A command has neither.
-	identity identity
-	trail    *auditTrail
+	// Cluster is the caller's view of the cluster. Only explain works without one.
+	Cluster *managed
+	dryRun  bool
+	target  target
+	log     *slog.Logger
+	// Caller and Auditor attribute and collect the changes. A command has neither.
+	Caller  Caller
+	Auditor Auditor
+}
+
+// Caller identifies who has requested an operation.
+type Caller struct {
+	Name    string     // "" without a login
+	Address string     // the client's IP address
+	IP      netip.Addr // Address in parsed form
+}
+
+// Auditor is told what an operation does. Its methods may be called concurrently.
+type Auditor interface {
+	// Changed receives a sentence that describes a change.
+	Changed(sentence string)
+	// Failed receives each error that is explained to the caller.
+	Failed(problem *failure.Error)
 }
 
 // target says what an operation does, so that an authorization error can name the missing ACL. Any field may be empty.
@@ -29,11 +47,20 @@ type target struct{ route, topic, group string }
 func (c *operation) explain(err error, topic, group string) (*failure.Error, failure.Problem) {
 	f, ok := failure.Explain(err)
 	f = target{c.target.route, topic, group}.nameMissingACL(f)
-	c.trail.failed(f)
+	if c.Auditor != nil {
+		c.Auditor.Failed(f)
+	}
 	p := f.Problem()
 	if !ok {
-		p.ID = newToken(6)
+		p.ID = newErrorID()
 		c.log.Error("Console request failed", "id", p.ID, "route", c.target.route, "err", err)
 	}
 	return f, p
+}
+
+// newErrorID returns 12 random hexadecimal digits.
+func newErrorID() string {
+	b := make([]byte, 6)
+	_, _ = rand.Read(b) // crypto/rand.Read never returns an error
+	return hex.EncodeToString(b)
 }

@@ -25,11 +25,11 @@ func (c *call) serveUnlessOutage() error {
 	if !strings.Contains(c.route.Path, "{cluster}") {
 		return c.route.serve(c)
 	}
-	k, err := c.findCluster(c.pathValue("cluster"))
+	err := c.selectCluster(c.pathValue("cluster"))
 	if err != nil {
 		return err
 	}
-	c.k = k
+	k := c.k
 	if c.route.Form == spec.SSE { // event streams report the cluster's health themselves
 		return c.route.serve(c)
 	}

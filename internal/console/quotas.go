@@ -156,7 +156,7 @@ func (c *call) changeQuotas(in view.QuotaChange) (jsontype.Done, error) {
 	}
 	message := "Quotas of " + strings.Join(subject, " with ") + " changed: " + strings.Join(changes, ", ") + "."
 	if !c.dryRun {
-		c.logChange(c.k, history.Event{Sentence: message})
+		c.logChange(history.Event{Sentence: message})
 	}
 	return jsontype.Done{DryRun: c.dryRun, Message: message, Command: command.String(), Risks: riskSentences(risks...)}, nil
 }

@@ -220,7 +220,7 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	if len(in.Partitions[0].Replicas) == 0 {
 		result.Message = fmt.Sprintf("Reassignment of %s canceled.", wording.Count(started, "partition"))
 	}
-	c.logChange(k, history.Event{Topic: in.Partitions[0].Topic, Sentence: result.Message})
+	c.logChange(history.Event{Topic: in.Partitions[0].Topic, Sentence: result.Message})
 	k.AwaitRefresh(c, k.Meta)
 	return result, nil
 }

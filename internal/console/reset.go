@@ -24,7 +24,7 @@ import (
 // resetGroup changes the committed offsets of a group. With dryRun it only returns the old and
 // new ones. The group does not have to exist.
 func (c *operation) resetGroup(group string, in view.Reset) (view.ResetResult, error) {
-	k := c.k
+	k := c.Cluster
 	if group == "" {
 		return view.ResetResult{}, failure.Invalid("", "Group name is required.")
 	}
@@ -32,7 +32,7 @@ func (c *operation) resetGroup(group string, in view.Reset) (view.ResetResult, e
 		return c.skipRecords(group, in.Skip)
 	}
 	k.AwaitRefresh(c, k.Groups, k.Meta)
-	g, _, err := c.latestGroups(k)
+	g, _, err := c.latestGroups()
 	if err != nil {
 		return view.ResetResult{}, err
 	}
@@ -43,7 +43,7 @@ func (c *operation) resetGroup(group string, in view.Reset) (view.ResetResult, e
 	if err := s.Problem(); err != nil && !failure.Denied(err) {
 		return view.ResetResult{}, err // its offsets may be out of date
 	}
-	partitions, err := c.resetPartitions(k, s, in)
+	partitions, err := c.resetPartitions(s, in)
 	if err != nil {
 		return view.ResetResult{}, err
 	}
@@ -68,7 +68,7 @@ func (c *operation) resetGroup(group string, in view.Reset) (view.ResetResult, e
 // reset is a reset in progress.
 type reset struct {
 	c          *operation
-	k          *cluster
+	k          *managed
 	s          *sampler.Group
 	in         view.Reset
 	partitions []clusterinfo.TopicPartition
@@ -78,8 +78,8 @@ type reset struct {
 }
 
 // resetPartitions returns the partitions whose offsets will change.
-func (c *operation) resetPartitions(k *cluster, s *sampler.Group, in view.Reset) ([]clusterinfo.TopicPartition, error) {
-	m, err := k.Metadata(c)
+func (c *operation) resetPartitions(s *sampler.Group, in view.Reset) ([]clusterinfo.TopicPartition, error) {
+	m, err := c.Cluster.Metadata(c)
 	if err != nil {
 		return nil, err
 	}
@@ -246,7 +246,7 @@ func (r *reset) offsetsForTime(timestamp int64) (map[clusterinfo.TopicPartition]
 }
 
 func (r *reset) offsetsOfGroup() (map[clusterinfo.TopicPartition]int64, error) {
-	g, _, err := r.c.latestGroups(r.k)
+	g, _, err := r.c.latestGroups()
 	if err != nil {
 		return nil, err
 	}
@@ -334,7 +334,7 @@ func (r *reset) commit(v *view.ResetResult) error {
 	}
 	v.Message = fmt.Sprintf("%s reset: %s will be consumed again and %d skipped.",
 		wording.Count(len(r.after)-failed, "committed offset"), wording.Count(int(v.Reread), "record"), v.Skip)
-	r.c.logChange(r.k, history.Event{Group: r.s.Name, Sentence: "Group " + r.s.Name + ": " + v.Message})
+	r.c.logChange(history.Event{Group: r.s.Name, Sentence: "Group " + r.s.Name + ": " + v.Message})
 	r.k.AwaitRefresh(r.c, r.k.Groups)
 	return nil
 }

@@ -34,7 +34,7 @@ func (c *call) listRoles() (view.RoleList, error) {
 }
 
 // roleMembers returns the memberships that are needed to evaluate some ACLs. A cluster that does not support roles has none.
-func (k *cluster) roleMembers(ctx context.Context, acls []auth.ACL) (members []auth.RoleMember, _ error) {
+func (k *managed) roleMembers(ctx context.Context, acls []auth.ACL) (members []auth.RoleMember, _ error) {
 	if !slices.ContainsFunc(acls, func(a auth.ACL) bool { return strings.HasPrefix(a.Principal, auth.RoleType+":") }) {
 		return nil, nil
 	}
@@ -88,7 +88,7 @@ func (c *call) applyRoleChange(q adminapi.RoleChange, verb, sentence string) (js
 	if _, err := adminapi.Call[adminapi.RoleChanged](c, c.k.Client, adminapi.RoleChangeOperation, q); err != nil {
 		return jsontype.Done{}, roleProblem(err)
 	}
-	c.logChange(c.k, history.Event{Sentence: sentence})
+	c.logChange(history.Event{Sentence: sentence})
 	return done, nil
 }
 

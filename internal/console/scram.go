@@ -20,12 +20,12 @@ import (
 )
 
 func (c *operation) listUsers() (view.UserList, error) {
-	users, err := c.k.manager().Users(c)
+	users, err := c.Cluster.manager().Users(c)
 	if err != nil {
 		return view.UserList{}, err
 	}
-	list := view.UserList{Command: c.k.brolgaCommand("user", "list").String()}
-	list.Mechanisms = c.k.enabledScramMechanisms(c)
+	list := view.UserList{Command: c.Cluster.brolgaCommand("user", "list").String()}
+	list.Mechanisms = c.Cluster.enabledScramMechanisms(c)
 	for _, name := range slices.Sorted(maps.Keys(users)) {
 		row := view.User{Name: name}
 		for _, m := range slices.Sorted(maps.Keys(users[name])) {
@@ -38,7 +38,7 @@ func (c *operation) listUsers() (view.UserList, error) {
 
 // enabledScramMechanisms returns the SCRAM mechanisms with which a new user can log in, strongest
 // first. If they cannot be determined, it returns both.
-func (k *cluster) enabledScramMechanisms(ctx context.Context) []view.ScramMechanism {
+func (k *managed) enabledScramMechanisms(ctx context.Context) []view.ScramMechanism {
 	among := func(enabled []string) (found []view.ScramMechanism) {
 		for _, m := range sampler.LoginMechanisms {
 			if scramMechanism(view.ScramMechanism(m)) != 0 && slices.Contains(enabled, m) {
@@ -64,7 +64,7 @@ func (k *cluster) enabledScramMechanisms(ctx context.Context) []view.ScramMechan
 
 // saslMechanisms returns the SASL mechanisms that one broker has enabled on any listener. It returns
 // nil if the configuration cannot be read or sets none.
-func (k *cluster) saslMechanisms(ctx context.Context) (enabled []string) {
+func (k *managed) saslMechanisms(ctx context.Context) (enabled []string) {
 	m, err := k.Metadata(ctx)
 	if err != nil {
 		return nil
@@ -102,7 +102,7 @@ func (c *call) setPassword(in view.NewPassword) (jsontype.Done, error) {
 
 // setCredential is setPassword with an iteration count, for which 0 selects the default.
 func (c *operation) setCredential(in view.NewPassword, iterations int32) (jsontype.Done, error) {
-	k := c.k
+	k := c.Cluster
 	enabled := k.enabledScramMechanisms(c)
 	if in.Mechanism == "" && len(enabled) > 0 {
 		in.Mechanism = enabled[0]
@@ -130,7 +130,7 @@ func (c *operation) setCredential(in view.NewPassword, iterations int32) (jsonty
 	if err := k.manager().SetCredential(c, change); err != nil {
 		return jsontype.Done{}, err
 	}
-	c.logChange(k, history.Event{Sentence: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism)})
+	c.logChange(history.Event{Sentence: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism)})
 	return done, nil
 }
 
@@ -142,7 +142,7 @@ func (c *call) deleteUser() (jsontype.Done, error) {
 
 // deleteCredentials deletes all SCRAM credentials of a user. The user's ACLs are not removed.
 func (c *operation) deleteCredentials(name string) (jsontype.Done, error) {
-	k := c.k
+	k := c.Cluster
 	all, err := k.Admin.DescribeUserSCRAMs(c, name)
 	if err == nil {
 		err = all[name].Err
@@ -169,7 +169,7 @@ func (c *operation) deleteCredentials(name string) (jsontype.Done, error) {
 			return jsontype.Done{}, err
 		}
 	}
-	c.logChange(k, history.Event{Sentence: fmt.Sprintf("User %s was deleted.", name)})
+	c.logChange(history.Event{Sentence: fmt.Sprintf("User %s was deleted.", name)})
 	return done, nil
 }
 
@@ -182,15 +182,15 @@ func (c *call) recheckSessions(user string, err error) {
 
 // passwordCommand returns the command that sets the password for one mechanism. The native commands prompt for it.
 func (c *operation) passwordCommand(in view.NewPassword) *command {
-	users, _ := c.k.Admin.DescribeUserSCRAMs(c, in.Name) // an unknown user is an error
+	users, _ := c.Cluster.Admin.DescribeUserSCRAMs(c, in.Name) // an unknown user is an error
 	switch has := users[in.Name].CredInfos; {
 	case len(has) == 0:
-		return c.k.brolgaCommand("user", "create").on(in.Name).add("--mechanism", string(in.Mechanism))
+		return c.Cluster.brolgaCommand("user", "create").on(in.Name).add("--mechanism", string(in.Mechanism))
 	case len(has) == 1 && has[0].Mechanism == scramMechanism(in.Mechanism):
-		return c.k.brolgaCommand("user", "set-password").on(in.Name)
+		return c.Cluster.brolgaCommand("user", "set-password").on(in.Name)
 	}
 	credential := fmt.Sprintf("%s=[password=%s]", in.Mechanism, passwordPlaceholder) // set-password would change the other mechanism too
-	return c.k.command("kafka-configs", "--alter", "--entity-type", "users", "--entity-name", in.Name, "--add-config", credential)
+	return c.Cluster.command("kafka-configs", "--alter", "--entity-type", "users", "--entity-name", in.Name, "--add-config", credential)
 }
 
 // scramMechanism returns the number of a mechanism in the protocol, or 0.

@@ -160,7 +160,7 @@ func (c *call) changeSearch(k *cluster, topic searchTopic, name string, search *
 	if search == nil {
 		verb = "Removed"
 	}
-	c.audit(k, fmt.Sprintf("%s search %s for topic %s.", verb, name, topic.Topic))
+	c.audit(fmt.Sprintf("%s search %s for topic %s.", verb, name, topic.Topic))
 	return err
 }
 

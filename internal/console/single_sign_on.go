@@ -46,7 +46,7 @@ func (c *call) finishSSO() error {
 	if c.r.Method != http.MethodGet {
 		return &failure.Error{Status: http.StatusMethodNotAllowed, Code: failure.CodeInvalid, Message: "Only GET is allowed."}
 	}
-	c.identity = c.s.identify(c.r)
+	c.setIdentity(c.s.identify(c.r))
 	pending := ""
 	if cookie, err := c.r.Cookie(loginCookie); err == nil {
 		pending = cookie.Value

@@ -34,7 +34,7 @@ func (c *operation) skipRecords(group string, in *view.Skip) (none view.ResetRes
 	if in == nil {
 		return none, failure.Invalid("skip", "Select the records to skip.")
 	}
-	if c.k.AuthorizedOperations(c, auth.Group, group).Denies(auth.Read) { // the commit would fail only after the copies were written
+	if c.Cluster.AuthorizedOperations(c, auth.Group, group).Denies(auth.Read) { // the commit would fail only after the copies were written
 		return none, failure.Forbidden(failure.Need("READ", "group "+group))
 	}
 	if err := c.checkCommitted(group, in); err != nil {
@@ -62,7 +62,7 @@ func (c *operation) skipRecords(group string, in *view.Skip) (none view.ResetRes
 	if err != nil {
 		return none, err
 	}
-	line := c.k.brolgaCommand("group", "reset-offsets").on(group).add("--topic", fmt.Sprintf("%s:%d", in.Topic, in.Partition))
+	line := c.Cluster.brolgaCommand("group", "reset-offsets").on(group).add("--topic", fmt.Sprintf("%s:%d", in.Topic, in.Partition))
 	line.add("--skip-through", fmt.Sprint(*in.Through))
 	action := "skipped"
 	if in.DeadLetterTopic != "" {
@@ -80,7 +80,7 @@ func (c *operation) skipRecords(group string, in *view.Skip) (none view.ResetRes
 
 // checkCommitted fails unless the committed offset is in.From, which it fills in if it is nil. It bypasses the samples, which may be old.
 func (c *operation) checkCommitted(group string, in *view.Skip) error {
-	offsets, err := c.k.Admin.FetchOffsets(c, group)
+	offsets, err := c.Cluster.Admin.FetchOffsets(c, group)
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (c *operation) checkCommitted(group string, in *view.Skip) error {
 // readSkipped returns the records to skip, and previews of them and the next few. It fills in the default of in.Through. Aborted records
 // are left out, because a redrive would bring them to life.
 func (c *operation) readSkipped(in *view.Skip) (batch []*kgo.Record, previews []view.SkipRecord, _ error) {
-	p, err := c.k.Records.StrictPlan(c, in.Topic, records.MessageQuery{
+	p, err := c.Cluster.Records.StrictPlan(c, in.Topic, records.MessageQuery{
 		Position: records.PositionOffset, Partitions: []int32{in.Partition}, Offset: in.From, Isolation: records.ReadCommitted,
 	})
 	if err != nil {
@@ -143,7 +143,7 @@ func (c *operation) deadLettersOf(group string, in *view.Skip, records []*kgo.Re
 	case in.Topic:
 		return nil, failure.Invalid("deadLetterTopic", "The dead-letter topic must differ from the topic of the records.")
 	}
-	_, to, err := c.k.FindTopic(c, in.DeadLetterTopic)
+	_, to, err := c.Cluster.FindTopic(c, in.DeadLetterTopic)
 	if err != nil {
 		return nil, err
 	}
@@ -162,10 +162,10 @@ func (c *operation) checkDeadLetterTopic(t *clusterinfo.Topic) error {
 	if t.IsInternal() {
 		return failure.Invalid("deadLetterTopic", t.Name+" is an internal topic.")
 	}
-	if err := cmp.Or(c.k.CheckTopic(c, auth.Write, t.Name), c.k.CheckTopic(c, auth.DescribeConfigs, t.Name)); err != nil {
+	if err := cmp.Or(c.Cluster.CheckTopic(c, auth.Write, t.Name), c.Cluster.CheckTopic(c, auth.DescribeConfigs, t.Name)); err != nil {
 		return err
 	}
-	configs, err := c.k.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{t.Name}, []string{"cleanup.policy"})
+	configs, err := c.Cluster.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{t.Name}, []string{"cleanup.policy"})
 	if err != nil {
 		return err
 	}
@@ -181,10 +181,10 @@ func (c *operation) checkDeadLetterTopic(t *clusterinfo.Topic) error {
 func (c *operation) commitSkip(group string, in *view.Skip, copies []*kgo.Record, move view.Reset) (result view.ResetResult, err error) {
 	var written records.Produced
 	if len(copies) > 0 {
-		err = records.Write(c, c.k.Producers, copies, records.ProducerOptions{}, &written)
+		err = records.Write(c, c.Cluster.Producers, copies, records.ProducerOptions{}, &written)
 	}
 	if written.Written > 0 {
-		c.logChange(c.k, history.Event{Topic: in.DeadLetterTopic,
+		c.logChange(history.Event{Topic: in.DeadLetterTopic,
 			Sentence: fmt.Sprintf("%s copied from %s to %s.", wording.Count(written.Written, "record"), in.Topic, in.DeadLetterTopic)})
 	}
 	if err == nil && written.Failed > 0 {

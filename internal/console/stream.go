@@ -346,8 +346,8 @@ func (c *call) subscriptionData(s view.Subscription) (json.RawMessage, error) {
 
 // forSubscription returns a call with the parameters of a subscription.
 func (c *call) forSubscription(s view.Subscription) *call {
-	op := operation{Context: c.Context, target: c.target, log: c.log, identity: c.identity}
-	return &call{operation: op, s: c.s, route: c.route, memory: c.memory, pathValue: func(name string) string {
+	op := operation{Context: c.Context, target: c.target, log: c.log, Caller: c.Caller}
+	return &call{operation: op, identity: c.identity, s: c.s, route: c.route, memory: c.memory, pathValue: func(name string) string {
 		switch name {
 		case "cluster":
 			return s.Cluster
@@ -368,14 +368,14 @@ func (c *call) forSubscription(s view.Subscription) *call {
 	}}
 }
 
-func (c *call) subscriptionView(s view.Subscription) (_ any, err error) {
+func (c *call) subscriptionView(s view.Subscription) (any, error) {
 	switch s.Kind {
 	case view.SubClusters:
 		return c.listClusters()
 	case view.SubLab:
 		return c.labStatus()
 	}
-	if c.k, err = c.findCluster(s.Cluster); err != nil {
+	if err := c.selectCluster(s.Cluster); err != nil {
 		return nil, err
 	}
 	switch s.Kind {

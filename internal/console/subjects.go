@@ -290,7 +290,7 @@ func (c *call) deleteSubject(in view.SubjectDeletion) (jsontype.Done, error) {
 
 func (c *call) logSchemaChange(a *registryAccess, subject, sentence string) {
 	topic, _ := a.topicOf(subject)
-	c.logChange(a.k, history.Event{Topic: topic, Sentence: sentence})
+	c.logChange(history.Event{Topic: topic, Sentence: sentence})
 }
 
 // curl returns the command line for a request that has no native command. It omits the password, so curl prompts for it.

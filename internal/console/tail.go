@@ -75,7 +75,7 @@ func (o dedicatedTail) send(e view.TailEvent) error {
 
 // follow runs a tail. It returns an error only if the tail could not be started.
 func (c *call) follow(q view.TailQuery, out tailOutput) (err error) {
-	if c.k, err = c.findCluster(c.pathValue("cluster")); err != nil { // a stream restarts a tail with the same call
+	if err := c.selectCluster(c.pathValue("cluster")); err != nil { // a stream restarts a tail with the same call
 		return err
 	}
 	p, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{

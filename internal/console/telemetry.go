@@ -201,7 +201,7 @@ func (c *call) changeSubscription(k *cluster, name string, change view.ConfigCha
 	}
 	done := jsontype.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Subscription %s was %s.", name, outcome), Command: line.String()}
 	if !c.dryRun {
-		c.logChange(k, history.Event{Sentence: done.Message})
+		c.logChange(history.Event{Sentence: done.Message})
 	}
 	return done, nil
 }

@@ -133,7 +133,7 @@ func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
 			if err := k.setRates(c, now.Brokers, int64(in.BytesPerSecond)); err != nil {
 				return jsontype.Done{}, err
 			}
-			c.logChange(k, history.Event{Sentence: done.Message})
+			c.logChange(history.Event{Sentence: done.Message})
 		}
 		return done, nil
 	}
@@ -149,7 +149,7 @@ func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
 			return jsontype.Done{}, err
 		}
 	}
-	c.logChange(k, history.Event{Sentence: done.Message})
+	c.logChange(history.Event{Sentence: done.Message})
 	return done, k.clearThrottledReplicas(c)
 }
 

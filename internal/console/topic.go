@@ -126,15 +126,15 @@ func partitionView(t *clusterinfo.Topic, number int32, e *sampler.Ends, d *sampl
 }
 
 func (c *operation) topicConfigs(topic string) (view.ConfigList, error) {
-	_, t, err := c.k.FindTopic(c, topic)
+	_, t, err := c.Cluster.FindTopic(c, topic)
 	if err != nil {
 		return view.ConfigList{}, err
 	}
-	return c.k.resourceConfigs(c, kmsg.ConfigResourceTypeTopic, t.Name)
+	return c.Cluster.resourceConfigs(c, kmsg.ConfigResourceTypeTopic, t.Name)
 }
 
 func (c *operation) changeTopicConfigs(topic string, in view.ConfigChange) (jsontype.Done, error) {
-	k := c.k
+	k := c.Cluster
 	_, t, err := k.FindTopic(c, topic)
 	if err != nil {
 		return jsontype.Done{}, err
@@ -153,7 +153,7 @@ func (c *operation) changeTopicConfigs(topic string, in view.ConfigChange) (json
 	done.Warnings = records.SchemasWarning(risksSchemas, t.Name)
 	if !c.dryRun {
 		done.Message = fmt.Sprintf("%s of %s changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), t.Name)
-		c.logChange(k, history.Event{Topic: t.Name, Sentence: done.Message})
+		c.logChange(history.Event{Topic: t.Name, Sentence: done.Message})
 		k.TopicConfigs.Invalidate(t.Name)
 	}
 	return done, nil
@@ -161,7 +161,7 @@ func (c *operation) changeTopicConfigs(topic string, in view.ConfigChange) (json
 
 // addPartitions increases a topic's partition count, which changes the mapping of keys to partitions.
 func (c *operation) addPartitions(topic string, in view.AddPartitions) (jsontype.Done, error) {
-	k := c.k
+	k := c.Cluster
 	_, t, err := k.FindTopic(c, topic)
 	if err != nil {
 		return jsontype.Done{}, err
@@ -180,7 +180,7 @@ func (c *operation) addPartitions(topic string, in view.AddPartitions) (jsontype
 	done.Warnings = append(records.SchemasWarning(splitsSchemas, t.Name), done.Warnings...)
 	if !c.dryRun {
 		done.Message = fmt.Sprintf("Topic %s now has %s.", t.Name, wording.Count(in.Total, "partition"))
-		c.logObservedChange(k, history.PartitionsAdded, done.Message, t.Name)
+		c.logObservedChange(history.PartitionsAdded, done.Message, t.Name)
 		k.AwaitRefresh(c, k.Meta)
 		k.AwaitRefresh(c, k.Ends)
 	}
@@ -234,7 +234,7 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 		result.Partitions = append(result.Partitions, row)
 	}
 	result.Message = fmt.Sprintf("Elected new leaders for %s; %d needed no election.", wording.Count(moved, "partition"), unchanged)
-	c.logChange(k, history.Event{Topic: t.Name, Sentence: result.Message})
+	c.logChange(history.Event{Topic: t.Name, Sentence: result.Message})
 	k.AwaitRefresh(c, k.Meta)
 	return result, nil
 }

@@ -47,7 +47,7 @@ func checkTopicName(name string) error {
 
 // createTopic creates a topic. With dryRun the controller only validates it.
 func (c *operation) createTopic(in view.NewTopic) (jsontype.Done, error) {
-	k := c.k
+	k := c.Cluster
 	if err := checkNewTopic(in); err != nil {
 		return jsontype.Done{}, err
 	}
@@ -67,7 +67,7 @@ func (c *operation) createTopic(in view.NewTopic) (jsontype.Done, error) {
 	if made.NumPartitions > 0 {
 		done.Message = fmt.Sprintf("Topic %s was created with %s.", in.Name, wording.Count(int(made.NumPartitions), "partition"))
 	}
-	c.logObservedChange(k, history.TopicCreated, done.Message, in.Name)
+	c.logObservedChange(history.TopicCreated, done.Message, in.Name)
 	k.awaitTopic(c, in.Name)
 	return done, nil
 }
@@ -170,7 +170,7 @@ func (c *call) cloneTopic(in view.CloneTopic) (jsontype.Done, error) {
 
 // awaitTopic waits until a new topic appears in the metadata with all its partitions online, for a bounded number of
 // refreshes.
-func (k *cluster) awaitTopic(ctx context.Context, name string) {
+func (k *managed) awaitTopic(ctx context.Context, name string) {
 	const rounds = 20
 	backoff := sched.Backoff{Min: 5 * time.Millisecond, Max: 100 * time.Millisecond}
 	for range rounds {

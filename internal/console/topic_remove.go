@@ -43,7 +43,7 @@ func (c *call) deleteTopic() (jsontype.Done, error) {
 		return done, nil
 	}
 	problems := map[string]error{}
-	err = c.removeTopics(k, []string{t.Name}, problems)
+	err = c.removeTopics([]string{t.Name}, problems)
 	return done, cmp.Or(err, problems[t.Name])
 }
 
@@ -64,7 +64,7 @@ func (c *call) bulkTopics(in view.BulkTopics) (view.BulkResult, error) {
 		return view.BulkResult{}, failure.Invalid("action", "The action must be delete, purge or config.")
 	}
 	if in.Action == view.ActionDelete {
-		return c.deleteTopics(c.k, in.Topics)
+		return c.deleteTopics(in.Topics)
 	}
 	var result view.BulkResult
 	result.DryRun = c.dryRun
@@ -102,7 +102,7 @@ func (c *call) bulkOne(in view.BulkTopics, name string) (jsontype.Done, error) {
 
 // deleteRecords advances the log start offsets of a topic's partitions.
 func (c *operation) deleteRecords(topic string, in view.DeleteRecords) (view.DeletedRecords, error) {
-	k := c.k
+	k := c.Cluster
 	_, t, err := k.FindTopic(c, topic)
 	if err != nil {
 		return view.DeletedRecords{}, err
@@ -110,7 +110,7 @@ func (c *operation) deleteRecords(topic string, in view.DeleteRecords) (view.Del
 	if err := k.CheckTopic(c, auth.Delete, t.Name); err != nil {
 		return view.DeletedRecords{}, err
 	}
-	targets, from, err := c.deleteTargets(k, t, in)
+	targets, from, err := c.deleteTargets(t, in)
 	if err != nil {
 		return view.DeletedRecords{}, err
 	}
@@ -144,7 +144,7 @@ func (c *operation) deleteRecords(topic string, in view.DeleteRecords) (view.Del
 		return result, nil
 	}
 	result.Message = fmt.Sprintf("%s deleted from %s.", wording.Count(int(records), "record"), t.Name)
-	c.logChange(k, history.Event{Topic: t.Name, Sentence: result.Message})
+	c.logChange(history.Event{Topic: t.Name, Sentence: result.Message})
 	k.RefreshStarts()
 	k.AwaitRefresh(c, k.Ends)
 	return result, nil

@@ -16,7 +16,8 @@ import (
 )
 
 // deleteTopics deletes several topics with one request. A failure for one topic does not affect the others.
-func (c *operation) deleteTopics(k *cluster, topics []string) (view.BulkResult, error) {
+func (c *operation) deleteTopics(topics []string) (view.BulkResult, error) {
+	k := c.Cluster
 	m, err := k.Metadata(c)
 	if err != nil {
 		return view.BulkResult{}, err
@@ -44,7 +45,7 @@ func (c *operation) deleteTopics(k *cluster, topics []string) (view.BulkResult, 
 		}
 	}
 	if !c.dryRun && len(there) > 0 {
-		if err := c.removeTopics(k, there, problems); err != nil {
+		if err := c.removeTopics(there, problems); err != nil {
 			return view.BulkResult{}, err
 		}
 	}
@@ -72,7 +73,8 @@ func (c *operation) deleteTopics(k *cluster, topics []string) (view.BulkResult, 
 }
 
 // removeTopics deletes topics, waits for them to disappear from the metadata, and records the failures in problems.
-func (c *operation) removeTopics(k *cluster, names []string, problems map[string]error) error {
+func (c *operation) removeTopics(names []string, problems map[string]error) error {
+	k := c.Cluster
 	results, err := k.manager().DeleteTopics(c, names, nil)
 	if err != nil {
 		return err
@@ -89,13 +91,13 @@ func (c *operation) removeTopics(k *cluster, names []string, problems map[string
 	if len(gone) == 0 {
 		return nil
 	}
-	c.logObservedChange(k, history.TopicDeleted, deletedSentence("Topic", gone), gone...)
+	c.logObservedChange(history.TopicDeleted, deletedSentence("Topic", gone), gone...)
 	k.awaitTopicsGone(c, gone)
 	return nil
 }
 
 // awaitTopicsGone waits until the named topics disappear from the metadata, for a bounded number of refreshes.
-func (k *cluster) awaitTopicsGone(ctx context.Context, names []string) {
+func (k *managed) awaitTopicsGone(ctx context.Context, names []string) {
 	const rounds = 20
 	for range rounds {
 		k.AwaitRefresh(ctx, k.Meta)

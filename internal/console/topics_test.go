@@ -132,10 +132,10 @@ func clusterWithTopics(n int) (*cluster, *clusterinfo.Metadata) {
 		m.Topics[t.Name], m.Names = t, append(m.Names, t.Name)
 	}
 	k := &cluster{
-		Cluster: &sampler.Cluster{
+		managed: newCluster(&sampler.Cluster{
 			Ends: &sampler.Poller[sampler.Ends]{}, LogDirs: &sampler.Poller[sampler.LogDirs]{}, Groups: &sampler.Poller[sampler.Groups]{},
 			Meta: &sampler.Poller[clusterinfo.Metadata]{}, Now: time.Now,
-		},
+		}, nil),
 	}
 	k.Probes = &sampler.Poller[sampler.Probe]{}
 	k.Ends.Newest.Store(e)
