@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched"
@@ -29,7 +30,7 @@ func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransacti
 	if err != nil {
 		return view.AbortedTransaction{}, err
 	}
-	if !c.dryRun {
+	if !c.DryRun {
 		k.AwaitRefresh(c, k.Transactions)
 	}
 	t, err := c.latestTransactions(k)
@@ -46,11 +47,11 @@ func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransacti
 	} else {
 		done, err = c.abortAtCoordinator(k, s)
 	}
-	done.DryRun = c.dryRun
-	if err != nil || c.dryRun || done.Blocked != "" {
+	done.DryRun = c.DryRun
+	if err != nil || c.DryRun || done.Blocked != "" {
 		return done, err
 	}
-	c.logChange(history.Event{Sentence: done.Message})
+	c.LogChange(history.Event{Sentence: done.Message})
 	k.AwaitRefresh(c, k.Transactions)
 	return done, nil
 }
@@ -72,14 +73,14 @@ func transactionName(s *sampler.Transaction) string {
 // aborts the open transaction and fences the old producer.
 func (c *call) abortAtCoordinator(k *cluster, s *sampler.Transaction) (view.AbortedTransaction, error) {
 	done := view.AbortedTransaction{Done: jsontype.Done{
-		Command: k.command("kafka-transactions", "forceTerminateTransaction", "--transactionalId", s.ID).String(),
+		Command: k.ToolCommand("kafka-transactions", "forceTerminateTransaction", "--transactionalId", s.ID).String(),
 		Message: fmt.Sprintf("%s will be aborted in %s.", capital(transactionName(s)), wording.Count(len(s.Partitions), "partition")),
 	}}
 	if s.State != sampler.Ongoing {
 		done.Blocked = k.explainPendingCompletion(s)
 		return done, nil
 	}
-	if c.dryRun {
+	if c.DryRun {
 		return done, nil
 	}
 	done.Message = fmt.Sprintf("%s was aborted and the producer was fenced.", capital(transactionName(s)))
@@ -152,7 +153,7 @@ func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTra
 			continue
 		}
 		youngest = max(youngest, p.Last)
-		commands = append(commands, k.command("kafka-transactions", "abort", "--topic", p.Topic, "--partition", strconv.Itoa(int(p.Partition)),
+		commands = append(commands, k.ToolCommand("kafka-transactions", "abort", "--topic", p.Topic, "--partition", strconv.Itoa(int(p.Partition)),
 			"--start-offset", strconv.FormatInt(p.From, 10)).String())
 		m := kmsg.NewWriteTxnMarkersRequestMarker()
 		m.ProducerID, m.ProducerEpoch = p.Hanging.Producer, int16(p.Hanging.Epoch)
@@ -173,7 +174,7 @@ func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTra
 			health.FormatDuration(time.Duration(maxMs)*time.Millisecond))
 		return done, nil
 	}
-	if c.dryRun {
+	if c.DryRun {
 		return done, nil
 	}
 	ended := 0
@@ -195,10 +196,10 @@ func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTra
 }
 
 // writeMarkers sends a WriteTxnMarkers request and returns the result for each partition.
-func (k *cluster) writeMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersRequest) []view.PartitionResult {
-	var results []view.PartitionResult
+func (k *cluster) writeMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersRequest) []manage.PartitionResult {
+	var results []manage.PartitionResult
 	add := func(topic string, partition int32, err error) {
-		r := view.PartitionResult{Topic: topic, Partition: partition, OK: err == nil}
+		r := manage.PartitionResult{Topic: topic, Partition: partition, OK: err == nil}
 		if err != nil {
 			f, _ := failure.Explain(err)
 			r.Problem = f.Message

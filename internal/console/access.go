@@ -10,13 +10,14 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // access reports which principals may perform an operation on a resource, and why. It evaluates the cluster's ACLs with
 // the broker's authorizer code, which makes the same decisions as Kafka's StandardAuthorizer.
 func (c *call) access(q view.AccessQuery) (view.Access, error) {
 	k := c.k
-	a := accessCheck{resource: parseResource(q.Resource), name: q.Name, operation: parseOperation(q.Operation)}
+	a := accessCheck{resource: manage.ParseResource(q.Resource), name: q.Name, operation: manage.ParseOperation(q.Operation)}
 	if a.resource == auth.Cluster {
 		a.name = auth.ClusterName
 	}
@@ -44,17 +45,17 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 	if q.Groups != "" && q.Principal == "" {
 		return view.Access{}, failure.Invalid("principal", "Enter the user who has these groups.")
 	}
-	all, err := k.describeACLs(c)
+	all, err := k.DescribeACLs(c)
 	if err != nil {
 		return view.Access{}, err
 	}
 	result := view.Access{
-		Command: k.brolgaCommand("acl", "list").addResource(a.resource, a.name).String(),
+		Command: k.BrolgaCommand("acl", "list").AddResource(a.resource, a.name).String(),
 	}
 	if k.Authorizer != nil {
 		a.settings, result.Complete = *k.Authorizer, true
 	}
-	if a.members, err = k.roleMembers(c, all); err != nil {
+	if a.members, err = k.RoleMembers(c, all); err != nil {
 		return view.Access{}, err
 	}
 	a.index = new(auth.Index).Change(nil, all).ChangeRoles(nil, a.members)
@@ -147,7 +148,7 @@ func (a *accessCheck) of(p auth.Principal) []view.AccessVerdict {
 		if acl.Host == auth.Wildcard || !applies[acl.Principal] {
 			continue
 		}
-		if r, err := parseRange(acl.Host); err == nil && !slices.Contains(ranges, r) {
+		if r, err := manage.ParseACLHost(acl.Host); err == nil && !slices.Contains(ranges, r) {
 			ranges = append(ranges, r)
 		}
 	}
@@ -175,16 +176,6 @@ func (a *accessCheck) hasHostRules() bool {
 	return slices.ContainsFunc(a.relevant, func(acl auth.ACL) bool {
 		return acl.Host != auth.Wildcard && acl.Permission == auth.Allow && applies[acl.Principal]
 	})
-}
-
-// parseRange parses the host of an ACL, which is an IP address or a CIDR range.
-func parseRange(host string) (netip.Prefix, error) {
-	if addr, err := netip.ParseAddr(host); err == nil {
-		addr = addr.Unmap().WithZone("")
-		return netip.PrefixFrom(addr, addr.BitLen()), nil
-	}
-	r, err := netip.ParsePrefix(host)
-	return r.Masked(), err
 }
 
 // addressOf returns an address in r that is outside every narrower range in all. ok is false if the narrower ranges
@@ -220,7 +211,7 @@ func (a *accessCheck) decide(p auth.Principal, from netip.Addr, host string) vie
 	q := auth.Request{Principal: p, Host: from, Operation: a.operation, Resource: a.resource, Name: a.name}
 	found := a.settings.Decide(a.index, &q)
 	v := view.AccessVerdict{Principal: p.String(), Host: host, Allowed: found.Allowed}
-	resource := describeResource(a.resource, a.name, auth.Literal)
+	resource := manage.DescribeResource(a.resource, a.name, auth.Literal)
 	switch {
 	case a.settings.IsSuper(p):
 		v.By, v.Sentence = view.BySuperUser, "The principal is listed in super.users and is allowed all operations."
@@ -228,8 +219,8 @@ func (a *accessCheck) decide(p auth.Principal, from netip.Addr, host string) vie
 		v.Allowed, v.By = true, view.BySuperUser
 		v.Sentence = "Allowed by the brokers without an ACL (super.users or allow.everyone.if.no.acl.found)."
 	case found.By != nil:
-		rule, _ := aclView(*found.By)
-		v.By, v.Rule, v.Sentence = view.ByACL, &rule, "Matching ACL: "+describeACL(*found.By)+"."
+		rule, _ := manage.NewACL(*found.By)
+		v.By, v.Rule, v.Sentence = view.ByACL, &rule, "Matching ACL: "+manage.DescribeACL(*found.By)+"."
 		if why := a.index.ExplainMembership(p, found.By); why != "" {
 			v.Sentence += " " + why
 		}

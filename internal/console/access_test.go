@@ -9,6 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // formatDecisions formats access decisions in the form "User:ada@* yes acl".
@@ -80,9 +81,9 @@ func TestAddressOfAvoidsNarrowerRanges(t *testing.T) {
 func TestACLs(t *testing.T) {
 	w := newSecured(t)
 	w.login("root", "pw")
-	deny := view.ACL{
-		Resource: "TOPIC", Pattern: view.PatternPrefixed, Name: "ord", Principal: "User:ada", Host: "*", Operation: "READ",
-		Permission: view.PermissionDeny,
+	deny := manage.ACL{
+		Resource: "TOPIC", Pattern: manage.PatternPrefixed, Name: "ord", Principal: "User:ada", Host: "*", Operation: "READ",
+		Permission: manage.PermissionDeny,
 	}
 	done := get[jsontype.Done](w, "POST", "acls?dryRun=true", deny)
 	if want := "acl create --principal User:ada --operation read --topic ord --prefixed --deny -b "; !strings.Contains(done.Command, want) ||
@@ -108,13 +109,13 @@ func TestACLs(t *testing.T) {
 	if got := may("ada"); got != "User:ada@* yes acl" {
 		t.Error(got)
 	}
-	for field, change := range map[string]func(*view.ACL){
-		"resource": func(a *view.ACL) {
+	for field, change := range map[string]func(*manage.ACL){
+		"resource": func(a *manage.ACL) {
 			a.Resource = "BROKER"
-		}, "name": func(a *view.ACL) { a.Name = "" }, "operation": func(a *view.ACL) { a.Operation = "LOOK" },
-		"principal": func(a *view.ACL) {
+		}, "name": func(a *manage.ACL) { a.Name = "" }, "operation": func(a *manage.ACL) { a.Operation = "LOOK" },
+		"principal": func(a *manage.ACL) {
 			a.Principal = "ada"
-		}, "host": func(a *view.ACL) { a.Host = "ada.example" }, "permission": func(a *view.ACL) { a.Permission = "" },
+		}, "host": func(a *manage.ACL) { a.Host = "ada.example" }, "permission": func(a *manage.ACL) { a.Permission = "" },
 	} {
 		bad := deny
 		change(&bad)

@@ -54,7 +54,7 @@ func (c *call) auditClient(user string) logging.Client {
 // auditRequest records a finished request to a route that makes changes. Bodies and error messages can contain passwords and
 // records, so the event has only the name in the body and the error's code.
 func (c *call) auditRequest() {
-	if c.s.o.Audit == nil || !c.route.Changes || c.dryRun {
+	if c.s.o.Audit == nil || !c.route.Changes || c.DryRun {
 		return
 	}
 	t := c.trail

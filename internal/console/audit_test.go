@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 func TestEveryChangeRouteIsAudited(t *testing.T) {
@@ -29,8 +30,8 @@ func TestEveryChangeRouteIsAudited(t *testing.T) {
 		}
 	}
 	open := newTestEnv(t, func(o *Options) { o.Audit = file.Logger() })
-	get[any](open, "POST", "topics?dryRun=true", view.NewTopic{Name: "s3cret"})
-	get[any](open, "POST", "topics", view.NewTopic{Name: "orders"})
+	get[any](open, "POST", "topics?dryRun=true", manage.NewTopic{Name: "s3cret"})
+	get[any](open, "POST", "topics", manage.NewTopic{Name: "orders"})
 	get[any](open, "POST", "topics/bulk", map[string]any{"action": "delete", "topics": []string{"orders", "missing"}})
 	want = append(want, `"createTopic","outcome":"Succeeded".*"orders"`, `"bulkTopics","outcome":"Partial".*orders`)
 	file.Close()

@@ -243,8 +243,8 @@ func (c *call) createBackup(in view.NewBackup) (jsontype.Done, error) {
 	case slices.ContainsFunc(s.Backups, func(b adminapi.Backup) bool { return b.Name == in.Name }):
 		return jsontype.Done{}, failure.Invalid("name", "A backup with this name already exists.")
 	}
-	done := jsontype.Done{DryRun: c.dryRun, Command: s.k.brolgaCommand(words...).String(), Message: "A backup will be started."}
-	if c.dryRun {
+	done := jsontype.Done{DryRun: c.DryRun, Command: s.k.BrolgaCommand(words...).String(), Message: "A backup will be started."}
+	if c.DryRun {
 		return done, nil
 	}
 	if _, err := callAdmin[adminapi.BackupJob](c, s.k, s.broker, adminapi.BackupCreateOperation, adminapi.CreateBackup(in)); err != nil {
@@ -254,7 +254,7 @@ func (c *call) createBackup(in view.NewBackup) (jsontype.Done, error) {
 	if in.Name != "" {
 		done.Message = fmt.Sprintf("Backup %s was started.", in.Name)
 	}
-	c.logChange(history.Event{Sentence: done.Message})
+	c.LogChange(history.Event{Sentence: done.Message})
 	return done, nil
 }
 
@@ -291,16 +291,16 @@ func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ erro
 	if err != nil {
 		return done, err
 	}
-	line := s.k.brolgaCommand("restore", "topic").add("--at", in.Backup, "--as="+in.As)
+	line := s.k.BrolgaCommand("restore", "topic").Add("--at", in.Backup, "--as="+in.As)
 	if in.WithOffsets {
-		line.add("--with-offsets")
+		line.Add("--with-offsets")
 	}
 	if strings.HasPrefix(in.Topic, "-") {
-		line.add("--")
+		line.Add("--")
 	}
-	done.Done = jsontype.Done{DryRun: c.dryRun, Command: line.add(in.Topic).String(), Message: fmt.Sprintf("Topic %s will be created.", in.As)}
+	done.Done = jsontype.Done{DryRun: c.DryRun, Command: line.Add(in.Topic).String(), Message: fmt.Sprintf("Topic %s will be created.", in.As)}
 	q := adminapi.RestoreTopic{Topic: in.Topic, At: in.Backup, As: in.As, WithOffsets: in.WithOffsets}
-	if c.dryRun {
+	if c.DryRun {
 		// The request itself is left to the broker, which accepts it if it repeats an interrupted one.
 		if _, err := s.m.Topic(in.As); err == nil {
 			return done, failure.Invalid("as", "A topic with this name exists, and a restore never overwrites a topic.")
@@ -324,7 +324,7 @@ func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ erro
 		done.Message += fmt.Sprintf(" Groups with restored offsets: %d.", len(result.Groups))
 	}
 	done.Warnings = result.Warnings
-	c.logChange(history.Event{Sentence: done.Message, Topic: in.As})
+	c.LogChange(history.Event{Sentence: done.Message, Topic: in.As})
 	s.k.AwaitRefresh(c, s.k.Meta)
 	return done, nil
 }
@@ -334,9 +334,9 @@ func (c *call) finishRestore() (done view.RestoreFinish, _ error) {
 	if err != nil {
 		return done, err
 	}
-	done.Done = jsontype.Done{DryRun: c.dryRun, Command: s.k.brolgaCommand("restore", "finish").String(),
+	done.Done = jsontype.Done{DryRun: c.DryRun, Command: s.k.BrolgaCommand("restore", "finish").String(),
 		Message: "Restored records and committed offsets that are older than their retention time will be permanently deleted."}
-	if c.dryRun {
+	if c.DryRun {
 		done.Deletions = c.restoreDeletions(&s)
 		return done, nil
 	}
@@ -344,7 +344,7 @@ func (c *call) finishRestore() (done view.RestoreFinish, _ error) {
 		return done, err
 	}
 	done.Message = "Retention has resumed for all restored topics."
-	c.logChange(history.Event{Sentence: done.Message})
+	c.LogChange(history.Event{Sentence: done.Message})
 	return done, nil
 }
 

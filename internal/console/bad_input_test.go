@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
@@ -63,8 +64,8 @@ func TestClusterNamesAreReturnedAsData(t *testing.T) {
 	w := newTestEnv(t)
 	name := `<img src=x onerror=alert(1)>/../"&`
 	w.topic("t", 1)
-	get[view.ResetResult](w, "POST", "groups/"+"%3Cimg%20src=x%20onerror=alert(1)%3E%2F..%2F%22%26"+"/reset",
-		view.Reset{To: view.ResetEarliest, Scope: []view.TopicPartitions{{Topic: "t"}}})
+	get[manage.ResetResult](w, "POST", "groups/"+"%3Cimg%20src=x%20onerror=alert(1)%3E%2F..%2F%22%26"+"/reset",
+		manage.Reset{To: manage.ResetEarliest, Scope: []manage.TopicPartitions{{Topic: "t"}}})
 	page := get[view.GroupPage](w, "GET", "groups", nil)
 	if len(page.Groups) != 1 || page.Groups[0].Name != name {
 		t.Fatalf("groups %+v", page.Groups)
@@ -115,11 +116,11 @@ func TestCrossSiteWritesAreRejected(t *testing.T) {
 		}
 	}
 	w.extra = http.Header{"Content-Type": {"text/plain"}}
-	w.rejected("POST", "topics", view.NewTopic{Name: "x"}, 415, "INVALID_REQUEST")
+	w.rejected("POST", "topics", manage.NewTopic{Name: "x"}, 415, "INVALID_REQUEST")
 	w.extra = http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}
 	w.rejected("DELETE", "topics/t", nil, 415, "INVALID_REQUEST")
 	w.extra = http.Header{"Origin": {w.url}, "Sec-Fetch-Site": {"same-origin"}}
-	get[view.Topic](w, "GET", "topics/t", nil)
+	get[manage.Topic](w, "GET", "topics/t", nil)
 	for _, r := range w.rows() {
 		if r.Method == "GET" && r.Changes {
 			t.Errorf("%s is a mutating GET route", r.ID)
@@ -195,9 +196,9 @@ func TestEveryRouteEnforcesLoginAndReadOnlyRole(t *testing.T) {
 		t.Errorf("found only %d mutating routes", writes)
 	}
 	shown := newTestEnv(t, func(o *Options) { o.ReadOnly = true })
-	shown.rejected("POST", "topics", view.NewTopic{Name: "x"}, 403, "READ_ONLY")
+	shown.rejected("POST", "topics", manage.NewTopic{Name: "x"}, 403, "READ_ONLY")
 	only := newTestEnv(t, func(o *Options) { o.Clusters[0].ReadOnly = true })
-	only.rejected("POST", "topics", view.NewTopic{Name: "x"}, 403, "READ_ONLY")
+	only.rejected("POST", "topics", manage.NewTopic{Name: "x"}, 403, "READ_ONLY")
 	get[view.TopicPage](only, "GET", "topics", nil)
 }
 
@@ -471,7 +472,7 @@ func (w *testEnv) login(user, password string) {
 }
 
 func TestEncodeHasNoNullLists(t *testing.T) {
-	b, err := encode(view.Topic{PartitionList: []view.Partition{{}}})
+	b, err := encode(manage.Topic{PartitionList: []manage.Partition{{}}})
 	if err != nil {
 		t.Fatal(err)
 	}

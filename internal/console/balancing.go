@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -93,8 +94,8 @@ func checkBalancingQuery(in view.BalancingQuery) error {
 }
 
 // clusterCommand returns a `brolga cluster` command line.
-func (k *cluster) clusterCommand(words ...string) *command {
-	return k.brolgaCommand(append([]string{"cluster"}, words...)...)
+func (k *cluster) clusterCommand(words ...string) *manage.Command {
+	return k.BrolgaCommand(append([]string{"cluster"}, words...)...)
 }
 
 func (k *cluster) balancingCommand(in view.BalancingQuery) string {
@@ -105,11 +106,11 @@ func (k *cluster) balancingCommand(in view.BalancingQuery) string {
 	line := k.clusterCommand(words...)
 	switch kind := adminapi.BalanceKind(in.Kind); {
 	case kind == adminapi.EndMaintenance:
-		line.add("--end")
+		line.Add("--end")
 	case kind == adminapi.Maintenance && in.Force:
-		line.add("--force")
+		line.Add("--force")
 	case kind.IsJob() && in.Throttle > 0:
-		line.add("--throttle", text(in.Throttle))
+		line.Add("--throttle", text(in.Throttle))
 	}
 	return line.String()
 }
@@ -153,8 +154,8 @@ func (c *call) startBalancing(in view.StartBalancing) (jsontype.Done, error) {
 	case in.Plan == "" || len(in.Plan) > maxBalancingID:
 		return jsontype.Done{}, failure.Invalid("plan", "Specify the ID of a plan.")
 	}
-	done := jsontype.Done{DryRun: c.dryRun, Command: k.balancingCommand(in.Query), Message: "The plan will be executed."}
-	if c.dryRun {
+	done := jsontype.Done{DryRun: c.DryRun, Command: k.balancingCommand(in.Query), Message: "The plan will be executed."}
+	if c.DryRun {
 		return done, nil
 	}
 	s, err := k.balancer().Start(c, in.Plan)
@@ -175,7 +176,7 @@ func (c *call) startBalancing(in view.StartBalancing) (jsontype.Done, error) {
 			done.Message = fmt.Sprintf("The plan was executed. In maintenance: %s.", adminapi.BrokersText(resting))
 		}
 	}
-	c.logChange(history.Event{Sentence: done.Message})
+	c.LogChange(history.Event{Sentence: done.Message})
 	return done, nil
 }
 
@@ -187,11 +188,11 @@ func (c *call) changeBalancing(in view.ChangeBalancing) (jsontype.Done, error) {
 	case !in.Cancel && in.Throttle < adminapi.MinThrottle:
 		return jsontype.Done{}, failure.Invalid("throttle", "The throttle must be at least 1 KiB/s.")
 	}
-	done := jsontype.Done{DryRun: c.dryRun, Command: k.clusterCommand("cancel").String(), Message: "The operation will be changed."}
+	done := jsontype.Done{DryRun: c.DryRun, Command: k.clusterCommand("cancel").String(), Message: "The operation will be changed."}
 	if !in.Cancel {
 		done.Command = k.clusterCommand("throttle", text(in.Throttle)).String()
 	}
-	if c.dryRun {
+	if c.DryRun {
 		return done, nil
 	}
 	var s *adminapi.BalanceStatus
@@ -211,6 +212,6 @@ func (c *call) changeBalancing(in view.ChangeBalancing) (jsontype.Done, error) {
 	default:
 		done.Message = fmt.Sprintf("The %s is throttled to %s/s per broker.", s.Job.Title(), health.FormatBytes(s.Job.Throttle))
 	}
-	c.logChange(history.Event{Sentence: done.Message})
+	c.LogChange(history.Event{Sentence: done.Message})
 	return done, nil
 }

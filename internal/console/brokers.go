@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -168,23 +169,23 @@ func (c *call) brokerResource() (*cluster, string, error) {
 	return k, fmt.Sprint(id), err
 }
 
-func (c *call) brokerConfigs() (view.ConfigList, error) {
+func (c *call) brokerConfigs() (manage.ConfigList, error) {
 	k, name, err := c.brokerResource()
 	if err != nil {
-		return view.ConfigList{}, err
+		return manage.ConfigList{}, err
 	}
-	return k.resourceConfigs(c, kmsg.ConfigResourceTypeBroker, name)
+	return k.ResourceConfigs(c, kmsg.ConfigResourceTypeBroker, name)
 }
 
-func (c *call) changeBrokerConfigs(in view.ConfigChange) (jsontype.Done, error) {
+func (c *call) changeBrokerConfigs(in manage.ConfigChange) (jsontype.Done, error) {
 	k, name, err := c.brokerResource()
 	if err != nil {
 		return jsontype.Done{}, err
 	}
-	if err := checkConfigChange(in); err != nil {
+	if err := manage.CheckConfigChange(in); err != nil {
 		return jsontype.Done{}, err
 	}
-	risks, err := k.alterConfigs(c, kmsg.ConfigResourceTypeBroker, name, in, c.dryRun)
+	risks, err := k.AlterConfigs(c, kmsg.ConfigResourceTypeBroker, name, in, c.DryRun)
 	if err != nil {
 		return jsontype.Done{}, err
 	}
@@ -192,11 +193,11 @@ func (c *call) changeBrokerConfigs(in view.ConfigChange) (jsontype.Done, error) 
 	if name == "" {
 		who, entity = "all brokers", []string{"--entity-type", "brokers", "--entity-default"}
 	}
-	done := jsontype.Done{DryRun: c.dryRun, Risks: risks, Command: k.alterConfigsCommand(in, entity...).String(),
+	done := jsontype.Done{DryRun: c.DryRun, Risks: risks, Command: k.alterConfigsCommand(in, entity...).String(),
 		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)}
-	if !c.dryRun {
+	if !c.DryRun {
 		done.Message = fmt.Sprintf("%s of %s changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)
-		c.logChange(history.Event{Sentence: done.Message})
+		c.LogChange(history.Event{Sentence: done.Message})
 	}
 	return done, nil
 }

@@ -13,13 +13,14 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // call is one API request or one subscription update. For a subscription update, w and r are nil.
 type call struct {
-	operation
+	manage.Operation
 	// k is the caller's view of the cluster. It is nil for a request that names no cluster. Set it with selectCluster.
 	k         *cluster
 	identity  identity // set it with setIdentity
@@ -37,13 +38,13 @@ type call struct {
 func (c *call) selectCluster(id string) (err error) {
 	c.Cluster = nil
 	if c.k, err = c.findCluster(id); err == nil {
-		c.Cluster = c.k.managed
+		c.Cluster = c.k.Cluster
 	}
 	return err
 }
 
 func (c *call) setIdentity(id identity) {
-	c.identity, c.Caller = id, Caller{Name: id.name, Address: id.address, IP: id.ip}
+	c.identity, c.Caller = id, manage.Caller{Name: id.name, Address: id.address, IP: id.ip}
 }
 
 // readBody decodes a JSON body. Unknown fields are errors, because they would otherwise be
@@ -126,7 +127,7 @@ func (c *call) respondError(err error) {
 
 // explainError is explain for the topic and the group that the request names.
 func (c *call) explainError(err error) (*failure.Error, failure.Problem) {
-	return c.explain(err, c.requestedTopic(), c.pathValue("group"))
+	return c.Explain(err, c.requestedTopic(), c.pathValue("group"))
 }
 
 func writeAll(w http.ResponseWriter, b []byte) error {

@@ -7,6 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
@@ -34,7 +35,7 @@ func (c *call) clusterHistory(q view.HistoryQuery) (history.ClusterHistory, erro
 
 // groupHistory returns the charts of a group.
 func (c *call) groupHistory(q view.HistoryQuery) (history.GroupHistory, error) {
-	s, _, err := c.findGroup(c.pathValue("group"))
+	s, _, err := c.FindGroup(c.pathValue("group"))
 	if err != nil {
 		return history.GroupHistory{}, err
 	}
@@ -60,7 +61,7 @@ func (c *call) groupCharts(k *cluster, period time.Duration, names ...string) ma
 }
 
 // addSparklines adds the lag of the last hour to each row.
-func (c *call) addSparklines(k *cluster, rows []view.GroupRow) {
+func (c *call) addSparklines(k *cluster, rows []manage.GroupRow) {
 	names := make([]string, len(rows))
 	for i, r := range rows {
 		names[i] = r.Name

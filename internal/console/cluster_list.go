@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -30,8 +31,8 @@ func (c *call) listClusters() (view.ClusterList, error) {
 func (k *cluster) row() view.Cluster {
 	v := view.Cluster{ID: k.ID, Name: k.Name, Source: k.Source, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly}
 	v.Status, v.Problem = k.Status()
-	if len(k.published()) > 0 {
-		v.ContainerServers = CommandLine(strings.Join(k.Bootstrap, ","))
+	if len(k.PublishedAddresses()) > 0 {
+		v.ContainerServers = manage.CommandLine(strings.Join(k.Bootstrap, ","))
 	}
 	if v.Status == sampler.StatusOffline && k.Source == sampler.SourceAdded && allLoopback(k.Bootstrap) {
 		v.Problem += " " + loopbackHint
@@ -60,13 +61,13 @@ func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
 		return jsontype.Done{}, err
 	}
 	note := c.resolveLoopback(&in)
-	done := jsontype.Done{DryRun: c.dryRun, Command: "brolga console --bootstrap-server " + shellQuote(strings.Join(in.BootstrapServers, ","))}
+	done := jsontype.Done{DryRun: c.DryRun, Command: "brolga console --bootstrap-server " + manage.ShellQuote(strings.Join(in.BootstrapServers, ","))}
 	if registry, err := addedRegistry(in.SchemaRegistry); err != nil {
 		return jsontype.Done{}, err
 	} else if registry.Configured() {
-		done.Command += " --schema-registry " + shellQuote(strings.Join(registry.URLs, ","))
+		done.Command += " --schema-registry " + manage.ShellQuote(strings.Join(registry.URLs, ","))
 	}
-	if c.dryRun {
+	if c.DryRun {
 		sentence, err := c.tryCluster(in)
 		done.Message = sentence + note
 		return done, explainLoopback(in.BootstrapServers, err)
@@ -146,9 +147,9 @@ func (c *call) removeCluster() (jsontype.Done, error) {
 	if k.Source != sampler.SourceAdded {
 		return jsontype.Done{}, failure.Forbidden("Only clusters that were added in the console can be removed.")
 	}
-	done := jsontype.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Cluster %s will be removed from the list. The cluster itself is not "+
+	done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("Cluster %s will be removed from the list. The cluster itself is not "+
 		"affected.", k.Name)}
-	if c.dryRun {
+	if c.DryRun {
 		return done, nil
 	}
 	done.Message = fmt.Sprintf("Cluster %s was removed from the list.", k.Name)

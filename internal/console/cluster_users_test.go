@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
@@ -75,7 +76,7 @@ func TestUsersSeeOnlyAuthorizedResources(t *testing.T) {
 		if got := w.topicNames(); got != want {
 			t.Errorf("%s sees %q, not %q", user, got, want)
 		}
-		status, text := w.send("POST", "topics", view.NewTopic{Name: "of-" + user, Partitions: 1, ReplicationFactor: 1})
+		status, text := w.send("POST", "topics", manage.NewTopic{Name: "of-" + user, Partitions: 1, ReplicationFactor: 1})
 		if (status == 200) != (user == "root") {
 			t.Errorf("%s creates a topic: %d %s", user, status, text)
 		}
@@ -126,13 +127,13 @@ func TestPasswordChangeEndsSessions(t *testing.T) {
 	w.extra = http.Header{}
 	w.login("root", "pw")
 	root := w.extra
-	trial := get[jsontype.Done](w, "POST", "users?dryRun=true", view.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-256", Password: "n3w"})
+	trial := get[jsontype.Done](w, "POST", "users?dryRun=true", manage.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-256", Password: "n3w"})
 	if !strings.HasPrefix(trial.Command, "brolga user set-password ada") ||
 		!strings.HasSuffix(trial.Command, "--command-config client.properties") ||
 		strings.Contains(trial.Command, "n3w") {
 		t.Errorf("command %s", trial.Command)
 	}
-	get[jsontype.Done](w, "POST", "users", view.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-256", Password: "n3w"})
+	get[jsontype.Done](w, "POST", "users", manage.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-256", Password: "n3w"})
 	waittest.Until(t, "ada is asked for her new password", func() bool {
 		w.extra = ada
 		status, _ := w.send("GET", "topics", nil)
@@ -145,7 +146,7 @@ func TestPasswordChangeEndsSessions(t *testing.T) {
 		t.Errorf("ada sees %q", got)
 	}
 	w.extra = root
-	if got := get[view.UserList](w, "GET", "users", nil); len(got.Users) < 2 || got.Users[0].Name != "ada" ||
+	if got := get[manage.UserList](w, "GET", "users", nil); len(got.Users) < 2 || got.Users[0].Name != "ada" ||
 		got.Users[0].Credentials[0].Mechanism != "SCRAM-SHA-256" {
 		t.Errorf("users %+v", got)
 	}

@@ -183,7 +183,7 @@ func (cs *clusters) open(o ClusterOptions) (*cluster, error) {
 		if err != nil {
 			return nil, err
 		}
-		o.Collector = collector.Cluster
+		o.Collector = collector.Cluster.Cluster
 	} else if o.Visit == nil && len(o.Mechanisms) == 0 {
 		o.HistoryFile = cs.s.historyFile(o)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -20,7 +21,7 @@ func (c *call) connect() (view.Connect, error) {
 		return view.Connect{}, err
 	}
 	k.Published.Fresh(c, k.Now, 10*time.Second)
-	v := view.Connect{Flags: CommandLine(k.connectionFlags("-b")...)}
+	v := view.Connect{Flags: manage.CommandLine(k.ConnectionFlags("-b")...)}
 	for _, l := range k.Listeners {
 		l.Note = "Listener " + l.Note + ": " + reachability(l.Host)
 		v.Advertised = append(v.Advertised, l)
@@ -34,13 +35,13 @@ func (c *call) connect() (view.Connect, error) {
 		}
 	}
 	host, inside := k.addresses(v.Advertised)
-	if len(k.published()) > 0 {
-		host = k.userBootstrap()
+	if len(k.PublishedAddresses()) > 0 {
+		host = k.UserBootstrap()
 	}
 	v.Bootstrap = host
-	v.Snippets = snippets(host, inside, CommandLine(k.connectionFlags("-b")[2:]...))
+	v.Snippets = snippets(host, inside, manage.CommandLine(k.ConnectionFlags("-b")[2:]...))
 	if k.Login != nil {
-		v.Bootstrap = k.userBootstrap()
+		v.Bootstrap = k.UserBootstrap()
 		v.Snippets = loginSnippets(k)
 	}
 	return v, nil
@@ -106,11 +107,11 @@ func loginSnippets(k *cluster) []view.Snippet {
 	quoted := strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(k.Login.User)
 	settings := "security.protocol=" + k.Protocol + "\nsasl.mechanism=" + k.Login.Mechanism +
 		"\nsasl.jaas.config=org.apache.kafka.common.security." + module + ` required username="` + quoted + `" password="` +
-		passwordPlaceholder + `";` + "\n"
+		manage.PasswordPlaceholder + `";` + "\n"
 	if k.Login.Mechanism == auth.OAuthBearer {
 		settings = "security.protocol=" + k.Protocol + snippetOAuth
 	}
-	tools := strings.ReplaceAll(strings.TrimPrefix(snippetTools, "\n"), "-b BOOTSTRAP", CommandLine(k.connectionFlags("-b")...))
+	tools := strings.ReplaceAll(strings.TrimPrefix(snippetTools, "\n"), "-b BOOTSTRAP", manage.CommandLine(k.ConnectionFlags("-b")...))
 	return []view.Snippet{
 		{ID: "properties", Title: "client.properties", Language: "properties", Text: settings},
 		{ID: "host", Title: "Command line", Language: "sh", Text: tools},

@@ -70,14 +70,14 @@ func (c *call) createConnector(in view.NewConnector) (view.ConnectorResult, erro
 		}
 	}
 	v.Message, v.Command = "Connector "+name+" will be created.", curl(at, connectors.Create(name, secrets.Mask(config)))
-	if c.dryRun {
+	if c.DryRun {
 		return v, nil
 	}
 	if err := at.Do(c, connectors.Create(name, config)); err != nil {
 		return v, editProblem(err, secrets)
 	}
 	v.Message = "Connector " + name + " was created."
-	c.logChange(history.Event{Sentence: fmt.Sprintf("Connector %s (%s) was created on %s.", name, in.Config[connectors.ClassKey], at.Name)})
+	c.LogChange(history.Event{Sentence: fmt.Sprintf("Connector %s (%s) was created on %s.", name, in.Config[connectors.ClassKey], at.Name)})
 	return v, nil
 }
 
@@ -114,7 +114,7 @@ func (c *call) editConnector(in view.ConnectorEdit) (view.ConnectorResult, error
 	if len(patch) == 0 {
 		v.Message = "The configuration of connector " + name + " is unchanged."
 	}
-	if c.dryRun || len(patch) == 0 {
+	if c.DryRun || len(patch) == 0 {
 		return v, nil
 	}
 	if err := at.Update(c, name, patch, complete); err != nil {
@@ -122,7 +122,7 @@ func (c *call) editConnector(in view.ConnectorEdit) (view.ConnectorResult, error
 	}
 	v.Message = "Connector " + name + " was updated."
 	keys := wording.Clip(strings.Join(slices.Sorted(maps.Keys(patch)), ", "), 500)
-	c.logChange(history.Event{Sentence: fmt.Sprintf("Connector %s on %s was updated: %s.", name, at.Name, keys)})
+	c.LogChange(history.Event{Sentence: fmt.Sprintf("Connector %s on %s was updated: %s.", name, at.Name, keys)})
 	return v, nil
 }
 
@@ -135,15 +135,15 @@ func (c *call) deleteConnector() (jsontype.Done, error) {
 	if _, err := at.Config(c, name); err != nil {
 		return jsontype.Done{}, connectProblem(err)
 	}
-	done := jsontype.Done{DryRun: c.dryRun, Message: "Connector " + name + " will be deleted.", Command: curl(at, connectors.Delete(name))}
-	if c.dryRun {
+	done := jsontype.Done{DryRun: c.DryRun, Message: "Connector " + name + " will be deleted.", Command: curl(at, connectors.Delete(name))}
+	if c.DryRun {
 		return done, nil
 	}
 	if err := at.Do(c, connectors.Delete(name)); err != nil {
 		return jsontype.Done{}, connectProblem(err)
 	}
 	done.Message = "Connector " + name + " was deleted."
-	c.logChange(history.Event{Sentence: "Connector " + name + " was deleted from " + at.Name + "."})
+	c.LogChange(history.Event{Sentence: "Connector " + name + " was deleted from " + at.Name + "."})
 	return done, nil
 }
 
@@ -152,7 +152,7 @@ func (c *call) deleteConnector() (jsontype.Done, error) {
 func (c *call) validateConnector(
 	at connectors.Cluster, config connectors.Config, stored connectors.Secrets,
 ) (view.ConnectorResult, connectors.Secrets, error) {
-	v, values := view.ConnectorResult{Done: jsontype.Done{DryRun: c.dryRun}}, config.Strings()
+	v, values := view.ConnectorResult{Done: jsontype.Done{DryRun: c.DryRun}}, config.Strings()
 	switch {
 	case strings.Trim(values[connectors.ClassKey], ". ") == "":
 		return v, nil, failure.Invalid("config."+connectors.ClassKey, "Select a plug-in (connector.class).")
@@ -182,7 +182,7 @@ func (c *call) validateConnector(
 			v.Fields = append(v.Fields, f)
 		}
 	}
-	if c.dryRun {
+	if c.DryRun {
 		first = nil
 	}
 	return v, secrets, first

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -188,26 +189,26 @@ func (c *call) changeConnector(in view.ConnectorChange) (jsontype.Done, error) {
 	default:
 		return jsontype.Done{}, failure.Invalid("action", "The action must be one of restart, restartFailed, pause, resume or stop.")
 	}
-	done := jsontype.Done{DryRun: c.dryRun, Message: message, Command: curl(at, r)}
-	if c.dryRun {
+	done := jsontype.Done{DryRun: c.DryRun, Message: message, Command: curl(at, r)}
+	if c.DryRun {
 		return done, nil
 	}
 	if err := at.Do(c, r); err != nil {
 		return jsontype.Done{}, connectProblem(err)
 	}
-	c.logChange(history.Event{Sentence: message})
+	c.LogChange(history.Event{Sentence: message})
 	return done, nil
 }
 
 // curl returns the curl command for a request. It omits the password, so curl prompts for it.
 func curl(at connectors.Cluster, r connectors.Request) string {
-	line := (&command{}).add("curl", "-X", r.Method)
+	line := (&manage.Command{}).Add("curl", "-X", r.Method)
 	if at.User != "" {
-		line.add("-u", at.User)
+		line.Add("-u", at.User)
 	}
 	if r.Body != nil {
 		body, _ := json.Marshal(r.Body) // maps of strings can always be encoded
-		line.add("-H", "Content-Type: application/json", "-d", string(body))
+		line.Add("-H", "Content-Type: application/json", "-d", string(body))
 	}
-	return line.add(at.URL + r.Path).String()
+	return line.Add(at.URL + r.Path).String()
 }

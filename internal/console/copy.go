@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/records"
@@ -60,9 +61,9 @@ func (c *call) resend(in view.Resend) (records.Produced, error) {
 			Timestamp: c.s.now(), Partition: k.Records.ChoosePartition(to, in.Partition, r.Key)})
 	}
 	producer := k.rawProducer(to.Name, options.Compression)
-	result := records.Produced{Done: jsontype.Done{DryRun: c.dryRun, Command: resendCommand(k, t.Name, producer, in)}}
+	result := records.Produced{Done: jsontype.Done{DryRun: c.DryRun, Command: resendCommand(k, t.Name, producer, in)}}
 	result.Warnings = records.SchemasWarning(records.AltersSchemas, to.Name)
-	if c.dryRun {
+	if c.DryRun {
 		result.Message = fmt.Sprintf("%s will be produced to %s.", wording.Count(len(batch), "record"), to.Name)
 		for _, r := range batch {
 			records.AddProduced(&result, r, nil, false)
@@ -77,17 +78,17 @@ func (c *call) resend(in view.Resend) (records.Produced, error) {
 }
 
 // resendCommand returns a pipe that copies the same records, or "" if there are too many.
-func resendCommand(k *cluster, from string, producer *command, in view.Resend) string {
+func resendCommand(k *cluster, from string, producer *manage.Command, in view.Resend) string {
 	var reads []string
 	for _, ref := range in.Messages {
 		q := records.MessageQuery{Position: records.PositionOffset, Partitions: []int32{ref.Partition}, Offset: &ref.Offset}
-		reads = append(reads, k.consumeCommand(from, q).add("--until-offset", text(ref.Offset+1), "--raw", "--json").String())
+		reads = append(reads, k.consumeCommand(from, q).Add("--until-offset", text(ref.Offset+1), "--raw", "--json").String())
 	}
 	if in.Partition != nil {
-		producer.add("--partition", fmt.Sprint(*in.Partition))
+		producer.Add("--partition", fmt.Sprint(*in.Partition))
 	}
 	if source := strings.Join(reads, " && "); len(source) <= maxCommandText {
-		return "(" + source + ") | " + producer.addIf(in.Partition == nil, "--repartition").add("--new-timestamps").String()
+		return "(" + source + ") | " + producer.AddIf(in.Partition == nil, "--repartition").Add("--new-timestamps").String()
 	}
 	return ""
 }
@@ -107,14 +108,14 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 	if in.PerSecond > 0 {
 		j.limiter = ratelimit.New(time.Now, float64(in.PerSecond), 0)
 	}
-	end := view.CopyEnd{Done: jsontype.Done{DryRun: c.dryRun, Warnings: records.SchemasWarning(records.AltersSchemas, to.Name)}}
+	end := view.CopyEnd{Done: jsontype.Done{DryRun: c.DryRun, Warnings: records.SchemasWarning(records.AltersSchemas, to.Name)}}
 	forward := cmp.Or(in.Position, records.PositionNewest) != records.PositionNewest
 	if forward && in.Limit <= 0 && in.Cursor == "" && in.PerSecond == 0 && !in.AddOriginHeads { // a pipe cannot do the rest
-		producer := c.k.rawProducer(to.Name, "").addIf(!in.KeepPartition, "--repartition").addIf(!in.KeepTimestamp, "--new-timestamps")
-		end.Command = c.k.consumeCommand(p.Topic.Name, in.MessageQuery).add("--json").String() + " | " + producer.String()
+		producer := c.k.rawProducer(to.Name, "").AddIf(!in.KeepPartition, "--repartition").AddIf(!in.KeepTimestamp, "--new-timestamps")
+		end.Command = c.k.consumeCommand(p.Topic.Name, in.MessageQuery).Add("--json").String() + " | " + producer.String()
 	}
 	s := p.Scan(records.LongBudget)
-	if c.dryRun {
+	if c.DryRun {
 		end.Message = fmt.Sprintf("Up to %d records will be copied from %s to %s.", s.Progress.Total, p.Topic.Name, to.Name)
 		end.Progress = s.Progress
 		return write(view.CopyEvent{End: &end})
@@ -128,7 +129,7 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 	end.Warnings = append(end.Warnings, s.Warnings()...)
 	end.Progress, end.Written = s.Progress, j.written
 	end.Message = fmt.Sprintf("%s copied from %s to %s.", wording.Count(int(j.written), "record"), p.Topic.Name, to.Name)
-	c.logChange(history.Event{Topic: to.Name, Sentence: end.Message})
+	c.LogChange(history.Event{Topic: to.Name, Sentence: end.Message})
 	c.k.Ends.PollNow()
 	return write(view.CopyEvent{End: &end})
 }

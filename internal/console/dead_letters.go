@@ -96,7 +96,7 @@ func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) 
 	if err != nil {
 		return err
 	}
-	j := p.NewRedrive(c, records.RedriveOptions{Redrive: in, DryRun: c.dryRun, Budget: records.LongBudget, Progress: func(now records.RedriveProgress) error {
+	j := p.NewRedrive(c, records.RedriveOptions{Redrive: in, DryRun: c.DryRun, Budget: records.LongBudget, Progress: func(now records.RedriveProgress) error {
 		return write(view.RedriveEvent{Progress: &now})
 	}})
 	if err := j.Run(); err != nil {
@@ -104,8 +104,8 @@ func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) 
 	}
 	end := j.Result()
 	end.Command = c.k.redriveCommand(p.Topic.Name, in)
-	if !c.dryRun && end.Sent > 0 {
-		c.logChange(history.Event{Topic: p.Topic.Name, Sentence: end.Message})
+	if !c.DryRun && end.Sent > 0 {
+		c.LogChange(history.Event{Topic: p.Topic.Name, Sentence: end.Message})
 		c.k.Ends.PollNow()
 	}
 	return write(view.RedriveEvent{End: &end})

@@ -21,6 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -45,7 +46,7 @@ type mergedDenials struct {
 // connections and caches nothing, so the nodes authorize every request.
 func (c *call) listDenials(q view.DenialQuery) (view.DenialList, error) {
 	if c.k.Unrestricted {
-		return view.DenialList{}, errNoAuthorizer()
+		return view.DenialList{}, manage.ErrNoAuthorizer()
 	}
 	all, err := c.collectDenials(c.k)
 	if err != nil {
@@ -163,7 +164,7 @@ func denialView(d adminapi.Denial) (v view.Denial, ok bool) {
 		ResourceType: auth.ResourceType(d.ResourceType), PatternType: auth.Literal, ResourceName: d.ResourceName, Principal: d.Principal,
 		Host: auth.Wildcard, Operation: auth.Operation(d.Operation), Permission: auth.Allow,
 	}
-	missing, ok := aclView(lacked)
+	missing, ok := manage.NewACL(lacked)
 	v = view.Denial{
 		Principal: d.Principal, Host: d.Host, Resource: missing.Resource, Name: d.ResourceName, Operation: missing.Operation,
 		Request: d.Request, ClientID: d.ClientID, Console: d.Console, Count: jsontype.Int64(d.Count),
@@ -175,7 +176,7 @@ func denialView(d adminapi.Denial) (v view.Denial, ok bool) {
 			ResourceType: auth.ResourceType(r.ResourceType), PatternType: auth.PatternType(r.PatternType), ResourceName: r.ResourceName,
 			Principal: r.Principal, Host: r.Host, Operation: auth.Operation(r.Operation), Permission: auth.Permission(r.Permission),
 		}
-		shown, _ := aclView(rule)
+		shown, _ := manage.NewACL(rule)
 		v.ACL = &shown
 	}
 	switch {
@@ -210,6 +211,6 @@ func ruleSentence(a auth.ACL) string {
 	if a.Host != auth.Wildcard {
 		from = " from " + a.Host
 	}
-	return fmt.Sprintf("%s %s on %s for %s%s.", verb, a.Operation, describeResource(a.ResourceType, a.ResourceName, a.PatternType),
+	return fmt.Sprintf("%s %s on %s for %s%s.", verb, a.Operation, manage.DescribeResource(a.ResourceType, a.ResourceName, a.PatternType),
 		a.Principal, from)
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
@@ -31,7 +31,7 @@ func TestTopicChangesAreListedOnce(t *testing.T) {
 	if _, err := kadm.NewClient(w.client()).DeleteTopic(t.Context(), "a"); err != nil {
 		t.Fatal(err)
 	}
-	get[view.BulkResult](w, "POST", "topics/bulk", map[string]any{"action": "delete", "topics": []string{"b", "c"}})
+	get[manage.BulkResult](w, "POST", "topics/bulk", map[string]any{"action": "delete", "topics": []string{"b", "c"}})
 	want := []string{
 		"2 topics were deleted.", "Topic a was deleted.", "Topic a was expanded from 1 to 2 partitions.",
 		"Topic c was created with 1 partition.", "Topic b was created with 1 partition.", "Topic a was created with 1 partition.",
@@ -53,7 +53,7 @@ func TestHistoryOfARemoteClusterIsFiltered(t *testing.T) {
 		o.Clusters[0].CollectAs = &root
 	})
 	w.login("root", "pw")
-	get[jsontype.Done](w, "POST", "topics", view.NewTopic{Name: "hidden", Partitions: 1, ReplicationFactor: 1})
+	get[jsontype.Done](w, "POST", "topics", manage.NewTopic{Name: "hidden", Partitions: 1, ReplicationFactor: 1})
 	get[jsontype.Done](w, "DELETE", "topics/secret", nil)
 	get[jsontype.Done](w, "DELETE", "topics/orders", nil)
 	waittest.Until(t, "root sees all events", func() bool { return len(w.eventSentences()) == 3 })

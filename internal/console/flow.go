@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -35,15 +36,15 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 	if err != nil {
 		return v, err
 	}
-	groups, ends, err := c.latestGroups()
+	groups, ends, err := c.LatestGroups()
 	if err != nil || groups.Incomplete {
 		v.Warnings = append(v.Warnings, "Some groups may be missing, because their coordinator did not respond.")
 	}
 	survey := &flowSurvey{k: k, brokers: m.Brokers, errs: make([]error, len(m.Brokers))}
-	b := flowBuilder{groups: groups, ends: ends, readers: readersByTopic(groups, ends), search: search.Search, finding: k.groupFinding}
+	b := flowBuilder{groups: groups, ends: ends, readers: readersByTopic(groups, ends), search: search.Search, finding: k.GroupFinding}
 	fresh := k.Freshness()
-	b.markStale = func(s *sampler.Group, row *view.GroupRow) { markGroupRow(fresh, s, row) }
-	var rows []view.TopicRow
+	b.markStale = func(s *sampler.Group, row *manage.GroupRow) { markGroupRow(fresh, s, row) }
+	var rows []manage.TopicRow
 	if q.Topic == "" {
 		topics, _ := matchingTopics(m, view.TopicQuery{Internal: q.Internal})
 		used := askBrokers[adminapi.FlowTopics](c, survey, adminapi.FlowTopicsOperation, search)
@@ -83,7 +84,7 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 }
 
 // addFlows asks the brokers for the clients of the topics, in batches. It reports whether some traffic has no known user.
-func (c *call) addFlows(v *view.DataFlow, b *flowBuilder, survey *flowSurvey, rows []view.TopicRow) (unattributed bool, err error) {
+func (c *call) addFlows(v *view.DataFlow, b *flowBuilder, survey *flowSurvey, rows []manage.TopicRow) (unattributed bool, err error) {
 	for batch := range slices.Chunk(rows, adminapi.MaxFlowTopics) {
 		query := adminapi.FlowQuery{FlowSearch: adminapi.FlowSearch{Search: b.search}}
 		for _, row := range batch {
@@ -138,7 +139,9 @@ func askBrokers[T any](ctx context.Context, s *flowSurvey, operation string, arg
 			s.errs[i] = wire.BrokerNotAvailable
 		}
 		if s.errs[i] == nil {
-			calls.Go(func() { results[i], s.errs[i] = sampler.CallBroker[T](ctx, s.k.Cluster, b, operation, arguments) })
+			calls.Go(func() {
+				results[i], s.errs[i] = sampler.CallBroker[T](ctx, s.k.Cluster.Cluster, b, operation, arguments)
+			})
 		}
 	}
 	calls.Wait()

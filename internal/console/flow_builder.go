@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -18,8 +19,8 @@ type flowBuilder struct {
 	groups    *sampler.Groups // may be nil
 	finding   func(s *sampler.Group, topic string) string
 	ends      *sampler.Ends
-	readers   map[string]*readers
-	markStale func(*sampler.Group, *view.GroupRow)
+	readers   map[string]*manage.TopicReaders
+	markStale func(*sampler.Group, *manage.GroupRow)
 	search    string // in lower case
 	reports   []*adminapi.Flows
 	complete  bool // every broker has reported
@@ -37,29 +38,29 @@ func (b *flowBuilder) groupMatches(name string) bool {
 
 func (b *flowBuilder) groupNames(topic string) []string {
 	if r := b.readers[topic]; r != nil {
-		return r.names
+		return r.Names
 	}
 	return nil
 }
 
 // selectTopics filters and orders rows that are sorted by name.
-func (b *flowBuilder) selectTopics(rows []view.TopicRow, reports []*adminapi.FlowTopics, q view.DataFlowQuery) []view.TopicRow {
+func (b *flowBuilder) selectTopics(rows []manage.TopicRow, reports []*adminapi.FlowTopics, q view.DataFlowQuery) []manage.TopicRow {
 	traffic := map[string]int64{} // positive if the topic has a matching client
 	for _, r := range reports {
 		for topic, n := range r.Bytes {
 			traffic[topic] = max(traffic[topic], 1) + n
 		}
 	}
-	rows = slices.DeleteFunc(rows, func(t view.TopicRow) bool {
+	rows = slices.DeleteFunc(rows, func(t manage.TopicRow) bool {
 		return traffic[t.Name] == 0 && !b.matches(t.Name) && !slices.ContainsFunc(b.groupNames(t.Name), b.groupMatches)
 	})
-	activity := func(t view.TopicRow) int {
+	activity := func(t manage.TopicRow) int {
 		return slices.Index([]bool{t.In > 0 || traffic[t.Name] > 1, traffic[t.Name] > 0, t.Groups > 0, true}, true)
 	}
 	if q.Graph {
-		rows = slices.DeleteFunc(rows, func(t view.TopicRow) bool { return t.In <= 0 && traffic[t.Name] == 0 && t.Groups == 0 })
+		rows = slices.DeleteFunc(rows, func(t manage.TopicRow) bool { return t.In <= 0 && traffic[t.Name] == 0 && t.Groups == 0 })
 	}
-	slices.SortStableFunc(rows, func(x, y view.TopicRow) int {
+	slices.SortStableFunc(rows, func(x, y manage.TopicRow) int {
 		switch q.Sort {
 		case "traffic":
 			return cmp.Or(cmp.Compare(y.In, x.In), cmp.Compare(traffic[y.Name], traffic[x.Name]))
@@ -150,7 +151,7 @@ func memberHost(m sampler.Member) string {
 type memberKey struct{ api, clientID, host string }
 
 // topic describes a topic with at most about limit groups, and as many of their clients.
-func (b *flowBuilder) topic(row view.TopicRow, limit int) view.TopicFlow {
+func (b *flowBuilder) topic(row manage.TopicRow, limit int) view.TopicFlow {
 	v := view.TopicFlow{Topic: row}
 	byClient := map[adminapi.FlowClient][]flowPart{}
 	var written []flowPart
@@ -229,7 +230,7 @@ func (b *flowBuilder) addGroups(v *view.TopicFlow, consumers map[memberKey][]vie
 }
 
 func (b *flowBuilder) group(s *sampler.Group, topic string) view.FlowGroup {
-	row := view.GroupRow{Lag: jsontype.Int64(s.Lag(b.ends, topic)), Trend: s.Progress.Trend(topic)}
+	row := manage.GroupRow{Lag: jsontype.Int64(s.Lag(b.ends, topic)), Trend: s.Progress.Trend(topic)}
 	b.markStale(s, &row)
 	g := view.FlowGroup{Name: s.Name, Type: s.Kind, State: s.State, Lag: row.Lag, StaleSince: row.StaleSince,
 		Trend: row.Trend, Finding: b.finding(s, topic)}

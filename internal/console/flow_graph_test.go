@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records"
 )
@@ -99,11 +100,11 @@ func TestAConsumerThatOutpacesItsTopicIsFlagged(t *testing.T) {
 		if c.member {
 			b.groups = groupsWithMembers(map[string][]string{"g": {"app"}})
 			b.groups.Groups["g"].Commits = map[clusterinfo.TopicPartition]sampler.Commit{{Topic: "t"}: {Out: c.committedPerSecond}}
-			b.readers = map[string]*readers{"t": {names: []string{"g"}}}
-			b.markStale = func(*sampler.Group, *view.GroupRow) {}
+			b.readers = map[string]*manage.TopicReaders{"t": {Names: []string{"g"}}}
+			b.markStale = func(*sampler.Group, *manage.GroupRow) {}
 			b.finding = func(*sampler.Group, string) string { return "" }
 		}
-		topic := b.topic(view.TopicRow{Name: "t", In: 25}, 10)
+		topic := b.topic(manage.TopicRow{Name: "t", In: 25}, 10)
 		if links := applicationsOf(b.groups).links(&topic); len(links) != 1 || links[0].Rereading != c.want {
 			t.Errorf("%s: got %+v", c.name, links)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -31,15 +32,15 @@ func TestFlowsOfSeveralBrokersAreAddedUp(t *testing.T) {
 	}
 	// The consumer reads 100 records per second, and the leader moved five seconds ago.
 	b := flowBuilder{reports: []*adminapi.Flows{report(1500, 90_000), report(500, 5000)}, complete: true}
-	if got := b.topic(view.TopicRow{Name: "t"}, 10).Consumers; len(got) != 1 || got[0].Rate.Records != 100 || *got[0].Lag != 8 {
+	if got := b.topic(manage.TopicRow{Name: "t"}, 10).Consumers; len(got) != 1 || got[0].Rate.Records != 100 || *got[0].Lag != 8 {
 		t.Errorf("got %+v, want one consumer with rate 100 and lag 8", got)
 	}
 	b.reports[1].Topics["t"][0].FlowClient = adminapi.FlowClient{API: adminapi.FlowFetch, Combined: adminapi.FlowOverflow}
-	if got := b.topic(view.TopicRow{Name: "t"}, 10).Consumers[1]; !got.Partial || got.Lag != nil {
+	if got := b.topic(manage.TopicRow{Name: "t"}, 10).Consumers[1]; !got.Partial || got.Lag != nil {
 		t.Errorf("a client that one broker could not list looks exact: %+v", got)
 	}
 	b.complete = false
-	if got := b.topic(view.TopicRow{Name: "t"}, 10); got.Written != nil || got.Consumers[0].Lag != nil {
+	if got := b.topic(manage.TopicRow{Name: "t"}, 10); got.Written != nil || got.Consumers[0].Lag != nil {
 		t.Errorf("incomplete reports yield totals: %+v", got)
 	}
 }

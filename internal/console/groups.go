@@ -9,35 +9,14 @@ import (
 
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/failure"
-	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
-// latestGroups returns the groups, and the offsets needed to compute their lag.
-func (c *operation) latestGroups() (*sampler.Groups, *sampler.Ends, error) {
-	k := c.Cluster
-	k.AwaitSamples(c)
-	g := k.Groups.Fresh(c, k.Now, sampler.LiveAge)
-	if g == nil {
-		if err := k.Groups.Problem(); err != nil {
-			return nil, nil, err
-		}
-		return nil, nil, c.noResponseYet()
-	}
-	return g, k.Ends.Newest.Load(), nil
-}
-
-// noResponseYet returns the error used until the cluster has responded for the first time.
-func (c *operation) noResponseYet() error {
-	return &failure.Error{Status: 503, Code: failure.CodeOffline, Message: "The cluster has not responded " +
-		"yet.", Hint: "Try again in a moment."}
-}
-
 func (c *call) listGroups(q view.GroupQuery) (view.GroupPage, error) {
 	k := c.k
-	g, e, err := c.latestGroups()
+	g, e, err := c.LatestGroups()
 	if err != nil {
 		return view.GroupPage{}, err
 	}
@@ -57,7 +36,7 @@ func (c *call) listGroups(q view.GroupQuery) (view.GroupPage, error) {
 }
 
 // refreshRows brings the rows of one page up to date, and returns their groups.
-func (c *call) refreshRows(k *cluster, g *sampler.Groups, e *sampler.Ends, rows []view.GroupRow) *sampler.Groups {
+func (c *call) refreshRows(k *cluster, g *sampler.Groups, e *sampler.Ends, rows []manage.GroupRow) *sampler.Groups {
 	var names []string
 	for _, row := range rows {
 		names = append(names, row.Name)
@@ -65,7 +44,7 @@ func (c *call) refreshRows(k *cluster, g *sampler.Groups, e *sampler.Ends, rows 
 	shown, fresh := k.CurrentGroups(c, g, names...), k.Freshness()
 	for i, name := range names {
 		if s := shown.Get(name); s != g.Get(name) {
-			rows[i] = k.groupRow(s, e)
+			rows[i] = k.GroupRow(s, e)
 			markGroupRow(fresh, s, &rows[i])
 		}
 	}
@@ -78,7 +57,7 @@ func (c *call) topicGroups(q view.GroupQuery) (view.GroupPage, error) {
 	if err != nil {
 		return view.GroupPage{}, err
 	}
-	g, e, err := c.latestGroups()
+	g, e, err := c.LatestGroups()
 	if err != nil {
 		return view.GroupPage{}, err
 	}
@@ -98,7 +77,7 @@ func (c *call) topicGroups(q view.GroupQuery) (view.GroupPage, error) {
 }
 
 // groupRows returns the groups that match, sorted by name, and the states of all groups.
-func (k *cluster) groupRows(g *sampler.Groups, e *sampler.Ends, q view.GroupQuery) (rows []view.GroupRow, states []string) {
+func (k *cluster) groupRows(g *sampler.Groups, e *sampler.Ends, q view.GroupQuery) (rows []manage.GroupRow, states []string) {
 	words, fresh := strings.Fields(strings.ToLower(q.Search)), k.Freshness()
 	for _, name := range g.Names {
 		s := g.Groups[name]
@@ -110,7 +89,7 @@ func (k *cluster) groupRows(g *sampler.Groups, e *sampler.Ends, q view.GroupQuer
 			q.Type != "" && q.Type != s.Kind || q.Topic != "" && !slices.Contains(topics, q.Topic) {
 			continue
 		}
-		row := k.groupRow(s, e)
+		row := k.GroupRow(s, e)
 		row.Topics = len(topics)
 		markGroupRow(fresh, s, &row)
 		rows = append(rows, row)
@@ -119,34 +98,14 @@ func (k *cluster) groupRows(g *sampler.Groups, e *sampler.Ends, q view.GroupQuer
 	return rows, states
 }
 
-func (k *managed) groupRow(s *sampler.Group, e *sampler.Ends) view.GroupRow {
-	return view.GroupRow{Name: s.Name, Type: s.Kind, State: s.State, Protocol: s.ProtocolType, Coordinator: s.Coordinator,
-		Members: len(s.Members), Topics: len(s.Topics()), Lag: jsontype.Int64(s.Lag(e, "")), Trend: s.Progress.Trend(""),
-		Finding: k.groupFinding(s, "")}
-}
-
-// groupFinding returns the phrase for a group's health finding in one topic, or in all topics if topic is empty.
-func (k *managed) groupFinding(s *sampler.Group, topic string) string {
-	_, phrase := s.Progress.Problems.Restrict(func(t string) bool { return topic == "" || t == topic }).Problem()
-	inTopic := func(partition string) bool {
-		return topic == "" || partition[:strings.LastIndexByte(partition, '-')] == topic
-	}
-	for _, b := range blockingTransactions(k, s) {
-		if slices.ContainsFunc(b.Partitions, inTopic) {
-			return cmp.Or(phrase, health.BlockedPhrase)
-		}
-	}
-	return phrase
-}
-
-func sortGroups(rows []view.GroupRow, by view.GroupSort, desc bool) {
-	behind := func(r view.GroupRow) int64 {
+func sortGroups(rows []manage.GroupRow, by view.GroupSort, desc bool) {
+	behind := func(r manage.GroupRow) int64 {
 		if r.TimeBehind == nil {
 			return -1
 		}
 		return int64(*r.TimeBehind)
 	}
-	column := func(a, b view.GroupRow) int {
+	column := func(a, b manage.GroupRow) int {
 		switch by {
 		case "state":
 			return cmp.Compare(a.State, b.State)
@@ -165,7 +124,7 @@ func sortGroups(rows []view.GroupRow, by view.GroupSort, desc bool) {
 		}
 		return cmp.Compare(a.Name, b.Name)
 	}
-	slices.SortStableFunc(rows, func(a, b view.GroupRow) int {
+	slices.SortStableFunc(rows, func(a, b manage.GroupRow) int {
 		if desc {
 			return column(b, a)
 		}
@@ -178,7 +137,7 @@ func sortGroups(rows []view.GroupRow, by view.GroupSort, desc bool) {
 const maxTimedGroups = 100
 
 // addTimesBehind sets the time lag of each row: the age of the next record in the partition with the largest lag.
-func (c *call) addTimesBehind(k *cluster, g *sampler.Groups, rows []view.GroupRow) {
+func (c *call) addTimesBehind(k *cluster, g *sampler.Groups, rows []manage.GroupRow) {
 	var behind []string
 	for _, r := range rows {
 		if r.Lag > 0 && r.StaleSince == nil && len(behind) < maxTimedGroups {
@@ -234,7 +193,7 @@ func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[st
 }
 
 func (c *call) exportGroups(q view.GroupQuery) error {
-	g, e, err := c.latestGroups()
+	g, e, err := c.LatestGroups()
 	if err != nil {
 		return err
 	}

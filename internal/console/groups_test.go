@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
@@ -47,13 +48,13 @@ func TestGroups(t *testing.T) {
 	w.topic("t", 2)
 	w.fill("t", 2, 40, strconv.Itoa)
 	c := w.consume("Pizza", "t", 30)
-	var g view.Group
+	var g manage.Group
 	waittest.Until(t, "the group is behind by 10", func() bool {
 		status, _ := w.send("GET", "groups/Pizza", nil)
 		if status != 200 {
 			return false
 		}
-		g = get[view.Group](w, "GET", "groups/Pizza", nil)
+		g = get[manage.Group](w, "GET", "groups/Pizza", nil)
 		return g.Lag == 10 && len(g.MemberList) == 1
 	})
 	m := g.MemberList[0]
@@ -64,20 +65,20 @@ func TestGroups(t *testing.T) {
 	if g.TimeBehind == nil || *g.TimeBehind < jsontype.Millis(time.Since(time.Unix(1_700_000_040, 0)).Milliseconds()) {
 		t.Errorf("time behind %v", g.TimeBehind)
 	}
-	if !slices.ContainsFunc(g.Why, func(f view.Finding) bool {
+	if !slices.ContainsFunc(g.Why, func(f manage.Finding) bool {
 		return f.Code == "not_committing" || f.Code == "behind" || f.Code == "catching_up" || f.Code == "few_members"
 	}) {
 		t.Errorf("why: %+v", g.Why)
 	}
-	w.rejected("POST", "groups/Pizza/reset", view.Reset{To: view.ResetEarliest}, 409, "NON_EMPTY_GROUP")
+	w.rejected("POST", "groups/Pizza/reset", manage.Reset{To: manage.ResetEarliest}, 409, "NON_EMPTY_GROUP")
 	w.rejected("DELETE", "groups/Pizza", nil, 409, "NON_EMPTY_GROUP")
-	if r := get[view.ResetResult](w, "POST", "groups/Pizza/reset?dryRun=true", view.Reset{To: view.ResetEarliest}); r.Blocked == "" ||
+	if r := get[manage.ResetResult](w, "POST", "groups/Pizza/reset?dryRun=true", manage.Reset{To: manage.ResetEarliest}); r.Blocked == "" ||
 		r.Reread != 30 {
 		t.Errorf("the preview is %+v", r)
 	}
 	c.CloseAllowingRebalance()
-	waittest.Until(t, "the group is empty", func() bool { return get[view.Group](w, "GET", "groups/Pizza", nil).State == "Empty" })
-	g = get[view.Group](w, "GET", "groups/Pizza", nil)
+	waittest.Until(t, "the group is empty", func() bool { return get[manage.Group](w, "GET", "groups/Pizza", nil).State == "Empty" })
+	g = get[manage.Group](w, "GET", "groups/Pizza", nil)
 	if g.Why[0].Code != "no_members" || !strings.Contains(g.Why[0].Command, "brolga group describe") {
 		t.Errorf("why: %+v", g.Why)
 	}
@@ -95,11 +96,11 @@ func TestGroups(t *testing.T) {
 	if !strings.Contains(csv, "Pizza,classic,Empty") {
 		t.Errorf("CSV %s", csv)
 	}
-	if r := get[view.DeletedOffsets](w, "POST", "groups/Pizza/delete-offsets",
-		view.DeleteOffsets{Topic: "t", Partitions: []int32{1}}); len(r.Partitions) != 1 || !r.Partitions[0].OK {
+	if r := get[manage.DeletedOffsets](w, "POST", "groups/Pizza/delete-offsets",
+		manage.DeleteOffsets{Topic: "t", Partitions: []int32{1}}); len(r.Partitions) != 1 || !r.Partitions[0].OK {
 		t.Errorf("deleted %+v", r)
 	}
-	if g := get[view.Group](w, "GET", "groups/Pizza", nil); len(g.Offsets) != 1 {
+	if g := get[manage.Group](w, "GET", "groups/Pizza", nil); len(g.Offsets) != 1 {
 		t.Errorf("after it %+v", g.Offsets)
 	}
 	get[jsontype.Done](w, "DELETE", "groups/Pizza", nil)
@@ -114,34 +115,34 @@ func TestResetTargets(t *testing.T) {
 	w.topic("t", 2)
 	w.fill("t", 2, 40, strconv.Itoa) // 20 in each partition, one every two seconds
 	w.consume("other", "t", 40).CloseAllowingRebalance()
-	base := []view.PlannedOffset{{Topic: "t", Partition: 0, Offset: 10}, {Topic: "t", Partition: 1, Offset: 12}}
+	base := []manage.PlannedOffset{{Topic: "t", Partition: 0, Offset: 10}, {Topic: "t", Partition: 1, Offset: 12}}
 	number := func(n int64) *jsontype.Int64 { v := jsontype.Int64(n); return &v }
 	for name, form := range map[string]struct {
-		in      view.Reset
+		in      manage.Reset
 		after   string
 		command string
 	}{
-		"earliest": {view.Reset{To: view.ResetEarliest}, "[0 0]", "--to-earliest --yes"},
-		"latest":   {view.Reset{To: view.ResetLatest}, "[20 20]", "--to-latest"},
-		"current":  {view.Reset{To: view.ResetCurrent}, "[10 12]", "t,0,10 t,1,12"},
-		"offset":   {view.Reset{To: view.ResetOffset, Offset: number(7)}, "[7 7]", "--to-offset 7"},
-		"beyond":   {view.Reset{To: view.ResetOffset, Offset: number(700)}, "[20 20]", "--to-offset 700"},
-		"shift":    {view.Reset{To: view.ResetShift, Shift: number(-3)}, "[7 9]", "--shift-by -3"},
-		"time":     {view.Reset{To: view.ResetTime, Timestamp: number(1_700_000_010_000)}, "[5 5]", "--to-time 2023-11-14T22:13:30Z"},
-		"duration": {view.Reset{To: view.ResetDuration, DurationMs: number(0)}, "[5 5]", "s --yes"},
-		"group":    {view.Reset{To: view.ResetGroup, FromGroup: "other"}, "[20 20]", "t,0,20 t,1,20"},
-		"plan":     {view.Reset{To: view.ResetPlan, Offsets: base[:1]}, "[10]", "t,0,10"},
-		"scope": {view.Reset{To: view.ResetLatest, Scope: []view.TopicPartitions{{Topic: "t", Partitions: []int32{1}}}},
+		"earliest": {manage.Reset{To: manage.ResetEarliest}, "[0 0]", "--to-earliest --yes"},
+		"latest":   {manage.Reset{To: manage.ResetLatest}, "[20 20]", "--to-latest"},
+		"current":  {manage.Reset{To: manage.ResetCurrent}, "[10 12]", "t,0,10 t,1,12"},
+		"offset":   {manage.Reset{To: manage.ResetOffset, Offset: number(7)}, "[7 7]", "--to-offset 7"},
+		"beyond":   {manage.Reset{To: manage.ResetOffset, Offset: number(700)}, "[20 20]", "--to-offset 700"},
+		"shift":    {manage.Reset{To: manage.ResetShift, Shift: number(-3)}, "[7 9]", "--shift-by -3"},
+		"time":     {manage.Reset{To: manage.ResetTime, Timestamp: number(1_700_000_010_000)}, "[5 5]", "--to-time 2023-11-14T22:13:30Z"},
+		"duration": {manage.Reset{To: manage.ResetDuration, DurationMs: number(0)}, "[5 5]", "s --yes"},
+		"group":    {manage.Reset{To: manage.ResetGroup, FromGroup: "other"}, "[20 20]", "t,0,20 t,1,20"},
+		"plan":     {manage.Reset{To: manage.ResetPlan, Offsets: base[:1]}, "[10]", "t,0,10"},
+		"scope": {manage.Reset{To: manage.ResetLatest, Scope: []manage.TopicPartitions{{Topic: "t", Partitions: []int32{1}}}},
 			"[20]", "--to-latest --topic t:1"},
 	} {
-		get[view.ResetResult](w, "POST", "groups/g/reset", view.Reset{To: view.ResetPlan, Offsets: base})
-		if form.in.To == view.ResetDuration {
+		get[manage.ResetResult](w, "POST", "groups/g/reset", manage.Reset{To: manage.ResetPlan, Offsets: base})
+		if form.in.To == manage.ResetDuration {
 			now := time.Now()
 			frozen.Store(&now)
 			form.in.DurationMs = number(now.UnixMilli() - 1_700_000_010_000)
 		}
-		preview := get[view.ResetResult](w, "POST", "groups/g/reset?dryRun=true", form.in)
-		done := get[view.ResetResult](w, "POST", "groups/g/reset", form.in)
+		preview := get[manage.ResetResult](w, "POST", "groups/g/reset?dryRun=true", form.in)
+		done := get[manage.ResetResult](w, "POST", "groups/g/reset", form.in)
 		frozen.Store(nil)
 		var after []jsontype.Int64
 		for _, row := range done.Partitions {
@@ -159,7 +160,7 @@ func TestResetTargets(t *testing.T) {
 		if !preview.DryRun || len(done.Undo) != len(done.Partitions) {
 			t.Errorf("%s: preview %v, undo %v", name, preview.DryRun, done.Undo)
 		}
-		g := get[view.Group](w, "GET", "groups/g", nil)
+		g := get[manage.Group](w, "GET", "groups/g", nil)
 		if len(g.Offsets) == 0 {
 			t.Fatal("got no offsets, want at least one")
 		}
@@ -171,23 +172,23 @@ func TestResetTargets(t *testing.T) {
 			}
 		}
 	}
-	for field, in := range map[string]view.Reset{
-		"to": {To: "somewhere"}, "offset": {To: view.ResetOffset}, "shift": {To: view.ResetShift}, "timestamp": {To: view.ResetTime},
-		"durationMs": {To: view.ResetDuration}, "fromGroup": {To: view.ResetGroup, FromGroup: "nobody"}, "offsets": {To: view.ResetPlan},
-		"partitions": {To: view.ResetLatest, Scope: []view.TopicPartitions{{Topic: "t", Partitions: []int32{9}}}},
+	for field, in := range map[string]manage.Reset{
+		"to": {To: "somewhere"}, "offset": {To: manage.ResetOffset}, "shift": {To: manage.ResetShift}, "timestamp": {To: manage.ResetTime},
+		"durationMs": {To: manage.ResetDuration}, "fromGroup": {To: manage.ResetGroup, FromGroup: "nobody"}, "offsets": {To: manage.ResetPlan},
+		"partitions": {To: manage.ResetLatest, Scope: []manage.TopicPartitions{{Topic: "t", Partitions: []int32{9}}}},
 	} {
 		if p := w.rejected("POST", "groups/g/reset", in, 400, "INVALID_REQUEST"); p.Field != field {
 			t.Errorf("field %q, not %q", p.Field, field)
 		}
 	}
-	if p := w.rejected("POST", "groups/new/reset", view.Reset{To: view.ResetLatest}, 400, "INVALID_REQUEST"); p.Field != "scope" {
+	if p := w.rejected("POST", "groups/new/reset", manage.Reset{To: manage.ResetLatest}, 400, "INVALID_REQUEST"); p.Field != "scope" {
 		t.Errorf("a new group: %+v", p)
 	}
 }
 
 // TestWhy verifies the diagnosis of a group's lag.
 func TestWhy(t *testing.T) {
-	k := &cluster{managed: newCluster(&sampler.Cluster{
+	k := &cluster{Cluster: manage.NewCluster(&sampler.Cluster{
 		Options: ClusterOptions{Bootstrap: []string{"x:1"}}, Meta: &sampler.Poller[clusterinfo.Metadata]{},
 		Published: &sampler.Poller[sampler.Published]{},
 	}, nil)}
@@ -215,36 +216,36 @@ func TestWhy(t *testing.T) {
 		s    sampler.Group
 		e    *sampler.Ends
 		held []health.BlockedGroup
-		v    view.Group
+		v    manage.Group
 		want string
 	}{
-		"no committed offsets": {sampler.Group{}, ends(5), nil, view.Group{GroupRow: view.GroupRow{Lag: -1}}, "no_offsets"},
-		"caught up":            {sampler.Group{}, ends(5), nil, view.Group{}, "caught_up"},
+		"no committed offsets": {sampler.Group{}, ends(5), nil, manage.Group{GroupRow: manage.GroupRow{Lag: -1}}, "no_offsets"},
+		"caught up":            {sampler.Group{}, ends(5), nil, manage.Group{}, "caught_up"},
 		"no members": {sampler.Group{State: "Empty", Commits: at(0)}, ends(5), nil,
-			view.Group{GroupRow: view.GroupRow{Lag: 5}}, "no_members"},
+			manage.Group{GroupRow: manage.GroupRow{Lag: 5}}, "no_members"},
 		"rebalancing": {sampler.Group{State: "PreparingRebalance", Members: members, Commits: at(0)}, ends(5),
-			nil, view.Group{GroupRow: view.GroupRow{Lag: 5}}, "rebalancing"},
+			nil, manage.Group{GroupRow: manage.GroupRow{Lag: 5}}, "rebalancing"},
 		"silent": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0), Progress: waiting}, ends(5, 5), nil,
-			view.Group{GroupRow: view.GroupRow{Lag: 10}}, "not_committing"},
+			manage.Group{GroupRow: manage.GroupRow{Lag: 10}}, "not_committing"},
 		"slow queue": {sampler.Group{Kind: sampler.KindShare, State: "Stable", Members: members, Commits: at(0, 0), Progress: waiting},
-			ends(5, 5), nil, view.Group{GroupRow: view.GroupRow{Lag: 10}}, "not_accepting"},
+			ends(5, 5), nil, manage.Group{GroupRow: manage.GroupRow{Lag: 10}}, "not_accepting"},
 		"transaction": {sampler.Group{State: "Stable", Members: members, Commits: at(3)}, ends(5),
 			[]health.BlockedGroup{{Group: "g", Partitions: []string{"t-0"}, TransactionalID: "x", Open: 3 * time.Minute}},
-			view.Group{GroupRow: view.GroupRow{Lag: 2}}, "open_transaction"},
+			manage.Group{GroupRow: manage.GroupRow{Lag: 2}}, "open_transaction"},
 		"hot": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0), Progress: growing}, ends(1000, 5), nil,
-			view.Group{GroupRow: view.GroupRow{Lag: 1005}, Out: 5}, "hot_partition"},
+			manage.Group{GroupRow: manage.GroupRow{Lag: 1005}, Out: 5}, "hot_partition"},
 		"few": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0), Progress: growing}, ends(50, 50), nil,
-			view.Group{GroupRow: view.GroupRow{Lag: 100}, Out: 5}, "few_members"},
+			manage.Group{GroupRow: manage.GroupRow{Lag: 100}, Out: 5}, "few_members"},
 		"slow": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0), Progress: growing}, ends(50, 50), nil,
-			view.Group{GroupRow: view.GroupRow{Lag: 100}, Out: 5, In: 10}, "lag_growing"},
+			manage.Group{GroupRow: manage.GroupRow{Lag: 100}, Out: 5, In: 10}, "lag_growing"},
 		"between commits": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(500, 5), nil,
-			view.Group{GroupRow: view.GroupRow{Lag: 505}, Out: 5, In: 10}, "behind"},
-		"stale": {sampler.Group{}, ends(5), nil, view.Group{GroupRow: view.GroupRow{StaleSince: new(jsontype.Millis(1))}}, "status_unknown"},
+			manage.Group{GroupRow: manage.GroupRow{Lag: 505}, Out: 5, In: 10}, "behind"},
+		"stale": {sampler.Group{}, ends(5), nil, manage.Group{GroupRow: manage.GroupRow{StaleSince: new(jsontype.Millis(1))}}, "status_unknown"},
 		"no leader": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0, 0)}, ends(50, 50, 50), nil,
-			view.Group{GroupRow: view.GroupRow{Lag: 150}, Out: 5}, "no_leader"},
+			manage.Group{GroupRow: manage.GroupRow{Lag: 150}, Out: 5}, "no_leader"},
 	} {
 		found := explainLag(k, &c.s, c.e, c.held, &c.v)
-		if !slices.ContainsFunc(found, func(f view.Finding) bool { return f.Code == c.want && f.Sentence != "" }) {
+		if !slices.ContainsFunc(found, func(f manage.Finding) bool { return f.Code == c.want && f.Sentence != "" }) {
 			t.Errorf("%s: %+v", name, found)
 		}
 	}
@@ -267,7 +268,7 @@ func TestOnlyAGroupAtRestIsBeyondTheEnd(t *testing.T) {
 	ends := &sampler.Ends{Topics: map[string][]sampler.PartitionEnds{"t": {{End: 10}}}}
 	for rate, warned := range map[float64]bool{0: true, 2: false} {
 		commits := map[clusterinfo.TopicPartition]sampler.Commit{{Topic: "t"}: {Offset: 12, Out: rate}}
-		row := offsetRows(&sampler.Group{At: time.Unix(1, 0), Commits: commits}, ends)[0]
+		row := manage.OffsetRows(&sampler.Group{At: time.Unix(1, 0), Commits: commits}, ends)[0]
 		if (row.Problem != "") != warned {
 			t.Errorf("at %v records/s: %+v", rate, row)
 		}

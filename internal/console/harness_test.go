@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/web"
@@ -138,7 +139,7 @@ func (w *testEnv) send(method, path string, body any) (int, string) {
 // topic creates a topic.
 func (w *testEnv) topic(name string, partitions int) {
 	w.t.Helper()
-	get[jsontype.Done](w, "POST", "topics", view.NewTopic{Name: name, Partitions: int32(partitions), ReplicationFactor: 3})
+	get[jsontype.Done](w, "POST", "topics", manage.NewTopic{Name: name, Partitions: int32(partitions), ReplicationFactor: 3})
 }
 
 // client returns a client of the cluster.

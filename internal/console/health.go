@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
@@ -80,13 +81,13 @@ func (k *cluster) verdict(r health.Report) view.Verdict {
 	return v
 }
 
-func (k *cluster) finding(f health.Finding, bootstrap []string) view.Finding {
-	v := view.Finding{Status: history.LevelWarning, Code: string(f.Name), Brief: f.Title(), Sentence: f.Cause, Fix: f.Remedy,
+func (k *cluster) finding(f health.Finding, bootstrap []string) manage.Finding {
+	v := manage.Finding{Status: history.LevelWarning, Code: string(f.Name), Brief: f.Title(), Sentence: f.Cause, Fix: f.Remedy,
 		Topic: cmp.Or(f.Topics...), Group: cmp.Or(f.Groups...), Producer: (*jsontype.Int64)(f.Producer),
 		Since: new(jsontype.Millis(k.Since(f).UnixMilli())), CausedBy: string(f.CausedBy)}
 	const maxStuck = 6
 	for _, p := range f.Stuck[:min(len(f.Stuck), maxStuck)] {
-		v.Stuck = append(v.Stuck, view.StuckPartition{Group: p.Group, Topic: p.Topic, Partition: p.Partition, Offset: jsontype.Int64(p.Offset)})
+		v.Stuck = append(v.Stuck, manage.StuckPartition{Group: p.Group, Topic: p.Topic, Partition: p.Partition, Offset: jsontype.Int64(p.Offset)})
 	}
 	switch f.Name.Severity() {
 	case health.Critical:
@@ -117,31 +118,31 @@ func (k *cluster) finding(f health.Finding, bootstrap []string) view.Finding {
 
 // findingCommand returns the command that shows the details of a finding. words are those of its subject.
 func (k *cluster) findingCommand(f health.Finding, words, bootstrap []string) string {
-	line := k.brolgaCommand(words...)
+	line := k.BrolgaCommand(words...)
 	switch {
 	case f.Command == nil:
 	case slices.Contains(f.Command, "--group"):
-		line = k.brolgaCommand("group", "describe").on(f.Groups[0])
+		line = k.BrolgaCommand("group", "describe").On(f.Groups[0])
 	case f.Command[0] == "kafka-topics":
 		topics, _ := firstOf(f.Topics, 5)
-		line = k.brolgaCommand("topic", "describe").on(topics...)
+		line = k.BrolgaCommand("topic", "describe").On(topics...)
 	default:
-		line = k.command(f.Command[0], f.Command[1:]...)
+		line = k.ToolCommand(f.Command[0], f.Command[1:]...)
 	}
-	if line.connection != nil {
-		line.connection[1] = strings.Join(bootstrap, ",")
+	if line.Connection != nil {
+		line.Connection[1] = strings.Join(bootstrap, ",")
 	} else {
-		line.words[slices.Index(line.words, "--bootstrap-server")+1] = strings.Join(bootstrap, ",")
+		line.Words[slices.Index(line.Words, "--bootstrap-server")+1] = strings.Join(bootstrap, ",")
 	}
 	return line.String()
 }
 
-func addAffected[T any](v *view.Finding, kind string, all []T) {
+func addAffected[T any](v *manage.Finding, kind string, all []T) {
 	const limit = 20
 	listed, omitted := firstOf(all, limit)
 	v.Omitted += omitted
 	for _, name := range listed {
-		v.Affects = append(v.Affects, view.Affected{Kind: kind, Name: fmt.Sprint(name)})
+		v.Affects = append(v.Affects, manage.Affected{Kind: kind, Name: fmt.Sprint(name)})
 	}
 }
 
@@ -170,15 +171,15 @@ func findingSubject(f health.Finding) (page string, command []string) {
 
 // connectStatusCommand returns a command that prints the state of all connectors. curl asks for any password.
 func (k *cluster) connectStatusCommand() string {
-	line := new(command).add("curl", "-sS")
+	line := new(manage.Command).Add("curl", "-sS")
 	for i, c := range k.Connect {
 		if i > 0 {
-			line.add("--next")
+			line.Add("--next")
 		}
 		if c.User != "" {
-			line.add("-u", c.User)
+			line.Add("-u", c.User)
 		}
-		line.add(strings.TrimSuffix(c.URL, "/") + "/connectors?expand=status")
+		line.Add(strings.TrimSuffix(c.URL, "/") + "/connectors?expand=status")
 	}
 	return line.String()
 }
@@ -193,12 +194,12 @@ func (k *cluster) workingBootstrap(r health.Report) []string {
 	}
 	m := k.Meta.Newest.Load()
 	if len(failed) == 0 || m == nil {
-		return []string{k.userBootstrap()}
+		return []string{k.UserBootstrap()}
 	}
 	for _, b := range m.Brokers {
 		if b.Online && !slices.Contains(failed, b.ID) {
-			return []string{cmp.Or(k.published()[b.ID], b.Address())}
+			return []string{cmp.Or(k.PublishedAddresses()[b.ID], b.Address())}
 		}
 	}
-	return []string{k.userBootstrap()}
+	return []string{k.UserBootstrap()}
 }

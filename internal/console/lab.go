@@ -106,8 +106,8 @@ func (c *call) labChange(target string, action view.LabVerb, event history.Event
 		return jsontype.Done{}, err
 	}
 	event.Sentence = "Lab: " + event.Sentence
-	done := jsontype.Done{DryRun: c.dryRun, Command: c.s.o.Lab.Command(target, action), Message: event.Sentence}
-	if c.dryRun {
+	done := jsontype.Done{DryRun: c.DryRun, Command: c.s.o.Lab.Command(target, action), Message: event.Sentence}
+	if c.DryRun {
 		return done, nil
 	}
 	if err := perform(); err != nil {
@@ -115,9 +115,9 @@ func (c *call) labChange(target string, action view.LabVerb, event history.Event
 	}
 	for _, k := range c.visibleClusters() {
 		if k.Source == sampler.SourceBuiltIn {
-			op := c.operation // the route names no cluster
-			op.Cluster = k.managed
-			op.logChange(event)
+			op := c.Operation // the route names no cluster
+			op.Cluster = k.Cluster
+			op.LogChange(event)
 			k.Meta.PollNow()
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/records"
 )
 
@@ -13,7 +14,7 @@ import (
 func TestLabPartB(t *testing.T) {
 	w := newTestEnv(t)
 	// 0. Create mytopic with 5 partitions.
-	made := get[jsontype.Done](w, "POST", "topics", view.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 3})
+	made := get[jsontype.Done](w, "POST", "topics", manage.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 3})
 	if !strings.HasPrefix(made.Command, "brolga topic create mytopic --partitions 5 --replication-factor 3 -b ") {
 		t.Errorf("the command line is %s", made.Command)
 	}
@@ -22,7 +23,7 @@ func TestLabPartB(t *testing.T) {
 	if page.Matched != 1 || page.Topics[0].Name != "mytopic" || page.Topics[0].ReplicationFactor != 3 || page.Topics[0].Partitions != 5 {
 		t.Fatalf("found %+v", page)
 	}
-	topic := get[view.Topic](w, "GET", "topics/mytopic", nil)
+	topic := get[manage.Topic](w, "GET", "topics/mytopic", nil)
 	if len(topic.PartitionList) != 5 {
 		t.Fatalf("got %d partitions, want 5", len(topic.PartitionList))
 	}
@@ -31,7 +32,7 @@ func TestLabPartB(t *testing.T) {
 			t.Errorf("partition %+v", p)
 		}
 	}
-	if c := get[view.ConfigList](w, "GET", "topics/mytopic/configs", nil); len(c.Configs) < 10 {
+	if c := get[manage.ConfigList](w, "GET", "topics/mytopic/configs", nil); len(c.Configs) < 10 {
 		t.Errorf("%d configs", len(c.Configs))
 	}
 	//  2. and 3. Ten records without a key are spread across all partitions.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/clusterinfo"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -18,31 +18,31 @@ import (
 // explainLag lists the reasons for a group's lag, the most likely one first. blocked are the transactions
 // that block the group. Only conditions that the health model reports are warnings, because a healthy
 // consumer has some lag between commits.
-func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.BlockedGroup, v *view.Group) []view.Finding {
+func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.BlockedGroup, v *manage.Group) []manage.Finding {
 	all := lagReasons(k, s, e, blocked, v)
 	topics := slices.DeleteFunc(s.Topics(), func(topic string) bool { return v.Lag > 0 && s.Lag(e, topic) <= 0 })
 	for i := range all {
-		line := k.brolgaCommand("group", "describe").on(s.Name)
+		line := k.BrolgaCommand("group", "describe").On(s.Name)
 		if all[i].Code == "open_transaction" {
-			line = k.command("kafka-transactions", "list")
+			line = k.ToolCommand("kafka-transactions", "list")
 		}
 		all[i].Command = line.String()
 		addAffected(&all[i], "topic", topics)
 	}
 	if f := s.Progress.Problems.Finding(); f != nil {
-		own := k.finding(*f, []string{k.userBootstrap()})
+		own := k.finding(*f, []string{k.UserBootstrap()})
 		own.Group = "" // this is its page
-		own.Affects = slices.DeleteFunc(own.Affects, func(a view.Affected) bool { return a.Kind != "topic" })
-		all = slices.DeleteFunc(all, func(reason view.Finding) bool { return reason.Code == "behind" || reason.Code == "caught_up" })
+		own.Affects = slices.DeleteFunc(own.Affects, func(a manage.Affected) bool { return a.Kind != "topic" })
+		all = slices.DeleteFunc(all, func(reason manage.Finding) bool { return reason.Code == "behind" || reason.Code == "caught_up" })
 		all = slices.Insert(all, 0, own)
 	}
 	return all
 }
 
-func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.BlockedGroup, v *view.Group) []view.Finding {
+func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.BlockedGroup, v *manage.Group) []manage.Finding {
 	all := blockedFindings(blocked)
 	add := func(level history.Level, code, fix, sentence string, args ...any) {
-		all = append(all, view.Finding{Status: level, Code: code, Group: s.Name, Fix: fix, Sentence: fmt.Sprintf(sentence, args...)})
+		all = append(all, manage.Finding{Status: level, Code: code, Group: s.Name, Fix: fix, Sentence: fmt.Sprintf(sentence, args...)})
 	}
 	if offline := offlinePartitions(k, s); len(offline) > 0 {
 		add(history.LevelBad, "no_leader", "Start the brokers that host their replicas.", "The group reads %s, including %s-%d.",
@@ -121,26 +121,17 @@ func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 }
 
 // blockedFindings describes the oldest transactions that block a group.
-func blockedFindings(blocked []health.BlockedGroup) []view.Finding {
+func blockedFindings(blocked []health.BlockedGroup) []manage.Finding {
 	const limit = 3
-	var all []view.Finding
+	var all []manage.Finding
 	for _, b := range blocked[:min(limit, len(blocked))] {
-		f := view.Finding{Status: history.LevelWarning, Code: "open_transaction", Group: b.Group, Sentence: b.Cause(), Fix: b.Remedy()}
+		f := manage.Finding{Status: history.LevelWarning, Code: "open_transaction", Group: b.Group, Sentence: b.Cause(), Fix: b.Remedy()}
 		if b.Producer >= 0 {
 			f.Producer = new(jsontype.Int64(b.Producer))
 		}
 		all = append(all, f)
 	}
 	return all
-}
-
-// blockingTransactions returns the transactions that block a group.
-func blockingTransactions(k *managed, s *sampler.Group) []health.BlockedGroup {
-	all := k.Blocked.Newest.Load()
-	if all == nil {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(all.Groups), func(b health.BlockedGroup) bool { return b.Group != s.Name })
 }
 
 // offlinePartitions returns the partitions without a leader for which the group has committed offsets.

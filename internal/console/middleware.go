@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sso"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/web"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -51,8 +52,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) newCall(rt *route, w http.ResponseWriter, r *http.Request) *call {
-	op := operation{Context: r.Context(), target: target{route: rt.ID}, log: s.log}
-	return &call{operation: op, s: s, w: w, r: r, route: rt, pathValue: r.PathValue}
+	op := manage.Operation{Context: r.Context(), Target: manage.Target{Name: rt.ID}, Log: s.log}
+	return &call{Operation: op, s: s, w: w, r: r, route: rt, pathValue: r.PathValue}
 }
 
 // admit validates the Host header and dispatches a request to a health endpoint, the UI or the API.
@@ -126,7 +127,7 @@ func (s *Server) serveRoute(rt *route, w http.ResponseWriter, r *http.Request) {
 // serve authenticates and authorizes a request, then calls the route's handler.
 func (c *call) serve() error {
 	s, rt := c.s, c.route
-	c.dryRun = rt.Changes && c.r.URL.Query().Get("dryRun") == "true"
+	c.DryRun = rt.Changes && c.r.URL.Query().Get("dryRun") == "true"
 	c.setIdentity(s.identify(c.r))
 	owner := c.identity.owner()
 	c.memory.owner = owner

@@ -39,7 +39,7 @@ func (c *call) mirrors() (v view.Mirrors, _ error) {
 
 func (k *cluster) mirrorView(m *adminapi.Mirror) view.Mirror {
 	v := view.Mirror{Name: m.Name, SourceClusterID: m.SourceClusterID, State: m.State, Error: m.Error, Lag: mirrorLagView(m.MirrorLag),
-		OffsetAgeSeconds: m.OffsetAgeSeconds, PromoteCommand: k.brolgaCommand("mirror", "promote", m.Name).String()}
+		OffsetAgeSeconds: m.OffsetAgeSeconds, PromoteCommand: k.BrolgaCommand("mirror", "promote", m.Name).String()}
 	if m.Unreachable {
 		v.Error = cmp.Or(m.Error, "the source is unreachable")
 	}

@@ -73,7 +73,7 @@ func (c *call) withOutage(err error) error {
 
 func (c *call) outageError(f *health.Finding) error {
 	message := f.Title() + ". " + f.Cause
-	if c.route.Changes && !c.dryRun {
+	if c.route.Changes && !c.DryRun {
 		message += " The change may still take effect, completely or in part."
 	}
 	return &failure.Error{Status: http.StatusServiceUnavailable, Code: failure.CodeOffline, Message: message, Hint: f.Remedy}

@@ -7,6 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
@@ -24,7 +25,7 @@ func (c *call) overview() (view.Overview, error) {
 		InternalTopics: m.Internal, Topics: len(m.Names) - m.Internal,
 		InternalPartitions: m.InternalPartitions, Partitions: m.Partitions - m.InternalPartitions,
 		Brokers: k.brokerTiles(m, d), Bytes: -1, AsOf: jsontype.Millis(m.At.UnixMilli())}
-	var nonEmpty []view.TopicRow
+	var nonEmpty []manage.TopicRow
 	for _, name := range m.Names {
 		t := m.Topics[name]
 		v.UnderReplicated += t.UnderReplicated
@@ -35,7 +36,7 @@ func (c *call) overview() (view.Overview, error) {
 		records, in, _ := e.Records(name, len(t.Partitions))
 		v.Records += jsontype.Int64(records)
 		if records > 0 && len(nonEmpty) <= pageSize {
-			nonEmpty = append(nonEmpty, view.TopicRow{Name: name, Records: jsontype.Int64(records)})
+			nonEmpty = append(nonEmpty, manage.TopicRow{Name: name, Records: jsontype.Int64(records)})
 		}
 		if in > 0 {
 			v.TopTopics = append(v.TopTopics, view.TopicRate{Topic: name, In: in})
@@ -71,7 +72,7 @@ func (c *call) laggingGroups(k *cluster, g *sampler.Groups, e *sampler.Ends, top
 		s := g.Groups[name]
 		if lag := s.Lag(e, ""); lag > 0 {
 			all = append(all, view.GroupLag{Group: name, State: s.State, Lag: jsontype.Int64(lag), Trend: s.Progress.Trend(""),
-				Finding: k.groupFinding(s, "")})
+				Finding: k.GroupFinding(s, "")})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b view.GroupLag) int { return cmp.Compare(b.Lag, a.Lag) })
@@ -94,7 +95,7 @@ func (k *cluster) brokerTiles(m *clusterinfo.Metadata, d *sampler.LogDirs) []vie
 	at := map[int32]*view.BrokerTile{}
 	tiles := make([]view.BrokerTile, len(m.Brokers))
 	for i, b := range m.Brokers {
-		tiles[i] = view.BrokerTile{ID: b.ID, Host: b.Host, Port: b.Port, Published: k.published()[b.ID], Rack: b.Rack, Online: b.Online,
+		tiles[i] = view.BrokerTile{ID: b.ID, Host: b.Host, Port: b.Port, Published: k.PublishedAddresses()[b.ID], Rack: b.Rack, Online: b.Online,
 			Bytes: jsontype.Int64(d.BrokerBytes(b.ID))}
 		at[b.ID] = &tiles[i]
 	}

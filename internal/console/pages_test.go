@@ -15,6 +15,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
@@ -100,7 +101,7 @@ func TestOverviewAndBrokers(t *testing.T) {
 	if p := get[view.BrokerPartitions](w, "GET", "brokers/"+id+"/partitions?q=T&role=leader", nil); p.Matched != list.Brokers[0].Leaders {
 		t.Errorf("leaders %+v", p)
 	}
-	get[view.ConfigList](w, "GET", "brokers/"+id+"/configs", nil)
+	get[manage.ConfigList](w, "GET", "brokers/"+id+"/configs", nil)
 	w.rejected("GET", "brokers/77", nil, 404, "NOT_FOUND")
 	w.rejected("GET", "brokers/x", nil, 404, "NOT_FOUND")
 	connect := get[view.Connect](w, "GET", "connect", nil)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 func TestDeniedActionsNameTheMissingACL(t *testing.T) {
@@ -26,7 +27,7 @@ func TestDeniedActionsNameTheMissingACL(t *testing.T) {
 		{"POST", "topics/orders/purge", struct{}{}, "TOPIC", "You need DELETE on topic orders."},
 		{"DELETE", "topics/orders", nil, "TOPIC", "You need DELETE on topic orders."},
 		{"GET", "topics/orders/configs", nil, "TOPIC", "You need DESCRIBE_CONFIGS on topic orders."},
-		{"POST", "topics", view.NewTopic{Name: "new", Partitions: 1, ReplicationFactor: 1}, "TOPIC", "You need CREATE on topic new."},
+		{"POST", "topics", manage.NewTopic{Name: "new", Partitions: 1, ReplicationFactor: 1}, "TOPIC", "You need CREATE on topic new."},
 		{"GET", "acls", nil, "CLUSTER", "You need DESCRIBE on the cluster."},
 	} {
 		if got := w.rejected(c.method, c.path, c.body, 403, c.code+"_AUTHORIZATION_FAILED").Message; got != c.want {
@@ -49,13 +50,13 @@ func TestSuperUserIsShownAsAllowed(t *testing.T) {
 func TestOnlyEnabledScramMechanismsAreOffered(t *testing.T) {
 	w := newSecured(t, func(o *Options) { o.Clusters[0].Mechanisms = []string{"PLAIN", "SCRAM-SHA-256"} })
 	w.login("root", "pw")
-	if got := get[view.UserList](w, "GET", "users", nil).Mechanisms; !slices.Equal(got, []view.ScramMechanism{"SCRAM-SHA-256"}) {
+	if got := get[manage.UserList](w, "GET", "users", nil).Mechanisms; !slices.Equal(got, []manage.ScramMechanism{"SCRAM-SHA-256"}) {
 		t.Errorf("offered %v", got)
 	}
-	disabled := view.NewPassword{Name: "eve", Password: "pw", Mechanism: "SCRAM-SHA-512"}
+	disabled := manage.NewPassword{Name: "eve", Password: "pw", Mechanism: "SCRAM-SHA-512"}
 	if done := get[jsontype.Done](w, "POST", "users?dryRun=true", disabled); len(done.Warnings) != 1 {
 		t.Errorf("no warning for a disabled mechanism: %+v", done)
 	}
-	get[jsontype.Done](w, "POST", "users", view.NewPassword{Name: "eve", Password: "pw"})
+	get[jsontype.Done](w, "POST", "users", manage.NewPassword{Name: "eve", Password: "pw"})
 	w.login("eve", "pw")
 }

@@ -37,12 +37,12 @@ func (c *call) produce(in view.Produce) (records.Produced, error) {
 	if err := k.CheckTopic(c, auth.Write, t.Name); err != nil {
 		return records.Produced{}, err
 	}
-	result := records.Produced{Done: jsontype.Done{DryRun: c.dryRun, Command: produceCommand(k, t.Name, in, batch)}}
+	result := records.Produced{Done: jsontype.Done{DryRun: c.DryRun, Command: produceCommand(k, t.Name, in, batch)}}
 	result.Warnings = records.SchemasWarning(records.AltersSchemas, t.Name)
 	if len(encoder.encoders) > 0 {
 		result.Command = cmp.Or(encoder.command(t.Name, in), result.Command)
 	}
-	if c.dryRun {
+	if c.DryRun {
 		result.Message = fmt.Sprintf("%s will be produced.", wording.Count(len(batch), "record"))
 		for _, r := range batch {
 			records.AddProduced(&result, r, nil, false)

@@ -84,5 +84,5 @@ func (e *recordEncoder) command(topic string, in view.Produce) string {
 	if json.Compact(&text, []byte(*m.Value)) != nil || text.Len() > maxCommandText || encoder.ID().IsGUID() || !encoder.IsFirstMessage() {
 		return ""
 	}
-	return e.k.registryCommand("produce").on(topic).add("--value", text.String(), "--value-schema", encoder.ID().String()).String()
+	return e.k.RegistryCommand("produce").On(topic).Add("--value", text.String(), "--value-schema", encoder.ID().String()).String()
 }

@@ -12,22 +12,12 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 // maxQueuePartitions is the maximum number of partitions for which a share group's state is requested.
 const maxQueuePartitions = 200
-
-// queueRow returns the counts that the leader of a share partition has reported.
-func queueRow(p clusterinfo.TopicPartition, c sampler.Commit) view.QueuePartition {
-	row := view.QueuePartition{Topic: p.Topic, Partition: p.Partition}
-	if q := c.Queue; q != nil {
-		row.Ready, row.Held = new(jsontype.Int64(q.Ready)), new(jsontype.Int64(q.InFlight))
-		row.Waiting, row.GivenUp = new(jsontype.Int64(q.Retrying+q.Delayed)), new(jsontype.Int64(q.Archived))
-		row.Estimated = q.Estimated
-	}
-	return row
-}
 
 // waitingRecords returns the number of a share group's records that wait for a retry backoff or a delivery delay.
 func waitingRecords(s *sampler.Group) (n int64) {
@@ -42,7 +32,7 @@ func waitingRecords(s *sampler.Group) (n int64) {
 // queue returns the number of records in each delivery state, for each partition of a share group.
 func (c *call) queue() (view.Queue, error) {
 	k := c.k
-	s, _, err := c.findGroup(c.pathValue("group"))
+	s, _, err := c.FindGroup(c.pathValue("group"))
 	if err != nil {
 		return view.Queue{}, err
 	}
@@ -65,7 +55,7 @@ func (c *call) queue() (view.Queue, error) {
 		v.Problem = "Failed to count released records: " + f.Message
 	}
 	for _, p := range partitions {
-		row := queueRow(p, s.Commits[p])
+		row := manage.QueueRow(p, s.Commits[p])
 		r, ok := returned[p]
 		if ok {
 			row.Again = new(jsontype.Int64(r.Again))

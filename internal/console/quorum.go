@@ -8,7 +8,7 @@ import (
 
 // quorumCommand returns the kafka-metadata-quorum command that shows the same information.
 func (k *cluster) quorumCommand() string {
-	return k.command("kafka-metadata-quorum", "describe", "--replication").String()
+	return k.ToolCommand("kafka-metadata-quorum", "describe", "--replication").String()
 }
 
 func (c *call) quorum() (view.Quorum, error) {

@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -100,9 +101,9 @@ func (c *call) listQuotas() (view.QuotaList, error) {
 	slices.SortFunc(list.Quotas, func(a, b view.Quota) int { return compareQuotaEntities(a.Entity, b.Entity) })
 	var commands []string // the tool lists one combination of entity types at a time
 	for _, types := range [][]string{{"users", "clients"}, {"users"}, {"clients"}, {"ips"}} {
-		describe := c.k.command("kafka-configs", "--describe")
+		describe := c.k.ToolCommand("kafka-configs", "--describe")
 		for _, t := range types {
-			describe = describe.add("--entity-type", t)
+			describe = describe.Add("--entity-type", t)
 		}
 		commands = append(commands, describe.String())
 	}
@@ -116,16 +117,16 @@ func (c *call) changeQuotas(in view.QuotaChange) (jsontype.Done, error) {
 		entry                 kadm.AlterClientQuotaEntry
 		subject, set, removed []string
 	)
-	command := c.k.command("kafka-configs", "--alter")
+	command := c.k.ToolCommand("kafka-configs", "--alter")
 	for _, p := range quotaParts(&in.Entity) {
 		switch name := *p.name; {
 		case name == nil:
 		case *name == "":
 			entry.Entity = append(entry.Entity, kadm.ClientQuotaEntityComponent{Type: p.entityType})
-			subject, command = append(subject, "the default "+p.noun), command.add("--entity-type", p.option, "--entity-default")
+			subject, command = append(subject, "the default "+p.noun), command.Add("--entity-type", p.option, "--entity-default")
 		default:
 			entry.Entity = append(entry.Entity, kadm.ClientQuotaEntityComponent{Type: p.entityType, Name: name})
-			subject, command = append(subject, p.noun+" "+*name), command.add("--entity-type", p.option, "--entity-name", *name)
+			subject, command = append(subject, p.noun+" "+*name), command.Add("--entity-type", p.option, "--entity-name", *name)
 		}
 	}
 	for _, v := range in.Set {
@@ -141,12 +142,12 @@ func (c *call) changeQuotas(in view.QuotaChange) (jsontype.Done, error) {
 	}
 	changes := slices.Clone(set)
 	if len(set) > 0 {
-		command = command.add("--add-config", strings.Join(set, ","))
+		command = command.Add("--add-config", strings.Join(set, ","))
 	}
 	if len(removed) > 0 {
-		command, changes = command.add("--delete-config", strings.Join(removed, ",")), append(changes, strings.Join(removed, ", ")+" removed")
+		command, changes = command.Add("--delete-config", strings.Join(removed, ",")), append(changes, strings.Join(removed, ", ")+" removed")
 	}
-	risks, err := c.k.manager().AlterQuota(c, entry, c.dryRun)
+	risks, err := c.k.Resources().AlterQuota(c, entry, c.DryRun)
 	if errors.Is(err, kerr.UnsupportedVersion) {
 		f, _ := failure.Explain(err)
 		err = failure.Invalid("", f.Message)
@@ -155,10 +156,10 @@ func (c *call) changeQuotas(in view.QuotaChange) (jsontype.Done, error) {
 		return jsontype.Done{}, err
 	}
 	message := "Quotas of " + strings.Join(subject, " with ") + " changed: " + strings.Join(changes, ", ") + "."
-	if !c.dryRun {
-		c.logChange(history.Event{Sentence: message})
+	if !c.DryRun {
+		c.LogChange(history.Event{Sentence: message})
 	}
-	return jsontype.Done{DryRun: c.dryRun, Message: message, Command: command.String(), Risks: riskSentences(risks...)}, nil
+	return jsontype.Done{DryRun: c.DryRun, Message: message, Command: command.String(), Risks: manage.RiskSentences(risks...)}, nil
 }
 
 // maxQuotaName limits the names in a change, which the protocol could not encode at any length.
@@ -199,7 +200,7 @@ func (c *call) quotaUsage() (view.QuotaUsage, error) {
 	for i, b := range m.Brokers {
 		if b.Online {
 			requests.Go(func() {
-				reports[i], errs[i] = sampler.CallBroker[adminapi.QuotaUsage](ctx, c.k.Cluster, b, adminapi.QuotaUsageOperation, nil)
+				reports[i], errs[i] = sampler.CallBroker[adminapi.QuotaUsage](ctx, c.k.Cluster.Cluster, b, adminapi.QuotaUsageOperation, nil)
 			})
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -183,9 +184,9 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	if err := checkReassign(m, in); err != nil {
 		return view.Reassigned{}, err
 	}
-	result := view.Reassigned{Done: jsontype.Done{DryRun: c.dryRun, Command: reassignCommand(k, in),
+	result := view.Reassigned{Done: jsontype.Done{DryRun: c.DryRun, Command: reassignCommand(k, in),
 		Message: fmt.Sprintf("%s will be reassigned.", wording.Count(len(in.Partitions), "partition"))}}
-	if c.dryRun {
+	if c.DryRun {
 		return result, nil
 	}
 	if in.Throttle > 0 {
@@ -207,7 +208,7 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	}
 	started := 0
 	for _, a := range responses.Sorted() {
-		row := view.PartitionResult{Topic: a.Topic, Partition: a.Partition, OK: a.Err == nil}
+		row := manage.PartitionResult{Topic: a.Topic, Partition: a.Partition, OK: a.Err == nil}
 		if a.Err != nil {
 			f, _ := failure.Explain(failure.WithMessage(a.Err, a.ErrMessage))
 			row.Problem = f.Message
@@ -220,7 +221,7 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	if len(in.Partitions[0].Replicas) == 0 {
 		result.Message = fmt.Sprintf("Reassignment of %s canceled.", wording.Count(started, "partition"))
 	}
-	c.logChange(history.Event{Topic: in.Partitions[0].Topic, Sentence: result.Message})
+	c.LogChange(history.Event{Topic: in.Partitions[0].Topic, Sentence: result.Message})
 	k.AwaitRefresh(c, k.Meta)
 	return result, nil
 }
@@ -284,8 +285,8 @@ func reassignCommand(k *cluster, in view.Reassign) string {
 	if len(in.Partitions[0].Replicas) == 0 {
 		verb = "--cancel"
 	}
-	line := k.command("kafka-reassign-partitions", "--reassignment-json-file", "/dev/stdin", verb)
-	return line.addIf(in.Throttle > 0, "--throttle", text(in.Throttle)).reading(reassignmentJSON(in))
+	line := k.ToolCommand("kafka-reassign-partitions", "--reassignment-json-file", "/dev/stdin", verb)
+	return line.AddIf(in.Throttle > 0, "--throttle", text(in.Throttle)).Reading(reassignmentJSON(in))
 }
 
 // without returns the elements of a that are not in b.

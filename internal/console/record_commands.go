@@ -11,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/serde"
 )
@@ -25,7 +26,7 @@ func produceCommand(k *cluster, topic string, in view.Produce, records []*kgo.Re
 	for i, m := range in.Messages {
 		lines = append(lines, recordLine(m, records[i*copies]))
 	}
-	source := `printf '%s\n' ` + CommandLine(lines...)
+	source := `printf '%s\n' ` + manage.CommandLine(lines...)
 	if len(source) > maxCommandText {
 		return ""
 	}
@@ -36,9 +37,9 @@ func produceCommand(k *cluster, topic string, in view.Produce, records []*kgo.Re
 }
 
 // rawProducer returns a command that writes the JSON records on its standard input without applying a schema.
-func (k *cluster) rawProducer(topic, compression string) *command {
-	line := k.brolgaCommand("produce").on(topic).add("--input", "json", "--raw")
-	return line.addIf(compression != "" && compression != "none", "--compression", compression)
+func (k *cluster) rawProducer(topic, compression string) *manage.Command {
+	line := k.BrolgaCommand("produce").On(topic).Add("--input", "json", "--raw")
+	return line.AddIf(compression != "" && compression != "none", "--compression", compression)
 }
 
 // recordLine formats the record r, which was made from m, for brolga produce --input json.
@@ -70,24 +71,18 @@ func recordLine(m view.NewMessage, r *kgo.Record) string {
 }
 
 // consumeCommand returns a command that prints the records of a query, whatever its limit.
-func (k *cluster) consumeCommand(topic string, q records.MessageQuery) *command {
-	line := k.registryCommand("consume").on(topic).addIf(len(q.Partitions) > 0, "--partition", commaList(q.Partitions))
+func (k *cluster) consumeCommand(topic string, q records.MessageQuery) *manage.Command {
+	line := k.RegistryCommand("consume").On(topic).AddIf(len(q.Partitions) > 0, "--partition", manage.CommaList(q.Partitions))
 	if q.Position == records.PositionOffset && q.Offset != nil {
-		line.add("--offset", text(*q.Offset))
+		line.Add("--offset", text(*q.Offset))
 	}
 	if q.Position == records.PositionTime && q.Timestamp != nil {
-		line.add("--since", timeFlag(*q.Timestamp))
+		line.Add("--since", manage.TimeFlag(*q.Timestamp))
 	}
 	if q.Until != nil {
-		line.add("--until", timeFlag(*q.Until))
+		line.Add("--until", manage.TimeFlag(*q.Until))
 	}
-	return line.addSearch(q.Filter, q.Search, q.Deserializers).addIf(q.Isolation != records.ReadCommitted, "--isolation", "read_uncommitted")
-}
-
-func (c *command) addSearch(filter, search string, d records.Deserializers) *command {
-	c.addIf(filter != "", "--filter", filter).addIf(search != "", "--search", search)
-	c.addIf(d.KeyDeserializer != "", "--key-deserializer", string(d.KeyDeserializer))
-	return c.addIf(d.ValueDeserializer != "", "--value-deserializer", string(d.ValueDeserializer))
+	return line.AddSearch(q.Filter, q.Search, q.Deserializers).AddIf(q.Isolation != records.ReadCommitted, "--isolation", "read_uncommitted")
 }
 
 // messagesCommand returns the command that prints what the Records tab shows.
@@ -95,11 +90,11 @@ func (c *call) messagesCommand(q view.CommandQuery) (jsontype.Done, error) {
 	line := c.k.consumeCommand(c.pathValue("topic"), q.MessageQuery)
 	switch limit := fmt.Sprint(cmp.Or(q.Limit, 50)); {
 	case q.Follow:
-		line.add("--tail", "0", "--follow")
+		line.Add("--tail", "0", "--follow")
 	case cmp.Or(q.Position, records.PositionNewest) != records.PositionNewest:
-		line.add("--count", limit)
+		line.Add("--count", limit)
 	case q.Filter == "" && q.Search == "": // --tail counts records before they are filtered, and would miss matches
-		line.add("--tail", limit)
+		line.Add("--tail", limit)
 	}
 	return jsontype.Done{Command: line.String()}, nil
 }
@@ -119,7 +114,7 @@ func (k *cluster) redriveCommand(topic string, in records.Redrive) string {
 	if len(filter) > maxCommandText {
 		return ""
 	}
-	line := k.registryCommand("redrive").on(topic).addSearch(filter, in.Search, in.Deserializers)
-	line.addIf(in.Again, "--again").addIf(in.ByKey, "--repartition").addIf(in.IgnoreTimestamps, "--ignore-timestamps")
-	return line.add("--yes").String()
+	line := k.RegistryCommand("redrive").On(topic).AddSearch(filter, in.Search, in.Deserializers)
+	line.AddIf(in.Again, "--again").AddIf(in.ByKey, "--repartition").AddIf(in.IgnoreTimestamps, "--ignore-timestamps")
+	return line.Add("--yes").String()
 }

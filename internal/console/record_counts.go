@@ -11,8 +11,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/clusterinfo"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -44,9 +44,9 @@ type markerResult struct {
 }
 
 // markExactCounts sets Exact in rows whose cleanup policy has been filled in.
-func (k *cluster) markExactCounts(ctx context.Context, rows []view.TopicRow) {
+func (k *cluster) markExactCounts(ctx context.Context, rows []manage.TopicRow) {
 	m := k.Meta.Newest.Load()
-	var candidates []*view.TopicRow
+	var candidates []*manage.TopicRow
 	for i := range rows {
 		r := &rows[i]
 		r.Exact = r.Records == 0
@@ -143,10 +143,10 @@ func (k *cluster) topicsWithoutMarkers(ctx context.Context, topics []*clusterinf
 }
 
 // allCountsExact reports whether the record counts of some topics are exact. It does not check more than a page of them.
-func (k *cluster) allCountsExact(ctx context.Context, rows []view.TopicRow) bool {
+func (k *cluster) allCountsExact(ctx context.Context, rows []manage.TopicRow) bool {
 	if len(rows) > pageSize {
 		return false
 	}
 	k.addPolicies(ctx, rows)
-	return !slices.ContainsFunc(rows, func(r view.TopicRow) bool { return !r.Exact })
+	return !slices.ContainsFunc(rows, func(r manage.TopicRow) bool { return !r.Exact })
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/records"
 )
 
@@ -163,7 +164,7 @@ func TestInterruptedRedriveIsNotUntrackable(t *testing.T) {
 		interrupt()
 		return nil, nil, true
 	})
-	client, err := NewClient(ctx, ClientOptions{
+	client, err := manage.NewClient(ctx, manage.ClientOptions{
 		Kafka: []kgo.Opt{kgo.SeedBrokers(w.fake.ListenAddrs()...)}, Timeout: time.Minute, Now: time.Now,
 	})
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/spec"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // route is an entry in the route table: its API description and its handler.
@@ -108,8 +109,8 @@ func changeWithoutBody[A any](fn func(*call) (A, error)) endpoint {
 }
 
 // withName adapts an operation whose first argument is a name in the path.
-func withName[B, A any](wildcard string, fn func(*operation, string, B) (A, error)) func(*call, B) (A, error) {
-	return func(c *call, body B) (A, error) { return fn(&c.operation, c.pathValue(wildcard), body) }
+func withName[B, A any](wildcard string, fn func(*manage.Operation, string, B) (A, error)) func(*call, B) (A, error) {
+	return func(c *call, body B) (A, error) { return fn(&c.Operation, c.pathValue(wildcard), body) }
 }
 
 // ndjson returns an endpoint that streams its response as one JSON object per line.

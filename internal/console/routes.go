@@ -3,6 +3,7 @@ package console
 import (
 	"github.com/brolga-io/brolga/internal/console/spec"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/records"
 )
 
@@ -78,7 +79,7 @@ func (t *routeTable) topics() {
 	t.get(c+"/topics", "listTopics", "List topics, with server-side search, sorting and pagination.", withQuery((*call).listTopics))
 	t.get(c+"/topics.csv", "exportTopics", "Export all matching topics as CSV.", download[view.TopicQuery](spec.CSV, (*call).exportTopics))
 	t.get(c+"/topic-defaults", "getTopicDefaults", "Get the default settings for a new topic.", noInput((*call).topicDefaults))
-	t.post(c+"/topics", "createTopic", "Create a topic.", change((*call).createTopic))
+	t.post(c+"/topics", "createTopic", "Create a topic.", change((*call).CreateTopic))
 	t.post(c+"/topics/bulk", "bulkTopics", "Delete, purge or reconfigure multiple topics.", change((*call).bulkTopics))
 }
 
@@ -90,13 +91,13 @@ func (t *routeTable) topic() {
 	t.post(c+"/clone", "cloneTopic", "Create an empty topic with the same settings as this one.", change((*call).cloneTopic))
 	t.post(c+"/purge", "purgeTopic", "Delete all records in a topic.", changeWithoutBody((*call).purgeTopic))
 	t.get(c+"/configs", "getTopicConfigs", "Get a topic's effective configs, with their sources and "+
-		"documentation.", noInput(func(c *call) (view.ConfigList, error) { return c.topicConfigs(c.pathValue("topic")) }))
+		"documentation.", noInput(func(c *call) (manage.ConfigList, error) { return c.TopicConfigs(c.pathValue("topic")) }))
 	t.patch(c+"/configs", "changeTopicConfigs", "Set and unset topic configs atomically.",
-		change(withName("topic", (*operation).changeTopicConfigs)))
+		change(withName("topic", (*manage.Operation).ChangeTopicConfigs)))
 	t.post(c+"/partitions", "addPartitions", "Increase the number of partitions.",
-		change(withName("topic", (*operation).addPartitions)))
+		change(withName("topic", (*manage.Operation).AddPartitions)))
 	t.post(c+"/delete-records", "deleteRecords", "Delete the records before an offset or timestamp.",
-		change(withName("topic", (*operation).deleteRecords)))
+		change(withName("topic", (*manage.Operation).DeleteRecords)))
 	t.post(c+"/elect-leaders", "electLeaders", "Trigger a preferred or unclean leader election.", change((*call).electLeaders))
 	t.get(c+"/groups", "getTopicGroups", "List the groups that consume a topic.", withQuery((*call).topicGroups))
 	t.get(c+"/producers", "getTopicProducers", "List the topic's active idempotent and transactional producers.",
@@ -137,7 +138,7 @@ func (t *routeTable) groups() {
 	t.get(c, "listGroups", "List groups.", withQuery((*call).listGroups))
 	t.get("/clusters/{cluster}/groups.csv", "exportGroups", "Export all matching groups as CSV.",
 		download[view.GroupQuery](spec.CSV, (*call).exportGroups))
-	t.post(c+"/delete", "deleteGroups", "Delete multiple empty groups.", change((*call).deleteGroups))
+	t.post(c+"/delete", "deleteGroups", "Delete multiple empty groups.", change((*call).DeleteGroups))
 	t.get(c+"/{group}", "getGroup", "Get a group with its members, committed offsets and lag diagnosis.", noInput((*call).group))
 	t.del(c+"/{group}", "deleteGroup", "Delete an empty group.", changeWithoutBody((*call).deleteGroup))
 	t.get(c+"/{group}/history", "getGroupHistory", "Get a group's recent history.", withQuery((*call).groupHistory))
@@ -146,9 +147,9 @@ func (t *routeTable) groups() {
 	t.get(c+"/{group}/topology", "getGroupTopology", "Get the topology of a streams group, with each task's owner, standbys and lag.",
 		noInput((*call).topology))
 	t.post(c+"/{group}/reset", "resetGroup", "Reset a group's offsets. With dryRun, preview the old and new offsets.",
-		change(withName("group", (*operation).resetGroup)))
+		change(withName("group", (*manage.Operation).ResetGroup)))
 	t.post(c+"/{group}/delete-offsets", "deleteGroupOffsets", "Delete a group's committed offsets for a topic.",
-		change(withName("group", (*operation).deleteGroupOffsets)))
+		change(withName("group", (*manage.Operation).DeleteGroupOffsets)))
 }
 
 func (t *routeTable) transactions() {
@@ -195,7 +196,7 @@ func (t *routeTable) access() {
 	t.get(c+"/roles", "listRoles", "List the roles and their members. Not available for Apache Kafka.", noInput((*call).listRoles))
 	t.post(c+"/roles", "changeRole", "Add members to a role or remove them. The first member creates the role.", change((*call).changeRole))
 	t.del(c+"/roles/{role}", "deleteRole", "Remove all members of a role. Its ACLs remain.", changeWithoutBody((*call).deleteRole))
-	t.get(c+"/users", "listUsers", "List the users that have SCRAM credentials.", noInput((*call).listUsers))
+	t.get(c+"/users", "listUsers", "List the users that have SCRAM credentials.", noInput((*call).ListUsers))
 	t.post(c+"/users", "setPassword", "Create a user or change a user's password.", change((*call).setPassword))
 	t.del(c+"/users/{user}", "deleteUser", "Delete a user's SCRAM credentials.", changeWithoutBody((*call).deleteUser))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -66,7 +67,7 @@ func (c *call) authorizeSearches() (*cluster, searchTopic, error) {
 			return nil, searchTopic{}, err
 		}
 	}
-	if err := checkTopicName(name); err != nil {
+	if err := manage.CheckTopicName(name); err != nil {
 		return nil, searchTopic{}, err
 	}
 	// The cached metadata may still have the ID of a deleted topic with the same name.
@@ -107,7 +108,7 @@ func (c *call) saveSearch(in view.SavedSearch) (jsontype.Done, error) {
 	case len(in.Query) > maxSearchQueryBytes:
 		return jsontype.Done{}, errSearchTooLong()
 	}
-	if c.dryRun {
+	if c.DryRun {
 		return jsontype.Done{DryRun: true, Message: "The search will be saved."}, nil
 	}
 	return jsontype.Done{Message: "Search " + in.Name + " was saved for all console users."}, c.changeSearch(k, topic, in.Name, &in)
@@ -122,7 +123,7 @@ func (c *call) removeSearch() (jsontype.Done, error) {
 	if !slices.ContainsFunc(c.searchesOf(k, topic), func(s view.SavedSearch) bool { return s.Name == name }) {
 		return jsontype.Done{}, failure.NotFound("Saved search not found.")
 	}
-	if c.dryRun {
+	if c.DryRun {
 		return jsontype.Done{DryRun: true, Message: "The search will be removed."}, nil
 	}
 	return jsontype.Done{Message: "Search " + name + " was removed."}, c.changeSearch(k, topic, name, nil)
@@ -160,7 +161,7 @@ func (c *call) changeSearch(k *cluster, topic searchTopic, name string, search *
 	if search == nil {
 		verb = "Removed"
 	}
-	c.audit(fmt.Sprintf("%s search %s for topic %s.", verb, name, topic.Topic))
+	c.Audit(fmt.Sprintf("%s search %s for topic %s.", verb, name, topic.Topic))
 	return err
 }
 

@@ -17,14 +17,10 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/sched"
 )
-
-// searchConfigPrefix equals metadata.SearchKeyPrefix. A node's console submits each search as a cluster-wide broker config with this
-// prefix, which the controller stores in a private resource (see docs/decisions). No API returns the values, so each node reads
-// them from its own copy of the metadata.
-const searchConfigPrefix = "console.saved.search."
 
 // Limits for shared searches, which every node keeps in memory and in its metadata log.
 const (
@@ -72,7 +68,7 @@ func (s *sharedSearches) allow(now func() time.Time, user string) bool {
 // searchConfigKey returns the key of a search. It is a digest, because users who cannot describe the topic may see it.
 func searchConfigKey(topic, name string) string {
 	digest := sha256.Sum256([]byte(topic + "/" + name))
-	return fmt.Sprintf("%s%x", searchConfigPrefix, digest[:16])
+	return fmt.Sprintf("%s%x", manage.SearchConfigPrefix, digest[:16])
 }
 
 // decodeSearches returns the searches among dynamic configs by key, ignoring invalid entries.
@@ -80,7 +76,7 @@ func decodeSearches(configs map[string]string) map[string]storedSearch {
 	all := map[string]storedSearch{}
 	for key, value := range configs {
 		var s storedSearch
-		if strings.HasPrefix(key, searchConfigPrefix) && json.Unmarshal([]byte(value), &s) == nil && key == searchConfigKey(s.Topic, s.Name) {
+		if strings.HasPrefix(key, manage.SearchConfigPrefix) && json.Unmarshal([]byte(value), &s) == nil && key == searchConfigKey(s.Topic, s.Name) {
 			all[key] = s
 		}
 	}
@@ -100,7 +96,7 @@ func (c *call) changeSharedSearch(k *cluster, topic searchTopic, name string, se
 		return err
 	}
 	key, value := searchConfigKey(topic.Topic, name), ""
-	change := view.ConfigChange{Unset: []string{key}}
+	change := manage.ConfigChange{Unset: []string{key}}
 	if search != nil {
 		var encoded strings.Builder
 		encoder := json.NewEncoder(&encoded)
@@ -117,11 +113,11 @@ func (c *call) changeSharedSearch(k *cluster, topic searchTopic, name string, se
 			return err
 		}
 	}
-	writer := newCluster(k.Collecting(), nil)
+	writer := manage.NewCluster(k.Collecting(), nil)
 	// A client that disconnects must not interrupt the write, or a committed change would not be logged.
 	writeCtx, cancelWrite := context.WithTimeout(context.WithoutCancel(c), searchWriteTimeout)
 	defer cancelWrite()
-	if _, err := writer.alterConfigs(writeCtx, kmsg.ConfigResourceTypeBroker, "", change, false); err != nil {
+	if _, err := writer.AlterConfigs(writeCtx, kmsg.ConfigResourceTypeBroker, "", change, false); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(c, searchVisibleTimeout)

@@ -74,7 +74,7 @@ func (s *Server) identify(r *http.Request) identity {
 // securedCluster returns the cluster whose credentials users log in with, or nil.
 func (s *Server) securedCluster() *sampler.Cluster {
 	if k := s.clusters.secured(); k != nil {
-		return k.Cluster
+		return k.Cluster.Cluster
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/records"
 )
 
@@ -17,8 +18,8 @@ func TestSkip(t *testing.T) {
 	w.topic("dlq", 2)
 	w.fill("t", 1, 20, strconv.Itoa)
 	member := w.consume("g", "t", 3)
-	skip := func(from, through jsontype.Int64, deadLetters string) view.Reset {
-		return view.Reset{To: view.ResetSkip, Skip: &view.Skip{Topic: "t", From: &from, Through: &through, DeadLetterTopic: deadLetters}}
+	skip := func(from, through jsontype.Int64, deadLetters string) manage.Reset {
+		return manage.Reset{To: manage.ResetSkip, Skip: &manage.Skip{Topic: "t", From: &from, Through: &through, DeadLetterTopic: deadLetters}}
 	}
 	expect := func(when string, committed int64, letters int) []view.DeadLetter {
 		t.Helper()
@@ -30,14 +31,15 @@ func TestSkip(t *testing.T) {
 		return page.Letters
 	}
 
-	plan := get[view.ResetResult](w, "POST", "groups/g/reset?dryRun=true", skip(3, 4, "dlq"))
-	if r := plan.Records; plan.Blocked == "" || len(r) != 2+followingRecords || r[0].Value.Data != "3" || !r[1].Skipped || r[2].Skipped {
+	plan := get[manage.ResetResult](w, "POST", "groups/g/reset?dryRun=true", skip(3, 4, "dlq"))
+	const following = 5 // records that are shown after the skipped ones
+	if r := plan.Records; plan.Blocked == "" || len(r) != 2+following || r[0].Value.Data != "3" || !r[1].Skipped || r[2].Skipped {
 		t.Errorf("plan %+v", plan)
 	}
 	w.rejected("POST", "groups/g/reset", skip(3, 4, "dlq"), 409, "NON_EMPTY_GROUP")
 	member.Close()
 	w.rejected("POST", "groups/g/reset", skip(2, 4, "dlq"), 409, "INVALID_REQUEST")
-	for _, invalid := range []view.Reset{skip(3, 2, "dlq"), skip(3, 20, "dlq"), skip(3, 4, "t"), {To: view.ResetSkip}} {
+	for _, invalid := range []manage.Reset{skip(3, 2, "dlq"), skip(3, 20, "dlq"), skip(3, 4, "t"), {To: manage.ResetSkip}} {
 		w.rejected("POST", "groups/g/reset", invalid, 400, "INVALID_REQUEST")
 	}
 	configs := map[string]*string{"max.message.bytes": new("1")}
@@ -57,7 +59,7 @@ func TestSkip(t *testing.T) {
 	}
 	expect("after the failures", 3, 0)
 
-	get[view.ResetResult](w, "POST", "groups/g/reset", skip(3, 4, "dlq"))
+	get[manage.ResetResult](w, "POST", "groups/g/reset", skip(3, 4, "dlq"))
 	for _, l := range expect("after the skip", 5, 2) {
 		if o := l.Origin; o == nil || o.Topic != "t" || o.Reader != "g" || strconv.Itoa(int(o.Offset)) != l.Value.Data {
 			t.Errorf("dead letter %+v from %+v", l, o)

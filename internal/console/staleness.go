@@ -7,6 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
@@ -27,7 +28,7 @@ func staleSince(s sampler.Staleness) *jsontype.Millis {
 	return new(jsontype.Millis(s.Since.UnixMilli()))
 }
 
-func markTopicRow(f *sampler.Freshness, t *clusterinfo.Topic, row *view.TopicRow) {
+func markTopicRow(f *sampler.Freshness, t *clusterinfo.Topic, row *manage.TopicRow) {
 	if row.StaleSince = staleSince(f.Topic(t)); row.StaleSince != nil || row.Records < 0 {
 		row.In = unknownRate
 	}
@@ -36,7 +37,7 @@ func markTopicRow(f *sampler.Freshness, t *clusterinfo.Topic, row *view.TopicRow
 	}
 }
 
-func markTopic(f *sampler.Freshness, t *clusterinfo.Topic, v *view.Topic) {
+func markTopic(f *sampler.Freshness, t *clusterinfo.Topic, v *manage.Topic) {
 	markTopicRow(f, t, &v.TopicRow)
 	for i := range v.PartitionList {
 		p := &v.PartitionList[i]
@@ -46,7 +47,7 @@ func markTopic(f *sampler.Freshness, t *clusterinfo.Topic, v *view.Topic) {
 	}
 }
 
-func markGroupRow(f *sampler.Freshness, s *sampler.Group, row *view.GroupRow) {
+func markGroupRow(f *sampler.Freshness, s *sampler.Group, row *manage.GroupRow) {
 	if row.StaleSince = staleSince(f.Lag(s)); row.StaleSince == nil {
 		return
 	}
@@ -56,7 +57,7 @@ func markGroupRow(f *sampler.Freshness, s *sampler.Group, row *view.GroupRow) {
 	}
 }
 
-func markGroup(f *sampler.Freshness, s *sampler.Group, v *view.Group) {
+func markGroup(f *sampler.Freshness, s *sampler.Group, v *manage.Group) {
 	markGroupRow(f, s, &v.GroupRow)
 	if v.StaleSince == nil {
 		return

@@ -41,7 +41,7 @@ func (c *call) storage(q view.StorageQuery) (v view.Storage, err error) {
 		errs[i] = errors.New("the broker is down or fenced")
 		if b.Online {
 			calls.Go(func() error {
-				statuses[i], errs[i] = sampler.CallBroker[adminapi.StorageStatus](ctx, c.k.Cluster, b, adminapi.StorageStatusOperation,
+				statuses[i], errs[i] = sampler.CallBroker[adminapi.StorageStatus](ctx, c.k.Cluster.Cluster, b, adminapi.StorageStatusOperation,
 					adminapi.StorageStatusQuery{Topic: q.Topic})
 				return nil
 			})

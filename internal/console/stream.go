@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // Intervals and limits of a push channel.
@@ -346,8 +347,8 @@ func (c *call) subscriptionData(s view.Subscription) (json.RawMessage, error) {
 
 // forSubscription returns a call with the parameters of a subscription.
 func (c *call) forSubscription(s view.Subscription) *call {
-	op := operation{Context: c.Context, target: c.target, log: c.log, Caller: c.Caller}
-	return &call{operation: op, identity: c.identity, s: c.s, route: c.route, memory: c.memory, pathValue: func(name string) string {
+	op := manage.Operation{Context: c.Context, Target: c.Target, Log: c.Log, Caller: c.Caller}
+	return &call{Operation: op, identity: c.identity, s: c.s, route: c.route, memory: c.memory, pathValue: func(name string) string {
 		switch name {
 		case "cluster":
 			return s.Cluster

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // apply applies a delta to a value, as the UI does.
@@ -147,13 +148,13 @@ func TestEverySubscriptionKindMatchesItsRoute(t *testing.T) {
 	w := newTestEnv(t, func(o *Options) { o.Lab = &labStub{} })
 	w.topic("t", 1)
 	one := int32(1)
-	get[view.ResetResult](w, "POST", "groups/g/reset", view.Reset{To: view.ResetLatest, Scope: []view.TopicPartitions{{Topic: "t"}}})
+	get[manage.ResetResult](w, "POST", "groups/g/reset", manage.Reset{To: manage.ResetLatest, Scope: []manage.TopicPartitions{{Topic: "t"}}})
 	id, _, err := w.begin("x", "t", 0).ProducerID(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	producer := jsontype.Int64(id)
-	c := &call{operation: operation{Context: t.Context(), log: w.s.log}, s: w.s, memory: &lease{pool: w.s.memory}, route: &route{}}
+	c := &call{Operation: manage.Operation{Context: t.Context(), Log: w.s.log}, s: w.s, memory: &lease{pool: w.s.memory}, route: &route{}}
 	for _, kind := range view.SubKind("").Values() {
 		b, err := c.subscriptionData(view.Subscription{
 			Name: "x", Kind: view.SubKind(kind), Cluster: "fake", Topic: "t", Group: "g", Broker: &one, Producer: &producer,
@@ -180,7 +181,7 @@ func (s *slowReader) SetWriteDeadline(time.Time) error { return nil }
 // TestSlowReader verifies that a slow client is notified of missed updates and that nothing is queued for it.
 func TestSlowReader(t *testing.T) {
 	w := &slowReader{ResponseRecorder: *httptest.NewRecorder(), now: time.UnixMilli(0)}
-	c := &call{operation: operation{Context: t.Context()}, w: w, route: &route{},
+	c := &call{Operation: manage.Operation{Context: t.Context()}, w: w, route: &route{},
 		s:      &Server{now: func() time.Time { return w.now }, clusters: &clusters{}},
 		memory: &lease{pool: fair.NewSemaphore[string](requestMemory, userMemory)}}
 	ch := &pushStream{

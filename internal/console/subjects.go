@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/pattern"
 	"github.com/brolga-io/brolga/internal/records/schemas"
@@ -236,18 +237,18 @@ func (c *call) registerSchema(in view.NewSchema) (view.Registered, error) {
 	if err := c.memory.add(schemaByteCost * int64(len(in.Schema))); err != nil {
 		return view.Registered{}, err
 	}
-	v, err := a.Register(c, subject, in, c.dryRun)
+	v, err := a.Register(c, subject, in, c.DryRun)
 	if err != nil {
 		return view.Registered{}, err
 	}
-	line := a.k.registryCommand("schema", "register").on(subject, "/dev/stdin").addIf(in.Normalize, "--normalize")
+	line := a.k.RegistryCommand("schema", "register").On(subject, "/dev/stdin").AddIf(in.Normalize, "--normalize")
 	for _, r := range in.References {
-		line.add("--reference", fmt.Sprintf("%s=%s:%d", r.Name, r.Subject, r.Version))
+		line.Add("--reference", fmt.Sprintf("%s=%s:%d", r.Name, r.Subject, r.Version))
 	}
 	if len(in.Schema) <= maxCommandText {
-		v.Command = line.add("--type", strings.ToLower(cmp.Or(string(in.Type), "AVRO"))).reading(in.Schema)
+		v.Command = line.Add("--type", strings.ToLower(cmp.Or(string(in.Type), "AVRO"))).Reading(in.Schema)
 	}
-	if !c.dryRun && !v.Existing {
+	if !c.DryRun && !v.Existing {
 		c.logSchemaChange(a, subject, v.Message)
 	}
 	return v, nil
@@ -258,12 +259,12 @@ func (c *call) setCompatibility(in view.CompatibilityChange) (jsontype.Done, err
 	if err != nil {
 		return jsontype.Done{}, err
 	}
-	done, request, err := a.SetCompatibility(c, subject, in.Compatibility, c.dryRun)
+	done, request, err := a.SetCompatibility(c, subject, in.Compatibility, c.DryRun)
 	if err != nil {
 		return jsontype.Done{}, err
 	}
 	done.Command = a.curl(request)
-	if !c.dryRun {
+	if !c.DryRun {
 		c.logSchemaChange(a, subject, done.Message)
 	}
 	return done, nil
@@ -274,13 +275,13 @@ func (c *call) deleteSubject(in view.SubjectDeletion) (jsontype.Done, error) {
 	if err != nil {
 		return jsontype.Done{}, err
 	}
-	done, err := a.Delete(c, subject, in, c.dryRun)
+	done, err := a.Delete(c, subject, in, c.DryRun)
 	if err != nil {
 		return jsontype.Done{}, err
 	}
-	line := a.k.registryCommand("schema", "delete").on(subject).addIf(in.Version != 0, "--version", fmt.Sprint(in.Version))
-	done.Command = line.addIf(in.Permanent, "--permanent").add("--yes").String()
-	if !c.dryRun {
+	line := a.k.RegistryCommand("schema", "delete").On(subject).AddIf(in.Version != 0, "--version", fmt.Sprint(in.Version))
+	done.Command = line.AddIf(in.Permanent, "--permanent").Add("--yes").String()
+	if !c.DryRun {
 		c.logSchemaChange(a, subject, done.Message)
 	} else if topic, _ := a.topicOf(subject); topic != "" && in.Permanent {
 		done.Warnings = append(done.Warnings, fmt.Sprintf("Topic %s exists and may contain records that need this schema.", topic))
@@ -290,7 +291,7 @@ func (c *call) deleteSubject(in view.SubjectDeletion) (jsontype.Done, error) {
 
 func (c *call) logSchemaChange(a *registryAccess, subject, sentence string) {
 	topic, _ := a.topicOf(subject)
-	c.logChange(history.Event{Topic: topic, Sentence: sentence})
+	c.LogChange(history.Event{Topic: topic, Sentence: sentence})
 }
 
 // curl returns the command line for a request that has no native command. It omits the password, so curl prompts for it.
@@ -302,7 +303,7 @@ func (a *registryAccess) curl(q subjects.Request) string {
 	if a.BuiltIn != nil && a.k.Login != nil {
 		user = a.k.Login.User
 	}
-	line := new(command).add("curl", "-X", q.Method).addIf(user != "", "-u", user)
+	line := new(manage.Command).Add("curl", "-X", q.Method).AddIf(user != "", "-u", user)
 	body, _ := json.Marshal(q.Body) // a compatibility level can always be encoded
-	return line.addIf(q.Body != nil, "--json", string(body)).add(a.ClientURLs()[0] + q.Path).String()
+	return line.AddIf(q.Body != nil, "--json", string(body)).Add(a.ClientURLs()[0] + q.Path).String()
 }

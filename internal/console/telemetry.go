@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -46,7 +47,7 @@ func (c *call) telemetry(q view.TelemetryQuery) (view.Telemetry, error) {
 	if len(q.Search) > maxSubscriptionBytes {
 		return view.Telemetry{}, failure.Invalid("q", "The search text is too long.")
 	}
-	v := view.Telemetry{Command: c.k.command("kafka-client-metrics", "--describe").String()}
+	v := view.Telemetry{Command: c.k.ToolCommand("kafka-client-metrics", "--describe").String()}
 	var err error
 	if v.Subscriptions, err = c.k.subscriptions(c); err != nil {
 		return view.Telemetry{}, err
@@ -103,7 +104,7 @@ func (k *cluster) addTelemetryClients(ctx context.Context, search string, v *vie
 	for i, b := range m.Brokers {
 		if b.Online {
 			wg.Go(func() {
-				results[i], errs[i] = sampler.CallBroker[adminapi.TelemetryClients](ctx, k.Cluster, b,
+				results[i], errs[i] = sampler.CallBroker[adminapi.TelemetryClients](ctx, k.Cluster.Cluster, b,
 					adminapi.TelemetryClientsOperation, adminapi.TelemetryQuery{Search: search})
 			})
 		}
@@ -177,13 +178,13 @@ func (c *call) saveSubscription(in view.MetricsSubscription) (jsontype.Done, err
 	case slices.ContainsFunc(in.Match, func(entry string) bool { return strings.Contains(entry, ",") }):
 		return jsontype.Done{}, failure.Invalid("match", "A pattern cannot contain a comma.")
 	}
-	change := view.ConfigChange{Set: map[string]string{"metrics": metrics, "interval.ms": text(in.IntervalMs), "match": match}}
+	change := manage.ConfigChange{Set: map[string]string{"metrics": metrics, "interval.ms": text(in.IntervalMs), "match": match}}
 	if match == "" {
 		delete(change.Set, "match")
 		change.Unset = []string{"match"}
 	}
-	line := c.k.command("kafka-client-metrics", "--alter", "--name", in.Name, "--metrics", metrics, "--interval", text(in.IntervalMs))
-	return c.changeSubscription(c.k, in.Name, change, "saved", line.add("--match", match))
+	line := c.k.ToolCommand("kafka-client-metrics", "--alter", "--name", in.Name, "--metrics", metrics, "--interval", text(in.IntervalMs))
+	return c.changeSubscription(c.k, in.Name, change, "saved", line.Add("--match", match))
 }
 
 func (c *call) deleteSubscription() (jsontype.Done, error) {
@@ -191,17 +192,17 @@ func (c *call) deleteSubscription() (jsontype.Done, error) {
 	if len(name) > maxSubscriptionBytes {
 		return jsontype.Done{}, failure.NotFound("Subscription not found.")
 	}
-	change := view.ConfigChange{Unset: []string{"interval.ms", "match", "metrics"}}
-	return c.changeSubscription(c.k, name, change, "deleted", c.k.command("kafka-client-metrics", "--delete", "--name", name))
+	change := manage.ConfigChange{Unset: []string{"interval.ms", "match", "metrics"}}
+	return c.changeSubscription(c.k, name, change, "deleted", c.k.ToolCommand("kafka-client-metrics", "--delete", "--name", name))
 }
 
-func (c *call) changeSubscription(k *cluster, name string, change view.ConfigChange, outcome string, line *command) (jsontype.Done, error) {
-	if _, err := k.alterConfigs(c, kmsg.ConfigResourceTypeClientMetrics, name, change, c.dryRun); err != nil {
+func (c *call) changeSubscription(k *cluster, name string, change manage.ConfigChange, outcome string, line *manage.Command) (jsontype.Done, error) {
+	if _, err := k.AlterConfigs(c, kmsg.ConfigResourceTypeClientMetrics, name, change, c.DryRun); err != nil {
 		return jsontype.Done{}, err
 	}
-	done := jsontype.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Subscription %s was %s.", name, outcome), Command: line.String()}
-	if !c.dryRun {
-		c.logChange(history.Event{Sentence: done.Message})
+	done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("Subscription %s was %s.", name, outcome), Command: line.String()}
+	if !c.DryRun {
+		c.LogChange(history.Event{Sentence: done.Message})
 	}
 	return done, nil
 }

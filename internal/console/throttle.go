@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -87,10 +88,10 @@ func (k *cluster) setThrottle(ctx context.Context, m *clusterinfo.Metadata, in v
 		}
 	}
 	for _, topic := range slices.Sorted(maps.Keys(from)) {
-		change := view.ConfigChange{
+		change := manage.ConfigChange{
 			Set: map[string]string{leaderReplicas: strings.Join(from[topic], ","), followerReplicas: strings.Join(to[topic], ",")},
 		}
-		if _, err := k.alterConfigs(ctx, kmsg.ConfigResourceTypeTopic, topic, change, false); err != nil {
+		if _, err := k.AlterConfigs(ctx, kmsg.ConfigResourceTypeTopic, topic, change, false); err != nil {
 			return err
 		}
 	}
@@ -100,8 +101,8 @@ func (k *cluster) setThrottle(ctx context.Context, m *clusterinfo.Metadata, in v
 func (k *cluster) setRates(ctx context.Context, brokers []int32, bytesPerSecond int64) error {
 	limit := strconv.FormatInt(bytesPerSecond, 10)
 	for _, id := range brokers {
-		change := view.ConfigChange{Set: map[string]string{leaderRate: limit, followerRate: limit}}
-		if _, err := k.alterConfigs(ctx, kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(id)), change, false); err != nil {
+		change := manage.ConfigChange{Set: map[string]string{leaderRate: limit, followerRate: limit}}
+		if _, err := k.AlterConfigs(ctx, kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(id)), change, false); err != nil {
 			return err
 		}
 	}
@@ -127,33 +128,33 @@ func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
 	}
 	if in.BytesPerSecond > 0 {
 		limit := text(in.BytesPerSecond)
-		done := jsontype.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Reassignment throttle set to %s bytes per second.", limit)}
-		done.Command = k.forEachBroker(names, view.ConfigChange{Set: map[string]string{leaderRate: limit, followerRate: limit}})
-		if !c.dryRun {
+		done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("Reassignment throttle set to %s bytes per second.", limit)}
+		done.Command = k.forEachBroker(names, manage.ConfigChange{Set: map[string]string{leaderRate: limit, followerRate: limit}})
+		if !c.DryRun {
 			if err := k.setRates(c, now.Brokers, int64(in.BytesPerSecond)); err != nil {
 				return jsontype.Done{}, err
 			}
-			c.logChange(history.Event{Sentence: done.Message})
+			c.LogChange(history.Event{Sentence: done.Message})
 		}
 		return done, nil
 	}
-	done := jsontype.Done{DryRun: c.dryRun, Message: fmt.Sprintf("The reassignment throttle was removed from "+
+	done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("The reassignment throttle was removed from "+
 		"%s.", wording.Count(len(names), "broker"))}
-	unset := view.ConfigChange{Unset: []string{leaderRate, followerRate}}
+	unset := manage.ConfigChange{Unset: []string{leaderRate, followerRate}}
 	done.Command = k.forEachBroker(names, unset)
-	if c.dryRun {
+	if c.DryRun {
 		return done, nil
 	}
 	for _, name := range names {
-		if _, err := k.alterConfigs(c, kmsg.ConfigResourceTypeBroker, name, unset, false); err != nil {
+		if _, err := k.AlterConfigs(c, kmsg.ConfigResourceTypeBroker, name, unset, false); err != nil {
 			return jsontype.Done{}, err
 		}
 	}
-	c.logChange(history.Event{Sentence: done.Message})
+	c.LogChange(history.Event{Sentence: done.Message})
 	return done, k.clearThrottledReplicas(c)
 }
 
-func (k *cluster) forEachBroker(names []string, change view.ConfigChange) string {
+func (k *cluster) forEachBroker(names []string, change manage.ConfigChange) string {
 	var lines []string
 	for _, name := range names {
 		lines = append(lines, k.alterConfigsCommand(change, "--entity-type", "brokers", "--entity-name", name).String())
@@ -178,8 +179,8 @@ func (k *cluster) clearThrottledReplicas(ctx context.Context) error {
 				if config.Source != kmsg.ConfigSourceDynamicTopicConfig {
 					continue
 				}
-				unset := view.ConfigChange{Unset: []string{config.Name}}
-				if _, err := k.alterConfigs(ctx, kmsg.ConfigResourceTypeTopic, topic, unset, false); err != nil {
+				unset := manage.ConfigChange{Unset: []string{config.Name}}
+				if _, err := k.AlterConfigs(ctx, kmsg.ConfigResourceTypeTopic, topic, unset, false); err != nil {
 					return err
 				}
 			}

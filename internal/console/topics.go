@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -64,19 +65,19 @@ func matchingTopics(m *clusterinfo.Metadata, q view.TopicQuery) (topics []*clust
 }
 
 // topicRows returns the rows of all topics that match a query, in its order, and the total from matchingTopics.
-func (k *cluster) topicRows(m *clusterinfo.Metadata, q view.TopicQuery) (rows []view.TopicRow, total int) {
+func (k *cluster) topicRows(m *clusterinfo.Metadata, q view.TopicQuery) (rows []manage.TopicRow, total int) {
 	topics, total := matchingTopics(m, q)
 	rows = k.describeTopics(topics)
 	sortTopics(rows, q.Sort, q.Desc)
 	return rows, total
 }
 
-func (k *cluster) describeTopics(topics []*clusterinfo.Topic) []view.TopicRow {
+func (k *cluster) describeTopics(topics []*clusterinfo.Topic) []manage.TopicRow {
 	e, d, g := k.Ends.Newest.Load(), k.LogDirs.Newest.Load(), k.Groups.Newest.Load()
 	readers, fresh := readersByTopic(g, e), k.Freshness()
-	rows := make([]view.TopicRow, len(topics))
+	rows := make([]manage.TopicRow, len(topics))
 	for i, t := range topics {
-		rows[i] = topicRow(t, e, d, readers)
+		rows[i] = manage.NewTopicRow(t, e, d, readers)
 		markTopicRow(fresh, t, &rows[i])
 	}
 	return rows
@@ -90,14 +91,8 @@ func containsAll(text string, words []string) bool {
 	return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(text, w) })
 }
 
-// readers lists the groups that have committed offsets in a topic.
-type readers struct {
-	names []string
-	lag   int64 // largest lag of any of the groups
-}
-
-func readersByTopic(g *sampler.Groups, e *sampler.Ends) map[string]*readers {
-	all := map[string]*readers{}
+func readersByTopic(g *sampler.Groups, e *sampler.Ends) map[string]*manage.TopicReaders {
+	all := map[string]*manage.TopicReaders{}
 	if g == nil {
 		return all
 	}
@@ -115,52 +110,36 @@ func readersByTopic(g *sampler.Groups, e *sampler.Ends) map[string]*readers {
 		for topic, lag := range lags {
 			r := all[topic]
 			if r == nil {
-				r = &readers{}
+				r = &manage.TopicReaders{}
 				all[topic] = r
 			}
-			r.names = append(r.names, name)
-			r.lag = max(r.lag, lag)
+			r.Names = append(r.Names, name)
+			r.Lag = max(r.Lag, lag)
 		}
 	}
 	return all
 }
 
-func topicRow(t *clusterinfo.Topic, e *sampler.Ends, d *sampler.LogDirs, readers map[string]*readers) view.TopicRow {
-	row := view.TopicRow{
-		Name: t.Name, Internal: t.IsInternal(), Partitions: len(t.Partitions), ReplicationFactor: t.ReplicationFactor,
-		UnderReplicated: t.UnderReplicated, Offline: t.Offline, Bytes: jsontype.Int64(d.TopicBytes(t.Name, len(t.Partitions))), Lag: -1,
-	}
-	records, in, ok := e.Records(t.Name, len(t.Partitions))
-	row.Records, row.In = jsontype.Int64(records), in
-	if !ok {
-		row.Records = -1
-	}
-	if r := readers[t.Name]; r != nil {
-		row.Groups, row.Lag = len(r.names), jsontype.Int64(r.lag)
-	}
-	return row
-}
-
 // sortTopics sorts by a column, and then by name.
-func sortTopics(rows []view.TopicRow, by view.TopicSort, desc bool) {
-	var column func(a, b view.TopicRow) int
+func sortTopics(rows []manage.TopicRow, by view.TopicSort, desc bool) {
+	var column func(a, b manage.TopicRow) int
 	switch by {
 	case "partitions":
-		column = func(a, b view.TopicRow) int { return cmp.Compare(a.Partitions, b.Partitions) }
+		column = func(a, b manage.TopicRow) int { return cmp.Compare(a.Partitions, b.Partitions) }
 	case "replicationFactor":
-		column = func(a, b view.TopicRow) int { return cmp.Compare(a.ReplicationFactor, b.ReplicationFactor) }
+		column = func(a, b manage.TopicRow) int { return cmp.Compare(a.ReplicationFactor, b.ReplicationFactor) }
 	case "records":
-		column = func(a, b view.TopicRow) int { return cmp.Compare(a.Records, b.Records) }
+		column = func(a, b manage.TopicRow) int { return cmp.Compare(a.Records, b.Records) }
 	case "bytes":
-		column = func(a, b view.TopicRow) int { return cmp.Compare(a.Bytes, b.Bytes) }
+		column = func(a, b manage.TopicRow) int { return cmp.Compare(a.Bytes, b.Bytes) }
 	case "in":
-		column = func(a, b view.TopicRow) int { return cmp.Compare(a.In, b.In) }
+		column = func(a, b manage.TopicRow) int { return cmp.Compare(a.In, b.In) }
 	case "groups":
-		column = func(a, b view.TopicRow) int { return cmp.Compare(a.Groups, b.Groups) }
+		column = func(a, b manage.TopicRow) int { return cmp.Compare(a.Groups, b.Groups) }
 	case "lag":
-		column = func(a, b view.TopicRow) int { return cmp.Compare(a.Lag, b.Lag) }
+		column = func(a, b manage.TopicRow) int { return cmp.Compare(a.Lag, b.Lag) }
 	case "health":
-		column = func(a, b view.TopicRow) int {
+		column = func(a, b manage.TopicRow) int {
 			return cmp.Or(cmp.Compare(a.Offline, b.Offline), cmp.Compare(a.UnderReplicated, b.UnderReplicated))
 		}
 	default:
@@ -169,7 +148,7 @@ func sortTopics(rows []view.TopicRow, by view.TopicSort, desc bool) {
 		}
 		return // the rows are already sorted by name
 	}
-	slices.SortStableFunc(rows, func(a, b view.TopicRow) int {
+	slices.SortStableFunc(rows, func(a, b manage.TopicRow) int {
 		if desc {
 			return column(b, a)
 		}
@@ -204,7 +183,7 @@ func (c *call) newCSV(name string) *csv.Writer {
 }
 
 // addPolicies sets the cleanup policy of each row.
-func (k *cluster) addPolicies(ctx context.Context, rows []view.TopicRow) {
+func (k *cluster) addPolicies(ctx context.Context, rows []manage.TopicRow) {
 	names := make([]string, len(rows))
 	for i, r := range rows {
 		names[i] = r.Name

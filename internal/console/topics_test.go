@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
@@ -19,8 +20,8 @@ func TestTopicLifecycle(t *testing.T) {
 	w := newTestEnv(t)
 	w.topic("orders", 2)
 	w.fill("orders", 2, 20, func(int) string { return "x" })
-	w.rejected("POST", "topics", view.NewTopic{Name: "orders"}, 409, "TOPIC_ALREADY_EXISTS")
-	for field, in := range map[string]view.NewTopic{
+	w.rejected("POST", "topics", manage.NewTopic{Name: "orders"}, 409, "TOPIC_ALREADY_EXISTS")
+	for field, in := range map[string]manage.NewTopic{
 		"name":                   {Name: "a b"},
 		"partitions":             {Name: "x", Partitions: -7},
 		"replicationFactor":      {Name: "x", ReplicationFactor: -7},
@@ -31,7 +32,7 @@ func TestTopicLifecycle(t *testing.T) {
 			t.Errorf("field %q, not %q", p.Field, field)
 		}
 	}
-	dry := get[jsontype.Done](w, "POST", "topics?dryRun=true", view.NewTopic{
+	dry := get[jsontype.Done](w, "POST", "topics?dryRun=true", manage.NewTopic{
 		Name: "x.y", Partitions: 1, ReplicationFactor: 1, Configs: map[string]string{"min.insync.replicas": "2", "retention.ms": "1000"},
 	})
 	if !dry.DryRun || len(dry.Warnings) != 2 || !strings.Contains(dry.Command, "--config min.insync.replicas=2 --config retention.ms=1000") {
@@ -39,26 +40,26 @@ func TestTopicLifecycle(t *testing.T) {
 	}
 	w.rejected("GET", "topics/x.y", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
 
-	change := get[jsontype.Done](w, "PATCH", "topics/orders/configs", view.ConfigChange{Set: map[string]string{"retention.ms": "1000"}})
+	change := get[jsontype.Done](w, "PATCH", "topics/orders/configs", manage.ConfigChange{Set: map[string]string{"retention.ms": "1000"}})
 	if !strings.HasPrefix(change.Command, "brolga topic alter orders --set retention.ms=1000 --yes") {
 		t.Errorf("command %s", change.Command)
 	}
-	configs := get[view.ConfigList](w, "GET", "topics/orders/configs", nil).Configs
-	i := slices.IndexFunc(configs, func(c view.Config) bool { return c.Name == "retention.ms" })
+	configs := get[manage.ConfigList](w, "GET", "topics/orders/configs", nil).Configs
+	i := slices.IndexFunc(configs, func(c manage.Config) bool { return c.Name == "retention.ms" })
 	if i < 0 || *configs[i].Value != "1000" || configs[i].Source != "topic" || configs[i].Doc == "" || configs[i].Unit != "ms" {
 		t.Errorf("configs %+v", configs)
 	}
-	w.rejected("PATCH", "topics/orders/configs", view.ConfigChange{}, 400, "INVALID_REQUEST")
-	w.rejected("PATCH", "topics/orders/configs", view.ConfigChange{Set: map[string]string{"a": "1"}, Unset: []string{"a"}},
+	w.rejected("PATCH", "topics/orders/configs", manage.ConfigChange{}, 400, "INVALID_REQUEST")
+	w.rejected("PATCH", "topics/orders/configs", manage.ConfigChange{Set: map[string]string{"a": "1"}, Unset: []string{"a"}},
 		400, "INVALID_REQUEST")
 
 	get[jsontype.Done](w, "POST", "topics/orders/clone", view.CloneTopic{Name: "copy"})
-	if c := get[view.Topic](w, "GET", "topics/copy", nil); c.Partitions != 2 || c.ReplicationFactor != 3 || c.Records != 0 {
+	if c := get[manage.Topic](w, "GET", "topics/copy", nil); c.Partitions != 2 || c.ReplicationFactor != 3 || c.Records != 0 {
 		t.Errorf("the clone is %+v", c.TopicRow)
 	}
-	w.rejected("POST", "topics/orders/partitions", view.AddPartitions{Total: 2}, 400, "INVALID_REQUEST")
-	get[jsontype.Done](w, "POST", "topics/orders/partitions", view.AddPartitions{Total: 4})
-	if c := get[view.Topic](w, "GET", "topics/orders", nil); c.Partitions != 4 {
+	w.rejected("POST", "topics/orders/partitions", manage.AddPartitions{Total: 2}, 400, "INVALID_REQUEST")
+	get[jsontype.Done](w, "POST", "topics/orders/partitions", manage.AddPartitions{Total: 4})
+	if c := get[manage.Topic](w, "GET", "topics/orders", nil); c.Partitions != 4 {
 		t.Errorf("%d partitions", c.Partitions)
 	}
 	if e := get[view.Elected](w, "POST", "topics/orders/elect-leaders", view.Election{}); len(e.Partitions) != 4 {
@@ -66,7 +67,7 @@ func TestTopicLifecycle(t *testing.T) {
 	}
 	get[view.ProducerList](w, "GET", "topics/orders/producers", nil)
 
-	bulk := get[view.BulkResult](w, "POST", "topics/bulk", view.BulkTopics{Action: view.ActionDelete, Topics: []string{"copy", "nothing"}})
+	bulk := get[manage.BulkResult](w, "POST", "topics/bulk", view.BulkTopics{Action: view.ActionDelete, Topics: []string{"copy", "nothing"}})
 	if bulk.Message != "1 topic were deleted. 1 topic failed." && !strings.Contains(bulk.Message, "1 topic") ||
 		!bulk.Results[0].OK || bulk.Results[1].OK {
 		t.Errorf("bulk %+v", bulk)
@@ -87,31 +88,31 @@ func TestDeleteRecords(t *testing.T) {
 	w.fill("t", 2, 40, func(int) string { return "x" })
 	starts := func() string {
 		var all []jsontype.Int64
-		for _, p := range get[view.Topic](w, "GET", "topics/t", nil).PartitionList {
+		for _, p := range get[manage.Topic](w, "GET", "topics/t", nil).PartitionList {
 			all = append(all, p.Start)
 		}
 		return fmt.Sprint(all)
 	}
-	dry := get[view.DeletedRecords](w, "POST", "topics/t/delete-records?dryRun=true",
-		view.DeleteRecords{Offsets: []view.BeforeOffset{{Partition: 1, Offset: 5}}})
+	dry := get[manage.DeletedRecords](w, "POST", "topics/t/delete-records?dryRun=true",
+		manage.DeleteRecords{Offsets: []manage.BeforeOffset{{Partition: 1, Offset: 5}}})
 	if !strings.Contains(dry.Message, "5 records will") || !strings.Contains(dry.Command, "--before-offset 5") || starts() != "[0 0]" {
 		t.Errorf("dry run %+v", dry)
 	}
-	get[view.DeletedRecords](w, "POST", "topics/t/delete-records", view.DeleteRecords{Offsets: []view.BeforeOffset{{Partition: 1, Offset: 5}}})
+	get[manage.DeletedRecords](w, "POST", "topics/t/delete-records", manage.DeleteRecords{Offsets: []manage.BeforeOffset{{Partition: 1, Offset: 5}}})
 	if got := starts(); got != "[0 5]" {
 		t.Errorf("starts %s", got)
 	}
 	at := jsontype.Int64(1_700_000_020_000)
-	get[view.DeletedRecords](w, "POST", "topics/t/delete-records", view.DeleteRecords{Timestamp: &at})
+	get[manage.DeletedRecords](w, "POST", "topics/t/delete-records", manage.DeleteRecords{Timestamp: &at})
 	if got := starts(); got != "[10 10]" {
 		t.Errorf("starts %s", got)
 	}
-	for _, in := range []view.DeleteRecords{
-		{}, {All: true, Timestamp: &at}, {Offsets: []view.BeforeOffset{{Partition: 0, Offset: 99}}}, {All: true, Partitions: []int32{5}},
+	for _, in := range []manage.DeleteRecords{
+		{}, {All: true, Timestamp: &at}, {Offsets: []manage.BeforeOffset{{Partition: 0, Offset: 99}}}, {All: true, Partitions: []int32{5}},
 	} {
 		w.rejected("POST", "topics/t/delete-records", in, 400, "INVALID_REQUEST")
 	}
-	purged := get[view.DeletedRecords](w, "POST", "topics/t/purge", nil)
+	purged := get[manage.DeletedRecords](w, "POST", "topics/t/purge", nil)
 	if got := starts(); got != "[20 20]" || len(purged.Partitions) != 2 {
 		t.Errorf("starts %s", got)
 	}
@@ -132,7 +133,7 @@ func clusterWithTopics(n int) (*cluster, *clusterinfo.Metadata) {
 		m.Topics[t.Name], m.Names = t, append(m.Names, t.Name)
 	}
 	k := &cluster{
-		managed: newCluster(&sampler.Cluster{
+		Cluster: manage.NewCluster(&sampler.Cluster{
 			Ends: &sampler.Poller[sampler.Ends]{}, LogDirs: &sampler.Poller[sampler.LogDirs]{}, Groups: &sampler.Poller[sampler.Groups]{},
 			Meta: &sampler.Poller[clusterinfo.Metadata]{}, Now: time.Now,
 		}, nil),

@@ -9,6 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -19,7 +20,7 @@ const maxTopologyTasks = 10_000
 
 // topology returns the topology of a streams group with the owner, standbys and lag of each task.
 func (c *call) topology() (view.Topology, error) {
-	s, e, err := c.findGroup(c.pathValue("group"))
+	s, e, err := c.FindGroup(c.pathValue("group"))
 	if err != nil {
 		return view.Topology{}, err
 	}
@@ -31,10 +32,10 @@ func (c *call) topology() (view.Topology, error) {
 		return view.Topology{}, s.Problem()
 	}
 	if s.Topology == nil || meta == nil {
-		return view.Topology{}, c.noResponseYet()
+		return view.Topology{}, c.NoResponseYet()
 	}
 	v := topologyView(s, meta, e)
-	var row view.GroupRow
+	var row manage.GroupRow
 	markGroupRow(c.k.Freshness(), s, &row)
 	v.StaleSince = row.StaleSince
 	return v, nil
@@ -125,8 +126,8 @@ func taskAssignments(members []sampler.Member) map[sampler.Task]view.StreamsTask
 }
 
 // notReadyFinding explains why the coordinator assigns no tasks in a streams group. meta may be nil.
-func notReadyFinding(s *sampler.Group, meta *clusterinfo.Metadata) view.Finding {
-	f := view.Finding{Status: history.LevelWarning, Code: "not_ready", Group: s.Name, Sentence: "No tasks are assigned, because the " +
+func notReadyFinding(s *sampler.Group, meta *clusterinfo.Metadata) manage.Finding {
+	f := manage.Finding{Status: history.LevelWarning, Code: "not_ready", Group: s.Name, Sentence: "No tasks are assigned, because the " +
 		"group's topics are not ready.", Fix: "Check the application's log. Joined topics must have the same number of partitions."}
 	if s.Topology == nil || meta == nil {
 		return f

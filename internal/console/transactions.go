@@ -22,7 +22,7 @@ func (c *call) latestTransactions(k *cluster) (*sampler.Transactions, error) {
 	if t := k.LatestTransactions(c); t != nil {
 		return t, nil
 	}
-	return nil, cmp.Or(k.Transactions.Problem(), c.noResponseYet())
+	return nil, cmp.Or(k.Transactions.Problem(), c.NoResponseYet())
 }
 
 func (c *call) listTransactions(q view.TransactionQuery) (view.TransactionPage, error) {
@@ -38,7 +38,7 @@ func (c *call) listTransactions(q view.TransactionQuery) (view.TransactionPage, 
 	if q.All {
 		ids := k.TransactionalIDs.Fresh(c, k.Now, k.TransactionalIDs.Interval())
 		if ids == nil {
-			return view.TransactionPage{}, cmp.Or(k.TransactionalIDs.Problem(), c.noResponseYet())
+			return view.TransactionPage{}, cmp.Or(k.TransactionalIDs.Problem(), c.NoResponseYet())
 		}
 		all, missing = t.WithIdle(ids), cmp.Or(missing, ids.Missing)
 	}

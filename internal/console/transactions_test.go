@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
@@ -75,9 +76,9 @@ func TestOpenTransactions(t *testing.T) {
 	if m := list("?q=SHOP-2").Matched; m != 1 {
 		t.Errorf("%d found", m)
 	}
-	var why view.Finding
+	var why manage.Finding
 	waittest.Until(t, "the group says so", func() bool {
-		for _, f := range get[view.Group](w, "GET", "groups/Pizza", nil).Why {
+		for _, f := range get[manage.Group](w, "GET", "groups/Pizza", nil).Why {
 			if f.Code == "open_transaction" {
 				why = f
 			}

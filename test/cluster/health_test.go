@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth/authtest"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
@@ -129,7 +130,7 @@ func TestHealthThroughOutage(t *testing.T) {
 		!v.Brokers[0].Online || v.Brokers[1].Online || v.Brokers[2].Online {
 		t.Errorf("the overview does not show the outage: %+v", v)
 	}
-	var topic view.Topic
+	var topic manage.Topic
 	body, err := httpGet(o.console + "/api/v1/clusters/brolga/topics/t")
 	if err != nil || json.Unmarshal(body, &topic) != nil || topic.StaleSince == nil || topic.In != -1 {
 		t.Errorf("the topic is not marked as stale: %s, %v", body, err)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
@@ -74,7 +75,7 @@ func TestConsole(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
 	a := openConsole(t, b)
-	request[jsontype.Done](a, "POST", "topics", view.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 1})
+	request[jsontype.Done](a, "POST", "topics", manage.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 1})
 	text, key := "hello", "my key"
 	keyless := request[records.Produced](a, "POST", "topics/mytopic/messages",
 		view.Produce{Messages: []view.NewMessage{{Value: &text}}, Copies: 10})
@@ -88,15 +89,15 @@ func TestConsole(t *testing.T) {
 	if len(page.Messages) != 20 || page.Messages[0].Compression != "zstd" {
 		t.Errorf("%d messages", len(page.Messages))
 	}
-	topic := request[view.Topic](a, "GET", "topics/mytopic", nil)
+	topic := request[manage.Topic](a, "GET", "topics/mytopic", nil)
 	if topic.Records != 20 || topic.ReplicationFactor != 1 || topic.ID == "" || !topic.PartitionList[0].Replicas[0].InSync {
 		t.Errorf("topic %+v", topic)
 	}
 	t.Run("group", func(t *testing.T) { consoleGroup(t, a, b) })
 	t.Run("configs", func(t *testing.T) { consoleConfigs(t, a) })
 	t.Run("cluster", func(t *testing.T) { consoleCluster(t, a) })
-	request[view.DeletedRecords](a, "POST", "topics/mytopic/purge", nil)
-	if topic := request[view.Topic](a, "GET", "topics/mytopic", nil); topic.Records != 0 {
+	request[manage.DeletedRecords](a, "POST", "topics/mytopic/purge", nil)
+	if topic := request[manage.Topic](a, "GET", "topics/mytopic", nil); topic.Records != 0 {
 		t.Errorf("after purging there are %d records", topic.Records)
 	}
 	request[jsontype.Done](a, "DELETE", "topics/mytopic", nil)
@@ -128,12 +129,12 @@ func consoleGroup(t *testing.T, a *api, b *harness.Broker) {
 	})
 	c.CloseAllowingRebalance()
 	waittest.Eventually(t, 20*time.Second, func() error {
-		if g := request[view.Group](a, "GET", "groups/Pizza", nil); g.State != "Empty" || g.Why[0].Code != "no_members" {
+		if g := request[manage.Group](a, "GET", "groups/Pizza", nil); g.State != "Empty" || g.Why[0].Code != "no_members" {
 			return fmt.Errorf("group %+v", g)
 		}
 		return nil
 	})
-	r := request[view.ResetResult](a, "POST", "groups/Pizza/reset", view.Reset{To: view.ResetEarliest})
+	r := request[manage.ResetResult](a, "POST", "groups/Pizza/reset", manage.Reset{To: manage.ResetEarliest})
 	if r.Reread != 20 {
 		t.Errorf("reset %+v", r)
 	}
@@ -141,9 +142,9 @@ func consoleGroup(t *testing.T, a *api, b *harness.Broker) {
 }
 
 func consoleConfigs(t *testing.T, a *api) {
-	request[jsontype.Done](a, "PATCH", "topics/mytopic/configs", view.ConfigChange{Set: map[string]string{"retention.ms": "123456"}})
+	request[jsontype.Done](a, "PATCH", "topics/mytopic/configs", manage.ConfigChange{Set: map[string]string{"retention.ms": "123456"}})
 	waittest.Eventually(t, 10*time.Second, func() error {
-		for _, c := range request[view.ConfigList](a, "GET", "topics/mytopic/configs", nil).Configs {
+		for _, c := range request[manage.ConfigList](a, "GET", "topics/mytopic/configs", nil).Configs {
 			if c.Name == "retention.ms" && *c.Value == "123456" && c.Source == "topic" {
 				return nil
 			}
@@ -154,8 +155,8 @@ func consoleConfigs(t *testing.T, a *api) {
 	if len(d.Configs) < 20 || d.Partitions < 1 || d.Brokers != harness.Nodes() {
 		t.Errorf("defaults: %d configs, %d partitions", len(d.Configs), d.Partitions)
 	}
-	request[jsontype.Done](a, "PATCH", "brokers/default/configs", view.ConfigChange{Set: map[string]string{"log.cleaner.threads": "2"}})
-	if configs := request[view.ConfigList](a, "GET", "brokers/1/configs", nil).Configs; len(configs) < 100 {
+	request[jsontype.Done](a, "PATCH", "brokers/default/configs", manage.ConfigChange{Set: map[string]string{"log.cleaner.threads": "2"}})
+	if configs := request[manage.ConfigList](a, "GET", "brokers/1/configs", nil).Configs; len(configs) < 100 {
 		t.Errorf("a broker has %d configs", len(configs))
 	}
 }

@@ -20,6 +20,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
@@ -114,7 +115,7 @@ func TestPresetsEqualKafkaACLs(t *testing.T) {
 			"--producer --consumer --group g --idempotent --transactional-id tx --resource-pattern-type prefixed"},
 	} {
 		preset := fmt.Sprintf(`{"principal":"User:app%d","topics":["a","b"],%s}`, i, c.options)
-		var preview view.ACLPresetResult
+		var preview manage.ACLPresetResult
 		flags := fmt.Sprintf("--bootstrap-server %s --add --allow-principal User:app%d --topic a --topic b %s", w.broker.Address, i, c.flags)
 		if r := harness.JavaTools().Run(t, "", "kafka-acls", strings.Fields(flags)...); r.Code != 0 {
 			t.Fatalf("%s: %+v", flags, r)

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
@@ -144,8 +145,8 @@ func disagreements(t *testing.T, api string, want numbers) string {
 	topics := getJSON[view.TopicPage](t, api+"/topics")
 	compare("topics", "topics", topics.Total)
 	for _, row := range topics.Topics {
-		topic := getJSON[view.Topic](t, api+"/topics/"+row.Name)
-		for page, r := range map[string]view.TopicRow{"topics": row, "topic": topic.TopicRow} {
+		topic := getJSON[manage.Topic](t, api+"/topics/"+row.Name)
+		for page, r := range map[string]manage.TopicRow{"topics": row, "topic": topic.TopicRow} {
 			compare(page, "partitions "+r.Name, r.Partitions)
 			compare(page, "records "+r.Name, r.Records)
 			compare(page, "bytes "+r.Name, r.Bytes)
@@ -160,7 +161,7 @@ func disagreements(t *testing.T, api string, want numbers) string {
 	groups := getJSON[view.GroupPage](t, api+"/groups")
 	compare("groups", "groups", groups.Total)
 	for _, row := range groups.Groups {
-		group := getJSON[view.Group](t, api+"/groups/"+row.Name)
+		group := getJSON[manage.Group](t, api+"/groups/"+row.Name)
 		compare("groups", "lag "+row.Name, row.Lag)
 		compare("group", "lag "+row.Name, group.Lag)
 		compare("group chart", "lag "+row.Name, last(group.History.Values))

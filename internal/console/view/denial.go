@@ -1,6 +1,9 @@
 package view
 
-import "github.com/brolga-io/brolga/internal/jsontype"
+import (
+	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
+)
 
 // DenialQuery filters the recent denials.
 type DenialQuery struct {
@@ -19,20 +22,20 @@ type DenialList struct {
 
 // Denial counts how often a principal at one host was denied an operation on a resource.
 type Denial struct {
-	Principal string          `json:"principal"`
-	Host      string          `json:"host"`
-	Resource  ACLResource     `json:"resource"`
-	Name      string          `json:"name"`
-	Operation ACLOperation    `json:"operation"`
-	Request   string          `json:"request" doc:"API of the last denied request, such as Produce."`
-	ClientID  string          `json:"clientId" doc:"Client ID of the last denied request."`
-	Console   bool            `json:"console" doc:"Whether the requests had the console's client ID."`
-	Count     jsontype.Int64  `json:"count"`
-	First     jsontype.Millis `json:"first"`
-	Last      jsontype.Millis `json:"last"`
-	Status    DenialStatus    `json:"status"`
-	ACL       *ACL            `json:"acl,omitempty" doc:"The missing ACL, the matching DENY ACL, or the ACL that now allows the operation."`
-	Sentence  string          `json:"sentence"`
+	Principal string              `json:"principal"`
+	Host      string              `json:"host"`
+	Resource  manage.ACLResource  `json:"resource"`
+	Name      string              `json:"name"`
+	Operation manage.ACLOperation `json:"operation"`
+	Request   string              `json:"request" doc:"API of the last denied request, such as Produce."`
+	ClientID  string              `json:"clientId" doc:"Client ID of the last denied request."`
+	Console   bool                `json:"console" doc:"Whether the requests had the console's client ID."`
+	Count     jsontype.Int64      `json:"count"`
+	First     jsontype.Millis     `json:"first"`
+	Last      jsontype.Millis     `json:"last"`
+	Status    DenialStatus        `json:"status"`
+	ACL       *manage.ACL         `json:"acl,omitempty" doc:"The missing ACL, the matching DENY ACL, or the ACL that now allows the operation."`
+	Sentence  string              `json:"sentence"`
 }
 
 // DenialStatus is the result of evaluating a denied request with the current ACLs.

@@ -2,6 +2,7 @@ package view
 
 import (
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
@@ -49,12 +50,12 @@ type FlowLink struct {
 
 // TopicFlow is a topic with the clients that have used it in the last five minutes.
 type TopicFlow struct {
-	Topic         TopicRow     `json:"topic"`
-	Written       *FlowRate    `json:"written,omitempty" doc:"Sum over the producers. Absent if a broker did not report."`
-	Producers     []FlowClient `json:"producers"`
-	Groups        []FlowGroup  `json:"groups" doc:"Groups with members come first."`
-	OmittedGroups int          `json:"omittedGroups"`
-	Consumers     []FlowClient `json:"consumers" doc:"The consumers that match no member of a group that the user can describe."`
+	Topic         manage.TopicRow `json:"topic"`
+	Written       *FlowRate       `json:"written,omitempty" doc:"Sum over the producers. Absent if a broker did not report."`
+	Producers     []FlowClient    `json:"producers"`
+	Groups        []FlowGroup     `json:"groups" doc:"Groups with members come first."`
+	OmittedGroups int             `json:"omittedGroups"`
+	Consumers     []FlowClient    `json:"consumers" doc:"The consumers that match no member of a group that the user can describe."`
 }
 
 // FlowRate is an average per second over the last 15 to 20 seconds, or since the first request if that is more recent.

@@ -2,6 +2,7 @@ package view
 
 import (
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
@@ -41,46 +42,11 @@ type OverviewStaleness struct {
 
 // Verdict is the health of a cluster.
 type Verdict struct {
-	Status   history.Level `json:"status" doc:"The status of the first finding. Without findings it is good, or info if the user lacks permissions."`
-	Sentence string        `json:"sentence" doc:"A summary of all findings."`
-	Findings []Finding     `json:"findings" doc:"Findings, most severe first."`
+	Status   history.Level    `json:"status" doc:"The status of the first finding. Without findings it is good, or info if the user lacks permissions."`
+	Sentence string           `json:"sentence" doc:"A summary of all findings."`
+	Findings []manage.Finding `json:"findings" doc:"Findings, most severe first."`
 
 	StaleSince *jsontype.Millis `json:"staleSince,omitempty" doc:"Set if the metadata is outdated: the time of the last sample, or 0 if there is none."`
-}
-
-// Finding is a problem of a cluster, or a reason for the lag of a group.
-type Finding struct {
-	Status   history.Level   `json:"status"`
-	Code     string          `json:"code" doc:"A stable name such as broker_down, no_quorum or under_replicated. See docs/reference/metrics.md."`
-	Brief    string          `json:"brief,omitempty" doc:"Short title of the finding."`
-	Sentence string          `json:"sentence" doc:"Cause of the finding."`
-	Fix      string          `json:"fix,omitempty" doc:"Suggested remedy."`
-	Command  string          `json:"command,omitempty" doc:"A command that shows details."`
-	Topic    string          `json:"topic,omitempty"`
-	Group    string          `json:"group,omitempty"`
-	Broker   *int32          `json:"broker,omitempty"`
-	Producer *jsontype.Int64 `json:"producer,omitempty" doc:"ID of the producer whose transaction is the cause."`
-
-	Affects []Affected `json:"affects" doc:"What the finding affects: at most 20 brokers, topics and groups each."`
-	Omitted int        `json:"omitted,omitempty" doc:"Number of affected resources that are not listed."`
-
-	Since    *jsontype.Millis `json:"since,omitempty" doc:"When the problem began, or when the console first saw it."`
-	CausedBy string           `json:"causedBy,omitempty" doc:"The code of the finding that explains this one."`
-	Stuck    []StuckPartition `json:"stuck,omitempty" doc:"At most 6 partitions in which a group is stuck."`
-}
-
-// StuckPartition is a committed offset that does not advance.
-type StuckPartition struct {
-	Group     string         `json:"group"`
-	Topic     string         `json:"topic"`
-	Partition int32          `json:"partition"`
-	Offset    jsontype.Int64 `json:"offset"`
-}
-
-// Affected is something that a finding affects.
-type Affected struct {
-	Kind string `json:"kind" doc:"broker, topic, group, or page for a feature that has a page in the console."`
-	Name string `json:"name"`
 }
 
 // BrokerState is the observed state of a broker; see health.BrokerState.

@@ -1,6 +1,9 @@
 package view
 
-import "github.com/brolga-io/brolga/internal/jsontype"
+import (
+	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
+)
 
 // Reassignments contains the reassignments in progress.
 type Reassignments struct {
@@ -69,5 +72,5 @@ type NewReplicas struct {
 // Reassigned contains the result for each partition.
 type Reassigned struct {
 	jsontype.Done
-	Partitions []PartitionResult `json:"partitions"`
+	Partitions []manage.PartitionResult `json:"partitions"`
 }

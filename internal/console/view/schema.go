@@ -2,6 +2,7 @@ package view
 
 import (
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
@@ -153,12 +154,12 @@ type SchemaCheck struct {
 
 // SchemaCheckResult reports which records a schema could not read.
 type SchemaCheckResult struct {
-	Checked    int             `json:"checked"`
-	Unreadable int             `json:"unreadable"`
-	Null       int             `json:"null" doc:"Records whose key or value is null, which any schema can read."`
-	Problems   []SchemaProblem `json:"problems" doc:"The unreadable records by reason, most frequent first."`
-	Groups     []GroupRow      `json:"groups" doc:"The groups that consume the topic."`
-	Warnings   []string        `json:"warnings" doc:"Reasons why the result may be incomplete."`
+	Checked    int               `json:"checked"`
+	Unreadable int               `json:"unreadable"`
+	Null       int               `json:"null" doc:"Records whose key or value is null, which any schema can read."`
+	Problems   []SchemaProblem   `json:"problems" doc:"The unreadable records by reason, most frequent first."`
+	Groups     []manage.GroupRow `json:"groups" doc:"The groups that consume the topic."`
+	Warnings   []string          `json:"warnings" doc:"Reasons why the result may be incomplete."`
 }
 
 // SchemaProblem describes the records that cannot be read for the same reason.

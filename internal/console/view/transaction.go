@@ -1,6 +1,9 @@
 package view
 
-import "github.com/brolga-io/brolga/internal/jsontype"
+import (
+	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
+)
 
 // TransactionQuery selects a page of transactions.
 type TransactionQuery struct {
@@ -67,6 +70,6 @@ type AbortTransaction struct {
 // AbortedTransaction is the result of aborting a transaction.
 type AbortedTransaction struct {
 	jsontype.Done
-	Blocked    string            `json:"blocked,omitempty" doc:"Reason why the transaction cannot be aborted now."`
-	Partitions []PartitionResult `json:"partitions" doc:"Per-partition results. Set only for a hanging transaction."`
+	Blocked    string                   `json:"blocked,omitempty" doc:"Reason why the transaction cannot be aborted now."`
+	Partitions []manage.PartitionResult `json:"partitions" doc:"Per-partition results. Set only for a hanging transaction."`
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 func TestConsoleListsDenialsWithTheirACLs(t *testing.T) {
@@ -42,7 +43,7 @@ func TestConsoleListsDenialsWithTheirACLs(t *testing.T) {
 	d := find("payroll")
 	mustEqual(t, d.Count, 2)
 	mustEqual(t, d.Request+" "+d.ClientID+" "+d.Host+" "+string(d.Status), "Produce billing 127.0.0.1 missingAcl")
-	mustEqual(t, *d.ACL, view.ACL{
+	mustEqual(t, *d.ACL, manage.ACL{
 		Resource: "TOPIC", Pattern: "LITERAL", Name: "payroll", Principal: "User:alice", Host: "*", Operation: "WRITE", Permission: "ALLOW",
 	})
 

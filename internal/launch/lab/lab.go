@@ -13,9 +13,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/launch/demo"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/web"
 )
 
@@ -225,5 +225,5 @@ func (l *Lab) ControlDemo(ctx context.Context, name string, verb view.LabVerb) e
 
 // Command returns the command line that is equivalent to Control or ControlDemo. It works in any directory.
 func (l *Lab) Command(target string, verb view.LabVerb) string {
-	return console.CommandLine("brolga", "lab", string(verb), target, "--dir", l.o.Dir)
+	return manage.CommandLine("brolga", "lab", string(verb), target, "--dir", l.o.Dir)
 }

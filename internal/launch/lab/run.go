@@ -20,8 +20,8 @@ import (
 	"github.com/brolga-io/brolga/internal/auth/provision"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // Command returns `brolga lab`.
@@ -197,7 +197,7 @@ func printWelcome(w io.Writer, l *Lab, hasConsole bool) {
 		fmt.Fprintf(w, "Client files        %s\n", clients)
 		connection = append(connection, "--command-config", filepath.Join(clients, "client.properties"))
 	}
-	at := console.CommandLine(connection...)
+	at := manage.CommandLine(connection...)
 	broker := fmt.Sprint(min(2, l.o.Brokers))
 	try := []string{
 		fmt.Sprintf("brolga topic create testreplicated --partitions 2 --replication-factor %d %s", min(3, l.o.Brokers), at),

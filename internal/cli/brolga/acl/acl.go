@@ -18,8 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -31,7 +30,7 @@ func Command(env *process.Env) *cobra.Command {
 // aclResourceFlags are the flags that name resources.
 var aclResourceFlags = []struct {
 	flag     string
-	resource view.ACLResource
+	resource manage.ACLResource
 	noun     string
 }{
 	{"topic", "TOPIC", "topic"}, {"group", "GROUP", "group"}, {"transactional-id", "TRANSACTIONAL_ID", "transactional ID"},
@@ -41,15 +40,15 @@ var aclResourceFlags = []struct {
 // aclFlags describes ACLs to create, or selects existing ones.
 type aclFlags struct {
 	principal, host                             string
-	names                                       map[view.ACLResource][]string
-	operations                                  []view.ACLOperation
+	names                                       map[manage.ACLResource][]string
+	operations                                  []manage.ACLOperation
 	cluster, prefixed, deny, producer, consumer bool
 }
 
 func (f *aclFlags) register(env *process.Env, cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.Var(&flagtype.ParsedFlag{Parse: f.setPrincipal}, "principal", "user `name`, or a principal such as User:alice or Role:billing")
-	f.names = map[view.ACLResource][]string{}
+	f.names = map[manage.ACLResource][]string{}
 	for _, r := range aclResourceFlags {
 		flags.Var(&flagtype.ParsedFlag{Parse: func(name string) error {
 			names := []string{name}
@@ -67,7 +66,7 @@ func (f *aclFlags) register(env *process.Env, cmd *cobra.Command) {
 	native.CompleteFlag(env, cmd, "principal", native.Users)
 	native.CompleteFlag(env, cmd, "topic", native.Topics)
 	native.CompleteFlag(env, cmd, "group", native.Groups)
-	operations := strings.ToLower(strings.Join(view.ACLOperation("").Values(), " "))
+	operations := strings.ToLower(strings.Join(manage.ACLOperation("").Values(), " "))
 	native.CompleteFlag(env, cmd, "operation", native.OneOf(strings.Fields(operations)...))
 }
 
@@ -94,27 +93,27 @@ func (f *aclFlags) setPrincipal(text string) error {
 
 func (f *aclFlags) addOperations(list string) error {
 	for text := range strings.SplitSeq(list, ",") {
-		operation, err := flagtype.Choose(text, view.ACLOperation("").Values())
+		operation, err := flagtype.Choose(text, manage.ACLOperation("").Values())
 		if err != nil {
 			return err
 		}
-		f.operations = append(f.operations, view.ACLOperation(operation))
+		f.operations = append(f.operations, manage.ACLOperation(operation))
 	}
 	return nil
 }
 
-func (f *aclFlags) pattern() view.ACLPattern {
+func (f *aclFlags) pattern() manage.ACLPattern {
 	if f.prefixed {
-		return view.PatternPrefixed
+		return manage.PatternPrefixed
 	}
-	return view.PatternLiteral
+	return manage.PatternLiteral
 }
 
-func (f *aclFlags) permission() view.ACLPermission {
+func (f *aclFlags) permission() manage.ACLPermission {
 	if f.deny {
-		return view.PermissionDeny
+		return manage.PermissionDeny
 	}
-	return view.PermissionAllow
+	return manage.PermissionAllow
 }
 
 func (f *aclFlags) isPreset() bool { return f.producer || f.consumer }
@@ -134,9 +133,9 @@ func (f *aclFlags) checkPreset(c *native.Call) error {
 }
 
 // described returns the ACLs of the preset, or else one for each resource and operation.
-func (f *aclFlags) described(c action.Call) (acls []view.ACL, _ error) {
+func (f *aclFlags) described(c action.Call) (acls []manage.ACL, _ error) {
 	if f.isPreset() {
-		return c.Cluster.PresetACLs(view.ACLPreset{
+		return c.Cluster.PresetACLs(manage.ACLPreset{
 			Producer: f.producer, Consumer: f.consumer, Principal: f.principal, Host: f.host, Pattern: f.pattern(),
 			Topics: f.names["TOPIC"], Group: cmp.Or(f.names["GROUP"]...), TransactionalID: cmp.Or(f.names["TRANSACTIONAL_ID"]...),
 		})
@@ -156,7 +155,7 @@ func (f *aclFlags) described(c action.Call) (acls []view.ACL, _ error) {
 				return nil, native.Usagef("%s has no effect on a resource of type %s, whose operations are %v", operation, resource, valid)
 			}
 			for _, name := range names[resource] {
-				acls = append(acls, view.ACL{
+				acls = append(acls, manage.ACL{
 					Resource: resource, Pattern: f.pattern(), Name: name, Principal: f.principal, Host: f.host, Operation: operation,
 					Permission: f.permission(),
 				})
@@ -167,26 +166,26 @@ func (f *aclFlags) described(c action.Call) (acls []view.ACL, _ error) {
 }
 
 // selects reports whether an ACL has exactly the values of the flags that were given, other than --deny.
-func (f *aclFlags) selects(a view.ACL) bool {
+func (f *aclFlags) selects(a manage.ACL) bool {
 	onResource := f.cluster && a.Resource == "CLUSTER" || a.Pattern == f.pattern() && slices.Contains(f.names[a.Resource], a.Name)
 	if !f.cluster && len(f.names) == 0 {
-		onResource = !f.prefixed || a.Pattern == view.PatternPrefixed
+		onResource = !f.prefixed || a.Pattern == manage.PatternPrefixed
 	}
 	return onResource && (f.principal == "" || a.Principal == f.principal) && (f.host == "" || a.Host == f.host) &&
 		(len(f.operations) == 0 || slices.Contains(f.operations, a.Operation))
 }
 
 // impliedBy lists the operations whose ALLOW rules also allow another operation.
-var impliedBy = map[view.ACLOperation][]view.ACLOperation{
+var impliedBy = map[manage.ACLOperation][]manage.ACLOperation{
 	"DESCRIBE": {"READ", "WRITE", "DELETE", "ALTER"}, "DESCRIBE_CONFIGS": {"ALTER_CONFIGS"},
 }
 
 // covers is like selects, but also accepts an ACL whose wildcards or prefix include those values.
-func (f *aclFlags) covers(a view.ACL) bool {
+func (f *aclFlags) covers(a manage.ACL) bool {
 	for _, name := range f.names[a.Resource] {
-		prefixed := a.Pattern == view.PatternPrefixed
+		prefixed := a.Pattern == manage.PatternPrefixed
 		if prefixed && strings.HasPrefix(name, a.Name) || !prefixed && a.Name == auth.Wildcard {
-			a.Name, a.Pattern = name, view.PatternLiteral
+			a.Name, a.Pattern = name, manage.PatternLiteral
 		}
 	}
 	if a.Principal == "User:"+auth.Wildcard {
@@ -198,7 +197,7 @@ func (f *aclFlags) covers(a view.ACL) bool {
 		a.Host = f.host
 	}
 	for _, wanted := range f.operations {
-		implied := a.Permission == view.PermissionAllow && slices.Contains(impliedBy[wanted], a.Operation)
+		implied := a.Permission == manage.PermissionAllow && slices.Contains(impliedBy[wanted], a.Operation)
 		if implied || a.Operation == "ALL" {
 			a.Operation = wanted
 		}
@@ -208,7 +207,7 @@ func (f *aclFlags) covers(a view.ACL) bool {
 
 var aclHeader = []string{"PRINCIPAL", "PERMISSION", "OPERATION", "RESOURCE", "NAME", "PATTERN", "HOST"}
 
-func aclCells(a view.ACL) []any {
+func aclCells(a manage.ACL) []any {
 	return []any{a.Principal, a.Permission, a.Operation, a.Resource, a.Name, a.Pattern, a.Host}
 }
 
@@ -224,7 +223,7 @@ func aclList(env *process.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			acls = slices.DeleteFunc(acls, func(a view.ACL) bool { return !f.covers(a) || f.deny && a.Permission != view.PermissionDeny })
+			acls = slices.DeleteFunc(acls, func(a manage.ACL) bool { return !f.covers(a) || f.deny && a.Permission != manage.PermissionDeny })
 			var rows [][]string
 			for _, a := range acls {
 				rows = append(rows, action.Row(aclCells(a)...))
@@ -237,7 +236,7 @@ func aclList(env *process.Env) *cobra.Command {
 }
 
 type createdACL struct {
-	view.ACL
+	manage.ACL
 	Existed bool `json:"existed"`
 }
 
@@ -305,13 +304,13 @@ func deleteACLs(c action.Call, f *aclFlags, ifExists bool) error {
 	if err != nil {
 		return err
 	}
-	acls = slices.DeleteFunc(acls, func(a view.ACL) bool { return !f.selects(a) || a.Permission != f.permission() })
+	acls = slices.DeleteFunc(acls, func(a manage.ACL) bool { return !f.selects(a) || a.Permission != f.permission() })
 	if f.isPreset() {
 		preset, err := f.described(c)
 		if err != nil {
 			return err
 		}
-		acls = slices.DeleteFunc(acls, func(a view.ACL) bool {
+		acls = slices.DeleteFunc(acls, func(a manage.ACL) bool {
 			a.Host = preset[0].Host // selects has checked the host
 			return !slices.Contains(preset, a)
 		})
@@ -328,7 +327,7 @@ func deleteACLs(c action.Call, f *aclFlags, ifExists bool) error {
 			err = fmt.Errorf("only %d of %d ACLs were deleted: %w", n, len(acls), err)
 		}
 		message := wording.Count(n, "ACL") + action.Tense(dryRun, " will be deleted.", " deleted.")
-		ch := &action.Change{Message: message, Changed: n > 0, Header: aclHeader, Warnings: console.ACLDeletionRisks(acls)}
+		ch := &action.Change{Message: message, Changed: n > 0, Header: aclHeader, Warnings: manage.ACLDeletionRisks(acls)}
 		for _, a := range acls {
 			ch.Add(a, aclCells(a)...)
 		}

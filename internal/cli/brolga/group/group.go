@@ -14,8 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // Command returns brolga group.
@@ -35,7 +34,7 @@ type groupSummary struct {
 	Finding     string `json:"finding,omitempty"`
 }
 
-func summarizeGroup(g console.GroupState) groupSummary {
+func summarizeGroup(g manage.GroupState) groupSummary {
 	s := groupSummary{Name: g.Name, Type: cmp.Or(g.Type, "classic"), State: g.State, MemberCount: new(int64(g.Members)),
 		Lag: action.Known(g.Lag), Finding: g.Finding}
 	switch {
@@ -105,7 +104,7 @@ func listGroups(c action.Call, selector *action.Selector, args []string, filter 
 		}
 		s := summarizeGroup(g)
 		// A group whose topics or state are unknown may match.
-		mayRead := g.Problem != nil || slices.ContainsFunc(g.Offsets, func(o view.GroupOffset) bool { return o.Topic == filter.topic })
+		mayRead := g.Problem != nil || slices.ContainsFunc(g.Offsets, func(o manage.GroupOffset) bool { return o.Topic == filter.topic })
 		switch {
 		case len(args) > 0 && !slices.Contains(names, g.Name),
 			filter.kind != "" && s.Type != filter.kind,
@@ -150,11 +149,11 @@ type groupOffset struct {
 }
 
 type groupMember struct {
-	ID         string                 `json:"id"`
-	InstanceID string                 `json:"instanceId,omitempty"`
-	ClientID   string                 `json:"clientId"`
-	Host       string                 `json:"host"`
-	Assignment []view.TopicPartitions `json:"assignment"`
+	ID         string                   `json:"id"`
+	InstanceID string                   `json:"instanceId,omitempty"`
+	ClientID   string                   `json:"clientId"`
+	Host       string                   `json:"host"`
+	Assignment []manage.TopicPartitions `json:"assignment"`
 }
 
 func groupDescribe(env *process.Env) *cobra.Command {

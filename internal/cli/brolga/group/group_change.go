@@ -18,8 +18,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 type offsetChange struct {
@@ -33,12 +33,12 @@ type offsetChange struct {
 }
 
 func groupResetOffsets(env *process.Env) *cobra.Command {
-	var in view.Reset
+	var in manage.Reset
 	var to, shift, through *int64
 	var file, deadLetters string
-	targets := map[string]view.ResetTo{
-		"to-earliest": view.ResetEarliest, "to-latest": view.ResetLatest, "to-offset": view.ResetOffset, "to-time": view.ResetTime,
-		"shift-by": view.ResetShift, "to-group": view.ResetGroup, "from-file": view.ResetPlan, "skip-through": view.ResetSkip,
+	targets := map[string]manage.ResetTo{
+		"to-earliest": manage.ResetEarliest, "to-latest": manage.ResetLatest, "to-offset": manage.ResetOffset, "to-time": manage.ResetTime,
+		"shift-by": manage.ResetShift, "to-group": manage.ResetGroup, "from-file": manage.ResetPlan, "skip-through": manage.ResetSkip,
 	}
 	targetFlags := slices.Sorted(maps.Keys(targets))
 	checkSkip := func(*native.Call) error {
@@ -60,7 +60,7 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 		Run: action.Connected(func(c action.Call, args []string) (err error) {
 			in.To, in.Offset, in.Shift = targets[action.Given(c.Call, targetFlags...)[0]], (*jsontype.Int64)(to), (*jsontype.Int64)(shift)
 			if through != nil {
-				return skipRecords(c, args[0], in.Scope, view.Skip{Through: (*jsontype.Int64)(through), DeadLetterTopic: deadLetters})
+				return skipRecords(c, args[0], in.Scope, manage.Skip{Through: (*jsontype.Int64)(through), DeadLetterTopic: deadLetters})
 			}
 			if file != "" {
 				if in.Offsets, err = readOffsets(file); err != nil {
@@ -87,7 +87,7 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 	return cmd
 }
 
-func readOffsets(path string) (plan []view.PlannedOffset, _ error) {
+func readOffsets(path string) (plan []manage.PlannedOffset, _ error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
@@ -104,12 +104,12 @@ func readOffsets(path string) (plan []view.PlannedOffset, _ error) {
 		if badPartition != nil || badOffset != nil {
 			return nil, fmt.Errorf("invalid line %q in %s: expected topic,partition,offset", strings.Join(fields, ","), path)
 		}
-		plan = append(plan, view.PlannedOffset{Topic: fields[0], Partition: int32(partition), Offset: jsontype.Int64(at)})
+		plan = append(plan, manage.PlannedOffset{Topic: fields[0], Partition: int32(partition), Offset: jsontype.Int64(at)})
 	}
 	return plan, nil
 }
 
-func resetGroup(c action.Call, group string, in view.Reset) error {
+func resetGroup(c action.Call, group string, in manage.Reset) error {
 	notes := map[string]string{}
 	return c.Execute("Reset the offsets of group "+group+"?", func(bool) (*action.Change, error) {
 		result, err := c.Cluster.ResetGroup(group, in)
@@ -117,9 +117,9 @@ func resetGroup(c action.Call, group string, in view.Reset) error {
 		if result.Blocked != "" {
 			ch.Errors = []string{result.Blocked}
 		}
-		in = view.Reset{To: view.ResetPlan} // the second step commits exactly what the first has shown
+		in = manage.Reset{To: manage.ResetPlan} // the second step commits exactly what the first has shown
 		for _, p := range result.Partitions {
-			in.Offsets = append(in.Offsets, view.PlannedOffset{Topic: p.Topic, Partition: p.Partition, Offset: p.After})
+			in.Offsets = append(in.Offsets, manage.PlannedOffset{Topic: p.Topic, Partition: p.Partition, Offset: p.After})
 			name := action.PartitionName(p.Topic, p.Partition)
 			notes[name] = cmp.Or(p.Note, notes[name])
 			v := offsetChange{p.Topic, p.Partition, (*int64)(p.Before), action.Known(p.After), notes[name], p.Problem}
@@ -134,11 +134,11 @@ func resetGroup(c action.Call, group string, in view.Reset) error {
 	})
 }
 
-func skipRecords(c action.Call, group string, scope []view.TopicPartitions, in view.Skip) error {
+func skipRecords(c action.Call, group string, scope []manage.TopicPartitions, in manage.Skip) error {
 	in.Topic, in.Partition = scope[0].Topic, scope[0].Partitions[0]
 	return c.Execute("Skip these records for group "+group+"?", func(bool) (*action.Change, error) {
 		// The first step fills in in.From, so the second fails if the group has moved on.
-		result, err := c.Cluster.ResetGroup(group, view.Reset{To: view.ResetSkip, Skip: &in})
+		result, err := c.Cluster.ResetGroup(group, manage.Reset{To: manage.ResetSkip, Skip: &in})
 		ch := action.ChangeOf(result.Done, "OFFSET", "KEY", "VALUE")
 		ch.Changed = true
 		if result.Blocked != "" {
@@ -154,7 +154,7 @@ func skipRecords(c action.Call, group string, scope []view.TopicPartitions, in v
 }
 
 func groupDeleteOffsets(env *process.Env) *cobra.Command {
-	var scope []view.TopicPartitions
+	var scope []manage.TopicPartitions
 	cmd := native.New(env, native.Spec{
 		Use: "delete-offsets GROUP", Short: "Delete the offsets of topics that a group no longer reads",
 		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Groups},
@@ -167,7 +167,7 @@ func groupDeleteOffsets(env *process.Env) *cobra.Command {
 	return cmd
 }
 
-func deleteOffsets(c action.Call, group string, scope []view.TopicPartitions) error {
+func deleteOffsets(c action.Call, group string, scope []manage.TopicPartitions) error {
 	g, err := c.Cluster.Group(group)
 	if err != nil {
 		return err
@@ -179,7 +179,7 @@ func deleteOffsets(c action.Call, group string, scope []view.TopicPartitions) er
 	return c.Execute("Delete these offsets of group "+group+"?", func(bool) (*action.Change, error) {
 		ch := action.ChangeOf(jsontype.Done{}, "TOPIC", "PARTITION", "BEFORE", "AFTER")
 		for _, part := range scope {
-			result, err := c.Cluster.DeleteGroupOffsets(group, view.DeleteOffsets(part))
+			result, err := c.Cluster.DeleteGroupOffsets(group, manage.DeleteOffsets(part))
 			if err != nil {
 				ch.Fail(part.Topic, err.Error())
 			}

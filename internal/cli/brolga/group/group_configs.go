@@ -14,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // configChange is a change of one config. Before and After are nil if the default applies.
@@ -25,7 +25,7 @@ type configChange struct {
 }
 
 func groupAlter(env *process.Env) *cobra.Command {
-	in := view.ConfigChange{Set: map[string]string{}}
+	in := manage.ConfigChange{Set: map[string]string{}}
 	cmd := native.New(env, native.Spec{
 		Use: "alter GROUP", Aliases: []string{"alter-config"}, Short: "Change the configs of a group",
 		Connect: native.Cluster, Effect: native.Changes, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Groups},
@@ -39,7 +39,7 @@ func groupAlter(env *process.Env) *cobra.Command {
 	return cmd
 }
 
-func alterGroup(c action.Call, group string, in view.ConfigChange) error {
+func alterGroup(c action.Call, group string, in manage.ConfigChange) error {
 	current, err := c.Cluster.GroupConfigs(group)
 	hidden := action.HasCode(err, kerr.GroupAuthorizationFailed) // the user may still be allowed to change them
 	if err != nil && !hidden {
@@ -83,7 +83,7 @@ type groupQueue struct {
 	Estimated bool `json:"estimated"`
 }
 
-func queuesOf(partitions []view.QueuePartition) (queues []groupQueue, rows [][]string) {
+func queuesOf(partitions []manage.QueuePartition) (queues []groupQueue, rows [][]string) {
 	for _, p := range partitions {
 		q := groupQueue{p.Topic, p.Partition, int64(*p.Ready), int64(*p.Held), int64(*p.Waiting), int64(*p.GivenUp), p.Estimated}
 		note := ""

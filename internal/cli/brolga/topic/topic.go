@@ -12,9 +12,9 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -25,18 +25,18 @@ func Command(env *process.Env) *cobra.Command {
 }
 
 type topicSummary struct {
-	Name               string `json:"name"`
-	Internal           bool   `json:"internal"`
-	PartitionCount     int    `json:"partitionCount"`
-	ReplicationFactor  int    `json:"replicationFactor"`
-	UnderReplicated    int    `json:"underReplicatedPartitions"`
-	Offline            int    `json:"offlinePartitions"`
-	console.TopicUsage        // set only with --wide
+	Name              string `json:"name"`
+	Internal          bool   `json:"internal"`
+	PartitionCount    int    `json:"partitionCount"`
+	ReplicationFactor int    `json:"replicationFactor"`
+	UnderReplicated   int    `json:"underReplicatedPartitions"`
+	Offline           int    `json:"offlinePartitions"`
+	manage.TopicUsage        // set only with --wide
 }
 
 const patternHelp = action.PatternHelp + " Patterns do not match internal topics or _schemas."
 
-func usageCells(u console.TopicUsage) []string {
+func usageCells(u manage.TopicUsage) []string {
 	if u.Bytes == nil {
 		return action.Row(u.Records, "-")
 	}
@@ -74,7 +74,7 @@ func listTopics(c action.Call, selector *action.Selector, args []string, interna
 		ifEmpty = "No topics were found. Create one with brolga topic create."
 	}
 	header := []string{"TOPIC", "PARTITIONS", "REPLICAS"}
-	var usage map[string]console.TopicUsage
+	var usage map[string]manage.TopicUsage
 	if c.Wide() {
 		header = append(header, "RECORDS", "SIZE")
 		usage, err = c.Cluster.TopicUsage(names...)
@@ -147,11 +147,11 @@ func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	summary := topicSummary{name, t.Internal, t.Partitions, t.ReplicationFactor, t.UnderReplicated, t.Offline, console.TopicUsage{}}
+	summary := topicSummary{name, t.Internal, t.Partitions, t.ReplicationFactor, t.UnderReplicated, t.Offline, manage.TopicUsage{}}
 	d := topicDetails{ID: t.ID, topicSummary: summary}
 	var incomplete error
 	if c.Wide() {
-		var usage map[string]console.TopicUsage
+		var usage map[string]manage.TopicUsage
 		usage, incomplete = c.Cluster.TopicUsage(name)
 		d.TopicUsage = usage[name]
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 func topicCreate(env *process.Env) *cobra.Command {
@@ -32,7 +32,7 @@ func topicCreate(env *process.Env) *cobra.Command {
 		Run: action.Connected(func(c action.Call, args []string) error {
 			ch := &action.Change{}
 			for _, name := range args {
-				done, err := c.Cluster.CreateTopic(view.NewTopic{
+				done, err := c.Cluster.CreateTopic(manage.NewTopic{
 					Name: name, Partitions: int32(flagtype.ValueOr(partitions, -1)), ReplicationFactor: int16(flagtype.ValueOr(replicas,
 						-1)), Configs: configs,
 				})
@@ -77,7 +77,7 @@ type configChange struct {
 }
 
 func topicAlter(env *process.Env) *cobra.Command {
-	in := view.ConfigChange{Set: map[string]string{}}
+	in := manage.ConfigChange{Set: map[string]string{}}
 	cmd := native.New(env, native.Spec{
 		Use: "alter TOPIC", Aliases: []string{"alter-config"}, Short: "Change the configs of a topic",
 		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
@@ -94,13 +94,13 @@ func topicAlter(env *process.Env) *cobra.Command {
 	return cmd
 }
 
-func alterTopic(c action.Call, topic string, in view.ConfigChange) error {
+func alterTopic(c action.Call, topic string, in manage.ConfigChange) error {
 	current, err := c.Cluster.TopicConfigs(topic)
 	hidden := action.HasCode(err, kerr.TopicAuthorizationFailed) // the user may still be allowed to change them
 	if err != nil && !hidden {
 		return err
 	}
-	byName, before := map[string]view.Config{}, map[string]string{}
+	byName, before := map[string]manage.Config{}, map[string]string{}
 	for _, entry := range current.Configs {
 		byName[entry.Name] = entry
 		if entry.Value != nil {
@@ -158,7 +158,7 @@ type deletedRange struct {
 }
 
 func topicDeleteRecords(env *process.Env) *cobra.Command {
-	var in view.DeleteRecords
+	var in manage.DeleteRecords
 	var before *int64
 	cmd := native.New(env, native.Spec{
 		Use: "delete-records TOPIC", Short: "Delete the oldest records of a topic",
@@ -178,7 +178,7 @@ func topicDeleteRecords(env *process.Env) *cobra.Command {
 	return cmd
 }
 
-func deleteRecords(c action.Call, topic string, in view.DeleteRecords, before *int64) error {
+func deleteRecords(c action.Call, topic string, in manage.DeleteRecords, before *int64) error {
 	if before != nil && len(in.Partitions) == 0 {
 		t, err := c.Cluster.Topic(topic)
 		if err != nil {
@@ -190,15 +190,15 @@ func deleteRecords(c action.Call, topic string, in view.DeleteRecords, before *i
 	}
 	if before != nil {
 		for _, p := range in.Partitions {
-			in.Offsets = append(in.Offsets, view.BeforeOffset{Partition: p, Offset: jsontype.Int64(*before)})
+			in.Offsets = append(in.Offsets, manage.BeforeOffset{Partition: p, Offset: jsontype.Int64(*before)})
 		}
 	}
 	return c.Execute("Delete these records from topic "+topic+"?", func(bool) (*action.Change, error) {
 		result, err := c.Cluster.DeleteRecords(topic, in)
 		ch := action.ChangeOf(result.Done, "PARTITION", "START", "NEW-START")
-		in = view.DeleteRecords{} // the second step deletes exactly what the first has shown
+		in = manage.DeleteRecords{} // the second step deletes exactly what the first has shown
 		for _, p := range result.Partitions {
-			in.Offsets = append(in.Offsets, view.BeforeOffset{Partition: p.Partition, Offset: p.To})
+			in.Offsets = append(in.Offsets, manage.BeforeOffset{Partition: p.Partition, Offset: p.To})
 			if p.Problem != "" {
 				p.To = p.From
 			}

@@ -15,7 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // passwordVariable differs from BROLGA_SASL_PASSWORD, so that a new user never gets the administrator's password by accident.
@@ -48,7 +48,7 @@ func userList(env *process.Env) *cobra.Command {
 	})
 }
 
-func mechanismsOf(credentials []view.ScramCredential) string {
+func mechanismsOf(credentials []manage.ScramCredential) string {
 	var names []string
 	for _, credential := range credentials {
 		names = append(names, string(credential.Mechanism))
@@ -57,8 +57,8 @@ func mechanismsOf(credentials []view.ScramCredential) string {
 }
 
 // credentialsOf returns nil if the user does not exist.
-func credentialsOf(list view.UserList, user string) []view.ScramCredential {
-	if i := slices.IndexFunc(list.Users, func(u view.User) bool { return u.Name == user }); i >= 0 {
+func credentialsOf(list manage.UserList, user string) []manage.ScramCredential {
+	if i := slices.IndexFunc(list.Users, func(u manage.User) bool { return u.Name == user }); i >= 0 {
 		return list.Users[i].Credentials
 	}
 	return nil
@@ -66,7 +66,7 @@ func credentialsOf(list view.UserList, user string) []view.ScramCredential {
 
 type passwordFlags struct {
 	file      string
-	mechanism view.ScramMechanism
+	mechanism manage.ScramMechanism
 }
 
 func (f *passwordFlags) register(env *process.Env, cmd *cobra.Command, mechanismUsage string) {
@@ -94,7 +94,7 @@ func userCreate(env *process.Env) *cobra.Command {
 			}
 			mechanism := cmp.Or(f.mechanism, cmp.Or(list.Mechanisms...), auth.ScramSHA512)
 			message := fmt.Sprintf("User %s %s created with %s.", user, action.Tense(c.DryRun, "will be", "was"), mechanism)
-			return setPassword(c, user, f.file, []view.ScramCredential{{Mechanism: mechanism}}, message)
+			return setPassword(c, user, f.file, []manage.ScramCredential{{Mechanism: mechanism}}, message)
 		}),
 	})
 	f.register(env, cmd, "`mechanism`, by default the strongest that is enabled")
@@ -118,8 +118,8 @@ func userSetPassword(env *process.Env) *cobra.Command {
 			if credentials == nil {
 				return fmt.Errorf("user %s does not exist; use brolga user create", args[0])
 			}
-			if f.mechanism != "" && !slices.ContainsFunc(credentials, func(v view.ScramCredential) bool { return v.Mechanism == f.mechanism }) {
-				credentials = append(credentials, view.ScramCredential{Mechanism: f.mechanism})
+			if f.mechanism != "" && !slices.ContainsFunc(credentials, func(v manage.ScramCredential) bool { return v.Mechanism == f.mechanism }) {
+				credentials = append(credentials, manage.ScramCredential{Mechanism: f.mechanism})
 			}
 			message := fmt.Sprintf("The password of %s %s set for %s.", args[0], action.Tense(c.DryRun, "will be", "was"), mechanismsOf(credentials))
 			return setPassword(c, args[0], f.file, credentials, message)
@@ -129,7 +129,7 @@ func userSetPassword(env *process.Env) *cobra.Command {
 	return cmd
 }
 
-func setPassword(c action.Call, user, file string, credentials []view.ScramCredential, message string) error {
+func setPassword(c action.Call, user, file string, credentials []manage.ScramCredential, message string) error {
 	password, err := newPassword(c, user, file)
 	if err != nil {
 		return err
@@ -171,7 +171,7 @@ func userDelete(env *process.Env) *cobra.Command {
 			"same name.",
 		Example: "brolga user delete alice",
 		Run: action.Connected(func(c action.Call, args []string) error {
-			return c.DeleteAll("User", "credentials", args, ifExists, func(names []string, ifExists bool) (view.BulkResult, error) {
+			return c.DeleteAll("User", "credentials", args, ifExists, func(names []string, ifExists bool) (manage.BulkResult, error) {
 				return deleteUsers(c, names, ifExists)
 			})
 		}),
@@ -180,11 +180,11 @@ func userDelete(env *process.Env) *cobra.Command {
 	return cmd
 }
 
-func deleteUsers(c action.Call, names []string, ifExists bool) (result view.BulkResult, _ error) {
+func deleteUsers(c action.Call, names []string, ifExists bool) (result manage.BulkResult, _ error) {
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		done, err := c.Cluster.DeleteUser(name)
 		result.Risks = append(result.Risks, done.Risks...)
-		item := view.ItemResult{Name: name, OK: err == nil}
+		item := manage.ItemResult{Name: name, OK: err == nil}
 		switch missing := action.HasCode(err, kerr.ResourceNotFound); {
 		case missing && ifExists:
 			continue

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/cli/native"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // Change is the plan or the outcome of a command that changes something.
@@ -65,7 +65,7 @@ type NamedResult struct {
 }
 
 // DeleteAll deletes things of a kind, such as "Topic", with their contents.
-func (c Call) DeleteAll(kind, contents string, names []string, ifExists bool, remove func([]string, bool) (view.BulkResult, error)) error {
+func (c Call) DeleteAll(kind, contents string, names []string, ifExists bool, remove func([]string, bool) (manage.BulkResult, error)) error {
 	question := fmt.Sprintf("Permanently delete %s, including all %s?", native.Escape(strings.Join(names, ", ")), contents)
 	nothing := &Change{Message: "There is nothing to delete.", Harmless: true}
 	return c.Execute(question, func(dryRun bool) (*Change, error) {

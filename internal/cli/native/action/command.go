@@ -13,15 +13,15 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/native"
-	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // Call is an invocation with its connection.
 type Call struct {
 	*native.Call
-	Cluster *console.Client
+	Cluster *manage.Client
 }
 
 // Connected returns a Run function that validates the flags with checks before it connects.
@@ -36,7 +36,7 @@ func Connected(run func(c Call, args []string) error, checks ...func(*native.Cal
 		if err != nil {
 			return err
 		}
-		cluster, err := console.NewClient(c.Context(), console.ClientOptions{
+		cluster, err := manage.NewClient(c.Context(), manage.ClientOptions{
 			Kafka: options, Registry: c.Registry, Timeout: c.Timeout, Now: c.Env.Now,
 		})
 		if err != nil {
@@ -167,6 +167,6 @@ func Known(n jsontype.Int64) *int64 {
 
 // HasCode reports whether a broker rejected an operation with this error code.
 func HasCode(err error, code *kerr.Error) bool {
-	e, ok := errors.AsType[*console.CommandError](err)
+	e, ok := errors.AsType[*manage.CommandError](err)
 	return ok && e.Code == code.Message
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage"
 )
 
 // ParsedFlag is a flag without a default whose values go to a function.
@@ -158,10 +158,10 @@ func PartitionList(into *[]int32) pflag.Value {
 }
 
 // TopicScope accepts topic or topic:0,2 repeatedly.
-func TopicScope(into *[]view.TopicPartitions) pflag.Value {
+func TopicScope(into *[]manage.TopicPartitions) pflag.Value {
 	return &ParsedFlag{Parse: func(text string) (err error) {
 		topic, list, hasPartitions := strings.Cut(text, ":")
-		scope := view.TopicPartitions{Topic: topic}
+		scope := manage.TopicPartitions{Topic: topic}
 		if hasPartitions {
 			err = PartitionList(&scope.Partitions).Set(list)
 		}

@@ -1,4 +1,4 @@
-package console
+package manage
 
 import (
 	"context"
@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage/resources"
@@ -15,12 +14,12 @@ import (
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
-// deleteTopics deletes several topics with one request. A failure for one topic does not affect the others.
-func (c *operation) deleteTopics(topics []string) (view.BulkResult, error) {
+// DeleteTopics deletes several topics with one request. A failure for one topic does not affect the others.
+func (c *Operation) DeleteTopics(topics []string) (BulkResult, error) {
 	k := c.Cluster
 	m, err := k.Metadata(c)
 	if err != nil {
-		return view.BulkResult{}, err
+		return BulkResult{}, err
 	}
 	names := slices.Compact(slices.Sorted(slices.Values(topics)))
 	problems := map[string]error{}
@@ -37,45 +36,45 @@ func (c *operation) deleteTopics(topics []string) (view.BulkResult, error) {
 			internal++
 		}
 	}
-	if c.dryRun && len(there) > 0 {
+	if c.DryRun && len(there) > 0 {
 		for name, authorized := range k.TopicOperations(c, there...) {
 			if authorized.Denies(auth.Delete) {
 				problems[name] = failure.NeedOnTopic("DELETE", name)
 			}
 		}
 	}
-	if !c.dryRun && len(there) > 0 {
-		if err := c.removeTopics(there, problems); err != nil {
-			return view.BulkResult{}, err
+	if !c.DryRun && len(there) > 0 {
+		if err := c.RemoveTopics(there, problems); err != nil {
+			return BulkResult{}, err
 		}
 	}
-	result := view.BulkResult{
-		Done: jsontype.Done{DryRun: c.dryRun, Command: k.brolgaCommand("topic", "delete").on(names...).add("--if-exists", "--yes").String()},
+	result := BulkResult{
+		Done: jsontype.Done{DryRun: c.DryRun, Command: k.BrolgaCommand("topic", "delete").On(names...).Add("--if-exists", "--yes").String()},
 	}
-	result.Warnings = records.SchemasWarning(losesSchemas, there...)
-	if c.dryRun && len(problems) < len(names) {
-		result.Risks = riskSentences(resources.RiskTopicDeletion)
+	result.Warnings = records.SchemasWarning(LosesSchemas, there...)
+	if c.DryRun && len(problems) < len(names) {
+		result.Risks = RiskSentences(resources.RiskTopicDeletion)
 	}
-	if internal > 0 && c.dryRun {
+	if internal > 0 && c.DryRun {
 		result.Warnings = append(result.Warnings,
 			fmt.Sprintf("The selection includes %s used internally for committed offsets or transaction "+
 				"state.", wording.Count(internal, "topic")))
 	}
 	for _, name := range names {
-		item := view.ItemResult{Name: name, OK: problems[name] == nil}
+		item := ItemResult{Name: name, OK: problems[name] == nil}
 		if !item.OK {
 			item.Problem = c.itemProblem(name, problems[name])
 		}
 		result.Results = append(result.Results, item)
 	}
-	result.Message = bulkMessage(c.dryRun, "topic", "deleted", len(names), len(problems))
+	result.Message = BulkMessage(c.DryRun, "topic", "deleted", len(names), len(problems))
 	return result, nil
 }
 
-// removeTopics deletes topics, waits for them to disappear from the metadata, and records the failures in problems.
-func (c *operation) removeTopics(names []string, problems map[string]error) error {
+// RemoveTopics deletes topics, waits for them to disappear from the metadata, and records the failures in problems.
+func (c *Operation) RemoveTopics(names []string, problems map[string]error) error {
 	k := c.Cluster
-	results, err := k.manager().DeleteTopics(c, names, nil)
+	results, err := k.Resources().DeleteTopics(c, names, nil)
 	if err != nil {
 		return err
 	}
@@ -91,13 +90,13 @@ func (c *operation) removeTopics(names []string, problems map[string]error) erro
 	if len(gone) == 0 {
 		return nil
 	}
-	c.logObservedChange(history.TopicDeleted, deletedSentence("Topic", gone), gone...)
+	c.LogObservedChange(history.TopicDeleted, deletedSentence("Topic", gone), gone...)
 	k.awaitTopicsGone(c, gone)
 	return nil
 }
 
 // awaitTopicsGone waits until the named topics disappear from the metadata, for a bounded number of refreshes.
-func (k *managed) awaitTopicsGone(ctx context.Context, names []string) {
+func (k *Cluster) awaitTopicsGone(ctx context.Context, names []string) {
 	const rounds = 20
 	for range rounds {
 		k.AwaitRefresh(ctx, k.Meta)

@@ -1,4 +1,4 @@
-package console
+package manage
 
 import (
 	"fmt"
@@ -9,11 +9,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/console/view"
 )
 
 // findConfigDoc returns the built-in documentation of a Kafka config, without querying a broker.
-func findConfigDoc(kind kmsg.ConfigResourceType, name string) view.ConfigDoc {
+func findConfigDoc(kind kmsg.ConfigResourceType, name string) ConfigDoc {
 	var d config.Def
 	var ok bool
 	switch kind {
@@ -25,13 +24,13 @@ func findConfigDoc(kind kmsg.ConfigResourceType, name string) view.ConfigDoc {
 		d, ok = config.Group(name)
 	}
 	if !ok {
-		return view.ConfigDoc{Name: name, Subject: configSubject(name), Unit: unit(name)}
+		return ConfigDoc{Name: name, Subject: configSubject(name), Unit: unit(name)}
 	}
-	return newConfigDoc(d)
+	return NewConfigDoc(d)
 }
 
-func newConfigDoc(d config.Def) view.ConfigDoc {
-	doc := view.ConfigDoc{Name: d.Name, Subject: configSubject(d.Name), Type: strings.ToLower(d.Type.String()), Doc: d.Doc, Unit: unit(d.Name),
+func NewConfigDoc(d config.Def) ConfigDoc {
+	doc := ConfigDoc{Name: d.Name, Subject: configSubject(d.Name), Type: strings.ToLower(d.Type.String()), Doc: d.Doc, Unit: unit(d.Name),
 		Rule: ruleText(d.Rule), Sensitive: d.Sensitive()}
 	if d.HasDefault() && !d.Null && !doc.Sensitive {
 		value := d.Default

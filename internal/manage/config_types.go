@@ -1,4 +1,4 @@
-package view
+package manage
 
 // ConfigList contains the configs of a topic or a broker.
 type ConfigList struct {

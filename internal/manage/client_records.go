@@ -1,4 +1,4 @@
-package console
+package manage
 
 import (
 	"cmp"
@@ -15,15 +15,15 @@ func (cl *Client) Registry() (*schemas.Registry, error) { return cl.registry() }
 
 // Producer checks that the topic exists and may be written to.
 func (cl *Client) Producer(topic string, options records.ProducerOptions) (*records.Producer, error) {
-	return invoke(cl, target{route: "produceMessages", topic: topic}, func(c *operation) (*records.Producer, error) {
-		o := records.StreamOptions{ProducerOptions: options, Timeout: cl.timeout, DryRun: c.dryRun, Explain: c.commandError}
+	return invoke(cl, Target{Name: "produceMessages", topic: topic}, func(c *Operation) (*records.Producer, error) {
+		o := records.StreamOptions{ProducerOptions: options, Timeout: cl.timeout, DryRun: c.DryRun, Explain: c.commandError}
 		return cl.k.Records.NewProducer(c, topic, o)
 	})
 }
 
 // Reader validates a selection. It fails if a selected partition is unavailable.
 func (cl *Client) Reader(in records.Selection) (*records.Reader, error) {
-	return invoke(cl, target{topic: in.Topic}, func(c *operation) (*records.Reader, error) {
+	return invoke(cl, Target{topic: in.Topic}, func(c *Operation) (*records.Reader, error) {
 		return cl.k.Records.NewReader(c, in, records.ReaderOptions{Patience: cl.timeout, Registry: cl.registry, Explain: c.commandError})
 	})
 }
@@ -36,20 +36,20 @@ func (cl *Client) Read(readers []*records.Reader, follow bool, each records.Reco
 	}
 	// Each reader has loaded only its own topic, and the others would appear to have been deleted.
 	if _, err := cl.k.LoadTopics(cl.ctx, topics...); err != nil {
-		return cl.operation(target{topic: topics[0]}).commandError(err)
+		return cl.operation(Target{topic: topics[0]}).commandError(err)
 	}
 	return cl.k.Records.Read(cl.ctx, readers, follow, each)
 }
 
 // Resume makes a reader start at the committed offsets of a consumer group, which must have no members.
 func (cl *Client) Resume(r *records.Reader, group string) error {
-	s, err := invoke(cl, target{group: group}, func(*operation) (*sampler.Group, error) {
+	s, err := invoke(cl, Target{group: group}, func(*Operation) (*sampler.Group, error) {
 		s := cmp.Or(cl.k.Groups.Newest.Load().Get(group), &sampler.Group{})
 		switch {
 		case s.Kind == sampler.KindShare:
 			return nil, failure.Invalid("group", "Group "+group+" is a share group. Use kafka-console-share-consumer.")
 		case len(s.Members) > 0:
-			return nil, nonEmptyGroup(s)
+			return nil, NonEmptyGroup(s)
 		}
 		return s, nil
 	})
@@ -76,7 +76,7 @@ func (cl *Client) Commit(ctx context.Context, r *records.Reader, group string) e
 	for _, problem := range failed {
 		err = cmp.Or(err, problem)
 	}
-	return cl.operation(target{route: "resetGroup", group: group, topic: r.Topic()}).commandError(err)
+	return cl.operation(Target{Name: "resetGroup", group: group, topic: r.Topic()}).commandError(err)
 }
 
 // Redrive sends the dead letters that a reader selects. It can be called again after a dry run, and then covers the same offsets.
@@ -88,5 +88,5 @@ func (cl *Client) Redrive(r *records.Reader, o records.RedriveOptions) (records.
 	if err == nil {
 		err = job.Run()
 	}
-	return job.Result(), cl.operation(target{route: "redrive", topic: r.Topic()}).commandError(cmp.Or(err, job.Incomplete()))
+	return job.Result(), cl.operation(Target{Name: "redrive", topic: r.Topic()}).commandError(cmp.Or(err, job.Incomplete()))
 }

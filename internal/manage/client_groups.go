@@ -1,4 +1,4 @@
-package console
+package manage
 
 import (
 	"slices"
@@ -6,7 +6,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/clusterinfo"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
@@ -15,17 +14,17 @@ import (
 
 // GroupState is a group as the brokers have just described it. Rates and times are not set.
 type GroupState struct {
-	view.Group
+	Group
 	// Problem says why the members and the offsets are unknown.
 	Problem error
 	// LagUnknown is set if a partition with a committed offset is unavailable. Lag is then -1.
 	LagUnknown bool
 	// Queue has the partitions of a share group whose leaders report their delivery state.
-	Queue []view.QueuePartition
+	Queue []QueuePartition
 }
 
 // loadGroups loads the named groups, and fails if the state of one of them is unknown.
-func (cl *Client) loadGroups(c *operation, names ...string) (*sampler.Groups, error) {
+func (cl *Client) loadGroups(c *Operation, names ...string) (*sampler.Groups, error) {
 	g, err := cl.k.LoadGroups(c, names...)
 	if err != nil {
 		return nil, err
@@ -39,12 +38,12 @@ func (cl *Client) loadGroups(c *operation, names ...string) (*sampler.Groups, er
 }
 
 func (cl *Client) groupProblem(s *sampler.Group) error {
-	return cl.operation(target{route: "getGroup", group: s.Name}).commandError(s.Problem())
+	return cl.operation(Target{Name: "getGroup", group: s.Name}).commandError(s.Problem())
 }
 
 // Groups returns the groups that the user may list, sorted by name. missing is "" or a clause that says which groups could not be listed.
 func (cl *Client) Groups() (all []GroupState, missing string, err error) {
-	all, err = invoke(cl, target{route: "listGroups"}, func(c *operation) ([]GroupState, error) {
+	all, err = invoke(cl, Target{Name: "listGroups"}, func(c *Operation) ([]GroupState, error) {
 		g, err := cl.k.LoadGroups(c)
 		if err != nil {
 			return nil, err
@@ -64,8 +63,8 @@ func (cl *Client) Groups() (all []GroupState, missing string, err error) {
 
 // Group returns one group.
 func (cl *Client) Group(name string) (GroupState, error) {
-	return invoke(cl, target{route: "getGroup", group: name}, func(c *operation) (GroupState, error) {
-		if _, _, err := c.findGroup(name); err != nil {
+	return invoke(cl, Target{Name: "getGroup", group: name}, func(c *Operation) (GroupState, error) {
+		if _, _, err := c.FindGroup(name); err != nil {
 			return GroupState{}, err
 		}
 		all, err := cl.groupStates(c, cl.k.Groups.Newest.Load())
@@ -77,7 +76,7 @@ func (cl *Client) Group(name string) (GroupState, error) {
 }
 
 // groupStates requests the end offsets after the committed ones, so that no group appears to be ahead of a log.
-func (cl *Client) groupStates(c *operation, g *sampler.Groups) (all []GroupState, _ error) {
+func (cl *Client) groupStates(c *Operation, g *sampler.Groups) (all []GroupState, _ error) {
 	reported, _ := cl.k.ReportedProblems(c, g)
 	var topics []string
 	for _, s := range g.Groups {
@@ -91,13 +90,13 @@ func (cl *Client) groupStates(c *operation, g *sampler.Groups) (all []GroupState
 	for _, name := range g.Names {
 		s := g.Groups[name]
 		s.Progress.Problems = reported[name]
-		state := GroupState{Problem: cl.groupProblem(s), Group: view.Group{
-			GroupRow: cl.k.groupRow(s, e), Assignor: s.Assignor, Offsets: offsetRows(s, e), MemberList: memberViews(s, e),
+		state := GroupState{Problem: cl.groupProblem(s), Group: Group{
+			GroupRow: cl.k.GroupRow(s, e), Assignor: s.Assignor, Offsets: OffsetRows(s, e), MemberList: Members(s, e),
 		}}
 		for i, row := range state.Offsets {
 			p := clusterinfo.TopicPartition{Topic: row.Topic, Partition: row.Partition}
 			if s.Commits[p].Queue != nil {
-				state.Queue = append(state.Queue, queueRow(p, s.Commits[p]))
+				state.Queue = append(state.Queue, QueueRow(p, s.Commits[p]))
 			}
 			if row.Committed != nil && row.Lag == nil {
 				state.Offsets[i].Problem, state.LagUnknown = "The partition is unavailable.", true
@@ -113,49 +112,49 @@ func (cl *Client) groupStates(c *operation, g *sampler.Groups) (all []GroupState
 
 // GroupConfigs returns the configs that are set on a group, which does not have to exist.
 func (cl *Client) GroupConfigs(group string) (map[string]string, error) {
-	return invoke(cl, target{route: "getGroupConfigs", group: group}, func(c *operation) (map[string]string, error) {
-		all, err := cl.k.manager().Configs(c, kmsg.ConfigResourceTypeGroupConfig, group)
+	return invoke(cl, Target{Name: "getGroupConfigs", group: group}, func(c *Operation) (map[string]string, error) {
+		all, err := cl.k.Resources().Configs(c, kmsg.ConfigResourceTypeGroupConfig, group)
 		return all[group].Dynamic, err
 	})
 }
 
 // ChangeGroupConfigs sets and removes configs of a group atomically. The group does not have to exist.
-func (cl *Client) ChangeGroupConfigs(group string, in view.ConfigChange) (jsontype.Done, error) {
-	return invoke(cl, target{route: "changeGroupConfigs", group: group}, func(c *operation) (jsontype.Done, error) {
-		if err := checkConfigChange(in); err != nil {
+func (cl *Client) ChangeGroupConfigs(group string, in ConfigChange) (jsontype.Done, error) {
+	return invoke(cl, Target{Name: "changeGroupConfigs", group: group}, func(c *Operation) (jsontype.Done, error) {
+		if err := CheckConfigChange(in); err != nil {
 			return jsontype.Done{}, err
 		}
-		done := jsontype.Done{DryRun: c.dryRun, Message: "The configs of group " + group + " were changed."}
-		if c.dryRun {
+		done := jsontype.Done{DryRun: c.DryRun, Message: "The configs of group " + group + " were changed."}
+		if c.DryRun {
 			done.Message = "The configs of group " + group + " will be changed."
 		}
-		_, err := cl.k.alterConfigs(c, kmsg.ConfigResourceTypeGroupConfig, group, in, c.dryRun)
+		_, err := cl.k.AlterConfigs(c, kmsg.ConfigResourceTypeGroupConfig, group, in, c.DryRun)
 		return done, err
 	})
 }
 
 // ResetGroup changes the offsets of a group without members. Partitions can fail individually.
-func (cl *Client) ResetGroup(group string, in view.Reset) (view.ResetResult, error) {
-	return invoke(cl, target{route: "resetGroup", group: group}, func(c *operation) (view.ResetResult, error) {
+func (cl *Client) ResetGroup(group string, in Reset) (ResetResult, error) {
+	return invoke(cl, Target{Name: "resetGroup", group: group}, func(c *Operation) (ResetResult, error) {
 		if in.FromGroup != "" {
 			g, err := cl.loadGroups(c, group, in.FromGroup)
 			if err != nil {
-				return view.ResetResult{}, err
+				return ResetResult{}, err
 			}
 			if source := g.Get(in.FromGroup); source != nil && len(in.Scope) == 0 {
 				for p := range source.Commits {
 					if !source.Topology.Repartitions(p.Topic) {
-						in.Scope = append(in.Scope, view.TopicPartitions{Topic: p.Topic, Partitions: []int32{p.Partition}})
+						in.Scope = append(in.Scope, TopicPartitions{Topic: p.Topic, Partitions: []int32{p.Partition}})
 					}
 				}
 			}
 		}
 		isNew := cl.k.Groups.Newest.Load().Get(group) == nil
 		if isNew && in.Skip == nil && len(in.Scope)+len(in.Offsets) == 0 {
-			return view.ResetResult{}, failure.NotFound("Group " + group + " does not exist. To create it, select its topics.")
+			return ResetResult{}, failure.NotFound("Group " + group + " does not exist. To create it, select its topics.")
 		}
-		result, err := c.resetGroup(group, in)
-		if slices.ContainsFunc(result.Partitions, func(p view.ResetRow) bool { return p.Before == nil && p.End > p.Start }) {
+		result, err := c.ResetGroup(group, in)
+		if slices.ContainsFunc(result.Partitions, func(p ResetRow) bool { return p.Before == nil && p.End > p.Start }) {
 			result.Warnings = append(result.Warnings, "The record counts leave out the partitions that had no committed offset.")
 		}
 		if isNew {
@@ -166,22 +165,22 @@ func (cl *Client) ResetGroup(group string, in view.Reset) (view.ResetResult, err
 }
 
 // DeleteGroupOffsets deletes the offsets of a group in one topic. Partitions can fail individually.
-func (cl *Client) DeleteGroupOffsets(group string, in view.DeleteOffsets) (view.DeletedOffsets, error) {
-	t := target{route: "deleteGroupOffsets", group: group, topic: in.Topic}
-	return invoke(cl, t, func(c *operation) (view.DeletedOffsets, error) { return c.deleteGroupOffsets(group, in) })
+func (cl *Client) DeleteGroupOffsets(group string, in DeleteOffsets) (DeletedOffsets, error) {
+	t := Target{Name: "deleteGroupOffsets", group: group, topic: in.Topic}
+	return invoke(cl, t, func(c *Operation) (DeletedOffsets, error) { return c.DeleteGroupOffsets(group, in) })
 }
 
 // DeleteGroups deletes groups, which can fail individually. If ifExists is set, missing ones are left out.
-func (cl *Client) DeleteGroups(names []string, ifExists bool) (view.BulkResult, error) {
-	return invoke(cl, target{route: "deleteGroups"}, func(c *operation) (view.BulkResult, error) {
+func (cl *Client) DeleteGroups(names []string, ifExists bool) (BulkResult, error) {
+	return invoke(cl, Target{Name: "deleteGroups"}, func(c *Operation) (BulkResult, error) {
 		g, err := cl.loadGroups(c, names...)
 		if err != nil {
-			return view.BulkResult{}, err
+			return BulkResult{}, err
 		}
 		names := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return ifExists && g.Get(name) == nil })
 		if len(names) == 0 {
-			return view.BulkResult{}, nil
+			return BulkResult{}, nil
 		}
-		return c.deleteGroups(view.DeleteGroups{Groups: names})
+		return c.DeleteGroups(DeleteGroups{Groups: names})
 	})
 }

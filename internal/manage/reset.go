@@ -1,4 +1,4 @@
-package console
+package manage
 
 import (
 	"errors"
@@ -12,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/clusterinfo"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
@@ -21,56 +20,56 @@ import (
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
-// resetGroup changes the committed offsets of a group. With dryRun it only returns the old and
+// ResetGroup changes the committed offsets of a group. With dryRun it only returns the old and
 // new ones. The group does not have to exist.
-func (c *operation) resetGroup(group string, in view.Reset) (view.ResetResult, error) {
+func (c *Operation) ResetGroup(group string, in Reset) (ResetResult, error) {
 	k := c.Cluster
 	if group == "" {
-		return view.ResetResult{}, failure.Invalid("", "Group name is required.")
+		return ResetResult{}, failure.Invalid("", "Group name is required.")
 	}
-	if in.To == view.ResetSkip {
+	if in.To == ResetSkip {
 		return c.skipRecords(group, in.Skip)
 	}
 	k.AwaitRefresh(c, k.Groups, k.Meta)
-	g, _, err := c.latestGroups()
+	g, _, err := c.LatestGroups()
 	if err != nil {
-		return view.ResetResult{}, err
+		return ResetResult{}, err
 	}
 	s := k.CurrentGroups(c, g, group).Get(group)
 	if s == nil {
 		s = &sampler.Group{Name: group, State: "Empty", Commits: map[clusterinfo.TopicPartition]sampler.Commit{}}
 	}
 	if err := s.Problem(); err != nil && !failure.Denied(err) {
-		return view.ResetResult{}, err // its offsets may be out of date
+		return ResetResult{}, err // its offsets may be out of date
 	}
 	partitions, err := c.resetPartitions(s, in)
 	if err != nil {
-		return view.ResetResult{}, err
+		return ResetResult{}, err
 	}
 	r := &reset{c: c, k: k, s: s, in: in, partitions: partitions}
 	if err := r.findOffsets(); err != nil {
-		return view.ResetResult{}, err
+		return ResetResult{}, err
 	}
 	result := r.result()
 	if len(s.Members) > 0 {
-		busy := nonEmptyGroup(s).(*failure.Error)
+		busy := NonEmptyGroup(s).(*failure.Error)
 		result.Blocked = busy.Message + " " + busy.Hint
 	}
 	switch {
-	case c.dryRun:
+	case c.DryRun:
 		return result, nil
 	case len(s.Members) > 0:
-		return view.ResetResult{}, nonEmptyGroup(s)
+		return ResetResult{}, NonEmptyGroup(s)
 	}
 	return result, r.commit(&result)
 }
 
 // reset is a reset in progress.
 type reset struct {
-	c          *operation
-	k          *managed
+	c          *Operation
+	k          *Cluster
 	s          *sampler.Group
-	in         view.Reset
+	in         Reset
 	partitions []clusterinfo.TopicPartition
 	bounds     map[clusterinfo.TopicPartition]clusterinfo.Bounds
 	after      map[clusterinfo.TopicPartition]int64
@@ -78,16 +77,16 @@ type reset struct {
 }
 
 // resetPartitions returns the partitions whose offsets will change.
-func (c *operation) resetPartitions(s *sampler.Group, in view.Reset) ([]clusterinfo.TopicPartition, error) {
+func (c *Operation) resetPartitions(s *sampler.Group, in Reset) ([]clusterinfo.TopicPartition, error) {
 	m, err := c.Cluster.Metadata(c)
 	if err != nil {
 		return nil, err
 	}
 	scope := in.Scope
-	if in.To == view.ResetPlan {
+	if in.To == ResetPlan {
 		scope = nil
 		for _, o := range in.Offsets {
-			scope = append(scope, view.TopicPartitions{Topic: o.Topic, Partitions: []int32{o.Partition}})
+			scope = append(scope, TopicPartitions{Topic: o.Topic, Partitions: []int32{o.Partition}})
 		}
 		if len(scope) == 0 {
 			return nil, failure.Invalid("offsets", "The plan is empty.")
@@ -164,37 +163,37 @@ func (r *reset) listOffsets(timestamp int64) map[clusterinfo.TopicPartition]clus
 func (r *reset) targetOffsets() (map[clusterinfo.TopicPartition]int64, error) {
 	in := r.in
 	switch in.To {
-	case view.ResetEarliest:
+	case ResetEarliest:
 		return r.forEach(func(p clusterinfo.TopicPartition) int64 { return r.bounds[p].Start }), nil
-	case view.ResetLatest:
+	case ResetLatest:
 		return r.forEach(func(p clusterinfo.TopicPartition) int64 { return r.bounds[p].End }), nil
-	case view.ResetCurrent:
+	case ResetCurrent:
 		return r.forEach(func(p clusterinfo.TopicPartition) int64 {
 			if c, ok := r.s.Commits[p]; ok {
 				return c.Offset
 			}
 			return r.bounds[p].End
 		}), nil
-	case view.ResetOffset:
+	case ResetOffset:
 		if in.Offset == nil {
 			return nil, failure.Invalid("offset", "An offset is required.")
 		}
 		return r.forEach(func(clusterinfo.TopicPartition) int64 { return int64(*in.Offset) }), nil
-	case view.ResetShift:
+	case ResetShift:
 		return r.shiftedOffsets()
-	case view.ResetTime:
+	case ResetTime:
 		if in.Timestamp == nil || *in.Timestamp < 0 {
 			return nil, failure.Invalid("timestamp", "A timestamp is required.")
 		}
 		return r.offsetsForTime(int64(*in.Timestamp))
-	case view.ResetDuration:
+	case ResetDuration:
 		if in.DurationMs == nil || *in.DurationMs < 0 {
 			return nil, failure.Invalid("durationMs", "A duration is required.")
 		}
 		return r.offsetsForTime(max(0, r.k.Now().UnixMilli()-int64(*in.DurationMs)))
-	case view.ResetGroup:
+	case ResetGroup:
 		return r.offsetsOfGroup()
-	case view.ResetPlan:
+	case ResetPlan:
 		want := map[clusterinfo.TopicPartition]int64{}
 		for _, o := range in.Offsets {
 			want[clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = int64(o.Offset)
@@ -246,7 +245,7 @@ func (r *reset) offsetsForTime(timestamp int64) (map[clusterinfo.TopicPartition]
 }
 
 func (r *reset) offsetsOfGroup() (map[clusterinfo.TopicPartition]int64, error) {
-	g, _, err := r.c.latestGroups()
+	g, _, err := r.c.LatestGroups()
 	if err != nil {
 		return nil, err
 	}
@@ -272,18 +271,18 @@ func (r *reset) offsetsOfGroup() (map[clusterinfo.TopicPartition]int64, error) {
 }
 
 // result builds the response from the old and new offsets.
-func (r *reset) result() view.ResetResult {
-	v := view.ResetResult{Done: jsontype.Done{DryRun: r.c.dryRun, Command: r.command()}}
+func (r *reset) result() ResetResult {
+	v := ResetResult{Done: jsontype.Done{DryRun: r.c.DryRun, Command: r.command()}}
 	for _, p := range r.partitions {
 		after, moves := r.after[p]
-		row := view.ResetRow{
+		row := ResetRow{
 			Topic: p.Topic, Partition: p.Partition, Start: jsontype.Int64(r.bounds[p].Start), End: jsontype.Int64(r.bounds[p].End), Note: r.notes[p],
 		}
 		before, had := r.s.Commits[p]
 		if had {
 			at := jsontype.Int64(before.Offset)
 			row.Before = &at
-			v.Undo = append(v.Undo, view.PlannedOffset{Topic: p.Topic, Partition: p.Partition, Offset: at})
+			v.Undo = append(v.Undo, PlannedOffset{Topic: p.Topic, Partition: p.Partition, Offset: at})
 		}
 		if !moves {
 			if !had {
@@ -308,7 +307,7 @@ func (r *reset) result() view.ResetResult {
 }
 
 // commit commits the new offsets.
-func (r *reset) commit(v *view.ResetResult) error {
+func (r *reset) commit(v *ResetResult) error {
 	offsets := kadm.Offsets{}
 	for p, at := range r.after {
 		offsets.AddOffset(p.Topic, p.Partition, at, -1)
@@ -334,25 +333,25 @@ func (r *reset) commit(v *view.ResetResult) error {
 	}
 	v.Message = fmt.Sprintf("%s reset: %s will be consumed again and %d skipped.",
 		wording.Count(len(r.after)-failed, "committed offset"), wording.Count(int(v.Reread), "record"), v.Skip)
-	r.c.logChange(history.Event{Group: r.s.Name, Sentence: "Group " + r.s.Name + ": " + v.Message})
+	r.c.LogChange(history.Event{Group: r.s.Name, Sentence: "Group " + r.s.Name + ": " + v.Message})
 	r.k.AwaitRefresh(r.c, r.k.Groups)
 	return nil
 }
 
 // command returns the equivalent command line. If no option selects the same offsets, it reads them from standard input.
 func (r *reset) command() string {
-	line := r.k.brolgaCommand("group", "reset-offsets").on(r.s.Name)
+	line := r.k.BrolgaCommand("group", "reset-offsets").On(r.s.Name)
 	switch r.in.To {
-	case view.ResetEarliest, view.ResetLatest:
-		line.add("--to-" + string(r.in.To))
-	case view.ResetOffset:
-		line.add("--to-offset", fmt.Sprint(*r.in.Offset))
-	case view.ResetShift:
-		line.add("--shift-by", fmt.Sprint(*r.in.Shift))
-	case view.ResetTime:
-		line.add("--to-time", timeFlag(*r.in.Timestamp))
-	case view.ResetDuration:
-		line.add("--to-time", fmt.Sprintf("%ds", *r.in.DurationMs/1000))
+	case ResetEarliest, ResetLatest:
+		line.Add("--to-" + string(r.in.To))
+	case ResetOffset:
+		line.Add("--to-offset", fmt.Sprint(*r.in.Offset))
+	case ResetShift:
+		line.Add("--shift-by", fmt.Sprint(*r.in.Shift))
+	case ResetTime:
+		line.Add("--to-time", TimeFlag(*r.in.Timestamp))
+	case ResetDuration:
+		line.Add("--to-time", fmt.Sprintf("%ds", *r.in.DurationMs/1000))
 	default:
 		var plan []string
 		for _, p := range r.partitions {
@@ -360,10 +359,10 @@ func (r *reset) command() string {
 				plan = append(plan, fmt.Sprintf("%s,%d,%d", p.Topic, p.Partition, at))
 			}
 		}
-		return line.add("--from-file", "/dev/stdin", "--yes").reading(plan...)
+		return line.Add("--from-file", "/dev/stdin", "--yes").Reading(plan...)
 	}
 	for _, part := range r.in.Scope {
-		line.add("--topic", topicScope(part.Topic, part.Partitions))
+		line.Add("--topic", topicScope(part.Topic, part.Partitions))
 	}
-	return line.add("--yes").String()
+	return line.Add("--yes").String()
 }

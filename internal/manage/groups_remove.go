@@ -1,29 +1,28 @@
-package console
+package manage
 
 import (
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
-// deleteGroups deletes several groups and continues past those that cannot be deleted. A dry run reports which
+// DeleteGroups deletes several groups and continues past those that cannot be deleted. A dry run reports which
 // deletions would fail.
-func (c *operation) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) {
+func (c *Operation) DeleteGroups(in DeleteGroups) (BulkResult, error) {
 	k := c.Cluster
 	const maxGroups = 5000
 	names := slices.Compact(slices.Sorted(slices.Values(in.Groups)))
 	if len(names) == 0 || len(names) > maxGroups {
-		return view.BulkResult{}, failure.Invalid("groups", fmt.Sprintf("Select between 1 and %d groups.", maxGroups))
+		return BulkResult{}, failure.Invalid("groups", fmt.Sprintf("Select between 1 and %d groups.", maxGroups))
 	}
-	g, _, err := c.latestGroups()
+	g, _, err := c.LatestGroups()
 	if err != nil {
-		return view.BulkResult{}, err
+		return BulkResult{}, err
 	}
 	g = k.CurrentGroups(c, g, names...)
 	problems := map[string]error{}
@@ -33,33 +32,33 @@ func (c *operation) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) 
 		case s == nil:
 			problems[name] = failure.NotFound("Group not found.")
 		case len(s.Members) > 0:
-			problems[name] = nonEmptyGroup(s)
+			problems[name] = NonEmptyGroup(s)
 		default:
 			free = append(free, name)
 		}
 	}
-	if !c.dryRun && len(free) > 0 {
+	if !c.DryRun && len(free) > 0 {
 		if err := c.removeGroups(free, problems); err != nil {
-			return view.BulkResult{}, err
+			return BulkResult{}, err
 		}
 	}
-	result := view.BulkResult{Done: jsontype.Done{DryRun: c.dryRun}}
+	result := BulkResult{Done: jsontype.Done{DryRun: c.DryRun}}
 	if len(free) > 0 { // the command deletes nothing if one group has members
-		result.Command = k.brolgaCommand("group", "delete").on(free...).add("--yes").String()
+		result.Command = k.BrolgaCommand("group", "delete").On(free...).Add("--yes").String()
 	}
 	for _, name := range names {
-		item := view.ItemResult{Name: name, OK: problems[name] == nil}
+		item := ItemResult{Name: name, OK: problems[name] == nil}
 		if !item.OK {
 			item.Problem = c.itemProblem(name, problems[name])
 		}
 		result.Results = append(result.Results, item)
 	}
-	result.Message = bulkMessage(c.dryRun, "group", "deleted", len(names), len(problems))
+	result.Message = BulkMessage(c.DryRun, "group", "deleted", len(names), len(problems))
 	return result, nil
 }
 
 // removeGroups deletes groups with one request per coordinator and records the failures in problems.
-func (c *operation) removeGroups(names []string, problems map[string]error) error {
+func (c *Operation) removeGroups(names []string, problems map[string]error) error {
 	k := c.Cluster
 	responses, err := k.Admin.DeleteGroups(c, names...)
 	if err != nil && len(responses) == 0 {
@@ -79,7 +78,7 @@ func (c *operation) removeGroups(names []string, problems map[string]error) erro
 		}
 	}
 	if len(removed) > 0 {
-		c.logObservedChange(history.GroupDeleted, deletedSentence("Group", removed), removed...)
+		c.LogObservedChange(history.GroupDeleted, deletedSentence("Group", removed), removed...)
 		k.AwaitRefresh(c, k.Groups)
 	}
 	return nil
@@ -93,8 +92,8 @@ func deletedSentence(resourceType string, names []string) string {
 	return fmt.Sprintf("%s were deleted: %s.", wording.Count(len(names), strings.ToLower(resourceType)), strings.Join(names, ", "))
 }
 
-// bulkMessage summarizes how many items of a bulk operation succeeded and failed.
-func bulkMessage(dryRun bool, thing, verb string, all, failed int) string {
+// BulkMessage summarizes how many items of a bulk operation succeeded and failed.
+func BulkMessage(dryRun bool, thing, verb string, all, failed int) string {
 	done := all - failed
 	word, rest := "were", "failed"
 	if done == 1 {

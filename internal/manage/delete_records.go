@@ -1,4 +1,4 @@
-package console
+package manage
 
 import (
 	"fmt"
@@ -6,14 +6,20 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/clusterinfo"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/records"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // deleteTargets returns the current and the new start offset of each partition.
-func (c *operation) deleteTargets(t *clusterinfo.Topic, in view.DeleteRecords) (to, from map[int32]int64, err error) {
+func (c *Operation) deleteTargets(t *clusterinfo.Topic, in DeleteRecords) (to, from map[int32]int64, err error) {
 	ways := 0
 	for _, given := range []bool{in.All, in.Timestamp != nil, len(in.Offsets) > 0} {
 		if given {
@@ -54,7 +60,7 @@ func (c *operation) deleteTargets(t *clusterinfo.Topic, in view.DeleteRecords) (
 }
 
 // deleteBefore sets each new start offset to the offset of the first record at or after timestamp.
-func (c *operation) deleteBefore(topic string, timestamp int64, to, from map[int32]int64) error {
+func (c *Operation) deleteBefore(topic string, timestamp int64, to, from map[int32]int64) error {
 	if timestamp < 0 {
 		return failure.Invalid("timestamp", "The timestamp must not be before 1970.")
 	}
@@ -73,7 +79,7 @@ func (c *operation) deleteBefore(topic string, timestamp int64, to, from map[int
 	return nil
 }
 
-func deleteAt(offsets []view.BeforeOffset, to, from map[int32]int64) error {
+func deleteAt(offsets []BeforeOffset, to, from map[int32]int64) error {
 	for _, o := range offsets {
 		at := int64(o.Offset)
 		switch {
@@ -89,20 +95,70 @@ func deleteAt(offsets []view.BeforeOffset, to, from map[int32]int64) error {
 }
 
 // deleteRecordsCommand returns the commands that delete the same records. to has the first offset that each partition keeps.
-func deleteRecordsCommand(k *managed, topic string, in view.DeleteRecords, to map[int32]int64) string {
+func deleteRecordsCommand(k *Cluster, topic string, in DeleteRecords, to map[int32]int64) string {
 	line := func(partitions []int32, selection ...string) string {
-		c := k.brolgaCommand("topic", "delete-records").on(topic).addIf(len(partitions) > 0, "--partition", commaList(partitions))
-		return c.add(selection...).add("--yes").String()
+		c := k.BrolgaCommand("topic", "delete-records").On(topic).AddIf(len(partitions) > 0, "--partition", CommaList(partitions))
+		return c.Add(selection...).Add("--yes").String()
 	}
 	switch {
 	case in.All:
 		return line(in.Partitions, "--all")
 	case in.Timestamp != nil:
-		return line(in.Partitions, "--before-time", timeFlag(*in.Timestamp))
+		return line(in.Partitions, "--before-time", TimeFlag(*in.Timestamp))
 	}
 	var lines []string
 	for _, p := range slices.Sorted(maps.Keys(to)) {
 		lines = append(lines, line([]int32{p}, "--before-offset", fmt.Sprint(to[p])))
 	}
 	return strings.Join(lines, " &&\n")
+}
+
+// DeleteRecords advances the log start offsets of a topic's partitions.
+func (c *Operation) DeleteRecords(topic string, in DeleteRecords) (DeletedRecords, error) {
+	k := c.Cluster
+	_, t, err := k.FindTopic(c, topic)
+	if err != nil {
+		return DeletedRecords{}, err
+	}
+	if err := k.CheckTopic(c, auth.Delete, t.Name); err != nil {
+		return DeletedRecords{}, err
+	}
+	targets, from, err := c.deleteTargets(t, in)
+	if err != nil {
+		return DeletedRecords{}, err
+	}
+	result := DeletedRecords{Done: jsontype.Done{DryRun: c.DryRun, Command: deleteRecordsCommand(k, t.Name, in, targets)}}
+	result.Warnings = records.SchemasWarning(LosesSchemas, t.Name)
+	var responses kadm.DeleteRecordsResponses
+	if !c.DryRun {
+		offsets := kadm.Offsets{}
+		for p, at := range targets {
+			offsets.AddOffset(t.Name, p, at, -1)
+		}
+		if responses, err = k.Admin.DeleteRecords(c, offsets); err != nil && len(responses) == 0 {
+			return DeletedRecords{}, err
+		}
+	}
+	records := int64(0)
+	for _, p := range slices.Sorted(maps.Keys(targets)) {
+		row := DeletedRange{Partition: p, From: jsontype.Int64(from[p]), To: jsontype.Int64(targets[p])}
+		if r, ok := responses.Lookup(t.Name, p); ok && r.Err != nil {
+			row.Problem = c.itemProblem(t.Name, r.Err)
+		} else if !c.DryRun && !ok {
+			row.Problem = kerr.LeaderNotAvailable.Description
+		}
+		if row.Problem == "" {
+			records += max(0, targets[p]-from[p])
+		}
+		result.Partitions = append(result.Partitions, row)
+	}
+	if c.DryRun {
+		result.Message = fmt.Sprintf("%s will be permanently deleted.", wording.Count(int(records), "record"))
+		return result, nil
+	}
+	result.Message = fmt.Sprintf("%s deleted from %s.", wording.Count(int(records), "record"), t.Name)
+	c.LogChange(history.Event{Topic: t.Name, Sentence: result.Message})
+	k.RefreshStarts()
+	k.AwaitRefresh(c, k.Ends)
+	return result, nil
 }

@@ -1,4 +1,4 @@
-package console
+package manage
 
 import (
 	"cmp"
@@ -12,7 +12,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/clusterinfo"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
@@ -30,7 +29,7 @@ const (
 )
 
 // skipRecords moves a committed offset past some records, after their dead letters have been acknowledged.
-func (c *operation) skipRecords(group string, in *view.Skip) (none view.ResetResult, _ error) {
+func (c *Operation) skipRecords(group string, in *Skip) (none ResetResult, _ error) {
 	if in == nil {
 		return none, failure.Invalid("skip", "Select the records to skip.")
 	}
@@ -48,12 +47,12 @@ func (c *operation) skipRecords(group string, in *view.Skip) (none view.ResetRes
 	if err != nil {
 		return none, err
 	}
-	move := view.Reset{To: view.ResetPlan, Offsets: []view.PlannedOffset{{Topic: in.Topic, Partition: in.Partition, Offset: *in.Through + 1}}}
+	move := Reset{To: ResetPlan, Offsets: []PlannedOffset{{Topic: in.Topic, Partition: in.Partition, Offset: *in.Through + 1}}}
 	check := *c
-	check.dryRun = true
-	result, err := check.resetGroup(group, move)
+	check.DryRun = true
+	result, err := check.ResetGroup(group, move)
 	switch {
-	case err != nil, c.dryRun:
+	case err != nil, c.DryRun:
 	case result.Blocked != "":
 		err = &failure.Error{Status: http.StatusConflict, Code: kerr.NonEmptyGroup.Message, Message: result.Blocked}
 	default:
@@ -62,14 +61,14 @@ func (c *operation) skipRecords(group string, in *view.Skip) (none view.ResetRes
 	if err != nil {
 		return none, err
 	}
-	line := c.Cluster.brolgaCommand("group", "reset-offsets").on(group).add("--topic", fmt.Sprintf("%s:%d", in.Topic, in.Partition))
-	line.add("--skip-through", fmt.Sprint(*in.Through))
+	line := c.Cluster.BrolgaCommand("group", "reset-offsets").On(group).Add("--topic", fmt.Sprintf("%s:%d", in.Topic, in.Partition))
+	line.Add("--skip-through", fmt.Sprint(*in.Through))
 	action := "skipped"
 	if in.DeadLetterTopic != "" {
 		action = "copied to " + in.DeadLetterTopic + " and skipped"
-		line.add("--dead-letter-topic", in.DeadLetterTopic)
+		line.Add("--dead-letter-topic", in.DeadLetterTopic)
 	}
-	if c.dryRun {
+	if c.DryRun {
 		action = "will be " + action
 	}
 	result.Message = fmt.Sprintf("%s of %s-%d %s. The group continues at offset %d.",
@@ -79,7 +78,7 @@ func (c *operation) skipRecords(group string, in *view.Skip) (none view.ResetRes
 }
 
 // checkCommitted fails unless the committed offset is in.From, which it fills in if it is nil. It bypasses the samples, which may be old.
-func (c *operation) checkCommitted(group string, in *view.Skip) error {
+func (c *Operation) checkCommitted(group string, in *Skip) error {
 	offsets, err := c.Cluster.Admin.FetchOffsets(c, group)
 	if err != nil {
 		return err
@@ -99,7 +98,7 @@ func (c *operation) checkCommitted(group string, in *view.Skip) error {
 
 // readSkipped returns the records to skip, and previews of them and the next few. It fills in the default of in.Through. Aborted records
 // are left out, because a redrive would bring them to life.
-func (c *operation) readSkipped(in *view.Skip) (batch []*kgo.Record, previews []view.SkipRecord, _ error) {
+func (c *Operation) readSkipped(in *Skip) (batch []*kgo.Record, previews []SkipRecord, _ error) {
 	p, err := c.Cluster.Records.StrictPlan(c, in.Topic, records.MessageQuery{
 		Position: records.PositionOffset, Partitions: []int32{in.Partition}, Offset: in.From, Isolation: records.ReadCommitted,
 	})
@@ -119,7 +118,7 @@ func (c *operation) readSkipped(in *view.Skip) (batch []*kgo.Record, previews []
 		case len(previews) == len(batch)+followingRecords:
 			return records.ErrStopScan
 		}
-		previews = append(previews, view.SkipRecord{Offset: jsontype.Int64(r.Offset), Skipped: skipped,
+		previews = append(previews, SkipRecord{Offset: jsontype.Int64(r.Offset), Skipped: skipped,
 			Key: records.PayloadOf(p.Decoder.Part(r, true), skipPreviewBytes), Value: records.PayloadOf(p.Decoder.Part(r, false), skipPreviewBytes)})
 		return nil
 	})
@@ -136,7 +135,7 @@ func (c *operation) readSkipped(in *view.Skip) (batch []*kgo.Record, previews []
 }
 
 // deadLettersOf returns the copies of the skipped records, if a dead-letter topic was selected.
-func (c *operation) deadLettersOf(group string, in *view.Skip, records []*kgo.Record) (copies []*kgo.Record, _ error) {
+func (c *Operation) deadLettersOf(group string, in *Skip, records []*kgo.Record) (copies []*kgo.Record, _ error) {
 	switch in.DeadLetterTopic {
 	case "":
 		return nil, nil
@@ -158,7 +157,7 @@ func (c *operation) deadLettersOf(group string, in *view.Skip, records []*kgo.Re
 }
 
 // checkDeadLetterTopic fails unless the topic accepts the copies and keeps them all.
-func (c *operation) checkDeadLetterTopic(t *clusterinfo.Topic) error {
+func (c *Operation) checkDeadLetterTopic(t *clusterinfo.Topic) error {
 	if t.IsInternal() {
 		return failure.Invalid("deadLetterTopic", t.Name+" is an internal topic.")
 	}
@@ -178,13 +177,13 @@ func (c *operation) checkDeadLetterTopic(t *clusterinfo.Topic) error {
 }
 
 // commitSkip writes the dead letters and then moves the offset.
-func (c *operation) commitSkip(group string, in *view.Skip, copies []*kgo.Record, move view.Reset) (result view.ResetResult, err error) {
+func (c *Operation) commitSkip(group string, in *Skip, copies []*kgo.Record, move Reset) (result ResetResult, err error) {
 	var written records.Produced
 	if len(copies) > 0 {
 		err = records.Write(c, c.Cluster.Producers, copies, records.ProducerOptions{}, &written)
 	}
 	if written.Written > 0 {
-		c.logChange(history.Event{Topic: in.DeadLetterTopic,
+		c.LogChange(history.Event{Topic: in.DeadLetterTopic,
 			Sentence: fmt.Sprintf("%s copied from %s to %s.", wording.Count(written.Written, "record"), in.Topic, in.DeadLetterTopic)})
 	}
 	if err == nil && written.Failed > 0 {
@@ -194,7 +193,7 @@ func (c *operation) commitSkip(group string, in *view.Skip, copies []*kgo.Record
 		err = c.checkCommitted(group, in)
 	}
 	if err == nil {
-		result, err = c.resetGroup(group, move)
+		result, err = c.ResetGroup(group, move)
 	}
 	if err != nil && written.Written > 0 {
 		f, _ := failure.Explain(err)

@@ -1,18 +1,16 @@
-package console
+package manage
 
 import (
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 )
 
 // aclResources maps each resource type to its name in the API and the option of brolga acl that selects it.
 var aclResources = map[auth.ResourceType]struct {
-	name   view.ACLResource
+	name   ACLResource
 	option string
 }{
 	auth.Topic: {"TOPIC", "--topic"}, auth.Group: {"GROUP", "--group"}, auth.Cluster: {"CLUSTER", "--cluster"},
@@ -20,8 +18,8 @@ var aclResources = map[auth.ResourceType]struct {
 	auth.UserResource: {"USER", "--token-owner"},
 }
 
-// parseResource returns the resource type with the given name, or 0 if the name is unknown.
-func parseResource(name view.ACLResource) auth.ResourceType {
+// ParseResource returns the resource type with the given name, or 0 if the name is unknown.
+func ParseResource(name ACLResource) auth.ResourceType {
 	for number, r := range aclResources {
 		if r.name == name {
 			return number
@@ -30,8 +28,8 @@ func parseResource(name view.ACLResource) auth.ResourceType {
 	return 0
 }
 
-// parseOperation returns the operation with the given name, or 0 if the name is unknown.
-func parseOperation(name view.ACLOperation) auth.Operation {
+// ParseOperation returns the operation with the given name, or 0 if the name is unknown.
+func ParseOperation(name ACLOperation) auth.Operation {
 	for op := auth.All; op <= auth.TwoPhaseCommit; op++ {
 		if op.String() == string(name) {
 			return op
@@ -40,36 +38,36 @@ func parseOperation(name view.ACLOperation) auth.Operation {
 	return 0
 }
 
-// aclView converts an ACL to its API form. ok is false if the resource type or operation is unknown to this release.
-func aclView(a auth.ACL) (v view.ACL, ok bool) {
+// NewACL converts an ACL to its API form. ok is false if the resource type or operation is unknown to this release.
+func NewACL(a auth.ACL) (v ACL, ok bool) {
 	r, known := aclResources[a.ResourceType]
-	v = view.ACL{Resource: r.name, Pattern: view.PatternLiteral, Name: a.ResourceName, Principal: a.Principal, Host: a.Host,
-		Operation: view.ACLOperation(a.Operation.String()), Permission: view.PermissionAllow}
+	v = ACL{Resource: r.name, Pattern: PatternLiteral, Name: a.ResourceName, Principal: a.Principal, Host: a.Host,
+		Operation: ACLOperation(a.Operation.String()), Permission: PermissionAllow}
 	if a.PatternType == auth.Prefixed {
-		v.Pattern = view.PatternPrefixed
+		v.Pattern = PatternPrefixed
 	}
 	if a.Permission == auth.Deny {
-		v.Permission = view.PermissionDeny
+		v.Permission = PermissionDeny
 	}
-	return v, known && parseOperation(v.Operation) != 0
+	return v, known && ParseOperation(v.Operation) != 0
 }
 
 // aclOf is the inverse of aclView.
-func aclOf(v view.ACL) auth.ACL {
-	a := auth.ACL{ResourceType: parseResource(v.Resource), PatternType: auth.Literal, ResourceName: v.Name, Principal: v.Principal,
-		Host: v.Host, Operation: parseOperation(v.Operation), Permission: auth.Allow}
-	if v.Pattern == view.PatternPrefixed {
+func aclOf(v ACL) auth.ACL {
+	a := auth.ACL{ResourceType: ParseResource(v.Resource), PatternType: auth.Literal, ResourceName: v.Name, Principal: v.Principal,
+		Host: v.Host, Operation: ParseOperation(v.Operation), Permission: auth.Allow}
+	if v.Pattern == PatternPrefixed {
 		a.PatternType = auth.Prefixed
 	}
-	if v.Permission == view.PermissionDeny {
+	if v.Permission == PermissionDeny {
 		a.Permission = auth.Deny
 	}
 	return a
 }
 
-// parseACL validates an ACL submitted by the UI. It is stricter than the brokers, which accept a host that can never
+// ParseACL validates an ACL submitted by the UI. It is stricter than the brokers, which accept a host that can never
 // match.
-func parseACL(v view.ACL) (auth.ACL, error) {
+func ParseACL(v ACL) (auth.ACL, error) {
 	a := aclOf(v)
 	if a.ResourceType == auth.Cluster {
 		a.ResourceName, a.PatternType = auth.ClusterName, auth.Literal
@@ -87,7 +85,7 @@ func parseACL(v view.ACL) (auth.ACL, error) {
 	case a.PatternType == auth.Prefixed && a.ResourceName == auth.Wildcard:
 		return a, failure.Invalid("name", "The prefix * only matches names that start with an asterisk. To match all resources, use * with "+
 			"the Literal pattern type.")
-	case v.Permission != view.PermissionAllow && v.Permission != view.PermissionDeny:
+	case v.Permission != PermissionAllow && v.Permission != PermissionDeny:
 		return a, failure.Invalid("permission", "The permission must be ALLOW or DENY.")
 	case !validHost(a.Host):
 		return a, failure.Invalid("host", "Enter an IP address, a CIDR range such as 10.0.0.0/8, or *. Host names are not resolved.")
@@ -104,22 +102,10 @@ func validHost(host string) bool {
 	return host == auth.Wildcard || err == nil || err2 == nil
 }
 
-// compareACLs orders ACLs by resource, then by principal.
-func compareACLs(a, b view.ACL) int {
-	order := func(v view.ACL) []string {
+// CompareACLs orders ACLs by resource, then by principal.
+func CompareACLs(a, b ACL) int {
+	order := func(v ACL) []string {
 		return []string{string(v.Resource), v.Name, string(v.Pattern), v.Principal, v.Host, string(v.Operation), string(v.Permission)}
 	}
 	return slices.Compare(order(a), order(b))
-}
-
-// aclCommand returns the command that creates or deletes an ACL.
-func (k *cluster) aclCommand(verb string, a auth.ACL) *command {
-	operation := strings.ToLower(strings.ReplaceAll(a.Operation.String(), "_", "-"))
-	line := k.brolgaCommand("acl", verb, "--principal", a.Principal, "--operation", operation).addResource(a.ResourceType, a.ResourceName)
-	line.addIf(a.PatternType == auth.Prefixed, "--prefixed").addIf(a.Permission == auth.Deny, "--deny")
-	return line.addIf(a.Host != auth.Wildcard || verb == "delete", "--host", a.Host).addIf(verb == "delete", "--yes")
-}
-
-func (c *command) addResource(kind auth.ResourceType, name string) *command {
-	return c.add(aclResources[kind].option).addIf(kind != auth.Cluster, name)
 }

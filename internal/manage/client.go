@@ -1,4 +1,4 @@
-package console
+package manage
 
 import (
 	"cmp"
@@ -37,7 +37,7 @@ type Client struct {
 	DryRun bool
 
 	ctx      context.Context
-	k        *managed
+	k        *Cluster
 	timeout  time.Duration
 	registry func() (*schemas.Registry, error)
 }
@@ -53,7 +53,7 @@ func NewClient(ctx context.Context, o ClientOptions) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	cl := &Client{ctx: ctx, k: newCluster(k, nil), timeout: o.Timeout}
+	cl := &Client{ctx: ctx, k: NewCluster(k, nil), timeout: o.Timeout}
 	cl.registry = sync.OnceValues(func() (*schemas.Registry, error) {
 		client, err := o.Registry()
 		if err != nil {
@@ -71,12 +71,12 @@ func (cl *Client) Kafka() *kgo.Client { return cl.k.Client }
 func (cl *Client) Close() { cl.k.Close() }
 
 // operation returns an operation without a timeout.
-func (cl *Client) operation(t target) *operation {
-	return &operation{Context: cl.ctx, Cluster: cl.k, dryRun: cl.DryRun, target: t, log: cl.k.Log}
+func (cl *Client) operation(t Target) *Operation {
+	return &Operation{Context: cl.ctx, Cluster: cl.k, DryRun: cl.DryRun, Target: t, Log: cl.k.Log}
 }
 
 // invoke loads the group or the topic of the target, and calls run within the timeout.
-func invoke[R any](cl *Client, t target, run func(*operation) (R, error)) (result R, err error) {
+func invoke[R any](cl *Client, t Target, run func(*Operation) (R, error)) (result R, err error) {
 	ctx, cancel := context.WithTimeout(cl.ctx, cl.timeout)
 	defer cancel()
 	c := cl.operation(t)
@@ -103,7 +103,7 @@ type CommandError struct {
 func (e *CommandError) Error() string { return e.Message }
 
 // commandError words an error for a terminal.
-func (c *operation) commandError(err error) error {
+func (c *Operation) commandError(err error) error {
 	if err == nil || errors.Is(err, context.Canceled) || errors.As(err, new(*CommandError)) {
 		return err
 	}
@@ -111,6 +111,6 @@ func (c *operation) commandError(err error) error {
 	if f.Cause != nil {
 		return f.Cause
 	}
-	f = c.target.nameMissingACL(f)
+	f = c.Target.nameMissingACL(f)
 	return &CommandError{Code: f.Code, Message: strings.TrimSpace(f.Message + " " + cmp.Or(f.CommandHint, f.Hint))}
 }

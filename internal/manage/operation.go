@@ -1,4 +1,4 @@
-package console
+package manage
 
 import (
 	"context"
@@ -10,15 +10,15 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 )
 
-// operation is one caller's work on a cluster: a request to the console, or a step of a command. Its methods validate a change,
+// Operation is one caller's work on a cluster: a request to the console, or a step of a command. Its methods validate a change,
 // describe it and, unless dryRun is set, make it. They read the sampler's latest snapshots, and their errors are for failure.Explain.
-type operation struct {
+type Operation struct {
 	context.Context
 	// Cluster is the caller's view of the cluster. Only explain works without one.
-	Cluster *managed
-	dryRun  bool
-	target  target
-	log     *slog.Logger
+	Cluster *Cluster
+	DryRun  bool
+	Target  Target
+	Log     *slog.Logger
 	// Caller and Auditor attribute and collect the changes. A command has neither.
 	Caller  Caller
 	Auditor Auditor
@@ -39,21 +39,21 @@ type Auditor interface {
 	Failed(problem *failure.Error)
 }
 
-// target says what an operation does, so that an authorization error can name the missing ACL. Any field may be empty.
-type target struct{ route, topic, group string }
+// Target says what an operation does, so that an authorization error can name the missing ACL. Any field may be empty.
+type Target struct{ Name, topic, group string }
 
-// explain converts an error to its user-facing form. The cause of an unexpected error is logged under a random ID
+// Explain converts an error to its user-facing form. The cause of an unexpected error is logged under a random ID
 // and is not sent to the client.
-func (c *operation) explain(err error, topic, group string) (*failure.Error, failure.Problem) {
+func (c *Operation) Explain(err error, topic, group string) (*failure.Error, failure.Problem) {
 	f, ok := failure.Explain(err)
-	f = target{c.target.route, topic, group}.nameMissingACL(f)
+	f = Target{c.Target.Name, topic, group}.nameMissingACL(f)
 	if c.Auditor != nil {
 		c.Auditor.Failed(f)
 	}
 	p := f.Problem()
 	if !ok {
 		p.ID = newErrorID()
-		c.log.Error("Console request failed", "id", p.ID, "route", c.target.route, "err", err)
+		c.Log.Error("Console request failed", "id", p.ID, "route", c.Target.Name, "err", err)
 	}
 	return f, p
 }

@@ -1,62 +1,53 @@
-package console
+package manage
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/wire"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // maxPresetTopics is the maximum number of topics in a preset.
 const maxPresetTopics = 100
 
-// addACLPreset creates the ACLs that a producer or consumer needs. Those that already exist are left as they are.
-func (c *call) addACLPreset(in view.ACLPreset) (view.ACLPresetResult, error) {
-	acls, options, err := presetACLs(in)
-	if err != nil {
-		return view.ACLPresetResult{}, err
-	}
-	v, err := c.addMissingACLs(acls)
-	v.Command = c.k.brolgaCommand("acl", "create").add(options...).String()
-	if in.Idempotent {
-		v.Command += " &&\n" + c.k.aclCommand("create", acls[len(acls)-1]).String()
-	}
-	return v, err
-}
-
-// addMissingACLs creates those of a principal's ACLs that do not exist, and warns about any that a DENY overrides.
-func (c *operation) addMissingACLs(acls []auth.ACL) (view.ACLPresetResult, error) {
+// AddMissingACLs creates those of a principal's ACLs that do not exist, and warns about any that a DENY overrides.
+func (c *Operation) AddMissingACLs(acls []auth.ACL) (ACLPresetResult, error) {
 	k := c.Cluster
-	existing, err := k.describeACLs(c)
+	existing, err := k.DescribeACLs(c)
 	if err != nil {
-		return view.ACLPresetResult{}, err
+		return ACLPresetResult{}, err
 	}
-	v := view.ACLPresetResult{Done: jsontype.Done{DryRun: c.dryRun}}
-	members, err := k.roleMembers(c, existing)
+	v := ACLPresetResult{Done: jsontype.Done{DryRun: c.DryRun}}
+	members, err := k.RoleMembers(c, existing)
 	if err != nil {
-		return view.ACLPresetResult{}, err
+		return ACLPresetResult{}, err
 	}
 	index := new(auth.Index).Change(nil, existing).ChangeRoles(nil, members)
 	var missing []auth.ACL
 	for _, a := range acls {
-		if err := checkEffective(a); err != nil {
-			return view.ACLPresetResult{}, err
+		if err := CheckEffective(a); err != nil {
+			return ACLPresetResult{}, err
 		}
-		shown, _ := aclView(a)
+		shown, _ := NewACL(a)
 		exists := slices.Contains(existing, a)
-		v.ACLs = append(v.ACLs, view.PresetACL{ACL: shown, Exists: exists})
+		v.ACLs = append(v.ACLs, PresetACL{ACL: shown, Exists: exists})
 		if !exists {
 			missing = append(missing, a)
 		}
 		if deny := overridingDeny(index, a); deny != nil && a.Permission == auth.Allow {
-			if w := "An existing DENY ACL takes precedence: " + describeACL(*deny) + "."; !slices.Contains(v.Warnings, w) {
+			if w := "An existing DENY ACL takes precedence: " + DescribeACL(*deny) + "."; !slices.Contains(v.Warnings, w) {
 				v.Warnings = append(v.Warnings, w)
 			}
 		}
@@ -65,18 +56,18 @@ func (c *operation) addMissingACLs(acls []auth.ACL) (view.ACLPresetResult, error
 	case len(missing) == 0:
 		v.Message = "All of these ACLs already exist."
 		return v, nil
-	case c.dryRun:
+	case c.DryRun:
 		v.Message = wording.Count(len(missing), "ACL") + " will be added."
 		return v, nil
 	}
 	v.Message = fmt.Sprintf("%s added for %s.", wording.CountThat(len(missing), "ACL", "was", "were"), acls[0].Principal)
-	return v, c.createACLs(missing...)
+	return v, c.CreateACLs(missing...)
 }
 
 // overridingDeny returns the DENY ACL that makes an ALLOW ineffective, or nil.
 func overridingDeny(index *auth.Index, a auth.ACL) *auth.ACL {
 	who, _ := auth.ParsePrincipal(a.Principal) // validated by parseACL
-	from, _ := parseRange(a.Host)              // the wildcard has no address, so only ACLs for all hosts match
+	from, _ := ParseACLHost(a.Host)            // the wildcard has no address, so only ACLs for all hosts match
 	d := index.Decide(&auth.Request{Principal: who, Host: from.Addr(), Operation: a.Operation, Resource: a.ResourceType, Name: a.ResourceName})
 	if d.Allowed {
 		return nil
@@ -84,8 +75,8 @@ func overridingDeny(index *auth.Index, a auth.ACL) *auth.ACL {
 	return d.By
 }
 
-// presetACLs returns the ACLs that kafka-acls --producer and --consumer create (AclCommand), and the options of brolga acl create.
-func presetACLs(in view.ACLPreset) (acls []auth.ACL, options []string, err error) {
+// PresetACLs returns the ACLs that kafka-acls --producer and --consumer create (AclCommand), and the options of brolga acl create.
+func PresetACLs(in ACLPreset) (acls []auth.ACL, options []string, err error) {
 	if err := checkPreset(in); err != nil {
 		return nil, nil, err
 	}
@@ -93,11 +84,11 @@ func presetACLs(in view.ACLPreset) (acls []auth.ACL, options []string, err error
 	if in.Host != "" && in.Host != auth.Wildcard {
 		options = append(options, "--host", in.Host)
 	}
-	add := func(field string, resource view.ACLResource, name string, operations ...view.ACLOperation) {
+	add := func(field string, resource ACLResource, name string, operations ...ACLOperation) {
 		for _, op := range operations {
-			a, invalid := parseACL(view.ACL{
+			a, invalid := ParseACL(ACL{
 				Resource: resource, Pattern: in.Pattern, Name: strings.TrimSpace(name), Principal: in.Principal, Host: in.Host,
-				Operation: op, Permission: view.PermissionAllow,
+				Operation: op, Permission: PermissionAllow,
 			})
 			if f, ok := errors.AsType[*failure.Error](invalid); ok && f.Field == "name" {
 				f.Field = field
@@ -108,10 +99,10 @@ func presetACLs(in view.ACLPreset) (acls []auth.ACL, options []string, err error
 			}
 		}
 		if resource != "CLUSTER" {
-			options = append(options, aclResources[parseResource(resource)].option, strings.TrimSpace(name))
+			options = append(options, aclResources[ParseResource(resource)].option, strings.TrimSpace(name))
 		}
 	}
-	var onTopic []view.ACLOperation
+	var onTopic []ACLOperation
 	if in.Producer {
 		onTopic, options = append(onTopic, "WRITE", "DESCRIBE", "CREATE"), append(options, "--producer")
 	}
@@ -130,13 +121,13 @@ func presetACLs(in view.ACLPreset) (acls []auth.ACL, options []string, err error
 	if in.Idempotent {
 		add("idempotent", "CLUSTER", "", "IDEMPOTENT_WRITE")
 	}
-	if in.Pattern == view.PatternPrefixed {
+	if in.Pattern == PatternPrefixed {
 		options = append(options, "--prefixed")
 	}
 	return acls, options, err
 }
 
-func checkPreset(in view.ACLPreset) error {
+func checkPreset(in ACLPreset) error {
 	switch {
 	case !in.Producer && !in.Consumer:
 		return failure.Invalid("producer", "Select the producer preset, the consumer preset or both.")
@@ -146,8 +137,50 @@ func checkPreset(in view.ACLPreset) error {
 		return failure.Invalid("group", "A group is required for a consumer, and applies only to a consumer.")
 	case !in.Producer && (in.Idempotent || in.TransactionalID != ""):
 		return failure.Invalid("producer", "Idempotence and transactional IDs apply only to a producer.")
-	case in.Pattern != "" && in.Pattern != view.PatternLiteral && in.Pattern != view.PatternPrefixed:
+	case in.Pattern != "" && in.Pattern != PatternLiteral && in.Pattern != PatternPrefixed:
 		return failure.Invalid("pattern", "The pattern type must be LITERAL or PREFIXED.")
 	}
 	return nil
+}
+
+// RoleMembers returns the memberships that are needed to evaluate some ACLs. A cluster that does not support roles has none.
+func (k *Cluster) RoleMembers(ctx context.Context, acls []auth.ACL) (members []auth.RoleMember, _ error) {
+	if !slices.ContainsFunc(acls, func(a auth.ACL) bool { return strings.HasPrefix(a.Principal, auth.RoleType+":") }) {
+		return nil, nil
+	}
+	all, err := adminapi.Call[adminapi.Roles](ctx, k.Client, adminapi.RoleListOperation, nil)
+	switch {
+	case adminapi.IsUnsupported(err):
+		return nil, nil
+	case err != nil:
+		return nil, RoleProblem(err)
+	}
+	for _, r := range all.Roles {
+		for _, member := range r.Members {
+			members = append(members, auth.RoleMember{Role: r.Name, Member: member})
+		}
+	}
+	return members, nil
+}
+
+func RoleProblem(err error) error {
+	rejected, ok := errors.AsType[*wire.Error](err)
+	switch {
+	case !ok:
+		return err
+	case adminapi.IsUnsupported(err):
+		return &failure.Error{
+			Status: http.StatusNotImplemented, Code: kerr.UnsupportedVersion.Message,
+			Message: "Apache Kafka and earlier releases of brolga do not support roles.",
+		}
+	case errors.Is(err, wire.SecurityDisabled):
+		return ErrNoAuthorizer()
+	case errors.Is(err, wire.ClusterAuthorizationFailed):
+		return failure.Forbidden(rejected.Message)
+	case errors.Is(err, wire.ResourceNotFound):
+		return failure.NotFound(rejected.Message)
+	case errors.Is(err, wire.InvalidRequest), errors.Is(err, wire.PolicyViolation):
+		return failure.Invalid("", rejected.Message)
+	}
+	return &failure.Error{Status: http.StatusBadGateway, Code: failure.CodeNotAvailable, Message: rejected.Message}
 }
