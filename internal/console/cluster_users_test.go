@@ -16,7 +16,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage"
@@ -104,7 +103,7 @@ func TestBadClusterLogins(t *testing.T) {
 	wrong := w.rejected("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "hunter2"}, 401, "UNAUTHENTICATED")
 	for _, c := range []view.Credentials{
 		{User: "nobody", Password: "pw"}, {User: "ada"}, {Password: "pw"},
-		{User: "ada", Password: strings.Repeat("x", login.MaxClusterPassword+1)},
+		{User: "ada", Password: strings.Repeat("x", manage.MaxPasswordBytes+1)},
 	} {
 		if got := w.rejected("POST", "/api/v1/login", c, 401, "UNAUTHENTICATED"); got.Message != wrong.Message {
 			t.Errorf("%s: %q, not %q", c.User, got.Message, wrong.Message)

@@ -55,7 +55,7 @@ func TestDecodedValuesAreListedSearchedAndExported(t *testing.T) {
 			t.Errorf("single record: got %+v, want %+v", full.Value, m.Value)
 		}
 		_, body := w.send("GET", "topics/t/messages/export"+query, nil)
-		if rows := readLines[exportedRecord](t, body); len(rows) != 1 || *rows[0].Value != c.text || rows[0].ValueDeserializer != c.deserializer {
+		if rows := readLines[records.ExportedRecord](t, body); len(rows) != 1 || *rows[0].Value != c.text || rows[0].ValueDeserializer != c.deserializer {
 			t.Errorf("export of %s: %s", c.text, body)
 		}
 	}

@@ -180,7 +180,7 @@ func TestExport(t *testing.T) {
 		Messages: []view.NewMessage{{Key: &raw, Value: &raw, Encoding: records.EncodingBase64}},
 	})
 	_, _, text := w.raw("GET", "/api/v1/clusters/fake/topics/t/messages/export?position=oldest", "")
-	rows := readLines[exportedRecord](t, text)
+	rows := readLines[records.ExportedRecord](t, text)
 	if len(rows) != 11 || *rows[3].Value != `{"id":9007199254740996}` || rows[10].Encoding != records.EncodingBase64 || *rows[10].Value != raw {
 		t.Fatalf("exported %+v", rows)
 	}

@@ -81,7 +81,7 @@ func TestFramedRecordsAreDecodedEverywhere(t *testing.T) {
 		t.Errorf("the search found %d records", n)
 	}
 	_, export := w.send("GET", "topics/orders/messages/export?position=oldest", nil)
-	if line := readLines[exportedRecord](t, export)[1]; *line.Value != text || line.ValueDeserializer != "schema" || line.ValueSchema.ID != 1 {
+	if line := readLines[records.ExportedRecord](t, export)[1]; *line.Value != text || line.ValueDeserializer != "schema" || line.ValueSchema.ID != 1 {
 		t.Errorf("export = %s", export)
 	}
 	if got := get[view.DeadLetterPage](w, "GET", "topics/orders/dead-letters", nil).Letters[1].Value.Text; got != text {
@@ -220,7 +220,7 @@ func TestFramedRecordsSurviveRoundTrips(t *testing.T) {
 	}
 	w.writeOrders(originals...)
 	_, export := w.send("GET", "topics/orders/messages/export?position=oldest&raw=true", nil)
-	for i, line := range readLines[exportedRecord](t, export) {
+	for i, line := range readLines[records.ExportedRecord](t, export) {
 		at := records.RecordRef{Offset: jsontype.Int64(i)}
 		full := get[records.Message](w, "GET", fmt.Sprint("topics/orders/messages/0/", i), nil)
 		edited := view.NewMessage{From: &at, Value: &full.Value.Editable, ValueSchema: full.Value.Schema}
@@ -280,7 +280,7 @@ func TestFilteredExportsMarkUndecodableRecords(t *testing.T) {
 	w.writeOrders(&kgo.Record{Value: framed(77, urgentOrder)})
 	const path = "topics/orders/messages/export?q=absent"
 	_, export := w.send("GET", path, nil)
-	reason := readLines[exportedRecord](t, export)[0].ValueError
+	reason := readLines[records.ExportedRecord](t, export)[0].ValueError
 	for _, form := range []string{"&raw=true", "&format=csv"} {
 		if _, export := w.send("GET", path+form, nil); reason == "" || !strings.Contains(export, reason) {
 			t.Errorf("%s: %q is missing from %s", form, reason, export)

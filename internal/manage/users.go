@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/clusterinfo"
-	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/history"
@@ -107,8 +106,8 @@ func (c *Operation) SetCredential(in NewPassword, iterations int32) (jsontype.Do
 		return jsontype.Done{}, failure.Invalid("mechanism", "Select a mechanism.")
 	case in.Password == "":
 		return jsontype.Done{}, failure.Invalid("password", "Password is required.")
-	case len(in.Password) > login.MaxClusterPassword:
-		return jsontype.Done{}, failure.Invalid("password", fmt.Sprintf("The password must be at most %d bytes long.", login.MaxClusterPassword))
+	case len(in.Password) > MaxPasswordBytes:
+		return jsontype.Done{}, failure.Invalid("password", fmt.Sprintf("The password must be at most %d bytes long.", MaxPasswordBytes))
 	}
 	done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism),
 		Command: c.passwordCommand(in).String()}
@@ -183,3 +182,6 @@ func scramMechanism(name ScramMechanism) kadm.ScramMechanism {
 }
 
 func isSeparator(r rune) bool { return r == ',' || r == ' ' }
+
+// MaxPasswordBytes is the maximum length of a password.
+const MaxPasswordBytes = 1024

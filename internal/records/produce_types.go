@@ -33,3 +33,9 @@ type RecordRef struct {
 	Partition int32          `json:"partition"`
 	Offset    jsontype.Int64 `json:"offset"`
 }
+
+// Compression is a compression type.
+type Compression string
+
+// Values implements Enum.
+func (Compression) Values() []string { return []string{"none", "gzip", "snappy", "lz4", "zstd"} }

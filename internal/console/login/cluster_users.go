@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/sso"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -34,8 +35,6 @@ const (
 	// maxClusterUsers is the maximum number of logged-in users. It bounds the total memory and request load of their
 	// samplers.
 	maxClusterUsers = 100
-	// MaxClusterPassword is the maximum length of a password in bytes.
-	MaxClusterPassword = 1024
 )
 
 // checkClusterPassword verifies a password against the cluster and returns the user, for whom the caller must open a session. ok is
@@ -43,7 +42,7 @@ const (
 func (s *Store[V]) checkClusterPassword(
 	ctx context.Context, k *sampler.Cluster, user, password string, from netip.Addr,
 ) (p *ClusterUser[V], ok bool, err error) {
-	if user == "" || password == "" || len(password) > MaxClusterPassword {
+	if user == "" || password == "" || len(password) > manage.MaxPasswordBytes {
 		return nil, false, nil
 	}
 	for _, mechanism := range sampler.LoginMechanisms {

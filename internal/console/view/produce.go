@@ -9,10 +9,10 @@ import (
 
 // Produce contains the records to produce.
 type Produce struct {
-	Messages    []NewMessage `json:"messages"`
-	Compression Compression  `json:"compression,omitempty" doc:"Default: none."`
-	Acks        Acks         `json:"acks,omitempty" doc:"Default: all."`
-	Copies      int          `json:"copies,omitempty" doc:"Number of times to produce each record. Default: 1."`
+	Messages    []NewMessage        `json:"messages"`
+	Compression records.Compression `json:"compression,omitempty" doc:"Default: none."`
+	Acks        Acks                `json:"acks,omitempty" doc:"Default: all."`
+	Copies      int                 `json:"copies,omitempty" doc:"Number of times to produce each record. Default: 1."`
 }
 
 // NewMessage is a record to produce. An absent or null key or value is Kafka's null. The parts listed in Keep are
@@ -37,12 +37,6 @@ type NewHeader struct {
 	Value *string `json:"value"`
 	Keep  *int32  `json:"keep,omitempty" doc:"Zero-based index of the source record's header to copy, instead of name and value."`
 }
-
-// Compression is a compression type.
-type Compression string
-
-// Values implements Enum.
-func (Compression) Values() []string { return []string{"none", "gzip", "snappy", "lz4", "zstd"} }
 
 // Acks is the producer's acks setting.
 type Acks string

@@ -255,7 +255,7 @@ func (s *consumer) print(r *kgo.Record) (more bool, err error) {
 	more = s.printed != flagtype.ValueOr(s.count, 0)
 	switch {
 	case s.JSON:
-		return more, s.printJSON(toJSON(r, key, value, s.nested))
+		return more, s.printJSON(records.NewJSONRecord(r, key, value, s.nested))
 	case s.table != nil:
 		s.line = s.table.appendRecord(s.line[:0], r, cell(key, keyLacks), cell(value, valueLacks))
 	case s.format != nil:
@@ -272,7 +272,7 @@ func (s *consumer) print(r *kgo.Record) (more bool, err error) {
 	return more, err
 }
 
-func (s *consumer) printJSON(record *jsonRecord[any]) error {
+func (s *consumer) printJSON(record *records.JSONRecord[any]) error {
 	s.encoded.Reset()
 	if err := s.encoder.Encode(record); err != nil {
 		return err

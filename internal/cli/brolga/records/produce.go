@@ -16,7 +16,6 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -95,7 +94,7 @@ func ProduceCommand(env *process.Env) *cobra.Command {
 	flags.Var(schemaFlag(&p.keys.selected), "key-schema", "serialize JSON keys with this `schema`")
 	flags.StringVar(&p.values.message, "value-message", "", "full `name` of the Protobuf message of the values (default: the first)")
 	flags.StringVar(&p.keys.message, "key-message", "", "full `name` of the Protobuf message of the keys")
-	flagtype.ChoiceFlag(env, cmd, &p.options.Compression, "compression", "compression `codec`", view.Compression("").Values()...)
+	flagtype.ChoiceFlag(env, cmd, &p.options.Compression, "compression", "compression `codec`", records.Compression("").Values()...)
 	flagtype.ChoiceFlag(env, cmd, &p.options.Acks, "acks", "the `replicas` that must have a record", "all", "leader")
 	flags.BoolVar(&p.force, "force", false, "allow writing to the schema registry's topic")
 	native.CompleteFlag(env, cmd, "value-schema", native.Subjects)

@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 )
 
@@ -124,11 +125,11 @@ func (p *producer) serialize(r *parsedRecord) error {
 }
 
 // checkKeptID verifies that a key or a value that is copied with its schema ID still decodes to the same text. was may be nil.
-func (p *producer) checkKeptID(r *kgo.Record, s *serializer, was *original) error {
-	if !was.hasSchema() {
+func (p *producer) checkKeptID(r *kgo.Record, s *serializer, was *records.Original) error {
+	if !was.HasSchema() {
 		return nil
 	}
-	if decoded, _ := p.decoder.Decode(r, s.isKey(), false); decoded.Problem == "" && was.isText(decoded.Text) {
+	if decoded, _ := p.decoder.Decode(r, s.isKey(), false); decoded.Problem == "" && was.IsText(decoded.Text) {
 		return nil
 	}
 	return fmt.Errorf("the schema ID of the %[1]s does not stand for the same schema in this registry; register the schema as "+
@@ -136,7 +137,7 @@ func (p *producer) checkKeptID(r *kgo.Record, s *serializer, was *original) erro
 }
 
 // serialize converts *data, which is the key or the value of r. was may be nil.
-func (s *serializer) serialize(r *kgo.Record, data *[]byte, was *original) (err error) {
+func (s *serializer) serialize(r *kgo.Record, data *[]byte, was *records.Original) (err error) {
 	text := *data
 	switch {
 	case text == nil && s.selected == nil:
@@ -144,11 +145,11 @@ func (s *serializer) serialize(r *kgo.Record, data *[]byte, was *original) (err 
 	case s.unknown != nil:
 		return s.unknown
 	}
-	*data, err = was.bytesFor(s.part, text)
+	*data, err = bytesFor(was, s.part, text)
 	if s.encoder == nil || err == nil && s.hasTopicSchema(r, was) {
 		return err
 	}
-	if *data, err = was.textFor(s.encoder, s.part, text); err != nil {
+	if *data, err = textFor(was, s.encoder, s.part, text); err != nil {
 		return err
 	}
 	if err = plain(s.encoder.Encode(r, s.isKey())); err != nil && s.selected == nil {
@@ -164,10 +165,10 @@ func (s *serializer) serialize(r *kgo.Record, data *[]byte, was *original) (err 
 
 // hasTopicSchema reports whether r is already serialized with a version of the topic's subject, and can be copied exactly. In
 // another registry the same ID can stand for another schema, so the bytes must also still decode to the same text.
-func (s *serializer) hasTopicSchema(r *kgo.Record, was *original) bool {
+func (s *serializer) hasTopicSchema(r *kgo.Record, was *records.Original) bool {
 	if s.decoder == nil {
 		return false
 	}
 	decoded, _ := s.decoder.Decode(r, s.isKey(), false)
-	return decoded.Problem == "" && decoded.Schema.Subject == s.resolved && (was == nil || was.isText(decoded.Text))
+	return decoded.Problem == "" && decoded.Schema.Subject == s.resolved && (was == nil || was.IsText(decoded.Text))
 }
