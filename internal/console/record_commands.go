@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -13,7 +12,6 @@ import (
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/records"
-	"github.com/brolga-io/brolga/internal/records/serde"
 )
 
 // maxCommandText is the maximum length of the records embedded in a command line.
@@ -45,12 +43,10 @@ func (k *cluster) rawProducer(topic, compression string) *manage.Command {
 // recordLine formats the record r, which was made from m, for brolga produce --input json.
 func recordLine(m view.NewMessage, r *kgo.Record) string {
 	set := func(object map[string]any, name string, b []byte) map[string]any {
-		if b == nil {
-			object[name] = nil
-		} else if serde.IsText(b) {
-			object[name] = string(b)
-		} else {
-			object[name], object[name+"Encoding"] = base64.StdEncoding.EncodeToString(b), "base64"
+		text, encoding := records.EncodeBytes(b)
+		object[name] = text
+		if encoding != "" {
+			object[name+"Encoding"] = encoding
 		}
 		return object
 	}

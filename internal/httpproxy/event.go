@@ -1,9 +1,7 @@
 package httpproxy
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/base64"
 	"encoding/json"
 	"net/http"
 	"strings"
@@ -11,51 +9,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/records/schemas"
-	"github.com/brolga-io/brolga/internal/records/serde"
 )
-
-// eventRecord is the data of an event. It has the fields of brolga consume --json --nested, without the original bytes.
-type eventRecord struct {
-	Topic         string        `json:"topic"`
-	Partition     int32         `json:"partition"`
-	Offset        int64         `json:"offset"`
-	Timestamp     int64         `json:"timestamp"`
-	Key           any           `json:"key"`
-	KeyEncoding   string        `json:"keyEncoding,omitempty"`
-	KeyError      string        `json:"keyError,omitempty"`
-	Value         any           `json:"value"`
-	ValueEncoding string        `json:"valueEncoding,omitempty"`
-	ValueError    string        `json:"valueError,omitempty"`
-	Headers       []eventHeader `json:"headers"`
-}
-
-type eventHeader struct {
-	Name          any    `json:"name"`
-	NameEncoding  string `json:"nameEncoding,omitempty"`
-	Value         any    `json:"value"`
-	ValueEncoding string `json:"valueEncoding,omitempty"`
-}
-
-// embedText returns data as null, as text, or in base64.
-func embedText(data []byte) (value any, encoding string) {
-	switch {
-	case data == nil:
-		return nil, ""
-	case serde.IsText(data):
-		return string(data), ""
-	}
-	return base64.StdEncoding.EncodeToString(data), "base64"
-}
-
-// embed is like embedText, but keeps a JSON object or array as such. Other JSON could not be told from text or from a tombstone.
-func embed(data []byte) (value any, encoding string) {
-	if start := bytes.TrimSpace(data); len(start) > 0 && (start[0] == '{' || start[0] == '[') && isJSON(data) {
-		return json.RawMessage(data), "" // marshal removes the line breaks
-	}
-	return embedText(data)
-}
 
 func isJSON(text []byte) bool { return json.Valid(text) && utf8.Valid(text) }
 
@@ -65,7 +22,7 @@ func (st *stream) render(r *kgo.Record, decoder *schemas.Decoder) ([]byte, error
 	if r.Timestamp.UnixMilli() < st.since && st.since > 0 {
 		return nil, nil
 	}
-	key, value := schemas.Part{Value: serde.Value{Text: r.Key}}, schemas.Part{Value: serde.Value{Text: r.Value}}
+	key, value := schemas.Undecoded(r.Key), schemas.Undecoded(r.Value)
 	if !st.raw {
 		key = decoder.Part(r, true, st.keyDeserializer)
 		value = decoder.Part(r, false, st.valueDeserializer)
@@ -78,17 +35,9 @@ func (st *stream) render(r *kgo.Record, decoder *schemas.Decoder) ([]byte, error
 	if selected, err := st.selects(r, key, value); !selected {
 		return nil, err
 	}
-	e := eventRecord{
-		Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp.UnixMilli(),
-		KeyError: key.Problem, ValueError: value.Problem, Headers: make([]eventHeader, len(r.Headers)),
-	}
-	e.Key, e.KeyEncoding = embed(key.Text)
-	e.Value, e.ValueEncoding = embed(value.Text)
-	for i, h := range r.Headers {
-		e.Headers[i].Name, e.Headers[i].NameEncoding = embedText([]byte(h.Key))
-		e.Headers[i].Value, e.Headers[i].ValueEncoding = embedText(h.Value)
-	}
-	return marshal(e), nil
+	// Without the name of a deserializer, the event omits the original bytes.
+	shown := func(p schemas.Part) records.Decoded { return records.Decoded{Text: p.Text, Problem: p.Problem} }
+	return marshal(records.NewJSONRecord(r, shown(key), shown(value), records.NestAll)), nil
 }
 
 // selects applies the filter. Those of one user take turns, so that they leave CPU time for other users.
@@ -108,19 +57,12 @@ func (st *stream) selects(r *kgo.Record, key, value schemas.Part) (bool, error) 
 }
 
 func (q *selection) matches(r *kgo.Record, key, value schemas.Part) bool {
-	in := &filter.Record{
-		Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp.UnixMilli(), Key: key.Text, Value: value.Text,
-		KeyUndecoded: key.Problem != "", ValueUndecoded: value.Problem != "",
+	decoded := records.RawRecord(r)
+	if !q.raw {
+		decoded = records.DecodedRecord{Record: r, Key: key, Value: value, Headers: records.DecodeHeaders(r)}
 	}
-	left := 64 << 10 // as in the console, the remaining headers are not decoded
-	for _, h := range r.Headers {
-		text := h.Value
-		if len(text) <= left && !q.raw {
-			left -= len(text)
-			text = schemas.Deserialize(text, serde.Auto).Text
-		}
-		in.Headers = append(in.Headers, filter.Header{Name: h.Key, Value: text})
-	}
+	in := decoded.ForFilter()
+	in.KeyUndecoded, in.ValueUndecoded = key.Problem != "", value.Problem != ""
 	hit, err := q.filter.Match(in)
 	return hit || filter.IsUndecided(err)
 }

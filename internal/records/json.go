@@ -19,8 +19,8 @@ import (
 	"github.com/brolga-io/brolga/internal/records/serde"
 )
 
-// JSONRecord is a line that consume --json prints and produce reads. T is any for printing, and json.RawMessage for
-// reading, when a key or a value can be any JSON.
+// JSONRecord is a record as brolga consume --json and the HTTP proxy's events have it, and as brolga produce reads it. T is any for
+// printing, and json.RawMessage for reading, when a key or a value can be any JSON.
 type JSONRecord[T any] struct {
 	Topic     string `json:"topic"`
 	Partition *int32 `json:"partition"`
@@ -57,11 +57,13 @@ type Original struct {
 	TextCRC uint32 `json:"textCrc"`
 }
 
+// HasSchema reports whether the data was decoded with a schema. o may be nil.
 func (o *Original) HasSchema() bool { return o != nil && o.Schema != nil }
 
 // IsText reports whether text is what the data was decoded to.
 func (o *Original) IsText(text []byte) bool { return crc32.ChecksumIEEE(text) == o.TextCRC }
 
+// JSONHeader is a header of a JSONRecord.
 type JSONHeader struct {
 	Name          *string `json:"name"`
 	NameEncoding  string  `json:"nameEncoding,omitempty"`
@@ -103,20 +105,25 @@ func (h *JSONHeaders) UnmarshalJSON(data []byte) error {
 
 const jsonBase64 = "base64"
 
-// NewJSONRecord converts a record. If nested is set, JSON objects and arrays are not turned into strings.
-func NewJSONRecord(r *kgo.Record, key, value Decoded, nested bool) *JSONRecord[any] {
+// Nesting selects the keys and values that a JSONRecord has as JSON instead of as a string. Only objects and arrays can be nested,
+// because other JSON could not be told from text or from a tombstone.
+type Nesting int
+
+// The kinds of Nesting.
+const (
+	NestNone  Nesting = iota
+	NestExact         // those from which the same bytes can be produced again
+	NestAll
+)
+
+// NewJSONRecord converts a record whose key and value have been decoded. It adds the Original of a part that names its deserializer.
+func NewJSONRecord(r *kgo.Record, key, value Decoded, nesting Nesting) *JSONRecord[any] {
 	j := &JSONRecord[any]{
 		Topic: r.Topic, Partition: &r.Partition, Offset: &r.Offset, Timestamp: new(r.Timestamp.UnixMilli()),
 		KeyError: key.Problem, ValueError: value.Problem, Headers: make([]JSONHeader, len(r.Headers)),
 	}
-	j.Key, j.KeyEncoding = EncodeBytes(key.Text)
-	j.Value, j.ValueEncoding = EncodeBytes(value.Text)
-	if nested && j.KeyEncoding == "" {
-		nest(&j.Key, &key)
-	}
-	if nested && j.ValueEncoding == "" {
-		nest(&j.Value, &value)
-	}
+	j.Key, j.KeyEncoding = jsonField(&key, nesting)
+	j.Value, j.ValueEncoding = jsonField(&value, nesting)
 	j.KeyOriginal = originalOf(r.Key, key)
 	j.ValueOriginal = originalOf(r.Value, value)
 	for i, h := range r.Headers {
@@ -126,17 +133,28 @@ func NewJSONRecord(r *kgo.Record, key, value Decoded, nested bool) *JSONRecord[a
 	return j
 }
 
-// nest sets a field to the JSON of d if that is an object or an array. Other JSON could not be told from text or from a tombstone.
-func nest(field *any, d *Decoded) {
-	var compact bytes.Buffer
-	if json.Compact(&compact, d.Text) != nil || !bytes.ContainsAny(compact.Bytes()[:1], "{[") || !IsUnicode(d.Text) {
-		return
+// jsonField returns the field for a key or a value, and its encoding. If NestExact changes the spacing, it updates d.
+func jsonField(d *Decoded, nesting Nesting) (field any, encoding string) {
+	switch {
+	case nesting == NestNone || !isObjectOrArray(d.Text):
+		return EncodeBytes(d.Text)
+	case nesting == NestAll:
+		return json.RawMessage(d.Text), "" // encoding it removes the line breaks
+	case !serde.IsText(d.Text) || !IsUnicode(d.Text):
+		return EncodeBytes(d.Text)
 	}
-	if compact.Len() != len(d.Text) { // an exact copy needs the original spacing
+	var compact bytes.Buffer
+	_ = json.Compact(&compact, d.Text) // the text is valid
+	if compact.Len() != len(d.Text) {  // an exact copy needs the original spacing
 		d.Text = compact.Bytes()
 		d.Deserializer = cmp.Or(d.Deserializer, "json")
 	}
-	*field = json.RawMessage(d.Text)
+	return json.RawMessage(d.Text), ""
+}
+
+func isObjectOrArray(text []byte) bool {
+	start := bytes.TrimSpace(text)
+	return len(start) > 0 && (start[0] == '{' || start[0] == '[') && json.Valid(text) && utf8.Valid(text)
 }
 
 func originalOf(raw []byte, d Decoded) *Original {
@@ -152,6 +170,7 @@ func originalOf(raw []byte, d Decoded) *Original {
 	return o
 }
 
+// EncodeBytes returns nil for nil, text as it is, and other data in base64, in which case encoding is "base64".
 func EncodeBytes(b []byte) (text *string, encoding string) {
 	switch {
 	case b == nil:
@@ -162,6 +181,7 @@ func EncodeBytes(b []byte) (text *string, encoding string) {
 	return new(base64.StdEncoding.EncodeToString(b)), jsonBase64
 }
 
+// DecodeBytes reverses EncodeBytes.
 func DecodeBytes(text *string, encoding string) ([]byte, error) {
 	switch {
 	case encoding != "" && encoding != jsonBase64:

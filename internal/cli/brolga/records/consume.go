@@ -255,7 +255,7 @@ func (s *consumer) print(r *kgo.Record) (more bool, err error) {
 	more = s.printed != flagtype.ValueOr(s.count, 0)
 	switch {
 	case s.JSON:
-		return more, s.printJSON(records.NewJSONRecord(r, key, value, s.nested))
+		return more, s.printJSON(records.NewJSONRecord(r, key, value, nesting(s.nested)))
 	case s.table != nil:
 		s.line = s.table.appendRecord(s.line[:0], r, cell(key, keyLacks), cell(value, valueLacks))
 	case s.format != nil:

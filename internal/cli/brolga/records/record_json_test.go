@@ -67,7 +67,8 @@ func FuzzJSONRecord(f *testing.F) {
 			var line bytes.Buffer
 			out := json.NewEncoder(&line)
 			out.SetEscapeHTML(false)
-			err := out.Encode(records.NewJSONRecord(want, records.Decoded{Text: data}, records.Decoded{Text: []byte("{}"), Deserializer: "schema"}, nested))
+			err := out.Encode(records.NewJSONRecord(want, records.Decoded{Text: data},
+				records.Decoded{Text: []byte("{}"), Deserializer: "schema"}, nesting(nested)))
 			if format, _ := detectInput(line.Bytes()); err != nil || format != inputJSON {
 				t.Fatalf("%s: %v", &line, err)
 			}
