@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/manage/resources"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
 func (c *call) listACLs(q view.ACLQuery) (view.ACLPage, error) {
@@ -96,4 +98,60 @@ func (c *call) addACLPreset(in manage.ACLPreset) (manage.ACLPresetResult, error)
 		v.Command += " &&\n" + c.k.aclCommand("create", acls[len(acls)-1]).String()
 	}
 	return v, err
+}
+
+// setPassword creates a user or changes a user's password.
+func (c *call) setPassword(in manage.NewPassword) (jsontype.Done, error) {
+	done, err := c.SetCredential(in, 0)
+	c.recheckSessions(in.Name, err)
+	return done, err
+}
+
+func (c *call) deleteUser() (jsontype.Done, error) {
+	done, err := c.DeleteCredentials(c.pathValue("user"))
+	c.recheckSessions(c.pathValue("user"), err)
+	return done, err
+}
+
+// recheckSessions ends the console sessions of a user whose credentials a change has made invalid, unless it failed with err.
+func (c *call) recheckSessions(user string, err error) {
+	if err == nil && !c.DryRun {
+		c.s.logins.Recheck(user)
+	}
+}
+
+func deniedAmong(o sampler.Operations, among ...auth.Operation) []manage.ACLOperation {
+	var denied []manage.ACLOperation
+	for _, op := range among {
+		if o.Denies(op) {
+			denied = append(denied, manage.ACLOperation(op.String()))
+		}
+	}
+	return denied
+}
+
+// permissions returns the operations whose controls the UI disables.
+func (c *call) permissions(q view.PermissionQuery) (view.Permissions, error) {
+	onCluster := c.k.AuthorizedOperations(c, auth.Cluster, "")
+	// Without DESCRIBE, brokers report no operations at all. Only ALTER implies DESCRIBE.
+	v := view.Permissions{DeniedOnCluster: deniedAmong(onCluster, auth.Describe, auth.Alter)}
+	if onCluster.Allows(auth.Describe) {
+		v.DeniedOnCluster = deniedAmong(onCluster, auth.Alter, auth.Create, auth.DescribeConfigs, auth.AlterConfigs, auth.ClusterAction)
+	}
+	if q.Topic != "" {
+		v.DeniedOnTopic = deniedAmong(c.k.AuthorizedOperations(c, auth.Topic, q.Topic),
+			auth.Read, auth.Write, auth.Delete, auth.Alter, auth.DescribeConfigs, auth.AlterConfigs)
+	}
+	if q.Group != "" {
+		v.DeniedOnGroup = deniedAmong(c.k.AuthorizedOperations(c, auth.Group, q.Group),
+			auth.Describe, auth.Read, auth.Delete)
+	}
+	return v, nil
+}
+
+// requestedTopic returns the topic that a request creates or changes, or "" if there is no single one.
+func (c *call) requestedTopic() string {
+	var body struct{ Name, To, Topic string }
+	_ = json.Unmarshal(c.body, &body) // the path is the fallback
+	return cmp.Or(body.Name, body.To, body.Topic, c.pathValue("topic"))
 }

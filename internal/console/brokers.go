@@ -2,6 +2,7 @@ package console
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -200,4 +201,24 @@ func (c *call) changeBrokerConfigs(in manage.ConfigChange) (jsontype.Done, error
 		c.LogChange(history.Event{Sentence: done.Message})
 	}
 	return done, nil
+}
+
+// alterConfigsCommand returns the kafka-configs command that makes the same change.
+func (k *cluster) alterConfigsCommand(in manage.ConfigChange, entity ...string) *manage.Command {
+	line := k.ToolCommand("kafka-configs", "--alter").Add(entity...)
+	if len(in.Set) > 0 {
+		var pairs []string
+		for _, key := range slices.Sorted(maps.Keys(in.Set)) {
+			value := in.Set[key]
+			if strings.Contains(value, ",") {
+				value = "[" + value + "]"
+			}
+			pairs = append(pairs, key+"="+value)
+		}
+		line.Add("--add-config", strings.Join(pairs, ","))
+	}
+	if len(in.Unset) > 0 {
+		line.Add("--delete-config", strings.Join(in.Unset, ","))
+	}
+	return line
 }

@@ -3,12 +3,16 @@ package manage
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/manage/resources"
 )
@@ -107,3 +111,121 @@ func CheckConfigChange(in ConfigChange) error {
 // prefix, which the controller stores in a private resource (see docs/decisions). No API returns the values, so each node reads
 // them from its own copy of the metadata.
 const SearchConfigPrefix = "console.saved.search."
+
+// findConfigDoc returns the built-in documentation of a Kafka config, without querying a broker.
+func findConfigDoc(kind kmsg.ConfigResourceType, name string) ConfigDoc {
+	var d config.Def
+	var ok bool
+	switch kind {
+	case kmsg.ConfigResourceTypeTopic:
+		d, ok = config.Topic(name)
+	case kmsg.ConfigResourceTypeBroker:
+		d, ok = config.Broker(name)
+	case kmsg.ConfigResourceTypeGroupConfig:
+		d, ok = config.Group(name)
+	}
+	if !ok {
+		return ConfigDoc{Name: name, Subject: configSubject(name), Unit: unit(name)}
+	}
+	return NewConfigDoc(d)
+}
+
+func NewConfigDoc(d config.Def) ConfigDoc {
+	doc := ConfigDoc{Name: d.Name, Subject: configSubject(d.Name), Type: strings.ToLower(d.Type.String()), Doc: d.Doc, Unit: unit(d.Name),
+		Rule: ruleText(d.Rule), Sensitive: d.Sensitive()}
+	if d.HasDefault() && !d.Null && !doc.Sensitive {
+		value := d.Default
+		doc.Default = &value
+	}
+	switch {
+	case d.Rule.Kind == config.OneOf || d.Rule.Kind == config.OneOfFold:
+		doc.Values = d.Rule.Values
+	case d.Type == config.Boolean:
+		doc.Values = []string{"true", "false"}
+	}
+	return doc
+}
+
+// unit derives the unit of a config from the last word of its name.
+func unit(name string) string {
+	last := name[strings.LastIndexByte(name, '.')+1:]
+	switch last {
+	case "ms", "bytes", "seconds", "minutes", "hours", "messages", "percentage":
+		return last
+	}
+	return ""
+}
+
+// ruleText describes the values that a validation rule accepts.
+func ruleText(r config.Rule) string {
+	number := func(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
+	unbounded := r.Max >= math.MaxInt32
+	switch r.Kind {
+	case config.OneOf, config.OneOfFold:
+		return "one of " + strings.Join(r.Values, ", ")
+	case config.ListOf, config.NonEmptyListOf:
+		return "a list of " + strings.Join(r.Values, ", ")
+	case config.NonEmpty, config.NonEmptyList:
+		return "non-empty"
+	case config.GzipLevel:
+		return "1 to 9, or -1"
+	case config.ThrottledReplicas:
+		return "partition:broker pairs, or *"
+	case config.AtLeast:
+		return "at least " + number(r.Min)
+	case config.Between:
+		if unbounded {
+			return "at least " + number(r.Min)
+		}
+		return fmt.Sprintf("between %s and %s", number(r.Min), number(r.Max))
+	}
+	return ""
+}
+
+// configSubjects maps each category of topic, group and broker configs to its name prefixes. The longest matching
+// prefix wins, so log.retention.ms is listed under Retention rather than Files.
+var configSubjects = map[string][]string{
+	"Retention": {"cleanup.policy", "delete.records.", "retention.", "delete.retention.", "file.delete.",
+		"log.cleanup.", "log.retention.", "log.delete.", "log.segment.delete."},
+	"Compaction": {"min.cleanable.", "min.compaction.", "max.compaction.", "log.cleaner."},
+	"Records":    {"max.message.", "max.decompressed.message.", "message.", "compression.", "log.message.", "errors.", "log.record."},
+	"Files": {"segment.", "index.", "preallocate", "flush.", "log.", "background.", "internal.segment.",
+		"cordoned.", "num.recovery."},
+	"Replication": {"min.insync.", "unclean.", "leader.", "follower.", "replica.", "num.replica.",
+		"default.replication.", "replication.", "auto.leader.", "eligible.", "balancer."},
+	"Schemas": {
+		"confluent.key.", "confluent.value.", "confluent.schema.", "confluent.basic.auth.", "confluent.ssl.", "schema.registry.",
+	},
+	"Backups":        {"backup."},
+	"Mirroring":      {"mirror."},
+	"Tiered storage": {"remote.", "local.", "log.local.", "storage."},
+	"Topics":         {"auto.create.", "delete.topic.", "num.partitions", "create.topic.", "alter.config.", "confluent.topic."},
+	"Network": {"listeners", "listener.", "advertised.", "socket.", "num.network.", "num.io.", "queued.",
+		"connection", "max.connection", "request.", "fetch.", "max.request.", "inter.broker.", "max.incremental.", "early.start."},
+	"Security": {"ssl.", "sasl.", "security.", "authorizer.", "principal.", "super.", "allow.everyone.",
+		"delegation.", "password.", "listener.name.", "audit."},
+	"Groups":       {"group.", "offsets.", "offset.", "consumer.", "share.", "streams.", "heartbeat.", "session."},
+	"Transactions": {"transaction", "producer.", "max.transaction", "add.partitions.to.txn."},
+	"Cluster": {"controller.", "quorum.", "metadata.", "process.", "internal.metadata.", "config.providers",
+		"node.", "broker.", "initial.", "sasl.mechanism.controller.", "unstable.", "controlled.", "server."},
+	"Memory": {"client.memory.", "heap.", "stored.state."},
+	"Quotas": {"quota.", "alter.log.dirs.replication.quota.", "client.quota.", "quota",
+		"leader.replication.throttled.rate", "follower.replication.throttled.rate"},
+	"Console and metrics": {"console.", "metrics.", "profiler.", "kafka.metrics.", "metric.", "log.format", "client.metrics.",
+		"http.proxy.", "telemetry.", "auto.include.jmx."},
+}
+
+// otherSubject is the category of configs that match no prefix.
+const otherSubject = "Other"
+
+func configSubject(name string) string {
+	subject, longest := otherSubject, 0
+	for s, beginnings := range configSubjects {
+		for _, b := range beginnings {
+			if len(b) > longest && strings.HasPrefix(name, b) {
+				subject, longest = s, len(b)
+			}
+		}
+	}
+	return subject
+}

@@ -4,15 +4,19 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/records/deadletter"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/records/serde"
+	"github.com/brolga-io/brolga/internal/wire"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -132,4 +136,97 @@ func markerName(key []byte) string {
 		return "commit"
 	}
 	return "other"
+}
+
+// describeInternal returns a summary of a __consumer_offsets record. It returns "" for other records and for those it
+// cannot decode.
+func describeInternal(r *kgo.Record) string {
+	if r.Topic != "__consumer_offsets" || r.Attrs.IsControl() {
+		return ""
+	}
+	key, err := wire.DecodeGroupRecordKey(r.Key)
+	if err != nil {
+		return ""
+	}
+	switch k := key.(type) {
+	case *wire.OffsetCommitKey:
+		if r.Value == nil {
+			return fmt.Sprintf("Group %s: committed offset for %s-%d deleted.", k.Group, k.Topic, k.Partition)
+		}
+		value, _, err := wire.DecodeGroupRecordValue(key.RecordType(), r.Value)
+		if v, ok := value.(*wire.OffsetCommitValue); ok && err == nil {
+			return fmt.Sprintf("Group %s: committed offset for %s-%d is %d.", k.Group, k.Topic, k.Partition, v.Offset)
+		}
+	case *wire.GroupMetadataKey:
+		if r.Value == nil {
+			return fmt.Sprintf("Group %s deleted.", k.Group)
+		}
+		value, _, err := wire.DecodeGroupRecordValue(key.RecordType(), r.Value)
+		if v, ok := value.(*wire.GroupMetadataValue); ok && err == nil {
+			return fmt.Sprintf("Group %s: generation %d with %s.", k.Group, v.Generation, wording.Count(len(v.Members), "member"))
+		}
+	}
+	return ""
+}
+
+// ExportedRecord is a line of an NDJSON export. A part that names a deserializer contains the decoded
+// text. All other parts contain their raw bytes in Encoding.
+type ExportedRecord struct {
+	Partition         int32            `json:"partition"`
+	Offset            jsontype.Int64   `json:"offset"`
+	Timestamp         jsontype.Int64   `json:"timestamp"`
+	Key               *string          `json:"key"`
+	Value             *string          `json:"value"`
+	KeyDeserializer   string           `json:"keyDeserializer,omitempty"`
+	ValueDeserializer string           `json:"valueDeserializer,omitempty"`
+	Encoding          Encoding         `json:"encoding,omitempty"`
+	Headers           []exportedHeader `json:"headers"`
+
+	// A schema is present only if the part was decoded with it. Otherwise the error says why not.
+	KeySchema   *schemas.RecordSchema `json:"keySchema,omitempty"`
+	ValueSchema *schemas.RecordSchema `json:"valueSchema,omitempty"`
+	KeyError    string                `json:"keyError,omitempty"`
+	ValueError  string                `json:"valueError,omitempty"`
+}
+
+type exportedHeader struct {
+	Name         string  `json:"name"`
+	Value        *string `json:"value"`
+	Deserializer string  `json:"deserializer,omitempty"`
+}
+
+// NewExportedRecord writes the parts that were not decoded as text if all of them are UTF-8, otherwise in base64.
+func NewExportedRecord(d DecodedRecord) ExportedRecord {
+	r := d.Record
+	l := ExportedRecord{Partition: r.Partition, Offset: jsontype.Int64(r.Offset), Timestamp: jsontype.Int64(r.Timestamp.UnixMilli())}
+	isBinary := func(p schemas.Part) bool { return !utf8.Valid(p.Text) }
+	if isBinary(d.Key) || isBinary(d.Value) || slices.ContainsFunc(d.Headers, isBinary) {
+		l.Encoding = EncodingBase64
+	}
+	export := func(p schemas.Part) (text *string, deserializer string) {
+		switch {
+		case p.Raw == nil:
+			return nil, ""
+		case p.Converted():
+			return new(string(p.Text)), p.Format
+		case l.Encoding == EncodingBase64:
+			return new(base64.StdEncoding.EncodeToString(p.Raw)), ""
+		}
+		return new(string(p.Raw)), ""
+	}
+	l.Key, l.KeyDeserializer = export(d.Key)
+	l.Value, l.ValueDeserializer = export(d.Value)
+	l.KeyError, l.ValueError = d.Key.Problem, d.Value.Problem
+	if d.Key.Converted() {
+		l.KeySchema = d.Key.Schema()
+	}
+	if d.Value.Converted() {
+		l.ValueSchema = d.Value.Schema()
+	}
+	l.Headers = make([]exportedHeader, len(r.Headers))
+	for i, h := range r.Headers {
+		l.Headers[i].Name = ValidUTF8(h.Key)
+		l.Headers[i].Value, l.Headers[i].Deserializer = export(d.Headers[i])
+	}
+	return l
 }

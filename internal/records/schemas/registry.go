@@ -2,6 +2,7 @@ package schemas
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -193,4 +194,61 @@ func Sentence(text string) string {
 		text = strings.ToUpper(text[:1]) + text[1:]
 	}
 	return text + "."
+}
+
+// Definition returns a version, which may be soft-deleted. Version 0 is the latest one that is not.
+func (r *Registry) Definition(ctx context.Context, subject string, version int) (schemaclient.Definition, error) {
+	if version == 0 {
+		return r.Client.Version(ctx, subject, schemaclient.Latest)
+	}
+	return r.Client.Version(sr.WithParams(ctx, sr.ShowDeleted), subject, version)
+}
+
+// ResolveSubject returns the name of a subject, which differs if it is an alias, or "" if it has no version that is not deleted.
+func (r *Registry) ResolveSubject(ctx context.Context, subject string) (string, error) {
+	d, err := r.Definition(ctx, subject, 0)
+	switch {
+	case schemaclient.IsNotFound(err):
+		return "", nil
+	case err != nil:
+		return "", Explain(err)
+	}
+	return cmp.Or(d.Subject, subject), nil
+}
+
+// PayloadPart is the key or the value of a record.
+type PayloadPart string
+
+// Parts of a record.
+const (
+	PartKey   PayloadPart = "key"
+	PartValue PayloadPart = "value"
+)
+
+// Values implements Enum.
+func (PayloadPart) Values() []string { return []string{"key", "value"} }
+
+// SchemaType is the language of a schema.
+type SchemaType string
+
+// Values implements Enum.
+func (SchemaType) Values() []string { return []string{"AVRO", "PROTOBUF", "JSON"} }
+
+// SubjectVersion identifies a version of a subject.
+type SubjectVersion struct {
+	Subject string `json:"subject"`
+	Version int    `json:"version"`
+	Deleted bool   `json:"deleted,omitempty" doc:"Whether the version is soft-deleted."`
+}
+
+// RecordSchema identifies the schema of a key or a value. When producing, id or guid takes precedence over subject and
+// version.
+type RecordSchema struct {
+	ID       int        `json:"id,omitempty"`
+	GUID     string     `json:"guid,omitempty"`
+	Subject  string     `json:"subject,omitempty"`
+	Version  int        `json:"version,omitempty" doc:"When producing, the default is the latest version."`
+	Type     SchemaType `json:"type,omitempty" doc:"Ignored when producing."`
+	Message  string     `json:"message,omitempty" doc:"Full name of the Protobuf message. When producing, the default is the first one."`
+	InHeader bool       `json:"inHeader,omitempty" doc:"Whether the schema is identified by a header rather than by a prefix of the data."`
 }
