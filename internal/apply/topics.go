@@ -146,7 +146,9 @@ func (p *Plan) planTopicCreation(ctx context.Context, t topic) error {
 	for _, key := range sortedKeys(t.Configs) {
 		change.Details = append(change.Details, key+": "+t.Configs[key])
 	}
-	create := resources.NewTopic{Name: t.Name, Partitions: int32(t.Partitions), ReplicationFactor: int16(t.ReplicationFactor), Configs: t.Configs}
+	create := resources.NewTopic{
+		Name: t.Name, Partitions: int32(t.Partitions), ReplicationFactor: int16(t.ReplicationFactor), Configs: t.Configs,
+	}
 	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
 		_, err := p.cluster.admin().CreateTopic(ctx, create, dryRun)
 		return nil, err

@@ -153,7 +153,8 @@ func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTra
 			continue
 		}
 		youngest = max(youngest, p.Last)
-		commands = append(commands, k.ToolCommand("kafka-transactions", "abort", "--topic", p.Topic, "--partition", strconv.Itoa(int(p.Partition)),
+		commands = append(commands, k.ToolCommand("kafka-transactions", "abort", "--topic", p.Topic,
+			"--partition", strconv.Itoa(int(p.Partition)),
 			"--start-offset", strconv.FormatInt(p.From, 10)).String())
 		m := kmsg.NewWriteTxnMarkersRequestMarker()
 		m.ProducerID, m.ProducerEpoch = p.Hanging.Producer, int16(p.Hanging.Epoch)

@@ -216,7 +216,8 @@ func (c *call) addRestoreProgress(v *view.Backups, s *backupState) {
 		}
 		total.Source, total.Lazy = cmp.Or(total.Source, r.SourceURL), total.Lazy || r.Lazy
 		total.SuspendedTopics, total.Partitions = max(total.SuspendedTopics, r.SuspendedTopics), max(total.Partitions, r.Partitions)
-		total.DownloadBytes, total.CopyBytes = total.DownloadBytes+jsontype.Int64(r.DownloadBytes), max(total.CopyBytes, jsontype.Int64(r.CopyBytes))
+		total.DownloadBytes += jsontype.Int64(r.DownloadBytes)
+		total.CopyBytes = max(total.CopyBytes, jsontype.Int64(r.CopyBytes))
 		if r.Error != "" {
 			total.Errors = append(total.Errors, fmt.Sprintf("Broker %d: %s.", id, r.Error))
 		}

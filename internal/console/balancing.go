@@ -62,7 +62,8 @@ func (c *call) balancing() (view.Balancing, error) {
 	}
 	if j := s.Job; j != nil {
 		v.Job = &view.BalancingJob{
-			ID: j.ID, Title: j.Title(), State: string(j.State), Message: j.Message, Started: jsontype.Millis(j.StartedMs), Ended: jsontype.Millis(j.EndedMs),
+			ID: j.ID, Title: j.Title(), State: string(j.State), Message: j.Message, Started: jsontype.Millis(j.StartedMs),
+			Ended:    jsontype.Millis(j.EndedMs),
 			Throttle: jsontype.Int64(j.Throttle), Partitions: j.Partitions, Moved: j.Moved, Skipped: j.Skipped, Bytes: jsontype.Int64(j.Bytes),
 			Copied: jsontype.Int64(j.CopiedBytes), RemainingMs: jsontype.Int64(max(1000*j.RemainingSeconds, -1)), Moving: balancingMoves(j.Moving),
 		}

@@ -61,7 +61,8 @@ func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
 		return jsontype.Done{}, err
 	}
 	note := c.resolveLoopback(&in)
-	done := jsontype.Done{DryRun: c.DryRun, Command: "brolga console --bootstrap-server " + manage.ShellQuote(strings.Join(in.BootstrapServers, ","))}
+	servers := strings.Join(in.BootstrapServers, ",")
+	done := jsontype.Done{DryRun: c.DryRun, Command: manage.CommandLine("brolga", "console", "--bootstrap-server", servers)}
 	if registry, err := addedRegistry(in.SchemaRegistry); err != nil {
 		return jsontype.Done{}, err
 	} else if registry.Configured() {

@@ -96,9 +96,8 @@ func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) 
 	if err != nil {
 		return err
 	}
-	j := p.NewRedrive(c, records.RedriveOptions{Redrive: in, DryRun: c.DryRun, Budget: records.LongBudget, Progress: func(now records.RedriveProgress) error {
-		return write(view.RedriveEvent{Progress: &now})
-	}})
+	report := func(now records.RedriveProgress) error { return write(view.RedriveEvent{Progress: &now}) }
+	j := p.NewRedrive(c, records.RedriveOptions{Redrive: in, DryRun: c.DryRun, Budget: records.LongBudget, Progress: report})
 	if err := j.Run(); err != nil {
 		return err
 	}

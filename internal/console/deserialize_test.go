@@ -51,11 +51,13 @@ func TestDecodedValuesAreListedSearchedAndExported(t *testing.T) {
 		if m.Value.Text != c.text || string(m.Value.Deserializer) != c.deserializer || cell(m.Fields[0]) != c.field {
 			t.Errorf("list: got %+v with field %q, want %+v", m.Value, cell(m.Fields[0]), c)
 		}
-		if full := get[records.Message](w, "GET", "topics/t/messages/0/"+text(offset)+"?valueDeserializer="+c.choice, nil); full.Value != m.Value {
+		full := get[records.Message](w, "GET", "topics/t/messages/0/"+text(offset)+"?valueDeserializer="+c.choice, nil)
+		if full.Value != m.Value {
 			t.Errorf("single record: got %+v, want %+v", full.Value, m.Value)
 		}
 		_, body := w.send("GET", "topics/t/messages/export"+query, nil)
-		if rows := readLines[records.ExportedRecord](t, body); len(rows) != 1 || *rows[0].Value != c.text || rows[0].ValueDeserializer != c.deserializer {
+		if rows := readLines[records.ExportedRecord](t, body); len(rows) != 1 || *rows[0].Value != c.text ||
+			rows[0].ValueDeserializer != c.deserializer {
 			t.Errorf("export of %s: %s", c.text, body)
 		}
 	}

@@ -6,20 +6,20 @@
 //
 // Every request passes through middleware.go, which checks the Host header, authenticates the user and enforces read-only
 // mode. The route table in routes.go maps the request to a method of call, defined in a file named after the resource.
-// The method returns a type from package view. After changing a route or a view type, run go generate to update
-// openapi.json and the TypeScript types.
+// The method returns a type from package view, manage or records. After changing a route or one of those types, run go generate to
+// update openapi.json and the TypeScript types.
 //
 // Most handlers only read data cached by package sampler, which polls each cluster and publishes immutable snapshots.
 // It polls more often while a page is open. Data that only one page needs, such as transactions, is fetched on demand.
 //
-// The commands of brolga topic, group, acl, user, produce, consume and redrive use Client. It calls the methods of operation,
-// which call embeds. Package manage sends the requests that change topics, configs, ACLs, quotas and users.
+// The work itself is done below the console. A call embeds a manage.Operation, whose methods the native commands share, and reads
+// and writes records with package records. Only the packages in launch may import the console.
 //
 // # Invariants
 //
 // The cluster, not the console, decides what a user may see and do. Text from a cluster is sent only as JSON, never as
 // HTML. Request bodies, pages, scans, streams and caches are bounded and share a memory budget (see limits.go and
-// sampler/records.go).
+// package records/budget).
 //
 // # Concurrency
 //

@@ -101,7 +101,8 @@ func (b *flowBuilder) client(parts []flowPart, all map[adminapi.FlowClient][]flo
 	first := parts[0]
 	v := view.FlowClient{
 		ClientID: first.ClientID, Principal: first.Principal, Host: first.Host, Combined: first.Combined,
-		Library: strings.TrimSpace(first.SoftwareName + " " + first.SoftwareVersion), Rate: flowRate(parts), IdleMs: jsontype.Millis(first.IdleMs),
+		Library: strings.TrimSpace(first.SoftwareName + " " + first.SoftwareVersion), Rate: flowRate(parts),
+		IdleMs:  jsontype.Millis(first.IdleMs),
 		Console: first.API == adminapi.FlowFetch && first.ClientID == adminapi.ConsoleClientID,
 	}
 	v.Partial = !b.complete || first.Combined == "" && mayHaveOverflowed(parts, all)

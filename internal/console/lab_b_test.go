@@ -37,7 +37,8 @@ func TestLabPartB(t *testing.T) {
 	}
 	//  2. and 3. Ten records without a key are spread across all partitions.
 	value := "hello"
-	keyless := get[records.Produced](w, "POST", "topics/mytopic/messages", view.Produce{Messages: []view.NewMessage{{Value: &value}}, Copies: 10})
+	keyless := get[records.Produced](w, "POST", "topics/mytopic/messages",
+		view.Produce{Messages: []view.NewMessage{{Value: &value}}, Copies: 10})
 	if keyless.Written != 10 || len(keyless.Partitions) != 5 {
 		t.Fatalf("written: %+v", keyless.Partitions)
 	}

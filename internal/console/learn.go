@@ -71,7 +71,8 @@ func (c *call) learnFacts(q view.LearnQuery) (view.LearnFacts, error) {
 	q.Topic = cmp.Or(q.Topic, tourTopic)
 	q.Group = cmp.Or(q.Group, tourGroup)
 	q.Key = cmp.Or(q.Key, tourKey)
-	v := view.LearnFacts{Brokers: m.Online(), BrokersOffline: len(m.Brokers) - m.Online(), GroupLag: -1, AsOf: jsontype.Millis(m.At.UnixMilli())}
+	v := view.LearnFacts{Brokers: m.Online(), BrokersOffline: len(m.Brokers) - m.Online(), GroupLag: -1,
+		AsOf: jsontype.Millis(m.At.UnixMilli())}
 	e := k.Ends.Fresh(c, k.Now, sampler.LiveAge)
 	t := m.Topics[q.Topic]
 	if t != nil && len(t.Partitions) > 0 {

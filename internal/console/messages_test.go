@@ -181,7 +181,8 @@ func TestExport(t *testing.T) {
 	})
 	_, _, text := w.raw("GET", "/api/v1/clusters/fake/topics/t/messages/export?position=oldest", "")
 	rows := readLines[records.ExportedRecord](t, text)
-	if len(rows) != 11 || *rows[3].Value != `{"id":9007199254740996}` || rows[10].Encoding != records.EncodingBase64 || *rows[10].Value != raw {
+	if len(rows) != 11 || *rows[3].Value != `{"id":9007199254740996}` || rows[10].Encoding != records.EncodingBase64 ||
+		*rows[10].Value != raw {
 		t.Fatalf("exported %+v", rows)
 	}
 	_, _, text = w.raw("GET", "/api/v1/clusters/fake/topics/t/messages/export?position=oldest&format=csv&limit=2", "")

@@ -83,7 +83,8 @@ func TestReusedRecordPartsAreIdentical(t *testing.T) {
 			t.Errorf("field %q, not %q", p.Field, field)
 		}
 	}
-	w.rejected("POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{From: &records.RecordRef{Offset: 99}}}}, 404, "NOT_FOUND")
+	w.rejected("POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{From: &records.RecordRef{Offset: 99}}}}, 404,
+		"NOT_FOUND")
 }
 
 func TestProduceDoesNotResendWithANewSequence(t *testing.T) {

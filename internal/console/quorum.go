@@ -16,7 +16,8 @@ func (c *call) quorum() (view.Quorum, error) {
 	if err != nil {
 		return view.Quorum{}, err
 	}
-	v := view.Quorum{Leader: p.LeaderID, LeaderEpoch: p.LeaderEpoch, HighWatermark: jsontype.Int64(p.HighWatermark), Command: c.k.quorumCommand()}
+	v := view.Quorum{Leader: p.LeaderID, LeaderEpoch: p.LeaderEpoch, HighWatermark: jsontype.Int64(p.HighWatermark),
+		Command: c.k.quorumCommand()}
 	var end, now int64 // of the leader
 	for _, s := range p.CurrentVoters {
 		if s.ReplicaID == p.LeaderID {

@@ -81,7 +81,8 @@ func TestFramedRecordsAreDecodedEverywhere(t *testing.T) {
 		t.Errorf("the search found %d records", n)
 	}
 	_, export := w.send("GET", "topics/orders/messages/export?position=oldest", nil)
-	if line := readLines[records.ExportedRecord](t, export)[1]; *line.Value != text || line.ValueDeserializer != "schema" || line.ValueSchema.ID != 1 {
+	if line := readLines[records.ExportedRecord](t, export)[1]; *line.Value != text || line.ValueDeserializer != "schema" ||
+		line.ValueSchema.ID != 1 {
 		t.Errorf("export = %s", export)
 	}
 	if got := get[view.DeadLetterPage](w, "GET", "topics/orders/dead-letters", nil).Letters[1].Value.Text; got != text {

@@ -76,7 +76,8 @@ func decodeSearches(configs map[string]string) map[string]storedSearch {
 	all := map[string]storedSearch{}
 	for key, value := range configs {
 		var s storedSearch
-		if strings.HasPrefix(key, manage.SearchConfigPrefix) && json.Unmarshal([]byte(value), &s) == nil && key == searchConfigKey(s.Topic, s.Name) {
+		if strings.HasPrefix(key, manage.SearchConfigPrefix) && json.Unmarshal([]byte(value), &s) == nil &&
+			key == searchConfigKey(s.Topic, s.Name) {
 			all[key] = s
 		}
 	}

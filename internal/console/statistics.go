@@ -170,7 +170,8 @@ func (n *statisticsScan) statistics(now time.Time) view.Statistics {
 	v.Distinct, v.Estimated = jsontype.Int64(distinct), !exact
 	for _, k := range n.keys.Top(topKeys) {
 		v.TopKeys = append(v.TopKeys, view.KeyCount{
-			Key: records.PayloadOf(n.decoder.Part(&kgo.Record{Key: []byte(k.Key)}, true), records.PreviewBytes), Count: jsontype.Int64(k.Count), Over: jsontype.Int64(k.Over),
+			Key:   records.PayloadOf(n.decoder.Part(&kgo.Record{Key: []byte(k.Key)}, true), records.PreviewBytes),
+			Count: jsontype.Int64(k.Count), Over: jsontype.Int64(k.Over),
 		})
 	}
 	v.StepMs = jsontype.Millis(n.times.StepMs())

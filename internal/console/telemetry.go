@@ -196,7 +196,9 @@ func (c *call) deleteSubscription() (jsontype.Done, error) {
 	return c.changeSubscription(c.k, name, change, "deleted", c.k.ToolCommand("kafka-client-metrics", "--delete", "--name", name))
 }
 
-func (c *call) changeSubscription(k *cluster, name string, change manage.ConfigChange, outcome string, line *manage.Command) (jsontype.Done, error) {
+func (c *call) changeSubscription(
+	k *cluster, name string, change manage.ConfigChange, outcome string, line *manage.Command,
+) (jsontype.Done, error) {
 	if _, err := k.AlterConfigs(c, kmsg.ConfigResourceTypeClientMetrics, name, change, c.DryRun); err != nil {
 		return jsontype.Done{}, err
 	}

@@ -98,7 +98,8 @@ func TestDeleteRecords(t *testing.T) {
 	if !strings.Contains(dry.Message, "5 records will") || !strings.Contains(dry.Command, "--before-offset 5") || starts() != "[0 0]" {
 		t.Errorf("dry run %+v", dry)
 	}
-	get[manage.DeletedRecords](w, "POST", "topics/t/delete-records", manage.DeleteRecords{Offsets: []manage.BeforeOffset{{Partition: 1, Offset: 5}}})
+	get[manage.DeletedRecords](w, "POST", "topics/t/delete-records",
+		manage.DeleteRecords{Offsets: []manage.BeforeOffset{{Partition: 1, Offset: 5}}})
 	if got := starts(); got != "[0 5]" {
 		t.Errorf("starts %s", got)
 	}

@@ -1,3 +1,3 @@
-// Package failure defines the console's error responses: an HTTP status, an error code and a user-facing message.
-// Explain converts any error to this form, including broker and network errors.
+// Package failure defines the errors of Kafka clients in the form in which users see them: an error code, a message and a hint. An
+// HTTP status code serves as the class of an error. Explain converts any error to this form, including broker and network errors.
 package failure

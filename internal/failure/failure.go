@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
-// Error codes that originate in the console. All other codes are Kafka error names.
+// Error codes of our own. All other codes are Kafka error names.
 const (
 	CodeInvalid         = "INVALID_REQUEST"
 	CodeNotFound        = "NOT_FOUND"

@@ -40,6 +40,7 @@ func (k *Cluster) DescribeACLs(ctx context.Context) ([]auth.ACL, error) {
 	return all, err
 }
 
+// ErrNoAuthorizer returns the error for a request about ACLs to a cluster that has none.
 func ErrNoAuthorizer() error {
 	return &failure.Error{Status: 409, Code: kerr.SecurityDisabled.Message,
 		Message: "This cluster has no authorizer, so all operations are allowed.",
@@ -85,6 +86,7 @@ func DescribeACL(a auth.ACL) string {
 	return fmt.Sprintf("%s%s %s %s %s", a.Principal, from, does, a.Operation, DescribeResource(a.ResourceType, a.ResourceName, a.PatternType))
 }
 
+// DescribeResource returns a human-readable description of an ACL's resource pattern.
 func DescribeResource(kind auth.ResourceType, name string, pattern auth.PatternType) string {
 	word := map[auth.ResourceType]string{
 		auth.Topic: "topic", auth.Group: "group", auth.TransactionalID: "transactional ID", auth.DelegationToken: "delegation token",
@@ -158,7 +160,7 @@ func aclOf(v ACL) auth.ACL {
 	return a
 }
 
-// ParseACL validates an ACL submitted by the UI. It is stricter than the brokers, which accept a host that can never
+// ParseACL validates an ACL that a user has entered. It is stricter than the brokers, which accept a host that can never
 // match.
 func ParseACL(v ACL) (auth.ACL, error) {
 	a := aclOf(v)
@@ -250,7 +252,7 @@ func (c *Operation) AddMissingACLs(acls []auth.ACL) (ACLPresetResult, error) {
 
 // overridingDeny returns the DENY ACL that makes an ALLOW ineffective, or nil.
 func overridingDeny(index *auth.Index, a auth.ACL) *auth.ACL {
-	who, _ := auth.ParsePrincipal(a.Principal) // validated by parseACL
+	who, _ := auth.ParsePrincipal(a.Principal) // validated by ParseACL
 	from, _ := ParseACLHost(a.Host)            // the wildcard has no address, so only ACLs for all hosts match
 	d := index.Decide(&auth.Request{Principal: who, Host: from.Addr(), Operation: a.Operation, Resource: a.ResourceType, Name: a.ResourceName})
 	if d.Allowed {
@@ -347,6 +349,7 @@ func (k *Cluster) RoleMembers(ctx context.Context, acls []auth.ACL) (members []a
 	return members, nil
 }
 
+// RoleProblem explains the error of an Admin API request about roles.
 func RoleProblem(err error) error {
 	rejected, ok := errors.AsType[*wire.Error](err)
 	switch {

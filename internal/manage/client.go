@@ -34,8 +34,8 @@ type ClientOptions struct {
 	Now     func() time.Time
 }
 
-// Client runs the console's operations for a command, without a server. Unlike a page, an operation requests what it needs
-// when it is called, has no limit on the size of its result, and does not pass off a partial result as complete. Errors are
+// Client runs operations for a command. Unlike a page of the console, it requests what an operation needs
+// when that is called, has no limit on the size of its result, and does not pass off a partial result as complete. Errors are
 // messages for the user. A Client is not safe for concurrent use.
 type Client struct {
 	// DryRun makes the operations validate and describe their changes without making them.
@@ -69,7 +69,7 @@ func NewClient(ctx context.Context, o ClientOptions) (*Client, error) {
 	return cl, nil
 }
 
-// Kafka returns the connection, for requests that are not operations of the console.
+// Kafka returns the connection, for requests that are not operations.
 func (cl *Client) Kafka() *kgo.Client { return cl.k.Client }
 
 // Close closes the connections.
@@ -98,7 +98,7 @@ func invoke[R any](cl *Client, t Target, run func(*Operation) (R, error)) (resul
 	return result, c.commandError(err)
 }
 
-// CommandError is an error of a Client that the console has an explanation for.
+// CommandError is an error of a Client that package failure has an explanation for.
 type CommandError struct {
 	// Code is the name of a Kafka error, or a code of package failure.
 	Code    string

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/records"
 )
 
+// AddResource adds the options that select an ACL's resource pattern.
 func (c *Command) AddResource(kind auth.ResourceType, name string) *Command {
 	return c.Add(aclResources[kind].option).AddIf(kind != auth.Cluster, name)
 }
@@ -31,7 +32,7 @@ func (k *Cluster) BrolgaCommand(words ...string) *Command {
 	return (&Command{Words: []string{"brolga"}, Connection: k.ConnectionFlags("-b")}).Add(words...)
 }
 
-// RegistryCommand is brolgaCommand for a command that also uses the schema registry.
+// RegistryCommand is BrolgaCommand for a command that also uses the schema registry.
 func (k *Cluster) RegistryCommand(words ...string) *Command {
 	line := k.BrolgaCommand(words...)
 	line.impossible = words[0] == "schema" && k.Records.Registry != nil && len(k.Records.Registry.URLs) == 0           // it is not listening
@@ -66,6 +67,7 @@ func (k *Cluster) UserBootstrap() string {
 	return strings.Join(k.Bootstrap, ",")
 }
 
+// PublishedAddresses returns the brokers' addresses outside their containers' network, if any are known.
 func (k *Cluster) PublishedAddresses() sampler.Published {
 	if p := k.Published.Newest.Load(); p != nil {
 		return *p
@@ -113,6 +115,7 @@ func TimeFlag(ms jsontype.Int64) string {
 	return time.UnixMilli(int64(ms)).UTC().Format(time.RFC3339Nano)
 }
 
+// Add adds words.
 func (c *Command) Add(words ...string) *Command {
 	c.Words = append(c.Words, words...)
 	return c
@@ -153,6 +156,7 @@ func ShellQuote(s string) string {
 	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
 
+// AddSearch adds the options that filter and decode records, unless they are empty.
 func (c *Command) AddSearch(filter, search string, d records.Deserializers) *Command {
 	c.AddIf(filter != "", "--filter", filter).AddIf(search != "", "--search", search)
 	c.AddIf(d.KeyDeserializer != "", "--key-deserializer", string(d.KeyDeserializer))

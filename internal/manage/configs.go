@@ -130,6 +130,7 @@ func findConfigDoc(kind kmsg.ConfigResourceType, name string) ConfigDoc {
 	return NewConfigDoc(d)
 }
 
+// NewConfigDoc returns the documentation of a config key.
 func NewConfigDoc(d config.Def) ConfigDoc {
 	doc := ConfigDoc{Name: d.Name, Subject: configSubject(d.Name), Type: strings.ToLower(d.Type.String()), Doc: d.Doc, Unit: unit(d.Name),
 		Rule: ruleText(d.Rule), Sensitive: d.Sensitive()}

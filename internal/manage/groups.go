@@ -99,6 +99,7 @@ func offsetProblem(e sampler.PartitionEnds, committed int64) string {
 	return ""
 }
 
+// Members returns the members of a group, with their assignments and lag.
 func Members(s *sampler.Group, e *sampler.Ends) []Member {
 	var all []Member
 	for _, m := range s.Members {
@@ -127,6 +128,7 @@ func NonEmptyGroup(s *sampler.Group) error {
 		Hint:    "Stop the consumers first. Their next commit would overwrite the change."}
 }
 
+// DeleteGroupOffsets deletes a group's committed offsets in one topic. Partitions can fail individually.
 func (c *Operation) DeleteGroupOffsets(group string, in DeleteOffsets) (DeletedOffsets, error) {
 	k := c.Cluster
 	s, _, err := c.FindGroup(group)
@@ -241,6 +243,7 @@ func (c *Operation) NoResponseYet() error {
 		"yet.", Hint: "Try again in a moment."}
 }
 
+// GroupRow summarizes a group, with its lag behind the end offsets e.
 func (k *Cluster) GroupRow(s *sampler.Group, e *sampler.Ends) GroupRow {
 	return GroupRow{Name: s.Name, Type: s.Kind, State: s.State, Protocol: s.ProtocolType, Coordinator: s.Coordinator,
 		Members: len(s.Members), Topics: len(s.Topics()), Lag: jsontype.Int64(s.Lag(e, "")), Trend: s.Progress.Trend(""),

@@ -3,9 +3,9 @@ package manage
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/hex"
+	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"net/netip"
 	"slices"
 	"strings"
@@ -30,7 +30,7 @@ type Cluster struct {
 // Resources describes and changes resources with the permissions of the cluster's user.
 func (k *Cluster) Resources() resources.Cluster { return resources.Cluster{Kafka: k.Client} }
 
-// RiskSentences words the risks of a change for view.Done.
+// RiskSentences words the risks of a change for jsontype.Done.
 func RiskSentences(risks ...string) (sentences []string) {
 	for _, risk := range risks {
 		sentences = append(sentences, strings.ToUpper(risk[:1])+risk[1:]+".")
@@ -46,10 +46,10 @@ func NewCluster(k *sampler.Cluster, registry *schemas.Registry) *Cluster {
 }
 
 // Operation is one caller's work on a cluster: a request to the console, or a step of a command. Its methods validate a change,
-// describe it and, unless dryRun is set, make it. They read the sampler's latest snapshots, and their errors are for failure.Explain.
+// describe it and, unless DryRun is set, make it. They read the sampler's latest snapshots, and their errors are for failure.Explain.
 type Operation struct {
 	context.Context
-	// Cluster is the caller's view of the cluster. Only explain works without one.
+	// Cluster is the caller's view of the cluster. Only Explain works without one.
 	Cluster *Cluster
 	DryRun  bool
 	Target  Target
@@ -74,7 +74,8 @@ type Auditor interface {
 	Failed(problem *failure.Error)
 }
 
-// Target says what an operation does, so that an authorization error can name the missing ACL. Any field may be empty.
+// Target says what an operation does, so that an authorization error can name the missing ACL. Name is a key of routeOperations,
+// which are the IDs of the console's routes. Any field may be empty.
 type Target struct{ Name, topic, group string }
 
 // Explain converts an error to its user-facing form. The cause of an unexpected error is logged under a random ID
@@ -87,17 +88,10 @@ func (c *Operation) Explain(err error, topic, group string) (*failure.Error, fai
 	}
 	p := f.Problem()
 	if !ok {
-		p.ID = newErrorID()
+		p.ID = fmt.Sprintf("%012x", rand.Uint64N(1<<48))
 		c.Log.Error("Console request failed", "id", p.ID, "route", c.Target.Name, "err", err)
 	}
 	return f, p
-}
-
-// newErrorID returns 12 random hexadecimal digits.
-func newErrorID() string {
-	b := make([]byte, 6)
-	_, _ = rand.Read(b) // crypto/rand.Read never returns an error
-	return hex.EncodeToString(b)
 }
 
 // Author returns the caller as the history names it.
@@ -109,7 +103,7 @@ func (c *Operation) Author() history.Author {
 }
 
 // LogChange logs a change that the caller made, and adds it to the events. For a change that the collector observes, use
-// logObservedChange.
+// LogObservedChange.
 func (c *Operation) LogChange(e history.Event) {
 	k := c.Cluster
 	k.Store.AddChange(k.Now(), c.Author(), e)

@@ -28,7 +28,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
-// The consequences of changing schemasTopic.
+// The consequences of changing SchemasTopic.
 const (
 	LosesSchemas = "Records that use a lost schema can no longer be decoded. Save the schemas first with brolga schema export."
 	risksSchemas = "Unless cleanup.policy is compact, the registry rejects changes and retention deletes schemas. Unclean leader " +
@@ -44,6 +44,7 @@ func TopicID(id [16]byte) string {
 	return base64.RawURLEncoding.EncodeToString(id[:])
 }
 
+// NewPartition describes a partition. e and d may be nil.
 func NewPartition(t *clusterinfo.Topic, number int32, e *sampler.Ends, d *sampler.LogDirs) Partition {
 	p := t.Partitions[number]
 	ends := e.Get(t.Name, number)
@@ -70,6 +71,7 @@ func NewPartition(t *clusterinfo.Topic, number int32, e *sampler.Ends, d *sample
 	return v
 }
 
+// TopicConfigs returns the effective configs of a topic.
 func (c *Operation) TopicConfigs(topic string) (ConfigList, error) {
 	_, t, err := c.Cluster.FindTopic(c, topic)
 	if err != nil {
@@ -78,6 +80,7 @@ func (c *Operation) TopicConfigs(topic string) (ConfigList, error) {
 	return c.Cluster.ResourceConfigs(c, kmsg.ConfigResourceTypeTopic, t.Name)
 }
 
+// ChangeTopicConfigs sets and removes configs of a topic atomically.
 func (c *Operation) ChangeTopicConfigs(topic string, in ConfigChange) (jsontype.Done, error) {
 	k := c.Cluster
 	_, t, err := k.FindTopic(c, topic)
@@ -119,7 +122,8 @@ func (c *Operation) AddPartitions(topic string, in AddPartitions) (jsontype.Done
 	if err := k.Resources().AddPartitions(c, t.Name, int32(min(in.Total, math.MaxInt32)), c.DryRun); err != nil {
 		return jsontype.Done{}, err
 	}
-	done := jsontype.Done{Command: k.BrolgaCommand("topic", "add-partitions").On(t.Name).Add("--total", strconv.Itoa(in.Total), "--yes").String(),
+	line := k.BrolgaCommand("topic", "add-partitions").On(t.Name).Add("--total", strconv.Itoa(in.Total), "--yes")
+	done := jsontype.Done{Command: line.String(),
 		DryRun: c.DryRun, Message: fmt.Sprintf("Topic %s will have %s.", t.Name, wording.Count(in.Total, "partition")),
 		Warnings: []string{"Keys may map to different partitions after this change. Existing records are not moved."}}
 	done.Warnings = append(records.SchemasWarning(splitsSchemas, t.Name), done.Warnings...)
@@ -138,6 +142,7 @@ type TopicReaders struct {
 	Lag   int64 // largest lag of any of the groups
 }
 
+// NewTopicRow summarizes a topic. e, d and readers may be nil.
 func NewTopicRow(t *clusterinfo.Topic, e *sampler.Ends, d *sampler.LogDirs, readers map[string]*TopicReaders) TopicRow {
 	row := TopicRow{
 		Name: t.Name, Internal: t.IsInternal(), Partitions: len(t.Partitions), ReplicationFactor: t.ReplicationFactor,

@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
+// ListUsers returns the users that have SCRAM credentials, and the mechanisms that the cluster has enabled.
 func (c *Operation) ListUsers() (UserList, error) {
 	users, err := c.Cluster.Resources().Users(c)
 	if err != nil {
@@ -91,7 +92,7 @@ func (k *Cluster) saslMechanisms(ctx context.Context) (enabled []string) {
 // PasswordPlaceholder is the placeholder for a password in a displayed command line.
 const PasswordPlaceholder = "PASSWORD"
 
-// SetCredential is setPassword with an iteration count, for which 0 selects the default.
+// SetCredential is SetPassword with an iteration count, for which 0 selects the default.
 func (c *Operation) SetCredential(in NewPassword, iterations int32) (jsontype.Done, error) {
 	k := c.Cluster
 	enabled := k.enabledScramMechanisms(c)

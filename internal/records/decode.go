@@ -14,51 +14,48 @@ import (
 
 // Decoder applies the deserializers of a request to records. It is not safe for concurrent use.
 type Decoder struct {
-	key, value partDecoder
+	key, value Deserializer
 	Schemas    *schemas.Decoder
-	raw        bool // decode leaves records as they are
+	raw        bool // Decode leaves records as they are
 }
 
-// partDecoder is the deserializer for a key, a value or a header. The zero value detects the format.
-type partDecoder struct{ name string }
+// NewDecoder returns a decoder for the records of a topic. It fails if a deserializer is unknown.
+func NewDecoder(k *Cluster, topic string, in Deserializers) (Decoder, error) {
+	key := cmp.Or(in.KeyDeserializer, k.Deserializers.KeyDeserializer)
+	value := cmp.Or(in.ValueDeserializer, k.Deserializers.ValueDeserializer)
+	d := Decoder{key: key, value: value, Schemas: schemas.NewDecoder(k.Registry, topic)}
+	return d, cmp.Or(key.check("keyDeserializer"), value.check("valueDeserializer"))
+}
 
-func NewDecoder(k *Cluster, topic string, in Deserializers) (d Decoder, err error) {
-	d.Schemas = schemas.NewDecoder(k.Registry, topic)
-	if d.key, err = newPartDecoder("keyDeserializer", cmp.Or(in.KeyDeserializer, k.Deserializers.KeyDeserializer)); err != nil {
-		return d, err
+func (d Deserializer) check(field string) error {
+	if _, ok := serde.Lookup(string(d)); !ok && d != serde.Schema {
+		return failure.Invalid(field, "Unknown deserializer. Use one of "+strings.Join(d.Values(), ", ")+".")
 	}
-	d.value, err = newPartDecoder("valueDeserializer", cmp.Or(in.ValueDeserializer, k.Deserializers.ValueDeserializer))
-	return d, err
+	return nil
 }
 
-func newPartDecoder(field string, name Deserializer) (partDecoder, error) {
-	if _, ok := serde.Lookup(string(name)); !ok && name != serde.Schema {
-		return partDecoder{}, failure.Invalid(field, "Unknown deserializer. Use one of "+strings.Join(name.Values(), ", ")+".")
-	}
-	return partDecoder{string(name)}, nil
-}
-
-func (d partDecoder) detects() bool { return d.name == "" || d.name == serde.Auto }
+func (d Deserializer) detects() bool { return d == "" || d == serde.Auto }
 
 // Part decodes the key or the value of a record.
 func (d Decoder) Part(r *kgo.Record, key bool) schemas.Part {
 	if key {
-		return d.Schemas.Part(r, true, d.key.name)
+		return d.Schemas.Part(r, true, string(d.key))
 	}
-	return d.Schemas.Part(r, false, d.value.name)
+	return d.Schemas.Part(r, false, string(d.value))
 }
 
 // DecodedRecord is a record with its decoded parts.
 type DecodedRecord struct {
 	Record     *kgo.Record
 	Key, Value schemas.Part
-	Headers    []schemas.Part // parallel to record.Headers
+	Headers    []schemas.Part // parallel to Record.Headers
 }
 
 // maxDecodedHeaderBytes is how many bytes of a record's header values are decoded. The remaining
 // headers are left as they are.
 const maxDecodedHeaderBytes = 64 << 10
 
+// Decode decodes the key, the value and the headers of a record. Control records are left as they are.
 func (d Decoder) Decode(r *kgo.Record) DecodedRecord {
 	if d.raw || r.Attrs.IsControl() {
 		return RawRecord(r)
@@ -82,7 +79,8 @@ func DecodeHeaders(r *kgo.Record) []schemas.Part {
 
 // RawRecord returns a record without applying any deserializer.
 func RawRecord(r *kgo.Record) DecodedRecord {
-	raw := DecodedRecord{Record: r, Key: schemas.Undecoded(r.Key), Value: schemas.Undecoded(r.Value), Headers: make([]schemas.Part, len(r.Headers))}
+	raw := DecodedRecord{Record: r, Key: schemas.Undecoded(r.Key), Value: schemas.Undecoded(r.Value),
+		Headers: make([]schemas.Part, len(r.Headers))}
 	for i, h := range r.Headers {
 		raw.Headers[i] = schemas.Undecoded(h.Value)
 	}

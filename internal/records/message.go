@@ -116,6 +116,7 @@ func ValidUTF8(s string) string {
 	return strconv.Quote(s)
 }
 
+// CodecName returns the name of a batch's compression codec.
 func CodecName(codec uint8) string {
 	names := []string{"none", "gzip", "snappy", "lz4", "zstd"}
 	if int(codec) < len(names) {

@@ -147,6 +147,7 @@ func (r *partitionReader) addForward(f rangeread.Result, keep func(*kgo.Record) 
 	r.next = f.Next
 }
 
+// RecordBytes estimates the uncompressed size of a record.
 func RecordBytes(r *kgo.Record) int {
 	n := len(r.Key) + len(r.Value) + 32
 	for _, h := range r.Headers {

@@ -77,7 +77,7 @@ func (k *Cluster) Plan(ctx context.Context, topic string, q MessageQuery) (*Plan
 	return p, p.setOffsets(ctx)
 }
 
-// StrictPlan is planQuery for operations that write what they read, and therefore must not
+// StrictPlan is Plan for operations that write what they read, and therefore must not
 // skip a partition.
 func (k *Cluster) StrictPlan(ctx context.Context, topic string, q MessageQuery) (*Plan, error) {
 	p, err := k.Plan(ctx, topic, q)
@@ -285,6 +285,7 @@ type Cursor struct {
 // MaxBack is the maximum number of previous pages that a cursor records.
 const MaxBack = 50
 
+// Encode returns the cursor as text for MessageQuery.Cursor.
 func (c Cursor) Encode() string {
 	b, err := json.Marshal(c)
 	if err != nil {

@@ -177,10 +177,10 @@ func lostSequence(err error) bool {
 // SchemasTopic is where brolga's schema registry, and by default those of other vendors, store their schemas.
 const SchemasTopic = "_schemas"
 
-// AltersSchemas is the consequence of producing to schemasTopic.
+// AltersSchemas is the consequence of producing to SchemasTopic.
 const AltersSchemas = "Records that the registry has not written can replace or delete schemas, and make brolga's registry read-only."
 
-// SchemasWarning returns a warning with the consequence of a change if it affects schemasTopic.
+// SchemasWarning returns a warning with the consequence of a change if it affects SchemasTopic.
 func SchemasWarning(consequence string, topics ...string) []string {
 	if !slices.Contains(topics, SchemasTopic) {
 		return nil

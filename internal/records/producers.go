@@ -171,7 +171,7 @@ func Write(ctx context.Context, ps *Producers, records []*kgo.Record, options Pr
 	responses := client.ProduceSync(writeCtx, records...)
 	release(responses.FirstErr() != nil)
 	var first error
-	// Results arrive in the order of the brokers' responses, but the UI needs them in request order.
+	// Results arrive in the order of the brokers' responses, but the caller needs them in request order.
 	failed := make(map[*kgo.Record]error, len(responses))
 	for _, a := range responses {
 		failed[a.Record] = a.Err

@@ -34,7 +34,7 @@ type RedriveOptions struct {
 	Progress func(RedriveProgress) error
 }
 
-// NewRedrive returns a job for the dead letters of a plan from planStrictQuery. The job ends when ctx is canceled.
+// NewRedrive returns a job for the dead letters of a plan from StrictPlan. The job ends when ctx is canceled.
 func (p *Plan) NewRedrive(ctx context.Context, o RedriveOptions) *redriveJob {
 	return &redriveJob{ctx: ctx, p: p, in: o}
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/sched"
 )
 
-// RedriveGroupPrefix is the prefix of the groups in which the console tracks redriven dead letters. No consumer joins
+// RedriveGroupPrefix is the prefix of the groups that track the redriven dead letters. No consumer joins
 // these groups, so Groups omits them.
 const RedriveGroupPrefix = "sent-back."
 

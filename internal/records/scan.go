@@ -27,8 +27,8 @@ type Scan struct {
 	Times    *TimeRange // nil without an end time
 	filter   *filter.Program
 	budget   Budget
-	patience time.Duration // see queryPlan
-	exact    bool          // see queryPlan
+	patience time.Duration // see Plan
+	exact    bool          // see Plan
 	now      func() time.Time
 
 	// expand, if not nil, returns the record that the filter sees instead of a stored one, or nil to skip it.
@@ -73,7 +73,7 @@ const reportEvery = 250 * time.Millisecond
 // ErrStopScan is returned by a callback to end the scan.
 var ErrStopScan = errors.New("enough")
 
-// Run calls each for every matching record until each returns errStopScan, all records have been read, or the budget is
+// Run calls each for every matching record until each returns ErrStopScan, all records have been read, or the budget is
 // exhausted.
 func (s *Scan) Run(ctx context.Context, each func(*kgo.Record) error) error {
 	s.started = s.now()
@@ -280,7 +280,7 @@ func (s *Scan) matches(r *kgo.Record) bool {
 // applyFilter returns a problem if the result is unknown because the record could not be decoded.
 func (s *Scan) applyFilter(d DecodedRecord) (hit bool, problem string, err error) {
 	in := d.ForFilter()
-	if s.exact { // a page may show a match in the raw bytes, because the user sees them
+	if s.exact { // otherwise the raw bytes may match, because the user sees them
 		in.KeyUndecoded, in.ValueUndecoded = d.Key.Problem != "", d.Value.Problem != ""
 	}
 	hit, err = s.filter.Match(in)

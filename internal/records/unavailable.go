@@ -83,6 +83,7 @@ func (u SkippedPartitions) err(topic string) error {
 	return failure.OfPartition(topic, first, u[first])
 }
 
+// Summary lists the partitions, with a warning that names the cause for the first.
 func (u SkippedPartitions) Summary() Unavailable {
 	if len(u) == 0 {
 		return Unavailable{}

@@ -20,7 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
-// forEach calls f with 0 to n-1, at most parallelRequests at a time.
+// forEach calls f with 0 to n-1, at most ParallelRequests at a time.
 func forEach(n int, f func(i int)) {
 	var running sync.WaitGroup
 	for worker := range min(n, schemas.ParallelRequests) {

@@ -92,7 +92,9 @@ func (s *Group) unread(e *Ends) []clusterinfo.TopicPartition {
 	return all
 }
 
-func (k *Cluster) addBlockedGroups(ctx context.Context, b *BlockedGroups, g *Groups, held map[clusterinfo.TopicPartition]BlockingTransaction) {
+func (k *Cluster) addBlockedGroups(
+	ctx context.Context, b *BlockedGroups, g *Groups, held map[clusterinfo.TopicPartition]BlockingTransaction,
+) {
 	if t := k.LatestTransactions(ctx); t != nil {
 		for _, open := range t.Open {
 			for _, p := range open.Partitions {

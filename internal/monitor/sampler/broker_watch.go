@@ -48,7 +48,8 @@ func (k *Cluster) watchBrokers(ctx context.Context) {
 			brokerFailures = addOutageEvents(batch, brokerFailures, k.pingBrokers(ctx, online))
 		case m != nil:
 			if clusterFailures++; clusterFailures == outageFailures {
-				batch.Add(history.Event{Kind: history.EventBroker, Status: history.LevelBad, Sentence: "The cluster is unreachable: no broker responds."})
+				batch.Add(history.Event{Kind: history.EventBroker, Status: history.LevelBad,
+					Sentence: "The cluster is unreachable: no broker responds."})
 			}
 		}
 		if ctx.Err() != nil {

@@ -51,7 +51,8 @@ func TestRecordRateOfASample(t *testing.T) {
 
 func TestLagOfASample(t *testing.T) {
 	s := snapshotOf(110, map[string]int64{"t": 50_000, "u": -1})
-	commits := map[clusterinfo.TopicPartition]Commit{{"t", 0}: {Offset: 20_000}, {"u", 0}: {Offset: 1}, {"deleted", 0}: {Offset: 1}}
+	commits := map[clusterinfo.TopicPartition]Commit{{Topic: "t", Partition: 0}: {Offset: 20_000}, {Topic: "u", Partition: 0}: {Offset: 1},
+		{Topic: "deleted", Partition: 0}: {Offset: 1}}
 	s.groups = &Groups{Names: []string{"g"}, Groups: map[string]*Group{"g": {Name: "g", At: s.at, Commits: commits}}}
 	want := []history.GroupValues{{Group: "g", Topic: "t", Lag: 30_000}, {Group: "g", Topic: "u", Lag: -1, Committed: -1}}
 	if got := s.sampleSince(snapshotOf(100, nil)); !got.Known.Groups || !reflect.DeepEqual(got.Groups, want) {

@@ -1,15 +1,15 @@
-// Package sampler polls the console's clusters over the Kafka protocol and caches their metadata, offsets, groups,
-// transactions and log directories.
+// Package sampler polls a cluster over the Kafka protocol and caches its metadata, offsets, groups, transactions and log
+// directories. It computes each group's lag, and derives the findings of package health. It needs no console: Open and Start are enough.
 //
 // # Polling
 //
-// A Cluster has one Poller for each type of data. Pollers run more often while a page is open (see Cluster.Touch), and
+// A Cluster has one Poller for each type of data. Pollers run more often while someone is watching (see Cluster.Touch), and
 // less often if the cluster is large or responds slowly.
 //
 // # History
 //
 // One Cluster per Kafka cluster is the collector. It turns successive responses into the events and chart samples of a
-// history.Store, whether or not a page is open. If users have their own connections, the collector is a separate
+// history.Store, whether or not anyone is watching. If users have their own connections, the collector is a separate
 // Cluster with a privileged principal (see Options.CollectAs). Its data may reach a user only through the filter that
 // Cluster.Viewer returns.
 //

@@ -87,7 +87,9 @@ func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 }
 
 // nextEnds returns a partition's offsets and rate, updated from the ListOffsets results.
-func nextEnds(was PartitionEnds, first, last map[clusterinfo.TopicPartition]clusterinfo.ListedOffset, at clusterinfo.TopicPartition, elapsed time.Duration) PartitionEnds {
+func nextEnds(
+	was PartitionEnds, first, last map[clusterinfo.TopicPartition]clusterinfo.ListedOffset, at clusterinfo.TopicPartition, elapsed time.Duration,
+) PartitionEnds {
 	now := was
 	if s, ok := first[at]; ok && s.Err == nil {
 		now.Start = s.Offset

@@ -17,7 +17,8 @@ func twoBrokers(second int64, secondOnline bool, n int, leader int32, isr ...int
 		At: time.Unix(1000+second, 0), Controller: 1, Topics: map[string]*clusterinfo.Topic{},
 		Brokers: []clusterinfo.Broker{{ID: 1, Online: true}, {ID: 2, Online: secondOnline}},
 	}
-	addTopic(m, &clusterinfo.Topic{Name: "t", Partitions: slices.Repeat([]clusterinfo.Partition{{Leader: leader, ISR: isr, Replicas: []int32{2, 1}}}, n)})
+	addTopic(m, &clusterinfo.Topic{Name: "t", Partitions: slices.Repeat([]clusterinfo.Partition{{Leader: leader, ISR: isr,
+		Replicas: []int32{2, 1}}}, n)})
 	return m
 }
 
@@ -62,7 +63,8 @@ func TestSimilarChangesAreOneEvent(t *testing.T) {
 	for i := range 3 {
 		addTopic(more, &clusterinfo.Topic{Name: fmt.Sprint("u", i), Partitions: []clusterinfo.Partition{{Leader: 1}}})
 	}
-	checkEvents(t, []*clusterinfo.Metadata{twoBrokers(0, true, 1, 2, 1, 2), twoBrokers(1, true, 1, 1, 1, 2), more, twoBrokers(201, true, 2, 1, 1, 2)},
+	checkEvents(t, []*clusterinfo.Metadata{twoBrokers(0, true, 1, 2, 1, 2), twoBrokers(1, true, 1, 1, 1, 2), more,
+		twoBrokers(201, true, 2, 1, 1, 2)},
 		"3 topics were deleted.", "Topic t was expanded from 1 to 2 partitions.", "3 topics were created.", "t-0: leader changed from 2 to 1.")
 }
 

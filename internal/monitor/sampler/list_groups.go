@@ -84,7 +84,8 @@ func (k *Cluster) addListedGroups(ctx context.Context, g, prev *Groups) (respond
 		}
 		responded = append(responded, shard.Meta.NodeID)
 		for _, l := range shard.Resp.(*kmsg.ListGroupsResponse).Groups {
-			redrive := strings.HasPrefix(l.Group, records.RedriveGroupPrefix) && (l.ProtocolType == "" || l.ProtocolType == records.RedriveProtocolType)
+			redrive := strings.HasPrefix(l.Group, records.RedriveGroupPrefix) &&
+				(l.ProtocolType == "" || l.ProtocolType == records.RedriveProtocolType)
 			if redrive && !slices.Contains(g.requested, l.Group) {
 				continue
 			}

@@ -15,7 +15,9 @@ import (
 
 // ListOffsets requests, for each partition, the first offset at or after a timestamp. The result has an entry for every
 // requested partition, with Err set if the lookup failed.
-func (k *Cluster) ListOffsets(ctx context.Context, isolation int8, want map[clusterinfo.TopicPartition]int64) map[clusterinfo.TopicPartition]clusterinfo.ListedOffset {
+func (k *Cluster) ListOffsets(
+	ctx context.Context, isolation int8, want map[clusterinfo.TopicPartition]int64,
+) map[clusterinfo.TopicPartition]clusterinfo.ListedOffset {
 	found := make(map[clusterinfo.TopicPartition]clusterinfo.ListedOffset, len(want))
 	remaining, client := want, k.Client
 	for _, timestamp := range want {
@@ -54,7 +56,8 @@ const maxRoutedPartitions = 500
 // listOffsetsAtLeaders sends requests to the leaders in m and adds the results to found. It returns the part of want for
 // which m is out of date.
 func (k *Cluster) listOffsetsAtLeaders(
-	ctx context.Context, m *clusterinfo.Metadata, isolation int8, want map[clusterinfo.TopicPartition]int64, found map[clusterinfo.TopicPartition]clusterinfo.ListedOffset,
+	ctx context.Context, m *clusterinfo.Metadata, isolation int8, want map[clusterinfo.TopicPartition]int64,
+	found map[clusterinfo.TopicPartition]clusterinfo.ListedOffset,
 ) map[clusterinfo.TopicPartition]int64 {
 	byLeader, remaining := map[int32]map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]int64{}
 	for p, timestamp := range want {
@@ -111,14 +114,16 @@ func addListedOffsets(found map[clusterinfo.TopicPartition]clusterinfo.ListedOff
 	if shard.Err != nil {
 		for _, t := range shard.Req.(*kmsg.ListOffsetsRequest).Topics {
 			for _, p := range t.Partitions {
-				found[clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = clusterinfo.ListedOffset{Offset: -1, Timestamp: -1, Err: shard.Err}
+				at := clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}
+				found[at] = clusterinfo.ListedOffset{Offset: -1, Timestamp: -1, Err: shard.Err}
 			}
 		}
 		return
 	}
 	for _, t := range shard.Resp.(*kmsg.ListOffsetsResponse).Topics {
 		for _, p := range t.Partitions {
-			found[clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = clusterinfo.ListedOffset{Offset: p.Offset, Timestamp: p.Timestamp, Err: kerr.ErrorForCode(p.ErrorCode)}
+			at := clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}
+			found[at] = clusterinfo.ListedOffset{Offset: p.Offset, Timestamp: p.Timestamp, Err: kerr.ErrorForCode(p.ErrorCode)}
 		}
 	}
 }
@@ -127,7 +132,8 @@ func addListedOffsets(found map[clusterinfo.TopicPartition]clusterinfo.ListedOff
 func (k *Cluster) TopicBounds(ctx context.Context, topic string, partitions []int32, isolation int8) (map[int32]clusterinfo.Bounds, error) {
 	starts, ends := map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]int64{}
 	for _, p := range partitions {
-		starts[clusterinfo.TopicPartition{Topic: topic, Partition: p}], ends[clusterinfo.TopicPartition{Topic: topic, Partition: p}] = clusterinfo.AtStart, clusterinfo.AtEnd
+		at := clusterinfo.TopicPartition{Topic: topic, Partition: p}
+		starts[at], ends[at] = clusterinfo.AtStart, clusterinfo.AtEnd
 	}
 	first := k.ListOffsets(ctx, isolation, starts)
 	last := k.ListOffsets(ctx, isolation, ends)

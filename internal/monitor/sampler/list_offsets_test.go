@@ -41,7 +41,7 @@ func TestListOffsetsOfManyPartitions(t *testing.T) {
 	if err := fake.MoveTopicPartition("t", 7, (m.Topics["t"].Partitions[7].Leader+1)%3); err != nil {
 		t.Fatal(err)
 	}
-	want := map[clusterinfo.TopicPartition]int64{{"missing", 0}: clusterinfo.AtEnd}
+	want := map[clusterinfo.TopicPartition]int64{{Topic: "missing", Partition: 0}: clusterinfo.AtEnd}
 	for p := range int32(partitions) {
 		want[clusterinfo.TopicPartition{Topic: "t", Partition: p}] = clusterinfo.AtEnd
 	}

@@ -17,12 +17,14 @@ type Operations int32
 // UnknownOperations is the protocol's value for "not reported".
 const UnknownOperations Operations = math.MinInt32
 
+// Allows reports whether an operation is known to be allowed.
 func (o Operations) Allows(op auth.Operation) bool { return o != UnknownOperations && o&(1<<op) != 0 }
 
+// Denies reports whether an operation is known to be denied.
 func (o Operations) Denies(op auth.Operation) bool { return o != UnknownOperations && o&(1<<op) == 0 }
 
 // AuthorizedOperations requests the current user's permissions on the cluster, a topic or a group.
-// The result is not cached, and is unknownOperations if the request fails.
+// The result is not cached, and is UnknownOperations if the request fails.
 func (k *Cluster) AuthorizedOperations(ctx context.Context, kind auth.ResourceType, name string) Operations {
 	switch kind {
 	case auth.Cluster:

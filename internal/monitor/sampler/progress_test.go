@@ -176,7 +176,8 @@ func TestProgressNamesTheCause(t *testing.T) {
 
 // A user's own samples lack the topics that the user may not describe.
 func TestConfirmDropsHiddenTopicsAndOldOffsets(t *testing.T) {
-	s := &Group{Members: []Member{{}}, Commits: map[clusterinfo.TopicPartition]Commit{{"t", 0}: {Offset: 5}, {"t", 1}: {Offset: 6}}}
+	s := &Group{Members: []Member{{}}, Commits: map[clusterinfo.TopicPartition]Commit{{Topic: "t", Partition: 0}: {Offset: 5},
+		{Topic: "t", Partition: 1}: {Offset: 6}}}
 	got := s.confirm(health.Group{Behind: []string{"hidden"},
 		Stuck: []health.StuckPartition{{Topic: "hidden"}, {Topic: "t", Offset: 5}, {Topic: "t", Partition: 1, Offset: 5}}})
 	if _, phrase := got.Problem(); phrase != "stuck at t-0, offset 5" || len(got.Behind) > 0 {

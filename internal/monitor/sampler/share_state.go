@@ -30,7 +30,9 @@ const (
 
 // Returned reads the state of a group's share partitions from the share coordinators. It requires CLUSTER_ACTION on the
 // cluster.
-func (k *Cluster) Returned(ctx context.Context, group string, partitions []clusterinfo.TopicPartition) (map[clusterinfo.TopicPartition]Returned, error) {
+func (k *Cluster) Returned(
+	ctx context.Context, group string, partitions []clusterinfo.TopicPartition,
+) (map[clusterinfo.TopicPartition]Returned, error) {
 	m, err := k.Metadata(ctx)
 	if err != nil {
 		return nil, err
@@ -72,7 +74,8 @@ func (k *Cluster) Returned(ctx context.Context, group string, partitions []clust
 // readShareState reads the state from one coordinator. It first requests the stored leader epochs, because reading with a
 // newer epoch would update the coordinator's state.
 func (k *Cluster) readShareState(
-	ctx context.Context, m *clusterinfo.Metadata, node int32, group string, partitions []clusterinfo.TopicPartition, all map[clusterinfo.TopicPartition]Returned,
+	ctx context.Context, m *clusterinfo.Metadata, node int32, group string, partitions []clusterinfo.TopicPartition,
+	all map[clusterinfo.TopicPartition]Returned,
 ) error {
 	broker := k.Client.Broker(int(node))
 	summary := kmsg.NewPtrReadShareGroupStateSummaryRequest()

@@ -174,7 +174,8 @@ func (k *Cluster) describeAtBroker(ctx context.Context, broker int32, list []*Tr
 		s.Began = d.StartTimestamp
 		for _, t := range d.Topics {
 			for _, p := range t.Partitions {
-				s.Partitions = append(s.Partitions, TransactionPartition{TopicPartition: clusterinfo.TopicPartition{Topic: t.Topic, Partition: p}, From: -1})
+				s.Partitions = append(s.Partitions, TransactionPartition{TopicPartition: clusterinfo.TopicPartition{Topic: t.Topic, Partition: p},
+					From: -1})
 			}
 		}
 		slices.SortFunc(s.Partitions, func(a, b TransactionPartition) int {
@@ -246,7 +247,8 @@ func (k *Cluster) appendOpen(open []openProducer, resp *kmsg.DescribeProducersRe
 			for _, a := range p.ActiveProducers {
 				if a.CurrentTxnStartOffset >= 0 {
 					open = append(open, openProducer{
-						HangingTransaction{clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}, a.ProducerID, a.ProducerEpoch, a.CurrentTxnStartOffset, a.CoordinatorEpoch},
+						HangingTransaction{clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}, a.ProducerID, a.ProducerEpoch,
+							a.CurrentTxnStartOffset, a.CoordinatorEpoch},
 						a.LastTimestamp,
 					})
 				}

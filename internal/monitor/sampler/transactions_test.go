@@ -32,9 +32,11 @@ func TestUnavailableCoordinatorsCauseNoHangingTransactions(t *testing.T) {
 	// The same producer's transaction in another partition does not account for it.
 	part := &Transactions{At: now, hangingSince: map[HangingTransaction]time.Time{}}
 	known := &Transaction{
-		ID: "x", State: Ongoing, Producer: 7, Epoch: 1, Partitions: []TransactionPartition{{TopicPartition: clusterinfo.TopicPartition{Topic: "t", Partition: 1}, From: -1}},
+		ID: "x", State: Ongoing, Producer: 7, Epoch: 1,
+		Partitions: []TransactionPartition{{TopicPartition: clusterinfo.TopicPartition{Topic: "t", Partition: 1}, From: -1}},
 	}
-	part.combine([]*Transaction{known}, before, []openProducer{o, {HangingTransaction{clusterinfo.TopicPartition{Topic: "t", Partition: 1}, 7, 1, 9, 0}, 0}}, true)
+	part.combine([]*Transaction{known}, before, []openProducer{o,
+		{HangingTransaction{clusterinfo.TopicPartition{Topic: "t", Partition: 1}, 7, 1, 9, 0}, 0}}, true)
 	if s := part.Get(7); s == nil || len(s.Partitions) != 2 || s.Partitions[0].Hanging == nil || s.Partitions[1].Hanging != nil ||
 		s.Partitions[1].From != 9 {
 		t.Errorf("open %+v", part.Open)

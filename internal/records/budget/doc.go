@@ -1,2 +1,2 @@
-// Package budget limits the total memory used by the requests of a console.
+// Package budget limits the memory of the records that a process has fetched and decompressed, and divides it among users.
 package budget

@@ -1,4 +1,4 @@
-// Package rangeread reads ranges of offsets from brolga or Apache Kafka, for the console, the tools and the schema registry.
+// Package rangeread reads ranges of offsets from brolga or Apache Kafka, as a Kafka client.
 //
 // A read either advances or says why it cannot. In particular, an empty response never ends a range: brokers also send one
 // while they throttle a client or download remote records. Control batches, aborted transactions and gaps left by compaction

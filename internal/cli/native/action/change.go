@@ -65,7 +65,9 @@ type NamedResult struct {
 }
 
 // DeleteAll deletes things of a kind, such as "Topic", with their contents.
-func (c Call) DeleteAll(kind, contents string, names []string, ifExists bool, remove func([]string, bool) (manage.BulkResult, error)) error {
+func (c Call) DeleteAll(
+	kind, contents string, names []string, ifExists bool, remove func([]string, bool) (manage.BulkResult, error),
+) error {
 	question := fmt.Sprintf("Permanently delete %s, including all %s?", native.Escape(strings.Join(names, ", ")), contents)
 	nothing := &Change{Message: "There is nothing to delete.", Harmless: true}
 	return c.Execute(question, func(dryRun bool) (*Change, error) {
