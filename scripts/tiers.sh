@@ -34,8 +34,8 @@ ci_lint() {
 }
 
 ci_race() {
-  local concurrent=(api auth/oauth backup balancer cluster/membership commitlog console controller fault group mirror httpproxy
-    launch/container launch/daemon launch/lab logdir logging node peer quorum quota remote replica registry registry/validation
+  local concurrent=(api auth/oauth backup balancer cluster/membership commitlog connectors console controller fault group mirror httpproxy
+    launch/container launch/daemon launch/lab logdir logging manage monitor node peer quorum quota records registry remote replica
     server shard share telemetry tiering txn)
   CGO_ENABLED=1 unit $(printf './internal/%s/... ' "${concurrent[@]}") ./test/testcluster ./embedded -race -short -p 3 -timeout 30m
 }

@@ -135,6 +135,21 @@ func TestImportsMatchArchitecture(t *testing.T) {
 	}
 }
 
+// TestOnlyLaunchImportsTheConsole keeps the console a leaf, whatever the table in ARCHITECTURE.md allows. The brolga console command
+// is part of launch/daemon.
+func TestOnlyLaunchImportsTheConsole(t *testing.T) {
+	for _, s := range sources(t) {
+		if s.test() || strings.HasPrefix(s.path, "internal/launch/") || strings.HasPrefix(s.path, "internal/console/") {
+			continue
+		}
+		for _, imp := range s.syntax.Imports {
+			if path, _ := strconv.Unquote(imp.Path.Value); strings.HasPrefix(path+"/", module+"/internal/console/") {
+				t.Errorf("%s: imports the console; move the shared code to records, monitor or manage", s.at(imp))
+			}
+		}
+	}
+}
+
 // TestProductImportsNoTests verifies that nothing under cmd/ or internal/ imports test/, not even a test file, and that
 // test helpers under internal/, such as shard/shardtest, are imported only by tests and by the build with fault injection.
 func TestProductImportsNoTests(t *testing.T) {
