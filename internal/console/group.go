@@ -53,7 +53,7 @@ func (c *call) group() (manage.Group, error) {
 // next record is determined.
 const maxTimedPartitions = 200
 
-// groupOffsets is OffsetRows with the age of the next record in each partition.
+// groupOffsets is manage.OffsetRows with the age of the next record in each partition.
 func (c *call) groupOffsets(k *cluster, s *sampler.Group, e *sampler.Ends) []manage.GroupOffset {
 	rows := manage.OffsetRows(s, e)
 	want := map[clusterinfo.TopicPartition]int64{}

@@ -92,7 +92,7 @@ func (k *Cluster) saslMechanisms(ctx context.Context) (enabled []string) {
 // PasswordPlaceholder is the placeholder for a password in a displayed command line.
 const PasswordPlaceholder = "PASSWORD"
 
-// SetCredential is SetPassword with an iteration count, for which 0 selects the default.
+// SetCredential creates or replaces one SCRAM credential of a user. An iteration count of 0 selects the default.
 func (c *Operation) SetCredential(in NewPassword, iterations int32) (jsontype.Done, error) {
 	k := c.Cluster
 	enabled := k.enabledScramMechanisms(c)

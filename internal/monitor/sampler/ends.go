@@ -88,7 +88,8 @@ func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 
 // nextEnds returns a partition's offsets and rate, updated from the ListOffsets results.
 func nextEnds(
-	was PartitionEnds, first, last map[clusterinfo.TopicPartition]clusterinfo.ListedOffset, at clusterinfo.TopicPartition, elapsed time.Duration,
+	was PartitionEnds, first, last map[clusterinfo.TopicPartition]clusterinfo.ListedOffset,
+	at clusterinfo.TopicPartition, elapsed time.Duration,
 ) PartitionEnds {
 	now := was
 	if s, ok := first[at]; ok && s.Err == nil {
