@@ -26,8 +26,8 @@ func cpuTime(pid int) time.Duration {
 }
 
 // BenchmarkProduce compares the CPU time of a proxy process with that of a franz-go producer, for batches of 100 JSON records of about
-// 200 bytes. The producer has its default settings, except that it does not compress, and starts with serialized records. The target is
-// a ratio of at most 3. Each iteration sends 100 batches each way.
+// 200 bytes. The producer has its default settings, except that it does not compress, and starts with serialized records. Each iteration
+// sends 100 batches each way.
 func BenchmarkProduce(b *testing.B) {
 	broker := harness.Start(b)
 	harness.CreateTopic(b, broker.Address, "t", 1, "retention.bytes=100000000", "segment.bytes=50000000")
