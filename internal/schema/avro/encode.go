@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"math/big"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,7 +29,12 @@ func (s *Schema) encode(json []byte, plain bool) ([]byte, error) {
 		return nil, err
 	}
 	e := encoder{out: []byte{}, plain: plain}
-	if err := e.value(s.root, v); err != nil {
+	err = e.value(s.root, v)
+	if err != nil && !errors.Is(err, limit.ErrExceeded) { // only now, so that a union prefers a double for 3.0
+		e = encoder{out: []byte{}, plain: plain, fractions: true}
+		err = e.value(s.root, v)
+	}
+	if err != nil {
 		return nil, err
 	}
 	if s.root.kind == "bytes" { // see newInput
@@ -42,6 +48,8 @@ type encoder struct {
 	out    []byte
 	budget limit.Budget
 	plain  bool // see EncodePlain
+	// fractions accepts an int or a long that is written as 3.0 or 3e0, as by libraries that have only floating-point numbers.
+	fractions bool
 }
 
 func (e *encoder) long(v int)     { e.out = binary.AppendVarint(e.out, int64(v)) }
@@ -131,6 +139,10 @@ func (e *encoder) value(n *node, v *jsontree.Value) error {
 func (e *encoder) integer(n *node, v *jsontree.Value) error {
 	number, err := strconv.ParseInt(v.Text, 10, 64)
 	ok := err == nil
+	if !ok && e.fractions && v.Kind == jsontree.Number && e.budget.Spend(10) {
+		exact, _ := new(big.Rat).SetString(v.Text) // jsontree has limited the digits and the exponent
+		number, ok = exact.Num().Int64(), exact.IsInt() && exact.Num().IsInt64()
+	}
 	if v.Kind == jsontree.String {
 		layout, unit := n.temporal()
 		if number, ok = parseTemporal(v.Text, layout, unit); !ok {
