@@ -239,3 +239,37 @@ func TestAConsumerLearnsThatItCannotJoin(t *testing.T) {
 	c := f.instance("g").subscribe("t")
 	f.await(fmt.Sprint("GET ", c.path, "/records"), 403)
 }
+
+func TestAConsumerThatAwaitsItsTopicReceivesTheFirstRecords(t *testing.T) {
+	f := start(t)
+	f.write("t", 0, "0")
+	const latest = `"auto.offset.reset":"latest"`
+	both := f.instance("both", latest)
+	both.do(204, "POST /subscription", `{"topics":["t","new"]}`)
+	waittest.Until(t, "t is assigned", func() bool { return both.do(200, "GET /assignments", "").get("partitions.#") == "1" })
+	consumers := []consumer{both, f.instance("subscribed", latest).subscribe("new"), f.instance("assigned", latest).assign("new")}
+	for _, c := range consumers {
+		equal(t, c.poll("timeout=0"), "")
+	}
+	f.expect(200, "POST /topics/new", `{"records":[{"value":1},{"value":2}]}`, v2JSON)
+	for _, c := range consumers {
+		equal(t, c.next(""), "1 2")
+	}
+	equal(t, f.instance("late", latest).assign("new").poll(""), "")
+}
+
+func TestCommitsAndSeeksAcceptNumbersInQuotes(t *testing.T) {
+	f := start(t)
+	f.write("t", 0, "1", "2", "3")
+	c := f.instance("g", manual)
+	c.do(204, "POST /assignments", `{"partitions":[{"topic":"t","partition":"0"}]}`)
+	c.do(200, "POST /offsets", `{"offsets":[{"topic":"t","partition":"0","offset":"0"}]}`)
+	equal(t, f.committed("g"), 1)
+	c.do(204, "POST /positions", `{"offsets":[{"topic":"t","partition":"0","offset":"2"}]}`)
+	equal(t, c.poll(""), "3")
+	for _, fields := range []string{
+		`"offset":""`, `"offset":"null"`, `"offset":null`, `"offset":"1.5"`, `"offset":0,"partition":"4294967296"`,
+	} {
+		c.do(422, "POST /offsets", `{"offsets":[{"topic":"t",`+fields+`}]}`)
+	}
+}

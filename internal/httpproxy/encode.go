@@ -86,6 +86,7 @@ type registered struct {
 // encoder converts embedded keys or values to bytes.
 type encoder struct {
 	format format
+	key    bool
 	registered
 	schema *schema.Schema // nil for a format without schemas
 	// plain rejects an Avro decimal in quotes, which Avro's JSON encoding, and so Confluent's API, takes for bytes.
@@ -95,6 +96,8 @@ type encoder struct {
 // encode returns nil for a value that is null or missing.
 func (e *encoder) encode(v jsonValue) ([]byte, error) {
 	switch {
+	case v != nil && e.key && e.format == formatJSON: // the bytes of a key select its partition and identify it in compaction
+		return normalizeEscapes(v), nil
 	case v == nil || e.format == formatJSON:
 		return v, nil
 	case e.schema != nil:
@@ -102,7 +105,8 @@ func (e *encoder) encode(v jsonValue) ([]byte, error) {
 	}
 	text, err := jsontext.AppendUnquote(make([]byte, 0, len(v)), v)
 	if err != nil {
-		return nil, fail(http.StatusBadRequest, "Data in the format %s must be a JSON string, not %.50s.", e.format, v)
+		notString := fail(http.StatusBadRequest, "Data in the format %s must be a JSON string, not %.50s.", e.format, v)
+		return nil, cmp.Or[error](checkSurrogates(jsontext.Value(v)), notString)
 	}
 	if e.format == formatString {
 		return text, nil
@@ -116,6 +120,9 @@ func (e *encoder) encode(v jsonValue) ([]byte, error) {
 
 // serialize converts JSON with the schema.
 func (e *encoder) serialize(text []byte) ([]byte, error) {
+	if err := checkSurrogates(text); err != nil {
+		return nil, err
+	}
 	encode := e.schema.Encode
 	if e.plain {
 		encode = e.schema.EncodePlain

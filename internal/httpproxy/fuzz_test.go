@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"math"
 	"net/http"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -19,10 +20,27 @@ func FuzzJSONValue(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var want bytes.Buffer
-		valid := json.Compact(&want, text) == nil
+		valid := json.Compact(&want, bytes.TrimPrefix(text, []byte(byteOrderMark))) == nil
 		var got jsonValue
 		if err := unmarshal(text, &got); err == nil && (!valid || cmp.Or(string(got), "null") != want.String()) {
 			t.Fatalf("got %q and %v, want %q", got, err, &want)
+		}
+	})
+}
+
+func FuzzNormalizeEscapes(f *testing.F) {
+	f.Add([]byte(`{"\u00fc\/\\u0041":["\ud83d\ud83d\ude00\u001b\u0022",1.50]}`))
+	f.Fuzz(func(t *testing.T, text []byte) {
+		var before, after any
+		if !isJSON(text) || json.Unmarshal(text, &before) != nil {
+			return
+		}
+		got := normalizeEscapes(text)
+		if err := json.Unmarshal(got, &after); err != nil || !reflect.DeepEqual(before, after) || !bytes.Equal(got, normalizeEscapes(got)) {
+			t.Fatalf("%s became %s: %v", text, got, err)
+		}
+		if (checkSurrogates(text) == nil) != (checkSurrogates(got) == nil) {
+			t.Fatalf("%s became %s", text, got)
 		}
 	})
 }
@@ -34,7 +52,7 @@ func FuzzProduceV2(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if !json.Valid(body) {
+		if !json.Valid(bytes.TrimPrefix(body, []byte(byteOrderMark))) {
 			t.Fatal("invalid JSON was accepted")
 		}
 		records := req.records

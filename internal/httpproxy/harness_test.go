@@ -349,7 +349,7 @@ func (a *api) check(req *http.Request, body string, r response) error {
 	}
 	typ := req.Header.Get("Content-Type")
 	if op.Get("requestBody.content").Map()[typ].Exists() && body != "" && !strings.Contains(path, "v3") {
-		if err := a.validate(at+"/requestBody/content/"+escape(typ)+"/schema", body); err != nil {
+		if err := a.validate(at+"/requestBody/content/"+escape(typ)+"/schema", strings.TrimPrefix(body, "\ufeff")); err != nil {
 			return err
 		}
 	}

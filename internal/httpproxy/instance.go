@@ -68,6 +68,7 @@ type instance struct {
 	pattern    string                                // replaces topics
 	rejected   error                                 // why the instance cannot join its group
 	positions  map[topicPartition]*partitionPosition // the assigned partitions
+	awaited    map[string]bool                       // topics that were missing during a poll, so that all their records are new
 	commitAt   time.Time                             // when the next automatic commit is due
 	processing bool                                  // the last response had records, and the client has neither committed nor asked for more
 	revoking   bool                                  // a rebalance is waiting for that to end
@@ -117,6 +118,7 @@ func (c *call) newInstance(config instanceConfig) (*instance, error) {
 		s: c.Server, key: instanceKey{c.User, strings.Clone(c.r.PathValue("group")), name}, timeout: c.o.PollTimeout,
 		format: cmp.Or(format(strings.ToUpper(config.Format)), formatBinary), reset: cmp.Or(strings.ToLower(config.Reset), c.o.OffsetReset),
 		wake: make(chan struct{}, 1), settled: make(chan struct{}, 1), positions: map[topicPartition]*partitionPosition{}, usedAt: time.Now(),
+		awaited: map[string]bool{},
 	}
 	autoCommit := strings.ToLower(config.AutoCommit.unquoted())
 	in.autoCommit = autoCommit != "false"

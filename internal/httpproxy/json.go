@@ -2,18 +2,36 @@ package httpproxy
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"net/http"
+	"regexp"
 	"strconv"
+	"sync"
+	"unicode/utf8"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/brolga-io/brolga/internal/schema/jsontree"
 )
 
-// unmarshal decodes a request. It rejects unknown fields, so that a misspelled one is not ignored.
+const byteOrderMark = "\ufeff"
+
+var requestOptions = json.JoinOptions(
+	json.RejectUnknownMembers(true),    // so that a misspelled field is not ignored
+	jsontext.AllowDuplicateNames(true), // records may have them, and looking for them would be slow
+	jsontext.AllowInvalidUTF8(true),    // records may have lone surrogates
+	json.WithUnmarshalers(json.JoinUnmarshalers(
+		json.UnmarshalFunc(unmarshalString), json.UnmarshalFunc(unmarshalInteger[int32]), json.UnmarshalFunc(unmarshalInteger[int64]))),
+)
+
+// unmarshal decodes a request.
 func unmarshal(text []byte, into any) error {
-	// Records may have duplicate names, and looking for them would be slow.
-	err := json.Unmarshal(text, into, json.RejectUnknownMembers(true), jsontext.AllowDuplicateNames(true))
+	if !utf8.Valid(text) {
+		return fail(http.StatusBadRequest, "The request is not in UTF-8.")
+	}
+	err := json.Unmarshal(bytes.TrimPrefix(text, []byte(byteOrderMark)), into, requestOptions)
 	if err == nil {
 		return nil
 	}
@@ -21,7 +39,7 @@ func unmarshal(text []byte, into any) error {
 		return own
 	}
 	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
-		return fail(http.StatusBadRequest, "The request is not valid JSON in UTF-8: %v at byte %d.", syntax.Err, syntax.ByteOffset)
+		return fail(http.StatusBadRequest, "The request is not valid JSON: %v at byte %d.", syntax.Err, syntax.ByteOffset)
 	}
 	mismatch, ok := errors.AsType[*json.SemanticError](err)
 	switch {
@@ -33,6 +51,42 @@ func unmarshal(text []byte, into any) error {
 		return invalid("Invalid request: the body must be a JSON object.")
 	}
 	return invalid("Invalid request: the value at %.100s has the wrong type or is out of range.", mismatch.JSONPointer)
+}
+
+func unmarshalString(text []byte, s *string) error {
+	return cmp.Or(checkSurrogates(text), json.Unmarshal(text, s))
+}
+
+// unmarshalInteger also accepts a number in quotes.
+func unmarshalInteger[T int32 | int64](text []byte, n *T) error {
+	return json.Unmarshal(text, n, json.StringifyNumbers(text[0] == '"'))
+}
+
+// escape matches a surrogate pair, or any other escape sequence of JSON.
+var escape = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\\u[dD][89abAB]..\\u[dD][c-fC-F]..|\\u....|\\.`) })
+
+// normalizeEscapes gives the strings in valid JSON one spelling, and changes nothing else. Like Confluent's proxy, it escapes only what
+// it must, with digits in upper case. That includes lone surrogates, which UTF-8 cannot represent.
+func normalizeEscapes(text []byte) []byte {
+	if bytes.IndexByte(text, '\\') < 0 {
+		return text
+	}
+	return escape().ReplaceAllFunc(text, func(sequence []byte) []byte {
+		character, err := jsontext.AppendUnquote(nil, `"`+string(sequence)+`"`)
+		if err != nil {
+			return append([]byte(`\u`), bytes.ToUpper(sequence[2:])...)
+		}
+		quoted := jsontree.AppendString(nil, string(character))
+		return quoted[1 : len(quoted)-1]
+	})
+}
+
+// checkSurrogates rejects valid JSON that has a lone surrogate, which decoding would replace with U+FFFD.
+func checkSurrogates(text jsontext.Value) error {
+	if bytes.Contains(text, []byte(`\u`)) && !text.IsValid(jsontext.AllowDuplicateNames(true)) && isJSON(text) {
+		return fail(http.StatusBadRequest, "A string has a lone surrogate, such as half of an emoji. Only the format JSON can store that.")
+	}
+	return nil
 }
 
 // jsonValue is any JSON without whitespace. It is nil for null.

@@ -183,6 +183,7 @@ func (h *pollAttempt) readTopic(name string, partitions []int32) error {
 	}
 	t, err := h.session.topic(name, maxAge)
 	if hasCode(err, codeTopicNotFound) {
+		h.in.awaited[name] = true
 		return nil
 	} else if err != nil {
 		return err
@@ -237,14 +238,21 @@ func (h *pollAttempt) locate(t *topic, partitions []int32) error {
 	for _, partition := range unknown {
 		switch o, ok := committed.Lookup(t.name, partition); {
 		case ok && o.Err != nil:
-			h.note(o.Err)
+			err = o.Err
 		case ok && o.At >= 0:
 			*h.in.positions[topicPartition{t.name, partition}] = positionAt(t, partition, o.At)
 		default:
 			uncommitted = append(uncommitted, partition)
 		}
 	}
-	return h.reset(t, uncommitted, h.in.reset)
+	policy := h.in.reset
+	if policy == resetLatest && h.in.awaited[t.name] {
+		policy = resetEarliest
+	}
+	if err = cmp.Or(h.reset(t, uncommitted, policy), err); err == nil {
+		delete(h.in.awaited, t.name)
+	}
+	return err
 }
 
 // isReporting reports whether the attempt already has a permanent error, so that another one has to wait.

@@ -95,8 +95,12 @@ func (c *call) applyTopicSchema(data []byte, part string, result object) ([]byte
 		e.plain = true
 		data, err = e.serialize(data)
 	}
-	if err != nil {
-		return nil, fail(explain(err).Code, "%.800v To write the %s without a schema, add raw=true.", err, part)
+	// raw=true applies to the whole record, so it is not suggested if that would also bypass the schema of the other part.
+	switch {
+	case part == "key" && hasCode(err, codeSchemaMismatch):
+		return nil, fail(codeSchemaMismatch, "%.800v. The key must be JSON, so a string needs quotes, as in key=%%22alice%%22.", err)
+	case part == "value" && err != nil && result["key_schema_id"] == nil:
+		return nil, fail(explain(err).Code, "%.800v To write the value without a schema, add raw=true.", err)
 	}
-	return data, nil
+	return data, err
 }

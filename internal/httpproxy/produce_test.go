@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 	"sync"
@@ -318,4 +319,70 @@ func TestProduceStreamAnswersEachRecordBeforeTheNextAndExpires(t *testing.T) {
 	must(io.WriteString(sink, record[10:]))
 	equal(t, gjson.Get(must(in.ReadString('\n')), "offset").Raw, "1")
 	equal(t, gjson.Get(must(in.ReadString('\n')), "error_code").Raw, "408")
+}
+
+func TestOneJSONKeyIsOneKafkaKey(t *testing.T) {
+	f := start(t)
+	path := "POST " + f.v3Path("t")
+	s := f.stream("/topics/t/records?value-deserializer=hex&key-deserializer=hex")
+	for sent, stored := range map[string]string{
+		`"m\u00fcller"`: `"müller"`, `"R\u0026D"`: `"R&D"`, `"eu\/42"`: `"eu/42"`, `"\u002B1"`: `"+1"`, `"\ud83d\uDE00"`: `"😀"`,
+		`"\u0022\u005c\u000a\u001b\u007f"`: `"\"\\\n\u001B` + "\x7f\"", `"\\u00fc\\"`: `"\\u00fc\\"`,
+		`"\ud83d"`: `"\uD83D"`, `"\ude00\ud83d\u0041\ud83d\ud83d\ude00"`: `"\uDE00\uD83DA\uD83D😀"`,
+		`{"\u007a":1.50,"a":[1E3,-0,12345678901234567890],"a":"\/"}`: `{"z":1.50,"a":[1E3,-0,12345678901234567890],"a":"/"}`,
+	} {
+		f.expect(200, "POST /topics/t", fmt.Sprintf(`{"records":[{"key":%s,"value":%[1]s}]}`, sent), v2JSON)
+		r := f.expect(200, path, fmt.Sprintf(`{"key":{"type":"JSON","data":%s},"value":{"type":"JSON","data":%[1]s}}`, sent), v3)
+		equal(t, r.get("error_code"), "200")
+		for range 2 {
+			e := s.next()
+			equal(t, e.get("key"), fmt.Sprintf("% x", stored))
+			equal(t, e.get("value"), fmt.Sprintf("% x", sent))
+		}
+	}
+	const escaped = `"m\u00fcller"`
+	f.expect(200, "POST /topics/t/records?key="+url.QueryEscape(escaped), "")
+	equal(t, s.next().get("key"), fmt.Sprintf("% x", escaped))
+}
+
+func TestALoneSurrogateIsNeverReplaced(t *testing.T) {
+	f := start(t)
+	f.expect(200, "POST /topics/t", `{"records":[{"value":"fine"},{"value":"cut \ud83d"}]}`, v2JSON)
+	equal(t, f.instance("g").assign("t").do(200, "GET /records", "").get("#.value"), `["fine","cut \ud83d"]`)
+	contains(t, f.expect(400, "POST /topics/t", `{"value_schema":"\"string\"","records":[{"value":"\ud83d"}]}`, v2Avro).text, "surrogate")
+	contains(t, f.expect(400, "POST /topics/t/records", `"\ud83d"`).text, "surrogate")
+	for _, record := range []string{`{"key":{"type":"STRING","data":"\ud83d"}}`, `{"headers":[{"name":"\ud83d"}]}`} {
+		r := f.expect(200, "POST "+f.v3Path("t"), record, v3)
+		equal(t, r.get("error_code"), "400")
+		contains(t, r.text, "surrogate")
+	}
+}
+
+func TestAByteOrderMarkIsIgnored(t *testing.T) {
+	f := start(t)
+	f.expect(200, "POST /topics/t", "\ufeff"+`{"records":[{"value":1}]}`, v2JSON)
+	f.expect(200, "POST "+f.v3Path("t"), "\ufeff"+`{"value":{"type":"JSON","data":2}}`, v3)
+	equal(t, f.values("t"), "1 2")
+}
+
+func TestAnAvroIntegerMayBeWrittenAsAFraction(t *testing.T) {
+	f := start(t)
+	f.expect(200, "POST /topics/t", `{"value_schema":"\"long\"","records":[{"value":3.0},{"value":1e3},{"value":9007199254740993.0}]}`, v2Avro)
+	for _, value := range []string{"3.5", "1e19", "1e-400"} {
+		f.expect(42203, "POST /topics/t/records", value)
+	}
+	equal(t, f.values("t"), "3 1000 9007199254740993")
+	f.expect(200, "POST /topics/union", `{"value_schema":"[\"long\",\"double\"]","records":[{"value":3.0},{"value":3}]}`, v2Avro)
+	equal(t, f.values("union"), "3.0 3")
+}
+
+func TestAdviceNeverBypassesAnotherSchema(t *testing.T) {
+	f := start(t)
+	f.expect(200, "POST /topics/t", `{"key_schema":"\"string\"","value_schema":"\"int\"","records":[{}]}`, v2Avro)
+	badKey := f.expect(42203, "POST /topics/t/records?key=alice", "1").text
+	contains(t, badKey, "key=%22alice%22")
+	badValue := f.expect(42203, "POST /topics/t/records?key=%22alice%22", "one").text
+	equal(t, strings.Contains(badKey+badValue, "raw"), false)
+	r := f.expect(200, "POST /topics/t/records?key=%22alice%22", "1")
+	equal(t, r.get("key_schema_id")+" "+r.get("value_schema_id"), "1 2")
 }

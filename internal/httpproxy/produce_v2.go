@@ -56,7 +56,7 @@ func (c *call) v2Encoder(f format, s v2Schema, key bool) (*encoder, error) {
 		return nil, invalid("The Content-Type %s has no schemas. Use that of the schema's format, such as %s.", f.mediaType(),
 			formatAvro.mediaType())
 	case ref.typ == "":
-		return &encoder{format: f}, nil
+		return &encoder{format: f, key: key}, nil
 	case s.id != 0:
 		return c.session.schemaEncoder(ref, "")
 	case s.text != "":

@@ -148,7 +148,7 @@ func nextObject(in io.ByteReader, reserve func(size int) error) (text []byte, _ 
 			return nil, fail(http.StatusBadRequest, "The request ends in the middle of a record.")
 		case err != nil:
 			return nil, err
-		case depth == 0 && strings.IndexByte(" \t\r\n", b) >= 0:
+		case depth == 0 && strings.IndexByte(" \t\r\n"+byteOrderMark, b) >= 0:
 			continue
 		case depth == 0 && b != '{':
 			return nil, fail(http.StatusBadRequest, "Each record must be a JSON object, without commas or brackets around it.")
@@ -364,7 +364,7 @@ func v3Encoder(f format, strategy, text string, ref schemaRef, find schemaFinder
 	case schemaless && (numbered || text+strategy+ref.subject != ""):
 		problem = "the type " + string(f) + " has no schemas or subjects"
 	case schemaless:
-		return &encoder{format: f}, nil
+		return &encoder{format: f, key: ref.key}, nil
 	case strategy != "" && ref.subject != "":
 		problem = "give only one of subject and subject_name_strategy"
 	case ref.id != 0 && ref.version != 0, numbered && text != "":

@@ -151,6 +151,7 @@ func (in *instance) leave() {
 	defer in.mu.Unlock()
 	in.releasePartitions(nil)
 	in.topics, in.pattern = nil, ""
+	clear(in.awaited)
 	in.rejected = nil
 	in.lost = false
 	sched.Notify(in.wake)
@@ -169,12 +170,18 @@ func (in *instance) groupError(ss *session) error {
 			in.rejected = e.Err
 		}
 	}
-	if len(in.positions) > 0 {
+	assigned := in.byTopic()
+	if len(assigned) > 0 {
 		in.rejected = nil
-		return nil
 	}
 	for _, name := range in.topics {
-		if _, err := ss.topic(name, metadataAge); hasCode(err, codeForbidden) || hasCode(err, codeRetriable) {
+		if assigned[name] != nil || in.awaited[name] && len(assigned) > 0 {
+			continue
+		}
+		switch _, err := ss.topic(name, metadataAge); {
+		case hasCode(err, codeTopicNotFound):
+			in.awaited[name] = true
+		case len(assigned) == 0 && (hasCode(err, codeForbidden) || hasCode(err, codeRetriable)):
 			return err
 		}
 	}
@@ -254,6 +261,7 @@ func (c *call) assign(in *instance) (any, error) {
 		positions[topicPartition{names[at.Topic], at.Partition}] = cmp.Or(in.positions[at], &partitionPosition{})
 	}
 	in.positions = positions
+	maps.DeleteFunc(in.awaited, func(name string, _ bool) bool { return names[name] == "" })
 	in.pending = nil
 	sched.Notify(in.wake)
 	return noContent{}, nil

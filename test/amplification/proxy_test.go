@@ -39,6 +39,7 @@ func proxyTargets(t *testing.T) (all []target) {
 	types := api.Components.Schemas
 	// The description allows any JSON for a key or a value, and most fields are optional, although a request needs some of them.
 	text := &jsonType{Type: "string"}
+	types["Integer"] = &jsonType{Type: "integer"} // rather than a string
 	record := types["ProduceRequest"].Properties["records"].Items
 	record.Properties["key"], record.Properties["value"], record.Required = text, text, []string{"value"}
 	types["RecordData"].Properties["data"] = text
