@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"runtime"
 	"strconv"
 	"unicode/utf8"
 )
@@ -85,11 +86,11 @@ var (
 	errNotUTF8  = errors.New("invalid UTF-8")
 )
 
-// largeInput is the size above which a conversion needs one of largeSlots. This bounds the memory of
-// concurrent conversions.
+// largeInput is the size above which a conversion needs one of largeSlots instead of smallSlots. They bound the memory of concurrent
+// conversions. Small ones need a bound too, because a schema can turn a few bytes into megabytes.
 const largeInput = 16 << 10
 
-var largeSlots = make(chan struct{}, 2)
+var smallSlots, largeSlots = make(chan struct{}, max(runtime.GOMAXPROCS(0), 2)), make(chan struct{}, 2)
 
 // builtin is a deserializer in converters.
 type builtin string
@@ -109,16 +110,17 @@ func (name builtin) Deserialize(data []byte) (Value, error) {
 	return Value{Format: string(name), Text: text}, nil
 }
 
-// Convert calls convert within MaxInputBytes, MaxOutputBytes and the limit on concurrent large conversions. The result
+// Convert calls convert within MaxInputBytes, MaxOutputBytes and the limit on concurrent conversions. The result
 // is nil if there is an error.
 func Convert(data []byte, convert func([]byte) ([]byte, error)) ([]byte, error) {
-	if len(data) > largeInput {
-		if len(data) > MaxInputBytes {
-			return nil, errTooLarge
-		}
-		largeSlots <- struct{}{}
-		defer func() { <-largeSlots }()
+	slots := smallSlots
+	if len(data) > MaxInputBytes {
+		return nil, errTooLarge
+	} else if len(data) > largeInput {
+		slots = largeSlots
 	}
+	slots <- struct{}{}
+	defer func() { <-slots }()
 	switch out, err := convert(data); {
 	case err != nil:
 		return nil, err

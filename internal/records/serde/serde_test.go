@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"runtime"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"unicode/utf8"
 )
@@ -108,4 +110,24 @@ func FuzzDeserialize(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestConversionsOfSmallInputsAreLimited(t *testing.T) {
+	var running atomic.Int32
+	var callers sync.WaitGroup
+	for range 10 * cap(smallSlots) {
+		callers.Go(func() {
+			Convert([]byte{1}, func([]byte) ([]byte, error) {
+				defer running.Add(-1)
+				if n := int(running.Add(1)); n > cap(smallSlots) {
+					t.Errorf("%d conversions run at once", n)
+				}
+				for range 100 {
+					runtime.Gosched()
+				}
+				return nil, nil
+			})
+		})
+	}
+	callers.Wait()
 }

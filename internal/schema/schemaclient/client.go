@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/sr"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/brolga-io/brolga/internal/schema"
 )
@@ -57,6 +58,7 @@ type Client struct {
 
 	parsing    *sync.Mutex
 	cacheBytes int
+	loading    singleflight.Group
 
 	mu    sync.Mutex
 	cache map[cacheKey]cacheEntry
@@ -126,7 +128,16 @@ func (c *Client) Schema(ctx context.Context, id schema.ID, subject string) (*sch
 	if ok && c.now().Before(e.expires) {
 		return e.schema, e.err
 	}
-	d, err := c.Definition(ctx, id, subject)
+	// A parsed schema can be large, so concurrent callers share one.
+	loaded, err, _ := c.loading.Do(id.String()+" "+subject, func() (any, error) { return c.load(ctx, key) })
+	if errors.Is(err, context.Canceled) && ctx.Err() == nil { // another caller has given up
+		return c.load(ctx, key)
+	}
+	return loaded.(*schema.Schema), err
+}
+
+func (c *Client) load(ctx context.Context, key cacheKey) (*schema.Schema, error) {
+	d, err := c.Definition(ctx, key.id, key.subject)
 	var source schema.Source
 	if err == nil {
 		source, err = c.Source(ctx, d)
@@ -134,7 +145,7 @@ func (c *Client) Schema(ctx context.Context, id schema.ID, subject string) (*sch
 	if response, ok := errors.AsType[*sr.ResponseError](err); err != nil && (!ok || response.StatusCode >= 500 || IsOutage(err)) {
 		return nil, err
 	}
-	e = cacheEntry{err: err, expires: c.now().Add(notFoundTTL)}
+	e := cacheEntry{err: err, expires: c.now().Add(notFoundTTL)}
 	if err == nil {
 		e.schema, e.err = c.parseSource(source)
 		e.expires = c.now().Add(foundTTL)
