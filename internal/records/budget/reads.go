@@ -46,7 +46,8 @@ const (
 	maxLegacyBytes = 4 << 20
 )
 
-var errRecordTooLarge = &failure.Error{Status: http.StatusUnprocessableEntity, Code: kerr.MessageTooLarge.Message,
+// ErrRecordTooLarge means that a record exceeds the limits, so that trying again does not help.
+var ErrRecordTooLarge = &failure.Error{Status: http.StatusUnprocessableEntity, Code: kerr.MessageTooLarge.Message,
 	Message: "The record is too large to display. The limits are 64 MiB and 100,000 headers.",
 	Hint:    "Start at a later offset, or read the record with kafka-console-consumer."}
 
@@ -54,7 +55,7 @@ var errRecordTooLarge = &failure.Error{Status: http.StatusUnprocessableEntity, C
 // a factor of several thousand, so it is decompressed as a stream.
 type excerpt struct {
 	memory   *Pool
-	from     int64 // the first offset to keep
+	from     int64 // the first offset to keep; it advances to that of the first record
 	limit    int64 // bytes, including overhead; the first record is kept even if it is larger
 	data     []byte
 	overhead int64
@@ -64,7 +65,7 @@ type excerpt struct {
 }
 
 // DecodeRecords decodes the first records of a response, using about limit bytes of memory. next is the offset to fetch
-// next.
+// next, which after ErrRecordTooLarge is that of the record.
 func (b *Reads) DecodeRecords(
 	o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition, limit int64,
 ) (part kgo.FetchPartition, next int64) {
@@ -75,10 +76,13 @@ func (b *Reads) DecodeRecords(
 	e := excerpt{memory: b.memory, from: o.Offset, limit: limit}
 	err := e.read(p.RecordBatches)
 	if len(e.data) == 0 {
-		return kgo.FetchPartition{Err: err}, o.Offset
+		return kgo.FetchPartition{Err: err}, e.from
 	}
 	// The library's allocations can be charged only now that the records have been counted.
 	if int64(cap(e.data)) <= 2*limit || e.overhead > max(limit, 4<<10) {
+		if int64(cap(e.data)+len(e.data))+e.overhead+limit > b.memory.limit && e.records == 1 {
+			return kgo.FetchPartition{Err: ErrRecordTooLarge}, e.from // both copies would never fit
+		}
 		kept, err := b.memory.Buffer(int64(len(e.data)), e.overhead)
 		if err != nil {
 			return kgo.FetchPartition{Err: err}, o.Offset
@@ -152,6 +156,9 @@ func (e *excerpt) readBatch(h batch.Header, records io.Reader) error {
 			}
 			continue
 		}
+		if e.records == 0 {
+			e.from = h.BaseOffset + int64(delta)
+		}
 		if e.full = e.records > 0 && int64(len(e.data)+size)+e.overhead > e.limit; !e.full {
 			err = e.readRecord(size)
 			e.full = err != nil && e.records > 0 // the next fetch reports the error
@@ -192,7 +199,7 @@ func (e *excerpt) peekRecord() (size int, delta int32, err error) {
 // readRecord appends the next record. On error, data is unchanged.
 func (e *excerpt) readRecord(size int) error {
 	if size > maxRecordBytes {
-		return errRecordTooLarge
+		return ErrRecordTooLarge
 	}
 	if err := e.grow(size); err != nil {
 		return err
@@ -206,7 +213,7 @@ func (e *excerpt) readRecord(size int) error {
 	case !ok:
 		return io.ErrUnexpectedEOF
 	case headers > maxHeaders:
-		return errRecordTooLarge
+		return ErrRecordTooLarge
 	}
 	e.data = e.data[:len(e.data)+size]
 	e.overhead += recordOverhead + headers*headerOverhead + headerBytes // the library copies header keys

@@ -1,6 +1,7 @@
 package budget
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -27,4 +28,14 @@ func FuzzDecodeRecords(f *testing.F) {
 			t.Errorf("%d records were decoded", len(part.Records))
 		}
 	})
+}
+
+func TestTheOffsetOfARecordThatIsTooLargeIsExactAfterCompaction(t *testing.T) {
+	b := batch.NewBuilder(batch.NoProducer())
+	b.AppendAt(7, 1, nil, nil, make([]batch.RecordHeader, maxHeaders+1)...)
+	p := &kmsg.FetchResponseTopicPartition{RecordBatches: b.Build(nil)}
+	part, next := NewReads(DefaultReadMemory).DecodeRecords(kgo.ProcessFetchPartitionOpts{Offset: 2}, p, 1000)
+	if !errors.Is(part.Err, ErrRecordTooLarge) || next != 7 {
+		t.Errorf("got %v at offset %d", part.Err, next)
+	}
 }
