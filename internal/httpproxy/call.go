@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brolga-io/brolga/internal/web"
 )
 
@@ -27,6 +29,7 @@ type call struct {
 	session     *session
 	contentType string
 	held        []func()
+	reserved    int64 // of responseBytes
 }
 
 // hold makes the end of the call release a resource.
@@ -115,12 +118,37 @@ func (c *call) send(part []byte) error {
 	return c.control.Flush()
 }
 
-// reserveResponse accounts for a response that a slow client could keep in memory. It does not wait, because the response exists.
-func (c *call) reserveResponse(size int) (release func(), _ error) {
-	if size <= 2*freeBytes {
-		return func() {}, nil
+// reserveResponse raises the memory that the call holds for a response to size bytes, until releaseResponse. Only one call at a time
+// can exceed its user's share. It does not wait, because the caller holds records.
+func (c *call) reserveResponse(size int) error {
+	if int64(size) > c.responseBytes.share && c.oversized.Load() != c && !c.oversized.CompareAndSwap(nil, c) {
+		return c.responseBytes.exceeded()
 	}
-	return c.responseBytes.try(c.User, int64(size))
+	more := min(int64(size), c.responseBytes.share) - c.reserved
+	if size <= 2*freeBytes || more <= 0 {
+		return nil
+	}
+	if !c.responseBytes.TryAcquire(c.User, more) {
+		return c.responseBytes.exceeded()
+	}
+	c.reserved += more
+	return nil
+}
+
+// reserveRecord must be called before a record is written as size bytes of JSON, after others bytes of the same response.
+func (c *call) reserveRecord(r *kgo.Record, size, others int) error {
+	if size > maxRecordJSON {
+		return unreadable(r.Topic, r.Partition, r.Offset, "it exceeds 64 MiB as JSON")
+	}
+	return c.reserveResponse(others + size)
+}
+
+func (c *call) releaseResponse() {
+	if c.reserved > 0 {
+		c.responseBytes.Release(c.User, c.reserved)
+		c.reserved = 0
+	}
+	c.oversized.CompareAndSwap(c, nil)
 }
 
 // marshal returns one line of JSON.

@@ -46,6 +46,21 @@ const (
 type apiError struct {
 	Code    int    `json:"error_code"`
 	Message string `json:"message"`
+	*obstacle
+}
+
+// obstacle is a record that stops a reader until its client decides to skip it.
+type obstacle struct {
+	Partition int32  `json:"partition"`
+	Offset    int64  `json:"offset"`
+	ResumeID  string `json:"resume_id,omitempty"` // of a stream: its position after the record
+}
+
+func unreadable(topic string, partition int32, offset int64, reason string) *apiError {
+	e := fail(codeKafka, "The record at offset %d of partition %d of %s cannot be sent, because %s. To skip it, set a consumer's "+
+		"position after it, or open a stream with resume_id as its last-event-id.", offset, partition, topic, reason)
+	e.obstacle = &obstacle{Partition: partition, Offset: offset}
+	return e
 }
 
 // Error implements error.
@@ -89,7 +104,7 @@ func explain(err error) *apiError {
 		case http.StatusTooManyRequests:
 			return fail(e.Status, "The proxy does not have enough memory for these records. Try again later.")
 		}
-		return fail(codeKafka, "A record exceeds 64 MiB or 100,000 headers. Continue at a later offset, or use a Kafka client.")
+		return fail(codeKafka, "%v", err)
 	}
 	e, fromBroker := errors.AsType[*kerr.Error](err)
 	if !fromBroker {

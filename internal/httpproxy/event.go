@@ -1,7 +1,9 @@
 package httpproxy
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/base64"
 	"encoding/json"
 	"net/http"
 	"strings"
@@ -12,20 +14,43 @@ import (
 	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/filter"
 	"github.com/brolga-io/brolga/internal/records/schemas"
+	"github.com/brolga-io/brolga/internal/records/serde"
 )
 
 func isJSON(text []byte) bool { return json.Valid(text) && utf8.Valid(text) }
 
-// render returns the data of a record's event, or nil if the record is not selected. A record that might match, but cannot be
-// decoded or searched, is selected. An error is temporary.
+// fieldSize returns at least the bytes that an event needs for a key, a value or a part of a header, including the name of the field.
+func fieldSize(data []byte) int {
+	const names = 48
+	if !serde.IsText(data) {
+		return names + base64.StdEncoding.EncodedLen(len(data))
+	}
+	size := names + len(data)
+	for _, c := range []byte("\"\\\n\r\t") {
+		size += bytes.Count(data, []byte{c})
+	}
+	for _, character := range []string{"\x1b", "\u2028", "\u2029"} { // text has no other control characters
+		size += (len(`\u0000`) - len(character)) * bytes.Count(data, []byte(character))
+	}
+	return size
+}
+
+// render returns the data of a record's event and reserves its memory, or returns nil if the record is not selected. A record that might
+// match, but cannot be decoded or searched, is selected. An error is temporary unless the record is too large.
 func (st *stream) render(r *kgo.Record, decoder *schemas.Decoder) ([]byte, error) {
 	if r.Timestamp.UnixMilli() < st.since && st.since > 0 {
 		return nil, nil
 	}
 	key, value := schemas.Undecoded(r.Key), schemas.Undecoded(r.Value)
-	if !st.raw {
+	if !st.raw { // what decoding has added is reserved at once, because the next step can wait
 		key = decoder.Part(r, true, st.keyDeserializer)
+		if err := st.reserveResponse(len(key.Text) - len(r.Key)); err != nil {
+			return nil, err
+		}
 		value = decoder.Part(r, false, st.valueDeserializer)
+		if err := st.reserveResponse(len(key.Text) - len(r.Key) + len(value.Text) - len(r.Value)); err != nil {
+			return nil, err
+		}
 	}
 	for _, part := range []schemas.Part{key, value} {
 		if part.Framed != nil && part.Framed.Temporary {
@@ -33,6 +58,13 @@ func (st *stream) render(r *kgo.Record, decoder *schemas.Decoder) ([]byte, error
 		}
 	}
 	if selected, err := st.selects(r, key, value); !selected {
+		return nil, err
+	}
+	size := envelopeBytes + fieldSize(key.Text) + fieldSize(value.Text) + len(`\u0000`)*(len(key.Problem)+len(value.Problem))
+	for _, h := range r.Headers {
+		size += fieldSize([]byte(h.Key)) + fieldSize(h.Value)
+	}
+	if err := st.reserveRecord(r, size, 0); err != nil {
 		return nil, err
 	}
 	// Without the name of a deserializer, the event omits the original bytes.
@@ -91,7 +123,10 @@ func appendErrorEvent(out []byte, e *apiError, id string) []byte {
 	if endsStream(e) {
 		id = strings.TrimSuffix(id, endedSuffix) + endedSuffix
 	}
-	return appendEvent(out, "error", id, marshal(object{"error_code": e.Code, "message": e.Message, "retriable": e.temporary()}))
+	return appendEvent(out, "error", id, marshal(struct {
+		*apiError
+		Retriable bool `json:"retriable"`
+	}{e, e.temporary()}))
 }
 
 // isEventSource reports whether a request for a stream asks for events even if it fails.

@@ -36,6 +36,9 @@ func (s *Server) Reserved() (n int64) {
 	} {
 		n += l.Used()
 	}
+	if s.oversized.Load() != nil {
+		n++
+	}
 	return n
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/records/budget"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 	"github.com/brolga-io/brolga/internal/sched"
 )
@@ -85,7 +86,7 @@ func (ss *session) fetch(ctx context.Context, t *topic, cursors []cursor, commit
 			positions[i].Epochs = &rangeread.Epochs{Leader: t.partitions[at.partition].LeaderEpoch, LastRecord: at.epoch}
 		}
 	}
-	budget := ss.s.reads.For(ss.caller.User)
+	reads := ss.s.reads.For(ss.caller.User)
 	reader := rangeread.Reader{
 		Topic: leaders{t, ss.client}, Name: t.name, ID: t.id, Committed: committed, Control: true,
 		MaxBytes: int32(max(room.Load()/int64(max(len(cursors), 1)), freeBytes)),
@@ -94,7 +95,7 @@ func (ss *session) fetch(ctx context.Context, t *topic, cursors []cursor, commit
 			if left <= 0 && len(p.RecordBatches) > 0 {
 				return kgo.FetchPartition{Err: errNoRoom}, o.Offset
 			}
-			part, next := budget.DecodeRecords(o, p, left)
+			part, next := reads.DecodeRecords(o, p, left)
 			for _, r := range part.Records {
 				const overhead = 200
 				room.Add(-int64(sizeOf(r) + overhead*(1+len(r.Headers))))
@@ -117,6 +118,10 @@ func (t *topic) interpret(at cursor, got rangeread.Result) fetched {
 	switch {
 	case errors.Is(got.Err, errNoRoom):
 		f.err = nil
+	case errors.Is(got.Err, budget.ErrRecordTooLarge):
+		f.err = unreadable(t.name, at.partition, at.offset, "it is too large or has too many headers")
+	case errors.Is(got.Err, kerr.CorruptMessage):
+		f.err = unreadable(t.name, at.partition, at.offset, "its batch is corrupt or is too large after decompression")
 	case isTruncation(got.Err) && t.partitions[at.partition].LeaderEpoch < at.epoch:
 		f.err = kerr.FencedLeaderEpoch // the position is from a newer leader than the one that has answered
 	}

@@ -10,8 +10,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/records/schemas"
+	"github.com/brolga-io/brolga/internal/records/serde"
 )
 
 func FuzzJSONValue(f *testing.F) {
@@ -137,5 +141,39 @@ func TestResendingKeepsTheOrderOfEachPartition(t *testing.T) {
 	}
 	if got := resendable(records, failed); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func FuzzEventSize(f *testing.F) {
+	for _, seed := range []string{"", "\x00\xff", "{\n\"a\": \"\\ud83d\"}", strings.Repeat("\"\\\n\r\t\x1b\x7f\u2028\u2029<", 1000)} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		r := &kgo.Record{
+			Topic: strings.Repeat("t", 249), Partition: math.MaxInt32, Offset: math.MaxInt64, Timestamp: time.UnixMilli(math.MinInt64),
+			Key: data, Value: data, Headers: slices.Repeat([]kgo.RecordHeader{{Key: string(data), Value: data}}, 1+2*freeBytes/(len(data)+20)),
+		}
+		st := &stream{call: &call{Server: &Server{limits: newLimits(defaultConns, false)}}}
+		st.valueDeserializer = serde.Long // which usually has a problem
+		text, err := st.render(r, schemas.NewDecoder(nil, "t"))
+		if err != nil || len(text) > max(int(st.reserved), 2*freeBytes) {
+			t.Fatalf("%d bytes were reserved for %s: %v", st.reserved, text, err)
+		}
+	})
+}
+
+func TestOnlyOneResponseExceedsItsShare(t *testing.T) {
+	s := &Server{limits: newLimits(defaultConns, true)}
+	alice, bob := &call{Server: s}, &call{Server: s}
+	alice.User, bob.User = "alice", "bob"
+	if err := cmp.Or(alice.reserveResponse(maxRecordJSON), bob.reserveResponse(int(s.responseBytes.share))); err != nil {
+		t.Fatal(err)
+	}
+	if bob.reserveResponse(maxRecordJSON) == nil {
+		t.Fatal("two responses exceed their shares")
+	}
+	alice.releaseResponse()
+	if err := bob.reserveResponse(maxRecordJSON); err != nil {
+		t.Fatal(err)
 	}
 }

@@ -16,14 +16,12 @@ import (
 	"github.com/brolga-io/brolga/internal/schema/jsontree"
 )
 
-const byteOrderMark = "\ufeff"
-
 var requestOptions = json.JoinOptions(
 	json.RejectUnknownMembers(true),    // so that a misspelled field is not ignored
 	jsontext.AllowDuplicateNames(true), // records may have them, and looking for them would be slow
 	jsontext.AllowInvalidUTF8(true),    // records may have lone surrogates
 	json.WithUnmarshalers(json.JoinUnmarshalers(
-		json.UnmarshalFunc(unmarshalString), json.UnmarshalFunc(unmarshalInteger[int32]), json.UnmarshalFunc(unmarshalInteger[int64]))),
+		json.UnmarshalFunc(unmarshalString), json.UnmarshalFunc(unmarshalInt32), json.UnmarshalFunc(unmarshalInt64))),
 )
 
 // unmarshal decodes a request.
@@ -57,9 +55,19 @@ func unmarshalString(text []byte, s *string) error {
 	return cmp.Or(checkSurrogates(text), json.Unmarshal(text, s))
 }
 
-// unmarshalInteger also accepts a number in quotes.
-func unmarshalInteger[T int32 | int64](text []byte, n *T) error {
+// unmarshalInt64 accepts an integer with or without quotes.
+func unmarshalInt64(text []byte, n *int64) error {
 	return json.Unmarshal(text, n, json.StringifyNumbers(text[0] == '"'))
+}
+
+// unmarshalInt32 is like unmarshalInt64, but rejects a negative number, which is neither a partition nor an ID.
+func unmarshalInt32(text []byte, n *int32) error {
+	if text[0] == 'n' {
+		return nil
+	}
+	parsed, err := strconv.ParseUint(jsonValue(text).unquoted(), 10, 31)
+	*n = int32(parsed)
+	return err
 }
 
 // escape matches a surrogate pair, or any other escape sequence of JSON.
@@ -68,9 +76,6 @@ var escape = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\
 // normalizeEscapes gives the strings in valid JSON one spelling, and changes nothing else. Like Confluent's proxy, it escapes only what
 // it must, with digits in upper case. That includes lone surrogates, which UTF-8 cannot represent.
 func normalizeEscapes(text []byte) []byte {
-	if bytes.IndexByte(text, '\\') < 0 {
-		return text
-	}
 	return escape().ReplaceAllFunc(text, func(sequence []byte) []byte {
 		character, err := jsontext.AppendUnquote(nil, `"`+string(sequence)+`"`)
 		if err != nil {
@@ -107,27 +112,6 @@ func (v *jsonValue) UnmarshalJSON(text []byte) error {
 
 // unquoted returns the text of a number or a Boolean, which Confluent's proxy also accepts in quotes, or of a simple string.
 func (v jsonValue) unquoted() string { return string(bytes.Trim(v, `"`)) }
-
-// number is an integer that is not negative, with or without quotes. It is 0 for null.
-type number int32
-
-// UnmarshalJSON implements json.Unmarshaler.
-func (n *number) UnmarshalJSON(text []byte) error {
-	if text[0] == 'n' {
-		return nil
-	}
-	parsed, err := strconv.ParseUint(jsonValue(text).unquoted(), 10, 31)
-	*n = number(parsed)
-	return err
-}
-
-// or returns fallback if n is nil.
-func (n *number) or(fallback int32) int32 {
-	if n == nil {
-		return fallback
-	}
-	return int32(*n)
-}
 
 // objects is an array of at most maxRecords objects. A plain slice would be decoded before its length could be checked.
 type objects[T any] []T

@@ -24,6 +24,11 @@ const (
 	mediumBytes = 256 << 10
 	// maxPollBytes limits the response of a consumer instance, unless one record is larger.
 	maxPollBytes = 4 << 20
+	// maxRecordJSON limits a record in a response, and envelopeBytes is enough for its topic, its numbers and the punctuation.
+	maxRecordJSON = 64 << 20
+	envelopeBytes = 400
+	// maxGroupBytes limits what other members of a group control: a subscription, an assignment, or the metadata of offsets.
+	maxGroupBytes = 1 << 20
 	// producersPerTopic keeps an unavailable topic from occupying all of a user's producers.
 	producersPerTopic = 64
 	maxProducers      = 256

@@ -1,6 +1,7 @@
 package httpproxy
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strconv"
@@ -31,17 +32,13 @@ func (c *call) bounded(describe func() (any, error)) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	defer c.releaseResponse()
 	result, err := describe()
 	body := marshal(result)
 	done()
-	if err != nil {
+	if err := cmp.Or(err, c.reserveResponse(len(body))); err != nil {
 		return nil, err
 	}
-	release, err := c.reserveResponse(len(body))
-	if err != nil {
-		return nil, err
-	}
-	defer release()
 	_ = c.sendBody(http.StatusOK, body)
 	return nil, nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"math"
+	"net/http"
 	"slices"
 	"time"
 
@@ -161,10 +162,14 @@ func (c *call) listCommitted(in *instance) (any, error) {
 	return c.bounded(func() (any, error) {
 		all, err := c.session.committedOffsets(in.key.group)
 		offsets := []partitionOffset{}
+		size := 0
 		for _, at := range partitions {
 			if o, ok := all.Lookup(at.Topic, at.Partition); ok && o.Err != nil {
 				return nil, o.Err
 			} else if ok && o.At >= 0 {
+				if size += len(o.Metadata); size > maxGroupBytes {
+					return nil, fail(http.StatusRequestEntityTooLarge, "The metadata of these offsets exceeds 1 MiB. Ask for fewer partitions.")
+				}
 				offsets = append(offsets, partitionOffset{at, &o.At, o.Metadata})
 				delete(all[at.Topic], at.Partition) // repeating a partition must not multiply its metadata
 			}

@@ -2,6 +2,7 @@ package httpproxy
 
 import (
 	"cmp"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"math/rand/v2"
@@ -90,6 +91,7 @@ func (h *pollAttempt) attempt(deadline time.Time) (done bool, _ error) {
 	in := h.in
 	in.mu.Lock()
 	defer in.mu.Unlock()
+	defer h.releaseResponse()
 	if in.removed {
 		return false, errNoInstance
 	}
@@ -151,11 +153,6 @@ func (h *pollAttempt) deliver() error {
 		_ = h.sendBody(http.StatusOK, []byte("[]\n"))
 		return nil
 	}
-	release, err := h.reserveResponse(len(h.body))
-	if err != nil {
-		return err
-	}
-	defer release()
 	if h.r.Context().Err() != nil {
 		return errClosing // or the client has left
 	}
@@ -318,8 +315,14 @@ func (h *pollAttempt) add(t *topic, p *partitionPosition, f fetched) error {
 		if err != nil {
 			return err
 		}
+		if err := h.reserveResponse(len(h.body) + embeddedSize(key)); err != nil { // decoding the value can wait
+			return err
+		}
 		value, err := h.embed(r, false)
 		if err != nil {
+			return err
+		}
+		if err := h.reserveRecord(r, envelopeBytes+embeddedSize(key)+embeddedSize(value), len(h.body)); err != nil {
 			return err
 		}
 		separator := byte(',')
@@ -335,6 +338,15 @@ func (h *pollAttempt) add(t *topic, p *partitionPosition, f fetched) error {
 	h.reached[p] = f.next
 	h.healthy[t] = append(h.healthy[t], f.next)
 	return nil
+}
+
+// embeddedSize returns at least the bytes that a result of embed has as JSON, unless it is null.
+func embeddedSize(v any) int {
+	if data, isBinary := v.([]byte); isBinary {
+		return base64.StdEncoding.EncodedLen(len(data))
+	}
+	text, _ := v.(json.RawMessage)
+	return len(text)
 }
 
 // embed converts a key or a value to the instance's format.

@@ -26,13 +26,13 @@ func parseV2Request(body []byte, partition int32) (*v2Request, error) {
 	}
 	var in struct {
 		KeySchema     string `json:"key_schema"`
-		KeySchemaID   number `json:"key_schema_id"`
+		KeySchemaID   int32  `json:"key_schema_id"`
 		ValueSchema   string `json:"value_schema"`
-		ValueSchemaID number `json:"value_schema_id"`
+		ValueSchemaID int32  `json:"value_schema_id"`
 		Records       objects[struct {
 			Key       jsonValue `json:"key"`
 			Value     jsonValue `json:"value"`
-			Partition *number   `json:"partition"`
+			Partition *int32    `json:"partition"`
 		}] `json:"records"`
 	}
 	if err := unmarshal(body, &in); err != nil {
@@ -41,9 +41,9 @@ func parseV2Request(body []byte, partition int32) (*v2Request, error) {
 	if len(in.Records) == 0 {
 		return nil, invalid("Invalid request: records must have at least one element.")
 	}
-	req := &v2Request{key: v2Schema{int32(in.KeySchemaID), in.KeySchema}, value: v2Schema{int32(in.ValueSchemaID), in.ValueSchema}}
+	req := &v2Request{key: v2Schema{in.KeySchemaID, in.KeySchema}, value: v2Schema{in.ValueSchemaID, in.ValueSchema}}
 	for _, r := range in.Records {
-		req.records = append(req.records, &kgo.Record{Key: r.Key, Value: r.Value, Partition: r.Partition.or(partition)})
+		req.records = append(req.records, &kgo.Record{Key: r.Key, Value: r.Value, Partition: *cmp.Or(r.Partition, &partition)})
 	}
 	return req, nil
 }

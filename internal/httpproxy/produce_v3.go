@@ -2,6 +2,7 @@ package httpproxy
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"io"
 	"math"
@@ -267,8 +268,8 @@ type v3Part struct {
 	Type     string    `json:"type"`
 	Subject  string    `json:"subject"`
 	Strategy string    `json:"subject_name_strategy"`
-	ID       number    `json:"schema_id"`
-	Version  number    `json:"schema_version"`
+	ID       int32     `json:"schema_id"`
+	Version  int32     `json:"schema_version"`
 	Schema   string    `json:"schema"`
 }
 
@@ -279,14 +280,14 @@ type v3Header struct {
 
 func parseV3Record(text []byte, topic string, find schemaFinder) (r v3Record) {
 	var in struct {
-		Partition *number           `json:"partition_id"`
+		Partition *int32            `json:"partition_id"`
 		Headers   objects[v3Header] `json:"headers"`
 		Timestamp jsonValue         `json:"timestamp"`
 		Key       *v3Part           `json:"key"`
 		Value     *v3Part           `json:"value"`
 	}
 	r.err = unmarshal(text, &in)
-	r.Record = &kgo.Record{Partition: in.Partition.or(anyPartition)}
+	r.Record = &kgo.Record{Partition: *cmp.Or(in.Partition, new(int32(anyPartition)))}
 	if r.err == nil {
 		r.Headers, r.err = convertHeaders(in.Headers)
 	}
@@ -335,7 +336,7 @@ func convertHeaders(list []v3Header) (headers []kgo.RecordHeader, _ error) {
 // encode converts the data to bytes. ref has the topic and says whether this is the key.
 func (p *v3Part) encode(ref schemaRef, find schemaFinder) (*encoder, []byte, error) {
 	ref.subject = p.Subject
-	ref.id, ref.version = int32(p.ID), int32(p.Version)
+	ref.id, ref.version = p.ID, p.Version
 	e, err := v3Encoder(format(strings.ToUpper(p.Type)), p.Strategy, p.Schema, ref, find)
 	if err != nil {
 		return nil, nil, err

@@ -25,9 +25,10 @@ type noContent struct{}
 
 // Media types.
 const (
-	typeJSON   = "application/json"
-	typeV2     = "application/vnd.kafka.v2+json"
-	typeEvents = "text/event-stream"
+	typeJSON      = "application/json"
+	typeV2        = "application/vnd.kafka.v2+json"
+	typeEvents    = "text/event-stream"
+	byteOrderMark = "\ufeff"
 )
 
 const (

@@ -109,6 +109,7 @@ type Server struct {
 	reads     *budget.Reads
 	parsing   sync.Mutex // held while a schema is parsed
 	listeners []*web.Server
+	oversized atomic.Pointer[call] // the one whose response exceeds its user's share of responseBytes, or nil
 
 	// closing is canceled when Close begins, which ends streams, and ctx when it stops waiting for other requests.
 	closing, ctx     context.Context

@@ -47,6 +47,11 @@ func (c *call) streamRecords() (any, error) {
 		return nil, err
 	}
 	err = st.run()
+	if e, ok := errors.AsType[*apiError](err); ok && e.obstacle != nil {
+		i := slices.IndexFunc(st.cursors, func(at cursor) bool { return at.partition == e.Partition })
+		st.cursors[i] = cursor{e.Partition, e.Offset + 1, -1}
+		e.ResumeID = st.String()
+	}
 	switch {
 	case err == nil:
 		_ = st.write(appendEvent(nil, "end", st.String()+endedSuffix, []byte("{}\n")), st.String())
@@ -240,7 +245,7 @@ func (st *stream) round() (healthy []cursor, problem error) {
 		if err == nil {
 			healthy = append(healthy, f.next)
 		} else if st.mustEnd(err) {
-			return nil, err
+			return nil, cmp.Or(out.flush(), err) // the position includes the events in the buffer
 		}
 		problem = cmp.Or(problem, err)
 	}
@@ -252,6 +257,8 @@ func (st *stream) fetchError(f fetched) *apiError {
 	switch at := f.from; {
 	case f.err == nil:
 		return nil
+	case explain(f.err).obstacle != nil:
+		return explain(f.err)
 	case errors.Is(f.err, rangeread.ErrDeleted):
 		return fail(codeRecordsDeleted, "The records at offsets %d to %d of partition %d were deleted before they were sent. Start a new "+
 			"stream.", at.offset, f.next.offset-1, at.partition)
@@ -317,20 +324,13 @@ func (b *eventBuffer) add(f fetched, decoder *schemas.Decoder) error {
 			return nil
 		}
 		data, err := b.render(r, decoder)
-		if err != nil {
-			return err
-		}
-		if data == nil {
+		if err == nil {
 			b.cursors[i] = after(r)
-			continue
+			if data != nil {
+				err = b.addEvent(data)
+			}
 		}
-		release, err := b.reserveResponse(len(data))
-		if err != nil {
-			return err
-		}
-		b.cursors[i] = after(r)
-		err = b.addEvent(data)
-		release()
+		b.releaseResponse()
 		if err != nil {
 			return err
 		}

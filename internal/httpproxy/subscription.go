@@ -6,10 +6,12 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/pattern"
 	"github.com/brolga-io/brolga/internal/sched"
@@ -85,10 +87,33 @@ func (in *instance) join(opts []kgo.Opt) (*kgo.Client, error) {
 	}
 	type offsets = map[string]map[int32]kgo.Offset
 	return in.s.newClient(caller, append(opts,
-		kgo.ConsumerGroup(in.key.group), kgo.Balancers(kgo.RangeBalancer(), kgo.RoundRobinBalancer()), kgo.DisableAutoCommit(),
+		kgo.ConsumerGroup(in.key.group), kgo.DisableAutoCommit(),
+		kgo.Balancers(balancer{kgo.RangeBalancer()}, balancer{kgo.RoundRobinBalancer()}),
 		kgo.MetadataMaxAge(in.s.timing.check+time.Second), kgo.HeartbeatInterval(time.Second),
 		kgo.AdjustFetchOffsetsFn(func(context.Context, offsets) (offsets, error) { return offsets{}, nil }),
 		kgo.OnPartitionsAssigned(in.onAssigned), kgo.OnPartitionsRevoked(in.onRevoked), kgo.OnPartitionsLost(in.onLost))...)
+}
+
+var errGroupData = fail(codeKafka, "Another member of the group has sent a subscription or an assignment that is too large.")
+
+// balancer checks the size of what other members have sent, because parsing it can take fifty times as much memory.
+type balancer struct{ kgo.GroupBalancer }
+
+func (b balancer) ParseSyncAssignment(assignment []byte) (map[string][]int32, error) {
+	if len(assignment) > maxGroupBytes {
+		return nil, errGroupData
+	}
+	return b.GroupBalancer.ParseSyncAssignment(assignment)
+}
+
+func (b balancer) MemberBalancer(members []kmsg.JoinGroupResponseMember) (kgo.GroupMemberBalancer, map[string]struct{}, error) {
+	total := 0
+	for _, m := range members {
+		if total += len(m.ProtocolMetadata); len(m.ProtocolMetadata) > maxGroupBytes || total > 4*maxGroupBytes {
+			return nil, nil, errGroupData
+		}
+	}
+	return b.GroupBalancer.MemberBalancer(members)
 }
 
 func (in *instance) onAssigned(_ context.Context, _ *kgo.Client, assigned map[string][]int32) {
@@ -166,7 +191,9 @@ func (in *instance) groupError(ss *session) error {
 	for _, e := range member.PollFetches(nil).Errors() { //nolint:staticcheck // a nil context means not to wait
 		rebalance := errors.Is(e.Err, kerr.RebalanceInProgress) || errors.Is(e.Err, kerr.UnknownMemberID) ||
 			errors.Is(e.Err, kerr.IllegalGeneration)
-		if !rebalance && !explain(e.Err).temporary() {
+		if strings.HasSuffix(e.Err.Error(), errGroupData.Message) { // the library does not wrap it
+			in.rejected = errGroupData
+		} else if !rebalance && !explain(e.Err).temporary() {
 			in.rejected = e.Err
 		}
 	}

@@ -45,11 +45,10 @@ func (s *Schema) encode(json []byte, plain bool) ([]byte, error) {
 }
 
 type encoder struct {
-	out    []byte
-	budget limit.Budget
-	plain  bool // see EncodePlain
-	// fractions accepts an int or a long that is written as 3.0 or 3e0, as by libraries that have only floating-point numbers.
-	fractions bool
+	out       []byte
+	budget    limit.Budget
+	plain     bool // see EncodePlain
+	fractions bool // an int or a long may be written as 3.0, as by libraries that have only floating-point numbers
 }
 
 func (e *encoder) long(v int)     { e.out = binary.AppendVarint(e.out, int64(v)) }
