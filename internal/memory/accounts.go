@@ -152,7 +152,7 @@ func marginFor(n int64) int64 {
 // fits reports whether the user's requests may grow by n bytes.
 func (a *Account) fits(n, margin int64) bool {
 	// One measurement of the heap includes garbage. That is enough to delay a request, but not to close a connection.
-	r := a.room(margin != urgentMargin || a.all.heap.overloaded.Load())
+	r := a.room(margin != urgentMargin || a.overloadsHeap())
 	keep := (r.ownRequests + n) / margin
 	if margin != urgentMargin && r.forRetained-n < keep+a.retained.Load()/retainedMargin {
 		return false
@@ -167,8 +167,7 @@ func (a *Account) Retain(n int64) bool { return a == nil || a.retain(n, optional
 func (a *Account) retain(n, margin int64) bool {
 	a.retained.Add(n)
 	a.all.retained.Add(n)
-	// A user with few connections is not why the heap is full, and may be the one who deletes something.
-	r := a.room(a.all.heap.overloaded.Load() && a.retained.Load() > smallAccountBytes)
+	r := a.room(a.overloadsHeap())
 	// The user's own requests do not count against its connections, because they can be made to wait.
 	retained := a.retained.Load()
 	if r.forRetained+r.ownRequests >= retained/margin && r.forRetained >= (retained+r.ownRequests)/lastMargin {

@@ -57,10 +57,19 @@ type heapLimit struct {
 	closed     atomic.Int64 // number of connections closed
 }
 
+// significant returns the least memory with which a user can be the cause of a full heap.
+func (h *heapLimit) significant() int64 { return h.threshold.Load() / significantDivisor }
+
+// overloadsHeap reports whether the heap is full and the user holds a significant part of it.
+func (a *Account) overloadsHeap() bool {
+	return a.all.heap.overloaded.Load() && a.total() >= a.all.heap.significant()
+}
+
 const (
-	// minCapacityDivisor determines the part of the threshold that clients keep however large the heap is. Without it, a heap that
-	// is full of stored state would stop the commits and deletions that free it.
-	minCapacityDivisor = 32
+	// significantDivisor determines the part of the threshold below which clients are not why the heap is full. A user who holds less
+	// is neither disconnected nor reported. Requests may also always use that much, because a heap that is full of stored state would
+	// otherwise stop the commits and deletions that free it.
+	significantDivisor = 8
 	// substantialBytes is the least memory for which the backstop closes a connection.
 	substantialBytes = 128 << 10
 	// An excess of the threshold divided by criticalDivisor reaches the garbage collector's target, with the default threshold. Small
@@ -112,20 +121,21 @@ func (s *Accounts) WatchHeap(heap Heap, threshold int64, stop <-chan struct{}) {
 func (s *Accounts) measure(heap Heap) int64 {
 	live, threshold := heap.Live(), s.heap.threshold.Load()
 	s.heap.live.Store(live)
-	s.heap.capacity.Store(max(s.total()+threshold-live, s.retained.Load()+threshold/minCapacityDivisor))
+	// The charges can exceed the live heap, because memory is reserved before it is allocated.
+	uncharged := max(0, live-s.total())
+	s.heap.capacity.Store(max(threshold-uncharged, s.retained.Load()+s.heap.significant()))
 	return live - threshold
 }
 
 // shed closes the largest connections of the user who holds the most, until they add up to excess bytes. It considers only those
-// with at least least bytes, and reports whether it has closed any. A user who holds less than clients always keep is not the cause, and is
-// left alone.
+// with at least least bytes, and reports whether it has closed any. It leaves a user alone unless those connections are significant.
 func (s *Accounts) shed(excess, least int64) bool {
 	type holder struct {
 		*Meter
 		bytes int64
 	}
 	var most []holder
-	mostBytes := s.heap.threshold.Load() / minCapacityDivisor
+	mostBytes := s.heap.significant()
 	s.mu.Lock()
 	for _, a := range s.byOwner {
 		var holders []holder
@@ -154,9 +164,12 @@ func (s *Accounts) shed(excess, least int64) bool {
 	return len(most) > 0
 }
 
-// HeapUsage reports the live heap, the threshold of the backstop and the connections that it has closed.
+// HeapUsage reports the live heap, the threshold of the backstop and the connections that it has closed. It names the largest user only if
+// that user holds a significant part of the heap.
 func (s *Accounts) HeapUsage() fair.Usage {
 	u := fair.Usage{Used: s.heap.live.Load(), Capacity: s.heap.threshold.Load(), Rejections: s.heap.closed.Load()}
-	u.Largest, u.LargestUsed = s.largest()
+	if owner, bytes := s.largest(); bytes >= s.heap.significant() {
+		u.Largest, u.LargestUsed = owner, bytes
+	}
 	return u
 }

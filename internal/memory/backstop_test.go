@@ -150,34 +150,56 @@ func TestBackstopIgnoresGarbage(t *testing.T) {
 	})
 }
 
-func TestOthersCanConnectWhileTheBackstopActs(t *testing.T) {
+// A reservation is made before its memory is allocated, so a collection in between must not be taken for proof of free memory.
+func TestBackstopCountsReservationsThatAreNotAllocatedYet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := watch(t)
-		w.meter("alice").Add(700 * mib) // a request that is slow to end
+		first := w.fill("alice")
+		w.heap.cycle()
+		if more := w.fill("alice"); more > 0 {
+			t.Errorf("requests got %d MiB, and another %d MiB after a collection", first, more)
+		}
+	})
+}
+
+func TestOthersAreServedWhileTheBackstopActs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := watch(t)
+		alice := w.meter("alice")
+		alice.Add(700 * mib) // a request that is slow to end
 		w.heap.add(700*mib, 0)
 		w.heap.cycle()
-		if bob := w.meter("bob"); !bob.Admit(16<<10) || bob.Admit(2*mib) {
-			t.Error("exactly a few connections must be admitted")
+		start(w.meter("alice").Reserve, mib) // takes the overdraft
+		if bob := w.meter("bob"); !bob.Admit(2*mib) || bob.Settle(20*mib) != nil {
+			t.Error("a user who holds little was rejected")
+		}
+		if alice.Admit(16<<10) || alice.Settle(20*mib) == nil {
+			t.Error("the user who fills the heap got more")
 		}
 	})
 }
 
 func TestBackstopSparesClientsThatAreNotTheCause(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := watch(t)
-		w.heap.add(700*mib, 0) // stored state
-		for range 10 {
-			w.connect("alice", "producer", mib, mib)
-		}
-		w.heap.cycle()
-		time.Sleep(time.Minute)
-		if len(w.closed) > 0 || w.heap.collections > 15 {
-			t.Errorf("closed %q, and ran %d collections", w.closed, w.heap.collections)
-		}
-		if admin := w.meter("admin"); !admin.Admit(16<<10) || !admin.TryReserve(mib) || admin.Settle(2*mib) != nil {
-			t.Error("an administrator cannot delete anything")
-		}
-	})
+	for _, stored := range []int64{600, 900} { // the second is critical
+		synctest.Test(t, func(t *testing.T) {
+			w := watch(t)
+			w.heap.add(stored*mib, 0)
+			for range 50 {
+				w.connect("alice", "producer", mib, mib)
+			}
+			w.heap.cycle()
+			time.Sleep(time.Minute)
+			if len(w.closed) > 0 || w.heap.collections > 15 {
+				t.Errorf("closed %q, and ran %d collections", w.closed, w.heap.collections)
+			}
+			if u := w.HeapUsage(); u.Largest != "" {
+				t.Errorf("%s is blamed for %d of %d MiB", u.Largest, u.LargestUsed/mib, u.Used/mib)
+			}
+			if admin := w.meter("admin"); !admin.Admit(16<<10) || !admin.TryReserve(mib) || admin.Settle(2*mib) != nil {
+				t.Error("an administrator cannot delete anything")
+			}
+		})
+	}
 }
 
 func TestGoHeap(t *testing.T) {

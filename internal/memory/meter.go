@@ -282,8 +282,7 @@ func (m *Meter) Shrink(n int64) {
 	}
 }
 
-// smallAccountBytes is how much a user may hold for finished responses even if other users have left nothing, and for connections
-// even if the heap is full.
+// smallAccountBytes is how much a user may hold for finished responses and connections even if other users have left nothing.
 const smallAccountBytes = 1 << 20
 
 // Settle replaces the reservation with the n bytes of a finished response. Waiting would not free them, so if they exceed both the
