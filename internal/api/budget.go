@@ -1,7 +1,6 @@
 package api
 
 import (
-	"fmt"
 	"hash/maphash"
 	"reflect"
 	"slices"
@@ -111,7 +110,7 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 	// coordinator rejects it if it is too large.
 	member := c.Header.APIKey == wire.APIKeyJoinGroup || c.Header.APIKey == wire.APIKeySyncGroup
 	if most := a.scaled(maxDecodedBytes); size > most && !member {
-		return fmt.Errorf("request of %d bytes exceeds the limit for API key %d (%d bytes)", size, c.Header.APIKey, most)
+		return server.LimitError{Limit: "bytes in a request other than Produce", Max: most}
 	}
 	cost := func(elements int) int64 { return int64(elements)*perElement + int64(size)*byteCost }
 	// Reserving the worst case of one element per byte would make ordinary requests wait, so decoding starts with a guess.
@@ -122,8 +121,11 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 		if err == nil {
 			break
 		}
-		if r.Elements() <= guess || guess == limit {
+		if r.Elements() <= guess {
 			return err
+		}
+		if guess == limit {
+			return tooManyElements(limit)
 		}
 		c.memory.Shrink(before)
 	}
@@ -133,6 +135,10 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 		c.memory.Shrink(before + cost(r.Elements()))
 	}
 	return nil
+}
+
+func tooManyElements(limit int) error {
+	return server.LimitError{Limit: "array elements in a request", Max: limit}
 }
 
 // decodeWhenReserved reserves bytes, and then decodes body with r. While it waits, req holds nothing from an earlier attempt.

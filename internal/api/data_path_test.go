@@ -5,8 +5,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"log/slog"
 	"math/rand/v2"
 	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -71,6 +73,8 @@ func (m *memLogs) SaveStartOffsets(logs []*commitlog.Log) error {
 // dataBroker is the data path of broker 1: server, API, replicas and in-memory logs, with
 // metadata created by the test.
 type dataBroker struct {
+	serverLog strings.Builder // read it after synctest.Wait
+
 	t            testing.TB
 	api          *API
 	set          *replica.Set
@@ -129,7 +133,7 @@ func newDataBrokerWith(t testing.TB, fs vfs.FS, limits replica.FetchLimits, chan
 		}),
 	})
 	b.accounts = memory.New(memory.Limits{Total: func() int64 { return cmp.Or(b.clientMemory.Load(), 1<<40) }})
-	b.srv = server.New(server.Config{Accounts: b.accounts}, b.api)
+	b.srv = server.New(server.Config{Accounts: b.accounts, Log: slog.New(slog.NewTextHandler(&b.serverLog, nil))}, b.api)
 	l := newPipeListener()
 	b.dial = l.dial
 	b.serveConn = func(c net.Conn) { l.conns <- c }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -113,6 +114,31 @@ func TestDenseRequestIsDecodedCompletely(t *testing.T) {
 			t.Errorf("got %d topics", len(resp.Topics))
 		}
 	})
+}
+
+func TestRequestBeyondALimitIsLoggedAsThat(t *testing.T) {
+	longNames := &wire.DescribeGroupsRequest{Groups: slices.Repeat([]string{strings.Repeat("g", 30_000)}, 10)}
+	for _, c := range []struct {
+		req     wire.Request
+		version int16
+		want    string
+	}{
+		{wideProduce("t", 2000, records("a")), 9, `limit="array elements in a request" max=1953`},
+		{wideFetch("t", 2000), 12, `limit="array elements in a request" max=1953`},
+		{longNames, 5, `limit="bytes in a request other than Produce" max=262144`},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newDataBroker(t)
+			b.api.MaxReservation = 1 << 20
+			client := b.client()
+			client.write(client.encode(c.req, c.version))
+			client.mustBeClosed()
+			synctest.Wait()
+			if log := b.serverLog.String(); !strings.Contains(log, c.want) {
+				t.Errorf("%T: the log does not contain %s:\n%s", c.req, c.want, log)
+			}
+		})
+	}
 }
 
 func TestUnreadProduceResponsesAreCharged(t *testing.T) {

@@ -112,8 +112,8 @@ func (r *produceRun) Stage(frame []byte) error {
 	q, st := &r.req, stateOf(r.conn)
 	reserved := st.reservedParts
 	st.reservedParts = 0
-	if !q.parse(frame, max(reserved, maxKeptProduceParts)) || q.elements > r.api.scaled(maxElements) {
-		return errMalformed
+	if err := r.parse(frame, max(reserved, maxKeptProduceParts)); err != nil {
+		return err
 	}
 	if row := r.api.produceRow; q.version < row.min || q.version > row.max {
 		return fmt.Errorf("%w: Produce version %d", errNotServed, q.version)
@@ -162,6 +162,17 @@ func (r *produceRun) Stage(frame []byte) error {
 	return nil
 }
 
+// parse reads a request into r.req, and keeps at most the given number of its topics and partitions.
+func (r *produceRun) parse(frame []byte, elements int) error {
+	if !r.req.parse(frame, elements) {
+		return errMalformed
+	}
+	if limit := r.api.scaled(maxElements); r.req.elements > limit {
+		return tooManyElements(limit)
+	}
+	return nil
+}
+
 // freeProduceParts is the number of topics and partitions in a run whose memory is not worth a reservation.
 const freeProduceParts = 128
 
@@ -175,8 +186,8 @@ func (r *produceRun) tryReserve() bool {
 // reserve waits for the memory of a request that was not ready, and parses it.
 func (r *produceRun) reserve(frame []byte) error {
 	q := &r.req
-	if !q.parse(frame, 0) || q.elements > r.api.scaled(maxElements) {
-		return errMalformed
+	if err := r.parse(frame, 0); err != nil {
+		return err
 	}
 	if len(frame) > smallRequestBytes && q.elements > freeProduceParts {
 		if err := r.conn.Memory().Reserve(int64(q.elements) * elementCost); err != nil {

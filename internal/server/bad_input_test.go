@@ -104,6 +104,29 @@ func TestWrongProtocolIsIdentified(t *testing.T) {
 	})
 }
 
+func TestOversizedRequestIsLoggedWithItsLimit(t *testing.T) {
+	for length, want := range map[uint32]string{
+		1001:           "limit=socket.request.max.bytes max=1000",
+		3:              "malformed request",
+		math.MaxUint32: "malformed request",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var lines strings.Builder
+			var mu sync.Mutex
+			log := slog.New(slog.NewTextHandler(lockedWriter{&mu, &lines}, nil))
+			_, _, c := startPipe(t, Config{Log: log, MaxRequestBytes: 1000}, newTestHandler())
+			mustWrite(t, c, lengthOnly(length))
+			mustBeClosed(t, c)
+			synctest.Wait()
+			mu.Lock()
+			defer mu.Unlock()
+			if !strings.Contains(lines.String(), want) {
+				t.Errorf("length %d: the log does not contain %q:\n%s", length, want, lines.String())
+			}
+		})
+	}
+}
+
 type lockedWriter struct {
 	mu *sync.Mutex
 	w  io.Writer

@@ -250,11 +250,15 @@ func (s *Server) logOverMemory(c *Conn, reason string) {
 func (s *Server) logClose(c *Conn, err error) {
 	var wrong wrongProtocolError
 	var handshake handshakeError
+	var tooLarge LimitError
 	switch {
 	case errors.As(err, &wrong):
 		s.log.Warn("Closed connection: client is not using the Kafka protocol", "protocol", wrong.name, "listener", c.listener, "from", c.ip)
 	case errors.As(err, &handshake):
 		s.log.Info("Failed authentication (SSL handshake failed)", "listener", c.listener, "from", c.ip, "err", handshake.err)
+	case errors.As(err, &tooLarge):
+		s.log.Warn("Closed connection: the request exceeds a limit; some limits are lower on a node with less than 1 GiB of memory",
+			"limit", tooLarge.Limit, "max", tooLarge.Max, "listener", c.listener, "from", c.ip)
 	case errors.Is(err, errResponseData):
 		s.log.Info("Closed connection: records became unavailable while they were sent", "listener", c.listener, "from", c.ip, "err", err)
 	case errors.Is(err, memory.ErrExhausted):

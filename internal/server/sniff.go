@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 )
 
@@ -34,11 +35,29 @@ func sniff(b []byte) string {
 // describeBadFrame returns the error for an invalid frame length.
 func (s *Server) describeBadFrame(c *Conn, err error) error {
 	opening := c.in.buf.b[c.in.at:c.in.have]
-	name := sniff(opening)
-	if name == "" {
-		return fmt.Errorf("%w: %d", err, int32(opening[0])<<24|int32(opening[1])<<16|int32(opening[2])<<8|int32(opening[3]))
+	if name := sniff(opening); name != "" {
+		return wrongProtocolError{name: name}
 	}
-	return wrongProtocolError{name: name}
+	size := int(int32(binary.BigEndian.Uint32(opening)))
+	switch {
+	case size <= c.in.maxBytes:
+		return fmt.Errorf("%w: %d", err, size)
+	case c.in.maxBytes < s.cfg.MaxRequestBytes:
+		return LimitError{Limit: "sasl.server.max.receive.size", Max: c.in.maxBytes}
+	}
+	return LimitError{Limit: "socket.request.max.bytes", Max: c.in.maxBytes}
+}
+
+// LimitError closes a connection whose request may be valid, but is too large. The log then names the limit.
+type LimitError struct {
+	// Limit is the name of a setting or, if there is none, says what is counted.
+	Limit string
+	Max   int
+}
+
+// Error implements error.
+func (e LimitError) Error() string {
+	return fmt.Sprintf("the request exceeds the limit of %d (%s)", e.Max, e.Limit)
 }
 
 // wrongProtocolError means that the peer uses another protocol.
