@@ -1,6 +1,7 @@
-// Package web parses HTTP addresses and runs the HTTP servers of the console, the schema registry, the metrics endpoint
+// Package web parses HTTP addresses and runs the HTTP servers of the console, the schema registry, the HTTP proxy, the metrics endpoint
 // and the Kubernetes probes.
 //
-// Whether a listener uses TLS is decided once, when its [Address] is parsed. [Listen] applies TLS, the connection limit and
-// the timeouts, and never serves an https address without TLS. [LimitedTransport] bounds what HTTP clients read from other systems.
+// Whether a listener uses TLS is decided once, when its [Address] is parsed. [Listen] applies TLS, the timeouts and the limits on
+// connections and on the memory of unauthenticated requests, and never serves an https address without TLS. The servers speak
+// HTTP/1.1, to which HTTP/2 clients fall back. [LimitedTransport] bounds what HTTP clients read from other systems.
 package web

@@ -1,30 +1,39 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
+	"log/slog"
 	"net"
 	"net/netip"
+	"runtime/debug"
 	"slices"
 	"sync"
 )
 
-// limitedListener limits the number of connections.
+// memoryLimit returns the bytes that the unauthenticated requests of a listener may hold. Where memory allows, every connection can
+// have TLS and a long token at the same time. A process has up to four listeners.
+func memoryLimit(maxConns int) int64 {
+	const perConn, least = 128 << 10, 2 << 20
+	return max(least, min(int64(maxConns)*perConn, debug.SetMemoryLimit(-1)/8))
+}
+
+// limitedListener limits the number of connections, and the memory that they hold before they are authenticated. At either limit, it
+// closes an old connection, so idle or slow clients cannot lock out others. See KeepConn.
 type limitedListener struct {
 	net.Listener
-	limit int
+	maxConns int
+	maxBytes int64
+	tls      *tls.Config // nil for plain HTTP
+	log      *slog.Logger
 
 	mu    sync.Mutex
 	conns []*limitedConn // least recently used first
+	bytes int64          // the sum of their charges
 }
 
-// limitConns limits l to n connections. At the limit, a new connection evicts an old one, so idle or slow clients
-// cannot lock out others. See KeepConn.
-func limitConns(l net.Listener, n int) net.Listener {
-	return &limitedListener{Listener: l, limit: max(n, 1)}
-}
-
-// Accept accepts the next connection, and closes another one if that exceeds the limit.
+// Accept accepts the next connection, and closes others if that exceeds a limit.
 func (l *limitedListener) Accept() (net.Conn, error) {
 	nc, err := l.Listener.Accept()
 	if err != nil {
@@ -38,68 +47,73 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	}
 	var victim *limitedConn
 	l.mu.Lock()
-	if len(l.conns) >= l.limit {
-		victim = l.victimLocked()
+	if len(l.conns) >= l.maxConns {
+		victim = l.connVictimLocked()
 	}
 	l.conns = append(l.conns, c)
 	l.mu.Unlock()
 	if victim != nil {
 		victim.Close()
 	}
-	return c, nil
+	if l.tls != nil {
+		c.update(func() { c.own = tlsConnCost })
+		return &tlsConn{Conn: tls.Server(handshakeConn{c}, l.tls), limited: c}, nil
+	}
+	c.update(func() { c.own = plainConnCost })
+	return plainConn{c}, nil
 }
 
-// victimLocked chooses the least recently used connection from the address with the most connections. Connections
-// protected by KeepConn are considered only if they make up more than three quarters of the total.
-func (l *limitedListener) victimLocked() *limitedConn {
+// connVictimLocked chooses the connection to close at the limit on their number. Connections protected by KeepConn are considered
+// only if they make up more than three quarters of the total.
+func (l *limitedListener) connVictimLocked() *limitedConn {
 	candidates := slices.DeleteFunc(slices.Clone(l.conns), func(c *limitedConn) bool { return c.kept })
 	if 4*len(candidates) < len(l.conns) {
 		candidates = l.conns
 	}
-	count := map[netip.Addr]int{}
-	for _, c := range candidates {
-		count[c.from]++
+	return oldestOfLargest(candidates, func(*limitedConn) int64 { return 1 })
+}
+
+// memoryVictimsLocked removes connections until the rest are within the memory limit. The caller must close them.
+func (l *limitedListener) memoryVictimsLocked() (victims []*limitedConn) {
+	for l.bytes > l.maxBytes {
+		candidates := slices.DeleteFunc(slices.Clone(l.conns), func(c *limitedConn) bool { return c.charge() == 0 })
+		victim := oldestOfLargest(candidates, (*limitedConn).charge)
+		l.removeLocked(victim)
+		victims = append(victims, victim)
 	}
-	return slices.MaxFunc(candidates, func(a, b *limitedConn) int { return count[a.from] - count[b.from] })
+	return victims
 }
 
-// limitedConn is a connection of a limitedListener.
-type limitedConn struct {
-	net.Conn
-	l    *limitedListener
-	from netip.Addr
-	kept bool // guarded by l.mu
+// oldestOfLargest returns the first connection from the address whose connections have the largest total size.
+func oldestOfLargest(conns []*limitedConn, size func(*limitedConn) int64) *limitedConn {
+	total := map[netip.Addr]int64{}
+	for _, c := range conns {
+		total[c.from] += size(c)
+	}
+	return slices.MaxFunc(conns, func(a, b *limitedConn) int { return cmp.Compare(total[a.from], total[b.from]) })
 }
 
-// Close closes the connection.
-func (c *limitedConn) Close() error {
-	c.l.mu.Lock()
-	c.l.conns = slices.DeleteFunc(c.l.conns, func(other *limitedConn) bool { return other == c })
-	c.l.mu.Unlock()
-	return c.Conn.Close()
-}
-
-func (c *limitedConn) setKept(kept bool) {
-	c.l.mu.Lock()
-	defer c.l.mu.Unlock()
-	c.kept = kept
-	if i := slices.Index(c.l.conns, c); i >= 0 {
-		c.l.conns = append(slices.Delete(c.l.conns, i, i+1), c)
+func (l *limitedListener) removeLocked(c *limitedConn) {
+	l.bytes -= c.charge()
+	c.removed = true
+	l.conns = slices.DeleteFunc(l.conns, func(other *limitedConn) bool { return other == c })
+	if c.cancel != nil {
+		c.cancel()
 	}
 }
 
 type connKey struct{}
 
-// withConn makes a connection available to KeepConn.
-func withConn(ctx context.Context, nc net.Conn) context.Context {
-	if secured, ok := nc.(*tls.Conn); ok {
-		nc = secured.NetConn()
-	}
-	return context.WithValue(ctx, connKey{}, nc)
+// withConn makes a connection available to KeepConn, and ends its requests when it is closed. Package http does not notice that while
+// a body is unread, so a waiting handler would keep its memory.
+func withConn(ctx context.Context, c *limitedConn) context.Context {
+	ctx, cancel := context.WithCancel(context.WithValue(ctx, connKey{}, c))
+	c.update(func() { c.cancel = cancel })
+	return ctx
 }
 
-// KeepConn protects a request's connection from eviction at the connection limit, where possible, until done is called. Call it
-// only after the request has been fully received and authorized.
+// KeepConn protects a request's connection from eviction, where possible, until done is called. The connection and the request no
+// longer count as unauthenticated. Call it only after the request has been fully received and authorized.
 func KeepConn(ctx context.Context) (done func()) {
 	c, ok := ctx.Value(connKey{}).(*limitedConn)
 	if !ok {

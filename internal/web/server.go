@@ -27,7 +27,7 @@ const (
 type Options struct {
 	// TLS is called for each connection to an https address, so that certificates can be replaced.
 	TLS func() *tls.Config
-	// MaxConns limits the connections. The default is 1,024.
+	// MaxConns limits the connections. The default is 1,024. It also determines the memory for unauthenticated requests.
 	MaxConns int
 	// ReadTimeout limits reading a request, and defaults to 10 seconds. IdleTimeout defaults to ReadTimeout.
 	ReadTimeout, IdleTimeout time.Duration
@@ -35,14 +35,14 @@ type Options struct {
 	WriteTimeout time.Duration
 	// ConnContext, if set, adds values to the context of a new connection.
 	ConnContext func(context.Context) context.Context
-	// Log, if set, receives connection errors at the debug level, because any client can cause them.
+	// Log, if set, receives evictions at the memory limit. Connection errors have the debug level, because any client can cause them.
 	Log *slog.Logger
 }
 
 // Server is an HTTP server with one listener.
 type Server struct {
 	address  Address
-	listener net.Listener
+	listener *limitedListener
 	http     *http.Server
 	running  sync.WaitGroup
 }
@@ -60,34 +60,44 @@ func Listen(a Address, o Options) (*Server, error) {
 	if a.IsWildcard() {
 		a.Host = "localhost"
 	}
-	// The limit is below TLS, so that it also counts connections that never complete a handshake.
-	l = limitConns(l, cmp.Or(o.MaxConns, DefaultMaxConns))
+	log := cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	// The limits are below TLS, so that they also count connections that never complete a handshake.
+	maxConns := cmp.Or(o.MaxConns, DefaultMaxConns)
+	limited := &limitedListener{Listener: l, maxConns: maxConns, maxBytes: memoryLimit(maxConns), log: log}
 	if a.TLS {
-		l = tls.NewListener(l, &tls.Config{
+		limited.tls = &tls.Config{
 			MinVersion:         tls.VersionTLS12,
 			GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return o.TLS(), nil },
-		})
+		}
 	}
 	readTimeout := cmp.Or(o.ReadTimeout, headerTimeout)
-	return &Server{address: a, listener: l, http: &http.Server{
+	return &Server{address: a, listener: limited, http: &http.Server{
 		ReadHeaderTimeout: headerTimeout,
 		ReadTimeout:       readTimeout,
 		WriteTimeout:      o.WriteTimeout,
 		IdleTimeout:       cmp.Or(o.IdleTimeout, readTimeout),
 		MaxHeaderBytes:    maxHeaderBytes,
-		ErrorLog:          slog.NewLogLogger(cmp.Or(o.Log, slog.New(slog.DiscardHandler)).Handler(), slog.LevelDebug),
+		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 		ConnContext: func(ctx context.Context, nc net.Conn) context.Context {
 			if o.ConnContext != nil {
 				ctx = o.ConnContext(ctx)
 			}
-			return withConn(ctx, nc)
+			return withConn(ctx, limitedOf(nc))
+		},
+		ConnState: func(nc net.Conn, state http.ConnState) {
+			if state == http.StateIdle {
+				limitedOf(nc).awaitHeader()
+			}
 		},
 	}}, nil
 }
 
 // Serve handles requests in the background until Close. Their contexts derive from ctx. It may be called only once.
 func (s *Server) Serve(ctx context.Context, h http.Handler) {
-	s.http.Handler = h
+	s.http.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.Context().Value(connKey{}).(*limitedConn).endHeader()
+		h.ServeHTTP(w, r)
+	})
 	s.http.BaseContext = func(net.Listener) context.Context { return ctx }
 	s.running.Go(func() { _ = s.http.Serve(s.listener) }) // always returns an error after Close
 }

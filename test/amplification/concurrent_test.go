@@ -74,6 +74,11 @@ func TestConcurrentInAContainer(t *testing.T) {
 		t.Fatalf("the engine does not enforce memory limits: %v: %s", hog.ProcessState, out)
 	}
 	runScenarios(t, newTemplate(t), scenarios, func(n *node) { n.image = image })
+	t.Run("headers", func(t *testing.T) {
+		n := newNode(t, t.TempDir())
+		n.image = image
+		n.withstandHeaders()
+	})
 }
 
 // newTemplate returns a provisioned node that has been stopped.

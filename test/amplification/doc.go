@@ -11,7 +11,8 @@
 //
 // The concurrent tests let one user load such a node with many connections, while another must be served: the worst request of each
 // API, responses that are not read, requests that never end, idle connections and growing sessions. They run again without the
-// accounts of clients, which leaves only the heap backstop, and in a container with a real memory limit.
+// accounts of clients, which leaves only the heap backstop, and in a container with a real memory limit. A client without an account
+// sends oversized headers to the HTTP ports.
 //
 //	go test -tags integration ./test/amplification                      # a sample
 //	BROLGA_TEST_FULL=1 go test -tags integration ./test/amplification   # every combination; needs make build and Docker

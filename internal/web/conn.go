@@ -1,0 +1,168 @@
+package web
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// Estimates of the memory of a connection, in bytes. Package http limits only the size of a header, which takes twenty times as much
+// memory if it consists of tiny fields.
+const (
+	plainConnCost = 20 << 10
+	tlsConnCost   = 64 << 10
+	// byteCost covers a buffer that grows, and a copy of it.
+	byteCost = 3
+	// fieldCost is the parsed form of a header field, a declared trailer, a query parameter or a cookie, which is the largest.
+	fieldCost = 200
+	// readAheadBytes is the size of the read buffer in package http.
+	readAheadBytes = 4 << 10
+)
+
+// headerCost estimates the memory that a part of a header takes once it is parsed.
+func headerCost(part []byte) int64 {
+	var fields int
+	for _, separator := range []byte("\n,;&") {
+		fields += bytes.Count(part, []byte{separator})
+	}
+	return int64(len(part)*byteCost + fields*fieldCost)
+}
+
+// limitedConn is a TCP connection of a limitedListener.
+type limitedConn struct {
+	net.Conn
+	l    *limitedListener
+	from netip.Addr
+	// handshaken is written before the first request, and read only by Read.
+	handshaken bool
+
+	// The other fields are guarded by l.mu.
+	cancel        context.CancelFunc
+	kept, removed bool
+	inBody        bool  // the header of the current request is complete
+	own           int64 // the cost of the connection itself, until a request on it has been authenticated
+	header        int64 // the cost of the current header
+	readAhead     int64 // the most that the start of a pipelined request can cost, which is read along with the current one
+}
+
+// charge returns what the connection counts against the memory limit.
+func (c *limitedConn) charge() int64 {
+	if c.removed {
+		return 0
+	}
+	return c.own + c.header
+}
+
+// update changes the state of the connection, and then enforces the memory limit.
+func (c *limitedConn) update(change func()) {
+	c.l.mu.Lock()
+	before := c.charge()
+	change()
+	c.l.bytes += c.charge() - before
+	victims := c.l.memoryVictimsLocked()
+	c.l.mu.Unlock()
+	for _, victim := range victims {
+		c.l.log.Info("Closed HTTP connection: unauthenticated requests have exhausted their memory", "address", c.l.Addr(), "from", victim.from)
+		victim.Conn.Close()
+	}
+}
+
+// received accounts for bytes of HTTP. Bodies are left to the handlers, which know the user.
+func (c *limitedConn) received(part []byte) {
+	c.update(func() {
+		if c.kept {
+			return
+		}
+		if !c.inBody {
+			c.header += headerCost(part)
+		}
+		c.readAhead = max(c.readAhead, headerCost(part[:min(len(part), readAheadBytes)]))
+	})
+}
+
+// endHeader is called before a request is handled. Its header stays in memory until awaitHeader.
+func (c *limitedConn) endHeader() { c.update(func() { c.inBody = true }) }
+
+// awaitHeader is called when a response is complete.
+func (c *limitedConn) awaitHeader() { c.update(func() { c.inBody, c.header = false, c.readAhead }) }
+
+func (c *limitedConn) setKept(kept bool) {
+	c.update(func() {
+		c.kept, c.own, c.header, c.readAhead = kept, 0, 0, 0
+		if i := slices.Index(c.l.conns, c); i >= 0 {
+			c.l.conns = append(slices.Delete(c.l.conns, i, i+1), c)
+		}
+	})
+}
+
+// Close closes the connection.
+func (c *limitedConn) Close() error {
+	c.l.mu.Lock()
+	c.l.removeLocked(c)
+	c.l.mu.Unlock()
+	return c.Conn.Close()
+}
+
+// limitedOf returns the state of a connection that a limitedListener has accepted.
+func limitedOf(nc net.Conn) *limitedConn {
+	if secured, ok := nc.(*tlsConn); ok {
+		return secured.limited
+	}
+	return nc.(plainConn).limitedConn
+}
+
+// plainConn is a connection without TLS.
+type plainConn struct{ *limitedConn }
+
+// Read implements io.Reader.
+func (c plainConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	c.received(p[:n])
+	return n, err
+}
+
+// handshakeConn is the connection below TLS. It accounts for the handshake, in which one message can have 256 KiB.
+type handshakeConn struct{ *limitedConn }
+
+// Read implements io.Reader.
+func (c handshakeConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if !c.handshaken {
+		c.update(func() { c.own += int64(n) * byteCost })
+	}
+	return n, err
+}
+
+// tlsConn is a connection with TLS. It wraps tls.Conn to see the headers, so package http leaves the handshake to it.
+type tlsConn struct {
+	*tls.Conn
+	limited *limitedConn
+}
+
+// ConnectionState performs the handshake. Package http calls it once, before it reads the first request.
+func (c *tlsConn) ConnectionState() tls.ConnectionState {
+	_ = c.SetDeadline(time.Now().Add(headerTimeout)) // fails only if the connection is closed
+	if err := c.Handshake(); err != nil {
+		if plain, ok := errors.AsType[tls.RecordHeaderError](err); ok && plain.Conn != nil {
+			_, _ = io.WriteString(plain.Conn, "HTTP/1.0 400 Bad Request\r\n\r\nThis port requires TLS. Use an https:// URL.\n")
+		}
+		c.limited.l.log.Debug("Failed TLS handshake", "from", c.RemoteAddr(), "err", err)
+		c.limited.Close()
+	}
+	_ = c.SetDeadline(time.Time{})
+	c.limited.handshaken = true
+	return c.Conn.ConnectionState()
+}
+
+// Read implements io.Reader.
+func (c *tlsConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	c.limited.received(p[:n])
+	return n, err
+}
