@@ -79,6 +79,11 @@ func TestConcurrentInAContainer(t *testing.T) {
 		n.image = image
 		n.withstandHeaders()
 	})
+	t.Run("proxy", func(t *testing.T) {
+		n := newTemplate(t)
+		n.image = image
+		expandInProxy(t, n)
+	})
 }
 
 // newTemplate returns a provisioned node that has been stopped.
