@@ -94,7 +94,8 @@ func (c *limitedConn) awaitHeader() { c.update(func() { c.inBody, c.header = fal
 
 func (c *limitedConn) setKept(kept bool) {
 	c.update(func() {
-		c.kept, c.own, c.header, c.readAhead = kept, 0, 0, 0
+		c.kept = kept
+		c.own, c.header, c.readAhead = 0, 0, 0
 		if i := slices.Index(c.l.conns, c); i >= 0 {
 			c.l.conns = append(slices.Delete(c.l.conns, i, i+1), c)
 		}
