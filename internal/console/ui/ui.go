@@ -12,7 +12,9 @@ import (
 	"net/http"
 	"os"
 	"path"
+	"runtime"
 	"strings"
+	"unique"
 
 	"github.com/brolga-io/brolga/docs"
 )
@@ -97,7 +99,10 @@ func (p *Pages) send(w http.ResponseWriter, r *http.Request, name, encoding stri
 	if r.Method == http.MethodHead {
 		return
 	}
-	_, _ = w.Write(b) // fails only if the client has disconnected
+	// Anyone can request a file and never read it, so all responses share one copy.
+	shared := unique.Make(string(b))
+	_, _ = io.WriteString(w, shared.Value()) // fails only if the client has disconnected
+	runtime.KeepAlive(shared)
 }
 
 // contentType returns the media type of a file. It does not depend on the host's MIME configuration.

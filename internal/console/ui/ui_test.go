@@ -8,7 +8,9 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
+	"sync"
 	"testing"
 	"testing/fstest"
 )
@@ -130,4 +132,48 @@ func TestGuidesAreServed(t *testing.T) {
 			t.Errorf("%s is served", name)
 		}
 	}
+}
+
+// stalledWriter is the response to a client that does not read.
+type stalledWriter struct {
+	http.ResponseWriter
+	writing chan<- struct{}
+	resume  <-chan struct{}
+}
+
+func (w stalledWriter) Write(b []byte) (int, error) {
+	w.writing <- struct{}{}
+	<-w.resume
+	runtime.KeepAlive(b)
+	return 0, http.ErrAbortHandler
+}
+
+func (w stalledWriter) WriteString(s string) (int, error) {
+	defer runtime.KeepAlive(s)
+	return w.Write(nil)
+}
+
+func liveHeap() int64 {
+	runtime.GC()
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return int64(stats.HeapAlloc)
+}
+
+func TestClientsThatDoNotReadShareOneCopyOfAFile(t *testing.T) {
+	const clients, size = 40, 1 << 20
+	p := &Pages{fstest.MapFS{"assets/a.js.gz": {Data: packed(t, strings.Repeat("a", size))}}}
+	writing, resume := make(chan struct{}), make(chan struct{})
+	var running sync.WaitGroup
+	before := liveHeap()
+	for range clients {
+		w := stalledWriter{httptest.NewRecorder(), writing, resume}
+		running.Go(func() { p.Serve(w, httptest.NewRequest(http.MethodGet, "/", nil), "/assets/a.js", "") })
+		<-writing
+	}
+	if held := liveHeap() - before; held > clients*size/4 {
+		t.Errorf("%d clients hold %d MiB", clients, held>>20)
+	}
+	close(resume)
+	running.Wait()
 }
