@@ -374,6 +374,12 @@ func TestAnAvroIntegerMayBeWrittenAsAFraction(t *testing.T) {
 	equal(t, f.values("t"), "3 1000 9007199254740993")
 	f.expect(200, "POST /topics/union", `{"value_schema":"[\"long\",\"double\"]","records":[{"value":3.0},{"value":3}]}`, v2Avro)
 	equal(t, f.values("union"), "3.0 3")
+
+	// The branch of a union must not depend on how another field is written.
+	const fields = `[{"name":"a","type":["null","int"]},{"name":"u","type":["long","double"]}]`
+	schema := strconv.Quote(`{"type":"record","name":"r","fields":` + fields + `}`)
+	f.expect(200, "POST /topics/both", `{"value_schema":`+schema+`,"records":[{"value":{"a":1,"u":3.0}},{"value":{"a":1.0,"u":3.0}}]}`, v2Avro)
+	equal(t, f.values("both"), `{"a":1,"u":3.0} {"a":1,"u":3.0}`)
 }
 
 func TestAdviceNeverBypassesAnotherSchema(t *testing.T) {

@@ -29,12 +29,7 @@ func (s *Schema) encode(json []byte, plain bool) ([]byte, error) {
 		return nil, err
 	}
 	e := encoder{out: []byte{}, plain: plain}
-	err = e.value(s.root, v)
-	if err != nil && !errors.Is(err, limit.ErrExceeded) { // only now, so that a union prefers a double for 3.0
-		e = encoder{out: []byte{}, plain: plain, fractions: true}
-		err = e.value(s.root, v)
-	}
-	if err != nil {
+	if err := e.value(s.root, v); err != nil {
 		return nil, err
 	}
 	if s.root.kind == "bytes" { // see newInput
@@ -45,10 +40,10 @@ func (s *Schema) encode(json []byte, plain bool) ([]byte, error) {
 }
 
 type encoder struct {
-	out       []byte
-	budget    limit.Budget
-	plain     bool // see EncodePlain
-	fractions bool // an int or a long may be written as 3.0, as by libraries that have only floating-point numbers
+	out    []byte
+	budget limit.Budget
+	plain  bool // see EncodePlain
+	strict bool // rejects 3.0 for an int or a long, which is how libraries that have only floating-point numbers write them
 }
 
 func (e *encoder) long(v int)     { e.out = binary.AppendVarint(e.out, int64(v)) }
@@ -138,7 +133,7 @@ func (e *encoder) value(n *node, v *jsontree.Value) error {
 func (e *encoder) integer(n *node, v *jsontree.Value) error {
 	number, err := strconv.ParseInt(v.Text, 10, 64)
 	ok := err == nil
-	if !ok && e.fractions && v.Kind == jsontree.Number && e.budget.Spend(10) {
+	if !ok && !e.strict && v.Kind == jsontree.Number && e.budget.Spend(10) {
 		exact, _ := new(big.Rat).SetString(v.Text) // jsontree has limited the digits and the exponent
 		number, ok = exact.Num().Int64(), exact.IsInt() && exact.Num().IsInt64()
 	}
@@ -235,9 +230,21 @@ func (e *encoder) record(n *node, v *jsontree.Value) error {
 	return nil
 }
 
-// union encodes v as a tagged union if it looks like one, and otherwise as the first branch that can hold it. If none
-// can, it returns the error of the first plausible branch.
+// union takes 3.0 for an integer only if no branch can hold v as it is written.
 func (e *encoder) union(n *node, v *jsontree.Value) error {
+	wasStrict := e.strict
+	e.strict = true
+	err := e.branch(n, v)
+	e.strict = wasStrict
+	if err == nil || wasStrict || errors.Is(err, limit.ErrExceeded) {
+		return err
+	}
+	return e.branch(n, v)
+}
+
+// branch encodes v as a tagged union if it looks like one, and otherwise as the first branch that can hold it. If none
+// can, it returns the error of the first plausible branch.
+func (e *encoder) branch(n *node, v *jsontree.Value) error {
 	if !e.budget.Spend(len(n.branches) / 2) {
 		return e.budget.Err()
 	}
