@@ -137,8 +137,8 @@ func (c *call) reserveResponse(size int) error {
 
 // reserveRecord must be called before a record is written as size bytes of JSON, after others bytes of the same response.
 func (c *call) reserveRecord(r *kgo.Record, size, others int) error {
-	if size > maxRecordJSON {
-		return unreadable(r.Topic, r.Partition, r.Offset, "it exceeds 64 MiB as JSON")
+	if most := c.responseBytes.total; int64(size) > most {
+		return unreadable(r.Topic, r.Partition, r.Offset, "it exceeds "+strconv.FormatInt(most>>20, 10)+" MiB as JSON")
 	}
 	return c.reserveResponse(others + size)
 }

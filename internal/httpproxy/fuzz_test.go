@@ -7,6 +7,7 @@ import (
 	"math"
 	"net/http"
 	"reflect"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -166,14 +167,28 @@ func TestOnlyOneResponseExceedsItsShare(t *testing.T) {
 	s := &Server{limits: newLimits(defaultConns, true)}
 	alice, bob := &call{Server: s}, &call{Server: s}
 	alice.User, bob.User = "alice", "bob"
-	if err := cmp.Or(alice.reserveResponse(maxRecordJSON), bob.reserveResponse(int(s.responseBytes.share))); err != nil {
+	if err := cmp.Or(alice.reserveResponse(int(s.responseBytes.total)), bob.reserveResponse(int(s.responseBytes.share))); err != nil {
 		t.Fatal(err)
 	}
-	if bob.reserveResponse(maxRecordJSON) == nil {
+	if bob.reserveResponse(int(s.responseBytes.total)) == nil {
 		t.Fatal("two responses exceed their shares")
 	}
 	alice.releaseResponse()
-	if err := bob.reserveResponse(maxRecordJSON); err != nil {
+	if err := bob.reserveResponse(int(s.responseBytes.total)); err != nil {
 		t.Fatal(err)
+	}
+}
+
+func TestTheLargestRecordDependsOnTheMemory(t *testing.T) {
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
+	for container, largest := range map[int64]int{256 << 20: 17 << 20, 1 << 30: 64 << 20} {
+		debug.SetMemoryLimit(container / 3 * 2)
+		c := &call{Server: &Server{limits: newLimits(defaultConns, true)}}
+		if err := c.reserveRecord(&kgo.Record{}, largest, 0); err != nil {
+			t.Errorf("with %d MiB: %v", container>>20, err)
+		}
+		if err := c.reserveRecord(&kgo.Record{}, largest+1<<20, 0); err == nil || explain(err).obstacle == nil {
+			t.Errorf("with %d MiB, a record of more than %d MiB is not reported: %v", container>>20, largest>>20, err)
+		}
 	}
 }

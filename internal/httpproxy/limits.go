@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"runtime"
+	"runtime/debug"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/fair"
@@ -24,8 +25,7 @@ const (
 	mediumBytes = 256 << 10
 	// maxPollBytes limits the response of a consumer instance, unless one record is larger.
 	maxPollBytes = 4 << 20
-	// maxRecordJSON limits a record in a response, and envelopeBytes is enough for its topic, its numbers and the punctuation.
-	maxRecordJSON = 64 << 20
+	// envelopeBytes is enough for the topic, the numbers and the punctuation of a record in a response.
 	envelopeBytes = 400
 	// maxGroupBytes limits what other members of a group control: a subscription, an assignment, or the metadata of offsets.
 	maxGroupBytes = 1 << 20
@@ -53,7 +53,7 @@ type limits struct {
 	recordSlots                              limit // decoded records that wait for their acknowledgment
 	topicProducers                           limit // by user and topic
 	producers, fetches, filters              limit
-	responseBytes                            limit
+	responseBytes                            limit // its total also limits one record; encoding makes three more copies
 }
 
 // newLimits gives a user a quarter of each limit. Without logins there is only one user, who can have all of it.
@@ -89,7 +89,7 @@ func newLimits(maxConns int, logins bool) limits {
 		producers:      producers,
 		fetches:        fetches,
 		filters:        filters,
-		responseBytes:  divide(64<<20, "large responses in progress"),
+		responseBytes:  divide(min(64<<20, debug.SetMemoryLimit(-1)/10), "large responses in progress"),
 	}
 }
 
