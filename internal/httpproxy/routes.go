@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 //go:embed openapi.json
@@ -156,6 +158,9 @@ func (c *call) dispatch() (_ any, err error) {
 	}
 	if c.identity, err = c.admit(c.r); err != nil {
 		return nil, err
+	}
+	if c.r.ContentLength == 0 {
+		web.KeepConn(c.r.Context())() // from now on, the connection does not count as unauthenticated
 	}
 	if c.ReadOnly && c.r.Method == http.MethodPost {
 		return nil, fail(codeForbidden, "This user is read-only.")

@@ -1,9 +1,13 @@
 package httpproxy_test
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"fmt"
+	"io"
+	"net"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -12,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/embedded"
+	"github.com/brolga-io/brolga/internal/httpproxy"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
@@ -159,5 +164,26 @@ func TestLargeDataOfAnotherMemberIsNotExpanded(t *testing.T) {
 	leaveB()
 	for _, c := range []consumer{follower, leader} {
 		f.await("GET "+c.path+"/records", 200)
+	}
+}
+
+func TestConnectionsThatOnlyReadDoNotCountAsUnauthenticated(t *testing.T) {
+	f := start(t).another(httpproxy.Timing{}, func(o *httpproxy.Options) { o.MaxConns = 16 })
+	request := f.newRequest("GET /topics", nil, "Cookie: "+strings.Repeat("a=1;", 1000))
+	conns := make([]net.Conn, 14)
+	for range 2 {
+		for i := range conns {
+			if conns[i] == nil {
+				conns[i] = must(net.Dial("tcp", request.URL.Host))
+				defer conns[i].Close()
+			}
+			must(0, request.Write(conns[i]))
+			response, err := http.ReadResponse(bufio.NewReader(conns[i]), request)
+			if err != nil {
+				t.Fatalf("connection %d was closed: %v", i, err)
+			}
+			must(io.Copy(io.Discard, response.Body))
+			response.Body.Close()
+		}
 	}
 }
