@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"runtime"
 	"slices"
 	"time"
 )
@@ -34,6 +35,14 @@ func headerCost(part []byte) int64 {
 	return int64(len(part)*byteCost + fields*fieldCost)
 }
 
+// withoutBody cuts a part of a header at its end, if it has one. An empty line at the very start may precede the request instead.
+func withoutBody(part []byte) []byte {
+	if end := bytes.Index(part, []byte("\r\n\r\n")); end > 0 {
+		return part[:end]
+	}
+	return part
+}
+
 // limitedConn is a TCP connection of a limitedListener.
 type limitedConn struct {
 	net.Conn
@@ -41,9 +50,11 @@ type limitedConn struct {
 	from netip.Addr
 	// handshaken is written before the first request, and read only by Read.
 	handshaken bool
+	// closed ends when the connection is closed.
+	closed context.Context
+	cancel context.CancelFunc
 
 	// The other fields are guarded by l.mu.
-	cancel        context.CancelFunc
 	kept, removed bool
 	inBody        bool  // the header of the current request is complete
 	own           int64 // the cost of the connection itself, until a request on it has been authenticated
@@ -80,7 +91,7 @@ func (c *limitedConn) received(part []byte) {
 			return
 		}
 		if !c.inBody {
-			c.header += headerCost(part)
+			c.header += headerCost(withoutBody(part))
 		}
 		c.readAhead = max(c.readAhead, headerCost(part[:min(len(part), readAheadBytes)]))
 	})
@@ -108,6 +119,17 @@ func (c *limitedConn) Close() error {
 	c.l.removeLocked(c)
 	c.l.mu.Unlock()
 	return c.Conn.Close()
+}
+
+// CloseWrite ends a connection whose request was not read completely, after a pause in which the client can read the response. Package
+// http would sleep after this call instead, and so keep the request in memory even if the connection were evicted.
+func (c *limitedConn) CloseWrite() error {
+	select {
+	case <-c.closed.Done():
+	case <-time.After(500 * time.Millisecond):
+	}
+	runtime.Goexit() // package http closes the connection in a deferred call
+	return nil
 }
 
 // limitedOf returns the state of a connection that a limitedListener has accepted.
@@ -159,6 +181,12 @@ func (c *tlsConn) ConnectionState() tls.ConnectionState {
 	_ = c.SetDeadline(time.Time{})
 	c.limited.handshaken = true
 	return c.Conn.ConnectionState()
+}
+
+// CloseWrite ends the TLS session, and then the connection.
+func (c *tlsConn) CloseWrite() error {
+	_ = c.Conn.CloseWrite() // fails only if the client is gone
+	return c.limited.CloseWrite()
 }
 
 // Read implements io.Reader.

@@ -40,6 +40,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	c := &limitedConn{Conn: nc, l: l}
+	c.closed, c.cancel = context.WithCancel(context.Background())
 	if tcp, ok := nc.RemoteAddr().(*net.TCPAddr); ok {
 		if c.from = tcp.AddrPort().Addr().Unmap(); c.from.Is6() {
 			c.from = netip.PrefixFrom(c.from, 64).Masked().Addr() // one host can control a whole /64
@@ -97,9 +98,7 @@ func (l *limitedListener) removeLocked(c *limitedConn) {
 	l.bytes -= c.charge()
 	c.removed = true
 	l.conns = slices.DeleteFunc(l.conns, func(other *limitedConn) bool { return other == c })
-	if c.cancel != nil {
-		c.cancel()
-	}
+	c.cancel()
 }
 
 type connKey struct{}
@@ -108,7 +107,7 @@ type connKey struct{}
 // a body is unread, so a waiting handler would keep its memory.
 func withConn(ctx context.Context, c *limitedConn) context.Context {
 	ctx, cancel := context.WithCancel(context.WithValue(ctx, connKey{}, c))
-	c.update(func() { c.cancel = cancel })
+	context.AfterFunc(c.closed, cancel)
 	return ctx
 }
 

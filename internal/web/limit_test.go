@@ -133,6 +133,7 @@ const (
 var hostileRequests = map[string]string{
 	"unfinished header": unfinishedGet + names(10_000, ":\n"),
 	"missing body":      "POST / HTTP/1.1\r\n" + names(10_000, ":\n") + withoutItsBody,
+	"abandoned body":    "POST /?" + strings.Repeat("a", 35_000) + " HTTP/1.1\r\nHost: x\r\nContent-Length: 999999999\r\n\r\n",
 	"one long line":     unfinishedGet + "A: " + strings.Repeat("a", 35_000),
 	"trailers":          "POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\nTrailer: " + names(10_000, ",") + "\r\n\r\n",
 	"query":             "GET /wait?" + names(10_000, "&") + " HTTP/1.1\r\n" + withoutItsBody,
@@ -239,6 +240,29 @@ func TestOrdinaryRequestsStayWithinTheMemoryLimit(t *testing.T) {
 		synctest.Wait()
 		if l := p.listener; l.bytes != 0 || len(l.conns) != 0 {
 			t.Errorf("%d bytes and %d connections remain", l.bytes, len(l.conns))
+		}
+	})
+}
+
+func TestStartOfABodyIsNotChargedAsAHeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := startPipeServer(t, nil, 2<<20)
+		const connections = 50
+		for range connections {
+			send(p.dial("10.0.0.1"), []byte("POST /private HTTP/1.1\r\nHost: x\r\nContent-Length: 9999\r\n\r\n["+strings.Repeat("1,", 2000)))
+		}
+		if open := len(p.listener.conns); open != connections {
+			t.Errorf("%d of %d uploads remain", open, connections)
+		}
+	})
+}
+
+// Without logins, every request counts as authenticated, and a stream keeps its header for hours.
+func TestHeaderWithTooManyFieldsIsRejected(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := startPipeServer(t, nil, 2<<20)
+		if !get(p.dial("10.0.0.1"), "/private", names(500, ":\r\n")) || get(p.dial("10.0.0.1"), "/private", names(2000, ":\r\n")) {
+			t.Error("exactly the request with about 100 fields must be served")
 		}
 	})
 }

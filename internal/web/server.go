@@ -21,6 +21,7 @@ const (
 	DefaultMaxConns = 1024
 	headerTimeout   = 10 * time.Second
 	maxHeaderBytes  = 32 << 10
+	maxHeaderFields = 200 // distinct names
 )
 
 // Options configure a Server. The zero value is valid for an http address.
@@ -96,6 +97,10 @@ func Listen(a Address, o Options) (*Server, error) {
 func (s *Server) Serve(ctx context.Context, h http.Handler) {
 	s.http.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.Context().Value(connKey{}).(*limitedConn).endHeader()
+		if len(r.Header)+len(r.Trailer) > maxHeaderFields { // KeepConn would exempt them from the memory limit
+			http.Error(w, "The request has too many header fields.", http.StatusRequestHeaderFieldsTooLarge)
+			return
+		}
 		h.ServeHTTP(w, r)
 	})
 	s.http.BaseContext = func(net.Listener) context.Context { return ctx }
