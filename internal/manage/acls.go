@@ -147,7 +147,7 @@ func NewACL(a auth.ACL) (v ACL, ok bool) {
 	return v, known && ParseOperation(v.Operation) != 0
 }
 
-// aclOf is the inverse of aclView.
+// aclOf is the inverse of NewACL.
 func aclOf(v ACL) auth.ACL {
 	a := auth.ACL{ResourceType: ParseResource(v.Resource), PatternType: auth.Literal, ResourceName: v.Name, Principal: v.Principal,
 		Host: v.Host, Operation: ParseOperation(v.Operation), Permission: auth.Allow}

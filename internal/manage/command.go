@@ -22,7 +22,7 @@ func (c *Command) AddResource(kind auth.ResourceType, name string) *Command {
 // Command is a shell command line under construction. Every command that the console offers is built with it.
 type Command struct {
 	Words      []string
-	names      []string // see on
+	names      []string // see On
 	Connection []string
 	impossible bool // the command could not work, so none is offered
 }

@@ -6,7 +6,7 @@
 //   - Decoding: a [Decoder] converts keys, values and headers to text.
 //   - Rendering: [NewJSONRecord] converts a record for brolga consume and the proxy, [MessageOf] for display, and [NewExportedRecord]
 //     for a download.
-//   - Writing: a [Producer] writes a stream of records, [Write] a single batch, and a [RedriveJob] sends dead letters back.
+//   - Writing: a [Producer] writes a stream of records, [Write] a single batch, and [Plan.NewRedrive] sends dead letters back.
 //
 // The subpackages work without this one. A program that tracks its own offsets needs only rangeread, which fetches ranges of offsets,
 // budget, which bounds their memory, and schemas, which decodes them with serde or with a registry's schemas.

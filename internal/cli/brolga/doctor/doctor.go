@@ -168,7 +168,7 @@ func brokersText(ids []int32) string {
 	return "brokers " + adminclient.JoinIDs(ids, ", ")
 }
 
-// tool is like brolgaCommand, and adds the options that connect to the same cluster.
+// tool is like adminclient.BrolgaCommand, and adds the options that connect to the same cluster.
 func (d *doctor) tool(name string) string {
 	if strings.HasPrefix(name, "cluster ") && d.cli.Target.Given() { // not one of Kafka's tools
 		return adminclient.BrolgaCommand(name) + " " + d.cli.ConnectionFlags()
