@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 const maxCheckedRecords = 1_000_000
@@ -180,7 +181,7 @@ func (r *checkResult) print(env *process.Env) {
 	if r.Records == nil {
 		return
 	}
-	switch checked := count(r.Records.Checked, "record"); {
+	switch checked := wording.Count(r.Records.Checked, "record"); {
 	case r.Records.Checked == 0:
 		env.Outf("Topic %s has no records.\n", r.Topic)
 	case r.Records.Unreadable == 0:
@@ -193,7 +194,7 @@ func (r *checkResult) print(env *process.Env) {
 		if p.SchemaID != "" {
 			written = " written with schema " + p.SchemaID
 		}
-		env.Outf("  %s%s: %s\n", count(p.Count, "record"), written, p.Reason)
+		env.Outf("  %s%s: %s\n", wording.Count(p.Count, "record"), written, p.Reason)
 		for _, e := range p.Examples {
 			env.Outf("    partition %d, offset %d: %s\n", e.Partition, e.Offset, e.Data)
 		}

@@ -2,7 +2,6 @@ package schema
 
 import (
 	"context"
-	"fmt"
 	"net/http/httptrace"
 
 	"github.com/spf13/cobra"
@@ -47,12 +46,4 @@ func (t *tool) command(spec native.Spec, f func(args []string) error) *cobra.Com
 		return client.ExplainRegistryError(f(args))
 	}
 	return native.New(t.env, spec)
-}
-
-// count returns a number with a noun in the singular or plural.
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // registryStatus is the response of the routes under /brolga, which only brolga's registry has.
@@ -90,7 +91,7 @@ func (t *tool) listUnusable() error {
 			t.env.Outf("  Version %d of subject %s (ID %d) %s: %v\n", d.Version, d.Subject, d.ID, problem, err)
 		}
 	}
-	t.env.Outf("Checked %s that you may read, and found %s.\n", count(len(versions), "version"), count(unusable, "problem"))
+	t.env.Outf("Checked %s that you may read, and found %s.\n", wording.Count(len(versions), "version"), wording.Count(unusable, "problem"))
 	t.cli.Set("unusableVersions", unusable)
 	if unusable > 0 {
 		t.env.Outf("Clients can still use these schemas. To register a later version, set the subject's compatibility level to NONE.\n")

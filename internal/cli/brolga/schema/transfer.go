@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 const (
@@ -85,7 +86,7 @@ func (t *tool) export() error {
 	if err := t.cli.Flush(); err != nil {
 		return err
 	}
-	t.env.Errf("Exported %s of %s.\n", count(len(a.Versions), "version"), count(len(subjects), "subject"))
+	t.env.Errf("Exported %s of %s.\n", wording.Count(len(a.Versions), "version"), wording.Count(len(subjects), "subject"))
 	return nil
 }
 
@@ -129,7 +130,7 @@ func (t *tool) importArchive(path string) error {
 	t.cli.Set("newVersions", len(missing))
 	t.cli.Set("existingVersions", existing)
 	if t.cli.DryRun {
-		t.env.Outf("No conflicts. %s would be imported; %d already exist.\n", count(len(missing), "version"), existing)
+		t.env.Outf("No conflicts. %s would be imported; %d already exist.\n", wording.Count(len(missing), "version"), existing)
 		return nil
 	}
 	t.ctx = httptrace.WithClientTrace(t.env.UntilStopped(), httptrace.ContextClientTrace(t.ctx)) // restore the modes after a signal
@@ -140,7 +141,7 @@ func (t *tool) importArchive(path string) error {
 		return cmp.Or(t.env.Stopped(), err)
 	}
 	t.cli.Set("changed", true)
-	t.env.Outf("Imported %s; %d already existed.\n", count(len(missing), "version"), existing)
+	t.env.Outf("Imported %s; %d already existed.\n", wording.Count(len(missing), "version"), existing)
 	return nil
 }
 
@@ -214,7 +215,7 @@ func (t *tool) missingVersions(a archive) (missing []schemaclient.Definition, er
 		missing = append(missing, d)
 	}
 	if len(conflicts) > 0 {
-		return nil, fmt.Errorf("Nothing was imported because of %s:\n%w", count(len(conflicts), "conflict"),
+		return nil, fmt.Errorf("Nothing was imported because of %s:\n%w", wording.Count(len(conflicts), "conflict"),
 			errors.Join(conflicts[:min(len(conflicts), 20)]...))
 	}
 	return missing, nil

@@ -60,19 +60,8 @@ func Offset(into **int64) pflag.Value { return Number(into, 0, math.MaxInt64) }
 // ValueOr returns the value of a Number flag, or otherwise if the flag was not given.
 func ValueOr(n *int64, otherwise int64) int64 { return *cmp.Or(n, &otherwise) }
 
-// Pairs accepts name=value repeatedly. A value may contain commas and equals signs.
-func Pairs(add func(name, value string)) pflag.Value {
-	return &ParsedFlag{Parse: func(text string) error {
-		name, value, ok := strings.Cut(text, "=")
-		if !ok || name == "" {
-			return errors.New("expected name=value")
-		}
-		add(name, value)
-		return nil
-	}}
-}
-
-// Configs is Pairs for topic configs. It converts values with units, such as 7d, to the numbers that brokers expect.
+// Configs accepts topic configs as name=value repeatedly. A value may contain commas and equals signs. Values with units, such as 7d,
+// are converted to the numbers that brokers expect.
 func Configs(into map[string]string) pflag.Value {
 	return &ParsedFlag{Parse: func(text string) (err error) {
 		name, value, ok := strings.Cut(text, "=")
