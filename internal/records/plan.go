@@ -193,7 +193,7 @@ func (p *Plan) setOffsets(ctx context.Context) error {
 			p.Cursor.At[number], p.Cursor.Stop[number] = b.End, b.Start
 			continue
 		case q.Position == PositionOffset:
-			p.Cursor.At[number] = min(max(b.Start, int64(*q.Offset)), b.End)
+			p.Cursor.At[number] = Clamp(int64(*q.Offset), b)
 		case q.Position == PositionTime:
 			l := times[at]
 			if l.Err != nil && IsUnavailable(l.Err) && len(p.Bounds) > 1 {
@@ -240,14 +240,11 @@ func (p *Plan) Scan(budget Budget) *Scan {
 	s.patience, s.fetch.Patience = p.patience, cmp.Or(p.patience, s.fetch.Patience)
 	s.Times = newTimeRange(p.Query)
 	for _, number := range slices.Sorted(maps.Keys(p.Cursor.At)) {
-		at, stop := p.Cursor.At[number], p.Cursor.Stop[number]
-		if p.Bounds != nil {
-			b, ok := p.Bounds[number]
-			if !ok {
-				continue // the cursor was created for a different set of partitions
-			}
-			at, stop = Clamp(at, b), Clamp(stop, b)
+		b, ok := p.Bounds[number]
+		if !ok {
+			continue // the cursor was created for a different set of partitions
 		}
+		at, stop := Clamp(p.Cursor.At[number], b), Clamp(p.Cursor.Stop[number], b)
 		r := newPartitionReader(number, s.forward, at, stop, p.Topic.PartitionMemory())
 		s.readers = append(s.readers, r)
 		if n := stop - at; s.forward {

@@ -76,9 +76,6 @@ func (p *Producer) Close() { p.writer.close() }
 // Partitions returns the partition count of the topic.
 func (p *Producer) Partitions() int { return len(p.topic.Partitions) }
 
-// PartitionOf returns the partition that the Java producer selects for a serialized key.
-func (p *Producer) PartitionOf(key []byte) int32 { return PartitionOf(key, len(p.topic.Partitions)) }
-
 // Prepare sets the topic of a serialized record and, unless it has one, its partition.
 func (p *Producer) Prepare(r *kgo.Record) (err error) {
 	r.Topic = p.topic.Name
@@ -86,7 +83,7 @@ func (p *Producer) Prepare(r *kgo.Record) (err error) {
 	case r.Partition != AnyPartition:
 		_, err = ChoosePartitions(p.topic, []int32{r.Partition})
 	case r.Key != nil:
-		r.Partition = p.PartitionOf(r.Key)
+		r.Partition = PartitionOf(r.Key, p.Partitions())
 	default:
 		r.Partition = p.online[p.unkeyed/stickyBytes%len(p.online)]
 		p.unkeyed += min(RecordBytes(r), stickyBytes)

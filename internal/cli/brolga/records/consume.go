@@ -254,8 +254,10 @@ func (s *consumer) print(r *kgo.Record) (more bool, err error) {
 	s.printed++
 	more = s.printed != flagtype.ValueOr(s.count, 0)
 	switch {
+	case s.nested:
+		return more, s.printJSON(records.NewJSONRecord(r, key, value, records.NestExact))
 	case s.JSON:
-		return more, s.printJSON(records.NewJSONRecord(r, key, value, nesting(s.nested)))
+		return more, s.printJSON(records.NewJSONRecord(r, key, value, records.NestNone))
 	case s.table != nil:
 		s.line = s.table.appendRecord(s.line[:0], r, cell(key, keyLacks), cell(value, valueLacks))
 	case s.format != nil:

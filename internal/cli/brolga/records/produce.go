@@ -218,7 +218,7 @@ func (p *producer) prepare(r *parsedRecord) error {
 	if err := p.out.Prepare(r.Record); err != nil {
 		return err
 	}
-	if kept && !p.warnedKeys && r.Key != nil && p.out.PartitionOf(r.Key) != r.Partition {
+	if kept && !p.warnedKeys && r.Key != nil && records.PartitionOf(r.Key, p.out.Partitions()) != r.Partition {
 		p.warnedKeys = true
 		p.Warn("The records keep their partitions, although the Java producer would choose others for their keys. See --repartition.")
 	}

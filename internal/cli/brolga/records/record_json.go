@@ -145,11 +145,3 @@ func textFor(o *records.Original, schema *schemas.Encoder, part string, text []b
 	}
 	return text, nil
 }
-
-// nesting converts the flag --nested.
-func nesting(nested bool) records.Nesting {
-	if nested {
-		return records.NestExact
-	}
-	return records.NestNone
-}

@@ -63,12 +63,12 @@ func FuzzJSONRecord(f *testing.F) {
 		_, _ = readBack(data) // must not panic
 		data = append([]byte{}, data...)
 		want := &kgo.Record{Key: data, Value: data, Headers: []kgo.RecordHeader{{Key: string(data), Value: data}}, Timestamp: time.UnixMilli(1)}
-		for _, nested := range []bool{false, true} {
+		for _, nesting := range []records.Nesting{records.NestNone, records.NestExact} {
 			var line bytes.Buffer
 			out := json.NewEncoder(&line)
 			out.SetEscapeHTML(false)
 			err := out.Encode(records.NewJSONRecord(want, records.Decoded{Text: data},
-				records.Decoded{Text: []byte("{}"), Deserializer: "schema"}, nesting(nested)))
+				records.Decoded{Text: []byte("{}"), Deserializer: "schema"}, nesting))
 			if format, _ := detectInput(line.Bytes()); err != nil || format != inputJSON {
 				t.Fatalf("%s: %v", &line, err)
 			}
