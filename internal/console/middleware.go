@@ -254,3 +254,8 @@ func (c *call) health(reason func() string, actuator bool) error {
 	c.w.WriteHeader(status)
 	return ignoreDisconnect(writeAll(c.w, []byte(why+"\n")))
 }
+
+// isAllowedHost reports whether the Host header of a request is acceptable.
+func (s *Server) isAllowedHost(hostPort string) bool {
+	return web.IsAllowedHost(hostPort, s.o.Hosts)
+}

@@ -2,8 +2,11 @@ package console
 
 import (
 	"net/http"
+	"net/url"
+	"strings"
 
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // page serves a static file or the UI's index page.
@@ -47,4 +50,21 @@ func (c *call) locked(isAPI bool) error {
 	}
 	c.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	return ignoreDisconnect(writeAll(c.w, []byte(lockedPage)))
+}
+
+// externalBasePath returns the console's base path as the browser sees it: the X-Forwarded-Prefix header if it is
+// valid, otherwise the configured base path.
+func (s *Server) externalBasePath(header string) string {
+	if header != "" {
+		if base, err := web.CleanBasePath(header); err == nil {
+			return base
+		}
+	}
+	return s.o.BasePath
+}
+
+// unescape decodes a path segment.
+func unescape(part string) (string, bool) {
+	text, err := url.PathUnescape(part)
+	return text, err == nil && !strings.Contains(text, "\x00")
 }

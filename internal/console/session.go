@@ -1,6 +1,7 @@
 package console
 
 import (
+	"net"
 	"net/http"
 	"net/netip"
 	"strings"
@@ -109,3 +110,11 @@ func (c *call) isHTTPS() bool {
 
 // basePath returns the console's base path as the browser sees it.
 func (c *call) basePath() string { return c.s.externalBasePath(c.r.Header.Get("X-Forwarded-Prefix")) }
+
+// hostOnly returns the host of a host:port.
+func hostOnly(hostPort string) string {
+	if host, _, err := net.SplitHostPort(hostPort); err == nil {
+		return host
+	}
+	return strings.Trim(hostPort, "[]")
+}
