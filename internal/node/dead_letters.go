@@ -20,7 +20,7 @@ func errNoDeadLetters(topic, reason string) error {
 	return fmt.Errorf("cannot write to dead-letter topic %s: %s", topic, reason)
 }
 
-// WriteDeadLetters implements share.DeadLetterWriter.
+// WriteDeadLetters implements share.DeadLetterWriter. resources.Cluster.DeadLetterWarning checks the same conditions for clients.
 func (d deadLetters) WriteDeadLetters(topic string, source int32, batch []byte) error {
 	n := d.n
 	if prefix, _ := n.effective.Load().Lookup("errors.deadletterqueue.topic.name.prefix"); !strings.HasPrefix(topic, prefix) {
@@ -33,7 +33,7 @@ func (d deadLetters) WriteDeadLetters(topic string, source int32, batch []byte) 
 	if t == nil {
 		return d.create(topic)
 	}
-	if n.publisher.Image().Config(metadata.TopicResource, topic)[deadLettersKey] != "true" {
+	if !n.topicSettings(n.publisher.Image(), topic).DeadLetterQueue {
 		return errNoDeadLetters(topic, "it does not have "+deadLettersKey+"=true")
 	}
 	number := source % int32(t.PartitionCount()) // as in Kafka, this preserves the order within a source partition

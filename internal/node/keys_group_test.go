@@ -226,7 +226,7 @@ func requiresDeadLetterPrefix(t *testing.T, n *testNode) {
 	if err := n.writeDeadLetter("dlq.t"); err == nil || !strings.Contains(err.Error(), "does not start with dead.") {
 		t.Fatalf("writing to a topic with the default prefix: got %v, want an error about the prefix", err)
 	}
-	n.create("dead.t", deadLettersKey, "true")
+	n.create("dead.t", deadLettersKey, "TRUE")
 	waittest.Until(t, "the dead letter is written", func() bool { return n.writeDeadLetter("dead.t") == nil })
 }
 
