@@ -91,6 +91,9 @@ func (j *redriveJob) Run() (err error) {
 	} else if !j.log.whole {
 		warnings = append(warnings, "Too many individual records were redriven to track all of them.")
 	}
+	if j.in.DryRun && len(j.targets) > 0 {
+		warnings = append(warnings, "Every group that reads a destination topic receives these records, even if it has already processed them.")
+	}
 	j.done = jsontype.Done{DryRun: j.in.DryRun, Warnings: warnings}
 	return nil
 }

@@ -38,7 +38,7 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 		Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
 		Long: "Send the records of a dead letter topic back to the topics that their headers name. The headers of Kafka Connect, " +
 			"Kafka Streams, Spring and share groups are understood. For other records, name the destination with --to. " +
-			"The dead letters are not deleted.\n\n" +
+			"The dead letters are not deleted. Every group that reads a destination receives the records again, not only the one that failed.\n\n" +
 			"Records that this command or the console has already redriven are skipped. They are tracked in the offsets of the group " +
 			"sent-back.TOPIC, which expire like those of any unused group. Only one redrive of a topic can run at a time.\n\n" + flagtype.TimeHelp,
 		Example: "brolga redrive orders-dlq --dry-run\nbrolga redrive orders-dlq --since 2h --search TimeoutException\n\n# One record\n" +
