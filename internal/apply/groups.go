@@ -3,6 +3,7 @@ package apply
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -46,6 +47,7 @@ func (p *Plan) planGroups(ctx context.Context) error {
 			return err
 		}
 		c := p.compareConfigs(kmsg.ConfigResourceTypeGroupConfig, g.Name, g.Configs, have[g.Name])
+		p.checkDeadLetters(ctx, g)
 		if len(c.details) == 0 {
 			continue
 		}
@@ -61,6 +63,18 @@ func (p *Plan) planGroups(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// checkDeadLetters warns if the dead-letter topic that the file gives a group will not work once the file has been applied.
+func (p *Plan) checkDeadLetters(ctx context.Context, g group) {
+	name := g.Configs[resources.DeadLetterTopicKey]
+	var configs map[string]string
+	if i := slices.IndexFunc(p.file.Topics, func(t topic) bool { return t.Name == name }); i >= 0 {
+		configs = maps.Collect(maps.All(p.file.Topics[i].Configs)) // never nil
+	}
+	if warning := p.cluster.admin().DeadLetterWarning(ctx, name, p.file.Configs, configs); warning != "" {
+		p.Warnings = append(p.Warnings, "Group "+g.Name+": "+warning)
+	}
 }
 
 func (e *exporter) exportGroups(ctx context.Context) error {

@@ -92,6 +92,8 @@ type Plan struct {
 	Changes []*Change `json:"changes"`
 	// Notes describe what the plan leaves unchanged although it differs from the file, or cannot be compared.
 	Notes []string `json:"notes"`
+	// Warnings describe what will not work once the plan has been executed.
+	Warnings []string `json:"warnings"`
 	// Unlisted names what is in the cluster but not in the file, and what Options.Prune would therefore delete.
 	Unlisted map[Kind][]string `json:"unlisted"`
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -30,7 +31,7 @@ func Unattended(ctx context.Context, f *File, c Cluster, o Options, log *slog.Lo
 		return fmt.Errorf("%s: cannot %s without confirmation: %s; make this change with brolga apply",
 			position(cmp.Or(risky[0].File, f.name), risky[0].Line), risky[0], risky[0].Risk)
 	}
-	for _, note := range plan.Notes {
+	for _, note := range slices.Concat(plan.Notes, plan.Warnings) {
 		log.Warn(note, "file", f.name)
 	}
 	err = plan.Execute(ctx)

@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
@@ -120,7 +121,8 @@ func (cl *Client) GroupConfigs(group string) (map[string]string, error) {
 
 // ChangeGroupConfigs sets and removes configs of a group atomically. The group does not have to exist.
 func (cl *Client) ChangeGroupConfigs(group string, in ConfigChange) (jsontype.Done, error) {
-	return invoke(cl, Target{Name: "changeGroupConfigs", group: group}, func(c *Operation) (jsontype.Done, error) {
+	t := Target{Name: "changeGroupConfigs", group: group, topic: in.Set[resources.DeadLetterTopicKey]}
+	return invoke(cl, t, func(c *Operation) (jsontype.Done, error) {
 		if err := CheckConfigChange(in); err != nil {
 			return jsontype.Done{}, err
 		}
@@ -131,6 +133,28 @@ func (cl *Client) ChangeGroupConfigs(group string, in ConfigChange) (jsontype.Do
 		_, err := cl.k.AlterConfigs(c, kmsg.ConfigResourceTypeGroupConfig, group, in, c.DryRun)
 		return done, err
 	})
+}
+
+// DeadLetterWarning is resources.Cluster.DeadLetterWarning with the timeout for each request.
+func (cl *Client) DeadLetterWarning(topic string, newTopic map[string]string) string {
+	return resources.Cluster{Kafka: cl.k.Client, Timeout: cl.timeout}.DeadLetterWarning(cl.ctx, topic, nil, newTopic)
+}
+
+// PrepareDeadLetterTopic creates a topic that accepts dead letters, or makes an existing one accept them. It fails without a change if
+// that would not be enough. The message is empty if there is nothing to do.
+func (cl *Client) PrepareDeadLetterTopic(topic string) (jsontype.Done, error) {
+	configs := map[string]string{resources.DeadLetterEnableKey: "true"}
+	if cl.DeadLetterWarning(topic, nil) == "" {
+		return jsontype.Done{}, nil
+	}
+	if warning := cl.DeadLetterWarning(topic, configs); warning != "" {
+		return jsontype.Done{}, &CommandError{Code: failure.CodeInvalid, Message: warning + " Nothing was changed."}
+	}
+	if _, err := cl.Topic(topic); err == nil {
+		return cl.ChangeTopicConfigs(topic, ConfigChange{Set: configs})
+	}
+	configs["cleanup.policy"] = "delete" // the brokers' default may be compaction
+	return cl.CreateTopic(NewTopic{Name: topic, Configs: configs})
 }
 
 // ResetGroup changes the offsets of a group without members. Partitions can fail individually.

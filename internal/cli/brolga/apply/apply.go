@@ -162,6 +162,9 @@ func (f *planFlags) plan(c *native.Call, args []string) (_ *apply.Plan, err erro
 	if !c.JSON || c.Env.Console { // a prompt needs the plan, which then goes to standard error
 		printPlan(c.Env, plan)
 	}
+	for _, warning := range plan.Warnings {
+		loader.Warn(warning)
+	}
 	return plan, nil
 }
 

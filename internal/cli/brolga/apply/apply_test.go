@@ -130,6 +130,26 @@ groups:
 	c.run("diff - --prune groups", fewer, 0)
 }
 
+func TestDeadLetterWarnings(t *testing.T) {
+	c := start(t)
+	const group = "groups: [{name: a, configs: {errors.deadletterqueue.topic.name: %s}}]\n"
+	const topic = "topics: [{name: %s, configs: {errors.deadletterqueue.group.enable: true}}]\n"
+	const prefix = "configs: {errors.deadletterqueue.topic.name.prefix: dead.}\n"
+	for file, want := range map[string]string{
+		fmt.Sprintf(group, "dlq.a"):                             "it does not exist",
+		fmt.Sprintf(group, "dlq.a") + "topics: [{name: dlq.a}]": "it lacks errors.deadletterqueue.group.enable=true",
+		fmt.Sprintf(group+topic, "dead.a", "dead.a"):            `its name does not start with "dlq."`,
+		fmt.Sprintf(group+topic, "dlq.a", "dlq.a"):              "",
+		fmt.Sprintf(group+topic+prefix, "dead.a", "dead.a"):     "",
+	} {
+		env, _, errs := clitest.Env(file)
+		native.Run(env, ApplyCommand(env), []string{"-", "--dry-run", "-b", c.plain})
+		if got := errs.String(); !strings.Contains(got, want) || strings.HasPrefix(got, "Warning: Group a: ") != (want != "") {
+			t.Errorf("%s\ngot %q, want the warning %q", file, got, want)
+		}
+	}
+}
+
 func TestOneRejectedEntryPreventsAllChanges(t *testing.T) {
 	c := start(t)
 	c.run("apply -", `{topics: [{name: old, partitions: 3}], schemas: [{subject: s, type: avro, schema: '"int"'}]}`, 0)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -14,7 +15,9 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 )
 
 // configChange is a change of one config. Before and After are nil if the default applies.
@@ -26,20 +29,33 @@ type configChange struct {
 
 func groupAlter(env *process.Env) *cobra.Command {
 	in := manage.ConfigChange{Set: map[string]string{}}
+	var deadLetters string
 	cmd := native.New(env, native.Spec{
 		Use: "alter GROUP", Aliases: []string{"alter-config"}, Short: "Change the configs of a group",
 		Connect: native.Cluster, Effect: native.Changes, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Groups},
 		Long: "Change the configs of a group, which does not have to exist yet. Other configs keep their values.\n\n" + flagtype.UnitsHelp,
 		Example: "# Wait before a released record is delivered again\nbrolga group alter workers --set share.retry.backoff.ms=1s\n\n" +
+			"# Keep the records that a share group cannot process\nbrolga group alter workers --dead-letter-topic dlq.workers\n\n" +
 			"brolga group alter reminders --unset share.delivery.delay.ms",
-		Run: action.Connected(func(c action.Call, args []string) error { return alterGroup(c, args[0], in) }, action.AtLeastOne("set", "unset")),
+		Run: action.Connected(func(c action.Call, args []string) error { return alterGroup(c, args[0], in, deadLetters) },
+			action.AtLeastOne("set", "unset", "dead-letter-topic")),
 	})
 	cmd.Flags().VarP(flagtype.Configs(in.Set), "set", "c", "config as `name=value`; can be repeated")
 	cmd.Flags().StringSliceVar(&in.Unset, "unset", nil, "`names` of configs that return to their defaults")
+	cmd.Flags().StringVar(&deadLetters, "dead-letter-topic", "",
+		"copy the records that a share group gives up to this `topic`, which is created or configured as needed")
+	native.CompleteFlag(env, cmd, "dead-letter-topic", native.Topics)
 	return cmd
 }
 
-func alterGroup(c action.Call, group string, in manage.ConfigChange) error {
+func alterGroup(c action.Call, group string, in manage.ConfigChange, deadLetters string) error {
+	if deadLetters != "" {
+		if _, set := in.Set[resources.DeadLetterTopicKey]; set {
+			return native.Usagef("--dead-letter-topic already sets %s", resources.DeadLetterTopicKey)
+		}
+		in.Set[resources.DeadLetterTopicKey] = deadLetters
+		in.Set[resources.DeadLetterCopyKey] = cmp.Or(in.Set[resources.DeadLetterCopyKey], "true")
+	}
 	current, err := c.Cluster.GroupConfigs(group)
 	hidden := action.HasCode(err, kerr.GroupAuthorizationFailed) // the user may still be allowed to change them
 	if err != nil && !hidden {
@@ -50,10 +66,23 @@ func alterGroup(c action.Call, group string, in manage.ConfigChange) error {
 			return fmt.Errorf("group %s has no config %s", group, name)
 		}
 	}
-	return c.Execute("Change the configs of group "+group+"?", func(bool) (*action.Change, error) {
+	return c.Execute("Change the configs of group "+group+"?", func(dryRun bool) (_ *action.Change, err error) {
+		var topic jsontype.Done
+		if deadLetters != "" {
+			if topic, err = c.Cluster.PrepareDeadLetterTopic(deadLetters); err != nil {
+				return nil, err
+			}
+		}
 		done, err := c.Cluster.ChangeGroupConfigs(group, in)
+		done.Message = strings.TrimSpace(topic.Message + " " + done.Message)
 		ch := action.ChangeOf(done, "CONFIG", "BEFORE", "AFTER")
-		ch.Harmless = true
+		ch.Harmless, ch.Changed = true, topic.Message != ""
+		if dryRun && deadLetters == "" && !slices.Contains(in.Unset, resources.DeadLetterTopicKey) {
+			name := cmp.Or(lookUp(in.Set, resources.DeadLetterTopicKey), new(current[resources.DeadLetterTopicKey]))
+			if warning := c.Cluster.DeadLetterWarning(*name, nil); warning != "" {
+				ch.Warnings = append(ch.Warnings, warning+" To set up a working topic, use --dead-letter-topic.")
+			}
+		}
 		for _, name := range slices.Concat(slices.Sorted(maps.Keys(in.Set)), in.Unset) {
 			v := configChange{name, lookUp(current, name), lookUp(in.Set, name)}
 			before, after := *cmp.Or(v.Before, new("(default)")), *cmp.Or(v.After, new("(default)"))

@@ -1,0 +1,64 @@
+package resources
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Configs of a share group's dead letters (KIP-1191).
+const (
+	DeadLetterTopicKey  = "errors.deadletterqueue.topic.name"         // of the group
+	DeadLetterCopyKey   = "errors.deadletterqueue.copy.record.enable" // of the group
+	DeadLetterEnableKey = "errors.deadletterqueue.group.enable"       // of the topic
+)
+
+// DeadLetterWarning says why the brokers would not write to a dead-letter topic, or why that is unknown. It returns "" if topic is "" or
+// meets the conditions of node.deadLetters, apart from the ACLs of the brokers' own identity, which a client does not know.
+//
+// newBroker and newTopic are configs that are about to be set. Unless newTopic is nil, the topic will also be created if it is missing.
+func (c Cluster) DeadLetterWarning(ctx context.Context, topic string, newBroker, newTopic map[string]string) string {
+	const prefixKey, createKey = "errors.deadletterqueue.topic.name.prefix", "errors.deadletterqueue.auto.create.topics.enable"
+	if topic = strings.TrimSpace(topic); topic == "" {
+		return ""
+	}
+	configs, caveat := map[string]string{prefixKey: "dlq."}, " This assumes the brokers' defaults, because their configs could not be read."
+	if brokers, _ := c.brokerConfigs(ctx, ""); len(brokers) > 0 {
+		configs, caveat = brokers[0].Effective, ""
+	}
+	topics, err := c.Configs(ctx, kmsg.ConfigResourceTypeTopic, topic)
+	missing := errors.Is(err, kerr.UnknownTopicOrPartition)
+	maps.Copy(configs, newBroker)
+	maps.Copy(configs, topics[topic].Effective)
+	maps.Copy(configs, newTopic)
+	versions, _ := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, c)
+	tooOld := func(f kmsg.ApiVersionsResponseFinalizedFeature) bool {
+		return f.Name == "share.version" && f.MaxVersionLevel < 2
+	}
+	var reason string
+	switch {
+	case versions != nil && slices.ContainsFunc(versions.FinalizedFeatures, tooOld):
+		reason = "the feature share.version is below 2."
+	case !strings.HasPrefix(topic, configs[prefixKey]):
+		reason = fmt.Sprintf("its name does not start with %q (%s).%s", configs[prefixKey], prefixKey, caveat)
+	case err != nil && !missing:
+		return fmt.Sprintf("Dead-letter topic %s could not be checked (%v).", topic, err)
+	case missing && newTopic == nil && configs[createKey] == "true":
+		return ""
+	case missing && newTopic == nil:
+		reason = "it does not exist." + caveat
+	case configs[DeadLetterEnableKey] != "true":
+		reason = "it lacks " + DeadLetterEnableKey + "=true."
+	case strings.Contains(configs["cleanup.policy"], "compact"):
+		reason = "it is compacted, so it refuses those without a key and keeps only one for each key."
+	default:
+		return ""
+	}
+	return "Dead letters for topic " + topic + " would be dropped, because " + reason
+}
