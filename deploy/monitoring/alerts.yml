@@ -349,13 +349,13 @@ groups:
           description: "Raise the topic's retention.ms, or shorten the group's share.delivery.delay.ms."
           runbook: "docs/operate/runbook.md#brolgaqueueretentionshort"
 
-      - alert: BrolgaQueueAttemptsExhausted
-        expr: max by (job) (brolga_health_finding{finding="queue_attempts_exhausted"}) > 0
-        labels: {severity: warning, finding: queue_attempts_exhausted}
+      - alert: BrolgaQueueRecordsDropped
+        expr: max by (job) (brolga_health_finding{finding="queue_records_dropped"}) > 0
+        labels: {severity: warning, finding: queue_records_dropped}
         annotations:
-          summary: "{{ $value }} share groups used up delivery attempts within seconds"
-          description: "Set or raise the group's share.retry.backoff.ms."
-          runbook: "docs/operate/runbook.md#brolgaqueueattemptsexhausted"
+          summary: "{{ $value }} share groups dropped records"
+          description: "Give the group a working dead-letter topic, and find out why its members fail."
+          runbook: "docs/operate/runbook.md#brolgaqueuerecordsdropped"
 
       - alert: BrolgaQueueWindowFull
         expr: max by (job) (brolga_health_finding{finding="queue_window_full"}) > 0

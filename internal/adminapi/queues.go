@@ -35,8 +35,12 @@ type QueueStatus struct {
 	Delayed  int64 `json:"delayed"`  // not due yet
 	// Estimated is set if no fetch has reached the first delayed record. Delayed then assumes that timestamps increase.
 	Estimated  bool  `json:"estimated"`
-	Archived   int64 `json:"archived"`   // rejected or out of attempts, on this broker since it started
 	DueEnd     int64 `json:"dueEnd"`     // the offset after the last record that is due
 	Paced      bool  `json:"paced"`      // the group has a backoff or a delay
 	WindowFull bool  `json:"windowFull"` // waiting records keep others from being delivered
+	// A record that was rejected or ran out of attempts is DeadLettered once it is in the dead-letter topic, and Dropped if it never will
+	// be. Both count what this broker has seen since it started or the offsets were reset, and are nil if it is too old to report them.
+	DeadLettered *int64 `json:"deadLettered,omitempty"`
+	Dropped      *int64 `json:"dropped,omitempty"`
+	Dropping     bool   `json:"dropping"` // the partition has the finding queue_records_dropped
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/history"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -115,7 +116,7 @@ func waitingRecords(s *sampler.Group) (n int64) {
 }
 
 // queue returns the number of records in each delivery state, for each partition of a share group.
-func (c *call) queue() (view.Queue, error) {
+func (c *call) queue(q view.QueueQuery) (view.Queue, error) {
 	k := c.k
 	s, _, err := c.FindGroup(c.pathValue("group"))
 	if err != nil {
@@ -127,7 +128,7 @@ func (c *call) queue() (view.Queue, error) {
 	partitions := slices.SortedFunc(maps.Keys(s.Commits), clusterinfo.ComparePartitions)
 	partitions = partitions[:min(len(partitions), maxQueuePartitions)]
 	var v view.Queue
-	var returned map[clusterinfo.TopicPartition]sampler.Returned
+	var returned map[clusterinfo.TopicPartition]int64
 	key := sampler.DenialKey{Request: "ReadShareGroupState"}
 	if err = k.Denials.Recent(key, k.Now()); err == nil {
 		returned, err = k.Returned(c, s.Name, partitions)
@@ -141,23 +142,17 @@ func (c *call) queue() (view.Queue, error) {
 	}
 	for _, p := range partitions {
 		row := manage.QueueRow(p, s.Commits[p])
-		r, ok := returned[p]
-		if ok {
-			row.Again = new(jsontype.Int64(r.Again))
-		}
-		// The coordinator forgets archived records once the start offset has passed them, so its 0 means nothing.
-		if r.GivenUp > 0 && (row.GivenUp == nil || int64(*row.GivenUp) < r.GivenUp) {
-			row.GivenUp = new(jsontype.Int64(r.GivenUp))
+		if n, ok := returned[p]; ok {
+			row.Again = new(jsontype.Int64(n))
 		}
 		v.Partitions = append(v.Partitions, row)
 	}
-	configs, err := k.DescribeConfigs(c, kmsg.ConfigResourceTypeGroupConfig, []string{s.Name}, []string{"errors.deadletterqueue.topic.name"})
-	if err == nil {
-		for _, config := range configs[s.Name] {
-			if config.Value != nil {
-				v.DeadLetters = *config.Value
-			}
-		}
+	configs, err := k.DescribeConfigs(c, kmsg.ConfigResourceTypeGroupConfig, []string{s.Name}, []string{resources.DeadLetterTopicKey})
+	if all := configs[s.Name]; err == nil && len(all) == 1 && all[0].Value != nil {
+		v.DeadLetters = *all[0].Value
+	}
+	if q.Check {
+		v.Warning = k.Resources().DeadLetterWarning(c, v.DeadLetters, nil, nil)
 	}
 	return v, nil
 }

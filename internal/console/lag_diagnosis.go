@@ -44,6 +44,9 @@ func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 	add := func(level history.Level, code, fix, sentence string, args ...any) {
 		all = append(all, manage.Finding{Status: level, Code: code, Group: s.Name, Fix: fix, Sentence: fmt.Sprintf(sentence, args...)})
 	}
+	if s.Dropping("") {
+		add(history.LevelWarning, string(health.QueueRecordsDropped), "See the overview for the cause.", "The group recently dropped records.")
+	}
 	if offline := offlinePartitions(k, s); len(offline) > 0 {
 		add(history.LevelBad, "no_leader", "Start the brokers that host their replicas.", "The group reads %s, including %s-%d.",
 			wording.Count(len(offline), "offline partition"), offline[0].Topic, offline[0].Partition)

@@ -143,7 +143,7 @@ func (t *routeTable) groups() {
 	t.del(c+"/{group}", "deleteGroup", "Delete an empty group.", changeWithoutBody((*call).deleteGroup))
 	t.get(c+"/{group}/history", "getGroupHistory", "Get a group's recent history.", withQuery((*call).groupHistory))
 	t.get(c+"/{group}/queue", "getGroupQueue", "Count the records of a share group by their delivery state.",
-		noInput((*call).queue))
+		withQuery((*call).queue))
 	t.get(c+"/{group}/topology", "getGroupTopology", "Get the topology of a streams group, with each task's owner, standbys and lag.",
 		noInput((*call).topology))
 	t.post(c+"/{group}/reset", "resetGroup", "Reset a group's offsets. With dryRun, preview the old and new offsets.",

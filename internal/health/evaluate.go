@@ -48,7 +48,7 @@ func Evaluate(o Observations) Report {
 	certificates, _ := use(e, "certificates", o.Certificates, CertificateExpired, CertificateExpiring)
 	groups, _ := use(e, "consumer groups", o.Groups, GroupRebalancing, GroupStalled, LagGrowing)
 	blocked, _ := use(e, "transactions", o.Blocked, GroupBlocked)
-	queues, _ := use(e, "share groups", o.Queues, QueueRetentionShort, QueueAttemptsExhausted, QueueWindowFull)
+	queues, _ := use(e, "share groups", o.Queues, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull)
 	connect, _ := use(e, "connectors", o.Connect, ConnectorFailed, ConnectUnreachable)
 	e.Checked = append(e.Checked, StatusUnknown)
 	if brokers.Probed {

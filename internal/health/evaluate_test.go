@@ -55,7 +55,7 @@ func queue(name Name, groups ...string) func(*Observations) {
 	return func(o *Observations) {
 		o.Queues = Current([]QueueProblem(nil), now)
 		for _, group := range groups {
-			o.Queues.Value = append(o.Queues.Value, QueueProblem{name, group, "jobs"})
+			o.Queues.Value = append(o.Queues.Value, QueueProblem{name, group, "jobs", AttemptsExhausted})
 		}
 	}
 }
@@ -168,7 +168,7 @@ var faults = []struct {
 		o.Blocked.Value = []BlockedGroup{{Group: "g", Partitions: []string{"t-0"}, Producer: 7, TransactionalID: "shop", Open: 5 * time.Minute}}
 	}, "Open transaction shop is blocking group g.", "t-0 by transaction shop of producer 7, which has been open for 5 minutes"},
 	{queue(QueueRetentionShort, "a"), "Share group a may lose delayed records.", "retention time of topic jobs"},
-	{queue(QueueAttemptsExhausted, "a", "a"), "Share group a used up delivery attempts within seconds.", "delivery limit"},
+	{queue(QueueRecordsDropped, "a", "a"), "Share group a dropped records.", "of topic jobs, because their delivery attempts ran out."},
 	{queue(QueueWindowFull, "b", "a"), "2 share groups filled the in-flight window with waiting records.", "Group a receives no"},
 	{func(o *Observations) { o.Connect.Value[0].Failed = []string{"sink"} }, "Connector sink has failed.", "FAILED"},
 	{func(o *Observations) { o.Connect.Value[0].Error = "connection refused" }, "Kafka Connect is unreachable.", "etl"},

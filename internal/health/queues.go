@@ -6,28 +6,43 @@ import (
 	"slices"
 )
 
+// DropReason is a clause that says why a share group dropped records.
+type DropReason string
+
+// Reasons for QueueRecordsDropped. A record that a member rejects in a group without a dead-letter topic is dropped on purpose.
+const (
+	AttemptsExhausted DropReason = "their delivery attempts ran out"
+	DeadLetterFailed  DropReason = "their dead letters could not be written"
+)
+
+// DroppedPhrase describes a group with QueueRecordsDropped, like the phrases of Group.Problem.
+const DroppedPhrase = "dropping records"
+
 // QueueProblem is a problem of a share group in a topic, as reported by a partition leader.
 type QueueProblem struct {
 	Name  Name   `json:"name"`
 	Group string `json:"group"`
 	Topic string `json:"topic"`
+	// Reason is set only for QueueRecordsDropped.
+	Reason DropReason `json:"reason,omitempty"`
 }
 
-// Compare orders problems by name, group and topic.
+// Compare orders problems by name, group, topic and reason.
 func (p QueueProblem) Compare(o QueueProblem) int {
-	return cmp.Or(cmp.Compare(p.Name.rank(), o.Name.rank()), cmp.Compare(p.Group, o.Group), cmp.Compare(p.Topic, o.Topic))
+	return cmp.Or(cmp.Compare(p.Name.rank(), o.Name.rank()), cmp.Compare(p.Group, o.Group), cmp.Compare(p.Topic, o.Topic),
+		cmp.Compare(p.Reason, o.Reason))
 }
 
-// queueFindings has the wording of each QueueProblem. A cause is formatted with the group and the topic.
+// queueFindings has the wording of each QueueProblem. A cause is formatted with the group, the topic and the reason.
 var queueFindings = map[Name]struct{ predicate, cause, remedy string }{
 	QueueRetentionShort: {"may lose delayed records",
-		"The delivery delay of group %s is at least the retention time of topic %s, so records can be deleted before they are due.",
+		"The delivery delay of group %[1]s is at least the retention time of topic %[2]s, so records can be deleted before they are due.",
 		"Raise the topic's retention.ms well above the group's share.delivery.delay.ms, or shorten the delay."},
-	QueueAttemptsExhausted: {"used up delivery attempts within seconds",
-		"Group %s released consecutive records of topic %s until they reached the delivery limit, too quickly to outlast an outage.",
-		"Set or raise the retry backoff, for example with brolga group alter GROUP --set share.retry.backoff.ms=1000."},
+	QueueRecordsDropped: {"dropped records", "Group %s dropped records of topic %s, because %s.",
+		"Set up a working dead-letter topic with brolga group alter GROUP --dead-letter-topic dlq.GROUP. " +
+			"To receive the dropped records again, stop the group and reset its offsets."},
 	QueueWindowFull: {"filled the in-flight window with waiting records",
-		"Group %s receives no new records from a partition of topic %s until its released records have been retried.",
+		"Group %[1]s receives no new records from a partition of topic %[2]s until its released records have been retried.",
 		"Find out why the members release records. If that is expected, raise share.partition.max.record.locks or shorten the backoff."},
 }
 
@@ -38,7 +53,7 @@ func (e *evaluation) checkQueues(problems []QueueProblem) {
 		for _, p := range problems {
 			if p.Name == name {
 				groups, topics = append(groups, p.Group), append(topics, p.Topic)
-				causes = append(causes, fmt.Sprintf(text.cause, p.Group, p.Topic))
+				causes = append(causes, fmt.Sprintf(text.cause, p.Group, p.Topic, p.Reason))
 			}
 		}
 		if groups = distinct(groups); len(groups) == 0 {

@@ -100,7 +100,9 @@ type QueuePartition struct {
 	Estimated bool            `json:"estimated,omitempty" doc:"Set if the split between ready and waiting records is an estimate."`
 	Held      *jsontype.Int64 `json:"held" doc:"Records currently acquired by members; null if the broker does not report it, as with Apache Kafka."`
 	Again     *jsontype.Int64 `json:"again" doc:"Records released and awaiting redelivery; null if unknown."`
-	GivenUp   *jsontype.Int64 `json:"givenUp" doc:"Archived records, possibly without those before the last leader change; null if unknown."`
+
+	DeadLettered *jsontype.Int64 `json:"deadLettered" doc:"Records that the current leader has written to the dead-letter topic since it started; null if unknown."`
+	Dropped      *jsontype.Int64 `json:"dropped" doc:"Records that were rejected or ran out of attempts on the current leader, and were not dead-lettered; null if unknown."`
 }
 
 // DeleteGroups names groups to delete.

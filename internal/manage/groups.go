@@ -253,6 +253,9 @@ func (k *Cluster) GroupRow(s *sampler.Group, e *sampler.Ends) GroupRow {
 // GroupFinding returns the phrase for a group's health finding in one topic, or in all topics if topic is empty.
 func (k *Cluster) GroupFinding(s *sampler.Group, topic string) string {
 	_, phrase := s.Progress.Problems.Restrict(func(t string) bool { return topic == "" || t == topic }).Problem()
+	if s.Kind == sampler.KindShare && s.Dropping(topic) {
+		phrase = cmp.Or(phrase, health.DroppedPhrase)
+	}
 	inTopic := func(partition string) bool {
 		return topic == "" || partition[:strings.LastIndexByte(partition, '-')] == topic
 	}
@@ -278,8 +281,8 @@ func QueueRow(p clusterinfo.TopicPartition, c sampler.Commit) QueuePartition {
 	row := QueuePartition{Topic: p.Topic, Partition: p.Partition}
 	if q := c.Queue; q != nil {
 		row.Ready, row.Held = new(jsontype.Int64(q.Ready)), new(jsontype.Int64(q.InFlight))
-		row.Waiting, row.GivenUp = new(jsontype.Int64(q.Retrying+q.Delayed)), new(jsontype.Int64(q.Archived))
-		row.Estimated = q.Estimated
+		row.Waiting, row.Estimated = new(jsontype.Int64(q.Retrying+q.Delayed)), q.Estimated
+		row.DeadLettered, row.Dropped = (*jsontype.Int64)(q.DeadLettered), (*jsontype.Int64)(q.Dropped)
 	}
 	return row
 }

@@ -96,14 +96,16 @@ func TestNames(t *testing.T) {
 	r.Log.Counts.Set(func() metrics.LogCounts { return metrics.LogCounts{OfflineDirectories: 1, Bytes: 1 << 40} })
 	r.Server.Connections.Set(func() map[string]int { return map[string]int{"PLAINTEXT": 6} })
 	r.Share.Results[1].Add(8)
-	r.Share.Acquired.Set(func() []metrics.AcquiredRecords {
-		return []metrics.AcquiredRecords{{Group: "g", Topic: "t", Partition: 2, Records: 3}}
+	r.Share.Records.Set(func() []metrics.ShareRecords {
+		return []metrics.ShareRecords{{Group: "g", Topic: "t", Partition: 2, Acquired: 3, DeadLettered: 4, Dropped: 5}}
 	})
 	r.Share.Counts.Set(func() metrics.ShareCounts { return metrics.ShareCounts{Sessions: 2, Partitions: 5} })
 	has(t, scrape(t, r),
 		`kafka_server_sharegroupmetrics_recordacknowledgements_total{ackType="Accept"} 8`,
 		`kafka_server_sharesessioncache_sharepartitionscount 5`,
 		`kafka_server_sharepartitionmetrics_acquiredrecordcount{group="g",partition="2",topic="t"} 3`,
+		`brolga_share_dead_lettered_records_total{group="g",partition="2",topic="t"} 4`,
+		`brolga_share_dropped_records_total{group="g",partition="2",topic="t"} 5`,
 		`kafka_server_brokertopicmetrics_messagesin_total{topic="mailbox"} 3`,
 		`kafka_server_brokertopicmetrics_messagesin_total 3`,
 		`kafka_server_brokertopicmetrics_bytesin_total{topic="mailbox"} 100`,

@@ -12,7 +12,7 @@ type Share struct {
 	// DroppedDeadLetters counts batches that a dead-letter topic rejected with a non-retriable error.
 	DroppedDeadLetters Counter
 	Counts             Source[ShareCounts]
-	Acquired           Source[[]AcquiredRecords]
+	Records            Source[[]ShareRecords]
 }
 
 // resultNames are Kafka's names of the acknowledgement types.
@@ -21,13 +21,13 @@ var resultNames = [...]string{"Gap", "Accept", "Release", "Reject", "Renew"}
 // ShareCounts counts the share sessions and share partitions on this broker.
 type ShareCounts struct{ Sessions, Partitions int }
 
-// AcquiredRecords is the number of records in a partition that members of a share group have currently acquired.
-type AcquiredRecords struct {
+// ShareRecords counts the records of a share group in a partition.
+type ShareRecords struct {
 	Group, Topic string
 	Partition    int32
-	Records      int64
-	// Archived counts the records that were rejected or reached the delivery limit since this broker loaded the share partition.
-	Archived int64
+	Acquired     int64 // currently held by members
+	// DeadLettered and Dropped are those of adminapi.QueueStatus.
+	DeadLettered, Dropped int64
 }
 
 func (s *Share) collect(out *emitter) {
@@ -45,15 +45,18 @@ func (s *Share) collect(out *emitter) {
 		out.gauge("kafka_server_sharesessioncache_sharesessionscount", "Share sessions on this broker.", c.Sessions)
 		out.gauge("kafka_server_sharesessioncache_sharepartitionscount", "Share partitions on this broker.", c.Partitions)
 	}
-	if all, ok := s.Acquired.call(); ok {
+	if all, ok := s.Records.call(); ok {
 		d := out.desc("kafka_server_sharepartitionmetrics_acquiredrecordcount", "Records currently acquired by members of a share group.",
 			"group", "topic", "partition")
-		archived := out.desc("kafka_server_sharepartitionmetrics_archivedrecordcount",
-			"Records that were rejected or reached the delivery limit since this broker loaded the share "+
-				"partition.", "group", "topic", "partition")
+		deadLettered := out.desc("brolga_share_dead_lettered_records_total", "Records that a share group wrote to its dead-letter topic.",
+			"group", "topic", "partition")
+		dropped := out.desc("brolga_share_dropped_records_total",
+			"Records that were rejected or ran out of attempts, and were not dead-lettered.", "group", "topic", "partition")
 		for _, a := range all {
-			out.value(archived, float64(a.Archived), a.Group, a.Topic, strconv.Itoa(int(a.Partition)))
-			out.value(d, float64(a.Records), a.Group, a.Topic, strconv.Itoa(int(a.Partition)))
+			labels := []string{a.Group, a.Topic, strconv.Itoa(int(a.Partition))}
+			out.value(d, float64(a.Acquired), labels...)
+			out.counter(deadLettered, a.DeadLettered, labels...)
+			out.counter(dropped, a.Dropped, labels...)
 		}
 	}
 }

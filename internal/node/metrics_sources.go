@@ -17,7 +17,7 @@ func (n *Node) connectMetrics() {
 	n.metrics.Replica.Counts.Set(n.replicaCounts)
 	n.metrics.Group.Counts.Set(n.groups.Counts)
 	n.metrics.Share.Counts.Set(n.shares.Counts)
-	n.metrics.Share.Acquired.Set(n.shares.Acquired)
+	n.metrics.Share.Records.Set(n.shares.RecordCounts)
 	n.metrics.Log.Counts.Set(n.dirs.Counts)
 	n.metrics.Log.Space.Set(n.space.Spaces)
 	n.metrics.Log.Each.Set(n.dirs.EachLog)

@@ -56,7 +56,7 @@ func (r *records) acknowledge(m *member, results []result, nowMs, renewedMs int6
 			case reject:
 				p.reject(s)
 				s.rejected = true
-				r.countDiscarded(s)
+				r.countIfDropped(s)
 			case gap:
 				s.state, s.deadlineMs, s.unwritten = archived, 0, true
 			case renew:

@@ -147,9 +147,6 @@ func (a *acquirer) take(first, last int64, beginsBatch bool) int {
 	a.r.cut(last + 1)
 	s := &a.r.ranges[i]
 	s.state, s.owner, s.deadlineMs = acquired, a.owner, a.limits.deadlineMs
-	if s.count == 0 {
-		s.firstDeliverySec = int32(a.limits.nowMs / 1000)
-	}
 	s.count++
 	a.r.deadlineMs = min(a.r.deadlineMs, s.deadlineMs)
 	a.taken += last - first + 1

@@ -2,7 +2,6 @@ package share
 
 import (
 	"math"
-	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/sched"
@@ -25,8 +24,7 @@ func (r *records) retry(s *offsetRange, nowMs int64, p policy) {
 	p.release(s)
 	switch {
 	case s.state != available:
-		r.countDiscarded(s)
-		r.noteExhausted(s, nowMs)
+		r.countIfDropped(s)
 	case p.backoffMs > 0:
 		s.state = waiting
 		s.deadlineMs = nowMs + jitter(p.backoff(s.count), nowMs+s.first)
@@ -80,28 +78,5 @@ func (r *records) forgetOutcomes() {
 		if s := &r.ranges[i]; s.state.terminal() && s.count != math.MaxInt16 {
 			*s = offsetRange{first: s.first, last: s.last, state: acknowledged, count: math.MaxInt16, unwritten: true}
 		}
-	}
-}
-
-const (
-	// exhaustedWithin is the time from a record's first delivery to its last below which its attempts were spent too quickly.
-	exhaustedWithin = 10 * time.Second
-	// minExhaustedRun is how many such records in a row indicate an outage, as opposed to poison records.
-	minExhaustedRun = 10
-	// maxExhaustedRuns is how many shorter runs are remembered. Concurrent members complete a run in any order.
-	maxExhaustedRuns = 128
-)
-
-// noteExhausted is called when a member has released records for the last time. It sets r.outage if they complete a run of adjacent
-// records that all spent their attempts within exhaustedWithin.
-func (r *records) noteExhausted(s *offsetRange, nowMs int64) {
-	if r.outage || nowMs-int64(s.firstDeliverySec)*1000 > exhaustedWithin.Milliseconds() {
-		return
-	}
-	runs := r.exhausted.merge(stateBatch{first: s.first, last: s.last + 1}) // the next offset may be a transaction marker
-	r.exhausted = runs[max(len(runs)-maxExhaustedRuns, 0):]
-	if slices.ContainsFunc(runs, func(run stateBatch) bool { return run.last-run.first >= minExhaustedRun }) {
-		r.exhausted = nil
-		r.outage = true
 	}
 }

@@ -49,6 +49,7 @@ func (p *partition) claim(f *fetchState, maxBytes int) (c claim, ok bool, reason
 		return c, false, nil
 	}
 	p.r.startAt(start)
+	p.noteFailuresLocked()
 	if f.c.DelayMs != p.delay.ms {
 		p.reconfigureLocked()
 	}

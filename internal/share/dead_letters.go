@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -81,16 +82,22 @@ func (p *partition) runDeadLetters() {
 			return
 		}
 		var (
-			last int64
-			sent bool
+			last    int64
+			written bool
 		)
-		p.withoutLock(func() { last, sent = p.send(s) })
-		if !sent || p.closed != nil {
-			continue // the partition is closed
+		p.withoutLock(func() { last, written = p.send(s) })
+		if p.closed != nil {
+			continue
 		}
 		p.r.change(s.first, last, func(s *offsetRange) {
-			if s.state == archiving {
-				s.state, s.unwritten = archived, true
+			if s.state != archiving {
+				return
+			}
+			s.state, s.unwritten = archived, true
+			if written {
+				p.r.outcomes.deadLettered += s.last - s.first + 1
+			} else {
+				p.r.outcomes.drop(s, health.DeadLetterFailed)
 			}
 		})
 		p.r.compact()
@@ -98,12 +105,11 @@ func (p *partition) runDeadLetters() {
 	}
 }
 
-// send retries until the records are written or fail permanently, and returns the last offset handled. sent is false if
-// the partition was closed first.
-func (p *partition) send(s offsetRange) (last int64, sent bool) {
+// send retries until the records are written, they fail permanently or the partition is closed. It returns the last offset handled.
+func (p *partition) send(s offsetRange) (last int64, written bool) {
 	c := p.config()
 	if c.DeadLetters == "" {
-		return s.last, true // the dead-letter topic is no longer configured
+		return s.last, false // the dead-letter topic is no longer configured
 	}
 	now := wallMs()
 	letters, last, err := p.letters(s, c, now)
@@ -138,10 +144,10 @@ func (p *partition) send(s offsetRange) (last int64, sent bool) {
 		return last, false
 	}
 	p.l.o.Metrics.DroppedDeadLetters.Inc()
-	p.l.o.Log.Error("Failed to write records to the share group's dead-letter topic; skipping them", "group", p.key.group,
+	p.l.o.Log.Error("Failed to write records to the share group's dead-letter topic; dropping them", "group", p.key.group,
 		"topic", p.source.Topic(), "partition", p.key.number, "firstOffset", s.first, "lastOffset", last,
 		"deadLetterTopic", c.DeadLetters, "err", err)
-	return last, true
+	return last, false
 }
 
 // letters builds a batch of dead-letter records and returns the last source offset in it. Unless copying is enabled,

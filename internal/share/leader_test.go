@@ -24,7 +24,7 @@ func TestMembersAcquireDisjointRecords(t *testing.T) {
 		w.expect(b.poll(), "20-29:1 ")
 		w.expect(a.poll(result{0, 19, accept}), "") // returns after the one-second wait
 		w.expect(b.poll(result{20, 24, accept}, result{25, 29, release}), "25-29:2 ")
-		if all := w.l.Acquired(); len(all) != 1 || all[0].Records != 5 {
+		if all := w.l.RecordCounts(); len(all) != 1 || all[0].Acquired != 5 {
 			t.Errorf("members hold %+v", all)
 		}
 		w.expect(a.poll(result{25, 25, accept}), "rejected "+errNotOwner.Error())

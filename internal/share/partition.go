@@ -38,7 +38,6 @@ type partition struct {
 	alarm int64       // when the timer fires, or noDeadline if it is not set
 
 	delay delay
-	noted int64 // the part of r.discarded that the Leader's failures include
 
 	writing     bool
 	changes     uint64 // sequence number of the last change
@@ -115,14 +114,14 @@ func (p *partition) withoutLock(f func()) {
 	f()
 }
 
-// recordCounts returns the number of acquired records and records.discarded. ok is false until the state is loaded.
-func (p *partition) recordCounts() (locked, discarded int64, ok bool) {
+// acquiredRecords returns the number of acquired records. ok is false until the state is loaded.
+func (p *partition) acquiredRecords() (n int64, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.r == nil {
-		return 0, 0, false
+		return 0, false
 	}
-	return p.r.count(acquired), p.r.discarded, true
+	return p.r.count(acquired), true
 }
 
 func (p *partition) config() *GroupConfig {

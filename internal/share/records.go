@@ -1,9 +1,12 @@
 package share
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"sort"
+
+	"github.com/brolga-io/brolga/internal/health"
 )
 
 // state is the delivery state of a record. The values are those stored in __share_group_state.
@@ -30,7 +33,6 @@ type offsetRange struct {
 	// owner is the member that has acquired the records.
 	owner             *member
 	firstDeliverySize int32 // number of records in the first delivery
-	firstDeliverySec  int32 // monotonic time of the first delivery
 	count             int16 // delivery count
 	state             state
 	// unwritten is set if this state has not been sent to the coordinator yet.
@@ -63,11 +65,8 @@ type records struct {
 	// startWritten is the last start offset sent to the coordinator.
 	startWritten int64
 	writing      bool // some range has its writing flag set
-	// discarded counts the records that were rejected or reached the delivery limit since the state was loaded.
-	discarded int64
-	// exhausted and outage are maintained by noteExhausted.
-	exhausted stateBatches
-	outage    bool
+	// outcomes has the records that were given up since the partition last passed them on to the Leader.
+	outcomes outcomes
 }
 
 // noDeadline is later than any deadline.
@@ -83,7 +82,6 @@ func newRecords(start int64, known []offsetRange) *records {
 		}
 		r.extend(s.first)
 		s.firstDeliverySize = int32(min(s.last-s.first+1, math.MaxInt32))
-		s.firstDeliverySec = math.MinInt32 // unknown
 		r.ranges = append(r.ranges, s)
 		r.end = s.last + 1
 	}
@@ -161,7 +159,12 @@ func (r *records) startAt(offset int64) {
 	if offset <= r.start {
 		return
 	}
-	r.change(r.start, offset-1, func(s *offsetRange) { s.state, s.owner, s.unwritten = archived, nil, false })
+	r.change(r.start, offset-1, func(s *offsetRange) {
+		if s.state == archiving {
+			r.outcomes.drop(s, health.DeadLetterFailed)
+		}
+		s.state, s.owner, s.unwritten = archived, nil, false
+	})
 	r.compact()
 	if offset >= r.end {
 		r.start, r.end = offset, offset
@@ -202,7 +205,7 @@ func (r *records) releaseIf(p policy, which func(*offsetRange) bool) (changed bo
 	for i := range r.ranges {
 		if s := &r.ranges[i]; s.state == acquired && which(s) {
 			p.release(s)
-			r.countDiscarded(s)
+			r.countIfDropped(s)
 			s.owner, changed = nil, true
 		}
 	}
@@ -303,9 +306,25 @@ func (r *records) count(in state) (n int64) {
 	return n
 }
 
-// countDiscarded counts the records of s if the delivery that has just ended was their last.
-func (r *records) countDiscarded(s *offsetRange) {
-	if s.state == archiving || s.state == archived {
-		r.discarded += s.last - s.first + 1
+// outcomes counts the records that were rejected or ran out of attempts, by what became of them.
+type outcomes struct {
+	deadLettered, dropped int64
+	// reason is why records were last dropped. It ignores those that a member rejected in a group without a dead-letter topic.
+	reason health.DropReason
+}
+
+// drop counts the records of s as dropped. reason is empty if that is what a member asked for.
+func (o *outcomes) drop(s *offsetRange, reason health.DropReason) {
+	o.dropped += s.last - s.first + 1
+	o.reason = cmp.Or(reason, o.reason)
+}
+
+// countIfDropped counts the records of s if the delivery that has just ended was their last, and there is no dead-letter topic.
+func (r *records) countIfDropped(s *offsetRange) {
+	switch {
+	case s.state == archived && s.rejected:
+		r.outcomes.drop(s, "")
+	case s.state == archived:
+		r.outcomes.drop(s, health.AttemptsExhausted)
 	}
 }

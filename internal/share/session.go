@@ -2,6 +2,7 @@ package share
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 
@@ -207,18 +208,25 @@ func (l *Leader) Counts() metrics.ShareCounts {
 	return metrics.ShareCounts{Sessions: len(l.sessions), Partitions: len(l.partitions)}
 }
 
-// Acquired returns the number of currently acquired records for each share partition on this broker.
-func (l *Leader) Acquired() []metrics.AcquiredRecords {
-	partitions := l.openPartitions()
-	all := make([]metrics.AcquiredRecords, 0, len(partitions))
-	for _, p := range partitions {
-		if n, discarded, ok := p.recordCounts(); ok {
-			all = append(all, metrics.AcquiredRecords{
-				Group: p.key.group, Topic: p.source.Topic(), Partition: p.key.number, Records: n, Archived: discarded,
-			})
+// RecordCounts returns the counts of each share partition that is open on this broker, or has dead-lettered or dropped records here.
+func (l *Leader) RecordCounts() []metrics.ShareRecords {
+	l.mu.Lock()
+	counts := make(map[partitionKey]metrics.ShareRecords, len(l.partitions))
+	for key, f := range l.failures {
+		counts[key] = metrics.ShareRecords{
+			Group: key.group, Topic: f.topic, Partition: key.number, DeadLettered: f.deadLettered, Dropped: f.dropped,
 		}
 	}
-	return all
+	l.mu.Unlock()
+	for _, p := range l.openPartitions() {
+		if n, ok := p.acquiredRecords(); ok {
+			c := counts[p.key]
+			c.Group, c.Topic, c.Partition = p.key.group, p.source.Topic(), p.key.number
+			c.Acquired = n
+			counts[p.key] = c
+		}
+	}
+	return slices.Collect(maps.Values(counts))
 }
 
 // The memory of a session, and of each partition in it, including the partition's entry in a response.

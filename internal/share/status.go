@@ -56,7 +56,8 @@ func (l *Leader) Status(topic wire.UUID, q adminapi.Queue) (*adminapi.QueueStatu
 	s.WindowFull = s.WindowFull && s.Ready > 0
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	s.Archived = l.failures[key].archived
+	f := l.failures[key]
+	s.DeadLettered, s.Dropped, s.Dropping = &f.deadLettered, &f.dropped, f.recentReason(l.nowMs()) != ""
 	return s, nil
 }
 
@@ -109,24 +110,32 @@ func (l *Leader) estimateDueEnd(source Source, d *delay, from, end int64) int64 
 type failures struct {
 	topic      string
 	stateEpoch int32
-	archived   int64
-	// exhaustedUntilMs is when the latest outage stops being reported, and backoffMs is the backoff that did not prevent it.
-	exhaustedUntilMs, backoffMs int64
+	outcomes
+	reasonMs int64 // when records were last dropped for the reason
+}
+
+// recentReason returns why records were dropped within dropReportTime, or "" if none were.
+func (f *failures) recentReason(nowMs int64) health.DropReason {
+	if nowMs-f.reasonMs >= dropReportTime.Milliseconds() {
+		return ""
+	}
+	return f.reason
 }
 
 const (
 	// maxFailures limits the number of share partitions whose failures are remembered.
 	maxFailures = 10_000
-	// exhaustedReportTime is how long an outage that exhausted attempts is reported, unless the backoff is raised.
-	exhaustedReportTime = 15 * time.Minute
+	// dropReportTime is how long dropped records remain a finding.
+	dropReportTime = 15 * time.Minute
 )
 
 // noteFailuresLocked adds the records that were archived since its last call to the Leader's failures.
 func (p *partition) noteFailuresLocked() {
-	if p.r.discarded == p.noted {
+	l, added := p.l, p.r.outcomes
+	if added == (outcomes{}) {
 		return
 	}
-	l, backoffMs := p.l, p.config().BackoffMs
+	p.r.outcomes = outcomes{}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	f, known := l.failures[p.key]
@@ -134,11 +143,10 @@ func (p *partition) noteFailuresLocked() {
 		maps.DeleteFunc(l.failures, func(key partitionKey, _ failures) bool { return l.partitions[key] == nil })
 	}
 	f.topic, f.stateEpoch = p.source.Topic(), p.stateEpoch
-	f.archived += p.r.discarded - p.noted
-	p.noted = p.r.discarded
-	if p.r.outage {
-		p.r.outage = false
-		f.exhaustedUntilMs, f.backoffMs = l.nowMs()+exhaustedReportTime.Milliseconds(), backoffMs
+	f.deadLettered += added.deadLettered
+	f.dropped += added.dropped
+	if added.reason != "" {
+		f.reason, f.reasonMs = added.reason, l.nowMs()
 	}
 	l.failures[p.key] = f
 }
@@ -163,8 +171,8 @@ func (l *Leader) Problems(retentionMs func(topic string) int64) (all []health.Qu
 	failed := maps.Clone(l.failures)
 	l.mu.Unlock()
 	for key, f := range failed {
-		if l.nowMs() < f.exhaustedUntilMs && l.o.Group(key.group).BackoffMs <= f.backoffMs {
-			all = append(all, health.QueueProblem{Name: health.QueueAttemptsExhausted, Group: key.group, Topic: f.topic})
+		if reason := f.recentReason(l.nowMs()); reason != "" {
+			all = append(all, health.QueueProblem{Name: health.QueueRecordsDropped, Group: key.group, Topic: f.topic, Reason: reason})
 		}
 	}
 	return all

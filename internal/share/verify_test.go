@@ -75,7 +75,7 @@ func TestLeaderForgetsADeletedGroup(t *testing.T) {
 				for _, broken := range []bool{false, true} { // neither a group that exists nor an outage is a reason to forget
 					w.states.cut(broken)
 					time.Sleep(verifyInterval + time.Second)
-					w.expectProblems(forever, health.QueueAttemptsExhausted)
+					w.expectProblems(forever, health.QueueRecordsDropped)
 					if got, want := w.l.Counts().Partitions, min(int(delayMs), 1); got != want {
 						t.Errorf("%d partitions are open, want %d", got, want)
 					}

@@ -51,7 +51,7 @@ func (w *leaderEnv) expectStatus(want string) {
 	synctest.Wait()
 	s, err := w.l.Status(testTopic, adminapi.Queue{Group: "g", Start: w.states.start})
 	w.expect(fmt.Sprintf("ready %d, in flight %d, retrying %d, delayed %d, archived %d, estimated %t, %v",
-		s.Ready, s.InFlight, s.Retrying, s.Delayed, s.Archived, s.Estimated, err), want+", <nil>")
+		s.Ready, s.InFlight, s.Retrying, s.Delayed, *s.DeadLettered+*s.Dropped, s.Estimated, err), want+", <nil>")
 }
 
 func (w *leaderEnv) expectProblems(retention time.Duration, want ...health.Name) {
@@ -364,60 +364,5 @@ func TestStatusEstimatesDueRecordsWithoutFetches(t *testing.T) {
 		w.expectProblems(forever)
 		w.expectProblems(time.Hour)
 		w.expectProblems(time.Minute, health.QueueRetentionShort)
-	})
-}
-
-func TestOnlyAQuickRunOfExhaustedRecordsIsAProblem(t *testing.T) {
-	for name, c := range map[string]struct {
-		step     int64
-		pause    time.Duration
-		problems []health.Name
-	}{
-		"outage":         {1, 0, []health.Name{health.QueueAttemptsExhausted}},
-		"poison records": {5, 0, nil},
-		"slow attempts":  {1, 6 * time.Second, nil},
-	} {
-		t.Run(name, func(t *testing.T) {
-			withLeader(t, func(w *leaderEnv) {
-				w.c.Deliveries = 2
-				w.produce(100)
-				a := w.waiter("a")
-				for attempt := range 2 {
-					a.poll()
-					time.Sleep(c.pause)
-					for n := range int64(100) {
-						i := n * 37 % 100 // concurrent members finish in any order
-						if i%c.step == 0 {
-							w.expect(a.ack(result{i, i, release}), "")
-						} else if attempt == 0 {
-							w.expect(a.ack(result{i, i, accept}), "")
-						}
-					}
-				}
-				_ = a.close()
-				w.expectStatus(fmt.Sprintf("ready 0, in flight 0, retrying 0, delayed 0, archived %d, estimated false", 100/c.step))
-				w.expectProblems(forever, c.problems...)
-				w.c.BackoffMs = 1000
-				w.expectProblems(forever)
-				w.c.BackoffMs = 0
-				time.Sleep(exhaustedReportTime)
-				w.expectProblems(forever)
-			})
-		})
-	}
-}
-
-func TestAttemptsBeforeALeaderChangeAreNotQuick(t *testing.T) {
-	withLeader(t, func(w *leaderEnv) {
-		w.c.Deliveries, w.c.BackoffMs = 2, 60_000
-		w.produce(20)
-		a := w.waiter("a")
-		a.poll()
-		a.ack(result{0, 19, release})
-		w.restart()
-		b := w.waiter("b")
-		b.receives("0-19:2 ", 0, 0)
-		b.ack(result{0, 19, release})
-		w.expectProblems(forever)
 	})
 }

@@ -17,9 +17,9 @@ import (
 func TestShareGroup(t *testing.T) {
 	harness.NotInProfile(t, "the worker must keep its locks, which a leader change would release")
 	t.Parallel()
-	states, archived := `0\s*3\s*1`, "2"
+	states, archived := `0\s*3\s*1`, `2\s*0`
 	if harness.Kafka() {
-		states, archived = `–\s*–\s*–`, "1" // Apache Kafka reports neither acquired records nor those before the start offset
+		states, archived = `–\s*–\s*–`, `–\s*–` // Apache Kafka reports only released records
 	}
 	w := newWorld(t, longLocks...)
 	w.queue()

@@ -338,7 +338,7 @@ func TestAlertsForQueues(t *testing.T) {
 			_ = member.FlushAcks(t.Context()) // fails when the test ends
 		})
 	}
-	s.firesWithin(3*time.Minute, "BrolgaQueueRetentionShort", "BrolgaQueueAttemptsExhausted", "BrolgaQueueWindowFull")
+	s.firesWithin(3*time.Minute, "BrolgaQueueRetentionShort", "BrolgaQueueRecordsDropped", "BrolgaQueueWindowFull")
 }
 
 // startTiered starts a node with the tiered topic t, and returns the directory of its object store.

@@ -59,17 +59,18 @@ func TestQueueFindings(t *testing.T) {
 		c.configureQueue("hasty")
 		c.configureQueue("full", "share.retry.backoff.ms=3600000", "share.partition.max.record.locks=100")
 		c.configureQueue("late", "share.delivery.delay.ms=7200000")
-		for _, group := range []string{"hasty", "full", "late"} {
+		for _, group := range []string{"full", "late"} {
 			defer c.runWorker(group, "jobs", func(*kgo.Record) bool { return false })()
 		}
 		time.Sleep(15 * time.Second)
-		h.await(health.QueueAttemptsExhausted, "share group hasty ")
 		h.await(health.QueueWindowFull, "share group full ")
 		h.await(health.QueueRetentionShort, "share group late ")
-		c.configureQueue("hasty", "share.retry.backoff.ms=1000")
 		c.configureQueue("full", "share.partition.max.record.locks=200")
 		c.configureQueue("late", "share.delivery.delay.ms=60000")
 		h.awaitHealthy()
+		defer c.runWorker("hasty", "jobs", func(*kgo.Record) bool { return false })()
+		time.Sleep(15 * time.Second)
+		h.await(health.QueueRecordsDropped, "share group hasty ")
 	})
 }
 

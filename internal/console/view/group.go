@@ -34,9 +34,15 @@ type GroupPage struct {
 	AsOf    jsontype.Millis   `json:"asOf"`
 }
 
+// QueueQuery selects the parts of a Queue that are too costly to poll.
+type QueueQuery struct {
+	Check bool `json:"check,omitempty" doc:"Also check whether the dead letter topic can work."`
+}
+
 // Queue contains the per-partition delivery state of a share group.
 type Queue struct {
 	Partitions  []manage.QueuePartition `json:"partitions" doc:"At most 200 partitions."`
 	DeadLetters string                  `json:"deadLetters,omitempty" doc:"The group's dead letter topic; empty if there is none."`
+	Warning     string                  `json:"warning,omitempty" doc:"Reason why the dead letter topic cannot work, or could not be checked."`
 	Problem     string                  `json:"problem,omitempty" doc:"Reason why the released counts are missing."`
 }

@@ -14,25 +14,14 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Returned counts the records after a share partition's start offset by the state that the share coordinator has
-// stored. The coordinator does not know which records are acquired.
-type Returned struct {
-	Again   int64 // released and available for redelivery
-	GivenUp int64
-}
+// deliveryAvailable is the delivery state of available records in __share_group_state (KIP-932).
+const deliveryAvailable = 0
 
-// Delivery states of records in __share_group_state (KIP-932).
-const (
-	deliveryAvailable = 0
-	deliveryArchiving = 3 // KIP-1191
-	deliveryArchived  = 4
-)
-
-// Returned reads the state of a group's share partitions from the share coordinators. It requires CLUSTER_ACTION on the
-// cluster.
+// Returned counts the released records of a group's share partitions that await redelivery, according to the share coordinators. It
+// requires CLUSTER_ACTION on the cluster.
 func (k *Cluster) Returned(
 	ctx context.Context, group string, partitions []clusterinfo.TopicPartition,
-) (map[clusterinfo.TopicPartition]Returned, error) {
+) (map[clusterinfo.TopicPartition]int64, error) {
 	m, err := k.Metadata(ctx)
 	if err != nil {
 		return nil, err
@@ -62,7 +51,7 @@ func (k *Cluster) Returned(
 		}
 		byNode[c.NodeID] = append(byNode[c.NodeID], named[c.Key])
 	}
-	all := map[clusterinfo.TopicPartition]Returned{}
+	all := map[clusterinfo.TopicPartition]int64{}
 	for node, list := range byNode {
 		if err := k.readShareState(ctx, m, node, group, list, all); err != nil {
 			return nil, err
@@ -75,7 +64,7 @@ func (k *Cluster) Returned(
 // newer epoch would update the coordinator's state.
 func (k *Cluster) readShareState(
 	ctx context.Context, m *clusterinfo.Metadata, node int32, group string, partitions []clusterinfo.TopicPartition,
-	all map[clusterinfo.TopicPartition]Returned,
+	all map[clusterinfo.TopicPartition]int64,
 ) error {
 	broker := k.Client.Broker(int(node))
 	summary := kmsg.NewPtrReadShareGroupStateSummaryRequest()
@@ -118,23 +107,29 @@ func (k *Cluster) readShareState(
 			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
 				return err
 			}
-			all[clusterinfo.TopicPartition{Topic: names[t.TopicID], Partition: p.Partition}] = countShareStates(p.StateBatches)
+			all[clusterinfo.TopicPartition{Topic: names[t.TopicID], Partition: p.Partition}] = countReturned(p.StateBatches)
 		}
 	}
 	return nil
 }
 
-func countShareStates(batches []kmsg.ReadShareGroupStateResponseTopicPartitionStateBatch) (r Returned) {
+func countReturned(batches []kmsg.ReadShareGroupStateResponseTopicPartitionStateBatch) (n int64) {
 	for _, b := range batches {
-		n := b.LastOffset - b.FirstOffset + 1
-		switch {
-		case b.DeliveryState == deliveryArchiving || b.DeliveryState == deliveryArchived:
-			r.GivenUp += n
-		case b.DeliveryState == deliveryAvailable && b.DeliveryCount > 0:
-			r.Again += n
+		if b.DeliveryState == deliveryAvailable && b.DeliveryCount > 0 {
+			n += b.LastOffset - b.FirstOffset + 1
 		}
 	}
-	return r
+	return n
+}
+
+// Dropping reports whether a share group has the finding queue_records_dropped in a topic, or in any topic if topic is empty.
+func (s *Group) Dropping(topic string) bool {
+	for p, c := range s.Commits {
+		if c.Queue != nil && c.Queue.Dropping && (topic == "" || p.Topic == topic) {
+			return true
+		}
+	}
+	return false
 }
 
 // addQueues asks the partition leaders for the status of the share partitions whose offsets have just been fetched.

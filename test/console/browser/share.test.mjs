@@ -10,7 +10,7 @@ test("a share group shows its record states, and its dead letters can be redrive
   await withPage(t, { axe: true }, async (page) => {
     await visit(page, "groups/workers", "workers");
     const queue = page.getByRole("table", { name: "Queue by partition" });
-    // Topic, partition, start offset, end offset, ready, in flight, waiting, released, dead-lettered.
+    // Topic, partition, start offset, end offset, ready, in flight, waiting, released, dead-lettered, dropped.
     const row = new RegExp(["jobs", "0", "2", "7", process.env.STATES, "1", process.env.ARCHIVED].join("\\s*"));
     await queue.getByRole("row").filter({ hasText: row }).waitFor();
     for (const theme of themes) {
@@ -44,5 +44,8 @@ test("a share group shows its record states, and its dead letters can be redrive
     await page.goBack();
     await queue.waitFor();
     await assertFits(page, "share-group");
+    assert.equal(await page.getByText("would be dropped").count(), 0);
+    await run("configs", ["--alter", "--group", "workers", "--add-config", "errors.deadletterqueue.topic.name=jobs-dlq"]);
+    await page.getByText('Dead letters for topic jobs-dlq would be dropped, because its name does not start with "dlq."').waitFor();
   });
 });

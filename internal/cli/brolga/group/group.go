@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 )
 
 // Command returns brolga group.
@@ -163,8 +164,9 @@ func groupDescribe(env *process.Env) *cobra.Command {
 		Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Groups},
 		Long: "Show the offsets, lag and members of groups. A partition without a committed offset has no lag, which is shown as a " +
 			"hyphen, or as null in JSON. For a share group, the committed offset is the start offset, and the records are " +
-			"counted by state. DEAD-LETTERED counts those that were rejected or reached the delivery limit, with or without a dead-letter " +
-			"topic, on the partition's leader since it started. --json prints an object for one name, and otherwise an array.\n\n" + patternHelp,
+			"counted by state. A record that was rejected or ran out of attempts is DEAD-LETTERED if it was written to the dead-letter " +
+			"topic, and otherwise DROPPED. Each partition's leader counts them since it started. " +
+			"--json prints an object for one name, and otherwise an array.\n\n" + patternHelp,
 		Example: "brolga group describe billing\nbrolga group describe 'billing*' --json",
 		Run: action.Connected(func(c action.Call, args []string) error {
 			return selector.DescribeAll(c, args, func(name string) (any, error) { return describeGroup(c, name) })
@@ -203,6 +205,9 @@ func describeGroup(c action.Call, name string) (any, error) {
 		if d.Configs, err = c.Cluster.GroupConfigs(name); err != nil {
 			c.Warn("The configs are not shown. " + err.Error())
 		}
+		if warning := c.Cluster.DeadLetterWarning(d.Configs[resources.DeadLetterTopicKey], nil); warning != "" {
+			c.Warn("Group " + name + ": " + warning)
+		}
 		for _, key := range slices.Sorted(maps.Keys(d.Configs)) {
 			configs = append(configs, action.Row(key, d.Configs[key]))
 		}
@@ -218,7 +223,7 @@ func describeGroup(c action.Call, name string) (any, error) {
 		}
 		if len(queues) > 0 {
 			c.Env.Outln("")
-			c.TrimmedTable([]string{"TOPIC", "PARTITION", "READY", "IN-FLIGHT", "WAITING", "DEAD-LETTERED", "NOTE"}, queues)
+			c.TrimmedTable([]string{"TOPIC", "PARTITION", "READY", "IN-FLIGHT", "WAITING", "DEAD-LETTERED", "DROPPED", "NOTE"}, queues)
 		}
 		if len(configs) > 0 {
 			c.Env.Outln("")

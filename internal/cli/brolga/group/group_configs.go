@@ -102,25 +102,31 @@ func lookUp(configs map[string]string, name string) *string {
 
 // groupQueue counts the records of a share group in one partition.
 type groupQueue struct {
-	Topic        string `json:"topic"`
-	Partition    int32  `json:"partition"`
-	Ready        int64  `json:"ready"`
-	InFlight     int64  `json:"inFlight"`
-	Waiting      int64  `json:"waiting"`
-	DeadLettered int64  `json:"deadLettered"`
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Ready     int64  `json:"ready"`
+	InFlight  int64  `json:"inFlight"`
+	Waiting   int64  `json:"waiting"`
+	// DeadLettered and Dropped are nil if the leader does not report them.
+	DeadLettered *int64 `json:"deadLettered"`
+	Dropped      *int64 `json:"dropped"`
 	// Estimated is set if the split between Ready and Waiting is an estimate.
 	Estimated bool `json:"estimated"`
 }
 
 func queuesOf(partitions []manage.QueuePartition) (queues []groupQueue, rows [][]string) {
 	for _, p := range partitions {
-		q := groupQueue{p.Topic, p.Partition, int64(*p.Ready), int64(*p.Held), int64(*p.Waiting), int64(*p.GivenUp), p.Estimated}
-		note := ""
+		q := groupQueue{p.Topic, p.Partition, int64(*p.Ready), int64(*p.Held), int64(*p.Waiting),
+			(*int64)(p.DeadLettered), (*int64)(p.Dropped), p.Estimated}
+		var notes []string
+		if q.Dropped == nil {
+			notes = append(notes, "Dead-lettered and dropped are unknown until the leader is upgraded.")
+		}
 		if q.Estimated {
-			note = "Ready and waiting are estimates."
+			notes = append(notes, "Ready and waiting are estimates.")
 		}
 		queues = append(queues, q)
-		rows = append(rows, action.Row(q.Topic, q.Partition, q.Ready, q.InFlight, q.Waiting, q.DeadLettered, note))
+		rows = append(rows, action.Row(q.Topic, q.Partition, q.Ready, q.InFlight, q.Waiting, q.DeadLettered, q.Dropped, strings.Join(notes, " ")))
 	}
 	return queues, rows
 }

@@ -1684,11 +1684,18 @@ export interface GroupHistory {
   out: Series;
 }
 
+export interface QueueQuery {
+  /** Also check whether the dead letter topic can work. */
+  check?: boolean;
+}
+
 export interface Queue {
   /** At most 200 partitions. */
   partitions: QueuePartition[];
   /** The group's dead letter topic; empty if there is none. */
   deadLetters?: string;
+  /** Reason why the dead letter topic cannot work, or could not be checked. */
+  warning?: string;
   /** Reason why the released counts are missing. */
   problem?: string;
 }
@@ -1706,8 +1713,10 @@ export interface QueuePartition {
   held: Int64 | null;
   /** Records released and awaiting redelivery; null if unknown. */
   again: Int64 | null;
-  /** Archived records, possibly without those before the last leader change; null if unknown. */
-  givenUp: Int64 | null;
+  /** Records that the current leader has written to the dead-letter topic since it started; null if unknown. */
+  deadLettered: Int64 | null;
+  /** Records that were rejected or ran out of attempts on the current leader, and were not dead-lettered; null if unknown. */
+  dropped: Int64 | null;
 }
 
 export interface Topology {
@@ -3829,7 +3838,7 @@ export interface Api {
   /** Get a group's recent history. */
   getGroupHistory: { params: { cluster: string; group: string }; query: HistoryQuery; body: undefined; answer: GroupHistory };
   /** Count the records of a share group by their delivery state. */
-  getGroupQueue: { params: { cluster: string; group: string }; query: undefined; body: undefined; answer: Queue };
+  getGroupQueue: { params: { cluster: string; group: string }; query: QueueQuery; body: undefined; answer: Queue };
   /** Get the topology of a streams group, with each task's owner, standbys and lag. */
   getGroupTopology: { params: { cluster: string; group: string }; query: undefined; body: undefined; answer: Topology };
   /** Reset a group's offsets. With dryRun, preview the old and new offsets. */

@@ -7,18 +7,21 @@ import { useLoad } from "../../lib/load.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Section } from "../../parts/Page.tsx";
 import { Name } from "../../parts/Name.tsx";
+import { Note } from "../../parts/Status.tsx";
 
 const intervalMs = 3000;
+const checkIntervalMs = 300_000; // brokers log each request for configs that they deny
 
-/** Shows the delivery state of each partition of a share group: ready, in-flight, waiting and archived records. */
+/** Shows the delivery state of each partition of a share group: ready, in-flight, waiting, dead-lettered and dropped records. */
 export function ShareQueue({ group: g }: { group: Group }) {
   const { id } = useCluster();
-  const loaded = useLoad(`queue/${id}/${g.name}`, (signal) => get<Queue>(api(id, `/groups/${seg(g.name)}/queue`), {}, signal), intervalMs);
-  const q = loaded.data;
+  const path = api(id, `/groups/${seg(g.name)}/queue`);
+  const q = useLoad(`queue/${id}/${g.name}`, (signal) => get<Queue>(path, {}, signal), intervalMs).data;
+  const warning = useLoad(`${path}/${q?.deadLetters}`, (signal) => get<Queue>(path, { check: true }, signal), checkIntervalMs).data
+    ?.warning;
   const at = new Map(q?.partitions.map((p) => [`${p.topic}/${p.partition}`, p]));
   const of = (o: GroupOffset) => at.get(`${o.topic}/${o.partition}`);
   const estimate = (o: GroupOffset, state: "ready" | "waiting") => (of(o)?.estimated ? "~" : "") + count(of(o)?.[state]);
-  const archived = q?.deadLetters ? "Dead-lettered" : "Archived";
   const columns: Column<GroupOffset>[] = [
     {
       id: "topic",
@@ -37,7 +40,8 @@ export function ShareQueue({ group: g }: { group: Group }) {
     { id: "held", title: "In flight", width: "72px", num: true, cell: (o) => count(of(o)?.held) },
     { id: "waiting", title: "Waiting", width: "88px", num: true, cell: (o) => estimate(o, "waiting") },
     { id: "again", title: "Released", width: "76px", num: true, cell: (o) => count(of(o)?.again) },
-    { id: "givenUp", title: archived, width: "108px", num: true, cell: (o) => count(of(o)?.givenUp) },
+    { id: "deadLettered", title: "Dead-lettered", width: "108px", num: true, cell: (o) => count(of(o)?.deadLettered) },
+    { id: "dropped", title: "Dropped", width: "76px", num: true, cell: (o) => count(of(o)?.dropped) },
     { id: "behind", title: "Time lag", width: "96px", num: true, cell: (o) => duration(o.timeBehind) },
     {
       id: "peek",
@@ -59,29 +63,26 @@ export function ShareQueue({ group: g }: { group: Group }) {
       title="Queue"
       end={q?.deadLetters && <Link href={to.topic(id, q.deadLetters, "dead-letters")}>Dead letters in {q.deadLetters}</Link>}
     >
+      {warning && <Note level="warning">{warning}</Note>}
       <DataTable
         label="Queue by partition"
         columns={columns}
         total={g.offsets.length}
         row={(i) => g.offsets[i]}
         rowKey={(o) => `${o.topic}/${o.partition}`}
-        minWidth={1040}
+        minWidth={1116}
         phoneColumns={["topic", "partition", "behind"]}
         height="480px"
         empty="The group has not consumed any records."
       />
       <p className="muted">
         Records before the start offset are complete. Ready records can be delivered, records in flight are locked by a member, and waiting
-        records are held back by the retry backoff or the delivery delay. Released counts those among them that a member has returned.{" "}
-        {archived} records were rejected or reached the delivery limit; each leader counts them since it started.{" "}
-        {q?.partitions.some((p) => p.estimated) && " A tilde marks an estimate."}{" "}
-        {q?.partitions.some((p) => p.held === null) && " Most counts require a brolga broker as the partition's leader."}{" "}
-        {q && !q.deadLetters && (
-          <>
-            {" "}
-            Archived records are not redelivered. To keep them, set <code>errors.deadletterqueue.topic.name</code> on the group.{" "}
-          </>
-        )}{" "}
+        records are held back by the retry backoff or the delivery delay. Released counts those among them that a member has returned. A
+        record that was rejected or ran out of attempts is dead-lettered if it was written to the dead-letter topic, and otherwise dropped;
+        each leader counts them since it started. {q?.partitions.some((p) => p.estimated) && "A tilde marks an estimate."}{" "}
+        {q?.partitions.some((p) => p.dropped === null) &&
+          "A dash means unknown: most counts require a current brolga broker as the leader."}{" "}
+        {q && !q.deadLetters && "To keep dropped records in future, run brolga group alter GROUP --dead-letter-topic dlq.GROUP."}{" "}
         {q?.problem}
       </p>
     </Section>
