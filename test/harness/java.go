@@ -40,6 +40,16 @@ func MirrorMaker(t testing.TB, properties string) *Process {
 	return start(t, java(t, "mirror", "org.apache.kafka.connect.mirror.MirrorMaker", properties))
 }
 
+// JavaSource compiles and starts a program of one class, with the jars of a Maven profile.
+func JavaSource(t testing.TB, profile, source string, args ...string) *Process {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "Main.java")
+	if err := os.WriteFile(path, []byte(source), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return start(t, java(t, profile, path, args...))
+}
+
 // JavaProgram starts a program from test/compat/java/src or test/apps/java/src with the jars
 // of a Maven profile.
 func JavaProgram(t testing.TB, profile, class string, args ...string) *Process {
