@@ -65,7 +65,7 @@ services:
       KAFKA_SCHEMA_REGISTRY_LISTENER: http://0.0.0.0:8091
       KAFKA_HTTP_PROXY_LISTENER: http://0.0.0.0:8092
       KAFKA_METRICS_LISTENER: http://0.0.0.0:9405
-      KAFKA_CONSOLE_LISTENER: http://0.0.0.0:8090 # brolga doctor asks the built-in consoles about stuck consumers
+      KAFKA_CONSOLE_LISTENER: http://0.0.0.0:8090 # brolga doctor asks the built-in consoles about late groups
       BROLGA_BOOTSTRAP_SERVER: kafka2:19093 # for the commands that you run in this container
     volumes:
       - kafka:/var/lib/kafka/data

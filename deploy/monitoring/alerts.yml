@@ -316,30 +316,14 @@ groups:
           description: "Commit or abort the transaction, or terminate it with kafka-transactions."
           runbook: "docs/operate/runbook.md#kafkagroupblocked"
 
-      - alert: KafkaGroupRebalancing
-        expr: max by (job) (brolga_health_finding{finding="group_rebalancing"}) > 0
-        labels: {severity: warning, finding: group_rebalancing}
+      # One alert covers both findings, because a consumer that keeps crashing alternates between them.
+      - alert: KafkaGroupLate
+        expr: max by (job) (brolga_health_finding{finding="group_late"} + ignoring (finding) brolga_health_finding{finding="group_late_without_members"}) > 0
+        labels: {severity: warning, finding: group_late}
         annotations:
-          summary: "{{ $value }} consumer groups are in a rebalance loop"
-          description: "Run brolga doctor to find the client that keeps leaving, and check its log."
-          runbook: "docs/operate/runbook.md#kafkagrouprebalancing"
-
-      - alert: KafkaGroupStalled
-        expr: max by (job) (brolga_health_finding{finding="group_stalled"}) > 0
-        labels: {severity: warning, finding: group_stalled}
-        annotations:
-          summary: "{{ $value }} consumer groups have stopped committing offsets"
-          description: "Check that the consumers are processing records and committing offsets."
-          runbook: "docs/operate/runbook.md#kafkagroupstalled"
-
-      - alert: KafkaGroupLagGrowing
-        expr: max by (job) (brolga_health_finding{finding="lag_growing"}) > 0
-        for: 5m
-        labels: {severity: warning, finding: lag_growing}
-        annotations:
-          summary: "{{ $value }} consumer groups are falling behind"
-          description: "Add consumers, up to one per partition, or speed up record processing."
-          runbook: "docs/operate/runbook.md#kafkagrouplaggrowing"
+          summary: "{{ $value }} groups have left records uncommitted for longer than their lag.warning.ms"
+          description: "Run brolga doctor to see the groups, the partitions and the members."
+          runbook: "docs/operate/runbook.md#kafkagrouplate"
 
       - alert: BrolgaQueueRetentionShort
         expr: max by (job) (brolga_health_finding{finding="queue_retention_short"}) > 0

@@ -19,14 +19,19 @@ type ReplicaStatus struct {
 	Queues []health.QueueProblem `json:"queues,omitempty"`
 }
 
-// GroupProblemsOperation returns GroupProblems. It omits the groups and topics that the caller may not describe.
-const GroupProblemsOperation = "group.problems"
+// GroupWaitsOperation takes a GroupWaitsQuery and returns GroupWaits. It omits the groups and topics that the caller may not describe.
+const GroupWaitsOperation = "group.waits"
 
-// MaxGroupProblems limits the groups in GroupProblems, and the stuck partitions of each.
-const MaxGroupProblems = 200
+// MaxGroupWaits limits the groups in GroupWaits, and the partitions of each.
+const MaxGroupWaits = 200
 
-// GroupProblems lists the groups that are stuck, falling behind or in a rebalance loop, according to the broker's built-in console.
-type GroupProblems struct {
+// GroupWaitsQuery selects one group, or all if Group is empty.
+type GroupWaitsQuery struct {
+	Group string `json:"group,omitempty"`
+}
+
+// GroupWaits lists the groups for which records are waiting, according to the broker's built-in console. Those with a warning come first.
+type GroupWaits struct {
 	Groups []health.Group `json:"groups"`
 	// Watched is false if the broker has no console, or the console has no current sample. Groups is then empty.
 	Watched bool `json:"watched"`

@@ -84,7 +84,7 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 	delete(untested, adminapi.FlowClientsOperation)
 	delete(untested, adminapi.SchemaAddressOperation) // see TestEveryClientCanFindTheRegistry
 	delete(untested, adminapi.QueueStatusOperation)   // see TestQueuesAreFilteredByPermissions
-	delete(untested, adminapi.GroupProblemsOperation) // see TestGroupProblemsAreFilteredByPermissions
+	delete(untested, adminapi.GroupWaitsOperation)    // see TestGroupWaitsAreFilteredByPermissions
 	for operation := range untested {
 		t.Errorf("the permission of %s is not tested", operation)
 	}

@@ -73,8 +73,8 @@ type Options struct {
 	Downloads Downloads
 	// ReplicaStatus returns the problems of this node's replicas. It may be nil.
 	ReplicaStatus func() adminapi.ReplicaStatus
-	// GroupProblems returns the problems of groups that this node's console has found, or false if it is not watching. It may be nil.
-	GroupProblems func() ([]health.Group, bool)
+	// GroupWaits returns the waits of groups that this node's console has measured, or false if it is not watching. It may be nil.
+	GroupWaits func() ([]health.Group, bool)
 	// Forward sends an envelope to the active controller and returns the response. It returns
 	// wire.NotController, or an error that wraps it, if no active controller is known, and any
 	// other error if the outcome is unknown. nil if there are no other nodes.

@@ -26,19 +26,25 @@ func (a *API) mayDescribeQueue(c *Call, group, topic string) bool {
 	return a.isAllowed(c, auth.Describe, auth.Group, group) && a.isAllowed(c, auth.Describe, auth.Topic, topic)
 }
 
-func (a *API) groupProblems(c *Call, _ struct{}) (result adminapi.GroupProblems, _ error) {
-	if a.GroupProblems == nil {
+func (a *API) groupWaits(c *Call, q adminapi.GroupWaitsQuery) (result adminapi.GroupWaits, _ error) {
+	if a.GroupWaits == nil {
 		return result, nil
 	}
-	var groups []health.Group
-	groups, result.Watched = a.GroupProblems()
+	var groups, others []health.Group
+	groups, result.Watched = a.GroupWaits()
 	for _, g := range groups {
+		if q.Group != "" && g.Name != q.Group || !a.isAllowed(c, auth.Describe, auth.Group, g.Name) {
+			continue
+		}
 		g = g.Restrict(func(topic string) bool { return a.isAllowed(c, auth.Describe, auth.Topic, topic) })
-		g.Stuck = g.Stuck[:min(len(g.Stuck), adminapi.MaxGroupProblems)]
-		problem, _ := g.Problem()
-		if problem != "" && len(result.Groups) < adminapi.MaxGroupProblems && a.isAllowed(c, auth.Describe, auth.Group, g.Name) {
+		g.Waits = g.Waits[:min(len(g.Waits), adminapi.MaxGroupWaits)]
+		if name, _ := g.Problem(); name != "" && name.Severity() == health.Warning {
 			result.Groups = append(result.Groups, g)
+		} else if len(g.Waits) > 0 {
+			others = append(others, g)
 		}
 	}
+	result.Groups = append(result.Groups, others...)
+	result.Groups = result.Groups[:min(len(result.Groups), adminapi.MaxGroupWaits)]
 	return result, nil
 }

@@ -61,24 +61,24 @@ func TestQueuesAreFilteredByPermissions(t *testing.T) {
 	})
 }
 
-func TestGroupProblemsAreFilteredByPermissions(t *testing.T) {
+func TestGroupWaitsAreFilteredByPermissions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const topic, group = 2, 3
 		b := newDataBroker(t)
-		stuck := []health.StuckPartition{{Topic: "other"}, {Topic: "granted"}}
-		b.api.GroupProblems = func() ([]health.Group, bool) {
-			return []health.Group{{Name: "other", Stuck: stuck}, {Name: "granted", Stuck: stuck, Behind: []string{"other"}},
-				{Name: "elsewhere", Stuck: stuck[:1]}}, true
+		waits := []health.Wait{{Topic: "other"}, {Topic: "granted"}}
+		b.api.GroupWaits = func() ([]health.Group, bool) {
+			return []health.Group{{Name: "other", Waits: waits}, {Name: "granted", Waits: waits},
+				{Name: "elsewhere", Waits: waits[:1]}}, true
 		}
 		b.api.Authorizer = &auth.Authorizer{}
 		b.apply(allow(1, topic, "granted", auth.Describe), allow(2, group, "granted", auth.Describe), allow(3, group, "elsewhere", auth.Describe))
 		var resp wire.DocumentResponse
-		b.client().roundTrip(&wire.AdminRequest{Operation: adminapi.GroupProblemsOperation, Arguments: []byte("{}")}, 0, &resp)
-		var got adminapi.GroupProblems
+		b.client().roundTrip(&wire.AdminRequest{Operation: adminapi.GroupWaitsOperation, Arguments: []byte("{}")}, 0, &resp)
+		var got adminapi.GroupWaits
 		if err := json.Unmarshal(resp.Body, &got); err != nil {
 			t.Fatal(resp.ErrorCode, err)
 		}
-		if g := got.Groups; len(g) != 1 || g[0].Name != "granted" || len(g[0].Stuck) != 1 || bytes.Contains(resp.Body, []byte("other")) {
+		if g := got.Groups; len(g) != 1 || g[0].Name != "granted" || len(g[0].Waits) != 1 || bytes.Contains(resp.Body, []byte("other")) {
 			t.Errorf("got %s", resp.Body)
 		}
 	})

@@ -25,7 +25,8 @@ var invisibleKeys = []string{
 	"num.replica.", "offsets.load.", "offsets.retention.check.", "producer.id.expiration.check.", "producer.purgatory.", "queued.",
 	"share.fetch.purgatory.", "socket.", "stored.", "transaction.abort.", "transaction.remove.",
 	// Services for operators.
-	"audit.", "console.", "http.proxy.", "kafka.metrics.", "metric.", "metrics.", "profiler.", "schema.registry.listener", "telemetry.",
+	"audit.", "console.", "group.lag.", "http.proxy.", "kafka.metrics.", "metric.", "metrics.", "profiler.", "schema.registry.listener",
+	"telemetry.",
 }
 
 // visibleKeys are the exceptions to the prefixes in invisibleKeys.

@@ -36,7 +36,7 @@ type cluster struct {
 func (k *cluster) perUser() bool { return len(k.Mechanisms) > 0 || k.anonymous != nil }
 
 func (s *Server) openCluster(ctx context.Context, id string, o ClusterOptions) (*cluster, error) {
-	o.Reads = s.reads
+	o.Reads, o.LagWarning = s.reads, s.o.LagWarning
 	if o.Login != nil {
 		o.Reads = s.reads.For(o.Login.User)
 	}

@@ -231,7 +231,7 @@ func (b *flowBuilder) addGroups(v *view.TopicFlow, consumers map[memberKey][]vie
 }
 
 func (b *flowBuilder) group(s *sampler.Group, topic string) view.FlowGroup {
-	row := manage.GroupRow{Lag: jsontype.Int64(s.Lag(b.ends, topic)), Trend: s.Progress.Trend(topic)}
+	row := manage.GroupRow{Lag: jsontype.Int64(s.Lag(b.ends, topic)), Trend: s.Trend(topic)}
 	b.markStale(s, &row)
 	g := view.FlowGroup{Name: s.Name, Type: s.Kind, State: s.State, Lag: row.Lag, StaleSince: row.StaleSince,
 		Trend: row.Trend, Finding: b.finding(s, topic)}

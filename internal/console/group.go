@@ -41,9 +41,6 @@ func (c *call) group() (manage.Group, error) {
 	if oldest >= 0 {
 		v.TimeBehind = &oldest
 	}
-	if drain := s.Progress.CatchUp; v.Lag > 0 && drain > 0 {
-		v.DrainMs = new(jsontype.Millis(drain.Milliseconds()))
-	}
 	v.History = c.groupCharts(k, time.Hour, s.Name)[s.Name].Lag
 	markGroup(k.Freshness(), s, &v)
 	v.Why = explainLag(k, s, e, manage.BlockingTransactions(c.Cluster, s), &v)

@@ -99,20 +99,15 @@ func (k *cluster) groupRows(g *sampler.Groups, e *sampler.Ends, q view.GroupQuer
 }
 
 func sortGroups(rows []manage.GroupRow, by view.GroupSort, desc bool) {
-	behind := func(r manage.GroupRow) int64 {
-		if r.TimeBehind == nil {
-			return -1
-		}
-		return int64(*r.TimeBehind)
-	}
+	millis := func(ms *jsontype.Millis) jsontype.Millis { return *cmp.Or(ms, new(jsontype.Millis(-1))) }
 	column := func(a, b manage.GroupRow) int {
 		switch by {
 		case "state":
 			return cmp.Compare(a.State, b.State)
 		case "type":
 			return cmp.Compare(cmp.Or(a.Type, a.Protocol), cmp.Or(b.Type, b.Protocol))
-		case "trend":
-			return cmp.Compare(a.Trend, b.Trend)
+		case "wait":
+			return cmp.Compare(millis(a.Wait), millis(b.Wait))
 		case "members":
 			return cmp.Compare(a.Members, b.Members)
 		case "topics":
@@ -120,7 +115,7 @@ func sortGroups(rows []manage.GroupRow, by view.GroupSort, desc bool) {
 		case "lag":
 			return cmp.Compare(a.Lag, b.Lag)
 		case "timeBehind":
-			return cmp.Compare(behind(a), behind(b))
+			return cmp.Compare(millis(a.TimeBehind), millis(b.TimeBehind))
 		}
 		return cmp.Compare(a.Name, b.Name)
 	}

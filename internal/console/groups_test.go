@@ -66,7 +66,7 @@ func TestGroups(t *testing.T) {
 		t.Errorf("time behind %v", g.TimeBehind)
 	}
 	if !slices.ContainsFunc(g.Why, func(f manage.Finding) bool {
-		return f.Code == "not_committing" || f.Code == "behind" || f.Code == "catching_up" || f.Code == "few_members"
+		return f.Code == "uncommitted" || f.Code == "behind"
 	}) {
 		t.Errorf("why: %+v", g.Why)
 	}
@@ -209,8 +209,9 @@ func TestWhy(t *testing.T) {
 		}
 		return m
 	}
-	waiting := sampler.GroupProgress{Waiting: time.Minute}
-	growing := sampler.GroupProgress{Problems: health.Group{Name: "g", Behind: []string{"t"}, BehindSince: time.Unix(1, 0)}}
+	waits := []health.Wait{{Topic: "t", Since: time.Unix(1, 0), Duration: time.Minute}}
+	waiting := sampler.GroupProgress{Report: health.Group{Name: "g", Members: 1, Limit: time.Hour, Waits: waits}}
+	growing := sampler.GroupProgress{Report: health.Group{Name: "g", Members: 1, Limit: time.Second, Waits: waits}}
 	members := []sampler.Member{{ID: "m", Assigned: []clusterinfo.TopicPartition{{Topic: "t", Partition: 0}, {Topic: "t", Partition: 1}}}}
 	for name, c := range map[string]struct {
 		s    sampler.Group
@@ -226,9 +227,9 @@ func TestWhy(t *testing.T) {
 		"rebalancing": {sampler.Group{State: "PreparingRebalance", Members: members, Commits: at(0)}, ends(5),
 			nil, manage.Group{GroupRow: manage.GroupRow{Lag: 5}}, "rebalancing"},
 		"silent": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0), Progress: waiting}, ends(5, 5), nil,
-			manage.Group{GroupRow: manage.GroupRow{Lag: 10}}, "not_committing"},
+			manage.Group{GroupRow: manage.GroupRow{Lag: 10}}, "uncommitted"},
 		"slow queue": {sampler.Group{Kind: sampler.KindShare, State: "Stable", Members: members, Commits: at(0, 0), Progress: waiting},
-			ends(5, 5), nil, manage.Group{GroupRow: manage.GroupRow{Lag: 10}}, "not_accepting"},
+			ends(5, 5), nil, manage.Group{GroupRow: manage.GroupRow{Lag: 10}}, "uncommitted"},
 		"transaction": {sampler.Group{State: "Stable", Members: members, Commits: at(3)}, ends(5),
 			[]health.BlockedGroup{{Group: "g", Partitions: []string{"t-0"}, TransactionalID: "x", Open: 3 * time.Minute}},
 			manage.Group{GroupRow: manage.GroupRow{Lag: 2}}, "open_transaction"},
@@ -237,7 +238,7 @@ func TestWhy(t *testing.T) {
 		"few": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0), Progress: growing}, ends(50, 50), nil,
 			manage.Group{GroupRow: manage.GroupRow{Lag: 100}, Out: 5}, "few_members"},
 		"slow": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0), Progress: growing}, ends(50, 50), nil,
-			manage.Group{GroupRow: manage.GroupRow{Lag: 100}, Out: 5, In: 10}, "lag_growing"},
+			manage.Group{GroupRow: manage.GroupRow{Lag: 100}, Out: 5, In: 10}, "group_late"},
 		"between commits": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(500, 5), nil,
 			manage.Group{GroupRow: manage.GroupRow{Lag: 505}, Out: 5, In: 10}, "behind"},
 		"stale": {sampler.Group{}, ends(5), nil, manage.Group{GroupRow: manage.GroupRow{StaleSince: new(jsontype.Millis(1))}}, "status_unknown"},

@@ -69,13 +69,13 @@ func (k *cluster) verdict(r health.Report) view.Verdict {
 		v.Status = history.LevelInfo
 	}
 	bootstrap := k.workingBootstrap(r)
-	for _, f := range r.Findings {
+	for _, f := range r.Cards() {
 		if cause := r.Find(f.CausedBy); cause != nil && !f.Since.IsZero() && f.Since.Before(k.Since(*cause).Add(-time.Minute)) {
 			f.CausedBy = "" // it began well before its supposed cause
 		}
 		v.Findings = append(v.Findings, k.finding(f, bootstrap))
 	}
-	if len(v.Findings) > 0 {
+	if len(v.Findings) > 0 && r.Findings[0].Name.Severity() != health.Notice {
 		v.Status = v.Findings[0].Status
 	}
 	return v
@@ -84,16 +84,14 @@ func (k *cluster) verdict(r health.Report) view.Verdict {
 func (k *cluster) finding(f health.Finding, bootstrap []string) manage.Finding {
 	v := manage.Finding{Status: history.LevelWarning, Code: string(f.Name), Brief: f.Title(), Sentence: f.Cause, Fix: f.Remedy,
 		Topic: cmp.Or(f.Topics...), Group: cmp.Or(f.Groups...), Producer: (*jsontype.Int64)(f.Producer),
-		Since: new(jsontype.Millis(k.Since(f).UnixMilli())), CausedBy: string(f.CausedBy)}
-	const maxStuck = 6
-	for _, p := range f.Stuck[:min(len(f.Stuck), maxStuck)] {
-		v.Stuck = append(v.Stuck, manage.StuckPartition{Group: p.Group, Topic: p.Topic, Partition: p.Partition, Offset: jsontype.Int64(p.Offset)})
-	}
+		Since: new(jsontype.Millis(k.Since(f).UnixMilli())), CausedBy: string(f.CausedBy), Waiting: waitingViews(f.Waits)}
 	switch f.Name.Severity() {
 	case health.Critical:
 		v.Status = history.LevelBad
 	case health.Unknown:
 		v.Status = history.LevelUnknown
+	case health.Notice:
+		v.Status = history.LevelInfo
 	case health.Warning:
 	}
 	if len(f.Brokers) > 0 {
@@ -114,6 +112,15 @@ func (k *cluster) finding(f health.Finding, bootstrap []string) manage.Finding {
 		addAffected(&v, "page", []string{"brokers"})
 	}
 	return v
+}
+
+func waitingViews(waits []health.GroupWait) (views []manage.WaitingRecord) {
+	const limit = 6
+	for _, w := range waits[:min(len(waits), limit)] {
+		views = append(views, manage.WaitingRecord{Group: w.Group, Topic: w.Topic, Partition: w.Partition, Offset: jsontype.Int64(w.Offset),
+			Skippable: w.Type != sampler.KindShare})
+	}
+	return views
 }
 
 // findingCommand returns the command that shows the details of a finding. words are those of its subject.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/health"
@@ -29,14 +28,24 @@ func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 		all[i].Command = line.String()
 		addAffected(&all[i], "topic", topics)
 	}
-	if f := s.Progress.Problems.Finding(); f != nil {
-		own := k.finding(*f, []string{k.UserBootstrap()})
+	report := s.Progress.Report
+	var own manage.Finding
+	if f := report.Finding(); f != nil {
+		own = k.finding(*f, []string{k.UserBootstrap()})
 		own.Group = "" // this is its page
 		own.Affects = slices.DeleteFunc(own.Affects, func(a manage.Affected) bool { return a.Kind != "topic" })
-		all = slices.DeleteFunc(all, func(reason manage.Finding) bool { return reason.Code == "behind" || reason.Code == "caught_up" })
-		all = slices.Insert(all, 0, own)
+	} else if len(report.Waits) > 0 && v.StaleSince == nil && len(blocked) == 0 {
+		own = manage.Finding{Status: history.LevelInfo, Code: "uncommitted", Sentence: report.Explain(),
+			Command: k.BrolgaCommand("group", "describe").On(s.Name).String(),
+			Waiting: waitingViews([]health.GroupWait{{Wait: report.Waits[0], Group: s.Name, Type: s.Kind}})}
+		addAffected(&own, "topic", topics)
+	} else {
+		return all
 	}
-	return all
+	all = slices.DeleteFunc(all, func(f manage.Finding) bool {
+		return f.Code == "behind" || f.Code == "caught_up" || f.Code == "no_members"
+	})
+	return slices.Insert(all, 0, own)
 }
 
 func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.BlockedGroup, v *manage.Group) []manage.Finding {
@@ -76,11 +85,7 @@ func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 			idle++
 		}
 	}
-	waiting, slowest := health.FormatDuration(s.Progress.Waiting), s.Progress.Slowest
-	problem, _ := s.Progress.Problems.Problem()
 	switch {
-	case problem == health.GroupRebalancing:
-		idle = 0
 	case len(s.Members) == 0 && s.Kind == sampler.KindStreams:
 		add(history.LevelInfo, "no_members", "Start an instance with this application.id.", "The group has no active members.")
 	case len(s.Members) == 0:
@@ -89,14 +94,8 @@ func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 		idle = 0
 		add(history.LevelInfo, "rebalancing", "If this persists, check the consumer logs, session.timeout.ms and max.poll.interval.ms.",
 			"The group is rebalancing (%s).", s.State)
-	case s.Progress.Waiting < health.CommitPause || len(blocked) > 0 || problem != "":
-	case s.Kind == sampler.KindShare:
-		add(history.LevelInfo, "not_accepting", "Check that consumers acknowledge records.", "The start offset has not advanced for %s.", waiting)
-	default:
-		add(history.LevelInfo, "not_committing", "Check that the consumers are processing records and committing offsets.",
-			"Partition %s-%d has lag, but has had no offset commit for %s.", slowest.Topic, slowest.Partition, waiting)
 	}
-	if problem == health.LagGrowing {
+	if problem, _ := s.Progress.Report.Problem(); problem == health.GroupLate && s.Progress.Report.Waits[0].Stopped == 0 {
 		if hot, share := hotPartition(s, e, int64(v.Lag)); hot != nil && len(s.Commits) > 1 {
 			add(history.LevelInfo, "hot_partition", "Distribute the keys more evenly.",
 				"Partition %s-%d accounts for %.0f%% of the lag.", hot.Topic, hot.Partition, share*100)
@@ -111,10 +110,6 @@ func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 	if idle > 0 {
 		add(history.LevelInfo, "idle_members", "Members beyond the number of partitions do not add throughput.", "%s no assigned partitions.",
 			wording.CountThat(idle, "member", "has", "have"))
-	}
-	if v.DrainMs != nil {
-		add(history.LevelGood, "catching_up", "", "At the current rate, the group will catch up in about %s.",
-			health.FormatDuration(time.Duration(*v.DrainMs)*time.Millisecond))
 	}
 	if len(all) == 0 {
 		add(history.LevelInfo, "behind", "", "The committed offsets are %s behind. Some lag between commits is normal.",

@@ -48,6 +48,8 @@ type Options struct {
 	TLS func() *tls.Config
 	// ReadOnly forbids all changes.
 	ReadOnly bool
+	// LagWarning is the sampler.Options.LagWarning of all clusters.
+	LagWarning time.Duration
 	// UIDir is a directory from which the UI is served instead of the embedded files.
 	UIDir string
 	// Lab controls the brokers of a lab. It is nil outside a lab.

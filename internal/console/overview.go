@@ -71,7 +71,7 @@ func (c *call) laggingGroups(k *cluster, g *sampler.Groups, e *sampler.Ends, top
 	for _, name := range g.Names {
 		s := g.Groups[name]
 		if lag := s.Lag(e, ""); lag > 0 {
-			all = append(all, view.GroupLag{Group: name, State: s.State, Lag: jsontype.Int64(lag), Trend: s.Progress.Trend(""),
+			all = append(all, view.GroupLag{Group: name, State: s.State, Lag: jsontype.Int64(lag), Trend: s.Trend(""),
 				Finding: k.GroupFinding(s, "")})
 		}
 	}

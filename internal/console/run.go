@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -113,9 +114,21 @@ The --oidc options configure single sign-on with OpenID Connect, for a cluster t
 		"(default: in your configuration directory)")
 	f.Lookup("state-file").DefValue = "" // the help is the same for all users
 	f.StringVar(&a.auditFile, "audit-log-file", "", "`file` to which logins and changes are appended as JSON")
+	f.Func("group-lag-warning", "`time` that a record may wait before its group is late, or -1 for no limit; for clusters without "+
+		"group.lag.warning.ms, such as Apache Kafka (default 10m)", a.setLagWarning)
 	f.StringVar(&a.UIDir, "ui-dir", "", "serve the UI from a `directory` instead of the embedded files")
 	addSSOFlags(f, &a.SSO)
 	return cmd
+}
+
+func (a *arguments) setLagWarning(v string) error {
+	v, err := config.ExpandUnits(sampler.LagWarningKey, v)
+	ms, invalid := strconv.ParseInt(v, 10, 64)
+	if err != nil || invalid != nil || ms < -1 || ms == 0 {
+		return errors.New("expected a positive time such as 30m, or -1")
+	}
+	a.LagWarning = sampler.LagLimit(ms)
+	return nil
 }
 
 func (a *arguments) addClusterFlags(f *pflag.FlagSet) {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/config/cmdline"
 )
@@ -42,6 +43,16 @@ func TestCommandConfigAppliesToOneCluster(t *testing.T) {
 		}
 		if got.String() != want || (err != nil) != (want == "") {
 			t.Errorf("%s: %s, %v, want %q", line, &got, err, want)
+		}
+	}
+}
+
+func TestGroupLagWarningOption(t *testing.T) {
+	for value, want := range map[string]time.Duration{"30m": 30 * time.Minute, "1500": 1500 * time.Millisecond, "-1": -time.Millisecond,
+		"0": 0, "-2": 0, "soon": 0} {
+		a, err := parseArguments([]string{"--group-lag-warning=" + value}, nil, func(string) string { return "" })
+		if a.LagWarning != want || (err != nil) != (want == 0) {
+			t.Errorf("%s: got %v, %v", value, a.LagWarning, err)
 		}
 	}
 }

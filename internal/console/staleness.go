@@ -51,7 +51,7 @@ func markGroupRow(f *sampler.Freshness, s *sampler.Group, row *manage.GroupRow) 
 	if row.StaleSince = staleSince(f.Lag(s)); row.StaleSince == nil {
 		return
 	}
-	row.Trend, row.TimeBehind = sampler.TrendUnknown, nil
+	row.Trend, row.TimeBehind, row.Wait = sampler.TrendUnknown, nil, nil
 	if row.Lag == 0 {
 		row.Lag = -1 // it would claim that the group is caught up
 	}
@@ -62,13 +62,14 @@ func markGroup(f *sampler.Freshness, s *sampler.Group, v *manage.Group) {
 	if v.StaleSince == nil {
 		return
 	}
-	v.In, v.Out, v.DrainMs = unknownRate, unknownRate, nil
+	v.In, v.Out = unknownRate, unknownRate
 	for i := range v.Offsets {
 		o := &v.Offsets[i]
 		stale := f.Commits(s).With(f.End(clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}))
 		o.StaleSince = staleSince(stale)
 		if stale.Stale {
-			o.In, o.Out, o.TimeBehind = unknownRate, unknownRate, nil
+			o.In, o.Out = unknownRate, unknownRate
+			o.TimeBehind, o.Wait = nil, nil
 		}
 	}
 }

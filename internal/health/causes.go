@@ -29,7 +29,7 @@ func (e *evaluation) linkCauses(brokers int) {
 			if down := e.Find(BrokerDown); down != nil && 2*down.Count >= brokers {
 				f.CausedBy = BrokerDown
 			}
-		case GroupRebalancing, GroupStalled, LagGrowing:
+		case GroupLate, GroupLateWithoutMembers:
 			if cause := unavailable["__consumer_offsets"]; cause != "" {
 				f.CausedBy = cause
 			} else if len(f.Topics) > 0 && !slices.ContainsFunc(f.Topics, func(topic string) bool { return unavailable[topic] == "" }) {

@@ -46,7 +46,8 @@ func Evaluate(o Observations) Report {
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale)
 	memory, _ := use(e, "memory limits", o.Memory, MemoryLimit)
 	certificates, _ := use(e, "certificates", o.Certificates, CertificateExpired, CertificateExpiring)
-	groups, _ := use(e, "consumer groups", o.Groups, GroupRebalancing, GroupStalled, LagGrowing)
+	groups, _ := use(e, "consumer groups", o.Groups,
+		GroupLate, GroupLateWithoutMembers, GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned)
 	blocked, _ := use(e, "transactions", o.Blocked, GroupBlocked)
 	queues, _ := use(e, "share groups", o.Queues, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull)
 	connect, _ := use(e, "connectors", o.Connect, ConnectorFailed, ConnectUnreachable)
@@ -82,7 +83,7 @@ func Evaluate(o Observations) Report {
 	e.linkCauses(len(brokers.List))
 	e.summarize(len(brokers.List), partitions.Total)
 	if o.GroupsUnwatched && len(e.Findings) == 0 {
-		e.Summary += " Groups were not checked for stuck or slow consumers, because no broker has a built-in console that watches them."
+		e.Summary += " Groups were not checked for late consumers, because no broker has a built-in console that watches them."
 	}
 	return e.Report
 }
@@ -109,7 +110,7 @@ func (e *evaluation) summarize(brokers, partitions int) {
 	var clauses []string
 	for _, f := range e.Findings {
 		// An outage explains why data is missing.
-		if f.Name != StatusUnknown || !e.Critical() {
+		if f.Name.Severity() != Notice && (f.Name != StatusUnknown || !e.Critical()) {
 			clauses = append(clauses, f.Summary)
 		}
 	}

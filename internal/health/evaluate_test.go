@@ -65,7 +65,15 @@ func restore(r Restore) func(*Observations) {
 }
 
 func stick(o *Observations) {
-	o.Groups.Value[0].Stuck = []StuckPartition{{Group: "g", Topic: "t", Partition: 2, Offset: 1297, Client: "c at h"}}
+	o.Groups.Value[0] = Group{Name: "g", Limit: time.Minute, Members: 1, Clients: []string{"c at h"},
+		Waits: []Wait{{Topic: "t", Partition: 2, Offset: 1297, Duration: 3 * time.Minute, Stopped: 3 * time.Minute}}}
+}
+
+func late(change func(*Group)) func(*Observations) {
+	return func(o *Observations) {
+		stick(o)
+		change(&o.Groups.Value[0])
+	}
 }
 
 const allWell = "Healthy: 3 brokers, 6 partitions, every replica in sync."
@@ -76,7 +84,7 @@ var faults = []struct {
 }{
 	{func(*Observations) {}, allWell, ""},
 	{func(o *Observations) { o.GroupsUnwatched = true },
-		allWell + " Groups were not checked for stuck or slow consumers, because no broker has a built-in console that watches them.", ""},
+		allWell + " Groups were not checked for late consumers, because no broker has a built-in console that watches them.", ""},
 	{func(o *Observations) { fail(o, 2, FailedRefused); o.Quorum.Value.Voters[1].Behind = time.Minute },
 		"Broker 2 is down.", "kafka2:9092 refused the connection"},
 	{func(o *Observations) { fail(o, 2, FailedReset) }, "Broker 2 is down.", "may be starting"},
@@ -156,14 +164,16 @@ var faults = []struct {
 	{replicaProblem(CoordinatorFailed), "A coordinator has failed to load on broker 2.", "t-0 on broker 2: detail"},
 	{replicaProblem(RebuildBlocked), "Replicas cannot be rebuilt on broker 2.", "t-0 on broker 2: detail"},
 	{replicaProblem(LostRecords), "Copies of removed records are kept on broker 2.", "t-0 on broker 2: detail"},
-	{func(o *Observations) { o.Groups.Value[0].Behind = []string{"t"} }, "Group g is falling behind.", "commits"},
-	{stick, "Group g is stuck at t-2, offset 1297.", "client c at h"},
-	{func(o *Observations) { stick(o); o.Groups.Value[0].Type = "share" }, "Group g is stalled.", "acknowledge"},
-	{func(o *Observations) {
-		stick(o)
-		o.Groups.Value[0].Loop = &RebalanceLoop{Departures: 4, Client: "d at h"}
-	},
-		"Group g is in a rebalance loop.", "client d at h. The group is also stuck at t-2, offset 1297"},
+	{stick, "Group g is late at t-2, offset 1297.", "Offset 1297 of t-2 has waited at least 3 minutes for group g to commit it; the limit " +
+		"is 60 seconds. Its commits have stopped for at least 3 minutes. It has 1 member, client c at h."},
+	{late(func(g *Group) { g.Waits[0].Stopped = 0 }), "Group g is late in t.", "too slowly"},
+	{late(func(g *Group) { g.Rebalances = 4 }), "Group g is late at t-2, offset 1297.", "rebalanced at least 4 times"},
+	{late(func(g *Group) { g.Members = 0 }), "Group g is late and has no members.", "It has no members."},
+	{late(func(g *Group) { g.Limit = -1 }), allWell, ""},
+	{late(func(g *Group) { g.Limit, g.Rebalances = time.Hour, 20 }), allWell, ""},
+	{late(func(g *Group) { g.CatchingUp = true }), allWell, "faster than records arrive"},
+	{late(func(g *Group) { g.Members, g.Abandoned = 0, true }), allWell, "no members"},
+	{late(func(g *Group) { g.Waits[0].Unconfirmed = true }), allWell, "may be only transaction markers"},
 	{func(o *Observations) {
 		o.Blocked.Value = []BlockedGroup{{Group: "g", Partitions: []string{"t-0"}, Producer: 7, TransactionalID: "shop", Open: 5 * time.Minute}}
 	}, "Open transaction shop is blocking group g.", "t-0 by transaction shop of producer 7, which has been open for 5 minutes"},
@@ -206,16 +216,34 @@ func TestEvaluate(t *testing.T) {
 	}
 }
 
+func TestOnlyLateGroupsWithoutMembersShareACard(t *testing.T) {
+	o := healthy()
+	stick(&o)
+	for name, members := range map[string]int{"h": 1, "x": 0, "y": 0} {
+		g := o.Groups.Value[0]
+		g.Name, g.Members = name, members
+		o.Groups.Value = append(o.Groups.Value, g)
+	}
+	var got []string
+	for _, f := range Evaluate(o).Cards() {
+		got = append(got, f.Summary)
+	}
+	want := []string{"group g is late at t-2, offset 1297", "group h is late at t-2, offset 1297", "2 groups are late and have no members"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestConsequencesNameTheirCause(t *testing.T) {
 	for want, inject := range map[string]func(*Observations){
-		"broker_down< under_replicated<broker_down group_stalled<": func(o *Observations) {
+		"broker_down< under_replicated<broker_down group_late<": func(o *Observations) {
 			fail(o, 3, FailedRefused)
 			degrade(o, 1, 1, 2)
 			stick(o)
 		},
 		"broker_down< under_replicated<":        func(o *Observations) { fail(o, 3, FailedRefused); degrade(o, 1, 1, 3) },
 		"disk_full< under_replicated<disk_full": func(o *Observations) { o.LogDirs.Value[0].Full = true; degrade(o, 2, 2, 3) },
-		"broker_down< no_quorum<broker_down under_min_isr<broker_down under_replicated<broker_down group_stalled<broker_down " +
+		"broker_down< no_quorum<broker_down under_min_isr<broker_down under_replicated<broker_down group_late<broker_down " +
 			"status_unknown<broker_down": func(o *Observations) {
 			fail(o, 2, FailedRefused)
 			fail(o, 3, FailedRefused)
@@ -274,8 +302,18 @@ func TestEveryFindingHasAlertRuleAndDocumentation(t *testing.T) {
 		if severity == Unknown {
 			severity = Warning
 		}
+		if severity == Notice {
+			if !regexp.MustCompile(fmt.Sprintf("(?m)^\\| `%s` \\| notice \\|", name)).MatchString(docs) {
+				t.Errorf("metrics.md has no row for %s", name)
+			}
+			continue
+		}
+		label := name
+		if name == GroupLateWithoutMembers {
+			label = GroupLate // they share an alert
+		}
 		rule := regexp.MustCompile(fmt.Sprintf(`alert: (\w+)\n +expr: (.*)\n(?: +for: .*\n)? +labels: \{severity: %s, finding: %s\}`,
-			severity, name)).FindStringSubmatch(rules)
+			severity, label)).FindStringSubmatch(rules)
 		series, ok := derived[name]
 		if !ok {
 			series = fmt.Sprintf("brolga_health_finding{finding=%q}", name)

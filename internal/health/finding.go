@@ -50,15 +50,18 @@ const (
 	MirrorLagging       Name = "mirror_lagging"
 	MirrorOffsetsStale  Name = "mirror_offsets_stale"
 	GroupBlocked        Name = "group_blocked"
-	GroupRebalancing    Name = "group_rebalancing"
-	GroupStalled        Name = "group_stalled"
-	LagGrowing          Name = "lag_growing"
+	GroupLate           Name = "group_late"
 	QueueRetentionShort Name = "queue_retention_short"
 	QueueRecordsDropped Name = "queue_records_dropped"
 	QueueWindowFull     Name = "queue_window_full"
 	ConnectorFailed     Name = "connector_failed"
 	ConnectUnreachable  Name = "connect_unreachable"
 	StatusUnknown       Name = "status_unknown"
+
+	GroupLateWithoutMembers Name = "group_late_without_members"
+	GroupCatchingUp         Name = "group_catching_up"
+	GroupLagUnconfirmed     Name = "group_lag_unconfirmed"
+	GroupAbandoned          Name = "group_abandoned"
 )
 
 // Names returns all finding names in the order in which they are reported: by severity, and causes
@@ -70,9 +73,10 @@ func Names() []Name {
 		ControllerDown, BrokerFenced, RebuildBlocked, UnderReplicated, LostRecords, DiskLow, MemoryLimit, UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy, CertificateExpiring,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale,
-		GroupBlocked, GroupRebalancing, GroupStalled, LagGrowing, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull,
+		GroupBlocked, GroupLate, GroupLateWithoutMembers, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull,
 		ConnectorFailed, ConnectUnreachable,
 		StatusUnknown,
+		GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned,
 	}
 }
 
@@ -82,8 +86,9 @@ type Severity string
 // Severities.
 const (
 	Critical Severity = "critical" // clients are failing, or a broker is lost
-	Warning  Severity = "warning"  // redundancy is reduced, an application is stuck, or a failure is imminent
+	Warning  Severity = "warning"  // redundancy is reduced, an application is late, or a failure is imminent
 	Unknown  Severity = "unknown"  // observations are missing
+	Notice   Severity = "notice"   // worth knowing, but the cluster counts as healthy
 )
 
 // Severity returns the severity of all findings with this name.
@@ -91,6 +96,8 @@ func (n Name) Severity() Severity {
 	switch {
 	case n == StatusUnknown:
 		return Unknown
+	case n.rank() > StatusUnknown.rank():
+		return Notice
 	case n.rank() < ControllerDown.rank():
 		return Critical
 	}
@@ -117,9 +124,11 @@ type Finding struct {
 	Mirror   string // the first affected mirror
 	Producer *int64 // the producer of a blocking transaction
 
-	Since    time.Time        // when the problem began; zero if the observations do not show it
-	Stuck    []StuckPartition // the first few of each group; none of share groups, which move past a failing record by themselves
-	CausedBy Name             // the finding that explains this one, if any
+	Since    time.Time   // when the problem began; zero if the observations do not show it
+	Waits    []GroupWait // the longest few of one group, or the longest of each of several
+	CausedBy Name        // the finding that explains this one, if any
+
+	parts []Finding // see Report.Cards
 }
 
 // Title returns the summary with an initial capital.
@@ -152,6 +161,18 @@ func (r Report) Find(name Name) *Finding {
 		return &r.Findings[i]
 	}
 	return nil
+}
+
+// Cards returns the findings as they are shown to people: a few late groups that have members get one each, because their causes differ.
+func (r Report) Cards() (cards []Finding) {
+	for _, f := range r.Findings {
+		if len(f.parts) > 0 && f.CausedBy == "" {
+			cards = append(cards, f.parts...)
+		} else {
+			cards = append(cards, f)
+		}
+	}
+	return cards
 }
 
 // Critical reports whether the report has a critical finding.

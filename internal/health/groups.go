@@ -3,146 +3,212 @@ package health
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
-// Group has the problems of a group. They leave out the partitions that an open transaction blocks.
+// Group is what an observer knows about the records that wait for a group. The group is late if one of them has waited longer than Limit.
 type Group struct {
-	Name   string           `json:"name"`
-	Type   string           `json:"type"`             // classic, consumer, share or streams; "" if unknown
-	Stuck  []StuckPartition `json:"stuck,omitempty"`  // the longest stuck first
-	Behind []string         `json:"behind,omitempty"` // the topics whose backlog grows from commit to commit
-	Loop   *RebalanceLoop   `json:"loop,omitempty"`
+	Name    string        `json:"name"`
+	Type    string        `json:"type"`              // classic, consumer, share or streams; "" if unknown
+	Limit   time.Duration `json:"limit"`             // lag.warning.ms; negative if there is none
+	Waits   []Wait        `json:"waits,omitempty"`   // the longest first
+	Members int           `json:"members"`           // the current number
+	Clients []string      `json:"clients,omitempty"` // the client IDs and hosts of the first few members
+	// Rebalances is how often members were seen to join or leave during the longest wait.
+	Rebalances int `json:"rebalances"`
 
-	BehindSince time.Time `json:"behindSince,omitzero"`
+	// These describe the last half of the limit.
+	Growth     int64 `json:"growth"` // how much further the end offsets advanced than the commits, in total
+	Committing bool  `json:"committing"`
+	CatchingUp bool  `json:"catchingUp"`
+
+	Abandoned bool `json:"abandoned"` // it has had neither members nor commits for a day
 }
 
-// StuckPartition is a partition whose committed offset does not advance; see Progress.Stuck.
-type StuckPartition struct {
-	Group     string    `json:"group"`
-	Topic     string    `json:"topic"`
-	Partition int32     `json:"partition"`
-	Offset    int64     `json:"offset"` // the committed offset, at or before the record that the consumer fails on
-	Since     time.Time `json:"since"`
-	Client    string    `json:"client"` // client ID and host of its latest consumer
+// Wait describes the oldest record of a partition that a group has not committed.
+type Wait struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Offset    int64  `json:"offset"`    // of the record; for a share group, the start offset
+	Committed int64  `json:"committed"` // less than Offset if markers, aborted records or deleted records come first
+	End       int64  `json:"end"`
+
+	Since    time.Time     `json:"since"`    // when the observer first saw the record, which may be well after it was written
+	Duration time.Duration `json:"duration"` // from Since to the latest sample
+	// Stopped is how long the committed offset has not advanced, or 0 if it has recently.
+	Stopped time.Duration `json:"stopped"`
+	// Unconfirmed is set if the observer could not read the partition and the backlog has not grown, so it may be only markers.
+	Unconfirmed bool `json:"unconfirmed"`
 }
 
-// RebalanceLoop is a series of members that each joined a group and left it again.
-type RebalanceLoop struct {
-	Departures int       `json:"departures"`
-	Since      time.Time `json:"since"`
-	Client     string    `json:"client"` // client ID and host of the latest to leave
+// GroupWait is a Wait that a finding names.
+type GroupWait struct {
+	Wait
+	Group, Type string
 }
 
 // Restrict returns the group without the topics that are not visible.
 func (g Group) Restrict(visible func(topic string) bool) Group {
-	g.Stuck = slices.DeleteFunc(slices.Clone(g.Stuck), func(p StuckPartition) bool { return !visible(p.Topic) })
-	g.Behind = slices.DeleteFunc(slices.Clone(g.Behind), func(topic string) bool { return !visible(topic) })
-	if len(g.Behind) == 0 {
-		g.BehindSince = time.Time{}
-	}
+	g.Waits = slices.DeleteFunc(slices.Clone(g.Waits), func(w Wait) bool { return !visible(w.Topic) })
 	return g
 }
 
-// Problem returns the group's main finding and a phrase such as "stuck at orders-2, offset 1297". Both are empty if there is none.
+// Exceeds reports whether a wait is longer than the group's limit.
+func (g Group) Exceeds(w Wait) bool { return g.Limit >= 0 && w.Duration > g.Limit }
+
+// late returns the waits that exceed the limit. It leaves out the unconfirmed ones, unless there are no others.
+func (g Group) late() []Wait {
+	all := slices.DeleteFunc(slices.Clone(g.Waits), func(w Wait) bool { return !g.Exceeds(w) })
+	if confirmed := slices.DeleteFunc(slices.Clone(all), func(w Wait) bool { return w.Unconfirmed }); len(confirmed) > 0 {
+		return confirmed
+	}
+	return all
+}
+
+// groupFindings has the wording of the findings of groups. one and many complete "group g is" and "2 groups are".
+var groupFindings = map[Name]struct{ one, many, remedy string }{
+	GroupLate: {"late", "late",
+		"Check the consumers' logs. If they fail on a record, fix them, or stop them and skip it. If they are too slow, add consumers " +
+			"or speed them up. If this wait is normal for the group, raise its lag.warning.ms."},
+	GroupLateWithoutMembers: {"late and has no members", "late and have no members",
+		"Start the consumers, or check them if they assign partitions manually. If a group runs on a schedule, raise its " +
+			"lag.warning.ms. If it is no longer needed, delete it."},
+	GroupCatchingUp: {"late, but catching up", "late, but catching up", "No action is needed, unless the records are needed sooner."},
+	GroupAbandoned: {"late, but has not been used for a day", "late, but have not been used for a day",
+		"Delete the groups that are no longer needed, and start the consumers of the others."},
+	GroupLagUnconfirmed: {"possibly late", "possibly late",
+		"Read the partition from that offset with read_committed. If there are no records, the group is caught up."},
+}
+
+// Problem returns the group's finding and a phrase such as "late at orders-2, offset 1297". Both are empty if it is not late.
 func (g Group) Problem() (Name, string) {
+	late, name := g.late(), GroupLate
 	switch {
-	case g.Loop != nil:
-		return GroupRebalancing, "in a rebalance loop"
-	case len(g.Stuck) > 0 && g.Type == "share":
-		return GroupStalled, "stalled"
-	case len(g.Stuck) > 0:
-		return GroupStalled, g.stuckAt()
-	case len(g.Behind) > 0:
-		return LagGrowing, "falling behind"
+	case len(late) == 0:
+		return "", ""
+	case g.Abandoned:
+		name = GroupAbandoned
+	case g.CatchingUp:
+		name = GroupCatchingUp
+	case late[0].Unconfirmed:
+		name = GroupLagUnconfirmed
+	case g.Members == 0:
+		name = GroupLateWithoutMembers
+	case late[0].Stopped > 0:
+		return name, fmt.Sprintf("late at %s-%d, offset %d", late[0].Topic, late[0].Partition, late[0].Offset)
+	default:
+		return name, "late in " + late[0].Topic
 	}
-	return "", ""
+	return name, groupFindings[name].one
 }
 
-func (g Group) stuckAt() string {
-	first := g.Stuck[0]
-	text := fmt.Sprintf("stuck at %s-%d, offset %d", first.Topic, first.Partition, first.Offset)
-	if len(g.Stuck) > 1 {
-		text += ", and in " + count(len(g.Stuck)-1, "more partition")
-	}
-	return text
-}
-
-// Finding returns the group's main finding, or nil.
+// Finding returns the group's finding, or nil if it is not late.
 func (g Group) Finding() *Finding {
 	name, phrase := g.Problem()
 	if name == "" {
 		return nil
 	}
-	f := &Finding{Name: name, Summary: "group " + g.Name + " is " + phrase, Count: 1, Groups: []string{g.Name},
-		Command: []string{GroupTool(g.Type), "--describe", "--group", g.Name}}
-	for _, p := range g.Stuck {
-		f.Topics = append(f.Topics, p.Topic)
-	}
-	f.Topics = distinct(append(f.Topics, g.Behind...))
-	if g.Type != "share" {
-		f.Stuck = g.Stuck[:min(len(g.Stuck), maxListed)]
-	}
-	switch name {
-	case GroupRebalancing:
-		f.Since = g.Loop.Since
-		f.Cause = fmt.Sprintf("A member keeps joining and leaving %s: %d times so far, most recently client %s.",
-			g.Name, g.Loop.Departures, g.Loop.Client)
-		if len(g.Stuck) > 0 {
-			f.Cause += " The group is also " + g.stuckAt() + ", so the member may be failing on a record."
+	late := g.late()
+	f := &Finding{Name: name, Summary: "group " + g.Name + " is " + phrase, Count: 1, Groups: []string{g.Name}, Since: late[0].Since,
+		Cause: g.Explain(), Remedy: groupFindings[name].remedy, Command: []string{GroupTool(g.Type), "--describe", "--group", g.Name}}
+	for i, w := range late {
+		f.Topics = append(f.Topics, w.Topic)
+		if i < maxListed {
+			f.Waits = append(f.Waits, GroupWait{w, g.Name, g.Type})
 		}
-		f.Remedy = "Check that client's log for crashes, and for processing that takes longer than max.poll.interval.ms. " +
-			"If it is started and stopped on purpose, as by an autoscaler, each change still interrupts the other members."
-	case GroupStalled:
-		first := g.Stuck[0]
-		f.Since = first.Since
-		f.Cause = fmt.Sprintf("Records are waiting in %s-%d, but group %s does not get past offset %d. Its client %s "+
-			"is probably failing on that record or one soon after it, or it hangs.",
-			first.Topic, first.Partition, g.Name, first.Offset, first.Client)
-		if len(g.Stuck) > 1 && g.Stuck[1].Client == first.Client {
-			f.Cause = fmt.Sprintf("Client %s of group %s has stopped committing in several partitions. It hangs, or fails on a record in any "+
-				"one of them. Find that record in its log before you skip anything.", first.Client, g.Name)
-		}
-		f.Remedy = "Check that client's log. If it cannot process a record, fix the consumer, or stop the group and skip the record."
-		if g.Type == "share" {
-			f.Cause = "Records are arriving, but the members of " + g.Name + " do not acknowledge them."
-			f.Remedy = "Check that the consumers are processing and acknowledging records."
-		}
-	default:
-		f.Since = g.BehindSince
-		f.Cause = fmt.Sprintf("The consumers of %s are too slow: they commit, but their lag in %s has grown over several consecutive commits.",
-			g.Name, list(g.Behind))
-		f.Remedy = "Add consumers, up to one per partition, or speed up record processing."
 	}
+	f.Topics = distinct(f.Topics)
 	return f
 }
 
+// Longest returns the wait that Explain describes. There must be at least one.
+func (g Group) Longest() Wait {
+	if late := g.late(); len(late) > 0 {
+		return late[0]
+	}
+	return g.Waits[0]
+}
+
+// Explain states what is known about the longest wait, whether or not the group is late. It returns "" if no record waits.
+func (g Group) Explain() string {
+	if len(g.Waits) == 0 {
+		return ""
+	}
+	w, late := g.Longest(), g.late()
+	limit := "the group has no limit"
+	if g.Limit >= 0 {
+		limit = "the limit is " + FormatDuration(g.Limit)
+	}
+	facts := []string{fmt.Sprintf("Offset %d of %s-%d has waited at least %s for group %s to commit it; %s.",
+		w.Offset, w.Topic, w.Partition, FormatDuration(w.Duration), g.Name, limit)}
+	if len(late) > 1 {
+		facts = append(facts, fmt.Sprintf("It is also late in %s.", count(len(late)-1, "other partition")))
+	}
+	if w.Unconfirmed {
+		facts = append(facts, "The partition could not be read, and its backlog has not grown, so that may be only transaction markers.")
+	}
+	facts = append(facts, g.explainCommits(w, len(late) > 0))
+	if g.Members == 0 {
+		facts = append(facts, "It has no members.")
+	} else {
+		facts = append(facts, fmt.Sprintf("It has %s, %s %s.", count(g.Members, "member"),
+			pick(g.Members, "client", "including"), strings.Join(g.Clients, ", ")))
+	}
+	if g.Rebalances > 1 {
+		facts = append(facts, fmt.Sprintf("It has rebalanced at least %d times during the wait, as members joined or left.", g.Rebalances))
+	}
+	return strings.Join(facts, " ")
+}
+
+func (g Group) explainCommits(w Wait, late bool) string {
+	switch {
+	case g.CatchingUp:
+		return "Its commits are advancing faster than records arrive."
+	case w.Stopped > 0 && late && g.Committing:
+		return fmt.Sprintf("Its commits have stopped in that partition for %s, but continue in others.", FormatDuration(w.Stopped))
+	case w.Stopped > 0 && late:
+		return fmt.Sprintf("Its commits have stopped for at least %s.", FormatDuration(w.Stopped))
+	case w.Stopped > 0:
+		return fmt.Sprintf("It has not committed in that partition for %s.", FormatDuration(w.Stopped))
+	case late:
+		return "It is committing, but too slowly to catch up."
+	}
+	return "It is committing."
+}
+
+// maxGroupCards is the number of late groups with members up to which each has a card of its own.
+const maxGroupCards = 10
+
 // checkGroups merges the findings of all groups by name.
 func (e *evaluation) checkGroups(groups []Group) {
-	plural := map[Name]string{GroupRebalancing: "in a rebalance loop", GroupStalled: "stuck", LagGrowing: "falling behind"}
-	causes := map[Name][]string{}
+	byName := map[Name][]Finding{}
 	for _, g := range groups {
-		f := g.Finding()
-		if f == nil {
-			continue
-		}
-		causes[f.Name] = append(causes[f.Name], f.Cause)
-		merged := e.Find(f.Name)
-		if merged == nil {
-			e.add(*f)
-			continue
-		}
-		merged.Count++
-		merged.Summary = fmt.Sprintf("%d groups are %s", merged.Count, plural[f.Name])
-		merged.Groups = append(merged.Groups, g.Name)
-		merged.Topics = append(merged.Topics, f.Topics...)
-		merged.Stuck = append(slices.Clip(merged.Stuck), f.Stuck...)
-		if f.Since.Before(merged.Since) {
-			merged.Since = f.Since
+		if f := g.Finding(); f != nil {
+			byName[f.Name] = append(byName[f.Name], *f)
 		}
 	}
-	for name, all := range causes {
-		f := e.Find(name)
-		f.Cause, f.Topics = sentences(all), distinct(f.Topics)
+	for name, all := range byName {
+		if len(all) == 1 {
+			e.add(all[0])
+			continue
+		}
+		merged := Finding{Name: name, Count: len(all), Summary: fmt.Sprintf("%d groups are %s", len(all), groupFindings[name].many),
+			Remedy: all[0].Remedy, Command: all[0].Command, Since: all[0].Since}
+		var causes []string
+		for _, f := range all {
+			causes = append(causes, f.Cause)
+			merged.Groups = append(merged.Groups, f.Groups...)
+			merged.Topics = append(merged.Topics, f.Topics...)
+			merged.Waits = append(merged.Waits, f.Waits[0])
+			if f.Since.Before(merged.Since) {
+				merged.Since = f.Since
+			}
+		}
+		merged.Cause, merged.Topics = sentences(causes), distinct(merged.Topics)
+		if name == GroupLate && len(all) <= maxGroupCards {
+			merged.parts = all
+		}
+		e.add(merged)
 	}
 }

@@ -7,17 +7,20 @@ import (
 
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
-// GroupState is a group as the brokers have just described it. Rates and times are not set.
+// GroupState is a group as the brokers have just described it. Rates and time lags are not set.
 type GroupState struct {
 	Group
 	// Problem says why the members and the offsets are unknown.
 	Problem error
+	// Report has the waits that the brokers have measured.
+	Report health.Group
 	// LagUnknown is set if a partition with a committed offset is unavailable. Lag is then -1.
 	LagUnknown bool
 	// Queue has the partitions of a share group whose leaders report their delivery state.
@@ -78,7 +81,7 @@ func (cl *Client) Group(name string) (GroupState, error) {
 
 // groupStates requests the end offsets after the committed ones, so that no group appears to be ahead of a log.
 func (cl *Client) groupStates(c *Operation, g *sampler.Groups) (all []GroupState, _ error) {
-	reported, _ := cl.k.ReportedProblems(c, g)
+	reported, _ := cl.k.ReportedWaits(c, g)
 	var topics []string
 	for _, s := range g.Groups {
 		topics = append(topics, s.Topics()...)
@@ -90,8 +93,8 @@ func (cl *Client) groupStates(c *Operation, g *sampler.Groups) (all []GroupState
 	}
 	for _, name := range g.Names {
 		s := g.Groups[name]
-		s.Progress.Problems = reported[name]
-		state := GroupState{Problem: cl.groupProblem(s), Group: Group{
+		s.Progress.Report = reported[name]
+		state := GroupState{Problem: cl.groupProblem(s), Report: reported[name], Group: Group{
 			GroupRow: cl.k.GroupRow(s, e), Assignor: s.Assignor, Offsets: OffsetRows(s, e), MemberList: Members(s, e),
 		}}
 		for i, row := range state.Offsets {
@@ -123,15 +126,7 @@ func (cl *Client) GroupConfigs(group string) (map[string]string, error) {
 func (cl *Client) ChangeGroupConfigs(group string, in ConfigChange) (jsontype.Done, error) {
 	t := Target{Name: "changeGroupConfigs", group: group, topic: in.Set[resources.DeadLetterTopicKey]}
 	return invoke(cl, t, func(c *Operation) (jsontype.Done, error) {
-		if err := CheckConfigChange(in); err != nil {
-			return jsontype.Done{}, err
-		}
-		done := jsontype.Done{DryRun: c.DryRun, Message: "The configs of group " + group + " were changed."}
-		if c.DryRun {
-			done.Message = "The configs of group " + group + " will be changed."
-		}
-		_, err := cl.k.AlterConfigs(c, kmsg.ConfigResourceTypeGroupConfig, group, in, c.DryRun)
-		return done, err
+		return c.ChangeGroupConfigs(group, in)
 	})
 }
 

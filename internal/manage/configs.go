@@ -205,7 +205,7 @@ var configSubjects = map[string][]string{
 		"connection", "max.connection", "request.", "fetch.", "max.request.", "inter.broker.", "max.incremental.", "early.start."},
 	"Security": {"ssl.", "sasl.", "security.", "authorizer.", "principal.", "super.", "allow.everyone.",
 		"delegation.", "password.", "listener.name.", "audit."},
-	"Groups":       {"group.", "offsets.", "offset.", "consumer.", "share.", "streams.", "heartbeat.", "session."},
+	"Groups":       {"group.", "offsets.", "offset.", "consumer.", "share.", "streams.", "heartbeat.", "session.", "lag."},
 	"Transactions": {"transaction", "producer.", "max.transaction", "add.partitions.to.txn."},
 	"Cluster": {"controller.", "quorum.", "metadata.", "process.", "internal.metadata.", "config.providers",
 		"node.", "broker.", "initial.", "sasl.mechanism.controller.", "unstable.", "controlled.", "server."},

@@ -18,8 +18,9 @@ type GroupRow struct {
 	Topics      int              `json:"topics"`
 	Lag         jsontype.Int64   `json:"lag" doc:"Total lag; -1 if it is unknown or the group has no committed offsets."`
 	TimeBehind  *jsontype.Millis `json:"timeBehind,omitempty" doc:"Age of the oldest unconsumed record; absent if unknown."`
+	Wait        *jsontype.Millis `json:"wait,omitempty" doc:"How long the oldest uncommitted record has been seen waiting; absent if none has for long."`
 	Trend       sampler.Trend    `json:"trend"`
-	Finding     string           `json:"finding,omitempty" doc:"The group's health finding, such as: stuck at orders-2, offset 1297."`
+	Finding     string           `json:"finding,omitempty" doc:"The group's warning, such as: late at orders-2, offset 1297."`
 
 	LagHistory []float64 `json:"lagHistory" doc:"Lag over the last hour, as at most 30 points. Set only in lists."`
 
@@ -29,16 +30,15 @@ type GroupRow struct {
 // Group is a group with all details.
 type Group struct {
 	GroupRow
-	Assignor   string           `json:"assignor,omitempty"`
-	Epoch      *int32           `json:"epoch,omitempty" doc:"Group epoch. Not set for classic groups."`
-	MemberList []Member         `json:"memberList"`
-	Offsets    []GroupOffset    `json:"offsets" doc:"One row per partition, sorted by topic and partition, with the stuck ones first."`
-	In         float64          `json:"in" doc:"Records written per second to the partitions that the group consumes; -1 if unknown."`
-	Out        float64          `json:"out" doc:"Records committed per second; -1 if unknown."`
-	DrainMs    *jsontype.Millis `json:"drainMs,omitempty" doc:"Estimated time to reach zero lag. Absent unless every partition with a backlog is catching up."`
-	Why        []Finding        `json:"why" doc:"Reasons for the lag, most likely first. A group without lag has one finding with status good."`
-	History    history.Series   `json:"history" doc:"Lag over time."`
-	AsOf       jsontype.Millis  `json:"asOf"`
+	Assignor   string          `json:"assignor,omitempty"`
+	Epoch      *int32          `json:"epoch,omitempty" doc:"Group epoch. Not set for classic groups."`
+	MemberList []Member        `json:"memberList"`
+	Offsets    []GroupOffset   `json:"offsets" doc:"One row per partition, sorted by topic and partition, with the late ones first."`
+	In         float64         `json:"in" doc:"Records written per second to the partitions that the group consumes; -1 if unknown."`
+	Out        float64         `json:"out" doc:"Records committed per second; -1 if unknown."`
+	Why        []Finding       `json:"why" doc:"Reasons for the lag, most likely first. A group without lag has one finding with status good."`
+	History    history.Series  `json:"history" doc:"Lag over time."`
+	AsOf       jsontype.Millis `json:"asOf"`
 }
 
 // Member is a member of a group.
@@ -87,7 +87,8 @@ type GroupOffset struct {
 	Out        float64          `json:"out" doc:"Records committed per second; -1 if unknown."`
 	In         float64          `json:"in" doc:"Records written per second; -1 if unknown."`
 	Problem    string           `json:"problem,omitempty" doc:"Problem with the committed offset, for example that it is below the log start offset."`
-	Stuck      bool             `json:"stuck,omitempty" doc:"Whether the committed offset has stopped advancing although records arrive."`
+	Wait       *jsontype.Millis `json:"wait,omitempty" doc:"How long the oldest uncommitted record has been seen waiting; absent if none has for long."`
+	Late       bool             `json:"late,omitempty" doc:"Whether the wait exceeds the group's lag.warning.ms."`
 }
 
 // QueuePartition is the delivery state of one share partition. It counts the records at or after the group's start
@@ -225,15 +226,16 @@ type Finding struct {
 
 	Since    *jsontype.Millis `json:"since,omitempty" doc:"When the problem began, or when the console first saw it."`
 	CausedBy string           `json:"causedBy,omitempty" doc:"The code of the finding that explains this one."`
-	Stuck    []StuckPartition `json:"stuck,omitempty" doc:"At most 6 partitions in which a group is stuck."`
+	Waiting  []WaitingRecord  `json:"waiting,omitempty" doc:"At most 6 of the records that have waited longest."`
 }
 
-// StuckPartition is a committed offset that does not advance.
-type StuckPartition struct {
+// WaitingRecord is the oldest record of a partition that a group has not committed.
+type WaitingRecord struct {
 	Group     string         `json:"group"`
 	Topic     string         `json:"topic"`
 	Partition int32          `json:"partition"`
 	Offset    jsontype.Int64 `json:"offset"`
+	Skippable bool           `json:"skippable" doc:"False for a share group, which moves past a failing record by itself."`
 }
 
 // Affected is something that a finding affects.

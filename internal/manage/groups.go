@@ -7,9 +7,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/failure"
@@ -55,9 +57,11 @@ func OffsetRows(s *sampler.Group, e *sampler.Ends) []GroupOffset {
 		all = append(all, p)
 	}
 	slices.SortFunc(all, clusterinfo.ComparePartitions)
-	stuck := map[clusterinfo.TopicPartition]bool{}
-	for _, p := range s.Progress.Problems.Stuck {
-		stuck[clusterinfo.TopicPartition{Topic: p.Topic, Partition: p.Partition}] = true
+	waits := map[clusterinfo.TopicPartition]health.Wait{}
+	for _, w := range s.Progress.Report.Waits {
+		if !w.Unconfirmed {
+			waits[clusterinfo.TopicPartition{Topic: w.Topic, Partition: w.Partition}] = w
+		}
 	}
 	var first, rows []GroupOffset
 	for _, p := range all {
@@ -79,13 +83,22 @@ func OffsetRows(s *sampler.Group, e *sampler.Ends) []GroupOffset {
 			}
 			row.Problem = offsetProblem(ends, commit.Offset)
 		}
-		if row.Stuck = stuck[p]; row.Stuck {
+		row.Wait, row.Late = waitMillis(waits[p].Duration), s.Progress.Report.Exceeds(waits[p])
+		if row.Late {
 			first = append(first, row)
 		} else {
 			rows = append(rows, row)
 		}
 	}
 	return append(first, rows...)
+}
+
+// waitMillis returns nil for no wait.
+func waitMillis(d time.Duration) *jsontype.Millis {
+	if d == 0 {
+		return nil
+	}
+	return new(jsontype.Millis(d.Milliseconds()))
 }
 
 func offsetProblem(e sampler.PartitionEnds, committed int64) string {
@@ -119,6 +132,24 @@ func Members(s *sampler.Group, e *sampler.Ends) []Member {
 		all = append(all, v)
 	}
 	return all
+}
+
+// ChangeGroupConfigs sets and removes configs of a group atomically. The group does not have to exist.
+func (c *Operation) ChangeGroupConfigs(group string, in ConfigChange) (jsontype.Done, error) {
+	if err := CheckConfigChange(in); err != nil {
+		return jsontype.Done{}, err
+	}
+	if _, err := c.Cluster.AlterConfigs(c, kmsg.ConfigResourceTypeGroupConfig, group, in, c.DryRun); err != nil {
+		return jsontype.Done{}, err
+	}
+	line := c.Cluster.BrolgaCommand("group", "alter").On(group).addMap("--set", in.Set)
+	line.AddIf(len(in.Unset) > 0, "--unset", strings.Join(in.Unset, ","))
+	done := jsontype.Done{DryRun: c.DryRun, Command: line.String(), Message: "The configs of group " + group + " will be changed."}
+	if !c.DryRun {
+		done.Message = "The configs of group " + group + " were changed."
+		c.LogChange(history.Event{Group: group, Sentence: done.Message})
+	}
+	return done, nil
 }
 
 // NonEmptyGroup returns the error for an operation that requires a group without active members.
@@ -246,13 +277,16 @@ func (c *Operation) NoResponseYet() error {
 // GroupRow summarizes a group, with its lag behind the end offsets e.
 func (k *Cluster) GroupRow(s *sampler.Group, e *sampler.Ends) GroupRow {
 	return GroupRow{Name: s.Name, Type: s.Kind, State: s.State, Protocol: s.ProtocolType, Coordinator: s.Coordinator,
-		Members: len(s.Members), Topics: len(s.Topics()), Lag: jsontype.Int64(s.Lag(e, "")), Trend: s.Progress.Trend(""),
-		Finding: k.GroupFinding(s, "")}
+		Members: len(s.Members), Topics: len(s.Topics()), Lag: jsontype.Int64(s.Lag(e, "")), Trend: s.Trend(""),
+		Wait: waitMillis(s.Wait("")), Finding: k.GroupFinding(s, "")}
 }
 
-// GroupFinding returns the phrase for a group's health finding in one topic, or in all topics if topic is empty.
+// GroupFinding returns the phrase for a group's warning in one topic, or in all topics if topic is empty.
 func (k *Cluster) GroupFinding(s *sampler.Group, topic string) string {
-	_, phrase := s.Progress.Problems.Restrict(func(t string) bool { return topic == "" || t == topic }).Problem()
+	name, phrase := s.Progress.Report.Restrict(func(t string) bool { return topic == "" || t == topic }).Problem()
+	if name != "" && name.Severity() == health.Notice {
+		phrase = ""
+	}
 	if s.Kind == sampler.KindShare && s.Dropping(topic) {
 		phrase = cmp.Or(phrase, health.DroppedPhrase)
 	}

@@ -91,7 +91,7 @@ func (c *Operation) checkCommitted(group string, in *Skip) error {
 	case o.At != int64(*in.From):
 		return &failure.Error{Status: http.StatusConflict, Code: failure.CodeInvalid,
 			Message: fmt.Sprintf("The committed offset of %s-%d is no longer %d.", in.Topic, in.Partition, *in.From),
-			Hint:    "Check whether the group is still stuck, and start again."}
+			Hint:    "Check whether the group is still late, and start again."}
 	}
 	return nil
 }

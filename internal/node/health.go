@@ -40,8 +40,8 @@ func (n *Node) Health() health.Report {
 	return health.Evaluate(o)
 }
 
-// groupProblems returns the problems of groups that the node's console has recently observed, or false if there is no such observation.
-func (n *Node) groupProblems() ([]health.Group, bool) {
+// groupWaits returns the waits of groups that the node's console has recently observed, or false if there is no such observation.
+func (n *Node) groupWaits() ([]health.Group, bool) {
 	var o health.Observations
 	if add := n.observeClients.Load(); add != nil {
 		(*add)(&o)

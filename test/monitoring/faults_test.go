@@ -292,7 +292,7 @@ func TestAlertsForConnectAndSchemas(t *testing.T) {
 
 func TestAlertsForGroups(t *testing.T) {
 	s := alertSite(t, 1)
-	s.start("console.listener=" + s.newURL())
+	s.start("console.listener="+s.newURL(), "group.lag.warning.ms=5000")
 	s.brolga("topics --create --topic t")
 	s.brolga("topics --create --topic open")
 	s.watch()
@@ -303,21 +303,12 @@ func TestAlertsForGroups(t *testing.T) {
 	}
 	consumer("stalled", "t")
 	consumer("blocked", "open")
-	slow, producer := consumer("slow", "t"), s.Client(t)
-	s.every(time.Second, func() { slow.PollRecords(ctx, 1) })
+	producer := s.Client(t)
 	s.every(100*time.Millisecond, func() { producer.Produce(ctx, &kgo.Record{Topic: "t"}, nil) })
 	transaction := s.Client(t, kgo.TransactionalID("x"), kgo.TransactionTimeout(10*time.Minute))
 	s.must(transaction.BeginTransaction())
 	s.must(transaction.ProduceSync(ctx, &kgo.Record{Topic: "open"}).FirstErr())
-	s.brolga("topics --create --topic idle")
-	join := func() *kgo.Client { return s.Client(t, kgo.ConsumerGroup("loop"), kgo.ConsumeTopics("idle")) }
-	join()
-	restarting := join()
-	s.every(25*time.Second, func() {
-		restarting.Close()
-		restarting = join()
-	})
-	s.firesWithin(5*time.Minute, "KafkaGroupBlocked", "KafkaGroupLagGrowing", "KafkaGroupRebalancing", "KafkaGroupStalled")
+	s.firesWithin(5*time.Minute, "KafkaGroupBlocked", "KafkaGroupLate")
 }
 
 func TestAlertsForQueues(t *testing.T) {

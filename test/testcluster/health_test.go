@@ -272,7 +272,7 @@ func TestHealthIgnoresNewTransactionInIdlePartition(t *testing.T) {
 }
 
 func TestHealthOfSlowConsumer(t *testing.T) {
-	runObserved(t, nil, func(c *Cluster, h *healthObserver) {
+	runObserved(t, []string{"group.lag.warning.ms=20000"}, func(c *Cluster, h *healthObserver) {
 		producer, consumer := c.Client(kgo.DisableIdempotentWrite()), c.Client(kgo.ConsumeTopics("t"), kgo.ConsumerGroup("g"))
 		stopProducer := repeat(time.Second, func(ctx context.Context) {
 			for range 20 {
@@ -281,23 +281,25 @@ func TestHealthOfSlowConsumer(t *testing.T) {
 		})
 		defer stopProducer()
 		defer repeat(time.Second, func(ctx context.Context) { consumer.PollRecords(ctx, 10) })()
-		c.Eventually(40*time.Second, "growing lag", func() error {
-			if r := h.report(); r.Find(health.LagGrowing) == nil {
+		c.Eventually(time.Minute, "a late group", func() error {
+			if r := h.report(); r.Find(health.GroupLate) == nil || !strings.Contains(r.Findings[0].Cause, "too slowly") {
 				return fmt.Errorf("got %s", r.Summary)
 			}
 			return nil
 		})
 		stopProducer()
+		time.Sleep(time.Minute)
 		h.awaitHealthy()
 	})
 }
 
 // Both groups stop committing while offsets keep arriving, but only one has records to read.
-func TestHealthOfStuckPartition(t *testing.T) {
+func TestHealthOfLatePartition(t *testing.T) {
 	runObserved(t, nil, func(c *Cluster, h *healthObserver) {
 		c.Members[1].Node().ObserveClientsWith(h.console.ObserveClients)
 		c.CreateTopic("aborted", 1)
 		for group, topic := range map[string]string{"g": "t", "idle": "aborted"} {
+			c.configureQueue(group, "lag.warning.ms=60000")
 			offsets := kadm.Offsets{}
 			offsets.AddOffset(topic, 0, 0, -1)
 			c.noError(c.Admin().CommitAllOffsets(context.Background(), group, offsets))
@@ -312,10 +314,10 @@ func TestHealthOfStuckPartition(t *testing.T) {
 			transactional.ProduceSync(ctx, &kgo.Record{Topic: "aborted"})
 			_ = transactional.EndTransaction(ctx, kgo.TryAbort)
 		})()
-		time.Sleep(health.StalledAfter + time.Minute)
-		h.await(health.GroupStalled, "group g is stuck at t-0, offset 0")
+		time.Sleep(2 * time.Minute)
+		h.await(health.GroupLate, "group g is late at t-0, offset 0")
 		events := h.console.Store.Events(h.console.Viewer(context.Background()), time.Now(), history.EventQuery{Group: "g", Limit: 1}).Events
-		if len(events) != 1 || events[0].Sentence != "Group g is stuck at t-0, offset 0." {
+		if len(events) != 1 || events[0].Sentence != "Group g is late at t-0, offset 0." {
 			t.Errorf("events: %+v", events)
 		}
 	})

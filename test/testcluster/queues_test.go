@@ -77,8 +77,8 @@ func TestQueueFindings(t *testing.T) {
 func TestWaitingIsNotAStall(t *testing.T) {
 	runObserved(t, smallShareState, func(c *Cluster, h *healthObserver) {
 		c.CreateTopic("jobs", 1)
-		c.configureQueue("delayed", "share.delivery.delay.ms=150000")
-		c.configureQueue("poisoned", "share.retry.backoff.ms=200000", "share.partition.max.record.locks=100")
+		c.configureQueue("delayed", "share.delivery.delay.ms=150000", "lag.warning.ms=60000")
+		c.configureQueue("poisoned", "share.retry.backoff.ms=200000", "share.partition.max.record.locks=100", "lag.warning.ms=60000")
 		producer := c.Client(kgo.DisableIdempotentWrite())
 		defer repeat(time.Second, func(ctx context.Context) { producer.Produce(ctx, &kgo.Record{Topic: "jobs"}, nil) })()
 		defer c.runWorker("poisoned", "jobs", func(r *kgo.Record) bool { return r.Offset%50 != 0 })()
@@ -97,8 +97,8 @@ func TestWaitingIsNotAStall(t *testing.T) {
 			c.noError(h.problems())
 		}
 		hang()
-		c.Eventually(health.StalledAfter+30*time.Second, "a stall", func() error {
-			if r := h.report(); r.Summary != "Group delayed is stalled." {
+		c.Eventually(90*time.Second, "a late group", func() error {
+			if r := h.report(); !strings.HasPrefix(r.Summary, "Group delayed is late") {
 				time.Sleep(3 * time.Second)
 				return fmt.Errorf("got %s", r.Summary)
 			}

@@ -22,7 +22,7 @@ type GroupSort string
 
 // Values implements Enum.
 func (GroupSort) Values() []string {
-	return []string{"name", "state", "type", "members", "topics", "lag", "timeBehind", "trend"}
+	return []string{"name", "state", "type", "members", "topics", "lag", "timeBehind", "wait"}
 }
 
 // GroupPage is a page of groups.

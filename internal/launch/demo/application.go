@@ -59,7 +59,7 @@ func (a *application) stop() {
 // groupOptions returns the options of a consumer that commits only what it has marked as processed.
 func groupOptions(group string, topics ...string) []kgo.Opt {
 	return []kgo.Opt{kgo.ConsumerGroup(group), kgo.ConsumeTopics(topics...), kgo.AutoCommitMarks(), kgo.AutoCommitInterval(time.Second),
-		kgo.FetchMaxPartitionBytes(2 << 10)} // so that a slow consumer takes turns among its partitions, and none looks stuck
+		kgo.FetchMaxPartitionBytes(2 << 10)} // so that a slow consumer takes turns among its partitions, and commits in all of them
 }
 
 // finish writes the results of the consumed records, and then lets the client commit those records.

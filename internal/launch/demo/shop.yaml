@@ -21,9 +21,17 @@ topics:
     replicationFactor: ${REPLICAS}
     configs: {retention.bytes: 8MiB, segment.bytes: 2MiB, errors.deadletterqueue.group.enable: true}
 
+# The groups have a short limit, so that an incident appears within a minute instead of ten.
 groups:
+  - name: billing
+    configs: {lag.warning.ms: 30s}
+  - name: shipping
+    configs: {lag.warning.ms: 30s}
+  - name: analytics
+    configs: {lag.warning.ms: 30s}
   - name: mailer
     configs:
+      lag.warning.ms: 30s
       share.auto.offset.reset: earliest
       share.retry.backoff.ms: 5s
       errors.deadletterqueue.topic.name: dlq.mailer

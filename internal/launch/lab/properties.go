@@ -49,7 +49,7 @@ func (o *Options) properties(id int32) []byte {
 	line("share.coordinator.state.topic.min.isr", "%d", inSync)
 	line("group.initial.rebalance.delay.ms", "0")
 	if id == 1 && o.Console != web.Off {
-		// brolga doctor and brolga group ask a broker's own console about stuck groups. Nobody needs its address.
+		// brolga doctor and brolga group ask a broker's own console about late groups. Nobody needs its address.
 		line("console.listener", "http://localhost:0")
 		line("console.read.only", "true")
 	} else {

@@ -1,9 +1,12 @@
 package sampler
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
@@ -62,65 +65,71 @@ func (k *Cluster) IsWaiting(ctx context.Context, s *Group, h BlockingTransaction
 	case c.Out > minReadRate:
 		return false
 	}
-	return k.isEmptyRange(ctx, h.TopicPartition, c.Offset, h.Stable)
+	const maxRangeLength = 1000 // a longer range is assumed to contain records
+	if h.Stable-c.Offset > maxRangeLength {
+		return false
+	}
+	_, found, err := k.firstRecord(ctx, h.TopicPartition, c.Offset, h.Stable)
+	return err == nil && !found
 }
 
-// emptyRanges caches which offset ranges contain no committed records. Transaction markers and aborted records occupy
-// offsets, so a group can be caught up even though its committed offset is below the last stable offset.
-type emptyRanges struct {
-	mu    sync.Mutex
-	empty map[offsetRange]bool
+// firstRecords caches the offset of the first committed record of a range, or the end of the range if it has none.
+type firstRecords struct {
+	mu      sync.Mutex
+	offsets map[offsetRange]int64
 }
 
 type offsetRange struct {
 	clusterinfo.TopicPartition
+	topicID  [16]byte
 	from, to int64
 }
 
-// Limits of emptyRanges. A longer range is assumed to contain records.
-const (
-	maxRangeLength = 1000
-	maxRanges      = 5000
-)
+const maxRanges = 5000
 
-// isEmptyRange reports whether a range contains no committed records.
-func (k *Cluster) isEmptyRange(ctx context.Context, p clusterinfo.TopicPartition, from, to int64) bool {
-	if to-from > maxRangeLength {
-		return false
-	}
-	at := offsetRange{p, from, to}
-	k.emptyRanges.mu.Lock()
-	empty, known := k.emptyRanges.empty[at]
-	k.emptyRanges.mu.Unlock()
+// firstRecord returns the offset of the first record in [from, to) that a read_committed consumer would receive. Transaction markers,
+// aborted records and records that compaction has removed occupy offsets too. If it finds none, or fails, it returns how far it has read.
+func (k *Cluster) firstRecord(ctx context.Context, p clusterinfo.TopicPartition, from, to int64) (offset int64, found bool, _ error) {
 	m := k.Meta.Newest.Load()
-	if known || m == nil || m.Topics[p.Topic] == nil || ctx.Err() != nil {
-		return empty
+	if m == nil || m.Topics[p.Topic] == nil {
+		return from, false, kerr.UnknownTopicOrPartition
 	}
-	f := k.Reader(m.Topics[p.Topic], 64<<10)
+	at, denial := offsetRange{p, m.Topics[p.Topic].ID, from, to}, DenialKey{"Fetch", p.Topic}
+	k.firstRecords.mu.Lock()
+	offset, known := k.firstRecords.offsets[at]
+	k.firstRecords.mu.Unlock()
+	if known {
+		return offset, offset < to, nil
+	}
+	if err := cmp.Or(ctx.Err(), k.Denials.Recent(denial, k.Now())); err != nil {
+		return from, false, err
+	}
+	f := k.Reader(m.Topics[p.Topic], 16<<10)
 	f.Committed = true
-	for next := from; next < to; {
-		got := f.Poll(ctx, []rangeread.Position{{Partition: p.Partition, Offset: next}})[p.Partition]
+	for offset = from; offset < to && !found; {
+		got := f.Poll(ctx, []rangeread.Position{{Partition: p.Partition, Offset: offset}})[p.Partition]
 		switch {
 		case got.Err != nil:
-			return false // not cached, so the next call retries
-		case len(got.Records) > 0 && got.Records[0].Offset < to:
-			k.emptyRanges.put(at, false)
-			return false
-		case got.Next <= next:
-			next = to // the last stable offset has been reached
+			k.Denials.Record(denial, k.Now(), got.Err)
+			return offset, false, got.Err
+		case len(got.Records) > 0:
+			offset, found = got.Records[0].Offset, true
+		case got.Next <= offset:
+			return offset, false, nil // the last stable offset, which will advance
 		default:
-			next = got.Next
+			offset = got.Next
 		}
 	}
-	k.emptyRanges.put(at, true)
-	return true
+	offset = min(offset, to)
+	k.firstRecords.put(at, offset)
+	return offset, offset < to, nil
 }
 
-func (g *emptyRanges) put(at offsetRange, empty bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.empty == nil || len(g.empty) >= maxRanges {
-		g.empty = map[offsetRange]bool{}
+func (r *firstRecords) put(at offsetRange, offset int64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.offsets == nil || len(r.offsets) >= maxRanges {
+		r.offsets = map[offsetRange]int64{}
 	}
-	g.empty[at] = empty
+	r.offsets[at] = offset
 }

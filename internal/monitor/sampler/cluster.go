@@ -58,7 +58,8 @@ type Cluster struct {
 	direct              directClients
 	searchOnce          sync.Once
 	timestampCache      timestampCache
-	emptyRanges         emptyRanges
+	firstRecords        firstRecords
+	isBrolga            atomic.Bool  // the brokers have the Admin API
 	watchedUntil        atomic.Int64 // Unix time in nanoseconds
 	startOffsetsChanged atomic.Bool
 	lastBroker          atomic.Pointer[kgo.Broker]

@@ -13,8 +13,8 @@ import (
 const (
 	// groupsPerRound is the number of groups in one request. A poll describes at least this many, if there are that many.
 	groupsPerRound = 300
-	// A group is due after these intervals. The first is short enough for an active group never to look stale on a page, and for
-	// health.Progress to see its commits. The second finds consumers that commit without being members.
+	// A group is due after these intervals. The first is short enough for an active group never to look stale on a page.
+	// The second finds consumers that commit without being members.
 	activeGroupInterval = 8 * time.Second
 	idleGroupInterval   = 2 * time.Minute
 	// groupPollTime is how long a poll starts further rounds. The groups that are left come first in the next one.
@@ -50,7 +50,8 @@ func (v *viewedGroups) recent(now time.Time) map[string]time.Time {
 
 // isActive reports whether a group has members, had some when it was last described, or has recently committed without any.
 func (s *Group) isActive() bool {
-	return s.State != "Empty" && s.State != "Dead" || len(s.Members) > 0 || len(s.Progress.partitions) > 0
+	committing := !s.At.IsZero() && s.At.Sub(s.Progress.committed) < idleGroupInterval
+	return s.State != "Empty" && s.State != "Dead" || len(s.Members) > 0 || committing
 }
 
 // dueGroups returns the groups that a poll should describe, the most urgent first.

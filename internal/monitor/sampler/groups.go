@@ -182,6 +182,10 @@ func (s *Group) setClassic(meta *clusterinfo.Metadata, d kadm.DescribedGroup, ok
 				}
 			}
 		}
+		if j, ok := m.Join.AsConsumer(); ok {
+			topics := slices.Compact(slices.Sorted(slices.Values(j.Topics)))
+			member.Subscribed = slices.Clone(slices.DeleteFunc(topics, func(topic string) bool { return meta == nil || meta.Topics[topic] == nil }))
+		}
 		slices.SortFunc(member.Assigned, clusterinfo.ComparePartitions)
 		member.Assigned = slices.Clone(slices.Compact(member.Assigned))
 		s.Members = append(s.Members, member)

@@ -150,7 +150,7 @@ func (k *Cluster) hasRecentSamples() bool {
 }
 
 // Diagnose observes a cluster that has not been started, until the result is conclusive or eight
-// seconds have passed. That is too short to judge the progress of groups, so it asks the brokers about them.
+// seconds have passed. That is too short to measure the waits of groups, so it asks the brokers about them.
 func (k *Cluster) Diagnose(ctx context.Context) health.Observations {
 	const limit = 8 * time.Second
 	k.running.Go(func() { k.runTopicConfigs(k.ctx) })
@@ -172,7 +172,7 @@ func (k *Cluster) Diagnose(ctx context.Context) health.Observations {
 		k.fetchTopicConfigs(ctx, underReplicatedTopics(m))
 	}
 	o := k.observations(ctx)
-	reported, watched := k.ReportedProblems(ctx, k.Groups.Newest.Load())
+	reported, watched := k.ReportedWaits(ctx, k.Groups.Newest.Load())
 	o.GroupsUnwatched = !watched
 	o.Groups.Value = slices.SortedFunc(maps.Values(reported), func(a, b health.Group) int { return cmp.Compare(a.Name, b.Name) })
 	return o
@@ -222,9 +222,8 @@ func (k *Cluster) observeClients(o *health.Observations, maxAge time.Duration) {
 	if g := k.Groups.Newest.Load(); g != nil {
 		o.Groups.At = slices.MinFunc([]time.Time{k.Groups.SampledAt(), k.Ends.SampledAt()}, time.Time.Compare)
 		for _, name := range g.Names {
-			problems := g.Groups[name].Progress.Problems
-			if found, _ := problems.Problem(); found != "" {
-				o.Groups.Value = append(o.Groups.Value, problems)
+			if report := g.Groups[name].Progress.Report; len(report.Waits) > 0 {
+				o.Groups.Value = append(o.Groups.Value, report)
 			}
 		}
 	}

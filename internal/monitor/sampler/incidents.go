@@ -15,7 +15,7 @@ import (
 type onsets struct {
 	mu        sync.Mutex
 	first     map[health.Name]time.Time
-	announced map[string]time.Time // when each event's problem was last seen, by sentence
+	announced map[string]time.Time // when each event's problem was last seen, by its subject
 }
 
 // quietPeriod is how long a problem must be absent before it gets another event.
@@ -49,31 +49,27 @@ func (k *Cluster) recordIncidents(ctx context.Context) {
 	defer o.mu.Unlock()
 	maps.DeleteFunc(o.first, func(name health.Name, _ time.Time) bool { return report.Find(name) == nil })
 	maps.DeleteFunc(o.announced, func(_ string, at time.Time) bool { return batch.At.Sub(at) > quietPeriod })
-	announce := func(group, topic, phrase string) {
-		sentence := "Group " + group + " is " + phrase + "."
-		if o.announced[sentence].IsZero() {
+	announce := func(problem health.Name, group, topic, phrase string) {
+		subject, sentence := string(problem)+" "+group, "Group "+group+" is "+phrase+"."
+		if o.announced[subject].IsZero() {
 			batch.Add(history.Event{Kind: history.EventGroup, Status: history.LevelWarning, Group: group, Topic: topic, Sentence: sentence})
 		}
-		o.announced[sentence] = batch.At
+		o.announced[subject] = batch.At
 	}
 	for _, b := range observed.Blocked.Value {
-		announce(b.Group, "", health.BlockedPhrase)
+		announce(health.GroupBlocked, b.Group, "", health.BlockedPhrase)
 	}
 	for _, g := range observed.Groups.Value {
-		g.Stuck = g.Stuck[:min(1, len(g.Stuck))] // an event is filtered by one topic
-		topic := ""
-		if g.Loop == nil {
-			topic = g.Finding().Topics[0]
+		if name, phrase := g.Problem(); name != "" && name.Severity() == health.Warning {
+			announce(health.GroupLate, g.Name, g.Finding().Topics[0], phrase) // once, even if its members come and go
 		}
-		_, phrase := g.Problem()
-		announce(g.Name, topic, phrase)
 	}
 }
 
-// ReportedProblems returns, by name, the problems of the groups in g that the brokers' built-in consoles have found. A command uses them,
-// because it does not run for long enough to find any. Brokers that have no console or do not respond in time contribute none.
+// ReportedWaits returns, by name, the waits of the groups in g that the brokers' built-in consoles have measured. A command uses them,
+// because it does not run for long enough to measure any. Brokers that have no console or do not respond in time contribute none.
 // watched is false if there are groups, but no broker has reported on them.
-func (k *Cluster) ReportedProblems(ctx context.Context, g *Groups) (all map[string]health.Group, watched bool) {
+func (k *Cluster) ReportedWaits(ctx context.Context, g *Groups) (all map[string]health.Group, watched bool) {
 	all = map[string]health.Group{}
 	m := k.Meta.Newest.Load()
 	if m == nil || g == nil || len(g.Groups) == 0 {
@@ -81,12 +77,19 @@ func (k *Cluster) ReportedProblems(ctx context.Context, g *Groups) (all map[stri
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	reports := make([]adminapi.GroupProblems, len(m.Brokers))
+	reports := make([]adminapi.GroupWaits, len(m.Brokers))
+	var query adminapi.GroupWaitsQuery
+	if len(g.Names) == 1 {
+		query.Group = g.Names[0]
+	}
 	var requests sync.WaitGroup
 	for i, b := range m.Brokers {
 		if k.BrokerState(b) == health.StateOnline {
 			requests.Go(func() {
-				_ = callIfSupported(ctx, k.Client.Broker(int(b.ID)), adminapi.GroupProblemsOperation, &reports[i])
+				report, err := adminapi.Call[adminapi.GroupWaits](ctx, k.Client.Broker(int(b.ID)), adminapi.GroupWaitsOperation, query)
+				if err == nil {
+					reports[i] = *report
+				}
 			})
 		}
 	}
@@ -94,8 +97,14 @@ func (k *Cluster) ReportedProblems(ctx context.Context, g *Groups) (all map[stri
 	for _, report := range reports {
 		watched = watched || report.Watched
 		for _, found := range report.Groups {
-			if s := g.Get(found.Name); s != nil {
-				all[s.Name] = s.confirm(found)
+			s := g.Get(found.Name)
+			if s == nil {
+				continue
+			}
+			// A broker that has restarted has been watching for less time than the others.
+			found, best := s.confirm(found), all[s.Name].Waits
+			if len(found.Waits) > 0 && (len(best) == 0 || found.Waits[0].Duration > best[0].Duration) {
+				all[s.Name] = found
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"net"
 	"net/netip"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -24,6 +25,9 @@ type Options struct {
 	ReadOnly  bool
 	// Version is the brokers' release, if known.
 	Version string
+	// LagWarning is the limit of the groups whose lag.warning.ms is not available, as with Apache Kafka. 0 means DefaultLagWarning, and
+	// a negative value means no limit.
+	LagWarning time.Duration
 	// Properties holds Java client properties, such as security.protocol.
 	Properties map[string]string
 	// Security, if set, replaces Properties with ready-made client options.

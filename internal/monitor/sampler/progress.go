@@ -14,334 +14,277 @@ import (
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
-// GroupProgress is what follows from the health.Progress of a group's partitions. It is immutable.
+const (
+	// DefaultLagWarning is the default of group.lag.warning.ms.
+	DefaultLagWarning = 10 * time.Minute
+	// minWait is the shortest wait that is reported, unless the limit is very short. Confirming a wait takes a fetch, which this spares
+	// the consumers that commit every five seconds, as they do by default.
+	minWait = 10 * time.Second
+	// abandonedAfter is how long a late group must have had neither members nor commits to be only a notice.
+	abandonedAfter = 24 * time.Hour
+)
+
+// GroupProgress measures how long records wait for a group; see DESIGN.md. It is immutable.
 type GroupProgress struct {
-	Problems health.Group
-	CatchUp  time.Duration // 0 unless every partition that has a backlog is catching up
-	// Waiting is the longest time that a member's partition has had unread records without a commit, and Slowest is that partition.
-	Waiting time.Duration
-	Slowest clusterinfo.TopicPartition
+	Report health.Group
 
-	trends     map[string]Trend // by topic
-	partitions map[clusterinfo.TopicPartition]partitionProgress
-	members    map[string]memberProgress // by member ID; "" stands for consumers that are not members
-	churn      churn
-	growth     growth
+	backlogs   map[clusterinfo.TopicPartition]backlog
+	growth     timeline // how much further the end offsets have advanced than the commits, in total
+	rebalances timeline // when members joined or left; the values are not used
+
+	limit   time.Duration // negative if there is none
+	limitAt time.Time     // when it was last requested
+
+	firstSeen time.Time
+	active    time.Time // when it last had members or a commit
+	committed time.Time // when it last had a commit
+	workedOff time.Time // when it last committed a record that had waited for half the limit
 }
 
-type partitionProgress struct {
-	health.Progress
-	member, client string    // of its latest owner, if any
-	consumed       time.Time // when it last had an owner or a commit
-	attempts       int       // members that have taken over its backlog since the latest commit
-	idle           bool      // nobody is consuming it, so Progress is not followed
+// backlog follows a partition whose end offset is beyond a group's commit.
+type backlog struct {
+	topicID   [16]byte
+	done, end int64     // see Commit.progress
+	paced     bool      // see Commit.paced
+	moved     time.Time // when done last advanced, or the backlog was first seen
+
+	next      int64 // no record before this offset is waiting
+	confirmed bool  // a fetch has found a record at next
+	// ends has the end offsets beyond next, each with the time at which it was first seen. The record at next is at least as old as the
+	// first of them, so dropping one can only shorten a wait.
+	ends timeline
 }
 
-// memberProgress follows the sum of a member's partitions. A consumer with a backlog reads them in turn, so each of them alternates
-// between catching up and looking stuck.
-type memberProgress struct {
-	health.Progress
-	partitions int
-	done, end  int64
-	busy       bool // with the backlog of some partition
-	waiting    int  // partitions that have gone without a commit for health.CommitPause
-}
-
-// readsInTurn reports whether a backlog explains why some of the member's partitions wait: either most of them do, or it is catching up.
-func (m memberProgress) readsInTurn() bool {
-	catchUp, _ := m.CatchUp()
-	return catchUp > 0 || m.busy && 2*m.waiting > m.partitions
-}
-
-// maxStandalonePause is how long a partition without an owner counts as consumed. Its consumer may be restarting, or may assign
-// partitions manually.
-const maxStandalonePause = 30 * time.Second
-
-// maxRestartPause replaces maxStandalonePause for a partition whose consumers fail. It is twice the longest backoff of Kubernetes.
-const maxRestartPause = 10 * time.Minute
-
-// minBacklog is the lag from which a consumer that takes over a partition is expected to commit. Transaction markers explain a smaller one.
-const minBacklog = 10
-
-// trendOrder lists the trends such that a topic or a group has the last one that any of its partitions has.
-var trendOrder = []Trend{TrendUnknown, TrendSteady, TrendFalling, TrendGrowing, TrendStuck}
-
-func compareTrends(a, b Trend) int {
-	return slices.Index(trendOrder, a) - slices.Index(trendOrder, b)
-}
-
-// Trend returns the trend of the group's lag in one topic, or in all topics if topic is empty.
-func (p GroupProgress) Trend(topic string) Trend {
-	if topic != "" || len(p.trends) == 0 {
-		return cmp.Or(p.trends[topic], TrendUnknown)
+// Wait returns how long the oldest uncommitted record of a topic, or of all topics if topic is empty, had waited at the latest sample.
+// It is 0 if no record has waited for more than a few seconds, or if the backlog may be only transaction markers.
+func (s *Group) Wait(topic string) time.Duration {
+	for _, w := range s.Progress.Report.Waits {
+		if !w.Unconfirmed && (topic == "" || w.Topic == topic) {
+			return w.Duration
+		}
 	}
-	return slices.MaxFunc(slices.Collect(maps.Values(p.trends)), compareTrends)
+	return 0
 }
 
-func (p *GroupProgress) addTrend(topic string, t Trend) {
-	if compareTrends(t, p.trends[topic]) > 0 {
-		p.trends[topic] = t
+// Trend returns the direction of the group's total lag over the last half of its limit. It is steady if no record of the topic waits.
+func (s *Group) Trend(topic string) Trend {
+	switch growth := s.Progress.Report.Growth; {
+	case len(s.Commits) == 0:
+		return TrendUnknown
+	case s.Wait(topic) == 0 || growth == 0:
+		return TrendSteady
+	case growth > 0:
+		return TrendGrowing
 	}
+	return TrendFalling
+}
+
+// window returns half of the limit, or of the default if there is none.
+func (p *GroupProgress) window() time.Duration {
+	if p.limit < 0 {
+		return DefaultLagWarning / 2
+	}
+	return p.limit / 2
 }
 
 // trackProgress updates the progress of the groups that a poll has described. e must have been sampled before their offsets.
 func (k *Cluster) trackProgress(ctx context.Context, g, prev *Groups, e *Ends) {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	blocked := map[[2]string]bool{} // by group and partition
-	if all := k.Blocked.Newest.Load(); all != nil {
-		for _, b := range all.Groups {
-			for _, p := range b.Partitions {
-				blocked[[2]string{b.Group, p}] = true
-			}
-		}
-	}
+	var sampled []*Group
 	for name, s := range g.Groups {
 		was := cmp.Or(prev.Get(name), &Group{})
 		if !s.At.After(was.At) {
 			continue // listGroups has carried the progress over
 		}
-		s.trackProgress(was, e, func(p clusterinfo.TopicPartition, turnsStuck bool) bool {
-			return len(blocked) > 0 && blocked[[2]string{name, fmt.Sprintf("%s-%d", p.Topic, p.Partition)}] ||
-				turnsStuck && s.Kind != "share" && k.isEmptyRange(ctx, p, s.Commits[p].Offset, e.Get(p.Topic, p.Partition).End)
-		})
-		if k.Collector != nil { // which has been watching for longer than this user has been logged in
-			if seen := k.Collector.Groups.Newest.Load().Get(name); seen != nil {
-				s.Progress.Problems = s.confirm(seen.Progress.Problems)
+		if was.Progress.firstSeen.IsZero() {
+			s.Progress = GroupProgress{firstSeen: s.At, limit: cmp.Or(k.LagWarning, DefaultLagWarning)}
+		}
+		s.measure(was, e)
+		sampled = append(sampled, s)
+	}
+	if k.Collector != nil { // which has been watching for longer than this user has been logged in
+		for _, s := range sampled {
+			s.Progress.Report = s.confirm(cmp.Or(k.Collector.Groups.Newest.Load().Get(s.Name), &Group{}).Progress.Report)
+		}
+		return
+	}
+	k.addLimits(ctx, sampled)
+	blocked := map[[2]string]bool{} // by group and partition
+	for _, b := range cmp.Or(k.Blocked.Newest.Load(), &BlockedGroups{}).Groups {
+		for _, p := range b.Partitions {
+			blocked[[2]string{b.Group, p}] = true
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second) // later polls read the rest
+	defer cancel()
+	for _, s := range sampled {
+		s.report(func(p clusterinfo.TopicPartition, from, to int64) (int64, bool, error) {
+			if blocked[[2]string{s.Name, fmt.Sprintf("%s-%d", p.Topic, p.Partition)}] {
+				return from, false, nil // known without the permission to read
 			}
-		}
-		for _, topic := range s.Progress.Problems.Behind {
-			s.Progress.addTrend(topic, TrendGrowing)
-		}
-		for _, p := range s.Progress.Problems.Stuck {
-			s.Progress.addTrend(p.Topic, TrendStuck)
-		}
-		if s.Progress.Trend("") != TrendFalling {
-			s.Progress.CatchUp = 0
-		}
+			return k.firstRecord(ctx, p, from, to)
+		})
 	}
 }
 
-// confirm returns those of the problems that another observer has found which this one may see, and which the offsets do not refute.
+// confirm returns those of another observer's waits which this one may see, and which its own offsets do not refute.
 func (s *Group) confirm(found health.Group) health.Group {
-	topics := s.Topics()
-	found = found.Restrict(func(topic string) bool { return slices.Contains(topics, topic) })
-	found.Stuck = slices.DeleteFunc(found.Stuck, func(p health.StuckPartition) bool {
-		c, visible := s.Commits[clusterinfo.TopicPartition{Topic: p.Topic, Partition: p.Partition}]
-		return !visible || c.Offset != p.Offset
+	found.Waits = slices.DeleteFunc(slices.Clone(found.Waits), func(w health.Wait) bool {
+		c, visible := s.Commits[clusterinfo.TopicPartition{Topic: w.Topic, Partition: w.Partition}]
+		return !visible || c.Offset >= w.End || w.Stopped > 0 && c.Offset > w.Committed
 	})
 	return found
 }
 
-func (m Member) describeClient() string {
-	return wording.Clip(m.ClientID, 100) + " at " + strings.TrimPrefix(m.Host, "/")
-}
-
-// trackProgress sets s.Progress. unreadable reports whether a partition has no records that the group could read. It may send a request
-// if turnsStuck is set.
-func (s *Group) trackProgress(was *Group, e *Ends, unreadable func(p clusterinfo.TopicPartition, turnsStuck bool) bool) {
-	s.Progress = GroupProgress{Problems: health.Group{Name: s.Name, Type: s.Kind},
-		trends: map[string]Trend{}, partitions: map[clusterinfo.TopicPartition]partitionProgress{}, members: map[string]memberProgress{}}
-	now := &s.Progress
-	owners := map[clusterinfo.TopicPartition]Member{}
+// subscription returns the topics that the members subscribe to. It is empty if there are no members, or during a rebalance, when
+// they may not be known.
+func (s *Group) subscription() map[string]bool {
+	topics := map[string]bool{}
+	if s.State != "Stable" {
+		return topics
+	}
 	for _, m := range s.Members {
-		for _, p := range m.Assigned {
-			owners[p] = m
+		for _, topic := range m.Subscribed {
+			topics[topic] = true
+		}
+		for _, p := range m.Assigned { // covers patterns and streams groups
+			topics[p.Topic] = true
 		}
 	}
-	rebalancing := len(s.Members) > 0 && s.State != "Stable"
+	return topics
+}
+
+// measure advances s.Progress, which must be that of was, to the current sample.
+func (s *Group) measure(was *Group, e *Ends) {
+	now, subscribed, growth := &s.Progress, s.subscription(), int64(0)
+	now.backlogs = map[clusterinfo.TopicPartition]backlog{}
 	for p, c := range s.Commits {
-		ends := e.Get(p.Topic, p.Partition)
-		if ends.Err != nil || ends.End < 0 {
-			continue
-		}
-		progress, tracked := was.Progress.partitions[p]
+		b, tracked := was.Progress.backlogs[p]
 		before, known := was.Commits[p]
+		ends := e.Get(p.Topic, p.Partition)
+		if ends.End < 0 || len(subscribed) > 0 && !subscribed[p.Topic] {
+			continue
+		}
+		if !was.At.IsZero() && (!known || c.Offset != before.Offset) {
+			now.committed, now.active = s.At, s.At
+		}
+		if c.Queue == nil && (before.paced() || b.paced) {
+			now.backlogs[p] = backlog{paced: true} // without the leader's counts, delayed records would seem to be waiting
+			continue
+		}
 		done, end := c.progress(ends.End)
-		switch owner, owned := owners[p]; {
-		case owned:
-			if owner.ID != progress.member && end-done > minBacklog {
-				progress.attempts++
-			}
-			progress.member, progress.client = owner.ID, owner.describeClient()
-			progress.consumed = s.At
-		case known && c.Offset != before.Offset && progress.Stuck(): // skipped, which says nothing about the usual commit interval
-			progress = partitionProgress{consumed: s.At}
-		case known && c.Offset != before.Offset, tracked && rebalancing:
-			progress.consumed = s.At
+		id := e.meta.Topics[p.Topic].ID
+		continues := known && (!tracked || b.topicID == id && c.Offset >= before.Offset && end >= b.end && b.paced == c.paced())
+		if continues {
+			growth += max(0, end-done) - (b.end - b.done)
 		}
-		if c.Offset != before.Offset {
-			progress.attempts = 0
+		if !continues || !tracked { // which includes a reset of the offset, a truncation and a recreated topic
+			b = backlog{topicID: id, paced: c.paced(), moved: s.At, done: done, next: done}
 		}
-		wasStuck := progress.Stuck()
-		progress.Progress = progress.Observe(s.At, done, end)
-		pause := s.At.Sub(progress.consumed)
-		progress.idle = pause > maxStandalonePause && progress.attempts < 2 && !wasStuck
-		if pause > maxRestartPause || progress.idle && progress.attempts == 0 || unreadable(p, progress.Stuck() && !wasStuck) {
-			continue
+		if done > b.done && len(b.ends) > 0 && s.At.Sub(b.ends[0].at) >= now.window() {
+			now.workedOff = s.At
 		}
-		if progress.idle { // remember the attempt, in case the next one fails too
-			progress.Progress = health.Progress{}
-			now.partitions[p] = progress
-			continue
+		if end > done {
+			now.backlogs[p] = b.advance(s.At, ends.Start, done, end)
 		}
-		now.partitions[p] = progress
-		m := now.members[progress.member]
-		m.partitions++
-		m.done += done
-		m.end += end
-		m.busy = m.busy || progress.Busy()
-		if progress.Waiting() >= health.CommitPause {
-			m.waiting++
-		}
-		now.members[progress.member] = m
 	}
-	for id, m := range now.members {
-		if before := was.Progress.members[id]; before.partitions == m.partitions {
-			m.Progress = before.Progress
-		}
-		m.Progress = m.Observe(s.At, m.done, m.end)
-		now.members[id] = m
+	if len(now.backlogs) == 0 {
+		now.growth, now.rebalances = nil, nil
+	} else {
+		now.growth = now.growth.add(s.At, now.growth.last()+growth)
 	}
-	if !was.At.IsZero() {
-		s.judgePartitions(was.Progress.Problems, e)
-		s.holdGrowth(was.Progress, s.Lag(e, ""))
-		now.churn = was.Progress.churn.observe(was, s)
-		now.Problems.Loop = now.churn.loop(s.At)
+	if len(s.Members) > 0 {
+		now.active = s.At
+		if !maps.Equal(s.memberIDs(), was.memberIDs()) {
+			now.rebalances = now.rebalances.add(s.At, 0)
+		}
 	}
 }
 
-// judgePartitions derives the trends, the estimate and the problems from the progress of the partitions.
-func (s *Group) judgePartitions(before health.Group, e *Ends) {
-	now, predictable := &s.Progress, true
-	wasStuck := map[clusterinfo.TopicPartition]bool{} // these stay stuck if their consumer leaves, or has a backlog elsewhere
-	for _, p := range before.Stuck {
-		wasStuck[clusterinfo.TopicPartition{Topic: p.Topic, Partition: p.Partition}] = true
+func (s *Group) memberIDs() map[string]bool {
+	ids := map[string]bool{}
+	for _, m := range s.Members {
+		ids[cmp.Or(m.Instance, m.ID)] = true // a static member restarts without a rebalance
 	}
-	for _, p := range slices.SortedFunc(maps.Keys(s.Commits), clusterinfo.ComparePartitions) {
-		progress, tracked := now.partitions[p]
-		if !tracked || progress.idle {
-			ends := e.Get(p.Topic, p.Partition)
-			lag, known := s.Commits[p].Lag(ends)
-			predictable = predictable && known && lag == 0
-			if lag > 0 && ends.In > 0 {
-				now.addTrend(p.Topic, TrendGrowing)
-			} else if known {
-				now.addTrend(p.Topic, TrendSteady)
-			}
-			continue
-		}
-		member := now.members[progress.member]
-		owned := progress.member != "" && len(s.Members) > 0
-		if owned && progress.Waiting() > now.Waiting {
-			now.Waiting, now.Slowest = progress.Waiting(), p
-		}
-		catchUp, ok := progress.CatchUp()
-		now.CatchUp, predictable = max(now.CatchUp, catchUp), predictable && ok
-		memberCatchUp, _ := member.CatchUp()
-		switch {
-		case progress.Stuck() && (wasStuck[p] || owned && !member.readsInTurn()):
-			now.Problems.Stuck = append(now.Problems.Stuck, health.StuckPartition{Group: s.Name, Topic: p.Topic, Partition: p.Partition,
-				Offset: s.Commits[p].Offset, Since: s.At.Add(-progress.Waiting()), Client: progress.client})
-		case progress.Growing(), progress.Busy() && member.Growing() && (member.readsInTurn() || len(before.Behind) > 0):
-			now.Problems.Behind = append(now.Problems.Behind, p.Topic)
-			now.Problems.BehindSince = cmp.Or(now.Problems.BehindSince, member.LowestBacklog())
-		case progress.Paused() && !member.readsInTurn():
-			now.addTrend(p.Topic, TrendGrowing)
-		case catchUp > 0, memberCatchUp > 0:
-			now.addTrend(p.Topic, TrendFalling)
-		default:
-			now.addTrend(p.Topic, TrendSteady)
-		}
-	}
-	if !predictable {
-		now.CatchUp = 0
-	}
-	slices.SortStableFunc(now.Problems.Stuck, func(a, b health.StuckPartition) int { return a.Since.Compare(b.Since) })
-	now.Problems.Behind = slices.Compact(now.Problems.Behind)
+	return ids
 }
 
-// growth is when a group was first and last seen to fall behind, and its lag at the latter time.
-type growth struct {
-	first, last time.Time
-	lag         int64
+// advance returns the backlog after another sample. start is the log start offset.
+func (b backlog) advance(at time.Time, start, done, end int64) backlog {
+	if done > b.done {
+		b.moved = at
+	}
+	if from := max(done, start); from > b.next || done < b.done { // the end of a backoff moves done back
+		b.next, b.confirmed = from, false
+	}
+	if end > b.ends.last() {
+		b.ends = b.ends.add(at, end)
+	}
+	b.done, b.end, b.ends = done, end, b.ends.above(b.next)
+	return b
 }
 
-// holdGrowth bridges short gaps in the evidence that a group is falling behind, such as a change of the sampling interval causes.
-func (s *Group) holdGrowth(was GroupProgress, lag int64) {
+// recordFinder is Cluster.firstRecord.
+type recordFinder func(p clusterinfo.TopicPartition, from, to int64) (offset int64, found bool, err error)
+
+// report sets s.Progress.Report from the measurements.
+func (s *Group) report(firstRecord recordFinder) {
 	now := &s.Progress
-	if s.At.Sub(was.growth.last) < health.StalledAfter {
-		now.growth = was.growth
-	}
-	if len(now.Problems.Behind) > 0 {
-		now.growth = growth{first: cmp.Or(now.growth.first, now.Problems.BehindSince, s.At), last: s.At, lag: lag}
-	} else if !now.growth.last.IsZero() && lag > now.growth.lag && len(s.Members) > 0 {
-		now.Problems.Behind = was.Problems.Behind
-	}
-	now.Problems.BehindSince = now.growth.first
-}
-
-// churn follows the members that join a group and leave it again. It is immutable.
-type churn struct {
-	health.RebalanceLoop
-	last time.Time // of the latest departure that counted
-	// newcomers are the members that have joined since then. In a rolling restart or a scale-down, those who leave are older.
-	newcomers map[string]bool
-}
-
-const (
-	loopDepartures = 4
-	// maxLoopPeriod is the longest time between the departures of a loop. It exceeds the default of max.poll.interval.ms.
-	maxLoopPeriod = 6 * time.Minute
-)
-
-func (c churn) observe(was, now *Group) churn {
-	if now.Kind == "share" {
-		return churn{} // its members do not interrupt each other
-	}
-	key := func(m Member) string { return cmp.Or(m.Instance, m.ID) } // a static member restarts without a rebalance
-	joined := map[string]bool{}
-	for _, m := range now.Members {
-		joined[key(m)] = true
-	}
-	// A job that runs periodically also leaves, but it disturbs nobody and commits first.
-	harmful := was.Progress.Waiting >= health.CommitPause && was.Progress.partitions[was.Progress.Slowest].Paused()
-	newcomers := map[string]bool{}
-	var left *Member
-	for i, m := range was.Members {
-		stays := joined[key(m)]
-		delete(joined, key(m))
-		harmful = harmful || stays
-		if c.newcomers[key(m)] && stays {
-			newcomers[key(m)] = true
-		} else if c.newcomers[key(m)] {
-			left = &was.Members[i]
+	recent := func(t time.Time) bool { return s.At.Sub(t) < now.window() }
+	now.growth = now.growth.since(s.At.Add(-now.window()))
+	r := health.Group{Name: s.Name, Type: s.Kind, Limit: now.limit, Members: len(s.Members), Committing: recent(now.committed),
+		Abandoned: s.At.Sub(cmp.Or(now.active, now.firstSeen)) >= abandonedAfter}
+	for p := range now.backlogs {
+		if w, ok := s.waitIn(p, firstRecord); ok {
+			r.Waits = append(r.Waits, w)
 		}
 	}
-	if len(now.Members) == 0 && !harmful {
-		return churn{} // all workers of such a job have finished
-	}
-	if left != nil && harmful {
-		if now.At.Sub(c.last) > maxLoopPeriod {
-			c.RebalanceLoop = health.RebalanceLoop{Since: now.At}
+	slices.SortFunc(r.Waits, func(a, b health.Wait) int {
+		return cmp.Or(cmp.Compare(b.Duration, a.Duration), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	})
+	if len(r.Waits) > 0 {
+		r.Growth = now.growth.last() - now.growth[0].value
+		// The lag of the healthy partitions rises and falls, which must not pass for progress while the old records stay where they are.
+		r.CatchingUp = r.Growth < 0 && recent(now.workedOff)
+		for _, rebalance := range now.rebalances {
+			if rebalance.at.After(r.Waits[0].Since) {
+				r.Rebalances++
+			}
 		}
-		c.Departures++
-		c.Client, c.last = left.describeClient(), now.At
-		clear(newcomers)
+		const maxClients = 3
+		for _, m := range s.Members[:min(len(s.Members), maxClients)] {
+			r.Clients = append(r.Clients, wording.Clip(m.ClientID, 100)+" at "+strings.TrimPrefix(m.Host, "/"))
+		}
 	}
-	maps.Copy(newcomers, joined)
-	c.newcomers = newcomers
-	return c
+	now.Report = r
 }
 
-// loop returns the current rebalance loop, or nil. A loop ends when two departures in a row fail to happen.
-func (c churn) loop(now time.Time) *health.RebalanceLoop {
-	if c.Departures < loopDepartures {
-		return nil
+// waitIn returns the wait in a partition, or false if it is too short to report. It first skips the offsets that hold no record.
+func (s *Group) waitIn(p clusterinfo.TopicPartition, firstRecord recordFinder) (health.Wait, bool) {
+	b, window := s.Progress.backlogs[p], s.Progress.window()
+	old := func(t time.Time) bool { return s.At.Sub(t) >= min(minWait, window) }
+	if !b.confirmed && len(b.ends) > 0 && old(b.ends[0].at) {
+		var err error
+		b.next, b.confirmed, err = firstRecord(p, b.next, b.end)
+		b.ends = b.ends.above(b.next)
+		if err == nil && !b.confirmed {
+			b.ends = nil // any records behind an open transaction start to wait when it ends
+		}
+		s.Progress.backlogs[p] = b
 	}
-	period := c.last.Sub(c.Since) / time.Duration(c.Departures-1)
-	if now.Sub(c.last) > max(time.Minute, 2*period) {
-		return nil
+	ends := b.ends
+	if !b.confirmed && len(ends) > 1 {
+		ends = ends[1:] // what came first may be only markers
 	}
-	return &c.RebalanceLoop
+	if len(ends) == 0 || !old(ends[0].at) {
+		return health.Wait{}, false
+	}
+	w := health.Wait{Topic: p.Topic, Partition: p.Partition, Offset: b.next, Committed: s.Commits[p].Offset, End: b.end,
+		Since: ends[0].at, Duration: s.At.Sub(ends[0].at), Unconfirmed: !b.confirmed && len(b.ends) == 1}
+	if b.paced {
+		w.Offset = w.Committed
+	}
+	if still := s.At.Sub(b.moved); still >= min(window, w.Duration/2) {
+		w.Stopped = still
+	}
+	return w, true
 }

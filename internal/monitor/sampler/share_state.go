@@ -191,11 +191,13 @@ func (c Commit) completed() int64 {
 // paced is also false while the leader does not report, so completed is comparable only between commits that agree on it.
 func (c Commit) paced() bool { return c.Queue != nil && c.Queue.Paced }
 
-// progress returns the committed offset and the end offset for health.Progress. Records that wait for a backoff or a delay are left
+// progress returns the committed offset and the end offset of a backlog. Records that wait for a backoff or a delay are left
 // out of their difference, because the members cannot have them.
 func (c Commit) progress(logEnd int64) (done, end int64) {
 	q := c.Queue
 	switch {
+	case !c.paced() && c.ShareLag != nil && *c.ShareLag == 0:
+		return logEnd, logEnd
 	case !c.paced():
 		return c.Offset, logEnd
 	case q.WindowFull: // which is a finding of its own

@@ -41,11 +41,10 @@ const (
 	TrendSteady  Trend = "steady"
 	TrendGrowing Trend = "growing"
 	TrendFalling Trend = "falling"
-	TrendStuck   Trend = "stuck"
 )
 
 // Values implements Enum.
-func (Trend) Values() []string { return []string{"unknown", "steady", "growing", "falling", "stuck"} }
+func (Trend) Values() []string { return []string{"unknown", "steady", "growing", "falling"} }
 
 // Advertised is the advertised address of a broker.
 type Advertised struct {

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // VersionGuess returns the configured version or else the Kafka release that matches the brokers' API versions. It
@@ -82,6 +83,13 @@ func (k *Cluster) detectVersion(ctx context.Context) {
 		}
 		k.readBrokerConfigs(requestCtx, b.NodeID)
 		k.ListsTransactions.Store(supports(b.Raw(), kmsg.ListTransactions))
+		// Only a client with this name is told about the Admin API.
+		req := &kmsg.ApiVersionsRequest{ClientSoftwareName: wire.AdminSoftwareName, ClientSoftwareVersion: "1"}
+		apis, err := req.RequestWith(requestCtx, k.Client.Broker(int(b.NodeID)))
+		if err != nil {
+			continue
+		}
+		k.isBrolga.Store(supports(apis, kmsg.Key(wire.APIKeyAdmin)))
 		guess := guessRelease(b.Raw())
 		k.version.Store(&guess)
 		return

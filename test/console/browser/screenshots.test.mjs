@@ -47,7 +47,7 @@ test("the pictures show the demo", { timeout: 600_000 }, async (t) => {
     await page.getByRole("button", { name: "End poison-record" }).waitFor();
     await visit(page, "overview", "Overview");
     await page
-      .getByText(/billing is (stuck|stalled)/)
+      .getByText(/billing is late/)
       .first()
       .waitFor({ timeout: 300_000 });
     await save("incident");

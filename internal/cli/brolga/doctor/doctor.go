@@ -21,6 +21,7 @@ const (
 	serious = "serious"
 	warning = "warning"
 	unknown = "unknown"
+	notice  = "notice"
 )
 
 // finding is a current or imminent problem. Name, Cause and Remedy are set for findings of the health model.
@@ -107,7 +108,8 @@ func (d *doctor) run() error {
 		return err
 	}
 	d.addHealthFindings()
-	slices.SortStableFunc(d.report.Findings, func(a, b *finding) int { return strings.Compare(a.Level, b.Level) })
+	order := []string{serious, unknown, warning, notice}
+	slices.SortStableFunc(d.report.Findings, func(a, b *finding) int { return slices.Index(order, a.Level) - slices.Index(order, b.Level) })
 	if err := d.print(); err != nil {
 		return err
 	}

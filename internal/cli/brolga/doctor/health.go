@@ -67,7 +67,7 @@ func (d *doctor) addHealthFindings() {
 		d.report.Health, d.report.Backup = report.Summary, report.Backup
 	}
 	var findings []*finding
-	for _, h := range report.Findings {
+	for _, h := range report.Cards() {
 		if slices.ContainsFunc(d.report.Findings, func(f *finding) bool { return f.Name == h.Name }) {
 			continue // checkRoute has already reported this broker in more detail
 		}
@@ -77,6 +77,8 @@ func (d *doctor) addHealthFindings() {
 			f.Level = serious
 		case health.Unknown:
 			f.Level = unknown
+		case health.Notice:
+			f.Level = notice
 		case health.Warning:
 		}
 		if h.Command != nil && d.connection.Given() {

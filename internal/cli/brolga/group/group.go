@@ -3,9 +3,11 @@ package group
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -14,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/manage/resources"
 )
@@ -31,13 +34,15 @@ type groupSummary struct {
 	// MemberCount is nil if it is unknown. Lag is also nil if the group has no offsets.
 	MemberCount *int64 `json:"memberCount"`
 	Lag         *int64 `json:"lag"`
-	Error       string `json:"error,omitempty"`
-	Finding     string `json:"finding,omitempty"`
+	// WaitMs is nil if the brokers report no waiting record.
+	WaitMs  *jsontype.Millis `json:"waitMs"`
+	Error   string           `json:"error,omitempty"`
+	Finding string           `json:"finding,omitempty"`
 }
 
 func summarizeGroup(g manage.GroupState) groupSummary {
 	s := groupSummary{Name: g.Name, Type: cmp.Or(g.Type, "classic"), State: g.State, MemberCount: new(int64(g.Members)),
-		Lag: action.Known(g.Lag), Finding: g.Finding}
+		Lag: action.Known(g.Lag), WaitMs: g.Wait, Finding: g.Finding}
 	switch {
 	case g.Problem != nil:
 		s.MemberCount, s.Error = nil, g.Problem.Error()
@@ -45,6 +50,13 @@ func summarizeGroup(g manage.GroupState) groupSummary {
 		s.Error = "The lag is unknown, because a partition is unavailable."
 	}
 	return s
+}
+
+func formatWait(ms *jsontype.Millis) string {
+	if ms == nil {
+		return ""
+	}
+	return (time.Duration(*ms) * time.Millisecond).Truncate(time.Second).String()
 }
 
 // groupNames fails if a coordinator is unavailable, because an argument that looks like a pattern could be the name of one of its groups.
@@ -118,10 +130,10 @@ func listGroups(c action.Call, selector *action.Selector, args []string, filter 
 			missing = cmp.Or(missing, "a coordinator or a partition of group "+s.Name+" is unavailable")
 		}
 		all = append(all, s)
-		rows = append(rows, action.Row(s.Name, s.Type, s.State, s.MemberCount, s.Lag, cmp.Or(s.Error, s.Finding)))
+		rows = append(rows, action.Row(s.Name, s.Type, s.State, s.MemberCount, s.Lag, formatWait(s.WaitMs), cmp.Or(s.Error, s.Finding)))
 	}
 	err = c.Print(all, func() {
-		c.List([]string{"GROUP", "TYPE", "STATE", "MEMBERS", "LAG", "NOTE"}, rows, "No groups were found.")
+		c.List([]string{"GROUP", "TYPE", "STATE", "MEMBERS", "LAG", "WAIT", "NOTE"}, rows, "No groups were found.")
 	})
 	if missing != "" {
 		return errors.New("the list is incomplete, because " + missing + "; run brolga doctor to find out why")
@@ -133,6 +145,7 @@ type groupDetails struct {
 	groupSummary
 	Coordinator int32         `json:"coordinator"`
 	Assignor    string        `json:"assignor"`
+	Explanation string        `json:"explanation,omitempty"`
 	Offsets     []groupOffset `json:"offsets"`
 	Members     []groupMember `json:"members"`
 	// Queues and Configs are set only for share groups.
@@ -141,12 +154,13 @@ type groupDetails struct {
 }
 
 type groupOffset struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
-	Committed *int64 `json:"committedOffset"`
-	End       *int64 `json:"endOffset"`
-	Lag       *int64 `json:"lag"`
-	Note      string `json:"note,omitempty"`
+	Topic     string           `json:"topic"`
+	Partition int32            `json:"partition"`
+	Committed *int64           `json:"committedOffset"`
+	End       *int64           `json:"endOffset"`
+	Lag       *int64           `json:"lag"`
+	WaitMs    *jsontype.Millis `json:"waitMs"`
+	Note      string           `json:"note,omitempty"`
 }
 
 type groupMember struct {
@@ -163,7 +177,8 @@ func groupDescribe(env *process.Env) *cobra.Command {
 		Use: "describe GROUP...", Short: "Show the offsets, lag and members of groups", Connect: native.Cluster,
 		Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Groups},
 		Long: "Show the offsets, lag and members of groups. A partition without a committed offset has no lag, which is shown as a " +
-			"hyphen, or as null in JSON. For a share group, the committed offset is the start offset, and the records are " +
+			"hyphen, or as null in JSON. WAIT is how long the oldest uncommitted record has waited, as measured by the brokers. " +
+			"For a share group, the committed offset is the start offset, and the records are " +
 			"counted by state. A record that was rejected or ran out of attempts is DEAD-LETTERED if it was written to the dead-letter " +
 			"topic, and otherwise DROPPED. Each partition's leader counts them since it started. " +
 			"--json prints an object for one name, and otherwise an array.\n\n" + patternHelp,
@@ -176,20 +191,37 @@ func groupDescribe(env *process.Env) *cobra.Command {
 	return cmd
 }
 
+// explainWait prints what is known about the longest wait, and the commands that show and skip its record.
+func explainWait(c action.Call, g manage.GroupState) {
+	if len(g.Report.Waits) == 0 {
+		return
+	}
+	w := g.Report.Longest()
+	c.Env.Outln("\n" + g.Report.Explain())
+	c.Env.Outf("View the record: brolga consume %s --partition %d --offset %d --count 1\n", w.Topic, w.Partition, w.Offset)
+	if g.Type != "share" {
+		skip := new(manage.Command).Add("brolga", "group", "reset-offsets").On(g.Name)
+		skip.Add("--topic", fmt.Sprint(w.Topic, ":", w.Partition), "--skip-through", fmt.Sprint(w.Offset))
+		c.Env.Outln("Skip it, once the consumers are stopped: " + skip.String())
+	}
+}
+
 func describeGroup(c action.Call, name string) (any, error) {
 	g, err := c.Cluster.Group(name)
 	if err != nil {
 		return nil, err
 	}
-	d := groupDetails{groupSummary: summarizeGroup(g), Coordinator: g.Coordinator, Assignor: g.Assignor}
+	d := groupDetails{groupSummary: summarizeGroup(g), Coordinator: g.Coordinator, Assignor: g.Assignor, Explanation: g.Report.Explain()}
 	var offsets, members [][]string
 	for _, o := range g.Offsets {
-		v := groupOffset{o.Topic, o.Partition, (*int64)(o.Committed), action.Known(o.End), (*int64)(o.Lag), o.Problem}
-		if o.Stuck {
-			v.Note = cmp.Or(v.Note, "stuck")
+		v := groupOffset{o.Topic, o.Partition, (*int64)(o.Committed), action.Known(o.End), (*int64)(o.Lag), o.Wait, o.Problem}
+		if o.Late {
+			v.Note = cmp.Or(v.Note, "late")
+		} else if o.Committed == nil {
+			v.Note = "no committed offset"
 		}
 		d.Offsets = append(d.Offsets, v)
-		offsets = append(offsets, action.Row(v.Topic, v.Partition, v.Committed, v.End, v.Lag, v.Note))
+		offsets = append(offsets, action.Row(v.Topic, v.Partition, v.Committed, v.End, v.Lag, formatWait(v.WaitMs), v.Note))
 	}
 	for _, m := range g.MemberList {
 		var assigned []string
@@ -217,9 +249,10 @@ func describeGroup(c action.Call, name string) (any, error) {
 		if d.Finding != "" {
 			c.Env.Outln("\nThe group is " + d.Finding + ".")
 		}
+		explainWait(c, g)
 		if len(offsets) > 0 {
 			c.Env.Outln("")
-			c.TrimmedTable([]string{"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "NOTE"}, offsets)
+			c.TrimmedTable([]string{"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "WAIT", "NOTE"}, offsets)
 		}
 		if len(queues) > 0 {
 			c.Env.Outln("")

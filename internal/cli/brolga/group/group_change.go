@@ -55,7 +55,7 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 			"committed offset, except for the repartition topics of a streams group. --skip-through shows the records that it skips in " +
 			"one partition, and can first copy them to a topic from which brolga redrive sends them back.\n\n" + flagtype.TimeHelp,
 		Example: "brolga group reset-offsets billing --to-earliest --dry-run\n\n# Read the last two hours again\n" +
-			"brolga group reset-offsets billing --to-time 2h\n\n# Skip a record that the group is stuck on\n" +
+			"brolga group reset-offsets billing --to-time 2h\n\n# Skip a record that the consumers keep failing on\n" +
 			"brolga group reset-offsets billing --topic orders:3 --skip-through 1297 --dead-letter-topic orders-dlq",
 		Run: action.Connected(func(c action.Call, args []string) (err error) {
 			in.To, in.Offset, in.Shift = targets[action.Given(c.Call, targetFlags...)[0]], (*jsontype.Int64)(to), (*jsontype.Int64)(shift)

@@ -36,6 +36,7 @@ func groupAlter(env *process.Env) *cobra.Command {
 		Long: "Change the configs of a group, which does not have to exist yet. Other configs keep their values.\n\n" + flagtype.UnitsHelp,
 		Example: "# Wait before a released record is delivered again\nbrolga group alter workers --set share.retry.backoff.ms=1s\n\n" +
 			"# Keep the records that a share group cannot process\nbrolga group alter workers --dead-letter-topic dlq.workers\n\n" +
+			"# A job that runs every hour is not late before two hours have passed\nbrolga group alter reports --set lag.warning.ms=2h\n\n" +
 			"brolga group alter reminders --unset share.delivery.delay.ms",
 		Run: action.Connected(func(c action.Call, args []string) error { return alterGroup(c, args[0], in, deadLetters) },
 			action.AtLeastOne("set", "unset", "dead-letter-topic")),

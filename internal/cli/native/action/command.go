@@ -129,11 +129,10 @@ func (c Call) List(header []string, rows [][]string, ifEmpty string) {
 	c.TrimmedTable(header, rows)
 }
 
-// TrimmedTable prints a table, and omits a last column that is empty in all rows.
+// TrimmedTable prints a table, and omits the last columns if they are empty in all rows.
 func (c Call) TrimmedTable(header []string, rows [][]string) {
-	last := len(header) - 1
-	if !slices.ContainsFunc(rows, func(row []string) bool { return row[last] != "" }) {
-		header = header[:last]
+	for len(header) > 1 && !slices.ContainsFunc(rows, func(row []string) bool { return row[len(header)-1] != "" }) {
+		header = header[:len(header)-1]
 	}
 	c.Table(header, rows)
 }

@@ -247,8 +247,8 @@ export interface Finding {
   since?: number;
   /** The code of the finding that explains this one. */
   causedBy?: string;
-  /** At most 6 partitions in which a group is stuck. */
-  stuck?: StuckPartition[];
+  /** At most 6 of the records that have waited longest. */
+  waiting?: WaitingRecord[];
 }
 
 export interface Affected {
@@ -257,11 +257,13 @@ export interface Affected {
   name: string;
 }
 
-export interface StuckPartition {
+export interface WaitingRecord {
   group: string;
   topic: string;
   partition: number;
   offset: Int64;
+  /** False for a share group, which moves past a failing record by itself. */
+  skippable: boolean;
 }
 
 export interface BrokerTile {
@@ -304,7 +306,7 @@ export interface GroupLag {
   staleSince?: number;
 }
 
-export type Trend = "unknown" | "steady" | "growing" | "falling" | "stuck";
+export type Trend = "unknown" | "steady" | "growing" | "falling";
 
 export interface Event {
   /** Monotonically increasing. */
@@ -735,7 +737,7 @@ export interface GroupQuery {
   limit?: number;
 }
 
-export type GroupSort = "name" | "state" | "type" | "members" | "topics" | "lag" | "timeBehind" | "trend";
+export type GroupSort = "name" | "state" | "type" | "members" | "topics" | "lag" | "timeBehind" | "wait";
 
 export interface GroupPage {
   groups: GroupRow[];
@@ -762,8 +764,10 @@ export interface GroupRow {
   lag: Int64;
   /** Age of the oldest unconsumed record; absent if unknown. */
   timeBehind?: number;
+  /** How long the oldest uncommitted record has been seen waiting; absent if none has for long. */
+  wait?: number;
   trend: Trend;
-  /** The group's health finding, such as: stuck at orders-2, offset 1297. */
+  /** The group's warning, such as: late at orders-2, offset 1297. */
   finding?: string;
   /** Lag over the last hour, as at most 30 points. Set only in lists. */
   lagHistory: number[];
@@ -1590,8 +1594,10 @@ export interface Group {
   lag: Int64;
   /** Age of the oldest unconsumed record; absent if unknown. */
   timeBehind?: number;
+  /** How long the oldest uncommitted record has been seen waiting; absent if none has for long. */
+  wait?: number;
   trend: Trend;
-  /** The group's health finding, such as: stuck at orders-2, offset 1297. */
+  /** The group's warning, such as: late at orders-2, offset 1297. */
   finding?: string;
   /** Lag over the last hour, as at most 30 points. Set only in lists. */
   lagHistory: number[];
@@ -1601,14 +1607,12 @@ export interface Group {
   /** Group epoch. Not set for classic groups. */
   epoch?: number;
   memberList: Member[];
-  /** One row per partition, sorted by topic and partition, with the stuck ones first. */
+  /** One row per partition, sorted by topic and partition, with the late ones first. */
   offsets: GroupOffset[];
   /** Records written per second to the partitions that the group consumes; -1 if unknown. */
   in: number;
   /** Records committed per second; -1 if unknown. */
   out: number;
-  /** Estimated time to reach zero lag. Absent unless every partition with a backlog is catching up. */
-  drainMs?: number;
   /** Reasons for the lag, most likely first. A group without lag has one finding with status good. */
   why: Finding[];
   /** Lag over time. */
@@ -1673,8 +1677,10 @@ export interface GroupOffset {
   in: number;
   /** Problem with the committed offset, for example that it is below the log start offset. */
   problem?: string;
-  /** Whether the committed offset has stopped advancing although records arrive. */
-  stuck?: boolean;
+  /** How long the oldest uncommitted record has been seen waiting; absent if none has for long. */
+  wait?: number;
+  /** Whether the wait exceeds the group's lag.warning.ms. */
+  late?: boolean;
 }
 
 export interface GroupHistory {
@@ -3657,6 +3663,7 @@ export const routes = {
   getGroupHistory: { method: "GET", path: "/clusters/{cluster}/groups/{group}/history", form: "application/json", changes: false },
   getGroupQueue: { method: "GET", path: "/clusters/{cluster}/groups/{group}/queue", form: "application/json", changes: false },
   getGroupTopology: { method: "GET", path: "/clusters/{cluster}/groups/{group}/topology", form: "application/json", changes: false },
+  changeGroupConfigs: { method: "PATCH", path: "/clusters/{cluster}/groups/{group}/configs", form: "application/json", changes: true },
   resetGroup: { method: "POST", path: "/clusters/{cluster}/groups/{group}/reset", form: "application/json", changes: true },
   deleteGroupOffsets: { method: "POST", path: "/clusters/{cluster}/groups/{group}/delete-offsets", form: "application/json", changes: true },
   listTransactions: { method: "GET", path: "/clusters/{cluster}/transactions", form: "application/json", changes: false },
@@ -3841,6 +3848,8 @@ export interface Api {
   getGroupQueue: { params: { cluster: string; group: string }; query: QueueQuery; body: undefined; answer: Queue };
   /** Get the topology of a streams group, with each task's owner, standbys and lag. */
   getGroupTopology: { params: { cluster: string; group: string }; query: undefined; body: undefined; answer: Topology };
+  /** Set and unset group configs, such as lag.warning.ms, atomically. */
+  changeGroupConfigs: { params: { cluster: string; group: string }; query: DryRun; body: ConfigChange; answer: Done };
   /** Reset a group's offsets. With dryRun, preview the old and new offsets. */
   resetGroup: { params: { cluster: string; group: string }; query: DryRun; body: Reset; answer: ResetResult };
   /** Delete a group's committed offsets for a topic. */

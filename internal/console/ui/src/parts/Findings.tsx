@@ -19,7 +19,7 @@ export function Findings({ findings }: { findings: Finding[] }) {
   return (
     <ul className={css.cards} aria-label="Findings">
       {causes(findings).map((f) => (
-        <Card key={`${f.code}/${f.producer}`} finding={f} consequences={findings.filter((c) => c.causedBy === f.code)} />
+        <Card key={`${f.code}/${f.producer}/${f.group}`} finding={f} consequences={findings.filter((c) => c.causedBy === f.code)} />
       ))}
     </ul>
   );
@@ -71,17 +71,24 @@ function Links({ finding: f }: { finding: Finding }) {
   const more = f.affects.length - links.length + (f.omitted ?? 0);
   return (
     <>
-      {f.stuck?.map((p) => (
-        <div key={`${p.group}/${p.topic}/${p.partition}`} className={css.stuck}>
+      {f.waiting?.map((p, i, all) => (
+        <div key={`${p.group}/${p.topic}/${p.partition}`} className={css.waiting}>
           <span>
             {p.group} at {p.topic}-{p.partition}, offset {p.offset}
           </span>
           <Link className="btn small" href={`${to.record(id, p.topic, p.partition, p.offset)}&message=${p.partition}-${p.offset}`}>
             View record
           </Link>
-          <Link className="btn small" href={`${to.group(id, p.group)}?skip=${p.topic}:${p.partition}`}>
-            Skip…
-          </Link>
+          {p.skippable && (
+            <Link className="btn small" href={`${to.group(id, p.group)}?skip=${p.topic}:${p.partition}`}>
+              Skip…
+            </Link>
+          )}
+          {all[i - 1]?.group !== p.group && (
+            <Link className="btn small" href={`${to.group(id, p.group)}?limit=1`}>
+              Set limit…
+            </Link>
+          )}
         </div>
       ))}
       <div className={css.links}>

@@ -5,8 +5,6 @@ import { Status } from "./Status.tsx";
 /** Shows the trend of a group's lag as a label and an arrow. */
 export function Trend({ trend }: { trend: Kind }) {
   switch (trend) {
-    case "stuck":
-      return <Status level="warning">stuck</Status>;
     case "growing":
       return (
         <strong className="nowrap">

@@ -25,7 +25,8 @@ export function HealthBanner() {
   const [path] = useLocation();
   const liveness = useLiveness();
   const health = displayedHealth(liveness);
-  const [first, ...others] = health === liveness.verdict ? causes(liveness.verdict?.findings ?? []) : [];
+  const findings = health === liveness.verdict ? (liveness.verdict?.findings ?? []) : [];
+  const [first, ...others] = causes(findings).filter((f) => f.status !== "info");
   if (!health || path === to.cluster(id, "overview")) return null;
   return (
     <Link href={to.cluster(id, "overview")} className={`clip ${css.verdict}`} aria-live="polite" title={health.sentence}>

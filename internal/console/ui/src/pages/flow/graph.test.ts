@@ -28,10 +28,10 @@ test("upstream and downstream follow the records through a cycle, and exclude si
 });
 
 test("the problem of a group marks its application, not its topic", () => {
-  const finding: Partial<Finding> = { status: "warning", brief: "Group stalled", group: "g", topic: "orders", affects: [] };
-  const { node } = graphOf([link("billing", "orders", false, { group: "g", lag: "1200", trend: "stuck" })], [finding]);
+  const finding: Partial<Finding> = { status: "warning", brief: "Group late", group: "g", topic: "orders", affects: [] };
+  const { node } = graphOf([link("billing", "orders", false, { group: "g", lag: "1200", trend: "growing" })], [finding]);
   const briefs = node("app:billing").problems.map((p) => `${p.level} ${p.brief}`);
-  assert.deepEqual(briefs, ["warning Group stalled", "warning stuck, lag 1,200"]);
+  assert.deepEqual(briefs, ["warning Group late"]);
   assert.deepEqual(node("topic:orders").problems, []);
 });
 

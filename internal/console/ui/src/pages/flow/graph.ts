@@ -1,5 +1,5 @@
 import type { DataFlow, Finding, FlowLink } from "../../api/types.ts";
-import { count, plural, rate } from "../../lib/format.ts";
+import { plural, rate } from "../../lib/format.ts";
 
 export interface Problem {
   level: "warning" | "bad";
@@ -29,13 +29,11 @@ export interface Edge {
 /** The most nodes and edges that are drawn. More are unreadable, and take seconds to lay out. */
 export const limits = { nodes: 60, edges: 150 };
 
-const trendLevels: Record<string, Problem["level"]> = { stuck: "warning", growing: "warning" };
 /** Labels that fit into a node, by the code of a finding. */
 const labels: Record<string, string> = {
-  group_stalled: "stuck",
-  group_rebalancing: "rebalance loop",
+  group_late: "late",
+  group_late_without_members: "late, no members",
   group_blocked: "blocked",
-  lag_growing: "falling behind",
 };
 const rereading = "It fetches over five times what is written: it reads records repeatedly, or catches up without committing offsets.";
 
@@ -49,8 +47,6 @@ function problemsOf(findings: Finding[], kind: "topic" | "group", name?: string)
 }
 
 function linkProblem(link: FlowLink): Problem | undefined {
-  const level = Number(link.lag) > 0 && trendLevels[link.trend];
-  if (level) return { level, brief: `${link.trend}, lag ${count(link.lag)}` };
   return link.rereading ? { level: "warning", brief: "may be re-reading", sentence: rereading } : undefined;
 }
 

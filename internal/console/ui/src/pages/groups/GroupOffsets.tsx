@@ -27,7 +27,7 @@ export function GroupOffsets({ offsets, onSkip }: { offsets: GroupOffset[]; onSk
       title: "Committed",
       width: "72px",
       num: true,
-      cell: (o) => <Sampled staleSince={o.staleSince}>{count(o.committed)}</Sampled>,
+      cell: (o) => <Sampled staleSince={o.staleSince}>{o.committed === null ? "no commit" : count(o.committed)}</Sampled>,
     },
     {
       id: "end",
@@ -38,15 +38,16 @@ export function GroupOffsets({ offsets, onSkip }: { offsets: GroupOffset[]; onSk
     },
     { id: "lag", title: "Lag", width: "72px", num: true, cell: (o) => <Sampled staleSince={o.staleSince}>{count(o.lag)}</Sampled> },
     { id: "behind", title: "Time lag", width: "72px", num: true, cell: (o) => duration(o.timeBehind) },
+    { id: "wait", title: "Wait", width: "72px", num: true, cell: (o) => duration(o.wait) },
     { id: "rates", title: "In / out", width: "72px", num: true, cell: (o) => `${rate(o.in)} / ${rate(o.out)}` },
     {
       id: "client",
       title: "Consumer",
       width: "minmax(120px, 2.3fr)",
       cell: (o) =>
-        o.problem || o.stuck ? (
+        o.problem || o.late ? (
           <Status level="warning">
-            <span title={o.problem}>{o.problem ?? `stuck: ${o.clientId ?? "unassigned"}`}</span>
+            <span title={o.problem}>{o.problem ?? `late: ${o.clientId ?? "unassigned"}`}</span>
           </Status>
         ) : o.clientId ? (
           `${o.clientId} ${o.host ?? ""}`

@@ -19,6 +19,7 @@ import { DeleteOffsetsDialog } from "./DeleteOffsetsDialog.tsx";
 import { GroupOffsets } from "./GroupOffsets.tsx";
 import { GroupState } from "./GroupTable.tsx";
 import { LagChart } from "./LagChart.tsx";
+import { LimitDialog } from "./LimitDialog.tsx";
 import { Members } from "./Members.tsx";
 import { ResetDialog } from "./ResetDialog.tsx";
 import { ShareQueue } from "./ShareQueue.tsx";
@@ -62,6 +63,7 @@ export default function GroupPage({ group }: { group: string }) {
           <Menu
             label="More"
             items={[
+              { name: "Set wait limit…", run: () => setQuery({ limit: "1" }), denied: denied("group", "ALTER_CONFIGS") },
               { name: "Delete offsets…", run: () => setOpen("offsets"), denied: denied("group", "DELETE"), danger: true },
               { name: "Delete group…", run: () => setOpen("delete"), denied: denied("group", "DELETE"), danger: true },
             ]}
@@ -99,6 +101,7 @@ export default function GroupPage({ group }: { group: string }) {
       </Show>
       {open === "reset" && live.data && <ResetDialog group={live.data} onClose={close} onDone={setMoved} />}
       {skip?.committed && <SkipDialog group={group} at={skip} onClose={() => setQuery({ skip: null }, true)} onDone={setMoved} />}
+      {query.get("limit") && <LimitDialog group={group} onClose={() => setQuery({ limit: null }, true)} />}
       {open === "offsets" && live.data && <DeleteOffsetsDialog group={live.data} onClose={close} />}
       {open === "delete" && (
         <ChangeDialog
@@ -140,8 +143,8 @@ function Summary({ group: g }: { group: Group }) {
           "lag",
         ],
         [<Term name="timeBehind">Time lag</Term>, duration(g.timeBehind), "behind"],
+        [<Term name="wait">Wait</Term>, duration(g.wait), "wait"],
         ["Trend", <Trend trend={g.trend} />],
-        ...(g.drainMs === undefined ? [] : [["Estimated catch-up time", duration(g.drainMs)] as [string, string]]),
         ["Produce rate", rate(g.in)],
         [g.type === "share" ? "Acknowledgement rate" : "Commit rate", rate(g.out)],
       ]}

@@ -7,7 +7,7 @@ import { type Column, DataTable, type Sort } from "../../parts/DataTable.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
 import { Sparkline } from "../../parts/Sparkline.tsx";
 import { type Level, Status } from "../../parts/Status.tsx";
-import { GroupFinding, Trend } from "../../parts/Trend.tsx";
+import { GroupFinding } from "../../parts/Trend.tsx";
 import { Name } from "../../parts/Name.tsx";
 
 interface Props {
@@ -112,6 +112,6 @@ function columns(cluster: string): Column<GroupRow>[] {
       cell: (g) =>
         g.lagHistory.length > 1 && <Sparkline values={withGaps(g.lagHistory)} width={96} label={`Lag of ${g.name} in the last hour`} />,
     },
-    { id: "trend", title: "Trend", width: "72px", sortable: true, cell: (g) => <Trend trend={g.trend} /> },
+    { id: "wait", title: "Wait", width: "72px", num: true, sortable: true, cell: (g) => duration(g.wait) },
   ];
 }

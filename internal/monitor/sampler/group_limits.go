@@ -1,0 +1,51 @@
+package sampler
+
+import (
+	"context"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// LagWarningKey is the group config that limits how long a record may wait for a group.
+const LagWarningKey = "lag.warning.ms"
+
+// maxLimitAge is how long a group's limit is used before it is requested again.
+const maxLimitAge = 5 * time.Second
+
+// LagLimit converts a value of LagWarningKey to a duration, which is negative if there is no limit.
+func LagLimit(ms int64) time.Duration {
+	return time.Duration(min(ms, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
+}
+
+// addLimits refreshes the limits of the groups that have a backlog. A group keeps its previous limit if the request fails or is denied,
+// or if the broker does not know the config.
+func (k *Cluster) addLimits(ctx context.Context, groups []*Group) {
+	if !k.isBrolga.Load() {
+		return // Apache Kafka 3 logs an error for each request for group configs
+	}
+	var names []string
+	due := map[string]*GroupProgress{}
+	for _, s := range groups {
+		if len(s.Progress.backlogs) > 0 && s.At.Sub(s.Progress.limitAt) >= maxLimitAge {
+			s.Progress.limitAt = s.At
+			names, due[s.Name] = append(names, s.Name), &s.Progress
+		}
+	}
+	for round := range slices.Chunk(names, groupsPerRound) {
+		configs, _ := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeGroupConfig, round, []string{LagWarningKey})
+		for _, name := range round {
+			for _, c := range configs[name] {
+				if c.Name != LagWarningKey || c.Value == nil {
+					continue
+				}
+				if ms, err := strconv.ParseInt(*c.Value, 10, 64); err == nil {
+					due[name].limit = LagLimit(ms)
+				}
+			}
+		}
+	}
+}
