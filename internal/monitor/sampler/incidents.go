@@ -35,7 +35,7 @@ func (k *Cluster) Since(f health.Finding) time.Time {
 	return o.first[f.Name]
 }
 
-// recordIncidents notes the start of each finding, whether or not a page is open, and adds an event for each problem of a group.
+// recordIncidents notes the start of each finding, whether or not a page is open, and adds events for the problems of groups.
 func (k *Cluster) recordIncidents(ctx context.Context) {
 	k.AwaitRefresh(ctx, k.Probes)
 	observed := k.observations(ctx)
@@ -49,19 +49,23 @@ func (k *Cluster) recordIncidents(ctx context.Context) {
 	defer o.mu.Unlock()
 	maps.DeleteFunc(o.first, func(name health.Name, _ time.Time) bool { return report.Find(name) == nil })
 	maps.DeleteFunc(o.announced, func(_ string, at time.Time) bool { return batch.At.Sub(at) > quietPeriod })
-	announce := func(problem health.Name, group, topic, phrase string) {
-		subject, sentence := string(problem)+" "+group, "Group "+group+" is "+phrase+"."
+	announce := func(problem health.Name, group, topic, sentence string) {
+		subject := string(problem) + " " + group
 		if o.announced[subject].IsZero() {
 			batch.Add(history.Event{Kind: history.EventGroup, Status: history.LevelWarning, Group: group, Topic: topic, Sentence: sentence})
 		}
 		o.announced[subject] = batch.At
 	}
 	for _, b := range observed.Blocked.Value {
-		announce(health.GroupBlocked, b.Group, "", health.BlockedPhrase)
+		announce(health.GroupBlocked, b.Group, "", "Group "+b.Group+" is "+health.BlockedPhrase+".")
 	}
-	for _, g := range observed.Groups.Value {
-		if name, phrase := g.Problem(); name != "" && name.Severity() == health.Warning {
-			announce(health.GroupLate, g.Name, g.Finding().Topics[0], phrase) // once, even if its members come and go
+	for _, f := range report.Cards() {
+		switch {
+		case f.Name != health.GroupLate && f.Name != health.GroupLateWithoutMembers:
+		case f.Count == 1:
+			announce(health.GroupLate, f.Groups[0], f.Topics[0], f.Title()+".") // once, even if its members come and go
+		default:
+			announce(f.Name, "", "", f.Title()+".") // an event for each of thousands would displace all others
 		}
 	}
 }

@@ -116,24 +116,31 @@ func (s *simulation) queue(delay int, running bool) {
 	s.a.queue = &adminapi.QueueStatus{Paced: true, DueEnd: int64(due), Ready: int64(due) - s.a.committed}
 }
 
-func TestOnlyBrokenGroupsGetAWarning(t *testing.T) {
-	type names = []health.Name
-	const late, empty = health.GroupLate, health.GroupLateWithoutMembers
-	const minute, hour = 60, 3600
-	// busy writes two records per second, and commits up to n of them every period.
-	busy := func(s *simulation, period, n int) {
-		if s.write(&s.a, 2, 0); s.every(period) {
-			s.a.consume(n)
-		}
+type names = []health.Name
+
+const (
+	late, empty  = health.GroupLate, health.GroupLateWithoutMembers
+	minute, hour = 60, 3600
+)
+
+// scenario is the behavior of a group, and what the observer should conclude.
+type scenario struct {
+	step    func(s *simulation) // runs every second
+	limit   time.Duration       // ten minutes if 0
+	seconds int                 // half an hour if 0
+	want    names               // all findings that ever appear, sorted
+	says    string              // in the last explanation
+}
+
+// busy writes two records per second, and commits up to n of them every period.
+func busy(s *simulation, period, n int) {
+	if s.write(&s.a, 2, 0); s.every(period) {
+		s.a.consume(n)
 	}
-	for name, c := range map[string]struct {
-		step    func(s *simulation)
-		limit   time.Duration // ten minutes if 0
-		seconds int           // half an hour if 0
-		want    names         // all findings that ever appear
-		says    string        // in the last explanation
-	}{
-		// The broken groups.
+}
+
+func TestBrokenGroupsGetAWarning(t *testing.T) {
+	simulate(t, map[string]scenario{
 		"exited": {want: names{empty}, says: "It has no members.", step: func(s *simulation) {
 			if busy(s, 5, everything*min(1, len(s.members))); s.now == minute {
 				s.members = nil
@@ -155,8 +162,11 @@ func TestOnlyBrokenGroupsGetAWarning(t *testing.T) {
 				}
 			}},
 		"too slow": {want: names{late}, says: "too slowly", step: func(s *simulation) { busy(s, 5, 4) }},
+	})
+}
 
-		// The healthy groups.
+func TestHealthyGroupsGetNoWarning(t *testing.T) {
+	simulate(t, map[string]scenario{
 		"a sink that commits every five minutes": {step: func(s *simulation) { busy(s, 5*minute, everything) }},
 		"a retry topic with a three-minute delay": {step: func(s *simulation) {
 			s.write(&s.a, 2, 0)
@@ -224,8 +234,11 @@ func TestOnlyBrokenGroupsGetAWarning(t *testing.T) {
 			}
 			busy(s, 5, everything*len(s.members))
 		}},
+	})
+}
 
-		// Other cases.
+func TestEdgeCasesOfTheWait(t *testing.T) {
+	simulate(t, map[string]scenario{
 		"no limit":  {limit: -1, says: "the group has no limit", step: func(s *simulation) { busy(s, 5, 0) }},
 		"no commit": {step: func(s *simulation) { s.a.committed = -1; busy(s, 5, 0) }},
 		"one partition has stopped, and the lag of another varies": {want: names{late}, says: "but continue in others",
@@ -264,8 +277,9 @@ func TestOnlyBrokenGroupsGetAWarning(t *testing.T) {
 			}
 			s.a.committed = int64(10 - s.now/(8*minute))
 		}},
-		"a long delivery delay":         {step: func(s *simulation) { s.queue(15*minute, true) }},
-		"a delay queue without workers": {want: names{late}, says: "at least 14 minutes", step: func(s *simulation) { s.queue(15*minute, false) }},
+		"a long delivery delay": {step: func(s *simulation) { s.queue(15*minute, true) }},
+		"a delay queue without workers": {want: names{late}, says: "at least 14 minutes",
+			step: func(s *simulation) { s.queue(15*minute, false) }},
 		"a delay queue whose leader stops reporting": {step: func(s *simulation) {
 			if s.queue(29*minute, true); s.now > minute {
 				s.a.queue = nil
@@ -280,7 +294,11 @@ func TestOnlyBrokenGroupsGetAWarning(t *testing.T) {
 				s.a.queue = &adminapi.QueueStatus{Paced: true, DueEnd: 1, InFlight: 1}
 			}
 		}},
-	} {
+	})
+}
+
+func simulate(t *testing.T, scenarios map[string]scenario) {
+	for name, c := range scenarios {
 		for _, interval := range []int{1, 15, 120} {
 			t.Run(fmt.Sprintf("%s/every %d s", name, interval), func(t *testing.T) {
 				s, limit := &simulation{members: []string{"first"}}, cmp.Or(c.limit, DefaultLagWarning)
