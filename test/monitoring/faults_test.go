@@ -64,8 +64,12 @@ func (s *site) every(interval time.Duration, f func()) {
 	var running sync.WaitGroup
 	s.Cleanup(running.Wait)
 	running.Go(func() {
-		for tick := time.Tick(interval); s.Context().Err() == nil; <-tick {
+		for tick := time.Tick(interval); s.Context().Err() == nil; {
 			f()
+			select {
+			case <-tick:
+			case <-s.Context().Done():
+			}
 		}
 	})
 }

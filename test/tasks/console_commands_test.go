@@ -43,7 +43,7 @@ for group in ` + oddGroupWord + ` other x y; do brolga consume src --group="$gro
 const (
 	exported = "brolga export"
 	offsets  = "brolga group describe --json -- " + oddGroupWord + ` | grep -E '"(topic|partition|committed[A-Za-z]*)"'`
-	listed   = "brolga group list"
+	listed   = "brolga group list --json | grep -v waitMs"
 	starts   = "brolga kafka-get-offsets $B --topic cut --time earliest"
 	replicas = "brolga kafka-topics $B --describe --topic moved | grep -o 'Leader.*Replicas: [0-9,]*'"
 	brokers  = "brolga kafka-configs $B --describe --entity-type brokers"
@@ -104,6 +104,7 @@ func changes() []offer {
 		{"resetGroup", reset, `{"to":"time","timestamp":"4000000004500"}`, offsets, ""},
 		{"resetGroup", reset, `{"to":"duration","durationMs":"90000"}`, offsets, ""},
 		{"resetGroup", reset, `{"to":"group","fromGroup":"other"}`, offsets, ""},
+		{"changeGroupConfigs", oddGroupPath + "/configs", `{"set":{"lag.warning.ms":"7200000"}}`, exported, ""},
 		{"deleteGroupOffsets", oddGroupPath + "/delete-offsets", `{"topic":"src","partitions":[0]}`, offsets, ""},
 		{"deleteGroup", oddGroupPath, "", listed, ""},
 		{"deleteGroups", "/groups/delete", `{"groups":["x","y","missing"]}`, listed, ""},

@@ -53,7 +53,7 @@ func groups(s shell) {
 	s.exits(1, "brolga consume g -g g1 > /dev/full", "no space")
 	s.exits(1, "brolga group reset-offsets g1 --to-latest", "--yes")
 	s.exits(0, "brolga group reset-offsets g1 --to-latest --dry-run", "6 skipped")
-	s.prints("brolga group list --topic g | tail -n +2", "g1 classic Empty 0 6")
+	s.prints("brolga group list --topic g | awk 'NR > 1 {print $1, $2, $3, $4, $5}'", "g1 classic Empty 0 6")
 	s.exits(0, "brolga group reset-offsets g2 --to-group g1 -y", "g 0 - 3.*does not exist")
 	s.run("echo g,0,6 > plan.csv")
 	for _, c := range [][2]string{
@@ -88,7 +88,7 @@ func manyGroups(s shell) {
 		commits.Go(func() error { return admin.CommitAllOffsets(s.Context(), fmt.Sprint("many-", i), offsets) })
 	}
 	s.check(commits.Wait())
-	s.prints("brolga group list --topic many | grep -c ' 7$'", "310")
+	s.prints("brolga group list --topic many | awk '$5 == 7' | wc -l", "310")
 }
 
 func otherGroupTypes(s shell) {
@@ -160,7 +160,7 @@ func leastPrivilege(s shell) {
 	s.exits(0, "as writer topic alter own --set retention.ms=-1 -y", "1 config of own changed")
 	s.exits(1, "as writer redrive own-dlq -y", "READ on group sent-back.own-dlq")
 	s.prints("as reader consume own; as reader consume own -g own", "v v")
-	s.exits(0, "as reader group reset-offsets own --to-earliest -y; as reader group list", "LAG own classic Empty 0 1$")
+	s.exits(0, "as reader group reset-offsets own --to-earliest -y; as reader group list", `LAG (WAIT )?own classic Empty 0 1( \w+s)?$`)
 	s.exits(0, "as reader topic describe own", "DESCRIBE_CONFIGS.*1 partition")
 	s.prints("as reader topic list --wide", "TOPIC PARTITIONS REPLICAS RECORDS SIZE own 1 1 1 -")
 	s.exits(0, "as writer redrive own-dlq -y --untracked", "1 record from own-dlq redriven")

@@ -324,14 +324,13 @@ func TestHealthOfLatePartition(t *testing.T) {
 }
 
 // TestHealthyMixedLoadRaisesNoFinding verifies that a healthy load causes no finding. The load has plain and
-// transactional producers, two consumers, a stopped group with growing lag, and topics that are created and deleted.
+// transactional producers, two consumers, and topics that are created and deleted.
 func TestHealthyMixedLoadRaisesNoFinding(t *testing.T) {
 	length := 2 * time.Minute
 	if os.Getenv("BROLGA_TEST_FULL") == "1" {
 		length = 10 * time.Minute
 	}
 	runObserved(t, nil, func(c *Cluster, h *healthObserver) {
-		c.commitOffset("t", 0)
 		producer, transactional, admin := c.Client(kgo.DisableIdempotentWrite()), c.Client(kgo.TransactionalID("shop")), c.Admin()
 		for _, stop := range []func(){
 			c.consume("first"), c.consume("second", kgo.AutoCommitInterval(30*time.Second)),
