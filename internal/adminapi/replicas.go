@@ -36,3 +36,12 @@ type GroupWaits struct {
 	// Watched is false if the broker has no console, or the console has no current sample. Groups is then empty.
 	Watched bool `json:"watched"`
 }
+
+// LagExportOperation returns LagExport. It requires DESCRIBE on the cluster.
+const LagExportOperation = "group.lag.export"
+
+// LagExport says whether a broker could export the lag of groups as metrics.
+type LagExport struct {
+	// SinceMs is when its console started, as a Unix time. It is 0 without a console, a metrics listener or a current sample.
+	SinceMs int64 `json:"sinceMs"`
+}

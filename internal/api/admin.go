@@ -67,6 +67,7 @@ func adminOperations() map[string]adminHandler {
 		adminapi.FlowTopicsOperation:       selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).flowTopics)),
 		adminapi.FlowClientsOperation:      selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).flowClients)),
 		adminapi.QueueStatusOperation:      selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).queueStatus)),
+		adminapi.LagExportOperation:        adminOperation(servedLocally, auth.Describe, (*API).lagExport),
 		adminapi.GroupWaitsOperation:       selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).groupWaits)),
 		txn.SettledOperation:               adminOperation(servedLocally, auth.ClusterAction, (*API).settledTransactions),
 	}

@@ -75,6 +75,8 @@ type Options struct {
 	ReplicaStatus func() adminapi.ReplicaStatus
 	// GroupWaits returns the waits of groups that this node's console has measured, or false if it is not watching. It may be nil.
 	GroupWaits func() ([]health.Group, bool)
+	// LagExport says whether this node could export the lag of groups. It may be nil.
+	LagExport func() adminapi.LagExport
 	// Forward sends an envelope to the active controller and returns the response. It returns
 	// wire.NotController, or an error that wraps it, if no active controller is known, and any
 	// other error if the outcome is unknown. nil if there are no other nodes.

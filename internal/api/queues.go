@@ -48,3 +48,10 @@ func (a *API) groupWaits(c *Call, q adminapi.GroupWaitsQuery) (result adminapi.G
 	result.Groups = result.Groups[:min(len(result.Groups), adminapi.MaxGroupWaits)]
 	return result, nil
 }
+
+func (a *API) lagExport(*Call, struct{}) (adminapi.LagExport, error) {
+	if a.LagExport == nil {
+		return adminapi.LagExport{}, nil
+	}
+	return a.LagExport(), nil
+}

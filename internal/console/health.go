@@ -27,16 +27,6 @@ func (c *call) evaluateHealth(k *cluster) health.Report {
 	return health.Evaluate(o)
 }
 
-// ObserveClients adds the groups and connectors of the built-in cluster to o, as seen by its history
-// collector. It does nothing if there is no such collector.
-func (s *Server) ObserveClients(o *health.Observations) {
-	for _, k := range s.clusters.list() {
-		if k.Source == sampler.SourceBuiltIn && (!k.perUser() || k.Collector != nil) && !s.o.Locked {
-			k.Collecting().ObserveClients(o)
-		}
-	}
-}
-
 // canSeeConnectors applies the permission check of the connectors page.
 func (c *call) canSeeConnectors(o health.Observations) bool {
 	if o.Quorum.Denied {

@@ -34,6 +34,7 @@ import (
 type arguments struct {
 	Options
 	listener      string
+	metrics       string
 	auditFile     string
 	registryLogin bool
 	registryCA    string
@@ -71,9 +72,17 @@ func (a *arguments) serve(stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
+	defer s.Close()
+	if a.metrics != web.Off {
+		l, err := s.serveMetrics(a.metrics)
+		if err != nil {
+			return fmt.Errorf("--metrics-listener: %w", err)
+		}
+		defer l.Close()
+		a.Log.Info("Metrics are available at " + l.Address().String() + "/metrics")
+	}
 	fmt.Fprintf(stdout, "The console is available at %s\n", where)
 	<-signals
-	s.Close()
 	return nil
 }
 
@@ -103,6 +112,7 @@ The --oidc options configure single sign-on with OpenID Connect, for a cluster t
 	f.SortFlags = false
 	a.addClusterFlags(f)
 	f.StringVar(&a.listener, "listener", "http://localhost:8080", "`URL` to listen on, with an optional base path")
+	f.StringVar(&a.metrics, "metrics-listener", web.Off, "`URL` at which Prometheus can scrape the lag of groups and the findings")
 	f.Func("certificate", "PEM `file` with the key and certificate of an https listener; reloaded on change", func(v string) (err error) {
 		a.TLS, err = web.CertificateFile(v)
 		return err

@@ -128,3 +128,15 @@ func (e *evaluation) summarize(brokers, partitions int) {
 			count(brokers, "broker"), joinAnd(e.Unchecked))
 	}
 }
+
+// Counts returns each finding that was checked, with the number of resources that it affects, which may be 0.
+func (r Report) Counts() map[Name]int {
+	counts := map[Name]int{}
+	for _, name := range r.Checked {
+		counts[name] = 0
+		if found := r.Find(name); found != nil {
+			counts[name] = found.Count
+		}
+	}
+	return counts
+}

@@ -6,13 +6,12 @@ type Finding struct {
 	Count          int // affected brokers, partitions, directories, groups or connectors; 0 if there is no problem
 }
 
-func collectFindings(out *emitter, source *Source[[]Finding]) {
+func collectFindings(out *emitter, source func() []Finding) {
 	d := out.desc("brolga_health_finding", "Number of resources affected by a health finding.", "finding", "severity")
 	if d == nil {
 		return
 	}
-	findings, _ := source.call()
-	for _, f := range findings {
+	for _, f := range source() {
 		out.value(d, float64(f.Count), f.Name, f.Severity)
 	}
 }

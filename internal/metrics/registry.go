@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -33,6 +34,8 @@ type Registry struct {
 	SchemaRegistry Source[SchemaRegistryCounts]
 	// HTTPProxy has no function unless the node runs one.
 	HTTPProxy Source[HTTPProxyCounts]
+	// Lags is nil unless the node runs a console.
+	Lags atomic.Pointer[GroupLags]
 
 	now  func() time.Time
 	once sync.Once
@@ -105,7 +108,13 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	c.r.Server.collect(out)
 	c.r.Clients.collect(out)
 	collectQuotas(out, &c.r.Quotas)
-	collectFindings(out, &c.r.Health)
+	collectFindings(out, func() []Finding {
+		findings, _ := c.r.Health.call()
+		return findings
+	})
+	if lags := c.r.Lags.Load(); lags != nil {
+		collectGroupLags(out, *lags)
+	}
 	collectMemoryLimits(out, &c.r.Memory)
 	collectSchemaRegistry(out, &c.r.SchemaRegistry)
 	collectHTTPProxy(out, &c.r.HTTPProxy)

@@ -125,7 +125,7 @@ func (n *Node) buildServers() {
 	if n.isBroker() {
 		o.FinishRestore = controller.StorageClient{BrokerID: o.BrokerID, BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}.FinishRestore
 		o.ReplicaStatus, o.Mirrors = n.replicaStatus, n.mirrors
-		o.GroupWaits = n.groupWaits
+		o.GroupWaits, o.LagExport = n.groupWaits, n.lagExport
 	}
 	if n.balancer != nil {
 		o.Balancer = n.balancer

@@ -18,6 +18,21 @@ import (
 // of Health. A node does not know the state of groups that other brokers coordinate.
 func (n *Node) ObserveClientsWith(add func(*health.Observations)) { n.observeClients.Store(&add) }
 
+// ExportLagWith sets the function that provides the lag of groups for the node's metrics.
+func (n *Node) ExportLagWith(lags metrics.GroupLags) {
+	if n.metricsHTTP != nil {
+		n.metrics.Lags.Store(&lags)
+		n.exportsLagSinceMs.Store(time.Now().UnixMilli())
+	}
+}
+
+func (n *Node) lagExport() (export adminapi.LagExport) {
+	if _, watched := n.groupWaits(); watched {
+		export.SinceMs = n.exportsLagSinceMs.Load()
+	}
+	return export
+}
+
 // Health evaluates the health model on this node's view of the cluster. It sends no requests.
 func (n *Node) Health() health.Report {
 	now, image := time.Now(), n.publisher.Image()
@@ -55,14 +70,9 @@ func (n *Node) groupWaits() ([]health.Group, bool) {
 // healthFindings returns the values of brolga_health_finding. It omits the findings that this node
 // cannot determine, rather than reporting them as 0.
 func (n *Node) healthFindings() []metrics.Finding {
-	report := n.Health()
 	var all []metrics.Finding
-	for _, name := range report.Checked {
-		f := metrics.Finding{Name: string(name), Severity: string(name.Severity())}
-		if found := report.Find(name); found != nil {
-			f.Count = found.Count
-		}
-		all = append(all, f)
+	for name, count := range n.Health().Counts() {
+		all = append(all, metrics.Finding{Name: string(name), Severity: string(name.Severity()), Count: count})
 	}
 	return all
 }

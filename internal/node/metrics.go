@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"time"
 
@@ -45,27 +44,14 @@ func (n *Node) serveMetrics() error {
 	if err != nil {
 		return err
 	}
-	n.metricsHTTP.Serve(context.Background(), n.checkMetricsHost(address.Host, n.metricsHandler()))
-	n.log.Info("Metrics are available at " + n.MetricsURL())
-	return nil
-}
-
-// checkMetricsHost rejects unknown host names on loopback connections, which a web page could otherwise reach through
-// DNS rebinding. Scrapers on other machines may use any name.
-func (n *Node) checkMetricsHost(own string, next http.Handler) http.Handler {
-	hosts := append([]string{own}, n.cfg.List("console.allowed.hosts")...)
+	const hostsKey = "console.allowed.hosts"
+	hosts := append([]string{address.Host}, n.cfg.List(hostsKey)...)
 	for _, l := range n.cfg.AdvertisedListeners() {
 		hosts = append(hosts, l.Host)
 	}
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
-		// Browsers always send a host, but the HTTP/1.0 requests of some health checks have none.
-		if (!ok || local.IP.IsLoopback()) && r.Host != "" && !web.IsAllowedHost(r.Host, hosts) && !web.IsClusterLocal(r.Host) {
-			http.Error(w, "This host name is not allowed. Add it to console.allowed.hosts.", http.StatusForbidden)
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
+	n.metricsHTTP.Serve(context.Background(), web.CheckLoopbackHost(hosts, hostsKey, n.metricsHandler()))
+	n.log.Info("Metrics are available at " + n.MetricsURL())
+	return nil
 }
 
 // MetricsURL returns the URL of /metrics, or "" if the node does not serve it.

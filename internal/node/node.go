@@ -63,6 +63,8 @@ type Node struct {
 	brokerConfigs atomic.Pointer[brokerConfigs]
 	// observeClients is set by ObserveClientsWith.
 	observeClients atomic.Pointer[func(*health.Observations)]
+	// exportsLagSinceMs is set by ExportLagWith.
+	exportsLagSinceMs atomic.Int64
 
 	listeners, controllerListeners []boundListener
 	security                       *security.Listeners

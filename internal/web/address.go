@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
@@ -101,6 +102,20 @@ func IsAllowedHost(hostPort string, allowed []string) bool {
 		return true
 	}
 	return slices.ContainsFunc(allowed, func(h string) bool { return strings.EqualFold(h, host) })
+}
+
+// CheckLoopbackHost rejects unknown host names on loopback connections, which a web page could otherwise reach through DNS rebinding.
+// Clients on other machines may use any name. The error tells the user to add the name to setting.
+func CheckLoopbackHost(allowed []string, setting string, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
+		// Browsers always send a host, but the HTTP/1.0 requests of some health checks have none.
+		if (!ok || local.IP.IsLoopback()) && r.Host != "" && !IsAllowedHost(r.Host, allowed) && !IsClusterLocal(r.Host) {
+			http.Error(w, "This host name is not allowed. Add it to "+setting+".", http.StatusForbidden)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
 }
 
 // IsClusterLocal reports whether a host is in a domain that Kubernetes or Docker uses and nobody can register publicly.

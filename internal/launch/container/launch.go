@@ -115,6 +115,9 @@ func (c *container) runCreateTopics(topics []config.TopicSpec, ending <-chan str
 func consoleArguments(e Environ) []string {
 	listener := e.or("KAFKA_CONSOLE_LISTENER", "http://0.0.0.0:"+e.or("SERVER_PORT", "8080"))
 	args := []string{"--listener", listener, "--state-file", dataDir + "/console-clusters.json"}
+	if metrics := e["KAFKA_METRICS_LISTENER"]; metrics != "" {
+		args = append(args, "--metrics-listener", metrics)
+	}
 	if file := e["KAFKA_CONSOLE_USERS_FILE"]; file != "" {
 		args = append(args, "--users-file", file)
 	}

@@ -152,6 +152,7 @@ func (n *instance) serveConsole() error {
 	}
 	n.console, n.consoleURL = s, found
 	n.ObserveClientsWith(s.ObserveClients)
+	n.ExportLagWith(s.BrokerLags)
 	n.log.Info("The console is available at " + found)
 	if a, err := web.ParseAddressWithPath(where); err == nil && s.LoginRequired() && !a.TLS && !a.IsLoopback() {
 		n.log.Warn("The console accepts passwords over unencrypted HTTP on a non-loopback address; use https in console.listener or put a " +

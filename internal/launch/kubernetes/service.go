@@ -169,7 +169,7 @@ func (s *service) consoleArguments(settings map[string]string) ([]string, error)
 	if err != nil {
 		return nil, err
 	}
-	args = append(args, "--name=brolga", "--state-file="+consoleStateFile)
+	args = append(args, "--name=brolga", "--state-file="+consoleStateFile, fmt.Sprintf("--metrics-listener=http://:%d", metricsPort))
 	if s.usesTLS() {
 		args = append(args, "--certificate="+s.keyFile())
 	}

@@ -16,6 +16,9 @@ type onsets struct {
 	mu        sync.Mutex
 	first     map[health.Name]time.Time
 	announced map[string]time.Time // when each event's problem was last seen, by its subject
+
+	report     health.Report // of the collector's latest sample
+	reportedAt time.Time
 }
 
 // quietPeriod is how long a problem must be absent before it gets another event.
@@ -47,6 +50,7 @@ func (k *Cluster) recordIncidents(ctx context.Context) {
 	defer k.Store.AddBatch(batch)
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	o.report, o.reportedAt = report, observed.Now
 	maps.DeleteFunc(o.first, func(name health.Name, _ time.Time) bool { return report.Find(name) == nil })
 	maps.DeleteFunc(o.announced, func(_ string, at time.Time) bool { return batch.At.Sub(at) > quietPeriod })
 	announce := func(problem health.Name, group, topic, sentence string) {

@@ -53,6 +53,23 @@ spec:
   ports:
     - {name: console, port: 8080, targetPort: console}
 {{- end }}
+{{- if hasKey $services "console" }}
+---
+# The metrics have no login, so they are not on the Service that users expose.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-console-metrics
+  {{- include "brolga.metadata" . | nindent 2 }}
+    app.kubernetes.io/component: console-metrics
+spec:
+  clusterIP: None
+  selector:
+    {{- include "brolga.selector" . | nindent 4 }}
+    app.kubernetes.io/component: console
+  ports:
+    - {name: metrics, port: 9404, targetPort: metrics}
+{{- end }}
 {{- if hasKey $services "schema-registry" }}
 ---
 # For an Ingress and kubectl port-forward, which need a Service that selects only the registry.
