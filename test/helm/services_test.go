@@ -82,6 +82,13 @@ func TestStandaloneServices(t *testing.T) {
 	checkHTTPProxy(r, password)
 	r.awaitConsole("shop", password, "/subjects", "ordered-value")
 	r.awaitConsole("shop", password, "/events", "ordered")
+	waittest.EventuallyEvery(t, limit, pollInterval, func() error {
+		text, err := httpGet(r.web(), "http://brolga-console-metrics:9404/metrics")
+		if err == nil && !strings.Contains(text, `brolga_health_finding{cluster="brolga",finding="group_late"`) {
+			err = fmt.Errorf("the console does not export the findings about groups:\n%s", text)
+		}
+		return err
+	})
 	r.kubectl("delete", "pods", "--selector", "app.kubernetes.io/component=console")
 	r.awaitRollout()
 

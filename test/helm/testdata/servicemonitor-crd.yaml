@@ -39,3 +39,11 @@ spec:
                             action: {type: string}
                             targetLabel: {type: string}
                             replacement: {type: string}
+                      metricRelabelings:
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            action: {type: string}
+                            sourceLabels: {type: array, items: {type: string}}
+                            regex: {type: string}
