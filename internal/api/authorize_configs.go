@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/auth"
@@ -43,6 +44,11 @@ func authorizeDescribeConfigs(
 ) (*wire.DescribeConfigsResponse, func(*wire.DescribeConfigsResponse)) {
 	var rows []wire.DescribeConfigsResponseDescribeConfigsResult
 	req.Resources, _ = splitAllowed(req.Resources, func(r *wire.DescribeConfigsRequestDescribeConfigsResource) bool {
+		// Whoever may see a group's lag may know its limit. A standalone console has only DESCRIBE on groups.
+		onlyLagLimit := r.ResourceType == resourceGroup && slices.Equal(r.ConfigurationKeys, []string{"lag.warning.ms"})
+		if onlyLagLimit && a.isAllowed(c, auth.Describe, auth.Group, r.ResourceName) {
+			return true
+		}
 		code := a.checkConfigsAccess(c, auth.DescribeConfigs, r.ResourceType, r.ResourceName)
 		if code != wire.None {
 			message := code.Error()

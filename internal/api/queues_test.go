@@ -83,3 +83,34 @@ func TestGroupWaitsAreFilteredByPermissions(t *testing.T) {
 		}
 	})
 }
+
+// A standalone console has only DESCRIBE on groups, and must still know their limits.
+func TestDescribeOnAGroupRevealsOnlyItsLagLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const limit, other = "lag.warning.ms", "errors.deadletterqueue.topic.name"
+		b := newDataBroker(t)
+		b.api.Authorizer = &auth.Authorizer{}
+		b.apply(allow(1, int8(auth.Group), "granted", auth.Describe), allow(2, int8(auth.Group), "configs", auth.DescribeConfigs))
+		for _, c := range []struct {
+			kind int8
+			name string
+			keys []string
+			want wire.ErrorCode
+		}{
+			{resourceGroup, "granted", []string{limit}, wire.None},
+			{resourceGroup, "configs", []string{limit}, wire.None},
+			{resourceGroup, "other", []string{limit}, wire.GroupAuthorizationFailed},
+			{resourceGroup, "granted", nil, wire.GroupAuthorizationFailed},
+			{resourceGroup, "granted", []string{limit, other}, wire.GroupAuthorizationFailed},
+			{resourceTopic, "granted", []string{limit}, wire.TopicAuthorizationFailed},
+		} {
+			var resp wire.DescribeConfigsResponse
+			b.client().roundTrip(&wire.DescribeConfigsRequest{Resources: []wire.DescribeConfigsRequestDescribeConfigsResource{
+				{ResourceType: c.kind, ResourceName: c.name, ConfigurationKeys: c.keys},
+			}}, 4, &resp)
+			if got := resp.Results[0]; got.ErrorCode != c.want || c.want == wire.None && (len(got.Configs) != 1 || got.Configs[0].Name != limit) {
+				t.Errorf("%+v: got %+v", c, got)
+			}
+		}
+	})
+}
