@@ -35,6 +35,8 @@ type GroupWaits struct {
 	Groups []health.Group `json:"groups"`
 	// Watched is false if the broker has no console, or the console has no current sample. Groups is then empty.
 	Watched bool `json:"watched"`
+	// Truncated is set if MaxGroupWaits has left out a group that is late.
+	Truncated bool `json:"truncated,omitempty"`
 }
 
 // LagExportOperation returns LagExport. It requires DESCRIBE on the cluster.

@@ -1,6 +1,8 @@
 package api
 
 import (
+	"slices"
+
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/health"
@@ -45,7 +47,9 @@ func (a *API) groupWaits(c *Call, q adminapi.GroupWaitsQuery) (result adminapi.G
 		}
 	}
 	result.Groups = append(result.Groups, others...)
-	result.Groups = result.Groups[:min(len(result.Groups), adminapi.MaxGroupWaits)]
+	kept := min(len(result.Groups), adminapi.MaxGroupWaits)
+	result.Truncated = slices.ContainsFunc(result.Groups[kept:], func(g health.Group) bool { return g.Exceeds(g.Longest()) })
+	result.Groups = result.Groups[:kept]
 	return result, nil
 }
 

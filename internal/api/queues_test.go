@@ -3,8 +3,10 @@ package api
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
@@ -113,4 +115,21 @@ func TestDescribeOnAGroupRevealsOnlyItsLagLimit(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestGroupWaitsSayIfLateGroupsAreLeftOut(t *testing.T) {
+	for _, c := range []struct {
+		late, waiting int
+		want          bool
+	}{{adminapi.MaxGroupWaits, 5, false}, {adminapi.MaxGroupWaits + 1, 0, true}} {
+		waits := []health.Wait{{Topic: "t", Duration: time.Minute}}
+		groups := slices.Concat(slices.Repeat([]health.Group{{Limit: time.Hour, Waits: waits}}, c.waiting),
+			slices.Repeat([]health.Group{{Limit: time.Second, Waits: waits}}, c.late))
+		a := &API{}
+		a.GroupWaits = func() ([]health.Group, bool) { return groups, true }
+		got, _ := a.groupWaits(nil, adminapi.GroupWaitsQuery{})
+		if got.Truncated != c.want || len(got.Groups) != adminapi.MaxGroupWaits {
+			t.Errorf("%+v: got %d groups, truncated: %v", c, len(got.Groups), got.Truncated)
+		}
+	}
 }

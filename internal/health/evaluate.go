@@ -74,7 +74,7 @@ func Evaluate(o Observations) Report {
 		e.checkRestores(stores)
 		e.checkMirrors(mirrors)
 		e.checkBlocked(blocked)
-		e.checkGroups(groups)
+		e.checkGroups(groups, o.GroupsTruncated)
 		e.checkQueues(queues)
 	}
 	e.checkConnect(connect)

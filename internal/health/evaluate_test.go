@@ -232,6 +232,10 @@ func TestOnlyLateGroupsWithoutMembersShareACard(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
 	}
+	o.GroupsTruncated = true
+	if got := Evaluate(o).Find(GroupLateWithoutMembers).Summary; got != "at least 2 groups are late and have no members" {
+		t.Errorf("got %q for an incomplete list", got)
+	}
 }
 
 func TestConsequencesNameTheirCause(t *testing.T) {

@@ -180,8 +180,8 @@ func (g Group) explainCommits(w Wait, late bool) string {
 // maxGroupCards is the number of late groups with members up to which each has a card of its own.
 const maxGroupCards = 10
 
-// checkGroups merges the findings of all groups by name.
-func (e *evaluation) checkGroups(groups []Group) {
+// checkGroups merges the findings of all groups by name. truncated is set if more groups are late.
+func (e *evaluation) checkGroups(groups []Group, truncated bool) {
 	byName := map[Name][]Finding{}
 	for _, g := range groups {
 		if f := g.Finding(); f != nil {
@@ -195,6 +195,9 @@ func (e *evaluation) checkGroups(groups []Group) {
 		}
 		merged := Finding{Name: name, Count: len(all), Summary: fmt.Sprintf("%d groups are %s", len(all), groupFindings[name].many),
 			Remedy: all[0].Remedy, Command: all[0].Command, Since: all[0].Since}
+		if truncated {
+			merged.Summary = "at least " + merged.Summary
+		}
 		var causes []string
 		for _, f := range all {
 			causes = append(causes, f.Cause)

@@ -35,6 +35,8 @@ type Observations struct {
 
 	// GroupsUnwatched is set if there are groups, but nobody has followed their progress for long enough to find a problem.
 	GroupsUnwatched bool
+	// GroupsTruncated is set if more groups are late than Groups lists.
+	GroupsTruncated bool
 }
 
 // Brokers is the state of all known brokers.

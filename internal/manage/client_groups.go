@@ -21,6 +21,8 @@ type GroupState struct {
 	Problem error
 	// Report has the waits that the brokers have measured.
 	Report health.Group
+	// WaitUnknown is set if the group has lag and may be among the late groups that the brokers have left out.
+	WaitUnknown bool
 	// LagUnknown is set if a partition with a committed offset is unavailable. Lag is then -1.
 	LagUnknown bool
 	// Queue has the partitions of a share group whose leaders report their delivery state.
@@ -81,7 +83,7 @@ func (cl *Client) Group(name string) (GroupState, error) {
 
 // groupStates requests the end offsets after the committed ones, so that no group appears to be ahead of a log.
 func (cl *Client) groupStates(c *Operation, g *sampler.Groups) (all []GroupState, _ error) {
-	reported, _ := cl.k.ReportedWaits(c, g)
+	reported := cl.k.ReportedWaits(c, g)
 	var topics []string
 	for _, s := range g.Groups {
 		topics = append(topics, s.Topics()...)
@@ -93,8 +95,8 @@ func (cl *Client) groupStates(c *Operation, g *sampler.Groups) (all []GroupState
 	}
 	for _, name := range g.Names {
 		s := g.Groups[name]
-		s.Progress.Report = reported[name]
-		state := GroupState{Problem: cl.groupProblem(s), Report: reported[name], Group: Group{
+		s.Progress.Report = reported.Groups[name]
+		state := GroupState{Problem: cl.groupProblem(s), Report: s.Progress.Report, Group: Group{
 			GroupRow: cl.k.GroupRow(s, e), Assignor: s.Assignor, Offsets: OffsetRows(s, e), MemberList: Members(s, e),
 		}}
 		for i, row := range state.Offsets {
@@ -109,6 +111,7 @@ func (cl *Client) groupStates(c *Operation, g *sampler.Groups) (all []GroupState
 		if state.LagUnknown || state.Problem != nil {
 			state.Lag = -1
 		}
+		state.WaitUnknown = reported.Truncated && state.Lag > 0 && len(state.Report.Waits) == 0
 		all = append(all, state)
 	}
 	return all, nil

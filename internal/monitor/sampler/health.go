@@ -172,9 +172,9 @@ func (k *Cluster) Diagnose(ctx context.Context) health.Observations {
 		k.fetchTopicConfigs(ctx, underReplicatedTopics(m))
 	}
 	o := k.observations(ctx)
-	reported, watched := k.ReportedWaits(ctx, k.Groups.Newest.Load())
-	o.GroupsUnwatched = !watched
-	o.Groups.Value = slices.SortedFunc(maps.Values(reported), func(a, b health.Group) int { return cmp.Compare(a.Name, b.Name) })
+	reported := k.ReportedWaits(ctx, k.Groups.Newest.Load())
+	o.GroupsUnwatched, o.GroupsTruncated = reported.Unwatched, reported.Truncated
+	o.Groups.Value = slices.SortedFunc(maps.Values(reported.Groups), func(a, b health.Group) int { return cmp.Compare(a.Name, b.Name) })
 	return o
 }
 

@@ -3,6 +3,7 @@ package sampler
 import (
 	"context"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -74,14 +75,20 @@ func (k *Cluster) recordIncidents(ctx context.Context) {
 	}
 }
 
-// ReportedWaits returns, by name, the waits of the groups in g that the brokers' built-in consoles have measured. A command uses them,
+// ReportedWaits is what the brokers' built-in consoles have measured.
+type ReportedWaits struct {
+	Groups    map[string]health.Group // by name
+	Unwatched bool                    // there are groups, but no broker has reported on them
+	Truncated bool                    // more groups are late than a broker reports
+}
+
+// ReportedWaits returns the waits of the groups in g that the brokers' built-in consoles have measured. A command uses them,
 // because it does not run for long enough to measure any. Brokers that have no console or do not respond in time contribute none.
-// watched is false if there are groups, but no broker has reported on them.
-func (k *Cluster) ReportedWaits(ctx context.Context, g *Groups) (all map[string]health.Group, watched bool) {
-	all = map[string]health.Group{}
+func (k *Cluster) ReportedWaits(ctx context.Context, g *Groups) ReportedWaits {
+	all := ReportedWaits{Groups: map[string]health.Group{}}
 	m := k.Meta.Newest.Load()
 	if m == nil || g == nil || len(g.Groups) == 0 {
-		return all, true
+		return all
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -102,19 +109,20 @@ func (k *Cluster) ReportedWaits(ctx context.Context, g *Groups) (all map[string]
 		}
 	}
 	requests.Wait()
+	all.Unwatched = !slices.ContainsFunc(reports, func(r adminapi.GroupWaits) bool { return r.Watched })
 	for _, report := range reports {
-		watched = watched || report.Watched
+		all.Truncated = all.Truncated || report.Truncated
 		for _, found := range report.Groups {
 			s := g.Get(found.Name)
 			if s == nil {
 				continue
 			}
 			// A broker that has restarted has been watching for less time than the others.
-			found, best := s.confirm(found), all[s.Name].Waits
+			found, best := s.confirm(found), all.Groups[s.Name].Waits
 			if len(found.Waits) > 0 && (len(best) == 0 || found.Waits[0].Duration > best[0].Duration) {
-				all[s.Name] = found
+				all.Groups[s.Name] = found
 			}
 		}
 	}
-	return all, watched
+	return all
 }

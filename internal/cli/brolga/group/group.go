@@ -111,6 +111,7 @@ func listGroups(c action.Call, selector *action.Selector, args []string, filter 
 	}
 	var all []groupSummary
 	var rows [][]string
+	waitsMissing := false
 	for _, g := range groups {
 		if action.HasCode(g.Problem, kerr.GroupIDNotFound) { // deleted after it was listed
 			continue
@@ -129,12 +130,16 @@ func listGroups(c action.Call, selector *action.Selector, args []string, filter 
 			!action.HasCode(g.Problem, kerr.TopicAuthorizationFailed) {
 			missing = cmp.Or(missing, "a coordinator or a partition of group "+s.Name+" is unavailable")
 		}
+		waitsMissing = waitsMissing || g.WaitUnknown
 		all = append(all, s)
 		rows = append(rows, action.Row(s.Name, s.Type, s.State, s.MemberCount, s.Lag, formatWait(s.WaitMs), cmp.Or(s.Error, s.Finding)))
 	}
 	err = c.Print(all, func() {
 		c.List([]string{"GROUP", "TYPE", "STATE", "MEMBERS", "LAG", "WAIT", "NOTE"}, rows, "No groups were found.")
 	})
+	if waitsMissing {
+		c.Env.Errln("Warning: too many groups are late to list all their waits. Use brolga group describe for a group with lag but no wait.")
+	}
 	if missing != "" {
 		return errors.New("the list is incomplete, because " + missing + "; run brolga doctor to find out why")
 	}
