@@ -127,7 +127,9 @@ func (k *Cluster) trackProgress(ctx context.Context, g, prev *Groups, e *Ends) {
 }
 
 // confirm returns those of another observer's waits which this one may see, and which its own offsets do not refute.
+// The members are its own, which are more recent.
 func (s *Group) confirm(found health.Group) health.Group {
+	found.Members, found.Clients = len(s.Members), s.clients()
 	found.Waits = slices.DeleteFunc(slices.Clone(found.Waits), func(w health.Wait) bool {
 		c, visible := s.Commits[clusterinfo.TopicPartition{Topic: w.Topic, Partition: w.Partition}]
 		return !visible || c.Offset >= w.End || w.Stopped > 0 && c.Offset > w.Committed
@@ -250,12 +252,18 @@ func (s *Group) report(firstRecord recordFinder) {
 				r.Rebalances++
 			}
 		}
-		const maxClients = 3
-		for _, m := range s.Members[:min(len(s.Members), maxClients)] {
-			r.Clients = append(r.Clients, wording.Clip(m.ClientID, 100)+" at "+strings.TrimPrefix(m.Host, "/"))
-		}
+		r.Clients = s.clients()
 	}
 	now.Report = r
+}
+
+// clients returns the client IDs and hosts of the first few members.
+func (s *Group) clients() (all []string) {
+	const maxClients = 3
+	for _, m := range s.Members[:min(len(s.Members), maxClients)] {
+		all = append(all, wording.Clip(m.ClientID, 100)+" at "+strings.TrimPrefix(m.Host, "/"))
+	}
+	return all
 }
 
 // waitIn returns the wait in a partition, or false if it is too short to report. It first skips the offsets that hold no record.

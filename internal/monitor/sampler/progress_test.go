@@ -390,6 +390,17 @@ func TestDefaultLimitIsAnOption(t *testing.T) {
 	}
 }
 
+// A broker's report can be half a minute older than the description that a command prints beside it.
+func TestConfirmUsesTheCurrentMembers(t *testing.T) {
+	if got := (&Group{}).confirm(health.Group{Members: 1, Clients: []string{"old at h"}}); got.Members != 0 || got.Clients != nil {
+		t.Errorf("after the last member left: %+v", got)
+	}
+	s := &Group{Members: []Member{{ClientID: "new", Host: "/h"}}}
+	if got := s.confirm(health.Group{}); got.Members != 1 || !slices.Equal(got.Clients, []string{"new at h"}) {
+		t.Errorf("after a member joined: %+v", got)
+	}
+}
+
 // A user's own samples lack the topics that the user may not describe.
 func TestConfirmDropsHiddenTopicsAndOldOffsets(t *testing.T) {
 	s := &Group{Commits: map[clusterinfo.TopicPartition]Commit{{Topic: "t"}: {Offset: 6}}}
