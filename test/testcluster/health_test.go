@@ -323,6 +323,23 @@ func TestHealthOfLatePartition(t *testing.T) {
 	})
 }
 
+// A group that has committed past an open transaction uses read_uncommitted, so the transaction does not keep it from reading.
+func TestHealthOfLateGroupPastOpenTransaction(t *testing.T) {
+	runObserved(t, []string{"group.lag.warning.ms=20000"}, func(c *Cluster, h *healthObserver) {
+		c.Members[1].Node().ObserveClientsWith(h.console.ObserveClients)
+		producer := c.Client(kgo.TransactionalID("shop"), kgo.TransactionTimeout(10*time.Minute), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		c.noError(producer.BeginTransaction())
+		c.noError(producer.ProduceSync(context.Background(), &kgo.Record{Topic: "t"}, &kgo.Record{Topic: "t"}).FirstErr())
+		for group, offset := range map[string]int64{"before": 0, "past": 1} {
+			offsets := kadm.Offsets{}
+			offsets.AddOffset("t", 0, offset, -1)
+			c.noError(c.Admin().CommitAllOffsets(context.Background(), group, offsets))
+		}
+		time.Sleep(time.Minute)
+		h.await(health.GroupLateWithoutMembers, "group past is late and has no members: Offset 1 of t-0")
+	})
+}
+
 // TestHealthyMixedLoadRaisesNoFinding verifies that a healthy load causes no finding. The load has plain and
 // transactional producers, two consumers, and topics that are created and deleted.
 func TestHealthyMixedLoadRaisesNoFinding(t *testing.T) {

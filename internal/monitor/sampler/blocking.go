@@ -89,6 +89,7 @@ const maxRanges = 5000
 
 // firstRecord returns the offset of the first record in [from, to) that a read_committed consumer would receive. Transaction markers,
 // aborted records and records that compaction has removed occupy offsets too. If it finds none, or fails, it returns how far it has read.
+// If from is past the last stable offset, which only a read_uncommitted consumer can reach, it reads as that consumer does.
 func (k *Cluster) firstRecord(ctx context.Context, p clusterinfo.TopicPartition, from, to int64) (offset int64, found bool, _ error) {
 	m := k.Meta.Newest.Load()
 	if m == nil || m.Topics[p.Topic] == nil {
@@ -114,6 +115,8 @@ func (k *Cluster) firstRecord(ctx context.Context, p clusterinfo.TopicPartition,
 			return offset, false, got.Err
 		case len(got.Records) > 0:
 			offset, found = got.Records[0].Offset, true
+		case got.PastEnd && f.Committed:
+			f.Committed = false
 		case got.Next <= offset:
 			return offset, false, nil // the last stable offset, which will advance
 		default:

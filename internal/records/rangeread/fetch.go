@@ -161,7 +161,7 @@ func (r *Reader) decode(at Position, p *kmsg.FetchResponseTopicPartition, withhe
 	case at.Offset < at.End:
 		return at.failed(kerr.OffsetNotAvailable) // a new leader's high watermark can lag behind its predecessor's (KIP-207)
 	default:
-		return Result{Next: at.Offset}
+		return Result{Next: at.Offset, PastEnd: at.Offset > logEnd}
 	}
 	if at.End > 0 && next > at.End {
 		next = at.End

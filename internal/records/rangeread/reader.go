@@ -50,6 +50,8 @@ type Result struct {
 	Records []*kgo.Record // within the range
 	Next    int64         // next offset to read; at most End
 	Err     error         // nil or a *failure.ReadError
+	// PastEnd is set if the position is beyond the high watermark or, with read_committed, the last stable offset.
+	PastEnd bool
 }
 
 // Topic locates the partitions of a topic.
