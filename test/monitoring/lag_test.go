@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -20,16 +21,6 @@ func (s *site) leaveBehind() {
 	s.produce("orders", 7, 1)
 }
 
-// until polls a condition for longer than several samples take.
-func (s *site) until(what string, done func() bool) {
-	s.Helper()
-	for deadline, tick := time.Now().Add(2*time.Minute), time.Tick(200*time.Millisecond); !done(); <-tick {
-		if time.Now().After(deadline) {
-			s.Fatal("timed out waiting until " + what)
-		}
-	}
-}
-
 func hasLag(m harness.Metrics) bool {
 	return m.Sum("kafka_consumergroup_lag_sum", `consumergroup="billing"`, `topic="orders"`) == 7
 }
@@ -37,7 +28,7 @@ func hasLag(m harness.Metrics) bool {
 // lagExporter waits until one of the nodes exports the lag, and fails if several do.
 func (s *site) lagExporter(nodes ...*fleet.Node) (exporter *fleet.Node) {
 	s.Helper()
-	s.until("a node exports the lag", func() bool {
+	waittest.Until(s, "a node exports the lag", func() bool {
 		var exporters []*fleet.Node
 		for _, n := range nodes {
 			if hasLag(harness.Scrape(s, n.Get("metrics.listener"))) {
@@ -73,7 +64,7 @@ func TestOneNodeExportsTheLag(t *testing.T) {
 	s.lagExporter(s.Node(1), other)
 	first.Start(t)
 	s.AwaitBrokers(t, 3)
-	s.until("the restarted node watches the groups", func() bool { return s.watchesGroups(first) })
+	waittest.Until(s, "the restarted node watches the groups", func() bool { return s.watchesGroups(first) })
 	if now := s.lagExporter(s.Nodes...); now != other {
 		t.Errorf("node %d has taken over the export after its restart", now.ID)
 	}
@@ -93,7 +84,7 @@ func TestStandaloneConsoleExportsLagAndFindings(t *testing.T) {
 	p := harness.BrolgaTools().Start(t, filepath.Base(harness.Binary(t)), "console", "--bootstrap-server", s.Bootstrap(), "--name", "prod",
 		"--listener", s.newURL(), "--metrics-listener", url, "--state-file", "")
 	p.Stdout.Until(t, time.Minute, "the console is available", func(text string) bool { return strings.Contains(text, "available") })
-	s.until("the console reports the group", func() bool {
+	waittest.Until(s, "the console reports the group", func() bool {
 		m := harness.Scrape(t, url)
 		return hasLag(m) && m.Sum("brolga_consumergroup_wait_seconds", `cluster="prod"`) > 0 &&
 			m.Sum("brolga_health_finding", `cluster="prod"`, `finding="group_late_without_members"`) == 1
