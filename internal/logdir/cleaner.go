@@ -163,6 +163,7 @@ func (c *cleaners) cleanDirtiest(worker *commitlog.Compactor) bool {
 	done, err := worker.Compact(p.log, dirt, c.d.now())
 	c.mu.Lock()
 	c.state.Compactions++
+	p.lastCompaction = c.state.Compactions
 	c.state.ReadBytes += done.MapBytes + done.ReadBytes
 	c.state.WrittenBytes += done.WrittenBytes
 	c.mu.Unlock()

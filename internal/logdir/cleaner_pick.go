@@ -15,6 +15,9 @@ func (c *cleaners) pickDirtiest() (*partition, commitlog.CleanableRange) {
 	var bestDirt commitlog.CleanableRange
 	nowMs := c.d.now()
 	dirtiest := 0.0
+	c.mu.Lock()
+	compactionsBefore := c.state.Compactions
+	c.mu.Unlock()
 	candidates, watermarks := c.candidates()
 	for _, p := range candidates {
 		dirt, ok := c.inspect(p, watermarks, nowMs)
@@ -32,8 +35,8 @@ func (c *cleaners) pickDirtiest() (*partition, commitlog.CleanableRange) {
 	defer c.mu.Unlock()
 	c.state.LastRunMs, c.state.MaxDirtyRatio = nowMs, dirtiest
 	if best != nil {
-		if _, taken := c.busy[best]; taken {
-			return nil, bestDirt // another cleaner claimed it first
+		if _, taken := c.busy[best]; taken || best.lastCompaction > compactionsBefore {
+			return nil, bestDirt // another cleaner claimed it first, and may even have finished
 		}
 		c.busy[best] = struct{}{}
 	}

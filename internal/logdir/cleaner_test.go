@@ -332,6 +332,28 @@ func TestSeveralCleaners(t *testing.T) {
 	}
 }
 
+func TestCleanerDoesNotPickALogThatAnotherHasJustCompacted(t *testing.T) {
+	w := newCleanerEnv(t)
+	w.cfg.Stepped = true
+	w.open()
+	defer w.d.Close(true)
+	dirty := w.create("a")
+	w.fill(dirty, 2<<20)
+	w.fill(w.create("b"), 2<<20)
+	c, overtaken := w.d.cleaners, false
+	w.d.SetHighWatermarks(func(tp commitlog.TopicPartition) (int64, bool) {
+		if tp.Topic == "b" && !overtaken { // the first cleaner has inspected a, but not claimed it
+			overtaken = true
+			c.cleanDirtiest(c.newWorker())
+		}
+		return dirty.EndOffset(), tp.Topic == "a"
+	})
+	c.cleanDirtiest(c.newWorker())
+	if got := w.d.Cleaner().Compactions; got != 1 {
+		t.Errorf("got %d compactions, want 1", got)
+	}
+}
+
 func TestCleanerMarksDamagedLogsUncleanable(t *testing.T) {
 	w := newCleanerEnv(t)
 	w.open()

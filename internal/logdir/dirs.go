@@ -105,6 +105,8 @@ type partition struct {
 	// Guarded by dataDir.checkpointMu.
 	written int64 // recovery point in the checkpoint file
 	cleaned int64 // offset up to which the log was compacted, or Unknown
+
+	lastCompaction int64 // CleanerState.Compactions after its latest one; guarded by cleaners.mu
 }
 
 // Get returns the log of a partition. It returns ErrUnknownPartition, ErrOffline, or commitlog.ErrCorrupt if the log's
