@@ -33,8 +33,14 @@ func roundTrip(s shell) {
 	parts := func(r *kgo.Record) []any {
 		return []any{r.Partition, r.Timestamp.UnixMilli(), r.Key, r.Value, r.Headers}
 	}
-	for _, w := range want {
-		if got := client.PollRecords(s.Context(), 1).Records()[0]; !reflect.DeepEqual(parts(got), parts(w)) {
+	var copied []*kgo.Record
+	for len(copied) < len(want) { // a poll can return nothing, for example after a metadata update
+		fetches := client.PollFetches(s.Context())
+		s.check(fetches.Err())
+		copied = append(copied, fetches.Records()...)
+	}
+	for i, w := range want {
+		if got := copied[i]; !reflect.DeepEqual(parts(got), parts(w)) {
 			s.Errorf("offset %d: got %.200s", w.Offset, fmt.Sprint(parts(got)))
 		}
 	}
