@@ -44,6 +44,8 @@ test("the console can be navigated by keyboard", { timeout: 180_000 }, async (t)
 
     await page.getByRole("button", { name: "More" }).focus();
     await page.keyboard.press("Enter");
+    await focusOn(page, /Set wait limit/);
+    await page.keyboard.press("ArrowDown");
     await focusOn(page, /Delete offsets/);
     await page.keyboard.press("ArrowDown");
     await focusOn(page, /Delete group/);
