@@ -44,7 +44,7 @@ func authorizeDescribeConfigs(
 ) (*wire.DescribeConfigsResponse, func(*wire.DescribeConfigsResponse)) {
 	var rows []wire.DescribeConfigsResponseDescribeConfigsResult
 	req.Resources, _ = splitAllowed(req.Resources, func(r *wire.DescribeConfigsRequestDescribeConfigsResource) bool {
-		// Whoever may see a group's lag may know its limit. A standalone console has only DESCRIBE on groups.
+		// A standalone console needs this config, but has only DESCRIBE on groups. The group.waits operation reveals it too.
 		onlyLagLimit := r.ResourceType == resourceGroup && slices.Equal(r.ConfigurationKeys, []string{"lag.warning.ms"})
 		if onlyLagLimit && a.isAllowed(c, auth.Describe, auth.Group, r.ResourceName) {
 			return true
