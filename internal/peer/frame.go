@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -28,20 +29,26 @@ type frameReader struct {
 	maxBytes int
 	borrow   func(size int) ([]byte, error) // see Options.Buffer
 	buf      []byte
-	at, have int // range of the unconsumed bytes
+	at, have int       // range of the unconsumed bytes
+	needed   time.Time // when buf was last of a suitable size for a response
 }
 
 const (
 	// minBufferBytes is enough for most responses without records.
 	minBufferBytes = 4 << 10
-	// keptBufferBytes is the largest buffer that is retained between requests.
+	// keptBufferBytes is the largest buffer for requests that is retained between them.
 	keptBufferBytes = 1 << 20
+	// shrinkAfter is how long a buffer for responses may be mostly unused. The responses to a busy fetcher vary greatly in size.
+	shrinkAfter = 5 * time.Second
 )
 
 // next reads one response. It is valid until the next call.
 func (f *frameReader) next(r io.Reader) ([]byte, error) {
 	f.have = copy(f.buf, f.buf[f.at:f.have])
 	f.at = 0
+	if f.buf == nil {
+		f.buf = make([]byte, minBufferBytes)
+	}
 	if err := f.fill(r, frameSizeBytes); err != nil {
 		return nil, err
 	}
@@ -52,6 +59,7 @@ func (f *frameReader) next(r io.Reader) ([]byte, error) {
 	if f.borrow != nil && frameSizeBytes+n > len(f.buf) {
 		return f.readBorrowed(r, n)
 	}
+	f.resize(frameSizeBytes + n)
 	if err := f.fill(r, frameSizeBytes+n); err != nil {
 		if errors.Is(err, io.EOF) {
 			err = io.ErrUnexpectedEOF
@@ -74,13 +82,24 @@ func (f *frameReader) readBorrowed(r io.Reader, n int) ([]byte, error) {
 	return frame, err
 }
 
-// fill reads until at least n bytes are buffered.
-func (f *frameReader) fill(r io.Reader, n int) error {
-	if n > len(f.buf) || len(f.buf) > keptBufferBytes && max(n, f.have) < len(f.buf)/4 && n > frameSizeBytes {
-		bigger := make([]byte, max(n, f.have, minBufferBytes))
-		f.have = copy(bigger, f.buf[:f.have])
-		f.buf = bigger
+// resize makes room for a response of n bytes, and releases a buffer that has been much too large for shrinkAfter.
+func (f *frameReader) resize(n int) {
+	// The spare quarter limits the number of allocations while the responses grow.
+	size := max(n+n/4, f.have, minBufferBytes)
+	tooLarge := len(f.buf) >= 4*size
+	if tooLarge && time.Since(f.needed) < shrinkAfter {
+		return
 	}
+	if tooLarge || n > len(f.buf) {
+		buf := make([]byte, size)
+		copy(buf, f.buf[:f.have])
+		f.buf = buf
+	}
+	f.needed = time.Now()
+}
+
+// fill reads until at least n bytes are buffered. The buffer must be large enough.
+func (f *frameReader) fill(r io.Reader, n int) error {
 	if f.have >= n {
 		return nil
 	}

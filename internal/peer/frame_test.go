@@ -7,6 +7,8 @@ import (
 	"io"
 	"testing"
 	"testing/iotest"
+	"testing/synctest"
+	"time"
 )
 
 // frame returns a response of n bytes with the value b.
@@ -47,11 +49,33 @@ func TestFrames(t *testing.T) {
 			if _, err := in.next(r); !errors.Is(err, io.EOF) {
 				t.Errorf("at the end: %v", err)
 			}
-			if len(in.buf) > keptBufferBytes {
-				t.Errorf("buffer of %d bytes was retained", len(in.buf))
-			}
 		})
 	}
+}
+
+func TestBufferIsKeptWhileBusyAndReleasedWhenIdle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in := frameReader{maxBytes: 4 << 20}
+		read := func(n int) *byte {
+			time.Sleep(500 * time.Millisecond) // replica.fetch.wait.max.ms
+			if got, err := in.next(bytes.NewReader(frame(n, 1))); err != nil || !bytes.Equal(got, frame(n, 1)[frameSizeBytes:]) {
+				t.Fatalf("got %d of %d bytes: %v", len(got), n, err)
+			}
+			return &in.buf[0]
+		}
+		first := read(2 << 20)
+		for i := range 20 {
+			if read(20) != first || read(64<<10) != first || read(2<<20+i*1000) != first {
+				t.Fatalf("the buffer was replaced in round %d", i)
+			}
+		}
+		for begin := time.Now(); time.Since(begin) <= shrinkAfter; {
+			read(20)
+		}
+		if len(in.buf) != minBufferBytes {
+			t.Errorf("an idle connection keeps %d bytes", len(in.buf))
+		}
+	})
 }
 
 // TestFrameTakesOneRead verifies that a fully received response needs only one read.

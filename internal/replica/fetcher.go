@@ -265,6 +265,7 @@ func (f *fetcher) handle() {
 			default:
 				f.drop(fp) // the command for the new role may be far back in the inbox, and another fetch would confirm the old leader
 			}
+			d.Records = nil // the entry is reused, and must not keep alive a buffer that the connection has released
 		}
 	}
 }
