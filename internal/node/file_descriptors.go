@@ -19,9 +19,19 @@ type descriptors struct {
 	pooled      int // connections to one broker for one purpose; they are part of the spare descriptors
 }
 
+// maxPartitionFiles returns the most partition files that may stay open; target is fair.HeapTarget. An open file caches up to 4 KiB
+// of its tail, and the kernel charges about 2 KiB more to the process.
+func maxPartitionFiles(target int64) int {
+	const least, most, targetPerFile = 4096, 65536, 64 << 10
+	if target == 0 {
+		return most
+	}
+	return int(min(max(target/targetPerFile, least), most))
+}
+
 // budgetDescriptors divides limit among the users of file descriptors.
-func budgetDescriptors(limit int, controller bool) descriptors {
-	const maxFiles, maxBrokers, maxControllers, maxWeb, minSpare = 4096, 1024, 1024, 256, 64
+func budgetDescriptors(limit, maxFiles int, controller bool) descriptors {
+	const maxBrokers, maxControllers, maxWeb, minSpare = 1024, 1024, 256, 64
 	d := descriptors{files: min(limit/4, maxFiles), brokers: min(limit/16, maxBrokers), web: min(limit/32, maxWeb)}
 	if controller {
 		d.controllers = min(limit/8, maxControllers)

@@ -161,7 +161,8 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	})
 	n.o.FS = n.space.FS()
 	defer context.AfterFunc(ctx, n.space.Stop)() // allows canceling a start that is waiting for disk space
-	n.descriptors = budgetDescriptors(cmp.Or(o.DescriptorLimit, descriptorLimit()), len(cfg.ControllerListeners()) > 0)
+	maxFiles := maxPartitionFiles(fair.HeapTarget())
+	n.descriptors = budgetDescriptors(cmp.Or(o.DescriptorLimit, descriptorLimit()), maxFiles, len(cfg.ControllerListeners()) > 0)
 	if cfg.String("schema.registry.listener") != web.Off { // it has as many connections as the console
 		n.descriptors.clients = max(1, n.descriptors.clients-n.descriptors.web)
 	}
