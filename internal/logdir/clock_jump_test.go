@@ -21,10 +21,10 @@ func TestClockSetBack(t *testing.T) {
 	h := housekeeper{d: d, lastRetention: w.now()}
 	limiter := d.newLimiter(1000, time.Second)
 	limiter.Take(1)
-	last := w.now()
+	d.dirs[0].flusher.lastMs = w.now()
 	w.fill(l, 3)
 	w.nowMs.Add(-24 * time.Hour.Milliseconds())
-	if d.flushDue(last); l.RecoveryPoint() != 3 {
+	if d.flushDue(d.dirs[0]); l.RecoveryPoint() != 3 {
 		t.Errorf("synced up to %d", l.RecoveryPoint())
 	}
 	requested = 0

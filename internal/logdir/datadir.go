@@ -35,6 +35,7 @@ type dataDir struct {
 	deleted map[string]bool            // names of the deleted partitions found at startup; nil after Open
 	copies  []foundCopy                // future replicas found at startup
 
+	flusher *flusher
 	commits groupCommit
 	journal dirJournal
 

@@ -61,19 +61,11 @@ type Dirs struct {
 	createQueue createQueue
 	createMu    sync.Mutex // held while a partition's directory is created; acquired after the log's mutex
 
-	rolls       chan struct{} // capacity 1: signals a new entry in rolled
-	wakeFlusher chan struct{} // capacity 1: signals that a log is dirty
-	overBudget  atomic.Bool   // the last periodic flush found more than flushBudget dirty logs
-	syncMu      sync.Mutex    // held by syncEach; acquired before a log's mutex
-
 	busyMu sync.Mutex
 	busy   map[commitlog.TopicPartition]chan struct{} // per-partition locks; see exclusive
 
-	dirtyMu    sync.Mutex
-	dirty      map[*commitlog.Log]int64    // logs with unsynced data, and when they became dirty (ms)
-	flushed    map[*commitlog.Log]int64    // logs that still hold buffers, and when they were last synced (ms)
-	rolled     map[*commitlog.Log]struct{} // compacted logs with a new segment since the last sync
-	deletesDue map[*commitlog.Log]int64    // logs with deleted segments, and when the first ones can be removed (ms)
+	deletesMu  sync.Mutex
+	deletesDue map[*commitlog.Log]int64 // logs with deleted segments, and when the first ones can be removed (ms)
 }
 
 // partition is a partition stored on this broker.

@@ -18,8 +18,8 @@
 // [Dirs] is safe for concurrent use. Dirs.mu guards the partition map, and a per-partition lock serializes operations
 // that create, move or remove a partition.
 //
-// Background work runs in goroutines that [Dirs.Close] stops and waits for: the flusher, the housekeeper, the creator
-// of partition directories, the movers, the cleaners, one group commit loop per directory and, optionally, the
+// Background work runs in goroutines that [Dirs.Close] stops and waits for: the housekeeper, the creator of partition
+// directories, the movers, the cleaners, a flusher and a group commit loop for each directory and, optionally, the
 // scrubber. They avoid loading idle logs. During [Open], several workers per directory recover the logs in parallel.
 //
 // # Scope

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
@@ -21,65 +23,106 @@ const flushTick = time.Second
 // Each sync costs several disk writes, so without a limit, thousands of slow partitions would exhaust a volume's IOPS.
 const flushBudget = 256
 
+// flusher is the state of one directory's background flush. Each directory has its own goroutine, so that a slow disk does not
+// delay the others. When a dirty log moves to another directory, syncEach passes it on to that directory's flusher.
+type flusher struct {
+	wake       chan struct{} // capacity 1: signals that a log is dirty
+	rolls      chan struct{} // capacity 1: signals a new entry in rolled
+	overBudget atomic.Bool   // the last periodic flush found more than flushBudget dirty logs
+	syncMu     sync.Mutex    // held by syncEach; acquired before a log's mutex
+	lastMs     int64         // when flushDue last used the budget
+
+	mu      sync.Mutex
+	dirty   map[*commitlog.Log]int64    // logs with unsynced data, and when they became dirty (ms)
+	flushed map[*commitlog.Log]int64    // logs that still hold buffers, and when they were last synced (ms)
+	rolled  map[*commitlog.Log]struct{} // compacted logs with a new segment since the last sync
+}
+
+func newFlusher() *flusher {
+	return &flusher{wake: make(chan struct{}, 1), rolls: make(chan struct{}, 1),
+		dirty: map[*commitlog.Log]int64{}, flushed: map[*commitlog.Log]int64{}, rolled: map[*commitlog.Log]struct{}{}}
+}
+
 // markDirty records that a log has unsynced data. It is called with the log's mutex held.
 func (d *Dirs) markDirty(l *commitlog.Log) {
-	nowMs := d.now()
-	d.dirtyMu.Lock()
-	defer d.dirtyMu.Unlock()
-	if _, ok := d.dirty[l]; ok {
+	f, nowMs := d.dirOf(l).flusher, d.now()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if _, ok := f.dirty[l]; ok {
 		return
 	}
-	d.dirty[l] = nowMs
-	if len(d.dirty) == 1 {
-		sched.Notify(d.wakeFlusher)
+	f.dirty[l] = nowMs
+	if len(f.dirty) == 1 {
+		sched.Notify(f.wake)
 	}
 }
 
+// forgetDirty cancels the background work for a log.
 func (d *Dirs) forgetDirty(l *commitlog.Log) {
-	d.dirtyMu.Lock()
-	delete(d.dirty, l)
-	delete(d.flushed, l)
-	delete(d.rolled, l)
+	for _, dd := range d.dirs {
+		dd.flusher.forget(l)
+	}
+	d.deletesMu.Lock()
+	defer d.deletesMu.Unlock()
 	delete(d.deletesDue, l)
-	d.dirtyMu.Unlock()
 }
 
-// beginFlush removes l from the dirty set before it is synced, so that an append during the sync marks it dirty again.
-func (d *Dirs) beginFlush(l *commitlog.Log) {
-	d.dirtyMu.Lock()
-	delete(d.dirty, l)
-	delete(d.rolled, l)
-	d.flushed[l] = d.now()
-	d.dirtyMu.Unlock()
+func (f *flusher) forget(l *commitlog.Log) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	delete(f.dirty, l)
+	delete(f.flushed, l)
+	delete(f.rolled, l)
+}
+
+// begin removes l from the dirty set before it is synced, so that an append during the sync marks it dirty again.
+func (f *flusher) begin(l *commitlog.Log, nowMs int64) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	delete(f.dirty, l)
+	delete(f.rolled, l)
+	f.flushed[l] = nowMs
 }
 
 // markRolled schedules an early sync of a log that has rolled, like Kafka's UnifiedLog.roll, because the cleaner skips
 // unsynced data. It is called with the log's mutex held.
 func (d *Dirs) markRolled(l *commitlog.Log) {
-	d.dirtyMu.Lock()
-	d.rolled[l] = struct{}{}
-	d.dirtyMu.Unlock()
-	sched.Notify(d.rolls)
+	f := d.dirOf(l).flusher
+	f.mu.Lock()
+	f.rolled[l] = struct{}{}
+	f.mu.Unlock()
+	sched.Notify(f.rolls)
 }
 
-func (d *Dirs) drainRolled() []*commitlog.Log {
-	d.dirtyMu.Lock()
-	defer d.dirtyMu.Unlock()
-	return slices.AppendSeq(make([]*commitlog.Log, 0, len(d.rolled)), maps.Keys(d.rolled))
+func (f *flusher) drainRolled() []*commitlog.Log {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.AppendSeq(make([]*commitlog.Log, 0, len(f.rolled)), maps.Keys(f.rolled))
 }
 
 // drainIdle returns the logs that have not been dirty since sinceMs, and stops tracking them.
-func (d *Dirs) drainIdle(sinceMs int64) []*commitlog.Log {
-	d.dirtyMu.Lock()
-	defer d.dirtyMu.Unlock()
+func (f *flusher) drainIdle(sinceMs int64) []*commitlog.Log {
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	var idle []*commitlog.Log
-	for l, ms := range d.flushed {
-		if _, dirty := d.dirty[l]; !dirty && ms <= sinceMs {
-			delete(d.flushed, l)
+	for l, ms := range f.flushed {
+		if _, dirty := f.dirty[l]; !dirty && ms <= sinceMs {
+			delete(f.flushed, l)
 			idle = append(idle, l)
 		}
 	}
 	return idle
+}
+
+func (f *flusher) anyDirty() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.dirty) > 0
+}
+
+// overFlushBudget reports whether any directory has more dirty logs than one periodic flush syncs.
+func (d *Dirs) overFlushBudget() bool {
+	return slices.ContainsFunc(d.dirs, func(dd *dataDir) bool { return !dd.offline() && dd.flusher.overBudget.Load() })
 }
 
 // dirtyLog is a log that has had unsynced data since sinceMs.
@@ -88,37 +131,35 @@ type dirtyLog struct {
 	sinceMs int64
 }
 
-// selectDirty returns the dirty logs to sync: those that have reached maxUnflushed or whose flush.ms would expire before the next
-// tick, and up to budget others in each directory. A directory with a journal leaves those of the periodic flush to flushPaced.
-func (d *Dirs) selectDirty(budget int) (logs []*commitlog.Log) {
-	next := d.now() + flushTick.Milliseconds()
-	d.dirtyMu.Lock()
-	dirty := maps.Clone(d.dirty) // UnflushedBytes locks the log, so it cannot be called under dirtyMu
-	d.dirtyMu.Unlock()
+// selectDirty returns the dirty logs of dd to sync: those that have reached maxUnflushed or whose flush.ms would expire before the
+// next tick, and up to budget others. A directory with a journal leaves those of the periodic flush to flushPaced.
+func (d *Dirs) selectDirty(dd *dataDir, budget int) (logs []*commitlog.Log) {
+	f, next := dd.flusher, d.now()+flushTick.Milliseconds()
+	f.mu.Lock()
+	dirty := maps.Clone(f.dirty) // UnflushedBytes locks the log, so it cannot be called under f.mu
+	f.mu.Unlock()
 	if budget > 0 {
-		d.overBudget.Store(len(dirty) > flushBudget)
+		f.overBudget.Store(len(dirty) > flushBudget)
 	}
-	waiting := map[*dataDir][]dirtyLog{}
+	var candidates []dirtyLog
 	for l, sinceMs := range dirty {
-		if next-sinceMs >= l.Config().FlushMs || l.UnflushedBytes() >= maxUnflushed {
+		// A log that has moved goes to syncEach, because flushPaced would skip it.
+		if next-sinceMs >= l.Config().FlushMs || l.UnflushedBytes() >= maxUnflushed || budget > 0 && d.dirOf(l) != dd {
 			logs = append(logs, l)
 		} else if budget > 0 {
 			if sinceMs > next {
 				sinceMs = 0 // the clock was set back, which must not starve the log
 			}
-			dd := d.dirOf(l)
-			waiting[dd] = append(waiting[dd], dirtyLog{l, sinceMs})
+			candidates = append(candidates, dirtyLog{l, sinceMs})
 		}
 	}
-	for dd, candidates := range waiting {
-		selected := d.mostUrgent(candidates, budget)
-		if budget == flushBudget && dd != nil && dd.journal.Load() != nil {
-			dd.journal.toFlush.Store(&pacedFlush{logs: selected})
-			continue
-		}
-		for _, l := range selected {
-			logs = append(logs, l.Log)
-		}
+	selected := d.mostUrgent(candidates, budget)
+	if budget == flushBudget && dd.journal.Load() != nil {
+		dd.journal.toFlush.Store(&pacedFlush{logs: selected})
+		return logs
+	}
+	for _, l := range selected {
+		logs = append(logs, l.Log)
 	}
 	return logs
 }
@@ -145,94 +186,89 @@ func (d *Dirs) mostUrgent(logs []dirtyLog, n int) []dirtyLog {
 
 // runFlusher syncs appended data in the background, which shortens recovery after a crash. Its ticker runs only while a
 // log is dirty.
-func (d *Dirs) runFlusher() {
-	defer d.wg.Done()
+func (d *Dirs) runFlusher(dd *dataDir) {
+	f := dd.flusher
 	var tick <-chan time.Time
 	stop := func() {}
 	defer func() { stop() }()
-	var last int64
 	for {
 		select {
 		case <-d.stop:
 			return
-		case <-d.rolls:
-			d.syncEach(d.drainRolled()) // the recovery points are written at the next tick
+		case <-f.rolls:
+			d.syncEach(f, f.drainRolled()) // the recovery points are written at the next tick
 			continue
-		case <-d.wakeFlusher:
+		case <-f.wake:
 			if tick == nil {
 				tick, stop = d.cfg.NewTicker(flushTick)
-				last = d.now()
+				f.lastMs = d.now()
 			}
 			continue
 		case <-tick:
 		}
-		last = d.flushDue(last)
-		if !d.anyDirty() {
+		d.flushDue(dd)
+		if !f.anyDirty() {
 			stop()
 			tick = nil
 		}
 	}
 }
 
-func (d *Dirs) anyDirty() bool {
-	d.dirtyMu.Lock()
-	defer d.dirtyMu.Unlock()
-	return len(d.dirty) > 0
-}
-
-// flushDue syncs the logs that are due, and others within the budget once per flush interval. last and the result are the time at
-// which the budget was last used, in ms.
-func (d *Dirs) flushDue(last int64) int64 {
-	now := d.now()
+// flushDue syncs the logs that are due, and others within the budget once per flush interval.
+func (d *Dirs) flushDue(dd *dataDir) {
+	f, now := dd.flusher, d.now()
 	budget := 0
-	if now-last >= d.cfg.FlushInterval.Milliseconds() || now < last { // also flush if the clock was set back
-		budget, last = flushBudget, now
+	if now-f.lastMs >= d.cfg.FlushInterval.Milliseconds() || now < f.lastMs { // also flush if the clock was set back
+		budget, f.lastMs = flushBudget, now
 	}
-	d.flush(d.selectDirty(budget))
-	return last
+	d.flush(dd, d.selectDirty(dd, budget))
 }
 
 // Flush syncs every log with unsynced bytes and writes the recovery points.
-func (d *Dirs) Flush() { d.flush(d.selectDirty(math.MaxInt)) }
-
-// flush syncs logs and checkpoints the directories whose recovery points have advanced.
-func (d *Dirs) flush(logs []*commitlog.Log) {
-	d.syncEach(logs)
+func (d *Dirs) Flush() {
 	for _, dd := range d.dirs {
-		if dd.offline() || !dd.synced.Swap(false) {
-			continue
-		}
-		if err := d.writeRecoveryPoints(dd); err != nil {
-			d.fail(dd, err)
-		}
+		d.flush(dd, d.selectDirty(dd, math.MaxInt))
 	}
 }
 
-// syncEach syncs logs sequentially. Calls are serialized, so when it returns, any logs that another goroutine had
-// already taken from the dirty set are synced too.
-func (d *Dirs) syncEach(logs []*commitlog.Log) {
+// flush syncs logs, and checkpoints dd if its recovery points have advanced.
+func (d *Dirs) flush(dd *dataDir, logs []*commitlog.Log) {
+	d.syncEach(dd.flusher, logs)
+	if dd.offline() || !dd.synced.Swap(false) {
+		return
+	}
+	if err := d.writeRecoveryPoints(dd); err != nil {
+		d.fail(dd, err)
+	}
+}
+
+// syncEach syncs logs sequentially. The calls for one flusher are serialized, so when it returns, any logs that another
+// goroutine had already taken from the dirty set are synced too.
+func (d *Dirs) syncEach(f *flusher, logs []*commitlog.Log) {
 	slices.SortFunc(logs, func(a, b *commitlog.Log) int { return strings.Compare(a.Dir(), b.Dir()) })
-	d.syncMu.Lock()
-	defer d.syncMu.Unlock()
+	f.syncMu.Lock()
+	defer f.syncMu.Unlock()
 	for _, l := range logs {
-		select {
-		case <-d.stop: // Close syncs the remaining logs
-			return
-		default:
+		if sched.Closed(d.stop) {
+			return // Close syncs the remaining logs
 		}
 		dd := d.dirOf(l)
-		if dd == nil || dd.offline() {
+		switch {
+		case dd.offline():
 			d.forgetDirty(l)
-			continue
-		}
-		if err := d.flushLog(dd, l); err != nil && !isClosed(err) {
-			d.fail(dd, err)
+		case dd.flusher != f:
+			f.forget(l)
+			d.markDirty(l)
+		default:
+			if err := d.flushLog(dd, l); err != nil && !isClosed(err) {
+				d.fail(dd, err)
+			}
 		}
 	}
 }
 
 func (d *Dirs) flushLog(dd *dataDir, l *commitlog.Log) error {
-	d.beginFlush(l)
+	dd.flusher.begin(l, d.now())
 	begin := time.Now()
 	err := l.Flush()
 	d.cfg.FlushTimes.Observe(time.Since(begin))

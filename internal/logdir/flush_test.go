@@ -1,9 +1,14 @@
 package logdir
 
 import (
+	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
 func TestFlushBudget(t *testing.T) {
@@ -57,5 +62,75 @@ func TestFlushIsPacedWithAJournal(t *testing.T) {
 	d.StepJournals()
 	if after := l.RecoveryPoint(); before != 1 || after != 6 {
 		t.Errorf("the recovery point went from %d to %d, want 1 to 6", before, after)
+	}
+}
+
+// openWithRealTickers opens directories whose background work follows the clock of the synctest bubble.
+func (w *testEnv) openWithRealTickers() *Dirs {
+	w.t.Helper()
+	w.cfg.NewTicker = nil
+	begin := time.Now()
+	d, err := Open(w.cfg, w.fs, func() int64 { return w.now() + time.Since(begin).Milliseconds() })
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return d
+}
+
+func TestSlowDiskDoesNotDelayTheFlushOfAnother(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newTestEnv(t, "d1", "d2")
+		var stalled atomic.Bool
+		resume := make(chan struct{})
+		w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+			if op == vfstest.OpSync && stalled.Load() && strings.HasPrefix(name, "d1/") && strings.HasSuffix(name, ".log") {
+				<-resume
+			}
+			return nil
+		})
+		d := w.openWithRealTickers()
+		slow, fast := w.create(d, tp("a", 0), id(1)), w.create(d, tp("b", 0), id(2))
+		stalled.Store(true)
+		w.fill(slow, 1)
+		for end := int64(1); end <= 3; end++ {
+			w.fill(fast, 1)
+			time.Sleep(d.cfg.FlushInterval + 2*flushTick)
+			if slow.RecoveryPoint() != 0 || fast.RecoveryPoint() != end {
+				t.Errorf("synced %s up to %d and %s up to %d, want 0 and %d", slow.Dir(), slow.RecoveryPoint(), fast.Dir(), fast.RecoveryPoint(), end)
+			}
+		}
+		if got := readRows(t, w.mem, "d2/recovery-point-offset-checkpoint"); !strings.Contains(got, "b 0 3\n") {
+			t.Errorf("recovery points %q", got)
+		}
+		close(resume)
+		w.close(d, true)
+	})
+}
+
+// TestMovedLogIsFlushed moves a dirty log to a directory whose flusher is idle.
+func TestMovedLogIsFlushed(t *testing.T) {
+	for _, journaled := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newTestEnv(t, "d1", "d2")
+			d := w.openWithRealTickers()
+			d.SetJournal(journaled)
+			watch(d)
+			l := w.create(d, tp("a", 0), id(1))
+			for _, to := range []string{"d2", "d1"} {
+				w.fill(l, 1)
+				if err := d.MoveTo(tp("a", 0), to); err != nil {
+					t.Fatal(err)
+				}
+				synctest.Wait()
+				wantPlace(t, d, to)
+				w.fill(l, 1)
+				time.Sleep(3 * d.cfg.FlushInterval)
+				synctest.Wait()
+				if l.RecoveryPoint() != l.EndOffset() || d.dirs[0].flusher.anyDirty() || d.dirs[1].flusher.anyDirty() {
+					t.Errorf("in %s with journal=%t: synced up to %d of %d", to, journaled, l.RecoveryPoint(), l.EndOffset())
+				}
+			}
+			w.close(d, true)
+		})
 	}
 }

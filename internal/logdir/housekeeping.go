@@ -84,9 +84,11 @@ func (d *Dirs) expireProducers(uptimeMs int64) {
 
 // quiesceIdle releases the memory and file descriptors of idle logs.
 func (h *housekeeper) quiesceIdle(nowMs int64) {
-	for _, l := range h.d.drainIdle(nowMs - idleAfterMs) {
-		if err := l.Quiesce(); err != nil {
-			h.d.Report(l, err)
+	for _, dd := range h.d.dirs {
+		for _, l := range dd.flusher.drainIdle(nowMs - idleAfterMs) {
+			if err := l.Quiesce(); err != nil {
+				h.d.Report(l, err)
+			}
 		}
 	}
 }

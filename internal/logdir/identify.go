@@ -24,7 +24,7 @@ func isFatal(err error) bool {
 // openDataDir locks a directory and validates its identity. An ordinary error means that the directory starts offline;
 // a fatalError means that the node must not start.
 func openDataDir(fsys vfs.FS, path string, cfg *Config) (*dataDir, error) {
-	dd := &dataDir{path: path}
+	dd := &dataDir{path: path, flusher: newFlusher()}
 	unsynced, err := vfs.MakeDir(fsys, path)
 	if err != nil {
 		return dd, err

@@ -185,7 +185,7 @@ func (d *Dirs) flushPaced(dd *dataDir) error {
 		if err := d.flushLog(dd, l); err != nil && !isClosed(err) {
 			return err
 		}
-		sched.Notify(d.wakeFlusher) // it writes the recovery points
+		sched.Notify(dd.flusher.wake) // it writes the recovery points
 	}
 	return nil
 }

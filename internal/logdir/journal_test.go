@@ -110,7 +110,7 @@ func TestPeriodicFlushIsSpreadOverItsInterval(t *testing.T) {
 		logs = append(logs, w.create(d, tp("many", i), id(2)))
 		w.fill(logs[i+1], 1)
 	}
-	d.selectDirty(flushBudget)
+	d.selectDirty(d.dirs[0], flushBudget)
 	for tick := 1; tick <= int(d.cfg.FlushInterval/journalTick); tick++ {
 		d.StepJournals()
 		flushed := 0

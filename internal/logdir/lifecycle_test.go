@@ -238,19 +238,19 @@ func TestFlushMs(t *testing.T) {
 		want int64
 	}{{1000, 0}, {999, 0}, {1, 1}} {
 		w.nowMs.Add(step.ms)
-		w.d.flush(w.d.selectDirty(0))
+		w.d.flush(w.d.dirs[0], w.d.selectDirty(w.d.dirs[0], 0))
 		if soon.RecoveryPoint() != step.want || late.RecoveryPoint() != 0 {
 			t.Fatalf("after %d ms more: %d and %d are durable, want %d", step.ms, soon.RecoveryPoint(), late.RecoveryPoint(), step.want)
 		}
 	}
 	w.append(soon, "k", "v") // starts a new flush.ms period
 	w.nowMs.Add(1500)
-	w.d.flush(w.d.selectDirty(0))
+	w.d.flush(w.d.dirs[0], w.d.selectDirty(w.d.dirs[0], 0))
 	if soon.RecoveryPoint() != 1 {
 		t.Fatal("fsynced too early")
 	}
 	w.nowMs.Add(time.Second.Milliseconds())
-	w.d.flush(w.d.selectDirty(0))
+	w.d.flush(w.d.dirs[0], w.d.selectDirty(w.d.dirs[0], 0))
 	if soon.RecoveryPoint() != 2 {
 		t.Fatal("not fsynced")
 	}

@@ -34,8 +34,7 @@ func Open(cfg Config, fsys vfs.FS, now func() int64) (*Dirs, error) {
 func newDirs(cfg Config, fsys vfs.FS, now func() int64) *Dirs {
 	d := &Dirs{cfg: cfg.withDefaults(), fs: fsys, now: now, stop: make(chan struct{}), createQueue: createQueue{wake: make(chan struct{}, 1)},
 		partitions: map[commitlog.TopicPartition]*partition{}, duplicates: map[commitlog.TopicPartition][]duplicateDir{},
-		busy: map[commitlog.TopicPartition]chan struct{}{}, dirty: map[*commitlog.Log]int64{}, flushed: map[*commitlog.Log]int64{},
-		rolled: map[*commitlog.Log]struct{}{}, rolls: make(chan struct{}, 1), wakeFlusher: make(chan struct{}, 1),
+		busy:        map[commitlog.TopicPartition]chan struct{}{},
 		deletesDue:  map[*commitlog.Log]int64{},
 		missing:     map[commitlog.TopicPartition]*partition{},
 		brokerEpoch: UnknownBrokerEpoch}
@@ -44,7 +43,7 @@ func newDirs(cfg Config, fsys vfs.FS, now func() int64) *Dirs {
 	d.env = commitlog.Env{FS: fsys, Now: now, FDs: commitlog.NewFDCache(d.cfg.MaxOpenFiles),
 		ProducerIDExpirationMs: cfg.ProducerIDExpirationMs, LowerRecoveryPoint: d.lowerRecoveryPoint, Dirty: d.markDirty,
 		Rolled: d.markRolled, DeleteDue: d.markDeleteDue, MakeDir: d.createDir, VerifyFiles: true, SaveStartOffset: d.saveStartOffsetOf,
-		Truncating: d.truncateJournal, DeferIndexes: d.overBudget.Load, Stopping: d.stopping}
+		Truncating: d.truncateJournal, DeferIndexes: d.overFlushBudget, Stopping: d.stopping}
 	d.env.Stored = cfg.Stored
 	if cfg.ProducerIDExpirationMs > 0 {
 		d.idExpirationMs.Store(cfg.ProducerIDExpirationMs)
@@ -62,16 +61,21 @@ func (d *Dirs) unlockAll() {
 // startBackground starts the background goroutines.
 func (d *Dirs) startBackground() {
 	if d.cfg.Stepped {
-		d.steps = &steps{housekeeper: newHousekeeper(d), lastFlushMs: d.now()}
+		d.steps = &steps{housekeeper: newHousekeeper(d)}
+		for _, dd := range d.dirs {
+			dd.flusher.lastMs = d.now()
+		}
 		d.SetCleaner(d.cfg.Cleaner)
 		return
 	}
 	for range d.cfg.MoveThreads {
 		d.wg.Go(d.runMover)
 	}
-	d.wg.Add(3)
+	for _, dd := range d.dirs {
+		d.wg.Go(func() { d.runFlusher(dd) })
+	}
+	d.wg.Add(2)
 	go d.runCreateQueue(d.createQueue.wake)
-	go d.runFlusher()
 	go d.runHousekeeper()
 	d.SetCleaner(d.cfg.Cleaner)
 }

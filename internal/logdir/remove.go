@@ -232,9 +232,9 @@ func (d *Dirs) removeDue(dd *dataDir, nowMs int64) {
 // markDeleteDue records when the first deleted segments of a log can be removed. It is called
 // under the log's mutex.
 func (d *Dirs) markDeleteDue(l *commitlog.Log, atMs int64) {
-	d.dirtyMu.Lock()
+	d.deletesMu.Lock()
 	d.deletesDue[l] = atMs
-	d.dirtyMu.Unlock()
+	d.deletesMu.Unlock()
 }
 
 // removeDeleted removes deleted segments whose delay has elapsed, or all of them if the disk is full. It visits only
@@ -250,7 +250,7 @@ func (d *Dirs) removeDeleted(nowMs int64) {
 		}
 		return nowMs
 	}
-	d.dirtyMu.Lock()
+	d.deletesMu.Lock()
 	var due []*commitlog.Log
 	for l, atMs := range d.deletesDue {
 		if atMs <= dueBy(l) {
@@ -258,7 +258,7 @@ func (d *Dirs) removeDeleted(nowMs int64) {
 			due = append(due, l)
 		}
 	}
-	d.dirtyMu.Unlock()
+	d.deletesMu.Unlock()
 	for _, l := range due {
 		if err := l.RemoveDeleted(dueBy(l)); err != nil {
 			d.Report(l, err)

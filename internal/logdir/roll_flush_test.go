@@ -37,10 +37,10 @@ func TestRolledSegmentsAreSyncedEarly(t *testing.T) {
 		if err != nil || dirt.DirtyBytes == 0 {
 			t.Fatalf("%+v %v", dirt, err)
 		}
-		if len(d.drainRolled()) != 0 {
+		if len(d.dirs[0].flusher.drainRolled()) != 0 {
 			t.Error("the log would be synced again")
 		}
-		d.flush(nil)
+		d.flush(d.dirs[0], nil)
 		if got := w.readFile("data/recovery-point-offset-checkpoint"); got == "0\n0\n" {
 			t.Error("recovery point was lost")
 		}

@@ -6,14 +6,15 @@ import "github.com/brolga-io/brolga/internal/commitlog"
 // this state in local variables.
 type steps struct {
 	housekeeper housekeeper
-	lastFlushMs int64
 	worker      *commitlog.Compactor
 }
 
-// StepFlusher runs one tick of the flusher.
+// StepFlusher runs one tick of each directory's flusher.
 func (d *Dirs) StepFlusher() {
-	d.syncEach(d.drainRolled())
-	d.steps.lastFlushMs = d.flushDue(d.steps.lastFlushMs)
+	for _, dd := range d.dirs {
+		d.syncEach(dd.flusher, dd.flusher.drainRolled())
+		d.flushDue(dd)
+	}
 }
 
 // StepHousekeeper runs one pass of the housekeeper. It also creates the directories of new partitions.
