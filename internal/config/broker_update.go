@@ -155,7 +155,7 @@ func (e Effective) CheckRules(before Effective) error {
 	if err := checkLocalRetention(ResolveTopic(nil, merged.Lookup), "log."); err != nil {
 		return err
 	}
-	return merged.checkPools(before.merged())
+	return merged.checkPools(before.merged(), e.Static)
 }
 
 // merged returns a Static that combines the static and dynamic values.
@@ -215,11 +215,13 @@ var threadPoolKeys = []string{
 	"remote.log.manager.follower.thread.pool.size", "remote.log.reader.threads",
 }
 
-func (s *Static) checkPools(before *Static) error {
+func (s *Static) checkPools(before, started *Static) error {
 	for _, name := range threadPoolKeys {
 		now, was := s.Long(name), before.Long(name)
 		change := "Dynamic thread count update validation failed for " + name + "=" + strconv.FormatInt(now, 10) + ", value should "
 		switch {
+		case name == "num.replica.fetchers" && started.Long(name) > 1 && now <= started.Long(name):
+			// The default grows with the cores. That must not reject a change that is valid from Kafka's default, or its removal.
 		case now < was/2:
 			return invalid(change, "be at least half the current value ", strconv.FormatInt(was, 10))
 		case now > was*2:

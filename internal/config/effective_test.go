@@ -86,3 +86,30 @@ func TestGroupValue(t *testing.T) {
 		equal(t, tt.name, e.GroupSynonyms(tt.name, configs), tt.want)
 	}
 }
+
+// TestFetchersMayReturnToKafkasDefault verifies that a default which follows the cores does not reject a change that Kafka accepts.
+func TestFetchersMayReturnToKafkasDefault(t *testing.T) {
+	const key = "num.replica.fetchers"
+	dynamic := func(value string) map[string]string {
+		if value == "" {
+			return nil
+		}
+		return map[string]string{key: value}
+	}
+	for _, c := range []struct {
+		static, from, to string
+		valid            bool
+	}{
+		{"8", "", "1", true}, {"8", "", "2", true}, {"8", "2", "", true}, {"8", "", "16", true}, {"8", "", "17", false},
+		{"1", "", "2", true}, {"1", "", "3", false}, {"1", "4", "", false},
+	} {
+		static, err := config.Load(config.Standalone(), []string{key + "=" + c.static})
+		if err != nil {
+			t.Fatal(err)
+		}
+		before := config.Effective{Static: static, Cluster: dynamic(c.from)}
+		if err := (config.Effective{Static: static, Cluster: dynamic(c.to)}).CheckRules(before); (err == nil) != c.valid {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}

@@ -20,7 +20,7 @@ import (
 // under load, and shows it as a dynamic config.
 func TestClusterWideFetcherCount(t *testing.T) {
 	t.Parallel()
-	f := fleet.New(t, 2)
+	f := fleet.New(t, 2, "num.replica.fetchers=1")
 	pages := map[*fleet.Node]string{}
 	for _, n := range f.Nodes {
 		pages[n] = fmt.Sprintf("http://127.0.0.1:%d", harness.FreePort(t))

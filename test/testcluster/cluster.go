@@ -113,6 +113,7 @@ func (m *Member) settings() []string {
 	}
 	return slices.Concat([]string{
 		fmt.Sprintf("node.id=%d", m.ID),
+		fmt.Sprint("num.replica.fetchers=", 1+(m.ID-1)%3), // the default depends on the cores
 		controllers,
 		"process.roles=" + roles, "listeners=" + listeners,
 		"controller.listener.names=CONTROLLER", "inter.broker.listener.name=PLAINTEXT",

@@ -220,16 +220,30 @@ func Load(args []string) (*config.Static, error) {
 			return nil, err
 		}
 	}
-	scaleFetchers(props, runtime.GOMAXPROCS(0))
+	if !slices.ContainsFunc(overrides, func(o string) bool { return strings.HasPrefix(o, fetchersKey+"=") }) {
+		scaleFetchers(props, runtime.GOMAXPROCS(0))
+	}
 	return config.LoadFrom(props, overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
 }
 
-// scaleFetchers sets num.replica.fetchers on a large machine, unless it is configured. One goroutine appends all that a fetcher
-// receives, so Kafka's default of 1 would limit the replication from each leader to one core.
+const (
+	fetchersKey = "num.replica.fetchers"
+	responseKey = "replica.fetch.response.max.bytes"
+)
+
+// scaleFetchers sets num.replica.fetchers, unless it is configured. One goroutine appends all that a fetcher receives, which takes
+// up to half of a broker's CPU time, so Kafka's default of 1 would limit the replication from each leader to one core.
 func scaleFetchers(props config.Properties, cores int) {
-	const key, coresPerFetcher, maxFetchers = "num.replica.fetchers", 4, 16
-	if _, set := props[key]; !set && cores >= 4*coresPerFetcher {
-		props[key] = strconv.Itoa(min(cores/coresPerFetcher, maxFetchers))
+	const coresPerFetcher, maxFetchers = 2, 16
+	fetchers := min(cores/coresPerFetcher, maxFetchers)
+	if _, set := props[fetchersKey]; set || fetchers <= 1 {
+		return
+	}
+	props[fetchersKey] = strconv.Itoa(fetchers)
+	// Each fetcher buffers a response. They share Kafka's default size, so that catching up needs no more memory on more cores.
+	const sharedBytes, minBytes = 10 << 20, 1 << 20
+	if _, set := props[responseKey]; !set {
+		props[responseKey] = strconv.Itoa(max(sharedBytes/fetchers, minBytes))
 	}
 }
 

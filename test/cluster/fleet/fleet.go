@@ -73,6 +73,7 @@ func New(t testing.TB, n int, overrides ...string) *Fleet {
 			"group.initial.rebalance.delay.ms": "0",
 			"metrics.listener":                 "none",
 			"console.listener":                 "none",
+			"num.replica.fetchers":             fmt.Sprint(1 + (node.ID-1)%3), // the default depends on the cores
 		}
 		node.Set(overrides...)
 	}

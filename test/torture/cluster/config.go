@@ -71,6 +71,7 @@ func (c *Cluster) configure() error {
 		maps.Copy(n.props, map[string]string{
 			"process.roles":                    "broker,controller",
 			"node.id":                          fmt.Sprint(n.ID),
+			"num.replica.fetchers":             fmt.Sprint(1 + n.ID%3), // the default depends on the cores
 			"controller.quorum.voters":         strings.Join(voters, ","),
 			"controller.listener.names":        controllerListener,
 			"inter.broker.listener.name":       brokerListener,
