@@ -116,6 +116,19 @@ func TestMirrorCredentialsReachOnlyBrokers(t *testing.T) {
 	}
 }
 
+// TestUsersPatternNamesAllUsersOfTheChart checks the users that docs/reference/strimzi.md exempts from deletion.
+func TestUsersPatternNamesAllUsersOfTheChart(t *testing.T) {
+	const values = `{"users": [{"name": "shop.eu"}], "schemaRegistry": {"enabled": true}, "provisioning": {
+		"acls": [{"principal": "User:*", "resource": "group", "name": "g", "operations": ["Read"]},
+			{"principal": "Role:analysts", "resource": "group", "name": "g", "operations": ["Read"]}],
+		"quotas": [{"user": "batch", "limits": {"producer_byte_rate": 1}}, {"clientId": "c", "limits": {"producer_byte_rate": 1}}]}}`
+	out, err := run(values, tool(t, "helm"), "template", "brolga", chart, "--values", "-", "--show-only", "templates/provision.yaml")
+	const want = `users-pattern: "admin|shop\\.eu|brolga-console|brolga-schema-registry|batch|\\*"`
+	if err != nil || !strings.Contains(out, want) {
+		t.Errorf("want %s, got %v:\n%s", want, err, out)
+	}
+}
+
 // TestAPIServer needs no running pods. Each installation also checks the pod templates against the Pod Security Standard.
 func TestAPIServer(t *testing.T) {
 	base := startControlPlane(t)

@@ -169,11 +169,32 @@ func replaceVolumeSlowly(r *release) {
 	if !r.container("brolga-1").ready || !r.container("brolga-2").ready {
 		r.Error("a healthy pod was taken out of service")
 	}
+	r.awaitEviction("brolga-1", false)
+	_, err = r.tryExec("brolga-1", slices.Concat([]string{"brolga", "cluster", "maintenance", "1", "--dry-run"}, asAdmin)...)
+	wantError(r.T, err, "min.insync.replicas")
 	_, err = r.admin.AlterBrokerConfigs(r.Context(), set(kadm.DeleteConfig, "follower.replication.throttled.rate", ""), 0)
 	r.check(err)
 	r.awaitRollout()
 	r.check(r.inSync())
 	r.awaitVoters(0, 1, 2)
+	r.awaitEviction("brolga-1", true)
+	r.brolga("cluster", "maintenance", "1", "--dry-run")
+}
+
+// awaitEviction waits until the API server allows or denies the request with which kubectl drain evicts a pod. It evicts nothing.
+func (r *release) awaitEviction(pod string, allowed bool) {
+	r.Helper()
+	eviction := object{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": object{"name": pod}}
+	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
+		err := r.call("POST", r.path("pods/"+pod+"/eviction?dryRun=All"), eviction, nil)
+		switch {
+		case allowed:
+			return err
+		case err == nil || !strings.Contains(err.Error(), "disruption budget"):
+			return fmt.Errorf("the budget does not protect %s: %v", pod, err)
+		}
+		return nil
+	})
 }
 
 // TestDevelopmentNodeGrows installs the development example, turns it into three combined nodes, and back.

@@ -42,7 +42,10 @@ type pod struct {
 			Command, Args []string
 			Env           []struct {
 				Name, Value string
-				ValueFrom   struct{ FieldRef struct{ FieldPath string } }
+				ValueFrom   struct {
+					FieldRef     struct{ FieldPath string }
+					SecretKeyRef *struct{ Name, Key string }
+				}
 			}
 			Ports []struct {
 				Name          string
@@ -312,6 +315,13 @@ func (k *kubelet) startContainer(p pod, node int) (*container, error) {
 	references := []string{"$$", "$"}
 	for _, e := range spec.Env {
 		value := cmp.Or(strings.NewReplacer(references...).Replace(e.Value), fields[e.ValueFrom.FieldRef.FieldPath])
+		if ref := e.ValueFrom.SecretKeyRef; ref != nil {
+			var secret struct{ Data map[string][]byte }
+			if err := k.call("GET", k.path("secrets/"+ref.Name), nil, &secret); err != nil {
+				return nil, err
+			}
+			value = string(secret.Data[ref.Key])
+		}
 		words, references = append(words, "--env", e.Name+"="+value), append(references, "$("+e.Name+")", value)
 	}
 	for _, m := range spec.VolumeMounts {

@@ -115,6 +115,7 @@ nav:
       - Operations:
           - Container image: reference/containers.md
           - Helm chart: reference/helm-chart.md
+          - Strimzi: reference/strimzi.md
           - Security: reference/security.md
           - Quotas: reference/quotas.md
           - Balancing: reference/balancing.md

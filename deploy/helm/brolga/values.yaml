@@ -285,7 +285,7 @@ extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
-# Starts the pods without their nodes, so that you can run `brolga quorum recover` on a volume.
+# Starts the pods without their nodes, so that you can run `brolga restore cluster` or `brolga quorum recover` on their volumes.
 diagnosticMode: false
 
 clusterDomain: cluster.local

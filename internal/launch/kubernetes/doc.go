@@ -14,7 +14,7 @@
 //     bootstrap), so a pod that has lost its volume cannot found a second cluster while another voter has data.
 //   - A pod becomes ready once it has caught up, which paces a rolling update. Falling behind later does not make it
 //     unready.
-//   - `provision` never deletes a resource, discards records or changes a password. Package apply does its work.
+//   - `provision` never deletes a resource, discards records or changes an application's password. Package apply does its work.
 //
 // # Concurrency
 //

@@ -23,6 +23,7 @@ type provisioner struct {
 	brokers         int
 	timeout         time.Duration
 	updateExisting  bool
+	passwordFiles   map[string]string // by user
 }
 
 func (p *provisioner) declare(cmd *cobra.Command) {
@@ -31,6 +32,8 @@ func (p *provisioner) declare(cmd *cobra.Command) {
 	f.StringVar(&p.bootstrap, "bootstrap-server", "", "addresses of the brokers' internal listeners")
 	f.StringVar(&p.file, "file", "", "file in the format of brolga apply")
 	f.BoolVar(&p.updateExisting, "update-existing", false, "also change existing resources, unless that could discard records")
+	f.StringToStringVar(&p.passwordFiles, "password-file", nil, "set a password even if the user exists, as `user=file`")
+	f.Lookup("password-file").DefValue = "" // keeps "(default [])" out of the help
 	f.IntVar(&p.brokers, "brokers", 1, "number of brokers to wait for, so that the topics are spread over all of them")
 	f.DurationVar(&p.timeout, "timeout", 10*time.Minute, "how long to wait for the cluster")
 }
@@ -54,11 +57,28 @@ func (p *provisioner) run(ctx context.Context) error {
 	return retry(ctx, p.log, "the cluster", func(context.Context) error {
 		// A large file takes longer than retry allows for an attempt, so each request is limited instead.
 		err := apply.Unattended(ctx, file, apply.Cluster{Kafka: client, Timeout: attemptTimeout}, options, p.log)
-		if err != nil && !apply.IsTransient(err) {
+		switch {
+		case err == nil:
+			return p.setPasswords(ctx, client)
+		case apply.IsTransient(err):
+			return err
+		}
+		return permanentError{err}
+	})
+}
+
+// setPasswords lets the chart's own services log in to a restored cluster, which has the passwords of the backup.
+func (p *provisioner) setPasswords(ctx context.Context, client *kgo.Client) error {
+	for user, file := range p.passwordFiles {
+		password, err := readPassword(file)
+		if err != nil {
 			return permanentError{err}
 		}
-		return err
-	})
+		if err := setPassword(ctx, client, user, password); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (p *provisioner) checkBrokers(ctx context.Context, client *kgo.Client) error {

@@ -25,7 +25,8 @@ restarts no pod. `brolga kubernetes run` adds the settings that differ between p
 {{- if and $builtIn $values.schemaRegistry.enabled -}}
 {{- $_ := set $config "schema.registry.listener" (printf "%s://0.0.0.0:8081" $scheme) -}}
 {{- end -}}
-{{- if and .broker $values.storage.url -}}
+{{- /* Controllers use the store only to prepare a restore. */ -}}
+{{- if and (or .broker $values.diagnosticMode) $values.storage.url -}}
 {{- range $name, $key := dict "url" "url" "endpoint" "s3.endpoint" "region" "s3.region" "kmsKey" "s3.kms.key" -}}
 {{- with get $values.storage $name }}{{ $_ := set $config (print "storage." $key) . }}{{ end -}}
 {{- end -}}

@@ -21,6 +21,16 @@
 {{- if $file }}{{ toYaml $file }}{{ end -}}
 {{- end -}}
 
+{{/* A regular expression for the users that the chart manages, which Strimzi's User Operator must not delete. */}}
+{{- define "brolga.usersPattern" -}}
+{{- $file := include "brolga.resources" . | fromYaml -}}
+{{- $names := list "admin" -}}
+{{- range $file.users }}{{ $names = append $names .name }}{{ end -}}
+{{- range $file.quotas }}{{ with .user }}{{ $names = append $names (toString .) }}{{ end }}{{ end -}}
+{{- range $file.acls }}{{ if hasPrefix "User:" (toString .principal) }}{{ $names = append $names (trimPrefix "User:" .principal) }}{{ end }}{{ end -}}
+{{- range $i, $name := uniq $names }}{{ if $i }}|{{ end }}{{ regexQuoteMeta $name }}{{ end -}}
+{{- end -}}
+
 {{- define "brolga.provisionPod" -}}
 {{ include "brolga.jobPod" . }}
       command: [brolga, kubernetes, provision]
@@ -28,6 +38,11 @@
         - --file=/etc/brolga/provision/resources.yaml
         - --bootstrap-server={{ include "brolga.internalBootstrap" . }}
         - --brokers={{ int .Values.replicas }}
+        {{- range $i, $user := (include "brolga.users" . | fromJsonArray) }}
+        {{- if has $user.name (list "brolga-console" "brolga-schema-registry") }}
+        - --password-file={{ $user.name }}=/etc/brolga/users/{{ $i }}
+        {{- end }}
+        {{- end }}
         {{- if (.Values.provisioning).updateExisting }}
         - --update-existing
         {{- end }}
@@ -73,6 +88,8 @@ metadata:
 data:
   resources.yaml: |
     {{- $resources | nindent 4 }}
+  users-pattern: {{ include "brolga.usersPattern" . | quote }}
+{{- if not .Values.diagnosticMode }}
 ---
 # A Job cannot be changed, so its name depends on its contents. It is not a hook, because a slow first start must not fail
 # the installation.
@@ -86,4 +103,5 @@ spec:
   backoffLimit: 3
   template:
     {{- $pod | nindent 4 }}
+{{- end }}
 {{- end }}

@@ -135,7 +135,7 @@ spec:
                   fieldPath: metadata.labels['{{ .Values.rack.topologyKey }}']
             {{- end }}
             {{- include "brolga.configEnv" (dict "root" . "broker" $broker) | trim | nindent 12 }}
-            {{- if and $broker .Values.storage.existingSecret }}
+            {{- if and (or $broker .Values.diagnosticMode) .Values.storage.existingSecret }}
             {{- $secret := .Values.storage.existingSecret }}
             {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
             - name: {{ . }}
