@@ -28,6 +28,7 @@ type LedPartition struct {
 	Topic            string
 	Partition        int32
 	Replicas, InSync int
+	Adding           int // the replicas that a reassignment adds, which Replicas includes
 	MinISR           int
 }
 
@@ -35,7 +36,7 @@ type LedPartition struct {
 type ReplicaCounts struct {
 	Partitions      int // replicas on this broker
 	Leaders         int // led by this broker
-	UnderReplicated int // led partitions with fewer in-sync replicas than assigned replicas
+	UnderReplicated int // led partitions with fewer in-sync replicas than replicas, not counting those that a reassignment adds
 	UnderMinISR     int // led partitions with fewer in-sync replicas than min.insync.replicas
 	AtMinISR        int // led partitions with exactly min.insync.replicas in-sync replicas
 	Offline         int // in failed log directories
@@ -97,7 +98,7 @@ func collectLed(out *emitter, led iter.Seq[LedPartition]) {
 		number := strconv.Itoa(int(p.Partition))
 		replicas(p.Replicas, &p, number)
 		inSync(p.InSync, &p, number)
-		under(flag(p.InSync < p.Replicas), &p, number)
+		under(flag(p.InSync < p.Replicas-p.Adding), &p, number)
 		underMin(flag(p.InSync < p.MinISR), &p, number)
 		atMin(flag(p.InSync == p.MinISR), &p, number)
 	}

@@ -27,8 +27,15 @@ const (
 // join starts the quorum, registers this broker, and waits until its own image shows it as unfenced. At that point the
 // partitions that it leads are ready.
 func (n *Node) join(ctx context.Context) error {
+	// A node that is only a controller also publishes the batches that it replays, whose elections would raise their alert again.
+	startedMs := time.Now().UnixMilli()
+	countNewElections := func(image *metadata.Image, d *metadata.Delta) {
+		if n.publisher.appendedSince(startedMs) {
+			n.countElections(image, d)
+		}
+	}
 	n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
-		n.reconfigure, n.countElections, n.logReplicaChanges, n.snapshots.step,
+		n.reconfigure, countNewElections, n.logReplicaChanges, n.snapshots.step,
 	}
 	if n.isBroker() {
 		if err := n.prepareRegistration(); err != nil {

@@ -20,6 +20,7 @@ func (n *Node) ledPartitions() iter.Seq[metrics.LedPartition] {
 					minISR = int(n.topicSettings(image, t.Name).MinInsyncReplicas)
 				}
 				led := metrics.LedPartition{Topic: t.Name, Partition: int32(number), Replicas: len(p.Replicas), InSync: len(p.ISR)}
+				led.Adding = len(p.AddingReplicas)
 				led.MinISR = min(minISR, led.Replicas)
 				if !yield(led) {
 					return

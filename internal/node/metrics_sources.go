@@ -130,7 +130,7 @@ func (n *Node) replicaCounts() metrics.ReplicaCounts {
 // countLed counts a partition that this broker leads.
 func countLed(c *metrics.ReplicaCounts, p *metadata.Partition, minISR int) {
 	c.Leaders++
-	if len(p.ISR) < len(p.Replicas) {
+	if len(p.ISR) < len(p.Replicas)-len(p.AddingReplicas) {
 		c.UnderReplicated++
 	}
 	switch {

@@ -54,6 +54,9 @@ func newPublisher(log *slog.Logger) *publisher {
 // Image returns the newest published image.
 func (p *publisher) Image() *metadata.Image { return p.image.Load() }
 
+// appendedSince reports whether the batch that is being published was appended at or after a Unix time. Only steps may call it.
+func (p *publisher) appendedSince(ms int64) bool { return p.editor.TimestampMs >= ms }
+
 // Batch implements quorum.Observer.
 func (p *publisher) Batch(b quorum.Batch) error {
 	p.editor.TimestampMs = b.TimestampMs
