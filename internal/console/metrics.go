@@ -1,13 +1,9 @@
 package console
 
 import (
-	"context"
 	"fmt"
-	"net/http"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/metrics"
@@ -48,10 +44,6 @@ func (s *Server) BrokerLags() ([]metrics.GroupLag, bool) {
 
 // serveMetrics exports the lag and the findings of the configured clusters, but not of those that users add. The port has no login.
 func (s *Server) serveMetrics(address string) (*web.Server, error) {
-	a, err := web.ParseAddress(address)
-	if err != nil {
-		return nil, err
-	}
 	registry := prometheus.NewRegistry()
 	for _, k := range s.clusters.list() {
 		switch {
@@ -63,12 +55,5 @@ func (s *Server) serveMetrics(address string) (*web.Server, error) {
 			return nil, fmt.Errorf("cluster %s requires --history-config, because the console has no identity of its own there", k.Name)
 		}
 	}
-	l, err := web.Listen(a, web.Options{TLS: s.o.TLS, MaxConns: 64, WriteTimeout: 30 * time.Second, Log: s.log})
-	if err != nil {
-		return nil, err
-	}
-	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4}))
-	l.Serve(context.Background(), web.CheckLoopbackHost(append([]string{a.Host}, s.o.Hosts...), "--allowed-host", mux))
-	return l, nil
+	return web.ServeMetrics(address, web.Options{TLS: s.o.TLS, Log: s.log}, s.o.Hosts, "--allowed-host", registry)
 }

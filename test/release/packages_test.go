@@ -257,6 +257,8 @@ func testServices(m machine) {
 		m.run("kafka-console-consumer --topic t --partition 0 --offset 0 --max-messages 1"+bootstrap, "precious")
 		m.await(works + " | grep '200 OK'")
 	}
+	m.await(get(9406, "/metrics") + " | grep brolga_schema_registry_read_only")
+	m.await(get(9407, "/metrics") + " | grep brolga_http_proxy_requests_total")
 	m.run("test $(" + mainPID + ") = " + broker + "; ls /var/lib/brolga-console/console-history-*")
 	m.run(`dpkg --remove brolga; test -z "$(systemctl list-units --state active --no-legend 'brolga*'; find /etc/systemd -name 'brolga*')"`)
 }

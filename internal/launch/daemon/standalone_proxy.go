@@ -29,6 +29,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/httpproxy"
+	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/registry/clusterauth"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/web"
@@ -79,11 +80,21 @@ func startProxy(props config.Properties, log *slog.Logger) (stop func(), urls []
 	if err != nil {
 		return nil, nil, err
 	}
+	metricsAddress := u.take(metricsKey)
 	if err := checkProxyRest(u, o.Anonymous != nil, log); err != nil {
 		return nil, nil, err
 	}
 	s := httpproxy.New(o)
+	counts := &metrics.Service{}
+	counts.HTTPProxy.Set(s.Counts)
+	stopMetrics, err := serveServiceMetrics(metricsAddress, web.Options{TLS: o.TLS, Log: log}, o.Hosts, counts)
+	if err != nil {
+		s.Close()
+		cluster.Close()
+		return nil, nil, err
+	}
 	stop = func() {
+		stopMetrics()
 		s.Close()
 		cluster.Close()
 	}

@@ -29,6 +29,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config/cmdline"
 	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/registry"
 	"github.com/brolga-io/brolga/internal/registry/clusterauth"
 	"github.com/brolga-io/brolga/internal/web"
@@ -78,6 +79,8 @@ func addPropertyFlags(cmd *cobra.Command, serversKey, clientPrefix, listener str
 		func(v string) (err error) { security, err = cmdline.ReadSecurity(v); return err })
 	f.Func("listener", "`URL` to listen on (listeners; default "+listener+")",
 		func(v string) error { overrides["listeners"] = v; return nil })
+	f.Func("metrics-listener", "`URL` at which Prometheus can scrape the metrics ("+metricsKey+"; default none)",
+		func(v string) error { overrides[metricsKey] = v; return nil })
 	f.Func("override", "`property=value` that overrides the files; may be repeated", func(v string) error {
 		key, value, ok := strings.Cut(v, "=")
 		if !ok {
@@ -171,10 +174,15 @@ type standaloneRegistry struct {
 	server  *registry.Server
 	cluster *clusterauth.Cluster
 	audit   *logging.AuditFile
+
+	stopMetrics func()
 }
 
 // Close stops the registry.
 func (s *standaloneRegistry) Close() {
+	if s.stopMetrics != nil {
+		s.stopMetrics()
+	}
 	if s.server != nil {
 		s.server.Close()
 	}
@@ -204,6 +212,7 @@ func startRegistry(props config.Properties, log *slog.Logger) (_ *standaloneRegi
 		return nil, nil, err
 	}
 	auditFile := u.take("audit.log.file")
+	metricsAddress := u.take(metricsKey)
 	const behavioral = `\.search\.|^schema\.(providers|canonicalize|validate)|^size\.limit|update\.handlers`
 	if err := u.checkRest(log, behavioral, "To require a login, set users.file (SCHEMA_REGISTRY_USERS_FILE)"); err != nil {
 		return nil, nil, err
@@ -215,6 +224,11 @@ func startRegistry(props config.Properties, log *slog.Logger) (_ *standaloneRegi
 		o.Audit = s.audit.Logger()
 	}
 	if s.server, err = registry.New(o); err != nil {
+		return nil, nil, err
+	}
+	counts := &metrics.Service{}
+	counts.SchemaRegistry.Set(s.server.Counts)
+	if s.stopMetrics, err = serveServiceMetrics(metricsAddress, web.Options{TLS: o.TLS, Log: log}, o.Hosts, counts); err != nil {
 		return nil, nil, err
 	}
 	for _, listener := range listeners {

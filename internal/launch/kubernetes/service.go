@@ -101,7 +101,8 @@ func (s *service) commonArguments(port int, user string) ([]string, error) {
 	}
 	file, err := s.writeClient(clientFile, user)
 	listenerFlag := fmt.Sprintf("--listener=%s://0.0.0.0:%d", scheme, port)
-	return []string{"--bootstrap-server=" + s.bootstrap, "--command-config=" + file, listenerFlag}, err
+	metricsFlag := fmt.Sprintf("--metrics-listener=http://:%d", metricsPort)
+	return []string{"--bootstrap-server=" + s.bootstrap, "--command-config=" + file, listenerFlag, metricsFlag}, err
 }
 
 func (s *service) writeClient(name, user string) (path string, _ error) {
@@ -169,7 +170,7 @@ func (s *service) consoleArguments(settings map[string]string) ([]string, error)
 	if err != nil {
 		return nil, err
 	}
-	args = append(args, "--name=brolga", "--state-file="+consoleStateFile, fmt.Sprintf("--metrics-listener=http://:%d", metricsPort))
+	args = append(args, "--name=brolga", "--state-file="+consoleStateFile)
 	if s.usesTLS() {
 		args = append(args, "--certificate="+s.keyFile())
 	}

@@ -25,7 +25,7 @@ func TestServicesKeepTheSettingsOfTheBuiltInOnes(t *testing.T) {
 			secrets: secrets{tlsDir: mountCertificate(t, "a"), authDir: mount(t, user+"-password", "s3cret\n")}, registryURL: "https://r",
 		}
 		must(t, s.run(t.Context()))
-		for _, arg := range want {
+		for _, arg := range append(want, "--metrics-listener=http://:9404") {
 			if !slices.Contains(got, arg) {
 				t.Errorf("%s: %v lacks %s", user, got, arg)
 			}

@@ -65,13 +65,14 @@ func checkHealth(env *process.Env, args []string, watch time.Duration) error {
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
 		err := checkReady(ctx, dialAddress(address))
-		if len(args) == 0 && errors.Is(err, syscall.ECONNREFUSED) && checkReady(ctx, consoleAddress(env)) == nil {
+		noNode := len(args) == 0 && (errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, errNoProbe))
+		if noNode && checkReady(ctx, consoleAddress(env)) == nil {
 			return nil // the container runs only the console
 		}
-		if len(args) == 0 && errors.Is(err, syscall.ECONNREFUSED) && env.Getenv("SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS") != "" {
+		if noNode && env.Getenv("SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS") != "" {
 			return checkReady(ctx, serviceAddress(env, "SCHEMA_REGISTRY_", "8081"))
 		}
-		if len(args) == 0 && errors.Is(err, syscall.ECONNREFUSED) && env.Getenv("KAFKA_REST_BOOTSTRAP_SERVERS") != "" {
+		if noNode && env.Getenv("KAFKA_REST_BOOTSTRAP_SERVERS") != "" {
 			return checkReady(ctx, serviceAddress(env, "KAFKA_REST_", "8082"))
 		}
 		return err
@@ -149,6 +150,9 @@ func serviceAddress(env *process.Env, prefix, defaultPort string) string {
 //nolint:gosec // see above
 var healthClient = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 
+// errNoProbe is the result for the metrics listener of a standalone service.
+var errNoProbe = errors.New("it has no /readyz")
+
 func checkReady(ctx context.Context, address string) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(address, "/")+"/readyz", nil)
 	if err != nil {
@@ -163,6 +167,9 @@ func checkReady(ctx context.Context, address string) error {
 		return fmt.Errorf("The node is unreachable: %w", err)
 	}
 	defer resp.Body.Close()
+	if resp.StatusCode == http.StatusNotFound {
+		return fmt.Errorf("The server at %s is not a node: %w", address, errNoProbe)
+	}
 	const limit = 1 << 10
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, limit)) // a partial body is still useful
 	if resp.StatusCode != http.StatusOK {

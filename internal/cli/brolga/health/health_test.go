@@ -106,8 +106,7 @@ func testHealthWatches(t *testing.T) {
 	}
 }
 
-// TestHealthOfConsole verifies that the console's readiness is used in a container that runs only the console and has
-// no metrics listener.
+// TestHealthOfConsole verifies that the console's readiness is used in a container that runs only the console.
 func TestHealthOfConsole(t *testing.T) {
 	ready := true
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -119,6 +118,8 @@ func TestHealthOfConsole(t *testing.T) {
 	_, port, _ := strings.Cut(strings.TrimPrefix(srv.URL, "http://"), ":")
 	closedServer := httptest.NewServer(nil)
 	closedServer.Close()
+	onlyMetrics := httptest.NewServer(http.NotFoundHandler())
+	defer onlyMetrics.Close()
 	for what, vars := range map[string]map[string]string{
 		"as in Kafka UI": {"SERVER_PORT": port, "SERVER_SERVLET_CONTEXT_PATH": "/ui"},
 		"by our key":     {"KAFKA_CONSOLE_LISTENER": "http://0.0.0.0:" + port + "/ui"},
@@ -133,6 +134,11 @@ func TestHealthOfConsole(t *testing.T) {
 		ready = false
 		if code := runHealth(env, nil); code != 1 {
 			t.Errorf("%s, not ready: %d", what, code)
+		}
+		ready = true
+		vars["KAFKA_METRICS_LISTENER"] = onlyMetrics.URL
+		if code := runHealth(env, nil); code != 0 {
+			t.Errorf("%s, with a metrics listener: %d %s", what, code, stderr.String())
 		}
 	}
 }

@@ -1,0 +1,30 @@
+package web
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+)
+
+// ServeMetrics serves /metrics for a standalone service, without a login, until the result is closed. It adds the metrics of the
+// process to registry. Only TLS and Log are used from o, and hosts and setting are as for CheckLoopbackHost. The errors are those of
+// ParseAddress and Listen.
+func ServeMetrics(address string, o Options, hosts []string, setting string, registry *prometheus.Registry) (*Server, error) {
+	a, err := ParseAddress(address)
+	if err != nil {
+		return nil, err
+	}
+	s, err := Listen(a, Options{TLS: o.TLS, MaxConns: 64, WriteTimeout: 30 * time.Second, Log: o.Log})
+	if err != nil {
+		return nil, err
+	}
+	registry.MustRegister(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	mux := http.NewServeMux()
+	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4}))
+	s.Serve(context.Background(), CheckLoopbackHost(append([]string{a.Host}, hosts...), setting, mux))
+	return s, nil
+}
