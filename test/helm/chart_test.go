@@ -65,6 +65,7 @@ func TestMistakesInValuesAreRejected(t *testing.T) {
 		{`{"console": {"tlsSecret": "mine"}}`, "console.tlsSecret requires tls.existingSecret"},
 		{`{"config": {"listener.name.console.ssl.client.auth": "required"}}`, "standaloneServices=false"},
 		{`{"config": {"console.users.file": "/u"}, "auth": {"enabled": false}, "schemaRegistry": {"enabled": true}}`, "could not log in"},
+		{`{"prometheusRule": {"enabled": true}}`, "requires serviceMonitor.enabled"},
 		{`{"fullnameOverride": "` + strings.Repeat("a", 41) + `"}`, "at most 40"},
 	} {
 		_, err := run(c.values, tool(t, "helm"), "template", "brolga", chart, "--values", "-")
@@ -179,7 +180,8 @@ func acceptsEveryOption(c *controlPlane) {
 		c.check(err)
 	}
 	c.helm("install", "brolga", chart, "--values", everything)
-	objects := c.kubectl("get", "statefulsets,deployments,poddisruptionbudgets,networkpolicies,servicemonitors,services", "--output", "json")
+	const kinds = "statefulsets,deployments,poddisruptionbudgets,networkpolicies,servicemonitors,prometheusrules,configmaps,services"
+	objects := c.kubectl("get", kinds, "--output", "json")
 	objects = strings.Join(strings.Fields(objects), "")
 	want, err := os.ReadFile("test/helm/testdata/everything.txt")
 	c.check(err)

@@ -89,6 +89,12 @@ func TestStandaloneServices(t *testing.T) {
 		}
 		return err
 	})
+	for _, service := range []string{"schema-registry", "http-proxy"} {
+		text, err := httpGet(r.web(), "http://brolga-"+service+"-metrics:9404/metrics")
+		if !strings.Contains(text, "brolga_"+strings.ReplaceAll(service, "-", "_")) {
+			t.Errorf("%s does not export its metrics: %v\n%s", service, err, text)
+		}
+	}
 	r.kubectl("delete", "pods", "--selector", "app.kubernetes.io/component=console")
 	r.awaitRollout()
 

@@ -229,6 +229,17 @@ serviceMonitor:
   interval: 30s
   labels: {}
 
+# The alerting rules for this release. Requires serviceMonitor.enabled.
+prometheusRule:
+  enabled: false
+  labels: {}
+
+# A ConfigMap with the dashboard, for the sidecar of Grafana's chart.
+grafanaDashboard:
+  enabled: false
+  # The labels that the sidecar looks for. If empty, grafana_dashboard: "1".
+  labels: {}
+
 # The Jobs that create topics and users and that check a scale-down.
 jobs:
   resources:

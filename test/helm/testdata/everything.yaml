@@ -37,6 +37,8 @@ networkPolicy:
   clients: [{namespaceSelector: {matchLabels: {kafka: client}}}]
   monitoring: [{namespaceSelector: {matchLabels: {kafka: monitoring}}}]
 serviceMonitor: {enabled: true, interval: 15s, labels: {release: prometheus}}
+prometheusRule: {enabled: true, labels: {rules: kafka}}
+grafanaDashboard: {enabled: true, labels: {dashboards: kafka}}
 jobs: {podAnnotations: {mesh: "off"}}
 serviceAccount: {name: account, annotations: {role: kafka}}
 podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}

@@ -32,3 +32,7 @@ users:
         operations: [Read]
 serviceMonitor:
   enabled: true
+prometheusRule:
+  enabled: true
+grafanaDashboard:
+  enabled: true

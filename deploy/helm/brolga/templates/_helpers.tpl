@@ -24,6 +24,11 @@ labels:
   {{- include "brolga.labels" . | nindent 2 }}
 {{- end -}}
 
+{{/* The name of the cluster in metrics and alerts. */}}
+{{- define "brolga.clusterLabel" -}}
+{{ .Release.Namespace }}/{{ include "brolga.fullname" . }}
+{{- end -}}
+
 {{/* DNS suffix of the release's Services. */}}
 {{- define "brolga.serviceDomain" -}}
 {{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}

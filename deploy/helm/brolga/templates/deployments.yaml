@@ -93,9 +93,7 @@ spec:
             {{- end }}
           ports:
             - {name: {{ $service.portName }}, containerPort: {{ int $service.port }}}
-            {{- if $console }}
             - {name: metrics, containerPort: 9404}
-            {{- end }}
           readinessProbe:
             httpGet: {path: /readyz, port: {{ $service.portName }}, scheme: {{ $scheme }}}
             periodSeconds: 5

@@ -1,4 +1,5 @@
 {{- if .Values.serviceMonitor.enabled }}
+{{- $cluster := include "brolga.clusterLabel" . | quote }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
@@ -17,40 +18,54 @@ spec:
     - port: metrics
       path: /metrics
       interval: {{ .Values.serviceMonitor.interval }}
-      # deploy/monitoring/alerts.yml expects this job name.
+      # deploy/monitoring/alerts.yml expects these labels.
       relabelings:
         - action: replace
           targetLabel: job
           replacement: brolga
-{{- if hasKey (include "brolga.services" . | fromJson) "console" }}
+        - action: replace
+          targetLabel: cluster
+          replacement: {{ $cluster }}
+{{- range $component, $service := include "brolga.services" . | fromJson }}
 ---
-# The standalone console exports the lag of groups, and the findings about groups and connectors.
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ include "brolga.fullname" . }}-console
-  {{- include "brolga.metadata" . | nindent 2 }}
-    {{- with .Values.serviceMonitor.labels }}
+  name: {{ $service.name }}
+  {{- include "brolga.metadata" $ | nindent 2 }}
+    {{- with $.Values.serviceMonitor.labels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
   selector:
     matchLabels:
-      {{- include "brolga.selector" . | nindent 6 }}
-      app.kubernetes.io/component: console-metrics
+      {{- include "brolga.selector" $ | nindent 6 }}
+      app.kubernetes.io/component: {{ $component }}-metrics
   endpoints:
     - port: metrics
       path: /metrics
-      interval: {{ .Values.serviceMonitor.interval }}
-      # In the nodes' job, a running console would hide that all nodes are down.
+      interval: {{ $.Values.serviceMonitor.interval }}
+      # In the nodes' job, a running service would hide that all nodes are down.
       relabelings:
         - action: replace
           targetLabel: job
-          replacement: brolga-console
-      # The nodes export the other findings, which would otherwise alert twice.
+          replacement: brolga-{{ $component }}
+        - action: replace
+          targetLabel: cluster
+          replacement: {{ $cluster }}
+      {{- if eq $component "console" }}
+      # The console labels each cluster that it watches, and calls that of this release "brolga".
+      honorLabels: true
       metricRelabelings:
+        - action: replace
+          sourceLabels: [cluster]
+          regex: brolga
+          targetLabel: cluster
+          replacement: {{ $cluster }}
+        # The nodes export the other findings, which would otherwise alert twice.
         - action: keep
           sourceLabels: [finding]
-          regex: "|group_.*|connect.*"
+          regex: "|group_.*|connect.*|status_unknown"
+      {{- end }}
 {{- end }}
 {{- end }}

@@ -53,20 +53,20 @@ spec:
   ports:
     - {name: console, port: 8080, targetPort: console}
 {{- end }}
-{{- if hasKey $services "console" }}
+{{- range $component, $service := $services }}
 ---
 # The metrics have no login, so they are not on the Service that users expose.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-console-metrics
-  {{- include "brolga.metadata" . | nindent 2 }}
-    app.kubernetes.io/component: console-metrics
+  name: {{ $service.name }}-metrics
+  {{- include "brolga.metadata" $ | nindent 2 }}
+    app.kubernetes.io/component: {{ $component }}-metrics
 spec:
   clusterIP: None
   selector:
-    {{- include "brolga.selector" . | nindent 4 }}
-    app.kubernetes.io/component: console
+    {{- include "brolga.selector" $ | nindent 4 }}
+    app.kubernetes.io/component: {{ $component }}
   ports:
     - {name: metrics, port: 9404, targetPort: metrics}
 {{- end }}
