@@ -11,7 +11,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -27,26 +26,60 @@ func readRules(t *testing.T) string {
 	return string(rules)
 }
 
-// watch starts a Prometheus that scrapes the nodes, and checks that the healthy cluster has no alert. The only change to the rules is
-// that a condition has to last for two seconds instead of minutes.
-func (s *site) watch() {
-	program := filepath.Join(harness.Root(s), "bin/tools/prometheus/prometheus")
+// tool returns the path of a program that scripts/deps.sh installs in bin/tools.
+func tool(t *testing.T, group, path string) string {
+	program := filepath.Join(harness.Root(t), "bin/tools", group, path)
 	if _, err := os.Stat(program); err != nil {
-		harness.FailMissing(s, "Prometheus (DEPS=prometheus)")
+		harness.FailMissing(t, path+" (DEPS="+group+")")
 	}
-	var targets []string
-	for _, n := range s.Nodes {
-		targets = append(targets, strconv.Quote(strings.TrimPrefix(n.Get("metrics.listener"), "http://")))
-	}
+	return program
+}
+
+type object = map[string]any
+
+func (s *site) writeJSON(path string, value any) {
+	text, err := json.Marshal(value)
+	s.must(err)
+	s.write(path+".tmp", string(text))
+	s.must(os.Rename(path+".tmp", path))
+}
+
+// startPrometheus starts a Prometheus with the given scrape configurations, and one for the targets that are passed to discover.
+func (s *site) startPrometheus(rules, interval string, jobs ...object) {
 	dir := s.TempDir()
-	s.write(dir+"/alerts.yml", regexp.MustCompile(`(?m)^( +for:) .*$`).ReplaceAllString(readRules(s.T), "$1 2s"))
-	s.write(dir+"/prometheus.yml", `{global: {scrape_interval: 1s, evaluation_interval: 1s}, rule_files: [alerts.yml], `+
-		`scrape_configs: [{job_name: brolga, static_configs: [{targets: [`+strings.Join(targets, ", ")+`]}]}]}`)
+	s.targetsFile = dir + "/targets.json"
+	s.discover()
+	s.write(dir+"/alerts.yml", rules)
+	s.writeJSON(dir+"/prometheus.yml", object{
+		"global": object{"scrape_interval": interval, "evaluation_interval": interval}, "rule_files": []string{"alerts.yml"},
+		"scrape_configs": append(jobs, object{"job_name": "discovered", "file_sd_configs": []object{{"files": []string{s.targetsFile}}}}),
+	})
 	s.prometheus = s.newURL()
-	cmd := exec.CommandContext(s.Context(), program, "--config.file="+dir+"/prometheus.yml", "--storage.tsdb.path="+dir+"/data",
-		"--web.listen-address="+strings.TrimPrefix(s.prometheus, "http://"))
+	cmd := exec.CommandContext(s.Context(), tool(s.T, "prometheus", "prometheus"), "--config.file="+dir+"/prometheus.yml",
+		"--storage.tsdb.path="+dir+"/data", "--web.listen-address="+strings.TrimPrefix(s.prometheus, "http://"))
 	s.must(cmd.Start())
 	s.Cleanup(func() { _ = cmd.Wait() }) // the end of the test kills it
+}
+
+// discover replaces the targets of Prometheus.
+func (s *site) discover(groups ...object) { s.writeJSON(s.targetsFile, append([]object{}, groups...)) }
+
+func hostPort(url string) string { return strings.TrimPrefix(url, "http://") }
+
+// targets returns the nodes as a target group.
+func (s *site) targets(cluster string) object {
+	var addresses []string
+	for _, n := range s.Nodes {
+		addresses = append(addresses, hostPort(n.Get("metrics.listener")))
+	}
+	return object{"targets": addresses, "labels": object{"job": "brolga", "cluster": cluster}}
+}
+
+// watch starts a Prometheus that scrapes the nodes, and checks that the healthy cluster has no alert. The only change to the rules is
+// that they wait for two seconds instead of minutes.
+func (s *site) watch() {
+	s.startPrometheus(regexp.MustCompile(`(?m)(^ +for:) .*$|(offset) 1m`).ReplaceAllString(readRules(s.T), "$1$2 2s"), "1s")
+	s.discover(s.targets("prod"))
 	s.await(fmt.Sprintf("count(sum_over_time(up[1m]) > 2) == %d unless on () ALERTS", len(s.Nodes)), time.Minute)
 }
 
@@ -79,7 +112,7 @@ func (s *site) await(expression string, limit time.Duration) {
 	}
 }
 
-// fires waits for alerts.
+// fires waits for alerts that name the cluster.
 func (s *site) fires(names ...string) {
 	s.Helper()
 	s.firesWithin(time.Minute, names...)
@@ -88,7 +121,7 @@ func (s *site) fires(names ...string) {
 func (s *site) firesWithin(limit time.Duration, names ...string) {
 	s.Helper()
 	for _, name := range names {
-		s.await(fmt.Sprintf(`ALERTS{alertname=%q, alertstate="firing"}`, name), limit)
+		s.await(fmt.Sprintf(`ALERTS{alertname=%q, alertstate="firing", cluster="prod"}`, name), limit)
 	}
 }
 

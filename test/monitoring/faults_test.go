@@ -106,6 +106,31 @@ func TestAlertsForStoppedNodes(t *testing.T) {
 	s.fires("KafkaNoQuorum", "BrolgaStatusUnknown")
 	s.Node(1).Kill()
 	s.fires("KafkaClusterUnreachable")
+	s.discover()
+	s.fires("KafkaClusterMissing")
+}
+
+func TestAlertForRepeatedRestarts(t *testing.T) {
+	s := alertSite(t, 1)
+	s.start()
+	s.watch()
+	for i := range 4 {
+		s.restart(s.Node(1))
+		s.await(fmt.Sprint("changes(process_start_time_seconds[30m]) > ", i), time.Minute)
+	}
+	s.fires("KafkaNodeRestarting")
+}
+
+func TestAlertsForStandaloneRegistry(t *testing.T) {
+	s := alertSite(t, 1)
+	s.start()
+	s.brolga("topics --create --topic _schemas --config cleanup.policy=delete")
+	s.watch()
+	registry, metrics := s.startService("schema-registry")
+	s.discover(s.targets("prod"), object{"targets": []string{metrics}, "labels": object{"job": "brolga-schema-registry", "cluster": "prod"}})
+	s.fires("BrolgaSchemaRegistryReadOnly")
+	registry.Kill()
+	s.fires("BrolgaServiceUnreachable")
 }
 
 func TestAlertForStoppedController(t *testing.T) {
@@ -157,7 +182,7 @@ func TestAlertsForNetworkFaults(t *testing.T) {
 
 func TestAlertsForUncleanElection(t *testing.T) {
 	s := alertSite(t, 3)
-	s.separateController()
+	controller := s.separateController()
 	s.start()
 	s.brolga("topics --create --topic t --replica-assignment 1:2 --config unclean.leader.election.enable=true")
 	s.produce("t", 1, 1)
@@ -169,6 +194,13 @@ func TestAlertsForUncleanElection(t *testing.T) {
 	s.fires("KafkaUncleanElection")
 	s.Node(1).Start(t)
 	s.fires("BrolgaCommittedRecordsLost", "BrolgaLostRecordsKept")
+
+	// The controller counts the election, but not again when it replays the metadata log, which would page at every restart.
+	elections := fmt.Sprintf("kafka_controller_controllerstats_uncleanleaderelections_total{instance=%q}",
+		hostPort(controller.Get("metrics.listener")))
+	s.await(elections+" == 1", time.Minute)
+	s.restart(controller)
+	s.await("max_over_time("+elections+"[5s]) == 0", time.Minute)
 }
 
 func TestAlertsForCorruption(t *testing.T) {
@@ -205,7 +237,11 @@ func TestAlertForDamagedLog(t *testing.T) {
 	s.Node(2).Stop(t)
 	segments := s.glob(s.Node(2).Dir + "/data/t-0/*.log")
 	s.must(os.Truncate(segments[len(segments)-1], 1000))
+	// Like a replaced pod, the new process has another address, and has counted the damage before its first scrape.
+	s.Node(2).Set("metrics.listener=" + s.newURL())
 	s.Node(2).Start(t)
+	s.AwaitBrokers(t, 3)
+	s.discover(s.targets("prod"))
 	s.fires("BrolgaLogDamaged")
 }
 

@@ -25,7 +25,8 @@ func TestMain(m *testing.M) { proctest.Main(m) }
 type site struct {
 	*testing.T
 	*fleet.Fleet
-	prometheus string // its URL, if it is running
+	prometheus  string // its URL, if it is running
+	targetsFile string
 }
 
 func (s *site) must(err error) {
