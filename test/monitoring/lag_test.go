@@ -64,6 +64,7 @@ func TestOneNodeExportsTheLag(t *testing.T) {
 	s.lagExporter(s.Node(1), other)
 	first.Start(t)
 	s.AwaitBrokers(t, 3)
+	waittest.Until(s, "the metrics port is open again", func() bool { return strings.Count(first.Log(), "Metrics are available") == 2 })
 	waittest.Until(s, "the restarted node watches the groups", func() bool { return s.watchesGroups(first) })
 	if now := s.lagExporter(s.Nodes...); now != other {
 		t.Errorf("node %d has taken over the export after its restart", now.ID)
