@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // BrokersText names brokers in a sentence: "broker 1" or "brokers 1, 2".
@@ -19,12 +21,7 @@ func BrokersText(ids []int32) string {
 }
 
 // Count returns a number with a regular noun: "1 replica" or "2 replicas".
-func Count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
+func Count(n int, noun string) string { return wording.Count(n, noun) }
 
 // Title names the job in a sentence, as in "the decommission of broker 4".
 func (j *BalanceJob) Title() string {

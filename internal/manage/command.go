@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // AddResource adds the options that select an ACL's resource pattern.
@@ -140,20 +141,9 @@ func (c *Command) String() string {
 func CommandLine(words ...string) string {
 	quoted := make([]string, len(words))
 	for i, w := range words {
-		quoted[i] = ShellQuote(w)
+		quoted[i] = wording.ShellQuote(w)
 	}
 	return strings.Join(quoted, " ")
-}
-
-// ShellQuote quotes s as a single word for a POSIX shell.
-func ShellQuote(s string) string {
-	plain := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("_-.,:=/@%+", r)
-	}
-	if s != "" && strings.IndexFunc(s, func(r rune) bool { return !plain(r) }) < 0 {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
 
 // AddSearch adds the options that filter and decode records, unless they are empty.

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // DefaultServer is the address of the cluster if nothing selects another.
@@ -144,7 +144,7 @@ func (c *Call) ConnectionFlags() string {
 		flags += " --profile " + c.profile
 	}
 	if c.Target.CommandConfig != "" {
-		flags += " --command-config " + ShellQuote(c.Target.CommandConfig)
+		flags += " --command-config " + wording.ShellQuote(c.Target.CommandConfig)
 	}
 	c.Cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch {
@@ -153,18 +153,10 @@ func (c *Call) ConnectionFlags() string {
 		case f.Name == "tls":
 			flags += " --tls=" + f.Value.String()
 		default:
-			flags += " --" + f.Name + " " + ShellQuote(f.Value.String())
+			flags += " --" + f.Name + " " + wording.ShellQuote(f.Value.String())
 		}
 	})
 	return flags
-}
-
-// ShellQuote returns word as one argument for a POSIX shell.
-func ShellQuote(word string) string {
-	if regexp.MustCompile(`^[\w./:,@=-]+$`).MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
 // allowedForAnyRegistry reports whether a property may be used with a registry that is not the profile's.

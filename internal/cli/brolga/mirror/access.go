@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/manage/resources"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 // acl is an auth.ACL in the form in which the commands print it.
@@ -127,12 +127,13 @@ func (a *assessment) adviseGrants(existing []acl, file string) {
 		}
 	}
 	needs := map[kmsg.ACLResourceType]string{
-		kmsg.ACLResourceTypeTopic: "--operation Read --operation DescribeConfigs", kmsg.ACLResourceTypeGroup: "--operation Describe",
+		kmsg.ACLResourceTypeTopic: "--operation Read --operation DescribeConfigs",
+		kmsg.ACLResourceTypeGroup: "--operation Describe",
 	}
 	resources := map[string]string{} // by the other options of their command
 	for _, p := range where(patterns, func(p acl) bool { return needs[p.Resource] != "" }) {
 		options := needs[p.Resource] + " --resource-pattern-type " + strings.ToLower(p.Pattern.String())
-		resource := " --" + strings.ToLower(p.Resource.String()) + "=" + native.ShellQuote(p.Name)
+		resource := " --" + strings.ToLower(p.Resource.String()) + "=" + wording.ShellQuote(p.Name)
 		if !strings.Contains(resources[options]+" ", resource+" ") {
 			resources[options] += resource
 		}
@@ -140,7 +141,7 @@ func (a *assessment) adviseGrants(existing []acl, file string) {
 	for _, options := range sortedKeys(resources) {
 		a.add(note, "mirror's user", "This command lets it read, and takes no permission from other applications:",
 			fmt.Sprintf("kafka-acls --bootstrap-server %s --command-config %s --add --allow-principal User:mirror %s%s",
-				native.ShellQuote(a.source.props["bootstrap.servers"]), native.ShellQuote(file), options, resources[options]))
+				wording.ShellQuote(a.source.props["bootstrap.servers"]), wording.ShellQuote(file), options, resources[options]))
 	}
 }
 
