@@ -157,6 +157,8 @@ type Mirror struct {
 	// Conflicts are the matching source topics that have no copy in Topics, for example because a local topic has the name.
 	Conflicts []MirrorIssue `json:"conflicts,omitempty"`
 	Topics    []MirrorTopic `json:"topics"`
+	// Warnings describe the filters that match nothing.
+	Warnings []MirrorIssue `json:"warnings,omitempty"`
 }
 
 // MirrorTopic is the state of a topic that is or was mirrored.

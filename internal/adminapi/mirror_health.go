@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/wording"
 )
 
 const (
@@ -111,6 +112,20 @@ const SecondAttemptAdvice = "stop its clients here, save the records and group o
 // SourceGrowthAdvice is the remedy for a promoted topic whose source has new records.
 const SourceGrowthAdvice = "if a producer was left behind, move it and produce those records here; if the migration was rolled back, " +
 	SecondAttemptAdvice
+
+// ShareResetKey is the group config that determines where a share group without a position starts.
+const ShareResetKey = "share.auto.offset.reset"
+
+// GroupConfigAdvice is the remedy for a group config that the destination lacks.
+func GroupConfigAdvice(group, key, value string) string {
+	return "run brolga group alter " + wording.ShellQuote(group) + " --set " + wording.ShellQuote(key+"="+value) + " before it starts here"
+}
+
+// ShareGroupLoss is the warning about a share group of the source whose ShareResetKey is not earliest in the destination.
+func ShareGroupLoss(group string) string {
+	return "after a failover, this share group skips its queued records; to deliver all retained records instead, even processed ones, " +
+		GroupConfigAdvice(group, ShareResetKey, "earliest")
+}
 
 // GrowthWarnings returns a warning for each promoted topic to which a producer has since written in the source.
 func GrowthWarnings(topics []MirrorTopic) (warnings []MirrorIssue) {

@@ -113,7 +113,7 @@ func (a *API) mirrorStatus(c *Call, q adminapi.MirrorQuery) (adminapi.MirrorStat
 		m.Groups = v.names(auth.Group, m.Groups)
 		m.OffsetObstacles = v.masked(m.OffsetObstacles)
 		m.SkippedGroups = v.issues(m.SkippedGroups)
-		m.Conflicts = v.issues(m.Conflicts)
+		m.Conflicts, m.Warnings = v.issues(m.Conflicts), v.masked(m.Warnings)
 		if s := &m.Settings; !a.isAllowed(c, auth.Alter, auth.Cluster, auth.ClusterName) { // filters contain names too
 			s.Topics, s.ExcludeTopics = v.filters(auth.Topic, s.Topics), v.filters(auth.Topic, s.ExcludeTopics)
 			s.Groups, s.ExcludeGroups = v.filters(auth.Group, s.Groups), v.filters(auth.Group, s.ExcludeGroups)

@@ -2,6 +2,7 @@ package config
 
 import (
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -107,6 +108,18 @@ func SplitList(value string) []string {
 		items[i] = strings.TrimSpace(items[i])
 	}
 	return items
+}
+
+// SplitPatterns splits lists of regular expressions at their commas, except those in braces, in brackets or after a backslash. A blank
+// item yields an empty expression, so that a list never becomes empty by mistake.
+func SplitPatterns(lists ...string) (patterns []string) {
+	item := regexp.MustCompile(`(\\.|\[[^]]*]|\{[^}]*}|[^,])*`)
+	for _, list := range lists {
+		for _, pattern := range item.FindAllString(list, -1) {
+			patterns = append(patterns, strings.TrimSpace(pattern))
+		}
+	}
+	return patterns
 }
 
 // withoutDuplicates removes duplicates, as Kafka 4.2 and later do.

@@ -66,7 +66,7 @@ func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
 	if registry, err := addedRegistry(in.SchemaRegistry); err != nil {
 		return jsontype.Done{}, err
 	} else if registry.Configured() {
-		done.Command += " --schema-registry " + manage.ShellQuote(strings.Join(registry.URLs, ","))
+		done.Command += " --schema-registry " + wording.ShellQuote(strings.Join(registry.URLs, ","))
 	}
 	if c.DryRun {
 		sentence, err := c.tryCluster(in)

@@ -46,7 +46,7 @@ func (k *cluster) mirrorView(m *adminapi.Mirror) view.Mirror {
 	if m.Settings.Throttle != nil {
 		v.Throttle = jsontype.Int64(*m.Settings.Throttle)
 	}
-	for _, issue := range slices.Concat(m.Conflicts, m.SkippedGroups) {
+	for _, issue := range slices.Concat(m.Conflicts, m.SkippedGroups, m.Warnings) {
 		v.Remarks = append(v.Remarks, "Not copied: "+issue.String())
 	}
 	for _, issue := range m.OffsetObstacles {

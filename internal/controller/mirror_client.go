@@ -146,6 +146,8 @@ type MirrorProgress struct {
 	Topics    []MirrorTopicProgress `json:"topics"`
 	// Omitted is the value for metadata.Mirror.Omitted. It is ignored once the mirror has ended.
 	Omitted *[]string `json:"omitted,omitempty"`
+	// Inventory replaces metadata.Mirror.Inventory, unless it is empty.
+	Inventory string `json:"inventory,omitempty"`
 }
 
 // MirrorTopicProgress is the part of MirrorProgress for one topic. It is ignored unless the topic is being mirrored.

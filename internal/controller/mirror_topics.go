@@ -200,6 +200,7 @@ func (d *decision) recordMirrorProgress(broker int32, q MirrorProgress) *apiErro
 	if q.Omitted != nil && !m.Ended {
 		m.Omitted = *q.Omitted
 	}
+	m.Inventory = cmp.Or(q.Inventory, m.Inventory)
 	m.SnapshotMs = max(m.SnapshotMs, q.SnapshotMs)
 	d.setMirror(m)
 	d.raiseSchemaIDs(m, q.SchemaIDs)

@@ -53,6 +53,8 @@ type Mirror struct {
 	// Omitted has the sorted names of up to MaxOmittedTopics matching source topics that are not being copied. They are stored so that a
 	// failover can report them after a restart.
 	Omitted []string
+	// Inventory is package mirror's JSON document of what else the source has that is not copied. It is empty if that is unknown.
+	Inventory string
 
 	filters mirrorFilters
 }

@@ -42,7 +42,7 @@ func (m *Mirror) Record() *wire.MirrorRecord {
 		Unreachable: m.Unreachable, Coordinator: m.Coordinator, Version: m.Version, CreatedMs: m.CreatedMs,
 		SnapshotMs: m.SnapshotMs, Topics: m.Topics, ExcludeTopics: m.ExcludeTopics, PermittedTopics: m.PermittedTopics,
 		Groups: m.Groups, ExcludeGroups: m.ExcludeGroups, ReplicationFactor: m.ReplicationFactor, Throttle: m.Throttle,
-		Omitted: m.Omitted,
+		Omitted: m.Omitted, Inventory: m.Inventory,
 	}
 	for _, key := range slices.Sorted(maps.Keys(m.Configs)) {
 		r.Configs = append(r.Configs, key+"="+m.Configs[key])
@@ -121,7 +121,7 @@ func (e *Editor) setMirror(r *wire.MirrorRecord) (err error) {
 	m := &Mirror{
 		Name: r.Name, SourceClusterID: r.SourceClusterId, Reverse: r.Reverse, Paused: r.Paused, Ended: r.Ended,
 		Unreachable: r.Unreachable, Coordinator: r.Coordinator, Version: r.Version, CreatedMs: r.CreatedMs,
-		SnapshotMs: r.SnapshotMs, Omitted: slices.Clone(r.Omitted),
+		SnapshotMs: r.SnapshotMs, Omitted: slices.Clone(r.Omitted), Inventory: r.Inventory,
 		MirrorSettings: MirrorSettings{
 			Topics: slices.Clone(r.Topics), ExcludeTopics: slices.Clone(r.ExcludeTopics), PermittedTopics: slices.Clone(r.PermittedTopics),
 			Groups: slices.Clone(r.Groups), ExcludeGroups: slices.Clone(r.ExcludeGroups),

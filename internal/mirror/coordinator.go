@@ -60,8 +60,8 @@ type coordinator struct {
 	counts   group.OffsetCounts
 
 	// The remaining fields belong to run.
-	client                       *client
-	discovered, observed, polled time.Time
+	client                                     *client
+	discovered, observed, polled, inventoryDue time.Time
 	// latest is the last snapshot read, and pending the one that waits for the copy. Both may be nil.
 	latest, pending *snapshot
 	// missing holds the time since which all source brokers have denied that a topic exists.
@@ -180,7 +180,7 @@ func (c *coordinator) observe() error {
 		c.pending = s
 	}
 	c.client.next++ // do not depend on one broker's metadata
-	return c.copySchemaIDs(c.client)
+	return cmp.Or(c.copySchemaIDs(c.client), c.recordInventory(def, v, s))
 }
 
 // settle stores the pending snapshot if the copy has reached it.

@@ -66,10 +66,7 @@ func (c *client) preview(image *metadata.Image, v *view, d *controller.MirrorDef
 	r := result{SourceClusterID: v.clusterID}
 	include, _ := newFilter(d.Settings.Topics)
 	exclude, _ := newFilter(d.Settings.ExcludeTopics)
-	permitted := slices.DeleteFunc(sortedKeys(v.topics), func(name string) bool {
-		return v.topics[name].internal || metadata.InternalTopic(name) || !c.topics.matches(name)
-	})
-	for _, name := range permitted {
+	for _, name := range c.permittedTopics(v) {
 		switch t, mt := localTopic(image, name); {
 		case !include.matches(name) || exclude.matches(name):
 		case t != nil && mt.Mirror != c.name && !d.Reverse:
@@ -78,13 +75,35 @@ func (c *client) preview(image *metadata.Image, v *view, d *controller.MirrorDef
 			r.Topics = append(r.Topics, name)
 		}
 	}
-	for i, re := range include {
-		if !slices.ContainsFunc(permitted, re.MatchString) {
-			r.Warnings = append(r.Warnings, topicIssue("", "the filter %q matches no source topic that %s.properties permits and its "+
-				"principal may describe", d.Settings.Topics[i], c.name))
+	groups, _ := c.listGroups(v.addresses, nil) // after a failure, no filter is known to match
+	r.Warnings = append(r.Warnings, c.unmatched(&d.Settings, v, groups)...)
+	return r
+}
+
+func (c *client) permittedTopics(v *view) []string {
+	return slices.DeleteFunc(sortedKeys(v.topics), func(name string) bool {
+		return v.topics[name].internal || metadata.InternalTopic(name) || !c.topics.matches(name)
+	})
+}
+
+// unmatched returns an issue for each filter of the settings or the connection file that matches nothing. It has the filter in place of
+// a name, which hides it from those who may not describe that name.
+func (c *client) unmatched(s *metadata.MirrorSettings, v *view, groups []*sourceGroup) (issues []issue) {
+	reason := "this filter matches nothing in the source that " + c.name + ".properties permits and its principal may describe"
+	topics := c.permittedTopics(v)
+	for _, expr := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Topics, s.ExcludeTopics, c.file.Topics)))) {
+		if f, _ := newFilter([]string{expr}); expr != "" && !slices.ContainsFunc(topics, f.matches) {
+			issues = append(issues, issue{Topic: expr, Reason: reason})
 		}
 	}
-	return r
+	for _, expr := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Groups, s.ExcludeGroups, c.file.Groups)))) {
+		f, _ := newFilter([]string{expr})
+		matches := func(g *sourceGroup) bool { return f.matches(g.name) && c.groups.matches(g.name) }
+		if expr != "" && expr != ".*" && !slices.ContainsFunc(groups, matches) { // the default is no mistake in a source without groups
+			issues = append(issues, issue{Group: expr, Reason: reason})
+		}
+	}
+	return issues
 }
 
 func unusable(broker int32, err error) error {

@@ -25,7 +25,7 @@ func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi
 	}
 	def := image.Mirror(q.Name)
 	leftovers := m.leftoverOffsets(image, def, only) // they are not counted once their topics have stopped
-	stop := controller.MirrorStop{MirrorSelection: selectionOf(&q, names), Failover: true, Defaults: m.topicDefaults()}
+	stop := controller.MirrorStop{MirrorSelection: selectionOf(&q, names), Failover: true, Defaults: m.TopicDefaults()}
 	if err := m.applied(m.o.Controller.Stop(stop)); err != nil {
 		return result{}, err
 	}
@@ -56,15 +56,15 @@ func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi
 		}
 	}
 	r.Warnings = slices.Concat(r.Warnings, adminapi.GrowthWarnings(r.Stopped), reports.omissionLosses(image, def, only),
-		reports.mirrorLosses(def, only), leftovers)
+		reports.mirrorLosses(def, only), inventoryOf(def).losses(image), leftovers)
 	return r, nil
 }
 
 const notAwaited = "so its group offsets are stale, and those of other topics may be ahead of its records"
 
-// topicDefaults returns the value for controller.MirrorStop.Defaults. It is empty unless every registered broker has responded, because
+// TopicDefaults returns the value for controller.MirrorStop.Defaults. It is empty unless every registered broker has responded, because
 // one that is down may have a shorter retention.
-func (m *Manager) topicDefaults() map[string]string {
+func (m *Manager) TopicDefaults() map[string]string {
 	image := m.image.Load()
 	replies := m.broadcast(image, PeerRequest{Defaults: true})
 	if len(replies) < len(slices.Collect(image.Brokers())) {
@@ -204,7 +204,5 @@ func (r *reports) mirrorLosses(def *metadata.Mirror, only filter) (losses []issu
 	for _, name := range r.findings.Waiting {
 		losses = append(losses, issue{Group: name, Reason: "its offsets may be missing, because they were waiting for the copy"})
 	}
-	losses = append(losses, issue{Reason: "the latest changes of topics and their configs may be missing; group configs, share groups, " +
-		"ACLs and quotas are not mirrored; topics and groups that the mirror's principal may not describe are missing and cannot be named"})
 	return append(losses, r.findings.SkippedGroups...)
 }

@@ -87,8 +87,8 @@ func (f Files) parse(name string, text []byte) (*Source, error) {
 	if props, err = props.Resolve(f.System); err != nil {
 		return nil, err
 	}
-	s := &Source{Topics: config.SplitList(props[adminapi.MirrorTopicsKey]), Groups: config.SplitList(props[adminapi.MirrorGroupsKey])}
-	if _, listsGroups := props[adminapi.MirrorGroupsKey]; len(s.Topics) == 0 || !listsGroups {
+	s := &Source{Topics: config.SplitPatterns(props[adminapi.MirrorTopicsKey]), Groups: config.SplitPatterns(props[adminapi.MirrorGroupsKey])}
+	if _, listsGroups := props[adminapi.MirrorGroupsKey]; strings.Join(s.Topics, "") == "" || !listsGroups {
 		return nil, fmt.Errorf("it must list what may be copied; to permit everything, add %s=.* and %s=.*",
 			adminapi.MirrorTopicsKey, adminapi.MirrorGroupsKey)
 	}

@@ -35,7 +35,8 @@ func (p *promotion) plan(def *metadata.Mirror, r *result) {
 		r.Plan = append(r.Plan, planned)
 	}
 	r.PlanID = planID(reports.image, p.names)
-	r.Warnings = slices.Concat(r.Warnings, reports.findings.SkippedGroups, reports.omissions(reports.image, def, p.only))
+	r.Warnings = slices.Concat(r.Warnings, reports.findings.SkippedGroups, reports.omissions(reports.image, def, p.only),
+		inventoryOf(def).Unmatched)
 }
 
 // lastWrite returns adminapi.PlannedTopic.LastWriteMs.

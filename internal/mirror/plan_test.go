@@ -154,7 +154,7 @@ func TestPromotionStoresTheOffsetsOfAnApplication(t *testing.T) {
 	}
 	s.dest.expectStart("queue", "t", 1)
 	check(t, matches("POLICY_VIOLATION", s.dest.write("t", "x")))
-	s.dest.expectCommand(line+" --yes", nil, 0, "Promoted")
+	s.dest.expectCommand(line+" --yes", nil, 0, "Nothing was changed")
 }
 
 func TestPromotionReadsOnlyTheOffsetsThatExist(t *testing.T) {

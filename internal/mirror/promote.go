@@ -28,10 +28,11 @@ type promotion struct {
 	// groups store the offsets of the request's groups.
 	groups []*groupSync
 
-	// The results of the last attempt: the selected topics, the ends of those that are still mirrored, and the warnings.
+	// The results of the last attempt: the selected topics, the ends of those that are still mirrored, the warnings, and client.growth.
 	names    []string
 	ends     map[string][]int64
 	warnings []issue
+	growth   map[string]int64
 }
 
 // dryRunWait is the time beyond the quiet period for which a dry run waits.
@@ -53,6 +54,13 @@ func (m *Manager) Promote(ctx context.Context, q adminapi.MirrorChange) (adminap
 		}
 		obstacles, err := o.retry(p.attempt)
 		r := result{Done: len(obstacles) == 0, Obstacles: obstacles, Topics: p.names, Warnings: p.warnings, SourceClusterID: o.clusterID}
+		for _, name := range p.names {
+			_, mt := localTopic(m.image.Load(), name)
+			if _, checked := p.growth[name]; !checked && mt.StoppedMs != 0 && !mt.State.Copy() && !mt.Failover {
+				r.Warnings = append(r.Warnings, topicIssue(name, "it was promoted earlier, and its source was not checked for newer records; "+
+					"once that is reachable, run brolga mirror verify FILE"))
+			}
+		}
 		if def := o.in(m.image.Load()); def != nil && err == nil && q.DryRun && (r.Done || p.quiet != nil) {
 			p.plan(def, &r)
 		}
@@ -152,10 +160,10 @@ func (p *promotion) stateObstacles(image *metadata.Image, unsynced []issue) []is
 // outgrown returns an obstacle for each topic that was promoted earlier and lacks the source's newer records, as after a rollback.
 func (p *promotion) outgrown(v *view) (obstacles []issue) {
 	image := p.m.image.Load()
-	growth := p.source.growth(image, v)
+	p.growth = p.source.growth(image, v)
 	for t, mt := range image.MirrorTopics(p.name) {
 		promoted := mt.State == metadata.MirrorStopped && !mt.Failover
-		if promoted && p.only.selects(t.Name) && (growth[t.Name] > 0 || v.topic(t.Name).replaces(&mt)) {
+		if promoted && p.only.selects(t.Name) && (p.growth[t.Name] > 0 || v.topic(t.Name).replaces(&mt)) {
 			obstacles = append(obstacles, topicIssue(t.Name, "it was promoted earlier, and lacks the source's newer records or topic; %s; "+
 				"to promote other topics, omit it from --topics", adminapi.SourceGrowthAdvice))
 		}
@@ -318,7 +326,7 @@ func (p *promotion) stop(r result) (result, error) {
 	if i := slices.Index(p.names, metadata.SchemasTopic); i >= 0 && len(p.names) > 1 {
 		steps = [][]string{slices.Delete(slices.Clone(p.names), i, i+1), p.names}
 	}
-	began, defaults := p.m.o.Sched.Now(), p.m.topicDefaults()
+	began, defaults := p.m.o.Sched.Now(), p.m.TopicDefaults()
 	for _, names := range steps {
 		stop := controller.MirrorStop{MirrorSelection: controller.MirrorSelection{Mirror: p.name, Topics: names}, Ends: p.ends}
 		stop.Defaults = defaults

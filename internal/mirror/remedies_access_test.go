@@ -182,9 +182,9 @@ var accessRemedies = []struct {
 	{
 		name: "use an administrator's credentials", slow: true,
 		advice: []string{
-			"Run assess as an administrator", "Run verify as an administrator", "add --skip-acls", "Use a principal with DESCRIBE",
+			"Run the command as an administrator", "Run verify as an administrator", "add --skip-acls", "Use a principal with DESCRIBE",
 		},
-		variants: []string{"omit --source"},
+		variants: []string{"omit --source", "Run assess as an administrator"},
 		follow: func(s *scene) {
 			s.do(s.source, "kafka-acls --add --allow-principal User:mirror --topic t --group g")
 			s.start("mirror")
@@ -248,14 +248,16 @@ var accessRemedies = []struct {
 	},
 	{
 		name: "create users and cluster ACLs", slow: true,
-		advice: []string{"Create them in the destination with kafka-configs", "Create the ones that applications need in the destination"},
+		advice: []string{
+			"Create them in the destination with kafka-configs", "Create the ones that applications need in the destination",
+		},
 		follow: func(s *scene) {
 			setUp := func(c *cluster) {
 				s.do(c, "kafka-configs --alter --user shop --add-config SCRAM-SHA-512=[password=change-me]")
 				s.do(c, "kafka-acls --add --allow-principal User:ann --operation Create --cluster")
 			}
 			setUp(s.source)
-			s.see(s.dest, assessFile, "(?s)cluster resource are not copied.*not copied: shop")
+			s.see(s.dest, assessFile, "(?s)cluster resource are not copied.*log in here: shop")
 			setUp(s.dest)
 			s.start("root")
 			s.see(s.dest, "kafka-configs --describe --user shop", "SCRAM-SHA-512")

@@ -125,7 +125,7 @@ var commandRemedies = []remedy{
 	{
 		name: "set what assess finds different", records: "0:a 1:b", offset: 1, slow: true,
 		advice: []string{
-			"If an application depends on it, set it in the destination", "Set it in the destination with kafka-configs --alter --group",
+			"If an application depends on it, set it in the destination",
 			"set it on the copy", "Raise it in the source",
 		},
 		variants: []string{"raise delete.retention.ms there", "Change the value in the source with kafka-configs"},

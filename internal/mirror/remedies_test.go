@@ -186,7 +186,7 @@ type remedy struct {
 	whole bool
 }
 
-var remedies = slices.Concat(stateRemedies, commandRemedies)
+var remedies = slices.Concat(stateRemedies, commandRemedies, reportRemedies)
 
 // stateRemedies are those for obstacles to a promotion, for topics that are not copied, and for rollbacks.
 var stateRemedies = []remedy{

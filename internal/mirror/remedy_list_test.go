@@ -105,6 +105,7 @@ func TestEveryRemedyHasARow(t *testing.T) {
 		}
 	}
 	listed := slices.Concat(harmlessRemedies, manualRemedies, notRemedies)
+	listed = append(listed, loginAdvice...)
 	for _, r := range remedies {
 		listed = slices.Concat(listed, r.advice, r.variants)
 	}

@@ -116,8 +116,8 @@ func (g *sourceGroup) hasOffsets(topic string) bool {
 
 // knownGroups returns the groups that the source is known to have had. Its ListGroups responses silently omit a group whose coordinator
 // is offline. The findings do not survive a restart, so a final snapshot also consults the stored offsets.
-func (c *coordinator) knownGroups(final bool) (names []string, _ error) {
-	c.note(func(f *Findings) { names = slices.Concat(f.Groups, f.Waiting) })
+func (c *coordinator) knownGroups(shareGroups []string, final bool) (names []string, _ error) {
+	c.note(func(f *Findings) { names = slices.Concat(f.Groups, f.Waiting, shareGroups) })
 	if !final {
 		return names, nil
 	}
@@ -133,7 +133,7 @@ func (c *coordinator) knownGroups(final bool) (names []string, _ error) {
 func (c *coordinator) readGroups(source *client, def *metadata.Mirror, v *view, topics []string, sc scope, s *snapshot) (err error) {
 	expected := []string{sc.group}
 	if sc.group == "" {
-		if expected, err = c.knownGroups(sc.stable); err != nil {
+		if expected, err = c.knownGroups(inventoryOf(def).ShareGroups, sc.stable); err != nil {
 			return err
 		}
 		expected = slices.DeleteFunc(expected, func(name string) bool { return !source.copiesGroup(def, name) })

@@ -53,6 +53,9 @@ func (m *Manager) Status(q adminapi.MirrorQuery) (adminapi.MirrorStatus, error) 
 			r = m.gather(PeerRequest{Mirror: defs[i].Name, Topics: q.Topics})
 		}
 		status.Mirrors[i] = r.describeMirror(defs[i], only, q.Partitions)
+		if _, _, err := selectTopics(r.image, &adminapi.MirrorChange{Name: defs[i].Name, Topics: q.Topics}); err != nil {
+			status.Mirrors[i].Warnings = append(status.Mirrors[i].Warnings, issue{Reason: textOf(err)})
+		}
 		return nil
 	})
 	return status, nil
@@ -108,7 +111,7 @@ func (r *reports) describeMirror(def *metadata.Mirror, only filter, partitions b
 	if ms := max(def.SnapshotMs, f.SnapshotMs); ms > 0 {
 		d.OffsetAgeSeconds = r.secondsSince(ms)
 	}
-	d.Conflicts = r.omissions(r.image, def, only)
+	d.Conflicts, d.Warnings = r.omissions(r.image, def, only), inventoryOf(def).Unmatched
 	if def.Ended {
 		d.State = adminapi.MirrorStopped
 		return d

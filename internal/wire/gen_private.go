@@ -621,6 +621,7 @@ type MirrorRecord struct {
 	CreatedMs         int64
 	SnapshotMs        int64
 	Omitted           []string // tag 0
+	Inventory         string   // tag 1
 }
 
 // RecordType implements Record.
@@ -651,6 +652,7 @@ func (m *MirrorRecord) SetDefaults() {
 	m.CreatedMs = 0
 	m.SnapshotMs = 0
 	m.Omitted = m.Omitted[:0]
+	m.Inventory = ""
 }
 
 // Decode implements Message.
@@ -679,6 +681,8 @@ func (m *MirrorRecord) Decode(r *Reader, version int16) {
 		switch tags.tag {
 		case 0:
 			m.Omitted = r.strings(m.Omitted, true, false)
+		case 1:
+			m.Inventory = r.string(true)
 		default:
 			tags.skip(r)
 		}
@@ -712,6 +716,12 @@ func (m *MirrorRecord) Append(dst []byte, version int16) []byte {
 		dst[count]++
 		dst, field = beginTag(dst, 0)
 		dst = appendStrings(dst, m.Omitted, true, false)
+		dst = endTag(dst, field)
+	}
+	if m.Inventory != "" {
+		dst[count]++
+		dst, field = beginTag(dst, 1)
+		dst = appendString(dst, m.Inventory, true)
 		dst = endTag(dst, field)
 	}
 	return dst
@@ -761,6 +771,10 @@ func (m *MirrorRecord) AppendJSON(dst []byte, version int16) []byte {
 	if len(m.Omitted) > 0 {
 		dst = jsonKey(dst, "omitted")
 		dst = jsonStrings(dst, m.Omitted, false)
+	}
+	if m.Inventory != "" {
+		dst = jsonKey(dst, "inventory")
+		dst = jsonString(dst, m.Inventory)
 	}
 	return append(dst, '}')
 }

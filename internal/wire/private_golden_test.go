@@ -83,6 +83,10 @@ func goldenMessages() []Message {
 		},
 		&MirrorTopicRecord{TopicId: UUID{1}, SourceLost: true, Overrides: "c"},
 		&MirrorReleaseRecord{Mirror: "a", Topic: "b", Released: true, UntilRecreated: true, SourceId: UUID{5}},
+		&MirrorRecord{
+			Name: "a", Topics: []string{}, ExcludeTopics: []string{}, PermittedTopics: []string{}, Groups: []string{},
+			ExcludeGroups: []string{}, Configs: []string{}, Inventory: "{}",
+		},
 		&ProducerIdJumpRecord{
 			Floor: 1, Skipped: 2,
 		},

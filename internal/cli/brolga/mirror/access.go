@@ -128,7 +128,7 @@ func (a *assessment) adviseGrants(existing []acl, file string) {
 	}
 	needs := map[kmsg.ACLResourceType]string{
 		kmsg.ACLResourceTypeTopic: "--operation Read --operation DescribeConfigs",
-		kmsg.ACLResourceTypeGroup: "--operation Describe",
+		kmsg.ACLResourceTypeGroup: "--operation Describe --operation DescribeConfigs",
 	}
 	resources := map[string]string{} // by the other options of their command
 	for _, p := range where(patterns, func(p acl) bool { return needs[p.Resource] != "" }) {

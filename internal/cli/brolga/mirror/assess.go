@@ -64,6 +64,7 @@ func (t *tool) assess(args []string) error {
 	}
 	a.add(warning, "source", "Kafka omits the topics and groups that the principal may not describe.",
 		"Check that this report has everything that you expect.")
+	a.addList(warning, "--topics", "No topic matches ", t.unmatchedTopics(all.Names()), "")
 	if len(a.selected) == 0 {
 		a.add(warning, "source", "No topic is visible and selected.", "Check --topics and mirror.topics. "+howToGrant)
 	}
@@ -97,7 +98,7 @@ func remedyFor(err error, grant string) string {
 			return grant
 		}
 	}
-	return "Check the health of the cluster, and run assess again."
+	return "Check the health of the cluster, and run the command again."
 }
 
 // require reports the failure of a request that a mirror also needs.
@@ -111,7 +112,7 @@ func (a *assessment) require(subject string, err error, grant string) {
 func (a *assessment) unchecked(subject string, err error) {
 	if err != nil {
 		a.add(warning, subject, "Not checked, so the result is unknown. "+err.Error(),
-			remedyFor(err, "Run assess as an administrator. The mirror does not need this permission."))
+			remedyFor(err, "Run the command as an administrator. The mirror does not need this permission."))
 	}
 }
 
@@ -328,21 +329,27 @@ func (a *assessment) checkGroups() error {
 		_, err := a.source.committed(g.Group, false)
 		a.require("group "+g.Group, err, "Grant DESCRIBE on the group. "+howToGrant)
 	})
-	a.unchecked("group configs", a.checkGroupConfigs(listed.Groups()))
+	a.unchecked("group configs", a.checkGroupConfigs(listed))
 	return nil
 }
 
+// checkUsers reports the SCRAM credentials that the destination lacks. Passwords cannot be compared.
 func (a *assessment) checkUsers() {
-	const remedy = "Create them in the destination with kafka-configs --alter --user NAME, and issue new delegation tokens."
+	const remedy = "Create them in the destination with kafka-configs --alter --user NAME --add-config 'MECHANISM=[password=PASSWORD]', " +
+		"and issue new delegation tokens."
 	users, err := call(a.source, "list the SCRAM users", a.source.manager.Users)
-	switch {
-	case errors.Is(err, errors.ErrUnsupported):
-		a.add(warning, "users", "SCRAM credentials are not copied, and Kafka before 2.7 cannot list them.", remedy)
-	case err != nil:
-		a.unchecked("users", err)
-	case len(users) > 0:
-		a.add(warning, "users", "These SCRAM credentials are not copied: "+strings.Join(sortedKeys(users), ", ")+".", remedy)
+	if a.destination != nil {
+		local, _ := call(a.destination, "list the SCRAM users", a.destination.manager.Users) // after a failure, all count as missing
+		maps.DeleteFunc(users, func(user string, mechanisms map[kadm.ScramMechanism]int32) bool {
+			return len(without(sortedKeys(mechanisms), sortedKeys(local[user]))) == 0
+		})
 	}
+	if errors.Is(err, errors.ErrUnsupported) {
+		a.add(warning, "users", "SCRAM credentials are not copied, and Kafka before 2.7 cannot list them.", remedy)
+		return
+	}
+	a.unchecked("users", err)
+	a.addList(warning, "users", "SCRAM credentials are not copied, so these users cannot log in here: ", sortedKeys(users), remedy)
 }
 
 func (a *assessment) checkACLs(file string) error {

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/manage/resources"
@@ -134,29 +135,30 @@ func (a *assessment) checkSettings() (err error) {
 }
 
 // checkGroupConfigs compares the configs of groups. A group can have configs before it has members or offsets.
-func (a *assessment) checkGroupConfigs(groups []string) error {
-	listed, err := call(a.source, "list the configured groups", func(ctx context.Context) (kadm.ListedConfigResources, error) {
-		return a.source.admin.ListConfigResources(ctx, kadm.ConfigResourceType(kmsg.ConfigResourceTypeGroupConfig))
-	})
+func (a *assessment) checkGroupConfigs(existing kadm.ListedGroups) error {
+	configured, err := call(a.source, "list the configured groups", a.source.manager.ConfiguredGroups)
 	if !errors.Is(err, errors.ErrUnsupported) { // Kafka lists them from 4.1 on
-		a.unchecked("configs of unused groups", cmp.Or(err, listed.Err))
+		a.unchecked("configs of unused groups", err)
 	}
-	groups = where(append(groups, without(listed.Names(), groups)...), a.permittedGroups().matches)
+	groups := where(append(existing.Groups(), without(configured, existing.Groups())...), a.permittedGroups().matches)
 	describe := func(c *cluster) (map[string]resources.Configs, error) {
 		return call(c, "describe the group configs", func(ctx context.Context) (map[string]resources.Configs, error) {
 			return c.manager.Configs(ctx, kmsg.ConfigResourceTypeGroupConfig, groups...)
 		})
 	}
+	var copies map[string]resources.Configs
+	if a.destination != nil {
+		copies, err = describe(a.destination)
+		a.unchecked("group configs", err)
+	}
+	for _, group := range groups {
+		if isShareGroup(existing[group]) && copies[group].Effective[adminapi.ShareResetKey] != "earliest" {
+			a.add(warning, "group "+group, adminapi.ShareGroupLoss(group), "")
+		}
+	}
 	originals, err := describe(a.source)
 	if errors.Is(err, kerr.InvalidRequest) { // groups have configs from Kafka 4.0 on
 		return nil
-	}
-	var copies map[string]resources.Configs
-	if err == nil && a.destination != nil {
-		copies, err = describe(a.destination)
-	}
-	if err != nil {
-		return err
 	}
 	for group, original := range originals {
 		local := copies[group]
@@ -164,11 +166,11 @@ func (a *assessment) checkGroupConfigs(groups []string) error {
 		for _, key := range sortedKeys(original.Dynamic) {
 			def, _ := config.Group(key)
 			there, here := cmp.Or(original.Effective[key], notSet), cmp.Or(local.Effective[key], def.Default, notSet)
-			if there != here && config.VisibleToClients("group."+key) {
+			if reported := key == adminapi.ShareResetKey && isShareGroup(existing[group]); there != here && !reported {
 				a.add(warning, "group "+group, key+" is not copied. It is "+contrast(there, here),
-					"Set it in the destination with kafka-configs --alter --group before you move the group.")
+					"To match the source, "+adminapi.GroupConfigAdvice(group, key, original.Effective[key])+".")
 			}
 		}
 	}
-	return nil
+	return err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -168,13 +169,13 @@ func (t *tool) define(operation, name string) (*adminapi.MirrorResult, error) {
 // parseSettings completes t.settings. Options that were not given stay nil.
 func (t *tool) parseSettings() error {
 	s := &t.settings
-	for _, list := range []*[]string{&s.Topics, &s.ExcludeTopics, &s.Groups, &s.ExcludeGroups, &t.configs} {
-		*list = slices.DeleteFunc(*list, func(value string) bool { return value == "" })
+	for _, list := range []*[]string{&s.Topics, &s.ExcludeTopics, &s.Groups, &s.ExcludeGroups} {
+		*list = slices.DeleteFunc(config.SplitPatterns(*list...), func(value string) bool { return value == "" })
 	}
 	if t.configs != nil {
 		s.Configs = map[string]string{}
 	}
-	for _, pair := range t.configs {
+	for _, pair := range without(t.configs, []string{""}) {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok {
 			return native.Usagef("Invalid --config %q: use key=value.", pair)

@@ -67,10 +67,10 @@ func (t *tool) definingCommands() []*cobra.Command {
 	})
 	for _, cmd := range []*cobra.Command{create, update} {
 		f := cmd.Flags()
-		f.StringArrayVar(&t.settings.Topics, "topics", nil, "copy the topics whose whole name matches this `regex`; repeatable")
-		f.StringArrayVar(&t.settings.ExcludeTopics, "exclude-topics", nil, "omit the topics that match this `regex`; repeatable")
-		f.StringArrayVar(&t.settings.Groups, "groups", nil, "copy the offsets of the groups that match this `regex`; repeatable")
-		f.StringArrayVar(&t.settings.ExcludeGroups, "exclude-groups", nil, "omit the groups that match this `regex`; repeatable")
+		f.StringArrayVar(&t.settings.Topics, "topics", nil, "copy the topics whose whole name matches these comma-separated `regexes`")
+		f.StringArrayVar(&t.settings.ExcludeTopics, "exclude-topics", nil, "omit the topics that match these comma-separated `regexes`")
+		f.StringArrayVar(&t.settings.Groups, "groups", nil, "copy the offsets of the groups that match these comma-separated `regexes`")
+		f.StringArrayVar(&t.settings.ExcludeGroups, "exclude-groups", nil, "omit the groups that match these comma-separated `regexes`")
 		f.StringVar(&t.throttle, "throttle", "", "`bytes` per second for the whole mirror, such as 50MiB, or none")
 		f.StringArrayVar(&t.configs, "config", nil, "local `key=value` for new topics, such as remote.storage.enable=true; repeatable")
 		f.Int16Var(&t.replicas, "replication-factor", 0, "`replicas` of new topics; 0 derives the number from the source")
@@ -129,7 +129,7 @@ func (t *tool) operatingCommands() []*cobra.Command {
 		Example: "brolga mirror promote old --topics orders --group billing --source admin.properties",
 		Effect:  native.Destroys,
 	})
-	promote.Flags().StringArrayVar(&t.groups, "group", nil, "also store this `group`'s offsets for topics that stay mirrored; repeatable")
+	promote.Flags().StringSliceVar(&t.groups, "group", nil, "also store these comma-separated `groups`' offsets for topics that stay mirrored")
 	promote.Flags().StringVar(&t.file, "source", "", "find writers, and names hidden from the mirror, with this administrator's `file`")
 	native.CompleteFlag(t.env, promote, "group", native.Groups)
 	native.CompleteFlag(t.env, promote, "source", native.Files)
@@ -198,6 +198,7 @@ func (t *tool) command(run func(args []string) error, spec native.Spec) *cobra.C
 		if t.timeout < 0 {
 			return native.Usagef("Use a --timeout that is not negative.")
 		}
+		t.topics = config.SplitPatterns(t.topics...)
 		if words[0] != "assess" || !c.Defaulted { // a source can be assessed before the destination exists
 			if err := t.connectToDestination(); err != nil {
 				return err
@@ -216,7 +217,7 @@ func (t *tool) command(run func(args []string) error, spec native.Spec) *cobra.C
 
 func (t *tool) topicsFlag(commands ...*cobra.Command) {
 	for _, cmd := range commands {
-		cmd.Flags().StringArrayVar(&t.topics, "topics", nil, "select the topics whose whole name matches this `regex`; repeatable")
+		cmd.Flags().StringArrayVar(&t.topics, "topics", nil, "select the topics whose whole name matches these comma-separated `regexes`")
 		native.CompleteFlag(t.env, cmd, "topics", native.Topics)
 	}
 }
@@ -274,7 +275,7 @@ func (f *filter) exclude(alternatives []string) *filter {
 // permit requires the list under a key of the source's file, if it is a mirror's connection file.
 func (f *filter) permit(source *cluster, key string) *filter {
 	if list, ok := source.props[key]; ok {
-		f.require(config.SplitList(list))
+		f.require(config.SplitPatterns(list))
 	}
 	return f
 }
@@ -291,6 +292,14 @@ func (t *tool) selectedTopics() *filter {
 		return &filter{}
 	}
 	return new(filter).require(t.topics)
+}
+
+// unmatchedTopics returns the expressions of --topics that match none of the topics.
+func (t *tool) unmatchedTopics(topics []string) []string {
+	return where(t.topics, func(expr string) bool {
+		f := new(filter).require([]string{expr})
+		return f.err != nil || !slices.ContainsFunc(topics, f.matches)
+	})
 }
 
 // permittedGroups returns a new filter for the groups of the source that a mirror may copy.

@@ -140,10 +140,8 @@ func (t *tool) returningTopics() ([]*returningTopic, error) {
 	if err := cmp.Or(sourceErr, localErr); err != nil {
 		return nil, err
 	}
-	for _, expr := range t.topics {
-		if f := new(filter).require([]string{expr}); f.err != nil || len(f.matchingTopics(copies)) == 0 {
-			return nil, fmt.Errorf("No topic in the destination matches %q. Check --topics.", expr)
-		}
+	if unmatched := t.unmatchedTopics(copies.Names()); len(unmatched) > 0 {
+		return nil, fmt.Errorf("No topic in the destination matches %q. Check --topics.", unmatched[0])
 	}
 	var topics []*returningTopic
 	var rejected []error

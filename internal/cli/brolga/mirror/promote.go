@@ -46,6 +46,9 @@ func (t *tool) promote(args []string) error {
 	if t.cli.JSON { // the result must be complete without the plan
 		r.Warnings = append(plan.Warnings, r.Warnings...)
 	}
+	if !slices.ContainsFunc(plan.Plan, func(p adminapi.PlannedTopic) bool { return p.State != adminapi.MirrorStopped }) {
+		return t.report(r, "Nothing was changed, because an earlier command has already stopped", "promote", scope(q.Name, plan))
+	}
 	return t.report(r, "Promoted", "promote", scope(q.Name, plan))
 }
 
@@ -63,6 +66,9 @@ func (t *tool) showPlan(mirror string, r *adminapi.MirrorResult) error {
 		rows = append(rows, strings.Join([]string{topic.Topic, topic.State, t.lastWriteText(topic), groups, writers(topic.Topic)}, "\t"))
 	}
 	native.PrintRows(t.env, rows)
+	if !slices.ContainsFunc(r.Plan, func(p adminapi.PlannedTopic) bool { return p.State == adminapi.MirrorMirroring }) {
+		return nil // no offsets will be stored
+	}
 	t.env.Outln(note + "\nMirrored groups get their final offsets, except where they have made progress here.\n" + shareRisk)
 	for _, name := range t.groups {
 		t.env.Outf("Group %s also gets its final offsets for the topics that stay mirrored.\n", printable(name))

@@ -230,5 +230,6 @@ func remarks(m adminapi.Mirror) []string {
 		}
 	}
 	return slices.Concat(lines, describeEach("Not copied: ", adminapi.GrowthWarnings(m.Topics)), describeEach("Not copied: ", m.Conflicts),
-		describeEach("Offsets delayed: ", m.OffsetObstacles), describeEach("Offsets skipped: ", m.SkippedGroups))
+		describeEach("Offsets delayed: ", m.OffsetObstacles), describeEach("Offsets skipped: ", m.SkippedGroups),
+		describeEach("Warning: ", m.Warnings))
 }

@@ -71,6 +71,7 @@ func (t *tool) verify([]string) error {
 	if !t.skipACLs {
 		v.compareACLs()
 	}
+	v.compareUnmirrored()
 	v.markVerified()
 	return v.conclude()
 }
@@ -113,11 +114,7 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 	if err := cmp.Or(sourceErr, localErr); err != nil {
 		return false, err
 	}
-	for _, expr := range v.topics {
-		if f := new(filter).require([]string{expr}); f.err != nil || !slices.ContainsFunc(sortedKeys(mirrored), f.matches) {
-			found.add(incomplete, "--topics", fmt.Sprintf("No topic of the mirror matches %q.", expr), "")
-		}
-	}
+	found.addList(incomplete, "--topics", "No topic of the mirror matches ", v.unmatchedTopics(sortedKeys(mirrored)), "")
 	v.mirrors, v.copied = status, map[string]*copiedTopic{}
 	for _, m := range status.Mirrors {
 		var absent []string
@@ -316,6 +313,7 @@ func (v *verification) compareGroups() error {
 	maps.Copy(listed, local)             // the source does not list a group that the principal may not describe
 	names := where(listed.Groups(), func(name string) bool { return !isShareGroup(listed[name]) })
 	for _, m := range v.mirrors.Mirrors {
+		v.addList(warning, "mirror "+m.Name, "", describeEach("", m.Warnings), "")
 		unselected, err := v.unselected(m.Name, names)
 		if err != nil {
 			return err
@@ -452,6 +450,20 @@ func (v *verification) compareACLs() {
 	}
 }
 
+// compareUnmirrored warns about what the mirrors omit, and applications would miss after a failover.
+func (v *verification) compareUnmirrored() {
+	a := &assessment{tool: v.tool}
+	listed, err := v.source.groups()
+	a.unchecked("group configs", cmp.Or(err, a.checkGroupConfigs(listed)))
+	if !v.skipACLs {
+		a.checkUsers()
+		var plan accessPlan
+		a.unchecked("quotas", plan.compareQuotas(v.source, v.destination))
+		a.addList(warning, "quotas", "The destination does not enforce ", describeEach("", plan.SetQuotas), "Run brolga mirror copy-access.")
+	}
+	v.all = append(v.all, a.all...)
+}
+
 // markVerified allows the promotion of unverified topics whose records are equal.
 func (v *verification) markVerified() {
 	for _, m := range v.mirrors.Mirrors {
@@ -477,6 +489,9 @@ func (v *verification) markVerified() {
 
 func (v *verification) conclude() error {
 	result, text, code := "equal", "No differences were found.", 0
+	if n := v.count(warning); n > 0 {
+		text = "No differences were found in them, but see the " + adminapi.Count(n, "warning") + " above."
+	}
 	if v.count(incomplete) > 0 {
 		result, text, code = "incomplete", "The comparison is incomplete.", exitIncomplete
 	}
