@@ -23,6 +23,7 @@ func (n *Node) buildBackups() {
 	n.topicRestorer = topicrestore.New(topicrestore.Options{
 		Image: n.Image, Storage: n.tiering.Storage(), Controller: client, Log: n.logger(logging.Remote), Sched: n.runtime.Scheduler,
 		Config: func() config.Effective { return *n.effective.Load() }, Space: n.askRestoreSpace,
+		Defaults: func() map[string]string { return n.mirrors.TopicDefaults() },
 		Send: func(broker int32, req wire.Request, resp wire.Message) error {
 			return n.shareSender.send(broker, "topic restore", "", req, resp)
 		},

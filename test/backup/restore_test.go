@@ -247,3 +247,49 @@ func TestDamageIsNeverRestored(t *testing.T) {
 
 	restore(t, 1, nil, "--from", second).expect("orders", want)
 }
+
+func TestRestoredTopicsFollowTheDefaultsOfADynamicQuorum(t *testing.T) {
+	t.Parallel()
+	store := "file://" + t.TempDir()
+	settings := []string{"storage.url=" + store, "offsets.topic.replication.factor=1"}
+	old := start(t, 1, settings...)
+	harness.CreateTopic(t, old.Bootstrap(), "orders", 1)
+	if err := old.Client(t).ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("kept")}).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	brolga(t, 0, "drill", "backup", "create", "drill", "-b", old.Bootstrap())
+	old.kill()
+	for name, c := range map[string]struct{ setting, otherControllers, plan, retention string }{
+		"equal":   {"log.retention.hours=168", "", "1 topic", "2592000000"},
+		"shorter": {"log.retention.hours=1", "", "in the source: retention.ms=604800000.", "604800000"},
+		"unknown": {"log.retention.hours=168", ",127.0.0.1:1", "are unknown here|brolga topic alter TOPIC --unset KEY", "604800000"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := fleet.New(t, 1, append(withDefaults(settings), c.setting, "controller.quorum.voters=")...)
+			n := f.Nodes[0]
+			n.Set("controller.quorum.bootstrap.servers=" + n.Controller + c.otherControllers)
+			brolga(t, 0, c.plan+`|No topic of the backup matches "typo"`,
+				"restore", "cluster", n.Config(t), "--from", store, "--at", "drill", "--brokers", "1", "--topics", "typo,orders")
+			format := []string{"format", "--standalone", "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c", n.Config(t)}
+			if r := harness.BrolgaTools().Run(t, "", "kafka-storage", format...); r.Code != 0 {
+				t.Fatal(r)
+			}
+			n.Start(t)
+			f.AwaitBrokers(t, 1)
+			expect := func(want, line string) {
+				t.Helper()
+				waittest.Eventually(t, limit, func() error {
+					_, err := try(t, 0, want, strings.Fields(line+" --bootstrap-server "+f.Bootstrap())...)
+					return err
+				})
+			}
+			const describe = "configs --describe --all --topic orders"
+			expect("", "restore finish --yes")
+			expect("", "configs --alter --entity-type brokers --entity-default --add-config log.retention.ms=2592000000")
+			expect("log.retention.ms=2592000000|  retention.ms="+c.retention, describe)
+			expect("", "topic alter orders --unset retention.ms --yes")
+			expect("  retention.ms=2592000000", describe)
+			expect("kept", "consume orders")
+		})
+	}
+}

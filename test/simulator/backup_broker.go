@@ -36,9 +36,10 @@ func (p *process) buildBackups() {
 	p.buildBackupManager(b.params.interval, b.params.retention)
 	p.topicRestorer = topicrestore.New(topicrestore.Options{
 		Image: func() *metadata.Image { return p.feed.image }, Storage: p.tiering.Storage(), Controller: p.storageClient(),
-		Config: func() config.Effective { return config.Effective{Static: p.static} },
-		Space:  func(int32) adminapi.RestoreSpace { return adminapi.RestoreSpace{Bytes: 1 << 40, Known: true} },
-		Send:   p.sendToGroup, Log: p.traceLog(), Sched: p.runtime.Scheduler,
+		Config:   func() config.Effective { return config.Effective{Static: p.static} },
+		Defaults: func() map[string]string { return config.MirroredDefaults(p.static.Lookup) },
+		Space:    func(int32) adminapi.RestoreSpace { return adminapi.RestoreSpace{Bytes: 1 << 40, Known: true} },
+		Send:     p.sendToGroup, Log: p.traceLog(), Sched: p.runtime.Scheduler,
 	})
 	p.orphans = txn.NewOrphans(txn.OrphanOptions{
 		Runtime: p.runtime, BrokerID: p.node.id, Coordinator: p.txns, Producers: p.replicas.LeaderProducers, Admin: p.askSettled,

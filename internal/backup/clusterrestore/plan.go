@@ -347,6 +347,10 @@ func (p *planner) addSchemaIDs() {
 
 func (p *planner) addWarnings() {
 	n := len(p.Brokers)
+	if p.Defaults == nil && len(p.Summary.Retention) > 0 {
+		p.warn("The defaults of the new brokers are unknown here, so the inherited settings become topic configs, which ignore later changes " +
+			"of the defaults. Where a default is equal, you can run brolga topic alter TOPIC --unset KEY.")
+	}
 	if len(p.fewerReplicas) > 0 {
 		p.warn("The replication factor is lowered to %d for %s.", n, Abbreviate(p.fewerReplicas))
 	}

@@ -191,3 +191,30 @@ func TestChoiceOfBrokers(t *testing.T) {
 		}
 	}
 }
+
+func TestTopicsFollowTheDefaultsThatAreKnownToBeEqual(t *testing.T) {
+	d := testBackup(t)
+	d.Defaults = config.RetentionDefaults(nodeConfig(t, "log.retention.ms=1000", "log.retention.bytes=500").Lookup)
+	const combined, same = "broker,controller", "log.retention.bytes=500"
+	for _, c := range []struct {
+		roles, setting string
+		brokers        []int32
+		kept           string
+		unknown        bool
+	}{
+		{combined, same, []int32{4, 5, 6}, "", false},
+		{combined, "log.retention.bytes=1", []int32{4, 5, 6}, "retention.bytes=500", false},
+		{combined, same, []int32{4, 5, 6, 7}, "cleanup.policy=delete, retention.bytes=500", true},
+		{"broker", same, []int32{4, 8, 9}, "cleanup.policy=delete, retention.bytes=500", true},
+		{"controller", same, []int32{7, 8, 9}, "cleanup.policy=delete, retention.bytes=500", true},
+	} {
+		r := testRequest(t, d)
+		r.Brokers = c.brokers
+		r.Config = nodeConfig(t, append(member(4, c.roles, "x")[:4], "controller.quorum.bootstrap.servers=x:1,x:2,x:3", c.setting)...)
+		s := mustPrepare(t, r).Summary
+		said := strings.Contains(fmt.Sprint(s.Warnings), "defaults of the new brokers are unknown")
+		if got := config.JoinSettings(s.Retention); got != c.kept || said != c.unknown {
+			t.Errorf("%+v: kept %q with the warnings %q", c, got, s.Warnings)
+		}
+	}
+}

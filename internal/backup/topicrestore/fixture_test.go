@@ -25,13 +25,14 @@ var storageID = wire.UUID{1}
 
 // fixture is a broker with real logs and backups. It stands in for the controller and the group coordinator.
 type fixture struct {
-	t       *testing.T
-	store   *objstoretest.Client
-	storage *remotelog.Storage
-	r       *Restorer
-	logs    map[metadata.RemoteLogKey]*commitlog.Log
-	ids     byte
-	room    int64 // of each broker
+	defaults map[string]string
+	t        *testing.T
+	store    *objstoretest.Client
+	storage  *remotelog.Storage
+	r        *Restorer
+	logs     map[metadata.RemoteLogKey]*commitlog.Log
+	ids      byte
+	room     int64 // of each broker
 
 	mu      sync.Mutex
 	current *metadata.Image
@@ -57,8 +58,10 @@ func newFixture(t *testing.T) *fixture {
 	f.storage = remotelog.New(remotelog.Options{Store: f.store})
 	static, err := config.Load(config.Standalone(), nil)
 	must(t, err)
+	f.defaults = config.MirroredDefaults(static.Lookup)
 	f.r = New(Options{Image: f.image, Storage: remotelog.New(remotelog.Options{Store: f.store}), Send: f.coordinate,
 		Config:     func() config.Effective { return config.Effective{Static: static} },
+		Defaults:   func() map[string]string { return f.defaults },
 		Space:      func(int32) adminapi.RestoreSpace { return adminapi.RestoreSpace{Bytes: f.room, Known: true} },
 		Controller: controller.StorageClient{BrokerID: 1, BrokerEpoch: func() int64 { return 0 }, Send: f.control}})
 	f.apply(&wire.StorageRecord{StorageId: storageID, Version: 1},

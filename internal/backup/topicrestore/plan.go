@@ -3,6 +3,7 @@ package topicrestore
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
@@ -85,11 +86,14 @@ func (j *job) keepRetention(configs map[string]string) string {
 		former = config.RetentionDefaults(broker.Lookup)
 	}
 	settings := config.InheritedRetention(configs, former)
-	for key := range current {
+	shared := j.o.Defaults()
+	for _, key := range slices.Sorted(maps.Keys(current)) {
+		unknown := config.MirroredTopicConfig(key) && shared[key] == "" // the other keys only limit the local copy of tiered records
 		if own, ok := configs[key]; ok {
 			settings[key] = own
-		} else if inherited, ok := settings[key]; ok && inherited != current[key] {
+		} else if inherited, ok := settings[key]; ok && (inherited != current[key] || unknown) {
 			configs[key] = inherited
+			j.warn("%s=%s becomes a config of the topic, because a broker has another default or has not responded.", key, inherited)
 		}
 	}
 	if j.backup.Defaults == nil {

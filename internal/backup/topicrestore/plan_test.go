@@ -73,3 +73,21 @@ func TestRestoreKeepsInheritedRetention(t *testing.T) {
 		}
 	}
 }
+
+func TestRestoreFollowsOnlyTheDefaultsThatAllBrokersShare(t *testing.T) {
+	f := newFixture(t)
+	f.topic("t", 1)
+	f.backup("", func(d *catalog.Descriptor) { d.Defaults = config.RetentionDefaults(f.r.o.Config().Lookup) })
+	expect := func(name, want string) {
+		t.Helper()
+		warnings := f.restore(adminapi.RestoreTopic{Topic: "t", As: name}).Warnings
+		if configs := f.created[len(f.created)-1].Configs; config.JoinSettings(configs) != want || len(warnings) != len(configs) {
+			t.Errorf("%s: got %v with the warnings %q, want %s", name, configs, warnings, want)
+		}
+	}
+	expect("equal", "")
+	delete(f.defaults, "retention.ms")
+	expect("different", "retention.ms=604800000")
+	f.defaults = nil
+	expect("unknown", "cleanup.policy=delete, retention.bytes=-1, retention.ms=604800000")
+}

@@ -32,6 +32,8 @@ type Options struct {
 	Send func(broker int32, req wire.Request, resp wire.Message) error
 	// Config returns this broker's current configuration.
 	Config func() config.Effective
+	// Defaults returns the entries of config.MirroredDefaults that all brokers are known to share.
+	Defaults func() map[string]string
 	// Space asks a broker, which may be this one, for its disk space. It must have a timeout.
 	Space func(broker int32) adminapi.RestoreSpace
 	// Log defaults to discarding.

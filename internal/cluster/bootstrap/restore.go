@@ -12,7 +12,7 @@ import (
 
 // restoreAdvice says how to make all nodes restore the same backup.
 const restoreAdvice = "run brolga restore cluster for every node while it is stopped, " +
-	"with the same --from, --at, --brokers and other options"
+	"with the same --from, --at, --brokers and other options, and the same defaults for retention"
 
 // withRestorePlan combines a plan, which may be nil, with the records from `kafka-storage format`. Of those, only the SCRAM
 // credentials remain, because the backup determines the feature levels.

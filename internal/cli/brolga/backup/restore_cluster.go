@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/logdir/diskspace"
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/vfs"
@@ -32,7 +33,8 @@ type clusterRestore struct {
 	cli              *native.Call
 	local            nodeinfo.LocalArgs
 	from             backupstore.Flags
-	at, topics       string
+	at               string
+	topics           []string
 	brokers          []int32
 	lazy, noSecurity bool
 	skipDiskCheck    bool
@@ -63,7 +65,7 @@ brolga restore cluster server.properties --from s3://bucket/prefix --at before-u
 	f.Int32SliceVar(&r.brokers, "brokers", nil, "comma-separated `IDs` of the new brokers (default: the voters if they are also brokers, "+
 		"otherwise the IDs in the backup)")
 	f.Lookup("brokers").DefValue = "" // keeps "(default [])" out of the help
-	f.StringVar(&r.topics, "topics", "", "restore only the topics whose whole name matches this `regexp`, besides the internal ones")
+	f.StringArrayVar(&r.topics, "topics", nil, "restore only the internal topics and whole names that match these comma-separated `regexes`")
 	f.BoolVar(&r.lazy, "lazy", false, "create a test cluster that reads from the backup on demand and never writes to the store")
 	f.BoolVar(&r.noSecurity, "no-security", false, "omit ACLs, roles and SCRAM users")
 	f.BoolVar(&r.skipDiskCheck, "skip-disk-check", false, skipDiskCheckUsage)
@@ -89,11 +91,12 @@ func (r *clusterRestore) run() error {
 			return id
 		},
 	}
-	if r.topics != "" {
-		if _, err := regexp.Compile(r.topics); err != nil {
+	r.topics = slices.DeleteFunc(config.SplitPatterns(r.topics...), func(expr string) bool { return expr == "" })
+	for i, expr := range r.topics {
+		if _, err := regexp.Compile(expr); err != nil {
 			return native.Usagef("Invalid --topics: %w", err)
 		}
-		if req.Topics, err = regexp.Compile("^(?:" + r.topics + ")$"); err != nil {
+		if req.Topics, err = regexp.Compile("^(?:(?:" + strings.Join(r.topics[:i+1], ")|(?:") + "))$"); err != nil {
 			return native.Usagef("Invalid --topics: %w", err)
 		}
 	}
@@ -170,6 +173,12 @@ func (r *clusterRestore) printSummary(req clusterrestore.Request, result cluster
 	if req.Backup.Defaults == nil {
 		warnings = append(warnings, "The backup does not record the defaults for retention.ms, retention.bytes and cleanup.policy in the "+
 			"source's server.properties. Topics that inherited them get those of the new brokers, so compare the files before you start.")
+	}
+	for _, expr := range r.topics {
+		re := regexp.MustCompile("^(?:" + expr + ")$") // run has compiled it
+		if !slices.ContainsFunc(slices.Collect(req.Backup.Image.Topics()), func(t *metadata.Topic) bool { return re.MatchString(t.Name) }) {
+			warnings = append(warnings, fmt.Sprintf("No topic of the backup matches %q.", expr))
+		}
 	}
 	if !e.Complete {
 		warnings = append(warnings, "The backup is incomplete. Transactions and committed offsets may not match the records.")
