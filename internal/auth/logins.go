@@ -13,10 +13,9 @@ type Logins struct {
 	Mechanisms []string
 	Plain      PlainUsers
 	Tokens     TokenCheck // validates OAUTHBEARER tokens
-	// NodeCredentials holds the credentials of the cluster's nodes by mechanism. They are valid in addition to
-	// those in the metadata, because a new quorum has no metadata yet.
-	NodeCredentials map[string]ScramCredential
-	NodeUser        string
+	// NodeCredentials holds the credentials of the cluster's nodes by mechanism and user. They are valid in addition to
+	// those in the metadata, because a node that is starting has no metadata yet.
+	NodeCredentials map[string]map[string]ScramCredential
 	// LifeMs is the session lifetime by mechanism, after which a client must re-authenticate
 	// (connections.max.reauth.ms). 0 means no limit.
 	LifeMs map[string]int64
@@ -50,8 +49,8 @@ func (l *Logins) Begin(mechanism string, find ScramLookup, unknown UnknownUsers)
 		if c, ok := find(user); ok {
 			return c, true
 		}
-		c, ok := l.NodeCredentials[mechanism]
-		return c, ok && user == l.NodeUser
+		c, ok := l.NodeCredentials[mechanism][user]
+		return c, ok
 	}, unknown)}
 }
 

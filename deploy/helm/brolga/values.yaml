@@ -43,6 +43,9 @@ tls:
   # A Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it. Without it, the chart generates a certificate
   # authority, from which each pod issues its own certificate.
   existingSecret: ""
+  # A Secret with the tls.crt and tls.key of a certificate authority, which replaces the generated one. Any further certificates
+  # in tls.crt are trusted too. To change it, see docs/operate/credentials.md.
+  caSecret: ""
   # Additional names and IP addresses for the certificates that the pods issue.
   extraHosts: []
 
@@ -51,7 +54,10 @@ auth:
   enabled: true
   # A Secret with node-password and admin-password. Without it, the chart generates the passwords.
   existingSecret: ""
-  # Users with full access, in addition to node and admin.
+  # The user as which nodes log in, and during a rotation a second one that they accept. The Secret needs the key NAME-password
+  # for each. See docs/operate/credentials.md.
+  nodeUsers: [node]
+  # Users with full access, in addition to the nodes' and admin.
   superUsers: []
 
 # Topics to create. Existing topics are never deleted, and are changed only with provisioning.updateExisting.

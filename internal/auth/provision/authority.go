@@ -30,7 +30,7 @@ const (
 type authority struct {
 	cert *x509.Certificate
 	key  crypto.Signer
-	pem  []byte // the certificate
+	pem  []byte // the certificate, followed by any other that must be trusted during a rotation
 }
 
 // openAuthority reads the authority in a directory, or creates it.

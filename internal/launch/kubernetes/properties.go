@@ -36,7 +36,7 @@ func (p *pod) complete(properties map[string]string) error {
 		own["ssl.truststore.type"], own["ssl.truststore.location"] = "PEM", p.trustFile()
 	}
 	if p.usesSASL() {
-		jaas, err := p.jaas(provision.NodeUser)
+		jaas, err := p.jaas(p.nodeUser())
 		if err != nil {
 			return err
 		}
@@ -123,8 +123,10 @@ func (s secrets) clientProperties(user string) (config.Properties, error) {
 // jaas returns the sasl.jaas.config with which a built-in user authenticates.
 func (s secrets) jaas(user string) (string, error) {
 	password, err := s.password(user)
-	return auth.JAAS{
-		Module:  "org.apache.kafka.common.security.scram.ScramLoginModule",
-		Options: map[string]string{"username": user, "password": password},
-	}.String(), err
+	options := map[string]string{"username": user, "password": password}
+	if err == nil && user == s.nodeUser() && len(s.nodeUsers) > 1 {
+		options["secondUsername"] = s.nodeUsers[1]
+		options["secondPassword"], err = s.password(s.nodeUsers[1])
+	}
+	return auth.JAAS{Module: auth.ScramModule, Options: options}.String(), err
 }

@@ -25,6 +25,7 @@ import (
 // secrets holds the directories at which Secrets are mounted. They determine the security protocol.
 type secrets struct {
 	tlsDir, caDir, authDir string
+	nodeUsers              []string  // the pod's user first; empty means provision.NodeUser
 	commandConfig          []kgo.Opt // replaces the directories
 	callersLogIn           bool      // the cluster uses SASL, but this process has no password
 }
@@ -34,6 +35,7 @@ func (s *secrets) declare(cmd *cobra.Command) {
 	f.StringVar(&s.tlsDir, "tls-dir", "", "enable TLS with tls.crt, tls.key and ca.crt in this directory")
 	f.StringVar(&s.caDir, "ca-dir", "", "enable TLS with the certificate authority in this directory (tls.crt and tls.key)")
 	f.StringVar(&s.authDir, "auth-dir", "", "enable SCRAM with node-password and admin-password in this directory")
+	f.StringSliceVar(&s.nodeUsers, "node-users", nil, "`user` of the nodes instead of node, and optionally a second one that they accept")
 }
 
 // declareForClient also adds --command-config, for the commands that only connect to a cluster.
@@ -73,6 +75,9 @@ func (s secrets) trustFile() string {
 	}
 	return filepath.Join(s.caDir, "tls.crt")
 }
+
+// nodeUser returns the user as which this pod authenticates to nodes.
+func (s secrets) nodeUser() string { return cmp.Or(cmp.Or(s.nodeUsers...), provision.NodeUser) }
 
 // password returns the password of a built-in user.
 func (s secrets) password(user string) (string, error) {
@@ -122,11 +127,11 @@ func (s secrets) connect(addresses ...string) (*kgo.Client, error) {
 		opts = append(opts, kgo.DialTLSConfig(&tls.Config{RootCAs: roots}))
 	}
 	if s.usesSASL() {
-		password, err := s.password(provision.NodeUser)
+		password, err := s.password(s.nodeUser())
 		if err != nil {
 			return nil, err
 		}
-		opts = append(opts, kgo.SASL(scram.Auth{User: provision.NodeUser, Pass: password}.AsSha512Mechanism()))
+		opts = append(opts, kgo.SASL(scram.Auth{User: s.nodeUser(), Pass: password}.AsSha512Mechanism()))
 	}
 	return kgo.NewClient(append(opts, s.commandConfig...)...)
 }

@@ -3,6 +3,7 @@ package security
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -61,7 +62,7 @@ func (s *Listeners) loadLogins(name string, l *listenerLogins, file func() (*aut
 	if own != "" && !slices.Contains(enabled, own) && !s.listens(name) {
 		enabled = []string{own} // this node connects to the listener on other nodes but does not serve it
 	}
-	next := &auth.Logins{Mechanisms: enabled, LifeMs: map[string]int64{}, NodeCredentials: map[string]auth.ScramCredential{}}
+	next := &auth.Logins{Mechanisms: enabled, LifeMs: map[string]int64{}, NodeCredentials: map[string]map[string]auth.ScramCredential{}}
 	tokens := s.tokenSettings(name)
 	for _, m := range enabled {
 		if m == "GSSAPI" {
@@ -142,7 +143,8 @@ func (s *Listeners) nodeMechanism(name string) string {
 // entry, and forNodes if other nodes do. Otherwise, as in Kafka, its username and password are not an account.
 func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth.JAAS, own, forNodes bool) error {
 	for option, value := range entry.Options {
-		accepted := mechanism == auth.Plain && strings.HasPrefix(option, "user_") || mechanism != auth.Plain && forNodes && option == "password"
+		isPassword := option == "password" || option == "secondPassword"
+		accepted := mechanism == auth.Plain && strings.HasPrefix(option, "user_") || mechanism != auth.Plain && forNodes && isPassword
 		if accepted && config.HasPlaceholder(value) {
 			return fmt.Errorf("the option %s contains an unresolved placeholder, which would become the password: set config.providers, or "+
 				"specify the password directly", option)
@@ -170,8 +172,33 @@ func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth
 	}
 	// The controllers of a new quorum must be able to connect before the metadata has any users.
 	credential, err := auth.NewScramCredential(mechanism, password)
-	next.NodeUser, next.NodeCredentials[mechanism] = user, credential
+	if err != nil {
+		return err
+	}
+	next.NodeCredentials[mechanism] = map[string]auth.ScramCredential{user: credential}
+
+	// A second user lets the nodes change to a new password one at a time. It cannot be in the metadata, because a controller
+	// that restarts reads no metadata until the leader has logged in to it.
+	second, secondPassword := entry.Options["secondUsername"], entry.Options["secondPassword"]
+	if second == "" && secondPassword == "" {
+		return nil
+	}
+	if second == "" || second == user || secondPassword == "" {
+		return errors.New("secondUsername and secondPassword must be set together, and secondUsername must differ from username")
+	}
+	l.nodeUsers = append(l.nodeUsers, second)
+	next.NodeCredentials[mechanism][second], err = auth.NewScramCredential(mechanism, secondPassword)
 	return err
+}
+
+// ConfiguredUsers returns the names that have a password in the configuration: those as which nodes authenticate, and the
+// users of PLAIN. A name may be repeated.
+func (s *Listeners) ConfiguredUsers() (nodes, plain []string) {
+	for _, l := range s.logins {
+		nodes = append(nodes, l.nodeUsers...)
+		plain = slices.AppendSeq(plain, maps.Keys(l.current.Plain))
+	}
+	return nodes, plain
 }
 
 // Logins returns the current SASL mechanisms and credentials of a listener, or nil if it has no SASL.

@@ -42,7 +42,7 @@ restarts no pod. `brolga kubernetes run` adds the settings that differ between p
 {{- end -}}
 {{- if $values.auth.enabled -}}
 {{- $_ := set $config "authorizer.class.name" "org.apache.kafka.metadata.authorizer.StandardAuthorizer" -}}
-{{- $_ = set $config "super.users" (printf "User:%s" (concat (list "node" "admin") $values.auth.superUsers | join ";User:")) -}}
+{{- $_ = set $config "super.users" (printf "User:%s" (concat (include "brolga.nodeUsers" .root | splitList ",") (list "admin") $values.auth.superUsers | join ";User:")) -}}
 {{- if .broker }}{{ $_ = set $config "sasl.oauthbearer.reserved.subjects" "brolga-console,brolga-schema-registry" }}{{ end -}}
 {{- end -}}
 {{- range $key, $value := $values.config -}}

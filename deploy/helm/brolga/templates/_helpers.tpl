@@ -96,6 +96,15 @@ imagePullPolicy: {{ .pullPolicy }}
 {{ .Values.auth.existingSecret | default (printf "%s-auth" (include "brolga.fullname" .)) }}
 {{- end -}}
 
+{{- define "brolga.caSecret" -}}
+{{ .Values.tls.caSecret | default (printf "%s-ca" (include "brolga.fullname" .)) }}
+{{- end -}}
+
+{{/* The nodes' users, separated by commas. Nodes log in as the first. */}}
+{{- define "brolga.nodeUsers" -}}
+{{ .Values.auth.nodeUsers | default (list "node") | join "," }}
+{{- end -}}
+
 {{/* Takes (list $ user). */}}
 {{- define "brolga.userSecret" -}}
 {{- $user := index . 1 -}}
@@ -113,6 +122,9 @@ imagePullPolicy: {{ .pullPolicy }}
 {{- end }}
 {{- if .Values.auth.enabled }}
 - --auth-dir=/etc/brolga/auth
+{{- if ne (include "brolga.nodeUsers" .) "node" }}
+- --node-users={{ include "brolga.nodeUsers" . }}
+{{- end }}
 {{- end }}
 {{- end -}}
 
@@ -135,7 +147,7 @@ imagePullPolicy: {{ .pullPolicy }}
 {{- if $values.tls.enabled }}
 - name: tls
   secret:
-    secretName: {{ $values.tls.existingSecret | default (printf "%s-ca" (include "brolga.fullname" .root)) | quote }}
+    secretName: {{ $values.tls.existingSecret | default (include "brolga.caSecret" .root) | quote }}
     optional: {{ .optional }}
     {{- if .job }}
     {{- $trusted := ternary "tls.crt" "ca.crt" (empty $values.tls.existingSecret) }}
@@ -150,9 +162,10 @@ imagePullPolicy: {{ .pullPolicy }}
     secretName: {{ include "brolga.authSecret" .root | quote }}
     optional: {{ .optional }}
     {{- if .job }}
+    {{- $user := include "brolga.nodeUsers" .root | splitList "," | first }}
     items:
-      - key: node-password
-        path: node-password
+      - key: {{ $user }}-password
+        path: {{ $user }}-password
     {{- end }}
 {{- end }}
 {{- end -}}

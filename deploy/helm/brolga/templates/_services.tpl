@@ -44,7 +44,7 @@ The enabled standalone services as JSON, by component. The defaults repeat those
 {{- $hosts = include "brolga.serviceHosts" (list $ (include "brolga.fullname" $)) | splitList "," | concat $hosts -}}
 {{- end -}}
 {{- $_ = set $service "hosts" (concat $hosts $.Values.tls.extraHosts) -}}
-{{- $generated := printf "%s-tls-%s" $name (join "," $service.hosts | sha256sum | trunc 8) -}}
+{{- $generated := printf "%s-tls-%s" $name (print (join "," $service.hosts) ($.Values.tls.caSecret | default "") | sha256sum | trunc 8) -}}
 {{- $_ = set $service "certificate" (coalesce $service.tlsSecret $.Values.tls.existingSecret $generated) -}}
 {{- $_ = set $all $component $service -}}
 {{- end -}}

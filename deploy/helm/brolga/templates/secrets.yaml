@@ -15,7 +15,10 @@ metadata:
 
 {{- $name := include "brolga.fullname" . -}}
 {{- if and .Values.tls.enabled (not .Values.tls.existingSecret) }}
-{{- $data := (lookup "v1" "Secret" .Release.Namespace (printf "%s-ca" $name)).data }}
+{{- $data := (lookup "v1" "Secret" .Release.Namespace (include "brolga.caSecret" .)).data }}
+{{- if .Values.tls.caSecret }}
+{{- if not $data }}{{ fail (printf "tls.caSecret: the Secret %s was not found; with helm template, use tls.existingSecret" .Values.tls.caSecret) }}{{ end }}
+{{- else }}
 {{- if not $data }}
 {{- $ca := genCA (printf "%s CA" $name) 3650 }}
 {{- $data = dict "tls.crt" (b64enc $ca.Cert) "tls.key" (b64enc $ca.Key) }}
@@ -25,18 +28,19 @@ metadata:
 type: kubernetes.io/tls
 data:
   {{- toYaml $data | nindent 2 }}
+{{- end }}
 ---
 # The certificate that clients trust, without the key.
 apiVersion: v1
 kind: ConfigMap
-immutable: true
+immutable: {{ empty .Values.tls.caSecret }}
 metadata:
   name: {{ $name }}-ca
   {{- include "brolga.metadata" . | nindent 2 }}
 data:
   ca.crt: {{ get $data "tls.crt" | b64dec | quote }}
 
-{{- /* The services get a certificate instead of the authority's key. The name of its Secret depends on the hosts. */}}
+{{- /* The services get a certificate instead of the authority's key. The name of its Secret depends on the hosts and the authority. */}}
 {{- range $service := include "brolga.services" . | fromJson }}
 {{- $issued := (lookup "v1" "Secret" $.Release.Namespace .certificate).data | default dict }}
 {{- if not $issued }}

@@ -25,6 +25,7 @@ metadata:
   annotations:
     # The next upgrade compares its values with these.
     brolga.io/layout: {{ include "brolga.layout" . | quote }}
+    brolga.io/node-users: {{ include "brolga.nodeUsers" . | quote }}
     brolga.io/security: {{ include "brolga.security" . | quote }}
     brolga.io/voters: {{ include "brolga.voterCount" . | quote }}
     brolga.io/volume: {{ $volume | quote }}

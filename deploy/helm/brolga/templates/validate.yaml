@@ -30,6 +30,13 @@
 {{- if and .Values.tls.extraHosts (or .Values.tls.existingSecret (not .Values.tls.enabled)) -}}
 {{- fail "tls.extraHosts applies only to generated certificates: it requires tls.enabled and no tls.existingSecret" -}}
 {{- end -}}
+{{- if and .Values.tls.caSecret (or .Values.tls.existingSecret (not .Values.tls.enabled)) -}}
+{{- fail "tls.caSecret requires tls.enabled and no tls.existingSecret" -}}
+{{- end -}}
+{{- $nodeUsers := include "brolga.nodeUsers" . | splitList "," -}}
+{{- if and (ne (include "brolga.nodeUsers" .) "node") (not .Values.auth.existingSecret) -}}
+{{- fail "auth.nodeUsers requires auth.existingSecret, with the key NAME-password for each user" -}}
+{{- end -}}
 {{- if and (not .Values.auth.enabled) (or .Values.users .Values.auth.existingSecret .Values.auth.superUsers) -}}
 {{- fail "users, auth.existingSecret and auth.superUsers require auth.enabled" -}}
 {{- end -}}
@@ -101,7 +108,7 @@
 {{- $seen = dict -}}
 {{- $secrets := dict -}}
 {{- range $user := (include "brolga.users" . | fromJsonArray) -}}
-{{- if has .name (list "node" "admin") }}{{ fail (printf "users: %s is a built-in user; see auth.existingSecret" .name) }}{{ end -}}
+{{- if has .name (append $nodeUsers "admin") }}{{ fail (printf "users: %s is a built-in user; see auth.existingSecret" .name) }}{{ end -}}
 {{- if hasKey $seen .name }}{{ fail (printf "users: %s is listed twice" .name) }}{{ end -}}
 {{- $secret := include "brolga.userSecret" (list $ .) -}}
 {{- with get $secrets $secret }}{{ fail (printf "users: %s and %s would share the Secret %s; set existingSecret" . $user.name $secret) }}{{ end -}}
@@ -118,6 +125,10 @@
 {{- $layout := get . "brolga.io/layout" -}}
 {{- if and $layout (ne $layout (include "brolga.layout" $)) -}}
 {{- fail (printf "these values cannot be changed after the installation: %s" $layout) -}}
+{{- end -}}
+{{- $before := get . "brolga.io/node-users" | default "node" | splitList "," -}}
+{{- if and (not (and (has (first $before) $nodeUsers) (has (first $nodeUsers) $before))) (or $dedicated (gt $replicas 1)) -}}
+{{- fail (printf "a rolling update cannot change auth.nodeUsers from %v to %v, because the nodes would reject each other: add the new user, then put it first, and then remove the old one" $before $nodeUsers) -}}
 {{- end -}}
 {{- $security := get . "brolga.io/security" -}}
 {{- if and $security (ne $security (include "brolga.security" $)) (or $dedicated (gt $replicas 1)) -}}
