@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -78,6 +79,9 @@ func (a *API) replicaStatus(c *Call, _ struct{}) (status adminapi.ReplicaStatus,
 		status.Mirrors[i].Topic, status.Mirrors[i].Detail = issue.Topic, issue.Reason
 	}
 	status.Queues = slices.DeleteFunc(status.Queues, func(p health.QueueProblem) bool { return !a.mayDescribeQueue(c, p.Group, p.Topic) })
+	if !a.isAllowed(c, auth.DescribeConfigs, auth.Cluster, auth.ClusterName) {
+		status.Certificates = nil
+	}
 	return status, nil
 }
 

@@ -318,6 +318,28 @@ func (t *TLS) Certificate() *x509.Certificate {
 	return t.own.Leaf
 }
 
+// Authority returns the first to expire among the authorities of the key store's certificate, or nil if the stores have none. It
+// ignores the rest of the trust store, which may hold hundreds of authorities, including one that is being replaced.
+func (t *TLS) Authority() *x509.Certificate {
+	if t.own == nil {
+		return nil
+	}
+	chain, _ := x509.ParseCertificates(slices.Concat(t.own.Certificate...)) // ParseKeyStore has parsed them before
+	issuers := slices.DeleteFunc(slices.Clone(t.trusted), func(trusted *x509.Certificate) bool {
+		return trusted.Equal(t.own.Leaf) || !slices.ContainsFunc(chain, func(c *x509.Certificate) bool {
+			return bytes.Equal(c.RawIssuer, trusted.RawSubject) && c.CheckSignatureFrom(trusted) == nil
+		})
+	})
+	byExpiry := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
+	if len(issuers) > 0 { // any one of them is enough
+		chain = append(chain, slices.MaxFunc(issuers, byExpiry))
+	}
+	if len(chain) < 2 {
+		return nil
+	}
+	return slices.MinFunc(chain[1:], byExpiry)
+}
+
 // CertificatePrincipal returns the principal of a client certificate. Without a certificate it is
 // Anonymous.
 func (rules NameRules) CertificatePrincipal(s tls.ConnectionState) (Principal, error) {

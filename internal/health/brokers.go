@@ -72,7 +72,7 @@ func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[Brok
 		down += fmt.Sprintf(" %s %s unavailable until a new leader is elected.", count(n, "partition"), pick(n, "is", "are"))
 	}
 	add(BrokerDown, StateDown, "down", down,
-		"Start or restart "+nodes("broker", ids[StateDown])+", or repair the network. "+
+		"Start or restart "+nodes("broker", ids[StateDown])+", or repair the network. "+diagnoseNode+" "+
 			"To remove a broker permanently, run brolga cluster decommission. With Apache Kafka, reassign its replicas and "+
 			"unregister it.")
 	add(BrokerUnreachable, StateUnreachable, "running but unreachable",
@@ -80,12 +80,15 @@ func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[Brok
 		"Check that the advertised address is correct, that its certificate is valid and that no firewall blocks it.")
 	add(BrokerIsolated, StateIsolated, "cut off from the active controller",
 		"Other brokers can reach the active controller, which indicates a network partition.",
-		"Restore the network between "+nodes("broker", ids[StateIsolated])+" and the controller listeners.")
+		"Restore the network between "+nodes("broker", ids[StateIsolated])+" and the controller listeners. "+diagnoseNode)
 	add(BrokerFenced, StateFenced, "fenced",
 		"A fenced broker is running but leads no partitions: it is starting, shutting down or missing heartbeats.",
 		"If this persists, check the broker's log and its connection to the controllers.")
 	return ids
 }
+
+// diagnoseNode points to the check that has a node's credentials. A client cannot tell a stopped node from a rejected one.
+const diagnoseNode = "If a brolga node is running but cannot join, its log and brolga doctor with its server.properties say why."
 
 // maxVoterLag is how long a controller may be behind the leader before it is reported.
 const maxVoterLag = 5 * time.Second
@@ -126,8 +129,7 @@ func (e *evaluation) checkQuorum(q Quorum, brokers map[BrokerState][]int32, serv
 		e.add(Finding{Name: NoQuorum, Count: 1, Summary: "no quorum of controllers",
 			Cause: service + " There is no active controller, because a majority of the controllers is down or unreachable. " +
 				"Partition leaders cannot be elected and metadata cannot be changed.",
-			Remedy: "Start the stopped controllers or repair the network between them. " +
-				"If a majority is permanently lost, run brolga quorum recover."})
+			Remedy: "Start the stopped controllers or repair the network between them. " + diagnoseNode})
 		return
 	}
 	var ids []int32
@@ -159,6 +161,11 @@ func (e *evaluation) checkCertificates(all []Certificate) {
 				continue
 			}
 			where := c.Listener
+			if c.Authority {
+				where = "the authority for " + where
+				f.Remedy = "Replace the certificate authority as described in docs/operate/credentials.md. Renewing the nodes' " +
+					"certificates is not enough."
+			}
 			if c.Broker >= 0 {
 				where += fmt.Sprintf(" (broker %d)", c.Broker)
 				if !slices.Contains(f.Brokers, c.Broker) {

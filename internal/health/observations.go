@@ -164,11 +164,22 @@ type LogDir struct {
 	Full          bool  // the broker is known to reject client writes, regardless of the sizes
 }
 
-// Certificate is the server certificate of a listener.
+// Certificate is the certificate that a node presents on a listener, or that of its authority.
 type Certificate struct {
-	Broker   int32  // -1 if unknown
-	Listener string // a description such as "listener SSL" or a host:port
-	NotAfter time.Time
+	Broker    int32     `json:"broker"`   // -1 if unknown
+	Listener  string    `json:"listener"` // a description such as "listener SSL" or a host:port
+	NotAfter  time.Time `json:"notAfter"`
+	Authority bool      `json:"authority,omitempty"`
+}
+
+// Contact is the result of querying every controller with a node's own credentials.
+type Contact struct {
+	// Answers has each controller's address, with its error or the leader that it knows. Remedy applies unless the node has joined.
+	Answers, Remedy string
+	// Rejected is set if a login or a certificate was rejected, and Running if the node itself answered.
+	Rejected, Running bool
+	// HasLeader is set if the node knows a leader or, unless it is Running, if any controller does.
+	HasLeader bool
 }
 
 // BlockedGroup is a group that waits at the last stable offset of some partitions.

@@ -2,7 +2,6 @@ package node
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -42,8 +41,9 @@ func (n *Node) Health() health.Report {
 	}
 	o := health.Observations{Now: now, Brokers: health.Current(brokers, now), Quorum: health.Current(n.quorumHealth(now), now),
 		Partitions: health.Current(n.partitionHealth(image), now), LogDirs: health.Current(n.logDirHealth(), now),
-		Certificates: health.Current(n.Certificates(), now), ObjectStores: health.Current(n.storeHealth(image, now), now)}
+		ObjectStores: health.Current(n.storeHealth(image, now), now)}
 	status := n.replicaStatus()
+	o.Certificates = health.Current(status.Certificates, now)
 	o.Replicas, o.Mirrors = health.Current(status.Problems, now), health.Current(status.Mirrors, now)
 	o.Memory, o.Queues = health.Current(status.Memory, now), health.Current(status.Queues, now)
 	if o.Quorum.Value.Leader < 0 {
@@ -103,6 +103,7 @@ func (n *Node) partitionHealth(image *metadata.Image) health.Partitions {
 
 func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
 	status.Memory = n.memory.check()
+	status.Certificates = n.security.Certificates()
 	if !n.isBroker() {
 		return status
 	}
@@ -153,16 +154,6 @@ func (n *Node) logDirHealth() []health.LogDir {
 	}
 	for _, d := range n.space.Spaces() {
 		all = append(all, health.LogDir{Broker: n.cfg.NodeID(), Path: d.Path, Total: d.Total, Usable: d.Usable, Reserve: d.Reserve, Full: d.Full})
-	}
-	return all
-}
-
-// Certificates returns the server certificates of all listeners, including those of the console and the metrics.
-func (n *Node) Certificates() []health.Certificate {
-	var all []health.Certificate
-	expiry := n.security.CertificateExpiry()
-	for _, name := range slices.Sorted(maps.Keys(expiry)) {
-		all = append(all, health.Certificate{Broker: n.cfg.NodeID(), Listener: "listener " + name, NotAfter: time.Unix(expiry[name], 0)})
 	}
 	return all
 }

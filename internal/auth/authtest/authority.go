@@ -29,9 +29,13 @@ type Authority struct {
 }
 
 // NewAuthority returns a new certificate authority.
-func NewAuthority(t *testing.T) *Authority {
-	a := &Authority{t: t}
+func NewAuthority(t *testing.T) *Authority { return NewAuthorityUntil(t, time.Time{}) }
+
+// NewAuthorityUntil returns an authority whose own certificate expires at notAfter. Those that it issues may last longer.
+func NewAuthorityUntil(t *testing.T, notAfter time.Time) *Authority {
+	a := &Authority{t: t, NotAfter: notAfter}
 	a.Cert, a.key = a.issue(pkix.Name{CommonName: "authority"}, nil)
+	a.NotAfter = time.Time{}
 	return a
 }
 

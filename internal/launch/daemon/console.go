@@ -129,7 +129,7 @@ func (n *instance) serveConsole() error {
 	// The console cannot verify passwords if it cannot connect to this node's cluster.
 	o.Locked = o.Locked || !ok && access.Mode == config.ConsoleClusterLogin && o.UsersFile == ""
 	if ok {
-		own.Connect, own.Registry, own.Certificates = services.connect, services.registry, n.Certificates
+		own.Connect, own.Registry = services.connect, services.registry
 		if n.registry != nil && !own.Registry.Configured() {
 			own.Registry = n.builtInRegistry(access.Listener)
 		}

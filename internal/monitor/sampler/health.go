@@ -199,7 +199,7 @@ func (k *Cluster) observations(ctx context.Context) health.Observations {
 	m, p := k.Meta.Newest.Load(), k.Probes.Newest.Load()
 	o := k.observeBrokers(p, m)
 	if p != nil {
-		o.LogDirs, o.ObjectStores, o.Certificates = p.logDirs(), p.objectStores(), k.certificates(p)
+		o.LogDirs, o.ObjectStores, o.Certificates = p.logDirs(), p.objectStores(), p.certificates()
 		status := p.replicaStatus() // LogDirs reports if it is outdated
 		o.Replicas, o.Mirrors = health.Current(status.Problems, o.Now), health.Current(status.Mirrors, o.Now)
 		o.Memory, o.Queues = health.Current(status.Memory, o.Now), health.Current(status.Queues, o.Now)
@@ -335,6 +335,7 @@ func (p *Probe) replicaStatus() (all adminapi.ReplicaStatus) {
 			all.Mirrors = append(all.Mirrors, e.replicas.Mirrors...)
 			all.Memory = append(all.Memory, e.replicas.Memory...)
 			all.Queues = append(all.Queues, e.replicas.Queues...)
+			all.Certificates = append(all.Certificates, e.replicas.Certificates...)
 		}
 	}
 	return all
@@ -360,12 +361,9 @@ func (p *Probe) sortedEndpoints() []*endpoint {
 }
 
 // certificates returns the certificates that the brokers present. For users who can read the
-// configuration, it adds those of the other listeners of this process.
-func (k *Cluster) certificates(p *Probe) health.Sample[[]health.Certificate] {
-	s := health.Sample[[]health.Certificate]{At: p.At, MaxAge: maxProbeAge}
-	if k.Certificates != nil && p.source != nil && !p.source.configsDenied {
-		s.Value = k.Certificates()
-	}
+// configuration, it adds those of the brokers' other listeners and of their authorities.
+func (p *Probe) certificates() health.Sample[[]health.Certificate] {
+	s := health.Sample[[]health.Certificate]{At: p.At, MaxAge: maxProbeAge, Value: p.replicaStatus().Certificates}
 	for _, e := range p.sortedEndpoints() {
 		// A bootstrap address is usually another name for a broker.
 		listed := slices.ContainsFunc(s.Value, func(c health.Certificate) bool { return c.Broker == e.id && c.NotAfter.Equal(e.notAfter) })

@@ -11,7 +11,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/connectors"
-	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/records"
 	"github.com/brolga-io/brolga/internal/records/budget"
 	"github.com/brolga-io/brolga/internal/records/schemas"
@@ -32,8 +31,6 @@ type Options struct {
 	Properties map[string]string
 	// Security, if set, replaces Properties with ready-made client options.
 	Security []kgo.Opt
-	// Certificates, if set, returns the server certificates of the node in this process.
-	Certificates func() []health.Certificate
 	// Mechanisms lists the SASL mechanisms with which users log in to the cluster. If it is not empty, each user
 	// accesses the cluster only through their own connections.
 	Mechanisms []string

@@ -23,7 +23,7 @@ groups:
         labels: {severity: critical, finding: certificate_expired}
         annotations:
           summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: A TLS certificate on {{ $labels.instance }} has expired"
-          description: "Replace the certificate in the key store, or run brolga secure again."
+          description: "Renew the certificate, or replace its authority if brolga doctor names that."
           runbook: "docs/operate/runbook.md#brolgacertificateexpired"
 
       # In a rolling restart, some broker may be down at every scrape. The last clause therefore restarts the timer whenever a node has
@@ -326,7 +326,7 @@ groups:
         labels: {severity: warning, finding: certificate_expiring}
         annotations:
           summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: A TLS certificate on {{ $labels.instance }} expires within 14 days"
-          description: "Replace the certificate in the key store, or run brolga secure again."
+          description: "Renew the certificate, or replace its authority if brolga doctor names that."
           runbook: "docs/operate/runbook.md#brolgacertificateexpiring"
 
       - alert: KafkaGroupBlocked
