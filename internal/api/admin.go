@@ -34,6 +34,7 @@ func adminOperations() map[string]adminHandler {
 		adminapi.RestoreExpiryOperation:    adminOperation(servedLocally, auth.Alter, (*API).restoreExpiry),
 		adminapi.RestoreStatusOperation:    adminOperation(servedLocally, auth.Describe, (*API).restoreStatus),
 		adminapi.ReplicaStatusOperation:    adminOperation(servedLocally, auth.Describe, (*API).replicaStatus),
+		adminapi.ConfiguredUsersOperation:  adminOperation(servedLocally, auth.Describe, (*API).configuredUsers),
 		adminapi.DenialsOperation:          adminOperation(servedByBoth, auth.Describe, (*API).listDenials),
 		adminapi.RoleListOperation:         adminOperation(servedLocally, auth.Describe, (*API).listRoles),
 		adminapi.RoleChangeOperation:       adminOperation(servedByController, auth.Alter, (*API).changeRole),
@@ -148,6 +149,10 @@ func (a *API) admin(c *Call, req *wire.AdminRequest) *wire.DocumentResponse {
 		errors.As(err, &resp.ErrorCode)
 	}
 	return resp
+}
+
+func (a *API) configuredUsers(*Call, struct{}) (adminapi.ConfiguredUsers, error) {
+	return a.ConfiguredUsers, nil
 }
 
 func (a *API) runAdminOperation(c *Call, req *wire.AdminRequest) ([]byte, error) {

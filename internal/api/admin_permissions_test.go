@@ -18,7 +18,7 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 		auth.Describe: {
 			adminapi.StorageStatusOperation, adminapi.BackupStatusOperation, adminapi.RestoreStatusOperation, adminapi.DenialsOperation,
 			adminapi.BalanceStatusOperation, adminapi.ReplicaStatusOperation, adminapi.RoleListOperation, adminapi.ExplainOperation,
-			adminapi.MirrorStatusOperation, adminapi.LagExportOperation,
+			adminapi.MirrorStatusOperation, adminapi.LagExportOperation, adminapi.ConfiguredUsersOperation,
 		},
 		auth.DescribeConfigs: {adminapi.TelemetryClientsOperation, adminapi.TelemetrySeriesOperation, adminapi.QuotaUsageOperation},
 		auth.Alter: {

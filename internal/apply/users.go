@@ -80,6 +80,10 @@ func (p *Plan) planUsers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	configured, err := p.cluster.admin().ConfiguredUsers(ctx)
+	if err != nil {
+		return err
+	}
 	listed := map[string][]string{}
 	var unknown []string
 	for _, u := range p.file.Users {
@@ -96,6 +100,12 @@ func (p *Plan) planUsers(ctx context.Context) error {
 			unknown = append(unknown, u.Name)
 		} else if err != nil {
 			return fmt.Errorf("failed to check the password of user %s: %w", u.Name, err)
+		}
+		changes := outdated || slices.ContainsFunc(u.Mechanisms, func(m string) bool { return !slices.Contains(existing, m) })
+		if advice, harmful := configured.Advice(u.Name); changes && harmful {
+			p.problems.addf(u.line, "%s", advice)
+		} else if changes && advice != "" {
+			p.notef("%s", advice)
 		}
 		p.planCredentials(u, have[u.Name], outdated)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/failure"
@@ -308,6 +309,15 @@ func (cl *Client) Users() (UserList, error) {
 		}
 		return c.ListUsers()
 	})
+}
+
+// AdviseOnUser returns an error that ends with usual, or with other advice if the configuration defines the user.
+func (cl *Client) AdviseOnUser(user, usual string) error {
+	configured, err := invoke(cl, Target{Name: "listUsers"}, func(c *Operation) (adminapi.ConfiguredUsers, error) {
+		return cl.k.Resources().ConfiguredUsers(c)
+	})
+	advice, _ := configured.Advice(user)
+	return cmp.Or(err, errors.New(cmp.Or(advice, "user "+user+" "+usual)))
 }
 
 // SetPassword creates or replaces one credential of a user. An iteration count of 0 selects the default.

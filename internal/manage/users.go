@@ -1,6 +1,7 @@
 package manage
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -110,10 +111,22 @@ func (c *Operation) SetCredential(in NewPassword, iterations int32) (jsontype.Do
 	case len(in.Password) > MaxPasswordBytes:
 		return jsontype.Done{}, failure.Invalid("password", fmt.Sprintf("The password must be at most %d bytes long.", MaxPasswordBytes))
 	}
+	configured, err := k.Resources().ConfiguredUsers(c)
+	if err != nil {
+		return jsontype.Done{}, err
+	}
+	advice, harmful := configured.Advice(in.Name)
+	if harmful {
+		return jsontype.Done{}, failure.Invalid("", advice)
+	}
 	done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism),
 		Command: c.passwordCommand(in).String()}
+	if advice != "" {
+		done.Warnings = []string{advice}
+	}
 	if !slices.Contains(enabled, in.Mechanism) {
-		done.Warnings = []string{fmt.Sprintf("%s cannot log in with %s until it is added to sasl.enabled.mechanisms.", in.Name, in.Mechanism)}
+		done.Warnings = append(done.Warnings,
+			fmt.Sprintf("%s cannot log in with %s until it is added to sasl.enabled.mechanisms.", in.Name, in.Mechanism))
 	}
 	if c.DryRun {
 		return done, nil
@@ -130,10 +143,15 @@ func (c *Operation) SetCredential(in NewPassword, iterations int32) (jsontype.Do
 func (c *Operation) DeleteCredentials(name string) (jsontype.Done, error) {
 	k := c.Cluster
 	all, err := k.Admin.DescribeUserSCRAMs(c, name)
-	if err == nil {
-		err = all[name].Err
-	}
 	if err != nil {
+		return jsontype.Done{}, err
+	}
+	configured, err := k.Resources().ConfiguredUsers(c)
+	advice, _ := configured.Advice(name)
+	if advice != "" && len(all[name].CredInfos) == 0 {
+		return jsontype.Done{}, failure.Invalid("", advice)
+	}
+	if err := cmp.Or(all[name].Err, err); err != nil {
 		return jsontype.Done{}, err
 	}
 	var mechanisms []kadm.ScramMechanism
@@ -145,6 +163,9 @@ func (c *Operation) DeleteCredentials(name string) (jsontype.Done, error) {
 	}
 	done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("User %s was deleted.", name),
 		Command: k.BrolgaCommand("user", "delete").On(name).Add("--yes").String()}
+	if advice != "" {
+		done.Warnings = []string{advice}
+	}
 	if c.DryRun {
 		risks, err := k.Resources().UserDeletionRisks(c, name, mechanisms...)
 		done.Risks = RiskSentences(risks...)

@@ -111,6 +111,8 @@ func (n *Node) buildServers() {
 		Loggers: logging.LevelsOf(n.log), Logins: n.apiLogins(), Authorizer: n.security.Authorizer(),
 		Audit: n.logger(logging.Authorizer), Events: n.audit.Logger(), Log: n.logger(logging.API), CheckStores: n.security.CheckStores,
 	}
+	o.ConfiguredUsers.Nodes, o.ConfiguredUsers.Plain = n.security.ConfiguredUsers()
+	o.ConfiguredUsers.Secret = n.o.SecretUsers
 	o.Telemetry = telemetry.New(telemetry.Options{
 		Config: n.cfg, Image: o.Image, NowMs: n.runtime.SteadyMs, NewUUID: bootstrap.NewUUID, Metrics: &n.metrics.Clients, Log: o.Log,
 	})

@@ -50,6 +50,8 @@ type Options struct {
 	ClusterID string
 	// AutoFormatted means that the caller formats empty directories at every start, as a container does.
 	AutoFormatted bool
+	// SecretUsers are the users whose passwords the caller sets from a Kubernetes Secret at every start.
+	SecretUsers []string
 }
 
 func (o Options) withDefaults() Options {

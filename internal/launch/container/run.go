@@ -34,6 +34,8 @@ type Options struct {
 	Signals chan os.Signal
 	// Levels maps loggers to their levels: TRACE, DEBUG, INFO, WARN, ERROR or FATAL. "root" sets the default.
 	Levels map[string]string
+	// SecretUsers are the users whose passwords the pod sets from a Kubernetes Secret at every start.
+	SecretUsers []string
 }
 
 // Run is `brolga container`; it returns the exit code.

@@ -50,8 +50,9 @@ type Options struct {
 	Signals chan os.Signal
 	// Levels maps loggers to their levels: TRACE, DEBUG, INFO, WARN, ERROR or FATAL. "root" sets the default.
 	Levels map[string]string
-	// AutoFormatted is passed to node.Options.
+	// AutoFormatted and SecretUsers are passed to node.Options.
 	AutoFormatted bool
+	SecretUsers   []string
 
 	file *apply.File // applied at startup; may be nil
 }
@@ -87,6 +88,7 @@ func serve(cfg *config.Static, s Options, logTo, stderr io.Writer, run func(node
 	log.Info("Starting " + version.Banner())
 	limitMemory()
 	o := node.Options{Log: log, Listen: s.Listen, ClusterID: strings.TrimSpace(os.Getenv("CLUSTER_ID")), AutoFormatted: s.AutoFormatted}
+	o.SecretUsers = s.SecretUsers
 	o.Space = diskspace.FromEnv(os.Getenv, func(message string) { log.Warn(message) })
 	stopFaults, err := enableFaults(os.Getenv(faultsVariable), &o)
 	if err != nil {

@@ -133,6 +133,9 @@ func (p *pod) run(ctx context.Context) error {
 	// The server calls Started again after it has restarted its node.
 	started := sync.OnceFunc(func() { running.Go(func() { p.catchUp(ctx, ready) }) })
 	o := container.Options{Signals: p.signals, Levels: levels, Started: started}
+	if p.usesSASL() {
+		o.SecretUsers = []string{provision.AdminUser}
+	}
 	if p.host.Server([]string{filepath.Join(p.runDir, serverFile)}, o, p.host.Stdout, p.host.Stderr) != 0 {
 		return errServerFailed
 	}

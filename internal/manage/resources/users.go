@@ -46,6 +46,17 @@ func (c Cluster) Users(ctx context.Context) (map[string]map[kadm.ScramMechanism]
 	return all, err
 }
 
+// ConfiguredUsers returns the users that one broker's configuration defines. Apache Kafka does not reveal them, so it has none.
+func (c Cluster) ConfiguredUsers(ctx context.Context) (adminapi.ConfiguredUsers, error) {
+	users, err := adminapi.Call[adminapi.ConfiguredUsers](ctx, c, adminapi.ConfiguredUsersOperation, nil)
+	if adminapi.IsUnsupported(err) {
+		return adminapi.ConfiguredUsers{}, nil
+	} else if err != nil {
+		return adminapi.ConfiguredUsers{}, err
+	}
+	return *users, nil
+}
+
 // SetCredential creates or replaces one credential. An iteration count of 0 selects 4096, as in kafka-configs.
 func (c Cluster) SetCredential(ctx context.Context, credential kadm.UpsertSCRAM) error {
 	return c.alterUser(ctx, credential.User, nil, []kadm.UpsertSCRAM{credential})

@@ -90,7 +90,7 @@ func userCreate(env *process.Env) *cobra.Command {
 			case exists && ifNotExists:
 				return c.Report(&action.Change{Message: "User " + user + " already exists, and was left as it is."})
 			case exists:
-				return fmt.Errorf("user %s already exists; to change the password, use brolga user set-password", user)
+				return c.Cluster.AdviseOnUser(user, "already exists; to change the password, use brolga user set-password")
 			}
 			mechanism := cmp.Or(f.mechanism, cmp.Or(list.Mechanisms...), auth.ScramSHA512)
 			message := fmt.Sprintf("User %s %s created with %s.", user, action.Tense(c.DryRun, "will be", "was"), mechanism)
@@ -116,7 +116,7 @@ func userSetPassword(env *process.Env) *cobra.Command {
 			}
 			credentials := credentialsOf(list, args[0])
 			if credentials == nil {
-				return fmt.Errorf("user %s does not exist; use brolga user create", args[0])
+				return c.Cluster.AdviseOnUser(args[0], "does not exist; use brolga user create")
 			}
 			if f.mechanism != "" && !slices.ContainsFunc(credentials, func(v manage.ScramCredential) bool { return v.Mechanism == f.mechanism }) {
 				credentials = append(credentials, manage.ScramCredential{Mechanism: f.mechanism})
@@ -184,6 +184,7 @@ func deleteUsers(c action.Call, names []string, ifExists bool) (result manage.Bu
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		done, err := c.Cluster.DeleteUser(name)
 		result.Risks = append(result.Risks, done.Risks...)
+		result.Warnings = append(result.Warnings, done.Warnings...)
 		item := manage.ItemResult{Name: name, OK: err == nil}
 		switch missing := action.HasCode(err, kerr.ResourceNotFound); {
 		case missing && ifExists:
