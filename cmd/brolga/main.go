@@ -15,12 +15,14 @@ import (
 	"github.com/brolga-io/brolga/internal/launch/daemon"
 	"github.com/brolga-io/brolga/internal/launch/kubernetes"
 	"github.com/brolga-io/brolga/internal/launch/lab"
+	"github.com/brolga-io/brolga/internal/node"
 )
 
 func main() {
 	env := process.SystemEnv()
 	env.Server = daemon.Run
 	env.ServerConfig = daemon.Load
+	env.InspectNode = node.Inspect
 	if container.InContainer() {
 		env.ContainerConfig = containerConfig
 	}
@@ -57,6 +59,7 @@ func runProxy(args []string, stdout, stderr io.Writer) int {
 
 func runContainerServer(args []string, s container.Options, stdout, stderr io.Writer) int {
 	o := daemon.Options{Listen: s.Listen, Started: s.Started, Signals: s.Signals, Levels: s.Levels, AutoFormatted: true}
+	o.SecretUsers = s.SecretUsers
 	return daemon.RunWith(args, o, stdout, stderr)
 }
 

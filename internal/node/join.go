@@ -89,6 +89,11 @@ func (n *Node) join(ctx context.Context) error {
 		n.controllerServer.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
 	}
 	n.metadataLog.Start()
+	if !n.cfg.IsStandalone() {
+		running, stop := context.WithCancel(context.WithoutCancel(ctx))
+		n.stopLeaderless = stop
+		n.leaderless.Go(func() { n.logLeaderless(running) })
+	}
 	if len(n.controllerListeners) > 0 {
 		req, err := n.controllerRegistration()
 		if err != nil {

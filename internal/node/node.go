@@ -10,6 +10,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -93,6 +94,9 @@ type Node struct {
 	publisher   *publisher
 	snapshots   *snapshots
 	unobserve   func()
+
+	leaderless     sync.WaitGroup // runs logLeaderless
+	stopLeaderless context.CancelFunc
 
 	channel   *membership.Channel
 	forwarder *membership.Forwarder // nil without other nodes

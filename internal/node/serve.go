@@ -98,6 +98,10 @@ func (n *Node) Close() error {
 		n.balancer.Stop()
 		defer n.balancer.Wait()
 	}
+	if n.stopLeaderless != nil {
+		n.stopLeaderless()
+		defer n.leaderless.Wait()
+	}
 	if n.stopBackstop != nil {
 		defer close(n.stopBackstop)
 	}

@@ -1,11 +1,14 @@
 package peer
 
 import (
+	"crypto/x509"
 	"errors"
 	"io"
 	"net"
 	"syscall"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 var (
@@ -93,6 +96,17 @@ func orElse(d, other time.Duration) time.Duration {
 // Refused reports whether a dial failed with ECONNREFUSED. This implies that the process is dead, because a frozen
 // process would still accept connections.
 func Refused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
+
+// RejectionTimeout is a ConnectTimeout that reveals a failed login, to which a node responds up to a second late.
+const RejectionTimeout = 3 * time.Second
+
+// Rejected reports whether the peer is running, but one side did not accept the other's credentials or certificate.
+func Rejected(err error) bool {
+	var alert *net.OpError // crypto/tls does not export the type of a received alert
+	return errors.Is(err, ErrLogin) || errors.Is(err, wire.ClusterAuthorizationFailed) ||
+		errors.As(err, new(x509.HostnameError)) || errors.As(err, new(x509.UnknownAuthorityError)) ||
+		errors.As(err, new(x509.CertificateInvalidError)) || errors.As(err, &alert) && alert.Op == "remote error"
+}
 
 // NotSent reports whether a failed request was definitely not sent.
 func NotSent(err error) bool { return errors.Is(err, ErrConnect) || errors.Is(err, ErrNoAddress) }

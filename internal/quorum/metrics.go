@@ -20,9 +20,6 @@ type metricsState struct {
 	proposals     []proposal // oldest first
 	electionBegan time.Time  // zero unless an election is running
 	counted       int32      // the newest epoch whose leader was counted
-
-	leaderlessLogged time.Time            // time of the last warning about a missing leader
-	unreachable      map[uint64]time.Time // when a controller was last unreachable, by raft ID
 }
 
 func (q *Quorum) recordProposalLocked(index uint64) {

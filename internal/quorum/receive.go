@@ -3,7 +3,6 @@ package quorum
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/wire"
 	"go.etcd.io/raft/v3"
@@ -54,17 +53,9 @@ func (q *Quorum) Unreachable(raftID uint64) {
 	_ = q.drive(func() error { // nothing to do if the quorum has stopped
 		q.rn.ReportUnreachable(raftID)
 		q.rn.ReportSnapshot(raftID, raft.SnapshotFailure) // ignored unless a snapshot transfer to that controller is pending
-		q.recordUnreachableLocked(raftID)
 		if raftID == q.transferTarget {
 			q.finishTransferLocked() // the successor is probably shutting down too
 		}
 		return nil
 	})
-}
-
-func (q *Quorum) recordUnreachableLocked(raftID uint64) {
-	if q.stats.unreachable == nil {
-		q.stats.unreachable = map[uint64]time.Time{}
-	}
-	q.stats.unreachable[raftID] = q.opts.Clock.Now()
 }

@@ -152,9 +152,6 @@ func (q *Quorum) surveyOnce(others members, query Query) {
 		}
 		leader := uint64(0)
 		_ = q.drive(func() error { // nothing to do if the quorum has stopped
-			if r.err != nil {
-				q.recordUnreachableLocked(r.member.RaftID)
-			}
 			leader = q.evaluateLocked(responses, waiting == 1)
 			return nil
 		})
@@ -206,8 +203,7 @@ func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uin
 	case q.members.voters()-len(t.diverged) < majority:
 		q.failLocked(fmt.Errorf("%w, because controllers %v have a different log: %w", ErrMajorityLost, t.diverged, t.reason))
 	case !q.mayVoteLocked():
-		q.logWaitLocked("Waiting for the other voters to elect a leader, because this controller's metadata log is incomplete. If a " +
-			"majority of the voters has lost its disks, run brolga quorum recover on a surviving controller")
+		q.logWaitLocked("Waiting for the other voters to elect a leader, because this controller's metadata log is incomplete")
 	case !empty && q.members.voters()-len(t.diverged)-len(t.lost) < majority:
 		q.failLocked(fmt.Errorf("%w: controllers %v have started with empty or outdated disks", ErrMajorityLost, append(t.lost, t.diverged...)))
 	case q.isFreshLocked():

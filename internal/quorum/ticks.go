@@ -21,7 +21,6 @@ func (q *Quorum) tick(fired bool) {
 			}
 			q.trackReplicatedLocked()
 			q.releaseSnapshotsLocked()
-			q.logLeaderlessLocked()
 		}
 		return nil
 	})

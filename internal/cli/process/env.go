@@ -13,6 +13,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/version"
 )
 
@@ -39,6 +40,8 @@ type Env struct {
 	// ServerConfig returns the validated configuration of "brolga server" with these arguments. It
 	// is nil in a binary without the server.
 	ServerConfig func(args []string) (*config.Static, error)
+	// InspectNode is node.Inspect. It is nil in a binary without the server.
+	InspectNode func(*config.Static) (health.Contact, []health.Certificate, error)
 	// ContainerConfig returns the server properties derived from the container environment, and the variable that sets
 	// each of them. Outside a container, the properties are nil.
 	ContainerConfig func() (props config.Properties, variables map[string]string, err error)

@@ -37,6 +37,7 @@ const (
 type controller struct {
 	address string
 	quorum.PeerState
+	err error // set only by queryAll
 }
 
 // hasLog reports whether the controller has a usable metadata log.
@@ -47,23 +48,23 @@ func (c controller) excludes(nodeID int32, clusterID string) bool {
 	return c.hasLog() && c.ClusterID == clusterID && c.Mode.Dynamic && c.Member(nodeID) == nil
 }
 
-// queryControllers queries the addresses in parallel. It returns the responses, the most authoritative first.
-func (o Options) queryControllers(addresses []string) []controller {
-	var (
-		mu      sync.Mutex
-		all     []controller
-		running sync.WaitGroup
-	)
-	for _, address := range addresses {
+// queryAll queries the addresses in parallel, and returns a result for each.
+func (o Options) queryAll(addresses []string) []controller {
+	all := make([]controller, len(addresses))
+	var running sync.WaitGroup
+	for i, address := range addresses {
 		running.Go(func() {
-			if state, err := o.query(address); err == nil {
-				mu.Lock()
-				defer mu.Unlock()
-				all = append(all, controller{address, state})
-			}
+			state, err := o.query(address)
+			all[i] = controller{address, state, err}
 		})
 	}
 	running.Wait()
+	return all
+}
+
+// queryControllers returns the responses of the controllers at these addresses, the most authoritative first.
+func (o Options) queryControllers(addresses []string) []controller {
+	all := slices.DeleteFunc(o.queryAll(addresses), func(c controller) bool { return c.err != nil })
 	rank := func(c controller) int {
 		return slices.Index([]bool{c.Active, c.LeaderID >= 0, c.hasLog(), true}, true)
 	}

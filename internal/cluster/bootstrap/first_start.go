@@ -42,7 +42,11 @@ func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
 			return id, nil
 		}
 		if waitsFor != "" && time.Since(logged) >= logInterval {
-			o.Log.Warn("This node has no data and is waiting to join a cluster: " + waitsFor)
+			contact := o.Contact()
+			if contact.Rejected {
+				waitsFor = contact.Remedy
+			}
+			o.Log.Warn("This node has no data and is waiting to join a cluster: "+waitsFor, "controllers", contact.Answers)
 			logged = time.Now()
 		}
 		if sched.Sleep(ctx, discoveryBackoff) != nil {
@@ -64,8 +68,7 @@ func (o Options) chooseClusterID(controllers []controller, u *preClusterHandler)
 		case c.LeaderID < 0 && (c.Rejoining || c.hasLog() && !c.NeverContacted(self)):
 			u.rejoining.Store(true)
 			return "", fmt.Sprintf("the controller at %s belongs to cluster %s, whose quorum has no leader. Start the other voters, or "+
-				"mount this node's disk. If a majority has lost its disks, run brolga quorum recover on a surviving controller",
-				c.address, c.ClusterID)
+				"mount this node's disk", c.address, c.ClusterID)
 		default:
 			o.Log.Info("Learned the cluster ID from a controller", "clusterId", c.ClusterID, "controller", c.address)
 			return c.ClusterID, ""

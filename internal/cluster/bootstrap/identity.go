@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/brolga-io/brolga/internal/backup/clusterrestore"
 	"github.com/brolga-io/brolga/internal/config"
@@ -148,9 +147,13 @@ func (o Options) findClusterID(ctx context.Context) (Identity, error) {
 	if id, err := o.discoverClusterID(ctx); id != "" || err != nil {
 		return Identity{ClusterID: id, New: true}, err
 	}
+	contact := o.Contact()
+	if contact.Rejected {
+		return Identity{}, fmt.Errorf("This node has no data and cannot join the cluster (%s). %s", contact.Answers, contact.Remedy)
+	}
 	return Identity{}, fmt.Errorf("No readable meta.properties files found, and no controller reported a cluster ID (tried %s). Format "+
 		"the data directory %s first with kafka-storage format --cluster-id <id> --config <file>, using the same ID on every node",
-		strings.Join(o.configuredControllers(), ", "), filepath.Clean(dirs[0]))
+		contact.Answers, filepath.Clean(dirs[0]))
 }
 
 // hasNoLogs reports whether no directory contains a log. In that case, it is safe to complete a first start that was

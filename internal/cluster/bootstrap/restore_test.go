@@ -55,7 +55,7 @@ func TestVotersStartAClusterOnlyWithTheSamePlan(t *testing.T) {
 		want       string
 	}{{1, 1, ""}, {1, 2, "another backup"}, {1, 0, "controller 2 is not"}, {0, 1, "this node is not"}} {
 		o.restorePlan = wire.UUID{c.own}
-		other := controller{"b:1", quorum.PeerState{NodeID: 2, LeaderID: -1, RestorePlan: wire.UUID{c.other}}}
+		other := controller{address: "b:1", PeerState: quorum.PeerState{NodeID: 2, LeaderID: -1, RestorePlan: wire.UUID{c.other}}}
 		id, waitsFor := o.chooseClusterID([]controller{other}, new(preClusterHandler))
 		if (id != "") != (c.want == "") || !strings.Contains(waitsFor, c.want) {
 			t.Errorf("plans %d and %d: cluster ID %q, waiting because %q", c.own, c.other, id, waitsFor)

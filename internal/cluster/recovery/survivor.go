@@ -119,7 +119,7 @@ func (s *survivor) checkOthersStopped(dial peer.Dial) error {
 		return err
 	}
 	defer sec.Close()
-	o := peer.Options{ClientID: "quorum-recover", ConnectTimeout: time.Second, RequestTimeout: 2 * time.Second}
+	o := peer.Options{ClientID: "quorum-recover", ConnectTimeout: peer.RejectionTimeout, RequestTimeout: 2 * time.Second}
 	if !s.cfg.IsStandalone() {
 		o.Dial = sec.DialController(dial)
 	}
@@ -131,6 +131,10 @@ func (s *survivor) checkOthersStopped(dial peer.Dial) error {
 		conn := peer.NewConn(o, func() (string, bool) { return address, true })
 		state, err := quorum.QueryPeer(conn, s.cfg.NodeID(), wire.ZeroUUID, quorum.Query{})
 		_ = conn.Close() // the error is ignored because no data can be lost
+		if peer.Rejected(err) {
+			return fmt.Errorf("Controller %d is running at %s, and may have a metadata log: %w. Correct the credentials and certificates, "+
+				"or stop it. Nothing was changed", m.NodeID, address, err)
+		}
 		if err == nil && state.LastIndex > 0 && !state.Rejoining && state.ClusterID == s.meta.ClusterID {
 			return fmt.Errorf("Controller %d is running at %s and has a metadata log: stop it first. If the quorum has a majority, it "+
 				"needs no recovery. Nothing was changed", m.NodeID, address)

@@ -68,7 +68,8 @@ func Command(env *process.Env) *cobra.Command {
 		Long: `Checks a running brolga or Apache Kafka cluster, or a configuration file before startup:
 
   health        brokers, controller quorum, partitions, disks, backups, certificates, blocked groups
-  connectivity  whether the advertised listeners are reachable from this machine
+  connectivity  whether the advertised listeners are reachable from this machine, and
+                with a configuration file, whether the controllers accept the node
   safety        replication, leader election, controllers, data directories, clocks, security
   capacity      memory, file descriptors, connections, partitions
 

@@ -55,7 +55,10 @@ func (d *doctor) skipUnavailableBrokers(t *nodeinfo.ClusterView) {
 // addCertificate adds a certificate to the observations, unless the broker's is already among them.
 func (d *doctor) addCertificate(c health.Certificate) {
 	all := &d.observed.Certificates
-	if !slices.ContainsFunc(all.Value, func(o health.Certificate) bool { return o.Broker == c.Broker && o.NotAfter.Equal(c.NotAfter) }) {
+	same := func(o health.Certificate) bool {
+		return o.Broker == c.Broker && o.Authority == c.Authority && o.NotAfter.Equal(c.NotAfter)
+	}
+	if !slices.ContainsFunc(all.Value, same) {
 		*all = health.Current(append(all.Value, c), d.observed.Now)
 	}
 }

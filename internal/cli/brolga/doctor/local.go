@@ -36,6 +36,8 @@ func (d *doctor) diagnoseLocal() error {
 		s.brokerCount = 1
 	}
 	running := d.diagnoseRoutes(cfg)
+	contact, certificates := d.diagnoseControllers(cfg)
+	running = running || contact.Running || contact.Rejected // a node that cannot join holds its ports, but serves no clients
 	if d.env.ContainerConfig != nil && d.local.File == "" {
 		d.connection.Servers = d.ownAddress(cfg)
 	}
@@ -59,6 +61,9 @@ func (d *doctor) diagnoseLocal() error {
 	d.checkSecurity(nil, open)
 	access := nodeinfo.NewLocalAccess(cfg)
 	d.checkEndpoints(cfg.NodeID(), nil, &access, s.set)
+	for _, c := range certificates {
+		d.addCertificate(c)
+	}
 	for _, dir := range cfg.LogDirs() {
 		d.checkDirectory(cfg, dir)
 	}
@@ -67,6 +72,29 @@ func (d *doctor) diagnoseLocal() error {
 		d.addFinding(warning, nil, fmt.Sprintf("The open file limit of %d is too low for a broker", n), "ulimit -n 100000")
 	}
 	return nil
+}
+
+// diagnoseControllers connects to the controllers as the node would, and reports why it cannot join them.
+func (d *doctor) diagnoseControllers(cfg *nodeinfo.LocalConfig) (health.Contact, []health.Certificate) {
+	if d.env.InspectNode == nil {
+		return health.Contact{}, nil
+	}
+	contact, certificates, err := d.env.InspectNode(cfg.Static)
+	f := &finding{Level: warning, What: fmt.Sprintf("Node %d has no active controller", cfg.NodeID()), Fix: []string{},
+		Cause: contact.Answers + ".", Remedy: contact.Remedy + "."}
+	// It is normal that no controller answers before the first start, or while the only one is stopped.
+	isAlone := cfg.HasRole(config.RoleController) && len(cfg.Voters())+len(cfg.BootstrapControllers()) <= 1
+	expectsLeader := contact.Running || !isAlone && logdir.HoldsMetadataLog(vfs.OS, cfg.MetadataLogDir())
+	switch {
+	case err != nil:
+		d.addFinding(warning, nil, "Failed to load the node's credentials: "+firstLine(err), "# Correct them, or run this as the node's user.")
+	case contact.Rejected:
+		f.Level, f.What = serious, fmt.Sprintf("Node %d and the controllers do not accept each other", cfg.NodeID())
+		d.report.Findings = append(d.report.Findings, f)
+	case expectsLeader && !contact.HasLeader:
+		d.report.Findings = append(d.report.Findings, f)
+	}
+	return contact, certificates
 }
 
 // ownAddress returns an address at which the broker in this container responds to a client with the given credentials, or "".

@@ -1,0 +1,43 @@
+package node
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/server/security"
+)
+
+// leaderlessAfter is how long a node may know no leader before it logs why, and the interval between those warnings.
+const leaderlessAfter = 10 * time.Second
+
+// logLeaderless logs what each controller answers while this node knows no leader, until ctx ends.
+func (n *Node) logLeaderless(ctx context.Context) {
+	for hadLeader := false; sched.Sleep(ctx, leaderlessAfter) == nil; {
+		hasLeader := n.metadataLog.Status().LeaderID >= 0
+		if !hasLeader && !hadLeader {
+			contact := n.bootstrapOptions().Contact(n.controllerCandidates()...)
+			n.logger(logging.Quorum).Warn("This node has no active controller. "+contact.Remedy, "controllers", contact.Answers)
+		}
+		hadLeader = hasLeader
+	}
+}
+
+// Inspect loads the credentials in a configuration, whose node need not be running, and queries the controllers with them. It takes
+// a few seconds at most. The error says why the credentials cannot be loaded.
+func Inspect(cfg *config.Static) (health.Contact, []health.Certificate, error) {
+	effective := &config.Effective{Static: cfg}
+	s, err := security.Open(func() *config.Effective { return effective }, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return health.Contact{}, nil, err
+	}
+	defer s.Close()
+	o := bootstrap.Options{Config: cfg, Peer: peer.Options{ClientID: "brolga-doctor", Dial: s.DialController(peer.DialTCP)}}
+	return o.Contact(), s.Certificates(), nil
+}
