@@ -144,20 +144,22 @@ func (w *walk) drill() {
 	w.awaitMatches("brolga doctor $admin", `^The last good backup is .* old\.$`, 1)
 }
 
+// serial returns the serial number of a server's certificate.
+func (w *walk) serial(server string) string {
+	dialer := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}} // the tools verify the certificate
+	conn, err := dialer.DialContext(w.Context(), "tcp", w.local(server+":9092"))
+	w.check(err)
+	defer conn.Close()
+	return conn.(*tls.Conn).ConnectionState().PeerCertificates[0].SerialNumber.String()
+}
+
 // certificates checks that every node serves a new certificate without a restart.
 func (w *walk) certificates() {
-	serial := func(server string) string {
-		dialer := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}} // the tools verify the certificate
-		conn, err := dialer.DialContext(w.Context(), "tcp", w.local(server+":9092"))
-		w.check(err)
-		defer conn.Close()
-		return conn.(*tls.Conn).ConnectionState().PeerCertificates[0].SerialNumber.String()
-	}
-	old := map[string]string{"b1": serial("b1"), "b2": serial("b2"), "b3": serial("b3")}
+	old := map[string]string{"b1": w.serial("b1"), "b2": w.serial("b2"), "b3": w.serial("b3")}
 	w.next("Certificates")
 	for server := range old {
 		waittest.Eventually(w.T, timeout, func() error {
-			if serial(server) == old[server] {
+			if w.serial(server) == old[server] {
 				return errors.New(server + " still has its old certificate")
 			}
 			return nil

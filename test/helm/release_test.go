@@ -69,11 +69,13 @@ func (r *release) connectGenerated() {
 func (r *release) secured(dial func(context.Context, string, string) (net.Conn, error)) kgo.Opt {
 	return kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
-		if err != nil || r.roots == nil {
+		var roots *x509.CertPool
+		r.locked(func() { roots = r.roots }) // they change during a rotation
+		if err != nil || roots == nil {
 			return conn, err
 		}
 		host, _, _ := net.SplitHostPort(address)
-		return tls.Client(conn, &tls.Config{RootCAs: r.roots, ServerName: host}), nil
+		return tls.Client(conn, &tls.Config{RootCAs: roots, ServerName: host}), nil
 	})
 }
 
@@ -231,9 +233,12 @@ func (r *release) loseVolume(pod string) {
 
 // load produces numbered records of 1 KB to the topic orders. The returned function stops it, and verifies that every
 // acknowledged record can be read.
-func (r *release) load() (verify func()) {
+func (r *release) load() (verify func()) { return r.loadAs("admin", r.password) }
+
+// loadAs is load for another user.
+func (r *release) loadAs(user, password string) (verify func()) {
 	const maxRecords = 20_000
-	producer := r.client("admin", r.password, kgo.DefaultProduceTopic("orders"), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()),
+	producer := r.client(user, password, kgo.DefaultProduceTopic("orders"), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.AlwaysRetryEOF())
 	ctx, cancel := context.WithCancel(r.Context())
 	var mu sync.Mutex
@@ -260,7 +265,7 @@ func (r *release) load() (verify func()) {
 		defer stop()
 		r.check(producer.Flush(reading))
 		r.Logf("%d records were acknowledged", len(acknowledged))
-		consumer := r.client("admin", r.password, kgo.ConsumeTopics("orders"))
+		consumer := r.client(user, password, kgo.ConsumeTopics("orders"))
 		for len(acknowledged) > 0 && reading.Err() == nil {
 			consumer.PollFetches(reading).EachRecord(func(record *kgo.Record) { delete(acknowledged, string(record.Key)) })
 		}

@@ -69,6 +69,7 @@ nav:
       - Secure:
           - Security: operate/security.md
           - Securing a running cluster: operate/secure-a-cluster.md
+          - Rotating credentials: operate/credentials.md
           - Groups and roles: operate/roles.md
           - Delegation tokens: operate/delegation-tokens.md
           - Client quotas: operate/quotas.md
