@@ -153,6 +153,7 @@ func TestAPIServer(t *testing.T) {
 		wantError(c.T, err, "would violate PodSecurity")
 	})
 	subtest("keeps generated secrets", keepsGeneratedSecrets)
+	subtest("does not undo a rotation", keepsRotatedSecrets)
 	subtest("rejects breaking changes", func(c *controlPlane) {
 		c.helm("install", "brolga", chart)
 		for change, want := range map[string]string{
@@ -193,6 +194,22 @@ func acceptsEveryOption(c *controlPlane) {
 			c.Errorf("no object contains %s", text)
 		}
 	}
+}
+
+// keepsRotatedSecrets upgrades with a values file that predates a rotation.
+func keepsRotatedSecrets(c *controlPlane) {
+	c.helm("install", "brolga", chart)
+	ca := c.secret("brolga-ca")
+	c.kubectl("create", "secret", "tls", "next", "--cert", c.write("ca.crt", string(ca["tls.crt"])),
+		"--key", c.write("ca.key", string(ca["tls.key"])))
+	c.kubectl("delete", "configmap", "brolga-ca")
+	const auth, authority = "auth.existingSecret=next", "tls.caSecret=next"
+	c.helm(upgrade(auth, authority)...)
+	for kept, forgotten := range map[string]string{auth: authority, authority: auth} {
+		_, err := c.tryHelm("upgrade", "brolga", chart, "--set", kept)
+		wantError(c.T, err, forgotten)
+	}
+	c.helm("upgrade", "brolga", chart, "--set", auth+","+authority)
 }
 
 func keepsGeneratedSecrets(c *controlPlane) {

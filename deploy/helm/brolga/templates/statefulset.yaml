@@ -24,6 +24,8 @@ metadata:
     app.kubernetes.io/component: {{ $set.component }}
   annotations:
     # The next upgrade compares its values with these.
+    brolga.io/auth-secret: {{ .Values.auth.existingSecret | quote }}
+    brolga.io/ca-secret: {{ .Values.tls.caSecret | default "" | quote }}
     brolga.io/layout: {{ include "brolga.layout" . | quote }}
     brolga.io/node-users: {{ include "brolga.nodeUsers" . | quote }}
     brolga.io/security: {{ include "brolga.security" . | quote }}

@@ -126,6 +126,17 @@
 {{- if and $layout (ne $layout (include "brolga.layout" $)) -}}
 {{- fail (printf "these values cannot be changed after the installation: %s" $layout) -}}
 {{- end -}}
+{{- /* A values file from before a rotation would bring back the old credentials, or generate others that the nodes reject. */ -}}
+{{- $forgotten := list -}}
+{{- if and $.Values.auth.enabled (not $.Values.auth.existingSecret) -}}
+{{- with get . "brolga.io/auth-secret" }}{{ $forgotten = append $forgotten (print "auth.existingSecret=" .) }}{{ end -}}
+{{- end -}}
+{{- if and $.Values.tls.enabled (not $.Values.tls.caSecret) (not $.Values.tls.existingSecret) -}}
+{{- with get . "brolga.io/ca-secret" }}{{ $forgotten = append $forgotten (print "tls.caSecret=" .) }}{{ end -}}
+{{- end -}}
+{{- with $forgotten -}}
+{{- fail (printf "this upgrade would replace the release's credentials with generated ones: add %s to your values" (join " and " .)) -}}
+{{- end -}}
 {{- $before := get . "brolga.io/node-users" | default "node" | splitList "," -}}
 {{- if and (not (and (has (first $before) $nodeUsers) (has (first $nodeUsers) $before))) (or $dedicated (gt $replicas 1)) -}}
 {{- fail (printf "a rolling update cannot change auth.nodeUsers from %v to %v, because the nodes would reject each other: add the new user, then put it first, and then remove the old one" $before $nodeUsers) -}}
