@@ -46,24 +46,24 @@ func openAuthority(certFile, keyFile string, now time.Time) (*authority, error) 
 	if err != nil {
 		return nil, fmt.Errorf("Failed to read the certificate authority's key, which is needed to issue certificates: %w", err)
 	}
-	a := &authority{pem: certText}
-	if a.cert, err = parseCertificate(certText); err != nil {
-		return nil, fmt.Errorf("%s: %w", certFile, err)
-	}
-	block, _ := pem.Decode(keyText)
-	if block == nil {
-		return nil, fmt.Errorf("%s is not a PEM-encoded key", keyFile)
-	}
-	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
+	a, err := parseAuthority(certText, keyText)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", keyFile, err)
+		return nil, fmt.Errorf("%s must begin with the certificate of the authority whose key is in %s: %w", certFile, keyFile, err)
 	}
-	signer, ok := key.(crypto.Signer)
-	if !ok {
-		return nil, fmt.Errorf("%s is not a signing key", keyFile)
-	}
-	a.key = signer
 	return a, nil
+}
+
+// parseAuthority parses PEM-encoded certificates, and the key of the first one.
+func parseAuthority(certText, keyText []byte) (*authority, error) {
+	pair, err := tls.X509KeyPair(certText, keyText)
+	if err != nil {
+		return nil, err
+	}
+	signer, ok := pair.PrivateKey.(crypto.Signer)
+	if !ok || !pair.Leaf.IsCA {
+		return nil, errors.New("the certificate is not that of a certificate authority")
+	}
+	return &authority{cert: pair.Leaf, key: signer, pem: certText}, nil
 }
 
 func newAuthority(certFile, keyFile string, now time.Time) (*authority, error) {
@@ -121,18 +121,14 @@ func (a *authority) issue(hosts []string, now time.Time) ([]byte, time.Time, err
 // are the PEM-encoded certificate and key of the certificate authority. The certificate is valid for 397 days, but not
 // longer than the authority.
 func Issue(caCert, caKey []byte, hosts []string, now time.Time) ([]byte, error) {
-	pair, err := tls.X509KeyPair(caCert, caKey)
+	a, err := parseAuthority(caCert, caKey)
 	if err != nil {
 		return nil, err
 	}
-	signer, ok := pair.PrivateKey.(crypto.Signer)
-	switch {
-	case !ok || !pair.Leaf.IsCA:
-		return nil, errors.New("the certificate is not that of a certificate authority")
-	case now.After(pair.Leaf.NotAfter):
-		return nil, fmt.Errorf("the certificate authority expired on %s", pair.Leaf.NotAfter.Format(time.DateOnly))
+	if now.After(a.cert.NotAfter) {
+		return nil, fmt.Errorf("the certificate authority expired on %s", a.cert.NotAfter.Format(time.DateOnly))
 	}
-	text, _, err := (&authority{cert: pair.Leaf, key: signer, pem: caCert}).issue(hosts, now)
+	text, _, err := a.issue(hosts, now)
 	return text, err
 }
 

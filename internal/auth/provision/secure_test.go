@@ -152,3 +152,26 @@ func TestEachNodeHasItsOwnKey(t *testing.T) {
 		}
 	}
 }
+
+func TestAuthorityWithAnotherKeyChangesNothing(t *testing.T) {
+	var o Options
+	var authorities []string
+	for range 2 {
+		o = Options{Dir: t.TempDir(), Hosts: []string{"localhost"}, Ports: []int{9092}, Now: time.Now()}
+		if _, err := Make(o); err != nil {
+			t.Fatal(err)
+		}
+		authorities = append(authorities, read(t, o.Dir, "ca.pem"))
+	}
+	if err := os.WriteFile(filepath.Join(o.Dir, "ca.pem"), []byte(authorities[0]), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Make(o); err == nil || !strings.Contains(err.Error(), "ca.key") {
+		t.Errorf("got %v, want an error that names the key", err)
+	}
+	for _, dir := range []string{"clients", "node"} {
+		if read(t, o.Dir, dir, "ca.pem") != authorities[1] {
+			t.Errorf("%s/ca.pem has an authority that has signed no certificate", dir)
+		}
+	}
+}
