@@ -19,13 +19,21 @@ const leaderlessAfter = 10 * time.Second
 
 // logLeaderless logs what each controller answers while this node knows no leader, until ctx ends.
 func (n *Node) logLeaderless(ctx context.Context) {
-	for hadLeader := false; sched.Sleep(ctx, leaderlessAfter) == nil; {
-		hasLeader := n.metadataLog.Status().LeaderID >= 0
-		if !hasLeader && !hadLeader {
-			contact := n.bootstrapOptions().Contact(n.controllerCandidates()...)
-			n.logger(logging.Quorum).Warn("This node has no active controller. "+contact.Remedy, "controllers", contact.Answers)
+	whileLeaderless(ctx, func() bool { return n.metadataLog.Status().LeaderID >= 0 }, func() {
+		contact := n.bootstrapOptions().Contact(n.controllerCandidates()...)
+		n.logger(logging.Quorum).Warn("This node has no active controller. "+contact.Remedy, "controllers", contact.Answers)
+	})
+}
+
+// whileLeaderless calls warn after each leaderlessAfter without a leader. It checks often, so that short elections do not add up.
+func whileLeaderless(ctx context.Context, hasLeader func() bool, warn func()) {
+	for since := time.Now(); sched.Sleep(ctx, leaderlessAfter/10) == nil; {
+		if hasLeader() {
+			since = time.Now()
+		} else if time.Since(since) >= leaderlessAfter {
+			warn()
+			since = time.Now()
 		}
-		hadLeader = hasLeader
 	}
 }
 
