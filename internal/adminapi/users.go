@@ -22,8 +22,9 @@ func (u ConfiguredUsers) Advice(user string) (advice string, harmful bool) {
 	const procedure = " See docs/operate/credentials.md."
 	switch {
 	case slices.Contains(u.Nodes, user):
-		return "The nodes log in to each other as " + user + ", with a password from their configuration (sasl.jaas.config). Storing " +
-			"another one can lock them out. To change it, move the nodes to a second user." + procedure, true
+		return "The nodes log in to each other as " + user + ", with a password from their configuration (sasl.jaas.config). A stored " +
+			"one can lock them out if they use SCRAM, and does not replace a PLAIN one. To change it, move the nodes to a second user." +
+			procedure, true
 	case slices.Contains(u.Secret, user):
 		return "The password of " + user + " is in the Helm release's Secret, and every broker restores it when it starts. To change it, " +
 			"replace that Secret." + procedure, true

@@ -98,6 +98,7 @@ func TestUsersInTheConfigurationAreRecognized(t *testing.T) {
 		}
 		return nil
 	})
+	wantOutput(t, 1, "user create admin"+at, "already exists", "set-password")
 	wantOutput(t, 0, "user set-password admin"+at, forPlain)
 	wantOutput(t, 0, "user delete admin --yes"+at, forPlain)
 }
@@ -150,6 +151,36 @@ func TestRejectedNodeSaysWhy(t *testing.T) {
 			n.Start(t)
 			checkOneRecord(t, f)
 		})
+	}
+}
+
+// TestNodeThatRejectsTheLeaderSaysWhy skips a step of the rotation. The others accept the node, but it does not accept them.
+func TestNodeThatRejectsTheLeaderSaysWhy(t *testing.T) {
+	t.Parallel()
+	f := securedControllers(t, 3, authtest.NewAuthority(t))
+	for _, n := range f.Nodes {
+		n.Set(strings.TrimSuffix(nodeLogin("right"), ";") + ` secondUsername="node2" secondPassword="new";`)
+	}
+	f.Launch(t)
+	n := f.Nodes[2]
+	n.Stop(t)
+	n.Set(strings.Replace(nodeLogin("new"), `"node"`, `"node2"`, 1))
+	n.Start(t)
+	const advice = "Another controller knows a leader"
+	mustLog(t, n, advice)
+	wantOutput(t, -1, "doctor "+n.Config(t), advice)
+}
+
+// TestDoctorDoesNotTryToJoinApacheKafka checks a configuration before a migration. Kafka's controllers do not answer brolga's query.
+func TestDoctorDoesNotTryToJoinApacheKafka(t *testing.T) {
+	t.Parallel()
+	n := fleet.New(t, 3).Nodes[0]
+	log := filepath.Join(n.Dir, "data", "__cluster_metadata-0")
+	if err := errors.Join(os.MkdirAll(log, 0o700), os.WriteFile(filepath.Join(log, "quorum-state"), []byte("{}"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if report := wantOutput(t, -1, "doctor "+n.Config(t), "Node 1"); strings.Contains(report, "no active controller") {
+		t.Errorf("false finding:\n%s", report)
 	}
 }
 

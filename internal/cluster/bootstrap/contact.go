@@ -21,7 +21,7 @@ func (o Options) Contact(more ...string) (result health.Contact) {
 	slices.Sort(addresses)
 	o.Peer.ConnectTimeout = max(o.Peer.ConnectTimeout, peer.RejectionTimeout)
 	var answers []string
-	peerAnswered := false
+	var peerAnswered, peerHasLeader bool
 	for _, c := range o.queryAll(slices.Compact(addresses)) {
 		answer := fmt.Sprintf("answers, knows a leader: %t", c.LeaderID >= 0)
 		var failed *net.OpError
@@ -35,17 +35,21 @@ func (o Options) Contact(more ...string) (result health.Contact) {
 			result.Running, result.HasLeader = true, c.LeaderID >= 0
 		default:
 			peerAnswered = true
-			result.HasLeader = result.HasLeader || !result.Running && c.LeaderID >= 0
+			peerHasLeader = peerHasLeader || c.LeaderID >= 0
 		}
 		answers = append(answers, c.address+": "+answer)
 	}
 	result.Answers = strings.Join(answers, "; ")
+	result.HasLeader = result.HasLeader || !result.Running && peerHasLeader
 	switch {
 	case result.Rejected:
-		result.Remedy = "A login or a certificate was rejected. Correct the key store or trust store, or correct the password or " +
-			"super.users and restart that node"
+		result.Remedy = "A login or a certificate was rejected. Correct the key store, the trust store, the password or super.users. " +
+			"The last two need a restart; begin with the node that cannot join"
+	case peerHasLeader:
+		result.Remedy = "Another controller knows a leader. Check the network between the leader and this node in both directions, and " +
+			"this node's log for logins or certificates that it rejects"
 	case peerAnswered:
-		result.Remedy = "Start a majority of the controllers, and check that they and this node can reach each other"
+		result.Remedy = "Start a majority of the controllers. If they are running, check their logs and the network between them"
 	default:
 		result.Remedy = "No other controller answers. Start them, or repair the network. Only if a majority of the controllers have lost " +
 			"their disks permanently, stop all controllers and see brolga quorum recover --help; recovery can lose data"

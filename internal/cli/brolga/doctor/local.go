@@ -84,12 +84,13 @@ func (d *doctor) diagnoseControllers(cfg *nodeinfo.LocalConfig) (health.Contact,
 		Cause: contact.Answers + ".", Remedy: contact.Remedy + "."}
 	// It is normal that no controller answers before the first start, or while the only one is stopped.
 	isAlone := cfg.HasRole(config.RoleController) && len(cfg.Voters())+len(cfg.BootstrapControllers()) <= 1
-	expectsLeader := contact.Running || !isAlone && logdir.HoldsMetadataLog(vfs.OS, cfg.MetadataLogDir())
+	isKafka := logdir.CheckNotKafka(vfs.OS, []string{cfg.MetadataLogDir()}) != nil // Kafka's controllers do not support the query
+	expectsLeader := contact.Running || !isAlone && !isKafka && logdir.HoldsMetadataLog(vfs.OS, cfg.MetadataLogDir())
 	switch {
 	case err != nil:
 		d.addFinding(warning, nil, "Failed to load the node's credentials: "+firstLine(err), "# Correct them, or run this as the node's user.")
 	case contact.Rejected:
-		f.Level, f.What = serious, fmt.Sprintf("Node %d and the controllers do not accept each other", cfg.NodeID())
+		f.Level, f.What = serious, fmt.Sprintf("Node %d and a controller do not accept each other", cfg.NodeID())
 		d.report.Findings = append(d.report.Findings, f)
 	case expectsLeader && !contact.HasLeader:
 		d.report.Findings = append(d.report.Findings, f)

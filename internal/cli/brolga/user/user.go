@@ -90,7 +90,7 @@ func userCreate(env *process.Env) *cobra.Command {
 			case exists && ifNotExists:
 				return c.Report(&action.Change{Message: "User " + user + " already exists, and was left as it is."})
 			case exists:
-				return c.Cluster.AdviseOnUser(user, "already exists; to change the password, use brolga user set-password")
+				return fmt.Errorf("user %s already exists; to change the password, use brolga user set-password", user)
 			}
 			mechanism := cmp.Or(f.mechanism, cmp.Or(list.Mechanisms...), auth.ScramSHA512)
 			message := fmt.Sprintf("User %s %s created with %s.", user, action.Tense(c.DryRun, "will be", "was"), mechanism)
