@@ -10,7 +10,10 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -51,9 +54,10 @@ func TestCredentialRotation(t *testing.T) {
 
 	w.next("The nodes' password")
 	old, next := w.passwords()
-	w.wantLogin(true, scram.Auth{User: "node2", Pass: next}.AsSha512Mechanism())
+	user := w.run(`printf %s "$to"`)
+	w.wantLogin(true, scram.Auth{User: user, Pass: next}.AsSha512Mechanism())
 	w.wantLogin(false, scram.Auth{User: "node", Pass: old}.AsSha512Mechanism())
-	if line := w.run("grep ^super.users cluster.properties"); line != "super.users=User:node2;User:admin\n" {
+	if line := w.run("grep ^super.users cluster.properties"); line != "super.users=User:"+user+";User:admin\n" {
 		t.Errorf("got %s", line)
 	}
 
@@ -94,6 +98,45 @@ func TestCredentialRotation(t *testing.T) {
 	w.run("brolga doctor $admin\nssh b1 sudo -u brolga brolga doctor /etc/brolga/server.properties")
 	for heading := range w.sections {
 		t.Errorf("the commands in %q were not executed", heading)
+	}
+}
+
+// TestNodeRotationCanBeRepeated runs the commands again in a new shell, after each rolling restart has failed or none has. Nodes
+// that may run at the same time must accept each other.
+func TestNodeRotationCanBeRepeated(t *testing.T) {
+	w := &walk{site: &site{T: t}}
+	w.open("docs/operate/credentials.md")
+	login := regexp.MustCompile(`(?i)username="(.*?)" \w*password="(.*?)"`)
+	accepts := func(server, client string) bool {
+		own := login.FindStringSubmatch(client)[1:]
+		return slices.ContainsFunc(login.FindAllStringSubmatch(server, -1), func(m []string) bool { return slices.Equal(m[1:], own) })
+	}
+	for failed := range 4 {
+		dir := t.TempDir()
+		const first = `jaas=ScramLoginModule required username="node" password="first";` + "\n"
+		w.check(os.WriteFile(filepath.Join(dir, "cluster.properties"), []byte(first), 0o600))
+		running := []string{first}
+		for _, failAt := range []int{failed, 0} {
+			roll := fmt.Sprintf("roll() { cat cluster.properties; ((++n != %d)); }\n", failAt)
+			cmd := exec.CommandContext(t.Context(), "bash", "-c", w.sections["Preparation"][0]+roll+w.sections["The nodes' password"][0]+"true")
+			cmd.Dir = dir
+			out, err := cmd.Output()
+			w.check(err)
+			for i, next := range slices.Collect(strings.Lines(string(out))) {
+				for _, other := range running {
+					if !accepts(next, other) || !accepts(other, next) {
+						t.Errorf("restart %d failed, and these nodes reject each other:\n%s%s", failed, other, next)
+					}
+				}
+				if i+1 != failAt {
+					running = nil
+				}
+				running = append(running, next)
+			}
+		}
+		if len(running) != 1 || strings.Contains(running[0], "first") || strings.Contains(running[0], "second") {
+			t.Errorf("restart %d failed, and the result is %q", failed, running)
+		}
 	}
 }
 
