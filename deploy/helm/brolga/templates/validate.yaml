@@ -135,7 +135,7 @@
 {{- with get . "brolga.io/ca-secret" }}{{ $forgotten = append $forgotten (print "tls.caSecret=" .) }}{{ end -}}
 {{- end -}}
 {{- with $forgotten -}}
-{{- fail (printf "this upgrade would replace the release's credentials with generated ones: add %s to your values" (join " and " .)) -}}
+{{- fail (printf "this upgrade would replace the release's credentials with generated ones: add %s to your values, or use helm rollback to undo a failed upgrade" (join " and " .)) -}}
 {{- end -}}
 {{- $before := get . "brolga.io/node-users" | default "node" | splitList "," -}}
 {{- if and (not (and (has (first $before) $nodeUsers) (has (first $nodeUsers) $before))) (or $dedicated (gt $replicas 1)) -}}
