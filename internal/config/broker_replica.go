@@ -7,7 +7,7 @@ var replicaKeys = []Def{
 	{Name: "num.replica.alter.log.dirs.threads", Type: Int, Null: true, Importance: High,
 		Doc: "Number of replicas moved concurrently between this broker's log directories."},
 	{Name: "num.replica.fetchers", Type: Int, Default: "1", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: High, Update: ClusterWide,
-		Doc: "Connections that a follower uses to fetch from each leader. The default is half of the cores, up to 16."},
+		Doc: "Connections that a follower uses to fetch from each leader. The default is half of the cores, up to 16, if memory allows."},
 	{Name: "replica.fetch.backoff.ms", Type: Int, Default: "1000", Rule: Rule{Kind: AtLeast, Min: 0}, Importance: Medium,
 		Doc: "Backoff in milliseconds after a follower's fetch fails."},
 	{Name: "replica.fetch.max.bytes", Type: Int, Default: "1048576", Rule: Rule{Kind: AtLeast, Min: 0}, Importance: Medium,

@@ -220,7 +220,7 @@ func (s *Static) checkPools(before, started *Static) error {
 		now, was := s.Long(name), before.Long(name)
 		change := "Dynamic thread count update validation failed for " + name + "=" + strconv.FormatInt(now, 10) + ", value should "
 		switch {
-		case name == "num.replica.fetchers" && started.Long(name) > 1 && now <= started.Long(name):
+		case name == fetchersKey && started.Long(name) > 1 && now <= started.Long(name):
 			// The default grows with the cores. That must not reject a change that is valid from Kafka's default, or its removal.
 		case now < was/2:
 			return invalid(change, "be at least half the current value ", strconv.FormatInt(was, 10))

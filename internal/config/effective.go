@@ -91,7 +91,7 @@ func (e Effective) BrokerSynonyms(name string) []Synonym {
 	}
 	for _, n := range names {
 		if d, ok := Broker(n); ok && d.HasDefault() && !d.DynamicOnly {
-			chain = append(chain, synonym(n, d.Default, SourceDefault))
+			chain = append(chain, synonym(n, e.Static.defaultOf(d), SourceDefault))
 		}
 	}
 	for i := range chain {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -22,6 +23,7 @@ type Static struct {
 	set     map[string]string // known keys that were set, canonical
 	unknown []string          // unknown keys, sorted
 
+	defaults      map[string]string // replace those of the keys' definitions; see ForMachine
 	unknownValues map[string]string
 	javaOptions   string // the value of KAFKA_OPTS
 
@@ -170,8 +172,10 @@ func (s *Static) Get(name string) (value string, source Source, ok bool) {
 	if !found || !d.HasDefault() {
 		return "", SourceDefault, false
 	}
-	return d.Default, SourceDefault, true
+	return s.defaultOf(d), SourceDefault, true
 }
+
+func (s *Static) defaultOf(d Def) string { return cmp.Or(s.defaults[d.Name], d.Default) }
 
 // IsSet reports whether the key was set in the file or as an override.
 func (s *Static) IsSet(name string) bool {

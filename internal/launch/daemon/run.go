@@ -12,7 +12,6 @@ import (
 	"os/signal"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -21,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/node"
@@ -208,7 +208,7 @@ func logSignal(log *slog.Logger, s os.Signal) {
 const usage = "USAGE: brolga server [server.properties] [--override property=value]*"
 
 // Load returns the validated configuration for the arguments `[server.properties] [--override key=value]…`. Without a
-// file the node is standalone.
+// file the node is standalone. It also applies the process's memory limit, on which some defaults depend.
 func Load(args []string) (*config.Static, error) {
 	file, overrides, err := parseArgs(args)
 	if err != nil {
@@ -222,31 +222,12 @@ func Load(args []string) (*config.Static, error) {
 			return nil, err
 		}
 	}
-	if !slices.ContainsFunc(overrides, func(o string) bool { return strings.HasPrefix(o, fetchersKey+"=") }) {
-		scaleFetchers(props, runtime.GOMAXPROCS(0))
+	cfg, err := config.LoadFrom(props, overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
+	if err != nil {
+		return nil, err
 	}
-	return config.LoadFrom(props, overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
-}
-
-const (
-	fetchersKey = "num.replica.fetchers"
-	responseKey = "replica.fetch.response.max.bytes"
-)
-
-// scaleFetchers sets num.replica.fetchers, unless it is configured. One goroutine appends all that a fetcher receives, which takes
-// up to half of a broker's CPU time, so Kafka's default of 1 would limit the replication from each leader to one core.
-func scaleFetchers(props config.Properties, cores int) {
-	const coresPerFetcher, maxFetchers = 2, 16
-	fetchers := min(cores/coresPerFetcher, maxFetchers)
-	if _, set := props[fetchersKey]; set || fetchers <= 1 {
-		return
-	}
-	props[fetchersKey] = strconv.Itoa(fetchers)
-	// Each fetcher buffers a response. They share Kafka's default size, so that catching up needs no more memory on more cores.
-	const sharedBytes, minBytes = 10 << 20, 1 << 20
-	if _, set := props[responseKey]; !set {
-		props[responseKey] = strconv.Itoa(max(sharedBytes/fetchers, minBytes))
-	}
+	limitMemory()
+	return cfg.ForMachine(runtime.GOMAXPROCS(0), fair.HeapTarget()), nil
 }
 
 func parseArgs(args []string) (file string, overrides []string, err error) {
