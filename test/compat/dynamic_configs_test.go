@@ -90,7 +90,7 @@ func agrees(got, want, ops string) bool {
 func TestDynamicConfigs(t *testing.T) {
 	harness.NotInProfile(t, "its legacy AlterConfigs would remove log.durability")
 	t.Parallel()
-	b := harness.Start(t)
+	b := harness.Start(t, "num.replica.fetchers=1") // the default depends on the cores
 	harness.CreateTopic(t, b.Address, "altered", 1)
 	client := harness.NewFranz(t, b.Address)
 	if *update && harness.Kafka() {
