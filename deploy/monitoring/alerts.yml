@@ -27,9 +27,10 @@ groups:
           runbook: "docs/operate/runbook.md#brolgacertificateexpired"
 
       # In a rolling restart, some broker may be down at every scrape. The last clause therefore restarts the timer whenever a node has
-      # come back, unless that node keeps restarting. The rules for controllers and for under-replicated partitions do the same.
+      # come back, unless that node has restarted more than three times or the alert is already firing. The rules for controllers and
+      # for under-replicated partitions do the same.
       - alert: KafkaBrokerDown
-        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="broker_down"}) > 0 unless on (cluster, namespace, service, job) (up{job="brolga"} == 1 unless up{job="brolga"} offset 1m == 1 unless changes(up{job="brolga"}[30m]) > 4)
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="broker_down"}) > 0 unless on (cluster, namespace, service, job) (up{job="brolga"} == 1 unless up{job="brolga"} offset 1m == 1 unless changes(up{job="brolga"}[30m]) > 6 unless on (cluster, namespace, service, job) ALERTS{alertname="KafkaBrokerDown",alertstate="firing"})
         for: 5m
         labels: {severity: critical, finding: broker_down}
         annotations:
@@ -56,7 +57,7 @@ groups:
           runbook: "docs/operate/runbook.md#kafkanodeisolated"
 
       - alert: KafkaNodeUnreachable
-        expr: up{job="brolga"} == 0 unless on (cluster, namespace, service, job) max by (cluster, namespace, service, job) (brolga_health_finding{finding=~"broker_down|controller_down"}) == 0
+        expr: up{job="brolga"} == 0 unless on (cluster, namespace, service, job) max by (cluster, namespace, service, job) (brolga_health_finding{finding=~"broker_down|controller_down|no_quorum"}) == 0
         for: 5m
         labels: {severity: critical, finding: broker_unreachable}
         annotations:
@@ -66,7 +67,7 @@ groups:
 
       # It is only a warning if the cluster misses no node, for example because this one was decommissioned.
       - alert: KafkaNodeUnreachable
-        expr: up{job="brolga"} == 0 and on (cluster, namespace, service, job) max by (cluster, namespace, service, job) (brolga_health_finding{finding=~"broker_down|controller_down"}) == 0
+        expr: up{job="brolga"} == 0 and on (cluster, namespace, service, job) max by (cluster, namespace, service, job) (brolga_health_finding{finding=~"broker_down|controller_down|no_quorum"}) == 0
         for: 5m
         labels: {severity: warning, finding: broker_unreachable}
         annotations:
@@ -163,7 +164,7 @@ groups:
           runbook: "docs/operate/runbook.md#brolgastorageunavailable"
 
       - alert: KafkaControllerDown
-        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="controller_down"}) > 0 unless on (cluster, namespace, service, job) (up{job="brolga"} == 1 unless up{job="brolga"} offset 1m == 1 unless changes(up{job="brolga"}[30m]) > 4)
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="controller_down"}) > 0 unless on (cluster, namespace, service, job) (up{job="brolga"} == 1 unless up{job="brolga"} offset 1m == 1 unless changes(up{job="brolga"}[30m]) > 6 unless on (cluster, namespace, service, job) ALERTS{alertname="KafkaControllerDown",alertstate="firing"})
         for: 5m
         labels: {severity: warning, finding: controller_down}
         annotations:
@@ -182,7 +183,7 @@ groups:
 
       # Unlike the finding, the gauge ignores the new replicas of a rebalance or a decommission.
       - alert: KafkaPartitionsUnderReplicated
-        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="under_replicated"}) > 0 unless sum by (cluster, namespace, service, job) (kafka_server_replicamanager_underreplicatedpartitions) == 0 unless on (cluster, namespace, service, job) (up{job="brolga"} == 1 unless up{job="brolga"} offset 1m == 1 unless changes(up{job="brolga"}[30m]) > 4)
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="under_replicated"}) > 0 unless sum by (cluster, namespace, service, job) (kafka_server_replicamanager_underreplicatedpartitions) == 0 unless on (cluster, namespace, service, job) (up{job="brolga"} == 1 unless up{job="brolga"} offset 1m == 1 unless changes(up{job="brolga"}[30m]) > 6 unless on (cluster, namespace, service, job) ALERTS{alertname="KafkaPartitionsUnderReplicated",alertstate="firing"})
         for: 10m
         labels: {severity: warning, finding: under_replicated}
         annotations:

@@ -105,6 +105,21 @@ func TestRulesOnSyntheticSeries(t *testing.T) {
 			alerts:   "KafkaBrokerDown critical",
 			resolves: true,
 		},
+		"a broker stays down while another restarts": {
+			input: []object{up, prod(1, "up", "1x43 0 1x10"), prod(0, finding("broker_down"), "0x4 1x50"),
+				prod(0, finding("controller_down"), "0x4 1x50"), prod(0, finding("under_replicated"), "0x4 1x50")},
+			alerts: "KafkaBrokerDown critical KafkaControllerDown warning KafkaPartitionsUnderReplicated warning",
+		},
+		"three rolling restarts rotate a password": {input: []object{
+			prod(0, "up", "1 "+strings.Repeat("0x3 1x11 ", 3)+"1 1"), prod(1, "up", "1x4 "+strings.Repeat("0x3 1x11 ", 3)),
+			prod(2, "up", "1x8 "+strings.Repeat("0x3 1x11 ", 3)), prod(3, "up", "1x12 "+strings.Repeat("0x3 1x11 ", 3)),
+			prod(99, finding("broker_down"), "0 1x47 0 0"),
+		}},
+		"two of three nodes are down": { // without a quorum, the last node omits broker_down
+			input: []object{up, prod(1, "up", "1x4 0x50"), prod(2, "up", "1x4 0x50"), prod(0, finding("no_quorum"), "0x4 1x50"),
+				prod(0, finding("controller_down"), "0x50"), prod(0, finding("broker_down"), "0x4 stale")},
+			alerts: "KafkaNoQuorum critical KafkaNodeUnreachable critical",
+		},
 		"a broker keeps crashing": {
 			input:  []object{up, prod(1, "up", strings.Repeat("1 0 0 ", 20)), prod(0, finding("broker_down"), "1x50")},
 			alerts: "KafkaBrokerDown critical",
