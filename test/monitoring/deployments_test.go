@@ -204,6 +204,9 @@ func relabelConfigs(all []object) []object {
 	return configs
 }
 
+// podNameLabel is set by the service discovery of Kubernetes.
+const podNameLabel = "__meta_kubernetes_pod_name"
+
 // chart follows each ServiceMonitor to its Services and their pods, as the Prometheus Operator does.
 func (s *site) chart(namespace, values string) deployment {
 	release := s.render(namespace, values)
@@ -222,7 +225,7 @@ func (s *site) chart(namespace, values string) deployment {
 				e := monitor.Spec.Endpoints[0]
 				if selects(monitor.Spec.Selector["matchLabels"].(object), service.Metadata.Labels) && serves(e.Port) &&
 					selects(service.Spec.Selector, pods.Metadata.Labels) && slices.Contains(service.Spec.Ports, struct{ Name string }{e.Port}) {
-					m.labels = object{"namespace": namespace, "service": service.Metadata.Name}
+					m.labels = object{"namespace": namespace, "service": service.Metadata.Name, podNameLabel: "brolga-0"}
 					m.scrape = object{"honor_labels": e.HonorLabels, "relabel_configs": relabelConfigs(e.Relabelings),
 						"metric_relabel_configs": relabelConfigs(e.MetricRelabelings)}
 				}
@@ -250,6 +253,9 @@ func (d deployment) selectors() (all []string) {
 	}
 	if len(all) == 0 {
 		unused = append(unused, `job=~"brolga-`)
+	}
+	if pod, ok := d.members[0].labels[podNameLabel]; ok { // the rules recognize a replaced pod only if it keeps its instance
+		all = append(all, fmt.Sprintf(`up{job="brolga",instance=%q}`, pod))
 	}
 	selector := regexp.MustCompile(`\b(up\b|(brolga|kafka|process)_\w+)(\{[^}]*\})?`)
 	for _, expression := range regexp.MustCompile(`expr: .*`).FindAllString(d.rules, -1) {

@@ -38,6 +38,7 @@ spec:
                           type: object
                           properties:
                             action: {type: string}
+                            sourceLabels: {type: array, items: {type: string}}
                             targetLabel: {type: string}
                             replacement: {type: string}
                       metricRelabelings:

@@ -26,6 +26,10 @@ spec:
         - action: replace
           targetLabel: cluster
           replacement: {{ $cluster }}
+        # A replaced pod has a new address, which would hide that it keeps restarting.
+        - action: replace
+          sourceLabels: [__meta_kubernetes_pod_name]
+          targetLabel: instance
 {{- range $component, $service := include "brolga.services" . | fromJson }}
 ---
 apiVersion: monitoring.coreos.com/v1
