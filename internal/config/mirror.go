@@ -22,7 +22,7 @@ func MirroredTopicConfig(name string) bool {
 	return true
 }
 
-// MirroredDefaults returns the values that a broker gives to the mirrored configs of a topic without overrides.
+// MirroredDefaults returns the values that a broker gives to the mirrored configs of a topic without overrides, and its RetentionDefaults.
 func MirroredDefaults(broker Lookup) map[string]string {
 	defaults := map[string]string{}
 	for _, def := range topicKeys {
@@ -30,6 +30,7 @@ func MirroredDefaults(broker Lookup) map[string]string {
 			defaults[def.Name] = value
 		}
 	}
+	maps.Copy(defaults, RetentionDefaults(broker))
 	return defaults
 }
 

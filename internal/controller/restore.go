@@ -85,7 +85,7 @@ func (c *partitionChange) dropAbsentReplicas() {
 }
 
 // FinishRestoreOperation is the operation of ChangeStorage that resumes the retention and offset expiry of restored topics. It
-// has no arguments and returns FinishedRestore.
+// takes the topic defaults that all brokers share, by key, and returns FinishedRestore.
 const FinishRestoreOperation = "restore.finish"
 
 // FinishedRestore is the result of FinishRestoreOperation.
@@ -95,10 +95,16 @@ type FinishedRestore struct {
 	More   bool `json:"more,omitempty"`
 }
 
-func (d *decision) finishRestore(broker int32, _ struct{}) (result FinishedRestore, _ *apiError) {
-	for id := range d.image.SuspendedTopics() {
+func (d *decision) finishRestore(broker int32, defaults map[string]string) (result FinishedRestore, _ *apiError) {
+	for id, inherited := range d.image.SuspendedTopics() {
 		if result.More = d.full(); result.More {
 			break
+		}
+		name := d.image.TopicByID(id).Name
+		for _, key := range inherited { // the topic follows an equal default again, which changes no effective value
+			if value, known := defaults[key]; known && value == d.image.Config(metadata.TopicResource, name)[key] {
+				d.add(&wire.ConfigRecord{ResourceType: metadata.TopicResource, ResourceName: name, Name: key})
+			}
 		}
 		d.add(&wire.RestoredTopicRecord{TopicId: id, Finished: true})
 		result.Topics++
@@ -110,10 +116,10 @@ func (d *decision) finishRestore(broker int32, _ struct{}) (result FinishedResto
 }
 
 // FinishRestore runs FinishRestoreOperation until no topic is left, and returns the number of topics.
-func (c StorageClient) FinishRestore() (topics int, err error) {
+func (c StorageClient) FinishRestore(defaults map[string]string) (topics int, err error) {
 	for step := (FinishedRestore{More: true}); step.More; topics += step.Topics {
 		step = FinishedRestore{}
-		if err := c.Call(FinishRestoreOperation, struct{}{}, &step); err != nil {
+		if err := c.Call(FinishRestoreOperation, defaults, &step); err != nil {
 			return topics, err
 		}
 	}

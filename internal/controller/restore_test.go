@@ -3,6 +3,7 @@ package controller
 import (
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -123,7 +124,7 @@ func TestFinishRestore(t *testing.T) {
 			return f.c.ChangeStorage(Caller{}, req)
 		}}
 	for _, want := range []int{maxRecords + 5, 0} {
-		if topics, err := client.FinishRestore(); err != nil || topics != want || len(slices.Collect(f.image().SuspendedTopics())) > 0 {
+		if topics, err := client.FinishRestore(nil); err != nil || topics != want || len(maps.Collect(f.image().SuspendedTopics())) > 0 {
 			t.Errorf("FinishRestore() = %d, %v, want %d and no suspended topic", topics, err, want)
 		}
 	}

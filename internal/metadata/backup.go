@@ -98,16 +98,9 @@ func (i *Image) RetentionSuspended(topicID wire.UUID) bool {
 	return ok
 }
 
-// SuspendedTopics returns the IDs of the topics for which RetentionSuspended is true, in order.
-func (i *Image) SuspendedTopics() iter.Seq[wire.UUID] {
-	return func(yield func(wire.UUID) bool) {
-		for id := range i.restored.all() {
-			if !yield(id) {
-				return
-			}
-		}
-	}
-}
+// SuspendedTopics returns the IDs of the topics for which RetentionSuspended is true, in order. Each comes with the keys that the
+// original inherited from its brokers, and that a cluster restore has turned into configs. The caller must not modify them.
+func (i *Image) SuspendedTopics() iter.Seq2[wire.UUID, []string] { return i.restored.all() }
 
 // Restoring reports whether a partition has a manifest pointer although its topic is not tiered, which is the case from a
 // restore until every replica has downloaded the records.
@@ -143,7 +136,7 @@ func (e *Editor) applyBackup(r wire.Record) error {
 		if r.Finished {
 			treeRemove(&e.next.restored, e.owner, r.TopicId)
 		} else {
-			treeSet(&e.next.restored, e.owner, r.TopicId, struct{}{})
+			treeSet(&e.next.restored, e.owner, r.TopicId, slices.Clone(r.Inherited))
 		}
 	}
 	return nil
@@ -158,8 +151,8 @@ func (i *Image) writeBackups(yield func(wire.Record) bool) bool {
 	if !i.restore.BackupID.IsZero() && !yield(new(i.restore.Record())) {
 		return false
 	}
-	for id := range i.restored.all() {
-		if !yield(&wire.RestoredTopicRecord{TopicId: id}) {
+	for id, inherited := range i.restored.all() {
+		if !yield(&wire.RestoredTopicRecord{TopicId: id, Inherited: inherited}) {
 			return false
 		}
 	}

@@ -1,6 +1,7 @@
 package metadata_test
 
 import (
+	"maps"
 	"slices"
 	"testing"
 
@@ -17,7 +18,7 @@ func TestBackupsAndRestoresSurviveSnapshots(t *testing.T) {
 		HoldID: wire.UUID{8}, LeaderEpoch: 9, Lazy: true}
 	image, _, err := metadata.Empty().Apply([]wire.Record{
 		&wire.TopicRecord{Name: "t", TopicId: topic}, &wire.PartitionRecord{TopicId: topic, Replicas: []int32{1}, Isr: []int32{1}, Leader: 1},
-		&wire.RemoteLogRecord{TopicId: topic, Version: 1}, &wire.RestoredTopicRecord{TopicId: topic},
+		&wire.RemoteLogRecord{TopicId: topic, Version: 1}, &wire.RestoredTopicRecord{TopicId: topic, Inherited: []string{"k"}},
 		new(older.Record()), new(newer.Record()), new(restore.Record()),
 	}, 1, 0)
 	if err != nil {
@@ -31,7 +32,7 @@ func TestBackupsAndRestoresSurviveSnapshots(t *testing.T) {
 	}
 	loaded, _ := editor.Publish(1, 0)
 	if !slices.Equal(loaded.Backups(), []metadata.Backup{older, newer}) || loaded.Restore() != restore ||
-		!loaded.RetentionSuspended(topic) || !loaded.Restoring(topic, 0) {
+		!loaded.RetentionSuspended(topic) || !loaded.Restoring(topic, 0) || len(maps.Collect(loaded.SuspendedTopics())[topic]) != 1 {
 		t.Errorf("the snapshot has backups %+v and restore %+v", loaded.Backups(), loaded.Restore())
 	}
 	if d := metadata.Diff(metadata.Empty(), loaded); !d.Restore || len(d.Backups) != 2 || len(d.RestoredTopics) != 1 {

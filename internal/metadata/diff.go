@@ -31,7 +31,7 @@ func Diff(from, to *Image) *Delta {
 	})) > 0
 	d.DelegationTokens = len(diffKeys(from.tokens.all(), to.tokens.all(), cmp.Compare, equalDeep)) > 0
 	d.Backups = diffKeys(from.backups.all(), to.backups.all(), compareUUIDs, func(a, b *Backup) bool { return *a == *b })
-	d.RestoredTopics = diffKeys(from.restored.all(), to.restored.all(), compareUUIDs, func(_, _ struct{}) bool { return true })
+	d.RestoredTopics = diffKeys(from.restored.all(), to.restored.all(), compareUUIDs, slices.Equal)
 	d.Restore = from.restore != to.restore
 	d.RemoteLogs = diffKeys(from.remoteLogs.all(), to.remoteLogs.all(), compareRemoteLogKeys, func(a, b *RemoteLog) bool { return *a == *b })
 	d.Storage = !equalDeep(from.storage, to.storage)

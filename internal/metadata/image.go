@@ -33,7 +33,7 @@ type Image struct {
 	storage      Storage
 	backups      tree[wire.UUID, *Backup]
 	restore      Restore
-	restored     tree[wire.UUID, struct{}]
+	restored     tree[wire.UUID, []string]
 	mirrors      mirrors
 	transaction  *transaction
 }
@@ -55,7 +55,7 @@ func Empty() *Image {
 		configs:      newTree[Resource, *overrides](compareResources),
 		quotas:       newTree[string, *ClientQuota](strings.Compare),
 		backups:      newTree[wire.UUID, *Backup](compareUUIDs),
-		restored:     newTree[wire.UUID, struct{}](compareUUIDs),
+		restored:     newTree[wire.UUID, []string](compareUUIDs),
 		acls:         newTree[wire.UUID, *ACL](compareUUIDs),
 		aclIndex:     new(auth.Index),
 		roles:        newTree[auth.RoleMember, struct{}](compareRoleMembers),

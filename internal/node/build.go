@@ -125,7 +125,8 @@ func (n *Node) buildServers() {
 		o.AwaitOffset = n.await
 	}
 	if n.isBroker() {
-		o.FinishRestore = controller.StorageClient{BrokerID: o.BrokerID, BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}.FinishRestore
+		client := controller.StorageClient{BrokerID: o.BrokerID, BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}
+		o.FinishRestore = func() (int, error) { return client.FinishRestore(n.mirrors.TopicDefaults()) }
 		o.ReplicaStatus, o.Mirrors = n.replicaStatus, n.mirrors
 		o.GroupWaits, o.LagExport = n.groupWaits, n.lagExport
 	}

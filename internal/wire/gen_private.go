@@ -1800,8 +1800,9 @@ func (m *RestoreRecord) AppendJSON(dst []byte, version int16) []byte {
 // RestoredTopicRecord is the record of type 10007 in the metadata log (version 0, flexible from version 0).
 // It suspends the retention and offset expiry of a restored topic, or resumes them if Finished is set.
 type RestoredTopicRecord struct {
-	TopicId  UUID
-	Finished bool
+	TopicId   UUID
+	Finished  bool
+	Inherited []string // tag 0
 }
 
 // RecordType implements Record.
@@ -1814,6 +1815,7 @@ func (*RestoredTopicRecord) RecordVersions() (lowest, highest int16) { return 0,
 func (m *RestoredTopicRecord) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Finished = false
+	m.Inherited = m.Inherited[:0]
 }
 
 // Decode implements Message.
@@ -1821,14 +1823,28 @@ func (m *RestoredTopicRecord) Decode(r *Reader, version int16) {
 	m.SetDefaults()
 	m.TopicId = r.UUID()
 	m.Finished = r.Bool()
-	r.skipTags()
+	for tags := r.tags(); tags.next(r); {
+		switch tags.tag {
+		case 0:
+			m.Inherited = r.strings(m.Inherited, true, false)
+		default:
+			tags.skip(r)
+		}
+	}
 }
 
 // Append implements Message.
 func (m *RestoredTopicRecord) Append(dst []byte, version int16) []byte {
 	dst = AppendUUID(dst, m.TopicId)
 	dst = AppendBool(dst, m.Finished)
+	count, field := len(dst), 0
 	dst = append(dst, 0)
+	if len(m.Inherited) > 0 {
+		dst[count]++
+		dst, field = beginTag(dst, 0)
+		dst = appendStrings(dst, m.Inherited, true, false)
+		dst = endTag(dst, field)
+	}
 	return dst
 }
 
@@ -1839,6 +1855,10 @@ func (m *RestoredTopicRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = jsonNumbers(dst, m.TopicId[:], false)
 	dst = jsonKey(dst, "finished")
 	dst = strconv.AppendBool(dst, m.Finished)
+	if len(m.Inherited) > 0 {
+		dst = jsonKey(dst, "inherited")
+		dst = jsonStrings(dst, m.Inherited, false)
+	}
 	return append(dst, '}')
 }
 

@@ -93,6 +93,7 @@ func goldenMessages() []Message {
 		&RoleMemberRecord{Role: "r", Member: "User:u", Removed: true},
 		&SchemaTopicRecord{Topic: "t", TopicId: UUID{1}, LeaderEpoch: 2, StartOffset: 3, EndOffset: 4, Truncated: true, Unread: true},
 		&RestoredTopicRecord{TopicId: UUID{1}, Finished: true},
+		&RestoredTopicRecord{TopicId: UUID{1}, Inherited: []string{"a"}},
 	}
 }
 

@@ -23,7 +23,8 @@ func privateMessages() []Message {
 		&pointer, &state, &RemoveRemoteLogsRecord{UUID{1}},
 		&ChangeStorageRequest{1, 2, "backup.register", []byte("{}")}, &BackupRequest{"pause", []byte("{}")},
 		&BackupRecord{UUID{1}, 2, 3, "name", 4, true, false}, &RemoveBackupRecord{UUID{1}}, &RemoveRemoteLogRecord{UUID{1}, 2},
-		&RestoreRecord{UUID{1}, 2, "file:///x", UUID{3}, 4, UUID{5}, 6, true, false, 7, UUID{8}}, &RestoredTopicRecord{UUID{1}, true},
+		&RestoreRecord{UUID{1}, 2, "file:///x", UUID{3}, 4, UUID{5}, 6, true, false, 7, UUID{8}},
+		&RestoredTopicRecord{UUID{1}, true, []string{"a"}},
 	}
 }
 

@@ -257,25 +257,29 @@ func TestRestoredTopicsFollowTheDefaultsOfADynamicQuorum(t *testing.T) {
 	if err := old.Client(t).ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("kept")}).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
+	harness.CreateTopic(t, old.Bootstrap(), "own", 1)
+	brolga(t, 0, "", "topic", "alter", "own", "--set", "retention.ms=604800000", "--yes", "-b", old.Bootstrap())
 	brolga(t, 0, "drill", "backup", "create", "drill", "-b", old.Bootstrap())
 	old.kill()
-	for name, c := range map[string]struct{ setting, otherControllers, plan, retention string }{
-		"equal":   {"log.retention.hours=168", "", "1 topic", "2592000000"},
-		"shorter": {"log.retention.hours=1", "", "in the source: retention.ms=604800000.", "604800000"},
-		"unknown": {"log.retention.hours=168", ",127.0.0.1:1", "are unknown here|brolga topic alter TOPIC --unset KEY", "604800000"},
+	for name, c := range map[string]struct{ secondBroker, retention string }{
+		"equal":   {"log.retention.hours=168", "2592000000"},
+		"shorter": {"log.retention.hours=1", "604800000"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := fleet.New(t, 1, append(withDefaults(settings), c.setting, "controller.quorum.voters=")...)
-			n := f.Nodes[0]
-			n.Set("controller.quorum.bootstrap.servers=" + n.Controller + c.otherControllers)
-			brolga(t, 0, c.plan+`|No topic of the backup matches "typo"`,
-				"restore", "cluster", n.Config(t), "--from", store, "--at", "drill", "--brokers", "1", "--topics", "typo,orders")
-			format := []string{"format", "--standalone", "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c", n.Config(t)}
-			if r := harness.BrolgaTools().Run(t, "", "kafka-storage", format...); r.Code != 0 {
-				t.Fatal(r)
+			f := fleet.New(t, 2, append(withDefaults(settings), "controller.quorum.voters=")...)
+			f.Nodes[1].Set(c.secondBroker)
+			for i, n := range f.Nodes {
+				n.Set("controller.quorum.bootstrap.servers=" + f.Nodes[0].Controller + "," + f.Nodes[i].Controller)
+				brolga(t, 0, `retention.ms=604800000.|brolga restore finish removes|No topic of the backup matches "typo"`,
+					"restore", "cluster", n.Config(t), "--from", store, "--at", "drill", "--brokers", "1,2", "--topics", "typo,orders,own")
+				quorum := []string{"--standalone", "--no-initial-controllers"}[i]
+				format := []string{"format", quorum, "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c", n.Config(t)}
+				if r := harness.BrolgaTools().Run(t, "", "kafka-storage", format...); r.Code != 0 {
+					t.Fatal(r)
+				}
+				n.Start(t)
 			}
-			n.Start(t)
-			f.AwaitBrokers(t, 1)
+			f.AwaitBrokers(t, 2)
 			expect := func(want, line string) {
 				t.Helper()
 				waittest.Eventually(t, limit, func() error {
@@ -283,12 +287,13 @@ func TestRestoredTopicsFollowTheDefaultsOfADynamicQuorum(t *testing.T) {
 					return err
 				})
 			}
-			const describe = "configs --describe --all --topic orders"
+			const describe = "configs --describe --all --topic "
 			expect("", "restore finish --yes")
 			expect("", "configs --alter --entity-type brokers --entity-default --add-config log.retention.ms=2592000000")
-			expect("log.retention.ms=2592000000|  retention.ms="+c.retention, describe)
+			expect("log.retention.ms=2592000000|  retention.ms="+c.retention, describe+"orders")
+			expect("log.retention.ms=2592000000|  retention.ms=604800000", describe+"own")
 			expect("", "topic alter orders --unset retention.ms --yes")
-			expect("  retention.ms=2592000000", describe)
+			expect("  retention.ms=2592000000", describe+"orders")
 			expect("kept", "consume orders")
 		})
 	}

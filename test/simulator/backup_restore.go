@@ -3,6 +3,7 @@ package simulator
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -170,7 +171,7 @@ func (b *backups) runRestored() {
 	if !b.plan.State().Lazy && !b.backUpNow() {
 		return
 	}
-	if !b.runScript(b.finishRestore) || !w.await(healLimit, func() bool { return len(slices.Collect(b.image.SuspendedTopics())) == 0 }) {
+	if !b.runScript(b.finishRestore) || !w.await(healLimit, func() bool { return len(maps.Collect(b.image.SuspendedTopics())) == 0 }) {
 		w.fail("B7 progress: restore finish does not resume retention")
 	}
 }
@@ -178,7 +179,7 @@ func (b *backups) runRestored() {
 func (b *backups) finishRestore(s *script) {
 	b.finishing = true
 	for s.call(s.anyNode(), "finish", func(p *process) wire.ErrorCode {
-		_, err := p.storageClient().FinishRestore()
+		_, err := p.storageClient().FinishRestore(nil)
 		return codeOf(err)
 	}) != wire.None {
 		s.sleep(50*time.Millisecond, 200*time.Millisecond)

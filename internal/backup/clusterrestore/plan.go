@@ -179,10 +179,10 @@ func (p *planner) addTopics() error {
 // the controller elects the first one that starts.
 func (p *planner) addTopic(t *metadata.Topic) error {
 	p.add(&wire.TopicRecord{Name: t.Name, TopicId: t.ID})
-	p.add(&wire.RestoredTopicRecord{TopicId: t.ID})
+	configs, inherited := p.topicConfigs(t.Name)
+	p.add(&wire.RestoredTopicRecord{TopicId: t.ID, Inherited: inherited})
 	directories := metadata.DirectoriesSupported(p.from.Image.Feature(metadata.MetadataVersion))
 	excluded, fewer := false, false
-	configs := p.topicConfigs(t.Name)
 	downloaded := !config.IsTiered(configs) && (!p.Lazy || metadata.InternalTopic(t.Name))
 	for number, old := range t.Partitions() {
 		key := metadata.RemoteLogKey{TopicID: t.ID, Partition: number}
@@ -231,13 +231,13 @@ func (p *planner) addTopic(t *metadata.Topic) error {
 }
 
 // topicConfigs returns a topic's configs, and the retention settings that it inherited from the source's server.properties, except
-// those that it is known to inherit again.
-func (p *planner) topicConfigs(topic string) map[string]string {
+// those that it is known to inherit again. kept has the keys of those settings.
+func (p *planner) topicConfigs(topic string) (configs map[string]string, kept []string) {
 	own := p.from.Image.Config(metadata.TopicResource, topic)
 	if metadata.InternalTopic(topic) {
-		return own
+		return own, nil
 	}
-	configs := config.InheritedRetention(own, p.from.Defaults)
+	configs = config.InheritedRetention(own, p.from.Defaults)
 	clusterWide := p.from.Image.Config(metadata.BrokerResource, "") // these are restored too
 	maps.DeleteFunc(configs, func(key, value string) bool {
 		d, _ := config.Topic(key)
@@ -248,8 +248,9 @@ func (p *planner) topicConfigs(topic string) map[string]string {
 		return known && inherited == value
 	})
 	maps.Copy(p.Summary.Retention, configs)
+	kept = slices.Sorted(maps.Keys(configs))
 	maps.Copy(configs, own)
-	return configs
+	return configs, kept
 }
 
 // addConfigs adds the configs of groups and client metrics, the cluster-wide ones, and the saved searches.
@@ -349,7 +350,7 @@ func (p *planner) addWarnings() {
 	n := len(p.Brokers)
 	if p.Defaults == nil && len(p.Summary.Retention) > 0 {
 		p.warn("The defaults of the new brokers are unknown here, so the inherited settings become topic configs, which ignore later changes " +
-			"of the defaults. Where a default is equal, you can run brolga topic alter TOPIC --unset KEY.")
+			"of the defaults. brolga restore finish removes those that equal the default of every broker, so run it while all brokers are up.")
 	}
 	if len(p.fewerReplicas) > 0 {
 		p.warn("The replication factor is lowered to %d for %s.", n, Abbreviate(p.fewerReplicas))

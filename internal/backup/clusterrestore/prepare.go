@@ -171,11 +171,10 @@ func defaultBrokers(cfg *config.Static, d *catalog.Descriptor) (ids []int32, wha
 	return voterIDs(cfg), "controller.quorum.voters"
 }
 
-// brokerDefaults returns the retention defaults of the new brokers if all nodes are brokers and controllers. Otherwise, a dedicated
-// controller could not know them, and would arrive at another plan. A dynamic quorum names no IDs, so its addresses are counted.
+// brokerDefaults returns the retention defaults of the new brokers if all nodes are brokers. Otherwise, a dedicated controller
+// could not know them, and would arrive at another plan. A dynamic quorum does not name its nodes, so it may have one.
 func brokerDefaults(cfg *config.Static, brokers []int32) map[string]string {
-	combined := cfg.HasRole(config.RoleBroker) && cfg.HasRole(config.RoleController)
-	if cfg.IsStandalone() || slices.Equal(brokers, voterIDs(cfg)) || combined && len(brokers) == len(cfg.BootstrapControllers()) {
+	if cfg.IsStandalone() || slices.Equal(brokers, voterIDs(cfg)) {
 		return config.RetentionDefaults(cfg.Lookup)
 	}
 	return nil

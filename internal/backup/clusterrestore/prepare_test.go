@@ -192,29 +192,27 @@ func TestChoiceOfBrokers(t *testing.T) {
 	}
 }
 
-func TestTopicsFollowTheDefaultsThatAreKnownToBeEqual(t *testing.T) {
+// A node refuses to start if its plan is not the cluster's.
+func TestAllNodesOfADynamicQuorumHaveOnePlan(t *testing.T) {
 	d := testBackup(t)
 	d.Defaults = config.RetentionDefaults(nodeConfig(t, "log.retention.ms=1000", "log.retention.bytes=500").Lookup)
-	const combined, same = "broker,controller", "log.retention.bytes=500"
+	const combined, same, three = "broker,controller", "log.retention.bytes=500", "x:1,x:2,x:3"
+	plans := map[wire.UUID]bool{}
 	for _, c := range []struct {
-		roles, setting string
-		brokers        []int32
-		kept           string
-		unknown        bool
+		id                          int
+		roles, controllers, setting string
 	}{
-		{combined, same, []int32{4, 5, 6}, "", false},
-		{combined, "log.retention.bytes=1", []int32{4, 5, 6}, "retention.bytes=500", false},
-		{combined, same, []int32{4, 5, 6, 7}, "cleanup.policy=delete, retention.bytes=500", true},
-		{"broker", same, []int32{4, 8, 9}, "cleanup.policy=delete, retention.bytes=500", true},
-		{"controller", same, []int32{7, 8, 9}, "cleanup.policy=delete, retention.bytes=500", true},
+		{4, combined, three, same}, {4, combined, "x:1", same}, {4, combined, three, "log.retention.bytes=1"},
+		{5, "broker", three, same}, {7, "controller", three, same},
 	} {
 		r := testRequest(t, d)
-		r.Brokers = c.brokers
-		r.Config = nodeConfig(t, append(member(4, c.roles, "x")[:4], "controller.quorum.bootstrap.servers=x:1,x:2,x:3", c.setting)...)
-		s := mustPrepare(t, r).Summary
-		said := strings.Contains(fmt.Sprint(s.Warnings), "defaults of the new brokers are unknown")
-		if got := config.JoinSettings(s.Retention); got != c.kept || said != c.unknown {
-			t.Errorf("%+v: kept %q with the warnings %q", c, got, s.Warnings)
+		r.Brokers = []int32{4, 5, 6}
+		r.Config = nodeConfig(t, append(member(c.id, c.roles, "x")[:4], "controller.quorum.bootstrap.servers="+c.controllers, c.setting)...)
+		plan := mustPrepare(t, r)
+		plans[plan.State().PlanId] = true
+		said := strings.Contains(fmt.Sprint(plan.Summary.Warnings), "defaults of the new brokers are unknown")
+		if got := config.JoinSettings(plan.Summary.Retention); got != "cleanup.policy=delete, retention.bytes=500" || !said || len(plans) > 1 {
+			t.Errorf("%+v: %d plans; kept %q with the warnings %q", c, len(plans), got, plan.Summary.Warnings)
 		}
 	}
 }

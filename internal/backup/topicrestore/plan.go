@@ -88,10 +88,9 @@ func (j *job) keepRetention(configs map[string]string) string {
 	settings := config.InheritedRetention(configs, former)
 	shared := j.o.Defaults()
 	for _, key := range slices.Sorted(maps.Keys(current)) {
-		unknown := config.MirroredTopicConfig(key) && shared[key] == "" // the other keys only limit the local copy of tiered records
 		if own, ok := configs[key]; ok {
 			settings[key] = own
-		} else if inherited, ok := settings[key]; ok && (inherited != current[key] || unknown) {
+		} else if inherited, ok := settings[key]; ok && (inherited != current[key] || shared[key] == "") {
 			configs[key] = inherited
 			j.warn("%s=%s becomes a config of the topic, because a broker has another default or has not responded.", key, inherited)
 		}
