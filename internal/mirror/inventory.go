@@ -67,12 +67,14 @@ func (l *link) readGroupConfigs(groups []string, i *inventory) error {
 	if !l.serves(wire.APIKeyConsumerGroupDescribe, 1) { // groups have configs from Kafka 4.0 on
 		groups = nil
 	}
-	for chunk := range slices.Chunk(groups, namesPerRequest) {
+	// The source logs each group that it denies, so the requests start small and end at the first error.
+	for size := 1; len(groups) > 0 && next.Complete; size = min(2*size, namesPerRequest) {
 		req, resp := wire.DescribeConfigsRequest{}, wire.DescribeConfigsResponse{}
-		for _, name := range chunk {
+		for _, name := range groups[:min(size, len(groups))] {
 			req.Resources = append(req.Resources,
 				wire.DescribeConfigsRequestDescribeConfigsResource{ResourceType: metadata.GroupResource, ResourceName: name})
 		}
+		groups = groups[len(req.Resources):]
 		if err := l.call(&req, describeConfigsVersion, &resp); err != nil {
 			return err
 		}

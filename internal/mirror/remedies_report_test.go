@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -12,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -237,5 +239,34 @@ func TestAFilterThatMatchesNothingIsAWarning(t *testing.T) {
 	}
 	for _, line := range []string{statusM, verifyFile, assessFile} {
 		s.see(s.dest, line+" --topics t,nope", `No topic .*matches "?nope`)
+	}
+}
+
+// Kafka logs each group whose configs it denies, and the principal of an older mirror has no permission for any.
+func TestDeniedGroupConfigsAreNotRequestedForEveryGroup(t *testing.T) {
+	s := newScene(t)
+	for _, group := range []string{"h", "i", "j"} {
+		s.source.commit(group, "t", 1)
+	}
+	s.dest.expectOffset("j", "t", 1)
+	s.seeNo(previewM, "could not read all groups")
+	var denying atomic.Bool
+	var others atomic.Int32
+	s.proxy.set(func(_, resp wire.Message) {
+		if r, ok := resp.(*wire.DescribeConfigsResponse); ok && r.Results[0].ResourceType == metadata.GroupResource {
+			for i := range r.Results {
+				if first := r.Results[i].ResourceName == "g"; first || denying.Load() { // an earlier pass may be under way
+					r.Results[i].ErrorCode, r.Results[i].Configs = wire.GroupAuthorizationFailed, nil
+					denying.Store(true)
+					if !first {
+						others.Add(1)
+					}
+				}
+			}
+		}
+	})
+	s.see(s.dest, previewM, "could not read all groups")
+	if n := others.Load(); n > 0 {
+		t.Errorf("the configs of %d more groups were requested after the first", n)
 	}
 }
