@@ -100,10 +100,15 @@ func (d *decision) finishRestore(broker int32, defaults map[string]string) (resu
 		if result.More = d.full(); result.More {
 			break
 		}
-		name := d.image.TopicByID(id).Name
+		t := d.image.TopicByID(id)
+		for _, p := range t.Partitions() {
+			if slices.ContainsFunc(p.Replicas, func(replica int32) bool { return d.image.Broker(replica) == nil }) {
+				inherited = nil // a broker that has never started may have other defaults
+			}
+		}
 		for _, key := range inherited { // the topic follows an equal default again, which changes no effective value
-			if value, known := defaults[key]; known && value == d.image.Config(metadata.TopicResource, name)[key] {
-				d.add(&wire.ConfigRecord{ResourceType: metadata.TopicResource, ResourceName: name, Name: key})
+			if value, known := defaults[key]; known && value == d.image.Config(metadata.TopicResource, t.Name)[key] {
+				d.add(&wire.ConfigRecord{ResourceType: metadata.TopicResource, ResourceName: t.Name, Name: key})
 			}
 		}
 		d.add(&wire.RestoredTopicRecord{TopicId: id, Finished: true})

@@ -116,6 +116,34 @@ func TestFirstBrokerToStartLeadsRestoredPartitions(t *testing.T) {
 	f.check()
 }
 
+func TestFinishRestoreRemovesOnlyInheritedConfigsThatEqualTheDefaults(t *testing.T) {
+	for brokers, want := range map[int32]int{3: 2, 2: 3} { // a broker that has never started may have other defaults
+		records := restoredRecords(1, 1)
+		for _, r := range records {
+			if restored, ok := r.(*wire.RestoredTopicRecord); ok {
+				restored.Inherited = []string{"retention.ms", "retention.bytes"}
+			}
+		}
+		for _, key := range []string{"retention.ms", "retention.bytes", "delete.retention.ms"} {
+			records = append(records, &wire.ConfigRecord{ResourceType: metadata.TopicResource, ResourceName: "t0", Name: key, Value: new("5")})
+		}
+		f := newFixtureWith(t, func(o *Options) { o.Bootstrap = records }, "broker.session.timeout.ms=600000")
+		var epoch int64
+		for id := range brokers {
+			epoch = f.register(registration(id+1, 1))
+		}
+		client := StorageClient{BrokerID: brokers, BrokerEpoch: func() int64 { return epoch },
+			Send: func(req *wire.ChangeStorageRequest) (*wire.DocumentResponse, error) {
+				return f.c.ChangeStorage(Caller{}, req)
+			}}
+		_, err := client.FinishRestore(map[string]string{"retention.ms": "5", "retention.bytes": "4", "delete.retention.ms": "5"})
+		got := f.image().Config(metadata.TopicResource, "t0")
+		if err != nil || len(got) != want || got["retention.bytes"] != "5" || got["delete.retention.ms"] != "5" {
+			t.Errorf("with %d brokers: %v, %v", brokers, got, err)
+		}
+	}
+}
+
 func TestFinishRestore(t *testing.T) {
 	f := newFixtureWith(t, func(o *Options) { o.Bootstrap = restoredRecords(maxRecords+5, 0) }, "broker.session.timeout.ms=600000")
 	epoch := f.register(registration(1, 1))
