@@ -234,7 +234,7 @@ func TestArguments(t *testing.T) {
 	none := func(string) string { return "" }
 	a, err := parseArguments([]string{
 		"--bootstrap", "a:1,b:2", "--name", "one", "--bootstrap=c:3", "--read-only", "--listener", "http://0.0.0.0:9/x",
-		"--allowed-host", "h.example",
+		"--allowed-host", "h.example,i.example",
 	}, nil, none)
 	if err != nil || len(a.Clusters) != 2 || a.Clusters[0].Name != "one" || len(a.Clusters[0].Bootstrap) != 2 ||
 		!a.ReadOnly || a.Hosts[0] != "h.example" {

@@ -119,7 +119,7 @@ The --oidc options configure single sign-on with OpenID Connect, for a cluster t
 	})
 	f.StringVar(&a.UsersFile, "users-file", "", "`file` of console users, one name:bcrypt-hash[:read-only][:connectors] per line")
 	f.BoolVar(&a.ReadOnly, "read-only", false, "reject all changes")
-	f.StringArrayVar(&a.Hosts, "allowed-host", nil, "host `name` to accept in addition to localhost and IP addresses")
+	f.StringSliceVar(&a.Hosts, "allowed-host", nil, "host `name` to accept in addition to localhost and IP addresses")
 	f.StringVar(&a.StateFile, "state-file", defaultStateFile(), "`file` that stores the clusters added in the console "+
 		"(default: in your configuration directory)")
 	f.Lookup("state-file").DefValue = "" // the help is the same for all users

@@ -49,7 +49,7 @@ brolga config --bootstrap-server localhost:9092 --broker 2 --json`,
 	a.local.Register(cmd)
 	f.Int32Var(&a.broker, "broker", a.broker, "`node.id` of the broker to describe; defaults to the bootstrap broker")
 	f.BoolVar(&a.changed, "changed", false, "show only keys that are explicitly set")
-	f.StringArrayVar(&a.names, "name", nil, "show only keys that contain `text` or match a pattern such as 'log.*.ms'; may be repeated")
+	f.StringSliceVar(&a.names, "name", nil, "show only keys that contain `text` or match a pattern such as 'log.*.ms'; may be repeated")
 	f.Lookup("broker").DefValue = "0" // keeps the default out of the help
 	native.CompleteFlag(env, cmd, "broker", native.Brokers)
 	return cmd

@@ -59,7 +59,7 @@ func TestConfigFromFile(t *testing.T) {
 	if want := len(config.BrokerDefs()); len(all) < want/2 {
 		t.Errorf("%d keys of %d", len(all), want)
 	}
-	_, text, _ := clitest.RunOwnCommand(t, runConfig, nil, file, "--changed", "--name", "log.*.hours", "--name", "secret")
+	_, text, _ := clitest.RunOwnCommand(t, runConfig, nil, file, "--changed", "--name", "log.*.hours,secret", "--name", "x.y")
 	if strings.Count(text, "\n") != 3 || strings.Contains(text, "geheim") || !strings.Contains(text, "(unknown, ignored)") {
 		t.Errorf("changed: %s", text)
 	}
