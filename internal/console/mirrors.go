@@ -46,8 +46,11 @@ func (k *cluster) mirrorView(m *adminapi.Mirror) view.Mirror {
 	if m.Settings.Throttle != nil {
 		v.Throttle = jsontype.Int64(*m.Settings.Throttle)
 	}
-	for _, issue := range slices.Concat(m.Conflicts, m.SkippedGroups, m.Warnings) {
+	for _, issue := range slices.Concat(m.Conflicts, m.SkippedGroups) {
 		v.Remarks = append(v.Remarks, "Not copied: "+issue.String())
+	}
+	for _, issue := range m.Warnings {
+		v.Remarks = append(v.Remarks, "Warning: "+issue.String())
 	}
 	for _, issue := range m.OffsetObstacles {
 		v.Remarks = append(v.Remarks, "Group offsets are delayed: "+issue.String())

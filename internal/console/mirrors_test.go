@@ -14,6 +14,15 @@ func TestMirrorsOfApacheKafka(t *testing.T) {
 	}
 }
 
+// The filter may be one that excludes topics, so nothing need be missing.
+func TestMirrorWarningIsNotShownAsUncopied(t *testing.T) {
+	k := newTestEnv(t).s.clusters.find("fake")
+	v := k.mirrorView(&adminapi.Mirror{Warnings: []adminapi.MirrorIssue{{Topic: "_.*", Reason: "it matches nothing"}}})
+	if len(v.Remarks) != 1 || v.Remarks[0] != "Warning: topic _.*: it matches nothing" {
+		t.Errorf("%q", v.Remarks)
+	}
+}
+
 func TestMirrorTopicWithUnknownLagIsNotReady(t *testing.T) {
 	topic := adminapi.MirrorTopic{State: adminapi.MirrorMirroring, CopiedRecords: new(int64(5))}
 	if v := mirrorTopicView(&topic); v.Ready || v.Percent != nil || v.Lag.Records != nil {
