@@ -296,6 +296,16 @@ func startServer(t *testing.T, address string, args string) *proctest.Process {
 	return server
 }
 
+// Without a file or an override, as in a container, the configuration is not loaded from a server's arguments.
+func TestConfigWithoutArgumentsFollowsTheMachine(t *testing.T) {
+	cmd := exec.Command(clitest.Binary(t), "config", "--name", "num.replica.fetchers")
+	cmd.Env = append(os.Environ(), "GOMAXPROCS=8", "GOMEMLIMIT=1GiB")
+	out, err := cmd.CombinedOutput()
+	if err != nil || !regexp.MustCompile(`num.replica.fetchers +4 +default`).Match(out) {
+		t.Errorf("want the four fetchers that a server would have, got %v: %s", err, out)
+	}
+}
+
 func TestCommandsOnAStoppedNode(t *testing.T) {
 	dir, address := t.TempDir(), "127.0.0.1:"+clitest.ClosedPort(t)
 	settings := "--override log.dirs=" + dir + " --override listeners=PLAINTEXT://" + address

@@ -22,6 +22,7 @@ func main() {
 	env := process.SystemEnv()
 	env.Server = daemon.Run
 	env.ServerConfig = daemon.Load
+	env.ForMachine = daemon.ForMachine
 	env.InspectNode = node.Inspect
 	if container.InContainer() {
 		env.ContainerConfig = containerConfig

@@ -80,6 +80,9 @@ func LoadLocal(env *process.Env, a *LocalArgs) (*LocalConfig, error) {
 	if err != nil {
 		return nil, fmt.Errorf("Invalid configuration in %s: %w", c.About, err)
 	}
+	if env.ForMachine != nil {
+		c.Static = env.ForMachine(c.Static)
+	}
 	c.unknown = c.Unknown()
 	for key, other := range map[string]string{"node.id": "broker.id", "broker.id": "node.id"} { // the two keys are synonyms
 		if c.source[key] == "" {

@@ -40,7 +40,8 @@ type Env struct {
 	// ServerConfig returns the validated configuration of "brolga server" with these arguments. It
 	// is nil in a binary without the server.
 	ServerConfig func(args []string) (*config.Static, error)
-	// InspectNode is node.Inspect. It is nil in a binary without the server.
+	// ForMachine is daemon.ForMachine, and InspectNode is node.Inspect. Both are nil in a binary without the server.
+	ForMachine  func(*config.Static) *config.Static
 	InspectNode func(*config.Static) (health.Contact, []health.Certificate, error)
 	// ContainerConfig returns the server properties derived from the container environment, and the variable that sets
 	// each of them. Outside a container, the properties are nil.

@@ -226,8 +226,13 @@ func Load(args []string) (*config.Static, error) {
 	if err != nil {
 		return nil, err
 	}
+	return ForMachine(cfg), nil
+}
+
+// ForMachine applies the process's memory limit, and returns cfg with the defaults that suit that limit and the process's cores.
+func ForMachine(cfg *config.Static) *config.Static {
 	limitMemory()
-	return cfg.ForMachine(runtime.GOMAXPROCS(0), fair.HeapTarget()), nil
+	return cfg.ForMachine(runtime.GOMAXPROCS(0), fair.HeapTarget())
 }
 
 func parseArgs(args []string) (file string, overrides []string, err error) {
