@@ -13,6 +13,7 @@ import (
 func TestClockSetBack(t *testing.T) {
 	w := newTestEnv(t)
 	w.cfg.Log.RetentionMs, w.cfg.Log.SegmentBytes = 1000, 200
+	w.cfg.Stepped = true
 	d := w.open()
 	defer d.Close(false)
 	requested := 0
@@ -21,10 +22,9 @@ func TestClockSetBack(t *testing.T) {
 	h := housekeeper{d: d, lastRetention: w.now()}
 	limiter := d.newLimiter(1000, time.Second)
 	limiter.Take(1)
-	d.dirs[0].flusher.lastMs = w.now()
 	w.fill(l, 3)
 	w.nowMs.Add(-24 * time.Hour.Milliseconds())
-	if d.flushDue(d.dirs[0]); l.RecoveryPoint() != 3 {
+	if d.StepFlusher(); l.RecoveryPoint() != 3 {
 		t.Errorf("synced up to %d", l.RecoveryPoint())
 	}
 	requested = 0
