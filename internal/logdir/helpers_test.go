@@ -25,7 +25,7 @@ type testEnv struct {
 	cfg   Config
 	nowMs atomic.Int64
 	fails []Failure
-	ids   byte
+	ids   atomic.Uint32
 }
 
 func newTestEnv(t testing.TB, dirs ...string) *testEnv {
@@ -37,7 +37,7 @@ func newTestEnv(t testing.TB, dirs ...string) *testEnv {
 	w.nowMs.Store(1_795_400_000_000)
 	lc := commitlog.DefaultConfig()
 	w.cfg = Config{Dirs: dirs, NodeID: 1, ClusterID: "AAAAAAAAAAAAAAAAAAAAAQ", Format: true, Log: &lc,
-		NewID:        func() UUID { w.ids++; return UUID{0xee, 15: w.ids} },
+		NewID:        func() UUID { return UUID{0xee, 15: byte(w.ids.Add(1))} },
 		JournalBytes: func(string) int64 { return journal.MinBytes },
 		OnFailure:    func(f Failure) { w.fails = append(w.fails, f) },
 		// Background work runs only when a test triggers it.
