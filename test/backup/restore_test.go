@@ -288,6 +288,10 @@ func TestRestoredTopicsFollowTheDefaultsOfADynamicQuorum(t *testing.T) {
 				})
 			}
 			const describe = "configs --describe --all --topic "
+			f.Nodes[1].Stop(t)
+			expect("Wait for all brokers", "restore finish --dry-run")
+			f.Nodes[1].Start(t)
+			expect(`"allBrokersReported": true`, "restore finish --dry-run --json")
 			expect("", "restore finish --yes")
 			expect("", "configs --alter --entity-type brokers --entity-default --add-config log.retention.ms=2592000000")
 			expect("log.retention.ms=2592000000|  retention.ms="+c.retention, describe+"orders")

@@ -139,7 +139,12 @@ func (s *storage) restoreFinish([]string) error {
 	}
 	s.env.Outf("\n%s\n", strings.Join(adminapi.DescribeExpiry(reports), "\n"))
 	s.cli.Set("expiry", reports)
-	s.cli.Set("allBrokersReported", len(reports) == len(s.view.Cluster.Nodes)+len(s.view.Fenced))
+	allReported := len(reports) == len(s.view.Cluster.Nodes)+len(s.view.Fenced)
+	s.cli.Set("allBrokersReported", allReported)
+	if !allReported {
+		s.env.Outln("Warning: Wait for all brokers if you can. Without them, any retention settings that a cluster restore has turned into\n" +
+			"topic configs are kept, and ignore later changes of the defaults.")
+	}
 	if s.cli.DryRun {
 		s.env.Outln(dryRunResult)
 		return nil
