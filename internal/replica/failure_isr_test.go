@@ -42,6 +42,9 @@ func TestKIP966LastReplicaStanding(t *testing.T) {
 // watermark, which may be stale after an election.
 func TestKAFKA7128JoiningAfterAnElection(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
+		for _, b := range l.brokers {
+			b.set.o.Replication.FetchMaxBytes = 1 // one batch at a time
+		}
 		l.topic("t", 1, 2, 3, 4)
 		for _, leader := range []int32{1, 2} {
 			l.disconnect(3, leader)
@@ -55,9 +58,6 @@ func TestKAFKA7128JoiningAfterAnElection(t *testing.T) {
 			l.stageOnly(1, "t", fmt.Sprint(i))
 		}
 		l.mu.Lock()
-		for _, b := range l.brokers {
-			b.set.o.Replication.FetchMaxBytes = 1 // one batch at a time
-		}
 		delete(l.cut, [2]int32{2, 1})
 		l.mu.Unlock()
 		for l.part(2, "t").log.EndOffset() < 8 {

@@ -141,6 +141,7 @@ func TestKIP279FastFailovers(t *testing.T) {
 // and truncates its appends once it sees the new leader.
 func TestKIP320ZombieLeader(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
+		l.brokers[1].unaware = true
 		l.topic("t", 1, 2, 3)
 		l.mustProduce(1, "t", "a")
 		l.freeze(1)
@@ -149,7 +150,6 @@ func TestKIP320ZombieLeader(t *testing.T) {
 		recordingCompleter := 0
 		p := l.part(1, "t")
 		var at Staged
-		l.brokers[1].set.o.Alive = nil // the broker is unaware that it is disconnected
 		if err := p.Stage(someBatch("zombie"), StageOptions{NowMs: testNowMs, AllAcks: true}, &at); err != nil {
 			t.Fatal(err)
 		}

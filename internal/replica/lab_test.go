@@ -50,6 +50,7 @@ type labBroker struct {
 	metrics metrics.Replica
 	alive   bool // the process is running
 	frozen  bool // the broker receives no metadata updates
+	unaware bool // the broker believes that it has a session, even if it is frozen
 	cfg     ReplicationConfig
 	starts  map[commitlog.TopicPartition]int64
 	flushed int64 // see labLogs.flushed
@@ -218,7 +219,7 @@ func (b *labBroker) start(mem *vfstest.Mem, watermarks map[commitlog.TopicPartit
 			return l.alterPartition(b, req)
 		},
 		BrokerEpoch: func() int64 { l.mu.Lock(); defer l.mu.Unlock(); return b.epoch },
-		Alive:       func() bool { l.mu.Lock(); defer l.mu.Unlock(); return !b.frozen },
+		Alive:       func() bool { l.mu.Lock(); defer l.mu.Unlock(); return !b.frozen || b.unaware },
 		Replication: b.cfg, ReplicaMetrics: &b.metrics,
 		Storage: l.store.connect(), AdvanceRemoteStart: l.advanceRemoteStart, RemoteConfig: l.store.remoteConfig,
 	})

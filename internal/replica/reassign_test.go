@@ -58,6 +58,7 @@ func TestThrottledReplica(t *testing.T) {
 				for _, b := range l.brokers {
 					limit := func() int64 { return rate }
 					b.set.leaderThrottle.rate, b.set.followerThrottle.rate = limit, limit
+					b.set.o.Replication.FetchMaxBytes = 2000
 				}
 				l.topic("t", 1, 2)
 				star := "*"
@@ -65,9 +66,6 @@ func TestThrottledReplica(t *testing.T) {
 				big := strings.Repeat("x", 1000)
 				for range 100 {
 					l.mustProduce(1, "t", big)
-				}
-				for i := range l.brokers {
-					l.brokers[i].set.o.Replication.FetchMaxBytes = 2000
 				}
 				begin := time.Now()
 				l.moveTo("t", keepLeader, nil, 1, 2, 3)
