@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -74,6 +75,7 @@ func Explain(err error) (f *Error, ok bool) {
 	var own *Error
 	var rejection Rejection
 	var kafka *kerr.Error
+	var op *net.OpError
 	switch {
 	case errors.As(err, &own):
 		return own, true
@@ -90,10 +92,11 @@ func Explain(err error) (f *Error, ok bool) {
 	case errors.Is(err, ErrThrottled):
 		return &Error{Status: http.StatusServiceUnavailable, Code: CodeTimedOut,
 			Message: "The broker is throttling these requests.", Hint: "Check the quotas of your user."}, true
-	case errors.Is(err, context.DeadlineExceeded):
+	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &op) && op.Op == "read" && op.Timeout():
+		const advice = "If it was a change, it may still take effect. A broker or the controllers may be offline. "
 		return &Error{Status: http.StatusGatewayTimeout, Code: CodeTimedOut,
 			Message: "The request to the cluster timed out.",
-			Hint:    "A broker may be offline. Check the Overview page.", CommandHint: "A broker may be offline. Run brolga doctor."}, true
+			Hint:    advice + "Check the Overview page.", CommandHint: advice + "Run brolga doctor."}, true
 	case errors.Is(err, context.Canceled):
 		return &Error{Status: http.StatusServiceUnavailable, Code: CodeTimedOut, Message: "The request was canceled."}, true
 	case Unsupported(err):

@@ -64,8 +64,6 @@ func reachProblem(err error) string {
 	switch {
 	case errors.As(err, &dns):
 		return "cannot resolve host " + wording.Clip(dns.Name, 100) + "."
-	case errors.As(err, &op) && op.Addr != nil && op.Op == "read" && op.Timeout():
-		return op.Addr.String() + " did not respond in time."
 	case errors.As(err, &op) && op.Addr != nil:
 		return "cannot connect to " + op.Addr.String() + " (" + op.Err.Error() + ")."
 	case BrokerLost(err) && !errors.As(err, new(*kgo.ErrFirstReadEOF)):
