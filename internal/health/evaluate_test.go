@@ -101,6 +101,7 @@ var faults = []struct {
 	{func(o *Observations) { o.Brokers.Value.Unreachable = fail(o, 1, FailedTimeout).Failure }, "No broker is reachable.", "frozen"},
 	{func(o *Observations) { o.Quorum.Value.Voters[1] = NewVoter(100, -1, 5) }, "Controller 100 is down or lagging.", "2 of its 3 voters"},
 	{memory(false), "Node 2 is near a memory limit.", "the.setting, with 82.0 MiB of 100 MiB in use, most (70.0 MiB) by User:job."},
+	{func(o *Observations) { memory(false)(o); o.Memory.Value[0].Used *= 2 }, "Node 2 is at a memory limit.", "has reached the.setting"},
 	{memory(true), "Node 2 is at a memory limit.", "has rejected requests"},
 	{func(o *Observations) { degrade(o, 1, 1, 2) }, "1 under-replicated partition.", "broker 3 are missing from the ISR of t-0"},
 	{func(o *Observations) { degrade(o, 1, 1) }, "1 partition below min.insync.replicas; 1 under-replicated partition.", "acks=all"},

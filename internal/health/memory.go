@@ -28,6 +28,8 @@ func (p MemoryProblem) Cause() string {
 	state := "is near"
 	if p.Rejected {
 		state = "has rejected requests because of"
+	} else if p.Used >= p.Capacity {
+		state = "has reached"
 	}
 	cause := fmt.Sprintf("Node %d %s %s, with %s of %s in use", p.Node, state, p.Setting, FormatBytes(p.Used), FormatBytes(p.Capacity))
 	if p.Largest != "" {
@@ -50,7 +52,7 @@ func (e *evaluation) checkMemory(problems []MemoryProblem) {
 		if !slices.Contains(ids, p.Node) {
 			ids = append(ids, p.Node)
 		}
-		if p.Rejected {
+		if p.Rejected || p.Used >= p.Capacity {
 			state = " at a memory limit"
 		}
 		causes = append(causes, p.Cause())
