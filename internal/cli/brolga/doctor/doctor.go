@@ -176,7 +176,7 @@ func (d *doctor) tool(name string) string {
 	if strings.HasPrefix(name, "cluster ") && d.cli.Target.Given() { // not one of Kafka's tools
 		return adminclient.BrolgaCommand(name) + " " + d.cli.ConnectionFlags()
 	}
-	command := adminclient.BrolgaCommand(name) + " --bootstrap-server " + d.connection.Servers
+	command := adminclient.BrolgaCommand(name) + " --bootstrap-server " + cmp.Or(d.connection.Servers, "HOST:PORT")
 	if d.connection.CommandConfig != "" {
 		command += " --command-config " + d.connection.CommandConfig
 	} else if cmp.Or(d.connection.Props["security.protocol"], "PLAINTEXT") != "PLAINTEXT" {

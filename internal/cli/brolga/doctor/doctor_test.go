@@ -83,7 +83,9 @@ func TestDoctorChecksConfigFile(t *testing.T) {
 	}
 	r.finding(t, serious, "Cannot bind listener IN")
 	r.finding(t, serious, "no.such.host.invalid:9092, which cannot be resolved")
-	r.finding(t, warning, "has two controllers")
+	if fix := r.finding(t, warning, "has two controllers").Fix; !strings.Contains(fix[1], "--bootstrap-server HOST:PORT ") {
+		t.Errorf("the command to add a controller is %q", fix[1])
+	}
 	r.finding(t, warning, "default.replication.factor=1")
 	r.finding(t, warning, "min.insync.replicas=1")
 	r.finding(t, serious, "temporary directory (/tmp/no-such-dir/data)")
