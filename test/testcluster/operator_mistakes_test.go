@@ -39,7 +39,7 @@ var mistakes = []mistake{
 	{"start order", func(*incident) {}},
 	{"wiped disk", func(s *incident) {
 		s.victim.wipe()
-		s.remedies["Format the data directory"] = func(m *Member) { m.formatPlain(clusterID) }
+		s.remedies["format the data directory"] = func(m *Member) { m.formatPlain(clusterID) }
 	}},
 	{"wiped disk with CLUSTER_ID", func(s *incident) { s.victim.wipe(); s.victim.ClusterID = clusterID }},
 	{"wiped and formatted as before", func(s *incident) {

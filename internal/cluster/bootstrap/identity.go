@@ -151,8 +151,9 @@ func (o Options) findClusterID(ctx context.Context) (Identity, error) {
 	if contact.Rejected {
 		return Identity{}, fmt.Errorf("This node has no data and cannot join the cluster (%s). %s", contact.Answers, contact.Remedy)
 	}
-	return Identity{}, fmt.Errorf("No readable meta.properties files found, and no controller reported a cluster ID (tried %s). Format "+
-		"the data directory %s first with kafka-storage format --cluster-id <id> --config <file>, using the same ID on every node",
+	return Identity{}, fmt.Errorf("No readable meta.properties files found, and no controller reported a cluster ID (tried %s). Start "+
+		"the controllers, or correct their addresses in this node's configuration. To start this node before them, format the data "+
+		"directory %s with kafka-storage format --cluster-id <id> --config <file>, using the same ID on every node",
 		contact.Answers, filepath.Clean(dirs[0]))
 }
 

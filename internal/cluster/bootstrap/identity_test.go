@@ -3,11 +3,16 @@ package bootstrap
 import (
 	"errors"
 	"log/slog"
+	"net"
 	"strings"
+	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir"
+	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 )
 
@@ -57,4 +62,21 @@ func TestIdentifyStandaloneNode(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Formatting does not help a broker whose controllers are down or whose configuration has a wrong port.
+func TestNewBrokerWithoutControllersAdvisesCheckingThem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg, err := config.Load(config.Standalone(), []string{"log.dirs=/a", "process.roles=broker", "node.id=2",
+			"listeners=PLAINTEXT://localhost:9092", "controller.listener.names=CONTROLLER", "controller.quorum.voters=1@localhost:1"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		refuse := func(string, time.Duration) (net.Conn, error) { return nil, syscall.ECONNREFUSED }
+		o := Options{Config: cfg, FS: vfstest.NewMem(), Log: slog.New(slog.DiscardHandler), Peer: peer.Options{Dial: refuse}}
+		_, err = Identify(t.Context(), o)
+		if err == nil || !strings.Contains(err.Error(), "localhost:1") || !strings.Contains(err.Error(), "Start the controllers") {
+			t.Errorf("Identify() returned %v", err)
+		}
+	})
 }

@@ -41,7 +41,7 @@ func TestRunReportsErrorsOnOneLine(t *testing.T) {
 		"not formatted": {[]string{file("node.id=3\nprocess.roles=broker\nlisteners=PLAINTEXT://127.0.0.1:0\n" +
 			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT\n" +
 			"controller.listener.names=C\ncontroller.quorum.voters=1@127.0.0.1:9093,2@127.0.0.1:9095\nlog.dirs=" + t.TempDir())},
-			"Format the data directory"},
+			"format the data directory"},
 	} {
 		var stdout, stderr bytes.Buffer
 		if code := Run(tc.args, &stdout, &stderr); code != 1 {
