@@ -98,6 +98,18 @@ func TestDoctorChecksConfigFile(t *testing.T) {
 	r.finding(t, serious, "temporary directory (/tmp/no-such-dir/data)")
 }
 
+// A separate controller may serve any number of brokers, and the advice for a single one would leave their offsets unreplicated.
+func TestDoctorDoesNotCountBrokersByASeparateController(t *testing.T) {
+	t.Parallel()
+	broker, controller := "PLAINTEXT://127.0.0.1:"+clitest.ClosedPort(t), "127.0.0.1:"+clitest.ClosedPort(t)
+	common := "controller.listener.names=C\ncontroller.quorum.voters=1@" + controller + "\nlog.dirs=" + t.TempDir() +
+		"\nlistener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT\nlisteners=" + broker
+	_, r := runDoctor(t, clitest.WriteProperties(t, common+"\nprocess.roles=broker\nnode.id=2"))
+	r.lacks(t, "only one broker")
+	_, r = runDoctor(t, clitest.WriteProperties(t, common+",C://"+controller+"\nprocess.roles=broker,controller\nnode.id=1"))
+	r.finding(t, warning, "The cluster has only one broker")
+}
+
 // TestDoctorFindsForeignData verifies that doctor reports a data directory of another node or cluster, which would
 // prevent the server from starting.
 func TestDoctorFindsForeignData(t *testing.T) {

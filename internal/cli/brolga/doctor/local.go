@@ -32,7 +32,7 @@ func (d *doctor) diagnoseLocal() error {
 	s := &nodeSettings{get: cfg.String, set: func(key, value string) []string { return d.setLocally(cfg, key, value) }}
 	s.setStatic = func(key, value string, _ bool) []string { return s.set(key, value) }
 	s.inContainer = func(string) bool { return d.env.ContainerConfig != nil } // checkDirectory inspects the file system instead
-	if cfg.IsStandalone() || len(cfg.Voters()) == 1 && cfg.HasRole(config.RoleBroker) {
+	if cfg.IsStandalone() || len(cfg.Voters()) == 1 && cfg.HasRole(config.RoleBroker) && cfg.HasRole(config.RoleController) {
 		s.brokerCount = 1
 	}
 	running := d.diagnoseRoutes(cfg)
