@@ -268,6 +268,13 @@ func TestRestoredTopicsFollowTheDefaultsOfADynamicQuorum(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := fleet.New(t, 2, append(withDefaults(settings), "controller.quorum.voters=")...)
 			f.Nodes[1].Set(c.secondBroker)
+			expect := func(want, line string) {
+				t.Helper()
+				waittest.Eventually(t, limit, func() error {
+					_, err := try(t, 0, want, strings.Fields(line+" --bootstrap-server "+f.Bootstrap())...)
+					return err
+				})
+			}
 			for i, n := range f.Nodes {
 				n.Set("controller.quorum.bootstrap.servers=" + f.Nodes[0].Controller + "," + f.Nodes[i].Controller)
 				brolga(t, 0, `retention.ms=604800000.|brolga restore finish removes|No topic of the backup matches "typo"`,
@@ -277,16 +284,11 @@ func TestRestoredTopicsFollowTheDefaultsOfADynamicQuorum(t *testing.T) {
 				if r := harness.BrolgaTools().Run(t, "", "kafka-storage", format...); r.Code != 0 {
 					t.Fatal(r)
 				}
-				n.Start(t)
 			}
+			f.Nodes[0].Start(t)
+			expect("Wait for all brokers", "restore finish --dry-run") // the second has never started
+			f.Nodes[1].Start(t)
 			f.AwaitBrokers(t, 2)
-			expect := func(want, line string) {
-				t.Helper()
-				waittest.Eventually(t, limit, func() error {
-					_, err := try(t, 0, want, strings.Fields(line+" --bootstrap-server "+f.Bootstrap())...)
-					return err
-				})
-			}
 			const describe = "configs --describe --all --topic "
 			f.Nodes[1].Stop(t)
 			expect("Wait for all brokers", "restore finish --dry-run")

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/native"
@@ -139,7 +141,11 @@ func (s *storage) restoreFinish([]string) error {
 	}
 	s.env.Outf("\n%s\n", strings.Join(adminapi.DescribeExpiry(reports), "\n"))
 	s.cli.Set("expiry", reports)
-	allReported := len(reports) == len(s.view.Cluster.Nodes)+len(s.view.Fenced)
+	brokers := slices.Concat(s.view.Cluster.IDs(), s.view.Fenced) // a broker that has never started appears only as a replica
+	topics, err := kadm.NewClient(s.view.Client.Client.Client).ListTopicsWithInternal(s.ctx)
+	topics.EachPartition(func(p kadm.PartitionDetail) { brokers = append(brokers, p.Replicas...) })
+	slices.Sort(brokers)
+	allReported := err == nil && len(reports) == len(slices.Compact(brokers))
 	s.cli.Set("allBrokersReported", allReported)
 	if !allReported {
 		s.env.Outln("Warning: Wait for all brokers if you can. Without them, any retention settings that a cluster restore has turned into\n" +
