@@ -112,7 +112,7 @@ func (a *assessment) require(subject string, err error, grant string) {
 func (a *assessment) unchecked(subject string, err error) {
 	if err != nil {
 		a.add(warning, subject, "Not checked, so the result is unknown. "+err.Error(),
-			remedyFor(err, "Run the command as an administrator. The mirror does not need this permission."))
+			remedyFor(err, "Run the command as an administrator. Copying records and offsets does not need this permission."))
 	}
 }
 
