@@ -28,8 +28,8 @@ type Authority struct {
 	NotAfter time.Time
 }
 
-// NewAuthority returns a new certificate authority.
-func NewAuthority(t *testing.T) *Authority { return NewAuthorityUntil(t, time.Time{}) }
+// NewAuthority returns a new certificate authority, which outlasts the certificates that it issues by default.
+func NewAuthority(t *testing.T) *Authority { return NewAuthorityUntil(t, time.Now().AddDate(1, 0, 0)) }
 
 // NewAuthorityUntil returns an authority whose own certificate expires at notAfter. Those that it issues may last longer.
 func NewAuthorityUntil(t *testing.T, notAfter time.Time) *Authority {
