@@ -81,16 +81,21 @@ func TestLargeRecordsThatCompressWellAreDelivered(t *testing.T) {
 	f := start(t)
 	value := `{"text":"` + strings.Repeat("x", 17<<20) + `"}`
 	codecs := []kgo.CompressionCodec{kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()}
-	s := f.stream("/topics/t/records")
-	for _, codec := range codecs {
-		f.writeBatch("t", codec, kgo.StringRecord(value))
+	for i, codec := range codecs {
+		topic := fmt.Sprint("t", i)
+		f.createTopic(topic, 1)
+		s := f.stream("/topics/" + topic + "/records")
+		f.writeBatch(topic, codec, kgo.StringRecord(value))
 		e := s.frame()
 		for e.data == "" && e.name == "" {
 			e = s.frame()
 		}
-		equal(t, strings.Contains(e.data, value), true)
+		if !strings.Contains(e.data, value) {
+			t.Fatalf("got the event %q with %.300s", e.name, e.data)
+		}
+		s.body.Close()
 	}
-	equal(t, f.instance("g").assign("t").next("") == value, true)
+	equal(t, f.instance("g").assign("t0").next("") == value, true)
 }
 
 func TestLargeOffsetMetadataIsNotExpanded(t *testing.T) {
