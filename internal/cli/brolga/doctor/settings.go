@@ -156,7 +156,7 @@ func (d *doctor) checkControllers(s *nodeSettings) {
 
 // checkVoters reports a quorum that cannot tolerate a failure. voters is 0 if unknown.
 func (d *doctor) checkVoters(voters int) {
-	add := "# Start a new controller with controller.quorum.bootstrap.servers set to this cluster, then run on its machine:"
+	add := "# Make the quorum dynamic and start a new controller, as docs/operate/quorum.md describes. Then run on its machine:"
 	tool, _, _ := strings.Cut(d.tool("metadata-quorum"), " --command-config") // add-controller reads the controller's own file
 	fix := []string{add, tool + " --command-config controller.properties add-controller"}
 	switch {
