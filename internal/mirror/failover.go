@@ -24,7 +24,8 @@ func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi
 		return result{}, err
 	}
 	def := image.Mirror(q.Name)
-	leftovers := m.leftoverOffsets(image, def, only) // they are not counted once their topics have stopped
+	leftovers := m.leftoverOffsets(image, def, only)      // they are not counted once their topics have stopped
+	uncopied := m.gatherAfter(&q).mirrorLosses(def, only) // the coordinator forgets the problems of stopped topics
 	stop := controller.MirrorStop{MirrorSelection: selectionOf(&q, names), Failover: true, Defaults: m.TopicDefaults()}
 	if err := m.applied(m.o.Controller.Stop(stop)); err != nil {
 		return result{}, err
@@ -56,7 +57,7 @@ func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi
 		}
 	}
 	r.Warnings = slices.Concat(r.Warnings, adminapi.GrowthWarnings(r.Stopped), reports.omissionLosses(image, def, only),
-		reports.mirrorLosses(def, only), inventoryOf(def).losses(image), leftovers)
+		uncopied, inventoryOf(def).losses(image), leftovers)
 	return r, nil
 }
 
