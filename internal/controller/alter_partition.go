@@ -223,14 +223,15 @@ func repeats(ids []int32) bool {
 }
 
 // mayJoinISR reports whether all members are eligible for the ISR: each has the broker epoch that the leader observed,
-// and is neither fenced nor shutting down. A new member must not be in the middle of a removal.
+// and is neither fenced nor shutting down. A new member must not be in the middle of a removal, or in an offline directory.
 func (d *decision) mayJoinISR(p *metadata.Partition, members []isrMember) bool {
 	return !slices.ContainsFunc(members, func(m isrMember) bool {
-		if d.leaving(m.BrokerId) && !slices.Contains(p.ISR, m.BrokerId) {
-			return true // adding it would undo a batch of its removal
-		}
 		b := d.image.Broker(m.BrokerId)
-		return b == nil || !b.Active() || m.BrokerEpoch != unknownBrokerEpoch && m.BrokerEpoch != b.Epoch
+		if b == nil || !b.Active() || m.BrokerEpoch != unknownBrokerEpoch && m.BrokerEpoch != b.Epoch {
+			return true
+		}
+		removed := d.leaving(b.ID) || !b.HasOnlineDir(p.Directory(b.ID))
+		return removed && !slices.Contains(p.ISR, b.ID) // adding it would undo its removal
 	})
 }
 

@@ -178,3 +178,14 @@ func TestEmptyLeaderIsNotElected(t *testing.T) {
 		})
 	}
 }
+
+func TestReplicaInAFailedDirectoryMayNotJoinTheISR(t *testing.T) {
+	l := newPartitionFixture(t, []int32{1, 2})
+	topic := l.image().TopicByName("t").ID
+	l.assign(2, metadata.LostDir, topic, 0)
+	if _, code := l.alterISR([]int32{1, 2}); code != wire.IneligibleReplica {
+		t.Errorf("got %s, want INELIGIBLE_REPLICA", code.Name())
+	}
+	l.assign(2, l.image().Broker(2).LogDirs[0], topic, 0)
+	l.mustAlter(1, 2)
+}

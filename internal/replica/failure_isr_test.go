@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -430,4 +431,40 @@ func TestFollowerOnAVerySlowLinkEndsAStall(t *testing.T) {
 			t.Error("the high watermark is still stalled")
 		}
 	}, 1, 2)
+}
+
+// A follower whose directory has just failed still looks caught up, and its broker is still active.
+func TestFollowerInAFailedDirectoryDelaysNoWrite(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		assign := func(directory wire.UUID) {
+			r := &wire.PartitionChangeRecord{}
+			r.SetDefaults()
+			r.TopicId, r.PartitionId = id("t"), 0
+			r.Isr = []int32{1, 2}
+			r.Directories = []wire.UUID{id("a"), id("b"), directory}
+			l.apply(r)
+		}
+		l.topic("t", 1, 2, 3)
+		l.mustProduce(1, "t", "a")
+		l.disconnect(3, 1)
+		time.Sleep(time.Second)
+		assign(metadata.LostDir)
+		time.Sleep(time.Second)
+		if isr := l.state("t").ISR; len(isr) != 2 {
+			t.Errorf("the ISR after the failure is %v", isr)
+		}
+		began := time.Now()
+		l.mustProduce(1, "t", "b")
+		if waited := time.Since(began); waited > time.Second {
+			t.Errorf("the write waited for %v", waited)
+		}
+
+		l.reconnect()
+		time.Sleep(5 * time.Second)
+		assign(id("new disk"))
+		time.Sleep(time.Second)
+		if isr := l.state("t").ISR; len(isr) != 3 {
+			t.Errorf("the ISR after the repair is %v", isr)
+		}
+	}, 1, 2, 3)
 }

@@ -28,14 +28,14 @@ type isrChange struct {
 const noReplica int32 = -1
 
 // eligible reports whether a replica may join an ISR: its broker is registered with this
-// epoch, and neither fenced nor shutting down (KIP-841, KIP-903).
+// epoch, and neither fenced nor shutting down (KIP-841, KIP-903), and its directory is online (KIP-858).
 func (s *Set) eligible(r *remoteReplica) bool {
 	img := s.image.Load()
 	if img == nil {
 		return false
 	}
 	b := img.Broker(r.id)
-	return b != nil && b.Active() && b.Epoch == r.brokerEpoch
+	return b != nil && b.Active() && b.Epoch == r.brokerEpoch && b.HasOnlineDir(r.directory)
 }
 
 // proposeJoinLocked proposes adding r to the ISR if it is eligible and has reached both the high watermark and the

@@ -22,6 +22,8 @@ type remoteReplica struct {
 	logStart int64
 	// brokerEpoch is the broker epoch in the replica's last fetch (KIP-903).
 	brokerEpoch int64
+	// directory is the ID of the replica's log directory in the metadata.
+	directory wire.UUID
 	// condition is the ReplicaCondition of the last fetch. During a rebuild, endOffset refers to the replacement log, which a crash
 	// would discard, so it does not count as replicated.
 	condition int8

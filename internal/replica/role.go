@@ -70,7 +70,7 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 	}
 	p.releaseSalvaged(mp)
 	// Requests use the role as soon as it is stored, so the log's epoch and the offsets above must be in place by then.
-	p.becomeLeader(next, sameEpoch, mp.Replicas)
+	p.becomeLeader(next, sameEpoch, mp)
 	if next.unreplicated && !sameEpoch && p.watermark.Load() != unknownOffset {
 		p.advance() // the high watermark was determined while there was no leader
 		p.syncSoon()
@@ -92,7 +92,7 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 }
 
 // becomeLeader installs next as the partition's role. Follower state is preserved only within the same leader epoch.
-func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, replicas []int32) {
+func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, mp *metadata.Partition) {
 	me, nowMs := p.topic.set.o.BrokerID, p.topic.set.monotonicMs()
 	p.mu.Lock()
 	defer func() {
@@ -105,7 +105,7 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, replicas []in
 	}()
 	known, disputed := p.remotes, p.disputedLeaderLocked()
 	p.remotes = nil
-	for _, id := range replicas {
+	for _, id := range mp.Replicas {
 		if id == me {
 			continue
 		}
@@ -121,6 +121,7 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, replicas []in
 				r = *k
 			}
 		}
+		r.directory = mp.Directory(id)
 		if len(next.isr) >= next.minISR {
 			r.joinOffset = unknownOffset // the stall has ended
 		}
