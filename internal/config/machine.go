@@ -19,6 +19,9 @@ func (s *Static) ForMachine(cores int, heapBytes int64) *Static {
 	if heapBytes > 0 {
 		// However small the responses are, each fetcher buffers a whole batch.
 		bufferBytes := max(partitionBytes, s.Long("message.max.bytes"), 1<<20)
+		if s.IsSet(fetchResponseKey) { // a configured size is not divided
+			bufferBytes = max(bufferBytes, s.Long(fetchResponseKey))
+		}
 		fetchers = min(fetchers, heapBytes/heapSharePerLeader/bufferBytes)
 	}
 	if s.IsSet(fetchersKey) || fetchers <= 1 {

@@ -33,6 +33,8 @@ func TestFetchersFollowTheMachine(t *testing.T) {
 		{32, 170 << 20, "", 5, 2 << 20},
 		{32, 1365 << 20, "message.max.bytes=10000000", 4, 10 << 18},
 		{32, 1365 << 20, "replica.fetch.max.bytes=10000000", 4, 10000000},
+		{32, 1365 << 20, "replica.fetch.response.max.bytes=10000000", 4, 10000000},
+		{32, 682 << 20, "replica.fetch.response.max.bytes=104857600", 1, 100 << 20},
 		{32, 341 << 20, "message.max.bytes=30000000", 1, 10 << 20},
 	} {
 		s := forMachine(t, c.cores, c.heapBytes, c.overrides)
