@@ -96,16 +96,18 @@ type FinishedRestore struct {
 }
 
 func (d *decision) finishRestore(broker int32, defaults map[string]string) (result FinishedRestore, _ *apiError) {
+	for t := range d.image.Topics() {
+		for _, p := range t.Partitions() {
+			if slices.ContainsFunc(p.Replicas, func(replica int32) bool { return d.image.Broker(replica) == nil }) {
+				defaults = nil // a broker that has never started may have other defaults, and any topic may move to it
+			}
+		}
+	}
 	for id, inherited := range d.image.SuspendedTopics() {
 		if result.More = d.full(); result.More {
 			break
 		}
 		t := d.image.TopicByID(id)
-		for _, p := range t.Partitions() {
-			if slices.ContainsFunc(p.Replicas, func(replica int32) bool { return d.image.Broker(replica) == nil }) {
-				inherited = nil // a broker that has never started may have other defaults
-			}
-		}
 		for _, key := range inherited { // the topic follows an equal default again, which changes no effective value
 			if value, known := defaults[key]; known && value == d.image.Config(metadata.TopicResource, t.Name)[key] {
 				d.add(&wire.ConfigRecord{ResourceType: metadata.TopicResource, ResourceName: t.Name, Name: key})

@@ -117,8 +117,16 @@ func TestFirstBrokerToStartLeadsRestoredPartitions(t *testing.T) {
 }
 
 func TestFinishRestoreRemovesOnlyInheritedConfigsThatEqualTheDefaults(t *testing.T) {
+	isPartition := func(r wire.Record) bool {
+		_, ok := r.(*wire.PartitionRecord)
+		return ok
+	}
 	for brokers, want := range map[int32]int{3: 2, 2: 3} { // a broker that has never started may have other defaults
-		records := restoredRecords(1, 1)
+		records := restoredRecords(2, 1)
+		first := records[slices.IndexFunc(records, isPartition)].(*wire.PartitionRecord)
+		first.Replicas = first.Replicas[:2] // only t1 reveals broker 3, but t0 may move there later
+		first.Isr = first.Isr[:2]
+		first.Directories = first.Directories[:2]
 		for _, r := range records {
 			if restored, ok := r.(*wire.RestoredTopicRecord); ok {
 				restored.Inherited = []string{"retention.ms", "retention.bytes"}
