@@ -154,6 +154,26 @@ func TestRejectedNodeSaysWhy(t *testing.T) {
 	}
 }
 
+// TestStoredNodePasswordIsExplained follows doctor's advice after kafka-configs has overridden the nodes' password.
+func TestStoredNodePasswordIsExplained(t *testing.T) {
+	t.Parallel()
+	f := securedControllers(t, 1, authtest.NewAuthority(t)).Launch(t)
+	n := f.Nodes[0]
+	awaitAdvice := func(want bool) {
+		waittest.Eventually(t, time.Minute, func() error {
+			if report := wantOutput(t, -1, "doctor "+n.Config(t)); strings.Contains(report, "brolga user delete") != want {
+				return errors.New(report)
+			}
+			return nil
+		})
+	}
+	at := " --bootstrap-server " + n.Address
+	wantOutput(t, 0, "configs --alter --user node --add-config SCRAM-SHA-512=[password=other]"+at, "Completed")
+	awaitAdvice(true)
+	wantOutput(t, 0, "user delete node --yes"+at, "node")
+	awaitAdvice(false)
+}
+
 // TestNodeThatRejectsTheLeaderSaysWhy skips a step of the rotation. The others accept the node, but it does not accept them.
 func TestNodeThatRejectsTheLeaderSaysWhy(t *testing.T) {
 	t.Parallel()

@@ -44,12 +44,14 @@ func (o Options) Contact(more ...string) (result health.Contact) {
 	switch {
 	case result.Rejected:
 		result.Remedy = "A login or a certificate was rejected. Correct the key store, the trust store, the password or super.users. " +
-			"The last two need a restart; begin with the node that cannot join"
+			"The last two need a restart; begin with the node that cannot join. If all nodes have the same password and brolga user list " +
+			"shows their user, restart nothing: that stored password overrides theirs, so remove it with brolga user delete"
 	case peerHasLeader:
 		result.Remedy = "Another controller knows a leader. Check the network between the leader and this node in both directions, and " +
 			"this node's log for logins or certificates that it rejects"
 	case peerAnswered:
-		result.Remedy = "Start a majority of the controllers. If they are running, check their logs and the network between them"
+		result.Remedy = "Start a majority of the controllers. If they are running, check their logs, the network between them, and " +
+			"that listener.security.protocol.map gives the controller listener the same protocol on every node"
 	default:
 		result.Remedy = "No other controller answers. Start them, or repair the network. Only if a majority of the controllers have lost " +
 			"their disks permanently, stop all controllers and see brolga quorum recover --help; recovery can lose data"

@@ -230,7 +230,7 @@ func (d *doctor) checkPorts(cfg *nodeinfo.LocalConfig) {
 		}
 		fix := []string{"ip address # lists the local addresses"}
 		if errors.Is(err, syscall.EADDRINUSE) {
-			fix = []string{fmt.Sprintf("sudo ss -ltnp 'sport = :%d' # shows the process that uses the port", l.Port)}
+			fix = []string{fmt.Sprintf("sudo ss -ltnp 'sport = :%d' # shows the process that uses the port, which may be this node", l.Port)}
 		}
 		d.addFinding(serious, nil, fmt.Sprintf("Cannot bind listener %s to %s: %s", l.Name, address, client.RootCause(err)), fix...)
 	}
