@@ -24,8 +24,8 @@ func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi
 		return result{}, err
 	}
 	def := image.Mirror(q.Name)
-	leftovers := m.leftoverOffsets(image, def, only)      // they are not counted once their topics have stopped
-	uncopied := m.gatherAfter(&q).mirrorLosses(def, only) // the coordinator forgets the problems of stopped topics
+	groups := m.broadcast(image, PeerRequest{Mirror: def.Name, Groups: true}) // offsets are not counted once their topics have stopped
+	uncopied := m.gatherAfter(&q).mirrorLosses(def, only)                     // the coordinator forgets the problems of stopped topics
 	stop := controller.MirrorStop{MirrorSelection: selectionOf(&q, names), Failover: true, Defaults: m.TopicDefaults()}
 	if err := m.applied(m.o.Controller.Stop(stop)); err != nil {
 		return result{}, err
@@ -57,7 +57,7 @@ func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi
 		}
 	}
 	r.Warnings = slices.Concat(r.Warnings, adminapi.GrowthWarnings(r.Stopped), reports.omissionLosses(image, def, only),
-		uncopied, inventoryOf(def).losses(image), leftovers)
+		uncopied, inventoryOf(def).losses(image, groups), leftoverOffsets(image, groups, only), keptDefaults(stop.Defaults))
 	return r, nil
 }
 
@@ -78,12 +78,20 @@ func (m *Manager) TopicDefaults() map[string]string {
 	return defaults
 }
 
+// keptDefaults returns a warning if the result of TopicDefaults is empty.
+func keptDefaults(defaults map[string]string) []issue {
+	if len(defaults) > 0 {
+		return nil
+	}
+	return []issue{{Reason: "a broker has not responded, so the topics that stop now keep the source's defaults as topic configs"}}
+}
+
 // leftoverOffsets describes the copied group offsets that the source no longer has.
-func (m *Manager) leftoverOffsets(image *metadata.Image, def *metadata.Mirror, only filter) (losses []issue) {
+func leftoverOffsets(image *metadata.Image, groups []reply, only filter) (losses []issue) {
 	var source group.OffsetCounts
 	var failure error
 	local := group.OffsetCounts{}
-	for _, r := range m.broadcast(image, PeerRequest{Mirror: def.Name, Groups: true}) {
+	for _, r := range groups {
 		failure = cmp.Or(failure, r.err)
 		maps.Copy(local, r.Offsets)
 		if r.SourceOffsets != nil {
@@ -91,7 +99,7 @@ func (m *Manager) leftoverOffsets(image *metadata.Image, def *metadata.Mirror, o
 		}
 	}
 	if failure != nil || source == nil && len(local) > 0 {
-		return []issue{{Reason: "groups may have offsets that have been deleted in the source"}}
+		return []issue{{Reason: "groups may have offsets that have been deleted in the source, or that they committed here"}}
 	}
 	for _, name := range sortedKeys(local) {
 		for _, topic := range sortedKeys(local[name]) {
@@ -201,6 +209,10 @@ func (r *reports) mirrorLosses(def *metadata.Mirror, only filter) (losses []issu
 	default:
 		losses = append(losses, topicIssue("", "group offsets are up to %.0f seconds old, so consumers repeat what they have processed since",
 			math.Ceil(*r.secondsSince(ms))))
+	}
+	if r.findings.SnapshotMs == 0 && def.SnapshotMs > 0 { // findings are not stored
+		losses = append(losses, issue{Reason: "the mirror's coordinator has changed since offsets were last copied, so this report may omit " +
+			"uncopied partitions and groups; a group that has committed in this cluster keeps those offsets, and may skip records"})
 	}
 	for _, name := range r.findings.Waiting {
 		losses = append(losses, issue{Group: name, Reason: "its offsets may be missing, because they were waiting for the copy"})

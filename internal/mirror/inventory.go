@@ -91,13 +91,13 @@ func (l *link) readGroupConfigs(groups []string, i *inventory) error {
 	return nil
 }
 
-// losses describes what a failover lacks besides records and offsets. No remedy needs the source.
-func (i inventory) losses(image *metadata.Image) []issue {
+// losses describes what a failover lacks besides records and offsets. No remedy needs the source. groups are the replies to
+// PeerRequest.Groups.
+func (i inventory) losses(image *metadata.Image, groups []reply) []issue {
 	losses := i.Unmatched
 	for _, name := range i.ShareGroups {
-		if image.Config(metadata.GroupResource, name)[adminapi.ShareResetKey] != "earliest" {
-			losses = append(losses, issue{Group: name, Reason: adminapi.ShareGroupLoss(name)})
-		}
+		exists := slices.ContainsFunc(groups, func(r reply) bool { return slices.Contains(r.ShareGroups, name) })
+		losses = append(losses, adminapi.ShareGroupLosses(name, image.Config(metadata.GroupResource, name), exists)...)
 	}
 	for _, c := range i.Configs {
 		overruled := c.Key == adminapi.ShareResetKey && slices.Contains(i.ShareGroups, c.Group)
@@ -111,9 +111,11 @@ func (i inventory) losses(image *metadata.Image) []issue {
 			"defaults, with which a share group skips its queued records; set their configs with brolga group alter"})
 	}
 	return append(losses,
-		issue{Reason: "SCRAM users are not mirrored, so they cannot log in; for each that brolga user list lacks, run brolga user create USER"},
+		issue{Reason: "SCRAM users are not mirrored, so they cannot log in; " +
+			"for each that brolga user list lacks, run brolga user create USER --mechanism MECHANISM"},
 		issue{Reason: "ACLs, role members, quotas and delegation tokens are not mirrored, so clients may be denied or unthrottled; " +
 			"create the missing ones with kafka-acls, brolga role add, kafka-configs and kafka-delegation-tokens"},
 		issue{Reason: "share groups may repeat records; this cluster's broker settings apply; the latest changes of topics and group configs " +
-			"may be missing; topics and groups that the mirror's principal may not describe are missing and cannot be named"})
+			"may be missing; the configs of groups that never started, and the topics and groups that the mirror's principal may not " +
+			"describe, are missing and cannot be named"})
 }

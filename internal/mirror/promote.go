@@ -348,7 +348,7 @@ func (p *promotion) stop(r result) (result, error) {
 			r.Warnings = append(r.Warnings, topicIssue(r.Stopped[i].Topic, "it had already failed over, so it may lack records"))
 		}
 	}
-	r.Warnings = append(r.Warnings, adminapi.GrowthWarnings(r.Stopped)...)
+	r.Warnings = slices.Concat(r.Warnings, adminapi.GrowthWarnings(r.Stopped), keptDefaults(defaults))
 	return r, nil
 }
 

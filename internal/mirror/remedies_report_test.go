@@ -102,6 +102,23 @@ var reportRemedies = []remedy{
 		},
 	},
 	{
+		name: "delete a share group that a drill has left in the standby", records: "0:a 1:b", offset: 1, whole: true,
+		advice: []string{"only if it was a test, stop it here and run brolga group delete …"},
+		follow: func(s *scene) {
+			const named = "group workers: this share group already exists here"
+			s.source.setStart("workers", "t", 1)
+			s.dest.setStart("workers", "t", 2)
+			s.do(s.dest, "brolga group alter workers --set share.auto.offset.reset=earliest")
+			s.see(s.dest, verifyFile, named)
+			s.see(s.dest, previewM, named)
+			check(s.T, s.source.Close())
+			s.do(s.dest, failoverM)
+			s.follow(s.dest, "brolga group delete workers")
+			s.seeNo(previewM, "group workers")
+			s.dest.expectJobs("workers", "a", "b")
+		},
+	},
+	{
 		name: "rewind a share group that has skipped records, as the reference says", records: "0:a 1:b", offset: 1,
 		follow: func(s *scene) {
 			s.dest.setStart("workers", "t", 2)
@@ -148,7 +165,7 @@ var reportRemedies = []remedy{
 
 // loginAdvice is followed by TestFailoverReportRestoresAccessWithoutTheSource.
 var loginAdvice = []string{
-	"for each that brolga user list lacks, run brolga user create USER",
+	"for each that brolga user list lacks, run brolga user create USER --mechanism MECHANISM",
 	"create the missing ones with kafka-acls, brolga role add, kafka-configs and kafka-delegation-tokens",
 }
 
@@ -159,7 +176,8 @@ func TestFailoverReportRestoresAccessWithoutTheSource(t *testing.T) {
 		return c
 	}
 	more := []string{
-		"listener.name.client.sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512", "delegation.token.secret.key=key",
+		"listener.name.client.sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", "delegation.token.secret.key=key",
+		"listener.name.client.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;",
 		"listener.name.client.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;",
 	}
 	s := &scene{T: t, source: asRoot(newSecureCluster(t, more...)), dest: asRoot(newSecureCluster(t, more...))}
@@ -172,16 +190,16 @@ func TestFailoverReportRestoresAccessWithoutTheSource(t *testing.T) {
 	s.source.createTopic("t", 1)
 	s.source.produce("t", "a", "b")
 	s.source.commit("g", "t", 1)
-	s.do(s.source, "kafka-configs --alter --user shop --add-config SCRAM-SHA-512=[password=change-me]")
+	s.do(s.source, "kafka-configs --alter --user shop --add-config SCRAM-SHA-256=[password=change-me]")
 	grant(s.source)
 	s.start("root")
 	s.dest.expectOffset("g", "t", 1)
-	s.see(s.dest, verifyFile, `(?s)WARNING  quotas: .*user="shop".*WARNING  users: .*cannot log in here: shop\.`)
+	s.see(s.dest, verifyFile, `(?s)WARNING  quotas: .*user="shop".*WARNING  users: .*cannot log in here with SCRAM-SHA-256: shop\.`)
 	check(t, s.source.Close())
 	s.do(s.dest, failoverM)
 	s.expectPrinted(loginAdvice)
 
-	create := strings.Replace(s.advised("brolga user create"), "USER", "shop", 1)
+	create := strings.NewReplacer("USER", "shop", "MECHANISM", "SCRAM-SHA-256").Replace(s.advised("brolga user create"))
 	s.seeNo("brolga user list", "shop")
 	password := func(env *process.Env) {
 		env.Getenv = func(key string) string { return map[string]string{"BROLGA_USER_PASSWORD": "change-me"}[key] }
@@ -194,11 +212,29 @@ func TestFailoverReportRestoresAccessWithoutTheSource(t *testing.T) {
 		t.Fatalf("there is no token in:\n%s", s.last)
 	}
 	for _, login := range []scram.Auth{{User: "shop", Pass: "change-me"}, {User: token[1], Pass: token[2], IsToken: true}} {
-		shop := s.dest.with(kgo.SASL(login.AsSha512Mechanism()))
+		shop := s.dest.with(kgo.SASL(login.AsSha256Mechanism()))
 		shop.expect("t", "0:a 1:b")
 		shop.expectOffset("g", "t", 1)
 	}
 	s.see(s.dest, "kafka-configs --describe --user shop", "producer_byte_rate=1000000")
+}
+
+func TestFailoverReportSaysWhatANewCoordinatorCannotKnow(t *testing.T) {
+	t.Parallel()
+	const unknown = "the mirror's coordinator has changed"
+	s := &scene{T: t, source: newCluster(t), dest: newCluster(t)}
+	s.source.createTopic("t", 1)
+	s.source.produce("t", "a", "b")
+	s.source.commit("g", "t", 1)
+	s.dest.mirror(s.source)
+	s.dest.expectOffset("g", "t", 1)
+	s.dest.commit("g", "t", 2)
+	s.see(s.dest, previewM, "group g: .*take precedence")
+	s.seeNo(previewM, unknown)
+	check(t, s.source.Close())
+	s.dest.restart()
+	s.do(s.dest, failoverM)
+	check(t, matches(unknown+".*may skip records", s.last))
 }
 
 func TestListsHaveOneSyntax(t *testing.T) {

@@ -257,6 +257,10 @@ func TestOverrideRemainsWhileABrokerIsDown(t *testing.T) {
 	dest.mirror(source)
 	dest.expectConfigs("t", "^604800000 ")
 	check(t, dest.StopNode(3))
+	dest.expectMatch("keep the source's defaults as topic configs", func() any {
+		_, output := dest.command(previewM, nil)
+		return output
+	})
 	dest.expectMatch(done, func() any {
 		_, output := dest.command("brolga mirror failover m --yes --json", nil)
 		return strings.ReplaceAll(output, " ", "")

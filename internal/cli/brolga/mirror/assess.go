@@ -338,18 +338,19 @@ func (a *assessment) checkUsers() {
 	const remedy = "Create them in the destination with kafka-configs --alter --user NAME --add-config 'MECHANISM=[password=PASSWORD]', " +
 		"and issue new delegation tokens."
 	users, err := call(a.source, "list the SCRAM users", a.source.manager.Users)
+	var local map[string]map[kadm.ScramMechanism]int32 // the iteration counts
 	if a.destination != nil {
-		local, _ := call(a.destination, "list the SCRAM users", a.destination.manager.Users) // after a failure, all count as missing
-		maps.DeleteFunc(users, func(user string, mechanisms map[kadm.ScramMechanism]int32) bool {
-			return len(without(sortedKeys(mechanisms), sortedKeys(local[user]))) == 0
-		})
+		local, _ = call(a.destination, "list the SCRAM users", a.destination.manager.Users) // after a failure, all count as missing
 	}
 	if errors.Is(err, errors.ErrUnsupported) {
 		a.add(warning, "users", "SCRAM credentials are not copied, and Kafka before 2.7 cannot list them.", remedy)
 		return
 	}
 	a.unchecked("users", err)
-	a.addList(warning, "users", "SCRAM credentials are not copied, so these users cannot log in here: ", sortedKeys(users), remedy)
+	for _, m := range []kadm.ScramMechanism{kadm.ScramSha256, kadm.ScramSha512} {
+		missing := where(sortedKeys(users), func(user string) bool { return users[user][m] > 0 && local[user][m] == 0 })
+		a.addList(warning, "users", "Credentials are not copied, so these users cannot log in here with "+m.String()+": ", missing, remedy)
+	}
 }
 
 func (a *assessment) checkACLs(file string) error {
