@@ -121,17 +121,10 @@ func GroupConfigAdvice(group, key, value string) string {
 	return "run brolga group alter " + wording.ShellQuote(group) + " --set " + wording.ShellQuote(key+"="+value) + " before it starts here"
 }
 
-// ShareGroupLosses warns about a share group of the source, given its configs in the destination and whether it exists there.
-func ShareGroupLosses(group string, configs map[string]string, exists bool) (losses []MirrorIssue) {
-	if configs[ShareResetKey] != "earliest" {
-		losses = append(losses, MirrorIssue{Group: group, Reason: "after a failover, this share group skips its queued records; to deliver " +
-			"all retained records instead, even processed ones, " + GroupConfigAdvice(group, ShareResetKey, "earliest")})
-	}
-	if exists {
-		losses = append(losses, MirrorIssue{Group: group, Reason: "this share group already exists here and keeps its position, which may " +
-			"skip queued records; only if it was a test, stop it here and run brolga group delete " + wording.ShellQuote(group)})
-	}
-	return losses
+// ShareGroupLoss is the warning about a share group of the source whose ShareResetKey is not earliest in the destination.
+func ShareGroupLoss(group string) string {
+	return "after a failover, this share group skips its queued records; to deliver all retained records instead, even processed ones, " +
+		GroupConfigAdvice(group, ShareResetKey, "earliest")
 }
 
 // GrowthWarnings returns a warning for each promoted topic to which a producer has since written in the source.

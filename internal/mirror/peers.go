@@ -18,7 +18,7 @@ type PeerRequest struct {
 	// Probe asks the broker to connect to the source.
 	Probe bool                   `json:"probe,omitempty"`
 	Store *group.MirroredOffsets `json:"store,omitempty"`
-	// Groups asks for the broker's groups that have offsets from the mirror, and for its share groups.
+	// Groups asks for the broker's groups that have offsets from the mirror.
 	Groups bool `json:"groups,omitempty"`
 	// Defaults asks for the broker's defaults of topic configs.
 	Defaults bool `json:"defaults,omitempty"`
@@ -50,7 +50,6 @@ type PeerResponse struct {
 	// Offsets counts the mirrored offsets of the broker's groups. The coordinator adds SourceOffsets, which are those of its last snapshot.
 	Offsets       group.OffsetCounts `json:"offsets,omitempty"`
 	SourceOffsets group.OffsetCounts `json:"sourceOffsets,omitzero"`
-	ShareGroups   []string           `json:"shareGroups,omitempty"`
 	// Skipped is the reason why some offsets were not stored.
 	Skipped string `json:"skipped,omitempty"`
 	// Compared is the number of partitions that passed the check, and Diverged describes one that never will.
@@ -104,9 +103,6 @@ func (m *Manager) Serve(q PeerRequest) (resp PeerResponse, err error) {
 		resp.Skipped, err = m.o.Groups.StoreMirrored(*q.Store)
 	case q.Groups:
 		resp.Offsets, err = m.o.Groups.MirroredGroups(q.Mirror)
-		for _, g := range m.o.Groups.ListGroups(&wire.ListGroupsRequest{TypesFilter: []string{"share"}}).Groups {
-			resp.ShareGroups = append(resp.ShareGroups, g.GroupId)
-		}
 		m.locked(func() {
 			if c := m.coordinators[q.Mirror]; c != nil {
 				resp.SourceOffsets = c.counts

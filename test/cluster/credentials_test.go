@@ -161,17 +161,20 @@ func TestStoredNodePasswordIsExplained(t *testing.T) {
 	n := f.Nodes[0]
 	awaitAdvice := func(want bool) {
 		waittest.Eventually(t, time.Minute, func() error {
-			if report := wantOutput(t, -1, "doctor "+n.Config(t)); strings.Contains(report, "brolga user delete") != want {
+			if report := wantOutput(t, -1, "doctor "+n.Config(t)); strings.Contains(report, "kafka-configs,") != want {
 				return errors.New(report)
 			}
 			return nil
 		})
 	}
 	at := " --bootstrap-server " + n.Address
-	wantOutput(t, 0, "configs --alter --user node --add-config SCRAM-SHA-512=[password=other]"+at, "Completed")
-	awaitAdvice(true)
-	wantOutput(t, 0, "user delete node --yes"+at, "node")
-	awaitAdvice(false)
+	const store = "configs --alter --user node --add-config SCRAM-SHA-512="
+	for _, remedy := range []string{store + "[password=right]", "user delete node --yes"} {
+		wantOutput(t, 0, store+"[password=other]"+at, "Completed")
+		awaitAdvice(true)
+		wantOutput(t, 0, remedy+at, "node")
+		awaitAdvice(false)
+	}
 }
 
 // TestNodeThatRejectsTheLeaderSaysWhy skips a step of the rotation. The others accept the node, but it does not accept them.

@@ -44,8 +44,8 @@ func (o Options) Contact(more ...string) (result health.Contact) {
 	switch {
 	case result.Rejected:
 		result.Remedy = "A login or a certificate was rejected. Correct the key store, the trust store, the password or super.users. " +
-			"The last two need a restart; begin with the node that cannot join. If all nodes have the same password and brolga user list " +
-			"shows their user, restart nothing: that stored password overrides theirs, so remove it with brolga user delete"
+			"The last two need a restart; begin with the node that cannot join. If someone has changed the password of the nodes' user " +
+			"with kafka-configs, change it back to the configured one before you restart anything"
 	case peerHasLeader:
 		result.Remedy = "Another controller knows a leader. Check the network between the leader and this node in both directions, and " +
 			"this node's log for logins or certificates that it rejects"

@@ -147,16 +147,13 @@ func (a *assessment) checkGroupConfigs(existing kadm.ListedGroups) error {
 		})
 	}
 	var copies map[string]resources.Configs
-	var localGroups kadm.ListedGroups
 	if a.destination != nil {
 		copies, err = describe(a.destination)
 		a.unchecked("group configs", err)
-		localGroups, err = a.destination.groups()
-		a.unchecked("share groups", err)
 	}
-	for _, group := range where(groups, func(name string) bool { return isShareGroup(existing[name]) }) {
-		for _, loss := range adminapi.ShareGroupLosses(group, copies[group].Effective, isShareGroup(localGroups[group])) {
-			a.add(warning, "group "+group, loss.Reason, "")
+	for _, group := range groups {
+		if isShareGroup(existing[group]) && copies[group].Effective[adminapi.ShareResetKey] != "earliest" {
+			a.add(warning, "group "+group, adminapi.ShareGroupLoss(group), "")
 		}
 	}
 	originals, err := describe(a.source)
