@@ -25,11 +25,7 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 	out := wire.DescribeShareGroupOffsetsResponseGroup{GroupId: req.GroupId}
 	requested := req.Topics
 	if requested == nil {
-		known, code := shard.Execute(c.partitions, req.GroupId, func(
-			m *machine, _ *shard.Operation,
-		) []wire.DescribeShareGroupOffsetsRequestTopic {
-			return m.sharedTopics(req.GroupId)
-		})
+		known, code := c.SharedTopics(req.GroupId)
 		if code != wire.None {
 			message := code.Error()
 			out.ErrorCode, out.ErrorMessage = code, &message
@@ -129,7 +125,14 @@ func (c *Coordinator) endsOf(found *wire.ReadShareGroupStateSummaryResponse, nam
 	return ends
 }
 
-// sharedTopics returns the topics for which a share group has state. As in Kafka, an unknown group has none.
+// SharedTopics returns the topics for which a share group has state. As in Kafka, an unknown group has none. It fails unless this
+// broker has loaded the group as its coordinator.
+func (c *Coordinator) SharedTopics(id string) ([]wire.DescribeShareGroupOffsetsRequestTopic, wire.ErrorCode) {
+	return shard.Execute(c.partitions, id, func(m *machine, _ *shard.Operation) []wire.DescribeShareGroupOffsetsRequestTopic {
+		return m.sharedTopics(id)
+	})
+}
+
 func (m *machine) sharedTopics(id string) []wire.DescribeShareGroupOffsetsRequestTopic {
 	g := m.shareGroup(id)
 	if g == nil {

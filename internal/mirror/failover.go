@@ -24,8 +24,8 @@ func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi
 		return result{}, err
 	}
 	def := image.Mirror(q.Name)
-	groups := m.broadcast(image, PeerRequest{Mirror: def.Name, Groups: true}) // offsets are not counted once their topics have stopped
-	uncopied := m.gatherAfter(&q).mirrorLosses(def, only)                     // the coordinator forgets the problems of stopped topics
+	leftovers := m.leftoverOffsets(image, def, only)      // they are not counted once their topics have stopped
+	uncopied := m.gatherAfter(&q).mirrorLosses(def, only) // the coordinator forgets the problems of stopped topics
 	stop := controller.MirrorStop{MirrorSelection: selectionOf(&q, names), Failover: true, Defaults: m.TopicDefaults()}
 	if err := m.applied(m.o.Controller.Stop(stop)); err != nil {
 		return result{}, err
@@ -57,7 +57,7 @@ func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi
 		}
 	}
 	r.Warnings = slices.Concat(r.Warnings, adminapi.GrowthWarnings(r.Stopped), reports.omissionLosses(image, def, only),
-		uncopied, inventoryOf(def).losses(image, groups), leftoverOffsets(image, groups, only), keptDefaults(stop.Defaults))
+		uncopied, inventoryOf(def).losses(image), leftovers, keptDefaults(image, names, stop.Defaults))
 	return r, nil
 }
 
@@ -78,20 +78,21 @@ func (m *Manager) TopicDefaults() map[string]string {
 	return defaults
 }
 
-// keptDefaults returns a warning if the result of TopicDefaults is empty.
-func keptDefaults(defaults map[string]string) []issue {
-	if len(defaults) > 0 {
+// keptDefaults returns a warning if any of the topics is about to stop, and the result of TopicDefaults is empty.
+func keptDefaults(image *metadata.Image, topics []string, defaults map[string]string) []issue {
+	if len(defaults) > 0 || !slices.ContainsFunc(topics, func(name string) bool { return image.MirrorState(name).Copy() }) {
 		return nil
 	}
-	return []issue{{Reason: "a broker has not responded, so the topics that stop now keep the source's defaults as topic configs"}}
+	return []issue{{Reason: "a broker has not responded, so the topics keep the source's defaults as topic configs"}}
 }
 
-// leftoverOffsets describes the copied group offsets that the source no longer has.
-func leftoverOffsets(image *metadata.Image, groups []reply, only filter) (losses []issue) {
+// leftoverOffsets describes the copied group offsets that the source no longer has, and the local positions of its share groups.
+func (m *Manager) leftoverOffsets(image *metadata.Image, def *metadata.Mirror, only filter) (losses []issue) {
 	var source group.OffsetCounts
 	var failure error
 	local := group.OffsetCounts{}
-	for _, r := range groups {
+	for _, r := range m.broadcast(image, PeerRequest{Mirror: def.Name, Groups: true}) {
+		losses = append(losses, slices.DeleteFunc(r.SharePositions, func(i issue) bool { return !only.selects(i.Topic) })...)
 		failure = cmp.Or(failure, r.err)
 		maps.Copy(local, r.Offsets)
 		if r.SourceOffsets != nil {
@@ -99,7 +100,7 @@ func leftoverOffsets(image *metadata.Image, groups []reply, only filter) (losses
 		}
 	}
 	if failure != nil || source == nil && len(local) > 0 {
-		return []issue{{Reason: "groups may have offsets that have been deleted in the source, or that they committed here"}}
+		return append(losses, issue{Reason: "groups may have offsets that have been deleted in the source, or that they committed here"})
 	}
 	for _, name := range sortedKeys(local) {
 		for _, topic := range sortedKeys(local[name]) {

@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"slices"
@@ -91,13 +92,28 @@ func (l *link) readGroupConfigs(groups []string, i *inventory) error {
 	return nil
 }
 
-// losses describes what a failover lacks besides records and offsets. No remedy needs the source. groups are the replies to
-// PeerRequest.Groups.
-func (i inventory) losses(image *metadata.Image, groups []reply) []issue {
+// sharePositions returns PeerResponse.SharePositions for the groups that this broker coordinates. It omits writable topics.
+func (m *Manager) sharePositions(mirror string) (issues []issue) {
+	image := m.image.Load()
+	def := cmp.Or(image.Mirror(mirror), &metadata.Mirror{})
+	for _, name := range inventoryOf(def).ShareGroups {
+		topics, _ := m.o.Groups.SharedTopics(name) // MirroredGroups reports a coordinator that is unavailable
+		for _, t := range topics {
+			if _, mt := localTopic(image, t.TopicName); mt.Mirror == mirror && mt.State.Attached() {
+				issues = append(issues, issue{Topic: t.TopicName, Group: name, Reason: adminapi.SharePositionLoss})
+			}
+		}
+	}
+	return issues
+}
+
+// losses describes what a failover lacks besides records and offsets. No remedy needs the source.
+func (i inventory) losses(image *metadata.Image) []issue {
 	losses := i.Unmatched
 	for _, name := range i.ShareGroups {
-		exists := slices.ContainsFunc(groups, func(r reply) bool { return slices.Contains(r.ShareGroups, name) })
-		losses = append(losses, adminapi.ShareGroupLosses(name, image.Config(metadata.GroupResource, name), exists)...)
+		if image.Config(metadata.GroupResource, name)[adminapi.ShareResetKey] != "earliest" {
+			losses = append(losses, issue{Group: name, Reason: adminapi.ShareGroupLoss(name)})
+		}
 	}
 	for _, c := range i.Configs {
 		overruled := c.Key == adminapi.ShareResetKey && slices.Contains(i.ShareGroups, c.Group)

@@ -18,7 +18,7 @@ type PeerRequest struct {
 	// Probe asks the broker to connect to the source.
 	Probe bool                   `json:"probe,omitempty"`
 	Store *group.MirroredOffsets `json:"store,omitempty"`
-	// Groups asks for the broker's groups that have offsets from the mirror.
+	// Groups asks for the broker's groups that have offsets from the mirror, and for SharePositions.
 	Groups bool `json:"groups,omitempty"`
 	// Defaults asks for the broker's defaults of topic configs.
 	Defaults bool `json:"defaults,omitempty"`
@@ -62,6 +62,8 @@ type PeerResponse struct {
 	Limited        bool  `json:"limited,omitempty"`
 	// Findings are set by the coordinator.
 	Findings *Findings `json:"findings,omitempty"`
+	// SharePositions names the topics that the source's share groups have read in this cluster.
+	SharePositions []issue `json:"sharePositions,omitempty"`
 }
 
 // PartitionReport is a leader's view of a partition. It has ages instead of times, so that clocks need not agree. An age is
@@ -103,6 +105,7 @@ func (m *Manager) Serve(q PeerRequest) (resp PeerResponse, err error) {
 		resp.Skipped, err = m.o.Groups.StoreMirrored(*q.Store)
 	case q.Groups:
 		resp.Offsets, err = m.o.Groups.MirroredGroups(q.Mirror)
+		resp.SharePositions = m.sharePositions(q.Mirror)
 		m.locked(func() {
 			if c := m.coordinators[q.Mirror]; c != nil {
 				resp.SourceOffsets = c.counts

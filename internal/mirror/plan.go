@@ -36,7 +36,7 @@ func (p *promotion) plan(def *metadata.Mirror, r *result) {
 	}
 	r.PlanID = planID(reports.image, p.names)
 	r.Warnings = slices.Concat(r.Warnings, reports.findings.SkippedGroups, reports.omissions(reports.image, def, p.only),
-		inventoryOf(def).Unmatched)
+		inventoryOf(def).Unmatched, keptDefaults(reports.image, p.names, p.m.TopicDefaults()))
 }
 
 // lastWrite returns adminapi.PlannedTopic.LastWriteMs.

@@ -327,6 +327,7 @@ func (p *promotion) stop(r result) (result, error) {
 		steps = [][]string{slices.Delete(slices.Clone(p.names), i, i+1), p.names}
 	}
 	began, defaults := p.m.o.Sched.Now(), p.m.TopicDefaults()
+	r.Warnings = append(r.Warnings, keptDefaults(p.m.image.Load(), p.names, defaults)...)
 	for _, names := range steps {
 		stop := controller.MirrorStop{MirrorSelection: controller.MirrorSelection{Mirror: p.name, Topics: names}, Ends: p.ends}
 		stop.Defaults = defaults
@@ -348,7 +349,7 @@ func (p *promotion) stop(r result) (result, error) {
 			r.Warnings = append(r.Warnings, topicIssue(r.Stopped[i].Topic, "it had already failed over, so it may lack records"))
 		}
 	}
-	r.Warnings = slices.Concat(r.Warnings, adminapi.GrowthWarnings(r.Stopped), keptDefaults(defaults))
+	r.Warnings = append(r.Warnings, adminapi.GrowthWarnings(r.Stopped)...)
 	return r, nil
 }
 

@@ -257,7 +257,7 @@ var accessRemedies = []struct {
 				s.do(c, "kafka-acls --add --allow-principal User:ann --operation Create --cluster")
 			}
 			setUp(s.source)
-			s.see(s.dest, assessFile, "(?s)cluster resource are not copied.*log in here: shop")
+			s.see(s.dest, assessFile, "(?s)cluster resource are not copied.*log in here with SCRAM-SHA-512: shop")
 			setUp(s.dest)
 			s.start("root")
 			s.see(s.dest, "kafka-configs --describe --user shop", "SCRAM-SHA-512")

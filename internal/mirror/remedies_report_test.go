@@ -99,13 +99,15 @@ var reportRemedies = []remedy{
 			s.see(s.dest, verifyFile, `^Compared .* No differences were found\.\n$`)
 			s.do(s.dest, "brolga mirror promote m") // the preparation must not displace the real position
 			s.dest.expectJobs("workers", "b")
+			s.seeNo(verifyFile, "own position")
+			s.seeNo(previewM, "own position")
 		},
 	},
 	{
-		name: "delete a share group that a drill has left in the standby", records: "0:a 1:b", offset: 1, whole: true,
-		advice: []string{"only if it was a test, stop it here and run brolga group delete …"},
+		name: "delete the position that a drill has left in the standby", records: "0:a 1:b", offset: 1, whole: true,
+		advice: []string{"stop the group here and run kafka-share-groups --delete-offsets --group GROUP --topic TOPIC"},
 		follow: func(s *scene) {
-			const named = "group workers: this share group already exists here"
+			const named = "group workers.*: this share group keeps its own position"
 			s.source.setStart("workers", "t", 1)
 			s.dest.setStart("workers", "t", 2)
 			s.do(s.dest, "brolga group alter workers --set share.auto.offset.reset=earliest")
@@ -113,8 +115,7 @@ var reportRemedies = []remedy{
 			s.see(s.dest, previewM, named)
 			check(s.T, s.source.Close())
 			s.do(s.dest, failoverM)
-			s.follow(s.dest, "brolga group delete workers")
-			s.seeNo(previewM, "group workers")
+			s.do(s.dest, strings.Replace(s.advised("kafka-share-groups"), "GROUP", "workers", 1))
 			s.dest.expectJobs("workers", "a", "b")
 		},
 	},

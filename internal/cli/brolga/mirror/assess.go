@@ -349,7 +349,8 @@ func (a *assessment) checkUsers() {
 	a.unchecked("users", err)
 	for _, m := range []kadm.ScramMechanism{kadm.ScramSha256, kadm.ScramSha512} {
 		missing := where(sortedKeys(users), func(user string) bool { return users[user][m] > 0 && local[user][m] == 0 })
-		a.addList(warning, "users", "Credentials are not copied, so these users cannot log in here with "+m.String()+": ", missing, remedy)
+		a.addList(warning, "users", "SCRAM credentials are not copied, so these users cannot log in here with "+m.String()+": ",
+			missing, remedy)
 	}
 }
 
