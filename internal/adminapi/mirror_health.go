@@ -128,8 +128,8 @@ func ShareGroupLoss(group string) string {
 }
 
 // SharePositionLoss is the warning about a share group of the source that has also read a topic's copy. ShareResetKey then has no effect.
-const SharePositionLoss = "this share group keeps its own position here, so it may skip queued records; only if that is left from a test, " +
-	"stop the group here and run kafka-share-groups --delete-offsets --group GROUP --topic TOPIC"
+const SharePositionLoss = "this share group keeps its own position here instead of the source's, so records may be skipped or " +
+	"repeated; unless it has already moved, first stop it here and run kafka-share-groups --delete-offsets --group GROUP --topic TOPIC"
 
 // GrowthWarnings returns a warning for each promoted topic to which a producer has since written in the source.
 func GrowthWarnings(topics []MirrorTopic) (warnings []MirrorIssue) {

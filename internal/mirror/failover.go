@@ -24,7 +24,7 @@ func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi
 		return result{}, err
 	}
 	def := image.Mirror(q.Name)
-	leftovers := m.leftoverOffsets(image, def, only)      // they are not counted once their topics have stopped
+	leftovers := m.leftoverOffsets(image, def, q.Topics)  // they are not counted once their topics have stopped
 	uncopied := m.gatherAfter(&q).mirrorLosses(def, only) // the coordinator forgets the problems of stopped topics
 	stop := controller.MirrorStop{MirrorSelection: selectionOf(&q, names), Failover: true, Defaults: m.TopicDefaults()}
 	if err := m.applied(m.o.Controller.Stop(stop)); err != nil {
@@ -45,15 +45,16 @@ func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi
 	reports := m.gatherAfter(&q)
 	r.Stopped = reports.describeTopics(q.Name, only, true)
 	for i := range r.Stopped {
-		t := &r.Stopped[i]
-		r.Warnings = append(r.Warnings, reports.recordLosses(t)...)
-		switch _, mt := localTopic(image, t.Topic); {
+		r.Warnings = append(r.Warnings, reports.recordLosses(&r.Stopped[i])...)
+	}
+	for _, name := range names { // a topic that was being reversed has left the mirror
+		switch _, mt := localTopic(image, name); {
 		case mt.State == metadata.MirrorPaused:
-			r.Warnings = append(r.Warnings, topicIssue(t.Topic, "it was paused, %s", notAwaited))
+			r.Warnings = append(r.Warnings, topicIssue(name, "it was paused, %s", notAwaited))
 		case mt.State == metadata.MirrorReversing:
-			r.Warnings = append(r.Warnings, topicIssue(t.Topic, "it was being reversed, so none of the source's new records were copied"))
+			r.Warnings = append(r.Warnings, topicIssue(name, "it was being reversed, so none of the source's new records were copied"))
 		case mt.SourceLost:
-			r.Warnings = append(r.Warnings, topicIssue(t.Topic, "its source topic was deleted or replaced, %s", notAwaited))
+			r.Warnings = append(r.Warnings, topicIssue(name, "its source topic was deleted or replaced, %s", notAwaited))
 		}
 	}
 	r.Warnings = slices.Concat(r.Warnings, adminapi.GrowthWarnings(r.Stopped), reports.omissionLosses(image, def, only),
@@ -87,12 +88,13 @@ func keptDefaults(image *metadata.Image, topics []string, defaults map[string]st
 }
 
 // leftoverOffsets describes the copied group offsets that the source no longer has, and the local positions of its share groups.
-func (m *Manager) leftoverOffsets(image *metadata.Image, def *metadata.Mirror, only filter) (losses []issue) {
+func (m *Manager) leftoverOffsets(image *metadata.Image, def *metadata.Mirror, topics []string) (losses []issue) {
+	only, _ := newFilter(topics) // selectTopics has checked them
 	var source group.OffsetCounts
 	var failure error
 	local := group.OffsetCounts{}
-	for _, r := range m.broadcast(image, PeerRequest{Mirror: def.Name, Groups: true}) {
-		losses = append(losses, slices.DeleteFunc(r.SharePositions, func(i issue) bool { return !only.selects(i.Topic) })...)
+	for _, r := range m.broadcast(image, PeerRequest{Mirror: def.Name, Groups: true, Topics: topics}) {
+		losses = append(losses, r.SharePositions...)
 		failure = cmp.Or(failure, r.err)
 		maps.Copy(local, r.Offsets)
 		if r.SourceOffsets != nil {

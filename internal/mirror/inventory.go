@@ -93,13 +93,14 @@ func (l *link) readGroupConfigs(groups []string, i *inventory) error {
 }
 
 // sharePositions returns PeerResponse.SharePositions for the groups that this broker coordinates. It omits writable topics.
-func (m *Manager) sharePositions(mirror string) (issues []issue) {
+func (m *Manager) sharePositions(q *PeerRequest) (issues []issue) {
+	only, _ := newFilter(q.Topics) // the sender has checked them
 	image := m.image.Load()
-	def := cmp.Or(image.Mirror(mirror), &metadata.Mirror{})
+	def := cmp.Or(image.Mirror(q.Mirror), &metadata.Mirror{})
 	for _, name := range inventoryOf(def).ShareGroups {
 		topics, _ := m.o.Groups.SharedTopics(name) // MirroredGroups reports a coordinator that is unavailable
 		for _, t := range topics {
-			if _, mt := localTopic(image, t.TopicName); mt.Mirror == mirror && mt.State.Attached() {
+			if _, mt := localTopic(image, t.TopicName); mt.Mirror == q.Mirror && mt.State.Attached() && only.selects(t.TopicName) {
 				issues = append(issues, issue{Topic: t.TopicName, Group: name, Reason: adminapi.SharePositionLoss})
 			}
 		}

@@ -27,7 +27,7 @@ type PeerRequest struct {
 	// Share is the fraction of the throttle that the broker may use.
 	Share float64 `json:"share,omitempty"`
 
-	// Topics are filters for the report. Topic instead names one topic, which need not be mirrored.
+	// Topics are filters for the report and SharePositions. Topic instead names one topic, which need not be mirrored.
 	Topic  string   `json:"topic,omitempty"`
 	Topics []string `json:"topics,omitempty"`
 	// CheckedWithin makes the reported partitions repeat a continuity check that is older.
@@ -105,7 +105,7 @@ func (m *Manager) Serve(q PeerRequest) (resp PeerResponse, err error) {
 		resp.Skipped, err = m.o.Groups.StoreMirrored(*q.Store)
 	case q.Groups:
 		resp.Offsets, err = m.o.Groups.MirroredGroups(q.Mirror)
-		resp.SharePositions = m.sharePositions(q.Mirror)
+		resp.SharePositions = m.sharePositions(&q)
 		m.locked(func() {
 			if c := m.coordinators[q.Mirror]; c != nil {
 				resp.SourceOffsets = c.counts

@@ -37,6 +37,9 @@ func (p *promotion) plan(def *metadata.Mirror, r *result) {
 	r.PlanID = planID(reports.image, p.names)
 	r.Warnings = slices.Concat(r.Warnings, reports.findings.SkippedGroups, reports.omissions(reports.image, def, p.only),
 		inventoryOf(def).Unmatched, keptDefaults(reports.image, p.names, p.m.TopicDefaults()))
+	for _, reply := range p.m.broadcast(reports.image, PeerRequest{Mirror: p.name, Groups: true, Topics: p.request.Topics}) {
+		r.Warnings = append(r.Warnings, reply.SharePositions...)
+	}
 }
 
 // lastWrite returns adminapi.PlannedTopic.LastWriteMs.

@@ -105,7 +105,7 @@ var reportRemedies = []remedy{
 	},
 	{
 		name: "delete the position that a drill has left in the standby", records: "0:a 1:b", offset: 1, whole: true,
-		advice: []string{"stop the group here and run kafka-share-groups --delete-offsets --group GROUP --topic TOPIC"},
+		advice: []string{"first stop it here and run kafka-share-groups --delete-offsets --group GROUP --topic TOPIC"},
 		follow: func(s *scene) {
 			const named = "group workers.*: this share group keeps its own position"
 			s.source.setStart("workers", "t", 1)
@@ -113,6 +113,7 @@ var reportRemedies = []remedy{
 			s.do(s.dest, "brolga group alter workers --set share.auto.offset.reset=earliest")
 			s.see(s.dest, verifyFile, named)
 			s.see(s.dest, previewM, named)
+			s.see(s.dest, promoteT+" --dry-run", named)
 			check(s.T, s.source.Close())
 			s.do(s.dest, failoverM)
 			s.do(s.dest, strings.Replace(s.advised("kafka-share-groups"), "GROUP", "workers", 1))
@@ -236,6 +237,16 @@ func TestFailoverReportSaysWhatANewCoordinatorCannotKnow(t *testing.T) {
 	s.dest.restart()
 	s.do(s.dest, failoverM)
 	check(t, matches(unknown+".*may skip records", s.last))
+}
+
+func TestFailoverReportNamesATopicThatWasBeingReversed(t *testing.T) {
+	s := newScene(t)
+	s.moveAll()
+	s.source.produce("t", "only in the old cluster")
+	s.source.command(reverseM+" --timeout 1s", agree)
+	s.source.expectStatus("REVERSING")
+	s.do(s.source, failoverM+" --yes")
+	check(t, matches("topic t: it was being reversed", s.last))
 }
 
 func TestListsHaveOneSyntax(t *testing.T) {
