@@ -16,13 +16,15 @@ func Create(addr string, partitions, replicas int) error {
 	return repeatAfterReset(func() error { return create(addr, partitions, replicas) })
 }
 
-// repeatAfterReset calls connect a second time if its connection is reset. A starting brolga node opens and closes its ports
-// once to check them, which resets a connection that arrives in between.
+// repeatAfterReset calls connect again for as long as its connection is reset, which a brolga node does until it is ready.
 func repeatAfterReset(connect func() error) error {
-	if err := connect(); !errors.Is(err, syscall.ECONNRESET) {
-		return err
+	for deadline := time.Now().Add(firstAckTimeout); ; time.Sleep(time.Millisecond) {
+		err := connect()
+		reset := errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+		if !reset || time.Now().After(deadline) {
+			return err
+		}
 	}
-	return connect()
 }
 
 func create(addr string, partitions, replicas int) error {
