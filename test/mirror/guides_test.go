@@ -138,6 +138,8 @@ func TestFailoverDrill(t *testing.T) {
 			east.Nodes[0].Start(t)
 			east.AwaitBrokers(t, 1)
 		},
-		"kafka-share-groups": func() { east.AwaitMirror(t, 0, "verify "+filepath.Join(g.dir, "west.properties"), "keeps its own position") },
+		"kafka-share-groups": func() {
+			east.AwaitMirror(t, 0, "verify "+filepath.Join(g.dir, "west.properties"), "keeps its own position")
+		},
 	})
 }
