@@ -78,8 +78,8 @@ func (f *fetcher) close() {
 }
 
 func (f *fetcher) runFetcher() {
-	timer := time.NewTimer(0)
-	<-timer.C
+	timer := time.NewTimer(time.Hour)
+	timer.Stop()
 	defer timer.Stop()
 	defer func() {
 		for _, fp := range f.parts {

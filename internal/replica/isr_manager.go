@@ -55,8 +55,8 @@ func (k *isrManager) runISRManager() {
 	defer review.Stop()
 	unserved := time.NewTicker(max(k.s.o.Replication.SessionTimeout/3, time.Millisecond))
 	defer unserved.Stop()
-	retry := time.NewTimer(0)
-	<-retry.C
+	retry := time.NewTimer(time.Hour)
+	retry.Stop()
 	defer retry.Stop()
 	backoff := sched.Backoff{Min: isrRetryMin, Max: isrRetryMax}
 	for {
