@@ -1,0 +1,71 @@
+// Package column describes records as the rows of a table, in the same terms for Avro, Protobuf and JSON Schema.
+package column
+
+// Kind is a column type without its parameters. Except for JSON, the names are those of Apache Iceberg.
+type Kind string
+
+// The kinds of columns. The comments say where a Value holds its data.
+const (
+	Boolean     Kind = "boolean"     // Int: 0 or 1
+	Int         Kind = "int"         // Int: 32 bits
+	Long        Kind = "long"        // Int
+	Float       Kind = "float"       // Float: exactly a float32
+	Double      Kind = "double"      // Float
+	Decimal     Kind = "decimal"     // Bytes: the unscaled value, within the precision, as 1 to 16 bytes of big-endian two's complement
+	Date        Kind = "date"        // Int: days since 1970-01-01, 32 bits
+	Timestamp   Kind = "timestamp"   // Int: microseconds since 1970-01-01T00:00, without a time zone
+	TimestampTZ Kind = "timestamptz" // Int: microseconds since the Unix epoch
+	String      Kind = "string"      // Bytes: valid UTF-8
+	JSON        Kind = "json"        // Bytes: JSON text in valid UTF-8, for a value that has no fixed shape
+	Binary      Kind = "binary"      // Bytes
+	Struct      Kind = "struct"      // Items: one for each field
+	List        Kind = "list"        // Items: the elements
+	Map         Kind = "map"         // Items: keys and values in turn; the keys are distinct and not null
+)
+
+// Limits of a table.
+const (
+	MaxColumns   = 1000 // columns of a primitive type, at any depth
+	MaxDepth     = 15   // levels of structs, lists and maps; anything deeper is JSON
+	MaxPrecision = 38   // digits of a decimal
+)
+
+// Type is the type of a column. Every value may be null, except for the key of a map.
+type Type struct {
+	Kind             Kind
+	Precision, Scale int // of a Decimal: 0 <= Scale <= Precision <= MaxPrecision
+	// Fields has the fields of a Struct (at least one, with distinct names), the element of a List, or the key and value of a Map.
+	Fields []Field
+}
+
+// Field is a part of a nested type.
+type Field struct {
+	Name string
+	Type Type
+}
+
+// ListOf returns the type of a list.
+func ListOf(element Type) Type { return Type{Kind: List, Fields: []Field{{"element", element}}} }
+
+// MapOf returns the type of a map, whose key must be primitive.
+func MapOf(key, value Type) Type {
+	return Type{Kind: Map, Fields: []Field{{"key", key}, {"value", value}}}
+}
+
+// Value is a value of some Type. The zero value is null.
+type Value struct {
+	Valid bool
+	Int   int64
+	Float float64
+	Bytes []byte
+	Items []Value
+}
+
+// Decoder converts the records of one schema to rows. It is not safe for concurrent use.
+type Decoder struct {
+	// Fields are the top-level columns. A schema whose root is not a struct has one, named "value".
+	Fields []Field
+	// Decode returns a value for each field, which may alias the payload. partial is set if the payload also has data that the
+	// schema does not declare, and that therefore has no column. A value that does not fit its column is an error.
+	Decode func(payload []byte) (row []Value, partial bool, err error)
+}
