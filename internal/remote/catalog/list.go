@@ -46,7 +46,7 @@ func (e Entry) ListedName() string {
 
 // List returns the backups and exports of all clusters in a store, sorted by storage ID and then as by ListStorage.
 func List(ctx context.Context, store objstore.Store) (entries []Entry, _ error) {
-	directories, err := objstore.Directories(ctx, store)
+	directories, err := objstore.Directories(ctx, store, "")
 	if err != nil {
 		return nil, err
 	}

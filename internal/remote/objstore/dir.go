@@ -80,11 +80,12 @@ var errUnmounted = errors.New("the directory has disappeared; mount it again, or
 // checkMounted prevents an unmounted file system from being mistaken for an empty store. Uploads would otherwise go to
 // the disk beneath the mount point, and vanish when it is mounted again.
 func (d *Dir) checkMounted() error {
+	seen := d.mounted.Load() // before Stat, because a concurrent first Put may create the directory right after it
 	_, err := os.Stat(filepath.Join(d.root, tempDir))
 	switch {
 	case err == nil:
 		d.mounted.Store(true)
-	case errors.Is(err, fs.ErrNotExist) && d.mounted.Load():
+	case errors.Is(err, fs.ErrNotExist) && seen:
 		return errUnmounted
 	}
 	return nil
@@ -92,6 +93,31 @@ func (d *Dir) checkMounted() error {
 
 // Put implements Store. It syncs the file and every directory on its path.
 func (d *Dir) Put(ctx context.Context, name string, data []byte) error {
+	return d.write(ctx, name, data, os.Rename)
+}
+
+// Create implements Backend. The file system must support hard links.
+func (d *Dir) Create(ctx context.Context, name string, data []byte) error {
+	exists := false
+	err := d.write(ctx, name, data, func(temp, path string) error {
+		err := os.Link(temp, path)
+		_ = os.Remove(temp) // List removes it later if this fails
+		if exists = errors.Is(err, fs.ErrExist); exists {
+			return nil // the caller may rely on the existing file, whose directory may not have been synced yet
+		}
+		return err
+	})
+	if err == nil && exists {
+		return fmt.Errorf("failed to write %s: %w", filepath.Join(d.root, name), ErrExists)
+	}
+	return err
+}
+
+// URL implements Backend. Query engines expect the path without percent-encoding.
+func (d *Dir) URL() string { return "file://" + d.root }
+
+// write writes a temporary file, which publish moves to its final path.
+func (d *Dir) write(ctx context.Context, name string, data []byte, publish func(temp, path string) error) error {
 	return d.do(ctx, "write", name, len(data), func(path string) error {
 		temp := filepath.Join(d.root, tempDir)
 		top := d.root // the highest directory whose entries may change
@@ -111,7 +137,7 @@ func (d *Dir) Put(ctx context.Context, name string, data []byte) error {
 			err = errors.Join(f.Chmod(0o640), d.sync(f))
 		}
 		if err = errors.Join(err, f.Close()); err == nil {
-			err = os.Rename(f.Name(), path)
+			err = publish(f.Name(), path)
 		}
 		if err != nil {
 			_ = os.Remove(f.Name()) // List removes it later if this fails
@@ -136,7 +162,33 @@ func (d *Dir) syncDir(dir string) error {
 
 // Get implements Store.
 func (d *Dir) Get(ctx context.Context, name string, off int64, buf []byte) error {
-	return d.do(ctx, "read", name, len(buf), func(path string) error {
+	return d.read(ctx, name, len(buf), func(f *os.File) error {
+		_, err := f.ReadAt(buf, off)
+		if errors.Is(err, io.EOF) {
+			return ErrShort
+		}
+		return err
+	})
+}
+
+// Read implements Backend.
+func (d *Dir) Read(ctx context.Context, name string, limit int64) ([]byte, error) {
+	var data []byte
+	err := d.read(ctx, name, int(limit), func(f *os.File) error {
+		info, err := f.Stat()
+		if err == nil {
+			data, err = readAll(f, info.Size(), limit)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return data, nil
+}
+
+func (d *Dir) read(ctx context.Context, name string, n int, use func(*os.File) error) error {
+	return d.do(ctx, "read", name, n, func(path string) error {
 		f, err := os.Open(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			return ErrNotFound
@@ -145,10 +197,7 @@ func (d *Dir) Get(ctx context.Context, name string, off int64, buf []byte) error
 			return err
 		}
 		defer f.Close()
-		if _, err = f.ReadAt(buf, off); errors.Is(err, io.EOF) {
-			return ErrShort
-		}
-		return err
+		return use(f)
 	})
 }
 
@@ -177,7 +226,8 @@ func (d *Dir) List(ctx context.Context, prefix string, fn func(Object) error) er
 	return d.list(ctx, prefix, fn)
 }
 
-func (d *Dir) list(ctx context.Context, prefix string, fn func(Object) error) error {
+// entries reads a directory. A missing one is empty.
+func (d *Dir) entries(ctx context.Context, prefix string) ([]fs.DirEntry, error) {
 	var entries []fs.DirEntry
 	err := d.do(ctx, "list", prefix, 0, func(path string) (err error) {
 		if entries, err = os.ReadDir(path); errors.Is(err, fs.ErrNotExist) {
@@ -185,6 +235,14 @@ func (d *Dir) list(ctx context.Context, prefix string, fn func(Object) error) er
 		}
 		return err
 	})
+	if err != nil {
+		return nil, err
+	}
+	return entries, nil
+}
+
+func (d *Dir) list(ctx context.Context, prefix string, fn func(Object) error) error {
+	entries, err := d.entries(ctx, prefix)
 	if err != nil {
 		return err
 	}

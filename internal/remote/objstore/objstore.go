@@ -1,14 +1,15 @@
 // Package objstore is the client of an object store: an S3-compatible server, or a directory.
 //
-// A store must be strongly consistent: once Put or Delete has returned, Get and List reflect it. Conditional writes and
-// multipart uploads are not used. Every request has a deadline, so a store that stops responding cannot block a caller
-// indefinitely.
+// A store must be strongly consistent: once Put or Delete has returned, Get and List reflect it. Only Create needs conditional
+// writes, and multipart uploads are not used. Every request has a deadline, so a store that stops responding cannot block a
+// caller indefinitely.
 package objstore
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"runtime/debug"
 	"time"
 )
@@ -29,6 +30,51 @@ type Store interface {
 	Delete(ctx context.Context, name string) error
 }
 
+// Backend is a Store with the additional operations that tables need.
+type Backend interface {
+	Store
+	// Create is like Put, but returns ErrExists instead of replacing an object. If a request had to be repeated, that
+	// object may be the one that this call created. Some servers ignore the condition; see CheckCreate.
+	Create(ctx context.Context, name string, data []byte) error
+	// Read returns a whole object. It returns ErrNotFound, or ErrTooLarge if the object has more than limit bytes.
+	Read(ctx context.Context, name string, limit int64) ([]byte, error)
+	// URL returns the root of the store as query engines address it, without a trailing slash or any secret.
+	URL() string
+}
+
+// createProbe is the object that CheckCreate writes. It is never deleted, because that could fail a concurrent check.
+const createProbe = ".brolga-create-check"
+
+// CheckCreate returns an error unless the store refuses to create an object twice. It leaves one small object in the root.
+func CheckCreate(ctx context.Context, b Backend) error {
+	for range 2 {
+		err := b.Create(ctx, createProbe, []byte("brolga uses this object to check conditional writes.\n"))
+		if errors.Is(err, ErrExists) {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("failed to check that the store supports conditional writes: %w", err)
+		}
+	}
+	return fmt.Errorf("the store at %s ignores conditional writes (If-None-Match); upgrade it or choose another store", b.URL())
+}
+
+// readAll reads an object of at most limit bytes. size is its length, or -1 if that is unknown.
+func readAll(r io.Reader, size, limit int64) (data []byte, err error) {
+	switch {
+	case size < 0:
+		data, err = io.ReadAll(io.LimitReader(r, limit+1))
+		size = int64(len(data))
+	case size <= limit:
+		data = make([]byte, size)
+		_, err = io.ReadFull(r, data)
+	}
+	if size > limit {
+		return nil, fmt.Errorf("%w: the limit is %d bytes", ErrTooLarge, limit)
+	}
+	return data, err
+}
+
 // Object describes an object in a listing.
 type Object struct {
 	Name     string // including the prefix that was listed
@@ -40,6 +86,8 @@ type Object struct {
 var (
 	ErrNotFound = errors.New("the object does not exist")
 	ErrShort    = errors.New("the object is shorter than expected")
+	ErrExists   = errors.New("the object already exists")
+	ErrTooLarge = errors.New("the object is too large")
 )
 
 // Errors about the store or its configuration. Use errors.Is to test for them.

@@ -92,7 +92,10 @@ func TestStores(t *testing.T) {
 			must(t, s.Put(ctx, "file", []byte("x")))
 			must(t, s.Put(ctx, "w/1", []byte("x")))
 			for _, store := range []Store{s, struct{ Store }{s}} {
-				if got, err := Directories(ctx, store); !slices.Equal(got, []string{"w", "x"}) {
+				if got, err := Directories(ctx, store, "x/"); !slices.Equal(got, []string{"data", "database"}) {
+					t.Errorf("directories under a prefix %v, %v", got, err)
+				}
+				if got, err := Directories(ctx, store, ""); !slices.Equal(got, []string{"w", "x"}) {
 					t.Errorf("directories %v, %v", got, err)
 				}
 			}
@@ -273,5 +276,51 @@ func TestUnmountedDirectoryIsAnOutage(t *testing.T) {
 	}
 	if err := errors.Join(os.Remove(root), os.Rename(root+".away", root), d.Get(ctx, "a", 0, make([]byte, 1))); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestCreateAndRead(t *testing.T) {
+	handler, _ := fakeS3(t)
+	dir, ctx := t.TempDir(), t.Context()
+	for url, s := range map[string]Backend{"s3://logs/a/b": serve(t, handler, nil), "file://" + dir: NewDir(dir+"/", 0)} {
+		if s.URL() != url {
+			t.Errorf("URL %s, want %s", s.URL(), url)
+		}
+		must(t, CheckCreate(ctx, s))
+		must(t, CheckCreate(ctx, s))
+		if _, err := s.Read(ctx, "x/1", 1); !errors.Is(err, ErrNotFound) {
+			t.Errorf("%s: missing object: %v", url, err)
+		}
+		data := bytes.Repeat([]byte("abc"), 1<<20)
+		must(t, s.Create(ctx, "x/1", data))
+		if err := s.Create(ctx, "x/1", []byte("rival")); !errors.Is(err, ErrExists) {
+			t.Errorf("%s: second creation: %v", url, err)
+		}
+		if got, err := s.Read(ctx, "x/1", 3<<20); err != nil || !bytes.Equal(got, data) {
+			t.Errorf("%s: read %d bytes, %v", url, len(got), err)
+		}
+		if _, err := s.Read(ctx, "x/1", 3<<20-1); !errors.Is(err, ErrTooLarge) {
+			t.Errorf("%s: over the limit: %v", url, err)
+		}
+	}
+}
+
+func TestS3Conditions(t *testing.T) {
+	ignoring := serve(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), nil)
+	if err := CheckCreate(t.Context(), ignoring); err == nil || !strings.Contains(err.Error(), "ignores conditional writes") {
+		t.Errorf("a server that ignores the condition: %v", err)
+	}
+	var conflicts atomic.Int32
+	s := serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if conflicts.Add(-1) >= 0 {
+			w.WriteHeader(http.StatusConflict)
+			fmt.Fprint(w, "<Error><Code>ConditionalRequestConflict</Code></Error>")
+		}
+	}), nil)
+	conflicts.Store(1)
+	must(t, s.Create(t.Context(), "x", nil))
+	conflicts.Store(100)
+	if err := s.Create(t.Context(), "x", nil); err == nil || errors.Is(err, ErrExists) {
+		t.Errorf("lasting conflicts: %v", err)
 	}
 }

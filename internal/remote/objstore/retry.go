@@ -62,8 +62,10 @@ func (s *S3) again(ctx context.Context, r *retrier, err error) bool {
 		s.responded.Store(true)
 	}
 	switch {
-	case err == nil, errors.Is(err, ErrShort), errors.Is(err, ErrNoCredentials), errors.Is(err, errRangeIgnored):
+	case err == nil, errors.Is(err, ErrShort), errors.Is(err, ErrTooLarge), errors.Is(err, ErrNoCredentials), errors.Is(err, errRangeIgnored):
 		return false
+	case response.Code == "ConditionalRequestConflict": // a concurrent write, which may yet fail, so the object need not exist
+		return r.again(ctx, s3Attempts, retryPeriod)
 	case rejected && !transient(&response):
 		return false
 	case broken: // the client repeats a request only until the response has begun

@@ -113,11 +113,25 @@ func (s *S3) Close() error {
 
 // Put implements Store. The server verifies the content against the Content-MD5 header.
 func (s *S3) Put(ctx context.Context, name string, data []byte) error {
+	return s.put(ctx, name, data, minio.PutObjectOptions{})
+}
+
+// Create implements Backend.
+func (s *S3) Create(ctx context.Context, name string, data []byte) error {
+	var options minio.PutObjectOptions
+	options.SetMatchETagExcept("*")
+	return s.put(ctx, name, data, options)
+}
+
+// URL implements Backend.
+func (s *S3) URL() string { return strings.TrimSuffix("s3://"+s.bucket+"/"+s.prefix, "/") }
+
+func (s *S3) put(ctx context.Context, name string, data []byte, options minio.PutObjectOptions) error {
 	sum := contentMD5(data)
+	options.DisableContentSha256 = true // the signature covers Content-MD5, so hashing the body a second time would add nothing
+	options.ServerSideEncryption = s.encryption
 	return s.do(ctx, "write", name, len(data), func(ctx context.Context) error {
-		// The signature covers Content-MD5, so hashing the body a second time would add nothing.
-		_, err := s.client.PutObject(ctx, s.bucket, s.prefix+name, bytes.NewReader(data), int64(len(data)),
-			sum, "", minio.PutObjectOptions{DisableContentSha256: true, ServerSideEncryption: s.encryption})
+		_, err := s.client.PutObject(ctx, s.bucket, s.prefix+name, bytes.NewReader(data), int64(len(data)), sum, "", options)
 		return err
 	})
 }
@@ -173,6 +187,28 @@ func (s *S3) get(ctx context.Context, name string, off int64, buf []byte) error 
 		return fmt.Errorf("%w: %w", errBrokenResponse, err)
 	}
 	return err
+}
+
+// Read implements Backend.
+func (s *S3) Read(ctx context.Context, name string, limit int64) (data []byte, err error) {
+	// The transport limits responses other than ranges. One byte more than the limit reveals a larger object.
+	var options minio.GetObjectOptions
+	if err := options.SetRange(0, limit); err != nil {
+		return nil, err
+	}
+	err = s.do(ctx, "read", name, int(limit), func(ctx context.Context) error {
+		body, info, _, err := s.client.GetObject(ctx, s.bucket, s.prefix+name, options)
+		if err != nil {
+			return err
+		}
+		defer body.Close()
+		data, err = readAll(body, info.Size, limit)
+		return err
+	})
+	if errors.Is(err, ErrShort) { // an empty object has no ranges
+		return nil, nil
+	}
+	return data, err
 }
 
 // Delete implements Store.
@@ -267,6 +303,8 @@ func classify(r *minio.ErrorResponse) error {
 	switch r.Code {
 	case "NoSuchKey":
 		return ErrNotFound
+	case "PreconditionFailed":
+		return ErrExists
 	case "InvalidRange":
 		return ErrShort
 	case "NoSuchBucket", "InvalidBucketName":

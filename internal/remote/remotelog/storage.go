@@ -40,7 +40,7 @@ func OpenStore(cfg *config.Static) (objstore.Store, error) {
 
 // OpenURL returns the store at url, which has the form of storage.url. settings holds broker configs, such as the result of
 // config.Static.Set, and may be nil; only storage.s3.* and storage.request.timeout.ms are used. OpenURL performs no I/O.
-func OpenURL(url string, settings map[string]string) (objstore.Store, error) {
+func OpenURL(url string, settings map[string]string) (objstore.Backend, error) {
 	overrides := []string{"storage.url=" + url}
 	if _, err := config.Load(config.Standalone(), overrides); err != nil || strings.TrimSpace(url) == "" {
 		// The URL is omitted, because users may have put credentials into it.
@@ -59,7 +59,7 @@ func OpenURL(url string, settings map[string]string) (objstore.Store, error) {
 	return openLocation(at, cfg)
 }
 
-func openLocation(at config.StorageLocation, cfg *config.Static) (objstore.Store, error) {
+func openLocation(at config.StorageLocation, cfg *config.Static) (objstore.Backend, error) {
 	timeout := time.Duration(cfg.Long("storage.request.timeout.ms")) * time.Millisecond
 	if at.Directory != "" {
 		return objstore.NewDir(at.Directory, timeout), nil

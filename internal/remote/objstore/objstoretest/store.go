@@ -18,7 +18,7 @@ import (
 // Op is a kind of request.
 type Op string
 
-// The methods of objstore.Store.
+// The methods of objstore.Store. Create counts as Put, and Read as Get.
 const (
 	Put    Op = "put"
 	Get    Op = "get"
@@ -94,7 +94,7 @@ func (b *Bucket) ApplyLate() {
 	b.late = nil
 }
 
-// Client is one broker's connection to a bucket. It implements objstore.Store. Only Bucket is required.
+// Client is one broker's connection to a bucket. It implements objstore.Backend. Only Bucket is required.
 type Client struct {
 	*Bucket
 	// Inject decides the fault of each request. It may block.
@@ -148,11 +148,26 @@ func (c *Client) sleep(ctx context.Context, d time.Duration) error {
 
 // Put implements objstore.Store.
 func (c *Client) Put(ctx context.Context, name string, data []byte) error {
+	return c.put(ctx, name, data, true)
+}
+
+// Create implements objstore.Backend. A late request checks its condition when it takes effect.
+func (c *Client) Create(ctx context.Context, name string, data []byte) error {
+	return c.put(ctx, name, data, false)
+}
+
+// URL implements objstore.Backend.
+func (c *Client) URL() string { return "mem://bucket" }
+
+func (c *Client) put(ctx context.Context, name string, data []byte, replace bool) error {
 	o := object{data: append([]byte{}, data...)}
 	if c.Now != nil {
 		o.modified = c.Now()
 	}
 	return c.do(ctx, Put, name, len(data), func(Fault) error {
+		if _, ok := c.objects[name]; ok && !replace {
+			return objstore.ErrExists
+		}
 		c.objects[name] = o
 		return nil
 	})
@@ -168,11 +183,37 @@ func (c *Client) Get(ctx context.Context, name string, off int64, buf []byte) er
 		case off+int64(len(buf)) > int64(len(o.data)):
 			return objstore.ErrShort
 		}
-		if copy(buf, o.data[off:]) > 0 && f.FlipBit > 0 {
-			buf[f.FlipBit/8%len(buf)] ^= 1 << (f.FlipBit % 8)
-		}
+		copy(buf, o.data[off:])
+		f.flip(buf)
 		return nil
 	})
+}
+
+// Read implements objstore.Backend.
+func (c *Client) Read(ctx context.Context, name string, limit int64) ([]byte, error) {
+	var data []byte
+	err := c.do(ctx, Get, name, len(c.Object(name)), func(f Fault) error {
+		o, ok := c.objects[name]
+		switch {
+		case !ok:
+			return objstore.ErrNotFound
+		case int64(len(o.data)) > limit:
+			return objstore.ErrTooLarge
+		}
+		data = slices.Clone(o.data)
+		f.flip(data)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return data, nil
+}
+
+func (f Fault) flip(buf []byte) {
+	if len(buf) > 0 && f.FlipBit > 0 {
+		buf[f.FlipBit/8%len(buf)] ^= 1 << (f.FlipBit % 8)
+	}
 }
 
 // List implements objstore.Store. The objects are sorted by name.
