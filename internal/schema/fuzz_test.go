@@ -62,6 +62,7 @@ func checkPayload(t *testing.T, s *schema.Schema, payload []byte) {
 		noPanic(t, err)
 	}
 	noPanic(t, s.CanRead(s, payload, nil))
+	checkRows(t, s, payload)
 }
 
 func fuzzSchemas(f *testing.F, typ schema.Type, seeds ...string) {

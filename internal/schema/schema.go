@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/brolga-io/brolga/internal/schema/avro"
+	"github.com/brolga-io/brolga/internal/schema/column"
 	"github.com/brolga-io/brolga/internal/schema/jsonschema"
 	"github.com/brolga-io/brolga/internal/schema/limit"
 	"github.com/brolga-io/brolga/internal/schema/protobuf"
@@ -77,6 +78,7 @@ type format interface {
 	Decode(payload []byte, message []int, plain bool) ([]byte, error)
 	Encode(json []byte, message []int) ([]byte, error)
 	Example(message []int) []byte
+	Rows(message []int) (*column.Decoder, error)
 	FieldNames() []string
 	Size() int
 }
@@ -248,6 +250,26 @@ func (s *Schema) DecodePlain(payload []byte, message []int) (_ []byte, err error
 		return nil, err
 	}
 	return s.format.Decode(payload, message, true)
+}
+
+// Rows returns a new decoder that converts payloads to the rows of a table, with the types in docs/reference/tables.md. It fails
+// if the schema needs more than column.MaxColumns columns. A row has at most MaxValues values and MaxRecordSize bytes, and stays
+// valid when the decoder is used again.
+func (s *Schema) Rows(message []int) (_ *column.Decoder, err error) {
+	defer finish(&err)
+	decoder, err := s.format.Rows(message)
+	if err != nil {
+		return nil, err
+	}
+	decode := decoder.Decode
+	decoder.Decode = func(payload []byte) (_ []column.Value, _ bool, err error) {
+		defer finish(&err)
+		if err := checkSize(payload); err != nil {
+			return nil, false, err
+		}
+		return decode(payload)
+	}
+	return decoder, nil
 }
 
 // Encode validates JSON in the notation of Decode or DecodePlain and converts it to a payload. Errors name the field.

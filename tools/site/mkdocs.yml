@@ -112,6 +112,7 @@ nav:
           - Schema formats: reference/schema-formats.md
           - Schema registry API: reference/schema-registry-api.md
           - HTTP proxy API: reference/http-proxy-api.md
+          - Tables: reference/tables.md
           - Test brokers: reference/test-brokers.md
       - Operations:
           - Container image: reference/containers.md

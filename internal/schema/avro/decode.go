@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"unicode/utf8"
 
 	"github.com/brolga-io/brolga/internal/schema/jsontree"
 	"github.com/brolga-io/brolga/internal/schema/limit"
+	"github.com/brolga-io/brolga/internal/schema/rows"
 )
 
 var errTruncated = errors.New("the record ends unexpectedly")
@@ -145,16 +147,25 @@ func (s *Schema) decode(d decoder) ([]byte, error) {
 	if err := d.value(s.root); err != nil {
 		return nil, err
 	}
-	if len(d.data) > 0 {
-		return nil, fmt.Errorf("%d bytes follow the end of the record; it may have been written with another schema", len(d.data))
+	if err := d.end(); err != nil {
+		return nil, err
 	}
 	return d.out, nil
+}
+
+// end checks that the whole payload has been read.
+func (in *input) end() error {
+	if len(in.data) > 0 {
+		return fmt.Errorf("%d bytes follow the end of the record; it may have been written with another schema", len(in.data))
+	}
+	return nil
 }
 
 type decoder struct {
 	input
 	plain    bool
 	decimals bool // even if plain is not set, decimals are numbers
+	exact    bool // even if plain is set, a union of several types names its branch; invalid UTF-8 is an error
 	out      []byte
 }
 
@@ -186,6 +197,9 @@ func (d *decoder) value(n *node) error {
 	case "map":
 		d.out = append(d.out, '{')
 		err = d.each(n, func(key []byte) error {
+			if d.exact && !utf8.Valid(key) {
+				return rows.ErrUTF8
+			}
 			d.out = jsontree.AppendKey(d.out, string(key))
 			return d.value(n.element)
 		})
@@ -204,7 +218,7 @@ func (d *decoder) union(n *node) error {
 	if err != nil {
 		return err
 	}
-	if d.plain || branch.kind == "null" {
+	if d.plain && (!d.exact || n.onlyBranch() != nil) || branch.kind == "null" {
 		return d.value(branch)
 	}
 	d.out = jsontree.AppendKey(append(d.out, '{'), branch.label())
@@ -238,6 +252,9 @@ func (d *decoder) leaf(n *node) error {
 	case "double":
 		d.out = append(d.out, jsontree.JavaFloat(math.Float64frombits(binary.LittleEndian.Uint64(b)), 64)...)
 	case "string":
+		if d.exact && !utf8.Valid(b) {
+			return rows.ErrUTF8
+		}
 		d.out = jsontree.AppendString(d.out, string(b))
 	default: // each byte becomes the code point with the same value
 		text := make([]rune, len(b))

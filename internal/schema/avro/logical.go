@@ -11,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/schema/jsontree"
 	"github.com/brolga-io/brolga/internal/schema/limit"
+	"github.com/brolga-io/brolga/internal/schema/rows"
 )
 
 // maxDecimalSize is the size in bytes of the largest decimal that is converted to and from a number.
@@ -71,19 +72,17 @@ func (n *node) temporal() (layout string, unit time.Duration) {
 	return "", 0
 }
 
-func pow10(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }
+func formatUUID(b []byte) string {
+	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
+}
 
 // formatLogical returns the JSON for a value of a logical type, or false if only the underlying type can represent it.
 func formatLogical(n *node, number int64, b []byte) (string, bool) {
 	if _, scale, ok := n.decimal(); ok && len(b) > 0 && len(b) <= maxDecimalSize {
-		unscaled := new(big.Int).SetBytes(b)
-		if b[0] >= 0x80 {
-			unscaled.Sub(unscaled, new(big.Int).Lsh(big.NewInt(1), uint(8*len(b))))
-		}
-		return new(big.Rat).SetFrac(unscaled, pow10(scale)).FloatString(scale), true
+		return rows.FormatDecimal(b, scale), true
 	}
 	if n.binaryUUID() {
-		return fmt.Sprintf(`"%x-%x-%x-%x-%x"`, b[:4], b[4:6], b[6:8], b[8:10], b[10:]), true
+		return `"` + formatUUID(b) + `"`, true
 	}
 	layout, unit := n.temporal()
 	if layout == "" || layout == timeLayout && (number < 0 || number >= int64(24*time.Hour/unit)) {
@@ -117,21 +116,9 @@ func parseTemporal(text, layout string, unit time.Duration) (int64, bool) {
 // parseDecimal converts a number to a big-endian two's complement integer of the type's size.
 func parseDecimal(n *node, v *jsontree.Value) ([]byte, error) {
 	precision, scale, _ := n.decimal()
-	value, _ := new(big.Rat).SetString(v.Text)
-	unscaled := value.Mul(value, new(big.Rat).SetInt(pow10(scale))).Num()
-	magnitude := unscaled
-	if unscaled.Sign() < 0 {
-		magnitude = new(big.Int).Not(unscaled)
-	}
-	size := magnitude.BitLen()/8 + 1
-	if !value.IsInt() || len(new(big.Int).Abs(unscaled).String()) > precision || n.kind == "fixed" && size > n.size {
+	b, ok := rows.Decimal{Precision: precision, Scale: scale}.Unscaled(v.Text, n.size)
+	if !ok || n.kind == "fixed" && len(b) > n.size {
 		return nil, fmt.Errorf("%s does not fit a decimal with precision %d and scale %d", v.Describe(), precision, scale)
-	}
-	b := magnitude.FillBytes(make([]byte, max(size, n.size)))
-	if unscaled.Sign() < 0 {
-		for i := range b {
-			b[i] = ^b[i]
-		}
 	}
 	return b, nil
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf16"
 	"unicode/utf8"
 
 	"github.com/brolga-io/brolga/internal/schema/limit"
@@ -38,8 +39,14 @@ type Value struct {
 
 // Parse parses one JSON value within the limits on depth, number of values and size of numbers. If an object repeats
 // a name, the last value is used.
-func Parse(text string) (*Value, error) {
-	if !utf8.ValidString(text) {
+func Parse(text string) (*Value, error) { return parse(text, false) }
+
+// ParseExact is like Parse, but rejects what the tree cannot keep: a repeated name, or half of a surrogate pair. Errors other
+// than those of syntax name the field.
+func ParseExact(text string) (*Value, error) { return parse(text, true) }
+
+func parse(text string, exact bool) (*Value, error) {
+	if !exact && !utf8.ValidString(text) {
 		return nil, errors.New("invalid JSON: the text is not UTF-8")
 	}
 	// Count the nesting first, because encoding/json reports its own depth limit as a syntax error.
@@ -53,7 +60,7 @@ func Parse(text string) (*Value, error) {
 		}
 		return nil, fmt.Errorf("invalid JSON: %w", err)
 	}
-	p := parser{text: text}
+	p := parser{text: text, exact: exact}
 	return p.value()
 }
 
@@ -115,6 +122,7 @@ type parser struct {
 	text   string
 	pos    int
 	values int
+	exact  bool
 }
 
 // peek skips white space and separators and returns the next byte.
@@ -125,16 +133,43 @@ func (p *parser) peek() byte {
 	return p.text[p.pos]
 }
 
-func (p *parser) string() string {
+func (p *parser) string() (string, error) {
 	end := closingQuote(p.text, p.pos)
 	quoted := p.text[p.pos : end+1]
 	p.pos = end + 1
+	if p.exact && (!utf8.ValidString(quoted) || hasLoneSurrogate(quoted)) {
+		return "", errors.New("the string is not valid UTF-8")
+	}
 	if !strings.Contains(quoted, `\`) {
-		return quoted[1 : len(quoted)-1]
+		return quoted[1 : len(quoted)-1], nil
 	}
 	var s string
-	_ = json.Unmarshal([]byte(quoted), &s) // cannot fail
-	return s
+	err := json.Unmarshal([]byte(quoted), &s)
+	return s, err
+}
+
+// hasLoneSurrogate reports whether a string literal has an escape that encoding/json would replace with U+FFFD.
+func hasLoneSurrogate(quoted string) bool {
+	const size = len(`\u0000`)
+	escaped := func(i int) rune {
+		if !strings.HasPrefix(quoted[i:], `\u`) {
+			return 0
+		}
+		unit, _ := strconv.ParseUint(quoted[i+2:i+size], 16, 16)
+		return rune(unit)
+	}
+	for i := 0; i < len(quoted); i++ {
+		if quoted[i] != '\\' {
+			continue
+		}
+		if first := escaped(i); utf16.IsSurrogate(first) {
+			if i += size; utf16.DecodeRune(first, escaped(i)) == utf8.RuneError {
+				return true
+			}
+		}
+		i++
+	}
+	return false
 }
 
 func (p *parser) value() (*Value, error) {
@@ -143,7 +178,8 @@ func (p *parser) value() (*Value, error) {
 	}
 	switch first := p.peek(); first {
 	case '"':
-		return &Value{Kind: String, Text: p.string()}, nil
+		text, err := p.string()
+		return &Value{Kind: String, Text: text}, err
 	case '[', '{':
 		return p.container(first == '{')
 	}
@@ -163,26 +199,43 @@ func (p *parser) value() (*Value, error) {
 
 func (p *parser) container(object bool) (*Value, error) {
 	v := &Value{Kind: Array}
+	add := p.item
 	if object {
 		v.Kind = Object
+		add = p.member
 	}
 	for p.pos++; p.peek() != ']' && p.peek() != '}'; {
-		var key string
-		if object {
-			key = p.string()
-		}
-		item, err := p.value()
-		if err != nil {
+		if err := add(v); err != nil {
 			return nil, err
-		}
-		if object {
-			v.Set(key, item)
-		} else {
-			v.Items = append(v.Items, item)
 		}
 	}
 	p.pos++
 	return v, nil
+}
+
+func (p *parser) item(array *Value) error {
+	item, err := p.value()
+	if err != nil && p.exact {
+		return limit.InItem(len(array.Items), err)
+	}
+	array.Items = append(array.Items, item)
+	return err
+}
+
+func (p *parser) member(object *Value) error {
+	key, err := p.string()
+	if err != nil {
+		return err
+	}
+	if p.exact && object.Get(key) != nil {
+		return limit.InField(key, errors.New("the object has this name twice"))
+	}
+	item, err := p.value()
+	if err != nil && p.exact {
+		return limit.InField(key, err)
+	}
+	object.Set(key, item)
+	return err
 }
 
 // CheckNumber rejects a number whose digits or exponent would make exact arithmetic expensive.

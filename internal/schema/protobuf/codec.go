@@ -31,7 +31,12 @@ func (s *Schema) Decode(payload []byte, index []int, plain bool) ([]byte, error)
 	if err != nil {
 		return nil, cleanError(err)
 	}
-	text, err := protojson.MarshalOptions{EmitDefaultValues: true, UseProtoNames: plain, Resolver: anyResolver{s.types}}.Marshal(message)
+	return d.marshal(message, plain)
+}
+
+// marshal converts a prepared message to JSON.
+func (d *decoder) marshal(message proto.Message, plain bool) ([]byte, error) {
+	text, err := protojson.MarshalOptions{EmitDefaultValues: true, UseProtoNames: plain, Resolver: anyResolver{d.types}}.Marshal(message)
 	if err != nil {
 		return nil, cleanError(err)
 	}
@@ -64,12 +69,18 @@ type decoder struct {
 	names int // an estimate of the bytes that field and enum names add to the JSON
 }
 
-func (d *decoder) unmarshal(descriptor protoreflect.MessageDescriptor, data []byte) (*dynamicpb.Message, error) {
+// parse builds a message within the budget.
+func (d *decoder) parse(descriptor protoreflect.MessageDescriptor, data []byte) (*dynamicpb.Message, error) {
 	if err := d.message(nil, descriptor, data); err != nil {
 		return nil, err
 	}
 	message := dynamicpb.NewMessage(descriptor)
-	if err := (proto.UnmarshalOptions{Resolver: d.types}).Unmarshal(data, message); err != nil {
+	return message, proto.UnmarshalOptions{Resolver: d.types}.Unmarshal(data, message)
+}
+
+func (d *decoder) unmarshal(descriptor protoreflect.MessageDescriptor, data []byte) (*dynamicpb.Message, error) {
+	message, err := d.parse(descriptor, data)
+	if err != nil {
 		return nil, err
 	}
 	return message, d.prepare(message)

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 
 	"github.com/brolga-io/brolga/internal/schema/limit"
+	"github.com/brolga-io/brolga/internal/schema/rows"
 )
 
 // CanRead reports whether a consumer with schema s would fail on a record, or would lose or change a value of a field
@@ -34,6 +35,7 @@ type scanner struct {
 	budget *limit.Budget
 	types  *dynamicpb.Types // resolves extensions; may be nil
 	depth  int
+	row    *rows.Builder // if set, fields without a column are noted in it, and integers must fit their types
 }
 
 // valueCost makes a full budget last for limit.Values values.
@@ -91,6 +93,9 @@ func (s *scanner) message(reader, writer protoreflect.MessageDescriptor, data []
 		written := s.field(writer, number)
 		if written != nil && !accepts(written, typ) {
 			written = nil
+		}
+		if s.row != nil && (written == nil || written.IsExtension()) {
+			s.row.Partial = true
 		}
 		var read protoreflect.FieldDescriptor
 		if reader != nil {
@@ -184,6 +189,9 @@ func (s *scanner) numbers(read, written protoreflect.FieldDescriptor, data []byt
 		if !s.budget.Spend(1) {
 			return s.budget.Err()
 		}
+		if s.row != nil && overflows(written.Kind(), data) {
+			return fmt.Errorf("the value is out of range for %s", describe(written))
+		}
 		if read != nil && (read.Kind() != written.Kind() || read.Enum() != nil) {
 			raw, _ := protowire.ConsumeVarint(data)
 			switch typ {
@@ -203,6 +211,18 @@ func (s *scanner) numbers(read, written protoreflect.FieldDescriptor, data []byt
 		data = data[n:]
 	}
 	return nil
+}
+
+// overflows reports whether Unmarshal would drop bits of the number at the start of data.
+func overflows(kind protoreflect.Kind, data []byte) bool {
+	raw, _ := protowire.ConsumeVarint(data)
+	switch kind {
+	case protoreflect.BoolKind:
+		return raw > 1
+	case protoreflect.Int32Kind, protoreflect.EnumKind, protoreflect.Uint32Kind, protoreflect.Sint32Kind:
+		return raw > math.MaxUint32 && int64(raw) != int64(int32(raw)) // encoders differ in whether they extend the sign
+	}
+	return false
 }
 
 // integer returns the number that an integer type reads from the raw bits of a value.
