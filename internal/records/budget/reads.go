@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"net/http"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -62,6 +63,8 @@ type excerpt struct {
 	records  int
 	full     bool
 	in       *bufio.Reader
+	// distant has the timestamps that the client library would garble, because they overflow as nanoseconds, by offset.
+	distant map[int64]int64
 }
 
 // DecodeRecords decodes the first records of a response, using about limit bytes of memory. next is the offset to fetch
@@ -73,7 +76,7 @@ func (b *Reads) DecodeRecords(
 	if len(p.RecordBatches) > magicAt && p.RecordBatches[magicAt] < batch.Magic {
 		return kgo.ProcessFetchPartition(o, p, &legacyDecompressor{left: maxLegacyBytes}, nil)
 	}
-	e := excerpt{memory: b.memory, from: o.Offset, limit: limit}
+	e := excerpt{memory: b.memory, from: o.Offset, limit: limit, distant: map[int64]int64{}}
 	err := e.read(p.RecordBatches)
 	if len(e.data) == 0 {
 		return kgo.FetchPartition{Err: err}, e.from
@@ -95,6 +98,9 @@ func (b *Reads) DecodeRecords(
 	charged := context.WithValue(context.Background(), bufferKey{}, e.data)
 	for _, r := range part.Records {
 		r.Context = charged // keeps the buffer referenced even if the record has no key or value
+		if ms, ok := e.distant[r.Offset]; ok {
+			r.Timestamp = time.UnixMilli(ms)
+		}
 	}
 	return part, next
 }
@@ -146,7 +152,7 @@ func (e *excerpt) readBatch(h batch.Header, records io.Reader) error {
 	}
 	e.data = e.data[:start+batch.HeaderSize]
 	for range h.Count {
-		size, delta, err := e.peekRecord()
+		size, delta, timestampDelta, err := e.peekRecord()
 		if err != nil {
 			return err
 		}
@@ -171,6 +177,13 @@ func (e *excerpt) readBatch(h batch.Header, records io.Reader) error {
 			return err
 		}
 		count, last = count+1, delta
+		ms := h.BaseTimestamp + timestampDelta
+		if h.LogAppendTime() {
+			ms = h.MaxTimestamp
+		}
+		if (time.Duration(ms) * time.Millisecond).Milliseconds() != ms {
+			e.distant[h.BaseOffset+int64(delta)] = ms
+		}
 	}
 	if e.full && count == 0 {
 		e.data = e.data[:start]
@@ -181,19 +194,19 @@ func (e *excerpt) readBatch(h batch.Header, records io.Reader) error {
 	return nil
 }
 
-// peekRecord returns the encoded size and the offset delta of the next record.
-func (e *excerpt) peekRecord() (size int, delta int32, err error) {
+// peekRecord returns the encoded size, the offset delta and the timestamp delta of the next record.
+func (e *excerpt) peekRecord() (size int, delta int32, timestampDelta int64, err error) {
 	b, _ := e.in.Peek(3*binary.MaxVarintLen64 + 1) // the last record may be shorter
 	length, n := binary.Varint(b)
 	if n <= 0 || length <= 0 || length > math.MaxInt32-binary.MaxVarintLen64 || len(b) <= n {
-		return 0, 0, io.ErrUnexpectedEOF
+		return 0, 0, 0, io.ErrUnexpectedEOF
 	}
-	_, rest := cutVarint(b[n+1:]) // skip the attributes and the timestamp delta
+	timestampDelta, rest := cutVarint(b[n+1:]) // skip the attributes
 	offset, rest := cutVarint(rest)
 	if rest == nil || offset < 0 || offset > math.MaxInt32 {
-		return 0, 0, io.ErrUnexpectedEOF
+		return 0, 0, 0, io.ErrUnexpectedEOF
 	}
-	return n + int(length), int32(offset), nil
+	return n + int(length), int32(offset), timestampDelta, nil
 }
 
 // readRecord appends the next record. On error, data is unchanged.

@@ -39,3 +39,18 @@ func TestTheOffsetOfARecordThatIsTooLargeIsExactAfterCompaction(t *testing.T) {
 		t.Errorf("got %v at offset %d", part.Err, next)
 	}
 }
+
+func TestTimestampsAfterTheYear2262AreExact(t *testing.T) {
+	want := []int64{1_700_000_000_000, 1_700_000_000_000_000, -1}
+	b := batch.NewBuilder(batch.NoProducer())
+	for _, ms := range want {
+		b.Append(ms, nil, nil)
+	}
+	p := &kmsg.FetchResponseTopicPartition{RecordBatches: b.Build(nil)}
+	part, _ := NewReads(DefaultReadMemory).DecodeRecords(kgo.ProcessFetchPartitionOpts{}, p, 1000)
+	for i, ms := range want {
+		if got := part.Records[i].Timestamp.UnixMilli(); got != ms {
+			t.Errorf("got timestamp %d, want %d", got, ms)
+		}
+	}
+}
