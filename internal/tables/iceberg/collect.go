@@ -1,0 +1,112 @@
+package iceberg
+
+import (
+	"context"
+	"maps"
+	"path"
+	"slices"
+	"time"
+)
+
+// Collect expires old snapshots, and deletes the files of this package that no remaining snapshot refers to. It returns the
+// table's new version, or t if there was nothing to do.
+//
+// It lists the files, commits, and only then deletes. A listed file that another writer has yet to commit belongs to a change whose
+// base this commit supersedes, so it can never become live. That holds regardless of clocks and pauses.
+func (t *Table) Collect(ctx context.Context) (*Table, error) {
+	if t.Properties["gc.enabled"] == "false" { // Iceberg's mark for a table that shares its files with another
+		return t, nil
+	}
+	files, err := t.ownFiles(ctx)
+	if err != nil {
+		return nil, err
+	}
+	g := garbage{files: files, visited: map[string]bool{}}
+	expired := t.expired(time.Now())
+	if err := g.spare(ctx, t, expired); err != nil {
+		return nil, err
+	}
+	// The commit adds a snapshot and its manifest list. Removing no more than that would keep an idle table committing forever.
+	if len(expired) <= 1 && len(g.files) <= len(expired) {
+		return t, nil
+	}
+	c, err := t.Begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c.expired = expired
+	if t, err = c.Commit(ctx, Append); err != nil {
+		return nil, err
+	}
+	// An external catalog may have kept a snapshot, or accepted one on another branch.
+	if err := g.spare(ctx, t, nil); err != nil {
+		return nil, err
+	}
+	return t, deleteFiles(ctx, t.store, slices.Collect(maps.Values(g.files)))
+}
+
+// ownFiles maps the base name of each file that this package wrote for the table to its name in the store. Base names are unique,
+// and do not depend on how an engine spells a location.
+func (t *Table) ownFiles(ctx context.Context) (map[string]string, error) {
+	dir, err := t.objectName(t.Location)
+	if err != nil {
+		return nil, err
+	}
+	names, err := listFiles(ctx, t.store, dir)
+	files := map[string]string{}
+	for _, name := range names {
+		if t.Owns(name) {
+			files[path.Base(name)] = name
+		}
+	}
+	return files, err
+}
+
+// deleteOwnFiles removes what was written for a table while it was being dropped.
+func (t *Table) deleteOwnFiles(ctx context.Context) error {
+	files, err := t.ownFiles(ctx)
+	if err != nil {
+		return err
+	}
+	return deleteFiles(ctx, t.store, slices.Collect(maps.Values(files)))
+}
+
+// garbage holds the files that no snapshot is known to refer to.
+type garbage struct {
+	files   map[string]string
+	visited map[string]bool // manifest lists and manifests
+}
+
+// spare removes the files of all but the expired snapshots from the garbage.
+func (g garbage) spare(ctx context.Context, t *Table, expired []int64) error {
+	for _, s := range t.Snapshots {
+		if slices.Contains(expired, s.ID) || !g.visit(s.ManifestList) {
+			continue
+		}
+		manifests, err := t.Manifests(ctx, s)
+		if err != nil {
+			return err
+		}
+		for _, m := range manifests {
+			if !g.visit(m.Path) {
+				continue
+			}
+			entries, err := t.Entries(ctx, m)
+			if err != nil {
+				return err
+			}
+			for _, e := range entries {
+				delete(g.files, path.Base(e.File.Path))
+			}
+		}
+	}
+	return nil
+}
+
+// visit spares a file, and reports whether it is seen for the first time.
+func (g garbage) visit(location string) bool {
+	first := !g.visited[location]
+	g.visited[location] = true
+	delete(g.files, path.Base(location))
+	return first
+}
