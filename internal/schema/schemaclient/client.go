@@ -193,7 +193,7 @@ func (c *Client) Source(ctx context.Context, d Definition) (schema.Source, error
 			}
 			seen[ref.Name] = true
 			if len(seen) > maxDependencies || size > maxDependencyBytes {
-				return fmt.Errorf("the schema's references exceed %d schemas or %d MiB", maxDependencies, maxDependencyBytes>>20)
+				return fmt.Errorf("%w: the schema's references exceed %d schemas or %d MiB", schema.ErrLimit, maxDependencies, maxDependencyBytes>>20)
 			}
 			subject := Qualify(ref.Subject, parent.Subject)
 			child, err := c.Version(ctx, subject, ref.Version)

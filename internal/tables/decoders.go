@@ -1,0 +1,149 @@
+package tables
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/brolga-io/brolga/internal/schema"
+	"github.com/brolga-io/brolga/internal/schema/column"
+	"github.com/brolga-io/brolga/internal/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/tables/iceberg"
+)
+
+// The memory of one round's schemas, and estimates for their parts, in bytes.
+const (
+	maxSchemaBytes = 32 << 20
+	lookupBytes    = 1 << 10
+	decoderBytes   = 128 << 10
+)
+
+// registryError is a failure that says nothing about the record. It fails the round, because an error row is permanent.
+type registryError struct{ error }
+
+// decoders finds the schemas of one round's records. It bypasses the client's cache, which may remember an ID as unknown from
+// before the record was written.
+type decoders struct {
+	registry func() (*schemaclient.Client, error)
+	lookups  map[schema.ID]*lookup
+	bytes    int
+}
+
+// lookup is a schema, or the reason why its records are errors.
+type lookup struct {
+	schema   *schema.Schema
+	err      error
+	decoders []*decoder
+}
+
+// decoder decodes the records of a schema, or of one message in it.
+type decoder struct {
+	*column.Decoder
+	id      schema.ID
+	message []int
+	err     error // why there is no Decoder
+
+	binding iceberg.Binding
+	unbound error // why the table cannot have its columns
+}
+
+// find returns the decoder of a record's value and its input. Without a decoder, the error is nil if the value has no schema.
+func (ds *decoders) find(ctx context.Context, record *kgo.Record) (*decoder, []byte, error) {
+	data := schemaclient.DataOf(record, false)
+	id, _, framed := schema.Unframe(data.Bytes, data.Header)
+	// Registries count from 1, and a small big-endian number starts with five zeros.
+	if data.Bytes == nil || !framed || !id.IsGUID() && id.Number <= 0 {
+		return nil, nil, nil
+	}
+	if ds.lookups == nil || ds.bytes > maxSchemaBytes && len(ds.lookups) > 1 {
+		ds.lookups, ds.bytes = map[schema.ID]*lookup{}, 0
+	}
+	l := ds.lookups[id]
+	if l == nil {
+		l = new(lookup)
+		l.schema, l.err = ds.load(ctx, id, data.Subject)
+		ds.lookups[id] = l
+		ds.bytes += lookupBytes
+	}
+	if l.err != nil {
+		return nil, nil, fmt.Errorf("schema %s: %w", id, l.err)
+	}
+	message, payload, err := l.schema.Type().Payload(data.Bytes, data.Header)
+	if err != nil {
+		return nil, nil, fmt.Errorf("schema %s: %w", id, err)
+	}
+	d := ds.decoderOf(l, id, message)
+	if d.err != nil {
+		return nil, nil, fmt.Errorf("schema %s: %w", id, d.err)
+	}
+	return d, payload, nil
+}
+
+func (ds *decoders) decoderOf(l *lookup, id schema.ID, message []int) *decoder {
+	for _, d := range l.decoders {
+		if slices.Equal(d.message, message) {
+			return d
+		}
+	}
+	if len(l.decoders) > maxSchemaBytes/decoderBytes {
+		l.decoders = nil
+	}
+	d := &decoder{id: id, message: message}
+	d.Decoder, d.err = l.schema.Rows(message)
+	l.decoders = append(l.decoders, d)
+	ds.bytes += decoderBytes
+	return d
+}
+
+func (ds *decoders) load(ctx context.Context, id schema.ID, subject string) (*schema.Schema, error) {
+	client, err := ds.registry()
+	if err != nil {
+		return nil, registryError{err}
+	}
+	if client == nil {
+		return nil, errors.New("no schema registry is configured")
+	}
+	source, err := fetchSchema(ctx, client, id, subject)
+	if err != nil { // the registry may not have caught up with the producer's
+		ctx = schemaclient.RequireCurrent(ctx)
+		source, err = fetchSchema(ctx, client, id, subject)
+	}
+	if err != nil && !concernsOneSchema(ctx, client, subject, err) {
+		err = registryError{fmt.Errorf("failed to query the schema registry: %w", err)}
+	}
+	if err != nil {
+		return nil, err
+	}
+	s, err := schema.Parse(source)
+	if err == nil {
+		ds.bytes += s.Size()
+	}
+	return s, err
+}
+
+func fetchSchema(ctx context.Context, client *schemaclient.Client, id schema.ID, subject string) (schema.Source, error) {
+	definition, err := client.Definition(ctx, id, subject)
+	if err != nil {
+		return schema.Source{}, err
+	}
+	return client.Source(ctx, definition)
+}
+
+// concernsOneSchema reports whether a lookup has failed because of its ID, which any producer can choose, and not because the
+// registry or the writer's access to it is broken. After a rejection, the test is whether the topic's own subject can be looked up.
+func concernsOneSchema(ctx context.Context, client *schemaclient.Client, subject string, err error) bool {
+	if schemaclient.IsNotFound(err) || errors.Is(err, schema.ErrLimit) {
+		return true
+	}
+	response, ok := errors.AsType[*sr.ResponseError](err)
+	if !ok || response.StatusCode >= http.StatusInternalServerError || schemaclient.IsOutage(err) {
+		return false
+	}
+	_, err = client.Version(ctx, subject, schemaclient.Latest)
+	return err == nil || schemaclient.IsNotFound(err)
+}

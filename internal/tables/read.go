@@ -1,0 +1,138 @@
+package tables
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/records/budget"
+	"github.com/brolga-io/brolga/internal/records/rangeread"
+)
+
+const (
+	fetchBytes  = 512 << 10
+	decodeBytes = 4 << 20 // for the records of one fetch
+	// readTimeout is long enough for a throttled client, and for records that the broker must download.
+	readTimeout = 3 * time.Minute
+)
+
+// chunk is the result of one fetch.
+type chunk struct {
+	rangeread.Result
+	batches []batch.Header
+	// unreadable is set if the only record is a placeholder for one that exceeds the limits of decoding.
+	unreadable error
+}
+
+// positionAt returns the position at an offset after the start of the chunk. The epoch comes from the batches, because markers and
+// aborted batches yield no records.
+func (c *chunk) positionAt(offset int64) position {
+	for _, h := range c.batches {
+		if h.BaseOffset < offset && offset <= h.NextOffset() {
+			return position{offset, h.PartitionLeaderEpoch}
+		}
+	}
+	return position{offset, unknownEpoch}
+}
+
+// divergence is the error for a log that lacks copied records from an offset on.
+type divergence struct{ offset int64 }
+
+func (d divergence) Error() string { return fmt.Sprintf("the log has diverged at offset %d", d.offset) }
+
+// read returns the next committed records of a partition, below end if that is above the position. The chunk's error may be
+// rangeread.ErrDeleted or a divergence.
+func (s *source) read(ctx context.Context, partition int32, at position, end int64) (c chunk) {
+	leaderEpoch := s.partitions[partition].LeaderEpoch
+	if leaderEpoch < at.Epoch {
+		c.Err = fmt.Errorf("its leader epoch is %d, but the table has records of epoch %d; if that persists, the cluster has lost "+
+			"data and the table needs brolga table reset", leaderEpoch, at.Epoch)
+		return c
+	}
+	c = s.fetch(ctx, partition, at, end)
+	if !errors.Is(c.Err, rangeread.ErrDiverged) && !errors.Is(c.Err, kerr.OffsetOutOfRange) {
+		return c
+	}
+	if c.Err = s.confirmDivergence(ctx, partition, at); c.Err != nil {
+		return c
+	}
+	return s.fetch(ctx, partition, position{at.Offset, unknownEpoch}, end)
+}
+
+// confirmDivergence examines a position that the leader has rejected. It returns nil if the leader has merely forgotten the epoch,
+// which happens when a replica is rebuilt from a log in which compaction has removed all records of that epoch.
+func (s *source) confirmDivergence(ctx context.Context, partition int32, at position) error {
+	epoch := at.Epoch
+	if epoch == unknownEpoch {
+		epoch = s.partitions[partition].LeaderEpoch // which ends with the log
+	}
+	end, err := s.endOfEpoch(ctx, partition, epoch)
+	if err != nil {
+		return err
+	}
+	if end >= 0 && end < at.Offset {
+		return divergence{end}
+	}
+	previous := s.fetch(ctx, partition, position{at.Offset - 1, unknownEpoch}, 0)
+	switch {
+	case errors.Is(previous.Err, rangeread.ErrDeleted):
+		return nil
+	case len(previous.batches) > 0 && previous.batches[0].PartitionLeaderEpoch < at.Epoch:
+		return divergence{at.Offset - 1} // or earlier: an old leader has returned with records that were never replicated
+	}
+	return previous.Err
+}
+
+func (s *source) fetch(ctx context.Context, partition int32, at position, end int64) (c chunk) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	reader := rangeread.Reader{
+		Topic: s, Name: s.name, ID: s.id, Committed: true, MaxBytes: fetchBytes, MaxWait: 100 * time.Millisecond, Patience: requestTimeout,
+		Decode: func(o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition) (kgo.FetchPartition, int64) {
+			return c.decode(s.reads, o, p)
+		},
+	}
+	epochs := rangeread.Epochs{Leader: s.partitions[partition].LeaderEpoch, LastRecord: at.Epoch}
+	from := rangeread.Position{Partition: partition, Offset: at.Offset, Epochs: &epochs}
+	if end > at.Offset {
+		from.End = end
+	}
+	c.Result = reader.Read(ctx, []rangeread.Position{from})[partition]
+	return c
+}
+
+var errTooLarge = errors.New("the record is too large to copy: the limits are about 60 MiB and 100,000 headers")
+
+func (c *chunk) decode(
+	reads *budget.Reads, o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition,
+) (kgo.FetchPartition, int64) {
+	c.batches = nil
+	for h, _, rest, err := batch.Next(p.RecordBatches); err == nil; h, _, rest, err = batch.Next(rest) {
+		c.batches = append(c.batches, h)
+	}
+	part, next := reads.DecodeRecords(o, p, decodeBytes)
+	if !errors.Is(part.Err, budget.ErrRecordTooLarge) {
+		return part, next
+	}
+	i := slices.IndexFunc(c.batches, func(h batch.Header) bool { return h.NextOffset() > next })
+	if i < 0 {
+		return part, o.Offset
+	}
+	// The record is the first of the response, so no marker can have ended an aborted transaction before it.
+	h := c.batches[i]
+	for _, aborted := range p.AbortedTransactions {
+		if h.IsTransactional() && aborted.ProducerID == h.ProducerID && aborted.FirstOffset <= next {
+			return kgo.FetchPartition{}, next + 1
+		}
+	}
+	c.unreadable = errTooLarge
+	placeholder := &kgo.Record{Partition: o.Partition, Offset: next, Timestamp: time.UnixMilli(noTimestamp)}
+	return kgo.FetchPartition{Records: []*kgo.Record{placeholder}}, next + 1
+}

@@ -1,0 +1,201 @@
+package tables
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/records/rangeread"
+	"github.com/brolga-io/brolga/internal/tables/iceberg"
+)
+
+// maxReadTime ends a round that has more to read, so that its rows become visible and other tables have their turn.
+const maxReadTime = 15 * time.Second
+
+// errDisabled ends the round of a table that is no longer this writer's.
+var errDisabled = errors.New("the table was stopped or has another writer")
+
+// round copies the next records of a topic with one commit. Nothing of it is used by the next round.
+type round struct {
+	w      *Writer
+	source *source
+	// table is the latest version that the round knows, or nil.
+	table *iceberg.Table
+	// verified is set once the table is known to belong to the source.
+	verified bool
+
+	progress *progress
+	ends     map[int32]int64 // of the partitions that have responded
+	rows     *rows
+	// obstacle is the first reason why some records could not be read. The others are still committed.
+	obstacle error
+}
+
+func (r *round) run(ctx context.Context, topic string) (err error) {
+	if r.source, err = openSource(ctx, r.w.client, topic); err != nil {
+		return err
+	}
+	r.table, err = r.w.o.Warehouse.Load(ctx, topic)
+	if errors.Is(err, iceberg.ErrNoTable) {
+		r.table, err = r.create(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if r.progress, err = progressOf(r.table); err != nil {
+		return err
+	}
+	if err := cmp.Or(r.progress.checkSource(r.source), r.table.CheckWritable()); err != nil {
+		return err
+	}
+	r.verified = true
+	r.progress.extend(len(r.source.partitions))
+	r.ends, r.obstacle = r.source.offsets(ctx, logEnd)
+	if r.rows, err = newRows(r.table, r.progress, &decoders{registry: sync.OnceValues(r.w.o.Registry)}); err != nil {
+		return err
+	}
+	if err := r.readPartitions(ctx); err != nil {
+		return err
+	}
+	if err := r.commit(ctx); err != nil {
+		return err
+	}
+	return cmp.Or(r.progress.checkSource(r.source), r.obstacle)
+}
+
+// create adds a table that starts with the records that the topic has now.
+func (r *round) create(ctx context.Context) (*iceberg.Table, error) {
+	starts, err := r.source.offsets(ctx, logStart)
+	if err != nil {
+		return nil, err
+	}
+	p := progress{ClusterID: r.source.clusterID, TopicID: r.source.topicID()}
+	for partition := range int32(len(r.source.partitions)) {
+		p.Positions = append(p.Positions, position{starts[partition], unknownEpoch})
+	}
+	schema, _, err := iceberg.Schema{}.Union(kafkaFields(), 0)
+	if err != nil {
+		return nil, err
+	}
+	if !r.w.isEnabled(r.source.name) { // `brolga table delete` stops a table first
+		return nil, errDisabled
+	}
+	return r.w.o.Warehouse.catalog.Create(ctx, r.source.name, schema, p.properties())
+}
+
+// readPartitions lets the partitions take turns, one fetch at a time, until they have reached their ends or the round is full.
+func (r *round) readPartitions(ctx context.Context) error {
+	var queue []int32
+	for _, i := range rand.Perm(len(r.source.partitions)) {
+		// An end below the position may mean that the log was truncated, which a fetch finds out.
+		if end, ok := r.ends[int32(i)]; ok && end != r.progress.Positions[i].Offset {
+			queue = append(queue, int32(i))
+		}
+	}
+	deadline := time.Now().Add(maxReadTime)
+	for len(queue) > 0 && time.Now().Before(deadline) && (r.rows.file == nil || r.rows.file.Size() < r.w.fileBytes) {
+		partition := queue[0]
+		queue = queue[1:]
+		c := r.source.read(ctx, partition, r.progress.Positions[partition], r.ends[partition])
+		if errors.Is(c.Err, rangeread.ErrDeleted) {
+			r.progress.skipTo(partition, c.Next)
+		} else if c.Err != nil {
+			r.setAside(partition, c.Err)
+			continue
+		}
+		err := r.addChunk(ctx, partition, &c)
+		if _, failed := errors.AsType[registryError](err); failed {
+			r.obstacle = err
+			return nil
+		} else if errors.Is(err, errNewSchema) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		if c.Next < r.ends[partition] {
+			queue = append(queue, partition)
+		}
+	}
+	return nil
+}
+
+// setAside notes why a partition cannot be read.
+func (r *round) setAside(partition int32, err error) {
+	r.obstacle = cmp.Or(r.obstacle, partitionError(partition, err))
+	if d, ok := errors.AsType[divergence](err); ok {
+		if r.progress.Diverged == nil {
+			r.progress.Diverged = map[int32]int64{}
+		}
+		r.progress.Diverged[partition] = d.offset
+	}
+}
+
+// addChunk adds rows, and advances the position past exactly the records that have one.
+func (r *round) addChunk(ctx context.Context, partition int32, c *chunk) (err error) {
+	next := r.progress.Positions[partition].Offset
+	for _, record := range c.Records {
+		if c.unreadable != nil {
+			err = r.rows.addRaw(record, c.unreadable)
+		} else {
+			err = r.rows.add(ctx, record)
+		}
+		if err != nil {
+			break
+		}
+		next = record.Offset + 1
+	}
+	if err == nil {
+		next = c.Next
+	}
+	if next > r.progress.Positions[partition].Offset {
+		r.progress.Positions[partition] = c.positionAt(next)
+	}
+	return err
+}
+
+// commit stores the rows, any new columns and the progress in one step.
+func (r *round) commit(ctx context.Context) error {
+	if r.progress.properties()[progressProperty] == r.table.Properties[progressProperty] {
+		return nil
+	}
+	if !r.w.isEnabled(r.source.name) {
+		return errDisabled
+	}
+	change, err := r.table.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	if r.rows.file != nil {
+		change.Schema = r.rows.schema
+		entry, err := storeFile(ctx, change, r.rows.file, fileLabel{schemaID: change.Schema.ID, newestMs: r.rows.newestMs})
+		if err != nil {
+			return err
+		}
+		if err := change.Rewrite(ctx, nil, []iceberg.Entry{entry}, nil); err != nil {
+			return err
+		}
+		r.progress.AppendedMs = time.Now().UnixMilli()
+	}
+	change.Properties = r.progress.properties()
+	committed, err := change.Commit(ctx, iceberg.Append)
+	if err == nil {
+		r.table = committed
+	}
+	return err
+}
+
+// lag returns the number of offsets between some positions and the ends that the round has found, or -1 if any is unknown.
+func (r *round) lag(p *progress) (lag int64) {
+	p.extend(len(r.source.partitions))
+	for partition, at := range p.Positions {
+		end, ok := r.ends[int32(partition)]
+		if !ok {
+			return -1
+		}
+		lag += max(end-at.Offset, 0)
+	}
+	return lag
+}

@@ -1,0 +1,155 @@
+package tables
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math/rand/v2"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/tables/iceberg"
+)
+
+const (
+	// cleanupInterval is the time between the steps of maintenance that read all of a table's metadata.
+	cleanupInterval = 15 * time.Minute
+	// retryDelay is the pause after a failed round. It doubles with each further failure, up to the usual interval.
+	retryDelay = 500 * time.Millisecond
+)
+
+// visit runs a round and the maintenance that is due, and schedules the next visit.
+func (w *Writer) visit(ctx context.Context, j *job, topic Topic) {
+	began := time.Now()
+	r := &round{w: w}
+	err := w.connect()
+	if err == nil {
+		err = r.run(ctx, topic.Name)
+	}
+	r.rows = nil // maintenance needs the memory
+	if ctx.Err() != nil || errors.Is(err, errDisabled) {
+		return
+	}
+	var tidyErr error
+	usable := r.verified && !errors.Is(err, iceberg.ErrConflict) && w.isEnabled(topic.Name)
+	if usable { // before the status announces rows that engines without a catalog cannot see yet
+		tidyErr = w.o.Warehouse.catalog.Tidy(ctx, r.table)
+	}
+	status := w.report(j, r, began, cmp.Or(err, tidyErr))
+	w.schedule(j, status, began)
+	if !usable || tidyErr != nil || status.State == adminapi.TableBlocked {
+		return
+	}
+	cleanup := !began.Before(j.cleanupDue) || topic.Retention != j.retention
+	if !cleanup && r.table.Properties[progressProperty] == j.published {
+		return
+	}
+	if cleanup {
+		j.cleanupDue, j.retention = began.Add(cleanupInterval), topic.Retention
+	}
+	w.publish(ctx, j, r, cleanup)
+	if w.o.Maintenance {
+		w.maintain(ctx, j, r.table, cleanup)
+	}
+}
+
+// report updates a table's status from the last version that is known to be committed.
+func (w *Writer) report(j *job, r *round, began time.Time, err error) adminapi.TableProgress {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	status, before := &j.status, j.status
+	status.Lag, status.Problem = -1, ""
+	if r.table != nil {
+		if p, err := progressOf(r.table); err == nil {
+			status.TableContents, status.Lag = contentsOf(r.table, p), r.lag(p)
+		}
+	}
+	switch _, blocked := errors.AsType[blockedError](err); {
+	case blocked:
+		status.State, status.Problem, status.Lag = adminapi.TableBlocked, err.Error(), -1
+	case errors.Is(err, iceberg.ErrConflict) && j.failures < 3: // normal after a change of leader
+		status.State, status.Lag = adminapi.TableCopying, -1
+	case err != nil:
+		status.State, status.Problem = adminapi.TableFailing, err.Error()
+	case status.Lag != 0:
+		status.State = adminapi.TableCopying
+	default:
+		status.State, status.CurrentAsOfMs = adminapi.TableCurrent, began.UnixMilli()
+		j.fresh = began
+	}
+	if status.Problem != "" && status.State != before.State {
+		w.o.Log.Warn("Failed to copy records to a table", "topic", status.Topic, "err", err)
+	} else if status.Problem == "" && before.Problem != "" {
+		w.o.Log.Info("Records are being copied to the table again", "topic", status.Topic)
+	}
+	if status.MissedOffsets > before.MissedOffsets && len(status.Gaps) > 0 {
+		w.o.Log.Warn("Records were deleted before they were copied to a table", "topic", status.Topic, "offsets", status.MissedOffsets)
+	}
+	return status.TableProgress
+}
+
+func (w *Writer) schedule(j *job, status adminapi.TableProgress, began time.Time) {
+	switch {
+	case status.State == adminapi.TableCurrent:
+		j.due, j.failures = began.Add(w.o.Interval), 0
+	case status.State == adminapi.TableCopying && status.Lag > 0:
+		j.due, j.failures = time.Now(), 0
+	default:
+		delay := min(retryDelay<<min(j.failures, 10), w.o.Interval)
+		j.due = time.Now().Add(delay - rand.N(delay/2)) // the jitter separates competing writers
+		j.failures++
+	}
+}
+
+// publish copies the committed offsets to Group. The table does not depend on that, so a failure is only logged, now and then.
+func (w *Writer) publish(ctx context.Context, j *job, r *round, logFailure bool) {
+	p, err := progressOf(r.table)
+	if err == nil {
+		err = r.source.publish(ctx, p.Positions)
+	}
+	if err == nil {
+		j.published = r.table.Properties[progressProperty]
+	} else if logFailure && ctx.Err() == nil {
+		w.o.Log.Warn("Failed to copy a table's offsets to the group "+Group+", whose lag is therefore wrong", "topic", r.source.name, "err", err)
+	}
+}
+
+// maintain runs each step even if another has failed, so that a file that cannot be merged does not let snapshots pile up.
+func (w *Writer) maintain(ctx context.Context, j *job, t *iceberg.Table, cleanup bool) {
+	m := maintenance{retention: j.retention, mergedBytes: 2 * w.fileBytes}
+	steps := []func(context.Context, *iceberg.Table) (*iceberg.Table, error){m.merge}
+	if cleanup {
+		steps = append(steps, m.applyRetention, m.collect)
+	}
+	var failure error
+	for _, step := range steps {
+		next, err := step(ctx, t)
+		if errors.Is(err, iceberg.ErrConflict) || ctx.Err() != nil {
+			j.cleanupDue = time.Time{}
+			return
+		}
+		if err == nil && next != t {
+			t = next
+			err = w.o.Warehouse.catalog.Tidy(ctx, t)
+		}
+		failure = cmp.Or(failure, err)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if p, err := progressOf(t); err == nil {
+		j.status.TableContents = contentsOf(t, p)
+	}
+	if failure == nil {
+		if cleanup {
+			j.status.MaintenanceProblem, j.maintenanceFailed = "", false
+		}
+		return
+	}
+	// One failure is often the store's or a competing writer's doing. It becomes a problem if the next visit repeats it.
+	if j.maintenanceFailed {
+		j.status.MaintenanceProblem = failure.Error()
+		return
+	}
+	j.maintenanceFailed, j.cleanupDue = true, time.Time{}
+	w.o.Log.Warn("Failed to maintain a table", "topic", j.topic.Name, "err", failure)
+}

@@ -1,0 +1,167 @@
+package tables
+
+import (
+	"context"
+	"log/slog"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/schema/schemaclient"
+)
+
+const (
+	// maxFileBytes ends a round. A merged file has up to twice as much. Files are built in memory, so they are smaller in a process
+	// that has less than fileMemoryShare times this.
+	maxFileBytes    = 64 << 20
+	fileMemoryShare = 64
+	// behindAfter is how long a round may be overdue before the table counts as behind.
+	behindAfter = 5 * time.Minute
+)
+
+// Topic is a topic whose table is enabled.
+type Topic struct {
+	Name      string
+	Retention time.Duration // of the rows; 0 is unlimited
+}
+
+// WriterOptions configure a Writer. All are required.
+type WriterOptions struct {
+	Warehouse *Warehouse
+	// Client has the seed brokers and the security settings.
+	Client []kgo.Opt
+	// Registry is called once in each round that meets a schema ID. An error fails the round. If the client is nil, such records
+	// become error rows.
+	Registry func() (*schemaclient.Client, error)
+	// Topics returns the tables to write now. It is called concurrently, and for each commit.
+	Topics func() []Topic
+	// Interval is the time between the rounds of a table that is current.
+	Interval time.Duration
+	// Maintenance enables merging, retention, the expiry of snapshots and garbage collection.
+	Maintenance bool
+	Log         *slog.Logger
+}
+
+// Writer visits tables one at a time, so its memory does not grow with their number. Several writers may have the same table,
+// which only wastes work. It is safe for concurrent use.
+type Writer struct {
+	o         WriterOptions
+	fileBytes int64
+	wake      chan struct{}
+	client    *kgo.Client // used only by Run; nil while there are no tables
+
+	mu   sync.Mutex
+	jobs map[string]*job
+}
+
+// job is the schedule and the status of a table. None of it decides which records are copied.
+type job struct {
+	// Guarded by Writer.mu:
+	topic  Topic
+	status adminapi.Table
+	fresh  time.Time // when the table was last current, or else when the job began
+
+	// Used only by Run:
+	due, cleanupDue   time.Time
+	retention         time.Duration // at the last cleanup
+	published         string        // the progress that Group has
+	failures          int           // consecutive rounds
+	maintenanceFailed bool          // since the last complete cleanup
+}
+
+// NewWriter returns a Writer that does nothing until Run is called.
+func NewWriter(o WriterOptions) *Writer {
+	return &Writer{o: o, fileBytes: min(maxFileBytes, debug.SetMemoryLimit(-1)/fileMemoryShare), wake: make(chan struct{}, 1)}
+}
+
+// Wake tells the Writer that the result of WriterOptions.Topics may have changed. It does not block.
+func (w *Writer) Wake() { sched.Notify(w.wake) }
+
+// Run writes the tables until ctx is done. While there are none, it has no connection and no timer.
+func (w *Writer) Run(ctx context.Context) {
+	defer w.disconnect()
+	for ctx.Err() == nil {
+		var due <-chan time.Time
+		if j, topic := w.next(); j == nil {
+			w.disconnect()
+		} else if wait := time.Until(j.due); wait > 0 {
+			due = time.After(wait)
+		} else {
+			w.visit(ctx, j, topic)
+			continue
+		}
+		select {
+		case <-due:
+		case <-w.wake:
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (w *Writer) connect() (err error) {
+	if w.client == nil {
+		w.client, err = kgo.NewClient(append([]kgo.Opt{kgo.ClientID(Group)}, w.o.Client...)...)
+	}
+	return err
+}
+
+func (w *Writer) disconnect() {
+	if w.client != nil {
+		w.client.Close()
+		w.client = nil
+	}
+}
+
+func (w *Writer) isEnabled(topic string) bool {
+	return slices.ContainsFunc(w.o.Topics(), func(t Topic) bool { return t.Name == topic })
+}
+
+// next returns the job that is due first, or nil.
+func (w *Writer) next() (first *job, topic Topic) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.updateJobsLocked()
+	for _, j := range w.jobs {
+		if first == nil || j.due.Before(first.due) {
+			first, topic = j, j.topic
+		}
+	}
+	return first, topic
+}
+
+func (w *Writer) updateJobsLocked() {
+	jobs := map[string]*job{}
+	for _, topic := range w.o.Topics() {
+		j := w.jobs[topic.Name]
+		if j == nil {
+			starting := adminapi.TableProgress{State: adminapi.TableStarting, Lag: -1}
+			j = &job{status: adminapi.Table{Topic: topic.Name, TableProgress: starting}, fresh: time.Now()}
+		}
+		j.topic = topic
+		jobs[topic.Name] = j
+	}
+	w.jobs = jobs
+}
+
+// Status returns the Writer's tables as of their last rounds, sorted by topic and without columns. It performs no I/O.
+func (w *Writer) Status() []adminapi.Table {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.updateJobsLocked()
+	var all []adminapi.Table
+	for _, j := range w.jobs {
+		status := j.status
+		stale := time.Since(j.fresh)
+		status.StaleMs = stale.Milliseconds()
+		status.Behind = stale > w.o.Interval+behindAfter
+		all = append(all, status)
+	}
+	slices.SortFunc(all, func(a, b adminapi.Table) int { return strings.Compare(a.Topic, b.Topic) })
+	return all
+}
