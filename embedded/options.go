@@ -119,6 +119,9 @@ func checkKey(key string) error {
 		"controller.quorum.voters", "controller.quorum.bootstrap.servers", "log.dir", "log.dirs", "metadata.log.dir":
 		return fmt.Errorf("invalid configuration: %s is set by package embedded and cannot be changed", key)
 	}
+	if strings.HasPrefix(key, "tables.") {
+		return fmt.Errorf("invalid configuration %s: an embedded cluster does not write tables", key)
+	}
 	if strings.HasPrefix(key, "http.proxy.") {
 		return fmt.Errorf("invalid configuration %s: an embedded cluster has no HTTP proxy", key)
 	}

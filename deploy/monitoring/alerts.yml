@@ -372,6 +372,42 @@ groups:
           description: "Find out why the members release records."
           runbook: "docs/operate/runbook.md#brolgaqueuewindowfull"
 
+      - alert: BrolgaTableBlocked
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="table_blocked"}) > 0
+        for: 1m
+        labels: {severity: warning, finding: table_blocked}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: Copying to a table is blocked"
+          description: "Run brolga health for the cause, or read the log of a standalone writer."
+          runbook: "docs/operate/runbook.md#brolgatableblocked"
+
+      - alert: BrolgaTableBehind
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="table_behind"}) > 0
+        for: 1m
+        labels: {severity: warning, finding: table_behind}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: A table is behind its topic"
+          description: "Run brolga health for the cause, or read the log of a standalone writer."
+          runbook: "docs/operate/runbook.md#brolgatablebehind"
+
+      - alert: BrolgaTableGaps
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="table_gaps"}) > 0
+        for: 1m
+        labels: {severity: warning, finding: table_gaps}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: Records were deleted before they were copied to a table"
+          description: "Run brolga health for the cause, or read the log of a standalone writer."
+          runbook: "docs/operate/runbook.md#brolgatablegaps"
+
+      - alert: BrolgaTableMaintenanceFailing
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="table_maintenance_failing"}) > 0
+        for: 15m
+        labels: {severity: warning, finding: table_maintenance_failing}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: The maintenance of a table is failing"
+          description: "Run brolga health for the cause, or read the log of a standalone writer."
+          runbook: "docs/operate/runbook.md#brolgatablemaintenancefailing"
+
       - alert: KafkaConnectorFailed
         expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="connector_failed"}) > 0
         labels: {severity: warning, finding: connector_failed}
@@ -419,7 +455,7 @@ groups:
           runbook: "docs/operate/runbook.md#kafkanoderestarting"
 
       - alert: BrolgaServiceUnreachable
-        expr: up{job=~"brolga-(console|schema-registry|http-proxy)"} == 0
+        expr: up{job=~"brolga-(console|schema-registry|http-proxy|table-writer)"} == 0
         for: 5m
         labels: {severity: warning}
         annotations:

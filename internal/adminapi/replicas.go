@@ -17,6 +17,8 @@ type ReplicaStatus struct {
 	Memory []health.MemoryProblem `json:"memory,omitempty"`
 	// Queues lists the problems of share groups. It omits the groups and topics that the caller may not describe.
 	Queues []health.QueueProblem `json:"queues,omitempty"`
+	// Tables lists the problems of the tables that the broker writes. It omits the topics that the caller may not describe.
+	Tables []health.TableProblem `json:"tables,omitempty"`
 	// Certificates lists the certificates on which the node depends. It requires DESCRIBE_CONFIGS on the cluster.
 	Certificates []health.Certificate `json:"certificates,omitempty"`
 }

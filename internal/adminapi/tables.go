@@ -16,6 +16,8 @@ const (
 // Table is the status of a topic's Iceberg table. Times are Unix milliseconds, or 0 if unknown.
 type Table struct {
 	Topic string `json:"topic"`
+	// TopicDeleted is set for a stopped table whose topic does not exist.
+	TopicDeleted bool `json:"topicDeleted,omitempty"`
 	TableContents
 	TableProgress
 }

@@ -68,6 +68,7 @@ func adminOperations() map[string]adminHandler {
 		adminapi.FlowTopicsOperation:       selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).flowTopics)),
 		adminapi.FlowClientsOperation:      selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).flowClients)),
 		adminapi.QueueStatusOperation:      selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).queueStatus)),
+		adminapi.TableStatusOperation:      selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).tableStatus)),
 		adminapi.LagExportOperation:        adminOperation(servedLocally, auth.Describe, (*API).lagExport),
 		adminapi.GroupWaitsOperation:       selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).groupWaits)),
 		txn.SettledOperation:               adminOperation(servedLocally, auth.ClusterAction, (*API).settledTransactions),

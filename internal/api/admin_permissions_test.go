@@ -62,7 +62,7 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 	for operation, permission := range map[string]auth.Operation{
 		adminapi.SchemaStatusOperation: auth.Describe, adminapi.SchemaReserveOperation: auth.Write,
 		adminapi.SchemaRecordOperation: auth.Write, adminapi.SchemaCheckpointOperation: auth.Write,
-		adminapi.SchemaHighestOperation: auth.Read, adminapi.MirrorOriginOperation: auth.Describe,
+		adminapi.SchemaHighestOperation: auth.Read, adminapi.MirrorOriginOperation: auth.Describe, adminapi.TableStatusOperation: auth.Describe,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			const topic = 2

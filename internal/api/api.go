@@ -73,6 +73,8 @@ type Options struct {
 	Downloads Downloads
 	// ReplicaStatus returns the problems of this node's replicas. It may be nil.
 	ReplicaStatus func() adminapi.ReplicaStatus
+	// TableStatus is nil unless the node is a broker.
+	TableStatus TableStatusFunc
 	// ConfiguredUsers are the users whose passwords come from this node's configuration.
 	ConfiguredUsers adminapi.ConfiguredUsers
 	// GroupWaits returns the waits of groups that this node's console has measured, or false if it is not watching. It may be nil.

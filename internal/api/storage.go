@@ -79,6 +79,9 @@ func (a *API) replicaStatus(c *Call, _ struct{}) (status adminapi.ReplicaStatus,
 		status.Mirrors[i].Topic, status.Mirrors[i].Detail = issue.Topic, issue.Reason
 	}
 	status.Queues = slices.DeleteFunc(status.Queues, func(p health.QueueProblem) bool { return !a.mayDescribeQueue(c, p.Group, p.Topic) })
+	status.Tables = slices.DeleteFunc(status.Tables, func(p health.TableProblem) bool {
+		return !a.isAllowed(c, auth.Describe, auth.Topic, p.Topic)
+	})
 	if !a.isAllowed(c, auth.DescribeConfigs, auth.Cluster, auth.ClusterName) {
 		status.Certificates = nil
 	}

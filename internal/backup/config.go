@@ -2,9 +2,7 @@ package backup
 
 import (
 	"cmp"
-	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
@@ -44,10 +42,7 @@ func (c *Config) excludes(topic string) bool {
 	if metadata.InternalTopic(topic) || topic == metadata.SchemasTopic {
 		return false
 	}
-	return slices.ContainsFunc(c.Exclude, func(pattern string) bool {
-		prefix, wildcard := strings.CutSuffix(pattern, "*")
-		return topic == pattern || wildcard && strings.HasPrefix(topic, prefix)
-	})
+	return config.MatchesTopic(c.Exclude, topic)
 }
 
 // PauseLimit is the time after which a broker resumes its high watermarks on its own.

@@ -10,7 +10,7 @@ import (
 func (s *Static) check() error {
 	for _, step := range []func() error{
 		s.checkRoles, s.checkQuorum, s.checkListeners, s.checkAdvertised,
-		s.checkInterBroker, s.checkAdvertisedNames, s.checkEarlyStart, s.checkStorage, s.checkRules,
+		s.checkInterBroker, s.checkAdvertisedNames, s.checkEarlyStart, s.checkStorage, s.checkTables, s.checkRules,
 	} {
 		if err := step(); err != nil {
 			return err

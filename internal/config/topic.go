@@ -52,6 +52,8 @@ type TopicSettings struct {
 	LocalRetentionMs                int64
 	LocalRetentionBytes             int64
 	Schemas                         SchemaValidation
+	Table                           bool // table.enable
+	TableRetentionMs                int64
 }
 
 // SchemaValidation holds a topic's confluent.*.schema.validation and confluent.*.subject.name.strategy settings.
@@ -139,6 +141,8 @@ func ResolveTopic(overrides map[string]string, broker Lookup) TopicSettings {
 		RemoteCopyLagBytes:          r.long("remote.copy.lag.bytes"),
 		LocalRetentionMs:            r.long("local.retention.ms"),
 		LocalRetentionBytes:         r.long("local.retention.bytes"),
+		Table:                       r.bool("table.enable"),
+		TableRetentionMs:            r.long("table.retention.ms"),
 		Schemas: SchemaValidation{
 			Keys: r.bool("confluent.key.schema.validation"), KeyStrategy: r.text("confluent.key.subject.name.strategy"),
 			Values: r.bool("confluent.value.schema.validation"), ValueStrategy: r.text("confluent.value.subject.name.strategy"),

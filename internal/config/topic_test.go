@@ -17,7 +17,8 @@ func TestTopicDefaults(t *testing.T) {
 		FlushMessages: 9223372036854775807, FlushMs: 9223372036854775807,
 		MinCleanableDirtyRatio: 0.5, MaxCompactionLagMs: 9223372036854775807, DeleteRetentionMs: 86400000,
 		MinInsyncReplicas: 1, RemoteCopyLagBytes: -1, LocalRetentionMs: -2, LocalRetentionBytes: -2,
-		Schemas: config.SchemaValidation{KeyStrategy: config.TopicNameStrategy, ValueStrategy: config.TopicNameStrategy},
+		TableRetentionMs: -1,
+		Schemas:          config.SchemaValidation{KeyStrategy: config.TopicNameStrategy, ValueStrategy: config.TopicNameStrategy},
 	})
 }
 

@@ -26,7 +26,7 @@ var invisibleKeys = []string{
 	"share.fetch.purgatory.", "socket.", "stored.", "transaction.abort.", "transaction.remove.",
 	// Services for operators.
 	"audit.", "console.", "group.lag.", "http.proxy.", "kafka.metrics.", "metric.", "metrics.", "profiler.", "schema.registry.listener",
-	"telemetry.",
+	"tables.", "telemetry.",
 }
 
 // visibleKeys are the exceptions to the prefixes in invisibleKeys.

@@ -35,9 +35,10 @@ type Target struct {
 	Partition    int32
 }
 
-// isInternal reports whether a client ID belongs to a node, the console or the schema registry.
+// isInternal reports whether a client ID belongs to a node, the console, the schema registry or the table writer.
 func isInternal(clientID string) bool {
-	return clientID == "brolga-console" || clientID == "brolga-schema-registry" || strings.HasPrefix(clientID, wire.NodeClientPrefix)
+	return clientID == "brolga-console" || clientID == "brolga-schema-registry" || clientID == "brolga-tables" ||
+		strings.HasPrefix(clientID, wire.NodeClientPrefix)
 }
 
 // check rejects a rule that could not take effect as written.

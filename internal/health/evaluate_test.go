@@ -45,6 +45,10 @@ func mirror(name Name, topic string) func(*Observations) {
 	return func(o *Observations) { o.Mirrors = Current([]MirrorProblem{{name, "old", topic, "why"}}, now) }
 }
 
+func table(name Name) func(*Observations) {
+	return func(o *Observations) { o.Tables = Current([]TableProblem{{name, "t", "why"}}, now) }
+}
+
 func memory(rejected bool) func(*Observations) {
 	p := MemoryProblem{Node: 2, Setting: "the.setting", Remedy: "Raise it.", Used: 82 << 20, Capacity: 100 << 20,
 		Largest: "User:job", LargestUsed: 70 << 20, Rejected: rejected}
@@ -135,6 +139,10 @@ var faults = []struct {
 	{mirror(MirrorIncomplete, "t"), "A topic is missing or unverified in mirror old.", "Topic t: why."},
 	{mirror(MirrorLagging, "t"), "A topic is far behind in mirror old.", "Topic t: why."},
 	{mirror(MirrorOffsetsStale, ""), "Group offsets are outdated in mirror old.", "Mirror old: why."},
+	{table(TableBlocked), "Copying is blocked for table t.", "Topic t: why."},
+	{table(TableBehind), "Copying is behind for table t.", "Topic t: why."},
+	{table(TableGaps), "Records are missing from table t.", "Topic t: why."},
+	{table(TableMaintenanceFailing), "Maintenance is failing for table t.", "Topic t: why."},
 	{backups(Backups{}), allWell, ""},
 	{backups(Backups{Last: now.AddDate(-1, 0, 0), ScheduledFor: time.Hour, Obstacle: "No store.", Error: "timeout"}), allWell, ""},
 	{backups(Backups{Interval: time.Hour, Last: now.Add(-2 * time.Hour), ScheduledFor: 9 * time.Hour, Error: "timeout"}), allWell, ""},

@@ -62,6 +62,11 @@ const (
 	GroupCatchingUp         Name = "group_catching_up"
 	GroupLagUnconfirmed     Name = "group_lag_unconfirmed"
 	GroupAbandoned          Name = "group_abandoned"
+
+	TableBlocked            Name = "table_blocked"
+	TableBehind             Name = "table_behind"
+	TableGaps               Name = "table_gaps"
+	TableMaintenanceFailing Name = "table_maintenance_failing"
 )
 
 // Names returns all finding names in the order in which they are reported: by severity, and causes
@@ -74,6 +79,7 @@ func Names() []Name {
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy, CertificateExpiring,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale,
 		GroupBlocked, GroupLate, GroupLateWithoutMembers, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull,
+		TableBlocked, TableBehind, TableGaps, TableMaintenanceFailing,
 		ConnectorFailed, ConnectUnreachable,
 		StatusUnknown,
 		GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned,

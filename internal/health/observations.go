@@ -31,6 +31,7 @@ type Observations struct {
 	Groups       Sample[[]Group]
 	Blocked      Sample[[]BlockedGroup]
 	Queues       Sample[[]QueueProblem]
+	Tables       Sample[[]TableProblem]
 	Connect      Sample[[]ConnectCluster]
 
 	// GroupsUnwatched is set if there are groups, but nobody has followed their progress for long enough to find a problem.

@@ -197,6 +197,7 @@ var configSubjects = map[string][]string{
 	"Schemas": {
 		"confluent.key.", "confluent.value.", "confluent.schema.", "confluent.basic.auth.", "confluent.ssl.", "schema.registry.",
 	},
+	"Tables":         {"table.", "tables."},
 	"Backups":        {"backup."},
 	"Mirroring":      {"mirror."},
 	"Tiered storage": {"remote.", "local.", "log.local.", "storage."},

@@ -34,6 +34,8 @@ type Registry struct {
 	SchemaRegistry Source[SchemaRegistryCounts]
 	// HTTPProxy has no function unless the node runs one.
 	HTTPProxy Source[HTTPProxyCounts]
+	// Tables has no function unless tables.url is set.
+	Tables Source[[]Table]
 	// Lags is nil unless the node runs a console.
 	Lags atomic.Pointer[GroupLags]
 
@@ -118,6 +120,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	collectMemoryLimits(out, &c.r.Memory)
 	collectSchemaRegistry(out, &c.r.SchemaRegistry)
 	collectHTTPProxy(out, &c.r.HTTPProxy)
+	collectTables(out, &c.r.Tables)
 }
 
 // isComputedAtScrape reports whether a metric is computed at scrape time instead of being counted per request. Computing it is

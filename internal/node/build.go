@@ -128,6 +128,7 @@ func (n *Node) buildServers() {
 		client := controller.StorageClient{BrokerID: o.BrokerID, BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}
 		o.FinishRestore = func() (int, error) { return client.FinishRestore(n.mirrors.TopicDefaults()) }
 		o.ReplicaStatus, o.Mirrors = n.replicaStatus, n.mirrors
+		o.TableStatus = n.tableStatus
 		o.GroupWaits, o.LagExport = n.groupWaits, n.lagExport
 	}
 	if n.balancer != nil {

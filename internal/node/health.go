@@ -46,6 +46,7 @@ func (n *Node) Health() health.Report {
 	o.Certificates = health.Current(status.Certificates, now)
 	o.Replicas, o.Mirrors = health.Current(status.Problems, now), health.Current(status.Mirrors, now)
 	o.Memory, o.Queues = health.Current(status.Memory, now), health.Current(status.Queues, now)
+	o.Tables = health.Current(status.Tables, now)
 	if o.Quorum.Value.Leader < 0 {
 		o.Brokers.At, o.Partitions.At = time.Time{}, time.Time{} // the metadata is no longer being updated
 	}
@@ -139,6 +140,7 @@ func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
 		})
 	}
 	status.Queues = n.queueProblems()
+	status.Tables = n.tableProblems()
 	mirrors := n.mirrors.LastStatus()
 	status.Mirrors = mirrors.Observe(time.Now())
 	slices.SortStableFunc(status.Problems, func(a, b health.ReplicaProblem) int { return strings.Compare(a.Partition, b.Partition) })

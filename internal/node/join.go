@@ -56,7 +56,7 @@ func (n *Node) join(ctx context.Context) error {
 			n.reconfigure, strays.Step, n.replicas.Apply, n.notifyCoordinators,
 			n.countElections, n.logReplicaChanges, n.snapshots.step, n.confirmShutdowns,
 			n.assigner.Step, n.logEnds.Step, n.logIneffectiveConfigs, n.diskUsage.Step, n.orphans.Apply, n.discardProducerIDs,
-			n.reconfigureShares,
+			n.reconfigureShares, n.indexTables,
 		}
 	}
 	n.publisher.steps = append(n.publisher.steps, n.quotas.Apply, bootstrap.RestoreStep(n.bootstrapOptions(), n.identity, n.fail))

@@ -115,6 +115,7 @@ type Node struct {
 	mirrors         *mirror.Manager // nil on a controller-only node
 	mirrorPeers     mirrorPeers
 	topicRestorer   *topicrestore.Restorer
+	tables          tableIndex
 	// throttled is written by reconfigure, before any replica sees an image.
 	throttled throttledRates
 	// cachedBufferBytes and cachedShareBufferBytes hold the current cached.buffer.max.bytes of the group and share coordinators.
@@ -157,6 +158,7 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	n := &Node{
 		cfg: cfg, o: o.withDefaults(), log: o.Log, failed: make(chan error, 1), heartbeatWanted: make(chan struct{}, 1),
 		metrics: metrics.New(time.Now), durability: newDurability(), stored: newStateBudget(cfg),
+		tables: tableIndex{enabled: map[string]time.Duration{}},
 	}
 	n.space = diskspace.New(diskspace.Options{
 		FS: &vfs.RetryFS{FS: n.o.FS, Waiting: n.logStorageRetry}, Space: n.o.Space,
@@ -169,6 +171,9 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	n.descriptors = budgetDescriptors(cmp.Or(o.DescriptorLimit, descriptorLimit()), maxFiles, len(cfg.ControllerListeners()) > 0)
 	if cfg.String("schema.registry.listener") != web.Off { // it has as many connections as the console
 		n.descriptors.clients = max(1, n.descriptors.clients-n.descriptors.web)
+	}
+	if config.ServesTableCatalog(cfg.String) {
+		n.descriptors.clients = max(1, n.descriptors.clients-n.MaxCatalogConns())
 	}
 	if cfg.String("http.proxy.listener") != web.Off {
 		n.descriptors.proxy = min(n.descriptors.clients/4+2, 4096)

@@ -10,8 +10,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// ServeMetrics serves /metrics for a standalone service, without a login, until the result is closed. It adds the metrics of the
-// process to registry. Only TLS and Log are used from o, and hosts and setting are as for CheckLoopbackHost. The errors are those of
+// ServeMetrics serves /metrics and /healthz for a standalone service, without a login, until the result is closed. It adds the metrics of
+// the process to registry. Only TLS and Log are used from o, and hosts and setting are as for CheckLoopbackHost. The errors are those of
 // ParseAddress and Listen.
 func ServeMetrics(address string, o Options, hosts []string, setting string, registry *prometheus.Registry) (*Server, error) {
 	a, err := ParseAddress(address)
@@ -25,6 +25,7 @@ func ServeMetrics(address string, o Options, hosts []string, setting string, reg
 	registry.MustRegister(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4}))
+	mux.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
 	s.Serve(context.Background(), CheckLoopbackHost(append([]string{a.Host}, hosts...), setting, mux))
 	return s, nil
 }

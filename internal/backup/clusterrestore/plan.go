@@ -79,6 +79,7 @@ type planner struct {
 	placer *placer
 	// excluded, fewerReplicas and lowerMinISR list the topics that warnings refer to.
 	excluded, fewerReplicas, lowerMinISR []string
+	tables                               []string // the topics whose table.* configs were dropped
 }
 
 // NewPlan returns the plan that restores a backup. It does not access the store, and equal arguments give equal plans. It
@@ -250,6 +251,9 @@ func (p *planner) topicConfigs(topic string) (configs map[string]string, kept []
 	maps.Copy(p.Summary.Retention, configs)
 	kept = slices.Sorted(maps.Keys(configs))
 	maps.Copy(configs, own)
+	if config.DropTableConfigs(configs) {
+		p.tables = append(p.tables, topic)
+	}
 	return configs, kept
 }
 
@@ -347,6 +351,10 @@ func (p *planner) addSchemaIDs() {
 }
 
 func (p *planner) addWarnings() {
+	if len(p.tables) > 0 {
+		p.warn("The table.* configs of these topics are not restored, so that this cluster does not write to the source's tables: %s.",
+			Abbreviate(p.tables))
+	}
 	n := len(p.Brokers)
 	if p.Defaults == nil && len(p.Summary.Retention) > 0 {
 		p.warn("The defaults of the new brokers are unknown here, so the inherited settings become topic configs, which ignore later changes " +

@@ -58,6 +58,7 @@ func testBackup(t testing.TB, more ...wire.Record) *catalog.Descriptor {
 		setting(metadata.BalancerResource, metadata.BrokerModesName, "3", string(metadata.Maintenance)),
 		setting(metadata.TopicResource, "orders", minISRKey, "2"),
 		setting(metadata.TopicResource, "orders", "follower.replication.throttled.replicas", "*"),
+		setting(metadata.TopicResource, "orders", "table.enable", "true"),
 		setting(metadata.TopicResource, "payments", "retention.ms", "5"),
 	}
 	for id := int32(1); id <= 3; id++ {
@@ -135,7 +136,8 @@ func TestPlanKeepsClusterStateAndDropsNodeState(t *testing.T) {
 	pointer, _ := image.RemoteLog(ordersID, 3)
 	want(t, "pointer", []any{pointer.StartOffset, pointer.EndOffset, pointer.Version, image.RemoteLogCount()}, "[100 100 1 60]")
 	want(t, "retention is suspended", image.RetentionSuspended(ordersID), "true")
-	wantWarnings(t, plan, "backup.interval.ms=60000 is not restored", "individual brokers are not restored: 2", "Delegation tokens")
+	wantWarnings(t, plan, "backup.interval.ms=60000 is not restored", "individual brokers are not restored: 2", "Delegation tokens",
+		"the source's tables: orders.")
 }
 
 func TestPlanContinuesAboveTheSourcesCounters(t *testing.T) {

@@ -303,6 +303,9 @@ func (j *job) configs() map[string]string {
 	// Throttles refer to the replicas of the original.
 	delete(configs, "leader.replication.throttled.replicas")
 	delete(configs, "follower.replication.throttled.replicas")
+	if config.DropTableConfigs(configs) {
+		j.warn("The table.* configs were not restored, so the topic is not copied to a table. To copy it, run brolga table create.")
+	}
 	for _, key := range slices.Sorted(maps.Keys(configs)) {
 		if _, known := config.Topic(key); !known { // the topic was imported from an earlier release of Kafka
 			delete(configs, key)

@@ -23,7 +23,9 @@ func (f *fixture) produce(topic string, values ...string) {
 func TestRestoreCopiesRecordsAndConfigs(t *testing.T) {
 	f := newFixture(t)
 	id := f.topic("t", 2)
-	for key, value := range map[string]string{"retention.ms": "5", "leader.replication.throttled.replicas": "0:1", "removed.key": "x"} {
+	for key, value := range map[string]string{
+		"retention.ms": "5", "leader.replication.throttled.replicas": "0:1", "removed.key": "x", "table.enable": "true",
+	} {
 		f.apply(&wire.ConfigRecord{ResourceType: metadata.TopicResource, ResourceName: "t", Name: key, Value: &value})
 	}
 	f.produce("t", "a", "b")
@@ -37,7 +39,7 @@ func TestRestoreCopiesRecordsAndConfigs(t *testing.T) {
 		t.Errorf("got %q, %+v", got, result)
 	}
 	r := f.created[0]
-	if !maps.Equal(r.Configs, map[string]string{"retention.ms": "5"}) || len(result.Warnings) != 1 ||
+	if !maps.Equal(r.Configs, map[string]string{"retention.ms": "5"}) || len(result.Warnings) != 2 ||
 		r.LeaderEpoch <= 5000 || r.TopicID == id {
 		t.Errorf("created %+v with warnings %q", r, result.Warnings)
 	}

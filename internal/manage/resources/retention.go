@@ -37,6 +37,9 @@ func discards(before, after map[string]string) []string {
 			reasons = append(reasons, "lowering "+key+" can discard existing records")
 		}
 	}
+	if key := "table.retention.ms"; lowers(before[key], after[key]) {
+		reasons = append(reasons, "lowering "+key+" can delete rows from the topic's table")
+	}
 	if config.IsTiered(before) && !config.IsTiered(after) {
 		reasons = append(reasons, "the records in tiered storage will be deleted")
 	}

@@ -203,6 +203,7 @@ func (k *Cluster) observations(ctx context.Context) health.Observations {
 		status := p.replicaStatus() // LogDirs reports if it is outdated
 		o.Replicas, o.Mirrors = health.Current(status.Problems, o.Now), health.Current(status.Mirrors, o.Now)
 		o.Memory, o.Queues = health.Current(status.Memory, o.Now), health.Current(status.Queues, o.Now)
+		o.Tables = health.Current(status.Tables, o.Now)
 		countLeaders(o.Brokers.Value.List, m)
 	}
 	o.Partitions.MaxAge = maxSampleAge
@@ -335,6 +336,7 @@ func (p *Probe) replicaStatus() (all adminapi.ReplicaStatus) {
 			all.Mirrors = append(all.Mirrors, e.replicas.Mirrors...)
 			all.Memory = append(all.Memory, e.replicas.Memory...)
 			all.Queues = append(all.Queues, e.replicas.Queues...)
+			all.Tables = append(all.Tables, e.replicas.Tables...)
 			all.Certificates = append(all.Certificates, e.replicas.Certificates...)
 		}
 	}

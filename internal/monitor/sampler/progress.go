@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -235,6 +236,9 @@ func (s *Group) report(firstRecord recordFinder) {
 	now.growth = now.growth.since(s.At.Add(-now.window()))
 	r := health.Group{Name: s.Name, Type: s.Kind, Limit: now.limit, Members: len(s.Members), Committing: recent(now.committed),
 		Abandoned: s.At.Sub(cmp.Or(now.active, now.firstSeen)) >= abandonedAfter}
+	if s.Name == adminapi.TableGroup { // tables have findings of their own, and the offsets of a stopped one stay behind
+		r.Limit = -1
+	}
 	for p := range now.backlogs {
 		if w, ok := s.waitIn(p, firstRecord); ok {
 			r.Waits = append(r.Waits, w)

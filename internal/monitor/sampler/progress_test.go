@@ -42,6 +42,7 @@ func (p *simulatedPartition) next(from int64) (int64, bool) {
 
 // simulation is a group that reads partition 0 of the topics a and b, with a clock that advances by seconds.
 type simulation struct {
+	name    string // of the group; g by default
 	now     int
 	a, b    simulatedPartition
 	topicID byte
@@ -77,7 +78,8 @@ func (s *simulation) every(seconds int) bool { return s.now%seconds == 0 }
 // observe takes a sample in the way that Cluster.trackProgress does.
 func (s *simulation) observe(limit time.Duration) health.Group {
 	was := cmp.Or(s.group, &Group{})
-	g := &Group{Name: "g", State: "Empty", At: time.Unix(int64(1e9+s.now), 0), Commits: map[clusterinfo.TopicPartition]Commit{},
+	g := &Group{Name: cmp.Or(s.name, "g"), State: "Empty", At: time.Unix(int64(1e9+s.now), 0),
+		Commits:  map[clusterinfo.TopicPartition]Commit{},
 		Progress: was.Progress}
 	g.Progress.limit, g.Progress.firstSeen = limit, cmp.Or(was.Progress.firstSeen, g.At)
 	for _, id := range s.members {
@@ -182,6 +184,10 @@ func TestHealthyGroupsGetNoWarning(t *testing.T) {
 			if busy(s, 5, 100); s.now == minute {
 				s.write(&s.a, 25_000, 0)
 			}
+		}},
+		"a stopped table": {step: func(s *simulation) {
+			s.name, s.members = "brolga-tables", nil
+			busy(s, 5, 0)
 		}},
 		"an autoscaler": {step: func(s *simulation) {
 			s.members = nil

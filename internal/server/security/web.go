@@ -18,11 +18,14 @@ const (
 	SchemaRegistry = "schemaregistry"
 	// HTTPProxy is the same for the HTTP proxy.
 	HTTPProxy = "httpproxy"
+	// Tables is the same for the table catalog.
+	Tables = "tables"
 )
 
 // webListeners maps the names of the HTTP listeners to the keys that hold their addresses.
 var webListeners = map[string]string{
 	Console: "console.listener", Metrics: "metrics.listener", SchemaRegistry: "schema.registry.listener", HTTPProxy: "http.proxy.listener",
+	Tables: "tables.listener",
 }
 
 // WebTLS returns a function that provides the current TLS settings of an HTTP listener, or nil without TLS.

@@ -1,0 +1,35 @@
+package health
+
+// TableProblem is a problem of a topic's table, as its writer sees it.
+type TableProblem struct {
+	// Name is one of the findings that start with Table.
+	Name   Name   `json:"name"`
+	Topic  string `json:"topic"`
+	Detail string `json:"detail"`
+}
+
+func (e *evaluation) checkTables(all []TableProblem) {
+	for _, f := range []Finding{
+		{Name: TableBlocked, Summary: "copying is blocked for ",
+			Remedy: "No rows are added until the cause is removed. If the table is not needed, run brolga table stop TOPIC."},
+		{Name: TableBehind, Summary: "copying is behind for ",
+			Remedy: "Run brolga table describe TOPIC, and check the store, the catalog and the schema registry. The topic's retention " +
+				"does not wait for its table, so raise it if records could expire first."},
+		{Name: TableGaps, Summary: "records are missing from ",
+			Remedy: "Raise the topic's retention to prevent more gaps. To accept these, run brolga table reset TOPIC --to current."},
+		{Name: TableMaintenanceFailing, Summary: "maintenance is failing for ",
+			Remedy: "Rows are still added, but files pile up. Check that the writer may list, read and delete objects in tables.url."},
+	} {
+		var causes problems
+		for _, p := range all {
+			if p.Name == f.Name {
+				causes.add("topic", p.Topic, -1, p.Detail)
+			}
+		}
+		if causes.count > 0 {
+			causes.describe(&f)
+			f.Summary += pick(len(f.Topics), "table ", "tables ") + list(f.Topics)
+			e.add(f)
+		}
+	}
+}
