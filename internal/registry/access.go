@@ -2,18 +2,12 @@ package registry
 
 import (
 	"context"
-	"errors"
-	"log/slog"
 	"net/http"
-	"net/netip"
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/auth/weblogin"
-	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/registry/store"
-	"github.com/brolga-io/brolga/internal/schema/limit"
-	"github.com/brolga-io/brolga/internal/web"
 )
 
 // ErrCredentials is returned by Options.Authenticate and its relatives for wrong or missing credentials.
@@ -30,15 +24,6 @@ type User struct {
 	Source PermissionSource
 }
 
-func (s *Server) newLogins() *weblogin.Verifier[User] {
-	return weblogin.New(s.ctx, weblogin.Options[User]{
-		Password: s.o.Authenticate, Report: s.reportLogin, Now: s.o.Now,
-		Token: func(ctx context.Context, token string, _ netip.Addr) (User, error) {
-			return s.o.AuthenticateToken(ctx, token)
-		},
-	})
-}
-
 // ServeHTTP authenticates and serves a request from the network.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, s.o.Hosts) }
 
@@ -51,16 +36,8 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request, hosts []strin
 		s.respond(w, r, struct{}{}, s.checkReady(r.Context()))
 		return
 	}
-	peer, _ := netip.ParseAddrPort(r.RemoteAddr) // an invalid address matches no host-based ACL
-	from := peer.Addr().Unmap().WithZone("")
-	user, err := s.admit(r, from, hosts)
+	user, from, err := s.gate.Admit(w, r, hosts)
 	if err != nil {
-		if hasCode(err, codeUnauthenticated) {
-			w.Header().Set("WWW-Authenticate", `Basic realm="Schema Registry", charset="UTF-8"`)
-			if s.o.AuthenticateToken != nil {
-				w.Header().Add("WWW-Authenticate", `Bearer realm="Schema Registry"`)
-			}
-		}
 		s.respond(w, r, nil, err)
 		return
 	}
@@ -78,81 +55,6 @@ func (s *Server) checkReady(ctx context.Context) error {
 		return fail(http.StatusServiceUnavailable, "Permissions cannot be verified yet.")
 	}
 	return nil
-}
-
-// admit returns the user of a request, or the reason to reject it.
-func (s *Server) admit(r *http.Request, from netip.Addr, hosts []string) (User, error) {
-	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	switch {
-	case s.o.Locked != "":
-		return User{}, fail(codeForbidden, "%s", s.o.Locked)
-	case s.origins.Check(r) != nil:
-		return User{}, fail(codeForbidden, "Cross-origin requests from browsers are not allowed.")
-	case s.o.AuthenticateToken != nil && strings.EqualFold(scheme, "Bearer"):
-		return s.userOf(s.logins.Token(strings.TrimSpace(token), from))
-	case s.o.Authenticate != nil && scheme != "":
-		return s.userOf(s.logins.Password(r, from))
-	}
-	user, err := s.identify(r)
-	s.auditCertificate(r, from, user, err)
-	switch {
-	case errors.Is(err, ErrCredentials):
-		return User{}, s.loginRequired()
-	case err != nil:
-		return User{}, accessError(err)
-	case !web.IsAllowedHost(r.Host, hosts) && !web.IsClusterLocal(r.Host):
-		return User{}, fail(codeForbidden, "The host name %.100q is not allowed. Add it to console.allowed.hosts or, for a standalone "+
-			"registry, to SCHEMA_REGISTRY_ALLOWED_HOSTS.", r.Host)
-	}
-	return user, nil
-}
-
-// identify returns the user of a request without a password or token.
-func (s *Server) identify(r *http.Request) (User, error) {
-	switch {
-	case s.o.Identify != nil && r.TLS != nil && len(r.TLS.VerifiedChains) > 0:
-		return s.o.Identify(r.TLS.VerifiedChains[0][0])
-	case s.o.Identify != nil:
-		return s.o.Identify(nil)
-	case s.o.Authenticate != nil || s.o.AuthenticateToken != nil:
-		return User{}, ErrCredentials
-	}
-	return User{Principal: auth.Anonymous}, nil
-}
-
-func (s *Server) loginRequired() error {
-	if s.o.Authenticate == nil {
-		return fail(codeUnauthenticated, "Authentication is required: send a bearer token.")
-	}
-	return fail(codeUnauthenticated, "Authentication is required: use HTTP Basic authentication with your user name and password.")
-}
-
-// userOf converts the result of a login.
-func (s *Server) userOf(login *weblogin.Login[User], err error) (User, error) {
-	switch {
-	case errors.Is(err, weblogin.ErrMissing):
-		return User{}, s.loginRequired()
-	case errors.Is(err, weblogin.ErrLockedOut):
-		return User{}, fail(http.StatusTooManyRequests, "Too many failed logins. Try again in a minute.")
-	case err != nil:
-		return User{}, accessError(err)
-	}
-	return login.User, nil
-}
-
-func (s *Server) reportLogin(a weblogin.Attempt, user User, err error) {
-	switch {
-	case err == nil:
-		logging.AuditLogin(s.o.Audit, auditClient(user, a.From), a.Scheme)
-	case errors.Is(err, weblogin.ErrLockedOut):
-		logging.AuditRejectedLogin(s.o.Audit, auditClient(User{}, a.From), a.Scheme, a.Name)
-	case errors.Is(err, ErrCredentials):
-		logging.AuditRejectedLogin(s.o.Audit, auditClient(User{}, a.From), a.Scheme, a.Name)
-		s.o.Log.Info("Failed authentication at the schema registry", "scheme", a.Scheme, "user", limit.Truncate(a.Name, 100),
-			"host", a.From.String(), slog.Group(logging.AuditKey, "verdict", "Refused"))
-	default:
-		s.o.Log.Warn("The schema registry failed to verify credentials", "err", err)
-	}
 }
 
 // request returns the ACL request for an operation on a scope. A context is the cluster, and a subject is the topic
@@ -198,16 +100,7 @@ func (c *call) audit(q *auth.Request, verdict string) {
 	if len(c.undecided) > 0 {
 		return // the request will be repeated
 	}
-	fields := []slog.Attr{
-		slog.String("principal", q.Principal.String()), slog.String("verdict", verdict), slog.String("operation", q.Operation.String()),
-		slog.String("host", q.Host.String()), slog.String("listener", auditListener), slog.String("resourceType", q.Resource.String()),
-		slog.String("resourceName", limit.Truncate(q.Name, 512)),
-		slog.String("request", c.r.Method+" "+limit.Truncate(c.r.URL.RequestURI(), 512)),
-	}
-	if c.o.Audit != nil {
-		c.o.Audit.LogAttrs(c.ctx, slog.LevelInfo, "decision", fields...)
-	}
-	c.o.Log.LogAttrs(c.ctx, slog.LevelInfo, "Schema registry request", fields...)
+	c.gate.Audit(c.r, q, verdict)
 }
 
 // denyID returns the error for a schema that the user may not read. The message does not name its subject.

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/tidwall/gjson"
@@ -16,14 +17,14 @@ import (
 	"github.com/brolga-io/brolga/internal/registry/store"
 )
 
-// auditListener is the listener of the registry's events in the audit log.
-const auditListener = "schema-registry"
+// listener returns the listener of the service's events in the audit log.
+func (g *Gate) listener() string { return strings.ReplaceAll(g.name, " ", "-") }
 
-func auditClient(user User, from netip.Addr) logging.Client {
+func (g *Gate) auditClient(user User, from netip.Addr) logging.Client {
 	if user.Login != "" {
 		user.Principal = auth.User(user.Login)
 	}
-	return logging.Client{Principal: user.Principal.String(), Host: from.String(), Listener: auditListener}
+	return logging.Client{Principal: user.Principal.String(), Host: from.String(), Listener: g.listener()}
 }
 
 // auditChange records a request that has changed something or failed to. Serializers register existing schemas all the time,
@@ -43,7 +44,7 @@ func (c *call) auditChange(result any, err error) {
 		status := toAPIError(err).status()
 		outcome, fields = logging.HTTPOutcome(status), append(fields, slog.String("error", http.StatusText(status)))
 	}
-	logging.AuditChange(c.o.Audit, auditClient(c.user, c.from), c.r.Method, outcome, fields...)
+	logging.AuditChange(c.o.Audit, c.gate.auditClient(c.user, c.from), c.r.Method, outcome, fields...)
 }
 
 // auditedFields selects what a response says about a change. Schemas, rules and metadata can be large and can hold secrets.
@@ -67,21 +68,22 @@ func auditedFields(result any) map[string]string {
 // connAuditedKey is the context key of whether a connection's certificate has been recorded.
 type connAuditedKey struct{}
 
-func connContext(ctx context.Context) context.Context {
+// ConnContext is for the web.Options of a service with a Gate.
+func ConnContext(ctx context.Context) context.Context {
 	return context.WithValue(weblogin.ConnContext(ctx), connAuditedKey{}, new(atomic.Bool))
 }
 
 // auditCertificate records the login of a client with a certificate, once for each connection.
-func (s *Server) auditCertificate(r *http.Request, from netip.Addr, user User, err error) {
+func (g *Gate) auditCertificate(r *http.Request, from netip.Addr, user User, err error) {
 	if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
 		return
 	}
 	onConn, _ := r.Context().Value(connAuditedKey{}).(*atomic.Bool)
 	switch {
 	case err != nil:
-		logging.AuditRejectedLogin(s.o.Audit, auditClient(user, from), "SSL", r.TLS.VerifiedChains[0][0].Subject.String())
+		logging.AuditRejectedLogin(g.o.Audit, g.auditClient(user, from), "SSL", r.TLS.VerifiedChains[0][0].Subject.String())
 	case onConn == nil || onConn.CompareAndSwap(false, true):
-		logging.AuditLogin(s.o.Audit, auditClient(user, from), "SSL")
+		logging.AuditLogin(g.o.Audit, g.auditClient(user, from), "SSL")
 	}
 }
 

@@ -114,7 +114,7 @@ func accessError(err error) error {
 	if errors.Is(err, ErrCredentials) {
 		return fail(codeUnauthenticated, "Invalid credentials.")
 	}
-	return fail(http.StatusServiceUnavailable, "Credentials and permissions cannot be verified at the moment. See the registry's log.")
+	return fail(http.StatusServiceUnavailable, "Credentials and permissions cannot be verified at the moment. See the server's log.")
 }
 
 // checkReferencesVisible returns an error unless the user may read everything that a version references, directly or

@@ -19,7 +19,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/auth/weblogin"
 	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/registry/store"
@@ -94,12 +93,11 @@ type Options struct {
 
 // Server is a schema registry.
 type Server struct {
-	o       Options
-	store   *store.Store
-	log     *topiclog.Log
-	routes  []route
-	logins  *weblogin.Verifier[User]
-	origins *http.CrossOriginProtection
+	o      Options
+	store  *store.Store
+	log    *topiclog.Log
+	routes []route
+	gate   *Gate
 	budgets
 	parsed parsedCache
 
@@ -124,8 +122,7 @@ func New(o Options) (*Server, error) {
 		o.ReplicationFactor = func(liveBrokers int) int { return min(3, liveBrokers) }
 	}
 	s := &Server{
-		o: o, store: store.New(), origins: http.NewCrossOriginProtection(),
-		budgets: newBudgets(o.MaxConns), routes: routes(),
+		o: o, store: store.New(), budgets: newBudgets(o.MaxConns), routes: routes(),
 	}
 	s.store.Charged = func(owner string, bytes int64) { o.Stored.Add(stateOwner(owner), bytes) }
 	s.store.Skipped = func(offset int64, err error) {
@@ -134,7 +131,7 @@ func New(o Options) (*Server, error) {
 	s.log = topiclog.New(topiclog.Options{Topic: o.Topic, Client: o.Client, ReplicationFactor: o.ReplicationFactor, Now: o.Now, Log: o.Log},
 		s.store)
 	s.ctx, s.stop = context.WithCancel(context.Background())
-	s.logins = s.newLogins()
+	s.gate = NewGate(s.ctx, "Schema Registry", o)
 	return s, nil
 }
 
@@ -142,7 +139,7 @@ func New(o Options) (*Server, error) {
 // error wraps web.ErrListen. It must not be called concurrently with itself or Close.
 func (s *Server) Listen(a web.Address) (string, error) {
 	l, err := web.Listen(a, web.Options{
-		TLS: s.o.TLS, MaxConns: s.o.MaxConns, ConnContext: connContext, Log: s.o.Log,
+		TLS: s.o.TLS, MaxConns: s.o.MaxConns, ConnContext: ConnContext, Log: s.o.Log,
 		ReadTimeout: 2 * requestTimeout, WriteTimeout: 3 * requestTimeout, IdleTimeout: 5 * time.Minute,
 	})
 	if err != nil {
@@ -264,6 +261,9 @@ func (s *Server) lookup(ctx context.Context, id schema.ID, subject func(*schema.
 func (s *Server) Transport(principal auth.Principal, from netip.Addr) http.RoundTripper {
 	return transport{s, User{Principal: principal}, from.Unmap().WithZone("")}
 }
+
+// TransportAs is like Transport for a user whose Source needs no address.
+func (s *Server) TransportAs(user User) http.RoundTripper { return transport{s: s, user: user} }
 
 type transport struct {
 	s    *Server

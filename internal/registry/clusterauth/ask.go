@@ -21,7 +21,7 @@ const (
 )
 
 // errCannotEnforce is a broker's answer that it has an authorizer, but does not report permissions.
-var errCannotEnforce = errors.New("the cluster's ACLs cannot be enforced. For users without a SASL login, grant the registry " +
+var errCannotEnforce = errors.New("the cluster's ACLs cannot be enforced. For users without a SASL login, grant this service " +
 	"DESCRIBE on the cluster. If the brokers run an earlier release, upgrade them. For Apache Kafka, set enforce.acls=false")
 
 // ask sends a query to the seed brokers in turn, so that it succeeds during a rolling restart or upgrade.

@@ -27,7 +27,7 @@ const (
 )
 
 // ErrAnonymous is the reason why a registry without a login denies all requests.
-const ErrAnonymous registry.Rejection = "The schema registry is locked because its cluster is secured. Connect it to a SASL listener, " +
+const ErrAnonymous registry.Rejection = "This service is locked because its cluster is secured. Connect it to a SASL listener, " +
 	"require client certificates, or set users.file or allow.anonymous."
 
 // Options configure a Cluster.
@@ -151,7 +151,7 @@ func (s source) Permissions(ctx context.Context, from netip.Addr, topics []strin
 		k.openAt.CompareAndSwap(open, new(k.o.Now())) // not earlier, or concurrent requests would miss a new authorizer
 		return registry.Permissions{Unrestricted: true}, nil
 	case k.warnings.Allow():
-		k.o.Log.Warn("The schema registry rejects requests because it cannot determine their permissions", "err", err)
+		k.o.Log.Warn("This service rejects requests because it cannot determine their permissions", "err", err)
 	}
 	return found, err
 }

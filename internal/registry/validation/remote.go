@@ -31,7 +31,16 @@ type remote struct {
 
 // NewRemote returns the external registry that the confluent.* keys configure, or nil if there is none. read loads its
 // trust store and key store.
-func NewRemote(cfg *config.Static, read func(path string) ([]byte, error), now func() time.Time) (_ Registry, err error) {
+func NewRemote(cfg *config.Static, read func(path string) ([]byte, error), now func() time.Time) (Registry, error) {
+	client, err := RemoteClient(cfg, read, now)
+	if client == nil {
+		return nil, err
+	}
+	return &remote{client: client, now: now, start: now()}, nil
+}
+
+// RemoteClient is like NewRemote, but returns a plain client.
+func RemoteClient(cfg *config.Static, read func(path string) ([]byte, error), now func() time.Time) (_ *schemaclient.Client, err error) {
 	o := schemaclient.Options{URLs: cfg.List("confluent.schema.registry.url"), Now: now}
 	if len(o.URLs) == 0 {
 		return nil, nil
@@ -59,11 +68,7 @@ func NewRemote(cfg *config.Static, read func(path string) ([]byte, error), now f
 	if err != nil {
 		return nil, fmt.Errorf("Invalid confluent.ssl.* settings: %w", err)
 	}
-	client, err := schemaclient.New(o)
-	if err != nil {
-		return nil, err
-	}
-	return &remote{client: client, now: now, start: now()}, nil
+	return schemaclient.New(o)
 }
 
 // Generation implements Registry.
