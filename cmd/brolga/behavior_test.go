@@ -291,7 +291,7 @@ func checkCompletion(t *testing.T, cmd *cobra.Command, args []string) {
 func startServer(t *testing.T, address string, args string) *proctest.Process {
 	server := clitest.StartProcess(t, "broker", exec.Command(clitest.Binary(t), words("server "+args+
 		" --override console.listener=none --override metrics.listener=none --override schema.registry.listener=none"+
-		" --override http.proxy.listener=none")...))
+		" --override http.proxy.listener=none --override tables.listener=none")...))
 	clitest.AwaitPort(t, address)
 	return server
 }

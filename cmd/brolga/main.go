@@ -34,7 +34,7 @@ func main() {
 func launchers(env *process.Env) []*cobra.Command {
 	return []*cobra.Command{
 		daemon.ServerCommand(env), daemon.ConsoleCommand(env), daemon.RegistryCommand(env, nil), daemon.ProxyCommand(env, nil),
-		lab.Command(env), logCommand(env), quorumCommand(env), containerCommand(env),
+		daemon.TableWriterCommand(env), lab.Command(env), logCommand(env), quorumCommand(env), containerCommand(env),
 		kubernetes.Command(kubernetes.Host{
 			Stdout: env.Stdout, Stderr: env.Stderr, Environ: os.Environ(),
 			Server: runContainerServer, Console: daemon.RunConsole, Registry: runRegistry, Proxy: runProxy,

@@ -25,7 +25,7 @@ func TestMain(m *testing.M) { proctest.Main(m) }
 // exemptions maps an expression for command paths to the reason why a convention does not apply to them.
 type exemptions map[string]string
 
-const servers = "server|lab|console|schema-registry|http-proxy|container .*|kubernetes .*"
+const servers = "server|lab|console|schema-registry|http-proxy|table-writer|container .*|kubernetes .*"
 
 var (
 	withoutJSON = exemptions{

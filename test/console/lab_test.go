@@ -25,6 +25,7 @@ func startLab(t *testing.T, flags ...string) []string {
 	port := harness.FreePorts(t, labBrokers)
 	url := "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(harness.FreePort(t)))
 	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), harness.Binary(t), "lab", "--registry-port", "0", "--http-proxy-port", "0",
+		"--catalog-port", "0",
 		"--port", strconv.Itoa(port), "--controller-port", strconv.Itoa(harness.FreePorts(t, labBrokers)), "--console", url, "--dir", t.TempDir())
 	cmd.Args = append(cmd.Args, flags...)
 	var out harness.Output

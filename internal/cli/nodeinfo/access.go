@@ -36,6 +36,9 @@ const registryListener = "schema.registry.listener"
 // proxyListener is the key of the HTTP proxy.
 const proxyListener = "http.proxy.listener"
 
+// catalogListener is the key of the table catalog, which has the same users as the schema registry.
+const catalogListener = "tables.listener"
+
 // Endpoint is a network endpoint of a node.
 type Endpoint struct {
 	Name      string `json:"name"`
@@ -156,6 +159,9 @@ func (n *NodeAccess) Endpoints() []Endpoint {
 			all = append(all, n.web(key, where, mode, (key == registryListener || key == proxyListener) && access.TokenListener != ""))
 		}
 	}
+	if config.ServesTableCatalog(func(key string) string { return n.value("", key) }) {
+		all = append(all, n.web(catalogListener, n.value("", catalogListener), access.Mode, access.TokenListener != ""))
+	}
 	return all
 }
 
@@ -253,7 +259,7 @@ func (n *NodeAccess) web(key, where string, mode config.ConsoleMode, tokens bool
 		return Endpoint{Name: name, Address: where, Access: "unknown", Open: "invalid value for " + key + ": " + err.Error()}
 	}
 	e := Endpoint{Name: name, Address: where, HostPort: address.HostPort(), Encrypted: address.TLS, Access: "anyone on this host"}
-	local, isConsole := address.IsLoopback(), name == ConsoleEndpoint || key == registryListener || key == proxyListener
+	local, isConsole := address.IsLoopback(), key != "metrics.listener"
 	switch {
 	case tokens && mode != config.ConsoleAnonymous:
 		e.Access = "users with a token or, if enabled, a password"
@@ -271,6 +277,8 @@ func (n *NodeAccess) web(key, where string, mode config.ConsoleMode, tokens bool
 	case local:
 	case key == registryListener:
 		e.Access, e.Open = "anyone", "anyone who can connect can change schemas; set console.users.file, or set "+key+" to a loopback address"
+	case key == catalogListener:
+		e.Access, e.Open = "anyone", "anyone who can connect can describe tables; set console.users.file, or set "+key+" to a loopback address"
 	case key == proxyListener:
 		e.Access, e.Open = "anyone", "anyone who can connect can read and write records; set console.users.file, or set "+key+
 			" to a loopback address"

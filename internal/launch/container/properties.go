@@ -61,6 +61,9 @@ func properties(e Environ, kind Kind, at nodeContext) (map[string]string, error)
 	}
 	put("console.listener", consoleListen)
 	put("metrics.listener", metricsListen)
+	if p["tables.url"] != "" {
+		put("tables.listener", "http://0.0.0.0:8181")
+	}
 	return p, nil
 }
 

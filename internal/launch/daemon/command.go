@@ -18,7 +18,8 @@ func ServerCommand(env *process.Env) *cobra.Command {
 		Use: "server [server.properties]", Short: "Start a broker", SuggestFor: []string{"start", "run", "broker"},
 		Long: `Starts a broker. Without a properties file, it runs standalone: it listens on localhost:9092, serves the web console
 at http://localhost:8080, a schema registry at http://localhost:8081 and an HTTP proxy at http://localhost:8082, and stores its data
-in ./brolga-data. The properties file has the same format as for kafka-server-start.
+in ./brolga-data. Tables go to ./brolga-tables, with a catalog at http://localhost:8181.
+The properties file has the same format as for kafka-server-start.
 
 Run brolga config to list all properties, and brolga doctor to check the advertised addresses. Ctrl-C or SIGTERM shuts the broker
 down gracefully.`,

@@ -36,6 +36,7 @@ type addresses struct {
 	Listeners         map[string]string `json:"listeners"`
 	SchemaRegistryURL string            `json:"schemaRegistryUrl,omitempty"`
 	HTTPProxyURL      string            `json:"httpProxyUrl,omitempty"`
+	TableCatalogURL   string            `json:"tableCatalogUrl,omitempty"`
 	ConsoleURL        string            `json:"consoleUrl,omitempty"`
 	MetricsURL        string            `json:"metricsUrl,omitempty"`
 	ClusterID         string            `json:"clusterId"`
@@ -88,6 +89,9 @@ func (e *ephemeralSetup) printAddresses(instances []atomic.Pointer[instance], to
 	a := addresses{
 		Listeners: map[string]string{}, HTTPProxyURL: first.proxyURL, ConsoleURL: first.consoleURL, MetricsURL: first.MetricsURL(),
 		ClusterID: first.ClusterID(), DataDir: e.dir, PID: os.Getpid(), Version: version.Current().Version,
+	}
+	if first.tables != nil {
+		a.TableCatalogURL = first.tables.catalogURL
 	}
 	add := func(list, item string) string { return strings.Trim(list+","+item, ",") }
 	for i := range instances {

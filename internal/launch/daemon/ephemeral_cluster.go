@@ -18,7 +18,9 @@ import (
 )
 
 // httpListeners returns the keys of the HTTP listeners, which each node of an ephemeral server opens on free ports.
-func httpListeners() []string { return []string{registryKey, proxyKey, consoleKey, metricsKey} }
+func httpListeners() []string {
+	return []string{registryKey, proxyKey, catalogKey, consoleKey, metricsKey}
+}
 
 // run starts and seeds the nodes, and prints their addresses. It returns when ctx ends, the commands end or a node fails.
 func (e *ephemeralSetup) run(ctx context.Context, o node.Options, stdout io.Writer) (err error) {

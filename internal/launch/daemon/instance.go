@@ -30,12 +30,13 @@ type instance struct {
 	proxy       *httpproxy.Server // nil without an HTTP proxy
 	// proxyURL is "" unless the HTTP proxy is listening.
 	proxyURL string
+	tables   *tableService // nil without tables.url
 }
 
-// startInstance starts a node, its schema registry, its HTTP proxy and its console.
+// startInstance starts a node, its schema registry, its HTTP proxy, its table writer and its console.
 func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*instance, error) {
 	o.Preflight = func(s *security.Listeners) error {
-		return errors.Join(checkRegistry(cfg), checkProxy(cfg, s), checkConsole(cfg, s))
+		return errors.Join(checkRegistry(cfg), checkProxy(cfg, s), checkTables(cfg), checkConsole(cfg, s))
 	}
 	external, err := validation.NewRemote(cfg, os.ReadFile, time.Now)
 	if err != nil {
@@ -58,16 +59,22 @@ func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*in
 	if err := n.serveProxy(); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
+	if err := n.serveTables(); err != nil {
+		return nil, errors.Join(err, n.Close())
+	}
 	if err := n.serveConsole(); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
 	return n, nil
 }
 
-// Close stops the console, the HTTP proxy, the schema registry and then the node.
+// Close stops the console, the table writer, the HTTP proxy, the schema registry and then the node.
 func (n *instance) Close() error {
 	if n.console != nil {
 		n.console.Close()
+	}
+	if n.tables != nil {
+		n.tables.Close()
 	}
 	if n.proxy != nil {
 		n.proxy.Close()

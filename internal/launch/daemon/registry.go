@@ -29,7 +29,7 @@ const (
 	// defaultRegistryListener applies to a node without a configuration file.
 	defaultRegistryListener = "http://localhost:8081"
 
-	registryLocked = "The schema registry is locked because this node is secured and no listener accepts logins without a client " +
+	serviceLocked = " is locked because this node is secured and no listener accepts logins without a client " +
 		"certificate; enable PLAIN, SCRAM or OAUTHBEARER on a listener, or set console.users.file or console.allow.anonymous"
 )
 
@@ -62,18 +62,11 @@ func (n *instance) serveRegistry() error {
 		n.log.Warn("This node's principal is not in super.users, so the schema registry needs ACLs for its topic",
 			"principal", principal.String(), "topic", registry.Topic)
 	}
-	o := registry.Options{
-		Client: []kgo.Opt{kgo.SeedBrokers(advertised), kgo.Dialer(n.dialAs(principal, advertised))},
-		Hosts:  slices.Clone(n.cfg.List("console.allowed.hosts")), TLS: n.Security().WebTLS(security.SchemaRegistry),
-		ReplicationFactor: n.registryReplicas, MaxConns: n.MaxWebConns(), Log: n.log, Audit: n.AuditLog(), Stored: n.StoredState(),
-	}
-	for _, e := range n.Image().Broker(n.cfg.NodeID()).Endpoints {
-		o.Hosts = append(o.Hosts, e.Host)
-	}
+	o := n.registryOptions()
 	if faults := n.Faults(); faults != nil {
 		o.Intercept = faults.ServeRegistry
 	}
-	if err := n.secureRegistry(&o); err != nil {
+	if err := n.secureService(&o, "schema registry"); err != nil {
 		return err
 	}
 	s, err := registry.New(o)
@@ -104,6 +97,21 @@ func (n *instance) serveRegistry() error {
 	return nil
 }
 
+// registryOptions returns a broker's options for a registry, apart from those of secureService.
+func (n *instance) registryOptions() registry.Options {
+	advertised := n.advertised(n.cfg.InterBrokerListener())
+	principal, _ := n.Security().NodePrincipal()
+	o := registry.Options{
+		Client: []kgo.Opt{kgo.SeedBrokers(advertised), kgo.Dialer(n.dialAs(principal, advertised))},
+		Hosts:  slices.Clone(n.cfg.List("console.allowed.hosts")), TLS: n.Security().WebTLS(security.SchemaRegistry),
+		ReplicationFactor: n.registryReplicas, MaxConns: n.MaxWebConns(), Log: n.log, Audit: n.AuditLog(), Stored: n.StoredState(),
+	}
+	for _, e := range n.Image().Broker(n.cfg.NodeID()).Endpoints {
+		o.Hosts = append(o.Hosts, e.Host)
+	}
+	return o
+}
+
 // advertised returns the host:port that this broker advertises for a listener, or "".
 func (n *instance) advertised(listener string) string {
 	if b := n.Image().Broker(n.cfg.NodeID()); b != nil {
@@ -128,14 +136,14 @@ func (n *instance) registryReplicas(int) int {
 	return min(wanted, registered)
 }
 
-// secureRegistry applies the console's access rule to the registry.
-func (n *instance) secureRegistry(o *registry.Options) (err error) {
+// secureService applies the console's access rule to the schema registry or the table catalog.
+func (n *instance) secureService(o *registry.Options, service string) (err error) {
 	if authorizer := n.Security().Authorizer(); authorizer != nil {
 		o.Authorize = func(q auth.Request) bool { return authorizer.Decide(n.Image().ACLIndex(), &q).Allowed }
 	}
 	access := n.Security().ConsoleAccess()
 	if access.TokenListener != "" {
-		o.AuthenticateToken = n.tokenLogin(access.TokenListener)
+		o.AuthenticateToken = n.tokenLogin(access.TokenListener, service)
 	}
 	switch access.Mode {
 	case config.ConsoleClusterLogin:
@@ -145,12 +153,12 @@ func (n *instance) secureRegistry(o *registry.Options) (err error) {
 	case config.ConsoleAnonymous:
 		o.Identify = func(*x509.Certificate) (registry.User, error) { return registry.User{Principal: auth.Anonymous}, nil }
 		if access.Secured {
-			n.log.Warn("The schema registry does not require a login (console.allow.anonymous); its clients act as User:ANONYMOUS")
+			n.log.Warn("The " + service + " does not require a login (console.allow.anonymous); its clients act as User:ANONYMOUS")
 		}
 	default:
 		if o.AuthenticateToken == nil {
-			o.Locked = registryLocked + "."
-			n.log.Warn(registryLocked)
+			o.Locked = "The " + service + serviceLocked + "."
+			n.log.Warn("The " + service + serviceLocked)
 		}
 	}
 	return err
@@ -181,11 +189,11 @@ func (n *instance) clusterLogin(access config.ConsoleAccess) loginFunc {
 }
 
 // tokenLogin validates bearer tokens as a listener does.
-func (n *instance) tokenLogin(listener string) func(context.Context, string) (registry.User, error) {
+func (n *instance) tokenLogin(listener, service string) func(context.Context, string) (registry.User, error) {
 	return func(_ context.Context, token string) (registry.User, error) {
 		principal, _, err := n.Security().Logins(listener).Tokens(token)
 		if err != nil {
-			n.log.Info("The schema registry rejected a token", "reason", err)
+			n.log.Info("The "+service+" rejected a token", "reason", err)
 			return registry.User{}, registry.ErrCredentials
 		}
 		return registry.User{Principal: principal}, nil

@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -222,9 +223,17 @@ func Load(args []string) (*config.Static, error) {
 			return nil, err
 		}
 	}
-	cfg, err := config.LoadFrom(props, overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
+	sources := config.Sources{Env: os.LookupEnv, File: os.ReadFile}
+	cfg, err := config.LoadFrom(props, overrides, sources)
 	if err != nil {
 		return nil, err
+	}
+	// The default is left out if it would split the tables of a cluster, or overlaps a directory that the user has chosen.
+	if dir, err := filepath.Abs(defaultTablesDir); err == nil && file == "" && cfg.IsStandalone() {
+		props[tablesURLKey] = "file://" + dir
+		if withTables, err := config.LoadFrom(props, overrides, sources); err == nil {
+			cfg = withTables
+		}
 	}
 	return ForMachine(cfg), nil
 }

@@ -55,7 +55,7 @@ func takeRegistryAccess(u unread) (a registryAccess, err error) {
 func (a registryAccess) apply(o *registry.Options, security client.Props, seeds []string) (*clusterauth.Cluster, error) {
 	if !a.enforceACLs {
 		o.Authenticate = a.usersFile
-		o.Log.Warn("The schema registry does not apply the cluster's ACLs (enforce.acls=false): all its clients can access every subject")
+		o.Log.Warn("This service does not apply the cluster's ACLs (enforce.acls=false): all its clients can access all of its contents")
 		return nil, nil
 	}
 	transport, sasl := maps.Clone(security), false

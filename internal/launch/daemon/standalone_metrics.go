@@ -11,7 +11,7 @@ import (
 
 const metricsKey = "metrics.listener"
 
-// serveServiceMetrics opens the metrics listener of a standalone schema registry or HTTP proxy, unless address is empty or none.
+// serveServiceMetrics opens the metrics listener of a standalone service, unless address is empty or none.
 func serveServiceMetrics(address string, o web.Options, hosts []string, service *metrics.Service) (stop func(), _ error) {
 	if address == "" || address == web.Off {
 		return func() {}, nil

@@ -67,7 +67,7 @@ func (l *Lab) prepare() error {
 			return err
 		}
 	}
-	if err := errors.Join(l.o.registry.choose(l.o.Brokers), l.o.proxy.choose(l.o.Brokers)); err != nil {
+	if err := errors.Join(l.o.registry.choose(l.o.Brokers), l.o.proxy.choose(l.o.Brokers), l.o.catalog.choose(l.o.Brokers)); err != nil {
 		return err
 	}
 	if l.o.Console != web.Off {

@@ -18,6 +18,7 @@ const (
 	defaultControllerPort = 19193
 	defaultRegistryPort   = 8081
 	defaultProxyPort      = 8082
+	defaultCatalogPort    = 8181
 	defaultConsole        = "http://localhost:8080"
 )
 
@@ -48,12 +49,14 @@ type Options struct {
 	metricsPorts []int                // one per broker; chosen at each start
 	registry     servicePorts
 	proxy        servicePorts
+	catalog      servicePorts
 }
 
 func defaults() Options {
 	return Options{
 		Dir: defaultDir, Brokers: defaultBrokers, Port: defaultPort, ControllerPort: defaultControllerPort, Console: defaultConsole,
 		registry: servicePorts{first: defaultRegistryPort}, proxy: servicePorts{first: defaultProxyPort},
+		catalog: servicePorts{first: defaultCatalogPort},
 	}
 }
 
@@ -63,7 +66,8 @@ func (o *Options) check() error {
 	case o.Brokers < 1 || o.Brokers > maxBrokers:
 		return fmt.Errorf("The number of brokers must be from 1 to %d, not %d", maxBrokers, o.Brokers)
 	case o.Port < 1 || o.Port+o.Brokers > 1<<16 || o.ControllerPort < 1 || o.ControllerPort+o.Brokers > 1<<16,
-		min(o.registry.first, o.proxy.first) < 0 || max(o.registry.wanted(o.Brokers-1), o.proxy.wanted(o.Brokers-1)) >= 1<<16:
+		o.catalog.first < 0 || o.catalog.wanted(o.Brokers-1) >= 1<<16 ||
+			min(o.registry.first, o.proxy.first) < 0 || max(o.registry.wanted(o.Brokers-1), o.proxy.wanted(o.Brokers-1)) >= 1<<16:
 		return errors.New("Ports must be in the range 1 to 65535")
 	case o.Demo && o.Secure:
 		return errors.New("The demo does not support --secure; omit one of the two flags")

@@ -66,6 +66,13 @@ func (o *Options) properties(id int32) []byte {
 	if urls := o.proxy.urls(); len(urls) > 0 {
 		line("http.proxy.listener", "%s", urls[id-1])
 	}
+	line("tables.url", "file://%s", filepath.Join(o.Dir, "tables"))
+	line("tables.allowed.topics", "*")
+	if urls := o.catalog.urls(); len(urls) > 0 {
+		line("tables.listener", "%s", urls[id-1])
+	} else {
+		line("tables.listener", "none")
+	}
 	if o.secured != nil {
 		b.WriteString(o.secured.NodeProperties(int(id), clients, "CONTROLLER"))
 	}

@@ -45,6 +45,7 @@ applications, and of the incidents poison-record and slow-consumer.`,
 	root.Flags().IntVar(&o.ControllerPort, "controller-port", o.ControllerPort, "port of the first controller")
 	root.Flags().IntVar(&o.registry.first, "registry-port", o.registry.first, "port of the first broker's schema registry, or 0 for none")
 	root.Flags().IntVar(&o.proxy.first, "http-proxy-port", o.proxy.first, "port of the first broker's HTTP proxy, or 0 for none")
+	root.Flags().IntVar(&o.catalog.first, "catalog-port", o.catalog.first, "port of the first broker's table catalog, or 0 for none")
 	root.Flags().StringVar(&o.Console, "console", o.Console, "address of the web console, or none")
 	root.Flags().BoolVar(&o.Secure, "secure", false, "enable TLS, authentication and ACLs; client files are written to the lab's "+
 		"directory")
@@ -191,6 +192,7 @@ func printWelcome(w io.Writer, l *Lab, hasConsole bool) {
 	}
 	l.o.registry.print(w, "Schema registry")
 	l.o.proxy.print(w, "HTTP proxy")
+	l.o.catalog.print(w, "Table catalog")
 	connection := []string{"-b", l.o.bootstrap()[0]}
 	if l.o.secured != nil {
 		clients := l.o.secured.Clients()

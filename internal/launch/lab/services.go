@@ -12,7 +12,7 @@ import (
 // which are adjacent, remain free for the first broker.
 const servicePortStep = 10
 
-// servicePorts has the ports of the schema registry or the HTTP proxy.
+// servicePorts has the ports of the schema registry, the HTTP proxy or the table catalog.
 type servicePorts struct {
 	first  int   // the port wanted for the first broker, or 0 if the service is disabled
 	chosen []int // one per broker, or none

@@ -66,7 +66,9 @@ func FormatAs(clusterID, binary, file string, args ...string) error {
 // Standalone returns the command for a single broker with its data in dir, which needs no formatting. Its HTTP
 // listeners, whose default ports are fixed, are disabled unless the key=value overrides set them.
 func Standalone(binary, dir string, overrides ...string) *exec.Cmd {
-	defaults := []string{"console.listener=none", "metrics.listener=none", "schema.registry.listener=none", "http.proxy.listener=none"}
+	defaults := []string{
+		"console.listener=none", "metrics.listener=none", "schema.registry.listener=none", "http.proxy.listener=none", "tables.listener=none",
+	}
 	args := []string{"server"}
 	for _, o := range slices.Concat(defaults, overrides, []string{"log.dirs=" + dir}) {
 		args = append(args, "--override", o)

@@ -1,0 +1,24 @@
+package tables
+
+import (
+	"cmp"
+
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
+	"github.com/brolga-io/brolga/internal/tables/iceberg"
+)
+
+// OpenSettings returns the warehouse that broker configs describe: tables.url, tables.namespace, tables.catalog.*, and the storage.*
+// keys with the store's address and credentials. It ignores other keys, and performs no I/O.
+func OpenSettings(settings map[string]string) (*Warehouse, error) {
+	store, err := remotelog.OpenURL(settings["tables.url"], settings)
+	if err != nil {
+		return nil, err
+	}
+	namespace, _ := config.Broker("tables.namespace")
+	return Open(store, cmp.Or(settings[namespace.Name], namespace.Default), iceberg.RESTOptions{
+		URL: settings["tables.catalog.url"], Warehouse: settings["tables.catalog.warehouse"], Token: settings["tables.catalog.token"],
+		ClientID: settings["tables.catalog.client.id"], ClientSecret: settings["tables.catalog.client.secret"],
+		TokenURL: settings["tables.catalog.token.url"], Scope: settings["tables.catalog.scope"],
+	})
+}
