@@ -317,6 +317,7 @@ type topicConfigs struct {
 	values map[string]string
 	// overrides is the value for metadata.MirrorTopic.Overrides.
 	overrides string
+	table     bool // table.enable is set in the source
 	err       error
 }
 
@@ -374,5 +375,6 @@ func configsOf(r *wire.DescribeConfigsResponseDescribeConfigsResult) topicConfig
 			err = fmt.Errorf("%w: the topic has no %s", errMalformed, key)
 		}
 	}
-	return topicConfigs{values, cmp.Or(strings.Join(sortedKeys(config.MirroredValues(explicit)), ","), "none"), err}
+	overrides := cmp.Or(strings.Join(sortedKeys(config.MirroredValues(explicit)), ","), "none")
+	return topicConfigs{values, overrides, config.IsTrue(explicit["table.enable"]), err}
 }

@@ -75,6 +75,12 @@ func (c *client) preview(image *metadata.Image, v *view, d *controller.MirrorDef
 			r.Topics = append(r.Topics, name)
 		}
 	}
+	configs := c.configs(r.Topics)
+	for _, name := range r.Topics {
+		if configs[name].table {
+			r.Warnings = append(r.Warnings, topicIssue(name, "its table.* configs are not copied, so this cluster does not write its table"))
+		}
+	}
 	groups, _ := c.listGroups(v.addresses, nil) // after a failure, no filter is known to match
 	r.Warnings = append(r.Warnings, c.unmatched(&d.Settings, v, groups)...)
 	return r

@@ -290,6 +290,12 @@ func TestAFilterThatMatchesNothingIsAWarning(t *testing.T) {
 	}
 }
 
+func TestMirrorSaysThatTableConfigsAreNotCopied(t *testing.T) {
+	s := newScene(t)
+	s.do(s.source, "brolga topic alter t --set table.enable=true")
+	s.see(s.dest, "brolga mirror update m --topics t,u", "topic t: its table.* configs are not copied")
+}
+
 // Kafka logs each group whose configs it denies, and the principal of an older mirror has no permission for any.
 func TestDeniedGroupConfigsAreNotRequestedForEveryGroup(t *testing.T) {
 	s := newScene(t)
