@@ -467,3 +467,36 @@ func TestAlertsForMirrors(t *testing.T) {
 	s.fires("BrolgaMirrorStalled", "BrolgaMirrorLagging")
 	s.firesWithin(8*time.Minute, "BrolgaMirrorOffsetsStale")
 }
+
+func TestAlertsForTables(t *testing.T) {
+	s, store := alertSite(t, 1), t.TempDir()
+	s.start("tables.url=file://"+store, "tables.listener=none", "tables.interval.ms=1000")
+	s.watch()
+	const create = "topics --create --config table.enable=true --topic "
+	s.must(os.Mkdir(filepath.Join(store, "kafka"), 0o700))
+	s.write(filepath.Join(store, "kafka", "unwritable"), "not a directory")
+	s.brolga(create + "unwritable")
+	s.brolga(create + "__internal")
+	s.fires("BrolgaTableBlocked")
+
+	s.brolga(create + "t")
+	for rows := 1; rows <= 12; rows++ { // enough files for a merge, which cannot read the first
+		s.produce("t", 1, 10)
+		s.await(fmt.Sprint(`brolga_table_rows{topic="t"} == `, rows), time.Minute)
+		if rows == 1 {
+			s.write(s.glob(filepath.Join(store, "kafka/t/data/*.parquet"))[0], "damaged")
+		}
+	}
+	s.fires("BrolgaTableMaintenanceFailing")
+
+	s.brolga("topic alter t --set table.enable=false")
+	s.await(`absent(brolga_table_rows{topic="t"})`, time.Minute)
+	s.produce("t", 1, 10)
+	offsets := filepath.Join(t.TempDir(), "offsets.json")
+	s.write(offsets, `{"version":1,"partitions":[{"topic":"t","partition":0,"offset":-1}]}`)
+	s.brolga("delete-records --offset-json-file " + offsets)
+	s.brolga("topic alter t --set table.enable=true")
+	s.fires("BrolgaTableGaps")
+	s.never(`alertname="BrolgaTableBehind"`)
+	s.firesWithin(7*time.Minute, "BrolgaTableBehind")
+}

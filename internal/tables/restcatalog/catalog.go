@@ -50,6 +50,11 @@ func Listen(ctx context.Context, a web.Address, warehouse Warehouse, namespace s
 		return nil, err
 	}
 	o.Hosts = append([]string{a.Host}, o.Hosts...)
+	server.Serve(ctx, newHandler(ctx, warehouse, namespace, o))
+	return server, nil
+}
+
+func newHandler(ctx context.Context, warehouse Warehouse, namespace string, o registry.Options) http.Handler {
 	k := &catalog{o, warehouse, namespace, registry.NewGate(ctx, "Table Catalog", o), fair.NewSemaphore[string](maxLoads, maxLoads/2)}
 	mux := http.NewServeMux()
 	var endpoints []string
@@ -75,8 +80,7 @@ func Listen(ctx context.Context, a web.Address, warehouse Warehouse, namespace s
 		writeJSON(w, http.StatusBadRequest, object{"error": "unsupported_grant_type", "error_description": "This catalog issues no " +
 			"tokens. Set the client's token to user:password, or use the token endpoint of your identity provider."})
 	})
-	server.Serve(ctx, mux)
-	return server, nil
+	return mux
 }
 
 type object = map[string]any
