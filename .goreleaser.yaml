@@ -104,6 +104,10 @@ nfpms:
         dst: /etc/brolga/http-proxy.properties
         type: config|noreplace
         file_info: { mode: 0o640, owner: root, group: brolga-http-proxy }
+      - src: deploy/package/table-writer.properties
+        dst: /etc/brolga/table-writer.properties
+        type: config|noreplace
+        file_info: { mode: 0o640, owner: root, group: brolga-table-writer }
       - { src: deploy/package/*.service, dst: /usr/lib/systemd/system/ }
       - { src: bin/release/completions/bash/*, dst: /usr/share/bash-completion/completions/ }
       - { src: bin/release/completions/fish/*, dst: /usr/share/fish/vendor_completions.d/ }

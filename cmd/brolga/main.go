@@ -37,7 +37,7 @@ func launchers(env *process.Env) []*cobra.Command {
 		daemon.TableWriterCommand(env), lab.Command(env), logCommand(env), quorumCommand(env), containerCommand(env),
 		kubernetes.Command(kubernetes.Host{
 			Stdout: env.Stdout, Stderr: env.Stderr, Environ: os.Environ(),
-			Server: runContainerServer, Console: daemon.RunConsole, Registry: runRegistry, Proxy: runProxy,
+			Server: runContainerServer, Console: daemon.RunConsole, Registry: runRegistry, Proxy: runProxy, TableWriter: daemon.RunTableWriter,
 		}),
 	}
 }

@@ -14,7 +14,7 @@ if systemctl is-active --quiet brolga.service; then
 else
   echo "Review /etc/brolga/server.properties, then start brolga with: systemctl enable --now brolga"
 fi
-for service in brolga-console brolga-schema-registry brolga-http-proxy; do
+for service in brolga-console brolga-schema-registry brolga-http-proxy brolga-table-writer; do
   if systemctl is-active --quiet $service.service; then
     echo "$service is still running the previous version. Restart it after the brokers with: systemctl restart $service"
   fi

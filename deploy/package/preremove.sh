@@ -5,7 +5,7 @@ set -e
 
 case $1 in
   remove | 0)
-    for unit in brolga-console.service brolga-http-proxy.service brolga-schema-registry.service brolga.service; do
+    for unit in brolga-console.service brolga-http-proxy.service brolga-table-writer.service brolga-schema-registry.service brolga.service; do
       if [ -d /run/systemd/system ]; then systemctl stop $unit; fi
       if command -v systemctl >/dev/null; then systemctl --no-reload --quiet disable $unit || true; fi
     done

@@ -30,6 +30,9 @@ func TestLint(t *testing.T) {
 func TestMistakesInValuesAreRejected(t *testing.T) {
 	for _, c := range []struct{ values, want string }{
 		{`{"replica": 3}`, "'replica' not allowed"},
+		{`{"tables": {"url": "file:///tables"}}`, "/tables/url"},
+		{`{"tables": {"allowedTopics": ["a"]}}`, "requires tables.url"},
+		{`{"tableWriter": {"enabled": true, "topics": ["a"]}}`, "tables.url in its config"},
 		{`{"replicas": 0}`, "/replicas"},
 		{`{"tls": {"enabled": "no"}}`, "/tls/enabled"},
 		{`{"persistence": {"size": 10}}`, "/persistence/size"},
@@ -113,6 +116,25 @@ func TestMirrorCredentialsReachOnlyBrokers(t *testing.T) {
 	out = strings.Join(strings.Fields(out), " ")
 	for _, want := range []string{
 		`KAFKA_MIRROR_CONFIG_DIR value: "/etc/brolga/mirrors"`, "mountPath: /etc/brolga/mirrors", `secretName: "sources"`,
+	} {
+		if n := strings.Count(out, want); n != 1 {
+			t.Errorf("%s occurs %d times, want once", want, n)
+		}
+	}
+}
+
+func TestTableWritersGetTheirOwnSettings(t *testing.T) {
+	const values = `{"tables": {"url": "s3://lake/a", "allowedTopics": ["a*", "b"]}, "storage": {"existingSecret": "nodes-key", "region": "r"},
+		"tableWriter": {"enabled": true, "topics": ["c", "d"], "storageSecret": "writer-key", "config": {"tables.url": "s3://lake/c"}}}`
+	out, err := run(values, tool(t, "helm"), "template", "brolga", chart, "--values", "-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	out = strings.Join(strings.Fields(out), " ")
+	for _, want := range []string{
+		`KAFKA_TABLES_URL value: "s3://lake/a"`, `KAFKA_TABLES_ALLOWED_TOPICS value: "a*,b"`, "KAFKA_STORAGE_S3_REGION", "https://0.0.0.0:8181",
+		"nodes-key key: AWS_ACCESS_KEY_ID", "writer-key", "--override=topics=c,d", "--override=tables.url=s3://lake/c", "- port: 8181",
+		"--password-file=brolga-table-writer=", "targetPort: catalog", "targetPort: table-writer",
 	} {
 		if n := strings.Count(out, want); n != 1 {
 			t.Errorf("%s occurs %d times, want once", want, n)

@@ -235,16 +235,17 @@ func testUnit(m machine) {
 	m.run("systemctl stop brolga; systemctl show --property Result brolga", "Result=success")
 }
 
-// testServices runs the console, the schema registry and the HTTP proxy next to a broker, and kills them.
+// testServices runs the standalone services next to a broker, and kills them.
 func testServices(m machine) {
 	m.run(`dpkg --install /new.deb; echo console.listener=none >>/etc/brolga/server.properties
-		systemctl enable --now brolga brolga-console brolga-schema-registry brolga-http-proxy`)
+		echo topics=t >>/etc/brolga/table-writer.properties
+		systemctl enable --now brolga brolga-console brolga-schema-registry brolga-http-proxy brolga-table-writer`)
 	m.await("brolga health")
 	m.run("echo precious | kafka-console-producer --topic t" + bootstrap)
 	broker := m.run(mainPID)
 	for name, works := range map[string]string{
 		"console": get(8080, "/api/v1/clusters/brolga/topics/t"), "schema-registry": get(8081, "/subjects"),
-		"http-proxy": get(8082, "/topics/t"),
+		"http-proxy": get(8082, "/topics/t"), "table-writer": get(8181, "/v1/namespaces/kafka/tables/t"),
 	} {
 		unit := "brolga-" + name
 		m.run(`test -z "$(systemd-analyze verify ` + unit + `.service 2>&1)"`)

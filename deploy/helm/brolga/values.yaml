@@ -177,6 +177,38 @@ httpProxy:
   extraVolumes: []
   extraVolumeMounts: []
 
+# Iceberg tables that the brokers write (preview). They use the endpoint, region and credentials under storage.
+tables:
+  # The location of the tables, as s3://bucket/prefix. It must not overlap storage.url. Access to it bypasses ACLs.
+  url: ""
+  # Topics that may be exported, as names or as prefixes that end with *. With auth.enabled, empty allows none.
+  allowedTopics: []
+
+# A standalone table writer, for busy topics. Do not also set table.enable on its topics.
+tableWriter:
+  enabled: false
+  # The topics to copy. The user brolga-table-writer is allowed to read them.
+  topics: []
+  # Properties of the writer. tables.url is required. See docs/operate/services.md.
+  config: {}
+  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or an existing service account with an IAM role.
+  storageSecret: ""
+  serviceAccountName: ""
+  # A Secret with the key "password" for the user brolga-table-writer. Without it, the chart generates the password.
+  existingSecret: ""
+  # A Secret with tls.crt, tls.key and ca.crt, from the same authority as tls.existingSecret, which is the default.
+  tlsSecret: ""
+  resources:
+    requests:
+      cpu: 50m
+      memory: 128Mi
+    limits:
+      memory: 1Gi
+  podAnnotations: {}
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+
 # The object store for tiered storage and backups. See docs/operate/tiered-storage.md.
 storage:
   # The object store, as s3://bucket/prefix. Topics use it if they have remote.storage.enable=true.

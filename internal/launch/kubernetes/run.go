@@ -27,8 +27,8 @@ type Host struct {
 	Environ        []string // name=value
 	// Server is `brolga server`; it returns the exit code.
 	Server func(args []string, o container.Options, stdout, stderr io.Writer) int
-	// Console, Registry and Proxy are `brolga console`, `brolga schema-registry` and `brolga http-proxy`.
-	Console, Registry, Proxy func(args []string, stdout, stderr io.Writer) int
+	// These are `brolga console`, `brolga schema-registry`, `brolga http-proxy` and `brolga table-writer`.
+	Console, Registry, Proxy, TableWriter func(args []string, stdout, stderr io.Writer) int
 }
 
 // command is a subcommand with its options.
@@ -61,6 +61,8 @@ func Command(h Host) *cobra.Command {
 		&service{host: h, env: env, log: log, runDir: runDir, user: registryUser})
 	add("http-proxy --bootstrap-server brolga:9092", "Start a standalone HTTP proxy",
 		&service{host: h, env: env, log: log, runDir: runDir, user: noUser})
+	add("table-writer --bootstrap-server brolga:9092", "Start a standalone table writer",
+		&service{host: h, env: env, log: log, runDir: runDir, user: tableWriterUser})
 	add("provision --bootstrap-server brolga:9092 --file resources.yaml", "Create the initial topics and users",
 		&provisioner{log: log})
 	add("check-scale --bootstrap-server brolga:9092 --brokers 3", "Exit with 1 if a scale-down would remove replicas or voters",

@@ -22,25 +22,27 @@ import (
 const (
 	consoleUser      = "brolga-console"
 	registryUser     = "brolga-schema-registry"
+	tableWriterUser  = "brolga-table-writer"
 	noUser           = "" // the HTTP proxy connects only as its callers
 	consolePort      = 8080
 	registryPort     = 8081
 	proxyPort        = 8082
+	catalogPort      = 8181
 	consoleStateFile = "/var/lib/brolga-console/state/console.json"
 )
 
-// service is `brolga kubernetes console`, `schema-registry` or `http-proxy`. It translates the mounted Secrets, and the
+// service is `brolga kubernetes console`, `schema-registry`, `http-proxy` or `table-writer`. It translates the mounted Secrets, and the
 // server properties that would configure the built-in service, into the command line of the standalone one.
 type service struct {
 	host   Host
 	env    container.Environ
 	log    *slog.Logger
 	runDir string
-	user   string // consoleUser, registryUser or noUser
+	user   string // one of the users above
 
 	secrets
 	bootstrap, registryURL string
-	overrides              []string // properties of the HTTP proxy, as key=value
+	overrides              []string // properties of the HTTP proxy or the table writer, as key=value
 }
 
 func (s *service) declare(cmd *cobra.Command) {
@@ -49,9 +51,11 @@ func (s *service) declare(cmd *cobra.Command) {
 	f.StringVar(&s.tlsDir, "tls-dir", "", "enable TLS with tls.crt, tls.key and ca.crt in this directory")
 	if s.user == noUser {
 		f.BoolVar(&s.callersLogIn, "login", false, "require callers to log in with their Kafka credentials")
-		f.StringArrayVar(&s.overrides, "override", nil, "a property of the proxy, as `key=value`")
 	} else {
 		f.StringVar(&s.authDir, "auth-dir", "", "enable SCRAM with "+s.user+"-password in this directory")
+	}
+	if s.user == noUser || s.user == tableWriterUser {
+		f.StringArrayVar(&s.overrides, "override", nil, "a property of the service, as `key=value`")
 	}
 	if s.user != registryUser {
 		f.StringVar(&s.registryURL, "schema-registry", "", "URL of the release's schema registry")
@@ -79,6 +83,8 @@ func (s *service) run(ctx context.Context) error {
 		arguments, serve = s.consoleArguments, s.host.Console
 	case noUser:
 		arguments, serve = s.proxyArguments, s.host.Proxy
+	case tableWriterUser:
+		arguments, serve = s.tableWriterArguments, s.host.TableWriter
 	}
 	settings, _ := container.ServerSettings(s.env)
 	args, err := arguments(settings)
@@ -128,7 +134,26 @@ func (s *service) registryArguments(settings map[string]string) ([]string, error
 }
 
 func (s *service) proxyArguments(settings map[string]string) ([]string, error) {
-	args, err := s.commonArguments(proxyPort, noUser)
+	return s.registryClientArguments(proxyPort, settings)
+}
+
+func (s *service) tableWriterArguments(settings map[string]string) ([]string, error) {
+	properties := config.Properties{"audit.log.file": settings["audit.log.file"]}
+	if s.usesSASL() && s.registryURL != "" {
+		password, err := s.password(s.user)
+		if err != nil {
+			return nil, err
+		}
+		properties["schema.registry.basic.auth.user.info"] = s.user + ":" + password
+	}
+	file := filepath.Join(s.runDir, "table-writer.properties")
+	args, err := s.registryClientArguments(catalogPort, settings)
+	return append(args, file), cmp.Or(err, writeProperties(file, properties))
+}
+
+// registryClientArguments returns the options that the HTTP proxy and the table writer have in common.
+func (s *service) registryClientArguments(port int, settings map[string]string) ([]string, error) {
+	args, err := s.commonArguments(port, s.user)
 	set := func(key, value string) { args = append(args, "--override="+key+"="+value) }
 	set("allowed.hosts", settings["console.allowed.hosts"])
 	set("schema.registry.url", s.registryURL)

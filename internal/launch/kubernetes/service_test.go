@@ -14,13 +14,15 @@ func TestServicesKeepTheSettingsOfTheBuiltInOnes(t *testing.T) {
 		consoleUser: {
 			"--read-only=true", "--allowed-host=a", "--allowed-host=b", "--schema-registry-login=true", "--listener=https://0.0.0.0:8080",
 		},
-		registryUser: {"--override=allowed.hosts=a,b", "--listener=https://0.0.0.0:8081"},
-		noUser:       {"--override=allowed.hosts=a,b", "--listener=https://0.0.0.0:8082", "--override=schema.registry.url=https://r"},
+		registryUser:    {"--override=allowed.hosts=a,b", "--listener=https://0.0.0.0:8081"},
+		noUser:          {"--override=allowed.hosts=a,b", "--listener=https://0.0.0.0:8082", "--override=schema.registry.url=https://r"},
+		tableWriterUser: {"--listener=https://0.0.0.0:8181", "--override=schema.registry.url=https://r"},
 	} {
 		var got []string
 		serve := func(args []string, _, _ io.Writer) int { got = args; return 0 }
 		s := service{
-			host: Host{Console: serve, Registry: serve, Proxy: serve}, log: discard(), runDir: t.TempDir(), user: user, bootstrap: "k:9092",
+			host: Host{Console: serve, Registry: serve, Proxy: serve, TableWriter: serve},
+			log:  discard(), runDir: t.TempDir(), user: user, bootstrap: "k:9092",
 			env:     container.Environ{"KAFKA_CONSOLE_READ_ONLY": "true", "KAFKA_CONSOLE_ALLOWED_HOSTS": "a,b"},
 			secrets: secrets{tlsDir: mountCertificate(t, "a"), authDir: mount(t, user+"-password", "s3cret\n")}, registryURL: "https://r",
 		}
@@ -30,8 +32,11 @@ func TestServicesKeepTheSettingsOfTheBuiltInOnes(t *testing.T) {
 				t.Errorf("%s: %v lacks %s", user, got, arg)
 			}
 		}
+		if user == tableWriterUser && !strings.Contains(read(t, s.runDir, "table-writer.properties"), "s3cret") {
+			t.Error("the table writer has no password for the registry")
+		}
 		// With credentials in this file, all visitors of the console would share them.
-		if text := read(t, s.runDir, clientFile); strings.Contains(text, "s3cret") != (user == registryUser) {
+		if text := read(t, s.runDir, clientFile); strings.Contains(text, "s3cret") != (user == registryUser || user == tableWriterUser) {
 			t.Errorf("%s connects with:\n%s", user, text)
 		}
 	}

@@ -25,8 +25,13 @@ restarts no pod. `brolga kubernetes run` adds the settings that differ between p
 {{- if and $builtIn $values.schemaRegistry.enabled -}}
 {{- $_ := set $config "schema.registry.listener" (printf "%s://0.0.0.0:8081" $scheme) -}}
 {{- end -}}
+{{- if and .broker ($values.tables).url -}}
+{{- $_ := set $config "tables.url" $values.tables.url -}}
+{{- $_ = set $config "tables.listener" (printf "%s://0.0.0.0:8181" $scheme) -}}
+{{- with $values.tables.allowedTopics }}{{ $_ = set $config "tables.allowed.topics" . }}{{ end -}}
+{{- end -}}
 {{- /* Controllers use the store only to prepare a restore. */ -}}
-{{- if and (or .broker $values.diagnosticMode) $values.storage.url -}}
+{{- if and (or .broker $values.diagnosticMode) (or $values.storage.url ($values.tables).url) -}}
 {{- range $name, $key := dict "url" "url" "endpoint" "s3.endpoint" "region" "s3.region" "kmsKey" "s3.kms.key" -}}
 {{- with get $values.storage $name }}{{ $_ := set $config (print "storage." $key) . }}{{ end -}}
 {{- end -}}
@@ -43,7 +48,9 @@ restarts no pod. `brolga kubernetes run` adds the settings that differ between p
 {{- if $values.auth.enabled -}}
 {{- $_ := set $config "authorizer.class.name" "org.apache.kafka.metadata.authorizer.StandardAuthorizer" -}}
 {{- $_ = set $config "super.users" (printf "User:%s" (concat (include "brolga.nodeUsers" .root | splitList ",") (list "admin") $values.auth.superUsers | join ";User:")) -}}
-{{- if .broker }}{{ $_ = set $config "sasl.oauthbearer.reserved.subjects" "brolga-console,brolga-schema-registry" }}{{ end -}}
+{{- $reserved := "brolga-console,brolga-schema-registry" -}}
+{{- if ($values.tableWriter).enabled }}{{ $reserved = print $reserved ",brolga-table-writer" }}{{ end -}}
+{{- if .broker }}{{ $_ = set $config "sasl.oauthbearer.reserved.subjects" $reserved }}{{ end -}}
 {{- end -}}
 {{- range $key, $value := $values.config -}}
 {{- $_ := set $config $key $value -}}

@@ -25,12 +25,18 @@ The enabled standalone services as JSON, by component. The defaults repeat those
   (merge (dict) $topics $describe)
 ) -}}
 {{- $proxy := dict "port" 8082 "portName" "http-proxy" "replicas" 1 -}}
+{{- $reads := list (dict "resource" "group" "name" "brolga-tables" "operations" (list "Read")) -}}
+{{- range (.Values.tableWriter).topics -}}
+{{- $reads = append $reads (dict "resource" "topic" "name" . "operations" (list "Read")) -}}
+{{- end -}}
+{{- $writer := dict "port" 8181 "portName" "table-writer" "replicas" 1 "acls" $reads -}}
 {{- range $component, $pair := dict
   "console" (list .Values.console $console)
   "schema-registry" (list .Values.schemaRegistry $registry)
   "http-proxy" (list (.Values.httpProxy | default dict) $proxy)
+  "table-writer" (list (.Values.tableWriter | default dict) $writer)
 -}}
-{{- if and (first $pair).enabled (or (eq $component "http-proxy") (include "brolga.standalone" $)) -}}
+{{- if and (first $pair).enabled (or (eq $component "http-proxy" "table-writer") (include "brolga.standalone" $)) -}}
 {{- $resources := dict "requests" (dict "cpu" "50m" "memory" "128Mi") "limits" (dict "memory" "1Gi") -}}
 {{- $service := merge (deepCopy (first $pair)) (last $pair) (dict "resources" $resources) -}}
 {{- $name := printf "%s-%s" (include "brolga.fullname" $) $component -}}

@@ -2,6 +2,7 @@
 {{- with $ }}
 {{- $console := eq $component "console" }}
 {{- $proxy := eq $component "http-proxy" }}
+{{- $writer := eq $component "table-writer" }}
 {{- $hasPassword := and .Values.auth.enabled (not $proxy) }}
 {{- $selector := printf "%s\napp.kubernetes.io/component: %s" (include "brolga.selector" .) $component }}
 {{- $persistent := and $console .Values.persistence.enabled (dig "persistence" "enabled" true $service) }}
@@ -13,7 +14,7 @@
 {{- range $key, $value := .Values.config }}
 {{- if regexMatch $keys $key }}{{ $_ := set $config $key $value }}{{ end }}
 {{- end }}
-{{- if $proxy }}{{ $config = dict }}{{ end }}
+{{- if or $proxy $writer }}{{ $config = dict }}{{ end }}
 {{- $_ := get .Values.config "console.allowed.hosts" | include "brolga.configValue" | append $service.hosts | compact | set $config "console.allowed.hosts" }}
 {{- if and (get .Values.config "audit.log.file") (not $proxy) }}{{ $_ = set $config "audit.log.file" "/dev/stdout" }}{{ end }}
 {{- $env := list }}
@@ -51,6 +52,9 @@ spec:
     spec:
       # The nodes' service account is not used, because it may have access to the object store.
       automountServiceAccountToken: false
+      {{- with $service.serviceAccountName }}
+      serviceAccountName: {{ . | quote }}
+      {{- end }}
       {{- include "brolga.podSpec" . | nindent 6 }}
       {{- include "brolga.placement" .Values | trim | nindent 6 }}
       affinity:
@@ -80,7 +84,11 @@ spec:
             {{- else if .Values.auth.enabled }}
             - --login
             {{- end }}
-            {{- if and (or $console $proxy) .Values.schemaRegistry.enabled }}
+            {{- if $writer }}
+            - --override=topics={{ join "," $service.topics }}
+            {{- end }}
+            {{- /* The writer's password must not be sent to another registry. */}}
+            {{- if and (or $console $proxy (and $writer (not (hasKey $service.config "schema.registry.url")))) .Values.schemaRegistry.enabled }}
             - --schema-registry={{ include "brolga.registryURL" . }}
             {{- end }}
             {{- range $key, $value := $service.config }}
@@ -91,16 +99,28 @@ spec:
             {{- with concat $env ($service.extraEnv | default list) }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- with $service.storageSecret }}
+          envFrom:
+            - secretRef: {name: {{ . | quote }}}
+          {{- end }}
           ports:
             - {name: {{ $service.portName }}, containerPort: {{ int $service.port }}}
             - {name: metrics, containerPort: 9404}
           readinessProbe:
+            {{- if $writer }}
+            httpGet: {path: /healthz, port: metrics, scheme: HTTP}
+            {{- else }}
             httpGet: {path: /readyz, port: {{ $service.portName }}, scheme: {{ $scheme }}}
+            {{- end }}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 3
           livenessProbe:
+            {{- if $writer }}
+            httpGet: {path: /healthz, port: metrics, scheme: HTTP}
+            {{- else }}
             httpGet: {path: /healthz, port: {{ $service.portName }}, scheme: {{ $scheme }}}
+            {{- end }}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6

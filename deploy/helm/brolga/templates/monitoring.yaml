@@ -6,7 +6,7 @@
 {{- fail "prometheusRule.enabled requires serviceMonitor.enabled, which collects the metrics that the rules use" }}
 {{- end }}
 {{- /* Each release has its own rules, which select only its series. Otherwise, two releases would raise every alert twice. */}}
-{{- $scope := printf `namespace="%s",service=~"%s-(headless|(console|schema-registry|http-proxy)-metrics)"` .Release.Namespace $name }}
+{{- $scope := printf `namespace="%s",service=~"%s-(headless|(console|schema-registry|http-proxy|table-writer)-metrics)"` .Release.Namespace $name }}
 {{- $rules := .Files.Get "files/alerts.yml" | fromYaml }}
 {{- range $rules.groups }}
 {{- range .rules }}

@@ -16,8 +16,8 @@ spec:
             matchLabels:
               {{- include "brolga.selector" . | nindent 14 }}
             matchExpressions:
-              - {key: app.kubernetes.io/component, operator: NotIn, values: [console, schema-registry, http-proxy]}
-    # The console, the schema registry and the HTTP proxy are clients. The console also reads the brokers' metrics.
+              - {key: app.kubernetes.io/component, operator: NotIn, values: [console, schema-registry, http-proxy, table-writer]}
+    # The standalone services are clients. The console also reads the brokers' metrics.
     - from:
         - podSelector:
             matchLabels:
@@ -36,6 +36,9 @@ spec:
         {{- end }}
         {{- if (.Values.httpProxy).enabled }}
         - port: 8082
+        {{- end }}
+        {{- if or (.Values.tables).url (.Values.tableWriter).enabled }}
+        - port: 8181
         {{- end }}
       {{- with .Values.networkPolicy.clients }}
       from:

@@ -39,7 +39,7 @@
         - --bootstrap-server={{ include "brolga.internalBootstrap" . }}
         - --brokers={{ int .Values.replicas }}
         {{- range $i, $user := (include "brolga.users" . | fromJsonArray) }}
-        {{- if has $user.name (list "brolga-console" "brolga-schema-registry") }}
+        {{- if has $user.name (list "brolga-console" "brolga-schema-registry" "brolga-table-writer") }}
         - --password-file={{ $user.name }}=/etc/brolga/users/{{ $i }}
         {{- end }}
         {{- end }}

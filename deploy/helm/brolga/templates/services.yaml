@@ -37,6 +37,9 @@ spec:
     {{- if .Values.schemaRegistry.enabled }}
     - {name: registry, port: 8081, targetPort: registry}
     {{- end }}
+    {{- if (.Values.tables).url }}
+    - {name: catalog, port: 8181, targetPort: catalog}
+    {{- end }}
 {{- if .Values.console.enabled }}
 ---
 apiVersion: v1
@@ -100,6 +103,20 @@ spec:
     app.kubernetes.io/component: http-proxy
   ports:
     - {name: http-proxy, port: 8082, targetPort: http-proxy}
+{{- end }}
+{{- if hasKey $services "table-writer" }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-table-writer
+  {{- include "brolga.metadata" . | nindent 2 }}
+spec:
+  selector:
+    {{- include "brolga.selector" . | nindent 4 }}
+    app.kubernetes.io/component: table-writer
+  ports:
+    - {name: table-writer, port: 8181, targetPort: table-writer}
 {{- end }}
 {{- with $external := .Values.external }}
 {{- range $ordinal := until (ternary (int $.Values.replicas) 0 .enabled) }}

@@ -164,6 +164,9 @@ spec:
             {{- if and $builtIn .Values.schemaRegistry.enabled }}
             - {name: registry, containerPort: 8081}
             {{- end }}
+            {{- if (.Values.tables).url }}
+            - {name: catalog, containerPort: 8181}
+            {{- end }}
             {{- end }}
             {{- if not (and $broker .Values.controllers.dedicated) }}
             - {name: controller, containerPort: 9093}

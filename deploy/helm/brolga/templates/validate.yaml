@@ -18,7 +18,14 @@
 {{- end -}}
 
 {{- with .Values.storage -}}
-{{- if and (not .url) (or .endpoint .region .kmsKey .existingSecret) }}{{ fail "the storage settings require storage.url" }}{{ end -}}
+{{- if and (not .url) (not ($.Values.tables).url) (or .endpoint .region .kmsKey .existingSecret) }}{{ fail "the storage settings require storage.url or tables.url" }}{{ end -}}
+{{- end -}}
+{{- if and (.Values.tables).allowedTopics (not .Values.tables.url) }}{{ fail "tables.allowedTopics requires tables.url" }}{{ end -}}
+{{- with .Values.tableWriter -}}
+{{- if and .enabled (not (and .topics (get (.config | default dict) "tables.url"))) -}}
+{{- fail "tableWriter requires topics, and tables.url in its config" -}}
+{{- end -}}
+{{- if hasKey (.config | default dict) "tables.listener" }}{{ fail "tableWriter.config: tables.listener is determined by the chart" }}{{ end -}}
 {{- end -}}
 {{- with .Values.backup -}}
 {{- if and (not $.Values.storage.url) (or .intervalMs .excludeTopics) }}{{ fail "the backup settings require storage.url" }}{{ end -}}
@@ -67,7 +74,7 @@
   "sasl.enabled.mechanisms" "auth" "sasl.mechanism.inter.broker.protocol" "auth" "sasl.mechanism.controller.protocol" "auth"
   "authorizer.class.name" "auth" "super.users" "auth.superUsers"
   "console.listener" "console" "metrics.listener" "networkPolicy.monitoring" "schema.registry.listener" "schemaRegistry"
-  "http.proxy.listener" "httpProxy" "http.proxy.allowed.origins" "httpProxy.config"
+  "http.proxy.listener" "httpProxy" "http.proxy.allowed.origins" "httpProxy.config" "tables.url" "tables" "tables.listener" "tables"
 -}}
 {{- range $key, $value := .Values.config -}}
 {{- with get $managed $key }}{{ fail (printf "config: %s is determined by the chart; see the values under %s" $key .) }}{{ end -}}
@@ -86,9 +93,9 @@
 {{- end -}}
 
 {{- range .Values.users -}}
-{{- if has .name (list "brolga-console" "brolga-schema-registry") }}{{ fail (printf "users: %s is a built-in user" .name) }}{{ end -}}
+{{- if has .name (list "brolga-console" "brolga-schema-registry" "brolga-table-writer") }}{{ fail (printf "users: %s is a built-in user" .name) }}{{ end -}}
 {{- end -}}
-{{- range $key, $service := pick .Values "console" "schemaRegistry" "httpProxy" -}}
+{{- range $key, $service := pick .Values "console" "schemaRegistry" "httpProxy" "tableWriter" -}}
 {{- if and .tlsSecret (not $.Values.tls.existingSecret) }}{{ fail (printf "%s.tlsSecret requires tls.existingSecret" $key) }}{{ end -}}
 {{- if and .existingSecret (not $.Values.auth.enabled) }}{{ fail (printf "%s.existingSecret requires auth.enabled" $key) }}{{ end -}}
 {{- end -}}
