@@ -20,6 +20,7 @@ const (
 	batchBytes    = 256 << 10 // of the values that are passed to the library at once
 	rowGroupBytes = 64 << 20
 	pageBytes     = 2 << 20 // of all columns together
+	chunkBytes    = 8 << 10 // the unit in which each column allocates its finished pages
 	// maxRowValues limits one row. Each element of a list has a value, if only a null, in every column below the list.
 	maxRowValues = 1 << 20
 )
@@ -51,6 +52,7 @@ func NewWriter(schema iceberg.Schema) *Writer {
 	options := []parquet.WriterOption{
 		layout, parquet.DataPageVersion(1), parquet.DefaultEncoding(&parquet.Plain), parquet.Compression(&parquet.Zstd),
 		parquet.PageBufferSize(pageBytes / max(w.root.end, 16)), parquet.DataPageStatistics(false),
+		parquet.ColumnPageBuffers(parquet.NewChunkBufferPool(chunkBytes)),
 	}
 	for _, path := range layout.Columns() {
 		// The library does not truncate the bounds of strings, and engines disagree on whether those of floats include NaN.
