@@ -74,12 +74,15 @@ func (t *Table) Problems() (all []health.TableProblem) {
 		add(health.TableBehind, "the writer has not caught up for "+health.FormatDuration(time.Duration(t.StaleMs)*time.Millisecond))
 	}
 	if len(t.Gaps) > 0 {
-		gap := t.Gaps[len(t.Gaps)-1]
-		add(health.TableGaps, fmt.Sprintf("offsets %d to %d of partition %d were deleted before they were copied",
-			gap.From, gap.To-1, gap.Partition))
+		add(health.TableGaps, t.Gaps[len(t.Gaps)-1].String())
 	}
 	if t.MaintenanceProblem != "" {
 		add(health.TableMaintenanceFailing, t.MaintenanceProblem)
 	}
 	return all
+}
+
+// String describes the gap in a clause.
+func (g TableGap) String() string {
+	return fmt.Sprintf("offsets %d to %d of partition %d were deleted before they were copied", g.From, g.To-1, g.Partition)
 }

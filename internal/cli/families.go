@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/brolga/role"
 	"github.com/brolga-io/brolga/internal/cli/brolga/schema"
 	"github.com/brolga-io/brolga/internal/cli/brolga/secure"
+	"github.com/brolga-io/brolga/internal/cli/brolga/table"
 	"github.com/brolga-io/brolga/internal/cli/brolga/topic"
 	"github.com/brolga-io/brolga/internal/cli/brolga/user"
 	kafkacluster "github.com/brolga-io/brolga/internal/cli/kafka/cluster"
@@ -28,7 +29,7 @@ func families(env *process.Env) map[string][]*cobra.Command {
 	return map[string][]*cobra.Command{
 		everyday: {
 			topic.Command(env), records.ProduceCommand(env), records.ConsumeCommand(env), group.Command(env),
-			records.RedriveCommand(env), schema.Command(env),
+			records.RedriveCommand(env), schema.Command(env), table.Command(env),
 		},
 		access: {
 			user.Command(env), acl.Command(env), role.Command(env), secure.Command(env),

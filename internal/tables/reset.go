@@ -117,6 +117,29 @@ func (r *Reset) resume(ctx context.Context, s *source, partition int32, end int6
 	return at, err
 }
 
+// Warnings describes the records that the plan would skip or copy twice.
+func (r *Reset) Warnings() (all []string) {
+	var skipped, repeated int64
+	for _, p := range r.Partitions {
+		if r.SameTopic {
+			skipped += max(p.To-p.From, 0)
+			repeated += max(p.From-p.To, 0)
+		} else {
+			skipped += max(p.To-p.Start, 0)
+		}
+	}
+	if !r.SameTopic {
+		all = append(all, "The table keeps the rows of the previous topic or cluster, whose offsets may appear again.")
+	}
+	if skipped > 0 {
+		all = append(all, fmt.Sprintf("%d of this topic's offsets will not be copied.", skipped))
+	}
+	if repeated > 0 {
+		all = append(all, fmt.Sprintf("%d of the table's offsets will be copied again, and can then have two rows.", repeated))
+	}
+	return all
+}
+
 // Apply commits the plan. It returns iceberg.ErrConflict if the table has changed since the plan was made.
 func (r *Reset) Apply(ctx context.Context) error {
 	change, err := r.table.Begin(ctx)

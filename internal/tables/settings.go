@@ -15,10 +15,15 @@ func OpenSettings(settings map[string]string) (*Warehouse, error) {
 	if err != nil {
 		return nil, err
 	}
-	namespace, _ := config.Broker("tables.namespace")
-	return Open(store, cmp.Or(settings[namespace.Name], namespace.Default), iceberg.RESTOptions{
+	return Open(store, Namespace(settings), iceberg.RESTOptions{
 		URL: settings["tables.catalog.url"], Warehouse: settings["tables.catalog.warehouse"], Token: settings["tables.catalog.token"],
 		ClientID: settings["tables.catalog.client.id"], ClientSecret: settings["tables.catalog.client.secret"],
 		TokenURL: settings["tables.catalog.token.url"], Scope: settings["tables.catalog.scope"],
 	})
+}
+
+// Namespace returns the value of tables.namespace in broker configs, or its default.
+func Namespace(settings map[string]string) string {
+	key, _ := config.Broker("tables.namespace")
+	return cmp.Or(settings[key.Name], key.Default)
 }

@@ -1,0 +1,144 @@
+// Package table implements brolga table, which manages the Iceberg tables of topics.
+package table
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/native/action"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/manage"
+)
+
+// Command returns brolga table.
+func Command(env *process.Env) *cobra.Command {
+	return native.Family("table", "Copy topics to Iceberg tables, to query them with SQL (preview)",
+		createCommand(env), listCommand(env), describeCommand(env), stopCommand(env), resetCommand(env), deleteCommand(env))
+}
+
+// topicCommand builds a command whose argument is a topic.
+func topicCommand(env *process.Env, s native.Spec, run func(action.Call, string) error, checks ...func(*native.Call) error) *cobra.Command {
+	s.Connect = native.Cluster
+	s.Args = cobra.ExactArgs(1)
+	s.Complete = []native.Names{native.Topics}
+	s.Run = action.Connected(func(c action.Call, args []string) error { return explainUnsupported(run(c, args[0])) }, checks...)
+	return native.New(env, s)
+}
+
+func explainUnsupported(err error) error {
+	if adminapi.IsUnsupported(err) {
+		return errors.New("these brokers cannot write tables; run brolga table-writer, and pass its properties to describe, reset " +
+			"or delete with --config")
+	}
+	return err
+}
+
+func errNoTable(topic string) error {
+	return fmt.Errorf("topic %s has no table; create one with brolga table create, or use --config for that of a standalone writer", topic)
+}
+
+func listCommand(env *process.Env) *cobra.Command {
+	return native.New(env, native.Spec{
+		Use: "list", Aliases: []string{"ls"}, Short: "List tables", Connect: native.Cluster, Example: "brolga table list",
+		Long: "List the tables of the topics that you may describe, including stopped tables and those of deleted topics.",
+		Run:  action.Connected(list),
+	})
+}
+
+func list(c action.Call, _ []string) error {
+	all, err := manage.ListTables(c.Context(), c.Cluster.Kafka())
+	if err != nil {
+		return explainUnsupported(err)
+	}
+	if all.StoreError != "" {
+		err = errors.New("the list may lack stopped tables: " + all.StoreError)
+	}
+	return errors.Join(err, c.Print(all.Tables, func() { printTables(c, all.Tables...) }))
+}
+
+func printTables(c action.Call, all ...adminapi.Table) {
+	var rows [][]string
+	for _, t := range all {
+		row := action.Row(t.Topic, t.State, "-", "-", "-")
+		if t.UUID != "" {
+			row = action.Row(t.Topic, t.State, t.Rows, t.ErrorRows, health.FormatBytes(t.Bytes))
+		}
+		asOf := "-"
+		if t.CurrentAsOfMs > 0 {
+			asOf = time.Duration(t.StaleMs*int64(time.Millisecond)).Round(time.Second).String() + " ago"
+		}
+		var notes []string
+		note := func(applies bool, text string) {
+			if applies {
+				notes = append(notes, text)
+			}
+		}
+		note(t.Behind, "behind")
+		note(t.Lag > 0, fmt.Sprint("lag ", t.Lag))
+		note(t.MissedOffsets > 0, fmt.Sprint("missed offsets: ", t.MissedOffsets))
+		note(t.MaintenanceProblem != "", "maintenance is failing")
+		note(t.TopicDeleted, "the topic was deleted")
+		rows = append(rows, append(row, asOf, strings.Join(notes, ", ")))
+	}
+	c.List([]string{"TABLE", "STATE", "ROWS", "ERRORS", "SIZE", "CAUGHT UP", "NOTE"}, rows,
+		"No tables were found. Create one with brolga table create.")
+}
+
+func describeCommand(env *process.Env) *cobra.Command {
+	return withConfigFlag(topicCommand(env, native.Spec{
+		Use: "describe TOPIC", Short: "Show the status and the columns of a table, and how to query it",
+		Example: "brolga table describe orders\nbrolga table describe orders --config table-writer.properties",
+	}, describe))
+}
+
+func describe(c action.Call, topic string) error {
+	d, _, err := locate(c, topic)
+	switch {
+	case err != nil:
+		return err
+	case d.Table == nil && d.StoreError != "":
+		return errors.New(d.StoreError)
+	case d.Table == nil:
+		return errNoTable(topic)
+	}
+	for _, warning := range d.Warnings() {
+		c.Warn(warning)
+	}
+	t := d.Table
+	return c.Print(description{t, d.Queries()}, func() {
+		printTables(c, *t)
+		if t.Location != "" {
+			c.Env.Outf("\nLocation: %s\n", native.Escape(t.Location))
+		}
+		if t.LastError != "" {
+			c.Env.Outf("Last error row: %s\n", native.Escape(t.LastError))
+		}
+		var columns [][]string
+		for _, column := range t.Columns {
+			columns = append(columns, []string{column.Name, column.Type})
+		}
+		if len(columns) > 0 {
+			c.Env.Outln("")
+			c.Table([]string{"COLUMN", "TYPE"}, columns)
+		}
+		for _, q := range d.Queries() {
+			printQuery(c, q)
+		}
+	})
+}
+
+type description struct {
+	*adminapi.Table
+	Queries []manage.TableQuery `json:"queries"`
+}
+
+func printQuery(c action.Call, q manage.TableQuery) {
+	c.Env.Outf("\nQuery it with %s:\n%s\n", q.Engine, native.EscapeText(q.Text))
+}
