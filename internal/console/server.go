@@ -33,6 +33,7 @@ type Server struct {
 	memory      *fair.Semaphore[string]
 	reads       *budget.Reads
 	backupReads atomic.Int32 // see maxBackupReads
+	tableReads  atomic.Int32 // see maxTableReads
 
 	sharedSearches sharedSearches
 

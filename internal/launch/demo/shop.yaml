@@ -3,7 +3,7 @@ topics:
   - name: orders
     partitions: 6
     replicationFactor: ${REPLICAS}
-    configs: {retention.bytes: 8MiB, segment.bytes: 2MiB}
+    configs: {retention.bytes: 8MiB, segment.bytes: 2MiB, table.enable: true, table.retention.ms: 1d}
   - name: invoices
     partitions: 3
     replicationFactor: ${REPLICAS}

@@ -775,6 +775,37 @@ export interface GroupRow {
   staleSince?: number;
 }
 
+export interface TopicTable {
+  /** Empty if the topic has no table. */
+  state: string;
+  behind: boolean;
+  /** Why the brokers cannot copy the topic to a table. */
+  refusal?: string;
+  warnings: string[];
+  /** Empty if the table has not been read; the counts are then unknown. */
+  location: string;
+  rows: Int64;
+  bytes: Int64;
+  errorRows: Int64;
+  lastError?: string;
+  /** The time since the table last had all committed records; null if unknown. */
+  staleMs: Int64 | null;
+  /** Empty without the Read permission. */
+  columns: TableColumn[];
+  queries: TableQuery[];
+}
+
+export interface TableColumn {
+  name: string;
+  type: string;
+}
+
+export interface TableQuery {
+  /** DuckDB, Python or Spark. */
+  engine: string;
+  text: string;
+}
+
 export interface ProducerList {
   producers: Producer[];
 }
@@ -3636,6 +3667,7 @@ export const routes = {
   deleteRecords: { method: "POST", path: "/clusters/{cluster}/topics/{topic}/delete-records", form: "application/json", changes: true },
   electLeaders: { method: "POST", path: "/clusters/{cluster}/topics/{topic}/elect-leaders", form: "application/json", changes: true },
   getTopicGroups: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/groups", form: "application/json", changes: false },
+  getTopicTable: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/table", form: "application/json", changes: false },
   getTopicProducers: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/producers", form: "application/json", changes: false },
   listMessages: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/messages", form: "application/json", changes: false },
   scanMessages: { method: "POST", path: "/clusters/{cluster}/topics/{topic}/messages/scan", form: "application/x-ndjson", changes: false },
@@ -3794,6 +3826,8 @@ export interface Api {
   electLeaders: { params: { cluster: string; topic: string }; query: DryRun; body: Election; answer: Elected };
   /** List the groups that consume a topic. */
   getTopicGroups: { params: { cluster: string; topic: string }; query: GroupQuery; body: undefined; answer: GroupPage };
+  /** Get the topic's Iceberg table, and queries for it. */
+  getTopicTable: { params: { cluster: string; topic: string }; query: undefined; body: undefined; answer: TopicTable };
   /** List the topic's active idempotent and transactional producers. */
   getTopicProducers: { params: { cluster: string; topic: string }; query: undefined; body: undefined; answer: ProducerList };
   /** List records, merged across partitions by timestamp. */

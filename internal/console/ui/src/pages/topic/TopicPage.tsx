@@ -27,6 +27,7 @@ import { ProduceResult } from "./ProduceResult.tsx";
 
 const StatisticsTab = lazy(() => import("./StatisticsTab.tsx"));
 const SchemasTab = lazy(() => import("./SchemasTab.tsx"));
+const TableTab = lazy(() => import("./TableTab.tsx"));
 const DeadLettersTab = lazy(() => import("./DeadLettersTab.tsx"));
 
 type Open = "partitions" | "clone" | "purge" | "records" | "delete";
@@ -88,6 +89,7 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
           { name: "Partitions", to: address("partitions") },
           { name: "Groups", to: address("groups") },
           ...(schemaRegistry || tab === "schemas" ? [{ name: "Schemas", to: address("schemas") }] : []),
+          { name: "Table", to: address("table") },
           { name: "Config", to: address("config") },
           { name: "Access", to: address("access") },
           { name: "Statistics", to: address("statistics") },
@@ -112,6 +114,11 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
       {tab === "schemas" && (
         <Suspense fallback={null}>
           <SchemasTab topic={topic} />
+        </Suspense>
+      )}
+      {tab === "table" && (
+        <Suspense fallback={null}>
+          <TableTab topic={topic} />
         </Suspense>
       )}
       {tab === "partitions" && t && <PartitionsTab topic={t} />}

@@ -1,0 +1,91 @@
+import { get, seg } from "../../api/client.ts";
+import type { TopicTable } from "../../api/types.ts";
+import { useConnectionFlags } from "../../lib/bootstrap.ts";
+import { api, useCluster } from "../../lib/cluster.ts";
+import { bytes, count, duration } from "../../lib/format.ts";
+import { useLoad } from "../../lib/load.ts";
+import { CommandLine } from "../../parts/Command.tsx";
+import { Section, Show } from "../../parts/Page.tsx";
+import { Empty, Facts, PlainTable } from "../../parts/Plain.tsx";
+import { type Level, Note, Status } from "../../parts/Status.tsx";
+
+/** Shows the Iceberg table of a topic, and how to query it. */
+export default function TableTab({ topic }: { topic: string }) {
+  const { id } = useCluster();
+  const flags = useConnectionFlags();
+  const loaded = useLoad(`table/${id}/${topic}`, (signal) => get<TopicTable>(api(id, `/topics/${seg(topic)}/table`), {}, signal), 5000);
+  // After a failed refresh, the table must not look current.
+  const current = loaded.error ? { ...loaded, data: undefined } : loaded;
+  const create = topic.startsWith("-") ? `brolga table create${flags} -- ${topic}` : `brolga table create ${topic}${flags}`;
+  return (
+    <Show of={current}>
+      {(table) => (
+        <>
+          {table.warnings.map((warning) => (
+            <Note key={warning} level="warning">
+              {warning}
+            </Note>
+          ))}
+          {(table.state === "" || table.state === "stopped") && (
+            <Empty title="The brokers are not copying this topic to a table" guide="use/tables">
+              <p>A table lets you query the topic's records with SQL, from DuckDB, Python or Spark. This feature is a preview.</p>
+              {table.refusal ? <p>It is not available here: {table.refusal}.</p> : <CommandLine text={create} />}
+            </Empty>
+          )}
+          {table.state !== "" && <Details table={table} />}
+        </>
+      )}
+    </Show>
+  );
+}
+
+const levels: Record<string, Level> = { current: "good", failing: "bad", blocked: "bad", stopped: "none" };
+
+function Details({ table: t }: { table: TopicTable }) {
+  const level = levels[t.state] ?? "info";
+  const status = t.behind && level !== "bad" ? <Status level="warning">behind</Status> : <Status level={level}>{t.state}</Status>;
+  if (t.location === "") return status;
+  return (
+    <>
+      <Section title="Iceberg table (preview)" aside={status}>
+        <Facts
+          facts={[
+            ["Rows", count(t.rows)],
+            ["Error rows", count(t.errorRows)],
+            ["Size", bytes(t.bytes)],
+            ["Last caught up", t.staleMs === null ? "unknown" : `${duration(t.staleMs)} ago`],
+          ]}
+        />
+        {t.lastError && <Note level="info">The last error row is from {t.lastError}</Note>}
+        <p className="muted">
+          A query needs its own access to the files in <code>{t.location}</code>.
+        </p>
+      </Section>
+      {t.queries.map((query) => (
+        <Section key={query.engine} title={`Query with ${query.engine}`}>
+          <CommandLine text={query.text} />
+        </Section>
+      ))}
+      {t.columns.length > 0 && (
+        <Section title="Columns">
+          <PlainTable
+            label="Columns"
+            head={
+              <tr>
+                <th>Name</th>
+                <th>Type</th>
+              </tr>
+            }
+          >
+            {t.columns.map((column) => (
+              <tr key={column.name}>
+                <td>{column.name}</td>
+                <td className="mono">{column.type}</td>
+              </tr>
+            ))}
+          </PlainTable>
+        </Section>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,28 @@
+// Tests the Table tab of a topic.
+import { execFileSync } from "node:child_process";
+import { after, test } from "node:test";
+import { assertAccessible, assertFits, close, shot, visit, withPage } from "./page.mjs";
+
+after(close);
+
+const table = (verb) => execFileSync(process.env.BROLGA_BINARY, ["table", verb, "orders", "--bootstrap-server", process.env.BOOTSTRAP]);
+
+test("the tab offers a table, and then shows its rows, errors, columns and queries", { timeout: 240_000 }, async (t) => {
+  await withPage(t, { axe: true }, async (page) => {
+    const see = (text) => page.getByText(text).first().waitFor({ timeout: 60_000 });
+    await visit(page, "topics/orders/table", "orders");
+    await see("brolga table create orders");
+    await shot(page, "table-none");
+
+    table("create");
+    await see(/Rows\s*3\s*Error rows\s*1/);
+    for (const text of [/Last caught up.*ago/, "partition 0, offset 2", "ATTACH", "load_catalog", "spark-sql"]) await see(text);
+    await page.getByRole("row", { name: "kafka_offset long" }).waitFor();
+    await assertAccessible(page, "table");
+    await shot(page, "table");
+
+    table("stop");
+    await see(/Last caught up\s*unknown/);
+    await assertFits(page, "table");
+  });
+});
