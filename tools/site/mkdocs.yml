@@ -35,6 +35,7 @@ nav:
   - Tutorials:
       - First steps: tutorials/first-steps.md
       - A tour of the console: tutorials/console-tour.md
+      - Query a topic with SQL: tutorials/sql.md
       - Following a Kafka course: tutorials/classroom-lab.md
   - Using brolga:
       - Applications:
@@ -45,6 +46,7 @@ nav:
           - Schema registry: use/schema-registry.md
           - Schema tools: use/schema-tools.md
           - HTTP proxy: use/http-proxy.md
+          - Topics as SQL tables: use/tables.md
       - Console and commands:
           - Web console: use/console.md
           - Single sign-on: use/console-sso.md
