@@ -22,6 +22,8 @@ func Directories(ctx context.Context, s Store, prefix string) (names []string, e
 		names, err = s.directories(ctx, prefix)
 	case *S3:
 		err = s.list(ctx, prefix, false, add)
+	case *Azure:
+		err = s.list(ctx, prefix, false, add)
 	default:
 		err = s.List(ctx, prefix, add)
 	}

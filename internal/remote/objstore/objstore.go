@@ -1,4 +1,4 @@
-// Package objstore is the client of an object store: an S3-compatible server, or a directory.
+// Package objstore is the client of an object store: an S3-compatible server, Azure Blob Storage or a directory.
 //
 // A store must be strongly consistent: once Put or Delete has returned, Get and List reflect it. Only Create needs conditional
 // writes, and multipart uploads are not used. Every request has a deadline, so a store that stops responding cannot block a

@@ -24,7 +24,7 @@ const (
 
 type retriesKey struct{}
 
-// WithRetries returns a context under which an S3 or a Dir repeats a request for up to 30 seconds if it fails with a transient
+// WithRetries returns a context under which a store repeats a request for up to 30 seconds if it fails with a transient
 // error. It is for work that would otherwise have to start over, such as a command. Background tasks have their own backoff.
 func WithRetries(ctx context.Context) context.Context {
 	return context.WithValue(ctx, retriesKey{}, true)
@@ -62,27 +62,37 @@ func (s *S3) again(ctx context.Context, r *retrier, err error) bool {
 		s.responded.Store(true)
 	}
 	switch {
-	case err == nil, errors.Is(err, ErrShort), errors.Is(err, ErrTooLarge), errors.Is(err, ErrNoCredentials), errors.Is(err, errRangeIgnored):
+	case err == nil, finalReadError(err), errors.Is(err, ErrNoCredentials):
 		return false
 	case response.Code == "ConditionalRequestConflict": // a concurrent write, which may yet fail, so the object need not exist
-		return r.again(ctx, s3Attempts, retryPeriod)
+		return r.again(ctx, httpAttempts, retryPeriod)
 	case rejected && !transient(&response):
 		return false
 	case broken: // the client repeats a request only until the response has begun
-		return r.again(ctx, s3Attempts, retryPeriod)
+		return r.again(ctx, httpAttempts, retryPeriod)
 	case !s.responded.Load():
 		return r.again(ctx, 1, firstRetryPeriod)
 	}
 	return r.again(ctx, 1, retryPeriod)
 }
 
-func transient(r *minio.ErrorResponse) bool {
-	switch r.StatusCode {
+// finalReadError reports whether reading the same successful response again would fail in the same way.
+func finalReadError(err error) bool {
+	return errors.Is(err, ErrShort) || errors.Is(err, ErrTooLarge) || errors.Is(err, errRangeIgnored)
+}
+
+func transientStatus(status int) bool {
+	switch status {
 	case http.StatusRequestTimeout, http.StatusTooManyRequests, http.StatusInternalServerError, http.StatusBadGateway,
 		http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 		return true
 	}
-	return slices.Contains([]string{"RequestTimeout", "IncompleteBody", "BadDigest", "OperationAborted", "SlowDown"}, r.Code)
+	return false
+}
+
+func transient(r *minio.ErrorResponse) bool {
+	return transientStatus(r.StatusCode) ||
+		slices.Contains([]string{"RequestTimeout", "IncompleteBody", "BadDigest", "OperationAborted", "SlowDown"}, r.Code)
 }
 
 // retryFile runs op, and repeats it after the errors from which a network file system can recover.

@@ -68,7 +68,7 @@ func TestWithRetriesOutlastsOnlyTransientErrors(t *testing.T) {
 			}), nil)
 			must(t, s.Put(t.Context(), "x", []byte{1}))
 			for code, want := range map[int32]error{http.StatusServiceUnavailable: nil, http.StatusForbidden: ErrDenied} {
-				failures.Store(s3Attempts)
+				failures.Store(httpAttempts)
 				status.Store(code)
 				if err := request(WithRetries(t.Context()), s); !errors.Is(err, want) {
 					t.Errorf("status %d: got %v, want %v", code, err, want)

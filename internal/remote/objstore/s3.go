@@ -57,8 +57,8 @@ var (
 )
 
 const (
-	// s3Attempts is the number of times that a request is sent if it fails with a transient error.
-	s3Attempts = 3
+	// httpAttempts is the number of times that a request is sent if it fails with a transient error.
+	httpAttempts = 3
 	// idleConnections is enough to reuse the connections of all concurrent downloads and uploads.
 	idleConnections = 128
 	maxKeyBytes     = 1024 // as in Amazon S3
@@ -74,7 +74,7 @@ func NewS3(o S3Options) (*S3, error) {
 	if o.Prefix != "" {
 		s.prefix = o.Prefix + "/"
 	}
-	options := &minio.Options{Secure: endpoint.Scheme == "https", Region: o.Region, MaxRetries: s3Attempts, Creds: newCredentials(&o)}
+	options := &minio.Options{Secure: endpoint.Scheme == "https", Region: o.Region, MaxRetries: httpAttempts, Creds: newCredentials(&o)}
 	if s.transport, err = minio.DefaultTransport(options.Secure); err != nil {
 		return nil, fmt.Errorf("failed to create the S3 client: %w", err)
 	}
@@ -177,16 +177,24 @@ func (s *S3) get(ctx context.Context, name string, off int64, buf []byte) error 
 		return err
 	}
 	defer body.Close()
+	if err = readRange(body, header, info.Size, off, buf); err != nil {
+		return cmp.Or(ctx.Err(), err)
+	}
+	return nil
+}
+
+// readRange fills buf from the response to a request for the bytes from off. size is the body's length, or -1 if that is unknown.
+func readRange(body io.Reader, header http.Header, size, off int64, buf []byte) error {
 	if off > 0 && !strings.HasPrefix(header.Get("Content-Range"), fmt.Sprintf("bytes %d-", off)) {
 		return errRangeIgnored
 	}
-	if info.Size >= 0 && info.Size < int64(len(buf)) {
+	if size >= 0 && size < int64(len(buf)) {
 		return ErrShort
 	}
-	if _, err = io.ReadFull(body, buf); err != nil && ctx.Err() == nil {
+	if _, err := io.ReadFull(body, buf); err != nil {
 		return fmt.Errorf("%w: %w", errBrokenResponse, err)
 	}
-	return err
+	return nil
 }
 
 // Read implements Backend.
@@ -284,6 +292,9 @@ func (s *S3) wrap(ctx context.Context, verb, name string, err error) error {
 	var response minio.ErrorResponse
 	var network net.Error
 	switch {
+	case errors.As(err, &response) && response.Code == "NoSuchKey" && response.XMLName.Local == "":
+		// The client makes up this code for any 404 that it cannot parse.
+		err = fmt.Errorf("%w (HTTP 404 without an S3 error code)", ErrUnreachable)
 	case errors.As(err, &response):
 		err = fmt.Errorf("%.100s: %.1000s", response.Code, strings.TrimSuffix(response.Error(), "."))
 		if kind := classify(&response); kind != nil {

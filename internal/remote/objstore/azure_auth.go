@@ -1,0 +1,215 @@
+package objstore
+
+import (
+	"cmp"
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/oauth2"
+	"golang.org/x/oauth2/clientcredentials"
+)
+
+// addEnvironment completes the options from the variables of the Azure CLI, unless they name another account.
+func (o *AzureOptions) addEnvironment(account string) error {
+	env := map[string]string{
+		"accountname": os.Getenv("AZURE_STORAGE_ACCOUNT"), "blobendpoint": os.Getenv("AZURE_STORAGE_SERVICE_ENDPOINT"),
+		"accountkey": os.Getenv("AZURE_STORAGE_KEY"), "sharedaccesssignature": os.Getenv("AZURE_STORAGE_SAS_TOKEN"),
+	}
+	if connection := os.Getenv("AZURE_STORAGE_CONNECTION_STRING"); connection != "" {
+		clear(env)
+		for field := range strings.SplitSeq(connection, ";") {
+			name, value, _ := strings.Cut(strings.TrimSpace(field), "=")
+			env[strings.ToLower(name)] = value
+		}
+		if env["accountkey"] == "" && env["sharedaccesssignature"] == "" {
+			return errors.New("invalid AZURE_STORAGE_CONNECTION_STRING: it needs an AccountKey or a SharedAccessSignature")
+		}
+	}
+	if cmp.Or(env["accountname"], account) != account {
+		return nil
+	}
+	o.Endpoint = cmp.Or(o.Endpoint, env["blobendpoint"])
+	if o.Key == "" && o.SASToken == "" {
+		o.Key, o.SASToken = env["accountkey"], env["sharedaccesssignature"]
+	}
+	return nil
+}
+
+func sharedKeyAuthorizer(account, encodedKey string) (func(*http.Request) error, error) {
+	key, err := base64.StdEncoding.DecodeString(encodedKey)
+	if err != nil {
+		return nil, errors.New("invalid Azure account key: expected Base64; check storage.azure.account.key or AZURE_STORAGE_KEY")
+	}
+	return func(r *http.Request) error {
+		mac := hmac.New(sha256.New, key)
+		mac.Write([]byte(stringToSign(account, r)))
+		r.Header.Set("Authorization", "SharedKey "+account+":"+base64.StdEncoding.EncodeToString(mac.Sum(nil)))
+		return nil
+	}, nil
+}
+
+// stringToSign follows https://learn.microsoft.com/rest/api/storageservices/authorize-with-shared-key. Its empty lines stand for
+// the standard headers that this package never sends.
+func stringToSign(account string, r *http.Request) string {
+	length := ""
+	if r.ContentLength > 0 {
+		length = strconv.FormatInt(r.ContentLength, 10)
+	}
+	h, query := r.Header, r.URL.Query()
+	lines := []string{r.Method, "", "", length, h.Get("Content-MD5"), "", "", "", "", h.Get("If-None-Match"), "", h.Get("Range")}
+	for _, name := range slices.Sorted(maps.Keys(h)) {
+		if strings.HasPrefix(name, "X-Ms-") {
+			lines = append(lines, strings.ToLower(name)+":"+h.Get(name))
+		}
+	}
+	lines = append(lines, "/"+account+r.URL.EscapedPath())
+	for _, name := range slices.Sorted(maps.Keys(query)) {
+		lines = append(lines, name+":"+query.Get(name))
+	}
+	return strings.Join(lines, "\n")
+}
+
+func sasAuthorizer(token string) (func(*http.Request) error, error) {
+	query, err := url.ParseQuery(strings.TrimPrefix(strings.TrimSpace(token), "?"))
+	if err != nil || !query.Has("sig") || strings.Contains(token, "://") {
+		return nil, errors.New("invalid Azure SAS token: expected only the query of a SAS URL, such as sv=...&sig=...; " +
+			"check storage.azure.sas.token or AZURE_STORAGE_SAS_TOKEN")
+	}
+	return func(r *http.Request) error {
+		r.URL.RawQuery = strings.TrimPrefix(r.URL.RawQuery+"&"+query.Encode(), "&")
+		return nil
+	}, nil
+}
+
+const (
+	azureResource = "https://storage.azure.com"
+	// A token is renewed from tokenMargin before it expires, at most once per tokenRetry while it is still valid.
+	tokenMargin, tokenRetry = 5 * time.Minute, 30 * time.Second
+	tokenTimeout            = 10 * time.Second
+)
+
+// azureIdentity caches an access token. Unlike oauth2.ReuseTokenSource, it honors each request's deadline and keeps using a valid
+// token that it cannot renew.
+type azureIdentity struct {
+	fetch func(context.Context) (*oauth2.Token, error)
+
+	lock    chan struct{}
+	token   oauth2.Token
+	fetched time.Time // the end of the latest attempt
+}
+
+// identityAuthorizer selects one identity by the environment. It never falls back to another, which could have other permissions.
+func identityAuthorizer(transport http.RoundTripper) (func(*http.Request) error, error) {
+	id := &azureIdentity{fetch: managedIdentityToken, lock: make(chan struct{}, 1)}
+	if os.Getenv("AZURE_CLIENT_SECRET") != "" || os.Getenv("AZURE_FEDERATED_TOKEN_FILE") != "" {
+		id.fetch = func(ctx context.Context) (*oauth2.Token, error) { return entraToken(ctx, transport) }
+	} else if os.Getenv("AZURE_CLIENT_CERTIFICATE_PATH") != "" {
+		return nil, errors.New("AZURE_CLIENT_CERTIFICATE_PATH is not supported; use a client secret, or a workload or managed identity")
+	}
+	return id.authorize, nil
+}
+
+func (id *azureIdentity) authorize(r *http.Request) error {
+	select {
+	case id.lock <- struct{}{}:
+		defer func() { <-id.lock }()
+	case <-r.Context().Done():
+		return context.Cause(r.Context())
+	}
+	if !id.token.Valid() || time.Until(id.token.Expiry) < tokenMargin && time.Since(id.fetched) >= tokenRetry {
+		ctx, cancel := context.WithTimeout(r.Context(), tokenTimeout)
+		defer cancel()
+		token, err := id.fetch(ctx)
+		id.fetched = time.Now()
+		if err == nil {
+			id.token = *token
+		} else if !id.token.Valid() {
+			return advised(ErrNoCredentials, "failed to get a token for an Azure identity: "+err.Error(),
+				"check the identity, or set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN for this account")
+		}
+	}
+	id.token.SetAuthHeader(r)
+	return nil
+}
+
+// entraToken gets a token from Microsoft Entra ID, for a service principal or a workload identity.
+func entraToken(ctx context.Context, transport http.RoundTripper) (*oauth2.Token, error) {
+	authority, tenant := cmp.Or(os.Getenv("AZURE_AUTHORITY_HOST"), "https://login.microsoftonline.com"), os.Getenv("AZURE_TENANT_ID")
+	c := clientcredentials.Config{
+		ClientID: os.Getenv("AZURE_CLIENT_ID"), ClientSecret: os.Getenv("AZURE_CLIENT_SECRET"), AuthStyle: oauth2.AuthStyleInParams,
+		TokenURL: strings.TrimSuffix(authority, "/") + "/" + tenant + "/oauth2/v2.0/token", Scopes: []string{azureResource + "/.default"},
+	}
+	if tenant == "" || c.ClientID == "" || !strings.HasPrefix(authority, "https://") {
+		return nil, errors.New("AZURE_TENANT_ID and AZURE_CLIENT_ID are required, and AZURE_AUTHORITY_HOST must be an https URL")
+	}
+	secret := c.ClientSecret
+	if secret == "" {
+		assertion, err := os.ReadFile(os.Getenv("AZURE_FEDERATED_TOKEN_FILE")) // every time, because Kubernetes rotates it
+		if err != nil {
+			return nil, err
+		}
+		secret = strings.TrimSpace(string(assertion))
+		c.EndpointParams = url.Values{
+			"client_assertion": {secret}, "client_assertion_type": {"urn:ietf:params:oauth:client-assertion-type:jwt-bearer"},
+		}
+	}
+	client := &http.Client{
+		Transport:     limited(transport, "Microsoft Entra ID"),
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+	token, err := c.Token(context.WithValue(ctx, oauth2.HTTPClient, client))
+	if e, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // its own message may have the whole body
+		return nil, fmt.Errorf("HTTP %d %.300q", e.Response.StatusCode, strings.ReplaceAll(e.ErrorDescription, secret, "[hidden]"))
+	}
+	return token, err
+}
+
+// managedIdentityToken gets a token from the instance metadata service, or from its equivalent in App Service and Container Apps.
+func managedIdentityToken(ctx context.Context) (*oauth2.Token, error) {
+	endpoint := cmp.Or(os.Getenv("AZURE_POD_IDENTITY_AUTHORITY_HOST"), "http://169.254.169.254") + "/metadata/identity/oauth2/token"
+	version, header := "2018-02-01", http.Header{"Metadata": {"true"}}
+	if secret := os.Getenv("IDENTITY_HEADER"); secret != "" {
+		endpoint, version, header = os.Getenv("IDENTITY_ENDPOINT"), "2019-08-01", http.Header{"X-Identity-Header": {secret}}
+	}
+	query := url.Values{"api-version": {version}, "resource": {azureResource}}
+	if client := os.Getenv("AZURE_CLIENT_ID"); client != "" {
+		query.Set("client_id", client)
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, endpoint+"?"+query.Encode(), http.NoBody)
+	if err != nil {
+		return nil, err
+	}
+	req.Header = header
+	// The service is local, so a proxy must not be used.
+	direct := &http.Transport{DisableKeepAlives: true, DialContext: (&net.Dialer{Timeout: roleTimeout}).DialContext}
+	resp, err := limited(direct, "the managed identity service").RoundTrip(req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	var body struct {
+		Token       string      `json:"access_token"`
+		ExpiresOn   json.Number `json:"expires_on"`
+		Description string      `json:"error_description"`
+	}
+	err = json.NewDecoder(resp.Body).Decode(&body)
+	expiry, expiryErr := body.ExpiresOn.Int64()
+	if err != nil || expiryErr != nil || body.Token == "" {
+		return nil, fmt.Errorf("the managed identity service returned no valid token: HTTP %d %.300q", resp.StatusCode, body.Description)
+	}
+	return &oauth2.Token{AccessToken: body.Token, Expiry: time.Unix(expiry, 0)}, nil
+}
