@@ -130,7 +130,7 @@ func (m *Manager) begin(q *message) (*message, error) {
 }
 
 var errNoProbe = errors.New("the store lacks an object that the storage coordinator has just written; check that storage.url and " +
-	"storage.s3.endpoint are the same on all brokers")
+	"the endpoint are the same on all brokers")
 
 // findProbe returns an error unless this broker's store is the one in which the coordinator began the attempt.
 func (m *Manager) findProbe(ctx context.Context, id attemptID) error {

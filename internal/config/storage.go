@@ -3,6 +3,7 @@ package config
 import (
 	"net/url"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -15,9 +16,19 @@ const (
 	aivenPackage = "io.aiven.kafka.tieredstorage."
 )
 
+// StorageURLForms lists the valid forms of a store's URL, for messages.
+const StorageURLForms = "s3://bucket/prefix, abfss://container@account.dfs.core.windows.net/prefix or file:///absolute/path"
+
+// azureAuthority admits only Azure's own domains, so that a URL alone cannot direct a token to another host.
+const azureAuthority = `^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]@[a-z0-9]{3,24}\.dfs\.core\.(windows\.net|usgovcloudapi\.net|chinacloudapi\.cn)$`
+
+// IsAzureURL reports whether a store's URL, which need not be valid, selects Azure Blob Storage.
+func IsAzureURL(value string) bool { return strings.HasPrefix(value, "abfss://") }
+
 // StorageLocation is a parsed storage.url. Either Bucket or Directory is set.
 type StorageLocation struct {
-	Bucket    string
+	Azure     bool
+	Bucket    string // on Azure, container@host
 	Prefix    string // without leading or trailing slashes; may be empty
 	Directory string // absolute
 }
@@ -31,12 +42,13 @@ func parseStorageURL(value string) (StorageLocation, bool) {
 	if dir, ok := strings.CutPrefix(value, "file://"); ok {
 		return StorageLocation{Directory: path.Clean(dir)}, path.IsAbs(dir)
 	}
-	rest, ok := strings.CutPrefix(value, "s3://")
+	scheme, rest, _ := strings.Cut(value, "://")
 	bucket, prefix, _ := strings.Cut(rest, "/")
 	prefix = strings.Trim(prefix, "/")
-	ok = ok && len(bucket) >= 3 && len(bucket) <= 63 && !strings.ContainsAny(bucket, ":@ ") && !strings.ContainsAny(rest, "?#") &&
-		(prefix == "" || path.Clean("/"+prefix) == "/"+prefix)
-	return StorageLocation{Bucket: bucket, Prefix: prefix}, ok
+	azure := IsAzureURL(value) && regexp.MustCompile(azureAuthority).MatchString(bucket)
+	s3 := scheme == "s3" && len(bucket) >= 3 && len(bucket) <= 63 && !strings.ContainsAny(bucket, ":@ ")
+	ok := (azure || s3) && !strings.ContainsAny(rest, "?#") && (prefix == "" || path.Clean("/"+prefix) == "/"+prefix)
+	return StorageLocation{Azure: azure, Bucket: bucket, Prefix: prefix}, ok
 }
 
 // checkStorage validates the storage.* keys, after deriving them from a plug-in's settings if there are any. The errors
@@ -47,12 +59,16 @@ func (s *Static) checkStorage() error {
 			return err
 		}
 	}
+	if strings.ContainsAny(s.String("storage.azure.endpoint"), "@?;") { // the key is not a password, so its value is shown
+		return invalid("Invalid value for configuration storage.azure.endpoint: credentials belong in storage.azure.account.key or ",
+			"storage.azure.sas.token.")
+	}
 	if s.String(storageURLKey) == "" {
 		return nil
 	}
 	if _, ok := s.StorageLocation(); !ok {
-		return invalid("Invalid value for configuration storage.url: expected s3://bucket, s3://bucket/prefix or file:///absolute/path. ",
-			"The address of an S3-compatible server belongs in storage.s3.endpoint.")
+		return invalid("Invalid value for configuration storage.url: expected ", StorageURLForms, ". ",
+			"The address of an S3-compatible server belongs in storage.s3.endpoint, and a SAS token in storage.azure.sas.token.")
 	}
 	if endpoint := s.String("storage.s3.endpoint"); endpoint != "" {
 		u, err := url.Parse(endpoint)
@@ -76,7 +92,7 @@ func (s *Static) checkStorage() error {
 func (s *Static) translateStoragePlugin() error {
 	if class := s.String(storageClassKey); class != aivenPackage+"RemoteStorageManager" {
 		return invalidValue(storageClassKey, class, "Java plug-ins cannot be loaded. Tiered storage is built in: remove this setting and "+
-			"set storage.url to s3://bucket/prefix or file:///directory.")
+			"set storage.url to "+StorageURLForms+".")
 	}
 	prefix := s.String("remote.log.storage.manager.impl.prefix")
 	take := func(name string) string {
@@ -104,8 +120,8 @@ func (s *Static) translateStoragePlugin() error {
 		derived = append(derived, [2]string{storageURLKey, "file://" + path.Join(root, keyPrefix)})
 	default:
 		return invalidValue(prefix+"storage.backend.class", backend, "Only S3Storage with "+prefix+"storage.s3.bucket.name and "+
-			"FileSystemStorage with "+prefix+"storage.root are supported. For another S3-compatible store, set storage.url and "+
-			"storage.s3.endpoint.")
+			"FileSystemStorage with "+prefix+"storage.root are supported. For another store, set storage.url and "+
+			"the storage.s3.* or storage.azure.* keys.")
 	}
 	for _, setting := range derived {
 		name, value := setting[0], setting[1]

@@ -9,6 +9,7 @@ import (
 func TestStorageSettings(t *testing.T) {
 	const aiven = "remote.log.storage.system.enable=true " + storageClassKey + "=" + aivenPackage + "RemoteStorageManager "
 	const s3 = aiven + "rsm.config.storage.backend.class=" + aivenPackage + "storage.s3.S3Storage rsm.config.storage.s3.bucket.name=logs "
+	const azure = "logs@acct.dfs.core.windows.net"
 	for _, c := range []struct {
 		settings string
 		want     StorageLocation
@@ -19,6 +20,13 @@ func TestStorageSettings(t *testing.T) {
 		{settings: "storage.url=s3://logs", want: StorageLocation{Bucket: "logs"}},
 		{settings: "storage.url=s3://logs/a/b/", want: StorageLocation{Bucket: "logs", Prefix: "a/b"}},
 		{settings: "storage.url=file:///srv/tiered/", want: StorageLocation{Directory: "/srv/tiered"}},
+		{settings: "storage.url=abfss://" + azure + "/a/", want: StorageLocation{Azure: true, Bucket: azure, Prefix: "a"}},
+		{settings: "storage.url=abfss://" + azure + "/a?sig=hunter2", err: "storage.azure.sas.token"},
+		{settings: "storage.url=abfss://" + azure + ".example.com", err: "abfss://container@"},
+		{settings: "storage.url=abfss://key:hunter2" + azure, err: "abfss://container@"},
+		{settings: "storage.url=abfss://logs/a", err: "abfss://container@"},
+		{settings: "storage.url=abfss://" + azure + " tables.url=abfss://" + azure + "/t", err: "must not overlap"},
+		{settings: "storage.azure.endpoint=https://acct.blob.core.windows.net?sig=hunter2", err: "credentials belong"},
 		{settings: "storage.url=file://tiered", err: "file:///absolute/path"},
 		{settings: "storage.url=s3://key:hunter2@logs", err: "expected s3://bucket"},
 		{settings: "storage.url=s3://logs/../other", err: "expected s3://bucket"},

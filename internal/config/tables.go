@@ -19,7 +19,7 @@ func (s *Static) checkTables() error {
 	}
 	tables, ok := parseStorageURL(s.String(tablesURLKey))
 	if !ok {
-		return invalid("Invalid value for configuration tables.url: expected a URL such as s3://bucket/prefix or file:///absolute/path.")
+		return invalid("Invalid value for configuration tables.url: expected ", StorageURLForms, ".")
 	}
 	if storage, ok := s.StorageLocation(); ok && tables.overlaps(storage) {
 		return invalid("tables.url must not overlap storage.url, because those who query tables could read all backups. ",

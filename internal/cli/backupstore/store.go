@@ -23,22 +23,22 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Flags locates a store. Options take precedence over the configuration file, and the file over the AWS environment variables.
+// Flags locates a store. Options take precedence over the configuration file, and the file over the environment variables.
 type Flags struct {
 	URL, Endpoint, Region, ConfigFile, StorageID string
 }
 
 // Register adds --from, --endpoint, --region and --storage-id to a command.
 func (f *Flags) Register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.URL, "from", "", "`URL` of the store that has the backups: s3://bucket/prefix or file:///path")
-	cmd.Flags().StringVar(&f.Endpoint, "endpoint", "", "`URL` of an S3-compatible server (default: AWS_ENDPOINT_URL, or Amazon S3)")
-	cmd.Flags().StringVar(&f.Region, "region", "", "`region` of the bucket (default: AWS_REGION)")
+	cmd.Flags().StringVar(&f.URL, "from", "", "`URL` of the store that has the backups: "+config.StorageURLForms)
+	cmd.Flags().StringVar(&f.Endpoint, "endpoint", "", "`URL` of an S3-compatible server (default: AWS_ENDPOINT_URL) or of Azure's Blob service")
+	cmd.Flags().StringVar(&f.Region, "region", "", "`region` of the S3 bucket (default: AWS_REGION)")
 	cmd.Flags().StringVar(&f.StorageID, "storage-id", "", "use the backups of the cluster with this storage `ID`, if the store has several")
 }
 
 // RegisterConfig adds --config, for commands that are not given a broker's configuration in another way.
 func (f *Flags) RegisterConfig(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.ConfigFile, "config", "", "properties `file`, such as a broker's, with storage.url and the storage.s3.* keys")
+	cmd.Flags().StringVar(&f.ConfigFile, "config", "", "properties `file`, such as a broker's, with storage.url and other storage.* keys")
 }
 
 // Given reports whether the options name a store.
@@ -65,12 +65,15 @@ func (f *Flags) Open(defaults map[string]string) (s *Store, err error) {
 			return nil, fmt.Errorf("Failed to read %s: %w", f.ConfigFile, err)
 		}
 	}
-	for key, value := range map[string]string{"storage.s3.endpoint": f.Endpoint, "storage.s3.region": f.Region} {
+	s = &Store{URL: cmp.Or(f.URL, settings["storage.url"]), settings: settings}
+	if config.IsAzureURL(s.URL) && f.Region != "" {
+		return nil, errors.New("A region applies only to S3. Remove the option.")
+	}
+	for key, value := range map[string]string{s.endpointKey(): f.Endpoint, "storage.s3.region": f.Region} {
 		if value != "" {
 			settings[key] = value
 		}
 	}
-	s = &Store{URL: cmp.Or(f.URL, settings["storage.url"]), settings: settings}
 	if s.URL == "" {
 		return nil, errors.New("No store was given, and storage.url is not set. Pass its URL, such as s3://bucket/prefix or file:///path.")
 	}
@@ -85,6 +88,13 @@ func (f *Flags) Open(defaults map[string]string) (s *Store, err error) {
 	return s, nil
 }
 
+func (s *Store) endpointKey() string {
+	if config.IsAzureURL(s.URL) {
+		return "storage.azure.endpoint"
+	}
+	return "storage.s3.endpoint"
+}
+
 // OpenDestination returns the store to which the backups in source are copied. Without a configuration file, it has the endpoint
 // and credentials of the source, but not its region or KMS key, which belong to a bucket.
 func (f *Flags) OpenDestination(source *Store) (*Store, error) {
@@ -94,7 +104,7 @@ func (f *Flags) OpenDestination(source *Store) (*Store, error) {
 	}
 	s, err := f.Open(defaults)
 	if err == nil && strings.TrimRight(s.URL, "/") == strings.TrimRight(source.URL, "/") &&
-		s.settings["storage.s3.endpoint"] == source.settings["storage.s3.endpoint"] {
+		s.settings[s.endpointKey()] == source.settings[s.endpointKey()] {
 		s.Close()
 		return nil, errors.New("The source and the destination are the same store.")
 	}
@@ -214,7 +224,7 @@ func Advise(err error) error {
 		{objstore.ErrUnreachable, "check the endpoint and that the server is running"},
 		{objstore.ErrTimeout, "check that the store is running and reachable"},
 	} {
-		if errors.Is(err, a.cause) {
+		if errors.Is(err, a.cause) && !objstore.HasAdvice(err) {
 			return fmt.Errorf("%w; %s", err, a.advice)
 		}
 	}

@@ -107,7 +107,7 @@ func (s *Storage) findAnyManifest(ctx context.Context, image *metadata.Image, ke
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("the store does not have this cluster's data; check that storage.url and storage.s3.endpoint are the same on "+
+		return fmt.Errorf("the store does not have this cluster's data; check that storage.url and the endpoint are the same on "+
 			"all brokers: %w", errors.Unwrap(err))
 	}
 	return nil

@@ -55,7 +55,7 @@ func advise(err error) error {
 		{objstore.ErrUnreachable, "check storage.s3.endpoint and that the server is running"},
 		{objstore.ErrTimeout, "check that the store is running and reachable, or raise storage.request.timeout.ms"},
 	} {
-		if errors.Is(err, a.cause) {
+		if errors.Is(err, a.cause) && !objstore.HasAdvice(err) {
 			return fmt.Errorf("%w; %s", err, a.advice)
 		}
 	}

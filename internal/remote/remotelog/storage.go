@@ -39,15 +39,15 @@ func OpenStore(cfg *config.Static) (objstore.Store, error) {
 }
 
 // OpenURL returns the store at url, which has the form of storage.url. settings holds broker configs, such as the result of
-// config.Static.Set, and may be nil; only storage.s3.* and storage.request.timeout.ms are used. OpenURL performs no I/O.
+// config.Static.Set, and may be nil; only storage.s3.*, storage.azure.* and storage.request.timeout.ms are used. It performs no I/O.
 func OpenURL(url string, settings map[string]string) (objstore.Backend, error) {
 	overrides := []string{"storage.url=" + url}
 	if _, err := config.Load(config.Standalone(), overrides); err != nil || strings.TrimSpace(url) == "" {
 		// The URL is omitted, because users may have put credentials into it.
-		return nil, errors.New("invalid store URL: expected s3://bucket, s3://bucket/prefix or file:///absolute/path")
+		return nil, errors.New("invalid store URL: expected " + config.StorageURLForms)
 	}
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
-		if strings.HasPrefix(key, "storage.s3.") || key == "storage.request.timeout.ms" {
+		if strings.HasPrefix(key, "storage.s3.") || strings.HasPrefix(key, "storage.azure.") || key == "storage.request.timeout.ms" {
 			overrides = append(overrides, key+"="+settings[key])
 		}
 	}
@@ -63,6 +63,17 @@ func openLocation(at config.StorageLocation, cfg *config.Static) (objstore.Backe
 	timeout := time.Duration(cfg.Long("storage.request.timeout.ms")) * time.Millisecond
 	if at.Directory != "" {
 		return objstore.NewDir(at.Directory, timeout), nil
+	}
+	if at.Azure {
+		container, host, _ := strings.Cut(at.Bucket, "@")
+		store, err := objstore.NewAzure(objstore.AzureOptions{
+			Host: host, Container: container, Prefix: at.Prefix, Endpoint: cfg.String("storage.azure.endpoint"), Timeout: timeout,
+			Key: cfg.String("storage.azure.account.key"), SASToken: cfg.String("storage.azure.sas.token"),
+		})
+		if err != nil {
+			return nil, err
+		}
+		return store, nil
 	}
 	o := objstore.S3Options{
 		Bucket: at.Bucket, Prefix: at.Prefix, KMSKey: cfg.String("storage.s3.kms.key"), Timeout: timeout,

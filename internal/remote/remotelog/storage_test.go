@@ -136,3 +136,23 @@ func TestOpenURL(t *testing.T) {
 		t.Error("an invalid endpoint was accepted")
 	}
 }
+
+func TestAzureSettings(t *testing.T) {
+	requests := make(chan string, 1)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		requests <- r.URL.String() + " " + r.Header.Get("Authorization")
+		w.WriteHeader(http.StatusUnauthorized)
+	}))
+	defer server.Close()
+	for setting, want := range map[string]string{"account.key=a2V5": " SharedKey acct:", "sas.token=?sv=1&sig=a%2Bb": "?sig=a%2Bb&sv=1 "} {
+		store := openStore(t, "storage.url=abfss://logs@acct.dfs.core.windows.net/kafka", "storage.azure.endpoint="+server.URL+"/acct",
+			"storage.azure."+setting)
+		err := advise(store.Put(t.Context(), "x", nil))
+		if !errors.Is(err, objstore.ErrCredentials) || strings.Contains(err.Error(), "AWS") {
+			t.Fatalf("%s: %v", setting, err)
+		}
+		if got := <-requests; !strings.HasPrefix(got, "/acct/logs/kafka/x"+want) {
+			t.Errorf("%s: requested %s", setting, got)
+		}
+	}
+}

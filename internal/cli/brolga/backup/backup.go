@@ -88,10 +88,10 @@ can be restored without the original.`,
 		Args:    cobra.MaximumNArgs(1), Complete: []native.Names{native.Backups},
 	})
 	f := duplicate.Flags()
-	f.StringVar(&b.to.URL, "to", "", "`URL` of the destination: s3://bucket/prefix or file:///path")
-	f.StringVar(&b.to.Endpoint, "to-endpoint", "", "`URL` of the destination's S3-compatible server (default: that of the source)")
+	f.StringVar(&b.to.URL, "to", "", "`URL` of the destination, in the same form as --from")
+	f.StringVar(&b.to.Endpoint, "to-endpoint", "", "`URL` of the destination's server (default: that of the source)")
 	f.StringVar(&b.to.Region, "to-region", "", "`region` of the destination's bucket")
-	f.StringVar(&b.to.ConfigFile, "to-config", "", "properties `file` with the destination's storage.s3.* keys, such as its credentials")
+	f.StringVar(&b.to.ConfigFile, "to-config", "", "properties `file` with the destination's storage.* keys, such as its credentials")
 	return native.Family("backup", "Take, verify and copy backups", create, list, remove, verify, duplicate)
 }
 

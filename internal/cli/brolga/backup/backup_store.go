@@ -31,6 +31,7 @@ func (b *backups) openStore() (*backupstore.Store, []catalog.Entry, error) {
 		}
 		b.from.URL, b.from.StorageID = status.URL, cmp.Or(b.from.StorageID, status.StorageID)
 		// Without the permission to describe configs, the options and the environment must name the endpoint.
+		// An Azure endpoint is never taken from the broker, because it would receive this user's token.
 		configs, _ := b.view.BrokerConfigs(broker, "storage.s3.endpoint", "storage.s3.region", "storage.s3.path.style")
 		for _, c := range configs {
 			if c.Value != nil && *c.Value != "" {
