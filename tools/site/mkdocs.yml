@@ -82,6 +82,7 @@ nav:
           - Balancing: operate/balancing.md
           - Throttles: operate/throttles.md
       - Store and copy:
+          - Choosing an object store: operate/object-stores.md
           - Tiered storage: operate/tiered-storage.md
           - Backup and restore: operate/backup.md
           - Mirroring: operate/mirroring.md
