@@ -16,6 +16,7 @@
 #   network   nft and ip, for network faults
 #   docker    a Docker engine and Compose
 #   s3        MinIO in bin/tools/s3; needs micromamba
+#   azure     Azurite in test/azurite/node_modules
 #   compose   Compose v2, for the tutorial; SeaweedFS in bin/tools/seaweedfs
 #   brokers   Kafka 2.4, 3.3 and 3.9, for test/takeover and test/mirror; a tiered storage plug-in for Kafka
 #   versions  the client releases in test/compat/releases.txt; needs micromamba
@@ -206,6 +207,8 @@ conda_tool() { once "$root/bin/tools/$1/.stamp" "$2" conda_packages "$root/bin/t
 
 install_s3() { conda_tool s3 minio-server=2025.01.20; }
 
+install_azure() { node_modules ../azurite; }
+
 java_release() { # version source…
   local version=$1
   shift
@@ -276,7 +279,7 @@ install_helm() {
   install_docker
 }
 
-[ $# -gt 0 ] || set -- lint site clients browser network docker s3
+[ $# -gt 0 ] || set -- lint site clients browser network docker s3 azure
 for group in "$@"; do
   if ! declare -F "install_$group" >/dev/null; then
     echo "deps: unknown group $group; the groups are listed in scripts/deps.sh" >&2

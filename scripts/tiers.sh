@@ -19,7 +19,7 @@ packages_with() { grep -rlE --include '*.go' "$1" ./embedded ./internal ./test |
 
 # Tests that start external processes. CI runs their samples, and the release check all their cases.
 clients=(./test/compat ./test/ephemeral ./test/httpproxy ./internal/cli)
-operations=(./test/cluster ./test/tasks ./test/guide ./test/tiering ./test/backup ./test/monitoring)
+operations=(./test/cluster ./test/tasks ./test/guide ./test/stores ./test/tiering ./test/backup ./test/monitoring)
 migration=(./test/mirror ./test/takeover ./test/upgrade ./test/differential)
 
 browser_flows='^(TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork|TestSchemaFlow|TestDenialsAndPresets)$'
