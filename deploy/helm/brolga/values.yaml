@@ -179,7 +179,7 @@ httpProxy:
 
 # Iceberg tables that the brokers write (preview). They use the endpoint, region and credentials under storage.
 tables:
-  # The location of the tables, as s3://bucket/prefix. It must not overlap storage.url. Access to it bypasses ACLs.
+  # The location of the tables, in the same form as storage.url, which it must not overlap. Access to it bypasses ACLs.
   url: ""
   # Topics that may be exported, as names or as prefixes that end with *. With auth.enabled, empty allows none.
   allowedTopics: []
@@ -191,7 +191,7 @@ tableWriter:
   topics: []
   # Properties of the writer. tables.url is required. See docs/operate/services.md.
   config: {}
-  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or an existing service account with an IAM role.
+  # A Secret like storage.existingSecret, or an existing service account with an IAM role or an Azure identity.
   storageSecret: ""
   serviceAccountName: ""
   # A Secret with the key "password" for the user brolga-table-writer. Without it, the chart generates the password.
@@ -209,17 +209,18 @@ tableWriter:
   extraVolumes: []
   extraVolumeMounts: []
 
-# The object store for tiered storage and backups. See docs/operate/tiered-storage.md.
+# The object store for tiered storage and backups. See docs/operate/object-stores.md.
 storage:
-  # The object store, as s3://bucket/prefix. Topics use it if they have remote.storage.enable=true.
+  # The object store, as s3://bucket/prefix or abfss://container@account.dfs.core.windows.net/prefix.
+  # Topics use it if they have remote.storage.enable=true.
   url: ""
-  # URL of an S3-compatible server. The default is Amazon S3.
+  # URL of an S3-compatible server or of Azure's Blob service. The default is Amazon S3, or the account in the URL.
   endpoint: ""
   region: ""
   # ID or ARN of a KMS key for server-side encryption.
   kmsKey: ""
-  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Without it, the pods need an IAM role, for example through
-  # serviceAccount.annotations.
+  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or for Azure with AZURE_STORAGE_CONNECTION_STRING. Without it, the
+  # pods need an IAM role or an Azure identity, for example through serviceAccount.annotations.
   existingSecret: ""
 
 # Backups to storage.url. See docs/operate/backup.md.

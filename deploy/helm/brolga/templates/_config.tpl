@@ -32,7 +32,8 @@ restarts no pod. `brolga kubernetes run` adds the settings that differ between p
 {{- end -}}
 {{- /* Controllers use the store only to prepare a restore. */ -}}
 {{- if and (or .broker $values.diagnosticMode) (or $values.storage.url ($values.tables).url) -}}
-{{- range $name, $key := dict "url" "url" "endpoint" "s3.endpoint" "region" "s3.region" "kmsKey" "s3.kms.key" -}}
+{{- $endpoint := print (include "brolga.storeKind" .root) ".endpoint" -}}
+{{- range $name, $key := dict "url" "url" "endpoint" $endpoint "region" "s3.region" "kmsKey" "s3.kms.key" -}}
 {{- with get $values.storage $name }}{{ $_ := set $config (print "storage." $key) . }}{{ end -}}
 {{- end -}}
 {{- range $name, $key := dict "intervalMs" "interval.ms" "retentionMs" "retention.ms" "excludeTopics" "exclude.topics" -}}

@@ -222,3 +222,8 @@ spec:
         {{- toYaml .Values.jobs.resources | nindent 8 }}
       terminationMessagePolicy: FallbackToLogsOnError
 {{- end -}}
+
+{{/* The kind of store to which the values under storage apply: azure or s3. */}}
+{{- define "brolga.storeKind" -}}
+{{ ternary "azure" "s3" (hasPrefix "abfss://" (or .Values.storage.url (.Values.tables).url "")) }}
+{{- end -}}

@@ -140,7 +140,8 @@ spec:
             {{- include "brolga.configEnv" (dict "root" . "broker" $broker) | trim | nindent 12 }}
             {{- if and (or $broker .Values.diagnosticMode) .Values.storage.existingSecret }}
             {{- $secret := .Values.storage.existingSecret }}
-            {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
+            {{- $azure := eq (include "brolga.storeKind" .) "azure" }}
+            {{- range ternary (list "AZURE_STORAGE_CONNECTION_STRING") (list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY") $azure }}
             - name: {{ . }}
               valueFrom:
                 secretKeyRef:

@@ -18,6 +18,12 @@
 {{- end -}}
 
 {{- with .Values.storage -}}
+{{- if and (or .region .kmsKey) (eq (include "brolga.storeKind" $) "azure") -}}
+{{- fail "storage.region and storage.kmsKey apply only to S3" -}}
+{{- end -}}
+{{- if and .url ($.Values.tables).url (ne (hasPrefix "s3:" .url) (hasPrefix "s3:" $.Values.tables.url)) -}}
+{{- fail "storage.url and tables.url share their settings, so both must be on S3 or both on Azure" -}}
+{{- end -}}
 {{- if and (not .url) (not ($.Values.tables).url) (or .endpoint .region .kmsKey .existingSecret) }}{{ fail "the storage settings require storage.url or tables.url" }}{{ end -}}
 {{- end -}}
 {{- if and (.Values.tables).allowedTopics (not .Values.tables.url) }}{{ fail "tables.allowedTopics requires tables.url" }}{{ end -}}
