@@ -157,7 +157,7 @@ var brolgaKeys = []Def{
 	{Name: "storage.s3.secret.access.key", Type: Password, Null: true, Importance: Low, Own: true,
 		Doc: "Secret access key that belongs to storage.s3.access.key.id."},
 	{Name: "storage.url", Type: String, Null: true, Importance: High, Own: true,
-		Doc: "Object store for tiered storage and backups, the same on all brokers: " + StorageURLForms + "."},
+		Doc: "Object store for tiered storage and backups, the same on all brokers: an s3://, abfss:// or file:// URL."},
 	{Name: "stored.state.max.bytes", Type: Long, Default: "-1", Rule: Rule{Kind: AtLeast, Min: -1}, Importance: Medium, Own: true,
 		Doc: "Memory for groups, transactional and producer IDs, partitions and schemas; -1 is a third of the memory limit, 0 is unlimited."},
 	{Name: "tables.allowed.topics", Type: List, Default: "", Importance: Medium, Own: true,

@@ -21,9 +21,7 @@ import (
 // TestAzure tiers a topic and takes a backup with a SAS token, and restores the cluster with a shared key. Each of the three begins
 // while the store is paused, and continues while it is killed.
 func TestAzure(t *testing.T) {
-	if os.Getenv("BROLGA_TEST_FULL") == "" {
-		t.Skip("set BROLGA_TEST_FULL=1 to run this test")
-	}
+	harness.FullOnly(t)
 	t.Parallel()
 	const url = azurite.URL + "/production"
 	store, token := azurite.Start(t, true), azurite.SASToken("rwdl")
