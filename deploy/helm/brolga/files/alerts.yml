@@ -378,7 +378,7 @@ groups:
         labels: {severity: warning, finding: table_blocked}
         annotations:
           summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: Copying to a table is blocked"
-          description: "Run brolga health for the cause, or read the log of a standalone writer."
+          description: "Run brolga doctor for the cause, or read the log of a standalone writer."
           runbook: "docs/operate/runbook.md#brolgatableblocked"
 
       - alert: BrolgaTableBehind
@@ -387,7 +387,7 @@ groups:
         labels: {severity: warning, finding: table_behind}
         annotations:
           summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: A table is behind its topic"
-          description: "Run brolga health for the cause, or read the log of a standalone writer."
+          description: "Run brolga doctor for the cause, or read the log of a standalone writer."
           runbook: "docs/operate/runbook.md#brolgatablebehind"
 
       - alert: BrolgaTableGaps
@@ -396,7 +396,7 @@ groups:
         labels: {severity: warning, finding: table_gaps}
         annotations:
           summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: Records were deleted before they were copied to a table"
-          description: "Run brolga health for the cause, or read the log of a standalone writer."
+          description: "Run brolga doctor for the cause, or read the log of a standalone writer."
           runbook: "docs/operate/runbook.md#brolgatablegaps"
 
       - alert: BrolgaTableMaintenanceFailing
@@ -405,7 +405,7 @@ groups:
         labels: {severity: warning, finding: table_maintenance_failing}
         annotations:
           summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: The maintenance of a table is failing"
-          description: "Run brolga health for the cause, or read the log of a standalone writer."
+          description: "Run brolga doctor for the cause, or read the log of a standalone writer."
           runbook: "docs/operate/runbook.md#brolgatablemaintenancefailing"
 
       - alert: KafkaConnectorFailed
