@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/format"
 
 	"github.com/brolga-io/brolga/internal/schema/column"
 	"github.com/brolga-io/brolga/internal/tables/iceberg"
@@ -66,6 +67,12 @@ func newGroup(children []node) *group {
 
 func (g *group) Fields() []parquet.Field { return g.fields }
 
+// unannotated omits the logical type that the library gives to every integer. With it, Spark's vectorized reader fails on an int
+// whose column has since become a long.
+type unannotated struct{ parquet.Type }
+
+func (unannotated) LogicalType() *format.LogicalType { return nil }
+
 // The most digits of a decimal that is stored as an integer.
 const int32Digits, int64Digits = 9, 18
 
@@ -75,7 +82,7 @@ func primitive(t iceberg.Type) parquet.Node {
 	case column.Boolean:
 		return parquet.Leaf(parquet.BooleanType)
 	case column.Int:
-		return parquet.Leaf(parquet.Int32Type)
+		return parquet.Leaf(unannotated{parquet.Int32Type})
 	case column.Long:
 		return parquet.Leaf(parquet.Int64Type)
 	case column.Float:

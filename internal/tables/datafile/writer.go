@@ -193,8 +193,8 @@ func (w *Writer) Copy(ctx context.Context, data []byte) (err error) {
 	if err != nil {
 		return err
 	}
-	if !parquet.EqualNodes(in.Schema(), w.file.Schema()) {
-		return errors.New("the file has other columns than its schema")
+	if err := w.checkColumns(in); err != nil {
+		return err
 	}
 	for _, rowGroup := range in.RowGroups() {
 		if err := w.copyRows(ctx, rowGroup.Rows()); err != nil {
@@ -202,6 +202,19 @@ func (w *Writer) Copy(ctx context.Context, data []byte) (err error) {
 		}
 	}
 	return nil
+}
+
+// checkColumns compares a file with an empty one of the Writer's schema, because the library adds logical types when it reads.
+func (w *Writer) checkColumns(in *parquet.File) error {
+	var empty bytes.Buffer
+	if err := parquet.NewWriter(&empty, w.file.Schema(), parquet.PageBufferSize(1)).Close(); err != nil {
+		return err
+	}
+	want, err := parquet.OpenFile(bytes.NewReader(empty.Bytes()), int64(empty.Len()))
+	if err == nil && !parquet.EqualNodes(in.Schema(), want.Schema()) {
+		err = errors.New("the file has other columns than its schema")
+	}
+	return err
 }
 
 func (w *Writer) copyRows(ctx context.Context, in parquet.Rows) error {
