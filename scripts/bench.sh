@@ -12,6 +12,7 @@
 #   tiered      measure tiered storage against its targets and against Kafka (make deps DEPS="s3 kafka brokers")
 #   backup      measure backup and restore against their targets (make deps DEPS=s3)
 #   mirror      measure mirroring against its targets and against MirrorMaker 2 (make deps DEPS="kafka apps")
+#   tables      measure Iceberg tables against their targets (make deps DEPS=readers)
 #   controller  measure the controller of a large cluster; BROKERS=1000 PARTITIONS=1000000
 #   packages    run the Go benchmarks of all packages
 set -euo pipefail
@@ -37,7 +38,7 @@ case $name in
     once ./test/tiering ./internal/remote/remotelog "$@"
     go test -run '^$' -bench Pointers -benchtime 1x ./internal/controller
     ;;
-  backup | mirror) once "./test/$name" "$@" ;;
+  backup | mirror | tables) once "./test/$name" "$@" ;;
   controller)
     export BROKERS=${BROKERS:-1000} PARTITIONS=${PARTITIONS:-1000000}
     go test ./internal/controller -count 1 -timeout 30m -run '^TestScale$' -v "$@"

@@ -23,6 +23,8 @@
 #   release   docker, python, junit, console and kafkajs; GoReleaser in bin/tools; qemu-user
 #   spring    the Maven plugins and dependencies of examples/spring-boot
 #   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target
+#   readers   pyiceberg and DuckDB in test/tables/python/venv
+#   spark     Spark and Iceberg's REST catalog in test/tables/java/target
 #   prometheus  Prometheus and promtool in bin/tools/prometheus
 #   spin      the Spin model checker and a C compiler
 #   helm      prometheus; Helm and a Kubernetes control plane in bin/tools/helm; needs micromamba
@@ -83,6 +85,8 @@ declare -A programs=(
   [avro]="java/src/AvroOracle.java"
   [flink]="../apps/java/src/Copier.java"
   [mirror]=""
+  [spark]="../tables/java/src/SparkReader.java"
+  [catalog]="../tables/java/src/Catalog.java"
   [spring]="../apps/java/src/Relay.java"
 )
 
@@ -254,6 +258,10 @@ install_release() {
 
 install_apps() { profiles ../apps/java spring mirror flink; }
 
+install_readers() { python_packages ../tables/python; }
+
+install_spark() { profiles ../tables/java spark catalog; }
+
 # Debian's prometheus package is unpacked instead of installed, because installing it starts a server.
 prometheus_tools() { # directory
   local dir=$1 deb
@@ -279,7 +287,7 @@ install_helm() {
   install_docker
 }
 
-[ $# -gt 0 ] || set -- lint site clients browser network docker s3 azure
+[ $# -gt 0 ] || set -- lint site clients browser network docker s3 azure readers
 for group in "$@"; do
   if ! declare -F "install_$group" >/dev/null; then
     echo "deps: unknown group $group; the groups are listed in scripts/deps.sh" >&2

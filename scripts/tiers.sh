@@ -42,7 +42,7 @@ ci_race() {
 
 ci_integration() {
   step external "${clients[@]}" "${operations[@]}" "${migration[@]}" ./test/harness ./test/torture/cluster ./test/torture/disk \
-    -parallel 4 -timeout 30m
+    ./test/tables -parallel 4 -timeout 30m
   step unit ./internal/launch/daemon -tags faults -run '^(TestFaultyClock|TestFaultyDisk)'
   step browser -timeout 20m -run "$browser_flows"
 }
@@ -77,6 +77,7 @@ release_check_profiles() {
 }
 
 release_check_apps() { external ./test/apps -timeout 55m; }
+release_check_tables() { BROLGA_TEST_FULL=1 external ./test/tables -parallel 2 -timeout 55m; }
 release_check_images() { external ./test/docker -timeout 55m; }
 release_check_helm() { external ./test/helm -timeout 55m; }
 

@@ -33,6 +33,12 @@ func start(t testing.TB, cmd *exec.Cmd) *Process {
 	return p
 }
 
+// StartProgram starts any program. It is killed at the end of the test.
+func StartProgram(t testing.TB, cmd *exec.Cmd) *Process {
+	t.Helper()
+	return start(t, cmd)
+}
+
 func launch(t testing.TB, cmd *exec.Cmd) *proctest.Process {
 	t.Helper()
 	p, err := proctest.Start(cmd)
