@@ -255,11 +255,8 @@ func (f *fetcher) resumePaused() (next time.Duration) {
 		if fp.downloading() || fp.p.emptying.Load() > 0 {
 			fp.backoff.delay(jobPoll)
 		}
-		if left := fp.backoff.left(); left > 0 {
+		if fp.backoff.left() > 0 {
 			rest = append(rest, fp)
-			if next == 0 || left < next {
-				next = left
-			}
 			continue
 		}
 		fp.queue = queueNone
@@ -270,6 +267,11 @@ func (f *fetcher) resumePaused() (next time.Duration) {
 	for _, fp := range ready {
 		if fp.p.follow.Load() == fp.role {
 			f.locate(fp) // also picks up a partially completed append
+		}
+	}
+	for _, fp := range f.paused { // including those that locate has paused again
+		if left := max(fp.backoff.left(), time.Nanosecond); next == 0 || left < next {
+			next = left
 		}
 	}
 	return next

@@ -202,3 +202,17 @@ func TestSuspendedRetentionKeepsLocalRecords(t *testing.T) {
 		retain(6)
 	})
 }
+
+// Every partition of the fetcher is paused during the outage, so only its timer can wake it.
+func TestRestoredFollowerStartsAfterAnOutageOfTheStore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLab(t, false, 1, 2, 3)
+		r := l.backUp()
+		l.store.inject(storeDown)
+		l.restore(r, 2, 3)
+		time.Sleep(5 * time.Second)
+		l.store.inject(objstoretest.Fault{})
+		time.Sleep(10 * time.Second)
+		l.wantOffsets(3, 0, 6, 6)
+	})
+}
