@@ -196,9 +196,10 @@ func (n *instance) tableTopics() (topics []tables.Topic) {
 // tableSettings returns what clients may know about the tables, and logs any warning.
 func (n *instance) tableSettings() adminapi.TableSettings {
 	s := adminapi.TableSettings{Configs: map[string]string{}, CatalogURL: cmp.Or(n.tables.catalogURL, n.cfg.String("tables.catalog.url"))}
+	// storage.azure.endpoint is omitted, because commands must not send their user's token to a host that a broker names.
 	for _, key := range []string{
 		tablesURLKey, "tables.namespace", "tables.catalog.url", "tables.catalog.warehouse", "tables.catalog.token.url", "tables.catalog.scope",
-		"storage.s3.endpoint", "storage.s3.region", "storage.s3.path.style", "storage.s3.kms.key", "storage.azure.endpoint",
+		"storage.s3.endpoint", "storage.s3.region", "storage.s3.path.style", "storage.s3.kms.key",
 	} {
 		if value, _ := n.cfg.Lookup(key); value != "" {
 			s.Configs[key] = value
