@@ -10,7 +10,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"runtime/debug"
+	"strings"
 	"time"
 )
 
@@ -57,6 +59,40 @@ func CheckCreate(ctx context.Context, b Backend) error {
 		}
 	}
 	return fmt.Errorf("the store at %s ignores conditional writes (If-None-Match); upgrade it or choose another store", b.URL())
+}
+
+// rangeReader requests n bytes of an object from position off over HTTP, and passes each successful response to read.
+type rangeReader func(ctx context.Context, name string, off, n int64, read func(*http.Response) error) error
+
+// Get implements Store.
+func (get rangeReader) Get(ctx context.Context, name string, off int64, buf []byte) error {
+	if len(buf) == 0 {
+		return nil // HTTP has no empty ranges
+	}
+	return get(ctx, name, off, int64(len(buf)), func(r *http.Response) error {
+		if off > 0 && !strings.HasPrefix(r.Header.Get("Content-Range"), fmt.Sprintf("bytes %d-", off)) {
+			return errRangeIgnored
+		}
+		if r.ContentLength >= 0 && r.ContentLength < int64(len(buf)) {
+			return ErrShort
+		}
+		if _, err := io.ReadFull(r.Body, buf); err != nil {
+			return fmt.Errorf("%w: %w", errBrokenResponse, err)
+		}
+		return nil
+	})
+}
+
+// Read implements Backend. It asks for one byte more than the limit, which reveals a larger object.
+func (get rangeReader) Read(ctx context.Context, name string, limit int64) (data []byte, err error) {
+	err = get(ctx, name, 0, limit+1, func(r *http.Response) (err error) {
+		data, err = readAll(r.Body, r.ContentLength, limit)
+		return err
+	})
+	if errors.Is(err, ErrShort) { // an empty object has no ranges
+		return nil, nil
+	}
+	return data, err
 }
 
 // readAll reads an object of at most limit bytes. size is its length, or -1 if that is unknown.

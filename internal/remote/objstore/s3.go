@@ -8,7 +8,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/url"
@@ -43,6 +42,7 @@ type S3Options struct {
 
 // S3 is a store on an S3-compatible server.
 type S3 struct {
+	rangeReader
 	client         minio.Core
 	transport      *http.Transport
 	bucket, prefix string
@@ -71,6 +71,7 @@ func NewS3(o S3Options) (*S3, error) {
 		return nil, errors.New("invalid S3 endpoint: expected http://host[:port] or https://host[:port]")
 	}
 	s := &S3{bucket: o.Bucket, timeout: o.Timeout}
+	s.rangeReader = s.get
 	if o.Prefix != "" {
 		s.prefix = o.Prefix + "/"
 	}
@@ -159,64 +160,22 @@ func contentMD5(data []byte) string {
 	return base64.StdEncoding.EncodeToString(h.Sum(nil))
 }
 
-// Get implements Store.
-func (s *S3) Get(ctx context.Context, name string, off int64, buf []byte) error {
-	if len(buf) == 0 {
-		return nil // HTTP has no empty ranges
-	}
-	return s.do(ctx, "read", name, len(buf), func(ctx context.Context) error { return s.get(ctx, name, off, buf) })
-}
-
-func (s *S3) get(ctx context.Context, name string, off int64, buf []byte) error {
+func (s *S3) get(ctx context.Context, name string, off, n int64, read func(*http.Response) error) error {
 	var options minio.GetObjectOptions
-	if err := options.SetRange(off, off+int64(len(buf))-1); err != nil {
+	if err := options.SetRange(off, off+n-1); err != nil {
 		return err
 	}
-	body, info, header, err := s.client.GetObject(ctx, s.bucket, s.prefix+name, options)
-	if err != nil {
-		return err
-	}
-	defer body.Close()
-	if err = readRange(body, header, info.Size, off, buf); err != nil {
-		return cmp.Or(ctx.Err(), err)
-	}
-	return nil
-}
-
-// readRange fills buf from the response to a request for the bytes from off. size is the body's length, or -1 if that is unknown.
-func readRange(body io.Reader, header http.Header, size, off int64, buf []byte) error {
-	if off > 0 && !strings.HasPrefix(header.Get("Content-Range"), fmt.Sprintf("bytes %d-", off)) {
-		return errRangeIgnored
-	}
-	if size >= 0 && size < int64(len(buf)) {
-		return ErrShort
-	}
-	if _, err := io.ReadFull(body, buf); err != nil {
-		return fmt.Errorf("%w: %w", errBrokenResponse, err)
-	}
-	return nil
-}
-
-// Read implements Backend.
-func (s *S3) Read(ctx context.Context, name string, limit int64) (data []byte, err error) {
-	// The transport limits responses other than ranges. One byte more than the limit reveals a larger object.
-	var options minio.GetObjectOptions
-	if err := options.SetRange(0, limit); err != nil {
-		return nil, err
-	}
-	err = s.do(ctx, "read", name, int(limit), func(ctx context.Context) error {
-		body, info, _, err := s.client.GetObject(ctx, s.bucket, s.prefix+name, options)
+	return s.do(ctx, "read", name, int(n), func(ctx context.Context) error {
+		body, info, header, err := s.client.GetObject(ctx, s.bucket, s.prefix+name, options)
 		if err != nil {
 			return err
 		}
 		defer body.Close()
-		data, err = readAll(body, info.Size, limit)
-		return err
+		if err := read(&http.Response{Body: body, Header: header, ContentLength: info.Size}); err != nil {
+			return cmp.Or(ctx.Err(), err)
+		}
+		return nil
 	})
-	if errors.Is(err, ErrShort) { // an empty object has no ranges
-		return nil, nil
-	}
-	return data, err
 }
 
 // Delete implements Store.
