@@ -31,7 +31,8 @@ type Flags struct {
 // Register adds --from, --endpoint, --region and --storage-id to a command.
 func (f *Flags) Register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.URL, "from", "", "`URL` of the store that has the backups: "+config.StorageURLForms)
-	cmd.Flags().StringVar(&f.Endpoint, "endpoint", "", "`URL` of an S3-compatible server (default: AWS_ENDPOINT_URL) or of Azure's Blob service")
+	cmd.Flags().StringVar(&f.Endpoint, "endpoint", "",
+		"`URL` of an S3-compatible server (default: AWS_ENDPOINT_URL) or of Azure's Blob service")
 	cmd.Flags().StringVar(&f.Region, "region", "", "`region` of the S3 bucket (default: AWS_REGION)")
 	cmd.Flags().StringVar(&f.StorageID, "storage-id", "", "use the backups of the cluster with this storage `ID`, if the store has several")
 }
