@@ -64,7 +64,13 @@ func BenchmarkCPU(b *testing.B) {
 	consume := exec.CommandContext(b.Context(), harness.Binary(b), "consume", p.name, "--json", "-b", c.Bootstrap(), "--registry", c.registry)
 	out, err := consume.Output()
 	check(b, err)
-	if decoded := bytes.Count(out, []byte("customer")); decoded != count {
+	decoded := 0
+	for line := range bytes.Lines(out) {
+		if bytes.Contains(line, []byte("customer")) {
+			decoded++
+		}
+	}
+	if decoded != count {
 		b.Fatalf("consume decoded %d records, want %d", decoded, count)
 	}
 	writer := c.startWriter(p.name)
@@ -101,10 +107,12 @@ func produceP99(b *testing.B, interval time.Duration, configs ...string) float64
 	check(b, probe.ProduceSync(b.Context(), kgo.StringRecord("connect")).FirstErr())
 
 	began, loaded := time.Now(), make(chan error, 1)
+	// Unlike a ticker, this makes up for lost time.
+	pace := func(due time.Duration) { <-time.After(due - time.Since(began)) }
 	go func() {
 		var err error
 		for due := time.Duration(0); due < duration && err == nil; due += batch * time.Second / rate {
-			time.Sleep(due - time.Since(began))
+			pace(due)
 			_, err = p.load(batch)
 		}
 		loaded <- err
@@ -113,7 +121,7 @@ func produceP99(b *testing.B, interval time.Duration, configs ...string) float64
 	const spacing = 5 * time.Millisecond
 	latencies, errs := make([]time.Duration, duration/spacing), make([]error, duration/spacing)
 	for i := range latencies {
-		time.Sleep(time.Duration(i)*spacing - time.Since(began))
+		pace(time.Duration(i) * spacing)
 		sent := time.Now()
 		probe.Produce(b.Context(), kgo.SliceRecord(make([]byte, 200)), func(_ *kgo.Record, err error) {
 			latencies[i], errs[i] = time.Since(sent), err
@@ -121,7 +129,11 @@ func produceP99(b *testing.B, interval time.Duration, configs ...string) float64
 	}
 	check(b, probe.Flush(b.Context()), <-loaded)
 	check(b, errs...)
-	b.ReportMetric(rate*duration.Seconds()/time.Since(began).Seconds(), "records/s")
+	reached := rate * duration.Seconds() / time.Since(began).Seconds()
+	if reached < 0.98*rate && !testing.Short() {
+		b.Fatalf("the load reached only %.0f records/s; use a quiet machine", reached)
+	}
+	b.ReportMetric(reached, "records/s")
 	if slices.Contains(configs, enable) {
 		ended := time.Now()
 		p.await()

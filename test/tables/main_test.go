@@ -127,7 +127,7 @@ func (c *cluster) createTopic(name string, configs ...string) *topic {
 	}
 	_, err := c.Admin(c.t).CreateTopic(c.t.Context(), partitions, int16(len(c.Nodes)), settings, name)
 	check(c.t, err)
-	options := []kgo.Opt{kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1)}
+	options := []kgo.Opt{kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1), kgo.ProducerLinger(0)}
 	return &topic{
 		cluster: c, name: name, random: seeded(name), committed: map[position]row{}, plain: c.Client(c.t, options...),
 		transactional: c.Client(c.t, append(options, kgo.TransactionalID(name), kgo.TransactionTimeout(10*time.Minute))...),
