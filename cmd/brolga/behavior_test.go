@@ -110,6 +110,12 @@ var steps = []step{
 	{line: "mirror copy-access $DIR/mirrors/old.properties", asks: true},
 	{line: "mirror failover old", asks: true},
 	{line: "mirror delete old", asks: true},
+	{line: "table create events"},
+	{line: "table list"},
+	{line: "table describe events"},
+	{line: "table stop events"},
+	{line: "table reset events --to earliest", asks: true},
+	{line: "table delete events", asks: true},
 	{line: "cluster status"},
 	{line: "cluster rebalance"},
 	{line: "cluster replication-factor 1 --topic orders"},
@@ -185,7 +191,8 @@ func startCluster(t *testing.T) {
 		}
 	}
 	broker := clitest.StartBroker(t, 1, authorizer, "storage.url=file://"+dir+"/store", "mirror.config.dir="+dir+"/mirrors",
-		"schema.registry.listener=http://"+registry, "offsets.topic.num.partitions=1", "console.allow.anonymous=true")
+		"schema.registry.listener=http://"+registry, "offsets.topic.num.partitions=1", "console.allow.anonymous=true",
+		"tables.url=file://"+dir+"/tables", "tables.listener=none", "tables.allowed.topics=events")
 	clitest.AwaitPort(t, registry)
 	mustRun(t, "profile create test --use -b "+broker.Bootstrap)
 	mustRun(t, "topic create events unused")
@@ -206,6 +213,8 @@ func clusterState(t *testing.T, family string) string {
 	case "restore":
 		suspended := strings.Contains(mustRun(t, "restore status"), "suspended")
 		return fmt.Sprint(mustRun(t, "export"), suspended, fileState(os.ExpandEnv("$DIR/new")))
+	case "table":
+		return mustRun(t, "export") + fileState(os.ExpandEnv("$DIR/tables"))
 	case "mirror":
 		stable := regexp.MustCompile(`"(name|state|throttle\w*)": .*`)
 		return fmt.Sprint(mustRun(t, "export"), stable.FindAllString(mustRun(t, "mirror list --json"), -1))

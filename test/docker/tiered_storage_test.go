@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
-// TestTieredStorageExample runs deploy/tiered-storage.yml. The image of the S3 server is built from a local SeaweedFS binary.
-func TestTieredStorageExample(t *testing.T) {
+// useLocalS3Image builds the image of the examples' S3 server from a local SeaweedFS binary.
+func useLocalS3Image(t *testing.T) {
 	const tools, image = "bin/tools/seaweedfs/bin", "brolga-test/seaweedfs"
 	needFile(t, tools+"/weed")
 	const dockerfile = "FROM brolga/brolga\nUSER root\nHEALTHCHECK NONE\nCOPY weed /usr/bin/\n"
@@ -19,6 +19,11 @@ func TestTieredStorageExample(t *testing.T) {
 		t.Fatal(r.stdout, r.stderr)
 	}
 	t.Setenv("S3_IMAGE", image)
+}
+
+// TestTieredStorageExample runs deploy/tiered-storage.yml.
+func TestTieredStorageExample(t *testing.T) {
+	useLocalS3Image(t)
 	p := up(t, "docker-compose.yml", "deploy/tiered-storage.yml")
 	awaitHealthy(t, "kafka1")
 	l := lab{t, "kafka1"}

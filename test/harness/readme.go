@@ -105,3 +105,19 @@ func NormalizeOutput(text string) string {
 	notices := strings.Join(notice.FindAllString(text, -1), "")
 	return strings.TrimSpace(regexp.MustCompile(`\n+`).ReplaceAllString(notice.ReplaceAllString(text, "")+notices, "\n"))
 }
+
+// CodeBlock is a fenced block of a document.
+type CodeBlock struct{ Language, Text string }
+
+// CodeBlocks returns the fenced blocks of a document in their order.
+func CodeBlocks(t testing.TB, file string) (blocks []CodeBlock) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(Root(t), file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, match := range regexp.MustCompile("(?ms)^```(\\w+)\n(.*?)^```$").FindAllStringSubmatch(string(text), -1) {
+		blocks = append(blocks, CodeBlock{match[1], match[2]})
+	}
+	return blocks
+}

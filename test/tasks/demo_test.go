@@ -42,6 +42,7 @@ func TestDemo(t *testing.T) {
 	banner, stop := start()
 	w.soonExits(0, "brolga consume dlq.mailer", `"email":"[a-z.]+\.example\.com"`)
 	w.soonExits(0, "brolga consume shipments -n 1", `"carrier"`)
+	w.soonExits(0, "brolga table list", `orders +current`)
 	for partition := range int32(6) { // a record can be skipped only after a commit
 		w.awaitCommit(partition, 1)
 	}
