@@ -259,3 +259,26 @@ func TestAWeekOfCommits(t *testing.T) {
 		}
 	})
 }
+
+func TestSlowLookupsEndTheRound(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := withFakeBroker(t)
+		f.onLookup = func() { time.Sleep(time.Second) }
+		for id := range byte(20) {
+			f.want = append(f.want, string([]byte{0, 0, 0, 1, id}))
+			f.send(kgo.StringRecord(f.want[id]))
+		}
+		w := f.writer(nil)
+		if status := visit(w); status.Rows == 0 || status.Lag == 0 || time.Until(w.jobs[orders].due) > 0 {
+			t.Errorf("got %+v", status)
+		}
+		f.expectExact(w)
+	})
+}
+
+func TestAPanicOnlyFailsTheRound(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := withFakeBroker(t)
+		f.reach(f.writer(func(objstoretest.Op, string) objstoretest.Fault { panic("in a library") }), adminapi.TableFailing)
+	})
+}

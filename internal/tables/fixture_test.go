@@ -47,6 +47,7 @@ type fixture struct {
 	retention time.Duration
 	schemas   map[string]string // by path
 	statuses  map[string]int    // the registry's errors, by a prefix of the path
+	onLookup  func()            // if set, runs during each request to the registry
 	want      []string          // the values that the table should have
 }
 
@@ -88,6 +89,9 @@ func (f *fixture) check(err error) {
 
 // RoundTrip is the registry.
 func (f *fixture) RoundTrip(r *http.Request) (*http.Response, error) {
+	if f.onLookup != nil {
+		f.onLookup()
+	}
 	w := httptest.NewRecorder()
 	status := http.StatusOK
 	if f.schemas[r.URL.Path] == "" {

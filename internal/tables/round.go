@@ -32,6 +32,8 @@ type round struct {
 	rows     *rows
 	// obstacle is the first reason why some records could not be read. The others are still committed.
 	obstacle error
+	// unfinished is set if the round has committed, and has left records that the next one can read at once.
+	unfinished bool
 }
 
 func (r *round) run(ctx context.Context, topic string) (err error) {
@@ -57,12 +59,17 @@ func (r *round) run(ctx context.Context, topic string) (err error) {
 	if r.rows, err = newRows(r.table, r.progress, &decoders{registry: sync.OnceValues(r.w.o.Registry)}); err != nil {
 		return err
 	}
-	if err := r.readPartitions(ctx); err != nil {
+	err = r.readPartitions(ctx)
+	full := errors.Is(err, errRoundFull)
+	if _, failed := errors.AsType[registryError](err); failed {
+		r.obstacle = err
+	} else if err != nil && !full {
 		return err
 	}
 	if err := r.commit(ctx); err != nil {
 		return err
 	}
+	r.unfinished = full
 	return cmp.Or(r.progress.checkSource(r.source), r.obstacle)
 }
 
@@ -96,7 +103,10 @@ func (r *round) readPartitions(ctx context.Context) error {
 		}
 	}
 	deadline := time.Now().Add(maxReadTime)
-	for len(queue) > 0 && time.Now().Before(deadline) && (r.rows.file == nil || r.rows.file.Size() < r.w.fileBytes) {
+	for len(queue) > 0 {
+		if time.Now().After(deadline) || r.rows.file != nil && r.rows.file.Size() >= r.w.fileBytes {
+			return errRoundFull
+		}
 		partition := queue[0]
 		queue = queue[1:]
 		c := r.source.read(ctx, partition, r.progress.Positions[partition], r.ends[partition])
@@ -106,13 +116,7 @@ func (r *round) readPartitions(ctx context.Context) error {
 			r.setAside(partition, c.Err)
 			continue
 		}
-		err := r.addChunk(ctx, partition, &c)
-		if _, failed := errors.AsType[registryError](err); failed {
-			r.obstacle = err
-			return nil
-		} else if errors.Is(err, errNewSchema) {
-			return nil
-		} else if err != nil {
+		if err := r.addChunk(ctx, partition, &c); err != nil {
 			return err
 		}
 		if c.Next < r.ends[partition] {
@@ -136,10 +140,14 @@ func (r *round) setAside(partition int32, err error) {
 // addChunk adds rows, and advances the position past exactly the records that have one.
 func (r *round) addChunk(ctx context.Context, partition int32, c *chunk) (err error) {
 	next := r.progress.Positions[partition].Offset
+	began := time.Now()
 	for _, record := range c.Records {
-		if c.unreadable != nil {
+		switch {
+		case time.Since(began) > maxReadTime: // each record may need a request to the registry
+			err = errRoundFull
+		case c.unreadable != nil:
 			err = r.rows.addRaw(record, c.unreadable)
-		} else {
+		default:
 			err = r.rows.add(ctx, record)
 		}
 		if err != nil {

@@ -51,7 +51,7 @@ func TestOnlyCommittedRecordsBecomeRows(t *testing.T) {
 	if at := must(progressOf(f.table())).Positions[0]; at != (position{7, 0}) {
 		t.Errorf("the position after the marker is %+v", at)
 	}
-	if at, _ := must(f.admin.FetchOffsets(t.Context(), Group)).Lookup(orders, 0); at.At != 7 {
+	if at, _ := must(f.admin.FetchOffsets(t.Context(), adminapi.TableGroup)).Lookup(orders, 0); at.At != 7 {
 		t.Errorf("the group's offset is %d", at.At)
 	}
 }

@@ -40,8 +40,8 @@ const (
 	minTimestampMs, maxTimestampMs = -62135596800000, 253402300799999
 )
 
-// errNewSchema means that a record needs other columns than the file has, and is left for the next round.
-var errNewSchema = errors.New("the record changes the table's schema")
+// errRoundFull leaves a record for the next round, because the time or the space has run out, or the file lacks its columns.
+var errRoundFull = errors.New("the round is full")
 
 // rows turns the records of one round into one file.
 type rows struct {
@@ -63,7 +63,7 @@ func newRows(t *iceberg.Table, p *progress, d *decoders) (_ *rows, err error) {
 	return r, err
 }
 
-// add appends the row of a record. After errNewSchema or a registryError, the file is unchanged.
+// add appends the row of a record. After errRoundFull or a registryError, the file is unchanged.
 func (r *rows) add(ctx context.Context, record *kgo.Record) error {
 	d, payload, err := r.decoders.find(ctx, record)
 	if _, failed := errors.AsType[registryError](err); failed {
@@ -76,7 +76,7 @@ func (r *rows) add(ctx context.Context, record *kgo.Record) error {
 	if err == nil {
 		err = r.bind(d) // only now, so that bytes that merely resemble a schema ID add no columns
 	}
-	if errors.Is(err, errNewSchema) {
+	if errors.Is(err, errRoundFull) {
 		return err
 	} else if err != nil {
 		return r.addRaw(record, fmt.Errorf("schema %s: %w", d.id, err))
@@ -108,7 +108,7 @@ func (r *rows) bind(d *decoder) error {
 	case len(r.table.JSON) > iceberg.MaxMetadataBytes/2: // it has all earlier schemas
 		d.unbound = errors.New("the table's metadata is too large for another change of its columns")
 	case r.file != nil:
-		return errNewSchema
+		return errRoundFull
 	default:
 		schema.ID = r.table.NextSchemaID()
 		r.schema, d.binding = schema, binding

@@ -14,13 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/records/budget"
 	"github.com/brolga-io/brolga/internal/sched"
 )
-
-// Group is the consumer group to which writers copy the offsets of their tables, so that the usual views show their lag. They
-// never read it.
-const Group = "brolga-tables"
 
 const requestTimeout = 10 * time.Second
 
@@ -134,7 +131,7 @@ func (s *source) endOfEpoch(ctx context.Context, partition, epoch int32) (int64,
 	return p.EndOffset, kerr.ErrorForCode(p.ErrorCode)
 }
 
-// publish commits positions to Group.
+// publish commits positions to a group, so that the usual views show the lag. Writers never read them.
 func (s *source) publish(ctx context.Context, positions []position) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -142,5 +139,5 @@ func (s *source) publish(ctx context.Context, positions []position) error {
 	for partition, at := range positions {
 		offsets.AddOffset(s.name, int32(partition), at.Offset, at.Epoch)
 	}
-	return kadm.NewClient(s.client).CommitAllOffsets(ctx, Group, offsets)
+	return kadm.NewClient(s.client).CommitAllOffsets(ctx, adminapi.TableGroup, offsets)
 }

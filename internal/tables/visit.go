@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"runtime/debug"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
@@ -24,7 +25,7 @@ func (w *Writer) visit(ctx context.Context, j *job, topic Topic) {
 	r := &round{w: w}
 	err := w.connect()
 	if err == nil {
-		err = r.run(ctx, topic.Name)
+		err = w.contain(func() error { return r.run(ctx, topic.Name) })
 	}
 	r.rows = nil // maintenance needs the memory
 	if ctx.Err() != nil || errors.Is(err, errDisabled) {
@@ -36,7 +37,7 @@ func (w *Writer) visit(ctx context.Context, j *job, topic Topic) {
 		tidyErr = w.o.Warehouse.catalog.Tidy(ctx, r.table)
 	}
 	status := w.report(j, r, began, cmp.Or(err, tidyErr))
-	w.schedule(j, status, began)
+	w.schedule(j, status.State, began, r.unfinished)
 	if !usable || tidyErr != nil || status.State == adminapi.TableBlocked {
 		return
 	}
@@ -51,6 +52,18 @@ func (w *Writer) visit(ctx context.Context, j *job, topic Topic) {
 	if w.o.Maintenance {
 		w.maintain(ctx, j, r.table, cleanup)
 	}
+}
+
+// contain turns a panic into an error. A record or a file that trips up a library would otherwise crash each broker that becomes the
+// table's writer. Continuing is safe, because a visit shares no state with the next.
+func (w *Writer) contain(f func() error) (err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			w.o.Log.Error("BUG: the table writer panicked", "cause", cause, "stack", string(debug.Stack()))
+			err = errors.New("internal error; see the writer's log")
+		}
+	}()
+	return f()
 }
 
 // report updates a table's status from the last version that is known to be committed.
@@ -88,11 +101,11 @@ func (w *Writer) report(j *job, r *round, began time.Time, err error) adminapi.T
 	return status.TableProgress
 }
 
-func (w *Writer) schedule(j *job, status adminapi.TableProgress, began time.Time) {
+func (w *Writer) schedule(j *job, state adminapi.TableState, began time.Time, unfinished bool) {
 	switch {
-	case status.State == adminapi.TableCurrent:
+	case state == adminapi.TableCurrent:
 		j.due, j.failures = began.Add(w.o.Interval), 0
-	case status.State == adminapi.TableCopying && status.Lag > 0:
+	case unfinished: // even if some partition is unavailable
 		j.due, j.failures = time.Now(), 0
 	default:
 		delay := min(retryDelay<<min(j.failures, 10), w.o.Interval)
@@ -101,7 +114,7 @@ func (w *Writer) schedule(j *job, status adminapi.TableProgress, began time.Time
 	}
 }
 
-// publish copies the committed offsets to Group. The table does not depend on that, so a failure is only logged, now and then.
+// publish copies the committed offsets to the group. The table does not depend on that, so a failure is only logged, now and then.
 func (w *Writer) publish(ctx context.Context, j *job, r *round, logFailure bool) {
 	p, err := progressOf(r.table)
 	if err == nil {
@@ -110,7 +123,7 @@ func (w *Writer) publish(ctx context.Context, j *job, r *round, logFailure bool)
 	if err == nil {
 		j.published = r.table.Properties[progressProperty]
 	} else if logFailure && ctx.Err() == nil {
-		w.o.Log.Warn("Failed to copy a table's offsets to the group "+Group+", whose lag is therefore wrong", "topic", r.source.name, "err", err)
+		w.o.Log.Warn("Failed to copy a table's offsets to its consumer group, whose lag is therefore wrong", "topic", r.source.name, "err", err)
 	}
 }
 
@@ -123,7 +136,11 @@ func (w *Writer) maintain(ctx context.Context, j *job, t *iceberg.Table, cleanup
 	}
 	var failure error
 	for _, step := range steps {
-		next, err := step(ctx, t)
+		var next *iceberg.Table
+		err := w.contain(func() (err error) {
+			next, err = step(ctx, t)
+			return err
+		})
 		if errors.Is(err, iceberg.ErrConflict) || ctx.Err() != nil {
 			j.cleanupDue = time.Time{}
 			return

@@ -70,7 +70,7 @@ type job struct {
 	// Used only by Run:
 	due, cleanupDue   time.Time
 	retention         time.Duration // at the last cleanup
-	published         string        // the progress that Group has
+	published         string        // the progress that the group has
 	failures          int           // consecutive rounds
 	maintenanceFailed bool          // since the last complete cleanup
 }
@@ -106,7 +106,7 @@ func (w *Writer) Run(ctx context.Context) {
 
 func (w *Writer) connect() (err error) {
 	if w.client == nil {
-		w.client, err = kgo.NewClient(append([]kgo.Opt{kgo.ClientID(Group)}, w.o.Client...)...)
+		w.client, err = kgo.NewClient(append([]kgo.Opt{kgo.ClientID(adminapi.TableGroup)}, w.o.Client...)...)
 	}
 	return err
 }
