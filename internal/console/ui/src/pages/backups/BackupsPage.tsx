@@ -55,8 +55,8 @@ function Content({ state: s, onChanged }: { state: Backups; onChanged: () => voi
         <Empty title="Backups are not configured" guide="operate/backup">
           <p>A backup is a consistent copy of the cluster, from which you can restore all of it or a single topic.</p>
           <p>
-            Set <code>storage.url</code> on every broker to an S3 bucket or a shared directory, and restart the brokers. Then take backups
-            on this page, or schedule them with the cluster-wide config <code>backup.interval.ms</code>.
+            Set <code>storage.url</code> on every broker to S3, Azure or a shared directory, and restart the brokers. Then take backups on
+            this page, or schedule them with the cluster-wide config <code>backup.interval.ms</code>.
           </p>
         </Empty>
       </>

@@ -31,7 +31,7 @@ function Content({ storage: s }: { storage: Storage }) {
   if (!s.inUse && !incomplete)
     return (
       <Empty title="Tiered storage is not configured" guide="operate/tiered-storage">
-        Set <code>storage.url</code> on every broker to keep older records in S3 or a directory instead of on the brokers' disks.
+        Set <code>storage.url</code> on every broker to keep older records in S3, Azure or a directory instead of on the brokers' disks.
       </Empty>
     );
   return (
