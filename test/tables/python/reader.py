@@ -1,17 +1,17 @@
 """Runs queries with pyiceberg and DuckDB. See readers_test.go for the protocol and the notation of values."""
 
 import functools
-import importlib.resources
 import json
 import math
 import struct
 import sys
 import traceback
 
-import duckdb
 from pyarrow import types
 from pyiceberg.catalog.rest import RestCatalog
 from pyiceberg.table import StaticTable
+
+from sql import open_duckdb
 
 S3 = dict(zip(["s3.endpoint", "s3.region", "s3.access-key-id", "s3.secret-access-key"], sys.argv[1:]))
 
@@ -49,10 +49,7 @@ def members(row, fields):
 
 @functools.cache
 def connect(catalog):
-    db = duckdb.connect(config={"autoinstall_known_extensions": False})
-    for name in ["avro", "httpfs", "iceberg"]:  # DuckDB verifies that its makers have signed them
-        db.load_extension(str(next(importlib.resources.files("duckdb_extension_" + name).rglob("*.duckdb_extension"))))
-    db.execute("SET TimeZone = 'UTC'; SET enable_progress_bar = false")
+    db = open_duckdb()
     if S3:
         endpoint, region, key, secret = S3.values()
         db.execute(f"""CREATE SECRET (TYPE s3, ENDPOINT '{endpoint.removeprefix("http://")}', REGION '{region}',
