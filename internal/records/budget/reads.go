@@ -22,6 +22,8 @@ import (
 type Reads struct {
 	memory  *Pool         // decoded records
 	Fetches chan struct{} // semaphore for responses being received or decoded
+	// BatchBytes, if it is above batch.OutputCap, is how much of a batch may be decompressed. That costs time, but no memory.
+	BatchBytes int64
 }
 
 // DefaultReadMemory is the memory for the decoded records of a server, in bytes.
@@ -33,7 +35,7 @@ func NewReads(memory int64) *Reads {
 }
 
 // For returns a view of the budget that charges a user.
-func (b *Reads) For(user string) *Reads { return &Reads{b.memory.For(user), b.Fetches} }
+func (b *Reads) For(user string) *Reads { return &Reads{b.memory.For(user), b.Fetches, b.BatchBytes} }
 
 const (
 	// recordOverhead and headerOverhead are the bytes that the client library allocates per record and per header. On
@@ -77,7 +79,7 @@ func (b *Reads) DecodeRecords(
 		return kgo.ProcessFetchPartition(o, p, &legacyDecompressor{left: maxLegacyBytes}, nil)
 	}
 	e := excerpt{memory: b.memory, from: o.Offset, limit: limit, distant: map[int64]int64{}}
-	err := e.read(p.RecordBatches)
+	err := e.read(p.RecordBatches, b.BatchBytes)
 	if len(e.data) == 0 {
 		return kgo.FetchPartition{Err: err}, e.from
 	}
@@ -108,7 +110,7 @@ func (b *Reads) DecodeRecords(
 type bufferKey struct{}
 
 // read appends batches until the excerpt is full. On error, data contains the batches before the failing one.
-func (e *excerpt) read(batches []byte) error {
+func (e *excerpt) read(batches []byte, batchBytes int64) error {
 	for !e.full && len(batches) >= batch.HeaderSize {
 		h, err := batch.ParseHeader(batches)
 		if err != nil {
@@ -127,7 +129,7 @@ func (e *excerpt) read(batches []byte) error {
 		}
 		start := len(e.data)
 		err = batch.Stream(h.Codec(), raw[batch.HeaderSize:], func(r io.Reader) error {
-			return e.readBatch(h, io.LimitReader(r, batch.OutputCap(len(raw))))
+			return e.readBatch(h, io.LimitReader(r, max(batch.OutputCap(len(raw)), batchBytes)))
 		})
 		if err != nil {
 			e.data = e.data[:start]
