@@ -25,6 +25,7 @@ type Table struct {
 // TableContents is what a table's metadata says. It is empty until the table has been loaded.
 type TableContents struct {
 	UUID      string `json:"uuid,omitempty"`
+	ClusterID string `json:"clusterId,omitempty"`
 	Location  string `json:"location,omitempty"`
 	Rows      int64  `json:"rows"`
 	Files     int64  `json:"files"`

@@ -86,3 +86,10 @@ func (t *Table) Problems() (all []health.TableProblem) {
 func (g TableGap) String() string {
 	return fmt.Sprintf("offsets %d to %d of partition %d were deleted before they were copied", g.From, g.To-1, g.Partition)
 }
+
+// OtherClustersTable returns the Problem of a table whose offsets belong to another cluster.
+func OtherClustersTable(topic, clusterID string) string {
+	return fmt.Sprintf("The table belongs to another cluster, %s. If that is still in use, give this one its own tables.url or "+
+		"tables.namespace. Otherwise, take the table over with brolga table reset %[2]s --to earliest (or --to current after a restore "+
+		"or a failover), or remove it with brolga table delete %[2]s --force.", clusterID, topic)
+}

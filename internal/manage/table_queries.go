@@ -73,7 +73,7 @@ func (d TableDescription) Warnings() (all []string) {
 	add("The description may be incomplete: ", d.StoreError)
 	add("", d.Settings.Warning)
 	if t := d.Table; t != nil {
-		add("Records are not being copied: ", t.Problem)
+		add("This cluster cannot copy all records: ", t.Problem)
 		add("Maintenance is failing: ", t.MaintenanceProblem)
 		for _, gap := range t.Gaps {
 			add("The table has a gap: ", gap.String())

@@ -202,7 +202,11 @@ func (n *Node) addStoredTables(status *adminapi.TableStatus, topic, user string,
 		}
 		t := unwrittenTable(name, adminapi.TableStopped, "")
 		t.TableContents = contents
-		t.TopicDeleted = n.Image().TopicByName(name) == nil
+		if contents.ClusterID == n.clusterID {
+			t.TopicDeleted = n.Image().TopicByName(name) == nil
+		} else {
+			t.Problem = adminapi.OtherClustersTable(name, contents.ClusterID)
+		}
 		status.Others = append(status.Others, t)
 	}
 }

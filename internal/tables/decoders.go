@@ -32,6 +32,8 @@ type decoders struct {
 	registry func() (*schemaclient.Client, error)
 	lookups  map[schema.ID]*lookup
 	bytes    int
+	// subject says whether the topic has a subject for its values, once that is known.
+	subject *bool
 }
 
 // lookup is a schema, or the reason why its records are errors.
@@ -60,6 +62,12 @@ func (ds *decoders) find(ctx context.Context, record *kgo.Record) (*decoder, []b
 	if data.Bytes == nil || !framed || !id.IsGUID() && id.Number <= 0 {
 		return nil, nil, nil
 	}
+	// Serializers rarely put a GUID before the data, but many binary formats start with the same byte. Each would cost a lookup.
+	if id.IsGUID() && data.Header == nil {
+		if exists, err := ds.hasSubject(ctx, data.Subject); !exists {
+			return nil, nil, err
+		}
+	}
 	if ds.lookups == nil || ds.bytes > maxSchemaBytes && len(ds.lookups) > 1 {
 		ds.lookups, ds.bytes = map[schema.ID]*lookup{}, 0
 	}
@@ -82,6 +90,20 @@ func (ds *decoders) find(ctx context.Context, record *kgo.Record) (*decoder, []b
 		return nil, nil, fmt.Errorf("schema %s: %w", id, d.err)
 	}
 	return d, payload, nil
+}
+
+func (ds *decoders) hasSubject(ctx context.Context, subject string) (bool, error) {
+	if ds.subject == nil {
+		client, err := ds.registry()
+		if client != nil {
+			_, err = client.Version(schemaclient.RequireCurrent(ctx), subject, schemaclient.Latest)
+		}
+		if err != nil && !schemaclient.IsNotFound(err) {
+			return false, registryError{fmt.Errorf("failed to query the schema registry: %w", err)}
+		}
+		ds.subject = new(client != nil && err == nil)
+	}
+	return *ds.subject, nil
 }
 
 func (ds *decoders) decoderOf(l *lookup, id schema.ID, message []int) *decoder {

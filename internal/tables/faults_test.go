@@ -282,3 +282,22 @@ func TestAPanicOnlyFailsTheRound(t *testing.T) {
 		f.reach(f.writer(func(objstoretest.Op, string) objstoretest.Fault { panic("in a library") }), adminapi.TableFailing)
 	})
 }
+
+func TestDeletedFilesAreReported(t *testing.T) {
+	for prefix, want := range map[string]string{"data/": "is missing", "metadata/": "no table's metadata"} {
+		synctest.Test(t, func(t *testing.T) {
+			f := withFakeBroker(t)
+			w := f.writer(nil)
+			f.produce(2)
+			visit(w)
+			for _, name := range f.store.Names("kafka/orders/" + prefix) {
+				f.check(f.store.Delete(t.Context(), name))
+			}
+			time.Sleep(cleanupInterval)
+			visit(w)
+			if status := visit(w); !strings.Contains(status.Problem+status.MaintenanceProblem, want) {
+				t.Errorf("got %+v", status)
+			}
+		})
+	}
+}

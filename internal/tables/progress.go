@@ -23,7 +23,7 @@ type progress struct {
 	Positions []position `json:"partitions"`
 	// Diverged has, for each partition that has lost records that were copied, the offset from which its log differs. It is
 	// stored because the log may grow until the loss can no longer be seen.
-	Diverged map[int32]int64 `json:"diverged,omitempty"`
+	Diverged map[int32]divergence `json:"diverged,omitempty"`
 
 	AppendedMs    int64               `json:"appendedMs,omitempty"`
 	ErrorRows     int64               `json:"errorRows,omitempty"`
@@ -85,16 +85,14 @@ func (e blockedError) Error() string { return string(e) }
 func (p *progress) checkSource(s *source) error {
 	switch {
 	case p.ClusterID != s.clusterID:
-		return blockedError(fmt.Sprintf("The table was written from cluster %s, but this is cluster %s. If that cluster is still in use, "+
-			"give this one its own tables.url or tables.namespace. Otherwise, continue the table with brolga table reset %[3]s, "+
-			"or remove it with brolga table delete %[3]s.", p.ClusterID, s.clusterID, s.name))
+		return blockedError(adminapi.OtherClustersTable(s.name, p.ClusterID))
 	case p.TopicID != s.topicID():
 		return blockedError(fmt.Sprintf("The topic was re-created, and the table has the rows of the old one. Continue the table with "+
-			"brolga table reset %[1]s, or remove it with brolga table delete %[1]s.", s.name))
+			"brolga table reset %[1]s --to earliest (or --to current after a restore), or remove it with brolga table delete %[1]s.", s.name))
 	case len(p.Diverged) > 0:
 		partition := slices.Min(slices.Collect(maps.Keys(p.Diverged)))
-		return blockedError(fmt.Sprintf("The log of partition %d has diverged at offset %d, so the table may have rows that the topic has "+
-			"lost. To keep them and copy the new records, run brolga table reset %s --to current.", partition, p.Diverged[partition], s.name))
+		return blockedError(fmt.Sprintf("The log of partition %d %v, so the table may have rows that the topic has lost. To keep them "+
+			"and copy the new records, run brolga table reset %s --to current.", partition, p.Diverged[partition], s.name))
 	}
 	return nil
 }

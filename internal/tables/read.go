@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -19,6 +18,8 @@ import (
 const (
 	fetchBytes  = 512 << 10
 	decodeBytes = 4 << 20 // for the records of one fetch
+	// maxBatchBytes limits a decompressed batch, which each fetch decompresses from its start.
+	maxBatchBytes = 1 << 30
 	// readTimeout is long enough for a throttled client, and for records that the broker must download.
 	readTimeout = 3 * time.Minute
 )
@@ -27,7 +28,7 @@ const (
 type chunk struct {
 	rangeread.Result
 	batches []batch.Header
-	// unreadable is set if the only record is a placeholder for one that exceeds the limits of decoding.
+	// unreadable is set if the only record is a placeholder for what could not be decoded.
 	unreadable error
 }
 
@@ -43,17 +44,26 @@ func (c *chunk) positionAt(offset int64) position {
 }
 
 // divergence is the error for a log that lacks copied records from an offset on.
-type divergence struct{ offset int64 }
+type divergence struct {
+	Offset int64 `json:"offset"`
+	// Exact is false if the log lacks the whole epoch of the last copied batch. It may then differ from an earlier offset on.
+	Exact bool `json:"exact"`
+}
 
-func (d divergence) Error() string { return fmt.Sprintf("the log has diverged at offset %d", d.offset) }
+func (d divergence) Error() string {
+	if d.Exact {
+		return fmt.Sprintf("has diverged at offset %d", d.Offset)
+	}
+	return fmt.Sprintf("has diverged at or before offset %d", d.Offset)
+}
 
 // read returns the next committed records of a partition, below end if that is above the position. The chunk's error may be
 // rangeread.ErrDeleted or a divergence.
 func (s *source) read(ctx context.Context, partition int32, at position, end int64) (c chunk) {
 	leaderEpoch := s.partitions[partition].LeaderEpoch
-	if leaderEpoch < at.Epoch {
+	if leaderEpoch < at.Epoch { // not a divergence to store, because this writer may just have outdated metadata
 		c.Err = fmt.Errorf("its leader epoch is %d, but the table has records of epoch %d; if that persists, the cluster has lost "+
-			"data and the table needs brolga table reset", leaderEpoch, at.Epoch)
+			"data and the table needs brolga table reset %s --to current", leaderEpoch, at.Epoch, s.name)
 		return c
 	}
 	c = s.fetch(ctx, partition, at, end)
@@ -77,15 +87,15 @@ func (s *source) confirmDivergence(ctx context.Context, partition int32, at posi
 	if err != nil {
 		return err
 	}
-	if end >= 0 && end < at.Offset {
-		return divergence{end}
+	if end.Offset >= 0 && end.Offset < at.Offset {
+		return divergence{Offset: end.Offset, Exact: end.Epoch == at.Epoch}
 	}
 	previous := s.fetch(ctx, partition, position{at.Offset - 1, unknownEpoch}, 0)
 	switch {
 	case errors.Is(previous.Err, rangeread.ErrDeleted):
 		return nil
 	case len(previous.batches) > 0 && previous.batches[0].PartitionLeaderEpoch < at.Epoch:
-		return divergence{at.Offset - 1} // or earlier: an old leader has returned with records that were never replicated
+		return divergence{Offset: at.Offset - 1} // an old leader has returned with records that were never replicated
 	}
 	return previous.Err
 }
@@ -108,31 +118,46 @@ func (s *source) fetch(ctx context.Context, partition int32, at position, end in
 	return c
 }
 
-var errTooLarge = errors.New("the record is too large to copy: the limits are about 60 MiB and 100,000 headers")
-
 func (c *chunk) decode(
 	reads *budget.Reads, o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition,
 ) (kgo.FetchPartition, int64) {
-	c.batches = nil
-	for h, _, rest, err := batch.Next(p.RecordBatches); err == nil; h, _, rest, err = batch.Next(rest) {
-		c.batches = append(c.batches, h)
-	}
 	part, next := reads.DecodeRecords(o, p, decodeBytes)
-	if !errors.Is(part.Err, budget.ErrRecordTooLarge) {
-		return part, next
-	}
-	i := slices.IndexFunc(c.batches, func(h batch.Header) bool { return h.NextOffset() > next })
-	if i < 0 {
-		return part, o.Offset
-	}
-	// The record is the first of the response, so no marker can have ended an aborted transaction before it.
-	h := c.batches[i]
-	for _, aborted := range p.AbortedTransactions {
-		if h.IsTransactional() && aborted.ProducerID == h.ProducerID && aborted.FirstOffset <= next {
-			return kgo.FetchPartition{}, next + 1
+	tooLarge := errors.Is(part.Err, budget.ErrRecordTooLarge)
+	failed := tooLarge || errors.Is(part.Err, kerr.CorruptMessage)
+	c.batches = nil
+	for h, raw, rest, err := batch.Next(p.RecordBatches); err == nil; h, raw, rest, err = batch.Next(rest) {
+		c.batches = append(c.batches, h)
+		if failed && h.NextOffset() > next {
+			if !batch.CheckCRC(raw) {
+				break // the broker's copy is damaged, and may be repaired
+			}
+			return c.replaceUnreadable(p, h, raw, max(next, h.BaseOffset), tooLarge)
 		}
 	}
-	c.unreadable = errTooLarge
-	placeholder := &kgo.Record{Partition: o.Partition, Offset: next, Timestamp: time.UnixMilli(noTimestamp)}
-	return kgo.FetchPartition{Records: []*kgo.Record{placeholder}}, next + 1
+	if part.Err != nil && len(part.Records) == 0 {
+		next = o.Offset
+	}
+	return part, next
+}
+
+// replaceUnreadable returns a placeholder for the first record of a response if it is too large, or else for the rest of its batch.
+func (c *chunk) replaceUnreadable(
+	p *kmsg.FetchResponseTopicPartition, h batch.Header, raw []byte, offset int64, tooLarge bool,
+) (_ kgo.FetchPartition, next int64) {
+	// No marker precedes the batch in the response, so a transaction of its producer that began before it has not ended.
+	for _, aborted := range p.AbortedTransactions {
+		if h.IsTransactional() && aborted.ProducerID == h.ProducerID && aborted.FirstOffset <= offset {
+			return kgo.FetchPartition{}, h.NextOffset()
+		}
+	}
+	placeholder := &kgo.Record{Partition: p.Partition, Offset: offset, Timestamp: time.UnixMilli(noTimestamp)}
+	if tooLarge {
+		next = offset + 1
+		c.unreadable = errors.New("the record is too large to copy: the limits are about 60 MiB and 100,000 headers")
+	} else {
+		next, placeholder.Value = h.NextOffset(), raw
+		c.unreadable = fmt.Errorf("this row stands for offsets %d to %d, and has their batch, which is malformed or expands to more "+
+			"than %d MiB", offset, h.LastOffset(), maxBatchBytes>>20)
+	}
+	return kgo.FetchPartition{Records: []*kgo.Record{placeholder}}, next
 }

@@ -83,7 +83,7 @@ func (w *Warehouse) PlanReset(
 			at.Offset = ends[partition]
 		case to == ResetCurrent:
 			if at, err = r.resume(ctx, s, partition, ends[partition]); err != nil {
-				return nil, partitionError(partition, err)
+				return nil, err
 			}
 		default:
 			return nil, fmt.Errorf("invalid target %q: use earliest, latest or current", to)
@@ -101,20 +101,27 @@ func (w *Warehouse) PlanReset(
 // resume returns a partition's position for ResetCurrent.
 func (r *Reset) resume(ctx context.Context, s *source, partition int32, end int64) (position, error) {
 	at := r.progress.Positions[partition]
-	if offset, ok := r.progress.Diverged[partition]; ok {
-		at = position{offset, unknownEpoch}
-	}
-	if !r.SameTopic || s.partitions[partition].LeaderEpoch < at.Epoch {
+	if !r.SameTopic {
 		return position{min(at.Offset, end), unknownEpoch}, nil
 	}
-	err := s.read(ctx, partition, at, end).Err
-	if d, ok := errors.AsType[divergence](err); ok {
-		return position{d.offset, unknownEpoch}, nil
+	d, diverged := r.progress.Diverged[partition]
+	if s.partitions[partition].LeaderEpoch < at.Epoch {
+		d, diverged = divergence{Offset: min(at.Offset, end)}, true
 	}
-	if errors.Is(err, rangeread.ErrDeleted) {
-		return at, nil // the writer reports the gap
+	if !diverged {
+		err := s.read(ctx, partition, at, end).Err
+		if err == nil || errors.Is(err, rangeread.ErrDeleted) { // the writer reports a gap
+			return at, nil
+		}
+		if d, diverged = errors.AsType[divergence](err); !diverged {
+			return at, partitionError(partition, err)
+		}
 	}
-	return at, err
+	if !d.Exact {
+		return at, fmt.Errorf("the log of partition %d %v. Find the first record that differs from its row in the table, for example "+
+			"in its timestamp, and add --offset %[1]d=OFFSET", partition, d)
+	}
+	return position{d.Offset, unknownEpoch}, nil
 }
 
 // Warnings describes the records that the plan would skip or copy twice.
@@ -131,7 +138,10 @@ func (r *Reset) Warnings() (all []string) {
 	if !r.SameTopic {
 		all = append(all, "The table keeps the rows of the previous topic or cluster, whose offsets may appear again.")
 	}
-	if skipped > 0 {
+	if skipped > 0 && !r.SameTopic {
+		all = append(all, fmt.Sprintf("%d of this topic's offsets are assumed to have rows already. That is true only of records that "+
+			"were restored or mirrored. If producers have written since, give their first offsets with --offset.", skipped))
+	} else if skipped > 0 {
 		all = append(all, fmt.Sprintf("%d of this topic's offsets will not be copied.", skipped))
 	}
 	if repeated > 0 {

@@ -90,7 +90,11 @@ func (r *round) create(ctx context.Context) (*iceberg.Table, error) {
 	if !r.w.isEnabled(r.source.name) { // `brolga table delete` stops a table first
 		return nil, errDisabled
 	}
-	return r.w.o.Warehouse.catalog.Create(ctx, r.source.name, schema, p.properties())
+	t, err := r.w.o.Warehouse.catalog.Create(ctx, r.source.name, schema, p.properties())
+	if err == nil {
+		r.w.o.Log.Info("Created a table", "topic", r.source.name, "location", t.Location)
+	}
+	return t, err
 }
 
 // readPartitions lets the partitions take turns, one fetch at a time, until they have reached their ends or the round is full.
@@ -131,9 +135,9 @@ func (r *round) setAside(partition int32, err error) {
 	r.obstacle = cmp.Or(r.obstacle, partitionError(partition, err))
 	if d, ok := errors.AsType[divergence](err); ok {
 		if r.progress.Diverged == nil {
-			r.progress.Diverged = map[int32]int64{}
+			r.progress.Diverged = map[int32]divergence{}
 		}
-		r.progress.Diverged[partition] = d.offset
+		r.progress.Diverged[partition] = d
 	}
 }
 

@@ -8,11 +8,16 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
+	"github.com/klauspost/compress/zstd"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/tables/iceberg"
 )
 
@@ -67,6 +72,7 @@ func TestBadRecordsBecomeErrorRows(t *testing.T) {
 		{kgo.Record{}, ""},
 		{kgo.Record{Value: []byte{}}, ""},
 		{kgo.Record{Value: []byte{0, 0, 0, 0, 0, 0, 0, 42}}, ""},
+		{kgo.Record{Value: []byte("\x01a version byte, not a GUID")}, ""},
 		{kgo.Record{Value: good[:5]}, "schema 1: "},
 		{kgo.Record{Value: []byte{0, 0, 0, 0, 9, 1}}, "schema 9: "},
 		{kgo.Record{Value: []byte{0, 0, 0, 0, 8, 1}}, "schema 8: "},
@@ -87,7 +93,8 @@ func TestBadRecordsBecomeErrorRows(t *testing.T) {
 			t.Errorf("got %+v, want the bytes and the reason %q", got, c.reason)
 		}
 	}
-	if last := rows[len(cases)]; last != (row{Offset: 9, Code: 7}) || status.ErrorRows != 6 || !strings.Contains(status.LastError, "offset 8") {
+	last := rows[len(cases)]
+	if last != (row{Offset: 10, Code: 7}) || status.ErrorRows != 6 || !strings.Contains(status.LastError, "offset 9") {
 		t.Errorf("got the row %+v and the status %+v", last, status)
 	}
 }
@@ -176,8 +183,8 @@ func TestNewPartitionsAreCopiedFromTheirStart(t *testing.T) {
 
 func TestAnotherSourceLeavesTheTableAlone(t *testing.T) {
 	for reason, change := range map[string]func(*progress){
-		"re-created":       func(p *progress) { p.TopicID = "old" },
-		"from cluster old": func(p *progress) { p.ClusterID = "old" },
+		"re-created":   func(p *progress) { p.TopicID = "old" },
+		"cluster, old": func(p *progress) { p.ClusterID = "old" },
 	} {
 		t.Run(reason, func(t *testing.T) {
 			f := withBroker(t)
@@ -201,21 +208,68 @@ func TestAnotherSourceLeavesTheTableAlone(t *testing.T) {
 }
 
 func TestDivergenceOutlastsTheLogsGrowth(t *testing.T) {
-	for name, epoch := range map[string]int32{"with an epoch": 0, "without": unknownEpoch} {
-		t.Run(name, func(t *testing.T) {
+	f := withBroker(t)
+	f.produce(4)
+	f.expectExact(f.writer(nil))
+	f.rewrite(func(p *progress) { p.Positions[0] = position{5, 0} })
+	f.reach(f.writer(nil), adminapi.TableBlocked)
+	f.produce(20)
+	w := f.writer(nil)
+	if status := f.reach(w, adminapi.TableBlocked); !strings.Contains(status.Problem, "partition 0 has diverged at offset 2") {
+		t.Errorf("got %+v", status)
+	}
+	f.reset(ResetCurrent)
+	f.expectExact(w)
+}
+
+func TestResetDoesNotGuessWhereALogHasDiverged(t *testing.T) {
+	for state, epoch := range map[adminapi.TableState]int32{adminapi.TableFailing: 3, adminapi.TableBlocked: unknownEpoch} {
+		t.Run(string(state), func(t *testing.T) {
 			f := withBroker(t)
-			f.produce(4)
-			f.expectExact(f.writer(nil))
-			f.rewrite(func(p *progress) { p.Positions[0] = position{5, epoch} })
-			f.reach(f.writer(nil), adminapi.TableBlocked)
-			f.produce(20)
 			w := f.writer(nil)
-			if status := f.reach(w, adminapi.TableBlocked); !strings.Contains(status.Problem, "partition 0 has diverged at offset 2") {
-				t.Errorf("got %+v", status)
+			f.produce(4)
+			f.expectExact(w)
+			f.rewrite(func(p *progress) { p.Positions[0] = position{5, epoch} })
+			f.reach(w, state)
+			f.produce(20)
+			_, err := f.warehouse.PlanReset(t.Context(), f.client, orders, ResetCurrent, nil)
+			if err == nil || !strings.Contains(err.Error(), "--offset 0=") {
+				t.Errorf("got %v", err)
 			}
-			f.reset(ResetCurrent)
+			f.check(must(f.warehouse.PlanReset(t.Context(), f.client, orders, ResetCurrent, map[int32]int64{0: 2})).Apply(t.Context()))
 			f.expectExact(w)
 		})
+	}
+}
+
+func TestUnusualBatchesDoNotStopTheTable(t *testing.T) {
+	f := withBroker(t)
+	send := func(b *batch.Builder, compress func([]byte) []byte) {
+		raw := b.Build(nil)
+		h := must(batch.ParseHeader(raw))
+		packed := slices.Concat(raw[:batch.HeaderSize], compress(raw[batch.HeaderSize:]))
+		h.Attributes |= int16(batch.Zstd)
+		h.BatchLength += int32(len(packed) - len(raw))
+		batch.PutHeader(packed, h)
+		req := kmsg.ProduceRequest{Acks: -1, TimeoutMillis: 30_000, Topics: []kmsg.ProduceRequestTopic{{
+			Topic: orders, TopicID: must(openSource(t.Context(), f.client, orders)).id,
+			Partitions: []kmsg.ProduceRequestTopicPartition{{Records: packed}},
+		}}}
+		f.check(kerr.ErrorForCode(must(req.RequestWith(t.Context(), f.client)).Topics[0].Partitions[0].ErrorCode))
+	}
+	pair := func(first []byte) *batch.Builder {
+		b := batch.NewBuilder(batch.NoProducer())
+		b.Append(time.Now().UnixMilli(), nil, first)
+		b.Append(time.Now().UnixMilli(), nil, []byte("second"))
+		return b
+	}
+	send(pair(make([]byte, 65<<20)), func(b []byte) []byte { return must(zstd.NewWriter(nil)).EncodeAll(b, nil) })
+	send(pair(nil), func([]byte) []byte { return []byte("not compressed at all") })
+	f.send(kgo.StringRecord("last"))
+	f.reach(f.writer(nil), adminapi.TableCurrent)
+	rows := f.rows(f.table())
+	if len(rows) != 4 || *rows[1].Value != "second" || !strings.Contains(rows[2].Error, "offsets 2 to 3") || *rows[3].Value != "last" {
+		t.Errorf("got %+v", rows)
 	}
 }
 
@@ -243,7 +297,7 @@ func TestNamesCannotLeaveTheNamespace(t *testing.T) {
 }
 
 func FuzzProgress(f *testing.F) {
-	f.Add(`{"topicId":"AAAAAAAAAAAAAAAAAAAAAA","partitions":[{"offset":1,"epoch":2}],"diverged":{"0":1}}`)
+	f.Add(`{"topicId":"AAAAAAAAAAAAAAAAAAAAAA","partitions":[{"offset":1,"epoch":2}],"diverged":{"0":{"offset":1}}}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		table := &iceberg.Table{Metadata: iceberg.Metadata{Properties: map[string]string{progressProperty: text}}}
 		if p, err := progressOf(table); err == nil {

@@ -61,6 +61,7 @@ func openSource(ctx context.Context, client *kgo.Client, topic string) (*source,
 	t := resp.Topics[0]
 	slices.SortFunc(t.Partitions, func(a, b kmsg.MetadataResponseTopicPartition) int { return cmp.Compare(a.Partition, b.Partition) })
 	reads := budget.NewReads(budget.DefaultReadMemory)
+	reads.BatchBytes = maxBatchBytes
 	return &source{client: client, reads: reads, name: topic, clusterID: *resp.ClusterID, id: t.TopicID, partitions: t.Partitions}, nil
 }
 
@@ -111,8 +112,8 @@ func partitionError(partition int32, err error) error {
 	return fmt.Errorf("failed to read partition %d: %w", partition, err)
 }
 
-// endOfEpoch returns the offset at which a leader epoch, or the last one before it, ends in the leader's log, or -1 (KIP-320).
-func (s *source) endOfEpoch(ctx context.Context, partition, epoch int32) (int64, error) {
+// endOfEpoch returns the end of a leader epoch, or of the last one before it, in the leader's log. Its offset may be -1 (KIP-320).
+func (s *source) endOfEpoch(ctx context.Context, partition, epoch int32) (position, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	req := kmsg.NewPtrOffsetForLeaderEpochRequest()
@@ -122,13 +123,13 @@ func (s *source) endOfEpoch(ctx context.Context, partition, epoch int32) (int64,
 	}}}
 	resp, err := req.RequestWith(ctx, s.Broker(s.Leader(partition)))
 	if err != nil {
-		return 0, err
+		return position{}, err
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return 0, kerr.UnknownTopicOrPartition
+		return position{}, kerr.UnknownTopicOrPartition
 	}
 	p := resp.Topics[0].Partitions[0]
-	return p.EndOffset, kerr.ErrorForCode(p.ErrorCode)
+	return position{p.EndOffset, p.LeaderEpoch}, kerr.ErrorForCode(p.ErrorCode)
 }
 
 // publish commits positions to a group, so that the usual views show the lag. Writers never read them.

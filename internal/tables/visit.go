@@ -145,9 +145,9 @@ func (w *Writer) maintain(ctx context.Context, j *job, t *iceberg.Table, cleanup
 			j.cleanupDue = time.Time{}
 			return
 		}
-		if err == nil && next != t {
+		if next != nil && next != t {
 			t = next
-			err = w.o.Warehouse.catalog.Tidy(ctx, t)
+			err = cmp.Or(err, w.o.Warehouse.catalog.Tidy(ctx, t))
 		}
 		failure = cmp.Or(failure, err)
 	}

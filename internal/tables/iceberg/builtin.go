@@ -106,6 +106,10 @@ func (b *builtIn) table(name string, versions []int, text []byte) *Table {
 }
 
 func (b *builtIn) Create(ctx context.Context, name string, schema Schema, properties map[string]string) (*Table, error) {
+	files, err := listFiles(ctx, b.store, b.dir(name))
+	if err != nil {
+		return nil, err
+	}
 	versions, err := b.versions(ctx, name)
 	if err != nil {
 		return nil, err
@@ -114,6 +118,9 @@ func (b *builtIn) Create(ctx context.Context, name string, schema Schema, proper
 		return nil, ErrConflict
 	} else if !errors.Is(err, ErrNoTable) {
 		return nil, err
+	}
+	if len(versions) == 0 && len(files) > 0 { // a new table would silently lack the rows whose records have expired
+		return nil, fmt.Errorf("%s/%s has files, but no table's metadata; restore it, or remove that directory", b.store.URL(), b.dir(name))
 	}
 	const noPartitionFields = 999 // their IDs start at 1000
 	return b.write(ctx, name, highest(versions)+1, Metadata{

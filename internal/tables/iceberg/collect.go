@@ -1,7 +1,9 @@
 package iceberg
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -9,7 +11,7 @@ import (
 )
 
 // Collect expires old snapshots, and deletes the files of this package that no remaining snapshot refers to. It returns the
-// table's new version, or t if there was nothing to do.
+// table's new version, or t if there was nothing to do. If a data file is missing, it also returns an error.
 //
 // It lists the files, commits, and only then deletes. A listed file that another writer has yet to commit belongs to a change whose
 // base this commit supersedes, so it can never become live. That holds regardless of clocks and pauses.
@@ -21,14 +23,15 @@ func (t *Table) Collect(ctx context.Context) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := garbage{files: files, visited: map[string]bool{}}
+	g := garbage{files: maps.Clone(files), listed: files, visited: map[string]bool{}}
 	expired := t.expired(time.Now())
 	if err := g.spare(ctx, t, expired); err != nil {
 		return nil, err
 	}
+	missing := g.missing
 	// The commit adds a snapshot and its manifest list. Removing no more than that would keep an idle table committing forever.
 	if len(expired) <= 1 && len(g.files) <= len(expired) {
-		return t, nil
+		return t, missing
 	}
 	c, err := t.Begin(ctx)
 	if err != nil {
@@ -42,7 +45,7 @@ func (t *Table) Collect(ctx context.Context) (*Table, error) {
 	if err := g.spare(ctx, t, nil); err != nil {
 		return nil, err
 	}
-	return t, deleteFiles(ctx, t.store, slices.Collect(maps.Values(g.files)))
+	return t, cmp.Or(missing, deleteFiles(ctx, t.store, slices.Collect(maps.Values(g.files))))
 }
 
 // ownFiles maps the base name of each file that this package wrote for the table to its name in the store. Base names are unique,
@@ -73,12 +76,13 @@ func (t *Table) deleteOwnFiles(ctx context.Context) error {
 
 // garbage holds the files that no snapshot is known to refer to.
 type garbage struct {
-	files   map[string]string
-	visited map[string]bool // manifest lists and manifests
+	files, listed map[string]string
+	missing       error           // about a data file that is referred to, but was not listed
+	visited       map[string]bool // manifest lists and manifests
 }
 
 // spare removes the files of all but the expired snapshots from the garbage.
-func (g garbage) spare(ctx context.Context, t *Table, expired []int64) error {
+func (g *garbage) spare(ctx context.Context, t *Table, expired []int64) error {
 	for _, s := range t.Snapshots {
 		if slices.Contains(expired, s.ID) || !g.visit(s.ManifestList) {
 			continue
@@ -96,7 +100,12 @@ func (g garbage) spare(ctx context.Context, t *Table, expired []int64) error {
 				return err
 			}
 			for _, e := range entries {
-				delete(g.files, path.Base(e.File.Path))
+				name := path.Base(e.File.Path)
+				delete(g.files, name)
+				if t.Owns(name) && g.listed[name] == "" {
+					g.missing = fmt.Errorf("the data file %s is missing, so queries fail; restore it, or delete the table and create it again",
+						e.File.Path)
+				}
 			}
 		}
 	}
@@ -104,7 +113,7 @@ func (g garbage) spare(ctx context.Context, t *Table, expired []int64) error {
 }
 
 // visit spares a file, and reports whether it is seen for the first time.
-func (g garbage) visit(location string) bool {
+func (g *garbage) visit(location string) bool {
 	first := !g.visited[location]
 	g.visited[location] = true
 	delete(g.files, path.Base(location))

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/native"
@@ -172,21 +173,31 @@ func reset(c action.Call, topic string, to tables.ResetTarget, given map[string]
 }
 
 func deleteCommand(env *process.Env) *cobra.Command {
-	return withConfigFlag(topicCommand(env, native.Spec{
+	var force bool
+	cmd := withConfigFlag(topicCommand(env, native.Spec{
 		Use: "delete TOPIC", Short: "Stop a table and delete its files", Effect: native.Destroys,
 		Long: "Stop a table and delete its files. The topic and its records are kept. A standalone writer creates the table again, " +
 			"unless you first remove the topic from its configuration." + credentialsHelp,
 		Example: "brolga table delete orders",
-	}, remove))
+	}, func(c action.Call, topic string) error { return remove(c, topic, force) }))
+	cmd.Flags().BoolVar(&force, "force", false, "delete the table even if another cluster has written it")
+	return cmd
 }
 
-func remove(c action.Call, topic string) error {
+func remove(c action.Call, topic string, force bool) error {
 	d, warehouse, err := open(c, topic)
 	if err != nil {
 		return err
 	}
 	what := "Any files of table " + topic // it is damaged, or an earlier deletion was interrupted
 	if d.Table != nil && d.Table.UUID != "" {
+		cluster, err := kadm.NewClient(c.Cluster.Kafka()).BrokerMetadata(c.Context())
+		if err != nil {
+			return err
+		}
+		if cluster.Cluster != d.Table.ClusterID && !force {
+			return errors.New(adminapi.OtherClustersTable(topic, d.Table.ClusterID))
+		}
 		what = fmt.Sprintf("Table %s and its %s in %s", topic, wording.Count(int(d.Table.Rows), "row"), d.Table.Location)
 	}
 	return c.Execute("Delete table "+topic+"?", func(dryRun bool) (*action.Change, error) {

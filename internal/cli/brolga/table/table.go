@@ -84,6 +84,7 @@ func printTables(c action.Call, all ...adminapi.Table) {
 		note(t.Lag > 0, fmt.Sprint("lag ", t.Lag))
 		note(t.MissedOffsets > 0, fmt.Sprint("missed offsets: ", t.MissedOffsets))
 		note(t.MaintenanceProblem != "", "maintenance is failing")
+		note(t.State == adminapi.TableStopped && t.Problem != "", "it belongs to another cluster")
 		note(t.TopicDeleted, "the topic was deleted")
 		rows = append(rows, append(row, asOf, strings.Join(notes, ", ")))
 	}

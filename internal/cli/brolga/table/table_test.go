@@ -103,7 +103,14 @@ func TestConfigSelectsTheTableOfAnotherWriter(t *testing.T) {
 	kafka := shell{t, clitest.StartFake(t)}
 	kafka.table("create orders", 1, "table-writer")
 	kafka.table("describe orders"+same, 0, "orders +unknown +1 ")
-	kafka.table("delete orders --yes"+same, 0, "were deleted")
+	kafka.table("delete orders --yes --force"+same, 0, "were deleted")
+}
+
+func TestAStandbyCannotMistakeATableForItsOwn(t *testing.T) {
+	_, dir := withTable(t)
+	standby := shell{t, clitest.StartBroker(t, 1, "tables.url=file://"+dir, "tables.listener=none").Bootstrap}
+	standby.table("list", 0, "it belongs to another cluster\n")
+	standby.table("delete orders --yes", 1, "belongs to another cluster.*--force")
 }
 
 func TestCreateSaysHowToEnableTables(t *testing.T) {
