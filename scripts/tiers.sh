@@ -36,7 +36,7 @@ ci_lint() {
 ci_race() {
   local concurrent=(api auth/oauth backup balancer cluster/membership commitlog connectors console controller fault group mirror httpproxy
     launch/container launch/daemon launch/lab logdir logging manage monitor node peer quorum quota records registry remote replica
-    server shard share telemetry tiering txn)
+    server shard share tables telemetry tiering txn)
   CGO_ENABLED=1 unit $(printf './internal/%s/... ' "${concurrent[@]}") ./test/testcluster ./embedded -race -short -p 3 -timeout 30m
 }
 
@@ -55,7 +55,7 @@ ci_smoke() {
 # make release-check
 
 release_check_matrices() {
-  BROLGA_TEST_FULL=1 unit $(packages_with 'testing\.Short\(\)|"BROLGA_TEST_FULL"' | grep -vx ./test/simulator) \
+  BROLGA_TEST_FULL=1 unit $(packages_with 'testing\.Short\(\)|"BROLGA_TEST_FULL"' | grep -vx -e ./test/simulator -e ./internal/tables) \
     -p 3 -parallel 4 -timeout 55m
 }
 
@@ -77,7 +77,7 @@ release_check_profiles() {
 }
 
 release_check_apps() { external ./test/apps -timeout 55m; }
-release_check_tables() { BROLGA_TEST_FULL=1 external ./test/tables -parallel 2 -timeout 55m; }
+release_check_tables() { BROLGA_TEST_FULL=1 external ./internal/tables ./test/tables -parallel 2 -timeout 85m; }
 release_check_images() { external ./test/docker -timeout 55m; }
 release_check_helm() { external ./test/helm -timeout 55m; }
 

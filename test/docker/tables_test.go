@@ -17,7 +17,7 @@ func TestTablesExample(t *testing.T) {
 	useLocalS3Image(t)
 	up(t, "docker-compose.yml", "deploy/tables.yml")
 	awaitHealthy(t, "kafka1")
-	const commands = "brolga topic create orders && brolga produce orders --value margherita && brolga table create orders --timeout 50s"
+	const commands = "brolga topic create orders && brolga produce orders --value margherita && brolga table create orders"
 	if r := runInContainer(t, "kafka1", "", "sh", "-c", commands); r.code != 0 {
 		t.Fatal(r.stdout, r.stderr)
 	}

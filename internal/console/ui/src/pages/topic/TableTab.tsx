@@ -57,7 +57,7 @@ function Details({ table: t }: { table: TopicTable }) {
           ]}
         />
         {t.lastError && <Note level="info">The last error row is from {t.lastError}</Note>}
-        <p className="muted">
+        <p className="muted wrap">
           A query needs its own access to the files in <code>{t.location}</code>.
         </p>
       </Section>
@@ -80,7 +80,7 @@ function Details({ table: t }: { table: TopicTable }) {
             {t.columns.map((column) => (
               <tr key={column.name}>
                 <td>{column.name}</td>
-                <td className="mono">{column.type}</td>
+                <td className="mono wrap">{column.type}</td>
               </tr>
             ))}
           </PlainTable>
