@@ -17,10 +17,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"
+	"golang.org/x/sync/singleflight"
 )
 
 // addEnvironment completes the options from the variables of the Azure CLI, unless they name another account.
@@ -29,7 +31,7 @@ func (o *AzureOptions) addEnvironment(account string) error {
 		"accountname": os.Getenv("AZURE_STORAGE_ACCOUNT"), "blobendpoint": os.Getenv("AZURE_STORAGE_SERVICE_ENDPOINT"),
 		"accountkey": os.Getenv("AZURE_STORAGE_KEY"), "sharedaccesssignature": os.Getenv("AZURE_STORAGE_SAS_TOKEN"),
 	}
-	if connection := os.Getenv("AZURE_STORAGE_CONNECTION_STRING"); connection != "" {
+	if connection := os.Getenv("AZURE_STORAGE_CONNECTION_STRING"); connection != "" && o.Key == "" && o.SASToken == "" {
 		clear(env)
 		for field := range strings.SplitSeq(connection, ";") {
 			name, value, _ := strings.Cut(strings.TrimSpace(field), "=")
@@ -97,24 +99,24 @@ func sasAuthorizer(token string) (func(*http.Request) error, error) {
 
 const (
 	azureResource = "https://storage.azure.com"
-	// A token is renewed from tokenMargin before it expires, at most once per tokenRetry while it is still valid.
-	tokenMargin, tokenRetry = 5 * time.Minute, 30 * time.Second
+	// A token is renewed from tokenMargin before it expires, at most once per tokenRetry.
+	tokenMargin, tokenRetry = 5 * time.Minute, 10 * time.Second
 	tokenTimeout            = 10 * time.Second
 )
 
-// azureIdentity caches an access token. Unlike oauth2.ReuseTokenSource, it honors each request's deadline and keeps using a valid
-// token that it cannot renew.
+// azureIdentity caches an access token. Unlike oauth2.ReuseTokenSource, it renews it in the background and remembers a failure.
 type azureIdentity struct {
 	fetch func(context.Context) (*oauth2.Token, error)
+	token atomic.Pointer[oauth2.Token]
 
-	lock    chan struct{}
-	token   oauth2.Token
-	fetched time.Time // the end of the latest attempt
+	renewal singleflight.Group // guards the end and the error of the latest attempt
+	fetched time.Time
+	err     error
 }
 
 // identityAuthorizer selects one identity by the environment. It never falls back to another, which could have other permissions.
 func identityAuthorizer(transport http.RoundTripper) (func(*http.Request) error, error) {
-	id := &azureIdentity{fetch: managedIdentityToken, lock: make(chan struct{}, 1)}
+	id := &azureIdentity{fetch: managedIdentityToken}
 	if os.Getenv("AZURE_CLIENT_SECRET") != "" || os.Getenv("AZURE_FEDERATED_TOKEN_FILE") != "" {
 		id.fetch = func(ctx context.Context) (*oauth2.Token, error) { return entraToken(ctx, transport) }
 	} else if os.Getenv("AZURE_CLIENT_CERTIFICATE_PATH") != "" {
@@ -124,31 +126,43 @@ func identityAuthorizer(transport http.RoundTripper) (func(*http.Request) error,
 }
 
 func (id *azureIdentity) authorize(r *http.Request) error {
-	select {
-	case id.lock <- struct{}{}:
-		defer func() { <-id.lock }()
-	case <-r.Context().Done():
-		return context.Cause(r.Context())
-	}
-	if !id.token.Valid() || time.Until(id.token.Expiry) < tokenMargin && time.Since(id.fetched) >= tokenRetry {
-		ctx, cancel := context.WithTimeout(r.Context(), tokenTimeout)
-		defer cancel()
-		token, err := id.fetch(ctx)
-		id.fetched = time.Now()
-		if err == nil {
-			id.token = *token
-		} else if !id.token.Valid() {
-			return advised(ErrNoCredentials, "failed to get a token for an Azure identity: "+err.Error(),
-				"check the identity, or set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN for this account")
+	renewed := id.renewal.DoChan("", id.renew)
+	if !id.token.Load().Valid() {
+		select {
+		case result := <-renewed:
+			if !id.token.Load().Valid() {
+				return advised(ErrNoCredentials, fmt.Sprint("failed to get a token for an Azure identity: ", result.Err),
+					"check the identity, or set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN for this account")
+			}
+		case <-r.Context().Done():
+			return context.Cause(r.Context())
 		}
 	}
-	id.token.SetAuthHeader(r)
+	id.token.Load().SetAuthHeader(r)
 	return nil
+}
+
+func (id *azureIdentity) renew() (any, error) {
+	token := id.token.Load()
+	if token != nil && time.Until(token.Expiry) > tokenMargin || time.Since(id.fetched) < tokenRetry {
+		return nil, id.err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), tokenTimeout)
+	defer cancel()
+	if token, id.err = id.fetch(ctx); id.err == nil {
+		id.token.Store(token)
+		id.err = errors.New("it has expired; check this host's clock") // the only reason left to reject it
+	}
+	id.fetched = time.Now()
+	return nil, id.err
 }
 
 // entraToken gets a token from Microsoft Entra ID, for a service principal or a workload identity.
 func entraToken(ctx context.Context, transport http.RoundTripper) (*oauth2.Token, error) {
-	authority, tenant := cmp.Or(os.Getenv("AZURE_AUTHORITY_HOST"), "https://login.microsoftonline.com"), os.Getenv("AZURE_TENANT_ID")
+	authority, tenant := cmp.Or(os.Getenv("AZURE_AUTHORITY_HOST"), "login.microsoftonline.com"), os.Getenv("AZURE_TENANT_ID")
+	if !strings.Contains(authority, "://") {
+		authority = "https://" + authority
+	}
 	c := clientcredentials.Config{
 		ClientID: os.Getenv("AZURE_CLIENT_ID"), ClientSecret: os.Getenv("AZURE_CLIENT_SECRET"), AuthStyle: oauth2.AuthStyleInParams,
 		TokenURL: strings.TrimSuffix(authority, "/") + "/" + tenant + "/oauth2/v2.0/token", Scopes: []string{azureResource + "/.default"},

@@ -56,6 +56,8 @@ func TestAzureCredentials(t *testing.T) {
 		{env: "AZURE_STORAGE_SAS_TOKEN=?sig=s AZURE_STORAGE_SERVICE_ENDPOINT=https://acct.z1.test/", want: "https://acct.z1.test/logs?sig=s"},
 		{env: connection + "AccountName=acct;AccountKey=aw==;BlobEndpoint=http://h:1/acct;", want: "http://h:1/acct/logs SharedKey acct:"},
 		{env: connection + "SharedAccessSignature=sv=1&sig=s AZURE_STORAGE_KEY=a2V5", want: "/logs?sig=s&sv=1"},
+		{env: connection + "UseDevelopmentStorage=true", sas: "sig=option", want: "/logs?sig=option"},
+		{env: app + "AZURE_CLIENT_SECRET=s AZURE_AUTHORITY_HOST=" + entra.Listener.Addr().String(), want: "Bearer POST"},
 		{env: connection + "AccountName=other;AccountKey=a2V5", want: "Bearer"},
 		{env: "AZURE_STORAGE_ACCOUNT=other AZURE_STORAGE_SAS_TOKEN=sig=hunter2", want: "Bearer"},
 		{want: "Bearer GET /metadata/identity/oauth2/token map[api-version:[2018-02-01] resource:[https://storage.azure.com]] true/"},
@@ -96,7 +98,8 @@ func TestAzureTokensAreRenewed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fetches int
 		var failure error
-		id := &azureIdentity{lock: make(chan struct{}, 1), fetch: func(context.Context) (*oauth2.Token, error) {
+		id := &azureIdentity{fetch: func(context.Context) (*oauth2.Token, error) {
+			time.Sleep(time.Second)
 			fetches++
 			return &oauth2.Token{AccessToken: fmt.Sprint(fetches), Expiry: time.Now().Add(time.Hour)}, failure
 		}}
@@ -105,13 +108,16 @@ func TestAzureTokensAreRenewed(t *testing.T) {
 			failure error
 			want    string
 		}{
-			{0, nil, "Bearer 1"}, {50 * time.Minute, nil, "Bearer 1"}, {6 * time.Minute, nil, "Bearer 2"},
-			{56 * time.Minute, os.ErrClosed, "Bearer 2"}, {time.Second, nil, "Bearer 2"}, {4 * time.Minute, os.ErrClosed, ""}, {0, nil, "Bearer 5"},
+			{0, nil, "Bearer 1"}, {50 * time.Minute, nil, "Bearer 1"}, {6 * time.Minute, nil, "Bearer 1"}, {0, nil, "Bearer 2"},
+			{56 * time.Minute, os.ErrClosed, "Bearer 2"}, {time.Second, nil, "Bearer 2"}, {4 * time.Minute, os.ErrClosed, ""},
+			{0, nil, ""}, {tokenRetry, nil, "Bearer 5"},
 		} {
 			time.Sleep(step.after)
 			failure = step.failure
 			r := &http.Request{Header: http.Header{}}
 			err := id.authorize(r)
+			time.Sleep(2 * time.Second) // for a renewal in the background
+			synctest.Wait()
 			if got := r.Header.Get("Authorization"); got != step.want || errors.Is(err, ErrNoCredentials) != (got == "") {
 				t.Errorf("step %d: %q, %v", i, got, err)
 			}
