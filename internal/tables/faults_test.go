@@ -253,8 +253,9 @@ func TestAWeekOfCommits(t *testing.T) {
 		time.Sleep(8 * time.Hour)
 		writes := f.store.Stats(objstoretest.Put)
 		time.Sleep(3 * time.Hour)
+		idle := f.store.Stats(objstoretest.Put) == writes
 		status := f.expectExact(f.writer(nil))
-		if f.store.Stats(objstoretest.Put) != writes || status.Snapshots > 2 || len(f.store.Names("kafka/orders/data/")) != int(status.Files) {
+		if !idle || status.Snapshots > 2 || len(f.store.Names("kafka/orders/data/")) != int(status.Files) {
 			t.Errorf("the idle table has not come to rest: %+v", status)
 		}
 	})

@@ -40,6 +40,9 @@ func (r *round) run(ctx context.Context, topic string) (err error) {
 	if r.source, err = openSource(ctx, r.w.client, topic); err != nil {
 		return err
 	}
+	if err := r.w.o.Warehouse.Probe(ctx); err != nil { // first, because some stores create a bucket on the first write
+		return err
+	}
 	r.table, err = r.w.o.Warehouse.Load(ctx, topic)
 	if errors.Is(err, iceberg.ErrNoTable) {
 		r.table, err = r.create(ctx)

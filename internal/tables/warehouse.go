@@ -38,6 +38,9 @@ func Open(store objstore.Backend, namespace string, external iceberg.RESTOptions
 // isPathElement applies Kafka's rule for topics, which excludes slashes, "." and "..".
 func isPathElement(name string) bool { return metadata.InvalidTopicNameReason(name) == "" }
 
+// Probe returns an error if this process cannot commit to the built-in catalog. It writes to the store.
+func (w *Warehouse) Probe(ctx context.Context) error { return w.catalog.Probe(ctx) }
+
 // Names lists the tables without loading them. It may include deleted ones, and others that an external catalog has.
 func (w *Warehouse) Names(ctx context.Context) ([]string, error) { return w.catalog.Names(ctx) }
 

@@ -43,6 +43,15 @@ func (b *builtIn) file(name string, version int) string {
 	return fmt.Sprintf("%s/metadata/v%d.metadata.json", b.dir(name), version)
 }
 
+func (b *builtIn) Probe(ctx context.Context) error {
+	if b.checked.Load() {
+		return nil
+	}
+	err := objstore.CheckCreate(ctx, b.store)
+	b.checked.Store(err == nil)
+	return err
+}
+
 func (b *builtIn) Names(ctx context.Context) ([]string, error) {
 	return objstore.Directories(ctx, b.store, b.namespace+"/")
 }
@@ -197,11 +206,8 @@ func (b *builtIn) write(ctx context.Context, name string, version int, m Metadat
 
 // claim creates a version and confirms that it is the highest, because a paused writer can reuse the number of a deleted file.
 func (b *builtIn) claim(ctx context.Context, name string, version int, text []byte) (versions []int, err error) {
-	if !b.checked.Load() {
-		if err := objstore.CheckCreate(ctx, b.store); err != nil {
-			return nil, err
-		}
-		b.checked.Store(true)
+	if err := b.Probe(ctx); err != nil {
+		return nil, err
 	}
 	if err := b.store.Create(ctx, b.file(name, version), text); errors.Is(err, objstore.ErrExists) {
 		return nil, ErrConflict

@@ -126,6 +126,8 @@ func (r *rest) commit(ctx context.Context, c *Change) (*Table, error) {
 	return r.callForTable(ctx, base.name, http.MethodPost, r.tablePath(base.name), object{"requirements": requirements, "updates": updates})
 }
 
+func (r *rest) Probe(context.Context) error { return nil }
+
 func (r *rest) Tidy(context.Context, *Table) error { return nil }
 
 func (r *rest) Drop(ctx context.Context, name, property string) error {

@@ -25,6 +25,8 @@ var (
 // Catalog holds the current metadata of the tables in one namespace. It is safe for concurrent use. The name of a table must be
 // a single path element.
 type Catalog interface {
+	// Probe checks with a write, until that has succeeded once, that the store can hold the catalog's own files.
+	Probe(ctx context.Context) error
 	// Names lists the tables. It may include dropped ones.
 	Names(ctx context.Context) ([]string, error)
 	// Load returns the current version of a table, or ErrNoTable.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -46,6 +47,9 @@ func locate(c action.Call, topic string) (d manage.TableDescription, settings ma
 	if err != nil {
 		return d, nil, fmt.Errorf("failed to read %s: %w", file, err)
 	}
+	if servers := own["bootstrap.servers"]; c.Defaulted && servers != "" && servers != native.DefaultServer {
+		return d, nil, native.Usagef("%s is for the cluster at %s; select it with --bootstrap-server or --profile", file, servers)
+	}
 	if own["tables.url"] == "" {
 		settings = map[string]string{}
 		maps.Copy(settings, d.Settings.Configs)
@@ -81,9 +85,8 @@ func readSettings(name string) (config.Properties, error) {
 	if err != nil {
 		return nil, err
 	}
-	maps.DeleteFunc(props, func(key, _ string) bool {
-		return !strings.HasPrefix(key, "tables.") && !strings.HasPrefix(key, "storage.") && !strings.HasPrefix(key, "config.providers")
-	})
+	wanted := regexp.MustCompile(`^(tables\.|storage\.|config\.providers|bootstrap\.servers)`)
+	maps.DeleteFunc(props, func(key, _ string) bool { return !wanted.MatchString(key) })
 	return props.Resolve(config.Sources{Env: os.LookupEnv, File: os.ReadFile})
 }
 
@@ -203,6 +206,11 @@ func remove(c action.Call, topic string, force bool) error {
 	return c.Execute("Delete table "+topic+"?", func(dryRun bool) (*action.Change, error) {
 		ch := &action.Change{DryRun: dryRun, Changed: true}
 		ch.Say(what + action.Tense(dryRun, " will be deleted.", " were deleted."))
+		if isEnabled(d.Table) && !dryRun { // so that a deletion without permission does not stop the table
+			if err := warehouse.Probe(c.Context()); err != nil {
+				return nil, err
+			}
+		}
 		if isEnabled(d.Table) {
 			if err := disable(c, topic); err != nil {
 				return nil, err
