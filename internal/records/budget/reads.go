@@ -65,6 +65,7 @@ type excerpt struct {
 	records  int
 	full     bool
 	in       *bufio.Reader
+	parsed   kmsg.Record
 	// distant has the timestamps that the client library would garble, because they overflow as nanoseconds, by offset.
 	distant map[int64]int64
 }
@@ -153,11 +154,17 @@ func (e *excerpt) readBatch(h batch.Header, records io.Reader) error {
 		return err
 	}
 	e.data = e.data[:start+batch.HeaderSize]
+	previous := int32(-1)
 	for range h.Count {
 		size, delta, timestampDelta, err := e.peekRecord()
 		if err != nil {
 			return err
 		}
+		// Brokers may not have looked inside a compressed batch. A wrong offset would make the reader skip other records.
+		if delta <= previous || delta > h.LastOffsetDelta {
+			return kerr.CorruptMessage
+		}
+		previous = delta
 		if h.BaseOffset+int64(delta) < e.from {
 			if _, err := e.in.Discard(size); err != nil {
 				return err
@@ -229,6 +236,9 @@ func (e *excerpt) readRecord(size int) error {
 		return io.ErrUnexpectedEOF
 	case headers > maxHeaders:
 		return ErrRecordTooLarge
+	}
+	if err := e.parsed.UnsafeReadFrom(record); err != nil { // the library would silently drop the rest of the batch
+		return err
 	}
 	e.data = e.data[:len(e.data)+size]
 	e.overhead += recordOverhead + headers*headerOverhead + headerBytes // the library copies header keys

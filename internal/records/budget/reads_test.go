@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -51,6 +52,28 @@ func TestTimestampsAfterTheYear2262AreExact(t *testing.T) {
 	for i, ms := range want {
 		if got := part.Records[i].Timestamp.UnixMilli(); got != ms {
 			t.Errorf("got timestamp %d, want %d", got, ms)
+		}
+	}
+}
+
+func TestMalformedRecordsAreNotSkipped(t *testing.T) {
+	// The last record ends with its offset delta, key, value, number of headers, and one empty header.
+	for name, damage := range map[string]func(tail []byte){
+		"an offset beyond the batch": func(tail []byte) { tail[0] = 100 },
+		"a repeated offset":          func(tail []byte) { tail[0] = 0 },
+		"a truncated header":         func(tail []byte) { tail[4] = 100 },
+	} {
+		b := batch.NewBuilder(batch.NoProducer())
+		b.Append(1, nil, nil)
+		b.Append(1, nil, nil, batch.RecordHeader{})
+		raw := b.Build(nil)
+		damage(raw[len(raw)-6:])
+		h, _ := batch.ParseHeader(raw)
+		batch.PutHeader(raw, h)
+		p := &kmsg.FetchResponseTopicPartition{RecordBatches: raw}
+		part, next := NewReads(DefaultReadMemory).DecodeRecords(kgo.ProcessFetchPartitionOpts{Offset: 1}, p, 1000)
+		if !errors.Is(part.Err, kerr.CorruptMessage) || next != 1 {
+			t.Errorf("%s: got %v at offset %d", name, part.Err, next)
 		}
 	}
 }
