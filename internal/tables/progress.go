@@ -21,6 +21,8 @@ type progress struct {
 	TopicID   string `json:"topicId"`
 	// Positions is indexed by partition. A partition that was added later starts at 0.
 	Positions []position `json:"partitions"`
+	// LastRecords identifies the last record of each partition that was copied since the last reset.
+	LastRecords map[int32]fingerprint `json:"lastRecords,omitempty"`
 	// Diverged has, for each partition that has lost records that were copied, the offset from which its log differs. It is
 	// stored because the log may grow until the loss can no longer be seen.
 	Diverged map[int32]divergence `json:"diverged,omitempty"`
@@ -51,6 +53,9 @@ func progressOf(t *iceberg.Table) (*progress, error) {
 	}
 	if len(p.Positions) == 0 {
 		return nil, fmt.Errorf("invalid table property %s: it has no partitions", progressProperty)
+	}
+	if p.LastRecords == nil {
+		p.LastRecords = map[int32]fingerprint{}
 	}
 	return p, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -46,7 +47,7 @@ func (c *chunk) positionAt(offset int64) position {
 // divergence is the error for a log that lacks copied records from an offset on.
 type divergence struct {
 	Offset int64 `json:"offset"`
-	// Exact is false if the log lacks the whole epoch of the last copied batch. It may then differ from an earlier offset on.
+	// Exact is false if the leader's epochs do not rule out that the log differs from an earlier offset on.
 	Exact bool `json:"exact"`
 }
 
@@ -88,7 +89,8 @@ func (s *source) confirmDivergence(ctx context.Context, partition int32, at posi
 		return err
 	}
 	if end.Offset >= 0 && end.Offset < at.Offset {
-		return divergence{Offset: end.Offset, Exact: end.Epoch == at.Epoch}
+		// A log shrinks within an epoch only if its disk was reverted, and it may have grown since.
+		return divergence{Offset: end.Offset, Exact: end.Epoch == at.Epoch && at.Epoch < s.partitions[partition].LeaderEpoch}
 	}
 	previous := s.fetch(ctx, partition, position{at.Offset - 1, unknownEpoch}, 0)
 	switch {
@@ -98,6 +100,33 @@ func (s *source) confirmDivergence(ctx context.Context, partition int32, at posi
 		return divergence{Offset: at.Offset - 1} // an old leader has returned with records that were never replicated
 	}
 	return previous.Err
+}
+
+// fingerprint identifies a record. It reveals a different log with the same epochs, as after a disk has been reverted.
+type fingerprint struct {
+	Offset   int64  `json:"offset"`
+	Checksum uint32 `json:"checksum"`
+}
+
+func fingerprintOf(r *kgo.Record) fingerprint {
+	sum := crc32.Update(uint32(r.Timestamp.UnixMilli()), crc32.IEEETable, r.Key)
+	return fingerprint{r.Offset, crc32.Update(sum, crc32.IEEETable, r.Value)}
+}
+
+// verify returns a divergence if another record has the offset of a partition's last row. That record may also be gone.
+func (s *source) verify(ctx context.Context, partition int32, p *progress) error {
+	last, known := p.LastRecords[partition]
+	if !known {
+		return nil
+	}
+	c := s.fetch(ctx, partition, position{last.Offset, unknownEpoch}, last.Offset+1)
+	if len(c.Records) > 0 && c.unreadable == nil && fingerprintOf(c.Records[0]) != last {
+		return divergence{Offset: last.Offset}
+	}
+	if errors.Is(c.Err, rangeread.ErrDeleted) {
+		return nil
+	}
+	return c.Err
 }
 
 func (s *source) fetch(ctx context.Context, partition int32, at position, end int64) (c chunk) {
@@ -114,6 +143,9 @@ func (s *source) fetch(ctx context.Context, partition int32, at position, end in
 	if end > at.Offset {
 		from.End = end
 	}
+	if end == at.Offset+1 {
+		reader.MaxBytes = 1 // a broker always returns one whole batch
+	}
 	c.Result = reader.Read(ctx, []rangeread.Position{from})[partition]
 	return c
 }
@@ -124,6 +156,9 @@ func (c *chunk) decode(
 	part, next := reads.DecodeRecords(o, p, decodeBytes)
 	tooLarge := errors.Is(part.Err, budget.ErrRecordTooLarge)
 	failed := tooLarge || errors.Is(part.Err, kerr.CorruptMessage)
+	if failed && !tooLarge {
+		next = o.Offset
+	}
 	c.batches = nil
 	for h, raw, rest, err := batch.Next(p.RecordBatches); err == nil; h, raw, rest, err = batch.Next(rest) {
 		c.batches = append(c.batches, h)

@@ -94,34 +94,37 @@ func (w *Warehouse) PlanReset(
 		p.Positions[partition] = at
 	}
 	p.ClusterID, p.TopicID = s.clusterID, s.topicID()
-	p.Diverged, p.Gaps = nil, nil
+	p.Diverged, p.Gaps, p.LastRecords = nil, nil, nil
 	return r, nil
 }
 
 // resume returns a partition's position for ResetCurrent.
 func (r *Reset) resume(ctx context.Context, s *source, partition int32, end int64) (position, error) {
 	at := r.progress.Positions[partition]
-	if !r.SameTopic {
-		return position{min(at.Offset, end), unknownEpoch}, nil
+	var err error
+	switch stored, diverged := r.progress.Diverged[partition]; {
+	case !r.SameTopic:
+		at = position{min(at.Offset, end), unknownEpoch}
+	case s.partitions[partition].LeaderEpoch < at.Epoch:
+		err = divergence{Offset: min(at.Offset, end)}
+	case diverged:
+		err = stored
+	default:
+		err = s.read(ctx, partition, at, end).Err
 	}
-	d, diverged := r.progress.Diverged[partition]
-	if s.partitions[partition].LeaderEpoch < at.Epoch {
-		d, diverged = divergence{Offset: min(at.Offset, end)}, true
+	if err == nil && r.progress.LastRecords[partition].Offset < end {
+		err = s.verify(ctx, partition, r.progress)
 	}
-	if !diverged {
-		err := s.read(ctx, partition, at, end).Err
-		if err == nil || errors.Is(err, rangeread.ErrDeleted) { // the writer reports a gap
-			return at, nil
-		}
-		if d, diverged = errors.AsType[divergence](err); !diverged {
-			return at, partitionError(partition, err)
-		}
-	}
-	if !d.Exact {
+	switch d, diverged := errors.AsType[divergence](err); {
+	case d.Exact:
+		return position{d.Offset, unknownEpoch}, nil
+	case diverged:
 		return at, fmt.Errorf("the log of partition %d %v. Find the first record that differs from its row in the table, for example "+
 			"in its timestamp, and add --offset %[1]d=OFFSET", partition, d)
+	case err != nil && !errors.Is(err, rangeread.ErrDeleted): // the writer reports a gap
+		return at, partitionError(partition, err)
 	}
-	return position{d.Offset, unknownEpoch}, nil
+	return at, nil
 }
 
 // Warnings describes the records that the plan would skip or copy twice.

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brolga-io/brolga/internal/records/rangeread"
 	"github.com/brolga-io/brolga/internal/tables/iceberg"
 )
@@ -110,6 +112,7 @@ func (r *round) readPartitions(ctx context.Context) error {
 		}
 	}
 	deadline := time.Now().Add(maxReadTime)
+	verified := map[int32]bool{}
 	for len(queue) > 0 {
 		if time.Now().After(deadline) || r.rows.file != nil && r.rows.file.Size() >= r.w.fileBytes {
 			return errRoundFull
@@ -117,6 +120,9 @@ func (r *round) readPartitions(ctx context.Context) error {
 		partition := queue[0]
 		queue = queue[1:]
 		c := r.source.read(ctx, partition, r.progress.Positions[partition], r.ends[partition])
+		if c.Err == nil && !c.PastEnd && !verified[partition] {
+			c.Err, verified[partition] = r.source.verify(ctx, partition, r.progress), true
+		}
 		if errors.Is(c.Err, rangeread.ErrDeleted) {
 			r.progress.skipTo(partition, c.Next)
 		} else if c.Err != nil {
@@ -148,6 +154,7 @@ func (r *round) setAside(partition int32, err error) {
 func (r *round) addChunk(ctx context.Context, partition int32, c *chunk) (err error) {
 	next := r.progress.Positions[partition].Offset
 	began := time.Now()
+	var last *kgo.Record
 	for _, record := range c.Records {
 		switch {
 		case time.Since(began) > maxReadTime: // each record may need a request to the registry
@@ -160,7 +167,10 @@ func (r *round) addChunk(ctx context.Context, partition int32, c *chunk) (err er
 		if err != nil {
 			break
 		}
-		next = record.Offset + 1
+		last, next = record, record.Offset+1
+	}
+	if last != nil && c.unreadable == nil {
+		r.progress.LastRecords[partition] = fingerprintOf(last)
 	}
 	if err == nil {
 		next = c.Next

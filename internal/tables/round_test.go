@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/embedded"
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/tables/iceberg"
@@ -208,10 +209,14 @@ func TestAnotherSourceLeavesTheTableAlone(t *testing.T) {
 }
 
 func TestDivergenceOutlastsTheLogsGrowth(t *testing.T) {
-	f := withBroker(t)
+	t.Parallel()
+	cluster := embedded.New(t, embedded.WithTopic(orders, 2))
+	f := newFixture(t, kgo.SeedBrokers(cluster.Addrs()...))
 	f.produce(4)
 	f.expectExact(f.writer(nil))
 	f.rewrite(func(p *progress) { p.Positions[0] = position{5, 0} })
+	f.check(cluster.RestartNode(t.Context(), 1))
+	f.produce(2) // waits for the new epoch
 	f.reach(f.writer(nil), adminapi.TableBlocked)
 	f.produce(20)
 	w := f.writer(nil)
@@ -223,14 +228,24 @@ func TestDivergenceOutlastsTheLogsGrowth(t *testing.T) {
 }
 
 func TestResetDoesNotGuessWhereALogHasDiverged(t *testing.T) {
-	for state, epoch := range map[adminapi.TableState]int32{adminapi.TableFailing: 3, adminapi.TableBlocked: unknownEpoch} {
-		t.Run(string(state), func(t *testing.T) {
+	for name, c := range map[string]struct {
+		state  adminapi.TableState
+		change func(*progress)
+	}{
+		"a later epoch":  {adminapi.TableFailing, func(p *progress) { p.Positions[0] = position{5, 3} }},
+		"the same epoch": {adminapi.TableBlocked, func(p *progress) { p.Positions[0] = position{5, 0} }},
+		"no epoch":       {adminapi.TableBlocked, func(p *progress) { p.Positions[0] = position{5, unknownEpoch} }},
+		"another record": {adminapi.TableBlocked, func(p *progress) { p.LastRecords[0] = p.LastRecords[1] }},
+		"another topic":  {adminapi.TableBlocked, func(p *progress) { p.TopicID, p.LastRecords[0] = "old", p.LastRecords[1] }},
+	} {
+		t.Run(name, func(t *testing.T) {
 			f := withBroker(t)
 			w := f.writer(nil)
 			f.produce(4)
 			f.expectExact(w)
-			f.rewrite(func(p *progress) { p.Positions[0] = position{5, epoch} })
-			f.reach(w, state)
+			f.rewrite(c.change)
+			f.produce(2)
+			f.reach(w, c.state)
 			f.produce(20)
 			_, err := f.warehouse.PlanReset(t.Context(), f.client, orders, ResetCurrent, nil)
 			if err == nil || !strings.Contains(err.Error(), "--offset 0=") {

@@ -32,7 +32,7 @@ var ErrRowTooLarge = fmt.Errorf("the row has more than %d values", maxRowValues)
 type Writer struct {
 	root node
 	out  bytes.Buffer
-	file *parquet.Writer
+	file *parquet.GenericWriter[any]
 	size int64 // of the file, after the last batch
 
 	batch                   [][]parquet.Value // by column
@@ -61,7 +61,7 @@ func NewWriter(schema iceberg.Schema) *Writer {
 			options = append(options, parquet.SkipPageBounds(path...))
 		}
 	}
-	w.file = parquet.NewWriter(&w.out, options...)
+	w.file = parquet.NewGenericWriter[any](&w.out, options...)
 	return w
 }
 

@@ -249,8 +249,9 @@ func (b *builtIn) Drop(ctx context.Context, name, property string) error {
 	if err != nil {
 		return err
 	}
+	own := slices.ContainsFunc(files, func(name string) bool { return strings.HasPrefix(path.Base(name), "brolga-") })
 	switch t, err := b.read(ctx, name, versions); {
-	case len(versions) == 0, errors.Is(err, errDropped) && len(files) == 1:
+	case len(versions) == 0 && !own, errors.Is(err, errDropped) && len(files) == 1:
 		return ErrNoTable
 	case err == nil && t.Properties[property] == "":
 		return ErrForeign
