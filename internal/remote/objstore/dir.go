@@ -74,6 +74,20 @@ func (d *Dir) do(ctx context.Context, verb, name string, n int, op func(path str
 	return nil
 }
 
+// Close waits briefly for abandoned calls, so that the caller can remove the directory afterwards. The store remains usable.
+func (d *Dir) Close() error {
+	timeout := time.After(2 * time.Second)
+	for range maxDirCalls {
+		select {
+		case d.calls <- struct{}{}:
+			defer func() { <-d.calls }()
+		case <-timeout:
+			return nil
+		}
+	}
+	return nil
+}
+
 // errUnmounted is returned while a directory that was in use is missing or has been replaced by an empty one.
 var errUnmounted = errors.New("the directory has disappeared; mount it again, or restart the broker if it was emptied on purpose")
 
