@@ -21,7 +21,7 @@ type progress struct {
 	TopicID   string `json:"topicId"`
 	// Positions is indexed by partition. A partition that was added later starts at 0.
 	Positions []position `json:"partitions"`
-	// LastRecords identifies the last record of each partition that was copied since the last reset.
+	// LastRecords identifies the last copied record of each partition, unless a reset has moved its position.
 	LastRecords map[int32]fingerprint `json:"lastRecords,omitempty"`
 	// Diverged has, for each partition that has lost records that were copied, the offset from which its log differs. It is
 	// stored because the log may grow until the loss can no longer be seen.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -71,10 +72,12 @@ func (w *Warehouse) PlanReset(
 	p.extend(len(s.partitions))
 	if !r.SameTopic {
 		p.Positions = p.Positions[:len(s.partitions)]
+		maps.DeleteFunc(p.LastRecords, func(partition int32, _ fingerprint) bool { return int(partition) >= len(s.partitions) })
 	}
 	for partition := range int32(len(s.partitions)) {
 		at := position{Epoch: unknownEpoch}
-		switch offset, explicit := offsets[partition]; {
+		offset, explicit := offsets[partition]
+		switch {
 		case explicit:
 			at.Offset = offset
 		case to == ResetEarliest:
@@ -91,10 +94,13 @@ func (w *Warehouse) PlanReset(
 		r.Partitions = append(r.Partitions, PartitionReset{
 			Partition: partition, From: p.Positions[partition].Offset, To: at.Offset, Start: starts[partition], End: ends[partition],
 		})
+		if explicit || to != ResetCurrent || at.Offset != p.Positions[partition].Offset {
+			delete(p.LastRecords, partition)
+		}
 		p.Positions[partition] = at
 	}
 	p.ClusterID, p.TopicID = s.clusterID, s.topicID()
-	p.Diverged, p.Gaps, p.LastRecords = nil, nil, nil
+	p.Diverged, p.Gaps = nil, nil
 	return r, nil
 }
 

@@ -243,6 +243,9 @@ func TestResetDoesNotGuessWhereALogHasDiverged(t *testing.T) {
 			w := f.writer(nil)
 			f.produce(4)
 			f.expectExact(w)
+			if len(f.reset(ResetCurrent).progress.LastRecords) != 2 {
+				t.Error("a reset that moves nothing has forgotten the last records")
+			}
 			f.rewrite(c.change)
 			f.produce(2)
 			f.reach(w, c.state)
