@@ -50,7 +50,7 @@ func (d *Dir) do(ctx context.Context, verb, name string, n int, op func(path str
 		done := make(chan error, 1)
 		go func() {
 			defer func() { <-d.calls }()
-			err := d.checkMounted()
+			err := cmp.Or(context.Cause(ctx), d.checkMounted()) // select may choose this case although ctx is done
 			if err == nil {
 				// The file system may have disappeared during the operation.
 				err = cmp.Or(retryFile(ctx, func() error { return op(path) }), d.checkMounted())
