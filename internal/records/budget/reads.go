@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -65,7 +66,6 @@ type excerpt struct {
 	records  int
 	full     bool
 	in       *bufio.Reader
-	parsed   kmsg.Record
 	// distant has the timestamps that the client library would garble, because they overflow as nanoseconds, by offset.
 	distant map[int64]int64
 }
@@ -237,9 +237,6 @@ func (e *excerpt) readRecord(size int) error {
 	case headers > maxHeaders:
 		return ErrRecordTooLarge
 	}
-	if err := e.parsed.UnsafeReadFrom(record); err != nil { // the library would silently drop the rest of the batch
-		return err
-	}
 	e.data = e.data[:len(e.data)+size]
 	e.overhead += recordOverhead + headers*headerOverhead + headerBytes // the library copies header keys
 	e.records++
@@ -264,23 +261,23 @@ func (e *excerpt) grow(n int) error {
 	return nil
 }
 
-// countHeaders returns the number of headers of an encoded record, and their size in bytes.
+// countHeaders returns the number of headers of an encoded record, and their size in bytes. It parses the whole record as the
+// client library does, because that silently drops the rest of a batch after a malformed one.
 func countHeaders(record []byte) (count, size int64, ok bool) {
-	_, b := cutVarint(record) // length
-	if len(b) == 0 {
-		return 0, 0, false
+	r := kbin.Reader{Src: record}
+	r.Varint()      // length
+	r.Int8()        // attributes
+	r.Varlong()     // timestamp
+	r.Varint()      // offset
+	r.VarintBytes() // key
+	r.VarintBytes() // value
+	count = int64(r.Varint())
+	size = int64(len(r.Src))
+	for i := int64(0); i < count && r.Ok(); i++ {
+		r.VarintBytes()
+		r.VarintBytes()
 	}
-	_, b = cutVarint(b[1:]) // attributes, timestamp
-	_, b = cutVarint(b)     // offset
-	for range 2 {           // key, value
-		var n int64
-		if n, b = cutVarint(b); n > int64(len(b)) {
-			return 0, 0, false
-		}
-		b = b[max(n, 0):]
-	}
-	count, b = cutVarint(b)
-	return count, int64(len(b)), b != nil && count >= 0
+	return count, size, r.Ok() && count >= 0
 }
 
 // cutVarint decodes a leading varint and returns the remaining bytes, or nil if the varint is invalid.
