@@ -91,6 +91,7 @@ var stopCommands = map[string][]string{
 	"restore": {"status --bootstrap-server ADDRESS", "finish --bootstrap-server ADDRESS --yes", "topic t --bootstrap-server ADDRESS",
 		"cluster DIR/server.properties --lazy --from s3://bucket --endpoint http://ADDRESS"},
 	"topic":      {"describe t -b ADDRESS"},
+	"table":      {"create t -b ADDRESS"},
 	"group":      {"describe g -b ADDRESS"},
 	"acl":        {"list -b ADDRESS"},
 	"user":       {"list -b ADDRESS"},
