@@ -222,9 +222,12 @@ func TestExternalCatalog(t *testing.T) {
 		"CALL lake.system.expire_snapshots(table => 'kafka.orders', older_than => TIMESTAMP '9999-01-01 00:00:00')")
 
 	// A second writer competes with the broker, and starts by collecting garbage.
-	c.startService("table-writer", "topics=orders", "schema.registry.url="+c.registry,
+	second := c.startService("table-writer", "topics=orders", "schema.registry.url="+c.registry,
 		"tables.url="+c.store, "tables.catalog.url="+c.catalog, "tables.interval.ms=1000")
 	produceUntilMerged(p)
 	p.verify(readers)
 	p.verifyFilters(readers, "kafka_partition", "kafka_offset")
+	if log := second.Stdout.String(); strings.Contains(log, "invalid file") {
+		t.Errorf("the writer cannot read Spark's manifests:\n%s", log)
+	}
 }

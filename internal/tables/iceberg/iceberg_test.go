@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/avro"
+
 	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
 	"github.com/brolga-io/brolga/internal/schema/column"
 )
@@ -188,6 +190,15 @@ func TestRESTCatalog(t *testing.T) {
 	o.ClientSecret = "hunter2"
 	if _, err := must(NewREST(store, "kafka", o)).Load(t.Context(), "orders"); err == nil || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("a wrong secret: got %v", err)
+	}
+}
+
+func TestManifestsMayHaveOtherFields(t *testing.T) {
+	schema := avro.MustParse(`{"type": "record", "name": "entry", "fields": [{"name": "data_file", "type":
+		{"type": "record", "name": "file", "fields": [{"name": "other", "type": "int"}, {"name": "file_path", "type": "string"}]}}]}`)
+	entries, err := decodeAvro[Entry](must(encodeAvro(schema, nil, []object{{"data_file": object{"other": 1, "file_path": "a"}}})))
+	if err != nil || len(entries) != 1 || entries[0].File.Path != "a" {
+		t.Errorf("got %+v and %v", entries, err)
 	}
 }
 

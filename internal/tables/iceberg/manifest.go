@@ -150,7 +150,8 @@ func readAvro[T any](ctx context.Context, t *Table, location string) ([]T, error
 }
 
 func decodeAvro[T any](data []byte) (items []T, err error) {
-	r, err := ocf.NewReader(bytes.NewReader(data))
+	// Other engines write more fields, which are optional statistics or concern only delete files.
+	r, err := ocf.NewReader(bytes.NewReader(data), ocf.WithDecodeOpts(avro.SkipUnknown()))
 	if err != nil {
 		return nil, err
 	}
