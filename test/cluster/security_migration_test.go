@@ -39,8 +39,6 @@ func startLoad(t *testing.T, f *fleet.Fleet, name string, opts ...kgo.Opt) *load
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	l := &load{stop: stop}
-	// By default, franz-go takes a broker that stops during the handshake of a new connection for wrong security settings.
-	opts = append(slices.Clone(opts), kgo.AlwaysRetryEOF())
 	client := f.Client(t, append(opts, kgo.DefaultProduceTopic("t"), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))...)
 	l.done.Go(func() {
 		for ctx.Err() == nil {
