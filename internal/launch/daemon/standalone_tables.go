@@ -164,7 +164,7 @@ func takeTableRegistry(u unread, kafka []kgo.Opt) (func() (*schemaclient.Client,
 	return func() (*schemaclient.Client, error) { return schemas, nil }, err
 }
 
-// checkNoSchemas fails if the cluster may have a registry, because a forgotten setting would turn records into error rows for good.
+// checkNoSchemas fails if the cluster may have a registry, because a forgotten setting would turn records into permanent error rows.
 func checkNoSchemas(options []kgo.Opt) error {
 	kafka, err := kgo.NewClient(options...)
 	if err != nil {

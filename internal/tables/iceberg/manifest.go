@@ -104,7 +104,7 @@ func (t *Table) Manifests(ctx context.Context, s Snapshot) ([]Manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	// An Avro file that was cut off after a block is still valid. Building on it would drop files for good.
+	// An Avro file that is truncated after a block is still valid. A commit based on it would permanently drop files.
 	var files int64
 	for _, m := range manifests {
 		if m.Content == 0 {
