@@ -55,6 +55,15 @@ func TestOnlyATerminalGetsMoreColumns(t *testing.T) {
 	terminal.expect(0, "topic describe t", `RECORDS SIZE\n1 \d+ bytes.*retention.ms 604800000 default`)
 }
 
+func TestConfirmedRisksAreNotPrinted(t *testing.T) {
+	s, _ := newSessions(t)
+	s.expect(0, "topic create t u -p 2 -r 1", "^Topic t was created with 2 partitions and 1 replica each.")
+	s.expect(0, "topic alter t --set retention.ms=1d --yes", `changed.\n$`)
+	s.expect(0, "topic delete t --dry-run", "Warning: Deleting a topic")
+	s.expect(0, "topic delete t --yes", `^Topic t was deleted.\n$`)
+	s.expect(0, "topic delete u --yes --json", "Deleting a topic")
+}
+
 func TestKafkaToolsEscapeNamesOnATerminal(t *testing.T) {
 	pipe, terminal := newSessions(t)
 	const name = "a\x1b[2J\nb"

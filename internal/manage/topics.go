@@ -199,7 +199,11 @@ func (c *Operation) CreateTopic(in NewTopic) (jsontype.Done, error) {
 	}
 	done.Message = fmt.Sprintf("Topic %s was created.", in.Name)
 	if made.NumPartitions > 0 {
-		done.Message = fmt.Sprintf("Topic %s was created with %s.", in.Name, wording.Count(int(made.NumPartitions), "partition"))
+		replicas := wording.Count(int(made.ReplicationFactor), "replica")
+		if made.NumPartitions > 1 {
+			replicas += " each"
+		}
+		done.Message = fmt.Sprintf("Topic %s was created with %s and %s.", in.Name, wording.Count(int(made.NumPartitions), "partition"), replicas)
 	}
 	c.LogObservedChange(history.TopicCreated, done.Message, in.Name)
 	k.awaitTopic(c, in.Name)

@@ -67,12 +67,14 @@ func ShowHelp(parent *cobra.Command, path []string) error {
 	return cmd.Help()
 }
 
-// movedCommands maps the commands of rpk to those that do the same here.
+// movedCommands maps the commands of rpk, and other likely guesses, to those that do the same here.
 var movedCommands = map[string]string{
 	"brolga broker":              "brolga cluster info",
 	"brolga topic consume":       "brolga consume",
 	"brolga topic produce":       "brolga produce",
 	"brolga topic trim-prefix":   "brolga topic delete-records",
+	"brolga topic purge":         "brolga topic delete-records TOPIC --all",
+	"brolga group lag":           "brolga group describe",
 	"brolga group offset-delete": "brolga group delete-offsets",
 	"brolga cluster health":      "brolga doctor",
 	"brolga cluster metadata":    "brolga cluster info",
@@ -87,7 +89,7 @@ var flagSynonyms = map[string][]string{
 	"brokers": {"bootstrap-server"}, "user": {"sasl-user"}, "format": {"key-separator", "json"},
 	"replicas": {"replication-factor"}, "config": {"set"}, "set": {"config"}, "topic-config": {"config"}, "delete": {"unset"},
 	"num": {"count"}, "i": {"internal"}, "d": {"wide"}, "a": {"all-configs"}, "c": {"all-configs"},
-	"z": {"compression"}, "f": {"key-separator"}, "allow-principal": {"principal"},
+	"z": {"compression"}, "f": {"key-separator"}, "allow-principal": {"principal"}, "o": {"json"}, "output": {"json"},
 }
 
 func unknownCommand(parent *cobra.Command, name string) error {
@@ -106,6 +108,9 @@ func suggest(parent *cobra.Command, name string) string {
 
 // explainFlag adds to the error about an unknown flag what the user may have meant. Many come from habits with Kafka's tools or rpk.
 func explainFlag(cmd *cobra.Command, err error) error {
+	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok && invalid.GetFlag().Shorthand == "o" && invalid.GetValue() == "json" {
+		return fmt.Errorf("-o is short for --%s. Did you mean --json?", invalid.GetFlag().Name)
+	}
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok {
 		return err
@@ -116,7 +121,7 @@ func explainFlag(cmd *cobra.Command, err error) error {
 			return fmt.Errorf("%w. Did you mean --%s?", err, synonym)
 		}
 	}
-	switch argument := strings.ToUpper(name); {
+	switch {
 	case name == "X" && cmd.Flag("command-config") != nil:
 		return fmt.Errorf("%w. Connect with --bootstrap-server, --tls and --sasl-user, or with --profile", err)
 	case (name == "num" || name == "n") && cmd.Name() == "add-partitions":
@@ -125,11 +130,13 @@ func explainFlag(cmd *cobra.Command, err error) error {
 		return fmt.Errorf("%w. Use --to-earliest, --to-latest, --to-time or --to-offset", err)
 	case (name == "partitions" || name == "p") && cmd.CommandPath() == "brolga topic alter":
 		return fmt.Errorf("%w. To add partitions, run brolga topic add-partitions TOPIC --total N", err)
+	case name == "t" && takesArgument(cmd, "topic"):
+		return fmt.Errorf("%w. Give the topic as an argument, without a flag", err)
 	case unknown.GetSpecifiedShortnames() != "":
 		return err
 	case name == "from-beginning" && cmd.Name() == "consume":
 		return fmt.Errorf("%w. Reading starts at the oldest record by default", err)
-	case slices.ContainsFunc(strings.Fields(cmd.Use)[1:], func(word string) bool { return strings.Trim(word, "[].") == argument }):
+	case takesArgument(cmd, name):
 		return fmt.Errorf("%w. Give the %s as an argument, without a flag", err, name)
 	}
 	// cobra compares only the names of commands, so each flag is offered as one.
@@ -140,6 +147,12 @@ func explainFlag(cmd *cobra.Command, err error) error {
 		}
 	})
 	return fmt.Errorf("%w%s", err, suggest(flags, "--"+name))
+}
+
+// takesArgument reports whether the usage line of cmd has an argument with this name.
+func takesArgument(cmd *cobra.Command, name string) bool {
+	argument := strings.ToUpper(name)
+	return slices.ContainsFunc(strings.Fields(cmd.Use)[1:], func(word string) bool { return strings.Trim(word, "[].") == argument })
 }
 
 // Execute runs the command that args select in a tree, and returns its exit code.

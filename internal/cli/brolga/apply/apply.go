@@ -236,7 +236,7 @@ func printPlan(env *process.Env, plan *apply.Plan) {
 			names = append(names[:shown:shown], fmt.Sprintf("and %d more", len(names)-shown))
 		}
 		if len(names) > 0 {
-			env.Outf("Not in the file, and kept without --prune %s: %s\n", kind, native.Escape(strings.Join(names, "; ")))
+			env.Outf("These are not in the file. To remove them, add --prune %s: %s\n", kind, native.Escape(strings.Join(names, "; ")))
 		}
 	}
 }

@@ -183,7 +183,7 @@ func userDelete(env *process.Env) *cobra.Command {
 func deleteUsers(c action.Call, names []string, ifExists bool) (result manage.BulkResult, _ error) {
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		done, err := c.Cluster.DeleteUser(name)
-		result.Risks = append(result.Risks, done.Risks...)
+		result.Warnings = append(result.Warnings, done.Risks...) // a lockout can be repaired, so it is reported even with --yes
 		result.Warnings = append(result.Warnings, done.Warnings...)
 		item := manage.ItemResult{Name: name, OK: err == nil}
 		switch missing := action.HasCode(err, kerr.ResourceNotFound); {

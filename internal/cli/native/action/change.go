@@ -25,12 +25,13 @@ type Change struct {
 
 	Header   []string `json:"-"` // nil if the message says it all
 	rows     [][]string
-	Harmless bool `json:"-"` // the plan needs no confirmation
+	risks    []string // the Warnings that only help to decide whether to confirm
+	Harmless bool     `json:"-"` // the plan needs no confirmation
 }
 
 // ChangeOf starts a Change with the message, warnings and risks of an operation. header names the columns of its table.
 func ChangeOf(done jsontype.Done, header ...string) *Change {
-	return &Change{Message: done.Message, Warnings: slices.Concat(done.Warnings, done.Risks), Header: header}
+	return &Change{Message: done.Message, Warnings: slices.Concat(done.Warnings, done.Risks), risks: done.Risks, Header: header}
 }
 
 // Add appends a result for --json and the corresponding table row.
@@ -75,7 +76,7 @@ func (c Call) DeleteAll(
 			return nothing, nil
 		}
 		result, err := remove(names, ifExists)
-		ch := &Change{Warnings: slices.Concat(result.Warnings, result.Risks)}
+		ch := &Change{Warnings: slices.Concat(result.Warnings, result.Risks), risks: result.Risks}
 		names = nil // anything that is created after the plan has not been confirmed
 		for _, r := range result.Results {
 			names = append(names, r.Name)
@@ -158,6 +159,9 @@ func (c Call) Execute(question string, step func(dryRun bool) (*Change, error)) 
 		outcome.Header = nil // the user has just seen the table and the warnings
 	} else {
 		outcome.Warnings = append(plan.Warnings, outcome.Warnings...)
+	}
+	if !c.JSON {
+		outcome.Warnings = slices.DeleteFunc(outcome.Warnings, func(w string) bool { return slices.Contains(plan.risks, w) })
 	}
 	return c.Report(outcome)
 }
