@@ -76,7 +76,8 @@ func TestResponsesHaveBoundedMemory(t *testing.T) {
 		if used := s.cfg.Accounts.Used(); used > most+2*size {
 			t.Errorf("%d bytes are held, of %d", used, most)
 		}
-		mustWrite(t, reader, request)
+		// A response without a reservation is dropped if another connection happens to have the user's overdraft.
+		mustWrite(t, reader, frame(keyCharge, 1, make([]byte, size-12)...))
 		if _, body := readResponse(t, reader); len(body) != size-12 {
 			t.Errorf("response of %d bytes", len(body))
 		}

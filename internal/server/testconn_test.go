@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // pipeListener returns the server's ends of in-memory connections.
@@ -51,6 +53,7 @@ const (
 	keyBlock  = 2 // responds when testHandler.unblock is closed or the server stops
 	keyClose  = 3 // closes the connection without a response
 	keyFile   = 4 // the response consists of slices of testHandler.file
+	keyCharge = 5 // like keyEcho, but reserves memory for the response first, as the real handler does
 )
 
 // Values of the first byte of a staged request.
@@ -105,7 +108,12 @@ func (h *testHandler) Disconnected(*Conn) {
 func (h *testHandler) Serve(c *Conn, frame []byte, out *Response) error {
 	out.B = append(out.B, frame[4:8]...)
 	switch binary.BigEndian.Uint16(frame) {
-	case keyEcho:
+	case keyCharge:
+		if err := c.Memory().Reserve(2 * int64(len(frame))); err != nil { // includes the spare capacity of out.B
+			return err
+		}
+		fallthrough
+	case keyEcho, uint16(wire.APIKeyApiVersions):
 		out.B = append(out.B, frame[8:]...)
 	case keyBlock:
 		select {
