@@ -55,6 +55,8 @@ type Conn struct {
 	nowMs      int64                 // when the current bytes were read
 	acceptedMs int64
 
+	established bool // a request other than ApiVersions has arrived
+
 	queue atomic.Pointer[responseQueue] // created for the first delayed response and kept afterwards
 
 	phase            atomic.Int64 // current phase and its start time; see sweep.go

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // ErrClose is returned by a handler to close a connection without a response. It is not logged.
@@ -41,6 +43,7 @@ func (c *Conn) dispatch() error {
 			break
 		}
 		c.enterPhase(phaseBusy)
+		c.established = c.established || !isAPIVersions(frame)
 		if c.Open() && c.srv.handler.Stages(int16(binary.BigEndian.Uint16(frame))) {
 			if run == nil {
 				run = c.beginRun()
@@ -74,6 +77,10 @@ func (c *Conn) dispatch() error {
 		}
 	}
 	return failed
+}
+
+func isAPIVersions(frame []byte) bool {
+	return len(frame) >= minFrameBytes && binary.BigEndian.Uint16(frame) == uint16(wire.APIKeyApiVersions)
 }
 
 // stageLater commits the current run, prepares a request that was not ready, and stages it in a new run. It returns a

@@ -159,6 +159,10 @@ func (c *Conn) readSecured() (int, error) {
 // closeSocket closes the connection. If aborted is set, it skips the TLS close_notify alert, because sending that could
 // block until the client reads.
 func (c *Conn) closeSocket(aborted bool) error {
+	if c.srv.draining.Load() && !c.established {
+		reset(c.socket) // on an established connection, a reset could discard responses that matter
+		return nil
+	}
 	if aborted || c.secured == nil {
 		return c.socket.Close()
 	}

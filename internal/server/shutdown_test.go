@@ -1,10 +1,17 @@
 package server
 
 import (
+	"errors"
+	"io"
+	"net"
 	"slices"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 func TestShutdownSendsInFlightResponses(t *testing.T) {
@@ -65,5 +72,33 @@ func TestShutdownTwice(t *testing.T) {
 		s, _, _ := startPipe(t, Config{}, newTestHandler())
 		s.Shutdown(time.Second)
 		s.Shutdown(time.Second)
+	})
+}
+
+func TestShutdownResetsOnlyNewConnections(t *testing.T) {
+	check := func(t *testing.T, s *Server, dial func() net.Conn) {
+		t.Helper()
+		silent, negotiated, used := dial(), dial(), dial()
+		mustWrite(t, used, frame(keyEcho, 1))
+		readResponse(t, used)
+		for _, c := range []net.Conn{negotiated, used} {
+			mustWrite(t, c, frame(int16(wire.APIKeyApiVersions), 2))
+			readResponse(t, c)
+		}
+		waittest.Until(t, "all connections are accepted", func() bool { return s.ConnectionCount() == 3 })
+		s.Shutdown(waittest.Timeout)
+		for c, want := range map[net.Conn]error{silent: syscall.ECONNRESET, negotiated: syscall.ECONNRESET, used: io.EOF} {
+			if _, err := c.Read(make([]byte, 1)); !errors.Is(err, want) {
+				t.Errorf("a connection ended with %v, want %v", err, want)
+			}
+		}
+	}
+	t.Run("plaintext", func(t *testing.T) {
+		s, address := startTCP(t, Config{}, newTestHandler())
+		check(t, s, func() net.Conn { return dialTCP(t, address) })
+	})
+	t.Run("TLS", func(t *testing.T) {
+		s, dial := startTLS(t, Config{}, newTestHandler())
+		check(t, s, func() net.Conn { return dial() })
 	})
 }
