@@ -67,6 +67,14 @@ func (s *student) follow(page, want string) {
 	}
 }
 
+func TestReadme(t *testing.T) {
+	s := newStudent(t)
+	for _, c := range harness.Readme(t, "Produce and consume") {
+		s.run("sh", strings.Join(c.Words, " "))
+	}
+	s.follow("README.md", `\| margherita \| 1 \|\n\| marinara \| 1 \|`)
+}
+
 func TestTutorial(t *testing.T) {
 	newStudent(t).follow("docs/tutorials/sql.md", `has 3 rows.*\| margherita \| 20 \|\n\| marinara \| 8 \|\nTable sales .* were deleted`)
 }
