@@ -10,11 +10,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/manage/resources"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -75,12 +78,41 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 			v.Links = append(v.Links, apps.links(&t)...)
 			v.Topics[i] = view.TopicFlow{Topic: t.Topic, Written: t.Written, OmittedGroups: t.OmittedGroups}
 		}
+		if slices.ContainsFunc(v.Links, writtenByBrokers) {
+			v.Links = apps.attributeDeadLetters(v.Links, c.deadLetterSources(groups))
+		}
 	}
 	v.Unsupported = !slices.Contains(survey.errs, nil) && slices.ContainsFunc(survey.errs, adminapi.IsUnsupported)
 	if !v.Unsupported {
 		v.Warnings = append(survey.warnings(), v.Warnings...)
 	}
 	return v, nil
+}
+
+// deadLetterSources returns the share groups by their dead-letter topics, or nil unless the topics of all of them are known.
+func (c *call) deadLetterSources(groups *sampler.Groups) map[string][]string {
+	if groups == nil {
+		return nil
+	}
+	names := slices.DeleteFunc(slices.Clone(groups.Names), func(name string) bool { return groups.Groups[name].Kind != sampler.KindShare })
+	const maxGroups = 1000
+	if len(names) > maxGroups {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(c, time.Second)
+	defer cancel()
+	configs, err := c.k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeGroupConfig, names, []string{resources.DeadLetterTopicKey})
+	if err != nil || len(configs) < len(names) {
+		return nil
+	}
+	sources := map[string][]string{}
+	for _, name := range names {
+		if all := configs[name]; len(all) == 1 && all[0].Value != nil {
+			topic := *all[0].Value
+			sources[topic] = append(sources[topic], name)
+		}
+	}
+	return sources
 }
 
 // addFlows asks the brokers for the clients of the topics, in batches. It reports whether some traffic has no known user.

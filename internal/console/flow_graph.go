@@ -95,12 +95,56 @@ func (apps applications) links(t *view.TopicFlow) []view.FlowLink {
 			link.Records, link.Partial = g.Committed, false
 		}
 		// The brokers remember a member for some minutes after it has left, and it then looks like a consumer without a group.
-		links = slices.DeleteFunc(links, func(l view.FlowLink) bool {
-			return l.Application == link.Application && l.Group == "" && !l.Writes && l.Records == 0
-		})
+		i := slices.IndexFunc(links, func(l view.FlowLink) bool { return l.Application == link.Application && l.Group == "" && !l.Writes })
+		if i >= 0 {
+			mergeReader(&link, links[i], measured)
+			links = slices.Delete(links, i, i+1)
+		}
 		links = append(links, link)
 	}
 	return links
+}
+
+// mergeReader adds an application's consumers outside its group to the group's link. Unless that has a measured rate, it has the
+// commit rate, which may count the same records.
+func mergeReader(link *view.FlowLink, reader view.FlowLink, measured bool) {
+	if reader.Records == 0 {
+		return
+	}
+	if measured {
+		link.Records += reader.Records
+	} else {
+		link.Records = max(link.Records, reader.Records)
+	}
+	for _, id := range reader.ClientIDs {
+		addClient(link, view.FlowClient{ClientID: id, Partial: reader.Partial, Rereading: reader.Rereading})
+	}
+}
+
+func writtenByBrokers(link view.FlowLink) bool {
+	isClient := func(id string) bool { return !strings.HasPrefix(id, wire.NodeClientPrefix) }
+	return link.Writes && len(link.ClientIDs) > 0 && !slices.ContainsFunc(link.ClientIDs, isClient)
+}
+
+// attributeDeadLetters makes the dead letters that brokers write come from the applications that gave up on them. sources has the
+// share groups of each dead-letter topic.
+func (apps applications) attributeDeadLetters(links []view.FlowLink, sources map[string][]string) (attributed []view.FlowLink) {
+	for _, link := range links {
+		groups := sources[link.Topic]
+		if len(groups) == 0 || !writtenByBrokers(link) {
+			attributed = append(attributed, link)
+			continue
+		}
+		if len(groups) > 1 {
+			link.Records = unknownRate // the brokers measure only the sum
+		}
+		link.ClientIDs = nil
+		for _, group := range groups {
+			link.Application, link.Group = apps[group], group
+			attributed = append(attributed, link)
+		}
+	}
+	return attributed
 }
 
 // clientLinks returns a link for each application among the clients, and for each client that belongs to none.

@@ -81,6 +81,33 @@ func TestLinksAddUpApplicationsButNotDefaultClientIDs(t *testing.T) {
 	}
 }
 
+func TestARestartingConsumerHasOneLink(t *testing.T) {
+	former := view.FlowClient{ClientID: "g-1", Rate: &view.FlowRate{Records: 4}, Rereading: true}
+	current := view.FlowClient{ClientID: "g-2", Rate: &view.FlowRate{Records: 6}}
+	for want, members := range map[float64][]view.FlowClient{4: nil, 10: {current}} {
+		flow := view.TopicFlow{Consumers: []view.FlowClient{former}, Groups: []view.FlowGroup{{Name: "g", Committed: 3, Clients: members}}}
+		if got := (applications{"g": "g"}).links(&flow); len(got) != 1 || got[0].Records != want || !got[0].Rereading {
+			t.Errorf("got %+v, want one link that re-reads at the rate %v", got, want)
+		}
+	}
+}
+
+func TestDeadLettersComeFromTheirShareGroups(t *testing.T) {
+	links := []view.FlowLink{{Application: "tool", Topic: "own", Writes: true, ClientIDs: []string{"tool"}, Records: 1}}
+	broker := []string{"brolga-node-1-dead letters"}
+	for _, topic := range []string{"own", "shared", "unknown"} {
+		links = append(links, view.FlowLink{Application: "brolga", Topic: topic, Writes: true, ClientIDs: broker, Records: 2})
+	}
+	apps := applications{"mail": "mailer", "a": "a", "b": "b"}
+	var got []string
+	for _, l := range apps.attributeDeadLetters(links, map[string][]string{"own": {"mail"}, "shared": {"a", "b"}}) {
+		got = append(got, fmt.Sprintf("%s %s %v", l.Application, l.Topic, l.Records))
+	}
+	if want := []string{"tool own 1", "mailer own 2", "a shared -1", "b shared -1", "brolga unknown 2"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestAConsumerThatOutpacesItsTopicIsFlagged(t *testing.T) {
 	for _, c := range []struct {
 		name               string
