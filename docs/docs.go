@@ -3,7 +3,7 @@ package docs
 
 import "embed"
 
-// Files has the Markdown pages, without their images.
+// Files has the Markdown pages and the pictures of the console.
 //
-//go:embed README.md explanation/*.md operate/*.md reference/*.md tutorials/*.md use/*.md
+//go:embed README.md explanation/*.md operate/*.md reference/*.md tutorials/*.md use/*.md use/screenshots/*.png
 var Files embed.FS
