@@ -33,10 +33,15 @@ func (k *cluster) brokerRows(m *clusterinfo.Metadata) []view.BrokerRow {
 	e, d := k.Ends.Newest.Load(), k.LogDirs.Newest.Load()
 	rows := make([]view.BrokerRow, 0, len(m.Brokers))
 	at, fresh := map[int32]int{}, k.Freshness()
-	for i, tile := range k.brokerTiles(m, d) {
+	tiles := k.brokerTiles(m, d)
+	leaders := 0 // fewer than the partitions if some are offline
+	for _, tile := range tiles {
+		leaders += tile.Leaders
+	}
+	for i, tile := range tiles {
 		row := view.BrokerRow{BrokerTile: tile, FreeBytes: -1, TotalBytes: -1}
-		if online := m.Online(); online > 0 && m.Partitions > 0 {
-			row.LeaderShare = float64(tile.Leaders) * float64(online) / float64(m.Partitions)
+		if leaders > 0 {
+			row.LeaderShare = float64(tile.Leaders) / float64(leaders)
 		}
 		if d != nil {
 			addDirs(&row, d.Brokers[tile.ID])

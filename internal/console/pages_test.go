@@ -89,6 +89,9 @@ func TestOverviewAndBrokers(t *testing.T) {
 	leaders := 0
 	for _, b := range list.Brokers {
 		leaders += b.Leaders
+		if want := float64(b.Leaders) / 6; b.LeaderShare != want {
+			t.Errorf("broker %d has the leader share %v, want %v", b.ID, b.LeaderShare, want)
+		}
 		if b.Replicas != 6 || !b.Online {
 			t.Errorf("broker %+v", b)
 		}

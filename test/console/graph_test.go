@@ -32,6 +32,7 @@ func TestDataFlowGraph(t *testing.T) {
 		}
 	}
 	produce("importer", topics[3:]...)
+	produce("rdkafka", "feed-996")
 	produce("checkout-1", "orders")
 	produce("billing-producer", "invoices", "retries")
 	billing := harness.NewFranz(t, w.broker.Address, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders", "retries"))

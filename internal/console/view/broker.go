@@ -14,7 +14,7 @@ type BrokerList struct {
 // BrokerRow is a broker in the list.
 type BrokerRow struct {
 	BrokerTile
-	LeaderShare float64        `json:"leaderShare" doc:"Leader count relative to an even distribution; 1 is balanced."`
+	LeaderShare float64        `json:"leaderShare" doc:"The broker's fraction of all partition leaders, from 0 to 1."`
 	Preferred   int            `json:"preferred" doc:"Number of partitions for which the broker is the preferred leader."`
 	LogDirs     int            `json:"logDirs"`
 	FreeBytes   jsontype.Int64 `json:"freeBytes" doc:"Free disk space; -1 if unknown."`

@@ -67,7 +67,7 @@ type BrokerTile struct {
 	Online     bool           `json:"online" doc:"Whether state is online."`
 	State      BrokerState    `json:"state"`
 	Controller bool           `json:"controller"`
-	Leaders    int            `json:"leaders"`
+	Leaders    int            `json:"leaders" doc:"Includes internal topics, as do replicas, outOfSync and bytes."`
 	Replicas   int            `json:"replicas"`
 	OutOfSync  int            `json:"outOfSync" doc:"Number of the broker's replicas that are not in the ISR."`
 	Bytes      jsontype.Int64 `json:"bytes" doc:"Disk usage; -1 if unknown."`

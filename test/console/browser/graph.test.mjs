@@ -12,9 +12,9 @@ test("the graph finds a pipeline among 1,000 topics, and shows what is upstream 
   await withPage(t, { axe: true }, async (page) => {
     const node = (name) => page.getByRole("region", { name: "Data flow graph" }).getByRole("link", { name: new RegExp(`^${name},`) });
     await visit(page, "data-flow", "Data flow");
-    await page.getByText("Showing 60 of 1,003 topics and applications.").waitFor();
+    await page.getByText("Showing 60 of 1,004 topics and applications.").waitFor();
     await page.getByLabel("Search the data flow").fill("invoices");
-    await page.getByText("Showing 5 of 1,003").waitFor();
+    await page.getByText("Showing 5 of 1,004").waitFor();
     let right = 0;
     for (const name of ["checkout", "orders", "billing", "invoices"]) {
       const box = await node(name).boundingBox();
@@ -30,6 +30,11 @@ test("the graph finds a pipeline among 1,000 topics, and shows what is upstream 
     assert.deepEqual(await downstream.getByRole("link").allInnerTexts(), ["billing", "invoices", "retries"]);
     await assertAccessible(page, "graph");
     await shot(page, "data-flow-graph");
+
+    const advice = page.getByText("Some clients have a default ID, such as rdkafka");
+    assert.equal(await advice.count(), 0);
+    await visit(page, "data-flow?q=rdkafka", "Data flow");
+    await advice.waitFor();
   });
 });
 
@@ -69,5 +74,7 @@ test("an empty page links to its guide, whose links lead to other guides", slow,
     await page.locator('article a[href*="/docs/"]:not([href*="tiered-storage"])').first().click();
     await page.waitForURL((url) => !url.pathname.endsWith("tiered-storage"));
     await page.getByRole("article").getByRole("heading").first().waitFor();
+    await visit(page, "docs/tutorials/console-tour", "A tour of the console");
+    await page.getByRole("img", { name: "The list of topics" }).evaluate((picture) => picture.decode());
   });
 });

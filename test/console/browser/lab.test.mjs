@@ -34,13 +34,37 @@ const toTopic = (page) => page.getByRole("link", { name: "View partition details
 const toLab = (page) => page.getByRole("link", { name: "Lab", exact: true }).click();
 const row = (page, broker) => page.getByRole("table", { name: "Lab brokers" }).getByRole("row", { name: new RegExp(`^Broker ${broker} `) });
 
+/** Waits until Overview and Brokers state as many partitions as they list leaders, and the leader shares add up to 100%. */
+async function numbersAgree(context) {
+  const page = await context.newPage();
+  for (const [heading, counts] of [
+    ["Overview", /Partitions\s+(\d+) \+ (\d+) internal/],
+    ["Brokers", /(\d+) in your topics and (\d+) in internal topics/],
+  ]) {
+    await visit(page, heading.toLowerCase(), heading);
+    await page.waitForFunction((pattern) => {
+      const stated = pattern.exec(document.body.innerText);
+      const [head, ...rows] = document.querySelectorAll("table[aria-label=Brokers] tr");
+      if (!stated || !head) return false;
+      const column = [...head.cells].findIndex((c) => c.textContent.startsWith("Leaders"));
+      return rows.reduce((sum, r) => sum + Number(r.cells[column].textContent), 0) === Number(stated[1]) + Number(stated[2]);
+    }, counts);
+  }
+  const shares = await page.getByRole("cell", { name: /%$/ }).allInnerTexts();
+  assert.equal(Math.round(shares.reduce((sum, share) => sum + Number.parseFloat(share), 0)), 100, shares.join());
+  await page.close();
+}
+
 test("a broker can be stopped and started", { timeout: 240_000 }, async (t) => {
   await run("topics", ["--create", "--topic", topic, "--partitions", "3", "--replication-factor", "3"]);
+  // The first group creates an internal topic.
+  await run("consumer-groups", ["--reset-offsets", "--group", "counted", "--topic", topic, "--to-latest", "--execute"]);
   await withPage(t, {}, async (page) => {
     await visit(page, "lab", "Lab");
     for (const broker of [1, 2, 3]) await row(page, broker).getByText("running").waitFor(slow);
     await toTopic(page);
     await until(page, "all in sync at first", (rows) => rows.every((p) => p.isr.length === 3) && rows.some((p) => p.leader === 2));
+    await numbersAgree(page.context());
 
     await toLab(page);
     await page.getByRole("button", { name: "Stop broker 2" }).click();
@@ -68,6 +92,7 @@ test("a broker can be stopped and started", { timeout: 240_000 }, async (t) => {
     );
     await event.click();
     await page.getByText(`${topic}-0: broker 2 left the ISR`).waitFor();
+    await numbersAgree(page.context());
 
     await toLab(page);
     await page.getByRole("button", { name: "Start broker 2" }).click();

@@ -85,7 +85,7 @@ test("one deserializer selection applies to the list, search and details", { tim
     await panel(page).getByRole("button", { name: "pretty" }).click();
     await panel(page).getByText('"compact": true').waitFor();
     await visit(page, "topics/packed/messages", "packed");
-    await page.getByRole("button", { name: "Format" }).click();
+    await page.getByRole("button", { name: "Options" }).click();
     await page.getByLabel("Value deserializer").selectOption("Hex");
     await table(page).getByText("a7 63 6f 6d").waitFor();
     await visit(page, "topics/packed/messages", "packed");

@@ -29,6 +29,8 @@ test("typed, empty and null keys are produced correctly", { timeout: 180_000 }, 
     await visit(page, "topics/keys/messages?produce=1", "keys");
     const dialog = page.getByRole("dialog");
     const key = dialog.getByRole("textbox", { name: "Key", exact: true });
+    const padding = await dialog.getByRole("combobox", { name: "Send an empty key as" }).evaluate((e) => getComputedStyle(e).paddingRight);
+    assert.ok(Number.parseFloat(padding) > 20, `a padding of ${padding} leaves no room for the arrow`);
     const send = async () => {
       await dialog.getByRole("button", { name: "Send 1 record" }).click();
       await dialog.waitFor({ state: "detached" });

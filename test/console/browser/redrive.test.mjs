@@ -30,6 +30,8 @@ const returned = async (n) =>
 test("dead letters are redriven individually and in bulk, without duplicates", { timeout: 180_000 }, async (t) => {
   await withPage(t, { axe: true }, async (page) => {
     await visit(page, "topics/payments-dlt/messages", "payments-dlt");
+    const value = page.getByRole("cell").filter({ hasText: "dead letter" }).getByText("value-3");
+    assert.equal(await value.evaluate((e) => getComputedStyle(e).textDecorationLine), "none");
     await page.getByRole("link", { name: "Dead letters" }).click();
     const rows = page.getByRole("table", { name: "Dead letters" }).getByRole("row");
     await rows.filter({ hasText: "IllegalStateException: no such account 3" }).waitFor();

@@ -277,6 +277,7 @@ export interface BrokerTile {
   online: boolean;
   state: BrokerState;
   controller: boolean;
+  /** Includes internal topics, as do replicas, outOfSync and bytes. */
   leaders: number;
   replicas: number;
   /** Number of the broker's replicas that are not in the ISR. */
@@ -2092,13 +2093,14 @@ export interface BrokerRow {
   online: boolean;
   state: BrokerState;
   controller: boolean;
+  /** Includes internal topics, as do replicas, outOfSync and bytes. */
   leaders: number;
   replicas: number;
   /** Number of the broker's replicas that are not in the ISR. */
   outOfSync: number;
   /** Disk usage; -1 if unknown. */
   bytes: Int64;
-  /** Leader count relative to an even distribution; 1 is balanced. */
+  /** The broker's fraction of all partition leaders, from 0 to 1. */
   leaderShare: number;
   /** Number of partitions for which the broker is the preferred leader. */
   preferred: number;
@@ -2123,13 +2125,14 @@ export interface Broker {
   online: boolean;
   state: BrokerState;
   controller: boolean;
+  /** Includes internal topics, as do replicas, outOfSync and bytes. */
   leaders: number;
   replicas: number;
   /** Number of the broker's replicas that are not in the ISR. */
   outOfSync: number;
   /** Disk usage; -1 if unknown. */
   bytes: Int64;
-  /** Leader count relative to an even distribution; 1 is balanced. */
+  /** The broker's fraction of all partition leaders, from 0 to 1. */
   leaderShare: number;
   /** Number of partitions for which the broker is the preferred leader. */
   preferred: number;

@@ -118,3 +118,6 @@ export function ago(ms: number, now: number): string {
 export function plural(n: number | bigint | string, one: string, many = `${one}s`): string {
   return `${count(n)} ${String(n) === "1" ? one : many}`;
 }
+
+/** Formats the host of a group member, which Kafka's protocol reports with a leading slash. */
+export const memberHost = (host: string) => host.replace(/^\//, "");

@@ -23,8 +23,6 @@ interface Props {
   binary?: boolean;
   /** The text to show if there are no values. */
   empty?: string;
-  /** The least span of the time axis. */
-  minutes?: number;
   markers?: Marker[];
 }
 
@@ -34,7 +32,7 @@ const steps = [1, 5, 10, 15, 30, 60, 300, 600, 900, 1800, 3600, 7200, 10_800, 21
 const colors = ["--chart-1", "--chart-2", "--chart-3"];
 
 /** A line chart over time, with a gap for each null. The legend shows the latest values, or those under the pointer in any chart. */
-export function TimeChart({ title, label, times, series, format, height = 176, binary, empty, minutes = 1, markers = [] }: Props) {
+export function TimeChart({ title, label, times, series, format, height = 176, binary, empty, markers = [] }: Props) {
   const host = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(null);
   const [at, setAt] = useState<number | null>(null);
@@ -93,7 +91,7 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
           },
         ],
         scales: {
-          x: { range: (_, min, max) => timeRange(min, max, minutes * 60) },
+          x: { range: (_, min, max) => timeRange(min, max) },
           y: { range: (_, __, max) => [0, max > 0 ? max * 1.08 : 1] },
         },
         cursor: { y: false, points: { size: 6 }, drag: { x: false, y: false }, sync: { key: "time" } },
@@ -114,7 +112,7 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
       plot.current = null;
     };
     // The chart is rebuilt only when its appearance changes. New values are set below.
-  }, [names, theme, dark, zone, height, minutes]);
+  }, [names, theme, dark, zone, height]);
 
   useEffect(() => plot.current?.setData(data), [times, series, markers.map((m) => m.at).join()]);
 
@@ -143,7 +141,7 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
   );
 }
 
-/** Draws a dashed line for each marker in the visible range, and labels the first. */
+/** Draws a dashed line for each marker in the visible range, and the labels for which there is room. */
 function drawMarkers(u: uPlot, markers: Marker[], color: string) {
   const { ctx, bbox } = u;
   const scale = uPlot.pxRatio;
@@ -154,13 +152,18 @@ function drawMarkers(u: uPlot, markers: Marker[], color: string) {
   ctx.textBaseline = "top";
   ctx.setLineDash([4 * scale, 3 * scale]);
   const visible = markers.filter((m) => m.at / 1000 >= u.scales.x!.min!);
-  visible.forEach((m, i) => {
+  ctx.textAlign = "left";
+  const taken: { left: number; right: number }[] = [];
+  for (const m of visible) {
     const x = Math.min(u.valToPos(m.at / 1000, "x", true), bbox.left + bbox.width);
     ctx.stroke(new Path2D(`M${x} ${bbox.top}v${bbox.height}`));
-    const left = x > bbox.left + bbox.width / 2;
-    ctx.textAlign = left ? "right" : "left";
-    if (i === 0) ctx.fillText(m.label.length > 40 ? `${m.label.slice(0, 39)}…` : m.label, x + (left ? -4 : 4) * scale, 0);
-  });
+    const width = ctx.measureText(m.label).width + 8 * scale;
+    const left = Math.min(Math.max(x - width / 2, bbox.left), ctx.canvas.width - width);
+    const right = left + width;
+    if (left < 0 || taken.some((other) => left < other.right && other.left < right)) continue;
+    taken.push({ left, right });
+    ctx.fillText(m.label, left, 0);
+  }
   ctx.restore();
 }
 

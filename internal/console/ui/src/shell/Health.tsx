@@ -5,6 +5,7 @@ import type { Overview } from "../api/types.ts";
 import { to, useCluster } from "../lib/cluster.ts";
 import { plural, recent } from "../lib/format.ts";
 import { causes, displayedHealth, type Liveness, staleReason } from "../lib/health.ts";
+import { usePhone } from "../lib/phone.ts";
 import { useSettings } from "../lib/settings.ts";
 import { Note, Status } from "../parts/Status.tsx";
 import css from "./Shell.module.css";
@@ -23,11 +24,13 @@ export function useLiveness(): Liveness & { asOf?: number } {
 export function HealthBanner() {
   const { id } = useCluster();
   const [path] = useLocation();
+  const phone = usePhone();
   const liveness = useLiveness();
   const health = displayedHealth(liveness);
   const findings = health === liveness.verdict ? (liveness.verdict?.findings ?? []) : [];
   const [first, ...others] = causes(findings).filter((f) => f.status !== "info");
   if (!health || path === to.cluster(id, "overview")) return null;
+  const summary = phone && health.status === "good" ? "Healthy" : health.sentence;
   return (
     <Link href={to.cluster(id, "overview")} className={`clip ${css.verdict}`} aria-live="polite" title={health.sentence}>
       <Status level={health.status} pill>
@@ -36,7 +39,7 @@ export function HealthBanner() {
             ? `${first.brief}, and ${plural(others.length, "more problem")}`
             : first
               ? `${first.brief}.`
-              : health.sentence}
+              : summary}
         </span>
       </Status>
     </Link>

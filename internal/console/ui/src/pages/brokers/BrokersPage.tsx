@@ -16,6 +16,7 @@ import { Term } from "../../parts/Term.tsx";
 import { ReassignmentList } from "./ReassignmentList.tsx";
 import { ReassignDialog } from "./ReassignDialog.tsx";
 import { Address } from "./Address.tsx";
+import { InternalPartitions } from "./InternalPartitions.tsx";
 
 /** The Brokers page: brokers, the metadata quorum and reassignments. */
 export default function BrokersPage() {
@@ -56,6 +57,7 @@ export default function BrokersPage() {
                 <Row key={b.id} broker={b} />
               ))}
             </PlainTable>
+            <InternalPartitions />
             <QuorumSection />
             <ReassignmentList />
           </>
@@ -80,9 +82,7 @@ function Row({ broker: b }: { broker: BrokerRow }) {
       </td>
       <td>{b.rack || "–"}</td>
       <td className="num">{count(b.leaders)}</td>
-      <td className="num" title="Leader count relative to an even distribution">
-        {Math.round(b.leaderShare * 100)} %
-      </td>
+      <td className="num">{(b.leaderShare * 100).toFixed(1)} %</td>
       <td className="num">{count(b.replicas)}</td>
       <td className="num">{b.outOfSync ? <Status level="warning">{count(b.outOfSync)}</Status> : "0"}</td>
       <td className="num">{bytes(b.bytes)}</td>

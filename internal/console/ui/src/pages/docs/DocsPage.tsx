@@ -6,7 +6,7 @@ import { to, useCluster } from "../../lib/cluster.ts";
 import { useLoad } from "../../lib/load.ts";
 import { Page, Show } from "../../parts/Page.tsx";
 import css from "./Docs.module.css";
-import { anchor, resolveLink, splitPage } from "./markdown.ts";
+import { anchor, resolveImage, resolveLink, splitPage } from "./markdown.ts";
 
 async function load(page: string, signal: AbortSignal) {
   // Any other character could lead the browser to a path outside of the documentation.
@@ -29,8 +29,12 @@ export default function DocsPage({ page }: { page: string }) {
       const address = to.cluster(id, `docs/${target}`);
       return target.startsWith(`${page}#`) ? <a href={basePath + address}>{children}</a> : <Link href={address}>{children}</Link>;
     };
+    const img = ({ src = "", alt }: ComponentProps<"img">) => {
+      const path = resolveImage(page, src);
+      return path && <img src={basePath + path} alt={alt} />;
+    };
     const scrollable = { props: { tabIndex: 0 } };
-    return { disableParsingRawHTML: true, slugify: anchor, overrides: { a, img: () => null, pre: scrollable, table: scrollable } };
+    return { disableParsingRawHTML: true, slugify: anchor, overrides: { a, img, pre: scrollable, table: scrollable } };
   }, [id, page]);
   return (
     <Page

@@ -21,3 +21,9 @@ export function resolveLink(page: string, href: string): string | undefined {
   const target = /^\/docs\/(README|(?:explanation|operate|reference|tutorials|use)\/[^/]+)\.md$/.exec(url.pathname);
   return target ? target[1] + url.hash : undefined;
 }
+
+/** Returns the path of an image on the server, or undefined if the server does not embed it. */
+export function resolveImage(page: string, src: string): string | undefined {
+  const { pathname } = new URL(src, `file:///docs/${page}.md`);
+  return pathname.startsWith("/docs/use/screenshots/") ? pathname : undefined;
+}

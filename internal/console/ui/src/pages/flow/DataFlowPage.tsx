@@ -63,8 +63,8 @@ export default function DataFlowPage() {
             <Suspense fallback={<p className="muted">Loading…</p>}>{graph && matched > 0 && <FlowGraph flow={flow} search={q} />}</Suspense>
             {matched === 0 && (
               <Empty title={q ? "No matching topics or clients" : "No traffic yet"} guide="use/console">
-                This page shows which applications write and read each topic. Clients appear here as soon as they produce or consume. They
-                need no configuration.
+                This page shows which applications write and read each topic. Clients appear here as soon as they produce or consume. Give
+                each application its own <code>client.id</code>, so that the graph can connect what it reads to what it writes.
               </Empty>
             )}
           </>

@@ -8,15 +8,16 @@ import css from "./Graph.module.css";
 import type { Edge, Node } from "./graph.ts";
 
 const height = 48;
+const labelWidth = 44;
 const maxCharacters = 28;
 const widthOf = (node: Node) => Math.max(132, 48 + 7.5 * Math.min(node.name.length, maxCharacters));
 /** The diagram shrinks to this scale to fit the page, and then scrolls. */
 const minScale = 0.72;
 
 function layOut(nodes: Node[], edges: Edge[]) {
-  const graph = new Graph({ multigraph: true }).setGraph({ rankdir: "LR", nodesep: 20, ranksep: 24, marginx: 16, marginy: 24 });
+  const graph = new Graph({ multigraph: true }).setGraph({ rankdir: "LR", nodesep: 20, ranksep: 48, marginx: 16, marginy: 24 });
   for (const node of nodes) graph.setNode(node.id, { width: widthOf(node), height });
-  for (const edge of edges) graph.setEdge(edge.from.id, edge.to.id, { width: 48, height: 20, labelpos: "c" }, edge.id);
+  for (const edge of edges) graph.setEdge(edge.from.id, edge.to.id, { width: labelWidth, height: 20, labelpos: "c" }, edge.id);
   layout(graph);
   return graph;
 }
@@ -49,11 +50,12 @@ export function FlowDiagram({ nodes, edges, selected, related, hrefOf }: Props) 
   const shape = JSON.stringify(byId([...nodes, ...edges]).map((part) => part.id));
   const graph = useMemo(() => layOut(byId(nodes), byId(edges)), [shape]);
   const { width: fullWidth = 0, height: fullHeight = 0 } = graph.graph();
+  const size = { minWidth: fullWidth * minScale, maxWidth: fullWidth, minHeight: fullHeight * minScale };
   const faded = (...ends: Node[]) => related && ends.some((node) => !related.has(node));
   const inReadingOrder = nodes.map((node) => ({ node, at: graph.node(node.id) })).sort((a, b) => a.at.x - b.at.x || a.at.y - b.at.y);
   return (
     <section className={css.canvas} aria-label="Data flow graph">
-      <svg viewBox={`0 0 ${fullWidth} ${fullHeight}`} style={{ minWidth: fullWidth * minScale, maxWidth: fullWidth }} role="group">
+      <svg viewBox={`0 0 ${fullWidth} ${fullHeight}`} style={size} role="group">
         <marker id="flow-arrow" viewBox="0 0 8 8" refX="8" refY="4" markerWidth="5" markerHeight="5" orient="auto">
           <path d="M0 0L8 4L0 8z" className={css.arrow} />
         </marker>
@@ -65,9 +67,12 @@ export function FlowDiagram({ nodes, edges, selected, related, hrefOf }: Props) 
             { x: start.x + (side * start.width) / 2, y: start.y },
             { x: end.x - (side * end.width) / 2, y: end.y },
           ];
+          // The edge is level below its label, so that it does not cross the text.
+          const level = [-side, side].map((direction) => ({ x: x + (direction * labelWidth) / 2, y }));
+          const bends = points.slice(1, -1).flatMap((p: { x: number }) => (p.x === x ? level : [p]));
           return (
             <g key={id} className={css.edge} data-level={problem?.level} data-idle={link.records <= 0} data-faded={faded(from, to)}>
-              <path d={curve([ends[0], ...points.slice(1, -1), ends[1]])} markerEnd="url(#flow-arrow)" />
+              <path d={curve([ends[0], ...bends, ends[1]])} markerEnd="url(#flow-arrow)" />
               <text x={x} y={y - 6}>
                 {link.partial && "≥ "}
                 {rate(link.records)}

@@ -8,7 +8,7 @@ import { Note } from "../../parts/Status.tsx";
 import { useLiveness } from "../../shell/Health.tsx";
 import { FlowDiagram } from "./FlowDiagram.tsx";
 import css from "./Graph.module.css";
-import { buildGraph, lineage, matches, type Node, reach, visiblePart } from "./graph.ts";
+import { buildGraph, defaultClientIds, lineage, matches, type Node, reach, visiblePart } from "./graph.ts";
 
 /** Shows the graph, or the part of it around the selected node or the search results, and says what is left out. */
 export default function FlowGraph({ flow, search }: { flow: DataFlow; search: string }) {
@@ -29,17 +29,23 @@ export default function FlowGraph({ flow, search }: { flow: DataFlow; search: st
     flow.matched > flow.topics.length && `Only the list has the other ${plural(flow.matched - flow.topics.length, "topic")} in use.`,
     omittedGroups > 0 && `Some topics have too many groups: only their own pages list the other ${count(omittedGroups)}.`,
   ];
+  const unnamed = defaultClientIds(part.edges);
   return (
     <>
+      {unnamed.length > 0 && (
+        <Note level="info">
+          Some clients have a default ID, such as <code>{unnamed[0] || '""'}</code>, so the graph cannot tell which application they belong
+          to. Set <code>client.id</code> to the application's name in both its producers and its consumers.
+        </Note>
+      )}
       <p className={`muted ${css.omissions}`} role="status">
         {omissions.filter(Boolean).join(" ")}
       </p>
       {part.nodes.length > 0 && <FlowDiagram {...part} selected={selected} related={related} hrefOf={hrefOf} />}
       {selected && <Selection node={selected} hrefOf={hrefOf} />}
       <p className={css.legend}>
-        Edges show records per second; topics without clients are only in the list. Clients form one application if their IDs differ only in
-        a suffix, such as a number or a pod name, or start with the ID of a group; a group includes its members. Other clients with a
-        library's default ID stay separate.
+        Arrows show records per second. The graph needs client IDs: it recognizes an application by the <code>client.id</code> of its
+        producers and consumers. <Link href={to.cluster(id, "docs/reference/console#data-flow")}>How clients are grouped</Link>
       </p>
     </>
   );

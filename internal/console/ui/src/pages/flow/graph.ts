@@ -34,6 +34,11 @@ const labels: Record<string, string> = {
   group_late: "late",
   group_late_without_members: "late, no members",
   group_blocked: "blocked",
+  queue_retention_short: "short retention",
+  queue_records_dropped: "drops records",
+  queue_window_full: "window full",
+  table_blocked: "table blocked",
+  table_behind: "table behind",
 };
 const rereading = "It fetches over five times what is written: it reads records repeatedly, or catches up without committing offsets.";
 
@@ -83,6 +88,10 @@ export function buildGraph(flow: Pick<DataFlow, "topics" | "links">, findings: F
   for (const node of nodes.values()) node.problems.sort((a, b) => Number(b.level === "bad") - Number(a.level === "bad"));
   return [...nodes.values()];
 }
+
+/** Returns the client IDs that name no application, because a library or a tool chose them. */
+export const defaultClientIds = (edges: Edge[]) =>
+  edges.flatMap(({ link: { client } }) => (client && !client.combined ? [client.clientId] : []));
 
 /** Returns the nodes that records come from or go to, nearest first, with their distances. The start itself is left out. */
 export function reach(start: Node, towards: "from" | "to"): Map<Node, number> {

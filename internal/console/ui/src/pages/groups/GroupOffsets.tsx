@@ -1,7 +1,7 @@
 import { Link } from "wouter";
 import type { GroupOffset } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
-import { count, duration, rate } from "../../lib/format.ts";
+import { count, duration, memberHost, rate } from "../../lib/format.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
 import { Status } from "../../parts/Status.tsx";
@@ -50,7 +50,7 @@ export function GroupOffsets({ offsets, onSkip }: { offsets: GroupOffset[]; onSk
             <span title={o.problem}>{o.problem ?? `late: ${o.clientId ?? "unassigned"}`}</span>
           </Status>
         ) : o.clientId ? (
-          `${o.clientId} ${o.host ?? ""}`
+          `${o.clientId} ${memberHost(o.host ?? "")}`
         ) : (
           <span className="muted">unassigned</span>
         ),

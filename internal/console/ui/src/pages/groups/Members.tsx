@@ -1,5 +1,5 @@
 import type { Group, Member, Waiting } from "../../api/types.ts";
-import { count, plural } from "../../lib/format.ts";
+import { count, memberHost, plural } from "../../lib/format.ts";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { Status } from "../../parts/Status.tsx";
 
@@ -48,7 +48,7 @@ export function Members({ group: g }: { group: Group }) {
               {m.instanceId && <span className="muted"> static {m.instanceId}</span>}
             </td>
             <td className="mono wide-only">
-              {m.host}
+              {memberHost(m.host)}
               {m.rack && <span className="muted"> {m.rack}</span>}
             </td>
             <td className="mono wrap wide-only">{m.id}</td>
@@ -102,7 +102,7 @@ function countByOwner(pending: Waiting[], members: Member[]): [string, number][]
   const counts = new Map<string, number>();
   for (const w of pending) {
     const owner = members.find((m) => m.id === w.holder);
-    const name = owner ? `${owner.clientId} (${owner.host})` : "no owner";
+    const name = owner ? `${owner.clientId} (${memberHost(owner.host)})` : "no owner";
     counts.set(name, (counts.get(name) ?? 0) + 1);
   }
   return [...counts];

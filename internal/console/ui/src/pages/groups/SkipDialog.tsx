@@ -44,7 +44,7 @@ export function SkipDialog({ group, at: { topic, partition, committed }, onClose
             <Field label="Skip through offset" hint="Leave empty to skip one record" error={fieldError(dryRun, "through")}>
               <input className="input" data-first value={through} onChange={(e) => setThrough(e.target.value.replace(/\D/g, ""))} />
             </Field>
-            <Field label="Dead-letter topic" hint="Optional. The records are copied there first, and can be redriven.">
+            <Field label="Dead-letter topic" hint="Optional. An existing topic that gets a copy, which can be redriven.">
               <TopicInput value={deadLetterTopic} onChange={setDeadLetterTopic} />
             </Field>
           </div>
@@ -58,6 +58,8 @@ export function SkipDialog({ group, at: { topic, partition, committed }, onClose
 function Preview({ result }: { result: ResetResult }) {
   return (
     <>
+      <Note level="info">{result.message}</Note>
+      {result.blocked && <Note level="warning">{result.blocked} You can keep this dialog open meanwhile.</Note>}
       <PlainTable
         label="Next records"
         head={
@@ -74,12 +76,12 @@ function Preview({ result }: { result: ResetResult }) {
             <td>{r.offset}</td>
             <td>{r.skipped ? <Status level="warning">skipped</Status> : <span className="muted">kept</span>}</td>
             <td className="mono wrap">{oneLine(r.key)}</td>
-            <td className="mono wrap">{oneLine(r.value)}</td>
+            <td className="mono clip" data-preview title={oneLine(r.value)}>
+              {oneLine(r.value)}
+            </td>
           </tr>
         ))}
       </PlainTable>
-      <Note level="info">{result.message}</Note>
-      {result.blocked && <Note level="warning">{result.blocked} You can keep this dialog open meanwhile.</Note>}
     </>
   );
 }

@@ -2,7 +2,7 @@ import { useMemo, useState } from "react";
 import { get, seg } from "../../api/client.ts";
 import type { StreamsTask, Subtopology, Topology } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
-import { count, plural } from "../../lib/format.ts";
+import { count, memberHost, plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Search } from "../../parts/Field.tsx";
@@ -62,7 +62,12 @@ function Tasks({ topology, filter }: { topology: Topology; filter: string }) {
         </span>
       ),
     },
-    { id: "host", title: "Host", width: "minmax(112px, 1fr)", cell: (r) => <span className="mono">{owner(r.task)?.host ?? "–"}</span> },
+    {
+      id: "host",
+      title: "Host",
+      width: "minmax(112px, 1fr)",
+      cell: (r) => <span className="mono">{memberHost(owner(r.task)?.host ?? "–")}</span>,
+    },
     {
       id: "standbys",
       title: "Standbys",

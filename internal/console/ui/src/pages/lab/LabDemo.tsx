@@ -1,5 +1,6 @@
 import type { DemoPart } from "../../api/types.ts";
 import { useCluster } from "../../lib/cluster.ts";
+import { usePhone } from "../../lib/phone.ts";
 import { Section } from "../../parts/Page.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { Status } from "../../parts/Status.tsx";
@@ -12,7 +13,7 @@ export function LabDemo({ parts }: { parts: DemoPart[] }) {
       <th>Incident or application</th>
       <th>State</th>
       <th>Action</th>
-      <th>Description</th>
+      <th className="wide-only">Description</th>
     </tr>
   );
   return (
@@ -28,13 +29,17 @@ export function LabDemo({ parts }: { parts: DemoPart[] }) {
 
 function Row({ part: p }: { part: DemoPart }) {
   const { readOnly } = useCluster();
+  const phone = usePhone();
   const { busy, act } = useLabAction(`/lab/demo/${p.name}`);
   const [start, stop] = p.incident ? ["Cause", "End"] : ["Start", "Stop"];
   const [on, off] = p.incident ? ["happening", "none"] : ["running", "stopped"];
   const label = p.running ? stop : start;
   return (
     <tr>
-      <td>{p.name}</td>
+      <td>
+        {p.name}
+        {phone && <p className="muted">{p.description}</p>}
+      </td>
       <td>
         <Status level={p.running === p.incident ? "warning" : "good"}>{p.running ? on : off}</Status>
       </td>
@@ -49,7 +54,7 @@ function Row({ part: p }: { part: DemoPart }) {
           {label}
         </button>
       </td>
-      <td style={{ whiteSpace: "normal" }}>{p.description}</td>
+      <td className="wide-only">{p.description}</td>
     </tr>
   );
 }

@@ -10,6 +10,7 @@ import { Page, Section, Show } from "../../parts/Page.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { type Level, Note, Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
+import { InternalPartitions } from "../brokers/InternalPartitions.tsx";
 import { EventList } from "../overview/EventList.tsx";
 import { useLabAction } from "./action.ts";
 import { LabDemo } from "./LabDemo.tsx";
@@ -56,11 +57,11 @@ export default function LabPage() {
                   <th>Broker</th>
                   <th>State</th>
                   <th>Actions</th>
-                  <th>Address</th>
-                  <th className="num">PID</th>
-                  <th>Since</th>
-                  <th className="num">Leaders</th>
-                  <th className="num">Out of sync</th>
+                  <th className="wide-only">Address</th>
+                  <th className="num wide-only">PID</th>
+                  <th className="wide-only">Since</th>
+                  <th className="num wide-only">Leaders</th>
+                  <th className="num wide-only">Out of sync</th>
                 </tr>
               }
             >
@@ -68,6 +69,9 @@ export default function LabPage() {
                 <Row key={b.id} broker={b} overview={overview} readOnly={readOnly} onDone={setCommand} />
               ))}
             </PlainTable>
+            <div className="wide-only">
+              <InternalPartitions />
+            </div>
             {brokers[0] && <EquivalentCommand broker={brokers[0].id} done={command} />}
             {demo && <LabDemo parts={demo} />}
           </>
@@ -106,7 +110,7 @@ function Row({ broker: b, overview, readOnly, onDone }: RowProps) {
         <Status level={levels[b.state]}>{b.state}</Status>
       </td>
       <td>
-        <span className="row" style={{ flexWrap: "nowrap" }}>
+        <span className="row">
           {actions[b.state].map(([verb, name]) => (
             <button
               key={verb}
@@ -121,11 +125,11 @@ function Row({ broker: b, overview, readOnly, onDone }: RowProps) {
           ))}
         </span>
       </td>
-      <td className="mono">{b.address}</td>
-      <td className="num">{b.pid || "–"}</td>
-      <td>{b.since ? ago(b.since, Date.now()) : "–"}</td>
-      <td className="num">{tile?.leaders ?? "–"}</td>
-      <td className="num">{tile?.outOfSync ?? "–"}</td>
+      <td className="mono wide-only">{b.address}</td>
+      <td className="num wide-only">{b.pid || "–"}</td>
+      <td className="wide-only">{b.since ? ago(b.since, Date.now()) : "–"}</td>
+      <td className="num wide-only">{tile?.leaders ?? "–"}</td>
+      <td className="num wide-only">{tile?.outOfSync ?? "–"}</td>
     </tr>
   );
 }

@@ -25,10 +25,10 @@ export default function Charts({ minutes, markers }: Props) {
     (signal) => get<ClusterHistory>(api(id, "/history"), { minutes }, signal),
     paused ? undefined : intervalMs,
   );
-  return <Show of={loaded}>{(h) => <ChartGrid history={h} minutes={minutes} markers={markers} />}</Show>;
+  return <Show of={loaded}>{(h) => <ChartGrid history={h} markers={markers} />}</Show>;
 }
 
-function ChartGrid({ history: h, minutes, markers }: Props & { history: ClusterHistory }) {
+function ChartGrid({ history: h, markers }: { history: ClusterHistory; markers: Marker[] }) {
   const series = useMemo(() => {
     const line = (name: string, values: number[]) => ({ name, values: withGaps(values) });
     // Commits come in bursts. Both rates are averaged alike, so that they remain comparable.
@@ -41,10 +41,18 @@ function ChartGrid({ history: h, minutes, markers }: Props & { history: ClusterH
       latency: [line("produce (total time)", h.produceMs), line("fetch (local time)", h.fetchMs)],
     };
   }, [h]);
-  const common = { times: h.times, height: 148, minutes, markers, empty: "No data for this period." };
+  const unlabeled = markers.map((m) => ({ ...m, label: "" })); // the first chart names them for all
+  const common = { times: h.times, height: 148, markers: unlabeled, empty: "No data for this period." };
   return (
     <div className={css.charts}>
-      <TimeChart title="Records" label="Records per second" series={series.records} format={(v) => `${compact(v)}/s`} {...common} />
+      <TimeChart
+        title="Records"
+        label="Records per second"
+        series={series.records}
+        format={(v) => `${compact(v)}/s`}
+        {...common}
+        markers={markers}
+      />
       <TimeChart title="Bytes" label="Bytes per second" series={series.bytes} format={(v) => `${bytes(v)}/s`} binary {...common} />
       <TimeChart title="Lag" label="Consumer lag in records" series={series.lag} format={compact} {...common} />
       <TimeChart

@@ -20,6 +20,7 @@ import { EventList } from "./EventList.tsx";
 import css from "./Overview.module.css";
 import { Name } from "../../parts/Name.tsx";
 import { Address } from "../brokers/Address.tsx";
+import { InternalPartitions } from "../brokers/InternalPartitions.tsx";
 
 const Charts = lazy(() => import("./Charts.tsx")); // loaded separately, so that the page renders sooner
 
@@ -50,6 +51,7 @@ export function OverviewPage() {
             <Activity overview={o} />
             <Section title="Brokers">
               <Brokers brokers={o.brokers} />
+              <InternalPartitions />
             </Section>
             <div className={css.columns}>
               <div className="stack">
@@ -129,7 +131,13 @@ function Counts({ overview: o }: { overview: Overview }) {
     <Facts
       facts={[
         ["Topics", <Link href={to.cluster(id, "topics")}>{count(o.topics)}</Link>],
-        ["Partitions", count(o.partitions)],
+        [
+          "Partitions",
+          <>
+            {count(o.partitions)}
+            {o.internalPartitions > 0 && <span className="muted"> + {count(o.internalPartitions)} internal</span>}
+          </>,
+        ],
         [
           "Groups",
           <Link href={to.cluster(id, "groups")}>

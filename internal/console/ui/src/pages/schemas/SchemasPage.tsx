@@ -44,9 +44,9 @@ export default function SchemasPage() {
       title="Schemas"
       aside={
         registry && (
-          <span className="muted">
+          <span className="muted wrap">
             {plural(last.current?.total ?? 0, "subject")} · {registry.builtIn ? "built-in registry" : "registry"}
-            {registry.url && ` at ${registry.url}`}
+            {registry.url && ` at ${registry.url.replaceAll(",", ", ")}`}
           </span>
         )
       }

@@ -53,7 +53,6 @@ export function MessageControls({ view, topic, partitions, set, onRefresh, more 
         </button>
       )}
       <Searches topic={topic} />
-      <DeserializerMenu topic={topic} selected={view.deserializers} set={set} />
       <Fields
         key={JSON.stringify(view.deserializers)}
         topic={topic}
@@ -62,7 +61,7 @@ export function MessageControls({ view, topic, partitions, set, onRefresh, more 
         onChange={(fields) => set({ fields: fields.join(",") || null })}
       />
       <Partitions selected={view.partitions} partitions={partitions} set={set} />
-      <Options view={view} set={set} />
+      <Options topic={topic} view={view} set={set} />
       <Popover label="Export" name="Export">
         {more}
       </Popover>
@@ -75,8 +74,9 @@ export function MessageControls({ view, topic, partitions, set, onRefresh, more 
   );
 }
 
-/** Selects the topic's deserializers, which apply to the list, live tail, search, columns and export. */
-function DeserializerMenu({ topic, selected, set }: { selected: Deserializers } & Pick<Props, "topic" | "set">) {
+/** Less common options. The deserializers apply to the list, live tail, search, columns and export. */
+function Options({ topic, view, set }: Pick<Props, "topic" | "view" | "set">) {
+  const selected = view.deserializers;
   const { id, defaults } = useCluster();
   const effective = (param: keyof Deserializers) => selected[param] ?? defaults[param] ?? "auto";
   const [key, value] = [effective("keyDeserializer"), effective("valueDeserializer")];
@@ -98,10 +98,22 @@ function DeserializerMenu({ topic, selected, set }: { selected: Deserializers } 
       </select>
     </Field>
   );
+  const committed = view.isolation === "read_committed";
+  const changed = [(key !== "auto" || value !== "auto") && `${key} / ${value}`, committed && "committed"].filter(Boolean).join(", ");
   return (
-    <Popover label={key === "auto" && value === "auto" ? "Format" : `Format: ${key} / ${value}`} name="Deserializers">
+    <Popover label={changed ? `Options: ${changed}` : "Options"} name="Options">
       {field("Key deserializer", "keyDeserializer")}
       {field("Value deserializer", "valueDeserializer")}
+      {view.position !== "live" && (
+        <Field label="Records per page">
+          <select className="input" value={view.limit} onChange={(e) => set({ limit: e.target.value })}>
+            {pageSizes.map((n) => (
+              <option key={n}>{n}</option>
+            ))}
+          </select>
+        </Field>
+      )}
+      <Check label="Committed only" checked={committed} onChange={(on) => set({ committed: on ? "1" : null })} />
     </Popover>
   );
 }
@@ -130,24 +142,6 @@ function Partitions({ selected, partitions, set }: { selected: number[] } & Pick
   );
 }
 
-/** Less common options. */
-function Options({ view, set }: Pick<Props, "view" | "set">) {
-  return (
-    <Popover label={view.isolation === "read_committed" ? "Options: committed" : "Options"} name="Options">
-      <Check label="Committed only" checked={view.isolation === "read_committed"} onChange={(on) => set({ committed: on ? "1" : null })} />
-      {view.position !== "live" && (
-        <Field label="Records per page">
-          <select className="input" value={view.limit} onChange={(e) => set({ limit: e.target.value })}>
-            {pageSizes.map((n) => (
-              <option key={n}>{n}</option>
-            ))}
-          </select>
-        </Field>
-      )}
-    </Popover>
-  );
-}
-
 /** An offset input that applies on Enter or after a short debounce. */
 function Offset({ value, onSet }: { value: string; onSet: (value: string) => void }) {
   const [text, setText] = useState(value);
@@ -161,7 +155,7 @@ function Offset({ value, onSet }: { value: string; onSet: (value: string) => voi
   }, [text, value]);
   return (
     <input
-      className="input"
+      className={`input ${css.offset}`}
       inputMode="numeric"
       aria-label="Offset"
       placeholder="Offset"

@@ -174,7 +174,7 @@ function Value({ message: m, q }: { message: Message; q: string }) {
   return (
     <>
       <OutcomeBadge message={m} />
-      {m.deadLetter && <span className={`${css.outcome} ${css.aborted}`}>dead letter</span>}
+      {m.deadLetter && <span className={`${css.outcome} ${css.deadLetter}`}>dead letter</span>}
       <Line payload={m.value} q={q} tombstone />
     </>
   );
