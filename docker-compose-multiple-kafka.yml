@@ -34,7 +34,6 @@ services:
       KAFKA_HTTP_PROXY_LISTENER: http://0.0.0.0:${BROLGA_HTTP_PROXY_PORT:-8082}
       KAFKA_METRICS_LISTENER: http://0.0.0.0:${BROLGA_METRICS_PORT:-9404}
       KAFKA_CONSOLE_LISTENER: none
-      BROLGA_BOOTSTRAP_SERVER: kafka1:19092 # for the commands that you run in this container
     volumes:
       - kafka:/var/lib/kafka/data
 
@@ -66,7 +65,6 @@ services:
       KAFKA_HTTP_PROXY_LISTENER: http://0.0.0.0:8092
       KAFKA_METRICS_LISTENER: http://0.0.0.0:9405
       KAFKA_CONSOLE_LISTENER: http://0.0.0.0:8090 # brolga doctor asks the built-in consoles about late groups
-      BROLGA_BOOTSTRAP_SERVER: kafka2:19093 # for the commands that you run in this container
     volumes:
       - kafka:/var/lib/kafka/data
 
@@ -98,7 +96,6 @@ services:
       KAFKA_HTTP_PROXY_LISTENER: http://0.0.0.0:8102
       KAFKA_METRICS_LISTENER: http://0.0.0.0:9406
       KAFKA_CONSOLE_LISTENER: http://0.0.0.0:8100
-      BROLGA_BOOTSTRAP_SERVER: kafka3:19094 # for the commands that you run in this container
     volumes:
       - kafka:/var/lib/kafka/data
 

@@ -121,6 +121,9 @@ func TestSecureComposeFile(t *testing.T) {
 	if r := run(t, "", topics("bin/kafka-topics", "localhost:9093", dir+"/clients/client.properties")...); r.code != 0 {
 		t.Errorf("on the host: %s%s", r.stdout, r.stderr)
 	}
+	// Nothing listens on port 9092 in this container, so the default address must be another.
+	must(t, "docker", "exec", "kafka2", "sh", "-ec", `grep -v ^bootstrap.servers /etc/kafka/secrets/client.properties >/tmp/login
+		brolga group list --command-config /tmp/login`)
 	if r := runInContainer(t, "kafka1", "", topics("kafka-topics", "kafka2:19093", "/etc/kafka/secrets/client.properties")...); r.code != 0 {
 		t.Errorf("in a container: %s%s", r.stdout, r.stderr)
 	}

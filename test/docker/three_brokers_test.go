@@ -23,6 +23,7 @@ const multiple = "docker-compose-multiple-kafka.yml"
 func TestThreeBrokers(t *testing.T) {
 	up(t, multiple)
 	awaitHealthy(t, "kafka1", "kafka2", "kafka3")
+	nativeCommands(t, "kafka1", "kafka2", "kafka3")
 	failBrokers(lab{t, "kafka1"})
 	page(t, "http://127.0.0.1:8080/actuator/health")
 }

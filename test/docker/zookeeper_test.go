@@ -39,6 +39,7 @@ func TestZooKeeperEra(t *testing.T) {
 	l := lab{t, tutorialContainer("kafka1")}
 	commandLine(l)
 	committedOffsets(l)
+	nativeCommands(t, l.container)
 	page(t, "http://127.0.0.1:8080/actuator/health")
 
 	report := runInContainer(t, tutorialContainer("kafka1"), "", "brolga", "doctor").stdout
@@ -66,5 +67,29 @@ func TestZooKeeperEra(t *testing.T) {
 // TestZooKeeperEraThreeBrokers verifies that no record is lost while two of three brokers fail in turn.
 func TestZooKeeperEraThreeBrokers(t *testing.T) {
 	upZooKeeper(t, multiple)
+	nativeCommands(t, tutorialContainer("kafka1"), tutorialContainer("kafka2"), tutorialContainer("kafka3"))
 	failBrokers(lab{t, tutorialContainer("kafka1")})
+}
+
+// nativeCommands verifies that brolga's own commands reach every broker from each broker's container, without connection flags.
+func nativeCommands(t *testing.T, brokers ...string) {
+	t.Helper()
+	must(t, "docker", "exec", brokers[0], "brolga", "topic", "create", "native", "--partitions", "3")
+	for i, container := range brokers {
+		const script = `for p in 0 1 2; do brolga produce native --partition $p --value pizza; done
+			brolga consume native
+			brolga topic describe native
+			brolga group list`
+		if out := must(t, "docker", "exec", container, "sh", "-ec", script); strings.Count(out, "pizza") != 3*(i+1) {
+			t.Errorf("%s: want %d records, got:\n%s", container, 3*(i+1), out)
+		}
+		waittest.Eventually(t, limit, func() error {
+			r := runInContainer(t, container, "", "brolga", "doctor")
+			if !strings.Contains(r.stdout, fmt.Sprintf("Healthy: %d broker", len(brokers))) {
+				return fmt.Errorf("brolga doctor in %s printed:\n%s%s", container, r.stdout, r.stderr)
+			}
+			return nil
+		})
+	}
+	must(t, "docker", "exec", brokers[0], "brolga", "topic", "delete", "native", "--yes")
 }

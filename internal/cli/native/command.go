@@ -75,7 +75,7 @@ type Call struct {
 	JSON, DryRun, Yes bool
 	// Target is the selected cluster.
 	Target nodeinfo.ConnectionArgs
-	// Defaulted is true if Target is DefaultServer because nothing has selected a cluster.
+	// Defaulted is true if Target is the default address because nothing has selected a cluster.
 	Defaulted bool
 	// Timeout is the time to wait for a response.
 	Timeout time.Duration

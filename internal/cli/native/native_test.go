@@ -18,6 +18,7 @@ import (
 
 	"github.com/brolga-io/brolga/embedded"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/config"
 )
 
 // shell runs `brolga profile` and `brolga try`, with a home directory of its own.
@@ -27,6 +28,7 @@ type shell struct {
 	stdin    string
 	terminal bool
 	try      func(*Call) error
+	broker   config.Properties // if set, the shell is in the container of this broker
 }
 
 func newShell(t *testing.T) *shell {
@@ -49,6 +51,9 @@ func (s *shell) expect(line string, code int, want string) (string, string) {
 		variables[name] = value
 	}
 	env.Console, env.Getenv = s.terminal, func(name string) string { return variables[name] }
+	if s.broker != nil {
+		env.ContainerConfig = func() (config.Properties, map[string]string, error) { return s.broker, nil, nil }
+	}
 	try := New(env, Spec{
 		Use: "try [local]", Args: cobra.MaximumNArgs(1), Connect: ClusterAndRegistry, Effect: Destroys,
 		Local: func(_ *Call, args []string) bool { return len(args) > 0 },
@@ -107,6 +112,30 @@ func TestPrecedence(t *testing.T) {
 		"--profile prod --command-config other",
 	} {
 		s.expect("try "+flags, ExitUsage, "Usage:")
+	}
+}
+
+func TestDefaultInABrokersContainer(t *testing.T) {
+	const one, three = "1@k1:29093", "1@k1:29093,2@k2:29093,3@k3:29093"
+	s := newShell(t)
+	for _, c := range []struct{ line, voters, protocols, outside, want string }{
+		{"try", three, "IN:PLAINTEXT,OUT:PLAINTEXT", "127.0.0.1:9092", "k1:19092"},
+		{"try", three, "IN:PLAINTEXT,OUT:PLAINTEXT", "k1:9093", "k1:19092"},
+		{"try", three, "IN:PLAINTEXT,OUT:PLAINTEXT", "k1:9092", DefaultServer},
+		{"try", three, "IN:SSL,OUT:PLAINTEXT", "127.0.0.1:9092", DefaultServer},
+		{"try --tls", three, "IN:PLAINTEXT,OUT:SSL", "127.0.0.1:9092", DefaultServer},
+		{"try --tls", three, "IN:SSL,OUT:SSL", "127.0.0.1:9092", "k1:19092"},
+		{"try --tls", one, "IN:SSL,OUT:SSL", "127.0.0.1:9092", DefaultServer},
+		{"BROLGA_BOOTSTRAP_SERVER=e:1 try", three, "IN:PLAINTEXT,OUT:PLAINTEXT", "127.0.0.1:9092", "e:1"},
+	} {
+		_, port, _ := strings.Cut(c.outside, ":")
+		s.broker = config.Properties{
+			"process.roles": "broker,controller", "node.id": "1", "controller.quorum.voters": c.voters, "controller.listener.names": "C",
+			"listeners": "C://:29093,IN://:19092,OUT://:" + port, "advertised.listeners": "IN://k1:19092,OUT://" + c.outside,
+			"listener.security.protocol.map": "C:PLAINTEXT," + c.protocols, "inter.broker.listener.name": "IN",
+			"ssl.keystore.location": "broker.p12",
+		}
+		s.expect(c.line, 0, "<"+c.want+" ")
 	}
 }
 

@@ -23,7 +23,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
-// DefaultServer is the address of the cluster if nothing selects another.
+// DefaultServer is the address of the cluster if nothing selects another, except in some broker containers.
 const DefaultServer = "localhost:9092"
 
 const (
@@ -104,7 +104,7 @@ func (c *Call) Resolve(local bool) error {
 		return err
 	}
 	if props[serversKey] == "" && !local {
-		props[serversKey], c.Defaulted = DefaultServer, true
+		props[serversKey], c.Defaulted = c.defaultServer(protocolOf(props)), true
 	}
 	c.Target = nodeinfo.ConnectionArgs{Servers: props[serversKey], CommandConfig: file, Props: props}
 	c.registryProps = maps.Clone(props)

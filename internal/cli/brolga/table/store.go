@@ -47,7 +47,7 @@ func locate(c action.Call, topic string) (d manage.TableDescription, settings ma
 	if err != nil {
 		return d, nil, fmt.Errorf("failed to read %s: %w", file, err)
 	}
-	if servers := own["bootstrap.servers"]; c.Defaulted && servers != "" && servers != native.DefaultServer {
+	if servers := own["bootstrap.servers"]; c.Defaulted && servers != "" && servers != native.DefaultServer && servers != c.Target.Servers {
 		return d, nil, native.Usagef("%s is for the cluster at %s; select it with --bootstrap-server or --profile", file, servers)
 	}
 	if own["tables.url"] == "" {

@@ -1,0 +1,41 @@
+package native
+
+import (
+	"cmp"
+	"net"
+	"strconv"
+
+	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
+	"github.com/brolga-io/brolga/internal/config"
+)
+
+const defaultPort = 9092 // of DefaultServer
+
+// defaultServer returns the address for a client with a security protocol if nothing selects a cluster. In a broker's container, it
+// prefers the inter-broker listener, because port 9092 may be closed there, or advertise addresses that work only on the host.
+func (c *Call) defaultServer(protocol string) string {
+	if c.Env.ContainerConfig == nil {
+		return DefaultServer
+	}
+	cfg, err := nodeinfo.LoadLocal(c.Env, &nodeinfo.LocalArgs{})
+	if err != nil || !cfg.HasRole(config.RoleBroker) { // the container runs something other than a broker
+		return DefaultServer
+	}
+	advertised := map[string]config.Listener{}
+	for _, l := range cfg.AdvertisedListeners() {
+		advertised[l.Name] = l
+	}
+	internal, found := advertised[cfg.InterBrokerListener()]
+	if !found || internal.Protocol.String() != protocol {
+		return DefaultServer
+	}
+	// A secured inter-broker listener may need other credentials, and a single node has no other brokers to reach.
+	securedAndAlone := internal.Protocol != config.Plaintext && cfg.HasRole(config.RoleController) && len(cfg.Voters()) <= 1
+	for _, l := range cfg.Listeners() {
+		suffices := advertised[l.Name].Host == internal.Host || securedAndAlone
+		if l.Port == defaultPort && l.Protocol == internal.Protocol && suffices {
+			return DefaultServer
+		}
+	}
+	return net.JoinHostPort(cmp.Or(internal.Host, "localhost"), strconv.Itoa(internal.Port))
+}
