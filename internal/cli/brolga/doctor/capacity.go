@@ -56,9 +56,8 @@ func (d *doctor) largestTopic(dir kmsg.DescribeLogDirsResponseDir) []string {
 	if largest <= 0 {
 		return []string{"df -h " + dir.Dir}
 	}
-	const dayMs = 24 * 3600 * 1000
 	return []string{fmt.Sprintf("# The largest topic is %s (%s). To reduce its retention to one day:", name, health.FormatBytes(largest)),
-		fmt.Sprintf("%s --alter --entity-type topics --entity-name %s --add-config retention.ms=%d", d.tool("configs"), name, dayMs)}
+		fmt.Sprintf("%s --set retention.ms=1d %s", d.command("topic alter"), operands(name))}
 }
 
 // highUsagePercent is the share of a resource limit at which its usage is reported.
@@ -95,7 +94,8 @@ func (d *doctor) checkConnections(broker int32, port int) {
 	n := len(nodeinfo.SocketsOf(port, nodeinfo.Established))
 	if limit := d.maxConnections[broker]; limit > 0 && 100*n/limit >= highUsagePercent {
 		d.addFinding(serious, []int32{broker}, fmt.Sprintf("%d connections are open, close to the limit of max.connections=%d", n, limit),
-			fmt.Sprintf("%s --alter --entity-type brokers --entity-name %d --add-config max.connections=%d", d.tool("configs"), broker, 2*limit))
+			fmt.Sprintf("%s --alter --entity-type brokers --entity-name %d --add-config max.connections=%d",
+				d.tool("kafka-configs"), broker, 2*limit))
 	}
 }
 
@@ -127,7 +127,7 @@ func (d *doctor) diagnoseProducers(t *nodeinfo.ClusterView) error {
 						"%s-%d holds state for %d producer IDs; an application is probably creating producers repeatedly",
 						topic.Topic, p.Partition, n),
 						"# Reuse producers in the application. Until then, expire producer IDs after one hour:",
-						d.tool("configs")+" --alter --entity-type brokers --entity-default --add-config producer.id.expiration.ms=3600000")
+						d.tool("kafka-configs")+" --alter --entity-type brokers --entity-default --add-config producer.id.expiration.ms=3600000")
 				}
 			}
 		}

@@ -52,7 +52,7 @@ func (d *doctor) diagnoseCluster() error {
 				level = unknown
 			}
 			d.addFinding(level, []int32{n.ID}, "Failed to read the broker configuration: "+firstLine(err),
-				d.tool("configs")+fmt.Sprintf(" --describe --all --entity-type brokers --entity-name %d", n.ID))
+				d.tool("kafka-configs")+fmt.Sprintf(" --describe --all --entity-type brokers --entity-name %d", n.ID))
 		}
 	}
 	d.nameRoutes()
@@ -87,14 +87,14 @@ func (d *doctor) diagnoseFeatures(t *nodeinfo.ClusterView) error {
 	disabled, err := nodeinfo.OwnFormatsDisabled(ctx, t.SeedBrokers()[0])
 	if disabled {
 		d.addFinding(warning, nil, "The data stays readable by Apache Kafka, which disables "+metadata.OwnFormatsFeatures,
-			"# After this command, you cannot return to Kafka:", d.tool("features")+" "+metadata.EnableOwnFormats())
+			"# After this command, you cannot return to Kafka:", d.tool("kafka-features")+" "+metadata.EnableOwnFormats())
 	}
 	return err
 }
 
 // addIncomplete reports a check that failed to run.
 func (d *doctor) addIncomplete(err error) {
-	d.addFinding(warning, nil, "Failed to complete a check: "+firstLine(err), d.tool("broker-api-versions"))
+	d.addFinding(warning, nil, "Failed to complete a check: "+firstLine(err), d.tool("kafka-broker-api-versions"))
 }
 
 func firstLine(err error) string {
@@ -120,7 +120,7 @@ func (d *doctor) diagnoseBroker(t *nodeinfo.ClusterView, n adminclient.Node) err
 		s.brokerIDs = nil
 	}
 	s.set = func(key, value string) []string {
-		return []string{d.tool("configs") + " --alter --entity-type brokers --entity-default --add-config " + key + "=" + value}
+		return []string{d.tool("kafka-configs") + " --alter --entity-type brokers --entity-default --add-config " + key + "=" + value}
 	}
 	s.setStatic = func(key, value string, all bool) []string {
 		if all && s.brokerCount > 1 {

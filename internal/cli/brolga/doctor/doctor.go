@@ -171,11 +171,16 @@ func brokersText(ids []int32) string {
 	return "brokers " + adminclient.JoinIDs(ids, ", ")
 }
 
-// tool is like adminclient.BrolgaCommand, and adds the options that connect to the same cluster.
-func (d *doctor) tool(name string) string {
-	if strings.HasPrefix(name, "cluster ") && d.cli.Target.Given() { // not one of Kafka's tools
+// command returns one of brolga's own commands, with the flags that connect to the same cluster.
+func (d *doctor) command(name string) string {
+	if d.cli.Target.Given() {
 		return adminclient.BrolgaCommand(name) + " " + d.cli.ConnectionFlags()
 	}
+	return d.tool(name)
+}
+
+// tool is like command for one of Kafka's tools. It is for remedies that brolga has no command of its own for.
+func (d *doctor) tool(name string) string {
 	command := adminclient.BrolgaCommand(name) + " --bootstrap-server " + cmp.Or(d.connection.Servers, "HOST:PORT")
 	if d.connection.CommandConfig != "" {
 		command += " --command-config " + d.connection.CommandConfig

@@ -251,10 +251,10 @@ func TestDoctorFindsOneMisadvertisedBroker(t *testing.T) {
 	}
 }
 
-// TestDoctorInAContainer verifies that in a container, the path of a data directory is not reported and the fixes are
-// options for docker run.
+// TestDoctorInAContainer verifies that in a container, the path of a data directory is not reported and the fixes assume
+// nothing about published ports.
 func TestDoctorInAContainer(t *testing.T) {
-	for inside, want := range map[bool]string{false: "temporary directory (/tmp/kraft)", true: "-p 127.0.0.1:9092:9092"} {
+	for inside, want := range map[bool]string{false: "temporary directory (/tmp/kraft)", true: "cannot see how its ports"} {
 		d := doctor{env: &process.Env{}}
 		if inside {
 			d.env.ContainerConfig = func() (config.Properties, map[string]string, error) { return nil, nil, nil }

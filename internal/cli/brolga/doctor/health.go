@@ -85,12 +85,32 @@ func (d *doctor) addHealthFindings() {
 		case health.Warning:
 		}
 		if h.Command != nil && d.connection.Given() {
-			f.Fix = append(f.Fix, d.tool(strings.TrimPrefix(h.Command[0], "kafka-"))+" "+shellWords(h.Command[1:]))
+			f.Fix = append(f.Fix, d.detailsCommand(h))
 		}
 		f.Fix = append(f.Fix, d.extraFixes[h.Name]...)
 		findings = append(findings, f)
 	}
 	d.report.Findings = append(findings, d.report.Findings...)
+}
+
+// detailsCommand returns the command that shows the details of a finding that has a Command.
+func (d *doctor) detailsCommand(f health.Finding) string {
+	const maxTopics = 5
+	switch {
+	case slices.Contains(f.Command, "--group"):
+		return d.command("group describe") + " " + operands(f.Groups[0])
+	case f.Command[0] == "kafka-topics" && len(f.Topics) > 0:
+		return d.command("topic describe") + " " + operands(f.Topics[:min(len(f.Topics), maxTopics)]...)
+	}
+	return d.tool(f.Command[0]) + " " + shellWords(f.Command[1:])
+}
+
+// operands returns names as the last arguments of a command, so that none is taken for a flag.
+func operands(names ...string) string {
+	if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "-") }) {
+		return "-- " + shellWords(names)
+	}
+	return shellWords(names)
 }
 
 // shellWords joins arguments for a POSIX shell. Group IDs can contain any character.

@@ -157,7 +157,7 @@ func (d *doctor) checkControllers(s *nodeSettings) {
 // checkVoters reports a quorum that cannot tolerate a failure. voters is 0 if unknown.
 func (d *doctor) checkVoters(voters int) {
 	add := "# Make the quorum dynamic and start a new controller, as docs/operate/quorum.md describes. Then run on its machine:"
-	tool, _, _ := strings.Cut(d.tool("metadata-quorum"), " --command-config") // add-controller reads the controller's own file
+	tool, _, _ := strings.Cut(d.tool("kafka-metadata-quorum"), " --command-config") // add-controller reads the controller's own file
 	fix := []string{add, tool + " --command-config controller.properties add-controller"}
 	switch {
 	case voters == 1:
@@ -169,6 +169,10 @@ func (d *doctor) checkVoters(voters int) {
 	}
 }
 
+// containerExposure is the advice for an open port in a container.
+const containerExposure = "# A container cannot see how its ports are published. If other machines can reach it, " +
+	"follow docs/operate/security.md."
+
 // checkSecurity reports unauthenticated access. open lists the PLAINTEXT addresses that are
 // reachable from other machines.
 func (d *doctor) checkSecurity(brokers []int32, open []string) {
@@ -179,9 +183,7 @@ func (d *doctor) checkSecurity(brokers []int32, open []string) {
 	fix := []string{"# Restrict access to your own network, for example:",
 		fmt.Sprintf("sudo ufw deny %[1]s/tcp && sudo ufw insert 1 allow from 10.0.0.0/8 to any port %[1]s proto tcp", port)}
 	if d.env.ContainerConfig != nil { // because Docker's published ports bypass such a firewall
-		fix = []string{
-			"# Publish the port on the loopback interface only, by adding this to docker run:", fmt.Sprintf("-p 127.0.0.1:%[1]s:%[1]s", port),
-		}
+		fix = []string{containerExposure}
 	}
 	d.addFinding(warning, brokers, "No authentication or encryption on "+strings.Join(open, ", ")+
 		": any client that can reach it can read, write and delete all data", fix...)
@@ -196,9 +198,7 @@ func (d *doctor) checkEndpoints(node int32, brokers []int32, n *nodeinfo.NodeAcc
 			port = cmp.Or(port, "8080") // an invalid address has no port
 			fix := set("console.listener", "http://localhost:"+port)
 			if d.env.ContainerConfig != nil {
-				fix = []string{
-					"# Publish the port on the loopback interface only, by adding this to docker run:", fmt.Sprintf("-p 127.0.0.1:%[1]s:%[1]s", port),
-				}
+				fix = []string{containerExposure}
 			}
 			d.addFinding(warning, brokers, fmt.Sprintf("The console at %s is not secured: %s", e.Address, e.Open), fix...)
 		}

@@ -71,7 +71,7 @@ func (d *doctor) diagnoseTopics(t *nodeinfo.ClusterView) error {
 	for _, name := range unclean {
 		d.addFinding(serious, nil,
 			fmt.Sprintf("Topic %s has unclean.leader.election.enable=true: %s", name, uncleanRisk),
-			d.tool("configs")+" --alter --entity-type topics --entity-name "+name+" --delete-config unclean.leader.election.enable")
+			d.command("topic alter")+" --unset unclean.leader.election.enable "+operands(name))
 	}
 	if len(t.Cluster.Nodes) > 1 {
 		d.checkSingleReplicas(t, d.partitions)
@@ -117,8 +117,8 @@ func (d *doctor) checkMinISR(all []*partitionView, settings map[string]topicSett
 	if len(affected) > 0 {
 		d.addFinding(serious, nil, "min.insync.replicas exceeds the replication factor of "+partitionsText(affected)+
 			", so acks=all stores fewer copies than configured, and fails if any replica is down",
-			fmt.Sprintf("%s --alter --entity-type topics --entity-name %s --add-config min.insync.replicas=%d",
-				d.tool("configs"), affected[0].Topic, max(1, len(affected[0].Replicas)-1)))
+			fmt.Sprintf("%s --set min.insync.replicas=%d %s",
+				d.command("topic alter"), max(1, len(affected[0].Replicas)-1), operands(affected[0].Topic)))
 	}
 }
 
@@ -156,7 +156,7 @@ func (d *doctor) addReplicas(t *nodeinfo.ClusterView, single []*partitionView) [
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	if _, err := adminapi.Call[adminapi.BalanceStatus](ctx, t.Client, adminapi.BalanceStatusOperation, nil); !adminapi.IsUnsupported(err) {
-		return []string{d.tool(fmt.Sprintf("cluster replication-factor %d --all-topics", min(3, len(t.Cluster.Nodes))))}
+		return []string{d.command(fmt.Sprintf("cluster replication-factor %d --all-topics", min(3, len(t.Cluster.Nodes))))}
 	}
 	const limit = 100 // partitions per reassignment
 	ids := t.Cluster.IDs()
@@ -177,7 +177,7 @@ func (d *doctor) addReplicas(t *nodeinfo.ClusterView, single []*partitionView) [
 	plan, _ := json.Marshal(moves) // encoding strings and numbers cannot fail
 	fix := []string{
 		"echo '" + string(plan) + "' > more-replicas.json",
-		d.tool("reassign-partitions") + " --execute --reassignment-json-file more-replicas.json",
+		d.tool("kafka-reassign-partitions") + " --execute --reassignment-json-file more-replicas.json",
 	}
 	if len(single) > limit {
 		fix = append(fix, fmt.Sprintf("# This covers the first %d partitions. Run brolga doctor again for the rest.", limit))
@@ -200,6 +200,6 @@ func (d *doctor) checkPartitionCount(t *nodeinfo.ClusterView, all []*partitionVi
 		d.addFinding(warning, []int32{ids[0]},
 			fmt.Sprintf("A broker hosts %d replicas; above %d, failover is slower and memory and file descriptor usage is high",
 				count[ids[0]], recommended),
-			"# Add a broker and reassign partitions to it, or delete unused topics:", d.tool("topics")+" --list")
+			"# Add a broker and reassign partitions to it, or delete unused topics:", d.command("topic list"))
 	}
 }
