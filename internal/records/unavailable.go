@@ -13,6 +13,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/failure"
+	"github.com/brolga-io/brolga/internal/records/budget"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -99,6 +100,8 @@ func (u SkippedPartitions) Summary() Unavailable {
 		cause = "no records returned: the object store may be slow or unavailable"
 	case errors.Is(err, failure.ErrThrottled):
 		cause = "throttled by a quota"
+	case errors.Is(err, budget.ErrBatchTooLarge):
+		cause = "a batch is too large after decompression"
 	case errors.Is(err, kerr.CorruptMessage):
 		cause = "corrupt records"
 	case errors.Is(err, errMissedFirstPage):

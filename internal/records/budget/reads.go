@@ -55,6 +55,11 @@ var ErrRecordTooLarge = &failure.Error{Status: http.StatusUnprocessableEntity, C
 	Message: "The record is too large to display. The limits are 64 MiB and 100,000 headers.",
 	Hint:    "Start at a later offset, or read the record with kafka-console-consumer."}
 
+// ErrBatchTooLarge means that the rest of a batch, which may be valid, is beyond the limit for decompression. It matches
+// kerr.CorruptMessage, because readers must handle both alike.
+var ErrBatchTooLarge = failure.WithMessage(kerr.CorruptMessage,
+	"A batch decompresses to more than 64 MiB and more than 100 times its size. Start after it, or read it with kafka-console-consumer.")
+
 // excerpt collects as many records of a response as fit within a limit, as uncompressed batches. A batch can expand by
 // a factor of several thousand, so it is decompressed as a stream.
 type excerpt struct {
@@ -129,13 +134,18 @@ func (e *excerpt) read(batches []byte, batchBytes int64) error {
 			return kerr.CorruptMessage
 		}
 		start := len(e.data)
+		limited := &io.LimitedReader{N: max(batch.OutputCap(len(raw)), batchBytes)}
 		err = batch.Stream(h.Codec(), raw[batch.HeaderSize:], func(r io.Reader) error {
-			return e.readBatch(h, io.LimitReader(r, max(batch.OutputCap(len(raw)), batchBytes)))
+			limited.R = r
+			return e.readBatch(h, limited)
 		})
 		if err != nil {
 			e.data = e.data[:start]
 			if explained := new(*failure.Error); errors.As(err, explained) {
 				return err
+			}
+			if limited.N == 0 {
+				return ErrBatchTooLarge
 			}
 			return kerr.CorruptMessage
 		}

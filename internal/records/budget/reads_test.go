@@ -2,6 +2,7 @@ package budget
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -9,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/failure"
 )
 
 func FuzzDecodeRecords(f *testing.F) {
@@ -75,5 +77,21 @@ func TestMalformedRecordsAreNotSkipped(t *testing.T) {
 		if !errors.Is(part.Err, kerr.CorruptMessage) || next != 1 {
 			t.Errorf("%s: got %v at offset %d", name, part.Err, next)
 		}
+	}
+}
+
+func TestABatchThatExpandsTooMuchIsNotCalledCorrupt(t *testing.T) {
+	options := batch.NoProducer()
+	options.Codec = batch.Zstd
+	b := batch.NewBuilder(options)
+	b.Append(1, nil, make([]byte, batch.OutputCap(0)))
+	b.Append(1, nil, nil)
+	p := &kmsg.FetchResponseTopicPartition{RecordBatches: b.Build(nil)}
+	part, _ := NewReads(DefaultReadMemory).DecodeRecords(kgo.ProcessFetchPartitionOpts{Offset: 1}, p, 1000)
+	if !errors.Is(part.Err, ErrBatchTooLarge) || !errors.Is(part.Err, kerr.CorruptMessage) {
+		t.Fatalf("got %v", part.Err)
+	}
+	if text := failure.OfPartition("t", 0, part.Err).Error(); !strings.Contains(text, "64 MiB") || strings.Contains(text, "corrupt") {
+		t.Errorf("the message is %q", text)
 	}
 }
