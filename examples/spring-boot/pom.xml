@@ -23,7 +23,13 @@
       <artifactId>spring-boot-starter-test</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- This replaces spring-kafka-test. Copy the jar that make packages builds to brolga.jar. -->
+    <!-- Only tests with @EmbeddedBrolga need this. -->
+    <dependency>
+      <groupId>org.springframework.kafka</groupId>
+      <artifactId>spring-kafka-test</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- Copy the jar that make packages builds to brolga.jar. -->
     <dependency>
       <groupId>io.brolga</groupId>
       <artifactId>brolga-junit</artifactId>

@@ -132,7 +132,7 @@ func TestPackages(t *testing.T) {
 	t.Run("spring-boot", func(t *testing.T) {
 		harness.FullOnly(t)
 		t.Parallel()
-		newMavenProject(t, "spring-boot", packages).run("mvn --offline -B test", "Tests run: 2, Failures: 0, Errors: 0, Skipped: 0")
+		newMavenProject(t, "spring-boot", packages).run("mvn --offline -B test", "Tests run: 5, Failures: 0, Errors: 0, Skipped: 0")
 	})
 }
 
