@@ -23,6 +23,7 @@
 #   release   docker, python, junit, console and kafkajs; GoReleaser in bin/tools; qemu-user
 #   spring    the Maven plugins and dependencies of examples/spring-boot
 #   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target
+#   connectors  Quix Streams in test/apps/python/venv
 #   readers   pyiceberg and DuckDB in test/tables/python/venv
 #   spark     Spark and Iceberg's REST catalog in test/tables/java/target
 #   prometheus  Prometheus and promtool in bin/tools/prometheus
@@ -257,6 +258,8 @@ install_release() {
 }
 
 install_apps() { profiles ../apps/java spring mirror flink; }
+
+install_connectors() { python_packages ../apps/python; }
 
 install_readers() { python_packages ../tables/python; }
 

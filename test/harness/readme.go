@@ -107,7 +107,10 @@ func NormalizeOutput(text string) string {
 }
 
 // CodeBlock is a fenced block of a document.
-type CodeBlock struct{ Language, Text string }
+type CodeBlock struct {
+	Language, Text string
+	Heading        string // the nearest heading above the block
+}
 
 // CodeBlocks returns the fenced blocks of a document in their order.
 func CodeBlocks(t testing.TB, file string) (blocks []CodeBlock) {
@@ -116,8 +119,13 @@ func CodeBlocks(t testing.TB, file string) (blocks []CodeBlock) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, match := range regexp.MustCompile("(?ms)^```(\\w+)\n(.*?)^```$").FindAllStringSubmatch(string(text), -1) {
-		blocks = append(blocks, CodeBlock{match[1], match[2]})
+	heading := ""
+	for _, match := range regexp.MustCompile("(?ms)^```(\\w+)\n(.*?)^```$|^#+ ([^\n]+)").FindAllStringSubmatch(string(text), -1) {
+		if match[3] != "" {
+			heading = match[3]
+			continue
+		}
+		blocks = append(blocks, CodeBlock{match[1], match[2], heading})
 	}
 	return blocks
 }

@@ -31,13 +31,16 @@ markdown_extensions:
       slugify: !!python/object/apply:pymdownx.slugs.slugify { kwds: { case: lower } } # the same anchors as on GitHub
 
 nav:
-  - Home: README.md
+  - Home:
+      - Introduction: README.md
+      - All pages: contents.md
   - Tutorials:
       - First steps: tutorials/first-steps.md
       - A tour of the console: tutorials/console-tour.md
       - Query a topic with SQL: tutorials/sql.md
       - Following a Kafka course: tutorials/classroom-lab.md
   - Using brolga:
+      - How do I…: use/how-do-i.md
       - Applications:
           - Connecting an application: use/clients.md
           - Consumer groups: use/consumer-groups.md
@@ -47,6 +50,7 @@ nav:
           - Schema tools: use/schema-tools.md
           - HTTP proxy: use/http-proxy.md
           - Topics as SQL tables: use/tables.md
+          - Running connectors: use/connectors.md
       - Console and commands:
           - Web console: use/console.md
           - Single sign-on: use/console-sso.md
@@ -111,6 +115,7 @@ nav:
           - Apply file format: reference/apply.md
           - Console: reference/console.md
       - Applications:
+          - Client errors: reference/client-errors.md
           - Groups: reference/groups.md
           - Schema formats: reference/schema-formats.md
           - Schema registry API: reference/schema-registry-api.md
@@ -118,6 +123,7 @@ nav:
           - Tables: reference/tables.md
           - Test brokers: reference/test-brokers.md
       - Operations:
+          - Packages: reference/packages.md
           - Container image: reference/containers.md
           - Helm chart: reference/helm-chart.md
           - Strimzi: reference/strimzi.md

@@ -15,11 +15,15 @@ SITE = Path(sys.argv[2]).resolve()
 DOCS = ROOT / "docs"
 CODE_OR_LINK = re.compile(r"^```.*?^```|\]\((?P<path>[^)#\s:]+)(?P<anchor>#[^)\s]*)?\)", re.MULTILINE | re.DOTALL)
 USER_DIRECTORIES = {DOCS / name for name in ("tutorials", "use", "operate", "explanation", "reference")}
+# The repository's README is the home page, so the index of docs/ needs another name.
+RENAMED = {ROOT / "README.md": "README.md", DOCS / "README.md": "contents.md"}
 IMAGES = {".png", ".svg"}
 NOT_SEARCHED = "---\nsearch:\n  exclude: true\n---\n"
 
 
 def destination(source):
+    if source in RENAMED:
+        return SITE / RENAMED[source]
     if source.is_relative_to(DOCS):
         path = SITE / source.relative_to(DOCS)
     else:
@@ -61,5 +65,6 @@ def stage(source):
     path.write_text(markdown(source) if is_for_users and source.suffix == ".md" else NOT_SEARCHED + markdown(source))
 
 
+stage(ROOT / "README.md")
 for page in sorted(DOCS.rglob("*.md")):
     stage(page)
