@@ -29,11 +29,16 @@ func (c *Call) defaultServer(protocol string) string {
 	if !found || internal.Protocol.String() != protocol {
 		return DefaultServer
 	}
-	// A secured inter-broker listener may need other credentials, and a single node has no other brokers to reach.
-	securedAndAlone := internal.Protocol != config.Plaintext && cfg.HasRole(config.RoleController) && len(cfg.Voters()) <= 1
+	alone := cfg.HasRole(config.RoleController) && len(cfg.Voters()) <= 1
 	for _, l := range cfg.Listeners() {
-		suffices := advertised[l.Name].Host == internal.Host || securedAndAlone
-		if l.Port == defaultPort && l.Protocol == internal.Protocol && suffices {
+		if l.Port != defaultPort || l.Protocol != internal.Protocol {
+			continue
+		}
+		if advertised[l.Name].Host == internal.Host {
+			return DefaultServer
+		}
+		// A single node has no other brokers to reach. Its internal name may not resolve, or need other credentials.
+		if alone && (advertised[l.Name].Port == defaultPort || l.Protocol != config.Plaintext) {
 			return DefaultServer
 		}
 	}
