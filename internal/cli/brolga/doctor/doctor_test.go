@@ -158,6 +158,7 @@ func TestDoctorFixesApplyToRunningBroker(t *testing.T) {
 	for _, args := range [][]string{
 		{"configs", "--alter", "--entity-type", "brokers", "--entity-default", "--add-config", "unclean.leader.election.enable=true"},
 		{"topics", "--create", "--topic", "strict", "--config", "min.insync.replicas=2"},
+		{"topics", "--create", "--topic", "lax", "--config", "unclean.leader.election.enable=true"},
 	} {
 		clitest.RunBrolga(t, append(args, "--bootstrap-server", b.Bootstrap)...)
 	}
@@ -165,7 +166,9 @@ func TestDoctorFixesApplyToRunningBroker(t *testing.T) {
 	if code != 1 {
 		t.Errorf("exit %d", code)
 	}
-	for _, text := range []string{"unclean.leader.election.enable=true", "min.insync.replicas exceeds the replication factor of strict-0"} {
+	for _, text := range []string{
+		"unclean.leader.election.enable=true", "Topic lax has unclean", "min.insync.replicas exceeds the replication factor of strict-0",
+	} {
 		for _, line := range r.finding(t, serious, text).Fix {
 			clitest.RunBrolga(t, strings.Fields(line)[1:]...)
 		}

@@ -71,7 +71,7 @@ func (d *doctor) diagnoseTopics(t *nodeinfo.ClusterView) error {
 	for _, name := range unclean {
 		d.addFinding(serious, nil,
 			fmt.Sprintf("Topic %s has unclean.leader.election.enable=true: %s", name, uncleanRisk),
-			d.command("topic alter")+" --unset unclean.leader.election.enable "+operands(name))
+			d.command("topic alter")+" --set unclean.leader.election.enable=false "+operands(name))
 	}
 	if len(t.Cluster.Nodes) > 1 {
 		d.checkSingleReplicas(t, d.partitions)
@@ -156,7 +156,13 @@ func (d *doctor) addReplicas(t *nodeinfo.ClusterView, single []*partitionView) [
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	if _, err := adminapi.Call[adminapi.BalanceStatus](ctx, t.Client, adminapi.BalanceStatusOperation, nil); !adminapi.IsUnsupported(err) {
-		return []string{d.command(fmt.Sprintf("cluster replication-factor %d --all-topics", min(3, len(t.Cluster.Nodes))))}
+		// Stopped brokers count, as they do for the advice about min.insync.replicas.
+		replicas := min(3, len(t.Cluster.Nodes)+len(t.Fenced))
+		command := d.command(fmt.Sprintf("cluster replication-factor %d --all-topics", replicas))
+		if replicas > len(t.Cluster.Nodes) {
+			return []string{"# Start the brokers that are down, and then run:", command}
+		}
+		return []string{command}
 	}
 	const limit = 100 // partitions per reassignment
 	ids := t.Cluster.IDs()
