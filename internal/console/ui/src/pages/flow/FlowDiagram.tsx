@@ -71,7 +71,7 @@ export function FlowDiagram({ nodes, edges, selected, related, hrefOf }: Props) 
           const level = [-side, side].map((direction) => ({ x: x + (direction * labelWidth) / 2, y }));
           const bends = points.slice(1, -1).flatMap((p: { x: number }) => (p.x === x ? level : [p]));
           return (
-            <g key={id} className={css.edge} data-level={problem?.level} data-idle={link.records <= 0} data-faded={faded(from, to)}>
+            <g key={id} className={css.edge} data-level={problem?.level} data-idle={link.records === 0} data-faded={faded(from, to)}>
               <path d={curve([ends[0], ...bends, ends[1]])} markerEnd="url(#flow-arrow)" />
               <text x={x} y={y - 6}>
                 {link.partial && "≥ "}
