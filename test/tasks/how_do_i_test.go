@@ -34,12 +34,13 @@ func answers() map[string]answer {
 	)
 	return map[string]answer{
 		"List topics": {want: `\borders\b`},
-		"Purge a topic": {
+		"Get a topic's size on disk and latest offsets": {want: `SIZE 3 [1-9]\d* bytes .* END 0 1 1 1 0 3 `},
+		"Purge or truncate a topic": {
 			confirm: true, inspect: "brolga produce orders -p 0 --value new >/dev/null; brolga consume orders --format '%o %v'", want: "^3 new$",
 		},
-		"Delete a topic": {confirm: true, inspect: "! brolga consume orders", want: "does not exist"},
-		"Change the retention: how long messages are kept": {inspect: describe, want: `retention.ms=2592000000\b`},
-		"Increase the number of partitions":                {confirm: true, inspect: describe, want: "PartitionCount: 6 "},
+		"Delete a topic":                     {confirm: true, inspect: "! brolga consume orders", want: "does not exist"},
+		"Change the retention (message TTL)": {inspect: describe, want: `retention.ms=2592000000\b`},
+		"Increase the number of partitions":  {confirm: true, inspect: describe, want: "PartitionCount: 6 "},
 		"Rename a topic, or reduce its partitions": {
 			prepare: "brolga produce orders -p 1 --key dave --value jug",
 			inspect: `brolga consume purchases --format '%p:%k:%v\n' | sort`, want: "^0:alice:tea 0:bob:cup 0:carol:pot 0:dave:jug$",
@@ -48,6 +49,8 @@ func answers() map[string]answer {
 		"Send a message with a key and headers": {
 			inspect: `brolga consume orders --format '%k %v %h{%k=%v}\n'`, want: "alice paid source=shop",
 		},
+		"Send a file to a topic":                      {prepare: "seq 5 >lines.txt", inspect: "brolga consume orders | wc -l", want: "^8$"},
+		"Consume from a specific offset or timestamp": {want: "^pot$"},
 		"Send large messages": {
 			prepare: "head -c 10000000 /dev/zero >large; ! " + sendLarge,
 			inspect: sendLarge + "; kcat -C -b $BROLGA_BOOTSTRAP_SERVER -t orders -p 1 -c 1 -q -f %S", want: "^10000000$",
@@ -56,11 +59,14 @@ func answers() map[string]answer {
 		"View the last messages":               {want: "^cup pot$"},
 		"Find a message by key":                {want: "^tea$"},
 		"Count the messages in a topic":        {prepare: `brolga produce orders --value $'two\nlines'`, want: "^4$"},
-		"Delete a single message":              {inspect: "brolga consume orders --json", want: `"key":"alice","value":null`},
-		"Check consumer lag":                   {want: `orders 0 1 3 2\b`},
-		"Reset offsets to replay messages":     {confirm: true, inspect: resume, want: "^tea cup pot$"},
-		"Skip a bad message (poison pill)":     {confirm: true, inspect: resume, want: "^pot$"},
-		"Delete a consumer group":              {confirm: true, inspect: "! brolga group describe billing", want: "not found"},
+		"Delete a single message": {
+			prepare: "brolga produce orders -p 1 --key alice --value jug",
+			inspect: "brolga consume orders --json", want: `("key":"alice","value":null.*){2}`,
+		},
+		"Check consumer lag":                            {want: `orders 0 1 3 2\b`},
+		"Reset offsets to replay or reprocess messages": {confirm: true, inspect: resume, want: "^tea cup pot$"},
+		"Skip a bad message (poison pill)":              {confirm: true, inspect: resume, want: "^pot$"},
+		"Delete a consumer group":                       {confirm: true, inspect: "! brolga group describe billing", want: "not found"},
 	}
 }
 

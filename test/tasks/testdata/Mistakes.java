@@ -52,6 +52,8 @@ public class Mistakes {
   public static void main(String[] args) {
     var tea = new ProducerRecord<String, String>("orders", "tea");
     report(producer("bootstrap.servers=127.0.0.1:1", "max.block.ms=5000"), p -> p.send(tea).get());
+    report(Admin.create(config("bootstrap.servers=127.0.0.1:1", "request.timeout.ms=1000", "default.api.timeout.ms=1000")),
+        a -> a.listTopics().names().get());
     report(consumer(login("wrong")), c -> c.partitionsFor("orders"));
     report(consumer(login("secret")), c -> c.partitionsFor("orders"));
     report(consumer(login("secret")), c -> c.committed(Set.of(ORDERS)));
