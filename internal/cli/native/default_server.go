@@ -34,13 +34,19 @@ func (c *Call) defaultServer(protocol string) string {
 		if l.Port != defaultPort || l.Protocol != internal.Protocol {
 			continue
 		}
-		if advertised[l.Name].Host == internal.Host {
+		external := advertised[l.Name]
+		if external.Host == internal.Host {
 			return DefaultServer
 		}
 		// A single node has no other brokers to reach. Its internal name may not resolve, or need other credentials.
-		if alone && (advertised[l.Name].Port == defaultPort || l.Protocol != config.Plaintext) {
+		worksInside := external.Port == defaultPort && nodeinfo.Loopback(hostPort(external))
+		if alone && (worksInside || l.Protocol != config.Plaintext) {
 			return DefaultServer
 		}
 	}
-	return net.JoinHostPort(cmp.Or(internal.Host, "localhost"), strconv.Itoa(internal.Port))
+	return hostPort(internal)
+}
+
+func hostPort(l config.Listener) string {
+	return net.JoinHostPort(cmp.Or(l.Host, "localhost"), strconv.Itoa(l.Port))
 }

@@ -126,6 +126,7 @@ func TestDefaultInABrokersContainer(t *testing.T) {
 		{"try --tls", three, "IN:PLAINTEXT,OUT:SSL", "127.0.0.1:9092", DefaultServer},
 		{"try --tls", three, "IN:SSL,OUT:SSL", "127.0.0.1:9092", "k1:19092"},
 		{"try", one, "IN:PLAINTEXT,OUT:PLAINTEXT", "localhost:9092", DefaultServer},
+		{"try", one, "IN:PLAINTEXT,OUT:PLAINTEXT", "host.docker.internal:9092", "k1:19092"},
 		{"try --tls", one, "IN:SSL,OUT:SSL", "127.0.0.1:9092", DefaultServer},
 		{"BROLGA_BOOTSTRAP_SERVER=e:1 try", three, "IN:PLAINTEXT,OUT:PLAINTEXT", "127.0.0.1:9092", "e:1"},
 	} {
