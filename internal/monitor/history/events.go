@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/jsontype"
@@ -335,7 +336,9 @@ func (l *eventLog) mergeShutdown(offline *event) {
 		for topic, c := range old.Counts {
 			offline.countsOf(topic)[change] += c[change]
 		}
-		offline.Details = append(offline.Details, old.Details[:min(len(old.Details), maxDetails-len(offline.Details))]...)
+		for _, d := range old.Details {
+			offline.addDetail(d)
+		}
 		l.remove(old)
 	}
 }
@@ -430,9 +433,17 @@ func (e *event) countsOf(topic string) *counts {
 func (e *event) append(effect Effect) {
 	e.saved = false
 	e.countsOf(effect.Topic)[effect.Change]++
-	if len(e.Details) < maxDetails {
-		e.Details = append(e.Details, EventDetail{
-			Topic: effect.Topic, Partition: effect.Partition, Sentence: wording.Clip(effect.Sentence, maxSentenceBytes),
-		})
+	e.addDetail(EventDetail{Topic: effect.Topic, Partition: effect.Partition, Sentence: wording.Clip(effect.Sentence, maxSentenceBytes)})
+}
+
+// addDetail keeps up to maxDetails. Internal topics come last, because __consumer_offsets alone has that many partitions.
+func (e *event) addDetail(detail EventDetail) {
+	isInternal := func(d EventDetail) bool { return strings.HasPrefix(d.Topic, "__") }
+	at := slices.IndexFunc(e.Details, isInternal)
+	if at < 0 || isInternal(detail) {
+		at = len(e.Details)
+	}
+	if at < maxDetails {
+		e.Details = slices.Insert(e.Details[:min(len(e.Details), maxDetails-1)], at, detail)
 	}
 }

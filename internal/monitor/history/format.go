@@ -72,7 +72,8 @@ func (s *Store) takeChanges(everything bool) *changes {
 	for _, e := range s.events.all {
 		if everything || !e.saved {
 			e.saved = true
-			copied := *e // details are only appended to, so they can be shared
+			copied := *e
+			copied.Details = slices.Clone(e.Details)
 			copied.Counts = make(map[string]*counts, len(e.Counts))
 			for topic, n := range e.Counts {
 				value := *n

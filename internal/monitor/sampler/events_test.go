@@ -51,6 +51,18 @@ func TestBrokerFailureAndRecoveryAreTwoEvents(t *testing.T) {
 	}
 }
 
+func TestInternalTopicsDoNotDisplaceDetails(t *testing.T) {
+	before, after := twoBrokers(0, true, 1, 1, 1, 2), twoBrokers(1, false, 1, 1, 1)
+	for _, m := range []*clusterinfo.Metadata{before, after} {
+		addTopic(m, &clusterinfo.Topic{Name: "__consumer_offsets", Partitions: slices.Repeat(m.Topics["t"].Partitions, 50)})
+		slices.Sort(m.Names)
+	}
+	e := checkEvents(t, []*clusterinfo.Metadata{before, after}, "Broker 2 went offline: 51 replicas left the ISR.")[0]
+	if len(e.Details) != 50 || e.MoreDetails != 1 || e.Details[0].Topic != "t" {
+		t.Errorf("got %d details and %d more, the first is %q", len(e.Details), e.MoreDetails, e.Details[0].Sentence)
+	}
+}
+
 // In a controlled shutdown, a broker hands over its partitions before it goes offline.
 func TestControlledShutdownIsOneEvent(t *testing.T) {
 	checkEvents(t, []*clusterinfo.Metadata{
