@@ -84,7 +84,8 @@ func TestCredentialRotation(t *testing.T) {
 	wantError(t, tls.Client(conn, &tls.Config{RootCAs: oldRoots, ServerName: "brolga"}).HandshakeContext(t.Context()), "unknown authority")
 	r.check(r.post("https://"+r.fqdn("brolga-console")+":8080/api/v1/login", object{"user": "admin", "password": newAdmin}))
 	verify()
-	offsets, err := r.admin.FetchOffsets(t.Context(), "readers")
+	// The earlier client still has connections to pods that have stopped, and franz-go does not retry FindCoordinator on those.
+	offsets, err := kadm.NewClient(r.client("shop", shop)).FetchOffsets(t.Context(), "readers")
 	if o, _ := offsets.Lookup("orders", 0); err != nil || o.At != 1 {
 		t.Errorf("the group's offset is %d: %v", o.At, err)
 	}
