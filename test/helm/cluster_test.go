@@ -295,7 +295,7 @@ func TestQuorumRecovery(t *testing.T) {
 	r.check(errors.Join(err, before.Error()))
 	restart := func(diagnosticMode string) {
 		r.helm(upgrade("diagnosticMode=" + diagnosticMode)...)
-		r.kubectl("delete", "pods", "--selector", "app.kubernetes.io/instance=brolga")
+		r.replacePods("--selector", "app.kubernetes.io/instance=brolga")
 	}
 	r.kubectl("delete", "persistentvolumeclaim", "data-brolga-0", "data-brolga-1", "--wait=false")
 	restart("true")

@@ -222,7 +222,7 @@ func (r *release) inSync() error {
 func (r *release) loseVolume(pod string) {
 	r.Helper()
 	r.kubectl("delete", "persistentvolumeclaim", "data-"+pod, "--wait=false")
-	r.kubectl("delete", "pod", pod)
+	r.replacePods(pod)
 	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
 		if r.container(pod).id == "" {
 			return fmt.Errorf("%s is not running", pod)
@@ -273,4 +273,24 @@ func (r *release) loadAs(user, password string) (verify func()) {
 			r.Errorf("%d acknowledged records are missing", len(acknowledged))
 		}
 	}
+}
+
+// replacePods deletes pods of a StatefulSet and waits until they are gone. kubectl's own wait can hang if a pod is replaced at once
+// by another with the same name.
+func (r *release) replacePods(selection ...string) {
+	r.Helper()
+	uids := func(selection ...string) []string {
+		list := []string{"get", "pods", "--no-headers", "--output", "custom-columns=UID:.metadata.uid"}
+		return strings.Fields(r.kubectl(slices.Concat(list, selection)...))
+	}
+	old := uids(selection...)
+	r.kubectl(slices.Concat([]string{"delete", "pods", "--wait=false"}, selection)...)
+	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
+		for _, uid := range uids() {
+			if slices.Contains(old, uid) {
+				return fmt.Errorf("pod %s still exists", uid)
+			}
+		}
+		return nil
+	})
 }

@@ -105,7 +105,7 @@ func restoreAsDocumented(r *release, brokers string) {
 		})
 	}
 	r.helm(upgrade("diagnosticMode=false")...)
-	r.kubectl("delete", "pods", "--selector", instance)
+	r.replacePods("--selector", instance)
 	r.connectGenerated()
 	r.awaitRollout()
 	r.awaitProvisioning()
