@@ -9,6 +9,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -41,6 +42,8 @@ type ClusterView struct {
 	Cluster *adminclient.Cluster // live brokers
 	Fenced  []int32              // brokers that are registered but fenced
 	Self    int32                // the broker at the bootstrap address, -1 if unknown
+
+	selfRoute func() *kgo.Broker // chosen on first use
 }
 
 // ReadProps reads the file given with --command-config.
@@ -76,6 +79,7 @@ func (a *ConnectionArgs) Open(env *process.Env, opts ...kgo.Opt) (*ClusterView, 
 		return nil, err
 	}
 	t := &ClusterView{Client: client, Props: props, Self: -1}
+	t.selfRoute = sync.OnceValue(t.chooseSelfRoute)
 	if len(found.Servers) == 1 {
 		t.Only = t.SeedBrokers()[0] // query only the bootstrap broker, because other brokers may be down
 		defer func() { t.Only = nil }()
@@ -97,6 +101,33 @@ func (a *ConnectionArgs) Open(env *process.Env, opts ...kgo.Opt) (*ClusterView, 
 		}
 	}
 	return t, nil
+}
+
+// Route returns the destination for requests that one particular broker must handle.
+func (t *ClusterView) Route(broker int32) *kgo.Broker {
+	if broker == t.Self {
+		return t.selfRoute()
+	}
+	return t.Broker(int(broker))
+}
+
+// chooseSelfRoute prefers the advertised address, because a bootstrap address such as a Kubernetes Service may send each connection to
+// another broker. It falls back to the bootstrap address if the advertised one does not lead to the broker.
+func (t *ClusterView) chooseSelfRoute() *kgo.Broker {
+	seed := t.SeedBrokers()[0]
+	at := slices.IndexFunc(t.Cluster.Nodes, func(n adminclient.Node) bool { return n.ID == t.Self })
+	security, err := client.SecurityOptions(t.Props, nil)
+	if err != nil || at < 0 || len(t.Cluster.Nodes)+len(t.Fenced) == 1 {
+		return seed
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), probeStepTimeout)
+	defer cancel()
+	node := t.Cluster.Nodes[at]
+	p := &ProbeResult{address: net.JoinHostPort(node.Host, fmt.Sprint(node.Port)), Node: -1}
+	if err := p.fetchMetadata(ctx, security, probeStepTimeout, true); err != nil || p.ClusterID != t.Cluster.ID || p.Node != t.Self {
+		return seed
+	}
+	return t.Broker(int(t.Self))
 }
 
 // Reached describes the bootstrap servers that have responded.

@@ -120,12 +120,9 @@ func (s *storage) command(run func(args []string) error, spec native.Spec) *cobr
 func callBroker[T any](
 	ctx context.Context, view *nodeinfo.ClusterView, id int32, timeout time.Duration, operation string, args any,
 ) (*T, error) {
+	broker := view.Route(id)
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	broker := view.Broker(int(id))
-	if id == view.Self {
-		broker = view.SeedBrokers()[0] // its advertised address may be unreachable
-	}
 	return adminapi.Call[T](ctx, broker, operation, args)
 }
 
