@@ -38,12 +38,12 @@ const row = (page, broker) => page.getByRole("table", { name: "Lab brokers" }).g
 async function numbersAgree(context) {
   const page = await context.newPage();
   for (const [heading, counts] of [
-    ["Overview", /Partitions\s+(\d+) \+ (\d+) internal/],
+    ["Overview", /Partitions\s*(\d+) \+ (\d+) internal/],
     ["Brokers", /(\d+) in your topics and (\d+) in internal topics/],
   ]) {
     await visit(page, heading.toLowerCase(), heading);
     await page.waitForFunction((pattern) => {
-      const stated = pattern.exec(document.body.innerText);
+      const stated = pattern.exec(document.body.textContent);
       const [head, ...rows] = document.querySelectorAll("table[aria-label=Brokers] tr");
       if (!stated || !head) return false;
       const column = [...head.cells].findIndex((c) => c.textContent.startsWith("Leaders"));
