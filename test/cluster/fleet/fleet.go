@@ -218,11 +218,13 @@ func (n *Node) Wait(t testing.TB, limit time.Duration) int {
 // Stop stops the process with SIGTERM and fails the test unless it exits cleanly.
 func (n *Node) Stop(t testing.TB) {
 	t.Helper()
-	n.process.Signal(syscall.SIGTERM)
-	want := 0
-	if n.fleet.Kafka != "" {
-		want = 143 // exit code of a JVM after SIGTERM
+	want := 143 // exit code of a JVM after SIGTERM
+	if n.fleet.Kafka == "" {
+		want = 0
+		// SIGTERM kills a process that has not installed its signal handler yet, which brolga does before it logs anything.
+		waittest.Until(t, "the first log line", func() bool { return n.process.Stdout.String() != "" || n.Ended() })
 	}
+	n.process.Signal(syscall.SIGTERM)
 	if code := n.process.Wait(t, 20*time.Second); code != want {
 		t.Fatalf("node %d exited with code %d", n.ID, code)
 	}
