@@ -3,6 +3,7 @@
 package apps
 
 import (
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -37,7 +38,7 @@ func TestLiveMigration(t *testing.T) {
 		copying := func(when string) { awaitGrowth(t, brolga, "balances", when) }
 		killEachWhile(t, kafka, copying)
 		killEachWhile(t, brolga, copying)
-		t.Log(brolga.Mirror(t, 0, "verify "+file))
+		verifyMirror(t, brolga, file)
 		brolga.Mirror(t, 1, "promote old --yes --timeout 3s")
 	})
 	// The mirror's coordinator dies during the first attempt, so the command may have to be repeated.
@@ -47,7 +48,7 @@ func TestLiveMigration(t *testing.T) {
 	t.Logf("promote exited with %d: %s%s", promotion.Wait(t, growthTimeout), promotion.Stdout, promotion.Stderr)
 	brolga.Nodes[0].Start(t)
 	brolga.AwaitBrokers(t, 3)
-	brolga.Mirror(t, 0, "verify "+file) // an election can leave the purged repartition topic unverified
+	verifyMirror(t, brolga, file)
 	brolga.Mirror(t, 0, "promote old --yes")
 	awaitInSync(t, brolga)
 	b.checkExact(t, brolga)
@@ -56,6 +57,21 @@ func TestLiveMigration(t *testing.T) {
 	brolga.AwaitMirror(t, 0, "copy-back "+file+" --topics .* --dry-run") // Streams does not leave its group when it closes
 	t.Log(brolga.Mirror(t, 0, "copy-back "+file+" --topics .*"))
 	b.checkExact(t, kafka)
+}
+
+// verifyMirror requires that brolga mirror verify finds no difference. An election leaves the purged repartition topic unverified,
+// because it has no record to compare. If that happens during the comparison, the command asks to be run again.
+func verifyMirror(t *testing.T, f *fleet.Fleet, file string) {
+	t.Helper()
+	output, err := f.TryMirror(t, 0, "verify "+file)
+	noDifference := strings.Contains(output, "The comparison is incomplete.")
+	if noDifference && strings.Contains(output, "-repartition became unverified during the comparison") {
+		output, err = f.TryMirror(t, 0, "verify "+file)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Log(output)
 }
 
 // operate runs the bank and Streams on a cluster during a function. Streams stops first, which leaves it a backlog.
