@@ -161,8 +161,13 @@ func (a *Account) fits(n, margin int64) bool {
 }
 
 // Retain charges n bytes for a session, which may outlive its connection. It returns false instead if the user's connections and
-// sessions would hold more than they leave free. The caller must hold an open Meter of the account.
-func (a *Account) Retain(n int64) bool { return a == nil || a.retain(n, optionalMargin) }
+// sessions would hold more than they leave free, or are filling the heap. The caller must hold an open Meter of the account.
+func (a *Account) Retain(n int64) bool {
+	if a == nil {
+		return true
+	}
+	return !a.retainsFullHeap() && a.retain(n, optionalMargin)
+}
 
 func (a *Account) retain(n, margin int64) bool {
 	a.retained.Add(n)

@@ -65,6 +65,13 @@ func (a *Account) overloadsHeap() bool {
 	return a.all.heap.overloaded.Load() && a.total() >= a.all.heap.significant()
 }
 
+// retainsFullHeap reports whether the last measurement was above the threshold, and the user's connections and sessions account for
+// more than half of that. Unlike overloadsHeap, it does not wait for a full collection, during which sessions could exhaust the memory.
+func (a *Account) retainsFullHeap() bool {
+	threshold := a.all.heap.threshold.Load()
+	return a.all.heap.live.Load() > threshold && a.retained.Load() > threshold/2
+}
+
 const (
 	// significantDivisor determines the part of the threshold below which clients are not why the heap is full. A user who holds less
 	// is neither disconnected nor reported. Requests may also always use that much, because a heap that is full of stored state would

@@ -17,6 +17,7 @@ type fakeHeap struct {
 	live, garbage int64 // garbage survives until a full collection
 	next          chan struct{}
 	collections   int
+	collecting    func() // if set, runs during a full collection
 }
 
 func (h *fakeHeap) Live() int64 {
@@ -26,6 +27,9 @@ func (h *fakeHeap) Live() int64 {
 }
 
 func (h *fakeHeap) Collect() {
+	if h.collecting != nil {
+		h.collecting()
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.garbage = 0
@@ -98,6 +102,33 @@ func TestBackstopClosesTheLargestConnectionsOfTheLargestUser(t *testing.T) {
 		}
 		if !w.meter("alice").TryReserve(300 * mib) {
 			t.Error("large requests are still delayed")
+		}
+	})
+}
+
+// A full collection of a large heap takes seconds, in which sessions could take the rest of the memory.
+func TestLargeSessionsDoNotGrowDuringAFullCollection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := watch(t)
+		alice, bob := w.meter("alice"), w.meter("bob")
+		alice.RetainSession(500 * mib)
+		bob.RetainSession(10 * mib)
+		bob.Add(130 * mib)
+		w.heap.collecting = func() {
+			if alice.RetainSession(mib) {
+				t.Error("the sessions that fill the heap can grow")
+			}
+			if !w.meter("alice").Admit(16 << 10) {
+				t.Error("a connection was rejected before the collection had ended")
+			}
+			if !bob.RetainSession(mib) {
+				t.Error("a busy user's small sessions cannot grow")
+			}
+		}
+		w.heap.add(600*mib, 100*mib)
+		w.heap.cycle()
+		if w.heap.collections != 1 || !alice.RetainSession(mib) {
+			t.Errorf("sessions cannot grow after %d collections have freed the garbage", w.heap.collections)
 		}
 	})
 }
