@@ -66,6 +66,7 @@ func verifyMirror(t *testing.T, f *fleet.Fleet, file string) {
 	output, err := f.TryMirror(t, 0, "verify "+file)
 	noDifference := strings.Contains(output, "The comparison is incomplete.")
 	if noDifference && strings.Contains(output, "-repartition became unverified during the comparison") {
+		t.Log(output)
 		output, err = f.TryMirror(t, 0, "verify "+file)
 	}
 	if err != nil {
