@@ -37,20 +37,21 @@ func authorizeStreamsGroupDescribe(
 	kept, denied := splitAllowed(req.GroupIds, func(g *string) bool { return a.checkAccess(c, auth.Describe, auth.Group, *g) })
 	req.GroupIds = kept
 	return nil, func(resp *wire.StreamsGroupDescribeResponse) {
+		for i := range resp.Groups {
+			if g := &resp.Groups[i]; !a.canDescribeTopology(c, g.Topology) {
+				message := "The described group uses topics that the client is not authorized to describe."
+				*g = *group.NewStreamsDescription(g.GroupId, wire.TopicAuthorizationFailed)
+				g.ErrorMessage = &message
+			}
+		}
+		if len(denied) == 0 {
+			return
+		}
 		rows := make([]wire.StreamsGroupDescribeResponseDescribedGroup, 0, len(denied)+len(resp.Groups))
 		for _, id := range denied {
 			rows = append(rows, *group.NewStreamsDescription(id, wire.GroupAuthorizationFailed))
 		}
-		for i := range resp.Groups {
-			g := &resp.Groups[i]
-			if !a.canDescribeTopology(c, g.Topology) {
-				message := "The described group uses topics that the client is not authorized to describe."
-				g = group.NewStreamsDescription(g.GroupId, wire.TopicAuthorizationFailed)
-				g.ErrorMessage = &message
-			}
-			rows = append(rows, *g)
-		}
-		resp.Groups = rows
+		resp.Groups = append(rows, resp.Groups...)
 	}
 }
 

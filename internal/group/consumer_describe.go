@@ -1,9 +1,6 @@
 package group
 
-import (
-	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/wire"
-)
+import "github.com/brolga-io/brolga/internal/wire"
 
 // Types of a member in ConsumerGroupDescribe (KIP-1099).
 const (
@@ -15,40 +12,19 @@ const (
 // version 1 adds each member's protocol. A group of another type gets GROUP_ID_NOT_FOUND, like a missing group, but
 // with a different message. The caller fills in the authorized operations.
 func (c *Coordinator) ConsumerGroupDescribe(req *wire.ConsumerGroupDescribeRequest) *wire.ConsumerGroupDescribeResponse {
-	type row = wire.ConsumerGroupDescribeResponseDescribedGroup
-	waits := make([]*shard.Reply[*row], len(req.GroupIds))
-	for i, id := range req.GroupIds {
-		if id != "" {
-			waits[i] = shard.Start(c.partitions, id, func(m *machine, t *shard.Operation, r *shard.Reply[*row]) {
-				r.Value = m.describeConsumerGroup(id)
-				t.Respond(r)
-			})
-		}
-	}
-	resp := &wire.ConsumerGroupDescribeResponse{Groups: make([]row, len(waits))}
-	for i, w := range waits {
-		described, code := (*row)(nil), wire.InvalidGroupId
-		if w != nil {
-			described, code = w.Wait()
-		}
-		if code != wire.None {
-			described = newConsumerDescription(req.GroupIds[i])
-			described.ErrorCode = code
-		}
-		resp.Groups[i] = *described
-	}
-	return resp
+	groups := describeEach(c, req.GroupIds, rejectEmptyID, (*machine).describeConsumerGroup, newConsumerDescription)
+	return &wire.ConsumerGroupDescribeResponse{Groups: groups}
 }
 
-func newConsumerDescription(id string) *wire.ConsumerGroupDescribeResponseDescribedGroup {
+func newConsumerDescription(id string, code wire.ErrorCode) *wire.ConsumerGroupDescribeResponseDescribedGroup {
 	d := &wire.ConsumerGroupDescribeResponseDescribedGroup{}
 	d.SetDefaults()
-	d.GroupId = id
+	d.GroupId, d.ErrorCode = id, code
 	return d
 }
 
 func (m *machine) describeConsumerGroup(id string) *wire.ConsumerGroupDescribeResponseDescribedGroup {
-	d := newConsumerDescription(id)
+	d := newConsumerDescription(id, wire.None)
 	g := m.consumerGroup(id)
 	if g == nil {
 		message := "Group " + id + " not found."

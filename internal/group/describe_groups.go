@@ -1,6 +1,8 @@
 package group
 
 import (
+	"slices"
+
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -9,39 +11,64 @@ import (
 // IDs. From version 6 an unknown group gets GROUP_ID_NOT_FOUND, whereas older versions report it as Dead. The caller
 // fills in the authorized operations.
 func (c *Coordinator) DescribeGroups(version int16, req *wire.DescribeGroupsRequest) *wire.DescribeGroupsResponse {
-	waits := make([]*shard.Reply[*wire.DescribeGroupsResponseDescribedGroup], len(req.Groups))
-	for i, id := range req.Groups {
-		waits[i] = shard.Start(c.partitions, id, func(
-			m *machine, t *shard.Operation, r *shard.Reply[*wire.DescribeGroupsResponseDescribedGroup],
-		) {
-			r.Value = m.describe(version, id)
-			t.Respond(r)
-		})
-	}
-	resp := &wire.DescribeGroupsResponse{Groups: make([]wire.DescribeGroupsResponseDescribedGroup, len(waits))}
-	for i, w := range waits {
-		described, code := w.Wait()
-		if code != wire.None {
-			described = newDescription(req.Groups[i])
-			described.ErrorCode = code
+	describe := func(m *machine, id string) *wire.DescribeGroupsResponseDescribedGroup { return m.describe(version, id) }
+	return &wire.DescribeGroupsResponse{Groups: describeEach(c, req.Groups, allowEmptyID, describe, newDescription)}
+}
+
+// describeBatchSize limits the pending operations of one request. Each takes more memory than the request has reserved for a group.
+const describeBatchSize = 4096
+
+// emptyIDPolicy is how a request treats the empty group ID, which only a classic group can have.
+type emptyIDPolicy int
+
+const (
+	allowEmptyID emptyIDPolicy = iota
+	rejectEmptyID
+)
+
+// describeEach returns a description for each ID, in order. describe runs on the loop of the group's partition, and failed builds the
+// entry for an error.
+func describeEach[T any](
+	c *Coordinator, ids []string, empty emptyIDPolicy, describe func(*machine, string) *T, failed func(string, wire.ErrorCode) *T,
+) []T {
+	descriptions := make([]T, 0, len(ids))
+	for batch := range slices.Chunk(ids, describeBatchSize) {
+		replies := make([]*shard.Reply[*T], len(batch))
+		for i, id := range batch {
+			if id == "" && empty == rejectEmptyID {
+				continue
+			}
+			replies[i] = shard.Start(c.partitions, id, func(m *machine, t *shard.Operation, r *shard.Reply[*T]) {
+				r.Value = describe(m, id)
+				t.Respond(r)
+			})
 		}
-		resp.Groups[i] = *described
+		for i, reply := range replies {
+			described, code := (*T)(nil), wire.InvalidGroupId
+			if reply != nil {
+				described, code = reply.Wait()
+			}
+			if code != wire.None {
+				described = failed(batch[i], code)
+			}
+			descriptions = append(descriptions, *described)
+		}
 	}
-	return resp
+	return descriptions
 }
 
 // newDescription returns a description without any details.
-func newDescription(id string) *wire.DescribeGroupsResponseDescribedGroup {
+func newDescription(id string, code wire.ErrorCode) *wire.DescribeGroupsResponseDescribedGroup {
 	d := &wire.DescribeGroupsResponseDescribedGroup{}
 	d.SetDefaults()
-	d.GroupId = id
+	d.GroupId, d.ErrorCode = id, code
 	return d
 }
 
 // describe describes one group. The protocol and member metadata are only included for a stable group, because they can
 // change during a rebalance.
 func (m *machine) describe(version int16, id string) *wire.DescribeGroupsResponseDescribedGroup {
-	d := newDescription(id)
+	d := newDescription(id, wire.None)
 	g := m.group(id)
 	if g == nil {
 		d.GroupState = deadState

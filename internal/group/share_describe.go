@@ -1,48 +1,24 @@
 package group
 
-import (
-	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/wire"
-)
+import "github.com/brolga-io/brolga/internal/wire"
 
 // ShareGroupDescribe returns the state, members and assignments of share groups (version 1). A group of another type
 // gets GROUP_ID_NOT_FOUND, like a missing group, but with a different message. The caller fills in the authorized
 // operations.
 func (c *Coordinator) ShareGroupDescribe(req *wire.ShareGroupDescribeRequest) *wire.ShareGroupDescribeResponse {
-	type row = wire.ShareGroupDescribeResponseDescribedGroup
-	waits := make([]*shard.Reply[*row], len(req.GroupIds))
-	for i, id := range req.GroupIds {
-		if id != "" {
-			waits[i] = shard.Start(c.partitions, id, func(m *machine, t *shard.Operation, r *shard.Reply[*row]) {
-				r.Value = m.describeShareGroup(id)
-				t.Respond(r)
-			})
-		}
-	}
-	resp := &wire.ShareGroupDescribeResponse{Groups: make([]row, len(waits))}
-	for i, w := range waits {
-		described, code := (*row)(nil), wire.InvalidGroupId
-		if w != nil {
-			described, code = w.Wait()
-		}
-		if code != wire.None {
-			described = newShareDescription(req.GroupIds[i])
-			described.ErrorCode = code
-		}
-		resp.Groups[i] = *described
-	}
-	return resp
+	groups := describeEach(c, req.GroupIds, rejectEmptyID, (*machine).describeShareGroup, newShareDescription)
+	return &wire.ShareGroupDescribeResponse{Groups: groups}
 }
 
-func newShareDescription(id string) *wire.ShareGroupDescribeResponseDescribedGroup {
+func newShareDescription(id string, code wire.ErrorCode) *wire.ShareGroupDescribeResponseDescribedGroup {
 	d := &wire.ShareGroupDescribeResponseDescribedGroup{}
 	d.SetDefaults()
-	d.GroupId = id
+	d.GroupId, d.ErrorCode = id, code
 	return d
 }
 
 func (m *machine) describeShareGroup(id string) *wire.ShareGroupDescribeResponseDescribedGroup {
-	d := newShareDescription(id)
+	d := newShareDescription(id, wire.None)
 	g := m.shareGroup(id)
 	if g == nil {
 		message := "Group " + id + " not found."

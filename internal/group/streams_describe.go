@@ -22,27 +22,8 @@ type describedStreamsGroup = wire.StreamsGroupDescribeResponseDescribedGroup
 // 1 adds the assignor's name and the topology description. A group of another type gets GROUP_ID_NOT_FOUND. The caller
 // fills in the authorized operations.
 func (c *Coordinator) StreamsGroupDescribe(req *wire.StreamsGroupDescribeRequest) *wire.StreamsGroupDescribeResponse {
-	waits := make([]*shard.Reply[*describedStreamsGroup], len(req.GroupIds))
-	for i, id := range req.GroupIds {
-		if id != "" {
-			waits[i] = shard.Start(c.partitions, id, func(m *machine, t *shard.Operation, r *shard.Reply[*describedStreamsGroup]) {
-				r.Value = m.describeStreamsGroup(id, req.IncludeTopologyDescription)
-				t.Respond(r)
-			})
-		}
-	}
-	resp := &wire.StreamsGroupDescribeResponse{Groups: make([]describedStreamsGroup, len(waits))}
-	for i, id := range req.GroupIds {
-		described, code := (*describedStreamsGroup)(nil), wire.InvalidGroupId
-		if w := waits[i]; w != nil {
-			described, code = w.Wait()
-		}
-		if code != wire.None {
-			described = NewStreamsDescription(id, code)
-		}
-		resp.Groups[i] = *described
-	}
-	return resp
+	describe := func(m *machine, id string) *describedStreamsGroup { return m.describeStreamsGroup(id, req.IncludeTopologyDescription) }
+	return &wire.StreamsGroupDescribeResponse{Groups: describeEach(c, req.GroupIds, rejectEmptyID, describe, NewStreamsDescription)}
 }
 
 // NewStreamsDescription returns a description that has only the group ID and an error code.
