@@ -197,10 +197,15 @@ func (a *Account) Release(n int64) {
 
 // CountRejection records that a request was rejected or a connection was closed for lack of memory.
 func (a *Account) CountRejection() {
-	if a != nil {
-		a.all.rejections.Add(1)
-		a.blame()
+	if a == nil {
+		return
 	}
+	if s := a.all; min(s.limits.Total(), s.limits.Requests) < unlimited {
+		s.rejections.Add(1)
+	} else {
+		s.heap.rejections.Add(1) // the backstop is the only limit
+	}
+	a.blame()
 }
 
 // blame remembers the largest user that a limit has recently acted against. By the time of a report, its connections may be gone.

@@ -54,7 +54,7 @@ type heapLimit struct {
 	capacity atomic.Int64
 	// overloaded is set while a full collection leaves the heap above the threshold.
 	overloaded atomic.Bool
-	closed     atomic.Int64 // number of connections closed
+	rejections atomic.Int64 // includes closed connections
 }
 
 // significant returns the least memory with which a user can be the cause of a full heap.
@@ -165,16 +165,16 @@ func (s *Accounts) shed(excess, least int64) bool {
 		}
 		h.account.blame()
 		h.abort()
-		s.heap.closed.Add(1)
+		s.heap.rejections.Add(1)
 		excess -= h.bytes
 	}
 	return len(most) > 0
 }
 
-// HeapUsage reports the live heap, the threshold of the backstop and the connections that it has closed. It names the largest user only if
-// that user holds a significant part of the heap.
+// HeapUsage reports the live heap, the threshold of the backstop and its rejections. It names the largest user only if that user holds a
+// significant part of the heap.
 func (s *Accounts) HeapUsage() fair.Usage {
-	u := fair.Usage{Used: s.heap.live.Load(), Capacity: s.heap.threshold.Load(), Rejections: s.heap.closed.Load()}
+	u := fair.Usage{Used: s.heap.live.Load(), Capacity: s.heap.threshold.Load(), Rejections: s.heap.rejections.Load()}
 	if owner, bytes := s.largest(); bytes >= s.heap.significant() {
 		u.Largest, u.LargestUsed = owner, bytes
 	}

@@ -133,6 +133,16 @@ func TestLargeSessionsDoNotGrowDuringAFullCollection(t *testing.T) {
 	})
 }
 
+func TestRejectionIsNotAttributedToADisabledLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := watch(t)
+		w.meter("alice").Account().CountRejection()
+		if clients, heap := w.Usage().Rejections, w.HeapUsage().Rejections; clients != 0 || heap != 1 {
+			t.Errorf("the accounts have %d rejections and the backstop %d, want 0 and 1", clients, heap)
+		}
+	})
+}
+
 func TestBackstopClosesSmallConnectionsAsALastResort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := watch(t)
