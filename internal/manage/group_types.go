@@ -50,7 +50,7 @@ type Member struct {
 	Rack       string            `json:"rack,omitempty"`
 	Assignment []TopicPartitions `json:"assignment"`
 	Partitions int               `json:"partitions"`
-	Lag        jsontype.Int64    `json:"lag" doc:"Total lag of the assigned partitions."`
+	Lag        jsontype.Int64    `json:"lag" doc:"Total lag of the assigned partitions; -1 if none has a known lag."`
 	Epoch      *int32            `json:"epoch,omitempty" doc:"Member epoch. Not set in classic groups."`
 	Subscribed []string          `json:"subscribed" doc:"Subscribed topics, plus the regular expression if there is one."`
 	WaitsFor   []Waiting         `json:"waitsFor" doc:"Partitions in the member's target assignment that other members must revoke first."`

@@ -117,7 +117,7 @@ func Members(s *sampler.Group, e *sampler.Ends) []Member {
 	var all []Member
 	for _, m := range s.Members {
 		v := Member{ID: m.ID, InstanceID: m.Instance, ClientID: m.ClientID, Host: m.Host, Rack: m.Rack, Partitions: len(m.Assigned),
-			Epoch: m.Epoch, Subscribed: m.Subscribed, WaitsFor: waitingViews(s, m)}
+			Epoch: m.Epoch, Subscribed: m.Subscribed, WaitsFor: waitingViews(s, m), Lag: -1}
 		for _, p := range m.Assigned {
 			if n := len(v.Assignment); n == 0 || v.Assignment[n-1].Topic != p.Topic {
 				v.Assignment = append(v.Assignment, TopicPartitions{Topic: p.Topic})
@@ -125,8 +125,9 @@ func Members(s *sampler.Group, e *sampler.Ends) []Member {
 			last := &v.Assignment[len(v.Assignment)-1]
 			last.Partitions = append(last.Partitions, p.Partition)
 			if commit, ok := s.Commits[p]; ok {
-				lag, _ := commit.Lag(e.Get(p.Topic, p.Partition))
-				v.Lag += jsontype.Int64(lag)
+				if lag, known := commit.Lag(e.Get(p.Topic, p.Partition)); known {
+					v.Lag = max(v.Lag, 0) + jsontype.Int64(lag)
+				}
 			}
 		}
 		all = append(all, v)

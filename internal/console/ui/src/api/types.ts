@@ -1661,7 +1661,7 @@ export interface Member {
   rack?: string;
   assignment: TopicPartitions[];
   partitions: number;
-  /** Total lag of the assigned partitions. */
+  /** Total lag of the assigned partitions; -1 if none has a known lag. */
   lag: Int64;
   /** Member epoch. Not set in classic groups. */
   epoch?: number;
