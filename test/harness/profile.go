@@ -48,6 +48,7 @@ var everything = []string{
 	"log.durability=fsync", "default.replication.factor=3", "min.insync.replicas=2", "quota.window.num=2", "log.journal.bytes=4194304",
 	"log.local.retention.ms=1", "log.retention.check.interval.ms=300", "log.initial.task.delay.ms=0",
 	"remote.log.manager.task.interval.ms=200",
+	"tables.url=" + StoreURL + "-tables", "tables.allowed.topics=*", "tables.interval.ms=1000", "tables.listener=none",
 	"log.retention.ms=-1", // tests use old timestamps
 	"offsets.topic.num.partitions=5", "transaction.state.log.num.partitions=5", "share.coordinator.state.topic.num.partitions=5",
 	"group.initial.rebalance.delay.ms=0", "console.listener=none", "metrics.listener=none",

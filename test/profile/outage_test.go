@@ -120,6 +120,12 @@ var arguments = map[string]string{
 	"group reset-offsets":  "moved --topic t --to-time 1d --yes" + bootstrap,
 	"produce":              "copy --value v" + bootstrap,
 	"redrive":              "t --yes" + bootstrap,
+	"table create":         "copy" + bootstrap,
+	"table delete":         "deleted --yes" + store + bootstrap,
+	"table describe":       "t" + bootstrap,
+	"table list":           bootstrap,
+	"table reset":          "t --to current --yes" + store + bootstrap,
+	"table stop":           "stopped" + bootstrap,
 	"topic add-partitions": "copy --total 9 --dry-run" + bootstrap,
 	"topic alter":          "copy --set retention.bytes=-1" + bootstrap,
 	"topic create":         "made" + bootstrap,
@@ -134,7 +140,7 @@ var arguments = map[string]string{
 }
 
 // exempt matches the commands that are servers, need no cluster, or are variants of the console producer and consumer.
-var exempt = regexp.MustCompile(`^(server.*|console|http-proxy|schema-registry|lab|container|kubernetes|` +
+var exempt = regexp.MustCompile(`^(server.*|console|http-proxy|schema-registry|table-writer|lab|container|kubernetes|` +
 	`completion|dump-log|health|help|kafka-.*|profile|log|quorum|version|` +
 	`.*-console-.*|console-share-consumer|verifiable-.*|.*-perf-test|e2e-latency)$`)
 
@@ -225,6 +231,12 @@ func (c *cluster) prepareCommands() func(line string) []string {
 	write("s.avsc", `"string"`)
 	run("schema register s DIR/s.avsc" + registry)
 	write("export.json", run("schema export"+registry))
+	run("table create t" + bootstrap)
+	for _, topic := range []string{"deleted", "stopped"} {
+		run("topic create " + topic + bootstrap)
+		run("produce " + topic + " --value v" + bootstrap)
+		run("table create " + topic + bootstrap)
+	}
 	run("backup create b" + bootstrap)
 	return fill
 }

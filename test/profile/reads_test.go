@@ -112,4 +112,15 @@ func TestReadsAreComplete(t *testing.T) {
 		})
 	}
 	reads.Wait()
+
+	if r := harness.BrolgaTools().Run(t, "", "brolga", "table", "create", "t", "-b", c.Address); r.Code != 0 {
+		t.Fatalf("table create: %+v", r)
+	}
+	waittest.Eventually(t, time.Minute, func() error {
+		r := harness.BrolgaTools().Run(t, "", "brolga", "table", "describe", "t", "--json", "-b", c.Address)
+		if !strings.Contains(r.Stdout, fmt.Sprintf(`"rows": %d,`, records)) {
+			return fmt.Errorf("the table does not have %d rows: %+v", records, r)
+		}
+		return nil
+	})
 }
