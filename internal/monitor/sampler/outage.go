@@ -38,7 +38,7 @@ func (k *Cluster) AwaitOutage(ctx context.Context, names ...health.Name) *health
 // AwaitProbe waits briefly for a recent probe, because the probes pause while nobody uses the console.
 func (k *Cluster) AwaitProbe(ctx context.Context) {
 	const recent = 3 * time.Second
-	ctx, cancel := context.WithTimeout(ctx, recent)
+	ctx, cancel := context.WithTimeout(ctx, 3*probeTimeout) // allows for a request that times out and its retry
 	defer cancel()
 	for !k.Probes.sampled(k.Now(), recent) && sched.Sleep(ctx, 50*time.Millisecond) == nil {
 		k.Touch()
