@@ -32,6 +32,7 @@ func startGateway(t testing.TB, address, broker string, trust *tls.Config, login
 		defer client.Close()
 		server, err := (&tls.Dialer{Config: trust}).DialContext(ctx, "tcp", broker)
 		if err != nil {
+			client.(*net.TCPConn).SetLinger(0) // always a reset, because clients take an orderly close for a TLS mismatch
 			return
 		}
 		defer server.Close()

@@ -194,13 +194,17 @@ func TestNothingWaitsSilently(t *testing.T) {
 			inject(c)
 			<-time.After(4 * time.Second) // lets the sessions and the last success of the store expire
 			var running sync.WaitGroup
+			slots := make(chan struct{}, 10) // more waiting commands can overload a small machine, which is a different outage
 			for _, name := range names {
 				if arguments[name] == "" {
 					t.Errorf("brolga %s has no entry in arguments", name)
 					continue
 				}
-				<-time.After(100 * time.Millisecond) // starting all at once would overload a small machine
-				running.Go(func() { c.checkCommand(fill(name+" "+arguments[name]), named) })
+				slots <- struct{}{}
+				running.Go(func() {
+					defer func() { <-slots }()
+					c.checkCommand(fill(name+" "+arguments[name]), named)
+				})
 			}
 			running.Wait()
 			c.checkRoutes(named)
