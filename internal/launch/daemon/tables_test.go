@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -150,6 +151,24 @@ func TestTableRetentionDropsRows(t *testing.T) {
 			u.produce("t")
 		}
 		u.await("t", want, `"current"`)
+	}
+}
+
+func TestTableIntervalIsConfigurable(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir(), withTables(t)...)
+	defer n.stop()
+	u := newTableUser(t, n.address())
+	u.produce("t")
+	u.set("t", "table.enable", "true")
+	u.await("t", `"rows":1`)
+	began := time.Now()
+	for _, want := range []string{`"rows":2`, `"rows":3`, `"rows":4`} {
+		u.produce("t")
+		u.await("t", want)
+	}
+	if elapsed := time.Since(began); elapsed > time.Minute { // the default interval would take 90 seconds
+		t.Errorf("three rounds with an interval of one second took %v", elapsed)
 	}
 }
 
