@@ -118,11 +118,8 @@ func (r *round) run(ctx context.Context, v *result) error {
 		v.Violations = append(v.Violations, "I24 liveness after heal: "+err.Error())
 	}
 	if r.store != nil {
-		// A restart empties the nodes' pools of idle connections, which grow with the peak load and would look like a leak.
-		r.store.Kill()
-		if err := r.store.Start(ctx); err != nil {
-			return err
-		}
+		// The nodes keep idle connections to the store for a minute. Their number follows the peak load, and would look like a leak.
+		time.Sleep(time.Minute)
 	}
 	time.Sleep(calm)
 	r.sample(true)
