@@ -230,6 +230,7 @@ func TestBackstopSparesClientsThatAreNotTheCause(t *testing.T) {
 			}
 			w.heap.cycle()
 			time.Sleep(time.Minute)
+			synctest.Wait()
 			if len(w.closed) > 0 || w.heap.collections > 15 {
 				t.Errorf("closed %q, and ran %d collections", w.closed, w.heap.collections)
 			}
