@@ -22,7 +22,9 @@ type describedStreamsGroup = wire.StreamsGroupDescribeResponseDescribedGroup
 // 1 adds the assignor's name and the topology description. A group of another type gets GROUP_ID_NOT_FOUND. The caller
 // fills in the authorized operations.
 func (c *Coordinator) StreamsGroupDescribe(req *wire.StreamsGroupDescribeRequest) *wire.StreamsGroupDescribeResponse {
-	describe := func(m *machine, id string) *describedStreamsGroup { return m.describeStreamsGroup(id, req.IncludeTopologyDescription) }
+	describe := func(m *machine, id string) *describedStreamsGroup {
+		return m.describeStreamsGroup(id, req.IncludeTopologyDescription)
+	}
 	return &wire.StreamsGroupDescribeResponse{Groups: describeEach(c, req.GroupIds, rejectEmptyID, describe, NewStreamsDescription)}
 }
 
