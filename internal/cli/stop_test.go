@@ -212,7 +212,9 @@ func startSingleBroker(t *testing.T, overrides ...string) (string, *proctest.Pro
 func startSingleBrokerAt(t *testing.T, address string, overrides ...string) *proctest.Process {
 	t.Helper()
 	overrides = append([]string{"listeners=PLAINTEXT://" + address}, overrides...)
-	p := clitest.StartProcess(t, "the broker", proctest.Standalone(clitest.Binary(t), t.TempDir(), overrides...))
+	cmd := proctest.Standalone(clitest.Binary(t), t.TempDir(), overrides...)
+	cmd.Dir = t.TempDir() // tables are written under the working directory
+	p := clitest.StartProcess(t, "the broker", cmd)
 	clitest.AwaitPort(t, address)
 	return p
 }
