@@ -43,7 +43,9 @@ type ClusterView struct {
 	Fenced  []int32              // brokers that are registered but fenced
 	Self    int32                // the broker at the bootstrap address, -1 if unknown
 
-	selfRoute func() *kgo.Broker // chosen on first use
+	// These are determined on first use.
+	adminBroker    func() int32
+	needsBootstrap func() bool
 }
 
 // ReadProps reads the file given with --command-config.
@@ -79,7 +81,8 @@ func (a *ConnectionArgs) Open(env *process.Env, opts ...kgo.Opt) (*ClusterView, 
 		return nil, err
 	}
 	t := &ClusterView{Client: client, Props: props, Self: -1}
-	t.selfRoute = sync.OnceValue(t.chooseSelfRoute)
+	t.adminBroker = sync.OnceValue(t.findAdminBroker)
+	t.needsBootstrap = sync.OnceValue(t.advertisedAddressFails)
 	if len(found.Servers) == 1 {
 		t.Only = t.SeedBrokers()[0] // query only the bootstrap broker, because other brokers may be down
 		defer func() { t.Only = nil }()
@@ -101,33 +104,6 @@ func (a *ConnectionArgs) Open(env *process.Env, opts ...kgo.Opt) (*ClusterView, 
 		}
 	}
 	return t, nil
-}
-
-// Route returns the destination for requests that one particular broker must handle.
-func (t *ClusterView) Route(broker int32) *kgo.Broker {
-	if broker == t.Self {
-		return t.selfRoute()
-	}
-	return t.Broker(int(broker))
-}
-
-// chooseSelfRoute prefers the advertised address, because a bootstrap address such as a Kubernetes Service may send each connection to
-// another broker. It falls back to the bootstrap address if the advertised one does not lead to the broker.
-func (t *ClusterView) chooseSelfRoute() *kgo.Broker {
-	seed := t.SeedBrokers()[0]
-	at := slices.IndexFunc(t.Cluster.Nodes, func(n adminclient.Node) bool { return n.ID == t.Self })
-	security, err := client.SecurityOptions(t.Props, nil)
-	if err != nil || at < 0 || len(t.Cluster.Nodes)+len(t.Fenced) == 1 {
-		return seed
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), probeStepTimeout)
-	defer cancel()
-	node := t.Cluster.Nodes[at]
-	p := &ProbeResult{address: net.JoinHostPort(node.Host, fmt.Sprint(node.Port)), Node: -1}
-	if err := p.fetchMetadata(ctx, security, probeStepTimeout, true); err != nil || p.ClusterID != t.Cluster.ID || p.Node != t.Self {
-		return seed
-	}
-	return t.Broker(int(t.Self))
 }
 
 // Reached describes the bootstrap servers that have responded.
@@ -246,7 +222,7 @@ func (t *ClusterView) LocalServerArgs(broker int32) *LocalArgs {
 
 // identifyBroker determines which broker is at the other end of a connection. It relies on the fact that a broker can
 // describe only its own configuration.
-func identifyBroker(ctx context.Context, b *kgo.Broker, ids []int32) (int32, bool) {
+func identifyBroker(ctx context.Context, b kmsg.Requestor, ids []int32) (int32, bool) {
 	for _, id := range ids {
 		resp, err := b.Request(ctx, describeConfigsRequest(id, "node.id"))
 		if err != nil {

@@ -135,7 +135,7 @@ type viewBrokers struct{ view *nodeinfo.ClusterView }
 
 func (v viewBrokers) ids() []int32 {
 	ids := slices.Concat(v.view.Cluster.IDs(), v.view.Fenced)
-	if i := slices.Index(ids, v.view.Self); i > 0 {
+	if i := slices.Index(ids, v.view.AdminBroker()); i > 0 {
 		ids[0], ids[i] = ids[i], ids[0]
 	}
 	return ids

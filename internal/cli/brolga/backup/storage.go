@@ -120,7 +120,10 @@ func (s *storage) command(run func(args []string) error, spec native.Spec) *cobr
 func callBroker[T any](
 	ctx context.Context, view *nodeinfo.ClusterView, id int32, timeout time.Duration, operation string, args any,
 ) (*T, error) {
-	broker := view.Route(id)
+	broker, err := view.Route(ctx, id)
+	if err != nil {
+		return nil, err
+	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return adminapi.Call[T](ctx, broker, operation, args)
