@@ -92,6 +92,16 @@ func TestARestartingConsumerHasOneLink(t *testing.T) {
 	}
 }
 
+func TestRareCommitsDoNotInflateTheRateOfAGroupWithoutMembers(t *testing.T) {
+	for want, partial := range map[float64]bool{10: false, 120: true} {
+		reader := view.FlowClient{ClientID: "g", Rate: &view.FlowRate{Records: 10}, Partial: partial}
+		flow := view.TopicFlow{Consumers: []view.FlowClient{reader}, Groups: []view.FlowGroup{{Name: "g", Committed: 120}}}
+		if got := (applications{"g": "g"}).links(&flow); len(got) != 1 || got[0].Records != want {
+			t.Errorf("got %+v, want one link with the rate %v", got, want)
+		}
+	}
+}
+
 func TestDeadLettersComeFromTheirShareGroups(t *testing.T) {
 	links := []view.FlowLink{{Application: "tool", Topic: "own", Writes: true, ClientIDs: []string{"tool"}, Records: 1}}
 	broker := []string{"brolga-node-1-dead letters"}
