@@ -127,8 +127,8 @@ func (e *evaluation) checkQuorum(q Quorum, brokers map[BrokerState][]int32, serv
 	command := []string{"kafka-metadata-quorum", "describe", "--replication"}
 	if q.Leader < 0 {
 		e.add(Finding{Name: NoQuorum, Count: 1, Summary: "no quorum of controllers",
-			Cause: service + " There is no active controller, because a majority of the controllers is down or unreachable. " +
-				"Partition leaders cannot be elected and metadata cannot be changed.",
+			Cause: service + " There is no active controller that responds, usually because a majority of the controllers is " +
+				"down or unreachable. Partition leaders cannot be elected and metadata cannot be changed.",
 			Remedy: "Start the stopped controllers or repair the network between them. " + diagnoseNode})
 		return
 	}
