@@ -14,47 +14,53 @@ import (
 )
 
 // Route returns the destination for an Admin API request that one particular broker must handle. It prefers the advertised address,
-// because a bootstrap address such as a Kubernetes Service may send each connection to another broker. It returns an error if the
-// broker was reachable only at the bootstrap address, and no longer responds there.
+// because a bootstrap address such as a Kubernetes Service may send each connection to another broker. If the advertised address of
+// Self does not work, it uses the bootstrap address for the broker that responds there, and returns an error if that has changed.
 func (t *ClusterView) Route(ctx context.Context, broker int32) (*kgo.Broker, error) {
 	seed := t.SeedBrokers()[0]
 	if broker == t.Self && t.hasOneBroker() {
 		return seed, nil
 	}
-	if broker != t.AdminBroker() || !t.needsBootstrap() {
+	if !t.needsBootstrap() {
 		return t.Broker(int(broker)), nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, t.Timeout)
-	defer cancel()
-	// The connection may have been replaced, for example while the command was waiting for a confirmation.
-	if _, ok := identifyBroker(ctx, adminConnection{seed}, []int32{broker}); !ok {
-		return nil, fmt.Errorf("broker %d responds at neither its advertised address nor the bootstrap address", broker)
+	if broker == t.AdminBroker() {
+		// The connection may have been replaced, for example while the command was waiting for a confirmation.
+		if t.identifyAdminBroker(ctx, []int32{broker}) == broker {
+			return seed, nil
+		}
+	} else if broker != t.Self {
+		return t.Broker(int(broker)), nil
 	}
-	return seed, nil
+	return nil, fmt.Errorf("the bootstrap address no longer leads to broker %d; run the command where the advertised addresses work", broker)
 }
 
-// AdminBroker returns the broker that receives the Admin API requests to the bootstrap address, or -1 if that is unknown. Behind a
-// load balancer it can differ from Self.
+// AdminBroker returns a broker that Admin API requests are known to reach, or -1. Behind a load balancer it can differ from Self.
 func (t *ClusterView) AdminBroker() int32 { return t.adminBroker() }
 
 func (t *ClusterView) hasOneBroker() bool { return len(t.Cluster.Nodes)+len(t.Fenced) == 1 }
 
 func (t *ClusterView) findAdminBroker() int32 {
-	if t.Self < 0 || t.hasOneBroker() {
+	if t.Self < 0 || t.hasOneBroker() || !t.needsBootstrap() {
 		return t.Self
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), probeStepTimeout)
-	defer cancel()
 	likeliestFirst := append([]int32{t.Self}, t.Cluster.IDs()...)
-	if id, ok := identifyBroker(ctx, adminConnection{t.SeedBrokers()[0]}, likeliestFirst); ok {
+	return t.identifyAdminBroker(context.Background(), likeliestFirst)
+}
+
+// identifyAdminBroker returns the candidate that receives the Admin API requests to the bootstrap address, or -1.
+func (t *ClusterView) identifyAdminBroker(ctx context.Context, candidates []int32) int32 {
+	ctx, cancel := context.WithTimeout(ctx, t.Timeout)
+	defer cancel()
+	if id, ok := identifyBroker(ctx, adminConnection{t.SeedBrokers()[0]}, candidates); ok {
 		return id
 	}
 	return -1
 }
 
-// advertisedAddressFails reports whether the advertised address of AdminBroker does not lead to it.
+// advertisedAddressFails reports whether the advertised address of Self does not lead to it.
 func (t *ClusterView) advertisedAddressFails() bool {
-	at := slices.IndexFunc(t.Cluster.Nodes, func(n adminclient.Node) bool { return n.ID == t.AdminBroker() })
+	at := slices.IndexFunc(t.Cluster.Nodes, func(n adminclient.Node) bool { return n.ID == t.Self })
 	security, err := client.SecurityOptions(t.Props, nil)
 	if err != nil || at < 0 {
 		return true

@@ -83,8 +83,12 @@ func (b *balanced) expect(t *testing.T, id, want int32) {
 
 func TestRouteBypassesALoadBalancer(t *testing.T) {
 	b := openBalanced(t, true)
+	before := b.newest.Load()
 	b.expect(t, 1, 1)
 	b.expect(t, 0, 0)
+	if b.newest.Load() != before {
+		t.Error("Route has connected to the load balancer, which might have chosen a frozen broker")
+	}
 }
 
 func TestRouteThroughALoadBalancerReachesNoOtherBroker(t *testing.T) {
