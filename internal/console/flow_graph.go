@@ -97,7 +97,7 @@ func (apps applications) links(t *view.TopicFlow) []view.FlowLink {
 		// The brokers remember a member for some minutes after it has left, and it then looks like a consumer without a group.
 		i := slices.IndexFunc(links, func(l view.FlowLink) bool { return l.Application == link.Application && l.Group == "" && !l.Writes })
 		if i >= 0 {
-			mergeReader(&link, links[i], measured, len(g.Clients)+g.OmittedClients > 0)
+			mergeReader(&link, links[i], measured)
 			links = slices.Delete(links, i, i+1)
 		}
 		links = append(links, link)
@@ -107,15 +107,15 @@ func (apps applications) links(t *view.TopicFlow) []view.FlowLink {
 
 // mergeReader adds an application's consumers outside its group to the group's link. Unless that has a measured rate, it has the
 // commit rate, which may count the same records.
-func mergeReader(link *view.FlowLink, reader view.FlowLink, measured, hasMembers bool) {
+func mergeReader(link *view.FlowLink, reader view.FlowLink, measured bool) {
 	if reader.Records == 0 {
 		return
 	}
 	switch {
 	case measured:
 		link.Records += reader.Records
-	case !hasMembers && !reader.Partial:
-		// Consumers that assign their own partitions may commit rarely, and the commit rate then peaks far above what they read.
+	case link.Group == adminapi.TableGroup && !reader.Partial:
+		// Table writers commit once per round, and the commit rate then peaks far above what they read.
 		link.Records = reader.Records
 	default:
 		link.Records = max(link.Records, reader.Records)
