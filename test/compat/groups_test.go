@@ -137,7 +137,8 @@ func TestStaticMembers(t *testing.T) {
 			topic, group := "static-"+c.Name(), "static-"+c.Name()
 			harness.CreateTopic(t, b.Address, topic, 4)
 			join := func(instance string) *harness.Member {
-				return harness.Join(t, c, b.Address, group, []string{topic}, "session.timeout.ms=20000", "heartbeat.interval.ms=300",
+				// The session must outlast the time that awaitShares allows for the restart of a client.
+				return harness.Join(t, c, b.Address, group, []string{topic}, "session.timeout.ms=120000", "heartbeat.interval.ms=300",
 					"group.instance.id="+instance)
 			}
 			one := join("one")
