@@ -75,7 +75,7 @@ nfpms:
       postinstall: deploy/package/postinstall.sh
       preremove: deploy/package/preremove.sh
       postremove: deploy/package/postremove.sh
-    recommends: [logrotate]
+    recommends: [ca-certificates, logrotate]
     deb:
       predepends: [passwd]
     overrides:

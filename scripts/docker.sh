@@ -77,10 +77,11 @@ base_image() {
   docker image inspect "$base" >/dev/null 2>&1 && return
   timeout 60 docker pull -q "$base" >/dev/null 2>&1 && return
   base=brolga/base:bookworm
-  docker image inspect "$base" >/dev/null 2>&1 && return
+  # A build on this base needs no network, because it has the packages that the Dockerfiles would install.
+  docker run --rm --pull never --network none "$base" dpkg -s ca-certificates curl wget >/dev/null 2>&1 && return
   need debootstrap
   rm -rf "$state/base"
-  debootstrap --variant=minbase bookworm "$state/base" "$(mirror)" >"$state/debootstrap.log" 2>&1
+  debootstrap --variant=minbase --include=ca-certificates,curl,wget bookworm "$state/base" "$(mirror)" >"$state/debootstrap.log" 2>&1
   rm -rf "$state"/base/var/cache/apt/archives/*.deb "$state"/base/var/lib/apt/lists/*
   tar -C "$state/base" -c . | docker import - "$base" >/dev/null
   rm -rf "$state/base"

@@ -191,11 +191,15 @@ func (t *TLS) loadSuites(names string) error {
 	return nil
 }
 
-// Server returns the TLS configuration of a listener.
+// Server returns the TLS configuration of a listener. Unlike Kafka, it never verifies clients with the system's authorities.
 func (t *TLS) Server() (*tls.Config, error) {
 	if t.own == nil {
 		return nil, errors.New("a TLS listener requires a certificate: set ssl.keystore.location, or ssl.keystore.key and " +
 			"ssl.keystore.certificate.chain")
+	}
+	if t.clientAuth != tls.NoClientCert && t.roots == nil {
+		return nil, errors.New("a listener that requests or requires client certificates needs a trust store, because anyone can get a " +
+			"certificate from a public authority: set ssl.truststore.location to the authorities of your clients")
 	}
 	conf := &tls.Config{
 		Certificates: []tls.Certificate{*t.own}, ClientCAs: t.roots, ClientAuth: t.clientAuth,
@@ -237,14 +241,13 @@ func (t *TLS) Client(host string) *tls.Config {
 
 func (t *TLS) verify(chain []*x509.Certificate, host string) error {
 	o := x509.VerifyOptions{Roots: t.roots, Intermediates: x509.NewCertPool()}
-	if o.Roots == nil {
-		o.Roots = PublicRoots()
-	}
 	for _, c := range chain[1:] {
 		o.Intermediates.AddCert(c)
 	}
 	own := chain[0]
-	if _, err := own.Verify(o); err != nil {
+	if _, err := own.Verify(o); errors.As(err, new(x509.UnknownAuthorityError)) {
+		return fmt.Errorf("%w; add the authority's certificate to the trust store (ssl.truststore.location)", err)
+	} else if err != nil {
 		return err
 	}
 	if !t.checkHost || len(own.DNSNames)+len(own.IPAddresses) == 0 && strings.EqualFold(own.Subject.CommonName, host) {

@@ -113,3 +113,16 @@ func TestHostsOfCertificates(t *testing.T) {
 		}
 	}
 }
+
+func TestClientsAreNeverVerifiedWithPublicAuthorities(t *testing.T) {
+	for clientAuth, rejected := range map[string]bool{"none": false, "requested": true, "required": true} {
+		loaded, err := LoadTLS(settingsOf("ssl.keystore.location", "testdata/node.p12", "ssl.keystore.password", "secret",
+			"ssl.client.auth", clientAuth), os.ReadFile)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := loaded.Server(); (err != nil) != rejected || rejected && !strings.Contains(err.Error(), "ssl.truststore.location") {
+			t.Errorf("ssl.client.auth=%s: %v", clientAuth, err)
+		}
+	}
+}

@@ -61,6 +61,12 @@
     [not asked to compress them](../operate/client-metrics.md#effects-on-clients).
   kafka: They are advertised if a plug-in is installed.
   reason: No plug-in is needed.
+- name: client-certificates
+  section: Clusters
+  brolga: A listener that requests or requires client certificates does not start without `ssl.truststore.location`.
+  kafka: It trusts the JVM's public certificate authorities.
+  reason: Anyone can get a certificate from a public authority.
+
 - name: delegation-tokens
   section: Clusters
   brolga: Delegation tokens have [limits and stricter expiry](security.md#differences-from-kafka).

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/auth/oauth"
 	"github.com/brolga-io/brolga/internal/web"
 )
@@ -88,7 +87,7 @@ func isPlainURL(s string) bool { return isWebURL(s) && !strings.ContainsAny(s, "
 const requestTimeout = 10 * time.Second
 
 func (c Config) httpClient() (*http.Client, error) {
-	secure := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: auth.PublicRoots()}
+	secure := &tls.Config{MinVersion: tls.VersionTLS12}
 	if c.CAFile != "" {
 		pem, err := os.ReadFile(c.CAFile)
 		if err != nil {

@@ -88,7 +88,7 @@ func tlsConfig(props map[string]string) (*tls.Config, error) {
 	if slices.ContainsFunc(operatorProperties, func(name string) bool { return props[name] != "" }) {
 		return storeConfig(props)
 	}
-	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: auth.PublicRoots()}
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if pem := props[propTrust]; pem != "" {
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM([]byte(pem)) {

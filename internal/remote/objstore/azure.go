@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/x509"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -266,6 +267,9 @@ func (a *Azure) send(ctx context.Context, request *azureRequest) (retriable bool
 	}
 	// An http.Client would follow redirects, and put the URL with its SAS token into errors.
 	resp, err := limited(a.transport, "the object store").RoundTrip(req)
+	if errors.As(err, new(x509.UnknownAuthorityError)) {
+		return true, advised(ErrUnreachable, err.Error(), AuthorityAdvice)
+	}
 	if err != nil {
 		return true, advised(ErrUnreachable, err.Error(), "check the account in the URL, the endpoint and the network")
 	}

@@ -163,3 +163,19 @@ func FuzzAzurePage(f *testing.F) {
 		}
 	})
 }
+
+func TestUnknownAuthorityGetsAdviceAboutCertificates(t *testing.T) {
+	server := httptest.NewTLSServer(http.NotFoundHandler())
+	defer server.Close()
+	t.Setenv("AWS_ACCESS_KEY_ID", "id")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
+	azure, err := NewAzure(AzureOptions{Host: azureHost, Container: "logs", Endpoint: server.URL + "/acct", Key: "a2V5"})
+	must(t, err)
+	s3, err := NewS3(S3Options{Bucket: "logs", Endpoint: server.URL, Region: "us-east-1"})
+	must(t, err)
+	for _, store := range []Store{azure, s3} {
+		if err := store.List(t.Context(), "", nil); !HasAdvice(err) || !strings.Contains(err.Error(), "unknown authority); set SSL_CERT_FILE") {
+			t.Errorf("%T: %v", store, err)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/md5" //nolint:gosec // Content-MD5 is S3's integrity check
+	"crypto/x509"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -262,6 +263,8 @@ func (s *S3) wrap(ctx context.Context, verb, name string, err error) error {
 	case errors.Is(err, ErrNoCredentials):
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
+	case errors.As(err, new(x509.UnknownAuthorityError)):
+		err = advised(ErrUnreachable, cmp.Or(errors.Unwrap(err), err).Error(), AuthorityAdvice)
 	case errors.As(err, &network):
 		err = fmt.Errorf("%w (%w)", ErrUnreachable, cmp.Or(errors.Unwrap(network), err))
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"
 
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/web"
 )
 
@@ -140,6 +142,9 @@ func (c *restClient) exchange(ctx context.Context, method, address string, body 
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
 	resp, err := c.http.Do(req)
+	if errors.As(err, new(x509.UnknownAuthorityError)) {
+		return 0, nil, fmt.Errorf("%w; %s", err, objstore.AuthorityAdvice)
+	}
 	if err != nil {
 		return 0, nil, err
 	}
