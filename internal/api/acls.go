@@ -3,6 +3,7 @@ package api
 import (
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -63,6 +64,10 @@ const noAuthorizer = "No Authorizer is configured."
 
 // aclError returns the error code and message for a failed ACL change.
 func (a *API) aclError(err error) (wire.ErrorCode, *string) {
+	if a.Authorizer == nil && a.Config().Static.Bool(config.ReplacesZooKeeperKey) {
+		return wire.SecurityDisabled, new("ACLs are not supported, because the controller that replaces ZooKeeper cannot enforce them. " +
+			"Use KRaft controllers, as in deploy/authorizer.yml.")
+	}
 	if a.Authorizer == nil {
 		return wire.SecurityDisabled, new(noAuthorizer)
 	}

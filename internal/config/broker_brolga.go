@@ -78,6 +78,8 @@ var brolgaKeys = []Def{
 	{Name: "controller.quorum.first.start.voters", Type: String, Default: "auto",
 		Rule: Rule{Kind: OneOf, Values: []string{"auto", "all", "majority"}}, Importance: Low, Own: true,
 		Doc: "Voters that must be running to create a cluster with a given ID; auto is majority after a manual format, and otherwise all."},
+	{Name: ReplacesZooKeeperKey, Type: Boolean, Default: "false", Importance: Low, Own: true,
+		Doc: "Whether the controllers take their topic defaults from the brokers; the container image sets it where it replaces ZooKeeper."},
 	{Name: "group.lag.warning.ms", Type: Long, Default: "600000", Rule: Rule{Kind: AtLeast, Min: -1}, Importance: Medium, Own: true,
 		Doc: "Time in milliseconds that a record may wait to be committed before its group is reported as late; -1 for no limit."},
 	{Name: "group.share.retry.backoff.max.ms", Type: Long, Default: "60000", Rule: Rule{Kind: Between, Min: 0, Max: 86400000},

@@ -55,6 +55,12 @@ func (d *decision) register(caller Caller, req *wire.BrokerRegistrationRequest) 
 	d.recommissionIfNew(req)
 	d.Log.Info("Registering broker", "broker", req.BrokerId, "epoch", r.BrokerEpoch, "intact", intact,
 		"changedPartitions", len(d.records)-1)
+	// The value changes in the batch of the registration, which the broker replays before it is unfenced.
+	registered := &metadata.Broker{ID: req.BrokerId}
+	for _, f := range req.Features {
+		registered.Features = append(registered.Features, metadata.FeatureRange{Name: f.Name})
+	}
+	d.adoptMinISR(append(d.brokersExcept(req.BrokerId), registered))
 	return r.BrokerEpoch, false, nil
 }
 

@@ -84,6 +84,7 @@ func (d *decision) alter(caller Caller, r metadata.Resource, prepare func() (*al
 	if f != nil {
 		return f
 	}
+	origin := d.resolveMinISR(a)
 	if f := d.checkAlteration(caller, a); f != nil {
 		return f
 	}
@@ -99,6 +100,7 @@ func (d *decision) alter(caller Caller, r metadata.Resource, prepare func() (*al
 	d.records = append(d.records, d.redirectSearches(a.records())...)
 	d.records = append(d.records, d.clearELR(a)...)
 	d.records = append(d.records, d.removeRemoteLogs(a)...)
+	d.setMinISROrigin(origin)
 	if a.touches(uncleanKey) {
 		d.begin((*decision).electLeaderless) // offline partitions may now be able to elect a leader
 	}

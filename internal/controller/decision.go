@@ -32,6 +32,7 @@ type decision struct {
 	resolved      electionSettings
 	defaults      *electionSettings
 	changing      partitionChange // reused for each partition
+	sharedStatic  *config.Static  // caches the result of static
 	// modes caches the broker modes once modesRead is set.
 	modes     metadata.BrokerModes
 	modesRead bool
@@ -91,7 +92,7 @@ func (d *decision) directories() bool {
 // cluster returns the configuration that all brokers share: the controller's file and the
 // cluster-wide dynamic configs.
 func (d *decision) cluster() config.Effective {
-	return config.Effective{Static: d.Static, Cluster: d.image.Config(metadata.BrokerResource, "")}
+	return config.Effective{Static: d.static(), Cluster: d.image.Config(metadata.BrokerResource, "")}
 }
 
 // electionSettings resolves the topic's settings from the topic and cluster configs. Per-broker configs are ignored,

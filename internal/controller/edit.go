@@ -98,6 +98,7 @@ func (e Edit) UnregisterIfStopped(id int32) bool {
 		return false
 	}
 	e.d.add(&wire.UnregisterBrokerRecord{BrokerId: id, BrokerEpoch: b.Epoch})
+	e.d.adoptMinISR(e.d.brokersExcept(id))
 	if e.d.image.Controller(id) != nil && metadata.ControllersUnregister(e.d.image.Feature(metadata.MetadataVersion)) {
 		e.d.add(&wire.UnregisterControllerRecord{ControllerId: id})
 	}

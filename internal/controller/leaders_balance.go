@@ -56,7 +56,9 @@ func (m *machine) rebalance(int64) shard.Result {
 	return shard.Result{}
 }
 
-func (d *decision) preferLeaders() (more bool) { return d.electPreferred(d.active) }
+func (d *decision) preferLeaders() (more bool) {
+	return d.static().Bool(rebalanceKey) && d.electPreferred(d.active)
+}
 
 // electPreferred holds a preferred election for the partitions whose preferred replica is wanted but does not lead, and
 // for those whose leader is in maintenance.

@@ -122,7 +122,7 @@ func (d *decision) createMirrorTopic(m *metadata.Mirror, q *MirrorSourceTopic) *
 	capLocalRetention(values)
 	replicas := int(m.ReplicationFactor)
 	if replicas == 0 {
-		replicas = max(q.ReplicationFactor, d.Static.Int("default.replication.factor"))
+		replicas = max(q.ReplicationFactor, d.static().Int("default.replication.factor"))
 		replicas = min(replicas, max(newPlacer(d.image, d.Rand).Total, 1))
 	}
 	t := wire.CreateTopicsRequestCreatableTopic{Name: q.Name, NumPartitions: int32(len(q.Epochs)), ReplicationFactor: int16(replicas)}

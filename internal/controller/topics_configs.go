@@ -102,9 +102,9 @@ func (d *decision) inherited(def config.Def) (string, config.Source) {
 }
 
 // fromFile returns a value from the node's properties file.
-func (m *machine) fromFile(key string) (string, bool) {
-	if !m.Static.IsSet(key) {
+func (d *decision) fromFile(key string) (string, bool) {
+	if !d.static().IsSet(key) {
 		return "", false
 	}
-	return m.Static.String(key), true
+	return d.static().String(key), true
 }

@@ -11,7 +11,7 @@ func (c *Controller) CreateTopics(caller Caller, req *wire.CreateTopicsRequest) 
 	return decide(c, func(d *decision) (*wire.CreateTopicsResponse, error) {
 		d.caller = caller
 		resp := &wire.CreateTopicsResponse{}
-		f := tooManyPartitions(req, d.Static.Int("num.partitions"))
+		f := tooManyPartitions(req, d.static().Int("num.partitions"))
 		if f == nil {
 			d.createTopics(caller, req, resp)
 			f = d.tooLarge()
@@ -145,10 +145,10 @@ func (d *decision) assign(t *wire.CreateTopicsRequestCreatableTopic) ([]assignme
 	}
 	partitions, replicas := int(t.NumPartitions), int(t.ReplicationFactor)
 	if partitions == -1 {
-		partitions = d.Static.Int("num.partitions")
+		partitions = d.static().Int("num.partitions")
 	}
 	if replicas == -1 {
-		replicas = d.Static.Int("default.replication.factor")
+		replicas = d.static().Int("default.replication.factor")
 	}
 	if d.MaxReplicationFactor > 0 {
 		replicas = min(replicas, d.MaxReplicationFactor)

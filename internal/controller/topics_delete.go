@@ -12,7 +12,7 @@ func (c *Controller) DeleteTopics(caller Caller, req *wire.DeleteTopicsRequest) 
 		d.caller = caller
 		requested := requestedTopics(caller, req)
 		resp := &wire.DeleteTopicsResponse{}
-		if !d.Static.Bool("delete.topic.enable") {
+		if !d.static().Bool("delete.topic.enable") {
 			code := wire.TopicDeletionDisabled
 			if caller.Version < 3 {
 				code = wire.InvalidRequest

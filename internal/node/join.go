@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/balancer"
@@ -114,6 +115,10 @@ func (n *Node) join(ctx context.Context) error {
 	}
 	if !n.publisher.Image().HasOwnFormats() {
 		n.log.Warn(metadata.OwnFormatsRequired(metadata.OwnFormatsFeatures))
+	}
+	_, disagreements := metadata.SharedConfigs(slices.Collect(n.publisher.Image().Brokers()))
+	for _, warning := range disagreements {
+		n.log.Warn(warning)
 	}
 	n.dirs.StartScrubber()
 	if !n.cfg.IsStandalone() {

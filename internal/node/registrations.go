@@ -2,6 +2,7 @@ package node
 
 import (
 	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -43,6 +44,12 @@ func (n *Node) registration() wire.BrokerRegistrationRequest {
 	}
 	if n.tiering != nil {
 		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: metadata.StorageConfigured, MaxSupportedVersion: 1})
+	}
+	if n.cfg.Bool(config.ReplacesZooKeeperKey) {
+		for _, key := range config.SharedKeys {
+			name := metadata.SharedConfigPrefix + key + "=" + n.cfg.String(key)
+			req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: name})
+		}
 	}
 	return req
 }

@@ -42,7 +42,7 @@ func (n *Node) reconfigure(image *metadata.Image, _ *metadata.Delta) {
 	}
 	n.logIgnored(stored.ignored)
 	for _, name := range e.Overridden() {
-		if value := e.Cluster[name]; value != before.Cluster[name] {
+		if value := e.Cluster[name]; value != before.Cluster[name] && image.ConfigOrigin(name) != metadata.FromBrokers {
 			n.log.Warn(fmt.Sprintf("Ignoring %s=%s in this node's configuration because the cluster uses %s. To change it for all nodes, run: "+
 				"kafka-configs --alter --entity-type brokers --entity-default --add-config %[1]s=%[2]s", name, n.cfg.String(name), value))
 		}

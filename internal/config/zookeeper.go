@@ -1,0 +1,41 @@
+package config
+
+import (
+	"cmp"
+	"maps"
+	"strconv"
+)
+
+// ReplacesZooKeeperKey marks the nodes of a cluster that was configured for ZooKeeper. In such a cluster one of Kafka's brokers was
+// also the controller, so only the brokers have the controller's settings.
+const ReplacesZooKeeperKey = "controller.replaces.zookeeper"
+
+// SharedKeys are the keys that a controller in ZooKeeper's place takes from the brokers.
+var SharedKeys = []string{
+	"auto.leader.rebalance.enable", "default.replication.factor", "delete.topic.enable", "min.insync.replicas", "num.partitions",
+	"unclean.leader.election.enable",
+}
+
+// CompareSafety orders two canonical values of one of the SharedKeys. The safer one is greater: the larger number, or false.
+func CompareSafety(a, b string) int {
+	safety := func(value string) int {
+		if value == "false" {
+			return 1
+		}
+		n, _ := strconv.Atoi(value) // 0 for true
+		return n
+	}
+	return cmp.Compare(safety(a), safety(b))
+}
+
+// With returns a copy of s with these canonical values of SharedKeys. A default that does not change remains unset.
+func (s *Static) With(values map[string]string) *Static {
+	changed := *s
+	changed.set = maps.Clone(s.set)
+	for key, value := range values {
+		if value != s.String(key) {
+			changed.set[key] = value
+		}
+	}
+	return &changed
+}
