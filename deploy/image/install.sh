@@ -27,13 +27,12 @@ command /etc/confluent/docker/launch launch
 command /etc/kafka/docker/run run --image apache
 command /opt/bitnami/scripts/kafka/run.sh run
 command /run.sh run
-# Bitnami's entry point runs its arguments. Its setup.sh has nothing to do, because run.sh configures the node.
+# Bitnami's entry point runs its arguments.
 for file in /entrypoint.sh /opt/bitnami/scripts/kafka/entrypoint.sh; do
   printf '#!/bin/sh\n[ $# -gt 0 ] || set -- /run.sh\nexec "$@"\n' >"$file"
   chmod 755 "$file"
 done
-printf '#!/bin/sh\n' >/opt/bitnami/scripts/kafka/setup.sh
-chmod 755 /opt/bitnami/scripts/kafka/setup.sh
+command /opt/bitnami/scripts/kafka/setup.sh configure
 command /usr/bin/start-kafka.sh run
 for tool in cub dub ub nc; do
   command "/usr/local/bin/$tool" "$tool"

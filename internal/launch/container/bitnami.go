@@ -1,9 +1,13 @@
 package container
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/base64"
+	"errors"
 	"fmt"
+	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,20 +17,58 @@ import (
 )
 
 // bitnamiCerts are the directories in which Bitnami's image looks for key stores.
-var bitnamiCerts = []string{"/opt/bitnami/kafka/config/certs", "/bitnami/kafka/config/certs"}
+var bitnamiCerts = []string{"/opt/bitnami/kafka/config/certs", bitnamiConfig + "/certs"}
+
+// The variables whose values Bitnami's images read from the file in <variable>_FILE.
+var (
+	bitnamiKafkaFiles = []string{
+		"KAFKA_CLIENT_USERS", "KAFKA_CLIENT_PASSWORDS", "KAFKA_INTER_BROKER_USER", "KAFKA_INTER_BROKER_PASSWORD", "KAFKA_CONTROLLER_USER",
+		"KAFKA_CONTROLLER_PASSWORD", "KAFKA_CERTIFICATE_PASSWORD", "KAFKA_TLS_TRUSTSTORE_FILE", "KAFKA_TLS_TYPE", "KAFKA_TLS_CLIENT_AUTH",
+		"KAFKA_OPTS", "JAVA_TOOL_OPTIONS", "KAFKA_KRAFT_CLUSTER_ID", "KAFKA_CLUSTER_ID", "KAFKA_ZOOKEEPER_PROTOCOL", bitnamiConfigVariable,
+		// These have lost the prefix KAFKA_CFG_.
+		"KAFKA_SASL_ENABLED_MECHANISMS", "KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS", "KAFKA_LISTENERS", "KAFKA_ADVERTISED_LISTENERS",
+		"KAFKA_ZOOKEEPER_CONNECT", "KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL",
+	}
+	bitnamiZooKeeperFiles = []string{
+		"ALLOW_ANONYMOUS_LOGIN", "ZOO_ENABLE_AUTH", "ZOO_ENABLE_QUORUM_AUTH", "ZOO_TLS_CLIENT_ENABLE", "ZOO_TLS_QUORUM_ENABLE", "JVMFLAGS",
+	}
+)
+
+// readVariableFiles replaces the values of the variables with the contents of their files. Unlike in Bitnami's images, a file that
+// cannot be read is an error.
+func (t *translation) readVariableFiles(variables []string) error {
+	for _, variable := range variables {
+		name := variable + "_FILE"
+		if !t.env.has(name) {
+			continue
+		}
+		text, err := os.ReadFile(t.env[name])
+		if err != nil {
+			return fmt.Errorf("Failed to read %s: %w", t.nameOf(name), err)
+		}
+		t.env[name] = strings.TrimRight(string(text), "\n")
+		delete(t.env, variable)
+		t.rename(name, variable)
+	}
+	return nil
+}
 
 // bitnamiSecurity adds the properties for the variables with which Bitnami's image configures TLS and SASL, such as
-// KAFKA_CERTIFICATE_PASSWORD and KAFKA_CLIENT_USERS. It returns the initial SCRAM users of a new cluster, as arguments
-// of --add-scram.
-func bitnamiSecurity(e Environ, p map[string]string, read func(path string) ([]byte, error)) ([]string, error) {
+// KAFKA_CERTIFICATE_PASSWORD and KAFKA_CLIENT_USERS. It returns the SCRAM credentials to store.
+func bitnamiSecurity(e Environ, p map[string]string, read func(path string) ([]byte, error)) ([]scramUser, error) {
 	b := &bitnami{e, p, read}
 	var secured, logins bool
 	for _, l := range protocolsOf(p) {
 		secured = secured || strings.HasSuffix(l.protocol, "SSL")
 		logins = logins || strings.HasPrefix(l.protocol, "SASL_")
-		if v := e["KAFKA_TLS_"+strings.ToUpper(l.name)+"_CLIENT_AUTH"]; v != "" {
-			b.put("listener.name."+l.name+".ssl.client.auth", v)
+		clientAuth := "listener.name." + l.name + ".ssl.client.auth"
+		b.put(clientAuth, e["KAFKA_TLS_"+strings.ToUpper(l.name)+"_CLIENT_AUTH"])
+		if strings.EqualFold(l.name, b.interBroker()) {
+			b.put(clientAuth, e["KAFKA_TLS_INTER_BROKER_AUTH"])
 		}
+	}
+	if !secured && !logins && switchedOff(e["ALLOW_PLAINTEXT_LISTENER"]) {
+		return nil, errors.New("ALLOW_PLAINTEXT_LISTENER is off, but no listener uses TLS or SASL. Secure a listener, or set it to yes")
 	}
 	if secured {
 		if err := b.stores(); err != nil {
@@ -52,58 +94,57 @@ func (b *bitnami) put(key, value string) {
 	}
 }
 
-// stores finds the key store and the trust store.
+// bitnamiStoreFiles lists the files of each type of store, and the keys for their paths (JKS) or contents (PEM).
+var bitnamiStoreFiles = []struct{ kind, name, store, key string }{
+	{"JKS", "kafka.keystore.jks", "ssl.keystore", "location"},
+	{"JKS", "kafka.truststore.jks", "ssl.truststore", "location"},
+	{"PEM", "kafka.keystore.key", "ssl.keystore", "key"},
+	{"PEM", "kafka.keystore.pem", "ssl.keystore", "certificate.chain"},
+	{"PEM", "kafka.truststore.pem", "ssl.truststore", "certificates"},
+}
+
+// stores finds the key store and the trust store, unless properties name them.
 func (b *bitnami) stores() error {
 	b.put("ssl.client.auth", b.env.or("KAFKA_TLS_CLIENT_AUTH", "required"))
-	for _, key := range []string{"ssl.keystore.location", "ssl.keystore.key"} {
-		if b.props[key] != "" {
-			return nil
-		}
-	}
-	kind := b.env.or("KAFKA_TLS_TYPE", "JKS")
-	b.put("ssl.keystore.type", kind)
-	b.put("ssl.truststore.type", kind)
 	password := b.env["KAFKA_CERTIFICATE_PASSWORD"]
 	b.put("ssl.key.password", password)
-	if kind != "PEM" {
-		keys, _, err := b.find("kafka.keystore.jks")
-		if err != nil {
-			return err
-		}
-		trust, _, err := b.find("kafka.truststore.jks")
-		if err != nil {
-			return err
-		}
-		b.put("ssl.keystore.location", keys)
-		b.put("ssl.truststore.location", trust)
-		b.put("ssl.keystore.password", password)
-		b.put("ssl.truststore.password", password)
-		return nil
+	ownKeys := b.props["ssl.keystore.location"] != "" || b.props["ssl.keystore.key"] != ""
+	configured := map[string]bool{
+		"ssl.keystore": ownKeys, "ssl.truststore": b.props["ssl.truststore.location"] != "" || b.props["ssl.truststore.certificates"] != "",
 	}
-	for name, key := range map[string]string{
-		"kafka.keystore.key": "ssl.keystore.key", "kafka.keystore.pem": "ssl.keystore.certificate.chain",
-		"kafka.truststore.pem": "ssl.truststore.certificates",
-	} {
-		_, text, err := b.find(name)
-		if err != nil {
-			return err
+	for _, f := range bitnamiStoreFiles {
+		if (f.kind == "PEM") != strings.EqualFold(b.env["KAFKA_TLS_TYPE"], "PEM") {
+			continue
 		}
-		b.put(key, string(text))
+		path, value, err := b.find(f.name)
+		if f.kind == "JKS" {
+			b.put(f.store+".password", password)
+			value = []byte(path)
+		}
+		switch {
+		case configured[f.store], err != nil && ownKeys && !b.env.has("KAFKA_TLS_TRUSTSTORE_FILE"):
+		case err != nil:
+			return err
+		default:
+			b.put(f.store+".type", f.kind)
+			b.put(f.store+"."+f.key, string(value))
+		}
 	}
 	return nil
 }
 
 // find returns the path and the content of a store.
 func (b *bitnami) find(name string) (string, []byte, error) {
-	var places []string
 	if other := b.env["KAFKA_TLS_TRUSTSTORE_FILE"]; other != "" && strings.HasPrefix(name, "kafka.truststore.") {
-		places = append(places, other)
-	}
-	for _, dir := range bitnamiCerts {
-		places = append(places, filepath.Join(dir, name))
+		text, err := b.read(other)
+		if err != nil {
+			err = fmt.Errorf("Failed to read KAFKA_TLS_TRUSTSTORE_FILE: %w", err)
+		}
+		return other, text, err
 	}
 	var last error
-	for _, path := range places {
+	for _, dir := range bitnamiCerts {
+		path := filepath.Join(dir, name)
 		text, err := b.read(path)
 		if err == nil {
 			return path, text, nil
@@ -120,43 +161,75 @@ var bitnamiMechanisms = []string{auth.Plain, auth.ScramSHA256, auth.ScramSHA512}
 // bitnamiUser is a SASL user and its password.
 type bitnamiUser struct{ name, password string }
 
-// logins adds the users and this node's own credentials to each SASL listener.
-func (b *bitnami) logins() ([]string, error) {
+// scramUser is a user with a credential for one SCRAM mechanism.
+type scramUser struct {
+	bitnamiUser
+	mechanism string
+}
+
+// logins adds the users and this node's own credentials to each SASL listener. It returns an error where Bitnami's image would use
+// its default password.
+func (b *bitnami) logins() ([]scramUser, error) {
 	b.put("sasl.enabled.mechanisms", strings.Join(bitnamiMechanisms, ","))
 	clients, err := b.clients()
 	if err != nil {
 		return nil, err
 	}
-	interBroker := bitnamiUser{b.env.or("KAFKA_INTER_BROKER_USER", "user"), b.env.or("KAFKA_INTER_BROKER_PASSWORD", "bitnami")}
-	control := bitnamiUser{b.env.or("KAFKA_CONTROLLER_USER", "controller_user"), b.env.or("KAFKA_CONTROLLER_PASSWORD", "bitnami")}
-	enabled := config.SplitList(b.props["sasl.enabled.mechanisms"])
+	interBroker := bitnamiUser{b.env.or("KAFKA_INTER_BROKER_USER", "user"), b.env["KAFKA_INTER_BROKER_PASSWORD"]}
+	control := bitnamiUser{b.env.or("KAFKA_CONTROLLER_USER", "controller_user"), b.env["KAFKA_CONTROLLER_PASSWORD"]}
+	interBrokerMechanism, controlMechanism := b.props["sasl.mechanism.inter.broker.protocol"], b.props["sasl.mechanism.controller.protocol"]
 	for _, listener := range saslListeners(b.props) {
 		prefix := "listener.name." + listener + "."
+		enabled := config.SplitList(cmp.Or(b.props[prefix+"sasl.enabled.mechanisms"], b.props["sasl.enabled.mechanisms"]))
 		switch {
 		case isOneOf(listener, b.props["controller.listener.names"]):
-			mechanism := b.props["sasl.mechanism.controller.protocol"]
-			b.put(prefix+"sasl.enabled.mechanisms", mechanism)
-			b.entry(prefix, mechanism, &control, []bitnamiUser{control})
+			b.put(prefix+"sasl.enabled.mechanisms", controlMechanism)
+			err = b.requirePassword(listener, "KAFKA_CONTROLLER_PASSWORD", control.password != "", controlMechanism)
+			b.entries(prefix, []string{controlMechanism}, control, nil)
 		case strings.EqualFold(listener, b.interBroker()):
-			for _, m := range enabled {
-				b.entry(prefix, m, &interBroker, append(slices.Clone(clients), interBroker))
-			}
+			err = b.requirePassword(listener, "KAFKA_INTER_BROKER_PASSWORD", interBroker.password != "", interBrokerMechanism)
+			b.entries(prefix, enabled, interBroker, clients)
 		default:
-			for _, m := range enabled {
-				b.entry(prefix, m, nil, clients)
-			}
+			err = b.requirePassword(listener, "KAFKA_CLIENT_PASSWORDS", len(clients) > 0, enabled...)
+			b.entries(prefix, enabled, bitnamiUser{}, clients)
+		}
+		if err != nil {
+			return nil, err
 		}
 	}
-	var users []string
-	for _, m := range enabled {
-		if m == auth.ScramSHA256 || m == auth.ScramSHA512 {
-			for _, u := range append(slices.Clone(clients), interBroker) {
-				users = append(users, fmt.Sprintf("%s=[name=%s,password=%s]", m, u.name, u.password))
-			}
+	var users []scramUser
+	for _, m := range config.SplitList(b.props["sasl.enabled.mechanisms"]) {
+		for _, u := range clients {
+			users = append(users, scramUser{u, m})
 		}
 	}
-	slices.Sort(users) // the inter-broker user may also be a client user
-	return slices.Compact(users), nil
+	users = append(users, scramUser{interBroker, interBrokerMechanism}, scramUser{control, controlMechanism})
+	return slices.DeleteFunc(users, func(u scramUser) bool { return u.password == "" || !strings.HasPrefix(u.mechanism, "SCRAM-") }), nil
+}
+
+// requirePassword returns an error if a variable is not set and the listener has no other source of credentials for the mechanisms.
+func (b *bitnami) requirePassword(listener, variable string, set bool, mechanisms ...string) error {
+	if set || slices.ContainsFunc(mechanisms, func(m string) bool {
+		return !slices.Contains(bitnamiMechanisms, m) || b.props["listener.name."+listener+"."+strings.ToLower(m)+".sasl.jaas.config"] != ""
+	}) {
+		return nil
+	}
+	return fmt.Errorf("Listener %s uses SASL, and this image has no default passwords. Set %s or %[2]s_FILE, or mount %s/kafka_jaas.conf",
+		strings.ToUpper(listener), variable, bitnamiConfig)
+}
+
+// storeUsers stores the SCRAM credentials of a broker whose controller replaces ZooKeeper. Other nodes do that when they are formatted.
+func (c *container) storeUsers() error {
+	if c.kind != ZooKeeperBroker {
+		return nil
+	}
+	for _, u := range c.scramUsers {
+		if c.Tool(io.Discard, c.Stderr, "kafka-configs", "--bootstrap-controller", c.properties["controller.quorum.bootstrap.servers"],
+			"--alter", "--user", u.name, "--add-config", u.mechanism+"=[password="+u.password+"]") != 0 {
+			return fmt.Errorf("Failed to store the %s credential of user %s", u.mechanism, u.name)
+		}
+	}
+	return nil
 }
 
 // interBroker returns the name of the inter-broker listener. As in Kafka, it defaults to the name of the inter-broker
@@ -177,8 +250,11 @@ func (b *bitnami) clients() ([]bitnamiUser, error) {
 	split := func(list string) []string {
 		return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ';' || r == ' ' })
 	}
-	names := split(b.env.or("KAFKA_CLIENT_USERS", b.env.or("KAFKA_CLIENT_USER", "user")))
-	passwords := split(b.env.or("KAFKA_CLIENT_PASSWORDS", b.env.or("KAFKA_CLIENT_PASSWORD", "bitnami")))
+	names := split(cmp.Or(b.env["KAFKA_CLIENT_USERS"], b.env["KAFKA_CLIENT_USER"], b.env["KAFKA_BROKER_USER"]))
+	passwords := split(cmp.Or(b.env["KAFKA_CLIENT_PASSWORDS"], b.env["KAFKA_CLIENT_PASSWORD"], b.env["KAFKA_BROKER_PASSWORD"]))
+	if len(names) == 0 && len(passwords) > 0 {
+		names = []string{"user"}
+	}
 	if len(names) != len(passwords) {
 		return nil, fmt.Errorf("KAFKA_CLIENT_USERS lists %d users, but KAFKA_CLIENT_PASSWORDS has %d passwords", len(names), len(passwords))
 	}
@@ -189,22 +265,27 @@ func (b *bitnami) clients() ([]bitnamiUser, error) {
 	return users, nil
 }
 
-// entry adds a JAAS entry with this node's own credentials and, for PLAIN, the accepted users.
-func (b *bitnami) entry(prefix, mechanism string, own *bitnamiUser, users []bitnamiUser) {
-	if !slices.Contains(bitnamiMechanisms, mechanism) {
-		return // other mechanisms need an explicit JAAS entry
+// entries adds a JAAS entry for each mechanism, with this node's own credentials if it has any and, for PLAIN, the accepted users.
+func (b *bitnami) entries(prefix string, mechanisms []string, own bitnamiUser, users []bitnamiUser) {
+	if own.password != "" {
+		users = append(slices.Clone(users), own)
 	}
-	entry := auth.JAAS{Module: auth.ScramModule, Options: map[string]string{}}
-	if own != nil {
-		entry.Options["username"], entry.Options["password"] = own.name, own.password
-	}
-	if mechanism == auth.Plain {
-		entry.Module = auth.PlainModule
-		for _, u := range users {
-			entry.Options["user_"+u.name] = u.password
+	for _, mechanism := range mechanisms {
+		if !slices.Contains(bitnamiMechanisms, mechanism) {
+			continue // other mechanisms need an explicit JAAS entry
 		}
+		entry := auth.JAAS{Module: auth.ScramModule, Options: map[string]string{}}
+		if own.password != "" {
+			entry.Options["username"], entry.Options["password"] = own.name, own.password
+		}
+		if mechanism == auth.Plain {
+			entry.Module = auth.PlainModule
+			for _, u := range users {
+				entry.Options["user_"+u.name] = u.password
+			}
+		}
+		b.put(prefix+strings.ToLower(mechanism)+".sasl.jaas.config", entry.String())
 	}
-	b.put(prefix+strings.ToLower(mechanism)+".sasl.jaas.config", entry.String())
 }
 
 // newClusterID returns a random ID that does not start with a dash, which tools would parse as an option.

@@ -12,7 +12,7 @@ import (
 )
 
 // secured returns the properties of a container with Bitnami's variables.
-func secured(t *testing.T, files map[string]string, env ...string) (map[string]string, []string, error) {
+func secured(t *testing.T, files map[string]string, env ...string) (map[string]string, []scramUser, error) {
 	t.Helper()
 	tr, err := translate(ParseEnviron(env), fakeHost{})
 	if err != nil {
@@ -44,6 +44,7 @@ func TestBitnamiLogins(t *testing.T) {
 	p, users, err := secured(t, nil, append([]string{
 		"KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CLIENT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT,INTERNAL:SASL_PLAINTEXT",
 		"KAFKA_CLIENT_USERS=alice,bob", "KAFKA_CLIENT_PASSWORDS=a;b", "KAFKA_INTER_BROKER_USER=node", "KAFKA_INTER_BROKER_PASSWORD=n",
+		"KAFKA_CONTROLLER_PASSWORD=c",
 	}, bitnamiNode...)...)
 	if err != nil {
 		t.Fatal(err)
@@ -56,7 +57,7 @@ func TestBitnamiLogins(t *testing.T) {
 		"listener.name.client.scram-sha-256.sasl.jaas.config": scram + ";",
 		"listener.name.internal.plain.sasl.jaas.config":       plain + `password="n" user_alice="a" user_bob="b" user_node="n" username="node";`,
 		"listener.name.controller.plain.sasl.jaas.config": plain +
-			`password="bitnami" user_controller_user="bitnami" username="controller_user";`,
+			`password="c" user_controller_user="c" username="controller_user";`,
 		"listener.name.controller.sasl.enabled.mechanisms":     "PLAIN",
 		"listener.name.controller.scram-sha-256.sasl.jaas.key": "",
 	} {
@@ -64,8 +65,7 @@ func TestBitnamiLogins(t *testing.T) {
 			t.Errorf("%s is %q, want %q", key, p[key], want)
 		}
 	}
-	if len(users) != 6 || !slices.Contains(users, "SCRAM-SHA-512=[name=bob,password=b]") ||
-		!slices.Contains(users, "SCRAM-SHA-256=[name=node,password=n]") {
+	if len(users) != 4 || !slices.Contains(users, scramUser{bitnamiUser{"bob", "b"}, "SCRAM-SHA-512"}) {
 		t.Errorf("users of SCRAM: %q", users)
 	}
 	if _, err := config.Load(maps.Clone(p), nil); err != nil {
@@ -105,6 +105,8 @@ func TestBitnamiStores(t *testing.T) {
 				"ssl.keystore.certificate.chain": "c", "ssl.keystore.key": "k", "ssl.truststore.certificates": "t",
 				"ssl.client.auth": "none", "ssl.keystore.type": "PEM",
 			}},
+		{jks, append([]string{"KAFKA_CFG_SSL_KEYSTORE_LOCATION=/k"}, env...),
+			map[string]string{"ssl.keystore.location": "/k", "ssl.truststore.location": "/bitnami/kafka/config/certs/kafka.truststore.jks"}},
 		// Explicit Kafka properties are left unchanged.
 		{nil, append([]string{"KAFKA_CFG_SSL_KEYSTORE_LOCATION=/k"}, env...),
 			map[string]string{"ssl.keystore.location": "/k", "ssl.truststore.location": ""}},
@@ -128,7 +130,7 @@ func TestBitnamiStores(t *testing.T) {
 func TestClientOf(t *testing.T) {
 	p, _, err := secured(t, nil, append([]string{
 		"KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CLIENT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT,INTERNAL:SASL_PLAINTEXT",
-		"KAFKA_INTER_BROKER_PASSWORD=n",
+		"KAFKA_INTER_BROKER_PASSWORD=n", "KAFKA_CONTROLLER_PASSWORD=c", "KAFKA_CLIENT_PASSWORDS=a",
 	}, bitnamiNode...)...)
 	if err != nil {
 		t.Fatal(err)

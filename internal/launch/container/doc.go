@@ -9,8 +9,8 @@
 // # Invariants
 //
 // The kind of a container depends only on its environment, and the first matching rule in kind.go wins. The console's
-// variables never become broker properties. A formatted data directory is never formatted again. An unsupported
-// setting, such as Kerberos, stops the container with a one-line error.
+// variables never become broker properties. A formatted data directory is never formatted again. A setting that
+// protects access or data is applied, or the container exits and names it.
 //
 // # Concurrency
 //

@@ -3,6 +3,7 @@ package container
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -10,8 +11,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-
-	"github.com/brolga-io/brolga/internal/config"
 )
 
 // zooVariables maps the variables of ZooKeeper's official image and of Bitnami's to
@@ -27,10 +26,24 @@ const zooKeeperClientPort = "2181"
 // likeZooKeeper matches the usual names of ZooKeeper containers.
 var likeZooKeeper = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|[-_])(zookeeper|zoo|zk)[-_]?\d*($|[-_.])`) })
 
+// dropSharedClientPort removes a ZOOKEEPER_CLIENT_PORT that another service gets from a shared env_file. The container's name decides
+// whether it is ZooKeeper.
+func (t *translation) dropSharedClientPort(o containerHost) {
+	without := maps.Clone(t.env)
+	delete(without, "ZOOKEEPER_CLIENT_PORT")
+	if !t.env.has("ZOOKEEPER_CLIENT_PORT") || KindOf(without) == Single {
+		return
+	}
+	names, likeOther := o.names(), regexp.MustCompile(`kafka|broker|registry|proxy|\bui\b`)
+	if slices.ContainsFunc(names, likeOther.MatchString) && !slices.ContainsFunc(names, likeZooKeeper().MatchString) {
+		t.env = without
+	}
+}
+
 // fromZooKeeper determines whether the container replaces ZooKeeper. In some Compose files the service name is the only
 // indication.
 func (t *translation) fromZooKeeper(o containerHost) {
-	detected := t.env.has("ALLOW_ANONYMOUS_LOGIN")
+	detected := t.env.hasAny("ALLOW_ANONYMOUS_LOGIN", "ZOOKEEPER_SECURE_CLIENT_PORT")
 	for name := range t.env {
 		detected = detected || strings.HasPrefix(name, "ZOO_")
 	}
@@ -90,14 +103,9 @@ func newEnsembleMember(args []string, h Host, signals chan os.Signal) (*containe
 	if len(args) != 1 {
 		return nil, errors.New("USAGE: zookeeper-server-start zookeeper.properties")
 	}
-	f, err := os.Open(args[0])
+	p, err := parseFile(args[0])
 	if err != nil {
 		return nil, err
-	}
-	defer f.Close()
-	p, err := config.Parse(f)
-	if err != nil {
-		return nil, fmt.Errorf("Failed to read %s: %w", args[0], err)
 	}
 	for key := range p {
 		if strings.HasPrefix(key, "server.") {
@@ -105,9 +113,10 @@ func newEnsembleMember(args []string, h Host, signals chan os.Signal) (*containe
 				"ZOOKEEPER_SERVERS", key, args[0])
 		}
 	}
-	c := &container{Host: h, signals: signals, kind: ZooKeeperReplacement, translation: &translation{}, env: Environ{
-		"ZOOKEEPER_CLIENT_PORT": zooKeeperClientPort, clusterIDVariable: ParseEnviron(h.Environ)[clusterIDVariable],
-		"KAFKA_METRICS_LISTENER": "none",
+	env := ParseEnviron(h.Environ)
+	c := &container{Host: h, signals: signals, kind: ZooKeeperReplacement, arguments: args, translation: &translation{}, env: Environ{
+		"ZOOKEEPER_CLIENT_PORT": zooKeeperClientPort, clusterIDVariable: env[clusterIDVariable],
+		"KAFKA_METRICS_LISTENER": "none", "KAFKA_OPTS": env["KAFKA_OPTS"], "EXTRA_ARGS": env["EXTRA_ARGS"],
 	}}
 	if port := p["clientPort"]; port != "" {
 		c.env["ZOOKEEPER_CLIENT_PORT"] = port

@@ -33,7 +33,7 @@ func (t *translation) fromHostAndPort(o containerHost) error {
 	if source != "" || t.defaults || kind == ZooKeeperBroker && !t.env.has("KAFKA_ADVERTISED_LISTENERS") && !t.env.has("KAFKA_LISTENERS") {
 		t.fromSample()
 	}
-	if t.env.has("KAFKA_ADVERTISED_LISTENERS") || kind == ZooKeeperReplacement || kind.isClient() || kind == KRaft && !isBroker(t.env) ||
+	if t.env.has("KAFKA_ADVERTISED_LISTENERS") || kind.isClient() || kind == KRaft && !isBroker(t.env) ||
 		source == "" && kind != ZooKeeperBroker && !t.defaults || t.env.has("KAFKA_LISTENERS") && source == "" {
 		return nil
 	}
@@ -64,6 +64,9 @@ func (t *translation) fromHostAndPort(o containerHost) error {
 		return nil
 	}
 	listeners := outer + "://:" + port
+	if bind := t.env["KAFKA_HOST_NAME"]; bind == "localhost" || net.ParseIP(bind) != nil {
+		listeners = outer + "://" + net.JoinHostPort(bind, port)
+	}
 	if t.controller != "" {
 		listeners += "," + t.controller
 	}

@@ -1,6 +1,7 @@
 package container
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,9 +14,27 @@ import (
 // jaasFile matches the JVM option that names a broker's JAAS file.
 var jaasFile = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`-Djava\.security\.auth\.login\.config=(\S+)`) })
 
+// findJAAS makes KAFKA_OPTS name the JAAS file that the original image would use: Bitnami's kafka_jaas.conf, or else the one in any
+// option of the JVM.
+func (c *container) findJAAS(p map[string]string) error {
+	option := ""
+	for _, name := range javaVariables {
+		option = cmp.Or(option, jaasFile().FindString(c.env[name]))
+	}
+	mounted := existing([]string{bitnamiConfig + "/kafka_jaas.conf", "/opt/bitnami/kafka/conf*/kafka_jaas.conf"})
+	if mounted != nil && (c.translation.bitnami || option == "") {
+		option = "-Djava.security.auth.login.config=" + mounted[0]
+	}
+	if saslListeners(p) == nil || strings.Contains(c.env["KAFKA_OPTS"], option) {
+		return nil
+	}
+	c.env["KAFKA_OPTS"] += " " + option
+	return c.Setenv("KAFKA_OPTS", c.env["KAFKA_OPTS"])
+}
+
 // readJAAS converts the JAAS file named in KAFKA_OPTS into broker properties. The section KafkaServer holds the entries
 // for all listeners, and <listener>.KafkaServer those of a single listener. The server also reads the file, but
-// converting it here keeps Bitnami's default users from overriding its entries.
+// converting it here keeps Bitnami's variables from overriding its entries.
 func readJAAS(e Environ, p map[string]string, read func(path string) ([]byte, error)) error {
 	file, err := auth.LoadJAASFile(e["KAFKA_OPTS"], read)
 	if err != nil {

@@ -45,6 +45,9 @@ func (c *container) launch() error {
 	if err != nil {
 		return c.translation.withUserNames(err)
 	}
+	if err := c.storeUsers(); err != nil {
+		return err
+	}
 	s := Options{Signals: c.signals}
 	s.Levels, _ = levels(c.env)
 	ending := make(chan struct{})

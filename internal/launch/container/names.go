@@ -33,7 +33,7 @@ var notProperties = []string{
 	"KAFKA_CREATE_TOPICS", "KAFKA_CREATE_TOPICS_SEPARATOR", "KAFKA_CUB_ZK_TIMEOUT", "KAFKA_HOME", "KAFKA_VERSION", loggersVariable,
 	rootLevelVariable,
 	"KAFKA_ENABLE_KRAFT", "KAFKA_SKIP_KRAFT_STORAGE_INIT", "KAFKA_CLIENT_LISTENER_NAME", "KAFKA_CLIENT_USERS", "KAFKA_CLIENT_PASSWORDS",
-	"KAFKA_CLIENT_USER", "KAFKA_CLIENT_PASSWORD", "KAFKA_TLS_TRUSTSTORE_FILE",
+	"KAFKA_CLIENT_USER", "KAFKA_CLIENT_PASSWORD", "KAFKA_BROKER_USER", "KAFKA_BROKER_PASSWORD", "KAFKA_TLS_TRUSTSTORE_FILE",
 	"KAFKA_INTER_BROKER_USER", "KAFKA_INTER_BROKER_PASSWORD", "KAFKA_CONTROLLER_USER", "KAFKA_CONTROLLER_PASSWORD",
 	"KAFKA_CERTIFICATE_PASSWORD", "KAFKA_TLS_TYPE", "KAFKA_TLS_CLIENT_AUTH", "KAFKA_ZOOKEEPER_PROTOCOL",
 }
@@ -66,7 +66,7 @@ func propertiesOf(e Environ) map[string]string {
 func ignored(e Environ) []string {
 	var set []string
 	for _, name := range withoutEffect {
-		if e.has(name) && !(name == "KAFKA_OPTS" && jaasFile().MatchString(e[name])) {
+		if e.has(name) && !jaasFile().MatchString(e[name]) {
 			set = append(set, name)
 		}
 	}

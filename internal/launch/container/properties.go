@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/config"
 )
 
 const (
@@ -59,12 +61,22 @@ func properties(e Environ, kind Kind, at nodeContext) (map[string]string, error)
 	if kind == KRaft && !isBroker(e) {
 		put("console.listener", "none")
 	}
+	if !slices.ContainsFunc(config.SplitList(p["listeners"]), isRemote) { // the console must not expose a broker that is private
+		put("console.listener", "http://127.0.0.1:8080")
+	}
 	put("console.listener", consoleListen)
 	put("metrics.listener", metricsListen)
 	if p["tables.url"] != "" {
 		put("tables.listener", "http://0.0.0.0:8181")
 	}
 	return p, nil
+}
+
+// isRemote reports whether other hosts can connect to a listener.
+func isRemote(listener string) bool {
+	_, address, _ := strings.Cut(listener, "://")
+	host, _, _ := net.SplitHostPort(address)
+	return host != "localhost" && !net.ParseIP(host).IsLoopback()
 }
 
 // internalReplicas are the replication settings of Kafka's internal topics, which must be 1 on a single node.
@@ -98,6 +110,10 @@ func zooKeeperBrokerProperties(e Environ, p map[string]string, at nodeContext) e
 	}
 	p["process.roles"] = "broker"
 	delete(p, "controller.quorum.voters") // Kafka ignores it in ZooKeeper mode
+	// Kafka ignores these too, and a broker must not trust its session for longer than the controller does.
+	delete(p, "broker.session.timeout.ms")
+	delete(p, "broker.heartbeat.interval.ms")
+	p[config.ReplacesZooKeeperKey] = "true"
 	p["controller.quorum.bootstrap.servers"] = strings.Join(addresses, ",")
 	p["controller.listener.names"] = controllers
 	if p["listener.security.protocol.map"] == "" { // Kafka's default
@@ -127,6 +143,7 @@ func zooKeeperProperties(e Environ, at nodeContext) (map[string]string, error) {
 	}
 	p := map[string]string{
 		"process.roles":                  "controller",
+		config.ReplacesZooKeeperKey:      "true",
 		"node.id":                        strconv.Itoa(zooKeeperIDBase + self.id),
 		"controller.quorum.voters":       voters(all),
 		"controller.listener.names":      controllers + "," + zooKeeperClients,

@@ -1,7 +1,6 @@
 package container
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,9 +19,6 @@ func check(e Environ, kind Kind) error {
 		return nil
 	}
 	if err := rejectQuotes(e); err != nil {
-		return err
-	}
-	if err := rejectUnsupportedSecurity(e); err != nil {
 		return err
 	}
 	controllerOnly := kind == KRaft && !isBroker(e)
@@ -59,16 +55,6 @@ func isBroker(e Environ) bool { return hasRole(e, "broker") }
 func hasRole(e Environ, role string) bool {
 	roles := strings.Split(e["KAFKA_PROCESS_ROLES"], ",")
 	return slices.ContainsFunc(roles, func(r string) bool { return strings.TrimSpace(r) == role })
-}
-
-// rejectUnsupportedSecurity rejects unsupported security settings. Ignoring them would leave the broker less protected than
-// intended.
-func rejectUnsupportedSecurity(e Environ) error {
-	if protocol := strings.TrimSpace(e["KAFKA_ZOOKEEPER_PROTOCOL"]); protocol != "" && !strings.EqualFold(protocol, "PLAINTEXT") {
-		return errors.New("KAFKA_ZOOKEEPER_PROTOCOL=" + protocol + " is not supported because this image does not use ZooKeeper; remove " +
-			"the variable")
-	}
-	return nil
 }
 
 // secretsDir is where the images of Confluent and Apache look for stores and their passwords.

@@ -39,10 +39,12 @@ type container struct {
 	mounts       mounts
 	zooKeeperDir string            // data directory of a ZooKeeperReplacement; "" selects a mounted volume
 	fromFile     map[string]string // variable → property of a mounted file that set it
+	additions    string            // the lines that a script has appended to the generated properties
+	arguments    []string          // the file of zookeeper-server-start
 	prepared     bool
 	translation  *translation      // maps variables back to the user's names in errors
 	properties   map[string]string // nil until determined
-	scramUsers   []string          // initial users of a new cluster, for kafka-storage format --add-scram
+	scramUsers   []scramUser       // from Bitnami's variables
 	file         string            // path of the properties file
 }
 
@@ -71,11 +73,7 @@ func newContainer(args []string, h Host, signals chan os.Signal) (*container, er
 		return nil, err
 	}
 	c.mounts = readMounts("/proc/self/mountinfo")
-	mounted, err := c.mounts.file()
-	if err != nil {
-		return nil, err
-	}
-	if err := c.readMounted(mounted); err != nil {
+	if err := c.readFiles(existing(mountedFiles)); err != nil {
 		return nil, err
 	}
 	return c, c.translate(dockerHost{c.hostname, "/etc/resolv.conf", engineSocket})
@@ -105,14 +103,9 @@ func (c *container) readMounted(path string) error {
 	if path == "" {
 		return nil
 	}
-	f, err := os.Open(path)
+	props, err := parseFile(path)
 	if err != nil {
 		return err
-	}
-	defer f.Close()
-	props, err := config.Parse(f)
-	if err != nil {
-		return fmt.Errorf("Failed to read %s: %w", path, err)
 	}
 	if path == bitnamiFile {
 		maps.DeleteFunc(c.env, func(name, _ string) bool { return strings.HasPrefix(name, bitnamiPrefix) })
@@ -121,7 +114,7 @@ func (c *container) readMounted(path string) error {
 		props["listeners"] = "PLAINTEXT://:" + clientPort // Kafka's default
 	}
 	for name, value := range props {
-		if v := variableOf(name); c.env[v] == "" {
+		if v := variableOf(name); !c.env.has(v) && !c.env.has(bitnamiPrefix+strings.TrimPrefix(v, prefix)) {
 			c.env[v] = value
 			c.fromFile[v] = name
 		}
@@ -157,7 +150,7 @@ func (c *container) configure() error {
 	}
 	c.println("This container is a " + string(c.kind) + ".")
 	for _, note := range c.translation.notes {
-		c.info(note)
+		c.log("WARN", note)
 	}
 	if voters := "KAFKA_CONTROLLER_QUORUM_VOTERS"; c.kind == ZooKeeperBroker && c.env.has(voters) {
 		c.log("WARN", "Ignoring "+c.translation.nameOf(voters)+" because "+zooKeeperConnect+" is set and KAFKA_PROCESS_ROLES is not")
@@ -178,6 +171,7 @@ func (c *container) configure() error {
 	if err := WriteProperties(&text, c.properties); err != nil {
 		return err
 	}
+	text.WriteString(generatedEnd + c.additions)
 	c.file = propertiesFile
 	err := errors.ErrUnsupported
 	if c.kind != ZooKeeperReplacement && c.mounts.writes(c.file) {
@@ -237,16 +231,22 @@ func (c *container) readProperties() error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(readSecrets(p, os.ReadFile), readJAAS(c.env, p, os.ReadFile)); err != nil {
-		return err
+	if c.kind != ZooKeeperReplacement {
+		if err := errors.Join(readSecrets(p, os.ReadFile), c.findJAAS(p), readJAAS(c.env, p, os.ReadFile)); err != nil {
+			return err
+		}
 	}
-	if c.translation.bitnami {
+	if c.translation.bitnami && c.kind != ZooKeeperReplacement {
 		if c.scramUsers, err = bitnamiSecurity(c.env, p, os.ReadFile); err != nil {
 			return err
 		}
 	}
-	if _, err := config.LoadFrom(maps.Clone(p), nil, system); err != nil {
+	cfg, err := config.LoadFrom(maps.Clone(p), nil, system)
+	if err != nil {
 		return c.translation.withUserNames(err)
+	}
+	if err := c.checkProtections(cfg); err != nil {
+		return err
 	}
 	resolved, err := config.Properties(p).Resolve(system)
 	if err != nil {
@@ -365,8 +365,8 @@ func (c *container) format(id string) error {
 		args = append(args, "--standalone")
 	}
 	if hasRole(Environ{"KAFKA_PROCESS_ROLES": p["process.roles"]}, "controller") {
-		for _, user := range c.scramUsers {
-			args = append(args, "--add-scram", user)
+		for _, u := range c.scramUsers {
+			args = append(args, "--add-scram", fmt.Sprintf("%s=[name=%s,password=%s]", u.mechanism, u.name, u.password))
 		}
 	}
 	if code := c.Tool(c.Stdout, c.Stderr, args...); code != 0 {

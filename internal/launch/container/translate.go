@@ -3,7 +3,7 @@ package container
 import (
 	"errors"
 	"fmt"
-	"maps"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -41,9 +41,23 @@ type translation struct {
 // translate converts the variables of the Bitnami, Debezium, wurstmeister, Spotify, Landoop and ZooKeeper images.
 // Variables of Confluent's image take precedence.
 func translate(e Environ, o containerHost) (*translation, error) {
-	t := &translation{env: maps.Clone(e), written: map[string]string{}, filled: map[string]bool{}}
+	t := &translation{env: e.withoutServices(), written: map[string]string{}, filled: map[string]bool{}}
 	t.noteLowerCase()
-	t.fromBitnami()
+	conflict := t.fromBitnami()
+	t.dropSharedClientPort(o)
+	// Names such as NODE_ID and KAFKA_PORT are too common to turn another service into a broker.
+	if !t.env.hasAny(brokerVariables...) {
+		t.fromZooKeeper(o)
+		if KindOf(t.env).isClient() {
+			return t, nil
+		}
+	}
+	if KindOf(t.env) == ZooKeeperReplacement {
+		return t, t.readVariableFiles(bitnamiZooKeeperFiles)
+	}
+	if err := errors.Join(conflict, t.readVariableFiles(bitnamiKafkaFiles), t.fromBitnami()); err != nil {
+		return nil, err
+	}
 	if err := t.fromCommands(o); err != nil {
 		return nil, err
 	}
@@ -51,8 +65,15 @@ func translate(e Environ, o containerHost) (*translation, error) {
 	if err := t.fromHostAndPort(o); err != nil {
 		return nil, err
 	}
-	t.fromZooKeeper(o)
+	const maxDifference = "KAFKA_LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS" // replaced by KIP-937
+	t.set("KAFKA_LOG_MESSAGE_TIMESTAMP_BEFORE_MAX_MS", t.env[maxDifference], maxDifference)
+	t.set("KAFKA_LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS", t.env[maxDifference], maxDifference)
 	return t, nil
+}
+
+// brokerVariables are not properties, but occur only in the services of brokers.
+var brokerVariables = []string{
+	"ZOOKEEPER_CONNECT", "ADVERTISED_HOST_NAME", "ADVERTISED_HOST", landoopHost, "KAFKA_ADVERTISED_HOST_NAME", "HOSTNAME_COMMAND",
 }
 
 // noteLowerCase adds a note for each variable that would be a property if it were in upper case. No image reads such
@@ -107,8 +128,8 @@ const (
 )
 
 // fromBitnami removes Bitnami's prefix KAFKA_CFG_ from the properties, and renames the cluster
-// id.
-func (t *translation) fromBitnami() {
+// id. It returns an error if a security key has a different value without the prefix.
+func (t *translation) fromBitnami() (conflict error) {
 	for _, name := range t.env.names() {
 		switch {
 		case strings.HasPrefix(name, bitnamiPrefix):
@@ -116,14 +137,26 @@ func (t *translation) fromBitnami() {
 			// Bitnami's image cannot express an underscore in a key, except in these listener names.
 			rest := strings.NewReplacer("_SASL_SSL_", "_SASL__SSL_", "_SASL_PLAINTEXT_",
 				"_SASL__PLAINTEXT_").Replace(strings.TrimPrefix(name, bitnamiPrefix))
+			key, _ := propertyOf(prefix + rest)
+			_, _, key = config.SplitListenerPrefix(key)
+			value, other := t.env[name], t.env[prefix+rest]
+			if value != "" && other != "" && value != other && (config.IsSecurityKey(key) || key == "min.insync.replicas") {
+				conflict = fmt.Errorf("%s and %s have different values; remove one of them", name, t.nameOf(prefix+rest))
+			}
+			if key == "ssl.endpoint.identification.algorithm" { // an empty value has a meaning
+				t.env[prefix+rest] = other
+			}
 			t.rename(name, prefix+rest)
+		case name == bitnamiConfigVariable && filepath.Clean(t.env[name]) == bitnamiConfig:
+			delete(t.env, name)
 		case name == "KAFKA_KRAFT_CLUSTER_ID", name == "KAFKA_CLUSTER_ID":
 			t.rename(name, clusterIDVariable)
-		case name == "KAFKA_ENABLE_KRAFT", name == "ALLOW_PLAINTEXT_LISTENER":
+		case name == "KAFKA_ENABLE_KRAFT", name == "ALLOW_PLAINTEXT_LISTENER", name == "KAFKA_CLIENT_USERS", name == "KAFKA_TLS_CLIENT_AUTH":
 			t.bitnami = true
 		}
 	}
 	t.defaults = t.bitnami
+	return conflict
 }
 
 // commandVariables contain commands whose output is the value of another variable.
@@ -193,7 +226,12 @@ func (t *translation) fromUnprefixed() {
 	detected := false
 	if t.env.has(landoopHost) {
 		t.notes = append(t.notes, "Unlike images that use "+landoopHost+", this one does not contain Kafka Connect. The schema "+
-			"registry and the HTTP proxy run only with KAFKA_SCHEMA_REGISTRY_LISTENER and KAFKA_HTTP_PROXY_LISTENER")
+			"registry and the HTTP proxy run only with KAFKA_SCHEMA_REGISTRY_LISTENER and KAFKA_HTTP_PROXY_LISTENER. It does not "+
+			"open the ports that PASSWORD and ENABLE_SSL protect, and ignores them")
+	}
+	if t.env.has("KAFKA_NODE_ID") { // the standard variable takes precedence
+		delete(t.env, "NODE_ID")
+		delete(t.env, "BROKER_ID")
 	}
 	for _, d := range unprefixed {
 		if detected = detected || d.distinctive && t.env.has(d.variable); detected && d.is != "" {
@@ -225,11 +263,10 @@ func (t *translation) fromUnprefixed() {
 	t.set("KAFKA_PROCESS_ROLES", "broker,controller", "")
 }
 
-// portOf parses a variable with a port. Kubernetes sets KAFKA_PORT to tcp://address:port if
-// there is a service called kafka; that is ignored.
+// portOf parses a variable with a port.
 func (t *translation) portOf(variable string) (string, error) {
 	text := t.env[variable]
-	if text == "" || strings.Contains(text, "://") {
+	if text == "" {
 		return "", nil
 	}
 	if n, err := strconv.ParseUint(text, 10, 16); err != nil || n == 0 {

@@ -1,0 +1,138 @@
+package container
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func tempFile(t *testing.T, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func TestNodeAppliesOrNamesEachProtection(t *testing.T) {
+	const (
+		zooKeeper  = "ZOOKEEPER_CLIENT_PORT=2181|"
+		broker     = "KAFKA_ZOOKEEPER_CONNECT=zoo1|KAFKA_LISTENERS=PLAINTEXT://:9092|"
+		authorizer = "KAFKA_CFG_AUTHORIZER_CLASS_NAME=kafka.security.authorizer.AclAuthorizer|"
+		sasl       = "KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:9092,PLAINTEXT://:9094|"
+	)
+	jaas := tempFile(t, `KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_shop="own"; };`)
+	for _, c := range []struct{ env, refused, warning, property string }{
+		{env: broker + authorizer, refused: "KAFKA_CFG_AUTHORIZER_CLASS_NAME"},
+		{env: broker + authorizer + "KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND=true", warning: "ACLs cannot be added"},
+		{env: authorizer, property: "AclAuthorizer"},
+		{env: broker + "KAFKA_AUTHORIZER_CLASS_NAME=|KAFKA_ZOOKEEPER_SET_ACL=false|KAFKA_ZOOKEEPER_PROTOCOL=PLAINTEXT"},
+		{env: broker + "KAFKA_ZOOKEEPER_SET_ACL=true", refused: "KAFKA_ZOOKEEPER_SET_ACL"},
+		{env: broker + "KAFKA_ZOOKEEPER_PROTOCOL=SASL_SSL", refused: "KAFKA_ZOOKEEPER_PROTOCOL"},
+		{env: broker + "KAFKA_DELEGATION_TOKEN_SECRET_KEY=hunter2", warning: "KAFKA_DELEGATION_TOKEN_SECRET_KEY"},
+		{env: broker + "CUSTOM_INIT_SCRIPT=echo hunter2", refused: "CUSTOM_INIT_SCRIPT"},
+		{env: broker + "ZOO_ENABLE_AUTH=yes|AUTH_SERVICE_HOST=h|KAFKA_MOUNTED_CONF_DIR=/bitnami/kafka/config/"},
+		{env: "KAFKA_MOUNTED_CONF_DIR=/other", refused: "KAFKA_MOUNTED_CONF_DIR"},
+		{env: "KAFKA_JMX_OPTS=-Dcom.sun.management.jmxremote.authenticate=true", warning: "no JMX port"},
+		{env: "KAFKA_JMX_OPTS=-Dcom.sun.management.jmxremote.authenticate=false"},
+		{env: "KAFKA_OPTS=-Xmx1g -Dcom.sun.net.ssl.checkRevocation=true", refused: "checkRevocation in KAFKA_OPTS"},
+		{env: "KAFKA_CFG_SSL_CLIENT_AUTH=required|KAFKA_SSL_CLIENT_AUTH=none", refused: "KAFKA_CFG_SSL_CLIENT_AUTH"},
+		{env: "ALLOW_PLAINTEXT_LISTENER=no", refused: "ALLOW_PLAINTEXT_LISTENER"},
+		{env: "KAFKA_HOST_NAME=127.0.0.1", property: "console.listener=http://127.0.0.1:8080"},
+		{env: "KAFKA_LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS=5", property: "log.message.timestamp.before.max.ms=5"},
+
+		{env: zooKeeper + "ZOO_ENABLE_AUTH=no|ALLOW_ANONYMOUS_LOGIN=yes|ZOO_TLS_CLIENT_AUTH=need|ZOOKEEPER_CLIENT_PORT_ADDRESS=0.0.0.0"},
+		{env: zooKeeper + "KAFKA_OPTS=-Djava.security.auth.login.config=/none", warning: "login.config in KAFKA_OPTS"},
+		{env: zooKeeper + "KAFKA_OPTS=-Dzookeeper.requireClientAuthScheme=sasl", refused: "requireClientAuthScheme"},
+		{env: zooKeeper + "ZOOKEEPER_SSL_QUORUM=true", refused: "ZOOKEEPER_SSL_QUORUM"},
+		{env: "ZOOKEEPER_SECURE_CLIENT_PORT=2182", refused: "ZOOKEEPER_SECURE_CLIENT_PORT"},
+		{env: "ZOO_ENABLE_AUTH=yes", refused: "ZOO_ENABLE_AUTH"},
+		{env: "ZOO_ENABLE_AUTH_FILE=" + tempFile(t, "yes\n"), refused: "ZOO_ENABLE_AUTH_FILE"},
+		{env: "ZOO_CFG_EXTRA=a=b sessionRequireClientSASLAuth=true", refused: "sessionRequireClientSASLAuth"},
+		{env: "ALLOW_ANONYMOUS_LOGIN=no", refused: "ALLOW_ANONYMOUS_LOGIN"},
+
+		{env: sasl, refused: "KAFKA_CLIENT_PASSWORDS"},
+		{env: sasl + "KAFKA_CLIENT_USERS=shop", refused: "KAFKA_CLIENT_PASSWORDS"},
+		{env: sasl + "KAFKA_CLIENT_PASSWORDS_FILE=/none", refused: "KAFKA_CLIENT_PASSWORDS_FILE"},
+		{env: sasl + "KAFKA_CLIENT_PASSWORDS_FILE=" + tempFile(t, ""), refused: "KAFKA_CLIENT_PASSWORDS"},
+		{env: sasl + "KAFKA_CLIENT_PASSWORDS=old|KAFKA_CLIENT_PASSWORDS_FILE=" + tempFile(t, "own\n"), property: `required user_user="own";`},
+		{env: sasl + "EXTRA_ARGS=-Djava.security.auth.login.config=" + jaas, property: `required user_shop="own";`},
+		{env: sasl + "KAFKA_CLIENT_PASSWORDS=own|KAFKA_CFG_INTER_BROKER_LISTENER_NAME=SASL_PLAINTEXT|" +
+			"KAFKA_CFG_SASL_MECHANISM_INTER_BROKER_PROTOCOL=PLAIN", refused: "KAFKA_INTER_BROKER_PASSWORD"},
+		{env: strings.Join(bitnamiNode, "|") + "|KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CLIENT:PLAINTEXT,INTERNAL:PLAINTEXT," +
+			"CONTROLLER:SASL_PLAINTEXT", refused: "KAFKA_CONTROLLER_PASSWORD"},
+	} {
+		b, env := &fakeContainer{}, strings.Split(c.env, "|")
+		code := Run([]string{"configure"}, b.host(env...))
+		stdout, stderr := b.stdout.String(), b.stderr.String()
+		if (code != 0) != (c.refused != "") || !strings.Contains(stderr, c.refused) || strings.Contains(stdout+stderr, "hunter2") ||
+			strings.Contains(stdout, "WARN") != (c.warning != "") || !strings.Contains(stdout, c.warning) {
+			t.Errorf("%+v: exit code %d\n%s%s", c, code, stdout, stderr)
+		}
+		var text strings.Builder
+		p, _, _ := Configuration(env)
+		if err := WriteProperties(&text, p); err != nil || !strings.Contains(text.String(), c.property) {
+			t.Errorf("%+v: %v\n%s", c, err, text.String())
+		}
+	}
+}
+
+func TestZooKeeperPropertiesThatRequireAuthenticationAreRejected(t *testing.T) {
+	b := &fakeContainer{}
+	file := tempFile(t, "#sslQuorum=true\nenforce.auth.enabled = true\ndataDir="+t.TempDir())
+	if code := Run([]string{"zookeeper-server-start", file}, b.host()); code != 1 || !strings.HasPrefix(b.stderr.String(), "enforce.auth") {
+		t.Errorf("exit code %d: %s", code, b.stderr.String())
+	}
+}
+
+func TestUnrelatedVariablesDoNotChangeTheKind(t *testing.T) {
+	for _, unrelated := range [][]string{
+		{"KAFKA_PORT=tcp://10.0.0.1:9092", "KAFKA_PORT_9092_TCP_PORT=9092", "ZOO_SERVICE_HOST=h", "ZOOKEEPER_CLIENT_PORT=tcp://10.0.0.2:2181"},
+		{"KAFKA_HOST=kafka", "KAFKA_PORT=9092", "NODE_ID=7", "PORT=3000", "DB_PASSWORD_FILE=/none"},
+		{"ZOOKEEPER_CLIENT_PORT=2181"},
+	} {
+		for _, c := range []struct {
+			name, variable string
+			want           Kind
+		}{
+			{"zookeeper-1", "", ZooKeeperReplacement},
+			{"kafka-1", "KAFKA_ZOOKEEPER_CONNECT=zookeeper", ZooKeeperBroker},
+			{"broker", "KAFKA_PROCESS_ROLES=broker", KRaft},
+			{"kafka-ui-1", "KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=k:1", ConsoleOnly},
+			{"schema-registry", "SCHEMA_REGISTRY_HOST_NAME=h", RegistryOnly},
+		} {
+			tr, err := translate(ParseEnviron(append(slices.Clone(unrelated), c.variable)), fakeHost{[]string{c.name}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := KindOf(tr.env); got != c.want {
+				t.Errorf("%s with %v is a %s", c.name, unrelated, got)
+			}
+		}
+	}
+}
+
+func TestPropertiesThatAScriptHasWrittenAreRead(t *testing.T) {
+	appended, copied := tempFile(t, "num.partitions=2\n"+generatedEnd+"ssl.client.auth=required\n"), tempFile(t, "super.users=User:a\n")
+	c := &container{env: Environ{"KAFKA_SSL_CLIENT_AUTH": "none", "KAFKA_CFG_LISTENERS": "SSL://:1"}, fromFile: map[string]string{}}
+	if err := c.readFiles([]string{appended, copied}); err != nil {
+		t.Fatal(err)
+	}
+	if c.env["KAFKA_SSL_CLIENT_AUTH"] != "required" || c.env["KAFKA_SUPER_USERS"] != "User:a" ||
+		c.env.hasAny("KAFKA_NUM_PARTITIONS", "KAFKA_LISTENERS") || len(c.mounts) != 1 {
+		t.Errorf("got the variables %v and the mounts %v", c.env, c.mounts)
+	}
+}
+
+func FuzzSettingsIn(f *testing.F) {
+	f.Add(`export SERVER_JVMFLAGS="-Dzookeeper.sslQuorum=true -Xmx1g"`)
+	f.Fuzz(func(t *testing.T, text string) {
+		found := settingsIn(text+" -Dzookeeper.sslQuorum=true", "file")
+		if !found[len(found)-1].matches("ZOOKEEPER_SSL_QUORUM") {
+			t.Errorf("%q hides the next option", text)
+		}
+	})
+}

@@ -1,0 +1,76 @@
+//go:build integration
+
+package docker
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// expect runs a shell command in a service, and checks that its output contains want.
+func (p *project) expect(service, command, want string) {
+	p.Helper()
+	r := run(p.T, "", slices.Concat(p.compose, []string{"exec", "-T", service, "sh", "-ec", command})...)
+	if !strings.Contains(r.stdout+r.stderr, want) {
+		p.Errorf("%s exited with %d, want %q in:\n%s%s", command, r.code, want, r.stdout, r.stderr)
+	}
+}
+
+func TestZooKeeperFileKeepsItsTopicDefaults(t *testing.T) {
+	p := upAs(t, "replicated", "test/docker/testdata/compose/replicated.yml")
+	p.awaitAll()
+	const topic = " --bootstrap-server localhost:9092 --topic orders"
+	p.expect("kafka1", "kafka-topics --create"+topic, "Created")
+	p.expect("kafka1", "kafka-topics --describe"+topic, "PartitionCount: 4\tReplicationFactor: 2\tConfigs: min.insync.replicas=2")
+	p.expect("kafka1", "brolga produce --value pizza orders -b localhost:9092; brolga consume orders -b localhost:9092", "pizza")
+	p.expect("kafka1", "kafka-acls --add --allow-principal User:a --operation Read"+topic, "deploy/authorizer.yml")
+	if log := p.do("logs", "kafka1", "kafka2"); !strings.Contains(log, "The brokers disagree on delete.topic.enable") {
+		t.Errorf("the disagreement is not reported:\n%s", log)
+	}
+	p.do("restart", "zookeeper")
+	p.awaitAll()
+	p.expect("kafka1", "kafka-topics --delete"+topic, "TopicDeletionDisabled")
+}
+
+// TestAuthorizerFile verifies the KRaft file to which a rejected ZooKeeper file is referred.
+func TestAuthorizerFile(t *testing.T) {
+	t.Setenv("KAFKA_ADMIN_PASSWORD", "admin-secret")
+	p := upAs(t, "acls", "deploy/authorizer.yml")
+	p.awaitAll()
+	login := func(user, mechanism, module string) string {
+		p.expect("kafka", fmt.Sprintf(`printf 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=%s\nsasl.jaas.config=`+
+			`org.apache.kafka.common.security.%sLoginModule required username="%s" password="%[3]s-secret";' >/tmp/%[3]s`,
+			mechanism, module, user), "")
+		return " --bootstrap-server localhost:9092 --command-config /tmp/" + user
+	}
+	admin, guest := login("admin", "PLAIN", "plain.Plain"), login("guest", "SCRAM-SHA-256", "scram.Scram")
+	const setPassword = "kafka-configs --alter --add-config 'SCRAM-SHA-256=[password=guest-secret]' --user "
+	p.expect("kafka", setPassword+"guest"+admin, "Completed")
+	p.expect("kafka", setPassword+"admin"+guest, "AuthorizationException")
+	p.expect("kafka", "kafka-topics --create --topic orders"+guest, "AuthorizationException")
+	p.expect("kafka", "kafka-acls --add --allow-principal User:guest --operation Create --topic orders"+admin, "Adding ACLs")
+	p.expect("kafka", "kafka-topics --create --topic orders"+guest, "Created topic")
+}
+
+// TestFilesOfOtherImagesAreRead runs the start scripts of Compose files, which write to the original images' paths.
+func TestFilesOfOtherImagesAreRead(t *testing.T) {
+	const (
+		sasl = "export KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:9092,PLAINTEXT://:9094; "
+		jaas = `echo 'KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_shop="own"; };' >`
+		show = "/opt/bitnami/scripts/kafka/setup.sh; cat /opt/bitnami/kafka/config/server.properties"
+	)
+	for script, want := range map[string]string{
+		sasl + show: "no default passwords",
+		sasl + jaas + "/opt/bitnami/kafka/config/kafka_jaas.conf; " + show:                               `required user_shop="own";`,
+		sasl + "mkdir /bitnami/kafka/config; " + jaas + "/bitnami/kafka/config/kafka_jaas.conf; " + show: `required user_shop="own";`,
+		"echo delete.topic.enable=false >>/opt/kafka/config/server.properties; " + show:                  "delete.topic.enable=false",
+		"echo secureClientPort=2182 >/etc/kafka/zookeeper.properties; export ZOO_MY_ID=1; " + show:       "secureClientPort in /etc/kafka",
+		"grep -c BEGIN /etc/ssl/certs/ca-certificates.crt && echo trusted":                               "trusted",
+	} {
+		if r := run(t, "", "docker", "run", "--rm", "brolga/brolga", "sh", "-ec", script); !strings.Contains(r.stdout+r.stderr, want) {
+			t.Errorf("%s: want %q in:\n%s%s", script, want, r.stdout, r.stderr)
+		}
+	}
+}
