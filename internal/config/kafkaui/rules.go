@@ -1,0 +1,107 @@
+package kafkaui
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+)
+
+// Parts of patterns.
+const (
+	cluster     = `KAFKACLUSTERS\d+`
+	store       = `(KEY|TRUST)STORE(LOCATION|PASSWORD|TYPE)`
+	on          = `(true|yes|on|1)$`
+	off         = `(false|no|off|0)$`
+	loginForm   = `AUTHTYPE=LOGIN_FORM$`
+	placeholder = `\$\{[^{}]+\}`
+	replaced    = "REPLACED" // precedes the key of a setting whose list has been replaced
+	// Other variables have nothing to do with Kafka UI.
+	related = `KAFKA(CLUSTERS\d|CONFIGSANITIZER|ADMINCLIENT|POLLING|INTERNALTOPIC)|AUTH(TYPE=|ENABLED=|OAUTH2)|RBAC|DYNAMICCONFIG|` +
+		`SPRING(SECURITY|LDAP|CONFIG)|SERVER(SSL|SERVLET|REACTIVE)|MANAGEMENT|WEBCLIENT|MCPENABLED|INTEGRATIONODD`
+)
+
+// clientProperties are the client properties that the console applies.
+var clientProperties = []string{
+	"security.protocol", "sasl.mechanism", "sasl.jaas.config", "ssl.protocol", "ssl.enabled.protocols", "ssl.cipher.suites",
+	"ssl.truststore.location", "ssl.truststore.password", "ssl.truststore.type", "ssl.truststore.certificates",
+	"ssl.keystore.location", "ssl.keystore.password", "ssl.keystore.type", "ssl.keystore.certificate.chain", "ssl.keystore.key",
+	"ssl.key.password", "ssl.endpoint.identification.algorithm",
+}
+
+// rule decides about the settings that match a pattern of Settings.find, unless any setting matches a second one. They are ignored or
+// refused for a reason, or else applied.
+type rule struct{ match, unless, ignore, refuse string }
+
+// rules returns the rules in order of precedence.
+func rules() []rule {
+	return []rule{
+		{match: `[^=]*=$`},
+		{match: replaced + cluster, ignore: "a source of higher precedence lists the clusters"},
+		{match: cluster + `(METRICS|JMX|KSQL|ZOOKEEPER|SERDE)`, ignore: "the console does not use JMX, ksqlDB, ZooKeeper or custom serdes"},
+		{match: `SPRINGSECURITYUSER|SERVERREACTIVESESSION`, unless: loginForm, ignore: "AUTH_TYPE is not LOGIN_FORM"},
+		{match: `(SPRINGSECURITYUSER|` + cluster + `)\w+=.*` + placeholder, refuse: "it has a placeholder without a value. Set that variable"},
+		{match: `SPRINGSECURITYUSERPASSWORD=\{(noop|bcrypt)\}|AUTHTYPE=(LOGIN_FORM|DISABLED|NONE)$`},
+		{match: `SPRINGSECURITYUSERPASSWORD=\{.+\}`, refuse: "the console does not know its encoding. Use {bcrypt} or the password itself"},
+		{match: `AUTHTYPE=`, refuse: "the console does not have Kafka UI's LDAP and OAUTH2 logins. Use LOGIN_FORM, KAFKA_CONSOLE_USERS_FILE, " +
+			"or single sign-on (KAFKA_CONSOLE_OIDC_ISSUER_URL) with a cluster that accepts OAUTHBEARER"},
+		{match: `AUTHENABLED=` + on, unless: loginForm, refuse: "it names no kind of login. Use AUTH_TYPE=LOGIN_FORM"},
+		{match: `RBAC(ROLES\d|DEFAULTROLE)`, refuse: "the console has no RBAC. Let users log in with their SASL credentials, so that ACLs " +
+			"apply, or list read-only users in KAFKA_CONSOLE_USERS_FILE"},
+		{match: cluster + `MASKING`, refuse: "the console does not mask records. Use ACLs to deny reading those topics"},
+		{match: `KAFKACONFIGSANITIZERPATTERNS`, unless: `KAFKACONFIGSANITIZERENABLED=` + off,
+			refuse: "the console has its own rules for hiding secrets. Move other secrets to a config provider"},
+		{match: cluster + `AUDIT\w*ENABLED=` + on, refuse: "the console has its own audit log. Use KAFKA_AUDIT_LOG_FILE, such as /dev/stdout"},
+		{match: `SERVERSSL(ENABLED|KEYSTORE|CERTIFICATE|BUNDLE)=|SERVERSSLCLIENTAUTH=need`, unless: `SERVERSSLENABLED=` + off,
+			refuse: "the console does not read Spring's TLS settings. Use a TLS proxy, or brolga console --certificate"},
+		{match: `SERVERREACTIVESESSIONTIMEOUT=(PT)?([1-5]?\dM|([12]?\d{1,3}|3[0-5]\d\d)S?)$`, // less than an hour
+			refuse: "sessions end after one idle hour. Remove it to accept that"},
+		{match: `SPRINGCONFIG\w+=.*(config(server|tree):|vault:|\*)`, unless: `SPRINGCONFIGIMPORT=optional:configserver:[^,]*$`,
+			refuse: "the console reads only named files. List them in SPRING_CONFIG_ADDITIONAL_LOCATION"},
+		{match: cluster + `PROPERTIESSASLMECHANISM=(GSSAPI|AWS)`, refuse: "the console lacks this mechanism. Use PLAIN, SCRAM or a key store"},
+		{match: cluster + `(NAME|BOOTSTRAPSERVERS|PROPERTIES(` + keyOf(strings.Join(clientProperties, "|")) + `)|SSL` + store + `)=`},
+		{match: cluster + `(SCHEMAREGISTRY(AUTH(USERNAME|PASSWORD)|SSL` + store + `)?|(KEY)?SCHEMANAMETEMPLATE|DEFAULT(KEY|VALUE)SERDE)=`},
+		{match: cluster + `(KAFKACONNECT\d+(NAME|ADDRESS|USERNAME|PASSWORD|` + store + `)=|(READONLY|SSLVERIFY(SSL)?)=(` + on + `|` + off + `))`},
+		{match: `(SPRINGSECURITYUSER(NAME|PASSWORD)|DYNAMICCONFIG(ENABLED|PATH)|SERVERSERVLETCONTEXTPATH)=`},
+		{match: `SPRINGCONFIG(NAME|(ADDITIONAL)?LOCATION)=|SPRINGCONFIGIMPORT=(optional:)?(file:)?[^:]*$`},
+		{match: cluster + `READONLY=`, refuse: "its value is not a Boolean. Use true or false"},
+		{match: cluster + `\w+=(PLAINTEXT$|` + off + `)|` + cluster + `\w*PROPERTIES(\w+(MS|SECONDS|MANAGERALGORITHM)=|SASLLOGINREFRESH)`,
+			ignore: "the console has no such setting"},
+		{match: cluster + `\w*(SSL|SASL|SECUR|AUTH|READONLY)`,
+			refuse: "the console has no such security setting. See docs/reference/console.md for those that it has"},
+		{match: `KAFKACONSOLE(CONNECTURLS|SCHEMAREGISTRYURL)=`, unless: cluster, ignore: "no cluster is configured"},
+		{match: `KAFKACONSOLE(LISTENER|ALLOWEDHOSTS|ALLOWANONYMOUS|READONLY|USERSFILE|CONNECTURLS|SCHEMAREGISTRYURL)=`},
+		{match: `KAFKACONSOLEOIDC(CAFILE|CLIENTID|CLIENTSECRET|ISSUERURL|PARAMETERS|REDIRECTURL|REQUIRED|SCOPES|TOKEN)=`},
+		{match: `KAFKACONSOLE\w+=` + off, ignore: "the console has no such setting"},
+		{match: `KAFKACONSOLE(OIDC|USERS|USERFILE|ALLOWED|READ|AUTH|SSL|TLS)`, refuse: "the console has no such setting. Check its spelling"},
+		{match: related + `|KAFKACONSOLE|JAVASECURITY|JAVAXNETSSLKEYSTORE`, ignore: "the console has no such setting"},
+	}
+}
+
+// Check returns warnings about the settings that the console ignores, or an error for a protection that it cannot apply.
+func (s Settings) Check() (warnings []string, _ error) {
+	undecided := maps.Clone(s)
+	for _, r := range rules() {
+		keys := undecided.find(r.match)
+		switch {
+		case len(keys) == 0 || r.unless != "" && s.has(r.unless):
+			continue
+		case r.refuse != "":
+			return nil, fmt.Errorf("%s is not supported: %s", s[keys[0]], r.refuse)
+		}
+		for _, key := range keys {
+			if r.ignore != "" {
+				warnings = append(warnings, fmt.Sprintf("Ignoring %s because %s", s[key], r.ignore))
+			}
+			delete(undecided, key)
+		}
+	}
+	return warnings, nil
+}
+
+// Unused returns the warnings for a container whose console, if it has one, does not use the settings.
+func (s Settings) Unused() (warnings []string) {
+	for _, key := range s.find(related) {
+		warnings = append(warnings, fmt.Sprintf("Ignoring %s because this container shows no clusters of Kafka UI", s[key]))
+	}
+	return warnings
+}
