@@ -23,6 +23,9 @@ type Cluster struct {
 	URL      string // without credentials
 	User     string // for basic authentication, or ""
 	Password string
+	// TLS holds the Java client properties from which the caller builds Transport. Both may be nil.
+	TLS       map[string]string
+	Transport http.RoundTripper
 }
 
 // Parse parses the address of a Connect cluster: a URL with optional credentials and an optional name prefix, as in
@@ -162,7 +165,7 @@ func (c Cluster) do(ctx context.Context, r Request, into any) (err error) {
 		req.SetBasicAuth(c.User, c.Password)
 	}
 	client := http.Client{Transport: web.LimitedTransport{
-		MaxBytes: min(64<<20, debug.SetMemoryLimit(-1)/32), System: "Kafka Connect",
+		Next: c.Transport, MaxBytes: min(64<<20, debug.SetMemoryLimit(-1)/32), System: "Kafka Connect",
 		Advice: "check its URL, or raise the console's memory limit, which allows up to 64 MiB",
 	}}
 	resp, err := client.Do(req)

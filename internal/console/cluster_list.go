@@ -50,6 +50,9 @@ func (k *cluster) row() view.Cluster {
 }
 
 func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
+	if c.s.o.FixedClusters {
+		return jsontype.Done{}, failure.Forbidden("Adding clusters is disabled. The operator can enable it with DYNAMIC_CONFIG_ENABLED=true.")
+	}
 	// The console would connect from its own host, which may reach listeners that the user cannot.
 	if err := c.requireClusterAlter("You need ALTER on this cluster to add other clusters."); err != nil {
 		if home, _ := c.viewOf(c.homeCluster()); home != nil {

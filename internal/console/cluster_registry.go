@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/config/kafkaui"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
@@ -14,7 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/records/serde"
 )
 
-const trustedCertificates = "ssl.truststore.certificates"
+const trustStore, trustedCertificates = "ssl.truststore.location", "ssl.truststore.certificates"
 
 // openRegistry returns the schema registry of a cluster, or nil if it has none.
 func (s *Server) openRegistry(ctx context.Context, o ClusterOptions) (*schemas.Registry, error) {
@@ -65,38 +66,20 @@ func savedRegistry(c schemas.Config) *view.NewSchemaRegistry {
 	}
 }
 
-// registryVariables holds Kafka UI's variables of one cluster, by name without underscores.
-type registryVariables map[string]string
-
-// apply configures the cluster's registry and default deserializers.
-func (v registryVariables) apply(o *ClusterOptions) (err error) {
+// applyKafkaUIRegistry configures the registry and the default deserializers of the cluster whose settings start with prefix.
+func applyKafkaUIRegistry(s kafkaui.Settings, prefix string, o *ClusterOptions) (err error) {
 	o.Deserializers = records.Deserializers{
-		KeyDeserializer: kafkaUISerde(v["DEFAULTKEYSERDE"]), ValueDeserializer: kafkaUISerde(v["DEFAULTVALUESERDE"]),
+		KeyDeserializer: kafkaUISerde(s.Get(prefix + "DEFAULTKEYSERDE")), ValueDeserializer: kafkaUISerde(s.Get(prefix + "DEFAULTVALUESERDE")),
 	}
 	r := &o.Registry
-	if *r, err = schemas.ParseURLs(v["SCHEMAREGISTRY"]); err != nil {
+	if *r, err = schemas.ParseURLs(s.Get(prefix + "SCHEMAREGISTRY")); err != nil {
 		return err
 	}
-	if user := v["SCHEMAREGISTRYAUTHUSERNAME"]; user != "" {
-		r.User, r.Password = user, v["SCHEMAREGISTRYAUTHPASSWORD"]
+	if user := s.Get(prefix + "SCHEMAREGISTRYAUTHUSERNAME"); user != "" {
+		r.User, r.Password = user, s.Get(prefix+"SCHEMAREGISTRYAUTHPASSWORD")
 	}
-	r.KeyTemplate, r.ValueTemplate = v["KEYSCHEMANAMETEMPLATE"], v["SCHEMANAMETEMPLATE"]
-	r.TLS = map[string]string{}
-	for name, value := range v {
-		if store, ok := strings.CutPrefix(name, "SCHEMAREGISTRYSSL"); ok {
-			r.TLS[propertyName("SSL_"+store)] = value
-		}
-	}
-	// As in Kafka UI, the cluster's SSL_TRUSTSTORE… and SSL_VERIFYSSL variables also apply to its registry.
-	ownTrust := r.TLS["ssl.truststore.location"] != ""
-	for name, value := range v {
-		if store, ok := strings.CutPrefix(name, "SSLTRUSTSTORE"); ok && !ownTrust {
-			r.TLS[propertyName("SSL_TRUSTSTORE"+store)] = value
-		}
-	}
-	if strings.EqualFold(v["SSLVERIFYSSL"], "false") {
-		r.TLS["ssl.endpoint.identification.algorithm"] = ""
-	}
+	r.KeyTemplate, r.ValueTemplate = s.Get(prefix+"KEYSCHEMANAMETEMPLATE"), s.Get(prefix+"SCHEMANAMETEMPLATE")
+	r.TLS = kafkaUITLS(s, prefix, "SCHEMAREGISTRYSSL")
 	return cmp.Or(schemas.CheckTemplate(r.KeyTemplate), schemas.CheckTemplate(r.ValueTemplate))
 }
 

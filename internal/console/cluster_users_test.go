@@ -235,7 +235,7 @@ func TestEnvironmentLogins(t *testing.T) {
 			"KAFKA_CLUSTERS_" + n + "_PROPERTIES_" + more,
 		}
 	}
-	all, err := EnvironmentClusters(append(at("0", "SASL_MECHANISM=PLAIN"),
+	all, err := environmentClusters(append(at("0", "SASL_MECHANISM=PLAIN"),
 		at("1", `SASL_JAAS_CONFIG=x required username="a" password="b";`)...))
 	if err != nil || !slices.Equal(all[0].Mechanisms, []string{"PLAIN"}) || all[0].Properties["security.protocol"] != "SSL" ||
 		all[1].Mechanisms != nil {

@@ -44,6 +44,9 @@ func (s *Server) openCluster(ctx context.Context, id string, o ClusterOptions) (
 	if err != nil {
 		return nil, err
 	}
+	if o.Connect, err = withConnectTLS(o); err != nil {
+		return nil, err
+	}
 	k, err := sampler.Open(ctx, id, o, s.log, s.now)
 	if err != nil {
 		return nil, err
@@ -78,6 +81,10 @@ func openClusters(ctx context.Context, s *Server) (*clusters, error) {
 		if first := cs.secured(); first != nil && len(o.Mechanisms) > 0 {
 			return nil, fmt.Errorf("cluster %s requires sasl.jaas.config, because console users already log in with their credentials for "+
 				"cluster %s", o.Name, first.Name)
+		}
+		if len(o.Mechanisms) > 0 && s.o.formUser != "" {
+			return nil, fmt.Errorf("AUTH_TYPE=LOGIN_FORM is not supported: users log in with their own credentials for cluster %s. "+
+				"Remove it, or run a separate console with sasl.jaas.config for that cluster", o.Name)
 		}
 		if _, err := cs.open(o); err != nil {
 			return nil, err
@@ -127,6 +134,7 @@ func (cs *clusters) load() ([]ClusterOptions, error) {
 			return nil, fmt.Errorf("invalid console state file %s: %w", cs.file, err)
 		}
 		o.Owner = c.Owner
+		o.ReadOnly = o.ReadOnly || cs.s.o.FixedClusters // it may be a read-only cluster under another name
 		all = append(all, o)
 	}
 	return all, nil

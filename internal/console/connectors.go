@@ -2,13 +2,18 @@ package console
 
 import (
 	"cmp"
+	"context"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/connectors"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -16,6 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/jsontype"
 	"github.com/brolga-io/brolga/internal/manage"
 	"github.com/brolga-io/brolga/internal/monitor/history"
+	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/wording"
 )
 
@@ -35,6 +41,38 @@ func (t *routeTable) connectors() {
 	t.patch(c+"/{connect}/{connector}", "editConnector", "Set and remove configs of a connector. Other configs, including secrets, are "+
 		"kept. With dryRun, only validate the result on a worker.", change((*call).editConnector))
 	t.del(c+"/{connect}/{connector}", "deleteConnector", "Delete a connector.", changeWithoutBody((*call).deleteConnector))
+}
+
+// withConnectTLS returns the Connect clusters of a cluster, with their transports. One without a trust store is verified with
+// that for the brokers or with the system's, because Connect often has a public certificate when the brokers do not.
+func withConnectTLS(o ClusterOptions) ([]connectors.Cluster, error) {
+	trust := maps.Clone(o.Properties)
+	maps.DeleteFunc(trust, func(key, _ string) bool { return !strings.HasPrefix(key, "ssl.truststore.") })
+	all := slices.Clone(o.Connect)
+	for i, at := range all {
+		if !strings.HasPrefix(at.URL, "https:") || len(at.TLS)+len(trust) == 0 {
+			continue
+		}
+		props := map[string]string{}
+		if at.TLS[trustStore] == "" {
+			maps.Copy(props, trust)
+		}
+		maps.Copy(props, at.TLS)
+		dial, err := sampler.TLSDialer(nil, props)
+		fallback, fallbackErr := sampler.TLSDialer(nil, at.TLS)
+		if err := cmp.Or(err, fallbackErr); err != nil {
+			return nil, fmt.Errorf("invalid TLS settings for Kafka Connect cluster %s: %w", at.Name, err)
+		}
+		dialEither := func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := dial(ctx, network, address)
+			if errors.As(err, new(x509.UnknownAuthorityError)) {
+				return fallback(ctx, network, address)
+			}
+			return conn, err
+		}
+		all[i].Transport = &http.Transport{DialTLSContext: dialEither, IdleConnTimeout: time.Minute}
+	}
+	return all, nil
 }
 
 // connectClusters returns the Connect clusters of the cluster in the request path. It requires ALTER on the cluster,

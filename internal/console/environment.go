@@ -1,134 +1,105 @@
 package console
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"sync"
 
+	"github.com/brolga-io/brolga/internal/config/kafkaui"
 	"github.com/brolga-io/brolga/internal/connectors"
+	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 )
 
-var clusterVariable = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^KAFKA_CLUSTERS_(\d{1,3})_(NAME|BOOTSTRAP_?SERVERS|READ_?ONLY|PROPERTIES_[A-Z0-9_]+|` +
-		`KAFKA_?CONNECT_\d{1,3}_(?:NAME|ADDRESS|USER_?NAME|PASSWORD)|SSL_(?:TRUST|KEY)_?STORE_?(?:LOCATION|PASSWORD|TYPE)|SSL_VERIFY_?SSL|` +
-		`SCHEMA_?REGISTRY(?:_?AUTH_(?:USER_?NAME|PASSWORD)|_?SSL_(?:TRUST|KEY)_?STORE_?(?:LOCATION|PASSWORD|TYPE))?|` +
-		`(?:KEY_?)?SCHEMA_?NAME_?TEMPLATE|DEFAULT_?(?:KEY|VALUE)_?SERDE)$`)
-})
-
-// propertyName returns the Java client's property for a variable such as PROPERTIES_SSL_PROTOCOL or
-// SSL_TRUSTSTORELOCATION.
-func propertyName(variable string) string {
-	if rest, ok := strings.CutPrefix(variable, "SSL_"); ok {
-		return "ssl." + strings.Replace(strings.ToLower(strings.ReplaceAll(rest, "_", "")), "store", "store.", 1)
+// ApplyKafkaUI adds the clusters and the login of Kafka UI's settings. It fails if they ask for a protection that it cannot apply.
+func (o *Options) ApplyKafkaUI(s kafkaui.Settings) (err error) {
+	if _, err := s.Check(); err != nil {
+		return err
 	}
-	return strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(variable, "PROPERTIES_"), "_", "."))
-}
-
-// EnvironmentClusters returns the clusters defined by Kafka UI's environment variables: KAFKA_CLUSTERS_<n>_NAME,
-// _BOOTSTRAPSERVERS, _READONLY, _PROPERTIES_<…>, _SSL_<…>, _KAFKACONNECT_<n>_<…>, _SCHEMAREGISTRY<…>,
-// _[KEY]SCHEMANAMETEMPLATE and _DEFAULT{KEY,VALUE}SERDE. As in Kafka UI, compound names may contain an underscore between
-// their words.
-func EnvironmentClusters(environ []string) ([]ClusterOptions, error) {
-	byNumber := map[int]*ClusterOptions{}
-	connect := map[int]connectVariables{}
-	registry := map[int]registryVariables{}
-	for _, variable := range environ {
-		name, value, _ := strings.Cut(variable, "=")
-		m := clusterVariable().FindStringSubmatch(name)
-		if m == nil {
-			continue
-		}
-		n, err := strconv.Atoi(m[1])
+	for _, prefix := range s.List("KAFKA_CLUSTERS") {
+		k, err := kafkaUICluster(s, prefix)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
+			return err
 		}
-		o := byNumber[n]
-		if o == nil {
-			o = &ClusterOptions{Source: sampler.SourceEnvironment, Properties: map[string]string{}}
-			byNumber[n], registry[n] = o, registryVariables{}
+		if len(k.Mechanisms) > 0 && o.UsersFile != "" {
+			return fmt.Errorf("KAFKA_CONSOLE_USERS_FILE is not supported: users log in with their own credentials for cluster %s. "+
+				"Remove it, or set %sPROPERTIES_SASL_JAAS_CONFIG", k.Name, prefix)
 		}
-		registry[n][strings.ReplaceAll(m[2], "_", "")] = value
-		switch m[2] {
-		case "NAME":
-			o.Name = value
-		case "BOOTSTRAPSERVERS", "BOOTSTRAP_SERVERS":
-			o.Bootstrap = splitServers(value)
-		case "READONLY", "READ_ONLY":
-			o.ReadOnly = strings.EqualFold(value, "true")
-		case "SSL_VERIFYSSL", "SSL_VERIFY_SSL":
-			if strings.EqualFold(value, "false") {
-				o.Properties["ssl.endpoint.identification.algorithm"] = ""
-			}
-		default:
-			if rest, ok := strings.CutPrefix(strings.Replace(m[2], "KAFKA_CONNECT", "KAFKACONNECT", 1), "KAFKACONNECT_"); ok {
-				if connect[n] == nil {
-					connect[n] = connectVariables{}
-				}
-				connect[n].set(rest, value)
-				continue
-			}
-			if strings.HasPrefix(m[2], "PROPERTIES_") || strings.HasPrefix(m[2], "SSL_") {
-				o.Properties[propertyName(m[2])] = value
-			}
+		o.Clusters = append(o.Clusters, k)
+	}
+	// A visitor could add a read-only cluster again under another name.
+	readOnly := slices.ContainsFunc(o.Clusters, func(k ClusterOptions) bool { return k.ReadOnly })
+	o.FixedClusters = s.Off("DYNAMIC_CONFIG_ENABLED") || readOnly && !s.On("DYNAMIC_CONFIG_ENABLED")
+	if !s.LoginForm() {
+		return nil
+	}
+	password := strings.TrimPrefix(s.Get("SPRING_SECURITY_USER_PASSWORD"), "{noop}")
+	if (password == "") == (o.UsersFile == "") {
+		return errors.New("AUTH_TYPE=LOGIN_FORM needs either SPRING_SECURITY_USER_PASSWORD or KAFKA_CONSOLE_USERS_FILE. Set one of them")
+	}
+	hash, hashed := strings.CutPrefix(password, "{bcrypt}")
+	if !hashed {
+		if hash, err = login.HashPassword([]byte(password)); err != nil {
+			return fmt.Errorf("invalid SPRING_SECURITY_USER_PASSWORD: %w", err)
 		}
 	}
-	var all []ClusterOptions
-	for _, n := range slices.Sorted(maps.Keys(byNumber)) {
-		o := byNumber[n]
-		if len(o.Bootstrap) == 0 {
-			return nil, fmt.Errorf("KAFKA_CLUSTERS_%d_BOOTSTRAPSERVERS is not set", n)
-		}
-		if o.Name == "" {
-			o.Name = o.Bootstrap[0]
-		}
-		var err error
-		if o.Connect, err = connect[n].clusters(); err != nil {
-			return nil, fmt.Errorf("invalid KAFKA_CLUSTERS_%d_KAFKACONNECT: %w", n, err)
-		}
-		if err := registry[n].apply(o); err != nil {
-			return nil, fmt.Errorf("invalid schema registry variables for KAFKA_CLUSTERS_%d: %w", n, err)
-		}
-		if o.Properties["sasl.jaas.config"] == "" {
-			UseClusterLogin(o)
-		}
-		all = append(all, *o)
+	if password != "" {
+		o.formUser = cmp.Or(s.Get("SPRING_SECURITY_USER_NAME"), "user") + ":" + hash + ":connectors"
 	}
-	return all, nil
+	return nil
 }
 
-// connectVariables holds the KAFKACONNECT variables of one cluster, keyed by Connect cluster index and variable name.
-type connectVariables map[string]map[string]string
-
-// set stores a variable such as 0_ADDRESS.
-func (v connectVariables) set(variable, value string) {
-	number, name, _ := strings.Cut(variable, "_")
-	if v[number] == nil {
-		v[number] = map[string]string{}
+// kafkaUICluster returns the cluster whose settings start with prefix.
+func kafkaUICluster(s kafkaui.Settings, prefix string) (ClusterOptions, error) {
+	o := ClusterOptions{Source: sampler.SourceEnvironment, ReadOnly: s.On(prefix + "READONLY")}
+	for _, server := range splitServers(s.Get(prefix + "BOOTSTRAPSERVERS")) {
+		_, address, _ := strings.Cut(server, "://") // Java clients ignore the name of a listener
+		o.Bootstrap = append(o.Bootstrap, cmp.Or(address, server))
 	}
-	v[number][strings.ReplaceAll(name, "_", "")] = value
-}
-
-func (v connectVariables) clusters() ([]connectors.Cluster, error) {
-	var all []connectors.Cluster
-	for _, number := range slices.Sorted(maps.Keys(v)) {
-		at, err := connectors.Parse(v[number]["ADDRESS"])
+	if len(o.Bootstrap) == 0 {
+		return o, fmt.Errorf("%sBOOTSTRAPSERVERS is not set", prefix)
+	}
+	o.Name = cmp.Or(s.Get(prefix+"NAME"), o.Bootstrap[0])
+	o.Properties = kafkaUITLS(s, prefix, "SSL")
+	maps.Copy(o.Properties, s.Properties(prefix+"PROPERTIES", ""))
+	for _, connect := range s.List(prefix + "KAFKACONNECT") {
+		at, err := connectors.Parse(s.Get(connect + "ADDRESS"))
 		if err != nil {
-			return nil, err
+			return o, fmt.Errorf("%sADDRESS: %w", connect, err)
 		}
-		if name := v[number]["NAME"]; name != "" {
-			at.Name = name
+		at.Name = cmp.Or(s.Get(connect+"NAME"), at.Name)
+		if user := s.Get(connect + "USERNAME"); user != "" {
+			at.User, at.Password = user, s.Get(connect+"PASSWORD")
 		}
-		if user := v[number]["USERNAME"]; user != "" {
-			at.User, at.Password = user, v[number]["PASSWORD"]
-		}
-		all = append(all, at)
+		at.TLS = kafkaUITLS(s, prefix, strings.TrimPrefix(connect, prefix))
+		o.Connect = append(o.Connect, at)
 	}
-	return all, nil
+	if err := applyKafkaUIRegistry(s, prefix, &o); err != nil {
+		return o, fmt.Errorf("invalid settings for %sSCHEMAREGISTRY: %w", prefix, err)
+	}
+	if o.Properties["sasl.jaas.config"] == "" {
+		UseClusterLogin(&o)
+	}
+	return o, nil
+}
+
+// kafkaUITLS returns the TLS properties for one of a cluster's services. As in Kafka UI, the trust store defaults to the cluster's, and
+// then to the JVM's.
+func kafkaUITLS(s kafkaui.Settings, cluster, service string) map[string]string {
+	props := s.Properties(cluster+service, "ssl.")
+	for _, fallback := range []string{cluster + "SSL_TRUSTSTORE", "javax.net.ssl.trustStore"} {
+		if location := cmp.Or(s.Get(fallback+"LOCATION"), s.Get(fallback)); location != "" && props[trustStore] == "" {
+			maps.Copy(props, s.Properties(fallback, "ssl.truststore."))
+			props[trustStore] = location
+		}
+	}
+	if s.Off(cluster+"SSL_VERIFYSSL") || s.Off(cluster+"SSL_VERIFY") {
+		props["ssl.endpoint.identification.algorithm"] = ""
+	}
+	return props
 }
 
 // UseClusterLogin configures a SASL cluster so that console users log in with their own credentials. Any credentials in
@@ -149,11 +120,5 @@ func UseClusterLogin(o *ClusterOptions) {
 }
 
 func splitServers(list string) []string {
-	servers := strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ' ' })
-	return slices.DeleteFunc(servers, func(s string) bool { return s == "" })
-}
-
-// EnvironmentBase returns the base path configured for Kafka UI.
-func EnvironmentBase(getenv func(string) string) string {
-	return getenv("SERVER_SERVLET_CONTEXT_PATH")
+	return strings.Fields(strings.ReplaceAll(list, ",", " "))
 }

@@ -58,12 +58,18 @@ func (s *Server) newCall(rt *route, w http.ResponseWriter, r *http.Request) *cal
 
 // admit validates the Host header and dispatches a request to a health endpoint, the UI or the API.
 func (s *Server) admit(c *call) error {
+	path, ok := s.trimBasePath(c.r.URL.EscapedPath())
+	switch strings.TrimSuffix(path, "/") { // as in Kafka UI, a load balancer may probe these under any host name
+	case "/actuator/health", "/actuator/health/readiness":
+		return c.health(s.o.Unready, true)
+	case "/actuator/health/liveness":
+		return c.health(s.o.Unhealthy, true)
+	}
 	if !s.isAllowedHost(c.r.Host) {
 		return &failure.Error{Status: http.StatusMisdirectedRequest, Code: failure.CodeForbidden,
 			Message: "This host name is not allowed.",
 			Hint:    "Use an IP address or localhost, or add the name to console.allowed.hosts."}
 	}
-	path, ok := s.trimBasePath(c.r.URL.EscapedPath())
 	if !ok {
 		http.Redirect(c.w, c.r, s.o.BasePath+"/", http.StatusFound)
 		return nil
@@ -73,8 +79,6 @@ func (s *Server) admit(c *call) error {
 		return c.health(s.o.Unhealthy, false)
 	case "/readyz":
 		return c.health(s.o.Unready, false)
-	case "/actuator/health":
-		return c.health(s.o.Unready, true)
 	}
 	rest, isAPI := strings.CutPrefix(path, apiRoot)
 	if s.o.Locked {

@@ -34,6 +34,9 @@ type Options struct {
 	// UsersFile is the path of a file with lines of the form name:bcrypt-hash[:read-only][:connectors]. If it is empty,
 	// no login is required.
 	UsersFile string
+	formUser  string // the line of a users file for Kafka UI's login form
+	// FixedClusters forbids adding clusters, and makes those in StateFile read-only.
+	FixedClusters bool
 	// SSO configures single sign-on, which requires a cluster with OAUTHBEARER in its Mechanisms.
 	SSO sso.Config
 	// Locked makes the console serve only the health routes and a page that explains how to enable

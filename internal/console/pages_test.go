@@ -191,7 +191,7 @@ func TestOfflineCluster(t *testing.T) {
 }
 
 func TestEnvironment(t *testing.T) {
-	got, err := EnvironmentClusters([]string{"KAFKA_CLUSTERS_1_BOOTSTRAP_SERVERS=b:2,c:3", "KAFKA_CLUSTERS_0_NAME=local",
+	got, err := environmentClusters([]string{"KAFKA_CLUSTERS_1_BOOTSTRAP_SERVERS=b:2,c:3", "KAFKA_CLUSTERS_0_NAME=local",
 		"KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=a:1",
 		"KAFKA_CLUSTERS_0_READONLY=true", "KAFKA_CLUSTERS_0_PROPERTIES_SECURITY_PROTOCOL=SSL", "KAFKA_BROKER_ID=1",
 		"KAFKA_CLUSTERS_0_METRICS_PORT=1"})
@@ -204,7 +204,7 @@ func TestEnvironment(t *testing.T) {
 	if b := got[1]; b.Name != "b:2" || len(b.Bootstrap) != 2 {
 		t.Errorf("second %+v", b)
 	}
-	if _, err := EnvironmentClusters([]string{"KAFKA_CLUSTERS_0_NAME=x"}); err == nil {
+	if _, err := environmentClusters([]string{"KAFKA_CLUSTERS_0_NAME=x"}); err == nil {
 		t.Error("a cluster without an address is accepted")
 	}
 }

@@ -2,6 +2,7 @@ package console
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -21,6 +22,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/config/cmdline"
+	"github.com/brolga-io/brolga/internal/config/kafkaui"
 	"github.com/brolga-io/brolga/internal/connectors"
 	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/sso"
@@ -96,8 +98,8 @@ func consoleCommand(environ []string, getenv func(string) string, run func(*argu
 KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS and related variables.
 
 The --oidc options configure single sign-on with OpenID Connect, for a cluster that accepts SASL/OAUTHBEARER.`,
-		RunE: func(*cobra.Command, []string) error {
-			if err := a.complete(environ, getenv); err != nil {
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := a.complete(cmd.Flags(), environ, getenv); err != nil {
 				return err
 			}
 			return run(a)
@@ -210,7 +212,7 @@ func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
 }
 
 // complete applies --command-config and the environment, once all options have been parsed.
-func (a *arguments) complete(environ []string, getenv func(string) string) error {
+func (a *arguments) complete(f *pflag.FlagSet, environ []string, getenv func(string) string) error {
 	if a.invalid != nil {
 		return a.invalid
 	}
@@ -221,17 +223,15 @@ func (a *arguments) complete(environ []string, getenv func(string) string) error
 		maps.Copy(props, a.Clusters[i].Properties) // --property overrides the file
 		a.Clusters[i].Properties = props
 	}
-	env, err := EnvironmentClusters(environ)
-	if err != nil {
-		return err
-	}
 	for i := range a.Clusters {
 		if err := a.completeCluster(&a.Clusters[i]); err != nil {
 			return err
 		}
 	}
-	a.Clusters = append(a.Clusters, env...)
-	a.SSO.ClientSecret = getenv("BROLGA_OIDC_CLIENT_SECRET")
+	if err := a.applyEnvironment(f, environ); err != nil {
+		return err
+	}
+	a.SSO.ClientSecret = cmp.Or(getenv("KAFKA_CONSOLE_OIDC_CLIENT_SECRET"), getenv("BROLGA_OIDC_CLIENT_SECRET"))
 	for i := range a.Clusters {
 		o := &a.Clusters[i]
 		if a.SSO.Enabled() && len(o.Mechanisms) > 1 { // sasl.mechanism is not set
@@ -242,8 +242,55 @@ func (a *arguments) complete(environ []string, getenv func(string) string) error
 	if a.registryLogin && !slices.ContainsFunc(a.Clusters, func(o ClusterOptions) bool { return o.Registry.UseLogin }) {
 		return errors.New("--schema-registry-login requires a cluster that users log in to, and a --schema-registry without credentials")
 	}
-	a.BasePath = EnvironmentBase(getenv)
 	return nil
+}
+
+// variableFlags maps the variables that configure a broker's console to the options that they set, unless those are given.
+var variableFlags = map[string]string{
+	"KAFKA_AUDIT_LOG_FILE":            "audit-log-file",
+	"KAFKA_CONSOLE_ALLOWED_HOSTS":     "allowed-host",
+	"KAFKA_CONSOLE_READ_ONLY":         "read-only",
+	"KAFKA_CONSOLE_USERS_FILE":        "users-file",
+	"KAFKA_CONSOLE_OIDC_CA_FILE":      "oidc-ca-file",
+	"KAFKA_CONSOLE_OIDC_CLIENT_ID":    "oidc-client-id",
+	"KAFKA_CONSOLE_OIDC_ISSUER_URL":   "oidc-issuer",
+	"KAFKA_CONSOLE_OIDC_PARAMETERS":   "oidc-parameter",
+	"KAFKA_CONSOLE_OIDC_REDIRECT_URL": "oidc-redirect-url",
+	"KAFKA_CONSOLE_OIDC_REQUIRED":     "oidc-required",
+	"KAFKA_CONSOLE_OIDC_SCOPES":       "oidc-scopes",
+	"KAFKA_CONSOLE_OIDC_TOKEN":        "oidc-token",
+}
+
+// applyEnvironment applies the variables of a broker's console, and the settings of Kafka UI.
+func (a *arguments) applyEnvironment(f *pflag.FlagSet, environ []string) error {
+	s, err := kafkaui.Load(environ)
+	for variable, flag := range variableFlags {
+		values := []string{strings.TrimSpace(s.Get(variable))}
+		if values[0] == "" || f.Changed(flag) {
+			continue
+		}
+		if _, list := f.Lookup(flag).Value.(pflag.SliceValue); list {
+			values = config.SplitList(values[0])
+		}
+		for _, value := range values {
+			if err := f.Set(flag, value); err != nil {
+				return fmt.Errorf("%s: %w", variable, err)
+			}
+		}
+	}
+	a.BasePath = s.BasePath()
+	if err = cmp.Or(err, a.ApplyKafkaUI(s)); err != nil || len(a.Clusters) == 0 {
+		return err
+	}
+	first := &a.Clusters[0]
+	connect, err := connectors.ParseList(s.Get("KAFKA_CONSOLE_CONNECT_URLS"))
+	first.Connect = append(first.Connect, connect...)
+	if urls := s.Get("KAFKA_CONSOLE_SCHEMA_REGISTRY_URL"); err == nil && urls != "" && !first.Registry.Configured() {
+		trust := first.Registry.TLS
+		first.Registry, err = schemas.ParseURLs(urls)
+		first.Registry.TLS = trust
+	}
+	return err
 }
 
 // completeCluster derives the settings of a cluster on the command line from one another.

@@ -67,7 +67,7 @@ func New(o Options) (*Server, error) {
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop = stop
 	s.logins, err = login.New(ctx, login.Options[*userViews]{
-		UsersFile: o.UsersFile, SSO: o.SSO, Clusters: o.Clusters, Locked: o.Locked,
+		UsersFile: o.UsersFile, Users: o.formUser, SSO: o.SSO, Clusters: o.Clusters, Locked: o.Locked,
 		Secured: s.securedCluster, Connect: s.openUserViews, Now: o.Now, Log: o.Log,
 	})
 	if err == nil {

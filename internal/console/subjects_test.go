@@ -215,7 +215,7 @@ func TestRegistryVariablesOfKafkaUI(t *testing.T) {
 		}
 		return all
 	}
-	all, err := EnvironmentClusters(variables("SCHEMAREGISTRY=https://a:8081/,https://b:8081", "SCHEMAREGISTRYAUTH_USERNAME=ada",
+	all, err := environmentClusters(variables("SCHEMAREGISTRY=https://a:8081/,https://b:8081", "SCHEMAREGISTRYAUTH_USERNAME=ada",
 		"SCHEMA_REGISTRY_AUTH_PASSWORD=pw", "SCHEMAREGISTRYSSL_KEYSTORELOCATION=/key.jks", "SCHEMAREGISTRYSSL_KEYSTOREPASSWORD=k",
 		"SSL_TRUSTSTORELOCATION=/trust.jks", "SCHEMANAMETEMPLATE=v.%s", "KEYSCHEMANAMETEMPLATE=k.%s", "DEFAULTKEYSERDE=Int64",
 		"DEFAULTVALUESERDE=SchemaRegistry"))
@@ -235,7 +235,7 @@ func TestRegistryVariablesOfKafkaUI(t *testing.T) {
 		t.Errorf("subject k.orders belongs to %q, %q", topic, part)
 	}
 	for _, bad := range []string{"SCHEMAREGISTRY=ada:hunter2@registry", "SCHEMANAMETEMPLATE=fixed"} {
-		if _, err := EnvironmentClusters(variables(bad)); err == nil || strings.Contains(err.Error(), "hunter2") {
+		if _, err := environmentClusters(variables(bad)); err == nil || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: error %v", bad, err)
 		}
 	}

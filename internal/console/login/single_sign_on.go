@@ -29,13 +29,14 @@ func (s *Store[V]) openSSO(ctx context.Context) (err error) {
 	}
 	switch {
 	case err != nil:
-		return fmt.Errorf("invalid single sign-on (OIDC) configuration: %w", err)
+		return fmt.Errorf("invalid single sign-on (OIDC) configuration: %w (KAFKA_CONSOLE_OIDC_* in a container)", err)
 	case s.SSO == nil || s.o.Locked:
 	case s.o.UsersFile != "":
 		return errors.New("single sign-on cannot be combined with a users file, whose users share one Kafka identity")
 	case !slices.ContainsFunc(s.o.Clusters, func(o sampler.Options) bool { return slices.Contains(o.Mechanisms, auth.OAuthBearer) }):
 		return errors.New("single sign-on requires a cluster that accepts each user's token: set its security.protocol to SASL_SSL or " +
-			"SASL_PLAINTEXT, leave out sasl.jaas.config, and leave out sasl.mechanism or set it to OAUTHBEARER")
+			"SASL_PLAINTEXT, leave out sasl.jaas.config, and leave out sasl.mechanism or set it to OAUTHBEARER. " +
+			"Otherwise, remove the issuer (KAFKA_CONSOLE_OIDC_ISSUER_URL in a container)")
 	}
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 // Options configure a Store. V holds the connections of one cluster user.
 type Options[V any] struct {
 	UsersFile string
+	Users     string // the contents of a users file, in place of UsersFile
 	SSO       sso.Config
 	// Clusters are the clusters in the console's configuration.
 	Clusters []sampler.Options
@@ -56,6 +57,10 @@ const loginTimeout = 30 * time.Second
 // New reads the users file and validates the single sign-on settings. To stop the store, cancel ctx and call Wait.
 func New[V any](ctx context.Context, o Options[V]) (*Store[V], error) {
 	users, err := openUsers(o.UsersFile)
+	if o.Users != "" {
+		users.fixed = true
+		users.byName, err = parseUsers([]byte(o.Users))
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,8 @@ import (
 // users holds the contents of the users file. Each line has the form name:bcrypt-hash, optionally followed by
 // :read-only, :connectors or both. Changes to the file take effect without a restart.
 type users struct {
-	path string
+	path  string
+	fixed bool // byName does not come from path
 	// checking limits the number of concurrent password checks, because bcrypt is CPU-intensive.
 	checking chan struct{}
 
@@ -40,16 +41,16 @@ const unknownUserHash = "$2a$10$Qifp0urp9MT3kH00p7Dm8.JywVMsfUNB5Or4z.vDoyR8MTIk
 
 func openUsers(path string) (*users, error) {
 	u := &users{path: path, checking: make(chan struct{}, 2)}
-	if path == "" {
-		return u, nil
-	}
 	return u, u.load()
 }
 
-func (u *users) required() bool { return u.path != "" }
+func (u *users) required() bool { return u.path != "" || u.fixed }
 
 // load reads the file if it has changed.
 func (u *users) load() error {
+	if u.path == "" {
+		return nil
+	}
 	info, err := os.Stat(u.path)
 	if err != nil {
 		return fmt.Errorf("failed to read the console users file: %w", err)

@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/config/kafkaui"
 	"github.com/brolga-io/brolga/internal/connectors"
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -54,16 +55,20 @@ func consoleOptions(cfg *config.Static) (o console.Options, services consoleServ
 		return o, services, fmt.Errorf("Invalid value %s for configuration %s: expected http[s]://host:port[/path] or "+
 			"%s", where, consoleKey, web.Off)
 	}
-	others, err := console.EnvironmentClusters(os.Environ())
-	if err != nil {
-		return o, services, err
-	}
 	o = console.Options{
-		Now: time.Now, Clusters: others, ReadOnly: cfg.Bool("console.read.only"), Hosts: cfg.List("console.allowed.hosts"),
+		Now: time.Now, BasePath: address.Path, ReadOnly: cfg.Bool("console.read.only"), Hosts: cfg.List("console.allowed.hosts"),
 		StateFile: filepath.Join(cfg.LogDirs()[0], consoleClusters), UsersFile: cfg.String("console.users.file"),
 		HistoryDir: cfg.LogDirs()[0], SSO: ssoConfig(cfg),
 	}
-	o.BasePath = cmp.Or(address.Path, console.EnvironmentBase(os.Getenv))
+	if ui, err := kafkaui.Load(os.Environ()); ui.NamesClusters() {
+		if err := cmp.Or(err, o.ApplyKafkaUI(ui)); err != nil {
+			return o, services, err
+		}
+		if host := ui.Get("SERVER_ADDRESS"); address.IsWildcard() && !(web.Address{Host: host}).IsWildcard() {
+			return o, services, errors.New("SERVER_ADDRESS is not supported: this console is part of a broker. Use KAFKA_CONSOLE_LISTENER")
+		}
+		o.BasePath = cmp.Or(o.BasePath, ui.BasePath())
+	}
 	if services.connect, err = connectors.ParseList(cfg.String("console.connect.urls")); err != nil {
 		return o, services, fmt.Errorf("Invalid value for configuration console.connect.urls: %w", err)
 	}

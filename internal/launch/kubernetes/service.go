@@ -6,9 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"time"
 
@@ -169,27 +167,7 @@ func (s *service) registryClientArguments(port int, settings map[string]string) 
 	return args, err
 }
 
-// consoleFlags maps server properties to the options of brolga console. Those with lists are repeated for each element.
-var consoleFlags = []struct {
-	key, flag string
-	list      bool
-}{
-	{"audit.log.file", "audit-log-file", false},
-	{"console.allowed.hosts", "allowed-host", true},
-	{"console.connect.urls", "connect", true},
-	{"console.read.only", "read-only", false},
-	{"console.schema.registry.url", "schema-registry", false},
-	{"console.users.file", "users-file", false},
-	{"console.oidc.ca.file", "oidc-ca-file", false},
-	{"console.oidc.client.id", "oidc-client-id", false},
-	{"console.oidc.issuer.url", "oidc-issuer", false},
-	{"console.oidc.parameters", "oidc-parameter", true},
-	{"console.oidc.redirect.url", "oidc-redirect-url", false},
-	{"console.oidc.required", "oidc-required", false},
-	{"console.oidc.scopes", "oidc-scopes", false},
-	{"console.oidc.token", "oidc-token", false},
-}
-
+// consoleArguments omits the KAFKA_CONSOLE_ variables, which the console reads itself.
 func (s *service) consoleArguments(settings map[string]string) ([]string, error) {
 	args, err := s.commonArguments(consolePort, "")
 	if err != nil {
@@ -212,22 +190,10 @@ func (s *service) consoleArguments(settings map[string]string) ([]string, error)
 			args = append(args, "--schema-registry-ca-file="+s.trustFile())
 		}
 	}
-	for _, f := range consoleFlags {
-		values := []string{strings.TrimSpace(settings[f.key])}
-		if f.list || values[0] == "" {
-			values = config.SplitList(values[0])
-		}
-		for _, value := range values {
-			args = append(args, "--"+f.flag+"="+value)
-		}
-	}
 	if settings["console.oidc.issuer.url"] == "" {
 		return args, nil
 	}
 	const listener, claim = "listener.name.client.", "sasl.oauthbearer.sub.claim.name"
 	args = append(args, "--oidc-user-claim="+cmp.Or(settings[listener+"oauthbearer."+claim], settings[listener+claim], settings[claim]))
-	if secret := settings["console.oidc.client.secret"]; secret != "" {
-		err = os.Setenv("BROLGA_OIDC_CLIENT_SECRET", secret)
-	}
-	return args, err
+	return args, nil
 }

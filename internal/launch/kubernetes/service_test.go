@@ -12,7 +12,7 @@ import (
 func TestServicesKeepTheSettingsOfTheBuiltInOnes(t *testing.T) {
 	for user, want := range map[string][]string{
 		consoleUser: {
-			"--read-only=true", "--allowed-host=a", "--allowed-host=b", "--schema-registry-login=true", "--listener=https://0.0.0.0:8080",
+			"--schema-registry-login=true", "--listener=https://0.0.0.0:8080",
 		},
 		registryUser:    {"--override=allowed.hosts=a,b", "--listener=https://0.0.0.0:8081"},
 		noUser:          {"--override=allowed.hosts=a,b", "--listener=https://0.0.0.0:8082", "--override=schema.registry.url=https://r"},
@@ -23,7 +23,7 @@ func TestServicesKeepTheSettingsOfTheBuiltInOnes(t *testing.T) {
 		s := service{
 			host: Host{Console: serve, Registry: serve, Proxy: serve, TableWriter: serve},
 			log:  discard(), runDir: t.TempDir(), user: user, bootstrap: "k:9092",
-			env:     container.Environ{"KAFKA_CONSOLE_READ_ONLY": "true", "KAFKA_CONSOLE_ALLOWED_HOSTS": "a,b"},
+			env:     container.Environ{"KAFKA_CONSOLE_ALLOWED_HOSTS": "a,b"},
 			secrets: secrets{tlsDir: mountCertificate(t, "a"), authDir: mount(t, user+"-password", "s3cret\n")}, registryURL: "https://r",
 		}
 		must(t, s.run(t.Context()))

@@ -18,6 +18,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/config/kafkaui"
 )
 
 // Command returns `brolga health`, which requests /readyz from a node's metrics.listener. It exits with 0 if the node is
@@ -60,13 +61,14 @@ func checkHealth(env *process.Env, args []string, watch time.Duration) error {
 	if len(args) == 1 {
 		address = args[0]
 	}
+	console, _ := kafkaui.Load(os.Environ()) // with an unreadable file, no console is running
 	check := func() error {
 		const timeout = 5 * time.Second
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
 		err := checkReady(ctx, dialAddress(address))
 		noNode := len(args) == 0 && (errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, errNoProbe))
-		if noNode && checkReady(ctx, consoleAddress(env)) == nil {
+		if noNode && checkReady(ctx, dialAddress(console.Listener())) == nil {
 			return nil // the container runs only the console
 		}
 		if noNode && env.Getenv("SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS") != "" {
@@ -118,18 +120,6 @@ func containerStart() string {
 // dialAddress replaces the wildcard address 0.0.0.0 with localhost.
 func dialAddress(address string) string {
 	return strings.Replace(address, "//0.0.0.0:", "//localhost:", 1)
-}
-
-// consoleAddress returns the address of the container's console, which also serves /readyz.
-func consoleAddress(env *process.Env) string {
-	if a := env.Getenv("KAFKA_CONSOLE_LISTENER"); a != "" {
-		return dialAddress(a)
-	}
-	port := env.Getenv("SERVER_PORT")
-	if port == "" {
-		port = "8080"
-	}
-	return "http://localhost:" + port + env.Getenv("SERVER_SERVLET_CONTEXT_PATH")
 }
 
 // serviceAddress returns the address of a container that runs only the schema registry or the HTTP proxy, which also serve /readyz.

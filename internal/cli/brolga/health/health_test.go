@@ -110,7 +110,7 @@ func testHealthWatches(t *testing.T) {
 func TestHealthOfConsole(t *testing.T) {
 	ready := true
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !ready || r.URL.Path != "/ui/readyz" {
+		if !ready || strings.TrimPrefix(r.URL.Path, "/ui") != "/readyz" {
 			http.Error(w, "not here", http.StatusServiceUnavailable)
 		}
 	}))
@@ -124,6 +124,9 @@ func TestHealthOfConsole(t *testing.T) {
 		"as in Kafka UI": {"SERVER_PORT": port, "SERVER_SERVLET_CONTEXT_PATH": "/ui"},
 		"by our key":     {"KAFKA_CONSOLE_LISTENER": "http://0.0.0.0:" + port + "/ui"},
 	} {
+		for _, name := range []string{"SERVER_PORT", "SERVER_SERVLET_CONTEXT_PATH", "KAFKA_CONSOLE_LISTENER"} {
+			t.Setenv(name, vars[name])
+		}
 		vars["KAFKA_METRICS_LISTENER"] = closedServer.URL
 		var stderr bytes.Buffer
 		env := &process.Env{Stdout: &stderr, Stderr: &stderr, Getenv: func(name string) string { return vars[name] }}
