@@ -28,11 +28,11 @@ type User struct {
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, s.o.Hosts) }
 
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request, hosts []string) {
-	switch r.URL.Path {
-	case "/healthz":
+	switch path := r.URL.Path; {
+	case path == "/healthz", path == "/" && s.o.PublicRoot && r.Header.Get("Authorization") == "":
 		s.respond(w, r, struct{}{}, nil)
 		return
-	case "/readyz":
+	case path == "/readyz":
 		s.respond(w, r, struct{}{}, s.checkReady(r.Context()))
 		return
 	}

@@ -70,6 +70,8 @@ type Options struct {
 	// Identify returns the user of any other request, given its verified client certificate or nil. By default, that is
 	// User:ANONYMOUS if neither passwords nor tokens are accepted, and otherwise ErrCredentials.
 	Identify func(*x509.Certificate) (User, error)
+	// PublicRoot serves / like /healthz, without a login. Health checks probe it, and its response is empty.
+	PublicRoot bool
 	// Ready, if set, is an additional condition of /readyz.
 	Ready func(context.Context) error
 	// Authorize decides a request. If it is nil, everything is allowed.

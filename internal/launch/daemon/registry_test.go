@@ -177,6 +177,27 @@ func TestStandaloneRegistry(t *testing.T) {
 	mustEqual(t, n.Image().TopicByName("mine") != nil, true)
 }
 
+func TestStandaloneRegistryKeepsOrdinaryFilesWorking(t *testing.T) {
+	r, urls, err := startRegistry(config.Properties{
+		"listeners": "http://127.0.0.1:0", "kafkastore.bootstrap.servers": "SASL_PLAINTEXT://localhost:1", "kafkastore.sasl.mechanism": "PLAIN",
+		"kafkastore.sasl.jaas.config": `org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b";`,
+		"authentication.method":       "NONE", "authentication.roles": "admin", "csrf.prevention.enable": "false", "basic.auth.user.info": "a:b",
+	}, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	for path, want := range map[string]int{"/": http.StatusOK, "/subjects": http.StatusUnauthorized} {
+		req, _ := http.NewRequestWithContext(t.Context(), http.MethodHead, urls[0]+path, nil)
+		resp, err := http.DefaultClient.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp.Body.Close()
+		mustEqual(t, resp.StatusCode, want)
+	}
+}
+
 func TestStandaloneRegistryRejectsSettingsThatItCannotHonor(t *testing.T) {
 	for setting, want := range map[string]string{
 		"authentication.method=BASIC":                 "Unsupported security setting authentication.method",
@@ -185,6 +206,9 @@ func TestStandaloneRegistryRejectsSettingsThatItCannotHonor(t *testing.T) {
 		"kafkastore.ssl.truststore.locaton=/x":        "Unsupported security setting",
 		"schema.search.max.limit=10":                  "Unsupported setting",
 		"schema.validate.fields=maybe":                "true or false",
+		"csrf.prevention.enable=true":                 "Unsupported security setting",
+		"dos.filter.enabled=true":                     "Unsupported security setting",
+		"enable.fips=true":                            "Unsupported security setting",
 		"user.file=/x":                                "Unsupported security setting",
 		"users.file=/does/not/exist":                  "failed to read",
 		"kafkastore.security.protocol=TLS":            "security.protocol",

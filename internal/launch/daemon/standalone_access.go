@@ -37,9 +37,6 @@ func takeRegistryAccess(u unread) (a registryAccess, err error) {
 	if a.rules, err = auth.ParseNameRules(cmp.Or(u.take("ssl.principal.mapping.rules"), "DEFAULT")); err != nil {
 		return a, fmt.Errorf("Invalid value for configuration ssl.principal.mapping.rules: %w", err)
 	}
-	if strings.EqualFold(u["authentication.method"], "NONE") {
-		u.take("authentication.method")
-	}
 	file := u.take("users.file")
 	switch {
 	case file != "" && a.allowAnonymous:

@@ -81,7 +81,7 @@ func startProxy(props config.Properties, log *slog.Logger) (stop func(), urls []
 		return nil, nil, err
 	}
 	metricsAddress := u.take(metricsKey)
-	if err := checkProxyRest(u, o.Anonymous != nil, log); err != nil {
+	if err := checkProxyRest(u, log); err != nil {
 		return nil, nil, err
 	}
 	s := httpproxy.New(o)
@@ -292,14 +292,10 @@ func (r remoteCallers) withToken(ctx context.Context, token string, _ netip.Addr
 
 // checkProxyRest rejects the remaining properties if they may be meant to restrict access or would change the records, and otherwise
 // logs their names.
-func checkProxyRest(u unread, unsecured bool, log *slog.Logger) error {
+func checkProxyRest(u unread, log *slog.Logger) error {
 	// These values describe what the proxy does anyway.
-	for key, value := range map[string]string{
-		"authentication.method": "NONE", "api.v2.enable": "true", "api.v3.enable": "true", "consumer.enable.auto.commit": "true",
-		"security.protocol": "PLAINTEXT", "producer.security.protocol": "PLAINTEXT", "consumer.security.protocol": "PLAINTEXT",
-		"admin.security.protocol": "PLAINTEXT",
-	} {
-		if strings.EqualFold(u[key], value) && (unsecured || value != "PLAINTEXT") {
+	for _, key := range []string{"api.v2.enable", "api.v3.enable", "consumer.enable.auto.commit"} {
+		if strings.EqualFold(u[key], "true") {
 			u.take(key)
 		}
 	}
@@ -307,11 +303,6 @@ func checkProxyRest(u unread, unsecured bool, log *slog.Logger) error {
 		if strings.HasPrefix(u[key], "io.confluent.monitoring.") && !strings.Contains(u[key], ",") { // it does not change records
 			log.Info("The setting " + key + " has no effect")
 			u.take(key)
-		}
-	}
-	for _, key := range []string{"api.v2.enable", "api.v3.enable", "consumer.enable.auto.commit"} {
-		if strings.EqualFold(u[key], "false") { // checkRest takes that for the default
-			return fmt.Errorf("Unsupported setting %s: remove it", key)
 		}
 	}
 	return u.checkRest(log, `^api\.|rate\.limit|dos\.filter|serializer|partitioner|interceptor|subject\.name|`+

@@ -284,6 +284,7 @@ func (s *standaloneRegistry) options(u unread, listeners []web.Address, log *slo
 	if err != nil {
 		return o, err
 	}
+	o.PublicRoot = access.usersFile == nil
 	if o.TLS, err = registryTLS(u, listeners, log); err != nil {
 		return o, err
 	}
@@ -379,19 +380,27 @@ func reloadingTLS(settings client.Props, now func() time.Time, log *slog.Logger)
 // checkRest rejects the remaining properties if they may be meant to restrict access or match a pattern of those that would change
 // responses, and otherwise logs their names.
 func (u unread) checkRest(log *slog.Logger, pattern, loginAdvice string) error {
-	sensitive := regexp.MustCompile(`ssl|tls|sasl|secur|auth|acl|user|login|jaas|password|secret|extension|servlet|encoder|audit|anonymous`)
+	sensitive := regexp.MustCompile(`ssl|tls|sasl|secur|auth|acl|user|login|jaas|password|secret|extension|servlet|encoder|audit|anonymous|` +
+		`(csrf\.prevention|hsts\.header|sni\..*check|dos\.filter|rate\.limit|proxy\.protocol)\.enable|` +
+		`fips|reject\.|http\.headers|connection\.limit|listener\.protocol\.map`)
+	// These are details of protections that another key enables, concern ports that are not open, or belong to the service's clients.
+	harmless := regexp.MustCompile(`^(authentication\.(realm|roles|skip)|ssl\.keystore\.(reload|watch)|jmx\.|(kafkastore\.)?zookeeper\.|` +
+		`(basic|bearer)\.auth\.|(auth\.)?(user|username|password|user\.info|api\.key|api\.secret)$)`)
+	restrictsIfOff := regexp.MustCompile(`anonymous|^api\.v\d\.enable|auto\.commit$`)
 	behavioral := regexp.MustCompile(pattern)
 	keys := slices.Sorted(maps.Keys(u))
 	for _, key := range keys {
-		if behavioral.MatchString(key) && u[key] != "" && u[key] != "false" {
+		off := slices.Contains([]string{"false", "none", "0", "plaintext"}, strings.ToLower(u[key]))
+		switch {
+		case u[key] == "", off && !restrictsIfOff.MatchString(key), harmless.MatchString(key):
+		case behavioral.MatchString(key):
 			return fmt.Errorf("Unsupported setting %s: check its spelling, or remove it", key)
-		}
-		if sensitive.MatchString(key) && u[key] != "" {
+		case sensitive.MatchString(key):
 			return fmt.Errorf("Unsupported security setting %s: check its spelling, or remove it. %s", key, loginAdvice)
 		}
 	}
 	if len(keys) > 0 {
-		log.Info("These settings have no effect: " + strings.Join(keys, ", "))
+		log.Warn("These settings have no effect: " + strings.Join(keys, ", "))
 	}
 	return nil
 }
