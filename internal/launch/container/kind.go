@@ -9,7 +9,7 @@ import (
 // Kind is the kind of a container.
 type Kind string
 
-// Container kinds, in the order in which they are checked.
+// Container kinds.
 const (
 	// ZooKeeperReplacement is a dedicated controller that replaces ZooKeeper in a Compose file.
 	ZooKeeperReplacement Kind = "controller replacing ZooKeeper"
@@ -35,32 +35,42 @@ const (
 	zooKeeperConnect = "KAFKA_ZOOKEEPER_CONNECT"
 )
 
-// KindOf returns the kind of a container with this environment.
+// nodeVariables matches the variables that give a node its identity, addresses or data. Other broker properties, such as
+// KAFKA_SASL_JAAS_CONFIG and KAFKA_PORT, also appear in the files that a service shares with applications.
+const nodeVariables = `(KAFKA_(CFG_|ADVERTISED_|CONTROLLER_|AUTHORIZER_|KRAFT_)|ZOO_)|` +
+	`KAFKA_(NODE_ID|BROKER_ID|LISTENERS|LOG_DIRS|CREATE_TOPICS|(SCHEMA_REGISTRY|HTTP_PROXY)_LISTENER)$|` +
+	`(ZOOKEEPER_CONNECT|ALLOW_(ANONYMOUS_LOGIN|PLAINTEXT_LISTENER)|ADV(ERTISED)?_HOST(_NAME)?)$|` +
+	`(BROKER_ID|NODE_ROLE|HOSTNAME_COMMAND|BROLGA_(TOPICS|APPLY))$`
+
+// KindOf returns the kind of a container with this environment. For the kinds that run no node, the address of a cluster is the
+// strongest sign.
 func KindOf(e Environ) Kind {
+	ui, unreadable := e.kafkaUI()
+	client := len(e.matching(nodeVariables)) == 0
+	console := client && e["KAFKA_CONSOLE_LISTENER"] != "none"
 	switch {
 	case e.has("ZOOKEEPER_CLIENT_PORT"):
 		return ZooKeeperReplacement
 	case e.has("KAFKA_PROCESS_ROLES"):
 		return KRaft
+	case console && ui.NamesClusters():
+		return ConsoleOnly
+	case client && e.has(proxyPrefix+"BOOTSTRAP_SERVERS"):
+		return ProxyOnly
+	case client && len(e.matching(registryPrefix+"KAFKASTORE_")) > 0:
+		return RegistryOnly
 	case e.has(zooKeeperConnect):
 		return ZooKeeperBroker
-	case namesClusters(e) && !configuresBroker(e):
+	case console && ui.Recognized(), console && !configuresBroker(e) && (unreadable != nil || ui.LoginForm()):
 		return ConsoleOnly
-	case configuresProxy(e) && !configuresBroker(e):
+	case !client || configuresBroker(e):
+		return Single
+	case len(e.matching(proxyPrefix+"(ZOOKEEPER_CONNECT|HOST_NAME|LISTENERS)$")) > 0:
 		return ProxyOnly
-	case configuresRegistry(e) && !configuresBroker(e):
+	case len(e.matching(registryPrefix+"(HOST_NAME|LISTENERS)$")) > 0:
 		return RegistryOnly
 	}
 	return Single
-}
-
-func namesClusters(e Environ) bool {
-	for name := range e {
-		if strings.HasPrefix(name, clustersPrefix) {
-			return true
-		}
-	}
-	return false
 }
 
 // configuresBroker reports whether any variable is a broker property. The console's own keys are excluded, because a

@@ -24,7 +24,7 @@ func TestKindOf(t *testing.T) {
 		{"Kafka UI with our keys", []string{"KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=kafka1:19092", "KAFKA_CONSOLE_LISTENER=http://0.0.0.0:80",
 			"KAFKA_CONSOLE_READ_ONLY=true"}, ConsoleOnly},
 		{"only what has no effect", []string{"KAFKA_HEAP_OPTS=-Xmx1g", "KAFKA_JMX_PORT=1"}, Single},
-		{"a listener's own key", []string{"KAFKA_CLUSTERS_0_NAME=x", "KAFKA_LISTENER_NAME_A_MAX_CONNECTIONS=3"}, Single},
+		{"a listener's own key", []string{"KAFKA_REST_HOST_NAME=x", "KAFKA_LISTENER_NAME_A_MAX_CONNECTIONS=3"}, Single},
 	} {
 		if got := KindOf(ParseEnviron(c.env)); got != c.want {
 			t.Errorf("%s is %q, want %q", c.what, got, c.want)

@@ -20,6 +20,9 @@ const (
 
 // launch runs the server, the console, the schema registry or the HTTP proxy, and returns when it exits.
 func (c *container) launch() error {
+	if err := c.checkServices(); err != nil {
+		return err
+	}
 	if c.kind == RegistryOnly {
 		return c.launchRegistry()
 	}
@@ -116,21 +119,10 @@ func (c *container) runCreateTopics(topics []config.TopicSpec, ending <-chan str
 
 // consoleArguments returns the command line of a container that only runs the console.
 func consoleArguments(e Environ) []string {
-	listener := e.or("KAFKA_CONSOLE_LISTENER", "http://0.0.0.0:"+e.or("SERVER_PORT", "8080"))
-	args := []string{"--listener", listener, "--state-file", dataDir + "/console-clusters.json"}
+	ui, _ := e.kafkaUI() // the console reports the error, and reads the other variables itself
+	args := []string{"--listener", ui.Listener(), "--state-file", dataDir + "/console-clusters.json"}
 	if metrics := e["KAFKA_METRICS_LISTENER"]; metrics != "" {
 		args = append(args, "--metrics-listener", metrics)
-	}
-	if file := e["KAFKA_CONSOLE_USERS_FILE"]; file != "" {
-		args = append(args, "--users-file", file)
-	}
-	if strings.EqualFold(e["KAFKA_CONSOLE_READ_ONLY"], "true") {
-		args = append(args, "--read-only")
-	}
-	for host := range strings.SplitSeq(e["KAFKA_CONSOLE_ALLOWED_HOSTS"], ",") {
-		if host = strings.TrimSpace(host); host != "" {
-			args = append(args, "--allowed-host", host)
-		}
 	}
 	return args
 }

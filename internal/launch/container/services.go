@@ -3,9 +3,14 @@ package container
 import (
 	"cmp"
 	"fmt"
+	"io"
+	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/config/kafkaui"
 )
 
 // The prefixes of the variables of Confluent's images.
@@ -14,30 +19,84 @@ const (
 	proxyPrefix    = "KAFKA_REST_"
 )
 
-// configuresRegistry reports whether the variables are those of a schema registry's image. Clients set
-// SCHEMA_REGISTRY_URL, and Kubernetes derives variables such as SCHEMA_REGISTRY_PORT from the name of a service.
-func configuresRegistry(e Environ) bool {
-	for name := range e {
-		if strings.HasPrefix(name, registryPrefix+"KAFKASTORE_") {
-			return true
-		}
-	}
-	return e.has(registryPrefix+"HOST_NAME") || e.has(registryPrefix+"LISTENERS")
+// matching returns the sorted names of the variables that have a value, and start with a match of a regular expression.
+func (e Environ) matching(pattern string) []string {
+	re := regexp.MustCompile("^(" + pattern + ")")
+	return slices.DeleteFunc(e.names(), func(name string) bool { return !e.has(name) || !re.MatchString(name) })
 }
 
-// configuresProxy reports whether the variables are those of a REST proxy's image. Clients set KAFKA_REST_URL.
-func configuresProxy(e Environ) bool {
-	return slices.ContainsFunc([]string{"BOOTSTRAP_SERVERS", "ZOOKEEPER_CONNECT", "HOST_NAME", "LISTENERS"},
-		func(name string) bool { return e.has(proxyPrefix + name) })
+func (e Environ) kafkaUI() (kafkaui.Settings, error) {
+	var environ []string
+	for name, value := range e {
+		environ = append(environ, name+"="+value)
+	}
+	return kafkaui.Load(environ)
+}
+
+// checkServices warns about the variables of consoles, registries and proxies that this container ignores. It fails if they ask for a
+// protection of a service that would run without it.
+func (c *container) checkServices() error {
+	ui, unreadable := c.env.kafkaUI()
+	warnings := ui.Unused()
+	broker := c.kind == Single || c.kind == ZooKeeperBroker || c.kind == KRaft && isBroker(c.env)
+	if c.kind == ConsoleOnly || broker && ui.NamesClusters() && c.env["KAFKA_CONSOLE_LISTENER"] != "none" {
+		var err error
+		if warnings, err = ui.Check(); unreadable != nil || err != nil {
+			return cmp.Or(unreadable, err)
+		}
+	}
+	for _, warning := range warnings {
+		c.log("WARN", warning)
+	}
+	opens := func(listener string) bool { return broker && c.env.or(listener, "none") != "none" }
+	const protections = `(AUTHENTICATION_METHOD|SSL_CLIENT_AUTH|USERS_FILE|API_ENDPOINTS|.*(EXTENSION|INITIALIZOR)_CLASS|SSL_KEYSTORE_LOC)`
+	for _, rule := range []struct {
+		applies         bool
+		pattern, advice string // without advice, the variables only cause a warning
+	}{
+		{opens("KAFKA_SCHEMA_REGISTRY_LISTENER"), registryPrefix + protections, "Secure the broker, whose logins its registry uses"},
+		{opens("KAFKA_HTTP_PROXY_LISTENER"), "(KAFKA_)?" + proxyPrefix + protections, "Secure the broker, whose logins its proxy uses"},
+		{c.kind == ConsoleOnly, "KAFKA_LISTENER_NAME_CONSOLE_", "Use a TLS proxy, or brolga console --certificate"},
+		{c.kind == RegistryOnly, "KAFKA_(LISTENER_NAME_SCHEMA|CONSOLE_USERS_FILE)", "Use SCHEMA_REGISTRY_USERS_FILE or SCHEMA_REGISTRY_SSL_*"},
+		{c.kind == ProxyOnly, "KAFKA_(LISTENER_NAME_HTTP|CONSOLE_USERS_FILE)", "Use KAFKA_REST_CLIENT_SECURITY_PROTOCOL or KAFKA_REST_SSL_*"},
+		{c.kind != RegistryOnly, registryPrefix + "(KAFKASTORE|LISTENERS|" + protections + ")", ""},
+		{c.kind != ProxyOnly, proxyPrefix + "(BOOTSTRAP|LISTENERS|" + protections + ")", ""},
+		{c.kind == RegistryOnly || c.kind == ProxyOnly, "KAFKA_(CONSOLE|HTTP_PROXY)_", ""},
+		{c.kind.isClient(), "KAFKA_(SSL|SASL|SECURITY|ZOOKEEPER|SUPER|LISTENER|CONSOLE_ALLOW)_", ""},
+	} {
+		for _, name := range c.env.matching(rule.pattern) {
+			switch value := strings.ToLower(c.env[name]); {
+			case !rule.applies:
+			case rule.advice == "":
+				c.log("WARN", "Ignoring "+name+" because this container is a "+string(c.kind))
+			case value != "none" && value != "false":
+				return fmt.Errorf("%s is not supported: this container is a %s. %s", name, c.kind, rule.advice)
+			}
+		}
+	}
+	return nil
 }
 
 // serviceArguments returns the command line of a container that only runs the schema registry or the HTTP proxy. The variables with
 // the prefix become properties in the same way as the broker's.
-func serviceArguments(e Environ, prefix, port string) []string {
+// The JVM's trust store is the default for the clients whose properties start with one of clients.
+func serviceArguments(e Environ, prefix, port string, clients ...string) []string {
 	if _, err := strconv.ParseUint(e[prefix+"PORT"], 10, 16); err == nil {
 		port = e[prefix+"PORT"]
 	}
 	args := []string{"--listener", e.or(prefix+"LISTENERS", "http://0.0.0.0:"+port)}
+	if file := e["KAFKA_AUDIT_LOG_FILE"]; file != "" {
+		args = append(args, "--override", "audit.log.file="+file)
+	}
+	jvm := kafkaui.SystemProperties("", e["JAVA_TOOL_OPTIONS"]+" "+e["KAFKAREST_OPTS"]+" "+e[prefix+"OPTS"])
+	for _, client := range clients {
+		own := e.matching("(?i)" + prefix + client + "ssl.truststore")
+		for suffix, key := range map[string]string{"": "location", "Password": "password", "Type": "type"} {
+			if value := jvm.Get("javax.net.ssl.trustStore" + suffix); value != "" && len(own) == 0 {
+				args = append(args, "--override", client+"ssl.truststore."+key+"="+value)
+			}
+		}
+	}
 	for _, variable := range e.names() {
 		if name, ok := strings.CutPrefix(variable, prefix); ok && name != "LISTENERS" && name != "PORT" {
 			key := strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(strings.ToLower(name))
@@ -47,13 +106,27 @@ func serviceArguments(e Environ, prefix, port string) []string {
 	return args
 }
 
+// runService runs the registry or the proxy, and adds the user's variables to the properties that its error message names.
+func (c *container) runService(serve func([]string, chan os.Signal, io.Writer, io.Writer) int, own string, args []string) {
+	var failure strings.Builder
+	c.code = serve(args, c.signals, c.Stdout, &failure)
+	fmt.Fprint(c.Stderr, names().ReplaceAllStringFunc(failure.String(), func(key string) string {
+		for _, variable := range []string{own + strings.TrimPrefix(variableOf(key), prefix), variableOf(key)} {
+			if c.env.has(variable) {
+				return key + " (" + variable + ")"
+			}
+		}
+		return key
+	}))
+}
+
 // launchRegistry runs the schema registry, and returns when it exits.
 func (c *container) launchRegistry() error {
 	// A JAAS file is named in the JVM options, which Kafka clients in this process read from KAFKA_OPTS.
 	if err := c.Setenv("KAFKA_OPTS", cmp.Or(c.env[registryPrefix+"OPTS"], c.env["KAFKA_OPTS"])); err != nil {
 		return err
 	}
-	c.code = c.Registry(serviceArguments(c.env, registryPrefix, "8081"), c.signals, c.Stdout, c.Stderr)
+	c.runService(c.Registry, registryPrefix, serviceArguments(c.env, registryPrefix, "8081", "kafkastore."))
 	return nil
 }
 
@@ -65,6 +138,6 @@ func (c *container) launchProxy() error {
 				"use them. It connects with the password or token of each caller", variable)
 		}
 	}
-	c.code = c.Proxy(serviceArguments(c.env, proxyPrefix, "8082"), c.signals, c.Stdout, c.Stderr)
+	c.runService(c.Proxy, proxyPrefix, serviceArguments(c.env, proxyPrefix, "8082", "client.", "schema.registry."))
 	return nil
 }

@@ -50,9 +50,8 @@ func (b *fakeContainer) host(env ...string) Host {
 func TestRunConsole(t *testing.T) {
 	b := &fakeContainer{}
 	code := Run([]string{"run", "SERVER_PORT=8081"},
-		b.host("KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=k:1", "KAFKA_CONSOLE_READ_ONLY=true", "KAFKA_CONSOLE_ALLOWED_HOSTS=a.example, b.example"))
-	want := "setenv SERVER_PORT 8081\nconsole --listener http://0.0.0.0:8081 --state-file /var/lib/kafka/data/console-clusters.json " +
-		"--read-only --allowed-host a.example --allowed-host b.example"
+		b.host("KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=k:1", "SERVER_ADDRESS=127.0.0.1"))
+	want := "setenv SERVER_PORT 8081\nconsole --listener http://127.0.0.1:8081 --state-file /var/lib/kafka/data/console-clusters.json"
 	if got := strings.Join(b.calls, "\n"); code != 0 || got != want {
 		t.Errorf("%d: %s\n%s", code, got, b.stderr.String())
 	}
