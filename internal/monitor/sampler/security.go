@@ -3,7 +3,6 @@ package sampler
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -103,23 +102,9 @@ func tlsConfig(props map[string]string) (*tls.Config, error) {
 		config.Certificates = []tls.Certificate{pair}
 	}
 	if algorithm, set := props[propVerifyHost]; set && algorithm == "" {
-		config.InsecureSkipVerify = true //nolint:gosec // verifyChain verifies the chain, like Java with an empty algorithm
-		config.VerifyConnection = func(state tls.ConnectionState) error { return verifyChain(state, config.RootCAs) }
+		return storeConfig(props) // verifies the chain, but not the host name
 	}
 	return config, nil
-}
-
-// verifyChain verifies a certificate without checking the host name.
-func verifyChain(state tls.ConnectionState, roots *x509.CertPool) error {
-	if len(state.PeerCertificates) == 0 {
-		return errors.New("the broker presented no certificate")
-	}
-	intermediates := x509.NewCertPool()
-	for _, c := range state.PeerCertificates[1:] {
-		intermediates.AddCert(c)
-	}
-	_, err := state.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates})
-	return err
 }
 
 var jaasOption = sync.OnceValue(func() *regexp.Regexp {
