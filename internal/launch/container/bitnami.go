@@ -2,8 +2,6 @@ package container
 
 import (
 	"cmp"
-	"crypto/rand"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -285,16 +283,5 @@ func (b *bitnami) entries(prefix string, mechanisms []string, own bitnamiUser, u
 			}
 		}
 		b.put(prefix+strings.ToLower(mechanism)+".sasl.jaas.config", entry.String())
-	}
-}
-
-// newClusterID returns a random ID that does not start with a dash, which tools would parse as an option.
-func newClusterID() string {
-	for {
-		var id [16]byte
-		_, _ = rand.Read(id[:]) // never fails
-		if text := base64.RawURLEncoding.EncodeToString(id[:]); text[0] != '-' {
-			return text
-		}
 	}
 }

@@ -24,8 +24,6 @@ func ParseEnviron(entries []string) Environ {
 // has reports whether a variable is set to a non-empty value.
 func (e Environ) has(name string) bool { return e[name] != "" }
 
-func (e Environ) hasAny(names ...string) bool { return slices.ContainsFunc(names, e.has) }
-
 // withoutServices returns a copy without the variables that Kubernetes injects for each Service, and Docker for each link.
 func (e Environ) withoutServices() Environ {
 	injected := regexp.MustCompile(`^\w+_(SERVICE_HOST=|SERVICE_PORT\w*=|PORT=(tcp|udp|sctp)://|PORT_\d+_(TCP|UDP|SCTP))`)

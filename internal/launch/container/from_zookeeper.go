@@ -43,11 +43,9 @@ func (t *translation) dropSharedClientPort(o containerHost) {
 // fromZooKeeper determines whether the container replaces ZooKeeper. In some Compose files the service name is the only
 // indication.
 func (t *translation) fromZooKeeper(o containerHost) {
-	detected := t.env.hasAny("ALLOW_ANONYMOUS_LOGIN", "ZOOKEEPER_SECURE_CLIENT_PORT")
-	for name := range t.env {
-		detected = detected || strings.HasPrefix(name, "ZOO_")
-	}
-	if KindOf(t.env) != Single || t.env.has("ZOOKEEPER_CLIENT_PORT") || configuresBroker(t.env) {
+	detected := len(t.env.matching("ZOO_|ALLOW_ANONYMOUS_LOGIN$|ZOOKEEPER_SECURE_CLIENT_PORT$")) > 0
+	otherBroker := t.env.matching("ZOOKEEPER_CONNECT$|(KAFKA_)?ADV(ERTISED)?_HOST|HOSTNAME_COMMAND$")
+	if KindOf(t.env) != Single || configuresBroker(t.env) || len(otherBroker) > 0 {
 		return
 	}
 	if !detected && !t.defaults && !t.env.has(clusterIDVariable) && !t.env.has("BROLGA_TOPICS") && !t.env.has("BROLGA_APPLY") {

@@ -1,6 +1,7 @@
 package container
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -55,6 +56,9 @@ func propertyOf(variable string) (string, bool) {
 func propertiesOf(e Environ) map[string]string {
 	p := map[string]string{}
 	for variable, value := range e {
+		if strings.HasSuffix(variable, "_SASL_JAAS_CONFIG") { // the original images copy continuation lines into a properties file
+			value = regexp.MustCompile(`\s*\\\n\s*|\s+\\\s+`).ReplaceAllString(value, " ")
+		}
 		if name, ok := propertyOf(variable); ok {
 			p[name] = value
 		}

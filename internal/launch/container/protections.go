@@ -4,19 +4,20 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// unappliedRule covers settings of the Kafka and ZooKeeper images that a node cannot apply.
+// unappliedRule covers settings of other images that a container cannot apply.
 type unappliedRule struct {
-	kinds  []Kind
-	refuse bool // the setting is a protection, so a warning is not enough
-	reason string
-	// names are variables, system properties or keys of zoo.cfg, in any spelling. They match if they are switched on or, with a
-	// leading "!", off.
+	applies bool // to this container
+	refuse  bool // the setting is a protection, so a warning is not enough
+	reason  string
+	// names are regular expressions for variables, system properties or keys of zoo.cfg, in which case, dots and underscores are
+	// ignored. They match a setting that is switched on or, with a leading "!", off.
 	names []string
 }
 
@@ -27,47 +28,44 @@ const (
 		"create topics, users and ACLs with BROLGA_APPLY"
 )
 
-var (
-	kafkaNodes = []Kind{ZooKeeperBroker, KRaft, Single}
-	allNodes   = append(kafkaNodes, ZooKeeperReplacement)
-)
-
-// unappliedRules is documented in docs/reference/containers.md. The server itself checks Kafka's security keys.
-var unappliedRules = []unappliedRule{
-	{[]Kind{ZooKeeperReplacement}, true, standInOpen + ", and listens on all interfaces. " + useKRaft, []string{
-		"ZOO_ENABLE_AUTH", "ZOO_ENABLE_QUORUM_AUTH", "ZOO_TLS_CLIENT_ENABLE", "ZOO_TLS_QUORUM_ENABLE", "!ALLOW_ANONYMOUS_LOGIN",
-		"zookeeper.requireClientAuthScheme", "requireClientAuthScheme", "zookeeper.sessionRequireClientSASLAuth",
-		"zookeeper.enforce.auth.enabled", "zookeeper.secureClientPort", "zookeeper.sslQuorum", "zookeeper.clientPortAddress",
-		"zookeeper.quorum.auth.serverRequireSasl", "zookeeper.quorum.auth.learnerRequireSasl", "quorum.auth.serverRequireSasl",
-	}},
-	// With only these, ZooKeeper also accepts anonymous clients.
-	{[]Kind{ZooKeeperReplacement}, false, standInOpen, []string{
-		"java.security.auth.login.config", "zookeeper.authProvider.1", "zookeeper.authProvider.sasl", "zookeeper.authProvider.x509",
-		"!zookeeper.allowSaslFailedClients", "zookeeper.client.portUnification", "zookeeper.quorum.auth.enableSasl", "ZOO_SERVER_USERS",
-	}},
-	{[]Kind{ZooKeeperBroker}, true, standInOpen + ". " + useKRaft, []string{
-		"KAFKA_ZOOKEEPER_PROTOCOL", "KAFKA_ZOOKEEPER_SET_ACL", "KAFKA_ZOOKEEPER_SSL_CLIENT_ENABLE", "zookeeper.client.secure",
-		"KAFKA_PASSWORD_ENCODER_SECRET",
-	}},
-	{[]Kind{ZooKeeperBroker}, false, "it does not reach the controller that replaces ZooKeeper", []string{
-		"KAFKA_DELEGATION_TOKEN_SECRET_KEY", "KAFKA_DELEGATION_TOKEN_MASTER_KEY", "KAFKA_CONTROL_PLANE_LISTENER_NAME",
-		"KAFKA_LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS", "KAFKA_UNCLEAN_LEADER_ELECTION_INTERVAL_MS", "KAFKA_BROKER_SESSION_TIMEOUT_MS",
-		"KAFKA_BROKER_HEARTBEAT_INTERVAL_MS", "KAFKA_CONTROLLER_QUOTA_WINDOW_NUM", "KAFKA_CONTROLLER_QUOTA_WINDOW_SIZE_SECONDS",
-		"KAFKA_BALANCER_AUTO_ENABLE", "KAFKA_BALANCER_DEAD_BROKER_TIMEOUT_MS", "KAFKA_BALANCER_THROTTLE_BYTES_PER_SECOND",
-	}},
-	{kafkaNodes, true, scriptsText, []string{"CUSTOM_INIT_SCRIPT"}},
-	{kafkaNodes, true, "mount the files in " + bitnamiConfig + " instead", []string{bitnamiConfigVariable}},
-	{kafkaNodes, true, "brolga does not use Java's TLS, and checks no revocation lists. Restrict TLS with the ssl.* keys", []string{
-		"KAFKA_ENABLE_FIPS", "com.sun.net.ssl.checkRevocation", "java.security.properties", "jdk.tls.server.protocols",
-		"jdk.tls.server.cipherSuites",
-	}},
-	{kafkaNodes, true, "set KAFKA_DEFAULT_REPLICATION_FACTOR and KAFKA_BROKER_RACK instead", []string{
-		"KAFKA_CONFLUENT_LOG_PLACEMENT_CONSTRAINTS",
-	}},
-	{allNodes, false, "brolga uses ssl.truststore.location and SSL_CERT_FILE instead", []string{"javax.net.ssl.trustStore"}},
-	{allNodes, false, "brolga opens no JMX port", []string{
-		"com.sun.management.jmxremote.authenticate", "com.sun.management.jmxremote.ssl", "JMXAUTH", "JMXSSL",
-	}},
+// nodeRules returns the rules for a node, which docs/reference/containers.md lists. The server itself checks Kafka's security keys.
+func nodeRules(kind Kind) []unappliedRule {
+	standIn := kind == ZooKeeperReplacement
+	return []unappliedRule{
+		{standIn, true, standInOpen + ", and listens on all interfaces. " + useKRaft, []string{
+			"ZOO_ENABLE_AUTH", "ZOO_ENABLE_QUORUM_AUTH", "ZOO_TLS_CLIENT_ENABLE", "ZOO_TLS_QUORUM_ENABLE", "!ALLOW_ANONYMOUS_LOGIN",
+			"(zookeeper.)?requireClientAuthScheme", "zookeeper.sessionRequireClientSASLAuth",
+			"zookeeper.enforce.auth.enabled", "zookeeper.secureClientPort", "zookeeper.sslQuorum", "zookeeper.clientPortAddress",
+			"(zookeeper.)?quorum.auth.(server|learner)RequireSasl",
+		}},
+		// With only these, ZooKeeper also accepts anonymous clients.
+		{standIn, false, standInOpen, []string{
+			"java.security.auth.login.config", `zookeeper.authProvider.\w+`,
+			"!zookeeper.allowSaslFailedClients", "zookeeper.client.portUnification", "zookeeper.quorum.auth.enableSasl", "ZOO_SERVER_USERS",
+		}},
+		{kind == ZooKeeperBroker, true, standInOpen + ". " + useKRaft, []string{
+			"KAFKA_ZOOKEEPER_PROTOCOL", "KAFKA_ZOOKEEPER_SET_ACL", "KAFKA_ZOOKEEPER_SSL_CLIENT_ENABLE", "zookeeper.client.secure",
+			"KAFKA_PASSWORD_ENCODER_SECRET",
+		}},
+		{kind == ZooKeeperBroker, false, "it does not reach the controller that replaces ZooKeeper", []string{
+			"KAFKA_DELEGATION_TOKEN_SECRET_KEY", "KAFKA_DELEGATION_TOKEN_MASTER_KEY", "KAFKA_CONTROL_PLANE_LISTENER_NAME",
+			"KAFKA_LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS", "KAFKA_UNCLEAN_LEADER_ELECTION_INTERVAL_MS", "KAFKA_BROKER_SESSION_TIMEOUT_MS",
+			"KAFKA_BROKER_HEARTBEAT_INTERVAL_MS", `KAFKA_CONTROLLER_QUOTA_\w+`, `KAFKA_BALANCER_\w+`,
+		}},
+		{!standIn, true, scriptsText, []string{"CUSTOM_INIT_SCRIPT"}},
+		{!standIn, true, "mount the files in " + bitnamiConfig + " instead", []string{bitnamiConfigVariable}},
+		{!standIn, true, "brolga does not use Java's TLS, and checks no revocation lists. Restrict TLS with the ssl.* keys", []string{
+			"KAFKA_ENABLE_FIPS", "com.sun.net.ssl.checkRevocation", "java.security.properties", "jdk.tls.server.protocols",
+			"jdk.tls.server.cipherSuites",
+		}},
+		{!standIn, true, "set KAFKA_DEFAULT_REPLICATION_FACTOR and KAFKA_BROKER_RACK instead", []string{
+			"KAFKA_CONFLUENT_LOG_PLACEMENT_CONSTRAINTS",
+		}},
+		{true, false, "brolga uses ssl.truststore.location and SSL_CERT_FILE instead", []string{"javax.net.ssl.trustStore"}},
+		{true, false, "brolga opens no JMX port", []string{
+			"com.sun.management.jmxremote.authenticate", "com.sun.management.jmxremote.ssl", "JMXAUTH", "JMXSSL",
+		}},
+	}
 }
 
 // javaVariables hold options of the JVM in one image or another.
@@ -86,16 +84,16 @@ var (
 	scriptFiles = []string{"/docker-entrypoint-initdb.d/*.sh", "/etc/confluent/docker/kafka.properties.template"}
 )
 
-// nodeSetting is a variable, a system property or a key of a file. label tells the user where it is.
-type nodeSetting struct{ name, value, label string }
+// setting is a variable, a system property or a key of a file. label tells the user where it is.
+type setting struct{ name, value, label string }
 
-// checkProtections returns an error that names a protection which a node with these properties would lack. It logs a warning for
+// checkProtections returns an error that names a protection which this node would lack. It logs a warning for
 // each harmless setting that is not applied.
-func (c *container) checkProtections(cfg *config.Static) error {
-	if _, everyone, on := cfg.Authorizer(); on && c.kind == ZooKeeperBroker {
+func (c *container) checkProtections() error {
+	if strings.TrimSpace(c.env["KAFKA_AUTHORIZER_CLASS_NAME"]) != "" && c.kind == ZooKeeperBroker {
 		name := c.translation.nameOf("KAFKA_AUTHORIZER_CLASS_NAME")
 		const reason = "the controller that replaces ZooKeeper has no authorizer"
-		if !everyone {
+		if !strings.EqualFold(strings.TrimSpace(c.env["KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND"]), "true") {
 			return fmt.Errorf("%s is not supported with ZooKeeper: %s, so any user could administer the cluster. %s", name, reason, useKRaft)
 		}
 		c.log("WARN", "Despite "+name+", every user has all permissions and ACLs cannot be added, because "+reason+". "+useKRaft)
@@ -103,28 +101,26 @@ func (c *container) checkProtections(cfg *config.Static) error {
 	if found := existing(scriptFiles); found != nil && c.kind != ZooKeeperReplacement {
 		return fmt.Errorf("%s is not supported: %s", found[0], scriptsText)
 	}
-	settings, err := c.nodeSettings()
-	if err != nil {
-		return err
-	}
-	for _, rule := range unappliedRules {
-		for _, s := range settings {
-			switch {
-			case !slices.Contains(rule.kinds, c.kind) || !slices.ContainsFunc(rule.names, s.matches):
-			case rule.refuse:
-				return fmt.Errorf("%s is not supported: %s", s.label, rule.reason)
-			default:
-				c.log("WARN", "Ignoring "+s.label+" because "+rule.reason)
-			}
-		}
-	}
-	return nil
+	return c.enforce(nodeRules(c.kind))
 }
 
-func (c *container) nodeSettings() ([]nodeSetting, error) {
-	var all []nodeSetting
+func (c *container) enforce(rules []unappliedRule) error {
+	settings, err := c.settings()
+	for _, rule := range rules {
+		for _, s := range rule.find(settings) {
+			if rule.refuse {
+				return fmt.Errorf("%s is not supported: %s", s.label, rule.reason)
+			}
+			c.log("WARN", "Ignoring "+s.label+" because "+rule.reason)
+		}
+	}
+	return err
+}
+
+func (c *container) settings() ([]setting, error) {
+	var all []setting
 	for _, name := range c.env.names() {
-		all = append(all, nodeSetting{name, c.env[name], c.translation.nameOf(name)})
+		all = append(all, setting{name, c.env[name], c.translation.nameOf(name)})
 		if slices.Contains(javaVariables, name) || name == "ZOO_CFG_EXTRA" {
 			all = append(all, settingsIn(c.env[name], name)...)
 		}
@@ -145,15 +141,15 @@ func (c *container) nodeSettings() ([]nodeSetting, error) {
 }
 
 // settingsIn returns the -Dname=value options and ZooKeeper's key=value pairs in a text.
-func settingsIn(text, source string) []nodeSetting {
-	var all []nodeSetting
+func settingsIn(text, source string) []setting {
+	var all []setting
 	for word := range strings.FieldsSeq(strings.NewReplacer(`="-`, " -", "='-", " -", "=-D", " -D", `"`, "", "'", "").Replace(text)) {
 		key, value, _ := strings.Cut(word, "=")
 		name, isOption := strings.CutPrefix(key, "-D")
 		if !isOption {
 			name = "zookeeper." + strings.TrimPrefix(key, "zookeeper.")
 		}
-		all = append(all, nodeSetting{name, value, key + " in " + source})
+		all = append(all, setting{name, value, key + " in " + source})
 	}
 	return all
 }
@@ -161,10 +157,15 @@ func settingsIn(text, source string) []nodeSetting {
 // spellings removes the differences between the lower-case names that the images have for one setting.
 var spellings = strings.NewReplacer("zoo_cfg_", "zookeeper", "zoo_", "zookeeper", "_", "", ".", "")
 
-func (s nodeSetting) matches(name string) bool {
-	name, whenOff := strings.CutPrefix(name, "!")
-	sameName := spellings.Replace(strings.ToLower(name)) == spellings.Replace(strings.ToLower(s.name))
-	return sameName && strings.TrimSpace(s.value) != "" && switchedOff(s.value) == whenOff
+// find returns the settings that the rule covers.
+func (r unappliedRule) find(settings []setting) []setting {
+	names := regexp.MustCompile("^(" + spellings.Replace(strings.ToLower(strings.Join(r.names, "|"))) + ")$")
+	return slices.DeleteFunc(slices.Clone(settings), func(s setting) bool {
+		if switchedOff(s.value) {
+			s.name = "!" + s.name
+		}
+		return !r.applies || strings.TrimSpace(s.value) == "" || !names.MatchString(spellings.Replace(strings.ToLower(s.name)))
+	})
 }
 
 func switchedOff(value string) bool {

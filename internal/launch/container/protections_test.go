@@ -54,6 +54,7 @@ func TestNodeAppliesOrNamesEachProtection(t *testing.T) {
 		{env: "ZOO_CFG_EXTRA=a=b sessionRequireClientSASLAuth=true", refused: "sessionRequireClientSASLAuth"},
 		{env: "ALLOW_ANONYMOUS_LOGIN=no", refused: "ALLOW_ANONYMOUS_LOGIN"},
 
+		{env: "KAFKA_LISTENER_NAME_A_PLAIN_SASL_JAAS_CONFIG=M required \\\n a=b \\ c=d;", property: "M required a=b c=d;"},
 		{env: sasl, refused: "KAFKA_CLIENT_PASSWORDS"},
 		{env: sasl + "KAFKA_CLIENT_USERS=shop", refused: "KAFKA_CLIENT_PASSWORDS"},
 		{env: sasl + "KAFKA_CLIENT_PASSWORDS_FILE=/none", refused: "KAFKA_CLIENT_PASSWORDS_FILE"},
@@ -122,7 +123,7 @@ func TestPropertiesThatAScriptHasWrittenAreRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c.env["KAFKA_SSL_CLIENT_AUTH"] != "required" || c.env["KAFKA_SUPER_USERS"] != "User:a" ||
-		c.env.hasAny("KAFKA_NUM_PARTITIONS", "KAFKA_LISTENERS") || len(c.mounts) != 1 {
+		c.env.has("KAFKA_NUM_PARTITIONS") || c.env.has("KAFKA_LISTENERS") || len(c.mounts) != 1 {
 		t.Errorf("got the variables %v and the mounts %v", c.env, c.mounts)
 	}
 }
@@ -131,7 +132,7 @@ func FuzzSettingsIn(f *testing.F) {
 	f.Add(`export SERVER_JVMFLAGS="-Dzookeeper.sslQuorum=true -Xmx1g"`)
 	f.Fuzz(func(t *testing.T, text string) {
 		found := settingsIn(text+" -Dzookeeper.sslQuorum=true", "file")
-		if !found[len(found)-1].matches("ZOOKEEPER_SSL_QUORUM") {
+		if len(nodeRules(ZooKeeperReplacement)[0].find(found)) == 0 {
 			t.Errorf("%q hides the next option", text)
 		}
 	})

@@ -49,32 +49,20 @@ func (c *container) checkServices() error {
 		c.log("WARN", warning)
 	}
 	opens := func(listener string) bool { return broker && c.env.or(listener, "none") != "none" }
-	const protections = `(AUTHENTICATION_METHOD|SSL_CLIENT_AUTH|USERS_FILE|API_ENDPOINTS|.*(EXTENSION|INITIALIZOR)_CLASS|SSL_KEYSTORE_LOC)`
-	for _, rule := range []struct {
-		applies         bool
-		pattern, advice string // without advice, the variables only cause a warning
-	}{
-		{opens("KAFKA_SCHEMA_REGISTRY_LISTENER"), registryPrefix + protections, "Secure the broker, whose logins its registry uses"},
-		{opens("KAFKA_HTTP_PROXY_LISTENER"), "(KAFKA_)?" + proxyPrefix + protections, "Secure the broker, whose logins its proxy uses"},
-		{c.kind == ConsoleOnly, "KAFKA_LISTENER_NAME_CONSOLE_", "Use a TLS proxy, or brolga console --certificate"},
-		{c.kind == RegistryOnly, "KAFKA_(LISTENER_NAME_SCHEMA|CONSOLE_USERS_FILE)", "Use SCHEMA_REGISTRY_USERS_FILE or SCHEMA_REGISTRY_SSL_*"},
-		{c.kind == ProxyOnly, "KAFKA_(LISTENER_NAME_HTTP|CONSOLE_USERS_FILE)", "Use KAFKA_REST_CLIENT_SECURITY_PROTOCOL or KAFKA_REST_SSL_*"},
-		{c.kind != RegistryOnly, registryPrefix + "(KAFKASTORE|LISTENERS|" + protections + ")", ""},
-		{c.kind != ProxyOnly, proxyPrefix + "(BOOTSTRAP|LISTENERS|" + protections + ")", ""},
-		{c.kind == RegistryOnly || c.kind == ProxyOnly, "KAFKA_(CONSOLE|HTTP_PROXY)_", ""},
-		{c.kind.isClient(), "KAFKA_(SSL|SASL|SECURITY|ZOOKEEPER|SUPER|LISTENER|CONSOLE_ALLOW)_", ""},
-	} {
-		for _, name := range c.env.matching(rule.pattern) {
-			switch value := strings.ToLower(c.env[name]); {
-			case !rule.applies:
-			case rule.advice == "":
-				c.log("WARN", "Ignoring "+name+" because this container is a "+string(c.kind))
-			case value != "none" && value != "false":
-				return fmt.Errorf("%s is not supported: this container is a %s. %s", name, c.kind, rule.advice)
-			}
-		}
-	}
-	return nil
+	const protections = `(AUTHENTICATION_METHOD|SSL_CLIENT_AUTH|USERS_FILE|API_ENDPOINTS|\w*(EXTENSION|INITIALIZOR)_CLASS|SSL_KEYSTORE_LOC)\w*`
+	const usersFile = "KAFKA_CONSOLE_USERS_FILE"
+	is, registry, proxy := "this container is a "+string(c.kind), c.kind == RegistryOnly, c.kind == ProxyOnly
+	return c.enforce([]unappliedRule{
+		{opens("KAFKA_SCHEMA_REGISTRY_LISTENER"), true, is + ", whose logins its registry uses", []string{registryPrefix + protections}},
+		{opens("KAFKA_HTTP_PROXY_LISTENER"), true, is + ", whose logins its proxy uses", []string{"(KAFKA_)+REST_" + protections}},
+		{c.kind == ConsoleOnly, true, is + ". Use a TLS proxy, or brolga console --certificate", []string{`KAFKA_LISTENER_NAME_CONSOLE_\w+`}},
+		{registry, true, is + ". Use SCHEMA_REGISTRY_USERS_FILE or SCHEMA_REGISTRY_SSL_*", []string{`KAFKA_LISTENER_NAME_SCHEMA\w+`, usersFile}},
+		{proxy, true, is + ". Use KAFKA_REST_CLIENT_SECURITY_PROTOCOL or KAFKA_REST_SSL_*", []string{`KAFKA_LISTENER_NAME_HTTP\w+`, usersFile}},
+		{!registry, false, is, []string{registryPrefix + `(KAFKASTORE_\w+|LISTENERS)`, registryPrefix + protections}},
+		{!proxy, false, is, []string{proxyPrefix + "(BOOTSTRAP_SERVERS|LISTENERS)", proxyPrefix + protections}},
+		{registry || proxy, false, is, []string{`KAFKA_(CONSOLE|HTTP_PROXY)_\w+`}},
+		{c.kind.isClient(), false, is, []string{`KAFKA_(SSL|SASL|SECURITY|ZOOKEEPER|SUPER|LISTENER)_\w+`, "KAFKA_CONSOLE_ALLOW_ANONYMOUS"}},
+	})
 }
 
 // serviceArguments returns the command line of a container that only runs the schema registry or the HTTP proxy. The variables with

@@ -2,6 +2,7 @@ package container
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/brolga-io/brolga/internal/backup/clusterrestore"
+	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/vfs"
@@ -228,7 +230,7 @@ func (c *container) readProperties() error {
 	}
 	at.storedID, at.formatted = s.nodeID, s.clusterID != ""
 	p, err := properties(c.env, c.kind, at)
-	if err != nil {
+	if err := cmp.Or(err, c.checkProtections()); err != nil {
 		return err
 	}
 	if c.kind != ZooKeeperReplacement {
@@ -241,12 +243,8 @@ func (c *container) readProperties() error {
 			return err
 		}
 	}
-	cfg, err := config.LoadFrom(maps.Clone(p), nil, system)
-	if err != nil {
+	if _, err := config.LoadFrom(maps.Clone(p), nil, system); err != nil {
 		return c.translation.withUserNames(err)
-	}
-	if err := c.checkProtections(cfg); err != nil {
-		return err
 	}
 	resolved, err := config.Properties(p).Resolve(system)
 	if err != nil {
@@ -329,7 +327,7 @@ func (c *container) clusterID(s storedIdentity) (string, error) {
 	}
 	if v := cfg.Voters(); cfg.IsStandalone() || len(v) == 1 && v[0].ID == cfg.NodeID() {
 		if c.scramUsers != nil {
-			return newClusterID(), nil // only kafka-storage can add users
+			return bootstrap.NewUUID().String(), nil // only kafka-storage can add users
 		}
 		return "", nil
 	}

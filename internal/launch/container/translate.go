@@ -45,12 +45,9 @@ func translate(e Environ, o containerHost) (*translation, error) {
 	t.noteLowerCase()
 	conflict := t.fromBitnami()
 	t.dropSharedClientPort(o)
-	// Names such as NODE_ID and KAFKA_PORT are too common to turn another service into a broker.
-	if !t.env.hasAny(brokerVariables...) {
-		t.fromZooKeeper(o)
-		if KindOf(t.env).isClient() {
-			return t, nil
-		}
+	t.fromZooKeeper(o)
+	if KindOf(t.env).isClient() { // names such as NODE_ID and KAFKA_PORT are too common to turn it into a broker
+		return t, nil
 	}
 	if KindOf(t.env) == ZooKeeperReplacement {
 		return t, t.readVariableFiles(bitnamiZooKeeperFiles)
@@ -69,11 +66,6 @@ func translate(e Environ, o containerHost) (*translation, error) {
 	t.set("KAFKA_LOG_MESSAGE_TIMESTAMP_BEFORE_MAX_MS", t.env[maxDifference], maxDifference)
 	t.set("KAFKA_LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS", t.env[maxDifference], maxDifference)
 	return t, nil
-}
-
-// brokerVariables are not properties, but occur only in the services of brokers.
-var brokerVariables = []string{
-	"ZOOKEEPER_CONNECT", "ADVERTISED_HOST_NAME", "ADVERTISED_HOST", landoopHost, "KAFKA_ADVERTISED_HOST_NAME", "HOSTNAME_COMMAND",
 }
 
 // noteLowerCase adds a note for each variable that would be a property if it were in upper case. No image reads such
