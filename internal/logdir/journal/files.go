@@ -60,13 +60,18 @@ func (j *Journal) allocate(f vfs.File) error {
 
 // Prefill writes zeros to the next part of the files that has never been written, if there is any. The first sync of a block must
 // also commit file system metadata, which Prefill spares the frames. Filling whole files at once would stall the disk instead.
+// Once it has found the files filled, it takes no lock.
 func (j *Journal) Prefill() error {
 	// Large writes create large folios in the page cache, which make each later sync of one block expensive.
 	const stepBytes, writeBytes = 1 << 20, 32 << 10
+	if j.filled.Load() {
+		return nil
+	}
 	// The sync is under the lock too, because only one of two concurrent syncs would learn of an error.
 	j.writing <- struct{}{}
 	defer func() { <-j.writing }()
 	i := slices.IndexFunc(j.written[:], func(end int64) bool { return end < j.fileBytes })
+	j.filled.Store(i < 0)
 	if i < 0 || j.failed != nil || j.removed {
 		return j.failed
 	}

@@ -22,6 +22,7 @@ type Journal struct {
 	saved     checkpoint
 	synced    atomic.Uint64 // sequence number after the last synced frame
 	idleAt    uint64        // value of synced at the last call to ConfirmIfIdle
+	filled    atomic.Bool   // Prefill has nothing left to write
 
 	// writing is held while a frame is written and synced, and guards the fields below. It is a channel, so that waiting for a
 	// simulated disk does not stall the simulation's clock.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"testing/synctest"
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/vfs"
@@ -139,4 +140,15 @@ func TestPrefillKeepsFramesAndEnds(t *testing.T) {
 			t.Errorf("%d frames: the files are written up to %v, want %v", frames, j.written, want)
 		}
 	}
+}
+
+func TestFinishedPrefillTakesNoLock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) { // it fails if Prefill blocks
+		_, j := fill(t, 1)
+		for range len(j.files) + 1 {
+			must(t, j.Prefill())
+		}
+		j.writing <- struct{}{}
+		must(t, j.Prefill())
+	})
 }
