@@ -40,8 +40,9 @@ type Options struct {
 	// MaxReservation is roughly the most memory, in bytes, that one request should take. A value below
 	// DefaultMaxReservation lowers the limits on the size of requests in proportion.
 	MaxReservation int64
-	// Decoders is the number of produced batches that one user can have decompressed at a time; 0 means one for each core.
-	Decoders int
+	// LightDecoders is the number of ordinary compressed batches that are checked at a time. HeavyDecoders is the number of batches of one
+	// user that are recompressed, or checked beyond batch.OrdinaryOutput; all users get twice that. 0 means one for each core.
+	LightDecoders, HeavyDecoders int
 
 	BrokerID int32
 	// ClusterID is the cluster ID in this node's data directories.
@@ -172,7 +173,8 @@ type API struct {
 	heartbeats       heartbeatConns
 	markerConns      latestCoordinatorConns
 	pinned           *fair.Semaphore[memory.Owner] // threads; see work.go
-	decoders         *fair.Semaphore[memory.Owner] // see decoderSlot
+	lightDecoders    *fair.Semaphore[memory.Owner] // see decoderTurn
+	heavyDecoders    *fair.Semaphore[memory.Owner]
 	searches         *fair.Semaphore[memory.Owner] // see searchLocally
 	metadataRepeats  metadataRepeats
 	streamsCreations topicCreations
@@ -220,9 +222,11 @@ func New(o Options) *API {
 	}
 	a.flows = flow.NewTracker(flow.DefaultMemory, time.Now())
 	a.pinned = fair.NewSemaphore[memory.Owner](maxPinned, maxPinnedPerClient)
-	decoders := int64(cmp.Or(a.Decoders, runtime.GOMAXPROCS(0)))
-	a.decoders = fair.NewSemaphore[memory.Owner](2*decoders, decoders)
-	searches := max(decoders, minSearches)
+	light := int64(cmp.Or(a.LightDecoders, runtime.GOMAXPROCS(0)))
+	a.lightDecoders = fair.NewSemaphore[memory.Owner](light, light)
+	heavy := int64(cmp.Or(a.HeavyDecoders, runtime.GOMAXPROCS(0)))
+	a.heavyDecoders = fair.NewSemaphore[memory.Owner](2*heavy, heavy)
+	searches := max(heavy, minSearches)
 	a.searches = fair.NewSemaphore[memory.Owner](2*searches, searches)
 	a.metadataRepeats.seed = maphash.MakeSeed()
 	a.sorted = slices.SortedFunc(maps.Values(a.rows), func(x, y *served) int { return int(x.key) - int(y.key) })

@@ -13,8 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// This file tests invalid compressed data (see test/lint/testdata/bad-input.md). The tests do not use synctest, because
-// pooled zstd decoders have channels, which must not be created in a bubble.
+// This file tests invalid compressed data (see test/lint/testdata/bad-input.md).
 
 // compressed returns a batch with one value that is compressed with the codec.
 func compressed(codec batch.Codec, value []byte) []byte {
@@ -53,7 +52,7 @@ func cpuTime(t testing.TB) time.Duration {
 }
 
 // TestProduceRejectsDecompressionBombs sends batches of at most a few hundred KiB that decompress beyond the batch size
-// limit. The topic is compacted, so that the broker must decompress them.
+// limit.
 func TestProduceRejectsDecompressionBombs(t *testing.T) {
 	needsFullSpeed(t)
 	bombs := map[string][]byte{
@@ -65,7 +64,7 @@ func TestProduceRejectsDecompressionBombs(t *testing.T) {
 		}
 	}
 	b := newDataBroker(t)
-	b.topic("t", 1, "cleanup.policy", "compact")
+	b.topic("t", 1)
 	for name, recs := range bombs {
 		codec := batch.Codec(recs[22] & 7)
 		for version := firstVersion(codec); version <= 13; version++ {
@@ -129,7 +128,7 @@ func TestProduceRejectsCorruptCompressedStreams(t *testing.T) {
 		},
 	)
 	b := newDataBroker(t)
-	b.topic("t", 1, "cleanup.policy", "compact")
+	b.topic("t", 1)
 	end := int64(0)
 	for _, s := range streams {
 		for version := firstVersion(s.codec); version <= 13; version++ {
@@ -154,8 +153,7 @@ func TestProduceRejectsCorruptCompressedStreams(t *testing.T) {
 	}
 }
 
-// TestMaxDecompressedMessageBytes verifies that the limit applies to each record of a compressed batch, and that the
-// broker does not decompress batches without a limit.
+// TestMaxDecompressedMessageBytes verifies that the limit applies to each record of a compressed batch.
 func TestMaxDecompressedMessageBytes(t *testing.T) {
 	needsFullSpeed(t)
 	b := newDataBroker(t)

@@ -8,7 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -195,27 +194,6 @@ func TestLongNamesOfAConnectionAreChargedOrClipped(t *testing.T) {
 		synctest.Wait()
 		if charged := b.accounts.Used() - before; charged < 60_000 || len(clipSoftware(long)) != 256 {
 			t.Errorf("%d bytes were charged", charged)
-		}
-	})
-}
-
-func TestBatchesAreDecompressedInTurns(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := newDataBroker(t)
-		b.topic("compacted", 1, "cleanup.policy", "compact")
-		b.topic("plain", 1)
-		var taken int64
-		for b.api.decoders.TryAcquire(memory.Owner{}, 1) {
-			taken++
-		}
-		time.AfterFunc(time.Second, func() { b.api.decoders.Release(memory.Owner{}, taken) })
-		begin := time.Now()
-		for i, topic := range []string{"plain", "compacted"} {
-			compressed, err := batch.Recompress(nil, records("a"), batch.Zstd, batch.DefaultLevel)
-			result := b.client().produce(9, produceTo(topic, 0, acksAll, compressed))
-			if waited := time.Since(begin); err != nil || result.ErrorCode != wire.None || waited != time.Duration(i)*time.Second {
-				t.Errorf("%s: %v, %v after %v", topic, err, result.ErrorCode, waited)
-			}
 		}
 	})
 }

@@ -26,7 +26,7 @@ import (
 
 // produceRun implements server.Run for Produce: requests that arrived together are staged in
 // their logs, each log is committed once, and the responses are sent with one write. It is
-// pooled, and staging a valid batch allocates nothing.
+// pooled, and staging a valid, uncompressed batch allocates nothing.
 type produceRun struct {
 	api   *API
 	conn  *server.Conn
@@ -43,6 +43,7 @@ type produceRun struct {
 
 	mayWrite, mayTransact writeDecision // cached decisions, based on the run's image
 	quotas                produceQuotas
+	lightTurn, heavyTurn  decoderTurn
 
 	begin       time.Time
 	errorCounts errorCounts // error codes of the partitions, except the pending ones, which the server counts
@@ -97,6 +98,8 @@ func (a *API) NewRun(c *server.Conn, out *server.StagedResponses) server.Run {
 		r = &produceRun{api: a}
 	}
 	r.conn, r.out = c, out
+	r.lightTurn = decoderTurn{a.lightDecoders, r}
+	r.heavyTurn = decoderTurn{a.heavyDecoders, r}
 	r.image = a.Image()
 	r.mayWrite, r.mayTransact = writeDecision{}, writeDecision{}
 	r.begin = time.Now()
@@ -299,10 +302,13 @@ func (r *produceRun) Commit() error {
 			counter.Add(d.traffic.Records-d.duplicates.Records, d.traffic.Bytes-d.duplicates.Bytes)
 		}
 	}
+	// The session or the leadership may have ended after a batch was staged, while a later one waited.
+	alive := len(r.staged) > 0 && r.api.Replicas.Alive()
 	var failed error
 	for i := range r.staged {
 		s := &r.staged[i]
 		err := r.dirty[s.dirty].err
+		epoch, _ := s.part.Leads()
 		switch {
 		case s.acks == acksNone && err != nil:
 			r.errorCounts.add(produceErrorCode(s.version, err))
@@ -311,7 +317,7 @@ func (r *produceRun) Commit() error {
 			code := produceErrorCode(s.version, err)
 			r.errorCounts.add(code)
 			r.rewriteAsError(s, code)
-		case s.acks == acksAll:
+		case s.acks == acksAll, s.acks == acksOne && (!alive || epoch != s.epoch):
 			r.completeOrWait(s)
 		default:
 			r.errorCounts.none++

@@ -3,6 +3,7 @@ package api
 import (
 	"errors"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 
@@ -15,10 +16,12 @@ import (
 type scriptedSchemas struct {
 	err    error
 	calls  int
-	during func() // if set, runs during the next validation
+	turn   sync.Locker // of the last validation
+	during func()      // if set, runs during the next validation
 }
 
-func (s *scriptedSchemas) Validate(string, *config.SchemaValidation, []byte) error {
+func (s *scriptedSchemas) Validate(_ string, _ *config.SchemaValidation, _ []byte, turn sync.Locker) error {
+	s.turn = turn
 	s.calls++
 	if f := s.during; f != nil {
 		s.during = nil

@@ -3,10 +3,13 @@ package api
 import (
 	"context"
 	"errors"
+	"sync"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/fair"
+	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -28,7 +31,7 @@ func (r *produceRun) stagePart(t *produceTopic, j int) (*replica.Partition, erro
 		return nil, err
 	}
 	o := replica.StageOptions{NowMs: r.conn.NowMs(), AllAcks: q.acks == acksAll, RejectZstd: q.version < 7, Schemas: r.api.Schemas}
-	o.Decoder = (*decoderSlot)(r)
+	o.LightTurn, o.HeavyTurn = &r.lightTurn, &r.heavyTurn
 	if q.transactional != nil {
 		if err := r.transactional(part, p.records, &o); err != nil {
 			return nil, err
@@ -37,16 +40,19 @@ func (r *produceRun) stagePart(t *produceTopic, j int) (*replica.Partition, erro
 	return part, part.Stage(p.records, o, &r.at)
 }
 
-// decoderSlot is a run's turn to decompress a batch. More decoders than cores would add only memory.
-type decoderSlot produceRun
+// decoderTurn is a connection's turn to use a decoder. More decoders than cores would add only memory.
+type decoderTurn struct {
+	decoders *fair.Semaphore[memory.Owner]
+	run      *produceRun
+}
 
 // Lock implements sync.Locker.
-func (s *decoderSlot) Lock() {
-	_ = s.api.decoders.Acquire(context.Background(), s.conn.Memory().Owner(), 1) // it fails only if the context ends
+func (t *decoderTurn) Lock() {
+	_ = t.decoders.Acquire(context.Background(), t.run.conn.Memory().Owner(), 1) // it fails only if the context ends
 }
 
 // Unlock implements sync.Locker.
-func (s *decoderSlot) Unlock() { s.api.decoders.Release(s.conn.Memory().Owner(), 1) }
+func (t *decoderTurn) Unlock() { t.decoders.Release(t.run.conn.Memory().Owner(), 1) }
 
 // check rejects batches that are invalid regardless of the partition's state.
 func (q *produceRequest) check(t *produceTopic, j int) error {
@@ -187,6 +193,6 @@ func notFound(err error) error {
 // noSchemas is the validator of a broker that cannot use a schema registry.
 type noSchemas struct{}
 
-func (noSchemas) Validate(string, *config.SchemaValidation, []byte) error {
+func (noSchemas) Validate(string, *config.SchemaValidation, []byte, sync.Locker) error {
 	return errors.New("this broker has no schema registry")
 }

@@ -20,7 +20,7 @@ func BenchmarkValidate(b *testing.B) {
 	}
 	for _, codec := range allCodecs[1:] {
 		raw := sample(codec, 100, 100)
-		b.Run("deep/"+codec.String(), func(b *testing.B) {
+		b.Run(codec.String(), func(b *testing.B) {
 			b.ReportAllocs()
 			for range b.N {
 				if _, err := Validate(raw, lenient); err != nil {

@@ -3,11 +3,13 @@ package batch
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"runtime"
 	"testing"
 
 	"github.com/klauspost/compress/s2"
 	"github.com/klauspost/compress/zstd"
+	"github.com/pierrec/lz4/v4"
 )
 
 func TestCodecNames(t *testing.T) {
@@ -41,7 +43,7 @@ func TestSnappyFramings(t *testing.T) {
 	if _, err := Validate(raw, lenient); err != nil {
 		t.Errorf("raw: %v", err)
 	}
-	xerial := packed(Snappy, plain, appendXerial(nil, records))
+	xerial := packed(Snappy, plain, appendCompressed(nil, records, Snappy, DefaultLevel))
 	if !bytes.HasPrefix(xerial[HeaderSize:], xerialHeader) {
 		t.Error("no xerial header")
 	}
@@ -126,5 +128,84 @@ func TestCompressedRecordLargerThanWindow(t *testing.T) {
 		if got := readAll(t, raw); len(got) != 3 || len(got[2].Value) != 900_000 {
 			t.Errorf("%s: %d records", codec, len(got))
 		}
+	}
+}
+
+func TestOnlyLZ4FramesThatJavaReadsAreAccepted(t *testing.T) {
+	plain := sample(None, 50, 100)
+	records := plain[HeaderSize:]
+	frame := func(data []byte, options ...lz4.Option) []byte {
+		var out bytes.Buffer
+		w := lz4.NewWriter(&out)
+		applyErr := w.Apply(options...)
+		_, err := w.Write(data)
+		if err = errors.Join(applyErr, err, w.Close()); err != nil {
+			t.Fatal(err)
+		}
+		return out.Bytes()
+	}
+	for i, option := range []lz4.Option{lz4.ChecksumOption(false), lz4.BlockChecksumOption(true), lz4.SizeOption(uint64(len(records)))} {
+		if _, err := Validate(packed(LZ4, plain, frame(records, option)), lenient); err != nil {
+			t.Errorf("option %d: %v", i, err)
+		}
+	}
+	for name, stream := range map[string][]byte{
+		"legacy":        frame(records, lz4.LegacyOption(true)),
+		"two frames":    append(frame(records[:100]), frame(records[100:])...),
+		"linked blocks": append([]byte("\x04\x22\x4d\x18\x40\x40\xc0"), appendCompressed(nil, records, LZ4, DefaultLevel)[7:]...),
+	} {
+		b := packed(LZ4, plain, stream)
+		wantKind(t, name, b, lenient, InvalidRecord)
+		if n := len(readAll(t, b)); n != 50 {
+			t.Errorf("%s: read %d records of a stored batch", name, n)
+		}
+	}
+}
+
+func TestMaxOutputLimitsARawSnappyBlock(t *testing.T) {
+	plain := sample(None, 1, 8<<20)
+	b := packed(Snappy, plain, s2.EncodeSnappy(nil, plain[HeaderSize:]))
+	o := lenient
+	o.MaxOutput = OrdinaryOutput
+	before := allocated()
+	if e := wantKind(t, "snappy", b, o, InvalidRecord); !e.OverLimit || allocated()-before > 1<<20 {
+		t.Errorf("%v after allocating %d bytes", e, allocated()-before)
+	}
+}
+
+func TestRecompressKeepsTheRecords(t *testing.T) {
+	want := sample(None, 300, 1000)[HeaderSize:]
+	for _, from := range allCodecs {
+		for _, to := range allCodecs {
+			b := sample(from, 300, 1000)
+			h, _ := ParseHeader(b)
+			b, err := Recompress(&h, b, to, DefaultLevel, 0)
+			if stored, invalid := Validate(b, lenient); err != nil || invalid != nil || stored != h {
+				t.Fatalf("%s to %s: %v, %v, header %+v", from, to, err, invalid, h)
+			}
+			if got, err := Decompress(to, b[HeaderSize:], 1<<20); !bytes.Equal(got, want) {
+				t.Errorf("%s to %s: the records differ: %v", from, to, err)
+			}
+		}
+	}
+}
+
+func TestRecompressDoesNotBufferTheRecords(t *testing.T) {
+	b := sample(LZ4, 32, 1<<20)
+	h, _ := ParseHeader(b)
+	before := allocated()
+	_, err := Recompress(&h, b, None, DefaultLevel, 1<<20)
+	if e, ok := errors.AsType[*Error](err); !ok || e.Kind != TooLarge || allocated()-before > 16<<20 {
+		t.Errorf("%v after allocating %d bytes", err, allocated()-before)
+	}
+}
+
+func TestS2IsNotAcceptedAsSnappy(t *testing.T) {
+	plain := sample(None, 50, 100)
+	records := plain[HeaderSize:]
+	b := packed(Snappy, plain, s2.Encode(nil, records))
+	wantKind(t, "s2", b, lenient, InvalidRecord)
+	if n := len(readAll(t, b)); n != 50 {
+		t.Errorf("read %d records of a stored batch", n)
 	}
 }

@@ -2,6 +2,8 @@ package batch
 
 import (
 	"io"
+	"iter"
+	"slices"
 	"sync"
 
 	"github.com/klauspost/compress/gzip"
@@ -30,11 +32,28 @@ var compressors sync.Map // compressorKey → *sync.Pool
 // appendCompressed appends src compressed with codec. level uses the codec's own scale and is
 // limited to its range.
 func appendCompressed(dst, src []byte, codec Codec, level int) []byte {
+	if codec == None {
+		return append(dst, src...)
+	}
+	out := sliceWriter{dst}
+	out.compress(slices.Values([][]byte{src}), codec, level)
+	return out.b
+}
+
+// compress appends the chunks as one compressed stream.
+func (w *sliceWriter) compress(chunks iter.Seq[[]byte], codec Codec, level int) {
 	switch codec {
 	case None:
-		return append(dst, src...)
+		for chunk := range chunks {
+			w.b = append(w.b, chunk...)
+		}
+		return
 	case Snappy:
-		return appendXerial(dst, src)
+		w.b = append(w.b, xerialHeader...)
+		for chunk := range chunks {
+			w.b = appendXerialBlocks(w.b, chunk)
+		}
+		return
 	}
 	key := compressorKey{codec, level}
 	p, _ := compressors.LoadOrStore(key, new(sync.Pool))
@@ -43,17 +62,17 @@ func appendCompressed(dst, src []byte, codec Codec, level int) []byte {
 	if c == nil {
 		c = newCompressor(key)
 	}
-	w := sliceWriter{dst}
-	c.Reset(&w)
+	c.Reset(w)
 	// Writing to memory cannot fail, so an error is a bug.
-	if _, err := c.Write(src); err != nil {
-		panic("BUG: failed to compress with " + codec.String() + ": " + err.Error())
+	for chunk := range chunks {
+		if _, err := c.Write(chunk); err != nil {
+			panic("BUG: failed to compress with " + codec.String() + ": " + err.Error())
+		}
 	}
 	if err := c.Close(); err != nil {
 		panic("BUG: failed to compress with " + codec.String() + ": " + err.Error())
 	}
 	pool.Put(c)
-	return w.b
 }
 
 func newCompressor(key compressorKey) compressor {

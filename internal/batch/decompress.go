@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"math"
 	"slices"
 	"sync"
 
 	"github.com/klauspost/compress/gzip"
-	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
 )
 
@@ -22,15 +22,20 @@ const (
 // batch cannot become gigabytes.
 func OutputCap(size int) int64 { return max(minOutputCap, maxRatio*int64(size)) }
 
-// maxZstdWindow is the window size of zstd's highest level, which the Java client also accepts by default. A decoder
-// allocates the whole window that a frame declares, however short the frame is. Levels up to 19 use at most
-// usualZstdWindow.
-const (
-	maxZstdWindow   = 128 << 20
-	usualZstdWindow = 8 << 20
-)
+// OrdinaryOutput is the decompressed size in bytes up to which decoding a batch takes milliseconds, needs at most about twice that much
+// memory, and waits for no other decoder. It is four times the largest batch that clients build by default.
+const OrdinaryOutput = 4 << 20
 
 var errOutputCap = errors.New("decompressed records exceed the limit")
+
+func decompressError(codec Codec, cause error, maxOutput int64) error {
+	if !errors.Is(cause, errOutputCap) {
+		return errorf(InvalidRecord, "Failed to decompress records (%s): %v", codec, cause)
+	}
+	e := errorf(InvalidRecord, "Failed to decompress records (%s): %v of %d bytes; use smaller batches", codec, cause, maxOutput)
+	e.OverLimit = true
+	return e
+}
 
 // decompressor is a reusable stream decoder.
 type decompressor struct {
@@ -38,20 +43,16 @@ type decompressor struct {
 	src    bytes.Reader
 	gzip   *gzip.Reader
 	lz4    *lz4.Reader
-	zstd   *zstd.Decoder
+	zstd   zstdReader
 	snappy snappyReader
-	large  bool // the zstd frame has a large window, so this decompressor holds largeWindow
 }
 
-// decompressors pools decoders by codec, because each uses tens of KiB.
+// decompressors pools decoders by codec, because each uses at least tens of KiB.
 var decompressors [Zstd + 1]sync.Pool
 
-// largeWindow allows only one decoder at a time to exceed usualZstdWindow. Otherwise many small batches could each make
-// a decoder allocate 128 MiB.
-var largeWindow sync.Mutex
-
-// openDecompressor returns a decoder for src; return it with closeDecompressor.
-func openDecompressor(codec Codec, src []byte) (*decompressor, error) {
+// openDecompressor returns a decoder for src; return it with closeDecompressor. maxOutput limits the decoder's own buffers, and the caller
+// must still limit what it reads.
+func openDecompressor(codec Codec, src []byte, maxOutput int64) (*decompressor, error) {
 	d, _ := decompressors[codec].Get().(*decompressor)
 	if d == nil {
 		d = &decompressor{codec: codec}
@@ -65,57 +66,28 @@ func openDecompressor(codec Codec, src []byte) (*decompressor, error) {
 		}
 		err = d.gzip.Reset(&d.src)
 	case Snappy:
-		d.snappy.reset(src)
+		d.snappy.reset(src, maxOutput)
 	case LZ4:
 		if d.lz4 == nil {
 			d.lz4 = lz4.NewReader(nil)
 		}
 		d.lz4.Reset(&d.src)
 	case Zstd:
-		err = d.resetZstd(src)
+		err = d.zstd.open(src, maxOutput)
 	default:
 		panic("BUG: no decompressor for codec " + codec.String())
 	}
 	if err != nil {
 		closeDecompressor(d)
-		return nil, err
+		return nil, decompressError(codec, err, maxOutput)
 	}
 	return d, nil
 }
 
-func (d *decompressor) resetZstd(src []byte) error {
-	var first zstd.Header
-	if err := first.Decode(src); err == nil && first.WindowSize > usualZstdWindow {
-		largeWindow.Lock()
-		d.large = true
-		return d.openZstd(maxZstdWindow)
-	}
-	if d.zstd == nil {
-		return d.openZstd(usualZstdWindow)
-	}
-	return d.zstd.Reset(&d.src)
-}
-
-func (d *decompressor) openZstd(maxWindow uint64) error {
-	z, err := zstd.NewReader(&d.src, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
-		zstd.WithDecoderMaxWindow(maxWindow))
-	if err != nil {
-		return err
-	}
-	d.zstd = z
-	return nil
-}
-
 func closeDecompressor(d *decompressor) {
 	d.src.Reset(nil)
-	d.snappy.reset(nil)
-	if d.large {
-		if d.zstd != nil {
-			d.zstd.Close()
-		}
-		largeWindow.Unlock()
-		return // too large to pool
-	}
+	d.snappy.reset(nil, 0)
+	d.zstd.close()
 	decompressors[d.codec].Put(d)
 }
 
@@ -152,9 +124,9 @@ func Decompress(codec Codec, src []byte, maxOutput int64) ([]byte, error) {
 	if codec == None {
 		return src, nil
 	}
-	d, err := openDecompressor(codec, src)
+	d, err := openDecompressor(codec, src, maxOutput)
 	if err != nil {
-		return nil, errorf(InvalidRecord, "Failed to decompress records (%s): %v", codec, err)
+		return nil, err
 	}
 	defer closeDecompressor(d)
 	out := make([]byte, 0, min(int64(len(src))*4, maxOutput, 1<<20)+512)
@@ -167,15 +139,13 @@ func Decompress(codec Codec, src []byte, maxOutput int64) ([]byte, error) {
 		n, err := d.Read(out[len(out):cap(out)])
 		out = out[:len(out)+n]
 		if int64(len(out)) > maxOutput {
-			tooLarge := errorf(InvalidRecord, "Failed to decompress records (%s): %v of %d bytes", codec, errOutputCap, maxOutput)
-			tooLarge.OverLimit = true
-			return nil, tooLarge
+			err = errOutputCap
 		}
 		if errors.Is(err, io.EOF) {
 			return out, nil
 		}
 		if err != nil {
-			return nil, errorf(InvalidRecord, "Failed to decompress records (%s): %v", codec, err)
+			return nil, decompressError(codec, err, maxOutput)
 		}
 	}
 }
@@ -189,9 +159,9 @@ func Stream(codec Codec, src []byte, read func(io.Reader) error) error {
 	if codec == None {
 		return read(bytes.NewReader(src))
 	}
-	d, err := openDecompressor(codec, src)
+	d, err := openDecompressor(codec, src, math.MaxInt64)
 	if err != nil {
-		return errorf(InvalidRecord, "Failed to decompress records (%s): %v", codec, err)
+		return err
 	}
 	defer closeDecompressor(d)
 	return read(d)

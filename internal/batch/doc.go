@@ -10,7 +10,8 @@
 //
 // # Concurrency
 //
-// The package's functions are safe for concurrent use; their only shared state is pools of codecs and buffers. A
+// The package's functions are safe for concurrent use; their only shared state is pools of codecs and buffers. Readers of large
+// zstd data with a large window take turns, so a goroutine must close one [Walker] before it decodes another batch. A
 // [Builder], [Reader] or [Walker] must be used by one goroutine at a time.
 //
 // # Scope

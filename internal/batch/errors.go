@@ -20,7 +20,7 @@ type Error struct {
 	Message string
 	// Records lists the invalid records, if any, up to maxRecordErrors.
 	Records []RecordError
-	// OverLimit is set by Decompress if the output exceeds its limit.
+	// OverLimit is set if the decompressed records exceed their limit.
 	OverLimit bool
 }
 

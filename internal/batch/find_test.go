@@ -14,10 +14,7 @@ func TestFindRecordDoesNotKeepTheRecords(t *testing.T) {
 	}
 	plain := builder.Build(nil)
 	for _, codec := range []Codec{None, Gzip, Snappy, LZ4, Zstd} {
-		b, err := Recompress(nil, plain, codec, DefaultLevel)
-		if err != nil {
-			t.Fatal(err)
-		}
+		b := packed(codec, plain, appendCompressed(nil, plain[HeaderSize:], codec, DefaultLevel))
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		offset, timestamp, found := FindRecord(b, func(_, timestamp int64) bool { return timestamp > 1030 })
@@ -34,7 +31,7 @@ func FuzzFindRecord(f *testing.F) {
 	builder.Append(1000, []byte("key"), []byte("value"))
 	builder.Append(999, nil, nil)
 	plain := builder.Build(nil)
-	compressed, _ := Recompress(nil, plain, Gzip, DefaultLevel)
+	compressed := packed(Gzip, plain, appendCompressed(nil, plain[HeaderSize:], Gzip, DefaultLevel))
 	f.Add(plain)
 	f.Add(compressed)
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -9,6 +9,8 @@ func addSeeds(f *testing.F) {
 	for _, codec := range allCodecs {
 		f.Add(sample(codec, 3, 20))
 	}
+	plain := sample(None, 3, 20)
+	f.Add(packed(Zstd, plain, javaZstd(27, plain[HeaderSize:])))
 	f.Add(BuildMarker(1, 2, EndTxnMarker{Commit: true}, testNow))
 }
 

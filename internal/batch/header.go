@@ -122,6 +122,11 @@ func (h *Header) decode(b []byte) {
 	h.Count = int32(be.Uint32(b[posCount:]))
 }
 
+// ClaimsCompression reports whether the unvalidated batch b names a codec other than None.
+func ClaimsCompression(b []byte) bool {
+	return len(b) >= HeaderSize && b[posAttributes+1]&attrCodec != 0
+}
+
 // ClaimsTransaction reports whether the batch at the start of b has the transactional flag,
 // without decoding or checking the rest of its header.
 func ClaimsTransaction(b []byte) bool {

@@ -1,19 +1,21 @@
 package batch
 
 import (
+	"cmp"
+	"encoding/binary"
 	"fmt"
+
+	"github.com/klauspost/compress/snappy"
 )
 
 // recordCheck validates the records of a batch without copying or allocating. A second pass collects the invalid
 // records only if a timestamp or key is invalid.
 type recordCheck struct {
 	h            *Header
-	requireKeys  bool
+	o            *ValidateOptions
 	lo, hi       int64 // range of allowed timestamps; NoTimestamp is also allowed
 	maxTimestamp int64
-	// maxRecordBytes limits the size of each record in a compressed batch; 0 means unlimited.
-	maxRecordBytes int
-	suspect        bool // some record may have an invalid timestamp or lack its key
+	suspect      bool // some record may have an invalid timestamp or lack its key
 }
 
 // check validates the records in b, which is compressed with the header's codec.
@@ -32,7 +34,7 @@ func (c *recordCheck) check(b []byte) error {
 	err := c.walk(b, func(i int32, r recordInfo) {
 		ts := c.h.BaseTimestamp + r.timestampDelta
 		switch {
-		case c.requireKeys && !r.hasKey:
+		case c.o.RequireKeys && !r.hasKey:
 			keyless = appendRecordError(keyless, i, NoKey)
 		case ts != NoTimestamp && (ts < c.lo || ts > c.hi):
 			late = appendRecordError(late, i,
@@ -99,21 +101,25 @@ func (c *recordCheck) checkRecord(i int32, r *recordInfo) bool {
 	if ts > c.maxTimestamp {
 		c.maxTimestamp = ts
 	}
-	if ts < c.lo || ts > c.hi || c.requireKeys && !r.hasKey {
+	if ts < c.lo || ts > c.hi || c.o.RequireKeys && !r.hasKey {
 		c.suspect = true
 	}
 	return true
 }
 
 func (c *recordCheck) walkCompressed(b []byte, visit func(i int32, r recordInfo)) error {
-	w, err := openWindow(c.h.Codec(), b, OutputCap(len(b)))
+	if c.h.Codec() == LZ4 && !isKafkaLZ4(b) {
+		return errorf(InvalidRecord, "Failed to decompress records (lz4): they must be one complete frame with independent blocks")
+	}
+	w, err := openWindow(c.h.Codec(), b, cmp.Or(c.o.MaxOutput, OutputCap(len(b))))
 	if err != nil {
 		return err
 	}
 	defer w.close()
+	w.d.snappy.decodeBlock = snappy.DecodeStrict // most consumers cannot read the extensions of S2
 	var r recordInfo
 	for i := int32(0); i < c.h.Count; i++ {
-		ok, err := w.scan(&r, c.maxRecordBytes)
+		ok, err := w.scan(&r, c.o.MaxRecordBytes)
 		if err != nil {
 			return err
 		}
@@ -133,4 +139,27 @@ func (c *recordCheck) invalid(i int32) error {
 
 func errTrailing() *Error {
 	return errorf(InvalidRecord, "Incorrect declared batch size, records still remaining")
+}
+
+// isKafkaLZ4 reports whether b is exactly one LZ4 frame with independent blocks. The decoder also accepts linked blocks, several frames
+// and the legacy format, none of which the Java client can read.
+func isKafkaLZ4(b []byte) bool {
+	const (
+		magic, minHeaderSize = 0x184d2204, 7
+		uncompressed         = 1 << 31 // in the size of a block
+		// The positions of the frame's flags.
+		contentChecksum, contentSize, blockChecksums, independent = 2, 3, 4, 5
+	)
+	flag := func(position int) int64 { return int64(b[4] >> position & 1) }
+	if len(b) < minHeaderSize || binary.LittleEndian.Uint32(b) != magic || flag(independent) == 0 {
+		return false
+	}
+	for at := minHeaderSize + 8*flag(contentSize); at+4 <= int64(len(b)); {
+		size := int64(binary.LittleEndian.Uint32(b[at:]) &^ uncompressed)
+		if size == 0 {
+			return at+4+4*flag(contentChecksum) == int64(len(b))
+		}
+		at += 4 + size + 4*flag(blockChecksums)
+	}
+	return false
 }

@@ -48,16 +48,35 @@ func AppendRebased(dst, b []byte, shift int64) []byte {
 	return dst
 }
 
-// Recompress appends the valid batch b to dst, recompressed with codec.
-func Recompress(dst, b []byte, codec Codec, level int) ([]byte, error) {
-	h, err := ParseHeader(b)
-	if err != nil {
-		return nil, err
+// Recompress returns the valid batch b, recompressed with codec, and updates its header h. It does not buffer the decompressed records,
+// and fails with TooLarge as soon as the result exceeds maxBytes, unless that is 0.
+func Recompress(h *Header, b []byte, codec Codec, level, maxBytes int) ([]byte, error) {
+	out := sliceWriter{make([]byte, HeaderSize)}
+	fits := func() bool { return maxBytes == 0 || len(out.b) <= maxBytes }
+	if h.Codec() == None {
+		out.b = appendCompressed(out.b, b[HeaderSize:], codec, level)
+	} else {
+		w, err := openWindow(h.Codec(), b[HeaderSize:], OutputCap(len(b)))
+		if err != nil {
+			return nil, err
+		}
+		defer w.close()
+		out.compress(func(yield func([]byte) bool) {
+			for err == nil && yield(w.buf) && !w.eof && fits() {
+				w.pos = len(w.buf)
+				err = w.fill()
+			}
+		}, codec, level)
+		if err != nil {
+			return nil, err
+		}
 	}
-	records, err := Decompress(h.Codec(), b[HeaderSize:], OutputCap(len(b)))
-	if err != nil {
-		return nil, err
+	if !fits() {
+		return nil, errorf(TooLarge, "With the topic's compression (%s), the record batch exceeds the maximum of %d bytes", codec, maxBytes)
 	}
 	h.Attributes = h.Attributes&^attrCodec | int16(codec)
-	return AppendBatch(dst, h, records, level), nil
+	h.BatchLength = int32(len(out.b) - logOverhead)
+	PutHeader(out.b, *h)
+	h.decode(out.b)
+	return out.b, nil
 }

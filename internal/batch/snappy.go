@@ -26,19 +26,21 @@ var errSnappy = errors.New("invalid snappy data")
 
 // snappyReader decodes either framing block by block.
 type snappyReader struct {
-	src    []byte
-	xerial bool
-	begun  bool
-	block  []byte // decoded block; the buffer is reused
-	pos    int    // read position in block
+	src         []byte
+	xerial      bool
+	begun       bool
+	block       []byte // decoded block; the buffer is reused
+	pos         int    // read position in block
+	maxBlock    int64
+	decodeBlock func(dst, src []byte) ([]byte, error)
 }
 
-func (s *snappyReader) reset(src []byte) {
+func (s *snappyReader) reset(src []byte, maxBlock int64) {
 	keep := s.block[:0]
 	if cap(keep) > 1<<20 {
 		keep = nil
 	}
-	*s = snappyReader{src: src, block: keep}
+	*s = snappyReader{src: src, block: keep, maxBlock: maxBlock, decodeBlock: s2.Decode}
 }
 
 func (s *snappyReader) Read(p []byte) (int, error) {
@@ -90,17 +92,19 @@ func (s *snappyReader) decode(raw []byte) error {
 	if n > maxSnappyRatio*len(raw) {
 		return errSnappy
 	}
+	if int64(n) > s.maxBlock {
+		return errOutputCap
+	}
 	if cap(s.block) < n {
 		s.block = make([]byte, n)
 	}
-	s.block, err = s2.Decode(s.block[:n], raw)
+	s.block, err = s.decodeBlock(s.block[:n], raw)
 	s.pos = 0
 	return err
 }
 
-// appendXerial appends src compressed, in the xerial framing.
-func appendXerial(dst, src []byte) []byte {
-	dst = append(dst, xerialHeader...)
+// appendXerialBlocks appends src compressed, as the blocks that follow xerialHeader.
+func appendXerialBlocks(dst, src []byte) []byte {
 	for len(src) > 0 {
 		n := min(len(src), xerialBlockSize)
 		at := len(dst)

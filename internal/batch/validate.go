@@ -10,12 +10,11 @@ type ValidateOptions struct {
 	RequireKeys bool // compacted topics reject records without a key
 	RejectZstd  bool // set for Produce versions below 7
 
-	// Deep also decompresses and checks the records of compressed batches. RequireKeys implies it.
-	// OutputCap limits the output.
-	Deep bool
+	// MaxOutput limits the decompressed size of the batch in bytes; 0 means OutputCap. Beyond it, the error has OverLimit set.
+	MaxOutput int64
 
 	// MaxRecordBytes limits the decompressed size of each record in a compressed batch
-	// (max.decompressed.message.bytes), and implies Deep; 0 means unlimited.
+	// (max.decompressed.message.bytes); 0 means unlimited.
 	MaxRecordBytes int
 
 	// LogAppendTime disables the timestamp checks, because the broker overwrites the timestamps.
@@ -25,49 +24,31 @@ type ValidateOptions struct {
 	AfterMaxMs    int64 // message.timestamp.after.max.ms
 }
 
-// Info is the result of a validation.
-type Info struct {
-	Header
-	// RecordsChecked is false for a compressed batch that was not decompressed: then only its
-	// header was checked.
-	RecordsChecked bool
-}
-
 // Validate checks that b is exactly one batch that a client may produce: size, magic, CRC,
-// flags, codec, counts, and the structure, keys and timestamps of its records. The error is an
-// *Error.
+// flags, codec, counts, and the structure, keys and timestamps of its records, which it decompresses if necessary.
+// The error is an *Error.
 //
 // As in Kafka, Validate changes b in one case: if MaxTimestamp is not the largest timestamp of
 // the records, it corrects it and the CRC, because the time index relies on it.
-func Validate(b []byte, o ValidateOptions) (Info, error) {
-	var info Info
-	err := ValidateTo(&info, b, &o)
-	if err != nil {
-		return Info{}, err
-	}
-	return info, nil
+func Validate(b []byte, o ValidateOptions) (Header, error) {
+	var h Header
+	err := ValidateTo(&h, b, &o)
+	return h, err
 }
 
-// ValidateTo is like Validate, but stores the result in info. This avoids copies that cost as much as validating a
-// small batch. After an error, info is undefined.
-func ValidateTo(info *Info, b []byte, o *ValidateOptions) error {
-	h := &info.Header
-	info.RecordsChecked = false
+// ValidateTo is like Validate, but stores the header in h. This avoids copies that cost as much as validating a
+// small batch. After an error, h is undefined.
+func ValidateTo(h *Header, b []byte, o *ValidateOptions) error {
 	if err := checkEnvelope(h, b, o.MaxBytes); err != nil {
 		return err
 	}
 	if err := checkProduced(h, o.RejectZstd); err != nil {
 		return err
 	}
-	c := recordCheck{
-		h: h, maxRecordBytes: o.MaxRecordBytes, requireKeys: o.RequireKeys, maxTimestamp: NoTimestamp, lo: math.MinInt64, hi: math.MaxInt64,
-	}
+	c := recordCheck{h: h, o: o, maxTimestamp: NoTimestamp, lo: math.MinInt64, hi: math.MaxInt64}
 	if !o.LogAppendTime {
 		c.lo = saturatingSub(o.NowMs, o.BeforeMaxMs)
 		c.hi = saturatingAdd(o.NowMs, o.AfterMaxMs)
-	}
-	if h.Codec() != None && !o.Deep && !o.RequireKeys && o.MaxRecordBytes == 0 && c.headerTimestampSuffices(h.MaxTimestamp) {
-		return nil
 	}
 	if err := c.check(b[HeaderSize:]); err != nil {
 		return err
@@ -76,14 +57,7 @@ func ValidateTo(info *Info, b []byte, o *ValidateOptions) error {
 		setMaxTimestamp(b, c.maxTimestamp)
 		h.decode(b)
 	}
-	info.RecordsChecked = true
 	return nil
-}
-
-// headerTimestampSuffices reports whether the maximum timestamp in the header of a compressed batch proves that all its
-// timestamps are in range. Otherwise the records must be examined individually.
-func (c *recordCheck) headerTimestampSuffices(maxTimestamp int64) bool {
-	return c.lo <= 0 && maxTimestamp <= c.hi
 }
 
 // checkEnvelope checks that b is one intact batch, and decodes its header.

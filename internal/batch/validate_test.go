@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-var lenient = ValidateOptions{NowMs: testNow, BeforeMaxMs: math.MaxInt64, AfterMaxMs: 3_600_000, Deep: true}
+var lenient = ValidateOptions{NowMs: testNow, BeforeMaxMs: math.MaxInt64, AfterMaxMs: 3_600_000}
 
 func wantKind(t *testing.T, name string, b []byte, o ValidateOptions, kind ErrorKind) *Error {
 	t.Helper()
@@ -27,16 +27,11 @@ func TestValidateAccepts(t *testing.T) {
 			raw := sample(codec, n, 100)
 			before := bytes.Clone(raw)
 			info, err := Validate(raw, lenient)
-			if err != nil || !info.RecordsChecked || int(info.Count) != n {
+			if err != nil || int(info.Count) != n {
 				t.Fatalf("%s %d: %+v %v", codec, n, info, err)
 			}
 			if !bytes.Equal(raw, before) {
 				t.Fatalf("%s %d: the batch was changed", codec, n)
-			}
-			shallow := lenient
-			shallow.Deep = false
-			if info, err = Validate(raw, shallow); err != nil || info.RecordsChecked != (codec == None) {
-				t.Fatalf("%s %d: %+v %v", codec, n, info, err)
 			}
 		}
 	}
@@ -156,7 +151,7 @@ func TestOversizedBatchesAndMissingKeysAreRejected(t *testing.T) {
 	small.MaxBytes = 100
 	wantKind(t, "48 size", sample(None, 2, 100), small, TooLarge)
 	keyed := lenient
-	keyed.RequireKeys, keyed.Deep = true, false
+	keyed.RequireKeys = true
 	for _, codec := range allCodecs {
 		o := NoProducer()
 		o.Codec = codec
@@ -182,7 +177,7 @@ func TestOversizedBatchesAndMissingKeysAreRejected(t *testing.T) {
 
 // TestTimestampsOutOfRangeAreRejected covers timestamps outside the allowed range, including deltas that overflow.
 func TestTimestampsOutOfRangeAreRejected(t *testing.T) {
-	hour := ValidateOptions{NowMs: testNow, BeforeMaxMs: 3_600_000, AfterMaxMs: 3_600_000, Deep: true}
+	hour := ValidateOptions{NowMs: testNow, BeforeMaxMs: 3_600_000, AfterMaxMs: 3_600_000}
 	build := func(ts ...int64) []byte {
 		b := NewBuilder(NoProducer())
 		for _, t := range ts {
@@ -207,10 +202,8 @@ func TestTimestampsOutOfRangeAreRejected(t *testing.T) {
 	})
 	wantKind(t, "50 overflow", overflow, hour, InvalidTimestamp)
 	late := edit(sample(Gzip, 1, 1), func(h *Header, _ *[]byte) { h.MaxTimestamp = math.MaxInt64 })
-	shallow := hour
-	shallow.Deep = false
 	// The record timestamps take precedence over the header of a compressed batch.
-	if info, err := Validate(late, shallow); err != nil || !info.RecordsChecked || info.MaxTimestamp == math.MaxInt64 {
+	if info, err := Validate(late, hour); err != nil || info.MaxTimestamp == math.MaxInt64 {
 		t.Errorf("50 header of a compressed batch: %+v %v", info, err)
 	}
 	o := NoProducer()
@@ -219,7 +212,7 @@ func TestTimestampsOutOfRangeAreRejected(t *testing.T) {
 	b.Append(testNow, nil, nil)
 	b.Append(math.MaxInt64, nil, nil)
 	var rejected *Error
-	if _, err := Validate(b.Build(nil), shallow); !errors.As(err, &rejected) || rejected.Kind != InvalidTimestamp ||
+	if _, err := Validate(b.Build(nil), hour); !errors.As(err, &rejected) || rejected.Kind != InvalidTimestamp ||
 		len(rejected.Records) != 1 || rejected.Records[0].Index != 1 {
 		t.Errorf("50 record of a compressed batch: %v", err)
 	}

@@ -26,9 +26,9 @@ type window struct {
 var windows = sync.Pool{New: func() any { return &window{buf: make([]byte, 0, windowSize)} }}
 
 func openWindow(codec Codec, src []byte, maxOutput int64) (*window, error) {
-	d, err := openDecompressor(codec, src)
+	d, err := openDecompressor(codec, src, maxOutput)
 	if err != nil {
-		return nil, errorf(InvalidRecord, "Failed to decompress records (%s): %v", codec, err)
+		return nil, err
 	}
 	w := windows.Get().(*window)
 	*w = window{d: d, buf: w.buf[:0], maxOutput: maxOutput}
@@ -96,11 +96,11 @@ func (w *window) fill() error {
 	w.output += int64(n)
 	switch {
 	case w.output > w.maxOutput:
-		return errorf(InvalidRecord, "Failed to decompress records (%s): %v of %d bytes", w.d.codec, errOutputCap, w.maxOutput)
+		return decompressError(w.d.codec, errOutputCap, w.maxOutput)
 	case errors.Is(err, io.EOF):
 		w.eof = true
 	case err != nil:
-		return errorf(InvalidRecord, "Failed to decompress records (%s): %v", w.d.codec, err)
+		return decompressError(w.d.codec, err, w.maxOutput)
 	}
 	return nil
 }

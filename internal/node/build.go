@@ -142,7 +142,7 @@ func (n *Node) buildServers() {
 	}
 	n.openAccounts()
 	o.Accounts, o.MaxReservation = n.accounts, maxReservation(fair.HeapTarget())
-	o.Decoders = decoders(fair.HeapTarget())
+	o.LightDecoders, o.HeavyDecoders = decoders(fair.HeapTarget())
 	n.api = api.New(o)
 	cfg := server.Config{
 		Now:             n.o.Clock.Now,

@@ -73,13 +73,14 @@ func maxReservation(target int64) int64 {
 	return min(api.DefaultMaxReservation, target/5)
 }
 
-// decoders returns api.Options.Decoders. Recompressing one batch can take 64 MiB, and twice that while its buffer grows.
-func decoders(target int64) int {
-	const targetPerDecoder = 192 << 20
+// decoders returns api.Options.LightDecoders and HeavyDecoders. The former take up to 8 MiB each, and the latter may buffer 64 MiB.
+func decoders(target int64) (light, heavy int) {
+	const targetPerLight, targetPerHeavy = 32 << 20, 192 << 20
 	if target == 0 {
-		return 0
+		return 0, 0
 	}
-	return min(runtime.GOMAXPROCS(0), int(max(1, target/targetPerDecoder)))
+	cores := runtime.GOMAXPROCS(0)
+	return min(cores, int(max(1, target/targetPerLight))), min(cores, int(max(1, target/targetPerHeavy)))
 }
 
 // backstopThreshold returns the live heap, in bytes, at which the backstop acts, or 0 if it is disabled.

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"runtime"
 	"strings"
 	"testing"
 
@@ -44,7 +45,9 @@ func TestClientMemoryFollowsTheMemoryLimit(t *testing.T) {
 			mustEqual(t, maxRequestBytes(cfg, c.target), c.frame)
 		})
 	}
-	mustEqual(t, decoders(170*mib), 1)
+	light, heavy := decoders(170 * mib)
+	mustEqual(t, heavy, 1)
+	mustEqual(t, light, min(runtime.GOMAXPROCS(0), 5))
 	mustEqual(t, maxReservation(0), api.DefaultMaxReservation)
 	mustEqual(t, maxReservation(1<<30/3*2), api.DefaultMaxReservation)
 	mustEqual(t, maxReservation(100*mib), 20*mib)

@@ -29,29 +29,3 @@ func compressionOf(t *config.TopicSettings) *compression {
 	}
 	return c
 }
-
-// needsRecompression reports whether the unvalidated batch b uses a different codec and must therefore be recompressed.
-func (c *compression) needsRecompression(b []byte) bool {
-	h, err := batch.ParseHeader(b)
-	return err == nil && h.Codec() != c.codec
-}
-
-// isCompressed reports whether the unvalidated batch b is compressed.
-func isCompressed(b []byte) bool {
-	h, err := batch.ParseHeader(b)
-	return err == nil && h.Codec() != batch.None
-}
-
-// apply recompresses the validated batch b with the topic's codec. As in Kafka, a batch that already uses that codec is
-// left unchanged, regardless of its level. The caller must check the size of the result.
-func (c *compression) apply(b []byte, info *batch.Info) ([]byte, error) {
-	if info.Codec() == c.codec {
-		return b, nil
-	}
-	b, err := batch.Recompress(nil, b, c.codec, c.level)
-	if err != nil {
-		return nil, err
-	}
-	info.Header, err = batch.ParseHeader(b)
-	return b, err
-}

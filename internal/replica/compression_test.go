@@ -125,7 +125,8 @@ func TestMaxMessageBytesAfterRecompression(t *testing.T) {
 	w.config("t", "compression.type", "uncompressed")
 	w.config("t", "max.message.bytes", "5000")
 	raw := batchAt(batch.Zstd, make([]byte, 10_000), testNowMs)
-	if err := p.Stage(raw, StageOptions{NowMs: testNowMs}, &Staged{}); len(raw) > 5000 || !errors.Is(err, ErrMessageTooLarge) {
+	err := p.Stage(raw, StageOptions{NowMs: testNowMs}, &Staged{})
+	if e, ok := errors.AsType[*batch.Error](err); len(raw) > 5000 || !ok || e.Kind != batch.TooLarge {
 		t.Fatal(err)
 	}
 	// A batch with damaged records is rejected and not recompressed.
@@ -239,5 +240,29 @@ func TestPlainStageDoesNotAllocate(t *testing.T) {
 	})
 	if n >= 1 {
 		t.Errorf("%v allocations", n)
+	}
+}
+
+// Sarama before 1.45.1 leaves the largest timestamp of a batch at -1.
+func TestCompressedRecordsKeepTheirTime(t *testing.T) {
+	for _, codec := range []batch.Codec{batch.Gzip, batch.Snappy, batch.LZ4, batch.Zstd} {
+		w := newTestEnv(t)
+		p := w.topic("t", 1)
+		w.config("t", "retention.ms", "1000")
+		recent := batchAt(codec, nil, testNowMs)
+		h, _ := batch.ParseHeader(recent)
+		h.MaxTimestamp = batch.NoTimestamp
+		batch.PutHeader(recent, h)
+		for _, b := range [][]byte{batchAt(batch.None, nil, testNowMs-2000), recent} {
+			if err := errors.Join(p.Stage(b, StageOptions{NowMs: testNowMs}, &Staged{}), p.Commit()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if found, ok, err := p.Log().OffsetForTime(testNowMs - 1); !ok || found.Offset != 1 {
+			t.Errorf("%s: a search found %+v, %v", codec, found, err)
+		}
+		if _, err := p.Log().EnforceRetention(testNowMs, 2); err != nil || p.Log().StartOffset() > 1 {
+			t.Errorf("%s: after retention, the log starts at %d: %v", codec, p.Log().StartOffset(), err)
+		}
 	}
 }

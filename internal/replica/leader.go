@@ -20,14 +20,16 @@ type StageOptions struct {
 	Guarded, FromZero bool
 	// Schemas validates the batch if the topic requires registered schemas. It is nil for the broker's own records.
 	Schemas SchemaValidator
-	// Decoder, if not nil, is held while the batch is decompressed, which can take megabytes however small the batch is.
-	Decoder sync.Locker
+	// Decoding takes megabytes however small a batch is, so it takes turns. LightTurn is held to check a compressed batch of at most
+	// batch.OrdinaryOutput bytes, and HeavyTurn to check a larger one or to recompress any. Set both, or neither for no limit.
+	LightTurn, HeavyTurn sync.Locker
 }
 
 // SchemaValidator checks the schema IDs of a batch whose structure is valid. It may block briefly. It returns a
-// *batch.Error if the batch is invalid; any other error means that the result is unknown.
+// *batch.Error if the batch is invalid; any other error means that the result is unknown. It holds turn while it reads the
+// records, but not while it waits for a registry.
 type SchemaValidator interface {
-	Validate(topic string, rules *config.SchemaValidation, b []byte) error
+	Validate(topic string, rules *config.SchemaValidation, b []byte, turn sync.Locker) error
 }
 
 // ErrSchemaValidation rejects a batch that could not be validated. It is reported as NOT_ENOUGH_REPLICAS, because all
@@ -78,76 +80,115 @@ func (p *Partition) Count(t Traffic) {
 
 // stage implements Stage, without updating metrics.
 func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
-	l, err := p.leaderFor(-1)
+	l, _, err := p.writable(o.AllAcks)
 	if err != nil {
 		return err
-	}
-	alive := p.topic.set.Alive()
-	if !alive && !p.servesWithoutSession(l) {
-		return ErrNotLeader
-	}
-	if err := l.mirror.checkWritable(); err != nil {
-		return err
-	}
-	if (o.AllAcks || !alive) && len(l.isr) < l.minISR {
-		return ErrNotEnoughReplicas
 	}
 	if !p.admit(len(b)) {
 		p.reviewISR() // another replica may have space
 		return ErrDiskFull
 	}
-	cfg := p.log.Config()
-	recompresses := l.compression != nil && l.compression.needsRecompression(b)
-	readsRecords := cfg.Compact || l.schemas != nil
-	decodes := o.Decoder != nil && (recompresses || (readsRecords && isCompressed(b)))
-	if decodes {
-		o.Decoder.Lock()
+	var h batch.Header
+	if b, err = p.prepareBatch(l, &h, b, &o); err != nil {
+		return err
 	}
-	var info batch.Info
-	err = batch.ValidateTo(&info, b, &batch.ValidateOptions{
+	p.log.AwaitDescriptors()
+	// The batch may have waited for its turn, a registry or a file descriptor.
+	current, alive, err := p.writable(o.AllAcks)
+	if err != nil {
+		return err
+	}
+	if current.epoch != l.epoch {
+		return ErrNotLeader
+	}
+	at.Epoch, at.MustReplicate = l.epoch, !alive
+	at.AppendInfo, err = p.log.Stage(l.epoch, b, commitlog.AppendCheck{Origin: commitlog.Client, Header: &h,
+		NotFirst: p.rejected.blocks(&h, o.NowMs), Guarded: o.Guarded, FromZero: o.FromZero})
+	if err == nil {
+		p.rejected.forget(&h)
+	}
+	return p.report(err)
+}
+
+// writable returns the leader role if clients may write now, and whether the broker has a session.
+func (p *Partition) writable(allAcks bool) (l *leadership, alive bool, err error) {
+	if l, err = p.leaderFor(-1); err != nil {
+		return nil, false, err
+	}
+	alive = p.topic.set.Alive()
+	if !alive && !p.servesWithoutSession(l) {
+		return nil, false, ErrNotLeader
+	}
+	if err := l.mirror.checkWritable(); err != nil {
+		return nil, false, err
+	}
+	if (allAcks || !alive) && len(l.isr) < l.minISR {
+		return nil, false, ErrNotEnoughReplicas
+	}
+	return l, alive, nil
+}
+
+// prepareBatch validates b, and returns it as the topic stores it, with its header in h. It holds no lock of the partition.
+func (p *Partition) prepareBatch(l *leadership, h *batch.Header, b []byte, o *StageOptions) ([]byte, error) {
+	cfg := p.log.Config()
+	rules := batch.ValidateOptions{
 		MaxBytes:       int(cfg.MaxMessageBytes),
 		RequireKeys:    cfg.Compact,
 		RejectZstd:     o.RejectZstd,
-		Deep:           recompresses,
 		MaxRecordBytes: int(cfg.MaxRecordBytes),
 		LogAppendTime:  cfg.LogAppendTime,
 		NowMs:          o.NowMs,
 		BeforeMaxMs:    cfg.TimestampBeforeMaxMs,
 		AfterMaxMs:     cfg.TimestampAfterMaxMs,
-	})
-	if err == nil && l.schemas != nil && o.Schemas != nil {
-		err = p.validateSchemas(o.Schemas, l, alive, b)
 	}
-	if err == nil && l.compression != nil {
-		b, err = l.compression.apply(b, &info)
+	if o.LightTurn == nil {
+		o.LightTurn, o.HeavyTurn = noTurn{}, noTurn{}
 	}
-	if decodes {
-		o.Decoder.Unlock()
-	}
+	turn, err := validateInTurn(h, b, &rules, o)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	at.Epoch, at.MustReplicate = l.epoch, !alive
-	p.log.AwaitDescriptors()
-	at.AppendInfo, err = p.log.Stage(l.epoch, b, commitlog.AppendCheck{Origin: commitlog.Client, Header: &info.Header,
-		NotFirst: p.rejected.blocks(&info.Header, o.NowMs), Guarded: o.Guarded, FromZero: o.FromZero})
-	if err == nil {
-		p.rejected.forget(&info.Header)
+	if l.schemas != nil && o.Schemas != nil {
+		err = o.Schemas.Validate(p.topic.Name, l.schemas, b, turn)
+		if _, invalid := errors.AsType[*batch.Error](err); err != nil && !invalid {
+			err = fmt.Errorf("%w: %v", ErrSchemaValidation, err)
+		}
 	}
-	return p.report(err)
+	// As in Kafka, a batch that already uses the topic's codec is left unchanged, regardless of its level.
+	if err != nil || l.compression == nil || l.compression.codec == h.Codec() {
+		return b, err
+	}
+	o.HeavyTurn.Lock()
+	defer o.HeavyTurn.Unlock()
+	return batch.Recompress(h, b, l.compression.codec, l.compression.level, rules.MaxBytes)
 }
 
-func (p *Partition) validateSchemas(v SchemaValidator, l *leadership, wasAlive bool, b []byte) error {
-	err := v.Validate(p.topic.Name, l.schemas, b)
-	if _, invalid := errors.AsType[*batch.Error](err); err != nil && !invalid {
-		return fmt.Errorf("%w: %v", ErrSchemaValidation, err)
+// validateInTurn validates b, and returns the turn that it takes to read its records again.
+func validateInTurn(h *batch.Header, b []byte, rules *batch.ValidateOptions, o *StageOptions) (sync.Locker, error) {
+	if !batch.ClaimsCompression(b) {
+		return noTurn{}, batch.ValidateTo(h, b, rules)
 	}
-	// The validator may have blocked, so the checks that preceded it may be out of date.
-	if err == nil && (p.lead.Load() != l || wasAlive && !p.topic.set.Alive()) {
-		return ErrNotLeader
+	attempt := func(turn sync.Locker, maxOutput int64) (sync.Locker, error) {
+		turn.Lock()
+		defer turn.Unlock()
+		rules.MaxOutput = maxOutput
+		return turn, batch.ValidateTo(h, b, rules)
 	}
-	return err
+	// Only decoding reveals the size. A batch that proves to be large starts over, so that it holds no decoder while it waits.
+	if len(b) <= batch.OrdinaryOutput {
+		turn, err := attempt(o.LightTurn, batch.OrdinaryOutput)
+		if e, invalid := errors.AsType[*batch.Error](err); !invalid || !e.OverLimit {
+			return turn, err
+		}
+	}
+	return attempt(o.HeavyTurn, 0)
 }
+
+// noTurn is a sync.Locker that never waits.
+type noTurn struct{}
+
+func (noTurn) Lock()   {}
+func (noTurn) Unlock() {}
 
 // Guard reports whether a transactional batch would start a transaction in this partition. If so, the caller must
 // verify the transaction with the coordinator and then call Verified. A batch that will be rejected anyway needs no

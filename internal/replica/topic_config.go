@@ -68,8 +68,7 @@ func newTopicConfig(t config.TopicSettings) *topicConfig {
 	}}
 }
 
-// maxRecordBytes converts max.decompressed.message.bytes, mapping its default to 0 (unlimited). Without a limit,
-// batches need not be decompressed for this check.
+// maxRecordBytes converts max.decompressed.message.bytes, mapping its default to 0 (unlimited).
 func maxRecordBytes(limit int32) int64 {
 	const none = 2147483639
 	if limit >= none {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -40,8 +39,6 @@ const (
 type Validator struct {
 	log *slog.Logger
 	now func() time.Time
-	// decompressing is a semaphore. It bounds memory, because each record of a compressed batch is buffered whole.
-	decompressing chan struct{}
 
 	mu         sync.RWMutex
 	registry   Registry
@@ -65,7 +62,7 @@ type usage struct {
 
 // New returns a validator. Until SetRegistry is called, it reports that the broker has no registry.
 func New(log *slog.Logger, now func() time.Time) *Validator {
-	return &Validator{log: log, now: now, decompressing: make(chan struct{}, min(runtime.GOMAXPROCS(0), 8))}
+	return &Validator{log: log, now: now}
 }
 
 // SetRegistry sets the source of schemas.
@@ -85,12 +82,13 @@ var (
 // Validate checks the schema IDs in b, which must be a batch that has passed batch.Validate. Null keys and values are
 // valid. It returns a *batch.Error if a record is invalid; any other error means that the result is unknown and that the
 // client should retry. It waits for the registry, with a timeout, only for an ID that it has not accepted before.
-func (v *Validator) Validate(topic string, rules *config.SchemaValidation, b []byte) error {
+// It holds turn only while it reads the records. That bounds memory, because each record of a compressed batch is buffered whole.
+func (v *Validator) Validate(topic string, rules *config.SchemaValidation, b []byte, turn sync.Locker) error {
 	h, err := batch.ParseHeader(b)
 	if err != nil {
 		return err
 	}
-	c := check{v: v, topic: topic, rules: rules}
+	c := check{v: v, topic: topic, rules: rules, turn: turn}
 	v.mu.RLock()
 	c.registry = v.registry
 	v.mu.RUnlock()
@@ -115,6 +113,7 @@ type check struct {
 	generation uint64
 	topic      string
 	rules      *config.SchemaValidation
+	turn       sync.Locker
 
 	invalid []batch.RecordError
 	unknown []unknownUsage // one more than maxLookups means that there may be others
@@ -150,10 +149,8 @@ func (c *check) run(h *batch.Header, b []byte) error {
 }
 
 func (c *check) walk(h *batch.Header, b []byte) error {
-	if h.Codec() != batch.None {
-		c.v.decompressing <- struct{}{}
-		defer func() { <-c.v.decompressing }()
-	}
+	c.turn.Lock()
+	defer c.turn.Unlock()
 	var w batch.Walker
 	if err := w.Open(h, b); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -22,12 +23,16 @@ type fakeRegistry struct {
 	generation uint64
 	err        error
 	lookups    int
+	onLookup   func()
 }
 
 func (r *fakeRegistry) Generation() uint64 { return r.generation }
 
 func (r *fakeRegistry) Lookup(_ context.Context, id schema.ID, subject func(*schema.Schema) string) (*schema.Schema, error) {
 	r.lookups++
+	if r.onLookup != nil {
+		r.onLookup()
+	}
 	if s := r.schemas[id]; r.err == nil && s != nil && slices.Contains(r.subjects[id], subject(s)) {
 		return s, nil
 	}
@@ -59,6 +64,10 @@ func (f *fixture) register(t testing.TB, id schema.ID, typ schema.Type, text str
 		t.Fatal(err)
 	}
 	f.registry.schemas[id], f.registry.subjects[id] = s, subjects
+}
+
+func (f *fixture) Validate(topic string, rules *config.SchemaValidation, b []byte) error {
+	return f.Validator.Validate(topic, rules, b, new(sync.Mutex))
 }
 
 func number(n int) schema.ID { return schema.ID{Number: int32(n)} }
@@ -240,4 +249,21 @@ func FuzzValidate(f *testing.F) {
 			t.Errorf("value %q with header %q: %v", value, header, err)
 		}
 	})
+}
+
+// eventLog is a sync.Locker that records its use.
+type eventLog []string
+
+func (l *eventLog) Lock()   { *l = append(*l, "lock") }
+func (l *eventLog) Unlock() { *l = append(*l, "unlock") }
+
+func TestLookupsDoNotHoldTheTurn(t *testing.T) {
+	f := newFixture()
+	f.register(t, number(1), schema.Avro, orderSchema, "t-value")
+	var events eventLog
+	f.registry.onLookup = func() { events = append(events, "lookup") }
+	err := f.Validator.Validate("t", values(config.TopicNameStrategy), build(batch.Gzip, batch.Record{Value: avro(1)}), &events)
+	if err != nil || !slices.Equal(events, eventLog{"lock", "unlock", "lookup"}) {
+		t.Errorf("%v after %v", err, events)
+	}
 }
