@@ -19,7 +19,7 @@ func (w *window) scan(r *recordInfo, maxBytes int) (ok bool, err error) {
 			ok := s.record(r)
 			return ok, s.err
 		}
-		if err := w.more(); err != nil {
+		if err := w.moreOfRecord(); err != nil {
 			return false, err
 		}
 	}

@@ -78,3 +78,30 @@ func TestScanTakesNoMemory(t *testing.T) {
 		t.Errorf("%d bytes were allocated", used)
 	}
 }
+
+// The length of a null field is negative, and must not be taken for that of a record.
+func TestWindowMayEndAtAnyFieldOfALargeRecord(t *testing.T) {
+	for _, codec := range allCodecs[1:] {
+		for size := windowSize - 40; size < windowSize; size++ {
+			o := NoProducer()
+			o.Codec = codec
+			b := NewBuilder(o)
+			b.Append(testNow, make([]byte, size), nil, RecordHeader{Key: "h"})
+			b.Append(testNow-1, nil, make([]byte, windowSize))
+			if _, err := Validate(b.Build(nil), lenient); err != nil {
+				t.Errorf("%s, a key of %d bytes: %v", codec, size, err)
+			}
+		}
+	}
+}
+
+func TestInvalidRecordSizeDoesNotGrowTheWindow(t *testing.T) {
+	for _, filler := range []byte{1, 0xff} {
+		b := packed(LZ4, sample(None, 1, 1), appendCompressed(nil, bytes.Repeat([]byte{filler}, 4<<20), LZ4, DefaultLevel))
+		before := allocated()
+		wantKind(t, "size", b, lenient, InvalidRecord)
+		if used := allocated() - before; used > 1<<20 {
+			t.Errorf("bytes of %#x: allocated %d", filler, used)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"encoding/binary"
 	"errors"
 	"io"
 	"slices"
@@ -51,10 +52,18 @@ func (w *window) next() ([]byte, error) {
 			w.start, w.pos = w.pos, len(w.buf)-len(rest)
 			return body, nil
 		}
-		if err := w.more(); err != nil {
+		if err := w.moreOfRecord(); err != nil {
 			return nil, err
 		}
 	}
+}
+
+// moreOfRecord calls more for the incomplete record that starts at pos, unless no amount of data could complete it.
+func (w *window) moreOfRecord() error {
+	if n, i := varint(w.buf, w.pos); i > 0 && n < 0 || i < 0 && len(w.buf)-w.pos >= binary.MaxVarintLen32 {
+		return errorf(InvalidRecord, "Invalid record size: it is negative or malformed")
+	}
+	return w.more()
 }
 
 // more calls fill when more data is required, and fails at the end of the stream.
@@ -80,13 +89,8 @@ func (w *window) finish() error {
 
 // fill moves the unconsumed data to the front of the buffer and reads more.
 func (w *window) fill() error {
-	if w.pos > 0 {
-		w.buf = w.buf[:copy(w.buf, w.buf[w.pos:])]
-		w.pos = 0
-	}
-	if n, i := varint(w.buf, 0); i > 0 && n < 0 {
-		return errorf(InvalidRecord, "Invalid record size %d", n)
-	}
+	w.buf = w.buf[:copy(w.buf, w.buf[w.pos:])]
+	w.pos = 0
 	if len(w.buf) == cap(w.buf) {
 		// Doubling allocates twice the record in total; append would allocate five times as much.
 		w.buf = slices.Grow(w.buf, max(windowSize, len(w.buf)))

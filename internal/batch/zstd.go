@@ -64,7 +64,8 @@ func (z *zstdReader) open(src []byte, maxOutput int64) error {
 		return err
 	}
 	z.stream = zstdStreams.Get().(*zstd.Decoder)
-	return z.streamWith(z.stream)
+	z.out = z.stream
+	return z.stream.Reset(bytes.NewReader(src))
 }
 
 func (z *zstdReader) openLarge() error {
@@ -76,10 +77,7 @@ func (z *zstdReader) openLarge() error {
 	if done, err := z.decodeAll(z.large, 4*OrdinaryOutput, z.maxOutput); done {
 		return err
 	}
-	return z.streamWith(newZstdDecoder(maxZstdWindow))
-}
-
-func (z *zstdReader) streamWith(d *zstd.Decoder) error {
+	d := newZstdDecoder(maxZstdWindow)
 	z.out = d
 	return d.Reset(bytes.NewReader(z.src))
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"runtime"
 	"runtime/debug"
 	"testing"
@@ -97,4 +98,23 @@ func TestLargeZstdBatchesShareOneBuffer(t *testing.T) {
 func TestZstdWindowThatJavaCannotReadIsRejected(t *testing.T) {
 	plain := sample(None, 1, 1)
 	wantKind(t, "256 MiB", packed(Zstd, plain, javaZstd(28, plain[HeaderSize:])), lenient, InvalidRecord)
+}
+
+// A full buffer must not be taken for damage, in whichever kind of block it happens.
+func TestZstdBufferMayFillAnywhere(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	z := zstdReader{decoder: newZstdDecoder(maxZstdWindow), maxOutput: minOutputCap}
+	for _, alphabet := range []int{1, 2, 64, 256} {
+		data := make([]byte, 300<<10)
+		for i := range data {
+			data[i] = byte(random.IntN(alphabet))
+		}
+		z.src = javaZstd(27, data)
+		for range 50 {
+			size := random.Int64N(int64(len(data)))
+			if done, err := z.decodeAll(new([]byte), size, int64(len(data))); !done || err != nil {
+				t.Fatalf("%d symbols, a buffer of %d bytes: %v, %v", alphabet, size, done, err)
+			}
+		}
+	}
 }
