@@ -66,7 +66,7 @@ func withBroker(t *testing.T) *fixture {
 	return newFixture(t, kgo.SeedBrokers(embedded.New(t, embedded.WithTopic(orders, 2)).Addrs()...))
 }
 
-// withFakeBroker is for a synctest bubble.
+// withFakeBroker is for a synctest bubble, and for batches that brolga rejects.
 func withFakeBroker(t *testing.T) *fixture {
 	var network kfake.VirtualNetwork
 	cluster := must(kfake.NewCluster(kfake.NumBrokers(1), kfake.Ports(9092), kfake.SeedTopics(2, orders), kfake.ListenFn(network.Listen)))

@@ -260,8 +260,10 @@ func TestResetDoesNotGuessWhereALogHasDiverged(t *testing.T) {
 	}
 }
 
+// A producer cannot write these batches to brolga, but a mirror or a restore can.
 func TestUnusualBatchesDoNotStopTheTable(t *testing.T) {
-	f := withBroker(t)
+	t.Parallel()
+	f := withFakeBroker(t)
 	send := func(b *batch.Builder, compress func([]byte) []byte) {
 		raw := b.Build(nil)
 		h := must(batch.ParseHeader(raw))
