@@ -181,6 +181,8 @@ install_clients() {
   node_modules schemaregistry
   once golang/target/driver.stamp "$(digest golang/driver.sum golang/*.go)" \
     go build -trimpath -modfile golang/driver.mod -o golang/target/driver golang/{main,kafkago,sarama,sarama_relay}.go
+  once golang/target/driver-old.stamp "$(digest golang/driver-old.sum golang/*.go)" \
+    go build -trimpath -modfile golang/driver-old.mod -o golang/target/driver-old golang/{main,kafkago,sarama}.go
 }
 
 install_browser() {

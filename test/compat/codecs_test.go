@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -86,5 +87,28 @@ func TestKcatCodecs(t *testing.T) {
 				t.Errorf("read %d lines, not those that were written", len(got))
 			}
 		})
+	}
+}
+
+// TestGoClientCodecs verifies that the compressed records of Sarama and kafka-go can be read, and found by their time.
+func TestGoClientCodecs(t *testing.T) {
+	t.Parallel()
+	b := harness.Start(t)
+	admin := harness.Admin(t, b.Address)
+	want := []string{"a", strings.Repeat("b", 1000)}
+	for _, client := range []harness.Client{harness.OldSarama(), harness.Sarama(), harness.KafkaGo()} {
+		for _, codec := range harness.Codecs() {
+			topic := client.Name() + "-" + codec
+			harness.CreateTopic(t, b.Address, topic, 1)
+			harness.Send(t, client, b.Address, []harness.Target{{Topic: topic, Codec: codec}}, harness.Lines(want...))
+			got := harness.Franz{}.Consume(t, b.Address, "", []string{topic}, len(want))
+			if !slices.Equal(harness.Values(got), want) {
+				t.Fatalf("%s: read %.10q", topic, harness.Values(got))
+			}
+			offsets, err := admin.ListOffsetsAfterMilli(t.Context(), time.Now().Add(-time.Hour).UnixMilli(), topic)
+			if found, _ := offsets.Lookup(topic, 0); err != nil || found.Offset != 0 || found.Timestamp != got[0].Timestamp {
+				t.Errorf("%s: a search for an hour ago found %+v, %v", topic, found, err)
+			}
+		}
 	}
 }

@@ -22,6 +22,13 @@
   brolga: Requests have [additional size limits](limits.md#request-limits).
   kafka: Only the total size is limited.
   reason: A small request must not be able to use much memory.
+- name: output-cap
+  section: Clusters
+  brolga: >-
+    A produced batch may [decompress](limits.md#compressed-batches) to at most 64 MiB or 100 times its size, whichever is more
+    (`OutputCap`). Beyond that, it gets `INVALID_RECORD`.
+  kafka: The decompressed size of a batch is not limited.
+  reason: A small batch must not be able to use much memory or CPU time.
 - name: quotas
   section: Clusters
   brolga: Quotas throttle at an even rate, and [differ in other details](quotas.md#differences-from-kafka).
@@ -93,6 +100,19 @@
       extent: sequence
     - {field: 'ShareFetch\.Responses.*', response: UNKNOWN_SERVER_ERROR, extent: sequence}
     - {field: 'OffsetFetch\..*ErrorCode', kafka: UNKNOWN_SERVER_ERROR, brolga: UNKNOWN_MEMBER_ID, extent: response}
+- name: damaged-compression
+  section: Errors
+  brolga: >-
+    A batch that cannot be decompressed gets `INVALID_RECORD`. So does one with bytes after its compressed stream, or with a wrong LZ4
+    content checksum.
+  kafka: The former usually gets `UNKNOWN_SERVER_ERROR`. Some of the latter are stored.
+  reason: The error names the cause, and every client must be able to read what is stored.
+  patterns:
+    - field: 'Produce\..*\.ErrorCode'
+      kafka: UNKNOWN_SERVER_ERROR
+      brolga: INVALID_RECORD
+      request: 'cut stream|foreign stream|wrong count|damaged records'
+      extent: response
 - name: malformed-requests
   section: Errors
   brolga: >-

@@ -117,7 +117,7 @@ func (c *call) produce(p *producer) wire.Request {
 	index := c.partition()
 	req := &wire.ProduceRequest{Acks: mostly[int16](c, -1, 1, 1, 2), TimeoutMs: timeoutMs}
 	options := batch.NoProducer()
-	options.Codec = pick(c, batch.None, batch.None, batch.None, batch.Gzip, batch.Zstd)
+	options.Codec = pick(c, batch.None, batch.None, batch.None, batch.Gzip, batch.Snappy, batch.LZ4, batch.Zstd)
 	count := pick[int32](c, 2, 1, 3)
 	if p != nil {
 		partition := fmt.Sprint(name, index)
@@ -156,6 +156,39 @@ func (c *call) produce(p *producer) wire.Request {
 	}
 	partitions := []wire.ProduceRequestPartitionProduceData{{Index: index, Records: b.Build(nil)}}
 	req.TopicData = []wire.ProduceRequestTopicProduceData{{Name: name, TopicId: c.topicID(name), PartitionData: partitions}}
+	return req
+}
+
+// produceCompressed sends a compressed batch with a correct CRC, whose header or records may be wrong.
+func produceCompressed(c *call) wire.Request {
+	req := c.produce(nil).(*wire.ProduceRequest)
+	options := batch.NoProducer()
+	options.Codec = pick(c, batch.Gzip, batch.Snappy, batch.LZ4, batch.Zstd)
+	builder := batch.NewBuilder(options)
+	for range 3 {
+		builder.Append(recordTime+int64(c.intN(10)), []byte(fmt.Sprint("k", c.intN(1000))), []byte("v"))
+	}
+	b := builder.Build(nil)
+	h, _ := batch.ParseHeader(b)
+	remark := pick(c, "intact", "wrong timestamp", "wrong timestamp", "wrong count", "damaged records", "cut stream", "foreign stream")
+	switch remark {
+	case "wrong timestamp":
+		h.MaxTimestamp = pick(c, batch.NoTimestamp, recordTime-1, recordTime+20)
+	case "wrong count":
+		h.Count = pick[int32](c, 2, 4)
+		h.LastOffsetDelta = h.Count - 1
+	case "damaged records":
+		records, _ := batch.Decompress(h.Codec(), b[batch.HeaderSize:], batch.OrdinaryOutput)
+		b = batch.AppendBatch(nil, h, pick(c, records[:len(records)-1], append(records, 0)), batch.DefaultLevel)
+	case "cut stream":
+		b = b[:len(b)-pick(c, 12, 20)]
+	case "foreign stream":
+		copy(b[batch.HeaderSize:], "not compressed")
+	}
+	c.remarks = append(c.remarks, remark)
+	h.BatchLength += int32(len(b) - h.Size())
+	batch.PutHeader(b, h)
+	req.TopicData[0].PartitionData[0].Records = b
 	return req
 }
 

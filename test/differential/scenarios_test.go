@@ -90,6 +90,7 @@ var actions = map[string]action{
 	},
 
 	"produce":                request(produce),
+	"produceCompressed":      request(produceCompressed),
 	"produceToQueue":         on("b", "", produce),
 	"transactionToQueue":     on("b", "", produceTransactionally),
 	"initIdempotent":         request(initProducerID(false)),
@@ -214,6 +215,7 @@ var (
 
 var scenarios = []scenario{
 	{"topics", nil, combine(topicActions, topicActions, logActions)},
+	{"compression", nil, combine(logActions, weights{"produceCompressed": 20, "incrementalAlterConfigs": 2})},
 	{"idempotence", []action{initProducers}, combine(idempotentActions, logActions)},
 	{"transactions", []action{initProducers}, combine(transactionActions, transactionActions, logActions, topicChanges)},
 	{"offsets", []action{initProducers}, combine(offsetActions, offsetActions, transactionActions, topicChanges)},

@@ -136,15 +136,18 @@ func (d driver) logOnFailure(t testing.TB, p *Process) {
 }
 
 // KafkaGo returns segmentio/kafka-go. It sends only values, ignores props, and supports the produce and join commands.
-func KafkaGo() Client { return goDriver("kafka-go") }
+func KafkaGo() Client { return goDriver("kafka-go", "driver", "kafka-go") }
 
 // Sarama returns IBM/sarama. It is like KafkaGo but also supports send and transform.
-func Sarama() Client { return goDriver("sarama") }
+func Sarama() Client { return goDriver("sarama", "driver", "sarama") }
 
-func goDriver(name string) driver {
+// OldSarama returns Sarama 1.45.0, the last release that leaves the largest timestamp of a batch at -1. It does not support transform.
+func OldSarama() Client { return goDriver("sarama-1.45.0", "driver-old", "sarama") }
+
+func goDriver(name, binary, library string) driver {
 	return driver{name, func(t testing.TB, args ...string) *exec.Cmd {
-		program := file(t, "golang/target/driver", "the Go client driver")
-		return exec.CommandContext(context.WithoutCancel(t.Context()), program, append([]string{name}, args...)...)
+		program := file(t, "golang/target/"+binary, "the Go client driver")
+		return exec.CommandContext(context.WithoutCancel(t.Context()), program, append([]string{library}, args...)...)
 	}}
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/segmentio/kafka-go"
 )
 
-func produceKafkaGo(address, topic string, values [][]byte) error {
+func produceKafkaGo(address, topic, codec string, values [][]byte) error {
 	w := kafka.Writer{Addr: kafka.TCP(address), Topic: topic, RequiredAcks: kafka.RequireAll, AllowAutoTopicCreation: true,
 		BatchTimeout: time.Millisecond,
 		Completion: func(written []kafka.Message, err error) {
@@ -19,6 +19,9 @@ func produceKafkaGo(address, topic string, values [][]byte) error {
 				}
 			}
 		}}
+	if err := w.Compression.UnmarshalText([]byte(codec)); err != nil {
+		return err
+	}
 	messages := make([]kafka.Message, len(values))
 	for i, v := range values {
 		messages[i].Value = v

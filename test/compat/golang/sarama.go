@@ -24,8 +24,12 @@ func saramaConfig() *sarama.Config {
 	return c
 }
 
-func produceSarama(address, topic string, values [][]byte) error {
-	p, err := sarama.NewSyncProducer([]string{address}, saramaConfig())
+func produceSarama(address, topic, codec string, values [][]byte) error {
+	c := saramaConfig()
+	if err := c.Producer.Compression.UnmarshalText([]byte(codec)); err != nil {
+		return err
+	}
+	p, err := sarama.NewSyncProducer([]string{address}, c)
 	if err != nil {
 		return err
 	}

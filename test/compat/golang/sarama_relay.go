@@ -12,6 +12,9 @@ import (
 	"github.com/IBM/sarama"
 )
 
+// The driver for the old release is built without this file, whose API it lacks.
+func init() { libraries["sarama"].relay = relaySarama }
+
 // relaySarama copies records in transactions that include the group's offsets, until done is closed or count records
 // are copied. Each transaction is aborted once before it is committed.
 //
