@@ -8,7 +8,7 @@
 //     unconfirmed plans, progress reports and timers are lost in a failover.
 //   - A reassignment starts in the same batch as its throttle, and a job ends in the same batch that restores the
 //     configs that it has overridden (overrides.go).
-//   - A replica is removed only when all of the partition's target replicas are in sync. A move is reverted only if that
+//   - A replica is removed only when all of the partition's new replicas are in sync. A move is reverted only if that
 //     keeps min.insync.replicas.
 //   - An override never raises min.insync.replicas.
 //   - A partition that someone else has reassigned since it was planned is left alone.

@@ -7,7 +7,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// completeReassignment ends a reassignment once all its target replicas are in sync (KIP-455).
+// completeReassignment ends a reassignment once its new replicas are in sync (KIP-455). If it removes more replicas than it adds,
+// those that stay must be in sync too, because the ISR could otherwise end up smaller (KAFKA-19975).
 func (c *partitionChange) completeReassignment() {
 	if len(c.adding) == 0 && len(c.removing) == 0 {
 		return
@@ -16,7 +17,11 @@ func (c *partitionChange) completeReassignment() {
 	if len(c.removing) > 0 {
 		isr, replicas = difference(isr, c.removing), difference(replicas, c.removing)
 	}
-	if len(isr) == 0 || len(replicas) == 0 || containsOther(replicas, isr) {
+	required := difference(c.adding, c.removing) // a replica of an earlier target is in both lists
+	if len(required) < len(c.removing) {
+		required = replicas
+	}
+	if len(isr) == 0 || len(replicas) == 0 || containsOther(required, isr) {
 		return
 	}
 	c.isr = isr

@@ -72,6 +72,19 @@ func TestReassign(t *testing.T) {
 			// The leader epoch is bumped to fence the removed replica's fetches.
 			{"done", func(l *partitionFixture) { l.mustAlter(1, 2, 3, 4) }, "[1 2 4] leader 1 epoch 1 isr [1 2 4]"},
 		}},
+		"a replica that stays is down": {[]int32{1, 2, 3}, nil, []step{
+			{"down", func(l *partitionFixture) { l.fence(3) }, "[1 2 3] leader 1 epoch 0 isr [1 2]"},
+			{"begun", func(l *partitionFixture) { l.mustReassign(4, 2, 3) }, "[4 2 3 1] adding [4] removing [1] leader 1 epoch 0 isr [1 2]"},
+			{"done", func(l *partitionFixture) { newLeader(l, 1, 2, 4) }, "[4 2 3] leader 4 epoch 1 isr [2 4]"},
+			{"more", func(l *partitionFixture) { l.mustReassign(4, 2, 3, 5) }, "[4 2 3 5] adding [5] leader 4 epoch 1 isr [2 4]"},
+			{"done again", func(l *partitionFixture) { l.mustAlter(2, 4, 5) }, "[4 2 3 5] leader 4 epoch 1 isr [2 4 5]"},
+		}},
+		"fewer, while a replica that stays is behind": {[]int32{1, 2, 3}, nil, []step{
+			{"behind", func(l *partitionFixture) { l.mustAlter(1, 2) }, "[1 2 3] leader 1 epoch 0 isr [1 2]"},
+			{"begun", func(l *partitionFixture) { l.mustReassign(4, 3) }, "[4 3 1 2] adding [4] removing [1 2] leader 1 epoch 0 isr [1 2]"},
+			{"waits", func(l *partitionFixture) { l.mustAlter(1, 2, 4) }, "[4 3 1 2] adding [4] removing [1 2] leader 1 epoch 0 isr [1 2 4]"},
+			{"done", func(l *partitionFixture) { newLeader(l, 1, 2, 3, 4) }, "[4 3] leader 4 epoch 1 isr [3 4]"},
+		}},
 		"other order": {[]int32{1, 2, 3}, nil, []step{
 			{"immediately", func(l *partitionFixture) { l.mustReassign(3, 1, 2) }, "[3 1 2] leader 1 epoch 0 isr [1 2 3]"},
 			{"the same again", func(l *partitionFixture) { l.mustReassign(3, 1, 2) }, "[3 1 2] leader 1 epoch 0 isr [1 2 3]"},
