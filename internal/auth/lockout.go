@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"context"
 	"net/netip"
 	"slices"
 	"sync"
@@ -15,7 +16,8 @@ type Lockout struct {
 	now func() time.Time
 
 	mu       sync.Mutex
-	finished *sync.Cond // signaled when an attempt finishes
+	finished *sync.Cond // signaled when an attempt finishes or a waiting one is abandoned
+	running  int
 	byKey    map[lockoutKey]*attempts
 	known    map[string][]string // by user, the addresses of successful logins, the most recent last
 }
@@ -48,6 +50,8 @@ const (
 	maxKnownUsers     = 2000
 	maxKnownAddresses = 256
 	maxLockoutName    = 100
+	// maxRunningAttempts limits the attempts of all addresses together, because they outlast their connections.
+	maxRunningAttempts = 64
 )
 
 // NewLockout returns a Lockout that reads the time from now.
@@ -67,8 +71,9 @@ func AddressKey(addr netip.Addr) string {
 }
 
 // Begin reserves an attempt to log in with a password, or returns nil during a lockout. It blocks while the attempts in
-// progress could reach a limit. The caller must call end, with an error if the password could not be checked.
-func (l *Lockout) Begin(name string, from netip.Addr) (end func(accepted bool, err error)) {
+// progress could reach a limit, and returns nil if ctx ends meanwhile. The caller must call end, with an error if the password could
+// not be checked.
+func (l *Lockout) Begin(ctx context.Context, name string, from netip.Addr) (end func(accepted bool, err error)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	pair := lockoutKey{"user " + name[:min(len(name), maxLockoutName)], AddressKey(from)}
@@ -77,7 +82,7 @@ func (l *Lockout) Begin(name string, from netip.Addr) (end func(accepted bool, e
 	if slices.Contains(l.known[pair.user], pair.address) {
 		limiting, keys = []lockoutKey{pair}, append(keys, pair)
 	}
-	if !l.reserve(limiting, keys...) {
+	if !l.reserve(ctx, limiting, keys...) {
 		return nil
 	}
 	return func(accepted bool, err error) {
@@ -89,11 +94,11 @@ func (l *Lockout) Begin(name string, from netip.Addr) (end func(accepted bool, e
 }
 
 // BeginToken is like Begin for a token, whose user is unknown until it is accepted. Tokens have their own limit for each address.
-func (l *Lockout) BeginToken(from netip.Addr) (end func(accepted bool, err error)) {
+func (l *Lockout) BeginToken(ctx context.Context, from netip.Addr) (end func(accepted bool, err error)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	key := lockoutKey{"token", AddressKey(from)}
-	if !l.reserve([]lockoutKey{key}, key) {
+	if !l.reserve(ctx, []lockoutKey{key}, key) {
 		return nil
 	}
 	return func(accepted bool, err error) { l.finish(!accepted && err == nil, key) }
@@ -114,10 +119,16 @@ func (l *Lockout) remember(pair lockoutKey) {
 	l.known[pair.user] = append(others[max(0, len(others)+1-maxKnownAddresses):], pair.address)
 }
 
-// reserve starts an attempt for all keys, or returns false if a limiting one is locked out. The caller holds l.mu.
-func (l *Lockout) reserve(limiting []lockoutKey, keys ...lockoutKey) bool {
+// reserve starts an attempt for all keys, or returns false if a limiting one is locked out or the wait is abandoned. The caller holds l.mu.
+func (l *Lockout) reserve(ctx context.Context, limiting []lockoutKey, keys ...lockoutKey) bool {
+	defer context.AfterFunc(ctx, func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.finished.Broadcast()
+	})()
+	isKnown := len(limiting) < len(keys) // strangers must not delay a user at a known address
 	for {
-		undecided := false
+		undecided := l.running >= maxRunningAttempts && !isKnown
 		for _, key := range limiting {
 			if a := l.byKey[key]; a != nil {
 				if l.recent(a) >= key.limit() {
@@ -129,8 +140,12 @@ func (l *Lockout) reserve(limiting []lockoutKey, keys ...lockoutKey) bool {
 		if !undecided {
 			break
 		}
+		if ctx.Err() != nil {
+			return false
+		}
 		l.finished.Wait()
 	}
+	l.running++
 	l.evict()
 	for _, key := range keys {
 		if l.byKey[key] == nil {
@@ -145,6 +160,7 @@ func (l *Lockout) reserve(limiting []lockoutKey, keys ...lockoutKey) bool {
 func (l *Lockout) finish(failed bool, keys ...lockoutKey) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.running--
 	for _, key := range keys {
 		a := l.byKey[key]
 		a.running--

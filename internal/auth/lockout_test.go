@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"context"
 	"net/netip"
 	"strconv"
 	"sync"
@@ -19,7 +20,7 @@ func TestLockoutCountsConcurrentAttempts(t *testing.T) {
 			release := make(chan struct{})
 			for i := range 200 {
 				all.Go(func() {
-					if end := l.Begin("admin", host(i)); end != nil {
+					if end := l.Begin(context.Background(), "admin", host(i)); end != nil {
 						checked.Add(1)
 						<-release
 						end(!failed, nil)
@@ -58,7 +59,7 @@ func host(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, byte(i >> 8)
 
 // try reports whether a password from the host with a number is checked.
 func try(l *Lockout, user string, from int, correct bool) bool {
-	end := l.Begin(user, host(from))
+	end := l.Begin(context.Background(), user, host(from))
 	if end != nil {
 		end(correct, nil)
 	}

@@ -48,7 +48,7 @@ func (c *call) meta() (view.Meta, error) {
 }
 
 func (c *call) login(in view.Credentials) (view.Session, error) {
-	n, readOnly, err := c.s.logins.LogIn(in.User, in.Password, c.identity.ip, c.identity.session)
+	n, readOnly, err := c.s.logins.LogIn(c.r.Context(), in.User, in.Password, c.identity.ip, c.identity.session)
 	c.auditLogin("password", in.User, err)
 	if err != nil {
 		return view.Session{}, err

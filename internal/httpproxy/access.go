@@ -80,9 +80,9 @@ func (s *Server) admit(r *http.Request) (id identity, err error) {
 	case s.o.Locked != "":
 		err = Rejection(s.o.Locked)
 	case s.o.Anonymous != nil:
-		id.Caller, err = s.o.Anonymous(s.ctx, id.from)
+		id.Caller, err = s.o.Anonymous(r.Context(), id.from)
 	case s.o.Token != nil && strings.EqualFold(scheme, "Bearer"):
-		id.login, err = s.logins.Token(strings.TrimSpace(token), id.from)
+		id.login, err = s.logins.Token(r.Context(), strings.TrimSpace(token), id.from)
 	case s.o.Password != nil:
 		id.login, err = s.logins.Password(r, id.from)
 	default:

@@ -80,7 +80,7 @@ func (g *Gate) admit(r *http.Request, from netip.Addr, hosts []string) (User, er
 	case g.origins.Check(r) != nil:
 		return User{}, fail(codeForbidden, "Cross-origin requests from browsers are not allowed.")
 	case g.o.AuthenticateToken != nil && strings.EqualFold(scheme, "Bearer"):
-		return g.userOf(g.logins.Token(strings.TrimSpace(token), from))
+		return g.userOf(g.logins.Token(r.Context(), strings.TrimSpace(token), from))
 	case g.o.Authenticate != nil && scheme != "":
 		return g.userOf(g.logins.Password(r, from))
 	}

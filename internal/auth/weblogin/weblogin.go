@@ -101,7 +101,7 @@ func ConnContext(ctx context.Context) context.Context {
 
 // Password checks the credentials of HTTP Basic authentication. A lockout does not affect connections that have already logged in,
 // just as it does not end the console's sessions.
-func (v *Verifier[U]) Password(r *http.Request, from netip.Addr) (*Login[U], error) {
+func (v *Verifier[U]) Password(r *http.Request, from netip.Addr) (found *Login[U], err error) {
 	name, password, ok := r.BasicAuth()
 	if !ok || name == "" || password == "" || len(name) > maxCredentialBytes || len(password) > maxCredentialBytes {
 		return nil, ErrMissing
@@ -114,11 +114,11 @@ func (v *Verifier[U]) Password(r *http.Request, from netip.Addr) (*Login[U], err
 	if onConn == nil {
 		onConn = new(atomic.Pointer[digest])
 	}
-	end := notCounted
-	if last := onConn.Swap(nil); last == nil || *last != c.digest {
-		end = v.lockout.Begin(name, from)
+	if last := onConn.Swap(nil); last != nil && *last == c.digest {
+		found, err = v.verify(r.Context(), c)
+	} else {
+		found, err = v.verifyCounted(r.Context(), c, v.lockout.Begin(r.Context(), name, from))
 	}
-	found, err := v.verify(c, end)
 	if err == nil {
 		onConn.Store(new(c.digest))
 	}
@@ -126,7 +126,7 @@ func (v *Verifier[U]) Password(r *http.Request, from netip.Addr) (*Login[U], err
 }
 
 // Token checks a bearer token. Tokens cannot be guessed, so a lockout does not affect those that have been accepted.
-func (v *Verifier[U]) Token(token string, from netip.Addr) (*Login[U], error) {
+func (v *Verifier[U]) Token(ctx context.Context, token string, from netip.Addr) (*Login[U], error) {
 	c := credentials[U]{
 		attempt: Attempt{Scheme: "Bearer", From: from}, digest: v.digest(fmt.Sprintf("Bearer %s %s", from, token)),
 		check: func(ctx context.Context) (U, error) { return v.o.Token(ctx, token, from) },
@@ -135,18 +135,16 @@ func (v *Verifier[U]) Token(token string, from netip.Addr) (*Login[U], error) {
 		c.notAfter = time.Unix(int64(expiry), 0)
 	}
 	if v.last(c.digest) != nil {
-		return v.verify(c, notCounted)
+		return v.verify(ctx, c)
 	}
-	return v.verify(c, v.lockout.BeginToken(from))
+	return v.verifyCounted(ctx, c, v.lockout.BeginToken(ctx, from))
 }
 
 // Recheck returns an error unless the credentials of an earlier login are still valid. A lockout does not affect it.
 func (v *Verifier[U]) Recheck(l *Login[U]) error {
-	_, err := v.verify(l.credentials, notCounted)
+	_, err := v.verify(v.ctx, l.credentials)
 	return err
 }
-
-func notCounted(bool, error) {}
 
 // Claims are some of the claims of a JWT.
 type Claims struct {
@@ -165,24 +163,37 @@ func ClaimsOf(token string) (claims Claims) {
 	return claims
 }
 
-// verify checks credentials, unless they were accepted recently. end comes from auth.Lockout, and is nil during a lockout.
-func (v *Verifier[U]) verify(c credentials[U], end func(accepted bool, err error)) (*Login[U], error) {
+// verifyCounted is verify for an attempt that counts towards a lockout. end comes from auth.Lockout.
+func (v *Verifier[U]) verifyCounted(ctx context.Context, c credentials[U], end func(accepted bool, err error)) (*Login[U], error) {
+	if end == nil && ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
 	if end == nil {
 		var nobody U
 		v.o.Report(c.attempt, nobody, ErrLockedOut)
 		return nil, ErrLockedOut
 	}
-	if found := v.last(c.digest); found != nil && v.o.Now().Before(found.expires) {
-		end(true, nil)
-		return found, nil
-	}
-	found, err, _ := v.checks.Do(string(c.digest[:]), func() (any, error) { return v.check(c) })
+	found, err := v.verify(context.WithoutCancel(ctx), c) // the result counts even if the client is gone
 	if errors.Is(err, ErrCredentials) {
 		end(false, nil)
 	} else {
 		end(err == nil, err)
 	}
-	return found.(*Login[U]), err
+	return found, err
+}
+
+// verify checks credentials, unless they were accepted recently. It stops waiting when ctx ends, because a request whose connection is
+// closed counts against no limit.
+func (v *Verifier[U]) verify(ctx context.Context, c credentials[U]) (*Login[U], error) {
+	if found := v.last(c.digest); found != nil && v.o.Now().Before(found.expires) {
+		return found, nil
+	}
+	select {
+	case result := <-v.checks.DoChan(string(c.digest[:]), func() (any, error) { return v.check(c) }):
+		return result.Val.(*Login[U]), result.Err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }
 
 func (v *Verifier[U]) check(c credentials[U]) (*Login[U], error) {

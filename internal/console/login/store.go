@@ -71,15 +71,17 @@ func New[V any](ctx context.Context, o Options[V]) (*Store[V], error) {
 // Required reports whether users must authenticate.
 func (s *Store[V]) Required() bool { return s.o.Secured() != nil || s.users.required() }
 
-// LogIn verifies a password and opens a session, which replaces previous unless that is nil.
-func (s *Store[V]) LogIn(name, password string, from netip.Addr, previous *Session[V]) (n *Session[V], readOnly bool, err error) {
+// LogIn verifies a password and opens a session, which replaces previous unless that is nil. ctx ends only the wait for its turn.
+func (s *Store[V]) LogIn(
+	ctx context.Context, name, password string, from netip.Addr, previous *Session[V],
+) (n *Session[V], readOnly bool, err error) {
 	if !s.Required() {
 		return nil, false, failure.Invalid("", "This console does not require a login.")
 	}
 	if !s.AcceptsPasswords() {
 		return nil, false, failure.Forbidden("This console accepts only single sign-on.")
 	}
-	end := s.lockout.Begin(name, from)
+	end := s.lockout.Begin(ctx, name, from)
 	if end == nil {
 		return nil, false, failure.TooMany("Too many failed login attempts. Try again in a minute.")
 	}
