@@ -81,7 +81,8 @@ func ParseJAASFile(text string) (map[string][]JAAS, error) {
 
 var errJAASModule = errors.New("is not supported: use " + PlainModule + ", " + ScramModule + " or " + OAuthModule)
 
-// entry parses an entry whose first word has already been read.
+// entry parses an entry whose first word has already been read. Syntax errors quote nothing, because a typo can turn a password into
+// any other token.
 func (t *jaasText) entry(module jaasToken) (JAAS, error) {
 	entry := JAAS{Module: module.text, Options: map[string]string{}}
 	if module.kind == jaasEnd {
@@ -91,9 +92,9 @@ func (t *jaasText) entry(module jaasToken) (JAAS, error) {
 	case flag.kind == jaasEnd:
 		return JAAS{}, errors.New("Login module control flag not specified in JAAS config")
 	case !slices.Contains([]string{"REQUIRED", "REQUISITE", "SUFFICIENT", "OPTIONAL"}, strings.ToUpper(flag.text)):
-		return JAAS{}, errors.New("Invalid login module control flag '" + flag.text + "' in JAAS config")
+		return JAAS{}, errors.New("Invalid login module control flag in JAAS config: expected 'required' after the login module")
 	}
-	for {
+	for number := 1; ; number++ {
 		key := t.next()
 		switch {
 		case key.kind == jaasEnd:
@@ -105,7 +106,7 @@ func (t *jaasText) entry(module jaasToken) (JAAS, error) {
 		}
 		equals, value := t.next(), t.next()
 		if key.kind != jaasWord || !equals.is('=') || value.kind != jaasWord {
-			return JAAS{}, errors.New("Value not specified for key '" + key.text + "' in JAAS config")
+			return JAAS{}, fmt.Errorf("Value not specified for key number %d in JAAS config: check the quotes up to that option", number)
 		}
 		entry.Options[key.text] = value.text
 	}

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -75,8 +76,8 @@ func (f *JAASFile) expand(text string) (string, error) {
 		switch {
 		case strings.HasPrefix(name, "{"):
 			value = "${" + name + "}"
-		case !defined:
-			return "", fmt.Errorf("the system property in ${%s} is not defined: add -D%[1]s=… to KAFKA_OPTS", name)
+		case !defined: // the name may be part of a password
+			return "", errors.New("the system property in a ${name} is not defined: add -Dname=… to KAFKA_OPTS")
 		}
 		b.WriteString(before + value)
 		text = after

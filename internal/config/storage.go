@@ -63,6 +63,10 @@ func (s *Static) checkStorage() error {
 		return invalid("Invalid value for configuration storage.azure.endpoint: credentials belong in storage.azure.account.key or ",
 			"storage.azure.sas.token.")
 	}
+	if strings.ContainsAny(s.String("storage.s3.endpoint"), "@?") {
+		return invalid("Invalid value for configuration storage.s3.endpoint: expected http://host[:port] or https://host[:port]. ",
+			"Credentials belong in storage.s3.access.key.id and storage.s3.secret.access.key.")
+	}
 	if s.String(storageURLKey) == "" {
 		return nil
 	}

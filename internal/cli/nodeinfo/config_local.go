@@ -169,15 +169,16 @@ func (c *LocalConfig) setting(name string) Setting {
 	s.describe()
 	_, _, base := config.SplitListenerPrefix(name)
 	d, _ := config.Broker(base)
-	s.Sensitive = d.Sensitive()
-	if v, _, ok := c.Get(name); ok && !s.Sensitive {
+	v, _, ok := c.Get(name)
+	s.Sensitive = d.Sensitive() || hasPassword(v)
+	if ok && !s.Sensitive {
 		s.Value = &v
 	}
 	if !c.IsSet(name) {
 		return s
 	}
 	s.Source, s.From = c.source[name], c.From[name]
-	if w := c.raw[name]; s.Source == FromFile && strings.Contains(w, "${") {
+	if w := c.raw[name]; s.Source == FromFile && strings.Contains(w, "${") && !s.Sensitive { // the rest may be a literal password
 		s.Note = "resolved from " + w
 	}
 	if s.Source == "" { // set by brolga for a node without a file, or by the container image
@@ -187,6 +188,13 @@ func (c *LocalConfig) setting(name string) Setting {
 		}
 	}
 	return s
+}
+
+// hasPassword reports whether a value contains a URL of the form scheme://user:password@host.
+func hasPassword(value string) bool {
+	_, rest, _ := strings.Cut(value, "://")
+	_, rest, _ = strings.Cut(rest, ":")
+	return strings.Contains(rest, "@")
 }
 
 // AddSources adds the file or variable to a running broker's static settings where they match

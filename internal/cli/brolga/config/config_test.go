@@ -119,3 +119,19 @@ func TestConfigFromRunningBroker(t *testing.T) {
 }
 
 func runConfig(env *process.Env, args []string) int { return native.Run(env, Command(env), args) }
+
+func TestPasswordsInsideValuesAreNotPrinted(t *testing.T) {
+	for line, wantCode := range map[string]int{
+		"storage.s3.endpoint=http://key:hunter2@minio":                         1,
+		"confluent.schema.registry.url=http://one,http://user:hunter2@two":     0,
+		"sasl.oauthbearer.jwks.endpoint.url=https://user:hunter2@idp/keys":     0,
+		`sasl.jaas.config=M required username="${env:PATH}" password=hunter2;`: 0,
+	} {
+		file := clitest.WriteProperties(t, "process.roles=broker,controller\nnode.id=7\nconfig.providers=env\n"+
+			"config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n"+line)
+		code, out, errs := clitest.RunOwnCommand(t, runConfig, nil, file, "--changed")
+		if code != wantCode || strings.Contains(out+errs, "hunter2") {
+			t.Errorf("%s: exit %d: %s%s", line, code, out, errs)
+		}
+	}
+}
