@@ -8,7 +8,8 @@ import (
 )
 
 const (
-	// lostSessionMs is the remaining session timeout after a broker's heartbeat connection breaks.
+	// lostSessionMs is the remaining session timeout after a broker's heartbeat connection breaks. Like newControllerSessionMs, it can end
+	// before the broker's lease; see replica/DESIGN.md.
 	lostSessionMs = 1000
 	// If more than half of the brokers disconnect within manyLossesMs, the controller assumes that its own network has
 	// failed.

@@ -71,7 +71,7 @@ func (p *Partition) lastFetchMsLocked(r *remoteReplica) int64 {
 	return r.fetchMs
 }
 
-// HoldsLease reports whether no other leader of this partition can have committed a record by now.
+// HoldsLease reports whether this leader may assume that it has not been replaced. See DESIGN.md for when that is wrong.
 func (p *Partition) HoldsLease() bool {
 	l := p.lead.Load()
 	return l != nil && l.unreplicated || p.topic.set.Alive()

@@ -103,7 +103,7 @@ type Confirmer interface {
 // Leaseholder is implemented by a Confirmer, such as a partition, whose leader usually needs no confirmation because it has a session
 // with the controller.
 type Leaseholder interface {
-	// HoldsLease reports whether no other leader can have committed a record by now.
+	// HoldsLease reports whether this leader may assume that no other has committed a record by now.
 	HoldsLease() bool
 	// Confirmable is false if the broker is fenced, or if a confirmation is unlikely to succeed. Requests are then rejected.
 	Confirmable() bool

@@ -79,7 +79,7 @@ func (s *Shard) runCompletions() {
 			return
 		}
 		var err error
-		// A commit past the read's position already proves leadership after the read, and so does a lease.
+		// A commit past the read's position already proves leadership after the read, and a lease is trusted to.
 		if a.round > 0 && committed == a.end && (s.lease == nil || !s.lease.HoldsLease()) {
 			c := s.confirmation(a.round)
 			if c.round < a.round {
