@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -29,6 +28,7 @@ import (
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/records/schemas"
+	"github.com/brolga-io/brolga/internal/stopsignal"
 	"github.com/brolga-io/brolga/internal/web"
 )
 
@@ -45,7 +45,7 @@ type arguments struct {
 	invalid        error // the first invalid option of a cluster
 }
 
-// Command returns `brolga console`, which serves a standalone console for remote clusters until SIGTERM or SIGINT.
+// Command returns `brolga console`, which serves a standalone console for remote clusters until a stop signal.
 func Command(stdout, stderr io.Writer) *cobra.Command {
 	return consoleCommand(os.Environ(), os.Getenv, func(a *arguments) error { return a.serve(stdout, stderr) })
 }
@@ -68,7 +68,7 @@ func (a *arguments) serve(stdout, stderr io.Writer) error {
 		a.Audit = audit.Logger()
 	}
 	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
+	stopsignal.Notify(signals)
 	defer signal.Stop(signals)
 	s, where, err := Listen(a.listener, a.Options)
 	if err != nil {

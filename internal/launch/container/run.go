@@ -6,7 +6,8 @@ import (
 	"net"
 	"os"
 	"os/signal"
-	"syscall"
+
+	"github.com/brolga-io/brolga/internal/stopsignal"
 )
 
 // Host provides a container with its process environment and the programs that it runs.
@@ -65,7 +66,7 @@ func Run(args []string, h Host) int {
 	}
 	// The kernel discards signals that PID 1 does not handle, so install the handlers first.
 	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
+	stopsignal.Notify(signals)
 	defer signal.Stop(signals)
 	c, err := create(args, h, signals)
 	if err == nil {

@@ -13,7 +13,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -22,6 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir"
+	"github.com/brolga-io/brolga/internal/stopsignal"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -345,7 +345,7 @@ func (c *container) controllerClusterID() (string, error) {
 		return "", fmt.Errorf("Invalid number of seconds in KAFKA_CUB_ZK_TIMEOUT: %s", c.env["KAFKA_CUB_ZK_TIMEOUT"])
 	}
 	c.println("===> Check if Zookeeper is healthy ...")
-	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+	ctx, cancel := signal.NotifyContext(context.Background(), stopsignal.All()...)
 	defer cancel()
 	ctx, cancel = context.WithTimeout(ctx, time.Duration(seconds)*time.Second)
 	defer cancel()

@@ -21,7 +21,7 @@ at http://localhost:8080, a schema registry at http://localhost:8081 and an HTTP
 in ./brolga-data. Tables go to ./brolga-tables, with a catalog at http://localhost:8181.
 The properties file has the same format as for kafka-server-start.
 
-Run brolga config to list all properties, and brolga doctor to check the advertised addresses. Ctrl-C or SIGTERM shuts the broker
+Run brolga config to list all properties, and brolga doctor to check the advertised addresses. Ctrl-C, SIGTERM or SIGHUP shuts the broker
 down gracefully.`,
 		Example: `brolga server
 brolga server --override log.dirs=/tmp/data --override listeners=PLAINTEXT://:19092

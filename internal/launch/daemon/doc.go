@@ -1,6 +1,6 @@
 // Package daemon implements `brolga server`, which runs a node as a process. It reads the command line, the
-// configuration file and the environment, sets up logging, starts the node and the web console, handles SIGTERM and
-// SIGINT, and restarts the node when required. With --ephemeral it runs disposable nodes for tests. Builds with the
+// configuration file and the environment, sets up logging, starts the node and the web console, handles the stop
+// signals, and restarts the node when required. With --ephemeral it runs disposable nodes for tests. Builds with the
 // faults tag also accept fault injection commands on a Unix socket. Package node assembles the node itself and can be
 // used without this package.
 //

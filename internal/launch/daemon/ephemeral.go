@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/fault"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/node"
+	"github.com/brolga-io/brolga/internal/stopsignal"
 	"github.com/brolga-io/brolga/internal/version"
 )
 
@@ -56,7 +57,7 @@ func runEphemeral(args []string, s Options, stdout, stderr io.Writer) int {
 	}
 	// The parent's exit closes its pipes, and the next log line must not terminate this process before it has cleaned up.
 	signal.Ignore(syscall.SIGPIPE)
-	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
+	ctx, cancel := signal.NotifyContext(context.Background(), stopsignal.All()...)
 	defer cancel()
 	defer watchParent(parent, cancel)()
 

@@ -17,6 +17,8 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/brolga-io/brolga/internal/apply"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -26,6 +28,7 @@ import (
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/node"
 	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/stopsignal"
 	"github.com/brolga-io/brolga/internal/version"
 )
 
@@ -35,7 +38,7 @@ const (
 	exitFailed = 1
 )
 
-// Run is `brolga server`: it starts a node with the arguments of kafka-server-start, runs until SIGTERM or SIGINT, and
+// Run is `brolga server`: it starts a node with the arguments of kafka-server-start, runs until a stop signal, and
 // returns the exit code. Usage and configuration errors are reported as a single line on stderr.
 func Run(args []string, stdout, stderr io.Writer) int {
 	return RunWith(args, Options{}, stdout, stderr)
@@ -76,7 +79,7 @@ func RunWith(args []string, s Options, stdout, stderr io.Writer) int {
 	if s.Signals == nil {
 		s.Signals = make(chan os.Signal, 2)
 	}
-	signal.Notify(s.Signals, syscall.SIGTERM, syscall.SIGINT)
+	stopsignal.Notify(s.Signals)
 	defer signal.Stop(s.Signals)
 	return serve(cfg, s, stdout, stderr, func(o node.Options) error { return runOnce(cfg, o, s, func(*instance) {}) })
 }
@@ -278,9 +281,4 @@ func readProperties(file string) (config.Properties, error) {
 	return props, nil
 }
 
-func signalName(s os.Signal) string {
-	if s == syscall.SIGINT {
-		return "SIGINT"
-	}
-	return "SIGTERM"
-}
+func signalName(s os.Signal) string { return unix.SignalName(s.(syscall.Signal)) }

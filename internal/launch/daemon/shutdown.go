@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"syscall"
 	"time"
 )
 
@@ -42,7 +43,7 @@ func (s shutdown) await(closeNode func() error) error {
 		case <-stalled.C:
 			return fmt.Errorf("%w. The shutdown made no progress for %v; check the disks", errUnclean, s.stallTimeout)
 		case got := <-s.signals:
-			if time.Since(begin) >= repeatWindow {
+			if time.Since(begin) >= repeatWindow && got != syscall.SIGHUP { // closing the terminal is no request to hurry
 				return fmt.Errorf("%w. A second signal (%s) interrupted the shutdown", errUnclean, signalName(got))
 			}
 		}

@@ -35,7 +35,7 @@ import (
 	"github.com/brolga-io/brolga/internal/web"
 )
 
-// RunProxy is `brolga http-proxy`: it runs a standalone HTTP proxy until SIGTERM or SIGINT, and returns the exit code. signals may
+// RunProxy is `brolga http-proxy`: it runs a standalone HTTP proxy until a stop signal, and returns the exit code. signals may
 // be nil, or contain a signal that arrived earlier.
 func RunProxy(args []string, signals chan os.Signal, stdout, stderr io.Writer) int {
 	env := process.EnvWithOutput(stdout, stderr)

@@ -15,7 +15,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -32,10 +31,11 @@ import (
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/registry"
 	"github.com/brolga-io/brolga/internal/registry/clusterauth"
+	"github.com/brolga-io/brolga/internal/stopsignal"
 	"github.com/brolga-io/brolga/internal/web"
 )
 
-// RunRegistry is `brolga schema-registry`: it runs a standalone schema registry until SIGTERM or SIGINT, and returns the
+// RunRegistry is `brolga schema-registry`: it runs a standalone schema registry until a stop signal, and returns the
 // exit code. signals may be nil, or contain a signal that arrived earlier.
 func RunRegistry(args []string, signals chan os.Signal, stdout, stderr io.Writer) int {
 	env := process.EnvWithOutput(stdout, stderr)
@@ -107,7 +107,7 @@ func serveStandalone(signals chan os.Signal, stdout io.Writer, start func(*slog.
 	if signals == nil {
 		signals = make(chan os.Signal, 2)
 	}
-	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
+	stopsignal.Notify(signals)
 	defer signal.Stop(signals)
 	stop, err := start(log)
 	if err != nil {

@@ -34,7 +34,7 @@ import (
 	"github.com/brolga-io/brolga/internal/web"
 )
 
-// RunTableWriter is `brolga table-writer`: it writes tables until SIGTERM or SIGINT, and returns the exit code.
+// RunTableWriter is `brolga table-writer`: it writes tables until a stop signal, and returns the exit code.
 func RunTableWriter(args []string, stdout, stderr io.Writer) int {
 	env := process.EnvWithOutput(stdout, stderr)
 	return native.Run(env, TableWriterCommand(env), args)

@@ -27,6 +27,7 @@ func TestShutdownLastsWhileThereIsProgress(t *testing.T) {
 		logs     int           // each takes one step
 		last     time.Duration // the time from the last log to the end of Close
 		signalAt time.Duration // 0 for no second signal
+		hangUp   bool          // the second signal is SIGHUP
 		want     error
 		took     time.Duration
 	}{
@@ -34,12 +35,15 @@ func TestShutdownLastsWhileThereIsProgress(t *testing.T) {
 		{name: "failed", logs: 1, want: failed, took: step},
 		{name: "stalled", logs: 2, last: time.Hour, want: errUnclean, took: 2*step + stallTimeout},
 		{name: "second signal", logs: 2, signalAt: time.Second, want: errUnclean, took: time.Second},
+		{name: "closed terminal", logs: 2, signalAt: time.Second, hangUp: true, took: 2 * step},
 		{name: "copy of the first signal", logs: 2, signalAt: time.Millisecond, took: 2 * step},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				progress, signals := make(chan struct{}, 1), make(chan os.Signal, 1)
-				if c.signalAt > 0 {
+				if c.hangUp {
+					time.AfterFunc(c.signalAt, func() { signals <- syscall.SIGHUP })
+				} else if c.signalAt > 0 {
 					time.AfterFunc(c.signalAt, func() { signals <- syscall.SIGTERM })
 				}
 				begin := time.Now()

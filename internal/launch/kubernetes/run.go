@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/launch/container"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/stopsignal"
 )
 
 // Host provides the commands with their process environment and the server.
@@ -73,9 +74,9 @@ func Command(h Host) *cobra.Command {
 // runUntilSignal runs a command and returns its exit code.
 func runUntilSignal(c command, signals chan os.Signal, stderr io.Writer) int {
 	// The kernel discards signals that PID 1 does not handle.
-	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
+	stopsignal.Notify(signals)
 	defer signal.Stop(signals)
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+	ctx, stop := signal.NotifyContext(context.Background(), stopsignal.All()...)
 	defer stop()
 
 	done := make(chan error, 1)

@@ -22,6 +22,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/stopsignal"
 )
 
 // Command returns `brolga lab`.
@@ -141,7 +142,7 @@ func runLab(o Options, stdout io.Writer) error {
 	o.Program = program
 	o.Log = slog.New(slog.NewTextHandler(io.Discard, nil))
 	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
+	stopsignal.Notify(signals)
 	defer signal.Stop(signals)
 	notify := func(broker int32, what string) {
 		fmt.Fprintf(stdout, "%s  broker %d %s\n", time.Now().Format(time.TimeOnly), broker, what)
@@ -171,7 +172,7 @@ func runLab(o Options, stdout io.Writer) error {
 	}
 	printWelcome(stdout, l, page != nil)
 	<-signals
-	signal.Stop(signals) // a second signal ends this process at once
+	signal.Reset(syscall.SIGINT, syscall.SIGTERM) // a second one ends this process at once, but a terminal may repeat SIGHUP
 	fmt.Fprintln(stdout, "\nStopping the brokers …")
 	if page != nil {
 		page()
