@@ -23,8 +23,12 @@ func (a *API) metadata(c *Call, req *wire.MetadataRequest) *wire.MetadataRespons
 	resp.SetDefaults()
 	clusterID := a.ClusterID
 	resp.ClusterId = &clusterID
-	resp.Brokers = a.metadataBrokers(c)
+	resp.Brokers = a.metadataBrokers(c, false)
 	resp.ControllerId = a.anyAliveBroker(c.Image)
+	if len(resp.Brokers) == 0 {
+		// librdkafka never reconnects after an empty list (confluentinc/librdkafka#5301). Also see clusterinfo.LiveBrokers.
+		resp.Brokers, resp.ControllerId = a.metadataBrokers(c, true), -1
+	}
 	if req.IncludeClusterAuthorizedOperations && c.Version <= 10 {
 		resp.ClusterAuthorizedOperations = allOperations(clusterOperations)
 	}
@@ -99,10 +103,10 @@ func (a *API) findMetadataTopic(c *Call, key metadataTopicKey) (*metadata.Topic,
 	return nil, wire.UnknownTopicOrPartition
 }
 
-func (a *API) metadataBrokers(c *Call) []wire.MetadataResponseBroker {
+func (a *API) metadataBrokers(c *Call, withFenced bool) []wire.MetadataResponseBroker {
 	out := make([]wire.MetadataResponseBroker, 0, 4)
 	for b := range c.Image.Brokers() {
-		if b.Fenced && !a.listsFenced(c, b) {
+		if b.Fenced && !withFenced && !a.listsFenced(c, b) {
 			continue
 		}
 		ep, ok := b.Endpoint(c.Conn.Listener())

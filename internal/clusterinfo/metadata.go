@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/failure"
 	"github.com/brolga-io/brolga/internal/wording"
@@ -138,3 +139,15 @@ type ListedOffset struct {
 
 // Bounds holds the start offset and the end offset (exclusive) of a partition.
 type Bounds struct{ Start, End int64 }
+
+// LiveBrokers returns the brokers of a response, unless they are listed only because all are fenced. Such a response names neither a
+// controller nor a leader, whereas a cluster with ZooKeeper keeps its leaders while it has no controller.
+func LiveBrokers(resp *kmsg.MetadataResponse) []kmsg.MetadataResponseBroker {
+	hasLeader := func(t kmsg.MetadataResponseTopic) bool {
+		return slices.ContainsFunc(t.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return p.Leader >= 0 })
+	}
+	if resp.ControllerID < 0 && !slices.ContainsFunc(resp.Topics, hasLeader) {
+		return nil
+	}
+	return resp.Brokers
+}

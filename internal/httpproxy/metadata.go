@@ -8,6 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 )
 
 // object is a JSON object of a response.
@@ -19,7 +21,7 @@ func (c *call) listBrokers() (any, error) {
 		return nil, err
 	}
 	ids := []int32{}
-	for _, b := range resp.Brokers {
+	for _, b := range clusterinfo.LiveBrokers(resp) {
 		ids = append(ids, b.NodeID)
 	}
 	slices.Sort(ids)

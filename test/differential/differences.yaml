@@ -7,11 +7,11 @@
   brolga: Failed brokers are [detected sooner](../operate/failover.md#failover-times).
   kafka: They are detected when their session expires.
   reason: Partitions are unavailable for a shorter time.
-- name: starting-broker
+- name: all-brokers-fenced
   section: Clusters
-  brolga: A starting broker resets client connections, so a check that only opens the port passes too early; use `brolga health`. A first request of kafka-go may fail instead of trying the next bootstrap server.
-  kafka: It refuses them.
-  reason: Other nodes take a refused connection for a dead process.
+  brolga: If all brokers are fenced, Metadata lists them anyway, with no leaders and the controller ID -1. DescribeCluster still omits them or marks them as fenced.
+  kafka: The list of brokers is empty.
+  reason: librdkafka never reconnects after an empty list ([issue 5301](https://github.com/confluentinc/librdkafka/issues/5301)).
 - name: isolated-broker
   section: Clusters
   brolga: A broker that loses contact with the controller quorum [serves only the partitions whose followers keep fetching](../operate/failover.md#controller-failures), and `acks=1` waits for replication.

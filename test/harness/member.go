@@ -19,7 +19,9 @@ func Join(t testing.TB, c Client, address, group string, topics []string, props 
 	if !ok {
 		t.Fatalf("%s does not support joining a group", c.Name())
 	}
-	return &Member{d.name, d.start(t, "join", address, props, append([]string{group}, topics...)...)}
+	p := d.start(t, "join", address, props, append([]string{group}, topics...)...)
+	d.logOnFailure(t, p)
+	return &Member{d.name, p}
 }
 
 // Assigned returns the member's partitions as topic-partition. ok is false before the first

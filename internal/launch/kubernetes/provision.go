@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/apply"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 	"github.com/brolga-io/brolga/internal/config"
 )
 
@@ -85,8 +86,8 @@ func (p *provisioner) checkBrokers(ctx context.Context, client *kgo.Client) erro
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics = []kmsg.MetadataRequestTopic{}
 	resp, err := req.RequestWith(ctx, client)
-	if err == nil && len(resp.Brokers) < p.brokers {
-		err = fmt.Errorf("%d of %d brokers are running", len(resp.Brokers), p.brokers)
+	if err == nil && len(clusterinfo.LiveBrokers(resp)) < p.brokers {
+		err = fmt.Errorf("%d of %d brokers are running", len(clusterinfo.LiveBrokers(resp)), p.brokers)
 	}
 	return err
 }

@@ -97,7 +97,7 @@ func addBrokers(m *clusterinfo.Metadata, resp *kmsg.MetadataResponse, prev *clus
 		b.Online = false
 		known[b.ID] = b
 	}
-	for _, b := range resp.Brokers {
+	for _, b := range clusterinfo.LiveBrokers(resp) {
 		rack := ""
 		if b.Rack != nil {
 			rack = *b.Rack

@@ -277,6 +277,9 @@ func (f *Fleet) AwaitBrokers(t testing.TB, want int) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			meta, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, client) // do not use a cached response
+			if err == nil && meta.ControllerID < 0 {
+				meta.Brokers = nil // all are fenced
+			}
 			if err == nil && len(meta.Brokers) != want {
 				err = fmt.Errorf("node %d shows %d brokers, want %d", n.ID, len(meta.Brokers), want)
 			}

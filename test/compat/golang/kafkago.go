@@ -4,6 +4,8 @@ package main
 
 import (
 	"context"
+	"fmt"
+	"os"
 	"time"
 
 	"github.com/segmentio/kafka-go"
@@ -42,10 +44,14 @@ func joinKafkaGo(address, group string, topics []string, done <-chan struct{}) e
 		<-done
 		cancel()
 	}()
-	for {
+	for started := false; ; started = true {
 		m, err := r.ReadMessage(ctx)
 		if ctx.Err() != nil {
 			return r.Close()
+		}
+		if err != nil && started { // the reader reports an outage to the application, and keeps trying
+			fmt.Fprintln(os.Stderr, err)
+			continue
 		}
 		if err != nil {
 			return err

@@ -73,6 +73,10 @@ func joinSarama(address, group string, topics []string, done <-chan struct{}) er
 	for ctx.Err() == nil { // a session ends with each rebalance
 		// The other libraries wait for an unreachable cluster themselves.
 		err := g.Consume(ctx, topics, saramaMember{})
+		if errors.Is(err, sarama.ErrConsumerCoordinatorNotAvailable) || errors.Is(err, sarama.ErrNotCoordinatorForConsumer) ||
+			errors.Is(err, sarama.ErrLeaderNotAvailable) {
+			continue
+		}
 		if err != nil && !errors.Is(err, sarama.ErrOutOfBrokers) && !errors.As(err, new(net.Error)) {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/clusterinfo"
 )
 
 // RunBrokerAPIVersions runs kafka-broker-api-versions, which lists the APIs that each broker
@@ -69,7 +70,7 @@ func nodesFromMetadata(c *client.Client, seeds []string) ([]adminclient.Node, er
 			continue
 		}
 		var nodes []adminclient.Node
-		for _, b := range resp.(*kmsg.MetadataResponse).Brokers {
+		for _, b := range clusterinfo.LiveBrokers(resp.(*kmsg.MetadataResponse)) {
 			nodes = append(nodes, adminclient.Node{ID: b.NodeID, Host: b.Host, Port: b.Port, Rack: b.Rack})
 		}
 		adminclient.SortNodes(nodes)
