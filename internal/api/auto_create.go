@@ -28,7 +28,7 @@ func (a *API) autoCreate(c *Call, req *wire.MetadataRequest, rows []wire.Metadat
 	if len(create.Topics) == 0 {
 		return
 	}
-	resp, err := a.createNeeded(c, create)
+	resp, err := a.createNeeded(c, create, true)
 	if err != nil {
 		return // the client's retry triggers another attempt
 	}
@@ -55,22 +55,52 @@ func (a *API) autoCreate(c *Call, req *wire.MetadataRequest, rows []wire.Metadat
 // createTopicsVersion is the version for the broker's own requests.
 const createTopicsVersion = 7
 
-// createNeeded sends a CreateTopics request to the active controller on this broker's own behalf.
-func (a *API) createNeeded(c *Call, req *wire.CreateTopicsRequest) (*wire.CreateTopicsResponse, error) {
+const (
+	// creationWait limits how long a request waits for the topics that it creates as a side effect, because the client's later
+	// requests wait behind it.
+	creationWait = 2 * time.Second
+	// maxLateCreations is the number of creations without a waiting request at which no more are started.
+	maxLateCreations = 16
+)
+
+// createNeeded creates the topics that a request needs, on behalf of this broker or of the client. If the controller is slow to respond,
+// it returns RequestTimedOut, and the creation continues in the background.
+func (a *API) createNeeded(c *Call, req *wire.CreateTopicsRequest, asBroker bool) (*wire.CreateTopicsResponse, error) {
 	defer c.addRemoteTime(time.Now())
-	resp := new(wire.CreateTopicsResponse)
-	c.asBroker = a.Authorizer != nil // the client may lack permission to create the topic
-	defer func() { c.asBroker = false }()
-	err := a.callController(c, req, createTopicsVersion, resp, func() (err error) {
-		resp, err = a.Controller.CreateTopics(c.caller(a), req)
-		return err
-	})
-	if err != nil {
-		return nil, err
+	wait := creationWait
+	switch late := a.lateCreations.Load(); {
+	case late >= maxLateCreations:
+		return nil, wire.RequestTimedOut
+	case late > 0 || !a.Replicas.Alive():
+		wait = 0
 	}
-	a.auditChange(c, req, resp)
-	a.AwaitMetadata()
-	return resp, nil
+	detached := c.detach()
+	detached.asBroker = asBroker && a.Authorizer != nil // the client may lack permission to create the topic
+	resp, done := new(wire.CreateTopicsResponse), make(chan error, 1)
+	go func() {
+		err := a.callController(detached, req, createTopicsVersion, resp, func() (err error) {
+			resp, err = a.Controller.CreateTopics(detached.caller(a), req)
+			return err
+		})
+		if err == nil {
+			a.auditChange(detached, req, resp)
+		}
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		if err == nil {
+			a.AwaitMetadata()
+		}
+		return resp, err
+	case <-time.After(wait):
+		a.lateCreations.Add(1)
+		go func() {
+			<-done //nolint:errcheck // the client's retry triggers another attempt
+			a.lateCreations.Add(-1)
+		}()
+		return nil, wire.RequestTimedOut
+	}
 }
 
 // autoRequest returns an empty CreateTopics request for automatic topic creation.

@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/flow"
 	"github.com/brolga-io/brolga/internal/memory"
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -24,7 +25,9 @@ type Call struct {
 
 	// forwarded is set if a broker forwarded the request.
 	forwarded *forwarded
-	// asBroker is true while the broker sends a request to the controller on its own behalf instead of the client's.
+	// detachedAs is the principal of a detached call, whose connection may authenticate again at any time.
+	detachedAs *auth.Principal
+	// asBroker is true if the broker sends a request to the controller on its own behalf instead of the client's.
 	asBroker bool
 	// controllerErr, if not nil, is the reason why the request cannot be passed to the active controller.
 	controllerErr error
@@ -43,6 +46,14 @@ type Call struct {
 	// rows is a buffer reused across Metadata responses. Clients refresh their metadata constantly, and a partition
 	// takes more memory here than in the encoded response.
 	rows []wire.MetadataResponsePartition
+}
+
+// detach returns a call for a request to the controller that may outlast c.
+func (c *Call) detach() *Call {
+	return &Call{
+		Conn: c.Conn, Header: wire.RequestHeader{ClientID: new(c.ClientID())}, Version: c.Version, Image: c.Image,
+		detachedAs: new(c.principal()), quotas: callQuotas{mutations: c.mutations()},
+	}
 }
 
 // maxKeptRows is the maximum capacity of Call.rows that is retained for reuse.

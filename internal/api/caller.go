@@ -8,6 +8,9 @@ import (
 
 // principal returns the principal of the request.
 func (c *Call) principal() auth.Principal {
+	if c.detachedAs != nil {
+		return *c.detachedAs
+	}
 	if c.forwarded != nil {
 		return c.forwarded.principal
 	}

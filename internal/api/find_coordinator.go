@@ -92,7 +92,7 @@ func (a *API) coordinatorOf(c *Call, keyType int8, key string) wire.FindCoordina
 func (a *API) createCoordinatorTopic(c *Call, name string) *metadata.Topic {
 	req := a.autoRequest()
 	req.Topics = append(req.Topics, controller.AutoTopic(name, a.Config().Static))
-	resp, err := a.createNeeded(c, req)
+	resp, err := a.createNeeded(c, req, true)
 	if err != nil {
 		return nil
 	}

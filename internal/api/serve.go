@@ -101,7 +101,6 @@ func (a *API) newCall(conn *server.Conn, frame []byte) *Call {
 	c.NowMs = conn.NowMs()
 	c.forwarded = nil
 	c.controllerErr = nil
-	c.asBroker = false
 	c.Header.ClientID, c.logged = stateOf(conn).clientID, 0
 	c.reader.Reset(frame)
 	return c

@@ -62,11 +62,7 @@ func (a *API) createAsClient(c *Call, topics []wire.CreateTopicsRequestCreatable
 		}
 		req.Topics = append(req.Topics, t)
 	}
-	resp := new(wire.CreateTopicsResponse)
-	err := a.callController(c, req, createTopicsVersion, resp, func() (err error) {
-		resp, err = a.Controller.CreateTopics(c.caller(a), req)
-		return err
-	})
+	resp, err := a.createNeeded(c, req, false)
 	var failed []string
 	if err != nil {
 		code, message := controllerError(err)
@@ -74,8 +70,6 @@ func (a *API) createAsClient(c *Call, topics []wire.CreateTopicsRequestCreatable
 			failed = append(failed, req.Topics[i].Name+" ("+errorText(code, message)+")")
 		}
 	} else {
-		a.auditChange(c, req, resp)
-		a.AwaitMetadata()
 		for i := range resp.Topics {
 			if t := &resp.Topics[i]; t.ErrorCode != wire.None && t.ErrorCode != wire.TopicAlreadyExists {
 				failed = append(failed, t.Name+" ("+errorText(t.ErrorCode, t.ErrorMessage)+")")
