@@ -65,6 +65,6 @@ func newFourLetterHandler(p map[string]string) fourLetterHandler {
 	self, _ := strconv.Atoi(p["node.id"]) // written by zooKeeperProperties
 	_, port, _ := strings.Cut(p["listeners"], controllers+"://0.0.0.0:")
 	port, _, _ = strings.Cut(port, ",")
-	return fourLetterHandler{address: net.JoinHostPort("127.0.0.1", port), self: self, roundTrip: roundTrip,
+	return fourLetterHandler{address: net.JoinHostPort("127.0.0.1", port), self: self, roundTrip: newRoundTrip(),
 		voters: 1 + strings.Count(p["controller.quorum.voters"], ",")}
 }

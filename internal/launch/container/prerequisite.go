@@ -200,12 +200,17 @@ func brokersReady(ctx context.Context, want, servers string) error {
 	if err != nil || err2 != nil {
 		return errUsage
 	}
+	roundTrip := newRoundTrip()
 	return retry(ctx, func() (err error) {
 		for _, address := range addresses {
 			req := &wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{}}
 			var resp wire.MetadataResponse
 			const version = 1
-			if err = roundTrip(address, req, version, &resp); err == nil && len(resp.Brokers) >= minBrokers {
+			err = roundTrip(address, req, version, &resp)
+			if resp.ControllerId < 0 {
+				resp.Brokers = nil // all are fenced
+			}
+			if err == nil && len(resp.Brokers) >= minBrokers {
 				return nil
 			}
 			if err == nil {

@@ -1,11 +1,17 @@
 package container
 
 import (
+	"context"
 	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 func TestPrerequisites(t *testing.T) {
@@ -77,6 +83,22 @@ func TestPortOfStartingBrokerIsNotOpen(t *testing.T) {
 	for _, command := range [][]string{{"nc", "-z", host, port}, {"dub", "wait", host, port, "0"}} {
 		if code := Run(command, (&fakeContainer{}).host()); code != 1 {
 			t.Errorf("%s: exit code %d, want 1", command, code)
+		}
+	}
+}
+
+func TestFencedBrokersAreNotReady(t *testing.T) {
+	for controller, ready := range map[int32]bool{1: true, -1: false} {
+		fake := kfake.MustCluster(kfake.NumBrokers(1))
+		t.Cleanup(fake.Close)
+		ctx, cancel := context.WithCancel(t.Context())
+		fake.ControlKey(wire.APIKeyMetadata, func(req kmsg.Request) (kmsg.Response, error, bool) {
+			fake.KeepControl()
+			cancel()
+			return &kmsg.MetadataResponse{Version: req.GetVersion(), ControllerID: controller, Brokers: []kmsg.MetadataResponseBroker{{}}}, nil, true
+		})
+		if err := brokersReady(ctx, "1", fake.ListenAddrs()[0]); (err == nil) != ready {
+			t.Errorf("with the controller ID %d: %v", controller, err)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"time"
 
@@ -17,12 +18,15 @@ const (
 	retryBackoff   = 200 * time.Millisecond
 )
 
-// roundTrip sends one request to a node on a new connection.
-func roundTrip(address string, req wire.Request, version int16, resp wire.Message) error {
-	c := peer.NewConn(peer.Options{ClientID: "container", ConnectTimeout: requestTimeout, RequestTimeout: requestTimeout},
-		func() (string, bool) { return address, true })
-	err := c.RoundTrip(req, version, resp)
-	return errors.Join(err, c.Close())
+// newRoundTrip returns a function that sends one request to a node on a new connection. A retry benefits from an earlier DNS lookup.
+func newRoundTrip() func(address string, req wire.Request, version int16, resp wire.Message) error {
+	dialer := &peer.Dialer{LookupHost: net.LookupHost}
+	o := peer.Options{ClientID: "container", Dial: dialer.Dial, ConnectTimeout: requestTimeout, RequestTimeout: requestTimeout}
+	return func(address string, req wire.Request, version int16, resp wire.Message) error {
+		c := peer.NewConn(o, func() (string, bool) { return address, true })
+		err := c.RoundTrip(req, version, resp)
+		return errors.Join(err, c.Close())
+	}
 }
 
 const describeControllersVersion = 1
@@ -39,6 +43,7 @@ func describeControllers() *wire.DescribeClusterRequest {
 // fetchClusterID requests the cluster ID from each controller in turn, until one responds or ctx is done.
 func fetchClusterID(ctx context.Context, addresses []string) (string, error) {
 	var last error
+	roundTrip := newRoundTrip()
 	for {
 		for _, address := range addresses {
 			var resp wire.DescribeClusterResponse
