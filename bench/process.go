@@ -137,7 +137,7 @@ const listenTimeout = 5 * time.Minute
 
 func (b *broker) awaitListening() error {
 	// The interval is the resolution of the startup benchmarks.
-	return waittest.Poll(context.Background(), listenTimeout, time.Millisecond, func() error { return proctest.Serves(b.addr) })
+	return waittest.Poll(context.Background(), listenTimeout, time.Millisecond, func() error { return proctest.Connect(b.addr) })
 }
 
 // stop kills the processes and removes their directory.

@@ -1,9 +1,7 @@
 package load
 
 import (
-	"errors"
 	"fmt"
-	"syscall"
 	"time"
 )
 
@@ -13,21 +11,6 @@ const formTimeout = 30 * time.Second
 // Create creates the topic with the given replication factor and returns once it accepts writes. It retries until
 // enough brokers are registered and any previous topic of the same name has been deleted.
 func Create(addr string, partitions, replicas int) error {
-	return repeatAfterReset(func() error { return create(addr, partitions, replicas) })
-}
-
-// repeatAfterReset calls connect again for as long as its connection is reset, which a brolga node does until it is ready.
-func repeatAfterReset(connect func() error) error {
-	for deadline := time.Now().Add(firstAckTimeout); ; time.Sleep(time.Millisecond) {
-		err := connect()
-		reset := errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
-		if !reset || time.Now().After(deadline) {
-			return err
-		}
-	}
-}
-
-func create(addr string, partitions, replicas int) error {
 	c, err := dialWithRetry(addr)
 	if err != nil {
 		return err
@@ -86,10 +69,6 @@ func (c *conn) produceWithRetry(request []byte) error {
 // FirstAck connects as soon as the broker is listening and returns when the first record is acknowledged. If auto is
 // set, it first sends a Metadata request to auto-create the topic.
 func FirstAck(addr string, auto bool) error {
-	return repeatAfterReset(func() error { return connectAndProduce(addr, auto) })
-}
-
-func connectAndProduce(addr string, auto bool) error {
 	c, err := dialWithRetry(addr)
 	if err != nil {
 		return err

@@ -24,8 +24,8 @@ func (n *Node) bootstrapOptions() bootstrap.Options {
 
 // serveBootstrap implements bootstrap.Options.Serve.
 func (n *Node) serveBootstrap(h server.Handler) (stop func(), err error) {
-	sockets, err := n.bindAll(n.cfg.ControllerListeners())
-	if err != nil {
+	sockets := withoutSockets(n.cfg.ControllerListeners())
+	if err := n.bind(sockets, nil); err != nil {
 		return nil, err
 	}
 	s := server.New(server.Config{MaxRequestBytes: 1 << 16, Log: n.logger(logging.Server)}, h)

@@ -164,7 +164,6 @@ func (n *Node) buildServers() {
 	cfg.ReceiveBufferBytes = bufferBytes(n.cfg, "socket.receive.buffer.bytes")
 	cfg.Metrics, cfg.AdmitConnection = &n.metrics.Server, n.quotas.AdmitConnection
 	cfg.Limits = connectionLimits(n.effective.Load())
-	cfg.Ready = n.serving.Load
 	n.server = server.New(cfg, n.api)
 }
 

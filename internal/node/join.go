@@ -83,9 +83,6 @@ func (n *Node) join(ctx context.Context) error {
 	default:
 		n.publisher.seen = n.leaveQuorum
 	}
-	for _, l := range n.listeners { // they reset connections until serve is called
-		n.server.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
-	}
 	for _, l := range n.controllerListeners {
 		n.controllerServer.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
 	}
@@ -135,7 +132,7 @@ func (n *Node) prepareRegistration() error {
 	}
 	n.registrar = membership.NewRegistrar(membership.RegistrarOptions{
 		Log: n.log, Channel: n.channel, Image: n.publisher.Image, Request: n.registration(), OfflineDirs: n.offlineDirs,
-		CordonedDirs: n.cordonedDirs, Hangs: func() bool { return n.hanging != nil && n.hanging.Hangs.Load() },
+		CordonedDirs: n.cordonedDirs, WantsFence: func() bool { return !n.listening.Load() || n.hanging != nil && n.hanging.Hangs.Load() },
 		Wake: n.heartbeatWanted, RegisteredAs: n.noteRegistration,
 		Interval:    n.durationOr("broker.heartbeat.interval.ms", heartbeatMs),
 		Session:     n.durationOr("broker.session.timeout.ms", sessionMs),
@@ -159,7 +156,7 @@ func (n *Node) prepareRegistration() error {
 	return nil
 }
 
-// awaitUnfenced registers the broker and waits until it is unfenced.
+// awaitUnfenced registers the broker, opens its ports once it has caught up, and waits until it is unfenced.
 func (n *Node) awaitUnfenced(ctx context.Context) error {
 	go n.registrar.Run(n.publisher, n.fail)
 	go n.assigner.Run()
@@ -170,6 +167,14 @@ func (n *Node) awaitUnfenced(ctx context.Context) error {
 	for {
 		changed := n.publisher.NextChange()
 		image := n.publisher.Applied()
+		if n.registrar.Registered(image) && !n.listening.Load() {
+			// Scripts take an open port for a broker that serves, but the controller takes an unfenced broker without one for dead.
+			if err := n.bind(n.listeners, nil); err != nil {
+				return err
+			}
+			n.listening.Store(true)
+			n.heartbeatNow()
+		}
 		if n.registrar.Unfenced(image) {
 			return nil
 		}

@@ -10,6 +10,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -143,7 +144,8 @@ type Node struct {
 	accounts        *memory.Accounts
 	stopBackstop    chan struct{}
 	storageLoggedNs atomic.Int64 // time of the last warning from logStorageRetry, in Unix nanoseconds
-	// serving is set once the broker listeners serve requests.
+	// listening is set once the ports of the broker listeners are open, and serving once they accept connections.
+	listening   atomic.Bool
 	serving     atomic.Bool
 	metrics     *metrics.Registry
 	metricsHTTP *web.Server
@@ -227,13 +229,14 @@ func (n *Node) isBroker() bool { return n.cfg.HasRole(config.RoleBroker) }
 // isController reports whether this process has the controller role.
 func (n *Node) isController() bool { return n.cfg.HasRole(config.RoleController) }
 
-// listen binds the listeners, so that their ports are known before the broker registers.
-func (n *Node) listen() (err error) {
-	if n.listeners, err = n.bindAll(n.cfg.Listeners()); err != nil {
+// listen opens the controller listeners. The broker listeners wait for awaitUnfenced, except for those with port 0: the broker needs
+// their numbers to register, and nobody can be waiting for them.
+func (n *Node) listen() error {
+	n.listeners, n.controllerListeners = withoutSockets(n.cfg.Listeners()), withoutSockets(n.cfg.ControllerListeners())
+	if err := n.bind(n.listeners, func(address string) bool { return !strings.HasSuffix(address, ":0") }); err != nil {
 		return err
 	}
-	n.controllerListeners, err = n.bindAll(n.cfg.ControllerListeners())
-	return err
+	return n.bind(n.controllerListeners, nil)
 }
 
 // logger returns the named logger.

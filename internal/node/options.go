@@ -22,6 +22,8 @@ type Options struct {
 	Listen func(address string) (net.Listener, error)
 	Dial   peer.Dial
 	Clock  sched.Clock
+	// canBind is set only with the default Listen, because it uses the real network.
+	canBind func(address string) bool
 	// Machine is passed to logdir.Config.Machine. It defaults to vfs.MachineOf, unless FS is set.
 	Machine func(dir string) string
 	// Space is passed to diskspace.Options.Space. It defaults to vfs.Space, unless FS is set.
@@ -68,10 +70,10 @@ func (o Options) withDefaults() Options {
 		o.Space = func(string) (vfs.Usage, error) { return vfs.Usage{}, errors.ErrUnsupported }
 	}
 	if o.Listen == nil {
-		o.Listen = server.Listen
+		o.Listen, o.canBind = server.Listen, canBind
 	}
 	if o.Dial == nil {
-		o.Dial = peer.DialTCP
+		o.Dial = (&peer.Dialer{LookupHost: net.LookupHost}).Dial
 	}
 	if o.Clock == nil {
 		o.Clock = sched.SystemClock{}

@@ -69,8 +69,8 @@ func (n *Node) checkStoredMetadata() error {
 // checkListeners verifies that all listeners can be opened. It releases the ports again, because other nodes treat an
 // open port as a sign of a live process, and log recovery may take a long time.
 func (n *Node) checkListeners() error {
-	all, err := n.bindAll(slices.Concat(n.cfg.Listeners(), n.cfg.ControllerListeners()))
-	if err != nil {
+	all := withoutSockets(slices.Concat(n.cfg.Listeners(), n.cfg.ControllerListeners()))
+	if err := n.bind(all, n.o.canBind); err != nil {
 		return err
 	}
 	closeAll(all)

@@ -24,6 +24,9 @@ func (n *Node) serve() error {
 		return err
 	}
 	n.serving.Store(true)
+	for _, l := range n.listeners {
+		n.server.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
+	}
 	if n.isBroker() {
 		for _, e := range n.registrar.Request.Listeners {
 			n.log.Info(fmt.Sprintf("Listener %s is advertised as %s:%d", e.Name, e.Host, e.Port))

@@ -1,74 +1,62 @@
 package node
 
 import (
-	"context"
 	"errors"
-	"log/slog"
+	"fmt"
 	"net"
-	"sync"
+	"strings"
 	"syscall"
 	"testing"
-	"time"
-
-	"github.com/twmb/franz-go/pkg/kfake"
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 	"github.com/brolga-io/brolga/internal/logdir/diskspace"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/server/security"
 )
 
-func TestStartingBrokerTurnsClientsAway(t *testing.T) {
+// reserveAddress returns a free address with a fixed port.
+func reserveAddress(t *testing.T) string {
+	ports := new(proctest.Ports)
+	t.Cleanup(ports.Release)
+	return fmt.Sprint("127.0.0.1:", must(ports.Reserve(1))(t))
+}
+
+func TestBrokerPortInUseIsFatal(t *testing.T) {
 	t.Parallel()
-	all := settings(t.TempDir(), "controller.listener.names=C", "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT",
-		"listeners=PLAINTEXT://127.0.0.1:0,C://127.0.0.1:0", "controller.quorum.voters=1@127.0.0.1:1,2@127.0.0.1:2,3@127.0.0.1:3")
-	cfg := must(config.Load(config.Standalone(), all))(t)
-	addresses := make(chan string, 4)
-	o := Options{
-		Log: slog.New(slog.DiscardHandler), ClusterID: "MkU3OEVBNTcwNTJENDM2Qg", Space: diskspace.Fake,
-		Listen: func(address string) (net.Listener, error) {
-			l, err := net.Listen("tcp", address)
-			if err == nil {
-				addresses <- l.Addr().String()
-			}
-			return l, err
-		},
-		Dial: func(string, time.Duration) (net.Conn, error) { return nil, syscall.ECONNREFUSED },
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), waittest.Timeout)
-	var starting sync.WaitGroup
-	defer starting.Wait()
-	defer cancel()
-	starting.Go(func() {
-		defer close(addresses)
-		if _, err := Start(ctx, cfg, o); !errors.Is(err, context.Canceled) {
-			t.Errorf("Start() = %v, want it to wait for the other voters", err)
+	for _, afterPreflight := range []bool{false, true} {
+		address, text := reserveAddress(t), &logText{}
+		occupy := func(*security.Listeners) error {
+			other := must(net.Listen("tcp", address))(t)
+			t.Cleanup(func() { other.Close() })
+			return nil
 		}
-	})
-	_, _ = <-addresses, <-addresses // the preflight's
-	broker, controller := <-addresses, <-addresses
-
-	// A refused connection would tell other nodes that the process is dead.
-	conn, err := net.Dial("tcp", broker)
-	if err == nil {
-		defer conn.Close()
-		_ = conn.SetDeadline(time.Now().Add(waittest.Timeout))
-		_, err = conn.Read(make([]byte, 1))
-	}
-	if !errors.Is(err, syscall.ECONNRESET) {
-		t.Fatalf("the broker listener: got %v, want a reset", err)
-	}
-
-	healthy := must(kfake.NewCluster(kfake.NumBrokers(1)))(t)
-	defer healthy.Close()
-	for _, seeds := range [][]string{{controller}, {broker, healthy.ListenAddrs()[0]}, {healthy.ListenAddrs()[0], broker}} {
-		client := must(kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.RetryBackoffFn(func(int) time.Duration { return 0 })))(t)
-		for range seeds { // the client uses its seeds in turn
-			if _, err := client.Request(ctx, kmsg.NewPtrApiVersionsRequest()); err != nil {
-				t.Errorf("with the seeds %v: %v", seeds, err)
-			}
+		o := Options{Log: logging.New(text, logging.Options{}), Space: diskspace.Fake}
+		if afterPreflight {
+			o.Preflight = occupy
+		} else {
+			_ = occupy(nil)
 		}
-		client.Close()
+		cfg := must(config.Load(config.Standalone(), settings(t.TempDir(), "listeners=PLAINTEXT://"+address)))(t)
+		_, err := Start(t.Context(), cfg, o)
+		if !errors.Is(err, syscall.EADDRINUSE) || strings.Contains(text.String(), "Registered broker") != afterPreflight {
+			t.Errorf("taken after the preflight: %v; Start() = %v\n%s", afterPreflight, err, text)
+		}
+	}
+}
+
+func TestCanBind(t *testing.T) {
+	t.Parallel()
+	for _, host := range []string{"", "0.0.0.0", "127.0.0.1", "localhost"} {
+		loopback := reserveAddress(t)
+		address := strings.Replace(loopback, "127.0.0.1", host, 1)
+		if !canBind(address) {
+			t.Errorf("%s is free", address)
+		}
+		other := must(net.Listen("tcp", loopback))(t)
+		if canBind(address) {
+			t.Errorf("%s is in use", address)
+		}
+		other.Close()
 	}
 }

@@ -24,10 +24,6 @@ func (s *Server) runAccept(name string, l net.Listener, security *Security) {
 		nc, err := l.Accept()
 		if err == nil {
 			backoff.Reset()
-			if s.cfg.Ready != nil && !s.cfg.Ready() {
-				reset(nc)
-				continue
-			}
 			if s.rejectOverQuota(nc, name) {
 				continue // it does not count against the other clients' creation rate
 			}

@@ -32,8 +32,6 @@ type Config struct {
 	Reserved          int
 	ReservedListeners []string
 
-	// Ready, if not nil, reports whether requests can be served. Until then, connections are reset as soon as they are accepted.
-	Ready func() bool
 	// AdmitConnection, if not nil, is called for each accepted connection; protected is true on Limits.Protected. A positive
 	// result rejects the connection, which is closed after that delay. It must not block.
 	AdmitConnection func(from netip.Addr, protected bool) time.Duration

@@ -120,7 +120,7 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 		return
 	}
 	reason := "could not be established. Node may not be available."
-	if conn != nil && !WasReset(err) {
+	if conn != nil && !wasReset(err) {
 		reason = fmt.Sprintf("was accepted, but the peer did not respond like a Kafka broker (%v). It may still be starting, another program "+
 			"may be using the port, or security.protocol may not match.", RootCause(err))
 	}

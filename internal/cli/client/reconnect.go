@@ -89,8 +89,8 @@ func (c *Client) withBackoff(dial dialFunc) dialFunc {
 	}
 }
 
-// WasReset reports whether the peer has reset a connection, which a starting broker does.
-func WasReset(err error) bool {
+// wasReset reports whether the peer has reset a connection, which a stopping broker does.
+func wasReset(err error) bool {
 	return errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 

@@ -16,7 +16,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/client"
-	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // probeStepTimeout is the timeout for each step of a probe. Clients wait longer, but a broker that is this slow is
@@ -63,7 +62,7 @@ func Probe(ctx context.Context, address string, props client.Props) *ProbeResult
 	}
 	security, err := client.SecurityOptions(props, nil)
 	if err == nil {
-		err = p.fetchUnlessStarting(ctx, security, probeStepTimeout, true)
+		err = p.fetchMetadata(ctx, security, probeStepTimeout, true)
 	}
 	p.explain(err)
 	return p
@@ -76,16 +75,9 @@ func tryBroker(ctx context.Context, address string, security []kgo.Opt, timeout 
 		return Probe(ctx, address, nil)
 	}
 	p := &ProbeResult{address: address}
-	err = p.fetchUnlessStarting(ctx, security, timeout, false)
-	for err == errStarting && sched.Sleep(ctx, startingPause) == nil { // scripts often run a command right after they start a broker
-		if err = p.fetchUnlessStarting(ctx, security, timeout, false); err != nil && ctx.Err() != nil {
-			err = errStarting
-		}
-	}
+	err = p.fetchMetadata(ctx, security, timeout, false)
 	_, unresolved := errors.AsType[*net.DNSError](err)
 	switch failed, _ := errors.AsType[*net.OpError](err); {
-	case err == errStarting:
-		p.explain(err)
 	case unresolved:
 		p.Failure = "cannot be resolved: unknown host " + host
 	case failed != nil && failed.Op == "dial":
@@ -105,8 +97,6 @@ func (p *ProbeResult) explain(err error) {
 	}
 	p.rejected = true
 	switch rejection := client.AuthenticationError(err); {
-	case err == errStarting:
-		p.rejected, p.Failure = false, err.Error()
 	case errors.Is(err, kerr.SaslAuthenticationFailed):
 		p.Failure = "rejected the credentials (" + rejection.Text + "): check the user, the password and the SASL mechanism"
 	case errors.Is(err, kerr.UnsupportedSaslMechanism), errors.Is(err, kerr.IllegalSaslState):
@@ -130,36 +120,12 @@ const NotListening = "refuses connections: nothing is listening"
 func notConnected(err error, port string) string {
 	var timeout net.Error
 	switch {
-	case client.WasReset(err): // the reset can arrive before the dial returns
-		return errStarting.Error()
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return NotListening + " on port " + port
 	case errors.As(err, &timeout) && timeout.Timeout():
 		return fmt.Sprintf("did not respond within %v: it may be on another network or behind a firewall", probeStepTimeout)
 	}
 	return "is unreachable: " + client.RootCause(err)
-}
-
-var errStarting = errors.New("resets connections: the broker is probably still starting, so check its log")
-
-const startingPause = 100 * time.Millisecond
-
-// fetchUnlessStarting is fetchMetadata, but returns errStarting for a broker that is not ready. A listener that expects another security
-// protocol may also reset a connection, but only after it has received something.
-func (p *ProbeResult) fetchUnlessStarting(ctx context.Context, security []kgo.Opt, step time.Duration, identify bool) error {
-	if err := p.fetchMetadata(ctx, security, step, identify); !client.WasReset(err) {
-		return err
-	}
-	conn, err := (&net.Dialer{Timeout: probeStepTimeout}).DialContext(ctx, "tcp", p.address)
-	if err == nil {
-		_ = conn.SetDeadline(time.Now().Add(time.Second)) // fails only if the read does too
-		_, err = conn.Read(make([]byte, 1))
-		conn.Close()
-	}
-	if client.WasReset(err) {
-		return errStarting
-	}
-	return p.fetchMetadata(ctx, security, step, identify) // it may have become ready in the meantime
 }
 
 // fetchMetadata sends a Metadata request, which all Kafka versions support, and optionally identifies the broker.

@@ -1,10 +1,8 @@
 package nodeinfo
 
 import (
-	"io"
 	"net"
 	"strings"
-	"sync/atomic"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -41,14 +39,8 @@ func startFake(t *testing.T) string {
 	return fake.ListenAddrs()[0]
 }
 
-func TestStartingBrokerIsNotMistakenForWrongSecuritySettings(t *testing.T) {
+func TestPlaintextListenerIsRecognized(t *testing.T) {
 	t.Parallel()
-	for _, protocol := range []string{"PLAINTEXT", "SSL"} {
-		p := Probe(t.Context(), listen(t, reset), client.Props{"security.protocol": protocol})
-		if !strings.Contains(p.Failure, "still starting") || strings.Contains(p.Failure, "TLS") {
-			t.Errorf("%s: got %q", protocol, p.Failure)
-		}
-	}
 	plaintext := listen(t, func(conn *net.TCPConn) { // Kafka reads the length of a request, and leaves the rest
 		_, _ = conn.Read(make([]byte, 4))
 		reset(conn)
@@ -64,23 +56,5 @@ func TestFrozenBootstrapServerIsLeftOut(t *testing.T) {
 	found, err := Reachable(frozen+", "+healthy, client.Props{"default.api.timeout.ms": "60000"})
 	if err != nil || strings.Join(found.Servers, ",") != healthy {
 		t.Errorf("got %+v, %v, want only %s", found, err, healthy)
-	}
-}
-
-func TestCommandsWaitForAStartingBroker(t *testing.T) {
-	t.Parallel()
-	ready := startFake(t)
-	var connections atomic.Int32
-	address := listen(t, func(conn *net.TCPConn) {
-		if connections.Add(1) <= 8 {
-			reset(conn)
-		} else if broker, err := net.Dial("tcp", ready); err == nil {
-			defer broker.Close()
-			go func() { _, _ = io.Copy(conn, broker) }()
-			_, _ = io.Copy(broker, conn)
-		}
-	})
-	if _, err := Reachable(address, client.Props{"default.api.timeout.ms": "60000"}); err != nil {
-		t.Error(err)
 	}
 }

@@ -52,9 +52,8 @@ type RegistrarOptions struct {
 	// OfflineDirs returns the failed data directories. CordonedDirs returns those that accept no new replicas, or nil
 	// if that is not known yet.
 	OfflineDirs, CordonedDirs func() []wire.UUID
-	// Hangs reports whether a disk is unresponsive. If so, the broker requests to be fenced, so that other brokers take
-	// over its leaderships.
-	Hangs func() bool
+	// WantsFence reports whether the broker must become or remain fenced, because a disk is unresponsive or its ports are not open yet.
+	WantsFence func() bool
 	// Interval is the heartbeat interval, and Session is the session timeout.
 	Interval, Session time.Duration
 	// ReportLimit is log.dir.failure.timeout.ms. The broker shuts down if it cannot report a failed directory within
@@ -296,7 +295,7 @@ func (r *Registrar) heartbeat(epoch int64) *wire.BrokerHeartbeatRequest {
 	hb.BrokerId, hb.BrokerEpoch = r.Request.BrokerId, epoch
 	hb.CurrentMetadataOffset = r.Image().Offset()
 	hb.WantShutDown = r.wantsShutdown()
-	hb.WantFence = r.Hangs() && !hb.WantShutDown
+	hb.WantFence = r.WantsFence() && !hb.WantShutDown
 	hb.OfflineLogDirs, hb.CordonedLogDirs = r.OfflineDirs(), r.CordonedDirs()
 	return hb
 }

@@ -68,7 +68,7 @@ func TestHeartbeatsAreSentAtTheInterval(t *testing.T) {
 		noDirs := func() []wire.UUID { return nil }
 		r := NewRegistrar(RegistrarOptions{
 			Log: slog.New(slog.DiscardHandler), Channel: &Channel{Heartbeats: conn}, Interval: 7 * time.Second, Image: metadata.Empty,
-			RegisteredAs: func(int64) error { return nil }, OfflineDirs: noDirs, CordonedDirs: noDirs, Hangs: func() bool { return false },
+			RegisteredAs: func(int64) error { return nil }, OfflineDirs: noDirs, CordonedDirs: noDirs, WantsFence: func() bool { return false },
 		})
 		go r.Run(noMetadata{}, func(err error) { t.Error(err) })
 		time.Sleep(20 * time.Second)

@@ -1,14 +1,9 @@
 package proctest
 
 import (
-	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net"
-	"time"
-
-	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // The range is below Linux's ephemeral ports, which start at 32768, so the kernel cannot assign a stopped server's port to
@@ -71,21 +66,6 @@ func (p *Ports) reserve(port int) bool {
 }
 
 func loopback(port int) string { return fmt.Sprint("127.0.0.1:", port) }
-
-// Serves is like Connect, but fails for a broker that is still starting. It works with any protocol: a server that reads from a connection
-// closes it in an orderly way when the client does, whereas a starting broker resets it.
-func Serves(address string) error {
-	conn, err := net.Dial("tcp", address)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	if err := errors.Join(conn.SetDeadline(time.Now().Add(waittest.Timeout)), conn.(*net.TCPConn).CloseWrite()); err != nil {
-		return err
-	}
-	_, err = io.Copy(io.Discard, conn)
-	return err
-}
 
 // Connect returns nil if something accepts TCP connections at address.
 func Connect(address string) error {
