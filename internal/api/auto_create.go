@@ -15,6 +15,7 @@ import (
 // reads it, and kafka-go's writer fails. Returning the new topic immediately avoids that.
 func (a *API) autoCreate(c *Call, req *wire.MetadataRequest, rows []wire.MetadataResponseTopic, missing []int) {
 	create := a.autoRequest()
+	static := c.Image.WithSharedConfigs(a.Config().Static)
 	for _, i := range missing {
 		name := *rows[i].Name
 		if c.Image.ReservedByMirror(name) {
@@ -23,7 +24,7 @@ func (a *API) autoCreate(c *Call, req *wire.MetadataRequest, rows []wire.Metadat
 			rows[i].ErrorCode = wire.PolicyViolation // the response has no room for a message
 			continue
 		}
-		create.Topics = append(create.Topics, controller.AutoTopic(name, a.Config().Static))
+		create.Topics = append(create.Topics, controller.AutoTopic(name, static))
 	}
 	if len(create.Topics) == 0 {
 		return

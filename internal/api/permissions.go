@@ -5,6 +5,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -37,8 +38,10 @@ func (a *API) listPermissions(c *Call, query adminapi.PermissionsQuery) (result 
 		}
 		return bits
 	}
+	denyByDefault := a.Authorizer != nil && !a.Authorizer.AllowIfNoACL
+	canHaveACLs := !a.Config().Static.Bool(config.ReplacesZooKeeperKey) || c.Image.ACLIndex().Len() > 0
 	result = adminapi.Permissions{
-		Principal: q.Principal.String(), Authorizer: a.Authorizer != nil, DenyByDefault: a.Authorizer != nil && !a.Authorizer.AllowIfNoACL,
+		Principal: q.Principal.String(), Authorizer: denyByDefault || a.Authorizer != nil && canHaveACLs, DenyByDefault: denyByDefault,
 		Cluster: allowed(clusterOperations, auth.Cluster, auth.ClusterName),
 	}
 	for _, name := range query.Topics {

@@ -37,9 +37,6 @@ func AutoTopic(name string, static *config.Static) wire.CreateTopicsRequestCreat
 			"min.insync.replicas", static.String("share.coordinator.state.topic.min.isr"),
 			"retention.ms", "-1")
 	default:
-		if static.Bool(config.ReplacesZooKeeperKey) {
-			break // the controller has the safest defaults of all brokers
-		}
 		// This broker's own defaults override the controller's.
 		if static.IsSet("num.partitions") {
 			t.NumPartitions = int32(static.Int("num.partitions"))

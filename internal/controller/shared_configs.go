@@ -10,12 +10,8 @@ import (
 
 // static returns the controller's static configuration, which includes the brokers' config.SharedKeys if it replaces ZooKeeper.
 func (d *decision) static() *config.Static {
-	if !d.Static.Bool(config.ReplacesZooKeeperKey) {
-		return d.Static
-	}
 	if d.sharedStatic == nil {
-		shared, _ := metadata.SharedConfigs(d.brokersExcept(NoBroker))
-		d.sharedStatic = d.Static.With(shared)
+		d.sharedStatic = d.image.WithSharedConfigs(d.Static)
 	}
 	return d.sharedStatic
 }

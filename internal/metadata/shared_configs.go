@@ -43,11 +43,20 @@ func SharedConfigs(brokers []*Broker) (safest map[string]string, warnings []stri
 		}
 		safest[key] = slices.MaxFunc(values, config.CompareSafety)
 		if len(slices.Compact(values)) > 1 {
-			warnings = append(warnings, fmt.Sprintf("The brokers disagree on %s (%s); the safer value %s takes precedence. Give all brokers "+
+			warnings = append(warnings, fmt.Sprintf("The brokers disagree on %s (%s); of these, the safer %s counts. Give all brokers "+
 				"the same value, and remove those that no longer exist with kafka-cluster unregister", key, strings.Join(described, ", "), safest[key]))
 		}
 	}
 	return safest, warnings
+}
+
+// WithSharedConfigs returns a node's configuration, with the result of SharedConfigs if its controllers replace ZooKeeper.
+func (i *Image) WithSharedConfigs(static *config.Static) *config.Static {
+	if !static.Bool(config.ReplacesZooKeeperKey) {
+		return static
+	}
+	shared, _ := SharedConfigs(slices.Collect(i.Brokers()))
+	return static.With(shared)
 }
 
 func (b *Broker) sharedConfig(key string) (value string, ok bool) {
