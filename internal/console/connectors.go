@@ -2,13 +2,10 @@ package console
 
 import (
 	"cmp"
-	"context"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -43,8 +40,7 @@ func (t *routeTable) connectors() {
 	t.del(c+"/{connect}/{connector}", "deleteConnector", "Delete a connector.", changeWithoutBody((*call).deleteConnector))
 }
 
-// withConnectTLS returns the Connect clusters of a cluster, with their transports. One without a trust store is verified with
-// that for the brokers or with the system's, because Connect often has a public certificate when the brokers do not.
+// withConnectTLS returns the Connect clusters of a cluster, with their transports. One without a trust store uses that for the brokers.
 func withConnectTLS(o ClusterOptions) ([]connectors.Cluster, error) {
 	trust := maps.Clone(o.Properties)
 	maps.DeleteFunc(trust, func(key, _ string) bool { return !strings.HasPrefix(key, "ssl.truststore.") })
@@ -59,18 +55,10 @@ func withConnectTLS(o ClusterOptions) ([]connectors.Cluster, error) {
 		}
 		maps.Copy(props, at.TLS)
 		dial, err := sampler.TLSDialer(nil, props)
-		fallback, fallbackErr := sampler.TLSDialer(nil, at.TLS)
-		if err := cmp.Or(err, fallbackErr); err != nil {
+		if err != nil {
 			return nil, fmt.Errorf("invalid TLS settings for Kafka Connect cluster %s: %w", at.Name, err)
 		}
-		dialEither := func(ctx context.Context, network, address string) (net.Conn, error) {
-			conn, err := dial(ctx, network, address)
-			if errors.As(err, new(x509.UnknownAuthorityError)) {
-				return fallback(ctx, network, address)
-			}
-			return conn, err
-		}
-		all[i].Transport = &http.Transport{DialTLSContext: dialEither, IdleConnTimeout: time.Minute}
+		all[i].Transport = &http.Transport{DialTLSContext: dial, IdleConnTimeout: time.Minute}
 	}
 	return all, nil
 }

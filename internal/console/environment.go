@@ -31,8 +31,7 @@ func (o *Options) ApplyKafkaUI(s kafkaui.Settings) (err error) {
 		o.Clusters = append(o.Clusters, k)
 	}
 	// A visitor could add a read-only cluster again under another name.
-	readOnly := slices.ContainsFunc(o.Clusters, func(k ClusterOptions) bool { return k.ReadOnly })
-	o.FixedClusters = s.Off("DYNAMIC_CONFIG_ENABLED") || readOnly && !s.On("DYNAMIC_CONFIG_ENABLED")
+	o.FixedClusters = s.Off("DYNAMIC_CONFIG_ENABLED") || o.HasReadOnlyCluster() && !s.On("DYNAMIC_CONFIG_ENABLED")
 	if !s.LoginForm() {
 		return nil
 	}
@@ -50,6 +49,11 @@ func (o *Options) ApplyKafkaUI(s kafkaui.Settings) (err error) {
 		o.formUser = cmp.Or(s.Get("SPRING_SECURITY_USER_NAME"), "user") + ":" + hash + ":connectors"
 	}
 	return nil
+}
+
+// HasReadOnlyCluster reports whether one of the configured clusters is read-only.
+func (o *Options) HasReadOnlyCluster() bool {
+	return slices.ContainsFunc(o.Clusters, func(k ClusterOptions) bool { return k.ReadOnly })
 }
 
 // kafkaUICluster returns the cluster whose settings start with prefix.

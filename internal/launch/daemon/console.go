@@ -134,6 +134,8 @@ func (n *instance) serveConsole() error {
 	// The console cannot verify passwords if it cannot connect to this node's cluster.
 	o.Locked = o.Locked || !ok && access.Mode == config.ConsoleClusterLogin && o.UsersFile == ""
 	if ok {
+		// A read-only cluster may be this node's own under another name.
+		own.ReadOnly = o.HasReadOnlyCluster() && !n.cfg.IsSet("console.read.only")
 		own.Connect, own.Registry = services.connect, services.registry
 		if n.registry != nil && !own.Registry.Configured() {
 			own.Registry = n.builtInRegistry(access.Listener)
