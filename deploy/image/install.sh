@@ -56,6 +56,7 @@ for file in /opt/kafka/config/server.properties /opt/kafka/config/kraft/server.p
   ln -sf /etc/kafka/kafka.properties "$file"
 done
 /usr/bin/brolga container configure >/dev/null
+sed -i "1i # The image's defaults" /etc/kafka/kafka.properties
 
 # Executables belong to root and data to the broker's user. That user also owns the entry point
 # directories, because some start scripts write to them.

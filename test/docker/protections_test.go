@@ -67,6 +67,9 @@ func TestFilesOfOtherImagesAreRead(t *testing.T) {
 		sasl + "mkdir /bitnami/kafka/config; " + jaas + "/bitnami/kafka/config/kafka_jaas.conf; " + show: `required user_shop="own";`,
 		"echo delete.topic.enable=false >>/opt/kafka/config/server.properties; " + show:                  "delete.topic.enable=false",
 		"echo secureClientPort=2182 >/etc/kafka/zookeeper.properties; export ZOO_MY_ID=1; " + show:       "secureClientPort in /etc/kafka",
+		"sed -i s/node.id=1/node.id=2/ /opt/kafka/config/server.properties; start-kafka.sh":              "is not supported",
+		"touch /etc/confluent/docker/kafka.properties.template; " + show:                                 "template is not supported",
+		"KAFKA_LISTENERS=SSL://:9092,PLAINTEXT://:9094 /etc/confluent/docker/launch":                     "requires a certificate",
 		"grep -c BEGIN /etc/ssl/certs/ca-certificates.crt && echo trusted":                               "trusted",
 	} {
 		if r := run(t, "", "docker", "run", "--rm", "brolga/brolga", "sh", "-ec", script); !strings.Contains(r.stdout+r.stderr, want) {

@@ -43,7 +43,7 @@ func rules() []rule {
 		{match: `SPRINGSECURITYUSERPASSWORD=\{(noop|bcrypt)\}|AUTHTYPE=(LOGIN_FORM|DISABLED|NONE)$`},
 		{match: `SPRINGSECURITYUSERPASSWORD=\{.+\}`, refuse: "the console does not know its encoding. Use {bcrypt} or the password itself"},
 		{match: `SPRINGSECURITYUSERNAME=(#|.*[:\n])`, refuse: "a users file cannot hold this name. Remove any colon and leading #"},
-		{match: `AUTHTYPE=`, refuse: "the console does not have Kafka UI's LDAP and OAUTH2 logins. Use LOGIN_FORM, KAFKA_CONSOLE_USERS_FILE, " +
+		{match: `AUTHTYPE=`, refuse: "the console has no login of this type. Use LOGIN_FORM, KAFKA_CONSOLE_USERS_FILE, " +
 			"or single sign-on (KAFKA_CONSOLE_OIDC_ISSUER_URL) with a cluster that accepts OAUTHBEARER"},
 		{match: `AUTHENABLED=` + on, unless: loginForm, refuse: "it names no kind of login. Use AUTH_TYPE=LOGIN_FORM"},
 		{match: `RBAC(ROLES\d|DEFAULTROLE)`, refuse: "the console has no RBAC. Let users log in with their SASL credentials, so that ACLs " +
@@ -56,10 +56,10 @@ func rules() []rule {
 			refuse: "the console does not read Spring's TLS settings. Use a TLS proxy, or brolga console --certificate"},
 		{match: `SERVERREACTIVESESSIONTIMEOUT=(PT)?([1-5]?\dM|([12]?\d{1,3}|3[0-5]\d\d)S?)$`, // less than an hour
 			refuse: "sessions end after one idle hour. Remove it to accept that"},
-		{match: `SPRINGCONFIG\w+=.*(config(server|tree):|vault:|\*)`, unless: `SPRINGCONFIGIMPORT=optional:configserver:[^,]*$`,
+		{match: `SPRINGCONFIG\w+=(.*(configtree:|vault:|[*[])|(.*[,;] *)?configserver:)`,
 			refuse: "the console reads only named files. List them in SPRING_CONFIG_ADDITIONAL_LOCATION"},
 		{match: cluster + `PROPERTIESSASL(MECHANISM=(GSSAPI|AWS)|JAASCONFIG=\S*(OAuthBearer|Krb5)LoginModule)`,
-			refuse: "the console lacks this mechanism. Use PLAIN, SCRAM or a key store"},
+			refuse: "the console lacks this mechanism. Use PLAIN, SCRAM or a key store, or remove it if the cluster has no SASL"},
 		{match: cluster + `(NAME|BOOTSTRAPSERVERS|PROPERTIES(` + keyOf(strings.Join(clientProperties, "|")) + `)|SSL` + store + `)=`},
 		{match: cluster + `(SCHEMAREGISTRY(AUTH(USERNAME|PASSWORD)|SSL` + store + `)?|(KEY)?SCHEMANAMETEMPLATE|DEFAULT(KEY|VALUE)SERDE)=`},
 		{match: cluster + `(KAFKACONNECT\d+(NAME|ADDRESS|USERNAME|PASSWORD|` + store + `)=|(READONLY|SSLVERIFY(SSL)?)=(` + on + `|` + off + `))`},

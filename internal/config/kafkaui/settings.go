@@ -15,6 +15,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 
 	"go.yaml.in/yaml/v3"
@@ -84,7 +85,8 @@ func (s Settings) NamesClusters() bool { return s.has(cluster + "BOOTSTRAPSERVER
 
 // Recognized reports whether there are settings that other programs are unlikely to have.
 func (s Settings) Recognized() bool {
-	return s.has(cluster+"|DYNAMICCONFIGENABLED=.") || s["AUTHTYPE"].Source != ""
+	return s.has(cluster+"|DYNAMICCONFIGENABLED=.|"+loginForm) || s["AUTHTYPE"].Source != "" ||
+		s.has("AUTHTYPE=(LDAP|OAUTH2)$") && s.has("SPRINGLDAP|AUTHOAUTH2")
 }
 
 // Listener returns the URL on which a container that only runs the console listens.
@@ -99,29 +101,35 @@ func (s Settings) BasePath() string {
 	return strings.TrimSuffix("/"+strings.Trim(path, "/"), "/")
 }
 
+// Injected matches the name=value variables that Kubernetes injects for each Service, and Docker for each link.
+var Injected = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^\w+_(SERVICE_HOST=|SERVICE_PORT\w*=|PORT=(tcp|udp|sctp)://|PORT_\d+_(TCP|UDP|SCTP))`)
+})
+
 // Load reads name=value variables, the JVM options and JSON in them, and Kafka UI's files, with Spring Boot's precedence. If a source
 // is unreadable, it returns the other settings together with the error.
 func Load(environ []string) (Settings, error) {
 	env := Settings{}
 	for _, variable := range slices.Backward(slices.Sorted(slices.Values(environ))) { // the usual spelling sorts first, and wins
-		if name, value, _ := strings.Cut(variable, "="); !strings.HasPrefix(value, "tcp://") { // the address of a Kubernetes Service
+		if name, value, _ := strings.Cut(variable, "="); !Injected().MatchString(variable) {
 			env[keyOf(name)] = Setting{Name: name, Value: value}
 		}
 	}
-	for _, variable := range []string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "JAVA_OPTS"} {
+	for _, variable := range []string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "JAVA_OPTS", "_JAVA_OPTIONS"} {
 		env.override(SystemProperties(variable, env.Get(variable)))
 	}
 	err := env.parse("SPRING_APPLICATION_JSON", []byte(env.Get("SPRING_APPLICATION_JSON")))
 	s := Settings{}
 	err = cmp.Or(err, s.readLocations(env, ""))
-	for _, profile := range config.SplitList(cmp.Or(env.Get("SPRING_PROFILES_ACTIVE"), s.Get("SPRING_PROFILES_ACTIVE"), "default")) {
+	active := cmp.Or(env.Get("SPRING_PROFILES_ACTIVE"), s.Get("SPRING_PROFILES_ACTIVE"), "default")
+	for _, profile := range config.SplitList(strings.TrimPrefix(env.Get("SPRING_PROFILES_INCLUDE")+","+active, ",")) {
 		err = cmp.Or(err, s.readLocations(env, "-"+profile))
 	}
 	s.override(env)
 	dynamic := cmp.Or(s.Get("DYNAMIC_CONFIG_PATH"), "/etc/kafkaui/dynamic_config.yaml")
 	if s.On("DYNAMIC_CONFIG_ENABLED") {
 		err = cmp.Or(err, s.read(dynamic, true))
-	} else if !s.Recognized() { // the file alone identifies a Kafka UI service, but must not switch off its protections
+	} else if !s.has(cluster + "|DYNAMICCONFIGENABLED=.") { // the file alone identifies a Kafka UI service, but must not switch off its protections
 		others := maps.Clone(s)
 		err = cmp.Or(err, s.read(dynamic, true))
 		s.override(others)
@@ -146,7 +154,8 @@ func (s Settings) readLocations(env Settings, suffix string) (err error) {
 	for _, key := range []string{"SPRINGCONFIGLOCATION", "SPRINGCONFIGADDITIONALLOCATION", "SPRINGCONFIGIMPORT"} {
 		list := strings.ReplaceAll(env.Get(key), ";", ",")
 		if key == "SPRINGCONFIGLOCATION" {
-			list = cmp.Or(list, "/,/config/")
+			below, _ := filepath.Glob("/config/[^.]*") // the pattern is valid
+			list = cmp.Or(list, strings.Join(append([]string{"", "/config"}, below...), "/,")+"/")
 		}
 		for _, location := range config.SplitList(list) {
 			location, optional := strings.CutPrefix(location, "optional:")

@@ -35,6 +35,8 @@ func TestSpellingsAndSources(t *testing.T) {
 		{"a.yml", "kafka.clusters[0].readOnly: ${A:${B:true}}", location},
 		{"a.yml", "kafka.clusters[0].readOnly: ${A:false}", location + " A=true"},
 		{"a.yml", nested, "DYNAMIC_CONFIG_ENABLED=true DYNAMIC_CONFIG_PATH=DIR/a.yml KAFKA_CLUSTERS_0_READONLY=false"},
+		{"application-p.yml", nested, "SPRING_CONFIG_LOCATION=DIR/ SPRING_PROFILES_INCLUDE=p"},
+		{"a", "", "_JAVA_OPTIONS=-Dkafka.clusters.0.readOnly=true"},
 		{"a.yml", nested, "DYNAMIC_CONFIG_PATH=DIR/a.yml"},
 		{"application-p.properties", "kafka.clusters[0].readOnly=true", "SPRING_CONFIG_LOCATION=DIR/ SPRING_PROFILES_ACTIVE=o,p"},
 	} {
@@ -83,6 +85,7 @@ func TestRules(t *testing.T) {
 			"KAFKA_CONSOLE_PORT=1", "SPRING_CONFIG_IMPORT=optional:configserver:http://a", k + "PROPERTIES_PROTOCOL=SASL",
 		},
 		"silent": {
+			"KAFKA_CONSOLE_AUTH_SERVICE_HOST=h",
 			"AUTH_TYPE=disabled", "AUTH_TYPE=", "AUTH_SERVICE_HOST=a", "AUTH_SECRET=a", k + "PROPERTIES_SSL_KEY_PASSWORD=a", k + "SSL_VERIFY=false",
 			"SPRING_SECURITY_USER_PASSWORD=a" + form, "KAFKA_CONSOLE_OIDC_REQUIRED=true", k + "KAFKACONNECT_0_KEYSTORELOCATION=/k",
 		},

@@ -8,7 +8,7 @@
 //
 // # Invariants
 //
-// The kind of a container depends only on its environment, and the first matching rule in kind.go wins. The console's
+// The kind of a container depends on its environment and its name, and the first matching rule in kind.go wins. The console's
 // variables never become broker properties. A formatted data directory is never formatted again. A setting that
 // protects access or data is applied, or the container exits and names it.
 //

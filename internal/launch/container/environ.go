@@ -2,7 +2,6 @@ package container
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -23,14 +22,6 @@ func ParseEnviron(entries []string) Environ {
 
 // has reports whether a variable is set to a non-empty value.
 func (e Environ) has(name string) bool { return e[name] != "" }
-
-// withoutServices returns a copy without the variables that Kubernetes injects for each Service, and Docker for each link.
-func (e Environ) withoutServices() Environ {
-	injected := regexp.MustCompile(`^\w+_(SERVICE_HOST=|SERVICE_PORT\w*=|PORT=(tcp|udp|sctp)://|PORT_\d+_(TCP|UDP|SCTP))`)
-	rest := maps.Clone(e)
-	maps.DeleteFunc(rest, func(name, value string) bool { return injected.MatchString(name + "=" + value) })
-	return rest
-}
 
 // or returns the value of a variable, or fallback if it is empty.
 func (e Environ) or(name, fallback string) string {

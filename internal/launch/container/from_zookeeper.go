@@ -3,7 +3,6 @@ package container
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -26,26 +25,12 @@ const zooKeeperClientPort = "2181"
 // likeZooKeeper matches the usual names of ZooKeeper containers.
 var likeZooKeeper = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|[-_])(zookeeper|zoo|zk)[-_]?\d*($|[-_.])`) })
 
-// dropSharedClientPort removes a ZOOKEEPER_CLIENT_PORT that another service gets from a shared env_file. The container's name decides
-// whether it is ZooKeeper.
-func (t *translation) dropSharedClientPort(o containerHost) {
-	without := maps.Clone(t.env)
-	delete(without, "ZOOKEEPER_CLIENT_PORT")
-	if !t.env.has("ZOOKEEPER_CLIENT_PORT") || KindOf(without) == Single {
-		return
-	}
-	names, likeOther := o.names(), regexp.MustCompile(`kafka|broker|registry|proxy|\bui\b`)
-	if slices.ContainsFunc(names, likeOther.MatchString) && !slices.ContainsFunc(names, likeZooKeeper().MatchString) {
-		t.env = without
-	}
-}
-
 // fromZooKeeper determines whether the container replaces ZooKeeper. In some Compose files the service name is the only
 // indication.
 func (t *translation) fromZooKeeper(o containerHost) {
-	detected := len(t.env.matching("ZOO_|ALLOW_ANONYMOUS_LOGIN$|ZOOKEEPER_SECURE_CLIENT_PORT$")) > 0
+	detected := len(t.env.matching(zooKeeperVariables)) > 0
 	otherBroker := t.env.matching("ZOOKEEPER_CONNECT$|(KAFKA_)?ADV(ERTISED)?_HOST|HOSTNAME_COMMAND$")
-	if KindOf(t.env) != Single || configuresBroker(t.env) || len(otherBroker) > 0 {
+	if t.named != ZooKeeperReplacement && (t.kind() != Single || configuresBroker(t.env) || len(otherBroker) > 0) {
 		return
 	}
 	if !detected && !t.defaults && !t.env.has(clusterIDVariable) && !t.env.has("BROLGA_TOPICS") && !t.env.has("BROLGA_APPLY") {

@@ -29,7 +29,7 @@ func (t *translation) fromHostAndPort(o containerHost) error {
 			source = name
 		}
 	}
-	kind := KindOf(t.env)
+	kind := t.kind()
 	if source != "" || t.defaults || kind == ZooKeeperBroker && !t.env.has("KAFKA_ADVERTISED_LISTENERS") && !t.env.has("KAFKA_LISTENERS") {
 		t.fromSample()
 	}

@@ -1,6 +1,8 @@
 package container
 
 import (
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/config"
@@ -31,13 +33,14 @@ const (
 func (k Kind) isClient() bool { return k == ConsoleOnly || k == RegistryOnly || k == ProxyOnly }
 
 const (
-	clustersPrefix   = "KAFKA_CLUSTERS_"
-	zooKeeperConnect = "KAFKA_ZOOKEEPER_CONNECT"
+	clustersPrefix     = "KAFKA_CLUSTERS_"
+	zooKeeperVariables = "ZOO_|ALLOW_ANONYMOUS_LOGIN$|ZOOKEEPER_(SECURE_)?CLIENT_PORT$"
+	zooKeeperConnect   = "KAFKA_ZOOKEEPER_CONNECT"
 )
 
 // nodeVariables matches the variables that give a node its identity, addresses or data. Other broker properties, such as
 // KAFKA_SASL_JAAS_CONFIG and KAFKA_PORT, also appear in the files that a service shares with applications.
-const nodeVariables = `(KAFKA_(CFG_|ADVERTISED_|CONTROLLER_|AUTHORIZER_|KRAFT_)|ZOO_)|` +
+const nodeVariables = `(KAFKA_(CFG_|ADVERTISED_|CONTROLLER_(QUORUM|LISTENER)|AUTHORIZER_)|ZOO_(MY_ID|SERVER|ENABLE|TLS))|` +
 	`KAFKA_(NODE_ID|BROKER_ID|LISTENERS|LOG_DIRS|CREATE_TOPICS|(SCHEMA_REGISTRY|HTTP_PROXY)_LISTENER)$|` +
 	`(ZOOKEEPER_CONNECT|ALLOW_(ANONYMOUS_LOGIN|PLAINTEXT_LISTENER)|ADV(ERTISED)?_HOST(_NAME)?)$|` +
 	`(BROKER_ID|NODE_ROLE|HOSTNAME_COMMAND|BROLGA_(TOPICS|APPLY))$`
@@ -61,16 +64,42 @@ func KindOf(e Environ) Kind {
 		return RegistryOnly
 	case e.has(zooKeeperConnect):
 		return ZooKeeperBroker
-	case console && ui.Recognized(), console && !configuresBroker(e) && (unreadable != nil || ui.LoginForm()):
+	case console && ui.On("DYNAMIC_CONFIG_ENABLED"):
 		return ConsoleOnly
 	case !client || configuresBroker(e):
 		return Single
+	case console && (ui.Recognized() || unreadable != nil && !e.has("SPRING_CONFIG_LOCATION")): // applications have that variable too
+		return ConsoleOnly
 	case len(e.matching(proxyPrefix+"(ZOOKEEPER_CONNECT|HOST_NAME|LISTENERS)$")) > 0:
 		return ProxyOnly
 	case len(e.matching(registryPrefix+"(HOST_NAME|LISTENERS)$")) > 0:
 		return RegistryOnly
 	}
 	return Single
+}
+
+// serviceNames lists the usual names of the services of each kind, and their own variables.
+var serviceNames = []struct {
+	kind            Kind
+	name, variables string
+}{
+	{ZooKeeperReplacement, "zookeeper|zoo|zk", zooKeeperVariables},
+	{ConsoleOnly, "^ui|kafka.?ui|kafbat(.ui)?", clustersPrefix + "|DYNAMIC_CONFIG_|SPRING_CONFIG_|AUTH_TYPE|SERVER_SERVLET_"},
+	{RegistryOnly, "(schema)?registry", registryPrefix + "KAFKASTORE_"},
+	{ProxyOnly, "rest|(rest)?proxy", proxyPrefix + "BOOTSTRAP_"},
+	{KRaft, "kafka|broker|controller", "KAFKA_PROCESS_ROLES"},
+	{ZooKeeperBroker, "kafka|broker", zooKeeperConnect},
+}
+
+// kindByName returns the kind that a container's name selects if a shared env_file gives it the variables of several, or else "".
+func kindByName(e Environ, o containerHost) Kind {
+	for _, s := range serviceNames {
+		name := regexp.MustCompile(`(^|[-_])(` + s.name + `)([-_]?\d+)*$`)
+		if len(e.matching(s.variables)) > 0 && slices.ContainsFunc(o.names(), name.MatchString) {
+			return s.kind
+		}
+	}
+	return ""
 }
 
 // configuresBroker reports whether any variable is a broker property. The console's own keys are excluded, because a

@@ -33,6 +33,9 @@ func (c *container) launch() error {
 		c.code = c.Console(consoleArguments(c.env), c.Stdout, c.Stderr)
 		return nil
 	}
+	if c.edited != "" {
+		return fmt.Errorf("Editing %s is not supported, because it is generated. Append lines to it, or set KAFKA_ variables", c.edited)
+	}
 	if err := c.readProperties(); err != nil {
 		return err
 	}

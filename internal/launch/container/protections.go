@@ -16,7 +16,7 @@ type unappliedRule struct {
 	applies bool // to this container
 	refuse  bool // the setting is a protection, so a warning is not enough
 	reason  string
-	// names are regular expressions for variables, system properties or keys of zoo.cfg, in which case, dots and underscores are
+	// names are regular expressions for variables, system properties, keys of zoo.cfg or paths, in which case, dots and underscores are
 	// ignored. They match a setting that is switched on or, with a leading "!", off.
 	names []string
 }
@@ -52,7 +52,9 @@ func nodeRules(kind Kind) []unappliedRule {
 			"KAFKA_LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS", "KAFKA_UNCLEAN_LEADER_ELECTION_INTERVAL_MS", "KAFKA_BROKER_SESSION_TIMEOUT_MS",
 			"KAFKA_BROKER_HEARTBEAT_INTERVAL_MS", `KAFKA_CONTROLLER_QUOTA_\w+`, `KAFKA_BALANCER_\w+`,
 		}},
-		{!standIn, true, scriptsText, []string{"CUSTOM_INIT_SCRIPT"}},
+		{!standIn, false, "this container opens no ZooKeeper port", []string{`ZOO_\w*ENABLE(_AUTH)?`}},
+		{!standIn, true, "check its spelling", []string{`KAFKA_CONSOLE_(USER_FILE|USERS|AUTH\w*|OIDC_ISSUER)`}},
+		{!standIn, true, scriptsText, []string{"CUSTOM_INIT_SCRIPT", "/docker-entrypoint[^=]+", "[^=]+/kafka.properties.template"}},
 		{!standIn, true, "mount the files in " + bitnamiConfig + " instead", []string{bitnamiConfigVariable}},
 		{!standIn, true, "brolga does not use Java's TLS, and checks no revocation lists. Restrict TLS with the ssl.* keys", []string{
 			"KAFKA_ENABLE_FIPS", "com.sun.net.ssl.checkRevocation", "java.security.properties", "jdk.tls.server.protocols",
@@ -81,7 +83,7 @@ var (
 		"/opt/bitnami/zookeeper/conf/*.cfg", "/opt/bitnami/zookeeper/conf/*.env", "/etc/kafka/zookeeper.properties",
 		"/etc/confluent/docker/zookeeper.properties.template",
 	}
-	scriptFiles = []string{"/docker-entrypoint-initdb.d/*.sh", "/etc/confluent/docker/kafka.properties.template"}
+	scriptFiles = []string{"/docker-entrypoint-initdb.d/*.sh", "/etc/confluent/docker/*.properties.template"}
 )
 
 // setting is a variable, a system property or a key of a file. label tells the user where it is.
@@ -97,9 +99,6 @@ func (c *container) checkProtections() error {
 			return fmt.Errorf("%s is not supported with ZooKeeper: %s, so any user could administer the cluster. %s", name, reason, useKRaft)
 		}
 		c.log("WARN", "Despite "+name+", every user has all permissions and ACLs cannot be added, because "+reason+". "+useKRaft)
-	}
-	if found := existing(scriptFiles); found != nil && c.kind != ZooKeeperReplacement {
-		return fmt.Errorf("%s is not supported: %s", found[0], scriptsText)
 	}
 	return c.enforce(nodeRules(c.kind))
 }
@@ -124,6 +123,9 @@ func (c *container) settings() ([]setting, error) {
 		if slices.Contains(javaVariables, name) || name == "ZOO_CFG_EXTRA" {
 			all = append(all, settingsIn(c.env[name], name)...)
 		}
+	}
+	for _, path := range existing(scriptFiles) {
+		all = append(all, setting{path, "true", path})
 	}
 	if c.kind != ZooKeeperReplacement {
 		return all, nil

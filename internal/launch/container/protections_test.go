@@ -34,7 +34,10 @@ func TestNodeAppliesOrNamesEachProtection(t *testing.T) {
 		{env: broker + "KAFKA_ZOOKEEPER_PROTOCOL=SASL_SSL", refused: "KAFKA_ZOOKEEPER_PROTOCOL"},
 		{env: broker + "KAFKA_DELEGATION_TOKEN_SECRET_KEY=hunter2", warning: "KAFKA_DELEGATION_TOKEN_SECRET_KEY"},
 		{env: broker + "CUSTOM_INIT_SCRIPT=echo hunter2", refused: "CUSTOM_INIT_SCRIPT"},
-		{env: broker + "ZOO_ENABLE_AUTH=yes|AUTH_SERVICE_HOST=h|KAFKA_MOUNTED_CONF_DIR=/bitnami/kafka/config/"},
+		{env: broker + "ZOO_ENABLE_AUTH=yes", warning: "no ZooKeeper port"},
+		{env: broker + "KAFKA_CONSOLE_USER_FILE=/u", refused: "KAFKA_CONSOLE_USER_FILE"},
+		{env: broker + "KAFKA_CONSOLE_READONLY=true", property: "console.read.only=true"},
+		{env: broker + "AUTH_SERVICE_HOST=h|KAFKA_MOUNTED_CONF_DIR=/bitnami/kafka/config/"},
 		{env: "KAFKA_MOUNTED_CONF_DIR=/other", refused: "KAFKA_MOUNTED_CONF_DIR"},
 		{env: "KAFKA_JMX_OPTS=-Dcom.sun.management.jmxremote.authenticate=true", warning: "no JMX port"},
 		{env: "KAFKA_JMX_OPTS=-Dcom.sun.management.jmxremote.authenticate=false"},
@@ -93,7 +96,9 @@ func TestUnrelatedVariablesDoNotChangeTheKind(t *testing.T) {
 	for _, unrelated := range [][]string{
 		{"KAFKA_PORT=tcp://10.0.0.1:9092", "KAFKA_PORT_9092_TCP_PORT=9092", "ZOO_SERVICE_HOST=h", "ZOOKEEPER_CLIENT_PORT=tcp://10.0.0.2:2181"},
 		{"KAFKA_HOST=kafka", "KAFKA_PORT=9092", "NODE_ID=7", "PORT=3000", "DB_PASSWORD_FILE=/none"},
-		{"ZOOKEEPER_CLIENT_PORT=2181"},
+		{"KAFKA_CONTROLLER_PORT=9093", "ZOO_PORT=2181"},
+		{"ZOOKEEPER_CLIENT_PORT=2181", "KAFKA_CFG_LISTENERS=PLAINTEXT://:9092", "KAFKA_CFG_ZOOKEEPER_CONNECT=z",
+			"KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=k:1", "KAFKA_REST_BOOTSTRAP_SERVERS=k:1"},
 	} {
 		for _, c := range []struct {
 			name, variable string
@@ -103,28 +108,27 @@ func TestUnrelatedVariablesDoNotChangeTheKind(t *testing.T) {
 			{"kafka-1", "KAFKA_ZOOKEEPER_CONNECT=zookeeper", ZooKeeperBroker},
 			{"broker", "KAFKA_PROCESS_ROLES=broker", KRaft},
 			{"kafka-ui-1", "KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=k:1", ConsoleOnly},
-			{"schema-registry", "SCHEMA_REGISTRY_HOST_NAME=h", RegistryOnly},
+			{"schema-registry", "SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=k:1", RegistryOnly},
 		} {
 			tr, err := translate(ParseEnviron(append(slices.Clone(unrelated), c.variable)), fakeHost{[]string{c.name}})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := KindOf(tr.env); got != c.want {
+			if got := tr.kind(); got != c.want {
 				t.Errorf("%s with %v is a %s", c.name, unrelated, got)
 			}
 		}
 	}
 }
 
-func TestPropertiesThatAScriptHasWrittenAreRead(t *testing.T) {
-	appended, copied := tempFile(t, "num.partitions=2\n"+generatedEnd+"ssl.client.auth=required\n"), tempFile(t, "super.users=User:a\n")
-	c := &container{env: Environ{"KAFKA_SSL_CLIENT_AUTH": "none", "KAFKA_CFG_LISTENERS": "SSL://:1"}, fromFile: map[string]string{}}
-	if err := c.readFiles([]string{appended, copied}); err != nil {
+func TestPropertiesThatAScriptHasWrittenAreNotLost(t *testing.T) {
+	edited, copied := tempFile(t, "num.partitions=2\n"+generatedEnd), tempFile(t, "super.users=User:a\n")
+	c := &container{env: Environ{"KAFKA_CFG_LISTENERS": "SSL://:1"}, fromFile: map[string]string{}}
+	if err := c.readFiles([]string{edited, copied}); err != nil {
 		t.Fatal(err)
 	}
-	if c.env["KAFKA_SSL_CLIENT_AUTH"] != "required" || c.env["KAFKA_SUPER_USERS"] != "User:a" ||
-		c.env.has("KAFKA_NUM_PARTITIONS") || c.env.has("KAFKA_LISTENERS") || len(c.mounts) != 1 {
-		t.Errorf("got the variables %v and the mounts %v", c.env, c.mounts)
+	if c.edited != edited || c.env["KAFKA_SUPER_USERS"] != "User:a" || c.env.has("KAFKA_LISTENERS") || len(c.mounts) != 1 {
+		t.Errorf("got %+v", c)
 	}
 }
 

@@ -58,6 +58,7 @@ func (c *container) checkServices() error {
 		{c.kind == ConsoleOnly, true, is + ". Use a TLS proxy, or brolga console --certificate", []string{`KAFKA_LISTENER_NAME_CONSOLE_\w+`}},
 		{registry, true, is + ". Use SCHEMA_REGISTRY_USERS_FILE or SCHEMA_REGISTRY_SSL_*", []string{`KAFKA_LISTENER_NAME_SCHEMA\w+`, usersFile}},
 		{proxy, true, is + ". Use KAFKA_REST_CLIENT_SECURITY_PROTOCOL or KAFKA_REST_SSL_*", []string{`KAFKA_LISTENER_NAME_HTTP\w+`, usersFile}},
+		{registry || proxy, true, "templates are not rendered. Use variables", []string{"[^=]+-(registry|rest).properties.template"}},
 		{!registry, false, is, []string{registryPrefix + `(KAFKASTORE_\w+|LISTENERS)`, registryPrefix + protections}},
 		{!proxy, false, is, []string{proxyPrefix + "(BOOTSTRAP_SERVERS|LISTENERS)", proxyPrefix + protections}},
 		{registry || proxy, false, is, []string{`KAFKA_(CONSOLE|HTTP_PROXY)_\w+`}},

@@ -28,7 +28,9 @@ func TestServicesKeepTheirKindAndProtections(t *testing.T) {
 	}{
 		{"DYNAMIC_CONFIG_ENABLED=true", 0, "console --listener"},
 		{"SPRING_CONFIG_ADDITIONAL-LOCATION=" + file, 0, "console --listener http://0.0.0.0:81 "},
-		{"SPRING_CONFIG_LOCATION=/missing.yml", 1, "SPRING_CONFIG_LOCATION"},
+		{"SPRING_CONFIG_ADDITIONAL_LOCATION=/missing.yml", 1, "SPRING_CONFIG_ADDITIONAL_LOCATION"},
+		{"AUTH_TYPE=LDAP SPRING_LDAP_URLS=ldap://a", 1, "AUTH_TYPE is not supported"},
+		{ui + "KAFKA_CONTROLLER_PORT=9093 ZOO_PORT=2181", 0, "console --listener"},
 		{ui + shared, 0, "console --listener http://0.0.0.0:8080 "},
 		{ui + "KAFKA_ZOOKEEPER_CONNECT=z:1", 0, "WARN Ignoring KAFKA_ZOOKEEPER_CONNECT"},
 		{ui + "AUTH_TYPE=LDAP", 1, "AUTH_TYPE is not supported"},

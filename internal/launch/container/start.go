@@ -42,6 +42,7 @@ type container struct {
 	zooKeeperDir string            // data directory of a ZooKeeperReplacement; "" selects a mounted volume
 	fromFile     map[string]string // variable → property of a mounted file that set it
 	additions    string            // the lines that a script has appended to the generated properties
+	edited       string            // a copy of the generated properties that a script has changed
 	arguments    []string          // the file of zookeeper-server-start
 	prepared     bool
 	translation  *translation      // maps variables back to the user's names in errors
@@ -92,7 +93,7 @@ func (c *container) translate(o containerHost) error {
 		return err
 	}
 	maps.Copy(t.written, c.fromFile)
-	c.translation, c.env, c.kind = t, t.env, KindOf(t.env)
+	c.translation, c.env, c.kind = t, t.env, t.kind()
 	if c.env[clusterIDVariable] != id { // the server reads it from the process environment
 		return c.Setenv(clusterIDVariable, c.env[clusterIDVariable])
 	}
@@ -203,7 +204,7 @@ func (c *container) findFile() error {
 		return nil
 	}
 	for _, path := range []string{propertiesFile, c.otherFile()} {
-		if _, err := os.Stat(path); err == nil && c.mounts.writes(path) {
+		if text, err := os.ReadFile(path); err == nil && c.mounts.writes(path) && !strings.HasPrefix(string(text), imageDefaults) {
 			c.file = path
 			return nil
 		}

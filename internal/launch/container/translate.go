@@ -1,15 +1,19 @@
 package container
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/config/kafkaui"
 )
 
 // containerHost provides facts about the container's environment.
@@ -30,6 +34,7 @@ type translation struct {
 	env     Environ
 	written map[string]string // variable → the original variable that set it
 	filled  map[string]bool   // variables that have an image's default value
+	named   Kind              // the result of kindByName
 	bitnami bool
 	// defaults is set if the image needs no configured listeners. controller is the controller's
 	// listener in that case.
@@ -41,15 +46,16 @@ type translation struct {
 // translate converts the variables of the Bitnami, Debezium, wurstmeister, Spotify, Landoop and ZooKeeper images.
 // Variables of Confluent's image take precedence.
 func translate(e Environ, o containerHost) (*translation, error) {
-	t := &translation{env: e.withoutServices(), written: map[string]string{}, filled: map[string]bool{}}
+	t := &translation{env: maps.Clone(e), written: map[string]string{}, filled: map[string]bool{}}
+	maps.DeleteFunc(t.env, func(name, value string) bool { return kafkaui.Injected().MatchString(name + "=" + value) })
 	t.noteLowerCase()
 	conflict := t.fromBitnami()
-	t.dropSharedClientPort(o)
+	t.named = kindByName(t.env, o)
 	t.fromZooKeeper(o)
-	if KindOf(t.env).isClient() { // names such as NODE_ID and KAFKA_PORT are too common to turn it into a broker
+	if t.kind().isClient() { // names such as NODE_ID and KAFKA_PORT are too common to turn it into a broker
 		return t, nil
 	}
-	if KindOf(t.env) == ZooKeeperReplacement {
+	if t.kind() == ZooKeeperReplacement {
 		return t, t.readVariableFiles(bitnamiZooKeeperFiles)
 	}
 	if err := errors.Join(conflict, t.readVariableFiles(bitnamiKafkaFiles), t.fromBitnami()); err != nil {
@@ -62,11 +68,15 @@ func translate(e Environ, o containerHost) (*translation, error) {
 	if err := t.fromHostAndPort(o); err != nil {
 		return nil, err
 	}
+	t.rename("KAFKA_CONSOLE_READONLY", "KAFKA_CONSOLE_READ_ONLY") // a separate console accepts Spring's spellings
+	t.rename("KAFKA_CONSOLE_USERSFILE", "KAFKA_CONSOLE_USERS_FILE")
 	const maxDifference = "KAFKA_LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS" // replaced by KIP-937
 	t.set("KAFKA_LOG_MESSAGE_TIMESTAMP_BEFORE_MAX_MS", t.env[maxDifference], maxDifference)
 	t.set("KAFKA_LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS", t.env[maxDifference], maxDifference)
 	return t, nil
 }
+
+func (t *translation) kind() Kind { return cmp.Or(t.named, KindOf(t.env)) }
 
 // noteLowerCase adds a note for each variable that would be a property if it were in upper case. No image reads such
 // variables.
@@ -119,8 +129,10 @@ const (
 	clusterIDVariable = "CLUSTER_ID"
 )
 
+var dataKeys = []string{"min.insync.replicas", "default.replication.factor", "delete.topic.enable", "unclean.leader.election.enable"}
+
 // fromBitnami removes Bitnami's prefix KAFKA_CFG_ from the properties, and renames the cluster
-// id. It returns an error if a security key has a different value without the prefix.
+// id. It returns an error if a security key or one of dataKeys has a different value without the prefix.
 func (t *translation) fromBitnami() (conflict error) {
 	for _, name := range t.env.names() {
 		switch {
@@ -132,7 +144,7 @@ func (t *translation) fromBitnami() (conflict error) {
 			key, _ := propertyOf(prefix + rest)
 			_, _, key = config.SplitListenerPrefix(key)
 			value, other := t.env[name], t.env[prefix+rest]
-			if value != "" && other != "" && value != other && (config.IsSecurityKey(key) || key == "min.insync.replicas") {
+			if value != "" && other != "" && value != other && (config.IsSecurityKey(key) || slices.Contains(dataKeys, key)) {
 				conflict = fmt.Errorf("%s and %s have different values; remove one of them", name, t.nameOf(prefix+rest))
 			}
 			if key == "ssl.endpoint.identification.algorithm" { // an empty value has a meaning

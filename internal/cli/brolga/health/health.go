@@ -72,9 +72,9 @@ func checkHealth(env *process.Env, args []string, watch time.Duration) error {
 			return nil // the container runs only the console
 		}
 		if noNode && env.Getenv("SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS") != "" {
-			return checkReady(ctx, serviceAddress(env, "SCHEMA_REGISTRY_", "8081"))
+			err = checkReady(ctx, serviceAddress(env, "SCHEMA_REGISTRY_", "8081"))
 		}
-		if noNode && env.Getenv("KAFKA_REST_BOOTSTRAP_SERVERS") != "" {
+		if noNode && err != nil && env.Getenv("KAFKA_REST_BOOTSTRAP_SERVERS") != "" {
 			return checkReady(ctx, serviceAddress(env, "KAFKA_REST_", "8082"))
 		}
 		return err

@@ -34,3 +34,10 @@ services:
       KAFKA_CFG_DELETE_TOPIC_ENABLE: "false"
     healthcheck:
       test: brolga health && wget --spider http://localhost:9404/metrics
+  rest-proxy:
+    image: brolga/brolga
+    environment:
+      <<: *broker # as from a shared env_file
+      KAFKA_REST_BOOTSTRAP_SERVERS: kafka1:9092
+    healthcheck:
+      test: curl -f http://localhost:8082/topics
