@@ -203,7 +203,7 @@ func TestRecompressDoesNotBufferTheRecords(t *testing.T) {
 func TestS2IsNotAcceptedAsSnappy(t *testing.T) {
 	plain := sample(None, 50, 100)
 	records := plain[HeaderSize:]
-	b := packed(Snappy, plain, s2.Encode(nil, records))
+	b := packed(Snappy, plain, s2.Encode(nil, records)) //nolint:staticcheck // the test needs this format
 	wantKind(t, "s2", b, lenient, InvalidRecord)
 	if n := len(readAll(t, b)); n != 50 {
 		t.Errorf("read %d records of a stored batch", n)

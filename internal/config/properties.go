@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strconv"
 	"strings"
 	"unicode/utf16"
@@ -18,6 +19,20 @@ const maxPropertiesBytes = 4 << 20
 
 // errMalformedUnicode has Java's message for an invalid \u escape.
 var errMalformedUnicode = errors.New(`Malformed \uxxxx encoding.`)
+
+// ParseFile is Parse for the file at path. Its errors name the file.
+func ParseFile(path string) (Properties, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	p, err := Parse(f)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return p, nil
+}
 
 // Parse parses Java's .properties syntax (java.util.Properties): `key=value`, `key:value` or
 // `key value`, comments after # or !, lines continued with a backslash, escapes \t \n \r \f

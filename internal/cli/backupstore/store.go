@@ -114,12 +114,7 @@ func (f *Flags) OpenDestination(source *Store) (*Store, error) {
 
 // readSettings returns the store's settings in a properties file. The file need not be a complete broker configuration.
 func readSettings(name string) (map[string]string, error) {
-	file, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	all, err := config.Parse(file)
+	all, err := config.ParseFile(name)
 	if err != nil {
 		return nil, err
 	}

@@ -121,17 +121,12 @@ func (c *LocalConfig) properties(env *process.Env, a *LocalArgs) (config.Propert
 }
 
 func readPropertiesFile(name string) (config.Properties, error) {
-	f, err := os.Open(name)
+	props, err := config.ParseFile(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("File not found: %s", name)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("Failed to read the configuration: %w", err)
-	}
-	defer f.Close()
-	props, err := config.Parse(f)
-	if err != nil {
-		return nil, fmt.Errorf("Failed to read %s: %w", name, err)
 	}
 	return props, nil
 }

@@ -129,7 +129,7 @@ func Load(environ []string) (Settings, error) {
 	dynamic := cmp.Or(s.Get("DYNAMIC_CONFIG_PATH"), "/etc/kafkaui/dynamic_config.yaml")
 	if s.On("DYNAMIC_CONFIG_ENABLED") {
 		err = cmp.Or(err, s.read(dynamic, true))
-	} else if !s.has(cluster + "|DYNAMICCONFIGENABLED=.") { // the file alone identifies a Kafka UI service, but must not switch off its protections
+	} else if !s.has(cluster + "|DYNAMICCONFIGENABLED=.") { // the file identifies Kafka UI, but must not switch off its protections
 		others := maps.Clone(s)
 		err = cmp.Or(err, s.read(dynamic, true))
 		s.override(others)

@@ -269,14 +269,9 @@ func parseArgs(args []string) (file string, overrides []string, err error) {
 }
 
 func readProperties(file string) (config.Properties, error) {
-	f, err := os.Open(file)
+	props, err := config.ParseFile(file)
 	if err != nil {
 		return nil, fmt.Errorf("Failed to read the configuration: %w", err)
-	}
-	defer f.Close()
-	props, err := config.Parse(f)
-	if err != nil {
-		return nil, fmt.Errorf("Failed to read the configuration file %s: %w", file, err)
 	}
 	return props, nil
 }

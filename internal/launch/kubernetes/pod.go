@@ -287,13 +287,9 @@ func (p *pod) findQuorum(ctx context.Context) error {
 
 // Configuration returns the server properties of the pod in which this process runs, or nil outside a pod of the chart.
 func Configuration() (config.Properties, error) {
-	f, err := os.Open(filepath.Join(runDir, serverFile))
+	props, err := config.ParseFile(filepath.Join(runDir, serverFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return config.Parse(f)
+	return props, err
 }

@@ -138,8 +138,8 @@ var (
 )
 
 // AuthorityAdvice says what to do about a server whose certificate is signed by an unknown authority.
-const AuthorityAdvice = "set SSL_CERT_FILE to a PEM file with the certificate of the server's authority, or install ca-certificates if it " +
-	"is a public one"
+const AuthorityAdvice = "set SSL_CERT_FILE to a PEM file with the certificate of the server's authority, or install ca-certificates " +
+	"if it is a public one"
 
 // CheckMemory returns an error if something whose size the store dictates would need more than half of the garbage collector's
 // memory limit. The error does not mean that an object is damaged.

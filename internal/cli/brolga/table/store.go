@@ -76,12 +76,7 @@ func locate(c action.Call, topic string) (d manage.TableDescription, settings ma
 
 // readSettings ignores the other keys of a file, whose secrets the caller may be unable to resolve.
 func readSettings(name string) (config.Properties, error) {
-	file, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	props, err := config.Parse(file)
+	props, err := config.ParseFile(name)
 	if err != nil {
 		return nil, err
 	}
