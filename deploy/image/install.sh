@@ -58,6 +58,23 @@ done
 /usr/bin/brolga container configure >/dev/null
 sed -i "1i # The image's defaults" /etc/kafka/kafka.properties
 
+# kafka-server-start reads no variables, so with those defaults it would run a secured service as an open broker.
+for file in /usr/bin/kafka-server-start /usr/bin/kafka-server-start.sh /opt/kafka/bin/kafka-server-start /opt/kafka/bin/kafka-server-start.sh; do
+  rm "$file"
+  cat >"$file" <<'EOF'
+#!/bin/sh
+secured=$(env | grep -E '^KAFKA_[A-Z_]*(AUTHORIZER_CLASS_NAME=.|(LISTENERS|PROTOCOL_MAP)=.*(SASL|SSL))' | cut -d= -f1 | head -n 1)
+for argument in "$@"; do
+  if [ -n "$secured" ] && [ -f "$argument" ] && grep -qsx "# The image's defaults" "$argument"; then
+    echo "$secured is not applied by kafka-server-start, which reads only $argument. Run /etc/confluent/docker/run instead" >&2
+    exit 1
+  fi
+done
+exec /usr/bin/brolga kafka-server-start "$@"
+EOF
+  chmod 755 "$file"
+done
+
 # Executables belong to root and data to the broker's user. That user also owns the entry point
 # directories, because some start scripts write to them.
 if ! getent passwd appuser >/dev/null; then

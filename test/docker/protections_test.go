@@ -70,6 +70,7 @@ func TestFilesOfOtherImagesAreRead(t *testing.T) {
 		"sed -i s/node.id=1/node.id=2/ /opt/kafka/config/server.properties; start-kafka.sh":              "is not supported",
 		"touch /etc/confluent/docker/kafka.properties.template; " + show:                                 "template is not supported",
 		"KAFKA_LISTENERS=SSL://:9092,PLAINTEXT://:9094 /etc/confluent/docker/launch":                     "requires a certificate",
+		sasl + "kafka-server-start.sh /opt/kafka/config/server.properties":                               "LISTENERS is not applied",
 		"grep -c BEGIN /etc/ssl/certs/ca-certificates.crt && echo trusted":                               "trusted",
 	} {
 		if r := run(t, "", "docker", "run", "--rm", "brolga/brolga", "sh", "-ec", script); !strings.Contains(r.stdout+r.stderr, want) {

@@ -233,10 +233,7 @@ func (c *container) storeUsers() error {
 // interBroker returns the name of the inter-broker listener. As in Kafka, it defaults to the name of the inter-broker
 // protocol.
 func (b *bitnami) interBroker() string {
-	if name := b.props["inter.broker.listener.name"]; name != "" {
-		return name
-	}
-	return b.props["security.inter.broker.protocol"]
+	return cmp.Or(b.props["inter.broker.listener.name"], b.props["security.inter.broker.protocol"])
 }
 
 func isOneOf(name, list string) bool {

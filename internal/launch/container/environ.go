@@ -1,6 +1,7 @@
 package container
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -24,12 +25,7 @@ func ParseEnviron(entries []string) Environ {
 func (e Environ) has(name string) bool { return e[name] != "" }
 
 // or returns the value of a variable, or fallback if it is empty.
-func (e Environ) or(name, fallback string) string {
-	if v := e[name]; v != "" {
-		return v
-	}
-	return fallback
-}
+func (e Environ) or(name, fallback string) string { return cmp.Or(e[name], fallback) }
 
 // names returns the names of all variables, sorted.
 func (e Environ) names() []string { return slices.Sorted(maps.Keys(e)) }

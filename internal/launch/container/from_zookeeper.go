@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/brolga-io/brolga/internal/config"
 )
 
 // zooVariables maps the variables of ZooKeeper's official image and of Bitnami's to
@@ -86,7 +88,7 @@ func newEnsembleMember(args []string, h Host, signals chan os.Signal) (*containe
 	if len(args) != 1 {
 		return nil, errors.New("USAGE: zookeeper-server-start zookeeper.properties")
 	}
-	p, err := parseFile(args[0])
+	p, err := config.ParseFile(args[0])
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,7 @@ func (t *translation) fromHostAndPort(o containerHost) error {
 	if source != "" || t.defaults || kind == ZooKeeperBroker && !t.env.has("KAFKA_ADVERTISED_LISTENERS") && !t.env.has("KAFKA_LISTENERS") {
 		t.fromSample()
 	}
-	if t.env.has("KAFKA_ADVERTISED_LISTENERS") || kind.isClient() || kind == KRaft && !isBroker(t.env) ||
+	if t.env.has("KAFKA_ADVERTISED_LISTENERS") || kind == KRaft && !isBroker(t.env) ||
 		source == "" && kind != ZooKeeperBroker && !t.defaults || t.env.has("KAFKA_LISTENERS") && source == "" {
 		return nil
 	}

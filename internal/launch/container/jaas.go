@@ -83,10 +83,7 @@ func protocolsOf(p map[string]string) []listenerProtocol {
 	for _, key := range []string{"listeners", "advertised.listeners", "controller.listener.names"} {
 		for _, l := range config.SplitList(p[key]) {
 			name, _, _ := strings.Cut(strings.ToLower(strings.TrimSpace(l)), "://")
-			protocol := protocols[name]
-			if protocol == "" {
-				protocol = name
-			}
+			protocol := cmp.Or(protocols[name], name)
 			if l := (listenerProtocol{name, strings.ToUpper(protocol)}); !slices.Contains(all, l) {
 				all = append(all, l)
 			}

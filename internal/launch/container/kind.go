@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/brolga-io/brolga/internal/config"
 )
@@ -52,10 +53,10 @@ func KindOf(e Environ) Kind {
 	client := len(e.matching(nodeVariables)) == 0
 	console := client && e["KAFKA_CONSOLE_LISTENER"] != "none"
 	switch {
-	case e.has("ZOOKEEPER_CLIENT_PORT"):
-		return ZooKeeperReplacement
 	case e.has("KAFKA_PROCESS_ROLES"):
 		return KRaft
+	case e.has("ZOOKEEPER_CLIENT_PORT"):
+		return ZooKeeperReplacement
 	case console && ui.NamesClusters():
 		return ConsoleOnly
 	case client && e.has(proxyPrefix+"BOOTSTRAP_SERVERS"):
@@ -84,19 +85,22 @@ var serviceNames = []struct {
 	name, variables string
 }{
 	{ZooKeeperReplacement, "zookeeper|zoo|zk", zooKeeperVariables},
-	{ConsoleOnly, "^ui|kafka.?ui|kafbat(.ui)?", clustersPrefix + "|DYNAMIC_CONFIG_|SPRING_CONFIG_|AUTH_TYPE|SERVER_SERVLET_"},
+	{ConsoleOnly, "(kafka)?ui|kafbat", clustersPrefix + "|DYNAMIC_CONFIG_|SPRING_CONFIG_|AUTH_TYPE|SERVER_SERVLET_"},
 	{RegistryOnly, "(schema)?registry", registryPrefix + "KAFKASTORE_"},
 	{ProxyOnly, "rest|(rest)?proxy", proxyPrefix + "BOOTSTRAP_"},
 	{KRaft, "kafka|broker|controller", "KAFKA_PROCESS_ROLES"},
-	{ZooKeeperBroker, "kafka|broker", zooKeeperConnect},
+	{ZooKeeperBroker, "kafka|broker", "(KAFKA_)?ZOOKEEPER_CONNECT$"},
 }
 
 // kindByName returns the kind that a container's name selects if a shared env_file gives it the variables of several, or else "".
 func kindByName(e Environ, o containerHost) Kind {
-	for _, s := range serviceNames {
-		name := regexp.MustCompile(`(^|[-_])(` + s.name + `)([-_]?\d+)*$`)
-		if len(e.matching(s.variables)) > 0 && slices.ContainsFunc(o.names(), name.MatchString) {
-			return s.kind
+	names := sync.OnceValue(o.names)
+	for _, end := range []string{`([-_]?\d+)*$`, `\d*[-_.]`} { // the last word counts first, because a project's name may precede it
+		for _, s := range serviceNames {
+			name := regexp.MustCompile(`(^|[-_])(` + s.name + `)` + end)
+			if len(e.matching(s.variables)) > 0 && slices.ContainsFunc(names(), name.MatchString) {
+				return s.kind
+			}
 		}
 	}
 	return ""

@@ -36,9 +36,6 @@ func (c *container) launch() error {
 	if c.edited != "" {
 		return fmt.Errorf("Editing %s is not supported, because it is generated. Append lines to it, or set KAFKA_ variables", c.edited)
 	}
-	if err := c.readProperties(); err != nil {
-		return err
-	}
 	if err := c.findFile(); err != nil {
 		return err
 	}

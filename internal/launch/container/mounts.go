@@ -112,6 +112,7 @@ var mountedFiles = []string{
 	"/opt/kafka*/conf*/server.properties",
 	"/opt/kafka/config/kraft/server.properties",
 	"/etc/kafka/docker/server.properties",
+	"/etc/kafka/kraft/server.properties",
 	"/etc/kafka/server.properties",
 	propertiesFile,
 }

@@ -2,7 +2,6 @@ package container
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -131,7 +130,7 @@ func (c *container) settings() ([]setting, error) {
 		return all, nil
 	}
 	for _, path := range append(existing(zooKeeperFiles), c.arguments...) {
-		p, err := parseFile(path)
+		p, err := config.ParseFile(path)
 		if err != nil {
 			return nil, err
 		}
@@ -182,17 +181,4 @@ func existing(patterns []string) []string {
 		paths = append(paths, found...)
 	}
 	return paths
-}
-
-func parseFile(path string) (config.Properties, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	p, err := config.Parse(f)
-	if err != nil {
-		return nil, fmt.Errorf("Failed to read %s: %w", path, err)
-	}
-	return p, nil
 }

@@ -106,7 +106,9 @@ func TestUnrelatedVariablesDoNotChangeTheKind(t *testing.T) {
 		}{
 			{"zookeeper-1", "", ZooKeeperReplacement},
 			{"kafka-1", "KAFKA_ZOOKEEPER_CONNECT=zookeeper", ZooKeeperBroker},
-			{"broker", "KAFKA_PROCESS_ROLES=broker", KRaft},
+			{"zookeeper-lab-kafka-1", "KAFKA_ZOOKEEPER_CONNECT=zookeeper", ZooKeeperBroker},
+			{"kafka-ui-7d9f8b6c5-x2x4z", "DYNAMIC_CONFIG_ENABLED=true", ConsoleOnly},
+			{"4734252553c5", "KAFKA_PROCESS_ROLES=broker", KRaft},
 			{"kafka-ui-1", "KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=k:1", ConsoleOnly},
 			{"schema-registry", "SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=k:1", RegistryOnly},
 		} {

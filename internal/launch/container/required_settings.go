@@ -2,7 +2,6 @@ package container
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/config"
@@ -50,12 +49,7 @@ func rejectQuotes(e Environ) error {
 }
 
 // isBroker reports whether KAFKA_PROCESS_ROLES contains the broker role.
-func isBroker(e Environ) bool { return hasRole(e, "broker") }
-
-func hasRole(e Environ, role string) bool {
-	roles := strings.Split(e["KAFKA_PROCESS_ROLES"], ",")
-	return slices.ContainsFunc(roles, func(r string) bool { return strings.TrimSpace(r) == role })
-}
+func isBroker(e Environ) bool { return isOneOf("broker", e["KAFKA_PROCESS_ROLES"]) }
 
 // secretsDir is where the images of Confluent and Apache look for stores and their passwords.
 const secretsDir = "/etc/kafka/secrets/"

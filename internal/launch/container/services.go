@@ -50,14 +50,13 @@ func (c *container) checkServices() error {
 	}
 	opens := func(listener string) bool { return broker && c.env.or(listener, "none") != "none" }
 	const protections = `(AUTHENTICATION_METHOD|SSL_CLIENT_AUTH|USERS_FILE|API_ENDPOINTS|\w*(EXTENSION|INITIALIZOR)_CLASS|SSL_KEYSTORE_LOC)\w*`
-	const usersFile = "KAFKA_CONSOLE_USERS_FILE"
 	is, registry, proxy := "this container is a "+string(c.kind), c.kind == RegistryOnly, c.kind == ProxyOnly
 	return c.enforce([]unappliedRule{
 		{opens("KAFKA_SCHEMA_REGISTRY_LISTENER"), true, is + ", whose logins its registry uses", []string{registryPrefix + protections}},
 		{opens("KAFKA_HTTP_PROXY_LISTENER"), true, is + ", whose logins its proxy uses", []string{"(KAFKA_)+REST_" + protections}},
 		{c.kind == ConsoleOnly, true, is + ". Use a TLS proxy, or brolga console --certificate", []string{`KAFKA_LISTENER_NAME_CONSOLE_\w+`}},
-		{registry, true, is + ". Use SCHEMA_REGISTRY_USERS_FILE or SCHEMA_REGISTRY_SSL_*", []string{`KAFKA_LISTENER_NAME_SCHEMA\w+`, usersFile}},
-		{proxy, true, is + ". Use KAFKA_REST_CLIENT_SECURITY_PROTOCOL or KAFKA_REST_SSL_*", []string{`KAFKA_LISTENER_NAME_HTTP\w+`, usersFile}},
+		{registry, true, is + ". Use SCHEMA_REGISTRY_SSL_*", []string{`KAFKA_LISTENER_NAME_SCHEMA\w+`}},
+		{proxy, true, is + ". Use KAFKA_REST_SSL_*", []string{`KAFKA_LISTENER_NAME_HTTP\w+`}},
 		{registry || proxy, true, "templates are not rendered. Use variables", []string{"[^=]+-(registry|rest).properties.template"}},
 		{!registry, false, is, []string{registryPrefix + `(KAFKASTORE_\w+|LISTENERS)`, registryPrefix + protections}},
 		{!proxy, false, is, []string{proxyPrefix + "(BOOTSTRAP_SERVERS|LISTENERS)", proxyPrefix + protections}},

@@ -44,7 +44,7 @@ func TestServicesKeepTheirKindAndProtections(t *testing.T) {
 		{registry + shared + " DYNAMIC_CONFIG_ENABLED=true", 0, "is a schema registry"},
 		{registry + basic, 0, "authentication.method (SCHEMA_REGISTRY_AUTHENTICATION_METHOD)"},
 		{registry + "SCHEMA_REGISTRY_OPTS=-Djavax.net.ssl.trustStore=/t", 0, "kafkastore.ssl.truststore.location=/t"},
-		{registry + "KAFKA_CONSOLE_USERS_FILE=/u", 1, "KAFKA_CONSOLE_USERS_FILE is not supported"},
+		{registry + "KAFKA_CONSOLE_USERS_FILE=/u", 0, "WARN Ignoring KAFKA_CONSOLE_USERS_FILE"},
 	} {
 		b := &fakeContainer{}
 		h := b.host(strings.Fields(c.variables)...)

@@ -106,7 +106,7 @@ func (c *container) readMounted(path string) error {
 	if path == "" {
 		return nil
 	}
-	props, err := parseFile(path)
+	props, err := config.ParseFile(path)
 	if err != nil {
 		return err
 	}
@@ -360,10 +360,10 @@ func (c *container) format(id string) error {
 	}
 	args := []string{"kafka-storage", "format", "--ignore-formatted", "--cluster-id", id, "-c", c.file}
 	p := c.properties
-	if p["controller.quorum.voters"] == "" && p["controller.quorum.bootstrap.servers"] != "" && hasRole(c.env, "controller") {
+	if p["controller.quorum.voters"] == "" && p["controller.quorum.bootstrap.servers"] != "" && isOneOf("controller", c.env["KAFKA_PROCESS_ROLES"]) {
 		args = append(args, "--standalone")
 	}
-	if hasRole(Environ{"KAFKA_PROCESS_ROLES": p["process.roles"]}, "controller") {
+	if isOneOf("controller", p["process.roles"]) {
 		for _, u := range c.scramUsers {
 			args = append(args, "--add-scram", fmt.Sprintf("%s=[name=%s,password=%s]", u.mechanism, u.name, u.password))
 		}
