@@ -116,6 +116,7 @@ func (c *recordCheck) walkCompressed(b []byte, visit func(i int32, r recordInfo)
 		return err
 	}
 	defer w.close()
+	w.d.zstd.produced = true
 	w.d.snappy.decodeBlock = snappy.DecodeStrict // most consumers cannot read the extensions of S2
 	var r recordInfo
 	for i := int32(0); i < c.h.Count; i++ {

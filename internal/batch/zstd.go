@@ -24,10 +24,11 @@ const (
 //
 //  1. Decode all of the data into its own buffer, of at most OrdinaryOutput bytes.
 //  2. Stream it with a window of at most usualZstdWindow.
-//  3. Decode all of it into largeZstd's buffer, or stream it if the output may exceed every window.
+//  3. Decode all of it into largeZstd's buffer, of at most minOutputCap bytes. Only a stored batch can be larger, and is streamed.
 type zstdReader struct {
 	src       []byte
 	maxOutput int64
+	produced  bool // the batch comes from a client
 	out       io.Reader
 	read      int64 // bytes that Read has returned
 
@@ -74,8 +75,11 @@ func (z *zstdReader) openLarge() error {
 		z.large = new([]byte)
 		largeZstd.buf = weak.Make(z.large)
 	}
-	if done, err := z.decodeAll(z.large, 4*OrdinaryOutput, z.maxOutput); done {
+	if done, err := z.decodeAll(z.large, 4*OrdinaryOutput, minOutputCap); done {
 		return err
+	}
+	if z.produced {
+		return errors.New("with a window above 8 MiB, the records may have at most 64 MiB; use smaller batches or a level below 20")
 	}
 	d := newZstdDecoder(maxZstdWindow)
 	z.out = d
@@ -86,7 +90,7 @@ func (z *zstdReader) openLarge() error {
 func (z *zstdReader) decodeAll(buf *[]byte, sizes ...int64) (done bool, err error) {
 	tried := int64(-1)
 	for _, size := range sizes {
-		if size <= tried || size > maxZstdWindow {
+		if size <= tried {
 			continue
 		}
 		if int64(cap(*buf)) < size {

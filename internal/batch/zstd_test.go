@@ -95,6 +95,24 @@ func TestLargeZstdBatchesShareOneBuffer(t *testing.T) {
 	}
 }
 
+func TestLargeZstdBufferDoesNotFollowTheLimit(t *testing.T) {
+	plain := sample(None, 17, 1<<20)
+	large, rules := packed(Zstd, plain, javaZstd(27, plain[HeaderSize:])), lenient
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	before := allocated()
+	for _, rules.MaxOutput = range []int64{90 << 20, 100 << 20, 150 << 20} {
+		if _, err := Validate(large, rules); err != nil || allocated()-before > 2*minOutputCap {
+			t.Fatalf("%v after allocating %d bytes", err, allocated()-before)
+		}
+	}
+	plain = sample(None, 65, 1<<20)
+	huge := javaZstd(27, plain[HeaderSize:])
+	wantKind(t, "larger than the buffer", packed(Zstd, plain, huge), rules, InvalidRecord)
+	if _, err := Decompress(Zstd, huge, rules.MaxOutput); err != nil {
+		t.Errorf("a stored batch is unreadable: %v", err)
+	}
+}
+
 func TestZstdWindowThatJavaCannotReadIsRejected(t *testing.T) {
 	plain := sample(None, 1, 1)
 	wantKind(t, "256 MiB", packed(Zstd, plain, javaZstd(28, plain[HeaderSize:])), lenient, InvalidRecord)

@@ -54,7 +54,7 @@ func newTopicConfig(t config.TopicSettings) *topicConfig {
 		FlushMessages:          t.FlushMessages,
 		FlushMs:                t.FlushMs,
 		MaxMessageBytes:        int64(t.MaxMessageBytes),
-		MaxRecordBytes:         maxRecordBytes(t.MaxDecompressedMessageBytes),
+		MaxRecordBytes:         int64(t.MaxDecompressedMessageBytes),
 		LogAppendTime:          t.LogAppendTime,
 		TimestampBeforeMaxMs:   t.TimestampBeforeMaxMs,
 		TimestampAfterMaxMs:    t.TimestampAfterMaxMs,
@@ -66,15 +66,6 @@ func newTopicConfig(t config.TopicSettings) *topicConfig {
 		MinCompactionLagMs:     t.MinCompactionLagMs,
 		MaxCompactionLagMs:     t.MaxCompactionLagMs,
 	}}
-}
-
-// maxRecordBytes converts max.decompressed.message.bytes, mapping its default to 0 (unlimited).
-func maxRecordBytes(limit int32) int64 {
-	const none = 2147483639
-	if limit >= none {
-		return 0
-	}
-	return int64(limit)
 }
 
 // LogConfig returns the part of a topic's settings that its logs need.
