@@ -178,7 +178,7 @@ type API struct {
 	searches         *fair.Semaphore[memory.Owner] // see searchLocally
 	metadataRepeats  metadataRepeats
 	streamsCreations topicCreations
-	lateCreations    atomic.Int32 // see createNeeded
+	lateCreations    [4]atomic.Int32 // for the most recent controller epochs; see createNeeded
 	denials          denialLog
 	flows            *flow.Tracker
 	connections      atomic.Uint64 // number of accepted connections

@@ -68,8 +68,10 @@ const (
 // it returns RequestTimedOut, and the creation continues in the background.
 func (a *API) createNeeded(c *Call, req *wire.CreateTopicsRequest, asBroker bool) (*wire.CreateTopicsResponse, error) {
 	defer c.addRemoteTime(time.Now())
+	// Creations that are stuck at an earlier controller say nothing about the current one.
+	lateCreations := &a.lateCreations[int(max(c.Image.Epoch(), 0))%len(a.lateCreations)]
 	wait := creationWait
-	switch late := a.lateCreations.Load(); {
+	switch late := lateCreations.Load(); {
 	case late >= maxLateCreations:
 		return nil, wire.RequestTimedOut
 	case late > 0 || !a.Replicas.Alive():
@@ -95,10 +97,10 @@ func (a *API) createNeeded(c *Call, req *wire.CreateTopicsRequest, asBroker bool
 		}
 		return resp, err
 	case <-time.After(wait):
-		a.lateCreations.Add(1)
+		lateCreations.Add(1)
 		go func() {
 			<-done //nolint:errcheck // the client's retry triggers another attempt
-			a.lateCreations.Add(-1)
+			lateCreations.Add(-1)
 		}()
 		return nil, wire.RequestTimedOut
 	}

@@ -85,3 +85,29 @@ func TestMissingTopicsDoNotBlockConnections(t *testing.T) {
 		}
 	}
 }
+
+func TestTopicsAreCreatedOnceAFrozenControllerIsReplaced(t *testing.T) {
+	RunWithObservers(t, 1, 3, 0, nil, func(c *Cluster) {
+		frozen := c.active()
+		broker := c.Members[slices.IndexFunc(c.Members, func(m *Member) bool { return m != frozen })]
+		dial := func(address string, timeout time.Duration) (net.Conn, error) {
+			return c.Net.Dial("10.0.2.1", address, timeout)
+		}
+		conn := peer.NewConn(peer.Options{Dial: dial, RequestTimeout: time.Minute}, func() (string, bool) { return broker.Address(), true })
+		defer conn.Close()
+		create := func(topic string) wire.ErrorCode {
+			var resp wire.MetadataResponse
+			c.noError(conn.RoundTrip(&wire.MetadataRequest{AllowAutoTopicCreation: true, Topics: []wire.MetadataRequestTopic{{Name: &topic}}},
+				12, &resp))
+			return resp.Topics[0].ErrorCode
+		}
+		create("before")
+		frozen.Pause()
+		defer frozen.Resume()
+		create("stuck")
+		time.Sleep(8 * time.Second)
+		if code := create("after"); code != wire.None {
+			t.Errorf("the first request got %v", code)
+		}
+	})
+}
