@@ -287,3 +287,15 @@ func TestBuffersAreReused(t *testing.T) {
 		t.Errorf("%v allocations", n)
 	}
 }
+
+// A broker would otherwise reconnect for each heartbeat if their interval exceeds the timeout, which shortens its session.
+func TestIdleConnectionOutlastsItsLastDeadline(t *testing.T) {
+	address, _ := listenLoopback(t, newFakeServer(t))
+	c := NewConn(Options{OnLost: func(err error) { t.Errorf("the connection was lost: %v", err) }}, at(address))
+	defer c.Close()
+	mustFindCoordinator(t, c, "one")
+	if err := c.nc.SetDeadline(time.Unix(1, 0)); err != nil {
+		t.Fatal(err)
+	}
+	mustFindCoordinator(t, c, "two")
+}

@@ -25,12 +25,11 @@ func stale(nc net.Conn) bool {
 		return true
 	}
 	closed := false
-	err = raw.Read(func(fd uintptr) bool {
+	err = raw.Control(func(fd uintptr) { // Read would fail after the last request's deadline
 		var b [1]byte
 		n, _, err := syscall.Recvfrom(int(fd), b[:], syscall.MSG_PEEK|syscall.MSG_DONTWAIT)
 		// Readable data also makes the connection unusable, because no request is outstanding.
 		closed = n >= 0 && err == nil || err != syscall.EAGAIN && err != syscall.EINTR
-		return true
 	})
 	return closed || err != nil
 }
