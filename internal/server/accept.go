@@ -44,15 +44,6 @@ func (s *Server) runAccept(name string, l net.Listener, security *Security) {
 	}
 }
 
-// reset closes a connection so that its client tries another broker. franz-go would take an orderly close for wrong security
-// settings, and give up.
-func reset(nc net.Conn) {
-	if tcp, ok := nc.(*net.TCPConn); ok {
-		_ = tcp.SetLinger(0) // fails only if the connection has already ended
-	}
-	nc.Close()
-}
-
 // start serves a new connection, or closes it if it is not admitted.
 func (s *Server) start(nc net.Conn, listener string, security *Security) {
 	if tcp, ok := nc.(*net.TCPConn); ok && (s.cfg.SendBufferBytes > 0 || s.cfg.ReceiveBufferBytes > 0) {

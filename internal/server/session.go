@@ -159,9 +159,11 @@ func (c *Conn) readSecured() (int, error) {
 // closeSocket closes the connection. If aborted is set, it skips the TLS close_notify alert, because sending that could
 // block until the client reads.
 func (c *Conn) closeSocket(aborted bool) error {
-	if c.srv.draining.Load() && !c.established {
-		reset(c.socket) // on an established connection, a reset could discard responses that matter
-		return nil
+	// A reset makes a new client try another broker, whereas franz-go takes an orderly close for wrong security settings. On an
+	// established connection, it could discard responses that matter.
+	if tcp, ok := c.socket.(*net.TCPConn); ok && c.srv.draining.Load() && !c.established {
+		_ = tcp.SetLinger(0) // fails only if the connection has already ended
+		aborted = true
 	}
 	if aborted || c.secured == nil {
 		return c.socket.Close()
