@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -45,7 +46,8 @@ The **Update** column shows how to change a key: *restart* requires a restart, *
 and *cluster* can be set per broker or cluster-wide. Apply dynamic updates with ` + "`kafka-configs`" + `.
 
 Some delays, timeouts and buffer sizes apply only when they are set explicitly, such as
-` + "`controller.quorum.append.linger.ms`" + `. Otherwise brolga waits for less time than Kafka's default.
+` + "`controller.quorum.append.linger.ms`" + `. Otherwise brolga waits for less time than Kafka's default,
+which DescribeConfigs still reports.
 
 [Brokers and controllers](#brokers-and-controllers) ·
 [Topics](#topics) ·
@@ -87,6 +89,9 @@ func reference() string {
 }
 
 func defaultOf(d config.Def) string {
+	if effective := regexp.MustCompile(`; (\d+) if not set`).FindStringSubmatch(d.Doc); effective != nil {
+		return "`" + effective[1] + "`"
+	}
 	switch {
 	case d.Required:
 		return "required"

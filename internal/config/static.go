@@ -114,6 +114,9 @@ func (s *Static) parseValues(props Properties) error {
 		d, ok := Broker(base)
 		if !ok || d.DynamicOnly {
 			if !ok && !removed(name) && !strings.HasPrefix(name, providersKey+".") {
+				if strings.ContainsAny(name, `"';`) { // the rest of a JAAS value, after a missing backslash
+					name = "(a line that may contain a password)"
+				}
 				s.unknown = append(s.unknown, name)
 				s.unknownValues[name] = strings.TrimSpace(props[name])
 			}

@@ -199,3 +199,7 @@ func FuzzLoad(f *testing.F) {
 		}
 	})
 }
+
+func TestWrappedPasswordIsNotAnUnknownKey(t *testing.T) {
+	equal(t, "key", load(t, config.Standalone(), `"hunter2";=`).Unknown()[0], "(a line that may contain a password)")
+}

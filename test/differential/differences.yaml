@@ -74,6 +74,12 @@
   kafka: It trusts the JVM's public certificate authorities.
   reason: Anyone can get a certificate from a public authority.
 
+- name: retargeted-reassignment
+  section: Clusters
+  brolga: A reassignment that gets a new target also waits for the replicas that the first target added and the new one keeps.
+  kafka: It treats them as original replicas.
+  reason: Cancelling the reassignment restores the original replicas.
+
 - name: delegation-tokens
   section: Clusters
   brolga: Delegation tokens have [limits and stricter expiry](security.md#differences-from-kafka).

@@ -69,6 +69,9 @@ func (t *ClusterView) BrokerSettings(broker int32) ([]Setting, error) {
 	}
 	all := make([]Setting, len(entries))
 	for i, e := range entries {
+		if e.Value != nil && hasPassword(*e.Value) {
+			e.Value, e.IsSensitive = nil, true
+		}
 		all[i] = Setting{Name: e.Name, Value: e.Value, Source: sourceOf(e.Source), Sensitive: e.IsSensitive}
 		all[i].describe()
 	}

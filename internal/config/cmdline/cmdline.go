@@ -35,16 +35,11 @@ func Normalize(flags *pflag.FlagSet, args []string) []string {
 // ReadSecurity returns the security.protocol, ssl.* and sasl.* properties of a --command-config file, with config providers
 // resolved. It omits the others, such as timeouts, so that the file of the other tools can be used unchanged.
 func ReadSecurity(path string) (config.Properties, error) {
-	f, err := os.Open(path)
+	props, err := config.ParseFile(path)
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
-	props, err := config.Parse(f)
-	if err == nil {
-		props, err = props.Resolve(config.Sources{Env: os.LookupEnv, File: os.ReadFile})
-	}
-	if err != nil {
+	if props, err = props.Resolve(config.Sources{Env: os.LookupEnv, File: os.ReadFile}); err != nil {
 		return nil, fmt.Errorf("failed to read %s: %w", path, err)
 	}
 	maps.DeleteFunc(props, func(key, _ string) bool { return !IsSecurity(key) })
