@@ -62,10 +62,13 @@ sed -i "1i # The image's defaults" /etc/kafka/kafka.properties
 for file in /usr/bin/kafka-server-start /usr/bin/kafka-server-start.sh /opt/kafka/bin/kafka-server-start /opt/kafka/bin/kafka-server-start.sh; do
   rm "$file"
   cat >"$file" <<'EOF'
-#!/bin/sh
-secured=$(env | grep -E '^KAFKA_[A-Z_]*(AUTHORIZER_CLASS_NAME=.|(LISTENERS|PROTOCOL_MAP)=.*(SASL|SSL))' | cut -d= -f1 | head -n 1)
+#!/bin/bash
+# Many protocol maps list every protocol under its own name, whether or not a listener uses it.
+security() { sed -E 's/\b(SSL|SASL_[A-Z]+):\1\b//g' | grep -iE '^[A-Z_.=-]*(AUTHORIZER.CLASS.NAME=.|(LISTENERS|PROTOCOL.MAP)=.*(SASL|SSL))'; }
+secured=$(env | grep ^KAFKA_ | security | cut -d= -f1 | head -n 1)
 for argument in "$@"; do
-  if [ -n "$secured" ] && [ -f "$argument" ] && grep -qsx "# The image's defaults" "$argument"; then
+  [ -n "$secured" ] && [ -f "$argument" ] && grep -qsx "# The image's defaults" "$argument" || continue
+  if [ -z "$(printf '%s\n' "$@" | cat - "$argument" | security)" ]; then
     echo "$secured is not applied by kafka-server-start, which reads only $argument. Run /etc/confluent/docker/run instead" >&2
     exit 1
   fi

@@ -2,7 +2,6 @@ package container
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 
@@ -85,25 +84,27 @@ var serviceNames = []struct {
 	name, variables string
 }{
 	{ZooKeeperReplacement, "zookeeper|zoo|zk", zooKeeperVariables},
-	{ConsoleOnly, "(kafka)?ui|kafbat", clustersPrefix + "|DYNAMIC_CONFIG_|SPRING_CONFIG_|AUTH_TYPE|SERVER_SERVLET_"},
-	{RegistryOnly, "(schema)?registry", registryPrefix + "KAFKASTORE_"},
-	{ProxyOnly, "rest|(rest)?proxy", proxyPrefix + "BOOTSTRAP_"},
+	{ConsoleOnly, "(kafka)?ui|kafbat|console|web", clustersPrefix + "|DYNAMIC_CONFIG_|SPRING_CONFIG_|AUTH_TYPE|SERVER_SERVLET_"},
+	{RegistryOnly, "schema|(schema)?registry", registryPrefix + "KAFKASTORE_"},
+	{ProxyOnly, "rest|http|(rest)?proxy", proxyPrefix + "BOOTSTRAP_"},
 	{KRaft, "kafka|broker|controller", "KAFKA_PROCESS_ROLES"},
 	{ZooKeeperBroker, "kafka|broker", "(KAFKA_)?ZOOKEEPER_CONNECT$"},
 }
 
 // kindByName returns the kind that a container's name selects if a shared env_file gives it the variables of several, or else "".
-func kindByName(e Environ, o containerHost) Kind {
-	names := sync.OnceValue(o.names)
-	for _, end := range []string{`([-_]?\d+)*$`, `\d*[-_.]`} { // the last word counts first, because a project's name may precede it
-		for _, s := range serviceNames {
-			name := regexp.MustCompile(`(^|[-_])(` + s.name + `)` + end)
-			if len(e.matching(s.variables)) > 0 && slices.ContainsFunc(names(), name.MatchString) {
-				return s.kind
-			}
+// The last matching word counts, because the name of a project may precede it.
+func kindByName(e Environ, o containerHost) (kind Kind) {
+	names, longest := sync.OnceValue(o.names), 0
+	for _, s := range serviceNames {
+		if len(e.matching(s.variables)) == 0 {
+			continue
+		}
+		upToWord := regexp.MustCompile(`^(.*[-_ ])?(` + s.name + `)\d*($|[-_. ])`)
+		if n := len(upToWord.FindString(strings.Join(names(), " "))); n > longest {
+			kind, longest = s.kind, n
 		}
 	}
-	return ""
+	return kind
 }
 
 // configuresBroker reports whether any variable is a broker property. The console's own keys are excluded, because a

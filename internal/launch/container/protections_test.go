@@ -108,6 +108,8 @@ func TestUnrelatedVariablesDoNotChangeTheKind(t *testing.T) {
 			{"kafka-1", "KAFKA_ZOOKEEPER_CONNECT=zookeeper", ZooKeeperBroker},
 			{"zookeeper-lab-kafka-1", "KAFKA_ZOOKEEPER_CONNECT=zookeeper", ZooKeeperBroker},
 			{"kafka-ui-7d9f8b6c5-x2x4z", "DYNAMIC_CONFIG_ENABLED=true", ConsoleOnly},
+			{"zk-kafka-a", "KAFKA_ZOOKEEPER_CONNECT=zookeeper", ZooKeeperBroker},
+			{"kafka-console", "DYNAMIC_CONFIG_ENABLED=true", ConsoleOnly},
 			{"4734252553c5", "KAFKA_PROCESS_ROLES=broker", KRaft},
 			{"kafka-ui-1", "KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=k:1", ConsoleOnly},
 			{"schema-registry", "SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=k:1", RegistryOnly},
