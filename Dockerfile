@@ -31,7 +31,7 @@ FROM ${BASE}
 LABEL org.opencontainers.image.title=brolga org.opencontainers.image.licenses=Apache-2.0
 # Hosted object stores need the public certificate authorities, and the health checks of Compose files run curl or wget.
 RUN if ! { [ -s /etc/ssl/certs/ca-certificates.crt ] && command -v curl && command -v wget; }; then \
-      apt-get update && apt-get install -y --no-install-recommends ca-certificates curl wget && rm -rf /var/lib/apt/lists/*; \
+      apt-get update && apt-get install -y --no-install-recommends ca-certificates curl wget && apt-get clean && rm -rf /var/lib/apt/lists/*; \
     fi
 COPY --from=build /brolga /usr/bin/brolga
 COPY deploy/image/install.sh /tmp/install.sh
