@@ -360,7 +360,8 @@ func (c *container) format(id string) error {
 	}
 	args := []string{"kafka-storage", "format", "--ignore-formatted", "--cluster-id", id, "-c", c.file}
 	p := c.properties
-	if p["controller.quorum.voters"] == "" && p["controller.quorum.bootstrap.servers"] != "" && isOneOf("controller", c.env["KAFKA_PROCESS_ROLES"]) {
+	if p["controller.quorum.voters"] == "" && p["controller.quorum.bootstrap.servers"] != "" &&
+		isOneOf("controller", c.env["KAFKA_PROCESS_ROLES"]) {
 		args = append(args, "--standalone")
 	}
 	if isOneOf("controller", p["process.roles"]) {
