@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"math"
 	"sync"
 	"weak"
 
@@ -61,8 +62,11 @@ func (z *zstdReader) open(src []byte, maxOutput int64) error {
 	if z.decoder == nil {
 		z.decoder = newZstdDecoder(maxZstdWindow)
 	}
-	if done, err := z.decodeAll(&z.buf, OrdinaryOutput/16, OrdinaryOutput/4, OrdinaryOutput); done {
-		return err
+	// A caller of Stream may need only the first records, so it skips step 1 if it can.
+	if first := new(zstd.Header); maxOutput < math.MaxInt64 || first.Decode(src) != nil || first.WindowSize > usualZstdWindow {
+		if done, err := z.decodeAll(&z.buf, OrdinaryOutput/16, OrdinaryOutput/4, OrdinaryOutput); done {
+			return err
+		}
 	}
 	z.stream = zstdStreams.Get().(*zstd.Decoder)
 	z.out = z.stream
