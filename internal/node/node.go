@@ -185,7 +185,7 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	n.cachedBufferBytes.Store(cachedBufferBytes(n.effective.Load(), groupBufferKey))
 	n.cachedShareBufferBytes.Store(cachedBufferBytes(n.effective.Load(), shareBufferKey))
 	if ignored := cfg.Ignored(); len(ignored) > 0 {
-		n.log.Warn(fmt.Sprintf("Ignoring unknown configuration keys: %v", ignored))
+		n.log.Info(fmt.Sprintf("Ignoring unknown configuration keys: %v", ignored))
 	}
 	n.logIneffective("Static configuration", maps.Keys(cfg.Set()))
 	n.watchDisks()

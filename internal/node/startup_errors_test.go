@@ -58,7 +58,7 @@ func TestUnknownKeysAreLogged(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "jmx.port=9", "confluent.x=y", "zookeeper.connect=zoo:2181", "inter.broker.protocol.version=3.1")
 	defer n.stop()
-	want := fmt.Sprintf("WARN Ignoring unknown configuration keys: %v", []string{"confluent.x", "jmx.port"})
+	want := fmt.Sprintf("INFO Ignoring unknown configuration keys: %v", []string{"confluent.x", "jmx.port"})
 	if strings.Count(n.text.String(), "Ignoring") != 1 || !strings.Contains(n.text.String(), want) {
 		t.Errorf("want one line %q:\n%s", want, n.text)
 	}

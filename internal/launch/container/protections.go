@@ -52,6 +52,7 @@ func nodeRules(kind Kind) []unappliedRule {
 			"KAFKA_BROKER_HEARTBEAT_INTERVAL_MS", `KAFKA_CONTROLLER_QUOTA_\w+`, `KAFKA_BALANCER_\w+`,
 		}},
 		{!standIn, false, "this container opens no ZooKeeper port", []string{`ZOO_\w*ENABLE(_AUTH)?`}},
+		{!standIn, false, "its port is not opened", []string{`KAFKA_(CONFLUENT_(METADATA|HTTP)_SERVER|KAFKA_REST)_\w+`}},
 		{!standIn, true, "check its spelling", []string{`KAFKA_CONSOLE_(USER_FILE|USERS|AUTH\w*|OIDC_ISSUER)`}},
 		{!standIn, true, scriptsText, []string{"CUSTOM_INIT_SCRIPT", "/docker-entrypoint[^=]+", "[^=]+/kafka.properties.template"}},
 		{!standIn, true, "mount the files in " + bitnamiConfig + " instead", []string{bitnamiConfigVariable}},
