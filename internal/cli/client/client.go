@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -120,7 +121,7 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 		return
 	}
 	reason := "could not be established. Node may not be available."
-	if conn != nil && !wasReset(err) {
+	if conn != nil && !errors.Is(err, syscall.ECONNRESET) && !errors.Is(err, syscall.EPIPE) { // a stopping broker resets connections
 		reason = fmt.Sprintf("was accepted, but the peer did not respond like a Kafka broker (%v). It may still be starting, another program "+
 			"may be using the port, or security.protocol may not match.", RootCause(err))
 	}

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/sched"
@@ -87,11 +86,6 @@ func (c *Client) withBackoff(dial dialFunc) dialFunc {
 		}
 		return c.rejections.watch(conn), nil
 	}
-}
-
-// wasReset reports whether the peer has reset a connection, which a stopping broker does.
-func wasReset(err error) bool {
-	return errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 
 // RootCause returns the text of the innermost error, without the operations and addresses
