@@ -121,8 +121,11 @@ func TestClientsReauthenticate(t *testing.T) {
 	for _, c := range []harness.Client{harness.Java(allowTokenURL(p)), harness.Librdkafka()} {
 		token, password := "token-"+c.Name(), "plain-"+c.Name()
 		users = append(users, token, password)
-		members = append(members, harness.Join(t, c, address, token, []string{"t"}, tokenOf(p, c.Name(), token, token)...),
-			harness.Join(t, c, address, password, []string{"t"}, loginOf(c.Name(), "SASL_PLAINTEXT", "PLAIN", password, "x")...))
+		// A client that finds no connection ready, because they are re-authenticating, may discard its metadata and then rejoin (KIP-899).
+		const keepMetadata = "metadata.recovery.strategy=none"
+		withToken, withPassword := tokenOf(p, c.Name(), token, token), loginOf(c.Name(), "SASL_PLAINTEXT", "PLAIN", password, "x")
+		members = append(members, harness.Join(t, c, address, token, []string{"t"}, append(withToken, keepMetadata)...),
+			harness.Join(t, c, address, password, []string{"t"}, append(withPassword, keepMetadata)...))
 	}
 	var writers []*kgo.Client
 	for _, mechanism := range []sasl.Mechanism{franzToken(p, "token-franz"), plain.Auth{User: "plain-franz", Pass: "x"}.AsMechanism()} {
