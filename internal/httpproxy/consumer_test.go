@@ -223,11 +223,17 @@ func TestARebalanceWaitsForTheCommit(t *testing.T) {
 }
 
 func TestAnIdleInstanceExpiresAndLeavesItsGroup(t *testing.T) {
-	f := start(t).another(httpproxy.Timing{}, func(o *httpproxy.Options) { o.InstanceTimeout = time.Second })
+	f := start(t).another(httpproxy.Timing{}, func(o *httpproxy.Options) { o.InstanceTimeout = time.Hour })
 	f.write("t", 0, "1")
 	c := f.instance("g").subscribe("t")
 	equal(t, c.next(""), "1")
-	waittest.Until(t, "the instance has expired", func() bool { return f.proxy.Counts().Instances == 0 })
+	f.proxy.AgeInstances(30 * time.Minute)
+	f.proxy.CheckInstances()
+	c.do(200, "GET /subscription", "")
+	waittest.Until(t, "the instance has expired", func() bool {
+		f.proxy.AgeInstances(time.Hour) // again, because the last request may have ended after its response
+		return f.proxy.Counts().Instances == 0
+	})
 	c.do(40403, "GET /records", "")
 	equal(t, must(f.admin.DescribeGroups(t.Context(), "g"))["g"].State, "Empty")
 	equal(t, f.committed("g"), 1)

@@ -1,6 +1,8 @@
 package httpproxy
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"time"
 )
@@ -47,4 +49,23 @@ func MoveEventID(id string, offset int64, epoch int32) string {
 	p, _ := parsePosition(id)
 	p.cursors[0].offset, p.cursors[0].epoch = offset, epoch
 	return p.String()
+}
+
+// AgeInstances makes the consumer instances appear to have been unused for d longer.
+func (s *Server) AgeInstances(d time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, in := range s.instances {
+		in.usedAt = in.usedAt.Add(-d)
+	}
+}
+
+// CheckInstances runs the periodic check of each consumer instance now.
+func (s *Server) CheckInstances() {
+	s.mu.Lock()
+	all := slices.Collect(maps.Values(s.instances))
+	s.mu.Unlock()
+	for _, in := range all {
+		in.check()
+	}
 }
