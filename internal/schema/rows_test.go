@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"math/big"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -316,6 +317,51 @@ func TestRowsLimits(t *testing.T) {
 		if _, _, err := decoder.Decode(c.payload); !errors.Is(err, schema.ErrLimit) {
 			t.Errorf("%.40s: got the error %v, want an exceeded limit", c.items, err)
 		}
+	}
+}
+
+func TestRowsWithinAMemoryLimit(t *testing.T) {
+	const n = 5000
+	for _, c := range []struct {
+		typ           schema.Type
+		text, payload string
+	}{
+		{schema.Avro, `{"type":"array","items":"null"}`, string(binary.AppendVarint(nil, n)) + "\x00"},
+		{schema.Avro, `["string","int"]`, string(binary.AppendVarint([]byte{0}, 2*n)) + strings.Repeat("a", 2*n)},
+		{schema.JSON, `{"properties":{"a":{"type":"integer"}}}`, `{"undeclared":[` + strings.Repeat("0,", n) + `0]}`},
+		{schema.Protobuf, `syntax = "proto3"; message M { repeated M m = 1; }`, "\x0a\xd0\x0f" + strings.Repeat("\x0a\x00", 1000)},
+	} {
+		decoder, err := parse(t, c.typ, c.text).Rows(nil)
+		wantError(t, err, "")
+		for memory, want := range map[int64]error{100_000: column.ErrMemory, 1_000_000: nil} {
+			decoder.MaxMemory = memory
+			if _, _, err := decoder.Decode([]byte(c.payload)); !errors.Is(err, want) {
+				t.Errorf("%s with %d bytes: got %v, want %v", c.text, memory, err, want)
+			}
+		}
+	}
+}
+
+func TestLongListsKeepTheirItems(t *testing.T) {
+	var want [][]int64
+	for _, n := range []int64{3, 3000, 2, 1500, 4000, 1} {
+		var list []int64
+		for i := range n {
+			list = append(list, n*10_000+i)
+		}
+		want = append(want, list)
+	}
+	decoder, err := parse(t, schema.JSON, `{"type":"array","items":{"type":"array","items":{"type":"integer"}}}`).Rows(nil)
+	wantError(t, err, "")
+	payload, _ := json.Marshal(want)
+	row, _, err := decoder.Decode(payload)
+	wantError(t, err, "")
+	decoder.Decode([]byte("[[1,2,3,4,5,6,7,8]]")) // must not overwrite the row
+	same := func(list column.Value, want []int64) bool {
+		return slices.EqualFunc(list.Items, want, func(v column.Value, n int64) bool { return v.Int == n })
+	}
+	if !slices.EqualFunc(row[0].Items, want, same) {
+		t.Error("the row differs from the record")
 	}
 }
 

@@ -1,6 +1,8 @@
 // Package column describes records as the rows of a table, in the same terms for Avro, Protobuf and JSON Schema.
 package column
 
+import "errors"
+
 // Kind is a column type without its parameters. Except for JSON, the names are those of Apache Iceberg.
 type Kind string
 
@@ -44,6 +46,15 @@ type Field struct {
 	Type Type
 }
 
+// Count returns the number of fields at any depth.
+func Count(fields []Field) int {
+	n := len(fields)
+	for _, f := range fields {
+		n += Count(f.Type.Fields)
+	}
+	return n
+}
+
 // ListOf returns the type of a list.
 func ListOf(element Type) Type { return Type{Kind: List, Fields: []Field{{"element", element}}} }
 
@@ -61,10 +72,15 @@ type Value struct {
 	Items []Value
 }
 
+// ErrMemory means that a record needs more memory than the caller has allowed. The record may well be valid.
+var ErrMemory = errors.New("the record does not fit in memory")
+
 // Decoder converts the records of one schema to rows. It is not safe for concurrent use.
 type Decoder struct {
 	// Fields are the top-level columns. A schema whose root is not a struct has one, named "value".
 	Fields []Field
+	// MaxMemory limits the estimated memory of one call of Decode, in bytes. Beyond it, the error is ErrMemory. It starts unlimited.
+	MaxMemory int64
 	// Decode returns a value for each field, which may alias the payload. partial is set if the payload also has data that the
 	// schema does not declare, and that therefore has no column. A value that does not fit its column is an error.
 	Decode func(payload []byte) (row []Value, partial bool, err error)

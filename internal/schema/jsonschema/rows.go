@@ -1,6 +1,7 @@
 package jsonschema
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/base64"
 	"fmt"
@@ -33,7 +34,15 @@ func (s *Schema) Rows([]int) (*column.Decoder, error) {
 	if err != nil {
 		return nil, err
 	}
-	return rows.Decoder(p.row, root, func(payload []byte) (*jsontree.Value, error) { return jsontree.ParseExact(string(payload)) })
+	row := p.row // the decoder must not retain the planner
+	return rows.Decoder(row, root, func(payload []byte) (*jsontree.Value, error) {
+		const nodeBytes = 80
+		nodes := bytes.Count(payload, []byte(",")) + bytes.Count(payload, []byte("[")) + bytes.Count(payload, []byte("{"))
+		if err := row.Reserve(len(payload) + min(nodes, limit.Values)*nodeBytes); err != nil {
+			return nil, err
+		}
+		return jsontree.ParseExact(string(payload))
+	})
 }
 
 // planner chooses the columns for a schema.
@@ -178,6 +187,7 @@ func listColumn(row *rows.Builder, element rowColumn) rowColumn {
 			if err := element.Add(row, item); err != nil {
 				return column.Value{}, limit.InItem(i, err)
 			}
+			v.Items[i] = nil // the tree shrinks as the row grows
 		}
 		return row.Finish(start), nil
 	})

@@ -71,8 +71,14 @@ type decoder struct {
 
 // parse builds a message within the budget.
 func (d *decoder) parse(descriptor protoreflect.MessageDescriptor, data []byte) (*dynamicpb.Message, error) {
+	d.memory = len(data)
 	if err := d.message(nil, descriptor, data); err != nil {
 		return nil, err
+	}
+	if d.row != nil {
+		if err := d.row.Reserve(d.memory); err != nil {
+			return nil, err
+		}
 	}
 	message := dynamicpb.NewMessage(descriptor)
 	return message, proto.UnmarshalOptions{Resolver: d.types}.Unmarshal(data, message)

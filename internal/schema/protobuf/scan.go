@@ -35,11 +35,18 @@ type scanner struct {
 	budget *limit.Budget
 	types  *dynamicpb.Types // resolves extensions; may be nil
 	depth  int
+	memory int           // estimates the bytes that the scanned values need after Unmarshal
 	row    *rows.Builder // if set, fields without a column are noted in it, and integers must fit their types
 }
 
 // valueCost makes a full budget last for limit.Values values.
 const valueCost = limit.Steps / limit.Values
+
+// Estimates of the memory that Unmarshal needs, in bytes.
+const (
+	messageBytes = 400 // a dynamic message has two maps
+	valueBytes   = 32
+)
 
 func wireType(kind protoreflect.Kind) protowire.Type {
 	switch kind {
@@ -83,6 +90,7 @@ func (s *scanner) message(reader, writer protoreflect.MessageDescriptor, data []
 		return limit.Errorf("nested more than %d levels deep", maxNesting)
 	}
 	defer func() { s.depth-- }()
+	s.memory += messageBytes
 	present := map[protowire.Number]bool{}
 	chosen := map[protoreflect.OneofDescriptor]protoreflect.FieldDescriptor{}
 	for len(data) > 0 {
@@ -145,6 +153,7 @@ func (s *scanner) value(read, written protoreflect.FieldDescriptor, number proto
 	if !s.budget.Spend(valueCost) {
 		return 0, s.budget.Err()
 	}
+	s.memory += valueBytes
 	data = data[:size]
 	switch typ {
 	case protowire.BytesType:
@@ -208,7 +217,9 @@ func (s *scanner) numbers(read, written protoreflect.FieldDescriptor, data []byt
 				return fmt.Errorf("the enum %s has no value %d", enum.FullName(), int32(raw))
 			}
 		}
-		data = data[n:]
+		if data = data[n:]; len(data) > 0 { // the field has paid for one
+			s.memory += valueBytes
+		}
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ package rows
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"unicode/utf8"
 
@@ -82,6 +83,22 @@ type Builder struct {
 	pending       []column.Value // the items of the nested values that are not finished
 	free          []column.Value // memory for the items of finished ones
 	values, bytes int
+	memory        int64 // the bytes that the record may still reserve
+}
+
+// Estimates of a decoder's memory.
+const (
+	valueBytes = 80 // a column.Value, and the spare capacity of its slice
+	// jsonExpansion is the factor for a payload that may become JSON text: an escaped byte takes six, in a growing buffer.
+	jsonExpansion = 12
+)
+
+// Reserve accounts for n bytes that the current record is about to need, or returns column.ErrMemory.
+func (b *Builder) Reserve(n int) error {
+	if b.memory -= int64(n); b.memory < 0 {
+		return column.ErrMemory
+	}
+	return nil
 }
 
 // maxSpare is the number of values for which a Builder reserves or keeps memory.
@@ -106,12 +123,17 @@ func (c *Column[S]) Add(b *Builder, source S) error {
 		return limit.Errorf("the row has more than %d values or %d bytes", limit.Values, limit.RecordSize)
 	}
 	b.pending = append(b.pending, v)
-	return nil
+	return b.Reserve(valueBytes + len(v.Bytes))
 }
 
 // Finish returns the nested value whose items were added since Start.
 func (b *Builder) Finish(start int) column.Value {
 	n := len(b.pending) - start
+	if n > max(start, maxSpare) { // a long list keeps the memory that it has, because a copy would double it
+		items := b.pending[start:]
+		b.pending = slices.Clone(b.pending[:start])
+		return column.Value{Valid: true, Items: items}
+	}
 	if n > len(b.free) {
 		b.free = make([]column.Value, n)
 	}
@@ -140,15 +162,23 @@ func Decoder[S any](b *Builder, root Column[S], open func(payload []byte) (S, er
 		}
 		root = wrapper
 	}
-	decode := func(payload []byte) ([]column.Value, bool, error) {
-		// A row that is no larger than the previous one needs only this allocation.
-		*b = Builder{pending: b.pending, free: make([]column.Value, min(b.values, maxSpare))}
-		defer b.release()
-		source, err := open(payload)
-		if err != nil {
-			return nil, false, err
+	d := &column.Decoder{Fields: root.Type.Fields, MaxMemory: math.MaxInt64}
+	expands := slices.ContainsFunc(d.Fields, hasJSON)
+	d.Decode = func(payload []byte) ([]column.Value, bool, error) {
+		if expands && int64(len(payload))*jsonExpansion > d.MaxMemory {
+			return nil, false, column.ErrMemory
 		}
-		row, err := root.Read(source)
+		// A row that is no larger than the previous one needs only this allocation.
+		*b = Builder{pending: b.pending, free: make([]column.Value, min(b.values, maxSpare)), memory: d.MaxMemory}
+		defer b.release()
+		var row column.Value
+		source, err := open(payload)
+		if err == nil {
+			row, err = root.Read(source)
+		}
+		if b.memory < 0 { // however a schema language has reported that
+			err = column.ErrMemory
+		}
 		if err != nil {
 			return nil, false, err
 		}
@@ -157,7 +187,11 @@ func Decoder[S any](b *Builder, root Column[S], open func(payload []byte) (S, er
 		}
 		return row.Items, b.Partial, nil
 	}
-	return &column.Decoder{Fields: root.Type.Fields, Decode: decode}, nil
+	return d, nil
+}
+
+func hasJSON(f column.Field) bool {
+	return f.Type.Kind == column.JSON || slices.ContainsFunc(f.Type.Fields, hasJSON)
 }
 
 // Int returns a value that is held as an integer.
