@@ -25,6 +25,8 @@ type Reads struct {
 	Fetches chan struct{} // semaphore for responses being received or decoded
 	// BatchBytes, if it is above batch.OutputCap, is how much of a batch may be decompressed. That costs time, but no memory.
 	BatchBytes int64
+	// RecordBytes, unless it is 0, is the size above which a record is ErrRecordMemory.
+	RecordBytes int64
 }
 
 // DefaultReadMemory is the memory for the decoded records of a server, in bytes.
@@ -36,7 +38,9 @@ func NewReads(memory int64) *Reads {
 }
 
 // For returns a view of the budget that charges a user.
-func (b *Reads) For(user string) *Reads { return &Reads{b.memory.For(user), b.Fetches, b.BatchBytes} }
+func (b *Reads) For(user string) *Reads {
+	return &Reads{b.memory.For(user), b.Fetches, b.BatchBytes, b.RecordBytes}
+}
 
 const (
 	// recordOverhead and headerOverhead are the bytes that the client library allocates per record and per header. On
@@ -55,6 +59,9 @@ var ErrRecordTooLarge = &failure.Error{Status: http.StatusUnprocessableEntity, C
 	Message: "The record is too large to display. The limits are 64 MiB and 100,000 headers.",
 	Hint:    "Start at a later offset, or read the record with kafka-console-consumer."}
 
+// ErrRecordMemory means that a record is within the limits, but larger than Reads.RecordBytes.
+var ErrRecordMemory = failure.TooMany("The record does not fit in this process's memory.")
+
 // ErrBatchTooLarge means that the rest of a batch, which may be valid, is beyond the limit for decompression. It matches
 // kerr.CorruptMessage, because readers must handle both alike.
 var ErrBatchTooLarge = failure.WithMessage(kerr.CorruptMessage,
@@ -66,6 +73,7 @@ type excerpt struct {
 	memory   *Pool
 	from     int64 // the first offset to keep; it advances to that of the first record
 	limit    int64 // bytes, including overhead; the first record is kept even if it is larger
+	largest  int64 // Reads.RecordBytes
 	data     []byte
 	overhead int64
 	records  int
@@ -76,7 +84,7 @@ type excerpt struct {
 }
 
 // DecodeRecords decodes the first records of a response, using about limit bytes of memory. next is the offset to fetch
-// next, which after ErrRecordTooLarge is that of the record.
+// next, which after ErrRecordTooLarge or ErrRecordMemory is that of the record.
 func (b *Reads) DecodeRecords(
 	o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition, limit int64,
 ) (part kgo.FetchPartition, next int64) {
@@ -84,7 +92,7 @@ func (b *Reads) DecodeRecords(
 	if len(p.RecordBatches) > magicAt && p.RecordBatches[magicAt] < batch.Magic {
 		return kgo.ProcessFetchPartition(o, p, &legacyDecompressor{left: maxLegacyBytes}, nil)
 	}
-	e := excerpt{memory: b.memory, from: o.Offset, limit: limit, distant: map[int64]int64{}}
+	e := excerpt{memory: b.memory, from: o.Offset, limit: limit, largest: b.RecordBytes, distant: map[int64]int64{}}
 	err := e.read(p.RecordBatches, b.BatchBytes)
 	if len(e.data) == 0 {
 		return kgo.FetchPartition{Err: err}, e.from
@@ -232,6 +240,9 @@ func (e *excerpt) peekRecord() (size int, delta int32, timestampDelta int64, err
 func (e *excerpt) readRecord(size int) error {
 	if size > maxRecordBytes {
 		return ErrRecordTooLarge
+	}
+	if e.largest > 0 && int64(size) > e.largest {
+		return ErrRecordMemory
 	}
 	if err := e.grow(size); err != nil {
 		return err
