@@ -9,7 +9,7 @@ const (
 	TableCopying  TableState = "copying"  // the last round ended before the end of the topic
 	TableCurrent  TableState = "current"  // the last round reached the end of the topic
 	TableFailing  TableState = "failing"  // the last round failed, and the writer keeps trying
-	TableBlocked  TableState = "blocked"  // the table's offsets do not belong to the topic; it needs `brolga table reset`
+	TableBlocked  TableState = "blocked"  // the table needs `brolga table reset`, or its writer needs more memory
 	TableStopped  TableState = "stopped"  // the table exists, but is not enabled
 )
 

@@ -11,7 +11,7 @@ type TableProblem struct {
 func (e *evaluation) checkTables(all []TableProblem) {
 	for _, f := range []Finding{
 		{Name: TableBlocked, Summary: "copying is blocked for ",
-			Remedy: "No rows are added until the cause is removed. If the table is not needed, run brolga table stop TOPIC."},
+			Remedy: "Records wait in the topic until the cause is removed. If the table is not needed, run brolga table stop TOPIC."},
 		{Name: TableBehind, Summary: "copying is behind for ",
 			Remedy: "Run brolga table describe TOPIC, and check the store, the catalog and the schema registry. The topic's retention " +
 				"does not wait for its table, so raise it if records could expire first."},

@@ -16,11 +16,12 @@ import (
 	"github.com/brolga-io/brolga/internal/tables/iceberg"
 )
 
-// The memory of one round's schemas, and estimates for their parts, in bytes.
+// Estimates of the memory of one round's schemas, in bytes.
 const (
-	maxSchemaBytes = 32 << 20
-	lookupBytes    = 1 << 10
-	decoderBytes   = 128 << 10
+	lookupBytes = 1 << 10
+	fieldBytes  = 512 // for each field of a decoder
+	// bindingBytes allows for a decoder's binding, which has an entry for each column of the table.
+	bindingBytes = 48 << 10
 )
 
 // registryError is a failure that says nothing about the record. It fails the round, because an error row is permanent.
@@ -32,6 +33,7 @@ type decoders struct {
 	registry func() (*schemaclient.Client, error)
 	lookups  map[schema.ID]*lookup
 	bytes    int
+	maxBytes int
 	// subject says whether the topic has a subject for its values, once that is known.
 	subject *bool
 }
@@ -41,6 +43,7 @@ type lookup struct {
 	schema   *schema.Schema
 	err      error
 	decoders []*decoder
+	bytes    int // of the decoders
 }
 
 // decoder decodes the records of a schema, or of one message in it.
@@ -68,7 +71,7 @@ func (ds *decoders) find(ctx context.Context, record *kgo.Record) (*decoder, []b
 			return nil, nil, err
 		}
 	}
-	if ds.lookups == nil || ds.bytes > maxSchemaBytes && len(ds.lookups) > 1 {
+	if ds.lookups == nil || ds.bytes > ds.maxBytes && len(ds.lookups) > 1 {
 		ds.lookups, ds.bytes = map[schema.ID]*lookup{}, 0
 	}
 	l := ds.lookups[id]
@@ -112,13 +115,19 @@ func (ds *decoders) decoderOf(l *lookup, id schema.ID, message []int) *decoder {
 			return d
 		}
 	}
-	if len(l.decoders) > maxSchemaBytes/decoderBytes {
-		l.decoders = nil
+	if l.bytes > ds.maxBytes {
+		ds.bytes -= l.bytes
+		l.decoders, l.bytes = nil, 0
 	}
 	d := &decoder{id: id, message: message}
 	d.Decoder, d.err = l.schema.Rows(message)
 	l.decoders = append(l.decoders, d)
-	ds.bytes += decoderBytes
+	size := bindingBytes
+	if d.err == nil {
+		size += column.Count(d.Fields) * fieldBytes
+	}
+	l.bytes += size
+	ds.bytes += size
 	return d
 }
 

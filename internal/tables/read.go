@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/records/budget"
 	"github.com/brolga-io/brolga/internal/records/rangeread"
+	"github.com/brolga-io/brolga/internal/schema/column"
 )
 
 const (
@@ -29,7 +30,7 @@ const (
 type chunk struct {
 	rangeread.Result
 	batches []batch.Header
-	// unreadable is set if the only record is a placeholder for what could not be decoded.
+	// unreadable is set if the only record is a placeholder for what could not be decoded. It may be column.ErrMemory.
 	unreadable error
 }
 
@@ -154,7 +155,7 @@ func (c *chunk) decode(
 	reads *budget.Reads, o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition,
 ) (kgo.FetchPartition, int64) {
 	part, next := reads.DecodeRecords(o, p, decodeBytes)
-	tooLarge := errors.Is(part.Err, budget.ErrRecordTooLarge)
+	tooLarge := errors.Is(part.Err, budget.ErrRecordTooLarge) || errors.Is(part.Err, budget.ErrRecordMemory)
 	failed := tooLarge || errors.Is(part.Err, kerr.CorruptMessage)
 	if failed && !tooLarge {
 		next = o.Offset
@@ -166,7 +167,7 @@ func (c *chunk) decode(
 			if !batch.CheckCRC(raw) {
 				break // the broker's copy is damaged, and may be repaired
 			}
-			return c.replaceUnreadable(p, h, raw, max(next, h.BaseOffset), tooLarge)
+			return c.replaceUnreadable(p, h, raw, max(next, h.BaseOffset), part.Err)
 		}
 	}
 	if part.Err != nil && len(part.Records) == 0 {
@@ -177,7 +178,7 @@ func (c *chunk) decode(
 
 // replaceUnreadable returns a placeholder for the first record of a response if it is too large, or else for the rest of its batch.
 func (c *chunk) replaceUnreadable(
-	p *kmsg.FetchResponseTopicPartition, h batch.Header, raw []byte, offset int64, tooLarge bool,
+	p *kmsg.FetchResponseTopicPartition, h batch.Header, raw []byte, offset int64, cause error,
 ) (_ kgo.FetchPartition, next int64) {
 	// No marker precedes the batch in the response, so a transaction of its producer that began before it has not ended.
 	for _, aborted := range p.AbortedTransactions {
@@ -186,10 +187,13 @@ func (c *chunk) replaceUnreadable(
 		}
 	}
 	placeholder := &kgo.Record{Partition: p.Partition, Offset: offset, Timestamp: time.UnixMilli(noTimestamp)}
-	if tooLarge {
-		next = offset + 1
+	next = offset + 1
+	switch {
+	case errors.Is(cause, budget.ErrRecordMemory):
+		c.unreadable = column.ErrMemory
+	case errors.Is(cause, budget.ErrRecordTooLarge):
 		c.unreadable = errors.New("the record is too large to copy: the limits are about 60 MiB and 100,000 headers")
-	} else {
+	default:
 		next, placeholder.Value = h.NextOffset(), raw
 		c.unreadable = fmt.Errorf("this row stands for offsets %d to %d, and has their batch, which is malformed or expands to more "+
 			"than %d MiB", offset, h.LastOffset(), maxBatchBytes>>20)

@@ -11,11 +11,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/records/rangeread"
+	"github.com/brolga-io/brolga/internal/schema/column"
 	"github.com/brolga-io/brolga/internal/tables/iceberg"
 )
 
-// maxReadTime ends a round that has more to read, so that its rows become visible and other tables have their turn.
-const maxReadTime = 15 * time.Second
+// These end a round that has more to read, so that its rows become visible and other tables have their turn. A writer with little
+// memory stores several files in a round, because more frequent commits would inflate the metadata.
+const (
+	maxReadTime   = 15 * time.Second
+	maxBusyTime   = 4 * time.Second // of converting records, without waiting for brokers, the registry or the store
+	maxRoundBytes = 64 << 20
+	maxRoundFiles = 100
+)
 
 // errDisabled ends the round of a table that is no longer this writer's.
 var errDisabled = errors.New("the table was stopped or has another writer")
@@ -32,8 +39,13 @@ type round struct {
 	progress *progress
 	ends     map[int32]int64 // of the partitions that have responded
 	rows     *rows
-	// obstacle is the first reason why some records could not be read. The others are still committed.
-	obstacle error
+	// change is nil until there is something to commit. stored has its data files, and storedBytes their size.
+	change      *iceberg.Change
+	stored      []iceberg.Entry
+	storedBytes int64
+	// obstacle is the first reason why some records could not be read, and pause is one that needs more memory. The other records
+	// are still committed.
+	obstacle, pause error
 	// unfinished is set if the round has committed, and has left records that the next one can read at once.
 	unfinished bool
 }
@@ -61,7 +73,11 @@ func (r *round) run(ctx context.Context, topic string) (err error) {
 	r.verified = true
 	r.progress.extend(len(r.source.partitions))
 	r.ends, r.obstacle = r.source.offsets(ctx, logEnd)
-	if r.rows, err = newRows(r.table, r.progress, &decoders{registry: sync.OnceValues(r.w.o.Registry)}); err != nil {
+	if int64(len(r.table.JSON)) > r.w.limits.metadata {
+		return errMetadataMemory
+	}
+	r.source.reads.RecordBytes = r.w.limits.row
+	if r.rows, err = newRows(r.table, r.progress, r.w.limits, &decoders{registry: sync.OnceValues(r.w.o.Registry)}); err != nil {
 		return err
 	}
 	err = r.readPartitions(ctx)
@@ -74,8 +90,8 @@ func (r *round) run(ctx context.Context, topic string) (err error) {
 	if err := r.commit(ctx); err != nil {
 		return err
 	}
-	r.unfinished = full
-	return cmp.Or(r.progress.checkSource(r.source), r.obstacle)
+	r.unfinished = full && r.change != nil
+	return cmp.Or(r.progress.checkSource(r.source), r.pause, r.obstacle)
 }
 
 // create adds a table that starts with the records that the topic has now.
@@ -114,8 +130,13 @@ func (r *round) readPartitions(ctx context.Context) error {
 	deadline := time.Now().Add(maxReadTime)
 	verified := map[int32]bool{}
 	for len(queue) > 0 {
-		if time.Now().After(deadline) || r.rows.file != nil && r.rows.file.Size() >= r.w.fileBytes {
+		if time.Now().After(deadline) {
 			return errRoundFull
+		}
+		if r.rows.file != nil { // even one small value keeps all of the previous fetch in memory
+			if err := r.rows.file.Flush(); err != nil {
+				return err
+			}
 		}
 		partition := queue[0]
 		queue = queue[1:]
@@ -129,10 +150,11 @@ func (r *round) readPartitions(ctx context.Context) error {
 			r.setAside(partition, c.Err)
 			continue
 		}
-		if err := r.addChunk(ctx, partition, &c); err != nil {
+		switch err := r.addChunk(ctx, partition, &c); {
+		case errors.Is(err, column.ErrMemory): // the other partitions continue
+		case err != nil:
 			return err
-		}
-		if c.Next < r.ends[partition] {
+		case c.Next < r.ends[partition]:
 			queue = append(queue, partition)
 		}
 	}
@@ -156,13 +178,13 @@ func (r *round) addChunk(ctx context.Context, partition int32, c *chunk) (err er
 	began := time.Now()
 	var last *kgo.Record
 	for _, record := range c.Records {
-		switch {
-		case time.Since(began) > maxReadTime: // each record may need a request to the registry
+		if time.Since(began) > maxReadTime { // each record may need a request to the registry
 			err = errRoundFull
-		case c.unreadable != nil:
-			err = r.rows.addRaw(record, c.unreadable)
-		default:
-			err = r.rows.add(ctx, record)
+		} else if err = r.makeRoom(ctx); err == nil {
+			err = r.rows.add(ctx, record, c.unreadable)
+		}
+		if errors.Is(err, column.ErrMemory) {
+			r.pause = pausedAt(r.source.name, partition, record.Offset)
 		}
 		if err != nil {
 			break
@@ -181,25 +203,58 @@ func (r *round) addChunk(ctx context.Context, partition int32, c *chunk) (err er
 	return err
 }
 
+// makeRoom stores the file if it is full, and returns errRoundFull if the round must end before the next record.
+func (r *round) makeRoom(ctx context.Context) error {
+	file := r.rows.file
+	switch {
+	case file == nil:
+		return nil
+	case r.rows.busy > maxBusyTime, r.storedBytes+file.Size() >= maxRoundBytes:
+		return errRoundFull
+	case file.Size() < r.w.limits.file && !file.Full():
+		return nil
+	case len(r.stored)+1 >= maxRoundFiles:
+		return errRoundFull
+	}
+	return r.store(ctx)
+}
+
+// store begins the round's change if necessary, and adds the current file to it, if there is one.
+func (r *round) store(ctx context.Context) (err error) {
+	if r.change == nil {
+		// Once it has stored a file, a round tries to commit, which removes its files if the table has been deleted.
+		if !r.w.isEnabled(r.source.name) {
+			return errDisabled
+		}
+		if r.change, err = r.table.Begin(ctx); err != nil {
+			return err
+		}
+	}
+	if r.rows.file == nil {
+		return nil
+	}
+	entry, err := storeFile(ctx, r.change, r.rows.file, fileLabel{schemaID: r.rows.schema.ID, newestMs: r.rows.newestMs})
+	if err != nil {
+		return err
+	}
+	r.stored = append(r.stored, entry)
+	r.storedBytes += entry.File.Bytes
+	r.rows.file, r.rows.newestMs = nil, 0
+	return nil
+}
+
 // commit stores the rows, any new columns and the progress in one step.
 func (r *round) commit(ctx context.Context) error {
 	if r.progress.properties()[progressProperty] == r.table.Properties[progressProperty] {
 		return nil
 	}
-	if !r.w.isEnabled(r.source.name) {
-		return errDisabled
-	}
-	change, err := r.table.Begin(ctx)
-	if err != nil {
+	if err := r.store(ctx); err != nil {
 		return err
 	}
-	if r.rows.file != nil {
+	change := r.change
+	if len(r.stored) > 0 {
 		change.Schema = r.rows.schema
-		entry, err := storeFile(ctx, change, r.rows.file, fileLabel{schemaID: change.Schema.ID, newestMs: r.rows.newestMs})
-		if err != nil {
-			return err
-		}
-		if err := change.Rewrite(ctx, nil, []iceberg.Entry{entry}, nil); err != nil {
+		if err := change.Rewrite(ctx, nil, r.stored, nil); err != nil {
 			return err
 		}
 		r.progress.AppendedMs = time.Now().UnixMilli()

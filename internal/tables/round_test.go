@@ -1,7 +1,6 @@
 package tables
 
 import (
-	"crypto/rand"
 	"errors"
 	"net/http"
 	"slices"
@@ -128,22 +127,6 @@ func TestSchemaChangesWithinABatch(t *testing.T) {
 	if got := f.rows(f.table()); !slices.Equal(got, want) {
 		t.Errorf("got %+v", got)
 	}
-}
-
-func TestAFullFileEndsTheRound(t *testing.T) {
-	f := withBroker(t)
-	for i := range 12 {
-		value := make([]byte, 300<<10)
-		rand.Read(value)
-		f.send(&kgo.Record{Partition: int32(i % 2), Value: value})
-		f.want = append(f.want, string(value))
-	}
-	w := f.writer(nil)
-	w.fileBytes = 1 << 20
-	if status := visit(w); status.State != adminapi.TableCopying || status.Lag != 12-status.Rows || status.Bytes > 2<<20 {
-		t.Errorf("got %+v", status)
-	}
-	f.expectExact(w)
 }
 
 func TestOnlyRecordsDeletedAfterCreationAreGaps(t *testing.T) {

@@ -43,80 +43,89 @@ const (
 // errRoundFull leaves a record for the next round, because the time or the space has run out, or the file lacks its columns.
 var errRoundFull = errors.New("the round is full")
 
-// rows turns the records of one round into one file.
+// rows turns the records of one round into files with the same schema.
 type rows struct {
 	table    *iceberg.Table
 	progress *progress
+	limits   limits
 	decoders *decoders
 
 	schema   iceberg.Schema
+	fixed    bool             // the schema has rows, and can no longer change
 	raw      iceberg.Binding  // for rows without fields
-	file     *datafile.Writer // nil before the first row
-	newestMs int64            // the highest timestamp, but no later than the start of the round
+	file     *datafile.Writer // nil before a file's first row
+	newestMs int64            // the file's highest timestamp, but no later than the start of the round
 	startMs  int64
+	busy     time.Duration // spent on converting records
 	buffer   []column.Value
 }
 
-func newRows(t *iceberg.Table, p *progress, d *decoders) (_ *rows, err error) {
-	r := &rows{table: t, progress: p, decoders: d, startMs: time.Now().UnixMilli()}
+func newRows(t *iceberg.Table, p *progress, l limits, d *decoders) (_ *rows, err error) {
+	d.maxBytes = int(l.schemas)
+	r := &rows{table: t, progress: p, limits: l, decoders: d, startMs: time.Now().UnixMilli()}
 	r.schema, r.raw, err = t.Schema().Union(kafkaFields(), t.NextSchemaID())
 	return r, err
 }
 
-// add appends the row of a record. After errRoundFull or a registryError, the file is unchanged.
-func (r *rows) add(ctx context.Context, record *kgo.Record) error {
+// add appends the row of a record, or of a chunk's placeholder if unreadable is set. After errRoundFull, column.ErrMemory or a
+// registryError, the file and the schema are unchanged.
+func (r *rows) add(ctx context.Context, record *kgo.Record, unreadable error) error {
+	if unreadable != nil {
+		return r.addRaw(record, unreadable)
+	}
 	d, payload, err := r.decoders.find(ctx, record)
 	if _, failed := errors.AsType[registryError](err); failed {
 		return err
 	}
+	began := time.Now()
+	defer func() { r.busy += time.Since(began) }()
 	if d == nil {
 		return r.addRaw(record, err)
 	}
+	d.MaxMemory = r.limits.decoding
 	fields, partial, err := d.Decode(payload)
-	if err == nil {
-		err = r.bind(d) // only now, so that bytes that merely resemble a schema ID add no columns
+	schema, binding := r.schema, d.binding
+	if err == nil && binding == nil { // only now, so that bytes that merely resemble a schema ID add no columns
+		schema, binding, err = r.bind(d)
 	}
-	if errors.Is(err, errRoundFull) {
-		return err
-	} else if err != nil {
+	if err != nil {
 		return r.addRaw(record, fmt.Errorf("schema %s: %w", d.id, err))
 	}
-	err = r.write(record, partial, nil, fields, d.binding)
+	err = r.write(record, partial, nil, fields, schema, binding)
 	if errors.Is(err, datafile.ErrRowTooLarge) {
 		return r.addRaw(record, err)
+	}
+	if err == nil {
+		d.binding = binding
 	}
 	return err
 }
 
 // addRaw appends a row with the bytes of a record. reason is nil if the record has no schema.
 func (r *rows) addRaw(record *kgo.Record, reason error) error {
-	return r.write(record, true, reason, nil, r.raw)
+	if errors.Is(reason, column.ErrMemory) { // an error row is permanent, and another writer may have the memory
+		return reason
+	}
+	return r.write(record, true, reason, nil, r.schema, r.raw)
 }
 
-// bind finds or adds the columns for a decoder's fields.
-func (r *rows) bind(d *decoder) error {
-	if d.binding != nil || d.unbound != nil {
-		return d.unbound
+// evolved is the ID of a schema that differs from the round's, until a row has been written with it.
+const evolved = -1
+
+// bind returns a schema that has the columns for a decoder's fields.
+func (r *rows) bind(d *decoder) (schema iceberg.Schema, binding iceberg.Binding, _ error) {
+	if d.unbound == nil {
+		schema, binding, d.unbound = r.schema.Union(slices.Concat(kafkaFields(), d.Fields), evolved)
 	}
-	const changed = -1
-	schema, binding, err := r.schema.Union(slices.Concat(kafkaFields(), d.Fields), changed)
-	switch {
-	case err != nil:
-		d.unbound = err
-	case schema.ID != changed:
-		d.binding = binding
-	case len(r.table.JSON) > iceberg.MaxMetadataBytes/2: // it has all earlier schemas
-		d.unbound = errors.New("the table's metadata is too large for another change of its columns")
-	case r.file != nil:
-		return errRoundFull
-	default:
-		schema.ID = r.table.NextSchemaID()
-		r.schema, d.binding = schema, binding
+	if schema.ID == evolved {
+		d.unbound = r.table.CheckNewSchema(schema)
 	}
-	return d.unbound
+	return schema, binding, d.unbound
 }
 
-func (r *rows) write(record *kgo.Record, keepValue bool, reason error, fields []column.Value, binding iceberg.Binding) error {
+func (r *rows) write(
+	record *kgo.Record, keepValue bool, reason error, fields []column.Value, schema iceberg.Schema, binding iceberg.Binding,
+) error {
 	timestamp, timestampErr := timestampOf(record)
 	headers, headersErr := headersOf(record)
 	reason = cmp.Or(reason, timestampErr, headersErr)
@@ -130,10 +139,8 @@ func (r *rows) write(record *kgo.Record, keepValue bool, reason error, fields []
 	r.buffer = append(r.buffer[:0],
 		intValue(int64(record.Partition)), intValue(record.Offset), timestamp, bytesValue(record.Key), headers, value, message)
 	r.buffer = append(r.buffer, fields...)
-	if r.file == nil {
-		r.file = datafile.NewWriter(r.schema)
-	}
-	if err := r.file.Append(r.buffer, binding); err != nil {
+	defer clear(r.buffer) // decoding the next record needs the memory
+	if err := r.appendBuffer(schema, binding); err != nil {
 		return err
 	}
 	if reason != nil {
@@ -145,6 +152,26 @@ func (r *rows) write(record *kgo.Record, keepValue bool, reason error, fields []
 		ms = min(ms, record.Timestamp.UnixMilli())
 	}
 	r.newestMs = max(r.newestMs, ms)
+	return nil
+}
+
+// appendBuffer adds the row to the file. Only a row that a file has accepted adds columns, or ends the round in order to do so.
+func (r *rows) appendBuffer(schema iceberg.Schema, binding iceberg.Binding) error {
+	file := r.file
+	if file == nil || schema.ID == evolved {
+		file = datafile.NewWriter(schema, r.limits.row)
+	}
+	if err := file.Append(r.buffer, binding); err != nil {
+		return err
+	}
+	if schema.ID == evolved {
+		if r.fixed {
+			return errRoundFull
+		}
+		r.schema = schema
+		r.schema.ID = r.table.NextSchemaID()
+	}
+	r.file, r.fixed = file, true
 	return nil
 }
 

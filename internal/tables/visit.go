@@ -27,7 +27,7 @@ func (w *Writer) visit(ctx context.Context, j *job, topic Topic) {
 	if err == nil {
 		err = w.contain(func() error { return r.run(ctx, topic.Name) })
 	}
-	r.rows = nil // maintenance needs the memory
+	r.rows, r.change = nil, nil // maintenance needs the memory
 	if ctx.Err() != nil || errors.Is(err, errDisabled) {
 		return
 	}
@@ -38,7 +38,7 @@ func (w *Writer) visit(ctx context.Context, j *job, topic Topic) {
 	}
 	status := w.report(j, r, began, cmp.Or(err, tidyErr))
 	w.schedule(j, status.State, began, r.unfinished)
-	if !usable || tidyErr != nil || status.State == adminapi.TableBlocked {
+	if _, blocked := errors.AsType[blockedError](err); blocked || !usable || tidyErr != nil {
 		return
 	}
 	cleanup := !began.Before(j.cleanupDue) || topic.Retention != j.retention
@@ -77,9 +77,12 @@ func (w *Writer) report(j *job, r *round, began time.Time, err error) adminapi.T
 			status.TableContents, status.Lag = contentsOf(r.table, p), r.lag(p)
 		}
 	}
+	_, paused := errors.AsType[pausedError](err)
 	switch _, blocked := errors.AsType[blockedError](err); {
 	case blocked:
 		status.State, status.Problem, status.Lag = adminapi.TableBlocked, err.Error(), -1
+	case paused:
+		status.State, status.Problem = adminapi.TableBlocked, err.Error()
 	case errors.Is(err, iceberg.ErrConflict) && j.failures < 3: // normal after a change of leader
 		status.State, status.Lag = adminapi.TableCopying, -1
 	case err != nil:
@@ -129,7 +132,7 @@ func (w *Writer) publish(ctx context.Context, j *job, r *round, logFailure bool)
 
 // maintain runs each step even if another has failed, so that a file that cannot be merged does not let snapshots pile up.
 func (w *Writer) maintain(ctx context.Context, j *job, t *iceberg.Table, cleanup bool) {
-	m := maintenance{retention: j.retention, mergedBytes: 2 * w.fileBytes}
+	m := maintenance{retention: j.retention, limits: w.limits}
 	steps := []func(context.Context, *iceberg.Table) (*iceberg.Table, error){m.merge}
 	if cleanup {
 		steps = append(steps, m.applyRetention, m.collect)

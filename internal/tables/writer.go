@@ -17,10 +17,9 @@ import (
 )
 
 const (
-	// maxFileBytes ends a round. A merged file has up to twice as much. Files are built in memory, so they are smaller in a process
-	// that has less than fileMemoryShare times this.
-	maxFileBytes    = 64 << 20
-	fileMemoryShare = 64
+	// After a visit, a table lets others that become due go first, for yieldFactor times its duration and at most maxYield.
+	yieldFactor = 20
+	maxYield    = 2 * time.Minute
 	// behindAfter is how long a round may be overdue before the table counts as behind.
 	behindAfter = 5 * time.Minute
 )
@@ -51,10 +50,10 @@ type WriterOptions struct {
 // Writer visits tables one at a time, so its memory does not grow with their number. Several writers may have the same table,
 // which only wastes work. It is safe for concurrent use.
 type Writer struct {
-	o         WriterOptions
-	fileBytes int64
-	wake      chan struct{}
-	client    *kgo.Client // used only by Run; nil while there are no tables
+	o      WriterOptions
+	limits limits
+	wake   chan struct{}
+	client *kgo.Client // used only by Run; nil while there are no tables
 
 	mu   sync.Mutex
 	jobs map[string]*job
@@ -69,15 +68,24 @@ type job struct {
 
 	// Used only by Run:
 	due, cleanupDue   time.Time
+	yield             time.Duration // see yieldFactor
 	retention         time.Duration // at the last cleanup
 	published         string        // the progress that the group has
 	failures          int           // consecutive rounds
 	maintenanceFailed bool          // since the last complete cleanup
 }
 
+// precedes reports whether j is visited before other. A small table thus waits for one large table, not for all of them.
+func (j *job) precedes(other *job, now time.Time) bool {
+	if j.due.After(now) || other.due.After(now) {
+		return j.due.Before(other.due)
+	}
+	return j.due.Add(j.yield).Before(other.due.Add(other.yield))
+}
+
 // NewWriter returns a Writer that does nothing until Run is called.
 func NewWriter(o WriterOptions) *Writer {
-	return &Writer{o: o, fileBytes: min(maxFileBytes, debug.SetMemoryLimit(-1)/fileMemoryShare), wake: make(chan struct{}, 1)}
+	return &Writer{o: o, limits: limitsFor(debug.SetMemoryLimit(-1)), wake: make(chan struct{}, 1)}
 }
 
 // Wake tells the Writer that the result of WriterOptions.Topics may have changed. It does not block.
@@ -93,7 +101,9 @@ func (w *Writer) Run(ctx context.Context) {
 		} else if wait := time.Until(j.due); wait > 0 {
 			due = time.After(wait)
 		} else {
+			began := time.Now()
 			w.visit(ctx, j, topic)
+			j.yield = min(yieldFactor*time.Since(began), maxYield)
 			continue
 		}
 		select {
@@ -122,13 +132,14 @@ func (w *Writer) isEnabled(topic string) bool {
 	return slices.ContainsFunc(w.o.Topics(), func(t Topic) bool { return t.Name == topic })
 }
 
-// next returns the job that is due first, or nil.
+// next returns the job to visit next, or nil.
 func (w *Writer) next() (first *job, topic Topic) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.updateJobsLocked()
+	now := time.Now()
 	for _, j := range w.jobs {
-		if first == nil || j.due.Before(first.due) {
+		if first == nil || j.precedes(first, now) {
 			first, topic = j, j.topic
 		}
 	}

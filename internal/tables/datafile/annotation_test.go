@@ -9,7 +9,7 @@ import (
 
 func TestIntHasNoLogicalType(t *testing.T) {
 	writerOf := func(kind column.Kind) *Writer {
-		return NewWriter(iceberg.Schema{Fields: []iceberg.Field{{ID: 1, Name: "n", Type: iceberg.Type{Kind: kind}}}})
+		return NewWriter(iceberg.Schema{Fields: []iceberg.Field{{ID: 1, Name: "n", Type: iceberg.Type{Kind: kind}}}}, limit)
 	}
 	w := writerOf(column.Int)
 	_, data, err := w.Close()

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 
 	"github.com/parquet-go/parquet-go"
 
@@ -25,7 +27,23 @@ const (
 	maxRowValues = 1 << 20
 )
 
-// ErrRowTooLarge means that Append has left out a row. The Writer remains usable.
+// Estimates of what the library retains until a file is closed, in bytes.
+const (
+	chunkFooterBytes = 1 << 10 // for each column of a row group, without its name
+	pageIndexBytes   = 256     // for each page
+	listItemBytes    = 32      // for each value of each column's longest row
+	pageValueBytes   = 8       // what a value adds to its page, without the bytes of a string
+)
+
+// Cost says what it has taken to write a file, and thus what it takes to merge it.
+type Cost struct {
+	// Decoded is the size of the values before compression, in bytes. It determines the time.
+	Decoded int64
+	// Memory is the least limit for NewWriter with which the file can be copied.
+	Memory int64
+}
+
+// ErrRowTooLarge means that no Writer accepts a row, whatever its memory.
 var ErrRowTooLarge = fmt.Errorf("the row has more than %d values", maxRowValues)
 
 // Writer builds one file. It is not safe for concurrent use.
@@ -38,23 +56,34 @@ type Writer struct {
 	batch                   [][]parquet.Value // by column
 	rowStart                []int             // by column, where the current row starts in the batch
 	rowValues               int
-	batchSize, rowGroupSize int
+	batchSize, rowGroupSize int64
+
+	cost       Cost
+	limit      int64
+	retained   int64 // by the library, in addition to the file
+	footerSize int64 // of one row group
+	pageSize   int
+	longest    []int // by column, the most values that a row has had
 }
 
-// NewWriter starts a file with the columns of a schema.
-func NewWriter(schema iceberg.Schema) *Writer {
-	w := new(Writer)
+// NewWriter starts a file with the columns of a schema. limit is the size in bytes of the largest row, which is copied about seven
+// times, and separately that of the buffers and indexes at which the Writer is full.
+func NewWriter(schema iceberg.Schema, limit int64) *Writer {
+	w := &Writer{limit: limit}
 	w.root, _ = newNode(iceberg.Field{Type: iceberg.Type{Kind: column.Struct, Fields: schema.Fields}}, 0)
 	w.batch = make([][]parquet.Value, w.root.end)
 	w.rowStart = make([]int, w.root.end)
+	w.longest = make([]int, w.root.end)
+	w.pageSize = pageBytes / max(w.root.end, 16)
 	layout := parquet.NewSchema("table", newGroup(w.root.children))
 	// Spark's vectorized reader supports only version 1 pages and their encodings.
 	options := []parquet.WriterOption{
 		layout, parquet.DataPageVersion(1), parquet.DefaultEncoding(&parquet.Plain), parquet.Compression(&parquet.Zstd),
-		parquet.PageBufferSize(pageBytes / max(w.root.end, 16)), parquet.DataPageStatistics(false),
+		parquet.PageBufferSize(w.pageSize), parquet.DataPageStatistics(false),
 		parquet.ColumnPageBuffers(parquet.NewChunkBufferPool(chunkBytes)),
 	}
 	for _, path := range layout.Columns() {
+		w.footerSize += int64(chunkFooterBytes + len(strings.Join(path, ".")))
 		// The library does not truncate the bounds of strings, and engines disagree on whether those of floats include NaN.
 		leaf, _ := layout.Lookup(path...)
 		if kind := leaf.Node.Type().Kind(); kind != parquet.Int32 && kind != parquet.Int64 {
@@ -68,23 +97,36 @@ func NewWriter(schema iceberg.Schema) *Writer {
 // Size estimates the size of the file so far, in bytes.
 func (w *Writer) Size() int64 { return w.size }
 
-// Append adds a row. The bytes of its values must not change until the file is closed.
-func (w *Writer) Append(row []column.Value, binding iceberg.Binding) error {
+// Full reports whether the file should be closed, however small it is, to free the Writer's buffers and indexes.
+func (w *Writer) Full() bool { return w.retained > w.limit }
+
+// Cost returns the cost of a closed file.
+func (w *Writer) Cost() Cost { return w.cost }
+
+// Append adds a row. The bytes of its values must not change until Flush or Close. After ErrRowTooLarge or column.ErrMemory,
+// the file is unchanged.
+func (w *Writer) Append(row []column.Value, binding iceberg.Binding) (err error) {
 	for i, values := range w.batch {
 		w.rowStart[i] = len(values)
 	}
 	w.rowValues = 0
+	before := w.batchSize
 	w.addStruct(&w.root, row, binding, levels{})
-	if w.rowValues <= maxRowValues {
-		return w.endRow()
+	switch {
+	case w.rowValues > maxRowValues:
+		err = ErrRowTooLarge
+	case w.batchSize-before > w.limit:
+		err = column.ErrMemory
+	case w.batchSize < batchBytes:
+		return nil
+	default:
+		return w.Flush()
 	}
 	for i, start := range w.rowStart {
-		w.batch[i] = w.batch[i][:start]
+		w.batch[i] = append([]parquet.Value(nil), w.batch[i][:start]...) // frees the row
 	}
-	if err := w.flush(); err != nil {
-		return err
-	}
-	return ErrRowTooLarge
+	w.batchSize = before
+	return err
 }
 
 // levels are Parquet's repetition and definition levels at a point of a row, and the number of lists and maps around it.
@@ -149,40 +191,56 @@ func (w *Writer) add(v parquet.Value) {
 	w.rowValues++
 	w.batchSize += valueOverhead
 	if v.Kind() == parquet.ByteArray {
-		w.batchSize += len(v.ByteArray())
+		w.batchSize += int64(len(v.ByteArray()))
 	}
 }
 
-func (w *Writer) endRow() error {
-	if w.batchSize < batchBytes {
-		return nil
-	}
-	return w.flush()
-}
-
-// flush passes the batch to the library, and ends the row group if it is full.
-func (w *Writer) flush() error {
-	for i, c := range w.file.ColumnWriters() {
-		if _, err := c.WriteRowValues(w.batch[i]); err != nil {
+// Flush passes the batch to the library, which drops the references to the rows. It ends the row group if that is full.
+func (w *Writer) Flush() error {
+	for i, values := range w.batch {
+		if err := w.writeColumn(i, values); err != nil {
 			return err
 		}
-		clear(w.batch[i])
-		w.batch[i] = w.batch[i][:0]
-		if cap(w.batch[i]) > batchBytes/valueOverhead {
+		clear(values)
+		w.batch[i] = values[:0]
+		if cap(values)*valueOverhead > 4*w.pageSize {
 			w.batch[i] = nil
 		}
 	}
 	w.size = w.file.Size()
-	w.rowGroupSize += w.batchSize
 	w.batchSize = 0
 	if w.rowGroupSize < rowGroupBytes {
 		return nil
 	}
 	w.rowGroupSize = 0
+	w.retained += w.footerSize
 	return w.file.Flush()
 }
 
-// Copy adds the rows of a file that a Writer with the same schema has built.
+// writeColumn passes one column's values for some whole rows to the library, and accounts for them.
+func (w *Writer) writeColumn(index int, values []parquet.Value) error {
+	data, rowStart, longest := 0, 0, w.longest[index]
+	for i, v := range values {
+		if v.Kind() == parquet.ByteArray {
+			data += len(v.ByteArray())
+		}
+		if v.RepetitionLevel() == 0 {
+			rowStart = i
+		}
+		longest = max(longest, i-rowStart)
+	}
+	paged := min(data+len(values)*pageValueBytes, w.pageSize) // a write ends at most one page
+	w.retained += int64((longest-w.longest[index])*listItemBytes + paged*pageIndexBytes/w.pageSize)
+	w.longest[index] = longest
+	size := int64(data + len(values)*valueOverhead)
+	w.rowGroupSize += size
+	w.cost.Decoded += size
+	w.cost.Memory = max(w.cost.Memory, size, w.retained)
+	_, err := w.file.ColumnWriters()[index].WriteRowValues(values)
+	return err
+}
+
+// Copy adds the rows of a file that a Writer with the same schema has built. It decodes one page at a time.
 func (w *Writer) Copy(ctx context.Context, data []byte) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil { // the library trusts parts of its input
@@ -197,7 +255,12 @@ func (w *Writer) Copy(ctx context.Context, data []byte) (err error) {
 		return err
 	}
 	for _, rowGroup := range in.RowGroups() {
-		if err := w.copyRows(ctx, rowGroup.Rows()); err != nil {
+		for i, chunk := range rowGroup.ColumnChunks() {
+			if err := w.copyPages(ctx, i, chunk.Pages()); err != nil {
+				return err
+			}
+		}
+		if err := w.Flush(); err != nil {
 			return err
 		}
 	}
@@ -217,30 +280,33 @@ func (w *Writer) checkColumns(in *parquet.File) error {
 	return err
 }
 
-func (w *Writer) copyRows(ctx context.Context, in parquet.Rows) error {
+func (w *Writer) copyPages(ctx context.Context, index int, in parquet.Pages) error {
 	defer in.Close()
-	rows := make([]parquet.Row, 64)
+	var values []parquet.Value
 	for ctx.Err() == nil {
-		n, readErr := in.ReadRows(rows)
-		for _, row := range rows[:n] {
-			for _, v := range row {
-				w.add(v)
-			}
-		}
-		// The values are valid only until the next read.
-		if err := w.flush(); err != nil || errors.Is(readErr, io.EOF) {
+		page, err := in.ReadPage()
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
 			return err
 		}
-		if readErr != nil {
-			return readErr
+		count := int(page.NumValues())
+		values = slices.Grow(values[:0], count)[:count]
+		if n, err := page.Values().ReadValues(values); n < count {
+			return errors.Join(io.ErrUnexpectedEOF, err)
 		}
+		if err := w.writeColumn(index, values); err != nil {
+			return err
+		}
+		clear(values)
+		parquet.Release(page)
 	}
 	return ctx.Err()
 }
 
 // Close returns the file's description, without a path, and its content.
 func (w *Writer) Close() (iceberg.DataFile, []byte, error) {
-	if err := errors.Join(w.flush(), w.file.Close()); err != nil {
+	if err := errors.Join(w.Flush(), w.file.Close()); err != nil {
 		return iceberg.DataFile{}, nil, err
 	}
 	file := describe(&w.root, w.file.File().Metadata())

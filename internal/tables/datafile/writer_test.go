@@ -17,6 +17,8 @@ import (
 	"github.com/brolga-io/brolga/internal/tables/iceberg"
 )
 
+const limit = 16 << 20
+
 func number(n int64) column.Value { return column.Value{Valid: true, Int: n} }
 
 func items(values ...column.Value) column.Value { return column.Value{Valid: true, Items: values} }
@@ -54,8 +56,8 @@ func TestNestedValuesSurviveAMerge(t *testing.T) {
 	// Another engine's column, which the file omits.
 	schema.Fields = append(schema.Fields, iceberg.Field{ID: 99, Name: "id", Type: iceberg.Type{Kind: "uuid"}})
 	entries := items(number(1), null, number(2), items(), number(3), items(null, number(4)))
-	_, data := finish(t, NewWriter(schema), binding, items(null), items(items()), items(entries))
-	w := NewWriter(schema)
+	_, data := finish(t, NewWriter(schema, limit), binding, items(null), items(items()), items(entries))
+	w := NewWriter(schema, limit)
 	if err := w.Copy(t.Context(), data); err != nil {
 		t.Fatal(err)
 	}
@@ -72,17 +74,17 @@ func TestNestedValuesSurviveAMerge(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 	other, _ := schemaOf(long, long)
-	if NewWriter(other).Copy(t.Context(), data) == nil {
+	if NewWriter(other, limit).Copy(t.Context(), data) == nil {
 		t.Error("a file with other columns was merged")
 	}
 }
 
 func TestBoundsCoverAllRowGroups(t *testing.T) {
 	schema, binding := schemaOf(column.Type{Kind: column.Long})
-	w := NewWriter(schema)
+	w := NewWriter(schema, limit)
 	for _, v := range []column.Value{{}, number(7), number(-300), number(256), {}, number(1)} {
 		w.rowGroupSize = rowGroupBytes
-		if err := errors.Join(w.Append([]column.Value{v}, binding), w.flush()); err != nil {
+		if err := errors.Join(w.Append([]column.Value{v}, binding), w.Flush()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -113,7 +115,7 @@ func TestAWideTableHasBoundedMemory(t *testing.T) {
 	var before, after runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)
-	w := NewWriter(schema)
+	w := NewWriter(schema, limit)
 	if err := w.Append([]column.Value{items(make([]column.Value, 100_000)...)}, binding); !errors.Is(err, ErrRowTooLarge) {
 		t.Errorf("a row of 100 million nulls: got %v", err)
 	}
@@ -129,9 +131,50 @@ func TestAWideTableHasBoundedMemory(t *testing.T) {
 	}
 }
 
+func liveHeap() int64 {
+	var stats runtime.MemStats
+	runtime.GC()
+	runtime.GC() // empties the library's pools
+	runtime.ReadMemStats(&stats)
+	return int64(stats.HeapAlloc)
+}
+
+// The library keeps a buffer for the longest row of each column.
+func TestLongListsInManyColumnsFillTheWriter(t *testing.T) {
+	const columns = 100
+	schema, binding := schemaOf(slices.Repeat([]column.Type{column.ListOf(column.Type{Kind: column.Long})}, columns)...)
+	list := items(slices.Repeat([]column.Value{number(0)}, 50_000)...)
+	before := liveHeap()
+	w := NewWriter(schema, limit)
+	for i := 0; i < columns && !w.Full(); i++ {
+		row := make([]column.Value, columns)
+		row[i] = list
+		if err := w.Append(row, binding); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if used := liveHeap() - before; !w.Full() || used > 2*limit {
+		t.Errorf("the writer holds %d MiB", used>>20)
+	}
+}
+
+func TestAMergeDecodesOnePageAtATime(t *testing.T) {
+	schema, binding := schemaOf(column.Type{Kind: column.String})
+	first := NewWriter(schema, limit)
+	_, data := finish(t, first, binding, slices.Repeat([]column.Value{items(column.Value{Valid: true, Bytes: make([]byte, 900_000)})}, 20)...)
+	w := NewWriter(schema, limit)
+	if err := w.Copy(t.Context(), data); err != nil {
+		t.Fatal(err)
+	}
+	want := Cost{Decoded: 20 * (900_000 + valueOverhead), Memory: 900_000 + valueOverhead}
+	if file, _ := finish(t, w, nil); file.Rows != 20 || first.Cost() != want || w.Cost() != want {
+		t.Errorf("got %d rows and the costs %+v and %+v, want %+v", file.Rows, first.Cost(), w.Cost(), want)
+	}
+}
+
 func FuzzCopy(f *testing.F) {
 	schema, binding := schemaOf(column.ListOf(column.Type{Kind: column.Long}))
-	_, data := finish(f, NewWriter(schema), binding, items(items(number(1), number(2))))
+	_, data := finish(f, NewWriter(schema, limit), binding, items(items(number(1), number(2))))
 	f.Add(data)
-	f.Fuzz(func(t *testing.T, data []byte) { NewWriter(schema).Copy(t.Context(), data) })
+	f.Fuzz(func(t *testing.T, data []byte) { NewWriter(schema, limit).Copy(t.Context(), data) })
 }

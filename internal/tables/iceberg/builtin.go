@@ -99,7 +99,7 @@ func (b *builtIn) read(ctx context.Context, name string, versions []int) (*Table
 	}
 	t := b.table(name, versions, text)
 	if t.Metadata, err = parseMetadata(text); err != nil {
-		return nil, fmt.Errorf("invalid metadata file %s: %w", t.MetadataLocation, err)
+		return nil, fmt.Errorf("failed to load the metadata file %s: %w", t.MetadataLocation, err)
 	}
 	// A copy of a table refers to the files of the original, which its garbage collection would delete.
 	if want := b.store.URL() + "/" + b.dir(name); t.Location != want {

@@ -2,6 +2,7 @@ package iceberg
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -13,6 +14,10 @@ import (
 
 const (
 	maxNameBytes = 255
+	// maxSchemaBytes limits a schema as JSON. It is part of each manifest's header, whose values the Avro library limits to 1 MiB.
+	maxSchemaBytes = 1 << 20
+	// maxHistoryBytes limits all schemas of a table together. They are in each metadata file, and never expire.
+	maxHistoryBytes = 8 << 20
 	// originPrefix starts the comment of a column whose name and type do not say which field it holds.
 	originPrefix = "Copied from the field "
 )
@@ -53,6 +58,20 @@ func (m *Metadata) NextSchemaID() (id int) {
 		id = max(id, s.ID+1)
 	}
 	return id
+}
+
+// CheckNewSchema returns an error if the table has no room for another schema. The result depends on nothing but the schemas.
+func (m *Metadata) CheckNewSchema(s Schema) error {
+	s.ID = m.NextSchemaID()
+	added, _ := json.Marshal(s) // cannot fail
+	if len(added) > maxSchemaBytes {
+		return fmt.Errorf("the definition of the table's columns would exceed %d MiB", maxSchemaBytes>>20)
+	}
+	history, _ := json.Marshal(m.Schemas)
+	if len(history)+len(added) > maxHistoryBytes {
+		return fmt.Errorf("all versions of the table's columns together would exceed %d MiB", maxHistoryBytes>>20)
+	}
+	return nil
 }
 
 type evolution struct {

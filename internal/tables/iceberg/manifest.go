@@ -14,6 +14,8 @@ import (
 
 	"github.com/twmb/avro"
 	"github.com/twmb/avro/ocf"
+
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 )
 
 var (
@@ -119,6 +121,10 @@ func (t *Table) Manifests(ctx context.Context, s Snapshot) ([]Manifest, error) {
 
 // Entries reads the live entries of a manifest, in the form in which a later manifest carries them over.
 func (t *Table) Entries(ctx context.Context, m Manifest) ([]Entry, error) {
+	const entryBytes = 4 << 10 // with the statistics of 32 columns
+	if err := objstore.CheckMemory("a table's manifest", int64(m.Files())*entryBytes); err != nil {
+		return nil, err
+	}
 	entries, err := readAvro[Entry](ctx, t, m.Path)
 	if err != nil {
 		return nil, err

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 )
 
 const (
@@ -83,6 +85,10 @@ func (s Snapshot) Count(key string) int64 {
 
 func parseMetadata(text []byte) (Metadata, error) {
 	m := Metadata{CurrentSnapshotID: noSnapshot}
+	const expansion = 6 // the text, its decoded form, and the next version of both
+	if err := objstore.CheckMemory("a table's metadata", int64(len(text))*expansion); err != nil {
+		return m, err
+	}
 	if err := json.Unmarshal(text, &m); err != nil {
 		return m, err
 	}

@@ -67,7 +67,7 @@ func (r *rest) callForTable(ctx context.Context, name, method, path string, requ
 	}
 	m, err := parseMetadata(response.Metadata)
 	if err != nil {
-		return nil, fmt.Errorf("invalid metadata from the catalog: %w", err)
+		return nil, fmt.Errorf("failed to load the metadata from the catalog: %w", err)
 	}
 	return &Table{Metadata: m, MetadataLocation: response.Location, JSON: response.Metadata, name: name, catalog: r, store: r.store}, nil
 }
