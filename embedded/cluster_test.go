@@ -25,9 +25,6 @@ import (
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
-// patience bounds every wait. It is only reached if a test fails.
-const patience = 2 * time.Minute
-
 func TestMain(m *testing.M) { proctest.Main(m) }
 
 func check(t *testing.T, err error) {
@@ -38,7 +35,7 @@ func check(t *testing.T, err error) {
 }
 
 func limit(t *testing.T) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waittest.Timeout)
 	t.Cleanup(cancel)
 	return ctx
 }
@@ -145,7 +142,7 @@ func TestClusterSurvivesTheRestartOfEachNode(t *testing.T) {
 			}
 		}
 		admin := kadm.NewClient(newClient(t, c.Addrs()))
-		waittest.Eventually(t, waittest.Timeout, func() error {
+		waittest.Eventually(t, func() error {
 			m, err := admin.Metadata(limit(t), "t")
 			if isr := m.Topics["t"].Partitions[0].ISR; err == nil && len(isr) != 3 {
 				return fmt.Errorf("the ISR is %v", isr)
@@ -244,7 +241,7 @@ func expectNoLeaks(t *testing.T) (verify func()) {
 		if left, _ := filepath.Glob(filepath.Join(tmp, "*")); len(left) > 0 {
 			t.Errorf("left behind: %v", left)
 		}
-		waittest.Eventually(t, waittest.Timeout, func() error {
+		waittest.Eventually(t, func() error {
 			if g, f := runtime.NumGoroutine(), descriptors(); g > goroutines || f > files {
 				stacks := make([]byte, 1<<16)
 				return fmt.Errorf("%d goroutines and %d descriptors, previously %d and %d\n%s",

@@ -34,7 +34,7 @@ func inject(t *testing.T, c *embedded.Cluster, f embedded.Fault) *embedded.Injec
 
 func awaitHit(t *testing.T, f *embedded.InjectedFault) {
 	t.Helper()
-	waittest.Eventually(t, patience, func() error {
+	waittest.Eventually(t, func() error {
 		if f.Hits() == 0 {
 			return errors.New("no request has matched")
 		}
@@ -52,7 +52,7 @@ func dialRaw(t *testing.T, address string) rawConn {
 	conn, err := net.Dial("tcp", address)
 	check(t, err)
 	t.Cleanup(func() { conn.Close() })
-	check(t, conn.SetDeadline(time.Now().Add(patience)))
+	check(t, conn.SetDeadline(time.Now().Add(waittest.Timeout)))
 	return rawConn{conn, t}
 }
 
@@ -208,8 +208,8 @@ func TestDelayKeepsTheOrderAndEndsWithTheCluster(t *testing.T) {
 		conn, req := dialRaw(t, c.Addrs()[0]), sample(key, wire.UUID{})
 		const short = 50 * time.Millisecond
 		inject(t, c, embedded.Fault{API: name, Delay: short})
-		released := inject(t, c, embedded.Fault{API: name, Delay: 2 * patience})
-		held := inject(t, c, embedded.Fault{API: name, Delay: 2 * patience})
+		released := inject(t, c, embedded.Fault{API: name, Delay: 2 * waittest.Timeout})
+		held := inject(t, c, embedded.Fault{API: name, Delay: 2 * waittest.Timeout})
 		begin := time.Now()
 		conn.send(7, req, req, req)
 		conn.receive(key, 7, 0)

@@ -22,6 +22,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 var (
@@ -338,13 +339,12 @@ func (r *replay) stopAll() {
 }
 
 func (r *replay) until(s step) {
-	last := output{}
-	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); <-time.After(100 * time.Millisecond) {
-		if last = r.command(s); strings.Contains(last.stdout, s.text) {
-			return
+	waittest.EventuallyEvery(r.t, 100*time.Millisecond, func() error {
+		if out := r.command(s); !strings.Contains(out.stdout, s.text) {
+			return fmt.Errorf("line %d: %q is not printed:\n%s%s", s.line, s.text, out.stdout, out.stderr)
 		}
-	}
-	r.t.Fatalf("line %d: %q is not printed:\n%s%s", s.line, s.text, last.stdout, last.stderr)
+		return nil
+	})
 }
 
 // await polls, because the broker under test may be any Kafka.
@@ -355,21 +355,19 @@ func (r *replay) await(group, state, members string) {
 	}
 	defer cl.Close()
 	adm := kadm.NewClient(cl)
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), waittest.Timeout)
 	defer cancel()
-	last := ""
-	for ctx.Err() == nil {
+	waittest.EventuallyEvery(r.t, 50*time.Millisecond, func() error {
 		described, err := adm.DescribeGroups(ctx, group)
-		if err == nil {
-			g := described[group]
-			last = fmt.Sprintf("%s %d", g.State, len(g.Members))
-			if last == state+" "+members {
-				return
-			}
+		if err != nil {
+			return err
 		}
-		<-time.After(50 * time.Millisecond)
-	}
-	r.t.Fatalf("group %s is %q, want %s %s", group, last, state, members)
+		g := described[group]
+		if got := fmt.Sprintf("%s %d", g.State, len(g.Members)); got != state+" "+members {
+			return fmt.Errorf("group %s is %q, want %s %s", group, got, state, members)
+		}
+		return nil
+	})
 }
 
 type toolProcess struct {

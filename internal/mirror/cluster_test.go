@@ -227,7 +227,7 @@ func matches(want string, got any) error {
 
 func (c *cluster) expectMatch(want string, get func() any) {
 	c.t.Helper()
-	waittest.EventuallyEvery(c.t, waittest.Timeout, 20*time.Millisecond, func() error { return matches(want, get()) })
+	waittest.Eventually(c.t, func() error { return matches(want, get()) })
 }
 
 // install writes the connection file.

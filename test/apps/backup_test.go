@@ -117,7 +117,7 @@ func takeBackup(t *testing.T, f *fleet.Fleet, name string) {
 // untilSuccess repeats a brolga command until it succeeds, or reports that an earlier attempt has.
 func untilSuccess(t *testing.T, f *fleet.Fleet, alreadyDone string, args ...string) {
 	t.Helper()
-	waittest.Eventually(t, 3*time.Minute, func() error {
+	waittest.Within(t, 3*time.Minute, func() error {
 		r := harness.BrolgaTools().Run(t, "", "brolga", append(args, "--bootstrap-server", f.Bootstrap())...)
 		if r.Code == 0 || strings.Contains(r.Stderr, alreadyDone) {
 			return nil
@@ -132,7 +132,7 @@ func checkMaintenanceRan(t *testing.T, f *fleet.Fleet) {
 	t.Helper()
 	admin := f.Admin(t)
 	advanced := func(topic string, list func(context.Context, ...string) (kadm.ListedOffsets, error)) {
-		waittest.Eventually(t, time.Minute, func() error {
+		waittest.Eventually(t, func() error {
 			if offsets, err := list(t.Context(), topic); err != nil || offsets[topic][0].Offset <= 0 {
 				return fmt.Errorf("no records of %s were removed: %+v, %w", topic, offsets, err)
 			}
@@ -232,9 +232,9 @@ func checkRestoredBank(t *testing.T, f *fleet.Fleet, required map[int]bool, next
 	}
 	awaitNoOpenTransaction(t, f, "postings", "accounts")
 	transfers := checkTransfers(t, f)
-	waittest.Eventually(t, growthTimeout, func() error { return checkBalances(t, f, 2*len(transfers)) })
+	waittest.Within(t, growthTimeout, func() error { return checkBalances(t, f, 2*len(transfers)) })
 	ledger.Stdin.Close()
-	if code := ledger.Wait(t, time.Minute); code != 0 {
+	if code := ledger.Wait(t, waittest.Timeout); code != 0 {
 		t.Errorf("Streams exited with %d", code)
 	}
 	if err := checkBalances(t, f, 2*len(transfers)); err != nil {
@@ -248,7 +248,8 @@ func awaitNoOpenTransaction(t *testing.T, f *fleet.Fleet, topics ...string) {
 	t.Helper()
 	admin := f.Admin(t)
 	defer admin.Close()
-	waittest.Eventually(t, 45*time.Second, func() error {
+	// The limit ends well before the transactions would time out.
+	waittest.Within(t, 45*time.Second, func() error {
 		stable, err := admin.ListCommittedOffsets(t.Context(), topics...)
 		ends, endErr := admin.ListEndOffsets(t.Context(), topics...)
 		err = errors.Join(err, stable.Error(), endErr, ends.Error())

@@ -135,7 +135,7 @@ func awaitGrowth(t *testing.T, f *fleet.Fleet, topic, when string) {
 	admin := f.Admin(t)
 	defer admin.Close()
 	var first map[int32]int64
-	waittest.Eventually(t, growthTimeout, func() error {
+	waittest.Within(t, growthTimeout, func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
 		offsets, err := admin.ListCommittedOffsets(ctx, topic)
@@ -168,7 +168,7 @@ func awaitInSync(t *testing.T, f *fleet.Fleet) {
 	t.Helper()
 	admin := f.Admin(t)
 	defer admin.Close()
-	waittest.Eventually(t, 60*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		topics, err := admin.ListTopicsWithInternal(t.Context())
 		if err != nil {
 			return err

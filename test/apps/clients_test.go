@@ -35,7 +35,7 @@ func TestClients(t *testing.T) {
 	})
 	n := halt()
 	for _, topic := range copies {
-		waittest.Eventually(t, growthTimeout, func() error { return checkOnceEach(t, f, topic, n) })
+		waittest.Within(t, growthTimeout, func() error { return checkOnceEach(t, f, topic, n) })
 	}
 	for _, stop := range stops {
 		stop()

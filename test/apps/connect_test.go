@@ -49,7 +49,7 @@ func worker(t *testing.T, f *fleet.Fleet, more ...string) (properties, rest stri
 func configure(t *testing.T, rest, name, config string) {
 	t.Helper()
 	client := http.Client{Timeout: 30 * time.Second}
-	waittest.Eventually(t, 90*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodPut, rest+"/connectors/"+name+"/config", strings.NewReader(config))
 		if err != nil {
 			t.Fatal(err)
@@ -93,7 +93,7 @@ func TestConnect(t *testing.T) {
 	p = logOnFailure(t, harness.ConnectDistributed(t, properties))
 	awaitGrowth(t, f, "lines", "after the worker was killed")
 	n := stop()
-	waittest.Eventually(t, 60*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		if _, err := fmt.Fprintln(lines, end); err != nil { // a transaction that is due is committed only with the next batch
 			t.Fatal(err)
 		}

@@ -60,7 +60,7 @@ func TestConnectorsGuide(t *testing.T) {
 			cmd.Env = append(os.Environ(), "BROLGA_BOOTSTRAP_SERVER="+broker.Address,
 				"PATH="+python+":"+filepath.Dir(harness.Binary(t))+":"+os.Getenv("PATH"))
 			logOnFailure(t, harness.StartProgram(t, cmd))
-			waittest.Eventually(t, 3*time.Minute, func() error {
+			waittest.Within(t, 3*time.Minute, func() error {
 				text, err := os.ReadFile(filepath.Join(dir, recipe.output))
 				if err == nil && !strings.Contains(string(text), recipe.want) {
 					return fmt.Errorf("%s contains %q, want %q", recipe.output, text, recipe.want)

@@ -5,7 +5,6 @@ package apps
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
@@ -20,7 +19,7 @@ func TestFlink(t *testing.T) {
 	run := func(from string) *harness.Process {
 		t.Helper()
 		p := logOnFailure(t, harness.JavaProgram(t, "flink", "Copier", f.Bootstrap(), "measured", "copied", checkpoints))
-		p.Stdout.Until(t, time.Minute, "beginning "+from, func(text string) bool { return strings.HasPrefix(text, from) })
+		p.Stdout.Until(t, waittest.Timeout, "beginning "+from, func(text string) bool { return strings.HasPrefix(text, from) })
 		return p
 	}
 	p := run("new")
@@ -30,7 +29,7 @@ func TestFlink(t *testing.T) {
 	p = run("restored")
 	awaitGrowth(t, f, "copied", "after the program was killed")
 	n := stop()
-	waittest.Eventually(t, 90*time.Second, func() error { return checkOnceEach(t, f, "copied", n) })
+	waittest.Eventually(t, func() error { return checkOnceEach(t, f, "copied", n) })
 	p.Kill() // no more records are expected
 	if err := checkOnceEach(t, f, "copied", n); err != nil {
 		t.Error(err)

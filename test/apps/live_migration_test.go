@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -83,7 +84,7 @@ func (b *bank) operate(t *testing.T, f *fleet.Fleet, during func()) {
 	awaitGrowth(t, f, "balances", "at the start")
 	during()
 	ledger.Stdin.Close()
-	ledger.Wait(t, time.Minute)
+	ledger.Wait(t, waittest.Timeout)
 	awaitGrowth(t, f, "postings", "after Streams has stopped")
 }
 

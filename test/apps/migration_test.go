@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -49,7 +48,7 @@ func TestMoveFromKafka(t *testing.T) {
 		t.Fatal(err)
 	}
 	logOnFailure(t, harness.MirrorMaker(t, file))
-	waittest.Eventually(t, 2*time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		if n := len(harness.AllRecords(t, to.Address, "orders")); n != all {
 			return fmt.Errorf("%d records of %d", n, all)
 		}

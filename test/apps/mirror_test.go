@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
@@ -66,8 +65,8 @@ func TestMirrorMaker(t *testing.T) {
 	p = run()
 	checkProgress("after the program was killed")
 	orders, payments := stopOrders(), stopPayments()
-	waittest.Eventually(t, 60*time.Second, func() error { return checkOnceEach(t, there, "here.orders", orders) })
-	waittest.Eventually(t, 60*time.Second, func() error { return checkOnceEach(t, here, "there.payments", payments) })
+	waittest.Eventually(t, func() error { return checkOnceEach(t, there, "here.orders", orders) })
+	waittest.Eventually(t, func() error { return checkOnceEach(t, here, "there.payments", payments) })
 	p.Kill() // no more records are expected
 	for _, err := range []error{checkOnceEach(t, there, "here.orders", orders), checkOnceEach(t, here, "there.payments", payments)} {
 		if err != nil {

@@ -4,7 +4,6 @@ package apps
 
 import (
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
@@ -26,9 +25,9 @@ func TestSpring(t *testing.T) {
 	p = run()
 	awaitGrowth(t, f, "invoices", "after the program was killed")
 	n := stop()
-	waittest.Eventually(t, 90*time.Second, func() error { return checkOnceEach(t, f, "invoices", n) })
+	waittest.Eventually(t, func() error { return checkOnceEach(t, f, "invoices", n) })
 	p.Stdin.Close()
-	if code := p.Wait(t, 30*time.Second); code != 0 {
+	if code := p.Wait(t, waittest.Timeout); code != 0 {
 		t.Errorf("the program exited with %d:\n%s", code, p.Stderr)
 	}
 	for _, topic := range []string{"invoices", "parcels"} {

@@ -76,12 +76,12 @@ func TestStreamsProtocol(t *testing.T) {
 	awaitGrowth(t, f, "balances", "after the frozen instance has resumed")
 
 	n := stop()
-	waittest.Eventually(t, growthTimeout, func() error { return checkBalances(t, f, n) })
+	waittest.Within(t, growthTimeout, func() error { return checkBalances(t, f, n) })
 	for _, i := range instances {
 		i.Stdin.Close()
 	}
 	for _, i := range instances {
-		if code := i.Wait(t, time.Minute); code != 0 || strings.Contains(i.Stdout.String(), "ERROR") {
+		if code := i.Wait(t, waittest.Timeout); code != 0 || strings.Contains(i.Stdout.String(), "ERROR") {
 			t.Errorf("instance %s exited with %d:\n%s", i.name, code, i.Stdout)
 		}
 	}
@@ -99,7 +99,7 @@ func awaitTasks(t *testing.T, f *fleet.Fleet, members int) {
 	admin, client := f.Admin(t), f.Client(t)
 	defer admin.Close()
 	defer client.Close()
-	waittest.Eventually(t, growthTimeout, func() error {
+	waittest.Within(t, growthTimeout, func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
 		coordinator := admin.FindGroupCoordinators(ctx, "bank")["bank"]

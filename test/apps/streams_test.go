@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -33,9 +32,9 @@ func TestStreams(t *testing.T) {
 	p = run()
 	awaitGrowth(t, f, "balances", "after the program was killed")
 	n := stop()
-	waittest.Eventually(t, 60*time.Second, func() error { return checkBalances(t, f, n) })
+	waittest.Eventually(t, func() error { return checkBalances(t, f, n) })
 	p.Stdin.Close()
-	if code := p.Wait(t, 30*time.Second); code != 0 {
+	if code := p.Wait(t, waittest.Timeout); code != 0 {
 		t.Errorf("Streams exited with %d:\n%s", code, p.Stderr)
 	}
 	if err := checkBalances(t, f, n); err != nil {

@@ -61,7 +61,7 @@ func TestAzure(t *testing.T) {
 		}
 	}
 
-	ctx, cancel := context.WithTimeout(t.Context(), 2*limit)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*waittest.Timeout)
 	defer cancel()
 	backup := exec.CommandContext(ctx, harness.Binary(t), c.args("backup create")...)
 	outage(c, func() {
@@ -74,7 +74,7 @@ func TestAzure(t *testing.T) {
 		c.await("backup create", "")
 	}
 	config := c.Node(1).Config(t)
-	waittest.Eventually(t, limit, func() error {
+	waittest.Eventually(t, func() error {
 		_, err := try(t, 0, "export", "backup", "list", "--config", config)
 		return err
 	})

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -28,9 +27,6 @@ import (
 )
 
 func TestMain(m *testing.M) { proctest.Main(m) }
-
-// limit is the timeout of all waits. It allows for a busy machine.
-const limit = 90 * time.Second
 
 // cluster is a running cluster.
 type cluster struct {
@@ -99,7 +95,7 @@ func (c cluster) args(command string) []string {
 // await repeats a command until it succeeds and prints all of want.
 func (c cluster) await(command, want string) {
 	c.Helper()
-	waittest.Eventually(c, limit, func() error {
+	waittest.Eventually(c, func() error {
 		_, err := try(c, 0, want, c.args(command)...)
 		return err
 	})
@@ -123,7 +119,7 @@ func (c cluster) produce(topic string, n, size int) {
 	client := c.Client(c, kgo.RecordPartitioner(kgo.RoundRobinPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.ProducerLinger(0))
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(c.Context(), limit)
+	ctx, cancel := context.WithTimeout(c.Context(), waittest.Timeout)
 	defer cancel()
 	results := kgo.AbortingFirstErrPromise(client)
 	value := bytes.Repeat([]byte("v"), size)
@@ -138,7 +134,7 @@ func (c cluster) produce(topic string, n, size int) {
 // poll returns the next n records of a client.
 func poll(t testing.TB, client *kgo.Client, n int) (records []*kgo.Record) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), waittest.Timeout)
 	defer cancel()
 	for len(records) < n {
 		fetches := client.PollRecords(ctx, n-len(records))
@@ -174,7 +170,7 @@ func (c cluster) awaitDownload() {
 	c.Helper()
 	client := c.Client(c, adminapi.ClientOptions()...)
 	defer client.Close()
-	waittest.Eventually(c, limit, func() error {
+	waittest.Eventually(c, func() error {
 		s, err := adminapi.Call[adminapi.RestoreStatus](c.Context(), client.SeedBrokers()[0], adminapi.RestoreStatusOperation, nil)
 		if err == nil && (s.Partitions > 0 || s.SourceURL != "") {
 			err = fmt.Errorf("the restore is not done: %+v", s)

@@ -25,7 +25,7 @@ func registry(t *testing.T) (url string) { return fmt.Sprint("http://127.0.0.1:"
 // callRegistry returns the body of the first successful response.
 func callRegistry(t *testing.T, method, url, body string) (result string) {
 	t.Helper()
-	waittest.Eventually(t, limit, func() error {
+	waittest.Eventually(t, func() error {
 		req, _ := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
 		req.Header.Set("Content-Type", "application/json")
 		resp, err := http.DefaultClient.Do(req)
@@ -270,7 +270,7 @@ func TestRestoredTopicsFollowTheDefaultsOfADynamicQuorum(t *testing.T) {
 			f.Nodes[1].Set(c.secondBroker)
 			expect := func(want, line string) {
 				t.Helper()
-				waittest.Eventually(t, limit, func() error {
+				waittest.Eventually(t, func() error {
 					_, err := try(t, 0, want, strings.Fields(line+" --bootstrap-server "+f.Bootstrap())...)
 					return err
 				})

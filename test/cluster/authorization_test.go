@@ -73,7 +73,7 @@ func TestACLsApplyClusterWide(t *testing.T) {
 		t.Helper()
 		for i := range f.Nodes {
 			each := f.Client(t, kgo.SeedBrokers(users[i]), kgo.SASL(scram.Auth{User: "admin", Pass: "a"}.AsSha256Mechanism()))
-			waittest.Eventually(t, 30*time.Second, func() error {
+			waittest.Eventually(t, func() error {
 				all := kmsg.NewPtrDescribeACLsRequest()
 				all.ResourceType, all.ResourcePatternType, all.Operation, all.PermissionType = 1, 1, 1, 1
 				resp, err := each.SeedBrokers()[0].Request(ctx, all)

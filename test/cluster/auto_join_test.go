@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
@@ -51,7 +50,7 @@ func TestControllersAutoJoin(t *testing.T) {
 	second.Set("listeners=PLAINTEXT://" + second.Address + ",CONTROLLER://" + second.Controller)
 	second.Start(t)
 	f.AwaitBrokers(t, 3)
-	waittest.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		text := quorumStatus(t, f)
 		for _, n := range f.Nodes {
 			if !strings.Contains(text, fmt.Sprintf(`"endpoints": ["CONTROLLER://%s"]`, n.Controller)) {
@@ -67,7 +66,7 @@ func TestControllersAutoJoin(t *testing.T) {
 // mustVoteFrom waits until a node is a voter with its current directory.
 func mustVoteFrom(t *testing.T, f *fleet.Fleet, n *fleet.Node) {
 	t.Helper()
-	waittest.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		p, err := describeQuorum(t, f)
 		if err != nil {
 			return err

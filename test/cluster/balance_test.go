@@ -101,7 +101,7 @@ func TestGrowAndShrinkACluster(t *testing.T) {
 	}
 
 	run(0, "Started", "cluster", "rebalance", "--yes", "--no-wait", "--throttle", "10K")
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		if job := status().Job; job.CopiedBytes == 0 {
 			return fmt.Errorf("job %+v", job)
 		}

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -112,7 +111,7 @@ func TestBrokenDirectory(t *testing.T) {
 // all of which have a leader.
 func awaitInSync(t *testing.T, admin *kadm.Client, topic string, broker int32, want int, what string) {
 	t.Helper()
-	waittest.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		topics, err := admin.ListTopics(limit(t), topic)
 		if err != nil {
 			return err

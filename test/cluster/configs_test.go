@@ -66,7 +66,7 @@ func TestClusterWideFetcherCount(t *testing.T) {
 // mustReach waits until a metric without labels has reached a value, and returns the metric.
 func mustReach(t *testing.T, page, name string, least int) (value int) {
 	t.Helper()
-	waittest.Eventually(t, 20*time.Second, func() (err error) {
+	waittest.Eventually(t, func() (err error) {
 		if value, err = measure(page, name); err == nil && value < least {
 			err = fmt.Errorf("%s of %s is %d, want %d", name, page, value, least)
 		}

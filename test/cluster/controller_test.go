@@ -18,7 +18,7 @@ import (
 func activeController(t *testing.T, f *fleet.Fleet) *fleet.Node {
 	t.Helper()
 	var id int32
-	waittest.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		p, err := describeQuorum(t, f)
 		if err == nil {
 			id = p.LeaderID
@@ -44,7 +44,8 @@ func TestActiveControllerIsKilled(t *testing.T) {
 		admin := f.Admin(t, kgo.SeedBrokers(seeds...))
 		active.Kill()
 		begin := time.Now()
-		waittest.Eventually(t, 30*time.Second, func() error {
+		// The limit is the bound of a single failover.
+		waittest.Within(t, 30*time.Second, func() error {
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 			defer cancel()
 			_, err := admin.CreateTopic(ctx, 1, 2, nil, fmt.Sprint("t", i))
@@ -77,12 +78,12 @@ func TestGroupMovesWithItsCoordinator(t *testing.T) {
 			}
 			got += fetches.NumRecords()
 		}
-		waittest.Eventually(t, 30*time.Second, func() error { return client.CommitUncommittedOffsets(ctx) })
+		waittest.Eventually(t, func() error { return client.CommitUncommittedOffsets(ctx) })
 	}
 	committed := func() int64 {
 		t.Helper()
 		var at int64
-		waittest.Eventually(t, 30*time.Second, func() error {
+		waittest.Eventually(t, func() error {
 			offsets, err := f.Admin(t).FetchOffsets(ctx, "g")
 			if o, ok := offsets.Lookup("t", 0); ok {
 				at = o.At

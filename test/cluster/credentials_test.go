@@ -92,7 +92,7 @@ func TestUsersInTheConfigurationAreRecognized(t *testing.T) {
 			t.Errorf("the console's response for %s is %s, want %s", user, got, want)
 		}
 	}
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		if !strings.Contains(wantOutput(t, 0, "user list"+at), "admin") {
 			return errors.New("admin has no SCRAM credential")
 		}
@@ -160,7 +160,7 @@ func TestStoredNodePasswordIsExplained(t *testing.T) {
 	f := securedControllers(t, 1, authtest.NewAuthority(t)).Launch(t)
 	n := f.Nodes[0]
 	awaitAdvice := func(want bool) {
-		waittest.Eventually(t, time.Minute, func() error {
+		waittest.Eventually(t, func() error {
 			if report := wantOutput(t, -1, "doctor "+n.Config(t)); strings.Contains(report, "kafka-configs,") != want {
 				return errors.New(report)
 			}
@@ -257,7 +257,7 @@ func TestRecoveryIsSuggestedIfNoControllerAnswers(t *testing.T) {
 	}
 	const advice = "Only if a majority of the controllers have lost their disks permanently, stop all controllers and see " +
 		"brolga quorum recover"
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		if !strings.Contains(survivor.Log(), advice) {
 			return errors.New("node 1 has not reported the outage")
 		}

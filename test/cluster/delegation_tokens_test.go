@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -54,7 +53,7 @@ func TestDelegationTokensInACluster(t *testing.T) {
 			t.Errorf("broker %d, plaintext: got %v", n.ID, err)
 		}
 		var token *kmsg.CreateDelegationTokenResponse
-		waittest.Eventually(t, time.Minute, func() (err error) {
+		waittest.Eventually(t, func() (err error) {
 			token, err = create(as(alice, addresses[i]))
 			return err
 		})
@@ -65,7 +64,7 @@ func TestDelegationTokensInACluster(t *testing.T) {
 		}
 		n.Stop(t)
 		next := addresses[(i+1)%len(addresses)]
-		waittest.Eventually(t, time.Minute, func() error {
+		waittest.Eventually(t, func() error {
 			if _, err := kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), as(bearer, next)); err != nil {
 				return err
 			}
@@ -106,8 +105,8 @@ func TestUnregisterController(t *testing.T) {
 	directory := regexp.MustCompile(fmt.Sprintf(`(?m)^%d\s+(\S+)`, standby.ID)).FindStringSubmatch(quorum("describe --replication"))
 	quorum(fmt.Sprintf("remove-controller --controller-id %d --controller-directory-id=%s --unregister", standby.ID, directory[1]))
 	for range 2 {
-		waittest.Eventually(t, time.Minute, func() error { return unregister(standby, "is no longer registered") })
+		waittest.Eventually(t, func() error { return unregister(standby, "is no longer registered") })
 	}
 	standby.Stop(t)
-	waittest.Eventually(t, time.Minute, func() error { return unregister(standby, "is not currently registered") })
+	waittest.Eventually(t, func() error { return unregister(standby, "is not currently registered") })
 }

@@ -65,7 +65,7 @@ func addController(t *testing.T, f *fleet.Fleet, n *fleet.Node) {
 	req.Listeners = append(req.Listeners, listener)
 	// The broker that forwards the request may be the new voter, which restarts when it has been
 	// added.
-	waittest.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		resp, err := req.RequestWith(limit(t), f.Client(t))
 		if err == nil {
 			err = kerr.ErrorForCode(resp.ErrorCode)
@@ -197,7 +197,7 @@ func TestInitialControllers(t *testing.T) {
 // mustCreate creates a topic, retrying until there is an active controller.
 func mustCreate(t *testing.T, f *fleet.Fleet, topic string) {
 	t.Helper()
-	waittest.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		_, err := f.Admin(t, kgo.RetryTimeout(5*time.Second)).CreateTopic(limit(t), 1, 2, nil, topic)
 		return unlessExists(err)
 	})
@@ -215,7 +215,7 @@ func unlessExists(err error) error {
 // mustVote waits until the quorum has exactly these voters.
 func mustVote(t *testing.T, f *fleet.Fleet, voters ...int32) {
 	t.Helper()
-	waittest.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		p, err := describeQuorum(t, f)
 		if err != nil {
 			return err

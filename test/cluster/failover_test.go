@@ -63,7 +63,7 @@ func produce(t *testing.T, f *fleet.Fleet, topic string) *producer {
 func (p *producer) await(t *testing.T, n int64) {
 	t.Helper()
 	want := p.count.Load() + n
-	waittest.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		if have := p.count.Load(); have < want {
 			return fmt.Errorf("%d records acknowledged, want %d", have, want)
 		}
@@ -134,7 +134,7 @@ func leaderOf(t *testing.T, f *fleet.Fleet, topic string, isr int) *fleet.Node {
 	admin := f.Admin(t)
 	defer admin.Close()
 	var p kadm.PartitionDetail
-	waittest.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
 		meta, err := admin.Metadata(ctx, topic)
@@ -197,7 +197,8 @@ func TestLeaderIsFrozen(t *testing.T) {
 		value := fmt.Sprint(i)
 		leader.Freeze(t)
 		begin := time.Now()
-		waittest.Eventually(t, 30*time.Second, func() error { return produceWithNewClient(t, f, leader, "t", value) })
+		// The limit is the bound of a single failover.
+		waittest.Within(t, 30*time.Second, func() error { return produceWithNewClient(t, f, leader, "t", value) })
 		times, acked = append(times, time.Since(begin)), append(acked, value)
 		leader.Signal(syscall.SIGCONT)
 	}

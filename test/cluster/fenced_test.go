@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -55,7 +54,7 @@ func TestClientsSurviveTheFencingOfAllBrokers(t *testing.T) {
 		if _, err := send("librdkafka " + value); err != nil {
 			t.Fatal(err)
 		}
-		waittest.Eventually(t, 90*time.Second, func() (err error) {
+		waittest.Eventually(t, func() (err error) {
 			for name, m := range members {
 				if !slices.Contains(harness.Values(m.Records(t)), value) {
 					err = errors.Join(err, fmt.Errorf("%s has not received %q", name, value))

@@ -57,7 +57,7 @@ func httpGet(url string) ([]byte, error) {
 func (o *observedNode) awaitOverview(prefix string) (v view.Overview) {
 	o.t.Helper()
 	start := time.Now()
-	waittest.Eventually(o.t, time.Minute, func() error {
+	waittest.Eventually(o.t, func() error {
 		body, err := httpGet(o.console + "/api/v1/clusters/brolga/overview")
 		v = view.Overview{}
 		if err == nil && (json.Unmarshal(body, &v) != nil || !strings.HasPrefix(v.Verdict.Sentence, prefix)) {
@@ -99,7 +99,7 @@ func (o *observedNode) await(prefix string, names ...health.Name) view.Overview 
 func (o *observedNode) awaitMetric(name health.Name, value int) {
 	o.t.Helper()
 	want := fmt.Sprintf("brolga_health_finding{finding=%q,severity=%q} %d\n", name, name.Severity(), value)
-	waittest.Eventually(o.t, time.Minute, func() error {
+	waittest.Eventually(o.t, func() error {
 		body, err := httpGet(o.metrics + "/metrics?name[]=brolga_health_finding")
 		if err == nil && !strings.Contains(string(body), want) {
 			err = fmt.Errorf("want %sgot\n%s", want, body)

@@ -63,7 +63,7 @@ func makeDynamic(t *testing.T, f *fleet.Fleet, running ...*fleet.Node) {
 	t.Helper()
 	at := running[0].Address
 	mustRun(t, "", "kafka-features", "--bootstrap-server", at, "upgrade", "--feature", "kraft.version=1")
-	waittest.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		out := mustRun(t, "", "kafka-features", "--bootstrap-server", at, "describe")
 		if !regexp.MustCompile(`kraft.version .*FinalizedVersionLevel: 1`).MatchString(out) {
 			return fmt.Errorf("kraft.version is not 1:\n%s", out)

@@ -53,7 +53,7 @@ func TestControllerOutage(t *testing.T) {
 		n.Start(t)
 	}
 	admin := f.Admin(t)
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		_, err := admin.CreateTopic(limit(t), 1, 3, nil, "afterwards")
 		return unlessExists(err)
 	})
@@ -75,7 +75,7 @@ func leaderships(t *testing.T, f *fleet.Fleet) (all map[string]string) {
 	t.Helper()
 	admin := f.Admin(t)
 	defer admin.Close()
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		topics, err := admin.ListTopicsWithInternal(limit(t))
 		all = map[string]string{}
 		topics.EachPartition(func(p kadm.PartitionDetail) {

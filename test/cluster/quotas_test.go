@@ -5,7 +5,6 @@ package cluster
 import (
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -53,7 +52,7 @@ func TestQuotasInCluster(t *testing.T) {
 	if err := create(app, 4, "t"); err != nil {
 		t.Fatal(err)
 	}
-	waittest.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		if err := create(f.Client(t, kgo.ClientID("app")), 5, "u"); err != kerr.ThrottlingQuotaExceeded {
 			return fmt.Errorf("creating a topic through the other broker: %v", err)
 		}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -47,7 +46,7 @@ func TestConsumersReadInTheirRack(t *testing.T) {
 	}
 	has := func(m *harness.Member, want ...string) {
 		t.Helper()
-		waittest.Eventually(t, 30*time.Second, func() error {
+		waittest.Eventually(t, func() error {
 			if got, _ := m.Assigned(); !slices.Equal(got, want) {
 				return fmt.Errorf("%s has %v, want %v", m.Name, got, want)
 			}

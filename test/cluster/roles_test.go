@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -56,7 +55,7 @@ func TestSeparateRoles(t *testing.T) {
 	}
 	for i, n := range f.Nodes[:3] {
 		n.Kill()
-		waittest.Eventually(t, 30*time.Second, func() error {
+		waittest.Eventually(t, func() error {
 			_, err := f.Admin(t).CreateTopic(ctx, 1, 2, nil, fmt.Sprint("without-", i+1))
 			return unlessExists(err)
 		})
@@ -83,7 +82,7 @@ func TestSeparateRoles(t *testing.T) {
 // up.
 func mustObserve(t *testing.T, f *fleet.Fleet, observers ...int32) {
 	t.Helper()
-	waittest.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		p, err := describeQuorum(t, f)
 		if err != nil {
 			return err
@@ -159,7 +158,7 @@ func TestControllersDescribeThemselves(t *testing.T) {
 	t.Parallel()
 	f := fleet.Start(t, 3)
 	client := f.Client(t, kgo.SeedBrokers(f.Nodes[1].Controller))
-	waittest.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		req := kmsg.NewPtrDescribeClusterRequest()
 		req.EndpointType = 2
 		resp, err := client.Broker(-2147483648).Request(limit(t), req) // the first seed broker

@@ -66,7 +66,7 @@ func TestSchemaIDsSurviveKillsAndPauses(t *testing.T) {
 	awaitProgress := func(except int32) {
 		for i := range progress {
 			want := progress[i].Load() + 20
-			waittest.Eventually(t, 2*time.Minute, func() error {
+			waittest.Eventually(t, func() error {
 				if int32(i+1) != except && progress[i].Load() < want {
 					return fmt.Errorf("node %d registers no schemas", i+1)
 				}
@@ -82,7 +82,7 @@ func TestSchemaIDsSurviveKillsAndPauses(t *testing.T) {
 	admin := f.Admin(t)
 	for round := range rounds {
 		var leader int32
-		waittest.Eventually(t, time.Minute, func() error {
+		waittest.Eventually(t, func() error {
 			topics, err := admin.ListTopics(ctx, "_schemas")
 			if p := topics["_schemas"].Partitions[0]; err != nil || len(p.ISR) < 3 {
 				return fmt.Errorf("ISR %v: %v", p.ISR, err)

@@ -182,7 +182,7 @@ func roll(t *testing.T, f *fleet.Fleet, admin *kadm.Client, change func(*fleet.N
 		n.Stop(t)
 		change(n)
 		n.Start(t)
-		waittest.Eventually(t, 60*time.Second, func() error {
+		waittest.Eventually(t, func() error {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
 			topics, err := admin.ListTopics(ctx, "t")

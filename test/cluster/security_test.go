@@ -106,7 +106,7 @@ func testInterNodeSecurity(t *testing.T, protocol string, overrides ...string) {
 	f.Nodes[0].Kill()
 	write()
 	f.Nodes[0].Start(t)
-	waittest.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		topics, err := f.Admin(t).ListTopics(ctx, "t")
 		if err != nil {
 			return err

@@ -40,7 +40,7 @@ func TestWrongIdentitiesAreExplained(t *testing.T) {
 // mustLog waits until a node has logged a text.
 func mustLog(t *testing.T, n *fleet.Node, text string) {
 	t.Helper()
-	waittest.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		if !strings.Contains(n.Log(), text) {
 			return fmt.Errorf("node %d did not say %q", n.ID, text)
 		}

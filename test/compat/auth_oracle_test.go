@@ -17,9 +17,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -43,7 +43,7 @@ func mustAgree(t *testing.T, checks []comparison) int {
 		t.Fatal(err)
 	}
 	oracle.Stdin.Close()
-	if code := oracle.Wait(t, 2*time.Minute); code != 0 {
+	if code := oracle.Wait(t, waittest.Timeout); code != 0 {
 		t.Fatalf("the oracle exited with %d: %s", code, oracle.Stderr)
 	}
 	responses := strings.Split(strings.TrimSuffix(oracle.Stdout.String(), "\n"), "\n")

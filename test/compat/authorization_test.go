@@ -109,7 +109,7 @@ func startAuthz(t *testing.T, name string, run func(testing.TB, ...string) *harn
 	u.names = names{"t", "g", "x", known["t"].ID}
 	// Create the internal topics, the transaction and the share group first, so that later listings are stable.
 	for _, a := range authzRequests(10, u.names) {
-		waittest.Eventually(t, time.Minute, func() error {
+		waittest.Eventually(t, func() error {
 			resp, err := u.admin.SeedBrokers()[0].Request(t.Context(), a.Request)
 			if err != nil {
 				return err
@@ -117,14 +117,14 @@ func startAuthz(t *testing.T, name string, run func(testing.TB, ...string) *harn
 			return kerr.ErrorForCode(resp.(*kmsg.FindCoordinatorResponse).Coordinators[0].ErrorCode)
 		})
 	}
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		resp, err := u.admin.SeedBrokers()[0].Request(t.Context(), authzRequests(22, u.names)[0].Request)
 		if err != nil {
 			return err
 		}
 		return kerr.ErrorForCode(resp.(*kmsg.InitProducerIDResponse).ErrorCode)
 	})
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		resp, err := u.admin.SeedBrokers()[0].Request(t.Context(), authzRequests(91, u.names)[0].Request)
 		if err != nil {
 			return err
@@ -155,7 +155,7 @@ func (u *authzBroker) setACLs(t *testing.T, rules []rule) {
 			t.Fatal(u.name, err)
 		}
 	}
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		all := kmsg.NewPtrDescribeACLsRequest()
 		all.ResourceType, all.ResourcePatternType, all.Operation, all.PermissionType = 1, 1, 1, 1
 		resp, err := all.RequestWith(t.Context(), u.admin)

@@ -56,7 +56,7 @@ func batch(s sequence, values ...string) []byte {
 // error of the response.
 func produce(t *testing.T, client *kgo.Client, topic string, records []byte) (offset int64, err error) {
 	t.Helper()
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		offset, err = produceOnce(t, client, topic, records)
 		if harness.Nodes() > 1 && (errors.Is(err, kerr.NotLeaderForPartition) || errors.Is(err, kerr.NotEnoughReplicas)) {
 			return err

@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -40,7 +40,7 @@ func TestClientsGuide(t *testing.T) {
 				t.Fatalf("the producer exited with %d: %s%s", r.Code, r.Stdout, r.Stderr)
 			}
 			consumer := harness.Scripts().Start(t, save(programs[i+1]))
-			consumer.Stdout.Until(t, time.Minute, "the record", func(out string) bool { return strings.Contains(out, "alice: hello\n") })
+			consumer.Stdout.Until(t, waittest.Timeout, "the record", func(out string) bool { return strings.Contains(out, "alice: hello\n") })
 		})
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -62,7 +61,7 @@ func TestCompactedTopicWithLeaderChanges(t *testing.T) {
 		}
 		return nil
 	}
-	waittest.Eventually(t, time.Minute, func() error { return check(harness.AllRecords(t, b.Address, topic)) })
+	waittest.Eventually(t, func() error { return check(harness.AllRecords(t, b.Address, topic)) })
 
 	for _, c := range harness.Clients() {
 		t.Run(c.Name(), func(t *testing.T) {
@@ -74,7 +73,7 @@ func TestCompactedTopicWithLeaderChanges(t *testing.T) {
 	for _, c := range []harness.Client{harness.KafkaGo(), harness.Sarama()} {
 		t.Run(c.Name(), func(t *testing.T) {
 			m := harness.Join(t, c, b.Address, c.Name(), []string{topic})
-			waittest.Eventually(t, 30*time.Second, func() error { return check(m.Records(t)) })
+			waittest.Eventually(t, func() error { return check(m.Records(t)) })
 			m.Leave(t)
 		})
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
@@ -71,7 +70,7 @@ func (p *pipe) write(t *testing.T, prefix string, n int) {
 func (p *pipe) awaitLines(t *testing.T) {
 	t.Helper()
 	want := strings.Join(p.lines, "\n") + "\n"
-	waittest.Eventually(t, 60*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		got, err := os.ReadFile(filepath.Join(p.dir, "out"))
 		if err != nil {
 			return err
@@ -98,7 +97,7 @@ func TestConnectStandalone(t *testing.T) {
 	stop := func(worker *harness.Process) {
 		t.Helper()
 		worker.Signal(syscall.SIGTERM)
-		worker.Wait(t, 60*time.Second)
+		worker.Wait(t, waittest.Timeout)
 	}
 
 	worker := connect()

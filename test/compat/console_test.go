@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -37,7 +36,7 @@ func openConsole(t *testing.T, b *harness.Broker) *api {
 	p := harness.BrolgaTools().Start(t, filepath.Base(harness.Binary(t)), "console", "--bootstrap", b.Address,
 		"--name", "it", "--listener", "http://"+address,
 		"--state-file", filepath.Join(t.TempDir(), "console.json"))
-	p.Stdout.Until(t, 10*time.Second, "the console is there", func(text string) bool { return strings.Contains(text, address) })
+	p.Stdout.Until(t, waittest.Timeout, "the console is there", func(text string) bool { return strings.Contains(text, address) })
 	return &api{t, "http://" + address + "/api/v1/clusters/it/"}
 }
 
@@ -120,7 +119,7 @@ func consoleGroup(t *testing.T, a *api, b *harness.Broker) {
 	}
 	text := "later"
 	request[records.Produced](a, "POST", "topics/mytopic/messages", view.Produce{Messages: []view.NewMessage{{Value: &text}}, Copies: 5})
-	waittest.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		page := request[view.GroupPage](a, "GET", "groups", nil)
 		if len(page.Groups) != 1 || page.Groups[0].Lag != 5 || page.Groups[0].Members != 1 {
 			return fmt.Errorf("groups %+v", page.Groups)
@@ -128,7 +127,7 @@ func consoleGroup(t *testing.T, a *api, b *harness.Broker) {
 		return nil
 	})
 	c.CloseAllowingRebalance()
-	waittest.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		if g := request[manage.Group](a, "GET", "groups/Pizza", nil); g.State != "Empty" || g.Why[0].Code != "no_members" {
 			return fmt.Errorf("group %+v", g)
 		}
@@ -143,7 +142,7 @@ func consoleGroup(t *testing.T, a *api, b *harness.Broker) {
 
 func consoleConfigs(t *testing.T, a *api) {
 	request[jsontype.Done](a, "PATCH", "topics/mytopic/configs", manage.ConfigChange{Set: map[string]string{"retention.ms": "123456"}})
-	waittest.Eventually(t, 10*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		for _, c := range request[manage.ConfigList](a, "GET", "topics/mytopic/configs", nil).Configs {
 			if c.Name == "retention.ms" && *c.Value == "123456" && c.Source == "topic" {
 				return nil
@@ -169,7 +168,7 @@ func consoleCluster(t *testing.T, a *api) {
 	if q := request[view.Quorum](a, "GET", "quorum", nil); len(q.Voters) != harness.Nodes() || q.Leader != o.Controller {
 		t.Errorf("quorum %+v", q)
 	}
-	waittest.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		if br := request[view.Broker](a, "GET", "brokers/1", nil); len(br.LogDirList) != 1 || br.LogDirList[0].Replicas == 0 {
 			return fmt.Errorf("broker %+v", br)
 		}

@@ -75,7 +75,7 @@ func TestConsumerProtocol(t *testing.T) {
 // awaitGroupType waits until the group is listed with the given type.
 func awaitGroupType(t *testing.T, b *harness.Broker, group, want string) {
 	t.Helper()
-	waittest.Eventually(t, 10*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(t.Context(), harness.NewFranz(t, b.Address))
 		if err != nil {
 			return err
@@ -141,7 +141,7 @@ func TestAssignmentInterval(t *testing.T) {
 	one := join()
 	awaitShares(t, []*harness.Member{one}, 4)
 	two := join()
-	waittest.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		req := kmsg.NewPtrConsumerGroupDescribeRequest()
 		req.Groups = []string{"patient"}
 		resp, err := req.RequestWith(t.Context(), harness.NewFranz(t, b.Address))

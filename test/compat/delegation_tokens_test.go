@@ -113,7 +113,7 @@ func awaitTokens(c *rawConn, owners []string, want ...*wire.CreateDelegationToke
 	for i, name := range owners {
 		req.Owners[i].PrincipalType, req.Owners[i].PrincipalName = "User", name
 	}
-	waittest.Eventually(c.t, 30*time.Second, func() error {
+	waittest.Eventually(c.t, func() error {
 		resp := callRaw[wire.DescribeDelegationTokenResponse](c, req, 3)
 		missing := slices.ContainsFunc(want, func(w *wire.CreateDelegationTokenResponse) bool {
 			return !slices.ContainsFunc(resp.Tokens, func(d wire.DescribeDelegationTokenResponseDescribedDelegationToken) bool {
@@ -143,7 +143,7 @@ func tokenAuth(token *wire.CreateDelegationTokenResponse) scram.Auth {
 
 func awaitErrorCode(t *testing.T, want wire.ErrorCode, send func() wire.ErrorCode) {
 	t.Helper()
-	waittest.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		if got := send(); got != want {
 			return fmt.Errorf("got %s, want %s", got.Name(), want.Name())
 		}
@@ -280,7 +280,8 @@ func (b *delegationBroker) checkExpiry() {
 	awaitTokens(bob, nil, token, short)
 	expectCode(t, "authentication", expiring.authenticate(tokenAuth(short).AsSha256Mechanism()).ErrorCode, wire.None)
 	awaitTokens(bob, nil, token) // the controller removes the expired token
-	waittest.Eventually(t, 30*time.Second, func() error {
+	// The session must end promptly, because its token has expired.
+	waittest.Within(t, 30*time.Second, func() error {
 		if expiring.try(&wire.MetadataRequest{}, 1, &wire.MetadataResponse{}) == nil {
 			return fmt.Errorf("the session outlives token %s", short.TokenId)
 		}

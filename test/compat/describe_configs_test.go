@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -33,7 +32,7 @@ func TestDescribeConfigs(t *testing.T) {
 	harness.CreateTopic(t, b.Address, "described", 1, "retention.ms=1000", "min.insync.replicas=1")
 	alterBroker(t, b, "1", "plugin.own", "plugin.both", "listener.name.plaintext.max.connections")
 	alterBroker(t, b, "", "plugin.all", "plugin.both")
-	waittest.Eventually(t, 10*time.Second, func() error { // Kafka applies the changes with a delay
+	waittest.Eventually(t, func() error { // Kafka applies the changes with a delay
 		for _, line := range describe(t, b, kmsg.ConfigResourceTypeBroker, "1") {
 			if strings.HasPrefix(line, "plugin.all\t") {
 				return nil

@@ -78,7 +78,7 @@ func compactionLag(t *testing.T, b *harness.Broker, lag time.Duration) {
 		t.Fatal(err)
 	}
 	last := -1
-	waittest.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		n := len(harness.AllRecords(t, b.Address, "compacted"))
 		if n != last {
 			last = n
@@ -133,7 +133,7 @@ func deleteRecords(t *testing.T, b *harness.Broker, topic string, before int64) 
 		t.Fatal(err)
 	}
 	first := filepath.Join(b.Dir, "data", topic+"-0", "00000000000000000000.log")
-	waittest.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		if len(glob(t, first+"*")) > 0 {
 			return fmt.Errorf("%s still exists", first)
 		}
@@ -164,7 +164,7 @@ func fillCompacted(t *testing.T, b *harness.Broker) {
 	written := ends["compacted"][0].Offset
 	// Batches with a producer ID may be retained, so the records that advance the clock are written without one.
 	client := harness.NewFranz(t, b.Address, kgo.DisableIdempotentWrite(), kgo.DefaultProduceTopic("compacted"))
-	waittest.Eventually(t, 60*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		tick := &kgo.Record{Key: []byte("clock"), Value: []byte(time.Now().String())}
 		if err := client.ProduceSync(t.Context(), tick).FirstErr(); err != nil {
 			return err

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -27,7 +26,7 @@ func TestGroupAdmin(t *testing.T) {
 	harness.Franz{}.Consume(t, b.Address, "empty", []string{"read"}, 10)
 	member := harness.Join(t, harness.Librdkafka(), b.Address, "live", []string{"read"}, shortTimeouts...)
 	awaitShares(t, []*harness.Member{member}, 2)
-	waittest.Eventually(t, 10*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		groups, err := admin.DescribeGroups(ctx, "live")
 		if err != nil {
 			return err

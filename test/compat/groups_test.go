@@ -33,7 +33,8 @@ func spread(partitions, n int, text string) []harness.Record {
 // partition once.
 func awaitShares(t *testing.T, members []*harness.Member, sizes ...int) {
 	t.Helper()
-	waittest.Eventually(t, 30*time.Second, func() error {
+	// The limit is less than the default session timeout, which would hide a missed departure.
+	waittest.Within(t, 30*time.Second, func() error {
 		var all []string
 		var got []int
 		for _, m := range members {
@@ -52,7 +53,7 @@ func awaitShares(t *testing.T, members []*harness.Member, sizes ...int) {
 // awaitRecords waits until the members have read each record exactly once.
 func awaitRecords(t *testing.T, members []*harness.Member, prefix string, n int) {
 	t.Helper()
-	waittest.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		times := map[string]int{}
 		for _, m := range members {
 			for _, r := range m.Records(t) {

@@ -5,7 +5,6 @@ package compat
 import (
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -51,7 +50,7 @@ func TestAdvertisedAddressPerListener(t *testing.T) {
 
 		find := kmsg.NewPtrFindCoordinatorRequest()
 		find.CoordinatorKeys = []string{"group"}
-		waittest.Eventually(t, 20*time.Second, func() error { // the first attempt creates the offsets topic
+		waittest.Eventually(t, func() error { // the first attempt creates the offsets topic
 			resp, err := client.Request(t.Context(), find)
 			if err != nil {
 				return err

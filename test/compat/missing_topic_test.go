@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
@@ -42,7 +41,7 @@ func TestConsumerBeforeTopic(t *testing.T) {
 				members[topic] = harness.Join(t, c.client, b.Address, topic, []string{topic}, c.props...)
 			}
 			for topic, m := range members {
-				waittest.Eventually(t, time.Minute, func() error { return checkJoined(t, b, m, topic) })
+				waittest.Eventually(t, func() error { return checkJoined(t, b, m, topic) })
 				harness.Send(t, harness.Franz{}, b.Address, harness.To(topic), harness.Lines(topic))
 				awaitRecords(t, []*harness.Member{m}, topic, 1)
 			}

@@ -182,7 +182,7 @@ func BenchmarkQuotaOverhead(b *testing.B) {
 		harness.Server{Binary: binary}.Run(b, b.TempDir(), "--override", "listeners=PLAINTEXT://"+address, "--override", "log.dirs="+b.TempDir(),
 			"--override", "console.listener=none", "--override", "metrics.listener=none", "--override", "schema.registry.listener=none",
 			"--override", "http.proxy.listener=none")
-		waittest.Eventually(b, time.Minute, func() error { return harness.NewFranz(b, address).Ping(b.Context()) })
+		waittest.Eventually(b, func() error { return harness.NewFranz(b, address).Ping(b.Context()) })
 		createReadyTopic(b, address, "in", 1)
 		createReadyTopic(b, address, "out", 100)
 		clients[name] = dialRude(b, address, "c")

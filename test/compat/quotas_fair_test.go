@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -39,7 +38,7 @@ func TestThrottledConsumersReadAllPartitions(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		if local := harness.Scrape(t, url).Sum("kafka_log_log_size", `topic="remote"`); local == 0 || local > 2<<20 {
 			return fmt.Errorf("%v bytes are local", local)
 		}
@@ -54,7 +53,7 @@ func TestThrottledConsumersReadAllPartitions(t *testing.T) {
 		t.Run("kafka-go", func(t *testing.T) {
 			member := harness.Join(t, harness.KafkaGo(), b.Address, "kafka-go", topics)
 			defer member.Crash()
-			waittest.Eventually(t, time.Minute, func() error {
+			waittest.Eventually(t, func() error {
 				read := map[string]int{}
 				for _, r := range member.Records(t) {
 					if read[fmt.Sprint(r.Topic, r.Partition)]++; len(read) == 4 && slices.Min(slices.Collect(maps.Values(read))) == measured/8 {
@@ -76,7 +75,7 @@ func TestThrottledConsumersReadAllPartitions(t *testing.T) {
 			} else {
 				member := harness.Join(t, client, b.Address, client.Name(), topics)
 				defer member.Crash()
-				waittest.Eventually(t, time.Minute, func() error {
+				waittest.Eventually(t, func() error {
 					if records = member.Records(t); len(records) < warmUp+measured {
 						return fmt.Errorf("%d records", len(records))
 					}
@@ -110,7 +109,7 @@ func TestQuotaValuesAreInKafkasOrder(t *testing.T) {
 		alter := &kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{entry}}
 		rudeCall[*kmsg.AlterClientQuotasResponse](t, admin, alter, 1)
 		describe := &kmsg.DescribeClientQuotasRequest{Components: []kmsg.DescribeClientQuotasRequestComponent{{EntityType: "user", Match: &user}}}
-		waittest.Eventually(t, 30*time.Second, func() error {
+		waittest.Eventually(t, func() error {
 			var got []string
 			for _, e := range rudeCall[*kmsg.DescribeClientQuotasResponse](t, admin, describe, 1).Entries {
 				for _, v := range e.Values {

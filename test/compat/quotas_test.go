@@ -126,7 +126,7 @@ func setQuota(t testing.TB, admin *rudeClient, entity, key string, value float64
 		if e := rudeCall[*kmsg.AlterClientQuotasResponse](t, admin, req, 1).Entries[0]; e.ErrorCode != 0 {
 			t.Fatal(kerr.ErrorForCode(e.ErrorCode))
 		}
-		waittest.Eventually(t, time.Minute, func() error {
+		waittest.Eventually(t, func() error {
 			if got := quotaValue(t, admin, entity, key); got != value {
 				return fmt.Errorf("%s is %v", key, got)
 			}

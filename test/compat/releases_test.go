@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
@@ -48,7 +47,7 @@ func TestClientReleases(t *testing.T) {
 				"--match", "client_id=orders-.*")
 			member := harness.Join(t, client, b.Address, "subscribed", []string{"in"}, "client.id=orders-1")
 			pushes := !strings.HasPrefix(client.Name(), "librdkafka-2.3.")
-			waittest.Eventually(t, time.Minute, func() error {
+			waittest.Eventually(t, func() error {
 				n := harness.Scrape(t, url).Sum("brolga_client_telemetry_pushes_total")
 				if read := len(member.Records(t)); read < len(want) || pushes && n < 2 {
 					return fmt.Errorf("%d records and %v pushes", read, n)

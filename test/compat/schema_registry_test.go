@@ -11,7 +11,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/sr"
 
@@ -136,7 +135,7 @@ func TestSerializersEvolveAndReadEachOthersRecords(t *testing.T) {
 
 func awaitRegistry(t *testing.T, url string) *sr.Client {
 	client := orFatal(sr.NewClient(sr.URLs(url)))(t)
-	waittest.Eventually(t, time.Minute, func() error { _, err := client.Subjects(t.Context()); return err })
+	waittest.Eventually(t, func() error { _, err := client.Subjects(t.Context()); return err })
 	return client
 }
 

@@ -25,7 +25,7 @@ type registry struct {
 func openRegistry(t *testing.T, b *harness.Broker, schemas map[string]string) *registry {
 	t.Helper()
 	r := &registry{Process: harness.SchemaStore(t, b.Address, "_schemas"), schemas: schemas}
-	r.Stdout.Until(t, 40*time.Second, "readiness", func(text string) bool { return strings.HasPrefix(text, "ready\n") })
+	r.Stdout.Until(t, waittest.Timeout, "readiness", func(text string) bool { return strings.HasPrefix(text, "ready\n") })
 	return r
 }
 
@@ -49,7 +49,7 @@ func (r *registry) check(t *testing.T) {
 	t.Helper()
 	r.dumps++
 	fmt.Fprintln(r.Stdin, "dump")
-	r.Stdout.Until(t, 40*time.Second, "dump", func(text string) bool { return strings.Count(text, "\nend ") == r.dumps })
+	r.Stdout.Until(t, waittest.Timeout, "dump", func(text string) bool { return strings.Count(text, "\nend ") == r.dumps })
 	text := r.Stdout.String()
 	if r.dumps > 1 {
 		text = text[strings.LastIndex(text[:strings.LastIndex(text, "\nend ")], "\nend ")+1:]
@@ -68,7 +68,7 @@ func (r *registry) check(t *testing.T) {
 func (r *registry) close(t *testing.T) {
 	t.Helper()
 	r.Stdin.Close()
-	if code := r.Wait(t, 20*time.Second); code != 0 {
+	if code := r.Wait(t, waittest.Timeout); code != 0 {
 		t.Fatalf("the store exited with %d: %s", code, r.Stderr)
 	}
 }
@@ -117,7 +117,7 @@ func compacted(t *testing.T, b *harness.Broker, r *registry) {
 		t.Fatal(err)
 	}
 	soFar, _ := ends.Lookup("_schemas", 0)
-	waittest.Eventually(t, 60*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		r.put("clock", 1, fmt.Sprint(time.Now().UnixNano()))
 		r.check(t)
 		newest, times := map[string]string{}, map[string]int{}

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -34,7 +34,7 @@ func TestSecureCommand(t *testing.T) {
 	server := harness.RunServer(t, dir, "brolga-secure/server.properties", "--override", "console.listener=none",
 		"--override", "metrics.listener=none",
 		"--override", "group.initial.rebalance.delay.ms=0")
-	server.Stdout.Until(t, 20*time.Second, "start", func(log string) bool { return strings.Contains(log, "Kafka Server started") })
+	server.Stdout.Until(t, waittest.Timeout, "start", func(log string) bool { return strings.Contains(log, "Kafka Server started") })
 	clients := filepath.Join(dir, "brolga-secure", "clients")
 
 	serial := func() string {
@@ -69,7 +69,7 @@ func TestSecureCommand(t *testing.T) {
 		t.Errorf("the broker responded to a client without TLS or SASL: %+v", r)
 	}
 
-	server.Stdout.Until(t, 30*time.Second, "reload", func(log string) bool {
+	server.Stdout.Until(t, waittest.Timeout, "reload", func(log string) bool {
 		return strings.Contains(log, "Reloaded the TLS certificates and settings of listener SASL_SSL")
 	})
 	if serial() == before {

@@ -10,7 +10,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
@@ -54,7 +53,7 @@ func TestServerRejectsInvalidConfig(t *testing.T) {
 				args = append(args, tt.value)
 			}
 			p := server(t, args...)
-			if code := p.Wait(t, 10*time.Second); code != 1 {
+			if code := p.Wait(t, waittest.Timeout); code != 1 {
 				t.Errorf("exit code %d", code)
 			}
 			output := strings.TrimSpace(p.Stderr.String())
@@ -89,7 +88,7 @@ func TestServerLogsReadiness(t *testing.T) {
 	t.Parallel()
 	onlyBrolga(t)
 	b := harness.Start(t)
-	waittest.Eventually(t, 5*time.Second, func() error { // the server is ready before it logs this
+	waittest.Eventually(t, func() error { // the server is ready before it logs this
 		if !strings.Contains(b.Log(), "Kafka Server started") {
 			return errors.New("the log does not say that the server has started")
 		}
@@ -119,7 +118,7 @@ func TestServerLocksItsData(t *testing.T) {
 	b := harness.Start(t)
 	dir := filepath.Join(b.Dir, "data")
 	p := server(t, "--override", "log.dirs="+dir, "--override", fmt.Sprintf("listeners=PLAINTEXT://127.0.0.1:%d", harness.FreePort(t)))
-	if code := p.Wait(t, 10*time.Second); code != 1 {
+	if code := p.Wait(t, waittest.Timeout); code != 1 {
 		t.Errorf("exit code %d", code)
 	}
 	want := "the data directory " + dir + " is used by another process"
@@ -137,7 +136,7 @@ func TestServerKeepsItsIdentity(t *testing.T) {
 	b.Stop(t)
 	p := server(t, "--override", "log.dirs="+filepath.Join(b.Dir, "data"), "--override", "node.id=7",
 		"--override", "listeners=PLAINTEXT://127.0.0.1:0")
-	if code := p.Wait(t, 10*time.Second); code != 1 {
+	if code := p.Wait(t, waittest.Timeout); code != 1 {
 		t.Errorf("exit code %d", code)
 	}
 	if output := strings.TrimSpace(p.Stderr.String()); !strings.Contains(output, "belongs to node 1, but this node is 7") ||

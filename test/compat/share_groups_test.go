@@ -32,7 +32,7 @@ func sendTexts(t *testing.T, b *harness.Broker, topic string, texts ...string) {
 func awaitLines(t *testing.T, p *harness.Process, want ...string) {
 	t.Helper()
 	slices.Sort(want)
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		got := strings.Split(strings.TrimSpace(p.Stdout.String()), "\n")
 		slices.Sort(got)
 		if !slices.Equal(got, want) {
@@ -57,7 +57,7 @@ func abortText(t *testing.T, b *harness.Broker, topic, text string) {
 		t.Fatal(err)
 	}
 	admin := harness.Admin(t, b.Address)
-	waittest.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		stable, err := admin.ListCommittedOffsets(t.Context(), topic)
 		end, err2 := admin.ListEndOffsets(t.Context(), topic)
 		s, _ := stable.Lookup(topic, 0)
@@ -80,7 +80,7 @@ func TestShareGroupLimits(t *testing.T) {
 			"share.session.timeout.ms=2000,share.heartbeat.interval.ms=300")
 	sendTexts(t, b, "pile", append([]string{"renew"}, slices.Repeat([]string{"hold"}, 119)...)...)
 	worker := harness.JavaProgram(t, "broker", "ShareWorker", b.Address, "holders", "pile")
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		output := worker.Stdout.String()
 		if held := strings.Count(output, "\thold\n"); held != 99 || strings.Count(output, "\t1\trenew\n") != 1 ||
 			!strings.Contains(output, "failed\tInvalidRecordStateException\n") {
@@ -89,7 +89,7 @@ func TestShareGroupLimits(t *testing.T) {
 		return nil
 	})
 	worker.Kill()
-	waittest.Eventually(t, 30*time.Second, func() error { // without the setting it would take 45 s
+	waittest.Within(t, 30*time.Second, func() error { // without the setting it would take 45 s
 		req := kmsg.NewPtrShareGroupDescribeRequest()
 		req.GroupIDs = []string{"holders"}
 		resp, err := req.RequestWith(t.Context(), harness.NewFranz(t, b.Address))

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -81,7 +80,7 @@ func TestQueueGuideRunsEachJobOnce(t *testing.T) {
 			alterGroup(t, b.Address, "resize-images", lock)
 			workers := start(t, b.Address)
 			const failure = "The job may run again"
-			waittest.Eventually(t, time.Minute, func() error {
+			waittest.Eventually(t, func() error {
 				r := harness.BrolgaTools().Run(t, "", "brolga", "group", "describe", "resize-images", "--json", "-b", b.Address)
 				if !strings.Contains(r.Stdout, fmt.Sprintf(`"committedOffset": %d,`, jobs)) {
 					return fmt.Errorf("the jobs are not complete: %s\n%s%s", r.Stdout, workers.Stdout, workers.Stderr)

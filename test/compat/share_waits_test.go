@@ -61,7 +61,7 @@ func franzWorker(t testing.TB, f *fleet.Fleet, group string) *harness.Output {
 func awaitOutcome(t *testing.T, name string, out *harness.Output, outcome string, want int) {
 	t.Helper()
 	line := regexp.MustCompile(`(?m)^` + outcome + `\t\d+$`)
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		seen := map[string]bool{}
 		for _, match := range line.FindAllString(out.String(), -1) {
 			seen[match] = true
@@ -159,7 +159,7 @@ func TestClosingShareConsumerDoesNotDelayItsRecords(t *testing.T) {
 	java := harness.JavaProgram(t, "broker", "ShareWorker", b.Address, "workers", "jobs")
 	awaitLines(t, java, "record\t0\t0\t1\thold")
 	java.Stdin.Close()
-	java.Wait(t, time.Minute)
+	java.Wait(t, waittest.Timeout)
 	franz := harness.NewFranz(t, b.Address, kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs"))
 	deadline := time.AfterFunc(waittest.Timeout, franz.Close)
 	defer deadline.Stop()
@@ -198,7 +198,7 @@ func BenchmarkDelayedRecords(b *testing.B) {
 			producer.Produce(b.Context(), &kgo.Record{Topic: "jobs", Value: value}, nil)
 		}
 		want := regexp.MustCompile(fmt.Sprintf(`"waiting": %d,\s+"deadLettered": 0,\s+"dropped": 0,\s+"estimated": false`, records))
-		waittest.Eventually(b, time.Minute, func() error {
+		waittest.Eventually(b, func() error {
 			r := harness.BrolgaTools().Run(b, "", "brolga", "group", "describe", "later", "--json", "-b", f.Bootstrap())
 			if !want.MatchString(r.Stdout) {
 				return fmt.Errorf("got %s%s", r.Stdout, r.Stderr)

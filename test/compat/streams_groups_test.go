@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/aymanbagabas/go-udiff"
 
@@ -52,7 +51,7 @@ func TestStreamsGroupsMatchKafka(t *testing.T) {
 	harness.CreateTopic(t, b.Address, "three", 3)
 	s := &streamsTranscript{T: t, admin: harness.DialWire(t, b.Address)}
 	s.client = s.admin
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		s.admin.RoundTrip(&wire.FindCoordinatorRequest{Key: "g"}, 3, new(wire.FindCoordinatorResponse))
 		if code := s.describe("g").ErrorCode; code != wire.GroupIdNotFound {
 			return code
@@ -140,7 +139,7 @@ func (s *streamsTranscript) beat(what string, req *streamsRequest) *streamsRespo
 // until sends heartbeats until a response satisfies the condition, and returns that response.
 func (s *streamsTranscript) until(req *streamsRequest, done func(r *streamsResponse) bool) (r *streamsResponse) {
 	s.Helper()
-	waittest.Eventually(s.T, 30*time.Second, func() error {
+	waittest.Eventually(s.T, func() error {
 		if r = s.send(req); r.ErrorCode == wire.None && done(r) {
 			return nil
 		}
@@ -397,7 +396,7 @@ func (s *streamsTranscript) grant(op auth.Operation, kind auth.ResourceType, nam
 		ResourceType: int8(kind), ResourceName: name, ResourcePatternType: 3, Principal: "User:alice", Host: "*",
 		Operation: int8(op), PermissionType: 3,
 	}}}, 3, new(wire.CreateAclsResponse))
-	waittest.Eventually(s.T, 30*time.Second, func() error {
+	waittest.Eventually(s.T, func() error {
 		var resp wire.DescribeAclsResponse
 		s.admin.RoundTrip(&wire.DescribeAclsRequest{
 			ResourceTypeFilter: int8(kind), ResourceNameFilter: &name, PatternTypeFilter: 3, Operation: int8(op), PermissionType: 3,

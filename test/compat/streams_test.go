@@ -23,7 +23,7 @@ import (
 func wordCount(t *testing.T, b *harness.Broker, state string) *harness.Process {
 	t.Helper()
 	p := harness.WordCount(t, b.Address, "wc", state, "lines", "totals")
-	p.Stdout.Until(t, 60*time.Second, "running Streams", func(text string) bool {
+	p.Stdout.Until(t, waittest.Timeout, "running Streams", func(text string) bool {
 		return strings.HasSuffix(text, "state RUNNING\n")
 	})
 	return p
@@ -32,7 +32,7 @@ func wordCount(t *testing.T, b *harness.Broker, state string) *harness.Process {
 func closeStreams(t *testing.T, p *harness.Process) {
 	t.Helper()
 	p.Stdin.Close()
-	if code := p.Wait(t, 40*time.Second); code != 0 || !strings.Contains(p.Stdout.String(), "state NOT_RUNNING") {
+	if code := p.Wait(t, waittest.Timeout); code != 0 || !strings.Contains(p.Stdout.String(), "state NOT_RUNNING") {
 		t.Fatalf("Streams exited with %d:\n%s%s", code, p.Stdout, p.Stderr)
 	}
 }
@@ -136,7 +136,7 @@ func internalTopics(t *testing.T, b *harness.Broker) {
 	if want := map[string]string{repartition: "delete", changelog: "compact"}; !maps.Equal(policies, want) {
 		t.Errorf("the internal topics are %v, want %v", policies, want)
 	}
-	waittest.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		starts, err := admin.ListStartOffsets(t.Context(), repartition)
 		if err != nil {
 			return err

@@ -35,7 +35,7 @@ func getSubscriptions(c *rawConn, id wire.UUID) *wire.GetTelemetrySubscriptionsR
 // awaitSubscription returns the subscription of a new client instance, once it requests the given metrics.
 func awaitSubscription(c *rawConn, metrics ...string) (sub *wire.GetTelemetrySubscriptionsResponse) {
 	c.t.Helper()
-	waittest.Eventually(c.t, time.Minute, func() error {
+	waittest.Eventually(c.t, func() error {
 		if sub = getSubscriptions(c, wire.UUID{}); !slices.Equal(slices.Sorted(slices.Values(sub.RequestedMetrics)), metrics) {
 			return fmt.Errorf("got the subscription %+v, want the metrics %q", sub, metrics)
 		}
@@ -105,7 +105,7 @@ func TestTelemetryProtocol(t *testing.T) {
 	other := dialRaw(t, b.Address)
 	sub = awaitSubscription(other, "*")
 	other.Close()
-	waittest.Eventually(t, 30*time.Second, func() error { // a client that reconnects need not wait for its interval
+	waittest.Within(t, 30*time.Second, func() error { // a client that reconnects need not wait for its interval
 		if code := getSubscriptions(c, sub.ClientInstanceId).ErrorCode; code != wire.None {
 			return code
 		}
@@ -161,7 +161,7 @@ func TestClientMetricsAreExposed(t *testing.T) {
 	harness.Join(t, harness.Librdkafka(), b.Address, "c", []string{"t"}, "client.id=app-c")
 	const identity = `client_instance_id="[\w-]{22}",client_software_name="%s",[^}]*principal="User:ANONYMOUS"`
 	java, c := `\{client_id="app-java",`+fmt.Sprintf(identity, "apache-kafka-java"), `\{client_id="app-c",`+fmt.Sprintf(identity, "[a-z-]+")
-	waittest.Eventually(t, 2*time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		resp, err := http.Get(url + "/metrics")
 		if err != nil {
 			return err

@@ -132,7 +132,7 @@ func TestClientsReauthenticate(t *testing.T) {
 		writers = append(writers, harness.NewFranz(t, address, kgo.SASL(mechanism), kgo.DefaultProduceTopic("t")))
 	}
 	sent := 0
-	waittest.Eventually(t, 90*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		for _, w := range writers {
 			if err := w.ProduceSync(t.Context(), kgo.StringRecord("x")).FirstErr(); err != nil {
 				t.Fatal(err)
@@ -147,7 +147,7 @@ func TestClientsReauthenticate(t *testing.T) {
 		}
 		return nil
 	})
-	waittest.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		for _, m := range members {
 			if n := len(m.Records(t)); n != sent {
 				return fmt.Errorf("%s has read %d of %d records", m.Name, n, sent)

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -75,7 +74,7 @@ func TestCreateTopics(t *testing.T) {
 		})
 	}
 	for topic, partitions := range map[string]int{"there": 1, "a.b_c-1": 4, "defaults": 3, "none": 0} {
-		waittest.Eventually(t, 10*time.Second, func() error { return hasPartitions(t, b.Address, topic, partitions) })
+		waittest.Eventually(t, func() error { return hasPartitions(t, b.Address, topic, partitions) })
 	}
 }
 
@@ -103,7 +102,7 @@ func TestCreatePartitions(t *testing.T) {
 			t.Errorf("%s to %d: %v %q, want %v %q", tt.topic, tt.count, r.Err, r.ErrMessage, tt.err, tt.message)
 		}
 	}
-	waittest.Eventually(t, 10*time.Second, func() error { return hasPartitions(t, b.Address, "grows", 5) })
+	waittest.Eventually(t, func() error { return hasPartitions(t, b.Address, "grows", 5) })
 	harness.Send(t, harness.Franz{}, b.Address, harness.To("grows"), spread(5, 2, "x"))
 	if got := (harness.Franz{}).Consume(t, b.Address, "", []string{"grows"}, 10); len(got) != 10 {
 		t.Errorf("read %d records", len(got))
@@ -141,9 +140,9 @@ func TestDeleteTopics(t *testing.T) {
 	if !errors.Is(responses["missing"].Err, kerr.UnknownTopicOrPartition) || responses["twice"].Err != nil {
 		t.Errorf("missing: %v, twice: %v", responses["missing"].Err, responses["twice"].Err)
 	}
-	waittest.Eventually(t, 10*time.Second, func() error { return hasPartitions(t, b.Address, "twice", 0) })
+	waittest.Eventually(t, func() error { return hasPartitions(t, b.Address, "twice", 0) })
 	harness.CreateTopic(t, b.Address, "twice", 1)
-	waittest.Eventually(t, 10*time.Second, func() error { return hasPartitions(t, b.Address, "twice", 1) })
+	waittest.Eventually(t, func() error { return hasPartitions(t, b.Address, "twice", 1) })
 	again, err := harness.Admin(t, b.Address).ListTopics(t.Context(), "twice")
 	if err != nil {
 		t.Fatal(err)
@@ -222,7 +221,7 @@ func TestAlterConfigs(t *testing.T) {
 	}
 	expect := func(key, want string) {
 		t.Helper()
-		waittest.Eventually(t, 10*time.Second, func() error {
+		waittest.Eventually(t, func() error {
 			if got := config(key); got != want {
 				return fmt.Errorf("%s is %s, want %s", key, got, want)
 			}
@@ -279,7 +278,7 @@ func TestAlteredLimitTakesEffect(t *testing.T) {
 	if err != nil || r[0].Err != nil {
 		t.Fatal(err, r)
 	}
-	waittest.Eventually(t, 10*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		acks := harness.Franz{}.Produce(t, b.Address, harness.To("limited"), big)
 		if !strings.Contains(acks[0].Err, "MESSAGE_TOO_LARGE") {
 			return fmt.Errorf("answered %q", acks[0].Err)

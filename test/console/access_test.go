@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -72,7 +71,7 @@ func TestDenialsAndPresets(t *testing.T) {
 	describe := kmsg.NewPtrMetadataRequest()
 	describe.Topics = []kmsg.MetadataRequestTopic{{Topic: new("orders")}, {Topic: new("payroll")}, {Topic: new("*")}}
 	for _, broker := range []int{2, 3} {
-		waittest.Eventually(t, 30*time.Second, func() error {
+		waittest.Eventually(t, func() error {
 			_, err := app.Broker(broker).Request(t.Context(), describe)
 			return err
 		})

@@ -36,7 +36,7 @@ func TestConnectWorker(t *testing.T) {
 	}
 	harness.ConnectDistributed(t, filepath.Join(dir, "worker.properties"))
 	client := http.Client{Timeout: 30 * time.Second}
-	waittest.Eventually(t, 3*time.Minute, func() error {
+	waittest.Within(t, 3*time.Minute, func() error {
 		resp, err := client.Get(rest + "/health")
 		if err != nil {
 			return err

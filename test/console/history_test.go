@@ -48,7 +48,7 @@ func (s *adminSession) send(method, path, body string) (string, error) {
 // await repeats a request until it succeeds with a response that contains all the given parts.
 func (s *adminSession) await(method, path, body string, parts ...string) (text string) {
 	s.t.Helper()
-	waittest.Eventually(s.t, time.Minute, func() (err error) {
+	waittest.Eventually(s.t, func() (err error) {
 		text, err = s.send(method, path, body)
 		if err == nil && slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) }) {
 			err = fmt.Errorf("%s %s: want %q in %s", method, path, parts, text)
@@ -95,7 +95,7 @@ func TestHistoryOfASecuredCluster(t *testing.T) {
 		return h
 	}
 	created := jsontype.Millis(time.Now().UnixMilli())
-	waittest.Eventually(t, time.Minute, func() error { // by then, the collector has reached all brokers
+	waittest.Eventually(t, func() error { // by then, the collector has reached all brokers
 		if h := charts(); len(h.Times) == 0 || h.Times[len(h.Times)-1] < created+4000 || h.RecordsIn[len(h.Times)-1] != 0 {
 			return fmt.Errorf("no recent sample in %v", h)
 		}
@@ -107,7 +107,7 @@ func TestHistoryOfASecuredCluster(t *testing.T) {
 	f.Node(2).Kill()
 	f.Node(3).Kill()
 	outage := []string{"Broker 2 is down or unreachable", "Broker 3 is down or unreachable"}
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		text, err := os.ReadFile(filepath.Join(f.Node(1).Get("log.dirs"), "console-history.dat"))
 		if err == nil && (!strings.Contains(string(text), outage[0]) || !strings.Contains(string(text), outage[1])) {
 			err = fmt.Errorf("the outage is missing in %s", text)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -47,7 +48,7 @@ func startLab(t *testing.T, flags ...string) []string {
 			t.Logf("the lab's log:\n%s", out.String())
 		}
 	})
-	out.Until(t, time.Minute, "the lab's console", func(text string) bool { return strings.Contains(text, url) })
+	out.Until(t, waittest.Timeout, "the lab's console", func(text string) bool { return strings.Contains(text, url) })
 	return envOf(t, url, net.JoinHostPort("localhost", strconv.Itoa(port)))
 }
 

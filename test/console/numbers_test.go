@@ -31,7 +31,7 @@ func startWithConsole(t testing.TB, overrides ...string) (*harness.Broker, strin
 	}
 	url := "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(harness.FreePort(t)))
 	broker := harness.Start(t, append(overrides, "console.listener="+url)...)
-	waittest.Eventually(t, waittest.Timeout, func() error {
+	waittest.Eventually(t, func() error {
 		resp, err := http.Get(url + "/healthz")
 		if err != nil {
 			return err
@@ -176,7 +176,7 @@ func TestNumbersAgreeWithTheTools(t *testing.T) {
 	harness.NotInProfile(t, "it expects the disk usage of one replica")
 	t.Parallel()
 	broker, api := startWithConsole(t)
-	waittest.Eventually(t, waittest.Timeout, func() error { // the burst must follow a sample
+	waittest.Eventually(t, func() error { // the burst must follow a sample
 		if !slices.Contains(getJSON[history.ClusterHistory](t, api+"/history").Lag, 0) {
 			return errors.New("the charts have no sample")
 		}
@@ -212,7 +212,7 @@ func TestNumbersAgreeWithTheTools(t *testing.T) {
 		harness.BrolgaTools().Run(t, "", "kafka-consumer-groups", "--bootstrap-server", broker.Address,
 			"--group", commit[0], "--topic", commit[1], "--reset-offsets", "--to-offset", commit[2], "--execute")
 	}
-	waittest.Eventually(t, waittest.Timeout, func() error {
+	waittest.Eventually(t, func() error {
 		want := toolNumbers(t, broker.Address)
 		if want["records"] != 51_016 || want["lag"] != 30_000+700+979 {
 			return fmt.Errorf("the tools report %v", want)
@@ -224,7 +224,7 @@ func TestNumbersAgreeWithTheTools(t *testing.T) {
 	})
 
 	// The area under the chart of the rate is the number of records.
-	waittest.Eventually(t, waittest.Timeout, func() error {
+	waittest.Eventually(t, func() error {
 		h, total := getJSON[history.ClusterHistory](t, api+"/history"), 0.0
 		for i := 1; i < len(h.Times); i++ {
 			total += max(0, h.RecordsIn[i]) * float64(h.Times[i]-h.Times[i-1]) / 1000

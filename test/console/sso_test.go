@@ -8,10 +8,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -31,7 +31,7 @@ func startProvider(t *testing.T, consoles ...string) string {
 		cmd.Process.Kill()
 		cmd.Wait()
 	})
-	out.Until(t, time.Minute, "the identity provider", func(text string) bool { return strings.Contains(text, "listening") })
+	out.Until(t, waittest.Timeout, "the identity provider", func(text string) bool { return strings.Contains(text, "listening") })
 	return issuer
 }
 

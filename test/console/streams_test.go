@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -70,7 +69,7 @@ func treeTopology(application, input string, n int) []clitest.Subtopology {
 func awaitTopic(t *testing.T, address, topic string) string {
 	t.Helper()
 	admin := harness.Admin(t, address)
-	waittest.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		ends, err := admin.ListEndOffsets(t.Context(), topic)
 		return errors.Join(err, ends.Error())
 	})

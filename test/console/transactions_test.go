@@ -10,8 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -68,6 +68,6 @@ func startConsoleAt(t *testing.T, url string, args ...string) string {
 			t.Errorf("the console ended with %v:\n%s", err, out.String())
 		}
 	})
-	out.Until(t, time.Minute, "the console", func(text string) bool { return strings.Contains(text, url) })
+	out.Until(t, waittest.Timeout, "the console", func(text string) bool { return strings.Contains(text, url) })
 	return url
 }

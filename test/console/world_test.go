@@ -38,7 +38,7 @@ func newWorld(t *testing.T, overrides ...string) *world {
 	} else {
 		w.url = "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(harness.FreePort(t)))
 		w.broker = harness.Start(t, append(overrides, "console.listener="+w.url)...)
-		waittest.Eventually(t, time.Minute, func() error { // the console opens its port after the broker does
+		waittest.Eventually(t, func() error { // the console opens its port after the broker does
 			conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", strings.TrimPrefix(w.url, "http://"))
 			if err != nil {
 				return err

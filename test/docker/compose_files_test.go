@@ -106,7 +106,7 @@ func postRecord(t *testing.T, url, format, body string) {
 // awaitClusterPage waits until the console lists the cluster defined by its environment variables.
 func awaitClusterPage(t *testing.T) {
 	t.Helper()
-	waittest.Eventually(t, limit, func() error {
+	waittest.Eventually(t, func() error {
 		if list := page(t, "http://127.0.0.1:8080/api/v1/clusters"); !strings.Contains(list, `"name":"local"`) ||
 			!strings.Contains(list, `"status":"online"`) {
 			return fmt.Errorf("the page has %s", list)

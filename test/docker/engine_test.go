@@ -21,9 +21,6 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// limit is the timeout for all waits. It allows for a busy machine.
-const limit = 60 * time.Second
-
 func TestMain(m *testing.M) {
 	root, err := filepath.Abs(filepath.Join("..", ".."))
 	if err == nil {
@@ -154,7 +151,7 @@ func (p *project) do(words ...string) string {
 func awaitHealthy(t *testing.T, containers ...string) {
 	t.Helper()
 	for _, c := range containers {
-		waittest.Eventually(t, limit, func() error {
+		waittest.Eventually(t, func() error {
 			if state := health(t, c); state != "running healthy" {
 				return fmt.Errorf("%s is %s", c, state)
 			}
@@ -212,7 +209,7 @@ func stopTimes(t *testing.T, container string, since time.Time) (signaled, ended
 func page(t *testing.T, url string) string {
 	t.Helper()
 	var body string
-	waittest.Eventually(t, limit, func() error {
+	waittest.Eventually(t, func() error {
 		resp, err := http.Get(url)
 		if err != nil {
 			return err

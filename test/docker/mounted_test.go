@@ -41,7 +41,7 @@ func TestMountedProperties(t *testing.T) {
 		containers[mount] = id
 	}
 	for mount, id := range containers {
-		waittest.Eventually(t, limit, func() error {
+		waittest.Eventually(t, func() error {
 			r := runInContainer(t, id, "", "kafka-topics", "--create", "--if-not-exists", "--topic", "a", "--bootstrap-server", "localhost:9092")
 			if r.code != 0 {
 				return fmt.Errorf("%s: %s%s", mount, r.stderr, must(t, "docker", "logs", "--tail", "5", id))

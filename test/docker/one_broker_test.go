@@ -140,7 +140,7 @@ func committedOffsets(l lab) {
 	l.prints(`^Pizza .* Empty +0$`, "kafka-consumer-groups", "--describe", "--group", "Pizza", "--state")
 	l.prints(`^Pizza +mailbox +0 +1 *$`, "kafka-consumer-groups", "--reset-offsets", "--group", "Pizza",
 		"--topic", "mailbox", "--to-offset", "1", "--execute")
-	waittest.Eventually(l.T, limit, func() error {
+	waittest.Eventually(l.T, func() error {
 		if r := l.tool("", "kafka-consumer-groups",
 			"--delete", "--group", "Pizza"); !strings.Contains(r.stdout, "Deletion of requested consumer groups ('Pizza') was successful.") {
 			return fmt.Errorf("--delete printed %q %q", r.stdout, r.stderr)

@@ -35,7 +35,7 @@ func TestThreeZooKeepers(t *testing.T) {
 	}
 	must(t, "docker", "kill", leader)
 	l := lab{t, "kafka1"}
-	waittest.Eventually(t, limit, func() error {
+	waittest.Eventually(t, func() error {
 		if r := l.tool("", "kafka-topics", "--create", "--topic", "later", "--if-not-exists"); r.code != 0 {
 			return fmt.Errorf("without %s: %q %q", leader, r.stdout, r.stderr)
 		}
@@ -74,13 +74,13 @@ func TestTestcontainers(t *testing.T) {
 			}
 			must(t, "docker", "cp", local, id+":"+script)
 			started := regexp.MustCompile(`.*Transitioning from RECOVERY to RUNNING.*`)
-			waittest.Eventually(t, limit, func() error {
+			waittest.Eventually(t, func() error {
 				if logs := must(t, "docker", "logs", id); !started.MatchString(logs) {
 					return fmt.Errorf("the log is\n%s", logs)
 				}
 				return nil
 			})
-			waittest.Eventually(t, limit, func() error {
+			waittest.Eventually(t, func() error {
 				r := run(t, "", "bin/kafka-topics", "--bootstrap-server", address, "--describe")
 				if !strings.Contains(r.stdout, "Topic: orders\t") || !strings.Contains(r.stdout, "PartitionCount: 6\t") ||
 					!strings.Contains(r.stdout, "cleanup.policy=compact") || !strings.Contains(r.stdout, "Topic: plain\t") {

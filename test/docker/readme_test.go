@@ -96,7 +96,7 @@ func TestConsoleSurvivesEachBroker(t *testing.T) {
 	checkPrintedAddresses(p)
 	for _, broker := range []string{"kafka1", "kafka2", "kafka3"} {
 		must(t, "docker", "stop", broker)
-		waittest.Eventually(t, limit, func() error {
+		waittest.Eventually(t, func() error {
 			list := page(t, "http://127.0.0.1:8080/api/v1/clusters")
 			if !strings.Contains(list, `"brokers":2`) || strings.Contains(list, `"status":"offline"`) {
 				return fmt.Errorf("without %s, the console shows %s", broker, list)

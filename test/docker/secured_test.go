@@ -70,7 +70,7 @@ func TestSecuredComposeFiles(t *testing.T) {
 				words := append([]string{"exec", "-T", "broker", "kafka-topics", "--bootstrap-server", "broker:9092", "--list"}, more...)
 				return run(t, "", append(append([]string{}, p.compose...), words...)...)
 			}
-			waittest.Eventually(t, limit, func() error {
+			waittest.Eventually(t, func() error {
 				if r := list("--command-config", "/etc/kafka/secrets/"+name+".properties"); !strings.Contains(r.stdout, "orders\n") {
 					return fmt.Errorf("ended with %d: %s%s", r.code, r.stdout, r.stderr)
 				}

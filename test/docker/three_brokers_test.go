@@ -58,7 +58,7 @@ done`)
 	runInContainer(l.T, l.container, "", "touch", "/tmp/stop")
 	acked := producer.awaitEnd()
 	checkStored(l, acked)
-	waittest.Eventually(l.T, limit, func() error {
+	waittest.Eventually(l.T, func() error {
 		seen := consumer.out.String()
 		for _, n := range acked {
 			if !strings.Contains(seen, "Your string message "+n+"\n") {
@@ -74,7 +74,7 @@ done`)
 func awaitPreferredLeaders(l lab) {
 	l.Helper()
 	begun := time.Now()
-	waittest.Eventually(l.T, limit, func() error {
+	waittest.Eventually(l.T, func() error {
 		described := l.tool("", "kafka-topics", "--describe")
 		partitions := leaders.FindAllStringSubmatch(described.stdout, -1)
 		if len(partitions) == 0 {
@@ -103,7 +103,7 @@ var (
 // awaitISR waits until both partitions have this number of in-sync replicas.
 func awaitISR(l lab, want int) {
 	l.Helper()
-	waittest.Eventually(l.T, limit, func() error {
+	waittest.Eventually(l.T, func() error {
 		r := l.tool("", "kafka-topics", "--describe", "--topic", "testreplicated")
 		all := inSync.FindAllStringSubmatch(r.stdout, -1)
 		for _, m := range all {
@@ -172,7 +172,7 @@ func begin(l lab, script string) *loop {
 func (p *loop) await(n int) {
 	p.Helper()
 	want := strings.Count(p.out.String(), "\n") + n
-	waittest.Eventually(p.T, limit, func() error {
+	waittest.Eventually(p.T, func() error {
 		if have := strings.Count(p.out.String(), "\n"); have < want {
 			return fmt.Errorf("%d lines are acknowledged, want %d", have, want)
 		}

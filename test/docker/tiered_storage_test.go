@@ -29,7 +29,7 @@ func TestTieredStorageExample(t *testing.T) {
 	l := lab{t, "kafka1"}
 	await := func(want string, words ...string) {
 		t.Helper()
-		waittest.Eventually(t, 2*limit, func() error {
+		waittest.Eventually(t, func() error {
 			if r := runInContainer(t, "kafka1", "", append(words, "--bootstrap-server", inside)...); !strings.Contains(r.stdout, want) {
 				return fmt.Errorf("%v printed %s%s", words, r.stdout, r.stderr)
 			}

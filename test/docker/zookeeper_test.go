@@ -56,7 +56,7 @@ func TestZooKeeperEra(t *testing.T) {
 		t.Errorf("an address that no cluster advertises gets no hint: %s", text)
 	}
 	added := add("", "localhost:9092")
-	waittest.Eventually(t, limit, func() error {
+	waittest.Eventually(t, func() error {
 		if list := page(t, clusters); strings.Count(list, `"status":"online"`) != 2 {
 			return fmt.Errorf("after %s, the page has %s", added, list)
 		}
@@ -83,7 +83,7 @@ func nativeCommands(t *testing.T, brokers ...string) {
 		if out := must(t, "docker", "exec", container, "sh", "-ec", script); strings.Count(out, "pizza") != 3*(i+1) {
 			t.Errorf("%s: want %d records, got:\n%s", container, 3*(i+1), out)
 		}
-		waittest.Eventually(t, limit, func() error {
+		waittest.Eventually(t, func() error {
 			r := runInContainer(t, container, "", "brolga", "doctor")
 			if !strings.Contains(r.stdout, fmt.Sprintf("Healthy: %d broker", len(brokers))) {
 				return fmt.Errorf("brolga doctor in %s printed:\n%s%s", container, r.stdout, r.stderr)

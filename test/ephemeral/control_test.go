@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -51,7 +52,7 @@ func TestCommandsNeedTheControlFlag(t *testing.T) {
 
 func TestNormalServerRejectsTheTestFlags(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waittest.Timeout)
 	defer cancel()
 	for _, flag := range []string{"--control", "--topic=t", "--nodes=3", "--max-replication-factor=1"} {
 		cmd := exec.CommandContext(ctx, harness.Binary(t), "server", flag)

@@ -31,7 +31,7 @@ func newProject(t *testing.T) *project {
 	p.env = append(os.Environ(), "TMPDIR="+p.tmp, "ROOT="+harness.Root(t))
 	t.Cleanup(func() {
 		// The executable that the jar extracts is removed just after the JVM has exited.
-		waittest.Eventually(t, patience, func() error {
+		waittest.Eventually(t, func() error {
 			if left, _ := filepath.Glob(filepath.Join(p.tmp, "brolga-*")); len(left) > 0 {
 				return fmt.Errorf("left behind: %v", left)
 			}
@@ -53,7 +53,7 @@ func (p *project) need(variable, path string) {
 // run runs a shell script, which must succeed with output that matches want.
 func (p *project) run(script, want string) {
 	p.t.Helper()
-	ctx, cancel := context.WithTimeout(p.t.Context(), 5*patience)
+	ctx, cancel := context.WithTimeout(p.t.Context(), 5*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "/bin/sh", "-ec", script)
 	cmd.Dir, cmd.Env, cmd.WaitDelay = p.dir, p.env, time.Second

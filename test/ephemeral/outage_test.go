@@ -17,6 +17,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // controlled is a server with a control channel, which has applied a file for a production cluster.
@@ -54,7 +56,7 @@ func (c controlled) client() *kgo.Client {
 // produce writes a record with acks=all, which must get the given offset.
 func (c controlled) produce(offset int64) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(c.t.Context(), waittest.Timeout)
 	defer cancel()
 	if r, err := c.client().ProduceSync(ctx, &kgo.Record{Topic: "orders"}).First(); err != nil || r.Offset != offset {
 		c.t.Fatalf("produced at offset %d, %v; want %d", r.Offset, err, offset)

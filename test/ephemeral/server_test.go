@@ -28,9 +28,6 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// patience bounds every wait. It is only reached if a test fails.
-const patience = time.Minute
-
 func TestMain(m *testing.M) { proctest.Main(m) }
 
 // server is an ephemeral server and the process that was started to run it, which is either the server or its parent.
@@ -73,7 +70,7 @@ func start(t *testing.T, cmd *exec.Cmd) *server {
 		r.Close()
 		awaitEmpty(t, s.tmp)
 	})
-	check(t, r.SetReadDeadline(time.Now().Add(3*patience)))
+	check(t, r.SetReadDeadline(time.Now().Add(3*time.Minute)))
 	s.pipe, s.stdout = r, bufio.NewReader(r)
 	line, err := s.stdout.ReadBytes('\n')
 	if err != nil || json.Unmarshal(line, s) != nil {
@@ -91,7 +88,7 @@ func check(t *testing.T, err error) {
 
 func awaitEmpty(t *testing.T, dir string) {
 	t.Helper()
-	waittest.Eventually(t, patience, func() error {
+	waittest.Eventually(t, func() error {
 		if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 			return fmt.Errorf("%s contains %v: %v", dir, left, err)
 		}
@@ -103,7 +100,7 @@ func awaitEmpty(t *testing.T, dir string) {
 func (s *server) awaitGone(t *testing.T) {
 	t.Helper()
 	awaitEmpty(t, s.tmp)
-	waittest.Eventually(t, patience, func() error {
+	waittest.Eventually(t, func() error {
 		if _, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", s.PID)); err == nil {
 			return errors.New("the server is still running")
 		}
@@ -114,7 +111,7 @@ func (s *server) awaitGone(t *testing.T) {
 // roundTrip produces a record to a new topic and consumes it in a group.
 func (s *server) roundTrip(t *testing.T) *kadm.Client {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waittest.Timeout)
 	defer cancel()
 	c, err := kgo.NewClient(kgo.SeedBrokers(s.BootstrapServers), kgo.AllowAutoTopicCreation(), kgo.MetadataMinAge(20*time.Millisecond),
 		kgo.ConsumeTopics("t"), kgo.ConsumerGroup("g"), kgo.FetchMaxWait(100*time.Millisecond))
@@ -184,7 +181,7 @@ func TestVersionIsTheSameEverywhere(t *testing.T) {
 		t.Fatalf("brolga version printed %q", out)
 	}
 	s := start(t, command(t, "--verbose"))
-	s.stderr.Until(t, patience, "the version", func(log string) bool { return strings.Contains(log, "Starting "+m[0]) })
+	s.stderr.Until(t, waittest.Timeout, "the version", func(log string) bool { return strings.Contains(log, "Starting "+m[0]) })
 	for url, want := range map[string]string{
 		s.MetricsURL: fmt.Sprintf("brolga_build_info{commit=%q,version=%q} 1", m[2], m[1]),
 		strings.TrimSuffix(s.ConsoleURL, "/") + "/api/v1/meta": strings.TrimPrefix(m[0], "brolga "),
@@ -256,7 +253,7 @@ func TestExitsIfTheParentIsAlreadyGone(t *testing.T) {
 	defer r.Close()
 	cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = append(os.Environ(), "TMPDIR="+tmp), gate, w, w
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	check(t, errors.Join(cmd.Run(), gate.Close(), w.Close(), open.Close(), r.SetReadDeadline(time.Now().Add(patience))))
+	check(t, errors.Join(cmd.Run(), gate.Close(), w.Close(), open.Close(), r.SetReadDeadline(time.Now().Add(waittest.Timeout))))
 	if out, err := io.ReadAll(r); err != nil || !bytes.Contains(out, []byte("parent process has already exited")) {
 		syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM)
 		t.Errorf("output %q, %v", out, err)
@@ -270,7 +267,7 @@ func TestExitsIfNobodyReadsTheAddresses(t *testing.T) {
 	check(t, err)
 	defer w.Close()
 	check(t, r.Close())
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waittest.Timeout)
 	defer cancel()
 	cmd, tmp := exec.CommandContext(ctx, harness.Binary(t), "server", "--ephemeral"), t.TempDir()
 	cmd.Env, cmd.Stdout = append(os.Environ(), "TMPDIR="+tmp), w

@@ -72,7 +72,7 @@ func TestCredentialRotation(t *testing.T) {
 	for step, server := range servers {
 		before := w.serials()
 		w.next("The certificate authority")
-		waittest.Eventually(t, timeout, func() error { // in place of sleep
+		waittest.Eventually(t, func() error { // in place of sleep
 			for i, serial := range w.serials() {
 				if serial == before[i] {
 					return errors.New(servers[i] + " still has its old certificate")
@@ -178,7 +178,7 @@ func (w *walk) client(login sasl.Mechanism, opts ...kgo.Opt) *kgo.Client {
 func (w *walk) wantLogin(accepted bool, login sasl.Mechanism) {
 	w.Helper()
 	for _, server := range servers {
-		waittest.Eventually(w.T, timeout, func() error { // a deletion reaches the nodes asynchronously
+		waittest.Eventually(w.T, func() error { // a deletion reaches the nodes asynchronously
 			err := w.client(login, kgo.SeedBrokers(w.local(server+":9092"))).Ping(w.Context())
 			if accepted && err == nil || !accepted && errors.Is(err, kerr.SaslAuthenticationFailed) {
 				return nil
@@ -228,7 +228,7 @@ func (w *walk) load() (verify func()) {
 		stop()
 		sender.Wait()
 		w.Logf("%d records were acknowledged", len(acknowledged))
-		waittest.Eventually(w.T, timeout, func() error {
+		waittest.Eventually(w.T, func() error {
 			mu.Lock()
 			defer mu.Unlock()
 			for _, record := range acknowledged {

@@ -158,7 +158,7 @@ func (w *walk) certificates() {
 	old := map[string]string{"b1": w.serial("b1"), "b2": w.serial("b2"), "b3": w.serial("b3")}
 	w.next("Certificates")
 	for server := range old {
-		waittest.Eventually(w.T, timeout, func() error {
+		waittest.Eventually(w.T, func() error {
 			if w.serial(server) == old[server] {
 				return errors.New(server + " still has its old certificate")
 			}

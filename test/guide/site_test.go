@@ -22,8 +22,6 @@ import (
 
 func TestMain(m *testing.M) { proctest.Main(m) }
 
-const timeout = 2 * time.Minute
-
 // site is the administrator's shell and the servers b1 to b4.
 type site struct {
 	*testing.T
@@ -97,7 +95,7 @@ func (s *site) run(commands string) string {
 	s.check(os.WriteFile(file, []byte(s.local(commands)), 0o600))
 	start := len(s.shell.Stdout.String())
 	fmt.Fprintf(s.shell.Stdin, "source %s </dev/null 2>&1; echo %s", file, done)
-	for deadline := time.After(timeout); ; {
+	for deadline := time.After(waittest.Timeout); ; {
 		output, finished := strings.CutSuffix(s.shell.Stdout.String()[start:], done)
 		if finished {
 			return output
@@ -151,7 +149,7 @@ func (s *site) start(address string) {
 
 func (s *site) stop(address string) {
 	s.nodes[address].Signal(syscall.SIGTERM)
-	s.nodes[address].Wait(s.T, timeout)
+	s.nodes[address].Wait(s.T, waittest.Timeout)
 }
 
 // loseDisk kills a node and deletes its data.
@@ -163,7 +161,7 @@ func (s *site) loseDisk(server string) {
 // awaitMatches repeats a command until its output has count matches of the pattern.
 func (s *site) awaitMatches(command, pattern string, count int) {
 	s.Helper()
-	waittest.Eventually(s.T, timeout, func() error {
+	waittest.Eventually(s.T, func() error {
 		output := s.run(command + " || true")
 		if got := len(regexp.MustCompile("(?m)"+pattern).FindAllString(output, -1)); got != count {
 			return fmt.Errorf("%s: got %d matches of %s, want %d:\n%s", command, got, pattern, count, output)

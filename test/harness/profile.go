@@ -127,7 +127,7 @@ func StartEverything(t testing.TB, overrides ...string) *Cluster {
 		}
 		b.launch(t)
 	}
-	waittest.Eventually(t, time.Minute, func() error { return c.grantAccess(t.Context()) })
+	waittest.Eventually(t, func() error { return c.grantAccess(t.Context()) })
 	c.await(t)
 	clusters.Store(c.Address, c)
 	t.Cleanup(func() { clusters.Delete(c.Address) })
@@ -213,7 +213,7 @@ func (c *Cluster) restore(t testing.TB) {
 	if got := reader.PollFetches(ctx).Records(); len(got) != 1 || string(got[0].Value) != "restored" {
 		t.Fatalf("the restored topic has %d records", len(got))
 	}
-	waittest.Eventually(t, time.Minute, func() error { return brolga("restore", "finish", "--yes", "--bootstrap-server", c.Address) })
+	waittest.Eventually(t, func() error { return brolga("restore", "finish", "--yes", "--bootstrap-server", c.Address) })
 	// Tests expect to find only their own topics and groups.
 	admin := Admin(t, c.Address)
 	_, err = admin.DeleteGroups(ctx, from)

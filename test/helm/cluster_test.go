@@ -96,12 +96,12 @@ func TestCombinedNodes(t *testing.T) {
 
 	t.Log("new installation on the same volumes")
 	r.helm("uninstall", "brolga")
-	r.kubectl("wait", "pods", "--all", "--for", "delete", "--timeout", limit.String())
+	r.kubectl("wait", "pods", "--all", "--for", "delete", "--timeout", waittest.Timeout.String())
 	r.install()
 	r.awaitRollout()
 	r.awaitProvisioning()
 	verify()
-	waittest.EventuallyEvery(t, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(t, pollInterval, func() error {
 		_, err := httpGet(r.web(), registry+"/subjects/orders-value/versions/1")
 		return err
 	})
@@ -152,7 +152,7 @@ func replaceVolumeSlowly(r *release) {
 	_, err = r.admin.AlterBrokerConfigs(r.Context(), set(kadm.SetConfig, "follower.replication.throttled.rate", "1000"), 0)
 	r.check(err)
 	r.loseVolume("brolga-0")
-	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(r.T, pollInterval, func() error {
 		ip := r.container("brolga-0").ip
 		if _, err := httpGet(r.web(), "http://"+r.fqdn("brolga-0.brolga-headless")+":9404/readyz"); err != nil {
 			return err
@@ -185,7 +185,7 @@ func replaceVolumeSlowly(r *release) {
 func (r *release) awaitEviction(pod string, allowed bool) {
 	r.Helper()
 	eviction := object{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": object{"name": pod}}
-	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(r.T, pollInterval, func() error {
 		err := r.call("POST", r.path("pods/"+pod+"/eviction?dryRun=All"), eviction, nil)
 		switch {
 		case allowed:
@@ -272,7 +272,7 @@ func TestFourthBroker(t *testing.T) {
 	r.kubectl("delete", "persistentvolumeclaim", "data-brolga-3")
 	r.awaitRollout()
 	r.check(r.inSync())
-	waittest.EventuallyEvery(t, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(t, pollInterval, func() error {
 		_, err := r.tryExec("brolga-0", append([]string{"brolga", "doctor"}, asAdmin...)...)
 		return err
 	})
@@ -299,7 +299,7 @@ func TestQuorumRecovery(t *testing.T) {
 	}
 	r.kubectl("delete", "persistentvolumeclaim", "data-brolga-0", "data-brolga-1", "--wait=false")
 	restart("true")
-	waittest.EventuallyEvery(t, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(t, pollInterval, func() error {
 		_, err := r.tryExec("brolga-2", "brolga", "quorum", "recover", "--dry-run")
 		return err
 	})
@@ -307,7 +307,7 @@ func TestQuorumRecovery(t *testing.T) {
 	restart("false")
 	r.awaitRollout()
 	r.awaitVoters(0, 1, 2)
-	waittest.EventuallyEvery(t, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(t, pollInterval, func() error {
 		after, err := r.admin.ListEndOffsets(t.Context(), "orders")
 		if err == nil && !maps.Equal(offsetsOf(after), offsetsOf(before)) {
 			err = fmt.Errorf("the end offsets changed from %v to %v", offsetsOf(before), offsetsOf(after))
@@ -411,7 +411,7 @@ func TestLoadBalancer(t *testing.T) {
 	r := newRelease(t, "--set", "replicas=1,persistence.enabled=false,external.enabled=true,topics[0].name=orders")
 	r.install()
 	r.connectGenerated()
-	waittest.EventuallyEvery(t, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(t, pollInterval, func() error {
 		if logs, err := run("", "docker", "logs", r.container("brolga-0").id); !strings.Contains(logs, "has no external address yet") {
 			return fmt.Errorf("%v: %s", err, logs)
 		}

@@ -29,8 +29,6 @@ import (
 const (
 	chart = "deploy/helm/brolga"
 	tools = "bin/tools/helm/bin"
-	// limit is the timeout for all waits. It allows for a busy machine.
-	limit = 2 * time.Minute
 )
 
 func TestMain(m *testing.M) {
@@ -84,7 +82,7 @@ func startControlPlane(t *testing.T) *controlPlane {
 	t.Helper()
 	c := &controlPlane{T: t, dir: t.TempDir(), token: rand.Text(), namespace: "test-" + strings.ToLower(rand.Text()[:6])}
 	c.address = fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t))
-	c.http = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}, Timeout: limit}
+	c.http = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}, Timeout: waittest.Timeout}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	c.check(err)
 	der, err := x509.MarshalECPrivateKey(key)
@@ -105,7 +103,7 @@ func startControlPlane(t *testing.T) *controlPlane {
 		"--token-auth-file", c.write("tokens.csv", c.token+",admin,admin,system:masters\n"),
 		"--service-account-issuer", "https://kubernetes.default.svc",
 		"--service-account-key-file", keyFile, "--service-account-signing-key-file", keyFile)
-	waittest.EventuallyEvery(t, limit, pollInterval, func() error { return c.call("GET", "/readyz", nil, nil) })
+	waittest.EventuallyEvery(t, pollInterval, func() error { return c.call("GET", "/readyz", nil, nil) })
 	labels := object{"pod-security.kubernetes.io/enforce": "restricted", "pod-security.kubernetes.io/warn": "restricted"}
 	c.check(c.call("POST", "/api/v1/namespaces", object{"metadata": object{"name": c.namespace, "labels": labels}}, nil))
 	return c
@@ -116,7 +114,7 @@ func (c *controlPlane) startControllers() {
 	c.start("kube-controller-manager", "--kubeconfig", c.file("kubeconfig"), "--secure-port", "0", "--leader-elect=false",
 		"--root-ca-file", c.file("apiserver.crt"), "--controllers",
 		"statefulset,deployment,replicaset,endpointslice,job,serviceaccount,root-ca-cert-publisher,garbagecollector,pvc-protection,disruption")
-	waittest.EventuallyEvery(c.T, limit, pollInterval, func() error { return c.call("GET", c.path("serviceaccounts/default"), nil, nil) })
+	waittest.EventuallyEvery(c.T, pollInterval, func() error { return c.call("GET", c.path("serviceaccounts/default"), nil, nil) })
 }
 
 // pollInterval is long because most checks start kubectl or docker.

@@ -116,7 +116,7 @@ func (r *release) wantLogin(accepted bool, user, password string, port int) {
 	r.Helper()
 	for i := range 3 {
 		seed := kgo.SeedBrokers(fmt.Sprintf("%s:%d", r.fqdn(fmt.Sprintf("brolga-%d.brolga-headless", i)), port))
-		waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
+		waittest.EventuallyEvery(r.T, pollInterval, func() error {
 			_, err := r.client(user, password, seed).SeedBrokers()[0].Request(r.Context(), kmsg.NewPtrDescribeQuorumRequest())
 			if accepted && err == nil || !accepted && errors.Is(err, kerr.SaslAuthenticationFailed) {
 				return nil

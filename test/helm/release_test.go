@@ -120,7 +120,7 @@ func (r *release) awaitRollout() {
 
 func (r *release) awaitAll(kind string) {
 	r.Helper()
-	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(r.T, pollInterval, func() error {
 		var list struct {
 			Items []struct {
 				Metadata struct{ Generation int }
@@ -144,7 +144,7 @@ func (r *release) awaitAll(kind string) {
 func (r *release) awaitCrash(texts ...string) {
 	r.Helper()
 	crash := ""
-	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(r.T, pollInterval, func() error {
 		r.locked(func() { crash, r.crashes = strings.Join(r.crashes, ""), nil })
 		if crash == "" {
 			return errors.New("no container has exited")
@@ -160,7 +160,8 @@ func (r *release) awaitCrash(texts ...string) {
 
 func (r *release) awaitProvisioning() {
 	r.Helper()
-	r.kubectl("wait", "job", "--selector", "app.kubernetes.io/component=provision", "--for", "condition=complete", "--timeout", limit.String())
+	r.kubectl("wait", "job", "--selector", "app.kubernetes.io/component=provision", "--for", "condition=complete",
+		"--timeout", waittest.Timeout.String())
 }
 
 // tryExec is kubectl exec.
@@ -181,7 +182,7 @@ var asAdmin = []string{"--bootstrap-server", "brolga:9092", "--command-config", 
 // awaitVoters waits until the quorum has exactly these voters.
 func (r *release) awaitVoters(ids ...int) {
 	r.Helper()
-	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(r.T, pollInterval, func() error {
 		out, err := r.tryExec("brolga-0", slices.Concat([]string{"kafka-metadata-quorum"}, asAdmin, []string{"describe", "--replication"})...)
 		var voters []int
 		for line := range strings.Lines(out) {
@@ -200,7 +201,7 @@ func (r *release) awaitVoters(ids ...int) {
 func (r *release) metadata() kadm.Metadata {
 	r.Helper()
 	var m kadm.Metadata
-	waittest.EventuallyEvery(r.T, limit, pollInterval, func() (err error) {
+	waittest.EventuallyEvery(r.T, pollInterval, func() (err error) {
 		m, err = r.admin.Metadata(r.Context())
 		return err
 	})
@@ -223,7 +224,7 @@ func (r *release) loseVolume(pod string) {
 	r.Helper()
 	r.kubectl("delete", "persistentvolumeclaim", "data-"+pod, "--wait=false")
 	r.replacePods(pod)
-	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(r.T, pollInterval, func() error {
 		if r.container(pod).id == "" {
 			return fmt.Errorf("%s is not running", pod)
 		}
@@ -261,7 +262,7 @@ func (r *release) loadAs(user, password string) (verify func()) {
 		r.Helper()
 		cancel()
 		running.Wait()
-		reading, stop := context.WithTimeout(r.Context(), limit)
+		reading, stop := context.WithTimeout(r.Context(), waittest.Timeout)
 		defer stop()
 		r.check(producer.Flush(reading))
 		r.Logf("%d records were acknowledged", len(acknowledged))
@@ -285,7 +286,7 @@ func (r *release) replacePods(selection ...string) {
 	}
 	old := uids(selection...)
 	r.kubectl(slices.Concat([]string{"delete", "pods", "--wait=false"}, selection)...)
-	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(r.T, pollInterval, func() error {
 		for _, uid := range uids() {
 			if slices.Contains(old, uid) {
 				return fmt.Errorf("pod %s still exists", uid)

@@ -47,7 +47,7 @@ func TestRestoreCluster(t *testing.T) {
 
 			t.Log("disaster")
 			r.helm("uninstall", "brolga")
-			r.kubectl("wait", "pods", "--all", "--for", "delete", "--timeout", limit.String())
+			r.kubectl("wait", "pods", "--all", "--for", "delete", "--timeout", waittest.Timeout.String())
 			r.kubectl("delete", "persistentvolumeclaims,secrets,configmaps", "--selector", instance)
 
 			restoreAsDocumented(r, c.brokers)
@@ -57,7 +57,7 @@ func TestRestoreCluster(t *testing.T) {
 			if n := r.countRecords(); n != sum(ends) {
 				t.Errorf("read %d of %d records", n, sum(ends))
 			}
-			waittest.EventuallyEvery(t, limit, pollInterval, func() error {
+			waittest.EventuallyEvery(t, pollInterval, func() error {
 				committed, err := r.admin.FetchOffsets(t.Context(), "reports")
 				if at := committed["orders"][0].At; err == nil && at != ends[0] {
 					err = fmt.Errorf("the group is at offset %d, want %d", at, ends[0])
@@ -71,7 +71,7 @@ func TestRestoreCluster(t *testing.T) {
 			_, err := run(newPassword, slices.Concat([]string{"docker", "exec", "-i", r.container("brolga-0").id,
 				"brolga", "user", "set-password", "shop", "--password-file", "-"}, asAdmin)...)
 			r.check(err)
-			waittest.EventuallyEvery(t, limit, pollInterval, func() error { return r.client("shop", newPassword).Ping(t.Context()) })
+			waittest.EventuallyEvery(t, pollInterval, func() error { return r.client("shop", newPassword).Ping(t.Context()) })
 			r.brolga("restore", "finish", "--yes")
 
 			t.Log("lost volume")
@@ -89,7 +89,7 @@ func TestRestoreCluster(t *testing.T) {
 // restoreAsDocumented follows "Restore a cluster" in docs/operate/kubernetes.md.
 func restoreAsDocumented(r *release, brokers string) {
 	r.helm(slices.Concat([]string{"install", "brolga", chart}, r.values, []string{"--set", "diagnosticMode=true"})...)
-	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(r.T, pollInterval, func() error {
 		out, err := r.tryExec("brolga-0", "brolga", "backup", "list", "--from", s3.URL, "--config", "/run/brolga/server.properties")
 		if err == nil && !strings.Contains(out, "nightly") {
 			err = fmt.Errorf("the backup is not listed:\n%s", out)
@@ -98,7 +98,7 @@ func restoreAsDocumented(r *release, brokers string) {
 	})
 	pods := strings.Fields(r.kubectl("get", "pods", "--selector", instance+",brolga.io/node", "--output", "name"))
 	for _, pod := range pods {
-		waittest.EventuallyEvery(r.T, limit, pollInterval, func() error { // until the pod runs
+		waittest.EventuallyEvery(r.T, pollInterval, func() error { // until the pod runs
 			_, err := r.tryExec(strings.TrimPrefix(pod, "pod/"), "brolga", "restore", "cluster", "--from", s3.URL, "--at", "nightly",
 				"--brokers", brokers)
 			return err
@@ -132,7 +132,7 @@ func (r *release) brolga(args ...string) string {
 // endOffsets returns the end offsets of the topic orders.
 func (r *release) endOffsets() (ends map[int32]int64) {
 	r.Helper()
-	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(r.T, pollInterval, func() error {
 		listed, err := r.admin.ListEndOffsets(r.Context(), "orders")
 		ends = offsetsOf(listed)
 		return errors.Join(err, listed.Error())
@@ -142,7 +142,7 @@ func (r *release) endOffsets() (ends map[int32]int64) {
 
 // countRecords reads the topic orders up to its end offsets, and returns the number of distinct keys.
 func (r *release) countRecords() int64 {
-	ctx, cancel := context.WithTimeout(r.Context(), limit)
+	ctx, cancel := context.WithTimeout(r.Context(), waittest.Timeout)
 	defer cancel()
 	consumer, want, keys := r.client("admin", r.password, kgo.ConsumeTopics("orders")), sum(r.endOffsets()), map[string]bool{}
 	for int64(len(keys)) < want && ctx.Err() == nil {

@@ -73,7 +73,7 @@ func TestStandaloneServices(t *testing.T) {
 	_, err = r.admin.CreateTopic(t.Context(), 1, 3, map[string]*string{"confluent.value.schema.validation": new("true")}, "ordered")
 	r.check(err)
 	for id, want := range map[byte]error{1: kerr.InvalidRecord, 2: nil} {
-		producer := r.client("shop", password, kgo.RecordDeliveryTimeout(limit))
+		producer := r.client("shop", password, kgo.RecordDeliveryTimeout(waittest.Timeout))
 		err := producer.ProduceSync(t.Context(), &kgo.Record{Topic: "ordered", Value: []byte{0, 0, 0, 0, id, 0}}).FirstErr()
 		if !errors.Is(err, want) {
 			t.Errorf("schema %d: got %v, want %v", id, err, want)
@@ -82,7 +82,7 @@ func TestStandaloneServices(t *testing.T) {
 	checkHTTPProxy(r, password)
 	r.awaitConsole("shop", password, "/subjects", "ordered-value")
 	r.awaitConsole("shop", password, "/events", "ordered")
-	waittest.EventuallyEvery(t, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(t, pollInterval, func() error {
 		text, err := httpGet(r.web(), "http://brolga-console-metrics:9404/metrics")
 		if err == nil && !strings.Contains(text, `brolga_health_finding{cluster="brolga",finding="group_late"`) {
 			err = fmt.Errorf("the console does not export the findings about groups:\n%s", text)
@@ -142,7 +142,7 @@ func checkEndpoints(r *release) {
 	want := map[string]*regexp.Regexp{
 		"9092": regexp.MustCompile(`^( ?brolga-\d)*$`), "8081": regexp.MustCompile(`^( ?brolga-schema-registry-\S+)*$`),
 	}
-	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(r.T, pollInterval, func() error {
 		out := r.kubectl("get", "endpointslices", "--selector", "kubernetes.io/service-name=brolga", "--output",
 			`jsonpath={range .items[*]}{..port}={..targetRef.name};{end}`)
 		routed := 0
@@ -171,7 +171,7 @@ func (r *release) awaitConsole(user, password, route, text string) {
 	resp, err := browser.Post(api+"/login", "application/json", strings.NewReader(fmt.Sprintf(`{"user":%q,"password":%q}`, user, password)))
 	r.check(err)
 	resp.Body.Close()
-	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
+	waittest.EventuallyEvery(r.T, pollInterval, func() error {
 		body, err := httpGet(browser, api+"/clusters/brolga"+route)
 		if strings.Contains(body, "payroll") {
 			r.Fatalf("%s reveals a hidden topic: %s", route, body)

@@ -177,7 +177,7 @@ func TestClientsWhileBrokersAndProxiesAreKilled(t *testing.T) {
 	has := func(part string) func(string) bool {
 		return func(text string) bool { return strings.Contains(text, part) }
 	}
-	browser.Until(t, time.Minute, "another site has sent its requests", has("attacked"))
+	browser.Until(t, waittest.Timeout, "another site has sent its requests", has("attacked"))
 	for _, p := range []*proxy{a, b} {
 		p.expect(t, "", "GET /topics/attacked", "", "404")
 		p.expect(t, "", "GET /consumers/victim/instances/c/records", "", `"offset":0`)
@@ -190,7 +190,7 @@ func TestClientsWhileBrokersAndProxiesAreKilled(t *testing.T) {
 	progress := func(what string, outputs ...*harness.Output) {
 		for _, out := range append(outputs, pythonAcked, curlAcked, browser, curlRead) {
 			wanted := strings.Count(out.String(), "-") + 10
-			out.Until(t, 2*time.Minute, "progress "+what, func(text string) bool { return strings.Count(text, "-") >= wanted })
+			out.Until(t, waittest.Timeout, "progress "+what, func(text string) bool { return strings.Count(text, "-") >= wanted })
 		}
 	}
 	progress("at first", pythonRead)
@@ -212,7 +212,7 @@ func TestClientsWhileBrokersAndProxiesAreKilled(t *testing.T) {
 		p.Kill()
 		p.start(t)
 	}
-	browser.Until(t, time.Minute, "the browser has been told to retry", has(`"retriable":true`))
+	browser.Until(t, waittest.Timeout, "the browser has been told to retry", has(`"retriable":true`))
 	for _, n := range f.Nodes {
 		n.Start(t)
 	}
@@ -220,7 +220,7 @@ func TestClientsWhileBrokersAndProxiesAreKilled(t *testing.T) {
 	kill(pythonProducer)
 	kill(curlProducer)
 
-	waittest.EventuallyEvery(t, time.Minute, time.Second, func() error {
+	waittest.EventuallyEvery(t, time.Second, func() error {
 		var stored [3][]string
 		count := map[string]int{}
 		for _, r := range harness.AllRecords(t, f.Nodes[0].Address, topic) {
@@ -248,8 +248,8 @@ func TestClientsWhileBrokersAndProxiesAreKilled(t *testing.T) {
 		return nil
 	})
 	must(f.Admin(t).DeleteTopic(t.Context(), topic))
-	browser.Until(t, time.Minute, "the page has been told of the deletion", has("41003"))
-	browser.Until(t, time.Minute, "the EventSource has stopped", has("closed"))
+	browser.Until(t, waittest.Timeout, "the page has been told of the deletion", has("41003"))
+	browser.Until(t, waittest.Timeout, "the EventSource has stopped", has("closed"))
 }
 
 func TestWithASecuredApacheKafka(t *testing.T) {

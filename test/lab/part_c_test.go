@@ -108,7 +108,7 @@ func interrupt(d *session, p *harness.Process, n int) {
 func probe(d *session, p *harness.Process, topic string) {
 	d.Helper()
 	sent := 0
-	waittest.EventuallyEvery(d, limit, 500*time.Millisecond, func() error {
+	waittest.EventuallyEvery(d, 500*time.Millisecond, func() error {
 		if strings.Contains(p.Stdout.String(), "probe") {
 			return nil
 		}

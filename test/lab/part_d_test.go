@@ -59,7 +59,7 @@ func committedOffsets(d *session) {
 func awaitStable(d *session, group string) {
 	d.Helper()
 	admin := harness.Admin(d, d.broker.Address)
-	waittest.Eventually(d, limit, func() error {
+	waittest.Eventually(d, func() error {
 		groups, err := admin.DescribeGroups(d.Context(), group)
 		if err != nil {
 			return err

@@ -80,7 +80,7 @@ func (w *failoverLab) failBroker(name string, begin, restore func(*fleet.Node)) 
 	}
 	started := time.Now()
 	begin(w.fleet.Node(int32(victim)))
-	waittest.Eventually(w, limit, func() error {
+	waittest.Eventually(w, func() error {
 		for _, p := range w.describe() {
 			if p.leader == victim || slices.Contains(p.isr, victim) || len(p.isr) != 2 {
 				return fmt.Errorf("%s of broker %d: %+v", name, victim, p)
@@ -95,7 +95,7 @@ func (w *failoverLab) failBroker(name string, begin, restore func(*fleet.Node)) 
 		w.Errorf("%s: under-replicated: %s", name, under)
 	}
 	restore(w.fleet.Node(int32(victim)))
-	waittest.Eventually(w, limit, func() error {
+	waittest.Eventually(w, func() error {
 		for _, p := range w.describe() {
 			if len(p.isr) != 3 || p.leader != p.replicas[0] {
 				return fmt.Errorf("broker %d is back: %+v", victim, p)
@@ -168,7 +168,7 @@ var printed = regexp.MustCompile(`^Partition:(\d+)\tYour string message (\d+)$`)
 func (w *failoverLab) storedOnceInOrder(acked []int) {
 	w.Helper()
 	var ends [2]int
-	waittest.Eventually(w, limit, func() error {
+	waittest.Eventually(w, func() error {
 		out := w.run("kafka-get-offsets", "--topic", replicated).Stdout
 		_, err := fmt.Sscanf(out, replicated+":0:%d\n"+replicated+":1:%d\n", &ends[0], &ends[1])
 		return err
@@ -199,7 +199,7 @@ func (w *failoverLab) storedOnceInOrder(acked []int) {
 // seen checks that the long-running consumer has printed every acknowledged line.
 func (w *failoverLab) seen(reader *harness.Process, acked []int) {
 	w.Helper()
-	waittest.Eventually(w, limit, func() error {
+	waittest.Eventually(w, func() error {
 		out := reader.Stdout.String()
 		for _, n := range acked {
 			if !strings.Contains(out, fmt.Sprintf("Your string message %d\n", n)) {
@@ -254,7 +254,7 @@ func (l *producerLoop) run(t *testing.T, address string) {
 func (l *producerLoop) await(t *testing.T, n int) {
 	t.Helper()
 	want := l.count() + n
-	waittest.Eventually(t, limit, func() error {
+	waittest.Eventually(t, func() error {
 		if have := l.count(); have < want {
 			return fmt.Errorf("%d lines are acknowledged, want %d", have, want)
 		}

@@ -2,6 +2,7 @@ package lint_test
 
 import (
 	"go/ast"
+	"go/parser"
 	"go/token"
 	"go/types"
 	"path/filepath"
@@ -46,6 +47,18 @@ func firstString(call *ast.CallExpr) string {
 	return found
 }
 
+// deliberateDelays lists the functions that may sleep once, because the delay is part of the experiment and not a wait for an event.
+var deliberateDelays = []string{
+	"internal/cli/stop_test.go awaitIdle",                          // measures CPU time
+	"test/apps/backup_test.go TestBankSurvivesLossOfEveryDisk",     // varies the moment of a kill
+	"test/compat/crash_test.go TestAcknowledgedRecordsSurviveKill", // varies the moment of a kill
+	"test/compat/share_waits_test.go BenchmarkDelayedRecords",      // measures CPU time
+	"test/harness/slow_store.go startSlowStore",                    // injects latency
+	"test/profile/outage_test.go TestNothingWaitsSilently",         // sets the length of an outage
+	"test/tables/bench_test.go produceP99",                         // paces a load
+	"test/tiering/bench_test.go produceP99",                        // paces a load
+}
+
 // TestNoSleepingTests verifies that tests wait for events instead of sleeping, because a fixed delay is too long on one
 // machine and too short on another. Packages that use synctest are exempt, since a sleep in a bubble is exact and takes
 // no real time.
@@ -57,18 +70,73 @@ func TestNoSleepingTests(t *testing.T) {
 			bubbles[filepath.Dir(s.path)] = true
 		}
 	}
+	unused := slices.Clone(deliberateDelays)
 	for _, s := range all {
 		if !s.test() || bubbles[filepath.Dir(s.path)] {
 			continue
 		}
-		ast.Inspect(s.syntax, func(n ast.Node) bool {
-			if sel, ok := n.(*ast.SelectorExpr); ok && sel.Sel.Name == "Sleep" {
-				if pkg, ok := sel.X.(*ast.Ident); ok && pkg.Name == "time" {
-					t.Errorf("%s: time.Sleep in a test", s.at(sel))
-				}
+		for _, decl := range s.syntax.Decls {
+			name := s.path
+			if f, ok := decl.(*ast.FuncDecl); ok {
+				name += " " + f.Name.Name
 			}
-			return true
-		})
+			for _, n := range sleeps(decl) {
+				if i := slices.Index(unused, name); i >= 0 {
+					unused = slices.Delete(unused, i, i+1)
+					continue
+				}
+				t.Errorf("%s: time.Sleep or a bare <-time.After in a test; use package waittest or synctest", s.at(n))
+			}
+		}
+	}
+	for _, name := range unused {
+		t.Errorf("remove %q from deliberateDelays", name)
+	}
+}
+
+// sleeps returns the uses of time.Sleep, and the receives from a new timer that are not one of several cases of a select.
+func sleeps(tree ast.Node) (found []ast.Node) {
+	alternatives := map[ast.Node]bool{}
+	ast.Inspect(tree, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.SelectStmt:
+			for _, clause := range n.Body.List {
+				alternatives[clause.(*ast.CommClause).Comm] = len(n.Body.List) > 1
+			}
+		case *ast.SelectorExpr:
+			if types.ExprString(n) == "time.Sleep" {
+				found = append(found, n)
+			}
+		case *ast.UnaryExpr:
+			switch callee, _, _ := strings.Cut(types.ExprString(n), "("); callee {
+			case "<-time.After", "<-time.NewTimer", "<-time.Tick":
+				found = append(found, n)
+			}
+		}
+		return !alternatives[n]
+	})
+	return found
+}
+
+func TestSleepsAreRecognized(t *testing.T) {
+	for code, want := range map[string]int{
+		"time.Sleep(d)":                                  1,
+		"<-time.After(d)":                                1,
+		"_ = <-time.After(d)":                            1,
+		"<-time.NewTimer(d).C":                           1,
+		"for ; ; <-time.After(d) {}":                     1,
+		"select { case <-time.After(d): }":               1,
+		"select { case <-c: <-time.After(d); default: }": 1,
+		"select { case <-c: ; case <-time.After(d): }":   0,
+		"deadline := time.After(d)":                      0,
+	} {
+		tree, err := parser.ParseExpr("func() {" + code + "}")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := len(sleeps(tree)); got != want {
+			t.Errorf("%s has %d sleeps, want %d", code, got, want)
+		}
 	}
 }
 

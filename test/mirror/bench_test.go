@@ -109,7 +109,7 @@ func (c *cluster) elect(leader int32) {
 }
 
 func (c *cluster) awaitPartitions(ready func(kadm.PartitionDetail) bool) {
-	waittest.EventuallyEvery(c.t, 2*time.Minute, 20*time.Millisecond, func() error {
+	waittest.Eventually(c.t, func() error {
 		topics, err := c.admin.ListTopics(kadm.WithAuthorizedOps(c.t.Context()), "t") // bypasses the cache
 		for _, p := range topics["t"].Partitions {
 			if !ready(p) {

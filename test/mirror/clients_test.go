@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -51,7 +50,7 @@ func join(t *testing.T, library harness.Client, address string) member {
 
 func (m member) await(t *testing.T, name, want string) {
 	t.Helper()
-	waittest.Eventually(t, 90*time.Second, func() error {
+	waittest.Eventually(t, func() error {
 		if got := strings.Join(m.values(), " "); got != want {
 			return fmt.Errorf("%s has consumed %q, want %q", name, got, want)
 		}
@@ -142,7 +141,7 @@ func TestClientsMoveByAddressChange(t *testing.T) {
 				return
 			}
 			// A member may fetch before it learns that it must rejoin, and then repeats the uncommitted records.
-			waittest.Eventually(t, 90*time.Second, func() error {
+			waittest.Eventually(t, func() error {
 				if got := strings.Join(m.values(), ""); !regexp.MustCompile(`^01(23?)?23$`).MatchString(got) {
 					return fmt.Errorf("consumed %q", got)
 				}

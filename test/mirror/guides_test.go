@@ -46,7 +46,7 @@ func (g *guide) run(heading string, before map[string]func()) {
 			}
 		}
 		if strings.HasPrefix(line, "brolga mirror status") { // the reader watches it
-			waittest.Eventually(g.t, waittest.Timeout, func() error { return g.try(line, command.Text) })
+			waittest.Eventually(g.t, func() error { return g.try(line, command.Text) })
 			continue
 		}
 		check(g.t, g.try(line, command.Text))

@@ -163,7 +163,7 @@ func (c *cluster) begin(records ...*kgo.Record) (end func(kgo.TransactionEndTry)
 func (c *cluster) commit(group, topic string, at int64) {
 	c.t.Helper()
 	offsets := kadm.Offsets{topic: {0: {Topic: topic, At: at, LeaderEpoch: -1}}}
-	waittest.Eventually(c.t, waittest.Timeout, func() error { return c.admin.CommitAllOffsets(c.t.Context(), group, offsets) })
+	waittest.Eventually(c.t, func() error { return c.admin.CommitAllOffsets(c.t.Context(), group, offsets) })
 }
 
 // offset returns the offset of a group for partition 0.
@@ -183,7 +183,7 @@ func (c *cluster) end(topic string) (sum int64) {
 
 func (c *cluster) awaitEnd(topic string, want int64) {
 	c.t.Helper()
-	waittest.EventuallyEvery(c.t, 2*time.Minute, 20*time.Millisecond, func() error {
+	waittest.Eventually(c.t, func() error {
 		if got := c.end(topic); got < want {
 			return fmt.Errorf("%s ends at %d, want %d", topic, got, want)
 		}
@@ -231,7 +231,7 @@ func (c *cluster) expect(topic string, from int64, first, end int) {
 // compactAway writes the key 0 until compaction has removed every record for which unwanted is true.
 func (c *cluster) compactAway(topic string, unwanted func(*kgo.Record) bool) {
 	c.t.Helper()
-	waittest.EventuallyEvery(c.t, waittest.Timeout, 200*time.Millisecond, func() error {
+	waittest.EventuallyEvery(c.t, 200*time.Millisecond, func() error {
 		c.produce(numbered(topic, 0, 1)...)
 		if slices.ContainsFunc(c.read(topic, 0), unwanted) {
 			return fmt.Errorf("%s has not been compacted", topic)

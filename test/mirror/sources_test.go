@@ -156,7 +156,7 @@ func TestChangedHistoryKeepsTheCopy(t *testing.T) {
 
 		c.Nodes[0].Freeze(t)
 		old.tool("topics --delete --topic recreated")
-		waittest.Eventually(t, waittest.Timeout, func() error {
+		waittest.Eventually(t, func() error {
 			_, err := old.admin.CreateTopic(t.Context(), 1, 1, nil, "recreated")
 			return err
 		})

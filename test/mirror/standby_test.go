@@ -104,7 +104,7 @@ func pick[T any](rng *rand.Rand, choices ...T) T { return choices[rng.IntN(len(c
 // retry repeats a request that may reach the source before an earlier change has taken effect.
 func (s *standby) retry(request func(ctx context.Context) error) {
 	s.t.Helper()
-	waittest.EventuallyEvery(s.t, waittest.Timeout, 20*time.Millisecond, func() error { return request(s.t.Context()) })
+	waittest.Eventually(s.t, func() error { return request(s.t.Context()) })
 }
 
 // change makes a random change and describes it. Its choices depend only on the seed.
@@ -303,7 +303,7 @@ type topicContents struct {
 
 // contents reads a cluster without the code under test. It tries again if the mirror changes a topic meanwhile.
 func (c *cluster) contents() (all map[string]*topicContents) {
-	waittest.Eventually(c.t, waittest.Timeout, func() (err error) {
+	waittest.Eventually(c.t, func() (err error) {
 		ctx, cancel := context.WithTimeout(c.t.Context(), 5*time.Second)
 		defer cancel()
 		all, err = c.readContents(ctx)

@@ -32,7 +32,7 @@ func (s *site) startService(command string, args ...string) (*harness.Process, s
 	metrics := s.newURL()
 	args = append([]string{command, "--bootstrap-server", s.Bootstrap(), "--listener", s.newURL(), "--metrics-listener", metrics}, args...)
 	p := harness.BrolgaTools().Start(s, filepath.Base(harness.Binary(s)), args...)
-	p.Stdout.Until(s, time.Minute, "the service is available", func(text string) bool { return strings.Contains(text, "is available") })
+	p.Stdout.Until(s, waittest.Timeout, "the service is available", func(text string) bool { return strings.Contains(text, "is available") })
 	return p, hostPort(metrics)
 }
 
@@ -327,7 +327,7 @@ func TestEveryAlertHasItsSeriesInEveryDeployment(t *testing.T) {
 		if len(missing) < 40 {
 			t.Fatalf("the rules of %s have only the selectors %s", d.cluster, missing)
 		}
-		waittest.EventuallyEvery(t, 2*time.Minute, time.Second, func() error {
+		waittest.EventuallyEvery(t, time.Second, func() error {
 			missing = slices.DeleteFunc(missing, func(selector string) bool {
 				found, _ := s.query(fmt.Sprintf(`%s and on (cluster) label_replace(vector(1), "cluster", %q, "", "")`, selector, d.cluster))
 				return len(found) > 0

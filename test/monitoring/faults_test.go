@@ -50,7 +50,7 @@ func (s *site) flip(path string, at int64) {
 
 func (s *site) glob(pattern string) (paths []string) {
 	s.Helper()
-	waittest.Eventually(s, time.Minute, func() error {
+	waittest.Eventually(s, func() error {
 		if paths, _ = filepath.Glob(pattern); len(paths) == 0 {
 			return errors.New("nothing matches " + pattern)
 		}

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
@@ -84,7 +83,7 @@ func TestStandaloneConsoleExportsLagAndFindings(t *testing.T) {
 	url := s.newURL()
 	p := harness.BrolgaTools().Start(t, filepath.Base(harness.Binary(t)), "console", "--bootstrap-server", s.Bootstrap(), "--name", "prod",
 		"--listener", s.newURL(), "--metrics-listener", url, "--state-file", "")
-	p.Stdout.Until(t, time.Minute, "the console is available", func(text string) bool { return strings.Contains(text, "available") })
+	p.Stdout.Until(t, waittest.Timeout, "the console is available", func(text string) bool { return strings.Contains(text, "available") })
 	waittest.Until(s, "the console reports the group", func() bool {
 		m := harness.Scrape(t, url)
 		return hasLag(m) && m.Sum("brolga_consumergroup_wait_seconds", `cluster="prod"`) > 0 &&

@@ -58,7 +58,7 @@ func (f onWrite) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, _ time
 func (s *site) scrapeSettled(n *fleet.Node, api string) harness.Metrics {
 	s.Helper()
 	label := fmt.Sprintf("request=%q", api)
-	waittest.Eventually(s, waittest.Timeout, func() error {
+	waittest.Eventually(s, func() error {
 		m := harness.Scrape(s, n.Get("metrics.listener"))
 		for _, metric := range []string{"totaltimems_count", "localtimems_count", "remotetimems_count"} {
 			if got, want := m.Sum(prefix+metric, label), m.Sum(prefix+"requests_total", label); got != want {
@@ -98,7 +98,7 @@ func (s *site) compare(n, frozen *fleet.Node, req kmsg.Request, want wire.ErrorC
 		s.Errorf("%s took %.0f ms and returned %v, want a wait and %s", api.Name, tookMs, codes, want.Name())
 		return resp
 	}
-	waittest.Eventually(s, 10*time.Second, func() (err error) {
+	waittest.Eventually(s, func() (err error) {
 		after := harness.Scrape(s, n.Get("metrics.listener"))
 		check := func(metric string, low, high float64, labels ...string) float64 {
 			labels = append(labels, fmt.Sprintf("request=%q", api.Name))
@@ -194,7 +194,7 @@ func (s *site) checkAbandonedProduce(n *fleet.Node) {
 	if _, err := conn.Request(ctx, produceRequest("t", 2000)); err == nil {
 		s.Fatal("the request did not wait")
 	}
-	waittest.Eventually(s, 10*time.Second, func() error {
+	waittest.Eventually(s, func() error {
 		if got := total() - before; got < waitMs/2 {
 			return fmt.Errorf("the abandoned request counts as %v ms", got)
 		}

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
@@ -48,7 +47,7 @@ func TestMirror(t *testing.T) {
 		t.Helper()
 		body := fmt.Sprintf(`{"schema": "\"%s\""}`, kind)
 		var schema struct{ ID int }
-		waittest.Eventually(t, time.Minute, func() error {
+		waittest.Eventually(t, func() error {
 			text, err := request(t, "POST", registry+"/subjects/"+kind+"/versions", body, want)
 			return cmp.Or(err, json.Unmarshal(text, &schema))
 		})
@@ -76,7 +75,7 @@ func TestMirror(t *testing.T) {
 	}
 	brolga("mirror create old --topics .* --groups .* --config remote.storage.enable=true --yes")
 	brolga("mirror sync-group old g")
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		_, err := request(t, "GET", fmt.Sprint(registry, "/schemas/ids/", first), "", "string")
 		return err
 	})

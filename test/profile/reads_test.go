@@ -53,7 +53,7 @@ func start(t *testing.T, records int) *cluster {
 	if err := producer.ProduceSync(t.Context(), all...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		if status, text := c.call(t.Context(), "GET", "/clusters/brolga/topics/copy", ""); status != http.StatusOK {
 			return fmt.Errorf("the console is not ready: %s", text)
 		}
@@ -116,7 +116,7 @@ func TestReadsAreComplete(t *testing.T) {
 	if r := harness.BrolgaTools().Run(t, "", "brolga", "table", "create", "t", "-b", c.Address); r.Code != 0 {
 		t.Fatalf("table create: %+v", r)
 	}
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		r := harness.BrolgaTools().Run(t, "", "brolga", "table", "describe", "t", "--json", "-b", c.Address)
 		if !strings.Contains(r.Stdout, fmt.Sprintf(`"rows": %d,`, records)) {
 			return fmt.Errorf("the table does not have %d rows: %+v", records, r)

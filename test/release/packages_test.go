@@ -10,7 +10,6 @@ import (
 	"runtime"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
@@ -92,7 +91,7 @@ func (m machine) run(script string, want ...string) string {
 // await repeats a script until it succeeds.
 func (m machine) await(script string) {
 	m.Helper()
-	waittest.Eventually(m.T, 2*time.Minute, func() error {
+	waittest.Eventually(m.T, func() error {
 		_, err := m.try(script)
 		return err
 	})

@@ -34,7 +34,7 @@ func TestAzure(t *testing.T) {
 		p.produceMixed()
 		outage.begin()
 		p.produceMixed()
-		waittest.Eventually(t, patience, func() error {
+		waittest.Within(t, patience, func() error {
 			if !strings.Contains(log(), outage.symptom) {
 				return fmt.Errorf("the writer has not logged %q", outage.symptom)
 			}

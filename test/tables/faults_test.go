@@ -94,7 +94,7 @@ func compete(c *cluster, dir string, settings ...string) *topic {
 		check(t, rival.Signal(syscall.SIGSTOP))
 		changes, files := watchFiles(filepath.Join(dir, "kafka", p.name)), 1+r.IntN(filesPerCommit)
 		p.produce(partitions)
-		waittest.EventuallyEvery(t, patience, 200*time.Microsecond, func() error {
+		waittest.WithinEvery(t, patience, 200*time.Microsecond, func() error {
 			if added, _ := changes(); added < files {
 				return fmt.Errorf("fault %d: the writer has added %d files, want %d", i, added, files)
 			}
@@ -144,7 +144,7 @@ func TestLeaderChanges(t *testing.T) {
 	p := c.createTopic("orders", enable)
 	// awaitLeader waits until the given number of replicas is in sync, and returns the broker that writes the table.
 	awaitLeader := func(inSync int) (leader *fleet.Node) {
-		waittest.EventuallyEvery(t, patience, 200*time.Millisecond, func() error {
+		waittest.WithinEvery(t, patience, 200*time.Millisecond, func() error {
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second) // a frozen broker does not respond
 			defer cancel()
 			topics, err := kadm.NewClient(p.plain).ListTopics(ctx, p.name)

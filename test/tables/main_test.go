@@ -139,7 +139,7 @@ func (p *topic) register(l language, root shape) {
 	client, err := sr.NewClient(sr.URLs(p.registry))
 	check(p.t, err)
 	var registered sr.SubjectSchema
-	waittest.Eventually(p.t, waittest.Timeout, func() error {
+	waittest.Eventually(p.t, func() error {
 		registered, err = client.CreateSchema(p.t.Context(), fmt.Sprint(p.name, "-", len(p.versions)), l.document(root))
 		return err
 	})
@@ -225,7 +225,7 @@ func (p *topic) produceMixed() {
 // await waits until a writer claims to have copied all committed records.
 func (p *topic) await() {
 	p.t.Helper()
-	waittest.EventuallyEvery(p.t, patience, 50*time.Millisecond, func() error {
+	waittest.WithinEvery(p.t, patience, 50*time.Millisecond, func() error {
 		offsets, err := kadm.NewClient(p.plain).FetchOffsets(p.t.Context(), "brolga-tables")
 		for partition, end := range p.ends {
 			if at := offsets[p.name][int32(partition)].At; at < end {

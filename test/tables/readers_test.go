@@ -33,7 +33,7 @@ func (p *program) ask(words ...string) ([]row, error) {
 	p.requests++
 	path := filepath.Join(p.dir, fmt.Sprint(p.requests, ".json"))
 	fmt.Fprintln(p.Stdin, path+"\t"+strings.Join(words, "\t"))
-	waittest.Eventually(p.t, patience, func() error {
+	waittest.Within(p.t, patience, func() error {
 		if p.Running() && !strings.Contains(p.Stdout.String(), path) {
 			return fmt.Errorf("no answer to %q", words)
 		}

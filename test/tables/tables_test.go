@@ -193,7 +193,7 @@ func TestExternalCatalog(t *testing.T) {
 		t.Helper()
 		for _, statement := range statements {
 			p.produceMixed()
-			waittest.EventuallyEvery(t, patience, time.Second, func() error {
+			waittest.WithinEvery(t, patience, time.Second, func() error {
 				_, err := spark.ask(statement)
 				return err
 			})

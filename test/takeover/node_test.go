@@ -93,7 +93,7 @@ func (n *node) startBrolga() { n.await(harness.RunServer(n.T, n.dir, n.propertie
 
 func (n *node) await(p *harness.Process) {
 	n.process = p
-	waittest.Eventually(n.T, timeout, func() error {
+	waittest.Within(n.T, timeout, func() error {
 		select {
 		case <-p.Done():
 			n.Fatalf("the server exited:\n%s%s", p.Stdout, p.Stderr)

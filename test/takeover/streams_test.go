@@ -53,7 +53,7 @@ func (s *streamsThread) heartbeat(n *node, c *harness.WireClient) {
 // coordinator may recompute.
 func (n *node) describeApp(c *harness.WireClient) (state, description string) {
 	var resp wire.StreamsGroupDescribeResponse
-	waittest.Eventually(n.T, timeout, func() error {
+	waittest.Within(n.T, timeout, func() error {
 		c.RoundTrip(&wire.FindCoordinatorRequest{Key: "app"}, 3, new(wire.FindCoordinatorResponse))
 		c.RoundTrip(&wire.StreamsGroupDescribeRequest{GroupIds: []string{"app"}}, 1, &resp)
 		if code := resp.Groups[0].ErrorCode; code != wire.None && code != wire.GroupIdNotFound {
@@ -97,7 +97,7 @@ func TestStreamsGroup(t *testing.T) {
 			added.req.UserEndpoint = &wire.StreamsGroupHeartbeatRequestEndpoint{Host: "localhost", Port: 80}
 		}
 		threads = append(threads, added)
-		waittest.Eventually(t, timeout, func() (err error) {
+		waittest.Within(t, timeout, func() (err error) {
 			active, standby := 0, 0
 			for _, s := range threads {
 				s.heartbeat(n, c)

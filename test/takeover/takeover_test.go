@@ -55,7 +55,7 @@ func roundTrip(n *node) {
 	for round, start := range []func(){n.startKafka, n.startBrolga, n.startKafka, n.startBrolga} {
 		start()
 		if round > 0 {
-			waittest.Eventually(n.T, timeout, func() error {
+			waittest.Within(n.T, timeout, func() error {
 				if after, err := n.describe(); err != nil || !slices.Equal(before, after) {
 					return fmt.Errorf("round %d: %v\nbefore:\n%s\nafter:\n%s", round, err, strings.Join(before, "\n"), strings.Join(after, "\n"))
 				}
@@ -169,7 +169,7 @@ func (n *node) compact() {
 		}
 		n.check(client.ProduceSync(n.Context(), r).FirstErr())
 	}
-	waittest.Eventually(n.T, timeout, func() error {
+	waittest.Within(n.T, timeout, func() error {
 		if got := len(n.records("compacted")); got != 4 {
 			return fmt.Errorf("the compacted topic has %d records", got)
 		}
@@ -235,7 +235,7 @@ func (n *node) verify(round int) {
 
 // settled returns the description of the cluster once the broker has applied all changes.
 func (n *node) settled() (lines []string) {
-	waittest.Eventually(n.T, timeout, func() error {
+	waittest.Within(n.T, timeout, func() error {
 		last := lines
 		var err error
 		if lines, err = n.describe(); err == nil && !slices.Equal(last, lines) {

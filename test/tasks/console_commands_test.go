@@ -246,7 +246,7 @@ func TestConsoleCommandsHaveTheEffectOfThePage(t *testing.T) {
 	}
 	for _, o := range views() {
 		cli.run(o.before)
-		waittest.Eventually(t, 20*time.Second, func() error {
+		waittest.Eventually(t, func() error {
 			shown := cli.send("GET", o.path, "")
 			if !strings.Contains(strings.ToLower(shown), strings.ToLower(o.state)) {
 				return fmt.Errorf("%s lacks %s: %s", o.path, o.state, shown)
@@ -271,7 +271,7 @@ func compareChange(page, cli *twin, method string, o offer) {
 	if err != nil || command == "" {
 		page.Fatalf("%s: %v\n%s", command, err, out)
 	}
-	waittest.Eventually(page.T, 20*time.Second, func() error {
+	waittest.Eventually(page.T, func() error {
 		if want, got := page.inspect(o.state), cli.inspect(o.state); want == before || got != want {
 			return fmt.Errorf("%s\nbefore:\n%s\nafter the page:\n%s\nafter the command:\n%s", command, before, want, got)
 		}

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
@@ -97,7 +96,7 @@ func (w *fakeWorker) serveConnect(response http.ResponseWriter, r *http.Request)
 // send returns the response to a request. It retries a rejection, because the console sees the changes of commands with a delay.
 func (w *twin) send(method, path, body string) (response string) {
 	w.Helper()
-	waittest.Eventually(w.T, 20*time.Second, func() error {
+	waittest.Eventually(w.T, func() error {
 		req, _ := http.NewRequestWithContext(w.Context(), method, w.api+path, strings.NewReader(body))
 		req.Header.Set("Content-Type", "application/json")
 		resp, err := http.DefaultClient.Do(req)

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
@@ -31,7 +30,7 @@ func TestDemo(t *testing.T) {
 		"--console %s", port, port+2, harness.FreePorts(t, 11), console)
 	start := func() (banner string, stop func()) {
 		lab, out := w.background(arguments)
-		waittest.Eventually(t, time.Minute, func() error { return expect(strings.Contains(out.String(), "Ctrl-C"), out.String()) })
+		waittest.Eventually(t, func() error { return expect(strings.Contains(out.String(), "Ctrl-C"), out.String()) })
 		stop = func() { _ = lab.Process.Signal(syscall.SIGTERM); _ = lab.Wait() }
 		t.Cleanup(stop)
 		return out.String(), stop
@@ -63,7 +62,7 @@ func TestDemo(t *testing.T) {
 
 	control("brokers/2", "stop")
 	var offered []string
-	waittest.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, func() error {
 		offered = fields(w.send("GET", "/clusters/lab/overview", ""), "command")
 		return expect(len(offered) > 0, "no finding")
 	})
@@ -99,7 +98,7 @@ func (w *twin) committed() map[int32]int64 {
 
 func (w *twin) awaitCommit(partition int32, atLeast int64) {
 	w.Helper()
-	waittest.Eventually(w.T, 90*time.Second, func() error {
+	waittest.Eventually(w.T, func() error {
 		now := w.committed()
 		return expect(now[partition] >= atLeast, now)
 	})
@@ -108,7 +107,7 @@ func (w *twin) awaitCommit(partition int32, atLeast int64) {
 // awaitStuck returns the position of the newest poison record once billing has committed later records of the other partitions.
 func (w *twin) awaitStuck() (partition int32, offset int64) {
 	w.Helper()
-	waittest.Eventually(w.T, time.Minute, func() error {
+	waittest.Eventually(w.T, func() error {
 		found := w.run(`brolga consume orders --filter 'value.currency == "???"' --format '%d %p %o\n' | sort -n | tail -1 | cut -d' ' -f2-`)
 		_, err := fmt.Sscan(found, &partition, &offset)
 		return err

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
@@ -90,11 +89,11 @@ acls:
 - {principal: "User:admin", resource: cluster, operations: [Alter]}
 - {principal: "User:peer", resource: cluster, operations: [ClusterAction]}'`)
 	var list struct{ Clusters []struct{ ID string } }
-	waittest.Eventually(t, waittest.Timeout, func() error { return request(t, "GET", console+"/api/v1/clusters", "", &list) })
+	waittest.Eventually(t, func() error { return request(t, "GET", console+"/api/v1/clusters", "", &list) })
 	fromConsole := func(route, body string) string {
 		method, path, _ := strings.Cut(route, " ")
 		var done struct{ Risks []string }
-		waittest.Eventually(t, 30*time.Second, func() error { // the console's metadata may lag
+		waittest.Eventually(t, func() error { // the console's metadata may lag
 			return request(t, method, console+"/api/v1/clusters/"+list.Clusters[0].ID+"/"+path+"?dryRun=true", body, &done)
 		})
 		return phrases(done.Risks)

@@ -116,7 +116,7 @@ func (s shell) exits(code int, script, pattern string) {
 // soonExits is like exits for a change that takes effect after its response.
 func (s shell) soonExits(code int, script, pattern string) {
 	s.Helper()
-	waittest.Eventually(s.T, 30*time.Second, func() error { return s.try(code, script, pattern) })
+	waittest.Eventually(s.T, func() error { return s.try(code, script, pattern) })
 }
 
 // background starts brolga with arguments.

@@ -190,7 +190,7 @@ func (a *auditedLoad) verifyNew(mayBeLost func(acknowledgment) bool) error {
 		return errors.New("no record was acknowledged")
 	}
 	a.new = nil
-	a.c.Eventually(formTimeout, "the commit and the deletion", func() error {
+	a.c.Within(formTimeout, "the commit and the deletion", func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
 		deleted, err := a.admin.DeleteRecords(ctx, kadm.Offsets{trimmedTopic: ends[trimmedTopic]})
@@ -215,7 +215,7 @@ func (a *auditedLoad) verifyAll() error {
 }
 
 func (a *auditedLoad) endOffsets() (ends kadm.Offsets) {
-	a.c.Eventually(formTimeout, "the end offsets", func() error {
+	a.c.Within(formTimeout, "the end offsets", func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
 		listed, err := a.admin.ListEndOffsets(ctx, auditedTopics...)

@@ -73,7 +73,7 @@ func TestMissingTopicsDoNotBlockConnections(t *testing.T) {
 					for _, m := range victims {
 						fault.end(m)
 					}
-					c.Eventually(formTimeout, "the creation", func() error {
+					c.Within(formTimeout, "the creation", func() error {
 						c.noError(conn.RoundTrip(r.req, r.version, r.resp))
 						if broker.image().TopicByName(r.topic) == nil {
 							return fmt.Errorf("got %+v", r.resp)

@@ -18,11 +18,11 @@ import (
 // takeBackup has a broker take a complete backup, and returns its verified descriptor from the store.
 func (c *Cluster) takeBackup(client *kgo.Client, coordinator int, store objstore.Store, name string) *catalog.Descriptor {
 	ctx, broker := context.Background(), client.Broker(coordinator)
-	c.Eventually(time.Minute, "the backup starts", func() error {
+	c.Within(time.Minute, "the backup starts", func() error {
 		_, err := adminapi.Call[adminapi.BackupJob](ctx, broker, adminapi.BackupCreateOperation, adminapi.CreateBackup{Name: name})
 		return err
 	})
-	c.Eventually(time.Minute, "the backup is complete", func() error {
+	c.Within(time.Minute, "the backup is complete", func() error {
 		s, err := adminapi.Call[adminapi.BackupStatus](ctx, broker, adminapi.BackupStatusOperation, struct{}{})
 		if err != nil {
 			return err

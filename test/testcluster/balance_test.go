@@ -115,7 +115,7 @@ func (b balancing) mustReject(text string, kind adminapi.BalanceKind, targets ..
 
 func (b balancing) await(what string, done func(*adminapi.BalanceStatus) bool) (status *adminapi.BalanceStatus) {
 	b.T.Helper()
-	b.Eventually(5*time.Minute, what, func() (err error) {
+	b.Within(5*time.Minute, what, func() (err error) {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
 		if status, err = b.client.Status(ctx); err == nil && !done(status) {
@@ -217,7 +217,7 @@ func (b balancing) watchMinISR(topic string, minISR int) (stop func()) {
 func (b balancing) activeController() *Member {
 	b.T.Helper()
 	var id int32
-	b.Eventually(formTimeout, "an active controller", func() error {
+	b.Within(formTimeout, "an active controller", func() error {
 		for _, m := range b.Members {
 			if n := m.Node(); n != nil && n.ActiveController() == m.ID {
 				id = m.ID

@@ -27,7 +27,7 @@ func TestFlippedReplicaLeadsLater(t *testing.T) {
 			} else {
 				m.Stop()
 			}
-			c.Eventually(30*time.Second, "an ISR without the one that is down", func() error { return w.without(m) })
+			c.Within(30*time.Second, "an ISR without the one that is down", func() error { return w.without(m) })
 			for range 6 {
 				did["flipped"] += w.flipOne(m)
 			}
@@ -35,7 +35,7 @@ func TestFlippedReplicaLeadsLater(t *testing.T) {
 			c.Heal(w.topic)
 			time.Sleep(c.randomDuration(2*time.Second, 3*time.Second)) // the member may now detect the damage and restart
 			c.Heal(w.topic)
-			c.Eventually(30*time.Second, "the damaged one leads", func() error { return w.makeLeader(m) })
+			c.Within(30*time.Second, "the damaged one leads", func() error { return w.makeLeader(m) })
 			did["it leads"] += w.leads(m)
 		}
 	}})

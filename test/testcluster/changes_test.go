@@ -141,7 +141,7 @@ func TestTopicIsRecreated(t *testing.T) {
 func (c *Cluster) mustProduce(topic, value string, i int) {
 	client := c.Client(kgo.DisableIdempotentWrite())
 	defer client.Close()
-	c.Eventually(formTimeout, "a record for "+topic, func() error {
+	c.Within(formTimeout, "a record for "+topic, func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
 		return client.ProduceSync(ctx, &kgo.Record{Topic: topic, Key: fmt.Append(nil, i), Value: []byte(value)}).FirstErr()
@@ -150,7 +150,7 @@ func (c *Cluster) mustProduce(topic, value string, i int) {
 
 func (c *Cluster) deleteTopic(topic string) {
 	admin := c.Admin()
-	c.Eventually(formTimeout, "deleting "+topic, func() error {
+	c.Within(formTimeout, "deleting "+topic, func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
 		_, err := admin.DeleteTopic(ctx, topic)

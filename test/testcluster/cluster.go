@@ -218,7 +218,7 @@ func (c *Cluster) CreateTopic(name string, partitions int32, configs ...string) 
 		settings[key] = &value
 	}
 	admin, tried := c.Admin(), false
-	c.Eventually(formTimeout, "the topic "+name, func() error {
+	c.Within(formTimeout, "the topic "+name, func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
 		r, err := admin.CreateTopics(ctx, partitions, 3, settings, name)
@@ -233,8 +233,8 @@ func (c *Cluster) CreateTopic(name string, partitions int32, configs ...string) 
 	})
 }
 
-// Eventually retries try until it succeeds, and fails the test after limit in simulated time.
-func (c *Cluster) Eventually(limit time.Duration, what string, try func() error) {
+// Within retries try until it succeeds, and fails the test after limit in simulated time.
+func (c *Cluster) Within(limit time.Duration, what string, try func() error) {
 	c.T.Helper()
 	if err := waittest.Poll(context.Background(), limit, 50*time.Millisecond, try); err != nil {
 		c.failf("%s: %v", what, err)
@@ -245,7 +245,7 @@ func (c *Cluster) Eventually(limit time.Duration, what string, try func() error)
 // AwaitBrokers waits until every running member sees this number of unfenced brokers.
 func (c *Cluster) AwaitBrokers(want int) {
 	c.T.Helper()
-	c.Eventually(formTimeout, fmt.Sprintf("%d brokers", want), func() error {
+	c.Within(formTimeout, fmt.Sprintf("%d brokers", want), func() error {
 		for _, m := range c.Members {
 			if !m.Running() {
 				continue

@@ -107,7 +107,7 @@ func runDamageScenario(t *testing.T, f damage.Family, n int) {
 			} else {
 				m.Stop()
 			}
-			c.Eventually(30*time.Second, "an ISR without the one that is down", func() error { return w.without(m) })
+			c.Within(30*time.Second, "an ISR without the one that is down", func() error { return w.without(m) })
 			if m.damage(k) != "" {
 				did["damaged"]++
 			}

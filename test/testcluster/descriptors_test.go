@@ -242,7 +242,7 @@ func TestConsumersCannotLockOutReplication(t *testing.T) {
 					c.T.Fatal("the consumers have not used up the connections")
 				}
 				follower.Start()
-				c.Eventually(20*time.Second, "the follower rejoins the ISR", func() error { return c.inSync([]string{"idle"}) })
+				c.Within(20*time.Second, "the follower rejoins the ISR", func() error { return c.inSync([]string{"idle"}) })
 			})
 		})
 	}

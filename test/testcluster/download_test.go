@@ -73,7 +73,7 @@ func (c *Cluster) expectNumbers(n int) {
 	}
 	var offsets kadm.OffsetResponses
 	admin := c.Admin()
-	c.Eventually(time.Minute, "the committed offset", func() (err error) {
+	c.Within(time.Minute, "the committed offset", func() (err error) {
 		offsets, err = admin.FetchOffsets(c.T.Context(), "g")
 		return err
 	})
@@ -91,14 +91,14 @@ func backUpSource(t *testing.T, dir string) {
 			}
 			var offsets kadm.Offsets
 			offsets.AddOffset("plain", 0, sourceOffset, -1)
-			c.Eventually(formTimeout, "the commit", func() error { return c.Admin().CommitAllOffsets(c.T.Context(), "g", offsets) })
+			c.Within(formTimeout, "the commit", func() error { return c.Admin().CommitAllOffsets(c.T.Context(), "g", offsets) })
 			coordinator := c.Client(adminapi.ClientOptions()...).Broker(1)
 			for i := 1; i <= 3; i++ { // each backup adds a remote segment
 				c.writeNumbers((i-1)*sourceRecords/3, i*sourceRecords/3)
 				_, err := adminapi.Call[adminapi.BackupJob](c.T.Context(), coordinator, adminapi.BackupCreateOperation,
 					adminapi.CreateBackup{Name: fmt.Sprint("b", i)})
 				c.must(err)
-				c.Eventually(time.Minute, "the backup", func() error {
+				c.Within(time.Minute, "the backup", func() error {
 					s, err := adminapi.Call[adminapi.BackupStatus](c.T.Context(), coordinator, adminapi.BackupStatusOperation, struct{}{})
 					if err == nil && (len(s.Backups) < i || !s.Jobs[len(s.Jobs)-1].Done) {
 						err = fmt.Errorf("%+v", s)
@@ -135,7 +135,7 @@ func runRestored(t *testing.T, dir string, lazy bool, overrides []string, f func
 // awaitDownloads waits until only the given topics are still being restored.
 func (c *Cluster) awaitDownloads(remaining ...string) {
 	c.T.Helper()
-	c.Eventually(2*time.Minute, "the downloads", func() error {
+	c.Within(2*time.Minute, "the downloads", func() error {
 		image := c.newestImage()
 		for key := range image.RemoteLogs() {
 			if name := image.TopicByID(key.TopicID).Name; image.Restoring(key.TopicID, key.Partition) && !slices.Contains(remaining, name) {
@@ -209,7 +209,7 @@ func TestRestoredClusterDownloadsItsBackup(t *testing.T) {
 
 			// The records survive the loss of any broker.
 			for _, m := range c.Members {
-				c.Eventually(time.Minute, "the full ISR", func() error { return fullISR(c.newestImage()) })
+				c.Within(time.Minute, "the full ISR", func() error { return fullISR(c.newestImage()) })
 				m.LosePower()
 				c.AwaitBrokers(2)
 				c.expectNumbers(sourceRecords + 5)

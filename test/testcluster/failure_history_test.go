@@ -26,7 +26,7 @@ func TestKIP966LastReplicaStanding(t *testing.T) {
 				down = append(down, m)
 			}
 		}
-		c.Eventually(30*time.Second, "an ISR of one", func() error {
+		c.Within(30*time.Second, "an ISR of one", func() error {
 			if p := c.newestImage().TopicByName(w.topic).Partition(0); len(p.ISR) != 1 {
 				return fmt.Errorf("ISR %v", p.ISR)
 			}

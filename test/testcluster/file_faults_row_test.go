@@ -169,7 +169,7 @@ func (r *sweepRow) repair() error {
 		}
 		for topic, history := range r.expected { // the replicated topics must not wait for the operator
 			if r.nodes > 1 && topic != soloTopic {
-				r.c.Eventually(repairTimeout, topic+" before the repair", func() error { return history.Check(r.client) })
+				r.c.Within(repairTimeout, topic+" before the repair", func() error { return history.Check(r.client) })
 			}
 		}
 		r.stopVictim()

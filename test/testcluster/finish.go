@@ -29,7 +29,7 @@ func (c *Cluster) Heal(topics ...string) {
 		}
 	}
 	c.AwaitBrokers(len(c.Members))
-	c.Eventually(healTimeout, "all replicas in sync", func() error { return c.inSync(topics) })
+	c.Within(healTimeout, "all replicas in sync", func() error { return c.inSync(topics) })
 }
 
 func (c *Cluster) inSync(topics []string) error {
@@ -114,7 +114,7 @@ func (w *Workload) readAll() {
 	w.c.T.Helper()
 	var ends map[int32]int64
 	admin := w.c.Admin()
-	w.c.Eventually(healTimeout, "the final end offsets", func() error {
+	w.c.Within(healTimeout, "the final end offsets", func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
 		listed, err := admin.ListEndOffsets(ctx, w.topic)

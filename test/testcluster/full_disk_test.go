@@ -191,7 +191,7 @@ func TestFullFollowerPausesUserTopics(t *testing.T) {
 			t.Fatalf("want the follower to be out of sync for the user topic only\n%s", c.log.tail())
 		}
 		follower.freeDisk()
-		c.Eventually(5*time.Second, "replication resumes", func() error {
+		c.Within(5*time.Second, "replication resumes", func() error {
 			if !inSync("t") {
 				return fmt.Errorf("the ISR is %v", c.firstPartition("t").ISR)
 			}

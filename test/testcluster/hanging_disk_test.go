@@ -32,7 +32,7 @@ func TestHangingDisk(t *testing.T) {
 				w.c.logf("the disk of node %d hangs", m.ID)
 				m.HangDisk()
 				began := time.Now()
-				w.c.Eventually(5*time.Second, "another controller fences who cannot write", func() error {
+				w.c.Within(5*time.Second, "another controller fences who cannot write", func() error {
 					for _, other := range w.c.Members {
 						if b := other.image().Broker(m.ID); other != m && b != nil && b.Fenced && other.Node().ActiveController() != m.ID {
 							return nil

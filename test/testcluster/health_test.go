@@ -69,7 +69,7 @@ func (h *healthObserver) await(name health.Name, text string) {
 		return nil
 	}
 	start := time.Now()
-	h.c.Eventually(detectionLimit, fmt.Sprintf("console: %s with %q", name, text), func() error { return check(h.report()) })
+	h.c.Within(detectionLimit, fmt.Sprintf("console: %s with %q", name, text), func() error { return check(h.report()) })
 	detected := time.Now()
 	if err := check(h.diagnose()); err != nil || time.Since(detected) > detectionLimit {
 		h.c.T.Errorf("doctor: want %s with %q, took %v: %v", name, text, time.Since(detected), err)
@@ -80,7 +80,7 @@ func (h *healthObserver) await(name health.Name, text string) {
 // awaitMetric checks that a node exports a finding.
 func (h *healthObserver) awaitMetric(m *Member, name health.Name) {
 	h.c.T.Helper()
-	h.c.Eventually(detectionLimit, fmt.Sprintf("node %d: %s", m.ID, name), func() error {
+	h.c.Within(detectionLimit, fmt.Sprintf("node %d: %s", m.ID, name), func() error {
 		if r := m.Node().Health(); r.Find(name) == nil {
 			return fmt.Errorf("got %s", r.Summary)
 		}
@@ -106,7 +106,7 @@ func (h *healthObserver) problems() error {
 
 func (h *healthObserver) awaitHealthy() {
 	h.c.T.Helper()
-	h.c.Eventually(2*detectionLimit, "no findings", h.problems)
+	h.c.Within(2*detectionLimit, "no findings", h.problems)
 	if r := h.diagnose(); len(r.Findings) > 0 {
 		h.c.T.Errorf("doctor: %+v", r.Findings)
 	}
@@ -281,7 +281,7 @@ func TestHealthOfSlowConsumer(t *testing.T) {
 		})
 		defer stopProducer()
 		defer repeat(time.Second, func(ctx context.Context) { consumer.PollRecords(ctx, 10) })()
-		c.Eventually(time.Minute, "a late group", func() error {
+		c.Within(time.Minute, "a late group", func() error {
 			if r := h.report(); r.Find(health.GroupLate) == nil || !strings.Contains(r.Findings[0].Cause, "too slowly") {
 				return fmt.Errorf("got %s", r.Summary)
 			}

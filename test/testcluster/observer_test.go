@@ -28,7 +28,7 @@ func TestObserverLeavesAFrozenController(t *testing.T) {
 			name := fmt.Sprint("t", i)
 			c.createAt(c.Members[(at+1)%3], name)
 			created := c.now()
-			c.Eventually(formTimeout, "the topic at the observer", func() error {
+			c.Within(formTimeout, "the topic at the observer", func() error {
 				if observer.image().TopicByName(name) == nil {
 					return fmt.Errorf("%s is not there", name)
 				}
@@ -49,7 +49,7 @@ func TestObserverLeavesAFrozenController(t *testing.T) {
 func (c *Cluster) createAt(m *Member, name string) {
 	client := c.Client()
 	defer client.Close()
-	c.Eventually(formTimeout, "the topic "+name, func() error {
+	c.Within(formTimeout, "the topic "+name, func() error {
 		req := kmsg.NewPtrCreateTopicsRequest()
 		topic := kmsg.NewCreateTopicsRequestTopic()
 		topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, 1, 2

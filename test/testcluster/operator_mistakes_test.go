@@ -240,7 +240,7 @@ func (s *incident) listVoters(members ...*Member) {
 // followAdvice applies the advice in exit errors and warnings until all members are voters and brokers.
 func (s *incident) followAdvice() {
 	done := map[string]bool{}
-	s.Eventually(3*healTimeout, "a healthy cluster", func() error {
+	s.Within(3*healTimeout, "a healthy cluster", func() error {
 		time.Sleep(500 * time.Millisecond)
 		for _, m := range s.Members {
 			if err := m.exited(); err != nil {

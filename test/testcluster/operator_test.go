@@ -45,7 +45,7 @@ func (m *Member) exited() error {
 func (m *Member) mustExit(texts ...string) {
 	m.c.T.Helper()
 	var err error
-	m.c.Eventually(90*time.Second, fmt.Sprintf("the exit of node %d", m.ID), func() error {
+	m.c.Within(90*time.Second, fmt.Sprintf("the exit of node %d", m.ID), func() error {
 		if err = m.exited(); err == nil {
 			return errors.New("it is running")
 		}
@@ -158,12 +158,12 @@ func (c *Cluster) setKRaftVersion(level int16) error {
 }
 
 func (c *Cluster) upgradeToDynamic() {
-	c.Eventually(formTimeout, "the upgrade of kraft.version", func() error { return c.setKRaftVersion(1) })
+	c.Within(formTimeout, "the upgrade of kraft.version", func() error { return c.setKRaftVersion(1) })
 }
 
 // addController simulates `kafka-metadata-quorum add-controller`. The new voter restarts, so the response may get lost.
 func (c *Cluster) addController(m *Member) {
-	c.Eventually(healTimeout, "add-controller", func() error {
+	c.Within(healTimeout, "add-controller", func() error {
 		req := kmsg.NewPtrAddRaftVoterRequest()
 		req.TimeoutMillis, req.VoterID, req.VoterDirectoryID = 8000, m.ID, m.storedDirectoryID()
 		req.Listeners = []kmsg.AddRaftVoterRequestListener{{Name: "CONTROLLER", Host: m.Host, Port: 9093}}
@@ -177,7 +177,7 @@ func (c *Cluster) addController(m *Member) {
 
 // removeController simulates `kafka-metadata-quorum remove-controller`.
 func (c *Cluster) removeController(id int32, directory [16]byte) {
-	c.Eventually(healTimeout, "remove-controller", func() error {
+	c.Within(healTimeout, "remove-controller", func() error {
 		req := kmsg.NewPtrRemoveRaftVoterRequest()
 		req.VoterID, req.VoterDirectoryID = id, directory
 		resp, err := c.request(req)
@@ -215,7 +215,7 @@ func (c *Cluster) checkVoters(want ...*Member) error {
 
 func (c *Cluster) awaitVoters(want ...*Member) {
 	c.T.Helper()
-	c.Eventually(healTimeout, "the voters", func() error {
+	c.Within(healTimeout, "the voters", func() error {
 		time.Sleep(200 * time.Millisecond)
 		return c.checkVoters(want...)
 	})

@@ -110,7 +110,7 @@ func (d *ordinaryDay) run(inject func(*ordinaryDay)) error {
 	d.c.Heal(auditedTopics...)
 	d.pause(2 * time.Second)
 	stop()
-	d.c.Eventually(healTimeout, "no findings", d.health.problems)
+	d.c.Within(healTimeout, "no findings", d.health.problems)
 	var errs []error
 	for _, line := range d.c.log.matching(reactions) {
 		errs = append(errs, errors.New(line[0]))
@@ -257,7 +257,7 @@ func (d *ordinaryDay) reassign() {
 			d.reassigned[tp] = true
 		}
 	}
-	d.c.Eventually(formTimeout, "the reassignment", func() error {
+	d.c.Within(formTimeout, "the reassignment", func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
 		r, err := d.load.admin.AlterPartitionAssignments(ctx, req)

@@ -72,7 +72,7 @@ func TestReplacedLeaderWithoutControllers(t *testing.T) {
 				}
 			}
 			if replaced {
-				c.Eventually(formTimeout, "the election", func() error {
+				c.Within(formTimeout, "the election", func() error {
 					if c.newestImage().TopicByName("t").Partition(0).Leader == 4 {
 						return kerr.LeaderNotAvailable
 					}

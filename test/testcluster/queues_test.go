@@ -97,7 +97,7 @@ func TestWaitingIsNotAStall(t *testing.T) {
 			c.noError(h.problems())
 		}
 		hang()
-		c.Eventually(90*time.Second, "a late group", func() error {
+		c.Within(90*time.Second, "a late group", func() error {
 			if r := h.report(); !strings.HasPrefix(r.Summary, "Group delayed is late") {
 				time.Sleep(3 * time.Second)
 				return fmt.Errorf("got %s", r.Summary)

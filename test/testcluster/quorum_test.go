@@ -263,7 +263,7 @@ func TestRecoveryDoesNotElectAnOutdatedLeader(t *testing.T) {
 // assignNumbers creates a topic with one partition on the given replicas and writes the numbers 0 to 4.
 func (c *Cluster) assignNumbers(topic string, replicas ...int32) {
 	c.T.Helper()
-	c.Eventually(formTimeout, "the topic "+topic, func() error {
+	c.Within(formTimeout, "the topic "+topic, func() error {
 		req := kmsg.NewPtrCreateTopicsRequest()
 		req.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: -1, ReplicationFactor: -1,
 			ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: replicas}}}}

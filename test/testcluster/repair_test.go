@@ -103,7 +103,7 @@ func TestReplicaMissesMarkerAndTombstone(t *testing.T) {
 		}
 		c.Heal("t")
 		w := &Workload{c: c, topic: "t", partitions: 1}
-		c.Eventually(30*time.Second, "the returned replica leads", func() error { return w.makeLeader(m) })
+		c.Within(30*time.Second, "the returned replica leads", func() error { return w.makeLeader(m) })
 		if got := c.committedValues("last"); !slices.Equal(got, want) {
 			c.T.Errorf("the returned replica has %q", got)
 		}
@@ -122,7 +122,7 @@ func TestCorruptBatchIsRepaired(t *testing.T) {
 		repaired := func(m *Member, corrupt func()) {
 			good, node := m.readFirstSegment(), m.Node()
 			corrupt()
-			c.Eventually(30*time.Second, "the repair", func() error {
+			c.Within(30*time.Second, "the repair", func() error {
 				if m.readFirstSegment() != good || !m.loggedCorruption() || m.Node() != node {
 					return fmt.Errorf("node %d is not repaired, has logged nothing, or has restarted", m.ID)
 				}
@@ -208,7 +208,7 @@ func TestCrashDuringRebuild(t *testing.T) {
 			}
 			<-time.After(c.randomDuration(0, 5*time.Second))
 			c.Heal(w.topic)
-			c.Eventually(30*time.Second, "the repair", func() error {
+			c.Within(30*time.Second, "the repair", func() error {
 				if !strings.HasPrefix(m.readFirstSegment(), good) {
 					return fmt.Errorf("node %d is corrupt", m.ID)
 				}

@@ -54,7 +54,7 @@ func runLostCluster(t *testing.T, f func(c *lostCluster)) {
 		r := clusterrestore.Request{
 			Store: objstore.NewDir(dir, time.Minute), SourceURL: "file://" + dir, Brokers: []int32{1, 2, 3, 4}, NewUUID: bootstrap.NewUUID,
 		}
-		c.Eventually(time.Minute, "the backup", func() error {
+		c.Within(time.Minute, "the backup", func() error {
 			entries, err := catalog.List(c.T.Context(), r.Store)
 			if err == nil {
 				r.Entry, err = catalog.Select(entries, "")
@@ -81,7 +81,7 @@ func (c *lostCluster) transactionalProducer() *kgo.Client {
 
 func (c *lostCluster) produceTransaction(producer *kgo.Client, value string) {
 	c.T.Helper()
-	c.Eventually(time.Minute, "a producer ID", producer.BeginTransaction)
+	c.Within(time.Minute, "a producer ID", producer.BeginTransaction)
 	for p := range int32(lostPartitions) {
 		c.must(producer.ProduceSync(c.T.Context(), &kgo.Record{Topic: "orders", Partition: p, Value: []byte(value)}).FirstErr())
 	}
@@ -91,7 +91,7 @@ func (c *lostCluster) joinAndCommit() {
 	c.T.Helper()
 	client := c.Client()
 	offsets := kadm.Offsets{"orders": {0: {Topic: "orders", At: 1, LeaderEpoch: -1}}}
-	c.Eventually(time.Minute, "the commit", func() error { return kadm.NewClient(client).CommitAllOffsets(c.T.Context(), "billing", offsets) })
+	c.Within(time.Minute, "the commit", func() error { return kadm.NewClient(client).CommitAllOffsets(c.T.Context(), "billing", offsets) })
 	join := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	join.Group, join.MemberID, join.RebalanceTimeoutMillis = "billing", "lost", 60_000
 	join.SubscribedTopicNames, join.Topics = []string{"orders"}, []kmsg.ConsumerGroupHeartbeatRequestTopic{}
@@ -117,7 +117,7 @@ func (c *lostCluster) prepare(r clusterrestore.Request, members ...*Member) {
 func (c *lostCluster) checkRecords(want ...string) {
 	c.T.Helper()
 	admin := c.Admin()
-	c.Eventually(15*time.Second, "the end of all transactions", func() error {
+	c.Within(15*time.Second, "the end of all transactions", func() error {
 		stable, err := admin.ListCommittedOffsets(c.T.Context(), "orders")
 		ends, endErr := admin.ListEndOffsets(c.T.Context(), "orders")
 		if err = errors.Join(err, endErr, stable.Error(), ends.Error()); err != nil {
@@ -172,7 +172,7 @@ func TestRestoredClusterServesTheBackup(t *testing.T) {
 		}
 		c.checkRecords("committed")
 		admin := c.Admin()
-		c.Eventually(5*time.Second, "the removal of the group's member", func() error {
+		c.Within(5*time.Second, "the removal of the group's member", func() error {
 			groups, err := admin.ListGroups(c.T.Context())
 			if state := groups["billing"].State; err == nil && state != "Empty" {
 				err = errors.New("the group is " + state)
@@ -188,7 +188,7 @@ func TestRestoredClusterServesTheBackup(t *testing.T) {
 		c.must(producer.EndTransaction(c.T.Context(), kgo.TryCommit))
 
 		late.Start()
-		c.Eventually(time.Minute, "the end of the restore", func() error {
+		c.Within(time.Minute, "the end of the restore", func() error {
 			image := c.newestImage()
 			for topic := range image.Topics() {
 				for number, p := range topic.Partitions() {
@@ -245,7 +245,7 @@ func TestRestoreSurvivesTheLossOfTheActiveController(t *testing.T) {
 			m.SlowDisk(50 * time.Millisecond)
 		}
 		var active *Member
-		c.Eventually(time.Minute, "the start of the restore", func() error {
+		c.Within(time.Minute, "the start of the restore", func() error {
 			for _, active = range c.Members {
 				if strings.Contains(c.log.tail(), fmt.Sprintf("node %d INFO Restoring the metadata", active.ID)) {
 					return nil
@@ -255,7 +255,7 @@ func TestRestoreSurvivesTheLossOfTheActiveController(t *testing.T) {
 		})
 		time.Sleep(120 * time.Millisecond) // some batches are committed, but not all
 		active.LosePower()
-		c.Eventually(time.Minute, "a second attempt", func() error {
+		c.Within(time.Minute, "a second attempt", func() error {
 			if !strings.Contains(c.log.tail(), "restarted=true") {
 				return errors.New("no controller has found an open transaction")
 			}
@@ -268,6 +268,6 @@ func TestRestoreSurvivesTheLossOfTheActiveController(t *testing.T) {
 		}
 		c.AwaitBrokers(4)
 		c.checkRecords("committed")
-		c.Eventually(time.Minute, "the release of the hold", c.checkNoHold)
+		c.Within(time.Minute, "the release of the hold", c.checkNoHold)
 	})
 }

@@ -45,7 +45,7 @@ func (r topicRestoring) backup(name string) {
 	r.T.Helper()
 	_, err := adminapi.Call[adminapi.BackupJob](r.ctx, r.coordinator(), adminapi.BackupCreateOperation, adminapi.CreateBackup{Name: name})
 	r.must(err)
-	r.Eventually(time.Minute, "backup "+name, func() error {
+	r.Within(time.Minute, "backup "+name, func() error {
 		status, err := adminapi.Call[adminapi.BackupStatus](r.ctx, r.coordinator(), adminapi.BackupStatusOperation, nil)
 		if err == nil && !slices.ContainsFunc(status.Backups, func(b adminapi.Backup) bool { return b.Name == name && b.Complete }) {
 			err = fmt.Errorf("%+v", status)
@@ -67,7 +67,7 @@ func (r topicRestoring) producer(opts ...kgo.Opt) *kgo.Client {
 	// The client must not hide a sequence error by bumping its epoch.
 	client := r.Client(append(opts, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1),
 		kgo.StopProducerOnDataLossDetected())...)
-	r.Eventually(formTimeout, "a producer ID", func() error {
+	r.Within(formTimeout, "a producer ID", func() error {
 		_, _, err := client.ProducerID(r.ctx)
 		return err
 	})
@@ -109,7 +109,7 @@ func (r topicRestoring) expect(topic, want string) {
 
 func (r topicRestoring) awaitDownload(topic string) {
 	r.T.Helper()
-	r.Eventually(2*time.Minute, "the download of "+topic, func() error {
+	r.Within(2*time.Minute, "the download of "+topic, func() error {
 		image := r.newestImage()
 		t := image.TopicByName(topic)
 		for number := range t.Partitions() {
@@ -144,7 +144,7 @@ func restoreTwice(r topicRestoring, config string) {
 	r.write(running, "t", "c")
 	var offsets kadm.Offsets
 	offsets.AddOffset("t", 0, 3, -1)
-	r.Eventually(formTimeout, "a commit", func() error { return admin.CommitAllOffsets(r.ctx, "g", offsets) })
+	r.Within(formTimeout, "a commit", func() error { return admin.CommitAllOffsets(r.ctx, "g", offsets) })
 	r.backup("first")
 	r.must(open.EndTransaction(r.ctx, kgo.TryCommit))
 	r.write(running, "t", "late")
@@ -170,7 +170,7 @@ func restoreTwice(r topicRestoring, config string) {
 	r.backup("second")
 	_, err = admin.DeleteTopics(r.ctx, "t", "copy")
 	r.must(err)
-	r.Eventually(formTimeout, "the deleted topics", func() error {
+	r.Within(formTimeout, "the deleted topics", func() error {
 		deleted, err := adminapi.Call[adminapi.BackupTopics](r.ctx, r.coordinator(), adminapi.BackupTopicsOperation, adminapi.BackupQuery{})
 		if err == nil && len(deleted.Topics) != 2 {
 			err = fmt.Errorf("%+v", deleted)
@@ -194,7 +194,7 @@ func TestTopicRestoreLeavesActiveGroupsAlone(t *testing.T) {
 			r.must(producer.ProduceSync(r.ctx, &kgo.Record{Topic: "t", Partition: p, Value: []byte("a")}).FirstErr())
 			offsets.AddOffset("t", p, 1, 0)
 		}
-		r.Eventually(formTimeout, "a commit", func() error { return admin.CommitAllOffsets(r.ctx, "g", offsets) })
+		r.Within(formTimeout, "a commit", func() error { return admin.CommitAllOffsets(r.ctx, "g", offsets) })
 		r.backup("first")
 		r.write(producer, "t", "late")
 		member := r.Client(kgo.ConsumerGroup("g"), kgo.ConsumeTopics("t"), kgo.DisableAutoCommit())

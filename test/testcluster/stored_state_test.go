@@ -21,7 +21,7 @@ func TestReplicatedProducersExceedTheLimitAndAreReported(t *testing.T) {
 			c.noError(client.ProduceSync(c.T.Context(), &kgo.Record{Topic: "events"}).FirstErr())
 			client.Close()
 		}
-		c.Eventually(detectionLimit*3, "all replicas are in sync", func() error { return c.inSync([]string{"events"}) })
+		c.Within(detectionLimit*3, "all replicas are in sync", func() error { return c.inSync([]string{"events"}) })
 		h.await(health.MemoryLimit, "by topic events")
 		h.awaitMetric(follower, health.MemoryLimit)
 		if u := follower.Node().StoredState().Usage(); u.Used < u.Capacity || u.Rejections > 0 {

@@ -17,7 +17,7 @@ func TestStrayReplicasAreRemovedOnRestart(t *testing.T) {
 	Run(t, 1, 4, nil, func(c *Cluster) {
 		admin := c.Admin()
 		assign := func(topic string, replicas ...int32) {
-			c.Eventually(formTimeout, topic, func() error {
+			c.Within(formTimeout, topic, func() error {
 				ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 				defer cancel()
 				var req kadm.AlterPartitionAssignmentsReq
@@ -28,7 +28,7 @@ func TestStrayReplicasAreRemovedOnRestart(t *testing.T) {
 				}
 				return err
 			})
-			c.Eventually(healTimeout, topic, func() error {
+			c.Within(healTimeout, topic, func() error {
 				p := c.newestImage().TopicByName(topic).Partition(0)
 				if !slices.Equal(p.Replicas, replicas) || len(p.AddingReplicas)+len(p.RemovingReplicas) > 0 {
 					return fmt.Errorf("replicas %v", p.Replicas)

@@ -47,7 +47,7 @@ func (m *topicCreator) end() int {
 	m.running.Wait()
 	c := m.c
 	c.AwaitBrokers(len(c.Members))
-	c.Eventually(10*time.Second, "all topics", func() error {
+	c.Within(10*time.Second, "all topics", func() error {
 		for _, member := range c.Members {
 			for _, name := range m.acked {
 				if member.image().TopicByName(name) == nil {

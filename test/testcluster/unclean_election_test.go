@@ -52,7 +52,7 @@ func (s *replicaSet) stopInTurn(members ...*Member) {
 
 func (s *replicaSet) awaitLeader(want *Member, records int) {
 	s.T.Helper()
-	s.Eventually(20*time.Second, "the election", func() error {
+	s.Within(20*time.Second, "the election", func() error {
 		if p := s.firstPartition("t"); p.Leader != want.ID {
 			return fmt.Errorf("the leader is %d, want %d", p.Leader, want.ID)
 		}
@@ -156,7 +156,7 @@ func TestAutomaticUncleanElectionAfterTheLeaderDies(t *testing.T) {
 		}
 		s.produce(5)
 		s.first.Kill()
-		s.Eventually(20*time.Second, "the election", func() error {
+		s.Within(20*time.Second, "the election", func() error {
 			if p := s.firstPartition("t"); p.Leader != s.third.ID {
 				return fmt.Errorf("the leader is %d", p.Leader)
 			}

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/remote/objstore"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 	"github.com/brolga-io/brolga/test/s3"
@@ -46,7 +47,7 @@ func (c cluster) fill(topic string, mib int) int64 {
 
 // awaitOffset waits until list returns at least an offset for the topic's first partition.
 func (c cluster) awaitOffset(topic string, offset int64, list func(context.Context, ...string) (kadm.ListedOffsets, error)) {
-	for deadline, tick := time.Now().Add(limit), time.Tick(10*time.Millisecond); ; <-tick {
+	for deadline, tick := time.Now().Add(waittest.Timeout), time.Tick(10*time.Millisecond); ; <-tick {
 		listed, err := list(c.Context(), topic)
 		if err == nil && listed[topic][0].Offset >= offset {
 			return

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -51,7 +52,7 @@ func (c cluster) writeTransactions(topic string, start time.Time) (committed []*
 // poll returns the offsets of the next n records.
 func poll(t *testing.T, client *kgo.Client, n int) (offsets []int64) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), waittest.Timeout)
 	defer cancel()
 	for len(offsets) < n {
 		fetches := client.PollFetches(ctx)

@@ -26,9 +26,6 @@ import (
 
 func TestMain(m *testing.M) { proctest.Main(m) }
 
-// limit is the timeout of all waits. It allows for a busy machine.
-const limit = 90 * time.Second
-
 // quickly returns the broker configs that make uploads, eviction and retries happen within a second.
 func quickly(more ...string) []string {
 	return append([]string{
@@ -86,7 +83,7 @@ func (c cluster) produce(topic string, from, to int64) {
 	for offset := from; offset < to; offset++ {
 		records = append(records, &kgo.Record{Topic: topic, Value: valueOf(offset, recordBytes)})
 	}
-	ctx, cancel := context.WithTimeout(c.Context(), limit)
+	ctx, cancel := context.WithTimeout(c.Context(), waittest.Timeout)
 	defer cancel()
 	if err := client.ProduceSync(ctx, records...).FirstErr(); err != nil {
 		c.Fatal(err)
@@ -115,7 +112,7 @@ func (c cluster) consume(topic string, from, to int64, opts ...kgo.Opt) <-chan e
 	}
 	done := make(chan error, 1)
 	go func() {
-		ctx, cancel := context.WithTimeout(c.Context(), 2*limit)
+		ctx, cancel := context.WithTimeout(c.Context(), 2*waittest.Timeout)
 		defer cancel()
 		defer client.Close()
 		done <- read(ctx)
@@ -146,7 +143,7 @@ func (c cluster) replica(n *fleet.Node, topic string) (adminapi.TieredPartition,
 func (c cluster) awaitEviction(topic string, below int64, nodes ...*fleet.Node) {
 	c.Helper()
 	for _, n := range nodes {
-		waittest.Eventually(c, limit, func() error {
+		waittest.Eventually(c, func() error {
 			r, err := c.replica(n, topic)
 			if err == nil && r.LocalStartOffset < below {
 				err = fmt.Errorf("node %d has not evicted up to %d: %+v", n.ID, below, r)
@@ -159,7 +156,7 @@ func (c cluster) awaitEviction(topic string, below int64, nodes ...*fleet.Node) 
 // await runs a brolga command until it exits with the code and prints all of want, separated by |.
 func (c cluster) await(code int, want string, args ...string) {
 	c.Helper()
-	waittest.Eventually(c, limit, func() error {
+	waittest.Eventually(c, func() error {
 		cmd := exec.CommandContext(c.Context(), harness.Binary(c), slices.Concat(args, []string{"--bootstrap-server", c.Bootstrap()})...)
 		out, _ := cmd.CombinedOutput()
 		missing := slices.ContainsFunc(strings.Split(want, "|"), func(s string) bool { return !strings.Contains(string(out), s) })

@@ -191,7 +191,7 @@ func TestGarbageCollectionStopsForACopyOfTheCluster(t *testing.T) {
 	c.awaitEviction("kept", 30, f.Nodes...)
 	c.await(1, "add --yes", "storage", "claim")
 	c.await(0, "Claimed the store", "storage", "claim", "--yes")
-	waittest.Eventually(t, limit, func() error {
+	waittest.Eventually(t, func() error {
 		if left := dataObjects(t, dir); slices.ContainsFunc(garbage, func(path string) bool { return slices.Contains(left, path) }) {
 			return fmt.Errorf("some of %v remain in %v", garbage, left)
 		}
@@ -221,7 +221,7 @@ func (c cluster) reassign(topic string, brokers ...int32) {
 	if resp, err := c.admin.AlterPartitionAssignments(c.Context(), req); err != nil || resp.Error() != nil {
 		c.Fatal(resp, err)
 	}
-	for deadline, tick := time.Now().Add(limit), time.Tick(2*time.Millisecond); ; <-tick {
+	for deadline, tick := time.Now().Add(waittest.Timeout), time.Tick(2*time.Millisecond); ; <-tick {
 		moving, err := c.admin.ListPartitionReassignments(c.Context(), kadm.TopicsSet{topic: {0: {}}})
 		if err == nil && len(moving[topic]) == 0 {
 			return

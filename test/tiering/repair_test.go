@@ -242,7 +242,7 @@ func TestMoveToAnotherBucket(t *testing.T) {
 	restart(func() {}, moved, moved)
 	c.await(0, "Last garbage collection", "storage", "status")
 	copied := t.TempDir()
-	waittest.Eventually(t, limit, func() error { return errors.Join(os.RemoveAll(copied), os.CopyFS(copied, os.DirFS(moved))) })
+	waittest.Eventually(t, func() error { return errors.Join(os.RemoveAll(copied), os.CopyFS(copied, os.DirFS(moved))) })
 	f.Node(2).Stop(t)
 	f.Node(2).Set("storage.url=file://" + copied)
 	f.Node(2).Start(t)

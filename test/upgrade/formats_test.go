@@ -41,7 +41,7 @@ func startAll(t *testing.T, f *fleet.Fleet, program string) {
 func expect(t *testing.T, f *fleet.Fleet, succeeds bool, want, command string) {
 	t.Helper()
 	words := strings.Fields(command)
-	waittest.Eventually(t, timeout, func() error {
+	waittest.Eventually(t, func() error {
 		r := harness.BrolgaTools().Run(t, "", words[0], withBootstrap(f, words)...)
 		if (r.Code == 0) != succeeds || !strings.Contains(r.Stdout+r.Stderr, want) {
 			return fmt.Errorf("%s: %+v, want %q", command, r, want)
@@ -113,7 +113,7 @@ func (n node) write(topic string) {
 
 func (n node) read(topics ...string) {
 	n.Helper()
-	ctx, cancel := context.WithTimeout(n.Context(), timeout)
+	ctx, cancel := context.WithTimeout(n.Context(), waittest.Timeout)
 	defer cancel()
 	client := n.Client(n.T, kgo.ConsumeTopics(topics...))
 	defer client.Close()
@@ -132,7 +132,7 @@ func (n node) read(topics ...string) {
 // register returns the ID of a primitive Avro type, under a subject of the same name.
 func (n node) register(primitive string) int {
 	var result struct{ ID int }
-	waittest.Eventually(n.T, timeout, func() error {
+	waittest.Eventually(n.T, func() error {
 		body := strings.NewReader(fmt.Sprintf(`{"schema":"\"%s\""}`, primitive))
 		req, err := http.NewRequestWithContext(n.Context(), http.MethodPost, n.registry+"/subjects/"+primitive+"/versions", body)
 		n.check(err)
@@ -161,7 +161,7 @@ func (n node) expectOwnFormats(schemaID int) {
 	n.expect(true, "", "kafka-topics --delete --topic _schemas")
 	n.stop()
 	n.start(harness.Binary(n.T))
-	waittest.Eventually(n.T, timeout, func() error {
+	waittest.Eventually(n.T, func() error {
 		if r := harness.BrolgaTools().Run(n.T, "", "brolga", "schema", "take-over", "--yes", "--registry", n.registry); r.Code != 0 {
 			return fmt.Errorf("failed to continue without the lost schemas: %+v", r)
 		}

@@ -39,7 +39,7 @@ func TestGroupAcrossAnUpgrade(t *testing.T) {
 	from, to := olderBinary(t, latest), harness.Binary(t)
 	f := fleet.New(t, 3, "min.insync.replicas=2")
 	startAll(t, f, from)
-	ctx, cancel := context.WithTimeout(t.Context(), 6*timeout)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*waittest.Timeout)
 	defer cancel()
 	admin := f.Admin(t)
 	if _, err := admin.CreateTopic(ctx, partitions, 3, nil, topic); err != nil {
@@ -69,7 +69,7 @@ func TestGroupAcrossAnUpgrade(t *testing.T) {
 // awaitConsumerProtocol waits until every node offers the consumer protocol.
 func awaitConsumerProtocol(t *testing.T, ctx context.Context, admin *kadm.Client) {
 	t.Helper()
-	waittest.Eventually(t, timeout, func() error {
+	waittest.Eventually(t, func() error {
 		nodes, err := admin.ApiVersions(ctx)
 		if err != nil || len(nodes) != 3 {
 			return fmt.Errorf("%d nodes: %w", len(nodes), err)
@@ -132,7 +132,7 @@ func (r *readers) awaitProgress(t *testing.T) {
 	for p := range before {
 		before[p] = r.committed[p].Load()
 	}
-	waittest.Eventually(t, timeout, func() error {
+	waittest.Eventually(t, func() error {
 		for p := range before {
 			if n := r.committed[p].Load(); n <= before[p] {
 				return fmt.Errorf("partition %d is still committed up to %d", p, n)
@@ -146,7 +146,7 @@ func (r *readers) awaitProgress(t *testing.T) {
 func (r *readers) awaitType(t *testing.T, ctx context.Context, want string) {
 	t.Helper()
 	client := r.f.Client(t)
-	waittest.Eventually(t, timeout, func() error {
+	waittest.Eventually(t, func() error {
 		resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, client) // sent to every broker
 		if err != nil {
 			return err

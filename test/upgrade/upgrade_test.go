@@ -13,7 +13,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -26,7 +25,6 @@ import (
 const (
 	partitions = 3
 	topic      = "load"
-	timeout    = 90 * time.Second
 )
 
 // releases returns the contents of releases.txt, oldest first.
@@ -75,7 +73,7 @@ func upgrade(t *testing.T, release string) {
 	from, to := olderBinary(t, release), harness.Binary(t)
 	f := fleet.New(t, 3, "min.insync.replicas=2")
 	startAll(t, f, from)
-	ctx, cancel := context.WithTimeout(t.Context(), 4*timeout)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*waittest.Timeout)
 	defer cancel()
 	admin := f.Admin(t)
 	if _, err := admin.CreateTopic(ctx, partitions, 3, nil, topic); err != nil {
@@ -112,7 +110,7 @@ func upgrade(t *testing.T, release string) {
 // awaitInSync waits until all partitions have a leader and all replicas are in sync.
 func awaitInSync(t *testing.T, ctx context.Context, admin *kadm.Client) {
 	t.Helper()
-	waittest.Eventually(t, timeout, func() error {
+	waittest.Eventually(t, func() error {
 		topics, err := admin.ListTopics(ctx)
 		if err != nil {
 			return err
@@ -171,7 +169,7 @@ func (l *load) awaitProgress(t *testing.T) {
 	for p := range before {
 		before[p] = l.acked[p].Load()
 	}
-	waittest.Eventually(t, timeout, func() error {
+	waittest.Eventually(t, func() error {
 		for p := range before {
 			if n := l.acked[p].Load(); n < before[p]+20 {
 				return fmt.Errorf("partition %d: record %d after %d", p, n, before[p])

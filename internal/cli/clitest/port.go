@@ -23,5 +23,5 @@ func ClosedPort(t *testing.T) string {
 // AwaitPort waits until a server that is ready listens at addr.
 func AwaitPort(t *testing.T, addr string) {
 	t.Helper()
-	waittest.Eventually(t, waittest.Timeout, func() error { return proctest.Connect(addr) })
+	waittest.Eventually(t, func() error { return proctest.Connect(addr) })
 }

@@ -23,7 +23,7 @@ const ownCluster = "/api/v1/clusters/brolga"
 // await polls a route until its response satisfies a condition.
 func (b *browser) await(path string, done func(response string) bool) {
 	b.t.Helper()
-	waittest.Eventually(b.t, waittest.Timeout, func() error {
+	waittest.Eventually(b.t, func() error {
 		if status, text := b.send("GET", path, ""); status != http.StatusOK || !done(text) {
 			return fmt.Errorf("unexpected response from %s: %d %s", path, status, text)
 		}

@@ -30,7 +30,7 @@ func startService(t *testing.T, args ...string) (*running, *proctest.Process) {
 	cmd.Stdout, cmd.Stderr, cmd.Env = r.text, r.text, append(os.Environ(), "BROLGA_OIDC_CLIENT_SECRET="+ssotest.ClientSecret)
 	p := must(proctest.Start(cmd))(t)
 	t.Cleanup(p.Kill)
-	waittest.Eventually(t, waittest.Timeout, func() error {
+	waittest.Eventually(t, func() error {
 		m := regexp.MustCompile(`is available at (\S+)`).FindStringSubmatch(r.text.String())
 		if m == nil {
 			return errors.New(r.text.String())
@@ -80,7 +80,7 @@ func TestStandaloneServicesUseEachUsersLoginAndCanBeKilled(t *testing.T) {
 	}
 
 	for _, file := range []string{"/console.log", "/registry.log"} {
-		waittest.Eventually(t, waittest.Timeout, func() error {
+		waittest.Eventually(t, func() error {
 			if events := must(os.ReadFile(dir + file))(t); !regexp.MustCompile(`alice.*Succeeded.*payroll`).Match(events) {
 				return fmt.Errorf("%s lacks the change:\n%s", file, events)
 			}

@@ -75,7 +75,7 @@ func (u tableUser) await(topic string, parts ...string) string {
 
 func awaitText(t *testing.T, get func() string, parts ...string) (text string) {
 	t.Helper()
-	waittest.Eventually(t, waittest.Timeout, func() error {
+	waittest.Eventually(t, func() error {
 		text = get()
 		for _, part := range parts {
 			if !strings.Contains(text, part) {

@@ -51,7 +51,7 @@ func TestProvisionCreatesOnlyWhatIsMissing(t *testing.T) {
 			{"principal": "User:new", "resource": "cluster", "operations": ["DescribeConfigs"]}]}`,
 		filepath.Join(mount(t, "p", "secret"), "p")))
 	must(t, err)
-	waittest.Eventually(t, waittest.Timeout, func() error {
+	waittest.Eventually(t, func() error {
 		ctx := t.Context()
 		topics, err1 := admin.ListTopics(ctx, "old", "new")
 		users, err2 := admin.DescribeUserSCRAMs(ctx)
@@ -99,7 +99,7 @@ func TestScaleDownRequiresEmptyNodes(t *testing.T) {
 	wantError(t, check(1, both), "")
 	wantError(t, check(1, "1@a:1"), "Node 2 is a voter")
 	must(t, provisionResources(t, cluster.Bootstrap, `{"topics": [{"name": "t", "partitions": 4, "replicationFactor": 1}]}`))
-	waittest.Eventually(t, waittest.Timeout, func() error {
+	waittest.Eventually(t, func() error {
 		ctx := t.Context()
 		self := &syncCheck{id: 1, broker: cluster.Bootstrap}
 		topics, err := adminOf(t, cluster.Bootstrap).ListTopics(ctx, "t")

@@ -37,14 +37,31 @@ func Poll(ctx context.Context, limit, interval time.Duration, cond func() error)
 	}
 }
 
-// Eventually calls cond until it returns nil. If that takes longer than limit, it fails the test with the last error.
-func Eventually(t T, limit time.Duration, cond func() error) {
+// defaultInterval is the pause between the calls of a condition that is cheap to check.
+const defaultInterval = 20 * time.Millisecond
+
+// Eventually calls cond until it returns nil. If that takes longer than Timeout, it fails the test with the last error.
+func Eventually(t T, cond func() error) {
 	t.Helper()
-	EventuallyEvery(t, limit, 20*time.Millisecond, cond)
+	Within(t, Timeout, cond)
 }
 
 // EventuallyEvery is Eventually with a given pause between calls, for a condition that is expensive to check.
-func EventuallyEvery(t T, limit, interval time.Duration, cond func() error) {
+func EventuallyEvery(t T, interval time.Duration, cond func() error) {
+	t.Helper()
+	WithinEvery(t, Timeout, interval, cond)
+}
+
+// Within calls cond until it returns nil, and fails the test if that takes longer than limit. Use it where the time is the
+// assertion, for example to show that something happens before a timer would cause it anyway. Its only other use is for work
+// that can take longer than Timeout, such as that of a large Java application.
+func Within(t T, limit time.Duration, cond func() error) {
+	t.Helper()
+	WithinEvery(t, limit, defaultInterval, cond)
+}
+
+// WithinEvery is Within with a given pause between calls.
+func WithinEvery(t T, limit, interval time.Duration, cond func() error) {
 	t.Helper()
 	// The test's context is not used, because it is already canceled when cleanup functions run.
 	if err := Poll(context.Background(), limit, interval, cond); err != nil {
@@ -52,11 +69,11 @@ func EventuallyEvery(t T, limit, interval time.Duration, cond func() error) {
 	}
 }
 
-// Until is Eventually for a boolean condition, which what describes. Its limit is Timeout.
+// Until is Eventually for a boolean condition, which what describes.
 func Until(t T, what string, cond func() bool) {
 	t.Helper()
 	unmet := fmt.Errorf("still waiting until %s", what)
-	Eventually(t, Timeout, func() error {
+	Eventually(t, func() error {
 		if cond() {
 			return nil
 		}

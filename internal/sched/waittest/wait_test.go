@@ -31,6 +31,17 @@ func TestUntilFailsOnlyAfterTheTimeout(t *testing.T) {
 	})
 }
 
+func TestWithinFailsAtItsLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var r recorder
+		begin := time.Now()
+		Within(&r, time.Second, func() error { return io.EOF })
+		if took := time.Since(begin); took != time.Second+defaultInterval || !strings.Contains(r.failure, "EOF") {
+			t.Errorf("failed with %q after %v, want the last error just after a second", r.failure, took)
+		}
+	})
+}
+
 func TestPollEndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

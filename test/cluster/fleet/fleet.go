@@ -19,9 +19,6 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// startTimeout is the timeout for a cluster to form. It allows for a busy machine.
-const startTimeout = waittest.Timeout
-
 // Node is a process of a cluster.
 type Node struct {
 	ID         int
@@ -197,7 +194,7 @@ func (n *Node) Freeze(t testing.TB) {
 	t.Helper()
 	n.process.Signal(syscall.SIGSTOP)
 	threads := fmt.Sprintf("/proc/%d/task", n.process.Pid())
-	waittest.Eventually(t, waittest.Timeout, func() error {
+	waittest.Eventually(t, func() error {
 		entries, err := os.ReadDir(threads)
 		for _, e := range entries {
 			stat, err := os.ReadFile(filepath.Join(threads, e.Name(), "stat"))
@@ -270,7 +267,7 @@ func (f *Fleet) AwaitBrokers(t testing.TB, want int) {
 			continue
 		}
 		client := f.Client(t, kgo.SeedBrokers(n.Address), kgo.RequestRetries(0))
-		waittest.Eventually(t, startTimeout, func() error {
+		waittest.Eventually(t, func() error {
 			if n.Ended() {
 				return nil // the caller reports the unexpected exit
 			}

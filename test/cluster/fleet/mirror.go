@@ -70,7 +70,7 @@ func (f *Fleet) Mirror(t testing.TB, code int, args string, want ...string) stri
 // AwaitMirror repeats TryMirror until it succeeds.
 func (f *Fleet) AwaitMirror(t testing.TB, code int, args string, want ...string) {
 	t.Helper()
-	waittest.EventuallyEvery(t, 100*time.Second, 500*time.Millisecond, func() error {
+	waittest.EventuallyEvery(t, 500*time.Millisecond, func() error {
 		_, err := f.TryMirror(t, code, args, want...)
 		return err
 	})

@@ -203,7 +203,7 @@ func TestRiskIsJudgedByTheDefaultsOfTheReplicas(t *testing.T) {
 		t.Fatal(resp, err)
 	}
 	for _, address := range nodes.Addrs() {
-		waittest.Eventually(t, waittest.Timeout, func() error {
+		waittest.Eventually(t, func() error {
 			env, _, _ := clitest.Env("topics: [{name: t}]")
 			if code := native.Run(env, DiffCommand(env), []string{"-", "-b", address}); code != 0 {
 				return fmt.Errorf("exit code %d", code)

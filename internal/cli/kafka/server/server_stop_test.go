@@ -155,7 +155,7 @@ func TestStartAndStop(t *testing.T) {
 // waiting for the port is not enough.
 func awaitLine(t *testing.T, file, text string) {
 	t.Helper()
-	waittest.Eventually(t, waittest.Timeout, func() error {
+	waittest.Eventually(t, func() error {
 		log, err := os.ReadFile(file)
 		if err == nil && !bytes.Contains(log, []byte(text)) {
 			return fmt.Errorf("no %q in %s:\n%s", text, file, log)
