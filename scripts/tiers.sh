@@ -89,8 +89,14 @@ release_check_packages() {
 }
 
 release_check_models() { external ./test/models -parallel 2 -timeout 55m; }
-release_check_amplification() { BROLGA_TEST_FULL=1 external ./test/amplification -timeout 55m -skip '^TestConcurrent'; }
-release_check_floods() { BROLGA_TEST_FULL=1 external ./test/amplification -timeout 55m -run '^TestConcurrent$'; }
+
+# Ordinary workloads, and the limits that SECURITY.md guarantees. The second step has the requests that need no account.
+release_check_limits() {
+  local -x BROLGA_TEST_FULL=1
+  step external ./test/amplification -timeout 45m -skip '^(TestAmplification$|TestFilledNodeServesAndRestarts$|TestConcurrent)'
+  step external ./test/amplification -timeout 10m -run '^TestAmplification$/^(ApiVersions|SaslHandshake|SaslAuthenticate|console_login)$'
+}
+
 release_check_backstop() { BROLGA_TEST_FULL=1 external ./test/amplification -timeout 55m -run '^TestConcurrent.'; }
 release_check_torture() { scripts/torture.sh; }
 
@@ -117,8 +123,11 @@ explore_torture() {
 }
 
 explore_amplification() {
-  BROLGA_TEST_FULL=1 BROLGA_AMPLIFICATION_SEED=$SEED external ./test/amplification -timeout 120m -run '^TestAmplification$'
+  BROLGA_TEST_FULL=1 BROLGA_AMPLIFICATION_SEED=$SEED external ./test/amplification -timeout 120m \
+    -run '^(TestAmplification|TestFilledNodeServesAndRestarts)$'
 }
+
+explore_floods() { BROLGA_TEST_FULL=1 external ./test/amplification -timeout 120m -run '^TestConcurrent$'; }
 
 explore_profiles() {
   local -x BROLGA_TEST_FULL=1 BROLGA_TEST_PROFILE
@@ -133,6 +142,8 @@ explore_mutants() { make mutants; }
 explore_keys() { go run ./test/mutation -keys ${KEYS:-}; }
 explore_race() { CGO_ENABLED=1 unit ./... -race -timeout 280m; }
 explore_guard() { make bench NAME=guard; }
+explore_soak() { scripts/bench.sh soak -hours "${HOURS:-1}"; }
+explore_churn() { scripts/bench.sh churn -seed "$SEED"; }
 explore_vulncheck() { make vulncheck; }
 
 # The runner

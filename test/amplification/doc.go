@@ -17,5 +17,8 @@
 //	go test -tags integration ./test/amplification                      # a sample
 //	BROLGA_TEST_FULL=1 go test -tags integration ./test/amplification   # every combination; needs make build and Docker
 //
+// SECURITY.md does not guarantee that a node withstands a hostile authenticated user, so the search and the floods run in make explore.
+// The parts limits and backstop of make release-check run the ordinary workloads, the guaranteed limits and the heap backstop.
+//
 // BROLGA_AMPLIFICATION_SEED selects other sizes, characters and regular expressions.
 package amplification
