@@ -33,10 +33,10 @@ help:
 
 ### Test
 
-## test: run the in-process tests, with samples of the long matrices, and the lab; needs only Go
+## test: run the in-process tests, with samples of the long matrices, and the lab; needs only Go; FORCE=1 ignores cached results
 test: build
 	@echo "Compiling and running the tests. Each package is listed as it finishes; the first run takes 5 to 15 minutes on two cores."
-	@BROLGA="$(CURDIR)/bin/brolga" scripts/go-test.sh ./... -short -p 4 -parallel 4 -timeout 25m
+	@BROLGA="$(CURDIR)/bin/brolga" scripts/go-test.sh $(if $(filter 1,$(FORCE)),,--cached) ./... -short -p 4 -parallel 4 -timeout 25m
 
 ## ci: run the checks that every change must pass, and install what they need; PART=name (see test/tiers.txt)
 ## release-check: run the checks that a release must also pass, and install what they need; PART=name (see test/tiers.txt)

@@ -42,6 +42,7 @@ func Main(m interface{ Run() int }) {
 // targets build it once and pass its path in the environment variable BROLGA. Otherwise the first call builds it from
 // the checkout.
 func Binary() (string, error) {
+	preventCaching()
 	if path := os.Getenv("BROLGA"); path != "" {
 		if _, err := os.Stat(path); err != nil {
 			return "", fmt.Errorf("invalid BROLGA: %w", err)
@@ -55,6 +56,10 @@ func Binary() (string, error) {
 	built.once.Do(func() { built.err = build(path) })
 	return path, built.err
 }
+
+// preventCaching keeps make test from reusing the result of this test run, because Go cannot see the inputs of another program.
+// Go records the variables that a test reads, and scripts/go-test.sh gives each run a different PATH.
+func preventCaching() { _ = os.Getenv("PATH") }
 
 // build compiles the checkout to path and creates the links next to it.
 func build(path string) error {

@@ -19,6 +19,7 @@ type Process struct {
 
 // Start starts cmd and does not wait for it to become ready.
 func Start(cmd *exec.Cmd) (*Process, error) {
+	preventCaching()
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
