@@ -7,7 +7,7 @@ export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
 export RAPID_SEED ?= 1
 MAKEFLAGS += --no-print-directory
 
-.PHONY: run build clean help test ci release-check explore lint deps simulate torture fuzz mutants bench vulncheck \
+.PHONY: run build clean help test ci release-check explore status lint deps simulate torture fuzz mutants bench vulncheck \
 	console generate docs site screenshots packages dist
 
 ### Build and run
@@ -39,10 +39,14 @@ test: build
 	@BROLGA="$(CURDIR)/bin/brolga" scripts/go-test.sh $(if $(filter 1,$(FORCE)),,--cached) ./... -short -p 4 -parallel 4 -timeout 25m
 
 ## ci: run the checks that every change must pass, and install what they need; PART=name (see test/tiers.txt)
-## release-check: run the checks that a release must also pass, and install what they need; PART=name (see test/tiers.txt)
-## explore: search for bugs with new seeds, fuzzing and mutants; PART=name, and SEED=n to repeat a search
+## release-check: run the checks that a release must also pass, except those that have passed on the same inputs; PART=name, FORCE=1
+## explore: search for bugs with new seeds, fuzzing and mutants; PART=name, and SEED=n FORCE=1 to repeat a search
 ci release-check explore:
 	@scripts/tiers.sh $@ $(PART)
+
+## status: print the recorded results of the release check, and run nothing; TARGET=ci or TARGET=explore selects another target
+status:
+	@scripts/tiers.sh --status $(or $(TARGET),release-check) $(PART)
 
 ## lint: run the linters, and check import rules, generated files and all build tags
 lint:

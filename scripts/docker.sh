@@ -3,13 +3,14 @@
 #
 #   scripts/docker.sh install  install Debian's Docker engine, Compose and debootstrap if missing
 #   scripts/docker.sh compose  install the Compose v2 plugin from conda-forge if missing
+#   scripts/docker.sh engine   start an engine if none is running (requires root)
 #   scripts/docker.sh start    start an engine if none is running (requires root), and build
 #                              brolga/brolga (or $IMAGE) from bin/brolga
 #   scripts/docker.sh up       install, then start
 #   scripts/docker.sh bases    print the build arguments for Dockerfile, one per line; base images
 #                              that cannot be pulled are built from Debian and the local Go
 #   scripts/docker.sh systemd  start an engine, and build brolga/systemd, in which test/release installs packages
-#   scripts/docker.sh down     stop the engine if this script started it
+#   scripts/docker.sh down     stop the engine if this script started it; tests never do, because others may be using it
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -57,6 +58,7 @@ engine() {
     return 1
   fi
   need dockerd
+  mkdir -p "$state"
   setsid dockerd >"$state/dockerd.log" 2>&1 </dev/null &
   echo $! >"$state/dockerd.pid"
   for _ in $(seq 100); do
@@ -177,10 +179,11 @@ down() {
 case ${1:-} in
   install) install ;;
   compose) compose ;;
+  engine) engine ;;
   start) start ;;
   up) install; start ;;
   bases) bases ;;
   systemd) systemd_image ;;
   down) down ;;
-  *) sed -n '2,12s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
+  *) sed -n '2,13s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
 esac

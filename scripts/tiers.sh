@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Runs the parts of make ci, make release-check or make explore, which test/tiers.txt lists. Each part first installs its
-# dependencies, and runs even if an earlier one has failed.
+# dependencies, and runs even if an earlier one has failed. "Recorded results" in test/README.md says when a part is skipped.
 #
-#   scripts/tiers.sh TARGET [PART…]   run the parts, or all of them, and print a summary
-#   scripts/tiers.sh --list TARGET    print the names of the parts
+#   scripts/tiers.sh TARGET [PART…]            run the parts, or all of them, and print a summary; FORCE=1 skips none
+#   scripts/tiers.sh --status TARGET [PART…]   print the recorded results, and run nothing
+#   scripts/tiers.sh --list TARGET             print the names of the parts
 #
 # Run it through make, which sets up the environment of the go command.
 set -uo pipefail
@@ -42,7 +43,7 @@ ci_race() {
 
 ci_integration() {
   step external "${clients[@]}" "${operations[@]}" "${migration[@]}" ./test/harness ./test/torture/cluster ./test/torture/disk \
-    ./test/tables -parallel 4 -timeout 30m
+    ./test/tables ./test/scripts -parallel 4 -timeout 30m
   step unit ./internal/launch/daemon -tags faults -run '^(TestFaultyClock|TestFaultyDisk)'
   step browser -timeout 20m -run "$browser_flows"
 }
@@ -54,10 +55,8 @@ ci_smoke() {
 
 # make release-check
 
-release_check_matrices() {
-  BROLGA_TEST_FULL=1 unit $(packages_with 'testing\.Short\(\)|"BROLGA_TEST_FULL"' | grep -vx -e ./test/simulator -e ./internal/tables) \
-    -p 3 -parallel 4 -timeout 55m
-}
+matrices=($(packages_with 'testing\.Short\(\)|"BROLGA_TEST_FULL"' | grep -vx -e ./test/simulator -e ./internal/tables))
+release_check_matrices() { BROLGA_TEST_FULL=1 unit "${matrices[@]}" -p 3 -parallel 4 -timeout 55m; }
 
 release_check_simulator() {
   # These two repeat the first seeds of TestSeeds, for the mutants.
@@ -104,8 +103,9 @@ release_check_torture() { scripts/torture.sh; }
 
 explore_simulator() { make simulate FIRST="$SEED"; }
 
+properties=($(packages_with '"pgregory.net/rapid"' | grep -vx ./test/differential))
 explore_properties() {
-  step unit $(packages_with '"pgregory.net/rapid"' | grep -vx ./test/differential) -timeout 60m
+  step unit "${properties[@]}" -timeout 60m
   BROLGA_CRASH_SCRIPTS=${SCRIPTS:-20} step unit ./internal/commitlog ./internal/logdir -timeout 60m -run PowerLossAtEvery
   BROLGA_CLUSTER_FIRST_SEED=$SEED step unit ./test/testcluster -timeout 60m
   BROLGA_ORACLE_SEED=$SEED step external ./test/compat -run '^(TestACLOracle|TestNameOracle)$'
@@ -155,67 +155,229 @@ step() { "$@" || failed_step=$?; }
 rows() { sed -n "s/^$1  *//p" test/tiers.txt; }
 names() { rows "$1" | cut -d ' ' -f 1; }
 
-# run_part TARGET PART DEPENDENCY… is the process to which the time limit applies.
-run_part() {
-  local function=${1//-/_}_$2 failed_step=0
-  shift 2
-  if [ $# -gt 0 ]; then
-    scripts/deps.sh "$@" || return
+results=.test-results
+lock=${BROLGA_TIERS_LOCK:-/tmp/brolga-tiers.lock} # not in TMPDIR, which differs between users
+group=                                            # the process group of the running part
+own_engine=false
+
+# commands TEXT prints the text, the functions and arrays that it names, and the test commands of the scripts that it names.
+commands() {
+  local word
+  echo "$1"
+  while read -r word; do
+    case $word in
+      scripts/*.sh) grep -sE '^[^#]*(go test|go-test\.sh) .*\./' "$word" ;;
+      *'[@]') echo "${!word}" ;;
+      *) ! declare -F -- "$word" >/dev/null || commands "$(declare -f "$word" | tail -n +2)" ;;
+    esac
+  done < <(grep -oE '[[:alnum:]_./-]+(\[@\])?' <<<"$1")
+}
+
+# scan describes every file that Git does not ignore, in lines that end with its path. If that fails, as it does outside a checkout,
+# there is no description, and nothing is skipped or recorded.
+scan() {
+  # Naming the directory keeps Git from finding an unrelated repository above an unpacked source archive.
+  local list=(git --git-dir=.git --work-tree=. ls-files -z)
+  local describe='find "$@" -maxdepth 0 -printf "time %T@ %p\ntype %y %l %p\n" -perm -u+x -printf "executable %p\n" &&
+    find "$@" -maxdepth 0 -xtype f -exec sha256sum {} +'
+  [ -e .git ] && "${list[@]}" --cached --others --exclude-standard | grep -zvxFf <("${list[@]}" --deleted | tr '\0' '\n') |
+    sed -z 's,^,./,' | xargs -0 sh -c "$describe" sh | LC_ALL=C sort -u >"$work/files" || rm -f "$work/files"
+}
+
+# inputs PART prints the lines of the last scan on which a result depends. The packages are taken from the part's own commands. If
+# those may run or read tests that they do not name, every file counts.
+inputs() {
+  local text everything=0 unnamed='/\.\.\.|\$\(|\./test/[^[:space:]]*[$*{]|\./test/(lint|mutation)|make '
+  [ -f "$work/files" ] || return
+  text=$(commands "${target//-/_}_$1")
+  [[ ${text//make dist/} =~ $unnamed ]] && everything=1
+  awk -v everything=$everything -v tested=" $(grep -oE '\./test(/[[:alnum:]_-]+)+' <<<"$text" | xargs) " '
+    everything || $NF !~ /^\.\/test\/.*_test\.go$/ || /\/testdata\// { print; next }
+    { package = $NF; sub(/\/[^\/]*$/, "", package) }
+    index(tested, " " package " ")' "$work/files"
+}
+
+# settings prints the Go version and the variables that change what a part does, so that a narrowed run never counts as a full one.
+settings() {
+  local variables='(BROLGA|COMPAT|CONSOLE|KAFKA|RAPID)_\w+|HELM|IMAGE|BROKERS|PARTITIONS|GO(DEBUG|GC|MAXPROCS|MEMLIMIT|RACE)'
+  [ "$target" != explore ] || variables+='|SEEDS|VARIANT|SCRIPTS|SEQUENCES|ROUNDS|SECONDS|FAULTS|ARGS|FUZZTIME|MUTANTS|KEYS|HOURS|VULNDB'
+  env | grep -E "^($variables)=" | grep -vE '^BROLGA_(TEST_EVENTS|TIERS_LOCK)=' | LC_ALL=C sort
+  go env GOVERSION GOOS GOARCH GOEXPERIMENT GOFLAGS | sed 's/ *-trimpath//' # make adds this flag
+}
+
+# record_of PART prints the path of the file that has a line for each attempt on the scanned inputs.
+record_of() {
+  local hash
+  hash=$({ settings && inputs "$1" | grep -av '^time '; } | sha256sum) || return
+  echo "$results/$target/$1/${hash%% *}"
+}
+
+# state PART prints the attempts on the scanned inputs.
+state() {
+  local record
+  if record=$(record_of "$1") && [ -s "$record" ]; then
+    sed '2,$s/^/ then /' "$record" | paste -sd ,
+  elif [ -d "$results/$target/$1" ]; then
+    echo "stale (the inputs have changed)"
+  else
+    echo "no result"
   fi
+}
+
+# run_part TARGET PART is the process to which the time limit applies.
+run_part() {
+  local failed_step=0
   make build || return
-  "$function" || return
+  "${1//-/_}_$2" || return
   return $failed_step
 }
 
-# with_limit MINUTES COMMAND… forwards Ctrl-C, which does not reach the process group that timeout creates.
+# with_limit MINUTES COMMAND… runs a command in the background, so that the runner can handle signals. The timeout process keeps the
+# lock even if the runner is killed. The command gets neither the lock nor a pipe, because a daemon would hold them open.
 with_limit() {
-  timeout --kill-after=20 "$1m" "${@:2}" </dev/null &
-  trap 'kill $!' HUP INT TERM
+  local code=0
+  rm -f "$work/log"
+  touch "$work/log"
+  timeout --kill-after=20 "$1m" sh -c 'exec "$@" 9<&-' sh "${@:2}" </dev/null >>"$work/log" 2>&1 &
+  group=$!
+  tail -n +1 -f -s 0.1 --pid $group "$work/log" 9<&- &
+  wait $group || code=$?
   wait $!
+  return $code
 }
 
-run_target() { # target part…
-  local target=$1 part limit dependencies started result status=0 summary=()
-  shift
-  for part in "$@"; do
+# The lock is a directory, which every user can open.
+acquire_lock() {
+  mkdir -p -m 755 "$lock" && exec 9<"$lock" || return
+  flock --nonblock 9 && return
+  echo "Waiting for another part on this machine to finish ($lock)"
+  until flock --wait 1 9; do
+    [ $? = 1 ] || return # the timeout only lets the runner handle signals
+  done
+}
+
+# release_lock first ends what the part has left. Ctrl-C does not reach the process group that timeout creates.
+release_lock() {
+  if [ -n "$group" ] && kill -- "-$group" 2>/dev/null; then
+    timeout 20 bash -c "while kill -0 -- -$group; do sleep 0.1; done" 2>/dev/null || kill -KILL -- "-$group" 2>/dev/null
+  fi
+  group=
+  ! $own_engine || scripts/docker.sh down
+  own_engine=false
+  exec 9<&-
+}
+
+install_dependencies() { # limit dependency…
+  [ $# = 1 ] || with_limit "$1" scripts/deps.sh "${@:2}" || return
+  if [[ " $* " = *" docker "* ]] && ! docker info >/dev/null 2>&1; then
+    own_engine=true
+    with_limit "$1" scripts/docker.sh engine
+  fi
+}
+
+# attempt PART LIMIT DEPENDENCY… runs a part unless it has passed, and records the result. It sets outcome and totals.
+attempt() {
+  local part=$1 record before result=passed started=$SECONDS
+  scan
+  before=$(inputs "$part" | sha256sum) # the modification times reveal a change that is undone before the part ends
+  record=$(record_of "$part")
+  if [[ $FORCE != 1 && -f $record && $(tail -n 1 "$record") = passed* ]]; then
+    outcome[$part]=skipped
+    return
+  fi
+  if ! install_dependencies "${@:2}"; then
+    outcome[$part]="FAILED to install its dependencies"
+    return
+  fi
+  with_limit "$2" scripts/tiers.sh --part "$target" "$part" || result="FAILED (exit code $?)"
+  outcome[$part]="$result in $((SECONDS - started)) s"
+  totals[$part]=$(grep -aE '^(DONE|FLAKY)' "$work/log")
+  [ -n "$record" ] || return
+  scan
+  if [[ $record = "$(record_of "$part")" && $before = "$(inputs "$part" | sha256sum)" ]]; then
+    mkdir -p "${record%/*}" && echo "${outcome[$part]}" >>"$record"
+  else
+    outcome[$part]+=", but the inputs changed during the run"
+  fi
+}
+
+# summarize PART… fails if a part has failed in this run. Except in make ci, it also fails if a failure is on record and,
+# unless the run is forced, if a result does not apply to the current inputs.
+summarize() {
+  local part now recorded status=0
+  printf '\n==== summary of make %s, %s s\n' "$target" "$SECONDS"
+  for part; do
+    now=${outcome[$part]}
+    recorded=$(state "$part")
+    if [ "$now" = "$recorded" ]; then
+      echo "$part: $now"
+    else
+      echo "$part: $now; on record: $recorded"
+    fi
+    [ -z "${totals[$part]:-}" ] || echo "${totals[$part]}"
+    [[ $now = FAILED* ]] && status=1
+    [[ $target != ci && $recorded = *FAILED* ]] && status=1
+    [[ $FORCE != 1 && -e .git && $recorded != passed* ]] && status=1
+  done
+  return $status
+}
+
+run_target() { # part…
+  local part
+  local -A outcome totals
+  for part; do
+    printf '\n==== make %s PART=%s\n' "$target" "$part"
+    acquire_lock || return
+    attempt $(rows "$target" | grep "^$part ")
+    release_lock
+    echo "==== ${outcome[$part]}"
+  done
+  summarize "$@"
+}
+
+print_status() { # part…
+  local part
+  scan
+  for part; do
+    echo "$part: $(state "$part")"
+  done
+}
+
+main() { # function target part…
+  local part selected=() FORCE=${FORCE:-}
+  target=${2:-}
+  export MAKEFLAGS=--no-print-directory # an inherited flag such as --ignore-errors would turn a failure into a pass
+  case $target in
+    ci | release-check) export CI=true RAPID_SEED=1 ;; # with CI, the tests of network and disk faults fail if they cannot run
+    explore)
+      export SEED=${SEED:-$(date -u +%Y%m%d)00000}
+      export RAPID_SEED=$SEED
+      echo "The search uses SEED=$SEED"
+      ;;
+    *)
+      sed -n '2,9s/^# \{0,1\}//p' scripts/tiers.sh >&2
+      return 2
+      ;;
+  esac
+  [ "$target" != ci ] || FORCE=1
+  for part in "${@:3}"; do
     if ! grep -qxF -- "$part" <<<"$(names "$target")"; then
       echo "make $target has no part named $part. Its parts are:" $(names "$target") >&2
       return 2
     fi
   done
-  log=$(mktemp)
-  trap 'rm -f "$log"' EXIT
-  trap 'exit 130' HUP INT TERM
-  while read -r -u 3 part limit dependencies; do
-    [[ $# = 0 || " $* " = *" $part "* ]] || continue
-    printf '\n==== make %s PART=%s\n' "$target" "$part"
-    started=$SECONDS
-    result=passed
-    with_limit "$limit" "$0" --part "$target" "$part" $dependencies 2>&1 | tee "$log" ||
-      { result="FAILED (exit code $?)"; status=1; }
-    summary+=("$part: $result in $((SECONDS - started)) s")
-    mapfile -t -O ${#summary[@]} summary < <(grep -E '^(DONE|FLAKY)' "$log")
-  done 3< <(rows "$target")
-  printf '\n==== summary of make %s, %s s\n' "$target" "$SECONDS"
-  printf '%s\n' "${summary[@]}"
-  return $status
+  for part in $(names "$target"); do
+    [[ $# = 2 || " ${*:3} " = *" $part "* ]] && selected+=("$part")
+  done
+  work=$(mktemp -d) || return
+  trap 'release_lock; rm -rf "$work"' EXIT
+  trap 'trap "" HUP INT TERM; exit 130' HUP INT TERM
+  "$1" "${selected[@]}"
 }
 
 case ${1:-} in
   --list) names "$2" ;;
   --part) run_part "${@:2}" ;;
-  ci | release-check)
-    export CI=true RAPID_SEED=1 # with CI, the tests of network and disk faults fail if they cannot run
-    run_target "$@"
-    ;;
-  explore)
-    export SEED=${SEED:-$(date -u +%Y%m%d)00000}
-    export RAPID_SEED=$SEED
-    echo "Searching with SEED=$SEED"
-    run_target "$@"
-    ;;
-  *)
-    sed -n '2,8s/^# \{0,1\}//p' "$0" >&2
-    exit 2
-    ;;
+  --status) main print_status "${@:2}" ;;
+  *) main run_target "$@" ;;
 esac

@@ -44,4 +44,5 @@ jobs:
           node-version: 20
       - uses: mamba-org/setup-micromamba@v2
       # Network faults, power failures and the package tests require root. Each part has its time limit in test/tiers.txt.
-      - run: sudo env "PATH=$PATH" make ${{ inputs.target }} PART=${{ matrix.part }}
+      # FORCE=1 runs the part even if a result is on record.
+      - run: sudo env "PATH=$PATH" make ${{ inputs.target }} PART=${{ matrix.part }} FORCE=1

@@ -59,15 +59,11 @@ func TestConcurrentWithOnlyTheBackstop(t *testing.T) {
 func TestConcurrentInAContainer(t *testing.T) {
 	harness.FullOnly(t)
 	const image = "brolga/amplification"
-	engine := func(command string) {
-		script := exec.Command("scripts/docker.sh", command)
-		script.Dir, script.Env = harness.Root(t), append(os.Environ(), "IMAGE="+image)
-		if out, err := script.CombinedOutput(); err != nil {
-			t.Fatalf("scripts/docker.sh %s: %v: %s", command, err, out)
-		}
+	script := exec.Command("scripts/docker.sh", "start")
+	script.Dir, script.Env = harness.Root(t), append(os.Environ(), "IMAGE="+image)
+	if out, err := script.CombinedOutput(); err != nil {
+		t.Fatalf("scripts/docker.sh start: %v: %s", err, out)
 	}
-	t.Cleanup(func() { engine("down") })
-	engine("start")
 	hog := exec.Command("docker", "run", "--rm", "--network", "none", "--memory", "64m", "--memory-swap", "64m", image,
 		"sh", "-c", "head -c 200m /dev/zero | tail >/dev/null")
 	if out, _ := hog.CombinedOutput(); hog.ProcessState.ExitCode() != 137 {

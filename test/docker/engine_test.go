@@ -30,17 +30,11 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
-	code := 1
 	if out, err := exec.Command("scripts/docker.sh", "start").CombinedOutput(); err != nil {
 		fmt.Fprintf(os.Stderr, "scripts/docker.sh start: %v: %s\n", err, out)
-	} else {
-		code = m.Run()
+		os.Exit(1)
 	}
-	if out, err := exec.Command("scripts/docker.sh", "down").CombinedOutput(); err != nil {
-		fmt.Fprintf(os.Stderr, "scripts/docker.sh down: %v: %s\n", err, out)
-		code = max(code, 1)
-	}
-	os.Exit(code)
+	os.Exit(m.Run())
 }
 
 // needFile fails the test if a file that make deps creates is missing.

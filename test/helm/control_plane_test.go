@@ -36,12 +36,7 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
-	engineWasRunning := exec.Command("docker", "info").Run() == nil
-	code := m.Run()
-	if !engineWasRunning {
-		exec.Command("scripts/docker.sh", "down").Run()
-	}
-	os.Exit(code)
+	os.Exit(m.Run())
 }
 
 // tool returns the path of a program from scripts/deps.sh. HELM selects another release of Helm.

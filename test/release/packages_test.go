@@ -122,9 +122,6 @@ type format struct {
 }
 
 func TestPackages(t *testing.T) {
-	if exec.Command("docker", "info").Run() != nil {
-		t.Cleanup(func() { shell(t, harness.Root(t), "scripts/docker.sh down") })
-	}
 	shell(t, harness.Root(t), "scripts/docker.sh systemd")
 	old, platform := buildOldPackages(t), "linux_"+runtime.GOARCH
 	boot := func(t *testing.T, init, format string) machine {
