@@ -7,7 +7,7 @@ export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
 export RAPID_SEED ?= 1
 MAKEFLAGS += --no-print-directory
 
-.PHONY: run build clean help test ci release-check explore status lint deps simulate torture fuzz mutants bench vulncheck \
+.PHONY: run build clean help test ci release-check explore status stress lint deps simulate torture fuzz mutants bench vulncheck \
 	console generate docs site screenshots packages dist
 
 ### Build and run
@@ -47,6 +47,10 @@ ci release-check explore:
 ## status: print the recorded results of the release check, and run nothing; TARGET=ci or TARGET=explore selects another target
 status:
 	@scripts/tiers.sh --status $(or $(TARGET),release-check) $(PART)
+
+## stress: repeat the new and changed tests under the race detector; SECONDS=300 BASE=origin/main
+stress: build
+	@BROLGA="$(CURDIR)/bin/brolga" scripts/stress.sh $(or $(SECONDS),300) $(BASE)
 
 ## lint: run the linters, and check import rules, generated files and all build tags
 lint:
