@@ -211,14 +211,21 @@ func TestARejectedRecordDoesNotFailThoseOfOtherRequests(t *testing.T) {
 
 func TestATimeoutHasAnUnknownOutcomeAndBlocksNobodyElse(t *testing.T) {
 	f := start(t, embedded.WithTopic("other", 1))
-	hasty := f.another(httpproxy.Timing{Delivery: 1500 * time.Millisecond}, nil)
-	hasty.expect(200, "POST /topics/other/records", "warm")
-	fault := f.inject(embedded.Fault{API: "Produce", Topic: "t", Delay: time.Minute})
-	answered := make(chan response, 1)
-	go func() { answered <- hasty.call("POST /topics/t", `{"records":[{"value":1}]}`, v2JSON) }()
-	waittest.Until(t, "the broker holds the request", func() bool { return fault.Hits() == 1 })
-	hasty.expect(200, "POST /topics/other/records", "not blocked")
-	r := <-answered
+	const body = `{"records":[{"value":1}]}`
+	f.expect(200, "POST /topics/other/records", "warm")
+	fault := f.inject(embedded.Fault{API: "Produce", Topic: "t", Delay: time.Minute, Count: embedded.Unlimited})
+	held, ended := f.newRequest("POST /topics/t", strings.NewReader(body), v2JSON), make(chan struct{}, 1)
+	go func() {
+		if resp, err := http.DefaultClient.Do(held); err == nil {
+			resp.Body.Close()
+		}
+		ended <- struct{}{}
+	}()
+	waittest.Until(t, "the broker holds the request", func() bool { return fault.Hits() > 0 })
+	f.expect(200, "POST /topics/other/records", "not blocked")
+	equal(t, len(ended), 0)
+
+	r := f.another(httpproxy.Timing{Delivery: 300 * time.Millisecond}, nil).call("POST /topics/t", body, v2JSON)
 	equal(t, r.StatusCode, 500)
 	equal(t, r.get("offsets.0.error_code"), "50003")
 	contains(t, r.get("message"), "outcome is unknown")
@@ -306,8 +313,8 @@ func TestProduceStreamEndsCleanlyAfterAPause(t *testing.T) {
 	contains(t, string(must(io.ReadAll(resp.Body))), `"offset":0`)
 }
 
-func TestProduceStreamAnswersEachRecordBeforeTheNextAndExpires(t *testing.T) {
-	f := start(t).another(httpproxy.Timing{IdleUpload: time.Second}, nil)
+func TestProduceStreamAnswersEachRecordBeforeTheNext(t *testing.T) {
+	f := start(t)
 	body, sink := io.Pipe()
 	defer sink.Close()
 	const record = `{"value":{"type":"STRING","data":"v"}}`
@@ -318,7 +325,21 @@ func TestProduceStreamAnswersEachRecordBeforeTheNextAndExpires(t *testing.T) {
 	equal(t, gjson.Get(must(in.ReadString('\n')), "offset").Raw, "0")
 	must(io.WriteString(sink, record[10:]))
 	equal(t, gjson.Get(must(in.ReadString('\n')), "offset").Raw, "1")
-	equal(t, gjson.Get(must(in.ReadString('\n')), "error_code").Raw, "408")
+}
+
+func TestAnIdleProduceStreamExpires(t *testing.T) {
+	f := start(t).another(httpproxy.Timing{IdleUpload: 200 * time.Millisecond}, nil)
+	body, sink := io.Pipe()
+	defer sink.Close()
+	go io.WriteString(sink, "{}")
+	resp := must(http.DefaultClient.Do(f.newRequest("POST "+f.v3Path("t"), body, v3)))
+	defer resp.Body.Close()
+	for in := bufio.NewReader(resp.Body); ; {
+		if code := gjson.Get(must(in.ReadString('\n')), "error_code").Raw; code != "200" {
+			equal(t, code, "408")
+			return
+		}
+	}
 }
 
 func TestOneJSONKeyIsOneKafkaKey(t *testing.T) {
