@@ -19,7 +19,7 @@ services:
       KAFKA_STORAGE_S3_REGION: us-east-1
 
   s3:
-    extends: {file: deploy/tiered-storage.yml, service: s3}
+    extends: {file: deploy/tiered-storage.yml, service: s3} # its -s3.allowedOrigins keeps web pages from reading the tables
     ports:
       - "127.0.0.1:8333:8333"
 

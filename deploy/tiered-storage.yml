@@ -19,8 +19,17 @@ services:
       KAFKA_STORAGE_S3_REGION: us-east-1
 
   s3:
-    image: ${S3_IMAGE:-chrislusf/seaweedfs:4.18}
-    entrypoint: [weed, mini, -dir=/data, -admin.ui=false, -webdav=false] # creates the bucket on the first write
+    image: ${S3_IMAGE:-chrislusf/seaweedfs:4.48}
+    entrypoint:
+      - weed
+      - mini # creates the bucket on the first write
+      - -dir=/data
+      - -admin.ui=false
+      - -webdav=false
+      - -master.telemetry=false
+      # By default, any web page could use the example's key from your browser. No page can have this origin.
+      - -s3.allowedOrigins=https://none.invalid
+      - -filer.allowedOrigins=https://none.invalid
     environment: *credentials
     volumes:
       - s3:/data

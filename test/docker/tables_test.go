@@ -3,6 +3,7 @@
 package docker
 
 import (
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -27,5 +28,17 @@ func TestTablesExample(t *testing.T) {
 	}
 	if r := run(t, block("CREATE SECRET")+block("ATTACH"), python, "test/tables/python/sql.py"); !strings.Contains(r.stdout, "margherita") {
 		t.Error(r.stdout, r.stderr)
+	}
+	for _, path := range []string{"/lake/tables/file", "/lake/tables/kafka/orders/metadata/version-hint.text"} {
+		preflight, _ := http.NewRequestWithContext(t.Context(), http.MethodOptions, "http://127.0.0.1:8333"+path, nil)
+		preflight.Header = http.Header{"Origin": {"https://attacker.example"}, "Access-Control-Request-Method": {"PUT"}}
+		resp, err := http.DefaultClient.Do(preflight)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp.Body.Close()
+		if origin := resp.Header.Get("Access-Control-Allow-Origin"); origin != "" && resp.StatusCode < 300 {
+			t.Errorf("the store lets %s access %s", origin, path)
+		}
 	}
 }
