@@ -399,6 +399,15 @@ groups:
           description: "Run brolga doctor for the cause, or read the log of a standalone writer."
           runbook: "docs/operate/runbook.md#brolgatablegaps"
 
+      - alert: BrolgaTableLost
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="table_lost"}) > 0
+        for: 1m
+        labels: {severity: warning, finding: table_lost}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: A table has vanished, and its writer has begun a new one"
+          description: "Run brolga doctor for the cause, or read the log of a standalone writer."
+          runbook: "docs/operate/runbook.md#brolgatablelost"
+
       - alert: BrolgaTableMaintenanceFailing
         expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="table_maintenance_failing"}) > 0
         for: 15m

@@ -40,6 +40,8 @@ type TableContents struct {
 	// since the last reset.
 	MissedOffsets int64      `json:"missedOffsets"`
 	Gaps          []TableGap `json:"gaps,omitempty"`
+	// Lost is set, until a reset, if the table replaces one that has vanished.
+	Lost bool `json:"lost,omitempty"`
 	// Columns is set only in the description of a single table.
 	Columns []TableColumn `json:"columns,omitempty"`
 }

@@ -18,6 +18,9 @@ const MaxTables = 10_000
 // TableGroup is the group without members to which table writers copy their offsets.
 const TableGroup = "brolga-tables"
 
+// TableLoss explains TableContents.Lost in a clause.
+const TableLoss = "the writer did not find the topic's earlier table and began a new one, which lacks the rows of any expired records"
+
 // TableQuery selects the table of a topic, which need not exist, or all tables if Topic is empty.
 type TableQuery struct {
 	Topic string `json:"topic,omitempty"`
@@ -73,6 +76,9 @@ func (t *Table) Problems() (all []health.TableProblem) {
 	case t.Behind:
 		add(health.TableBehind, "the writer has not caught up for "+health.FormatDuration(time.Duration(t.StaleMs)*time.Millisecond))
 	}
+	if t.Lost {
+		add(health.TableLost, TableLoss)
+	}
 	if len(t.Gaps) > 0 {
 		add(health.TableGaps, t.Gaps[len(t.Gaps)-1].String())
 	}
@@ -91,5 +97,5 @@ func (g TableGap) String() string {
 func OtherClustersTable(topic, clusterID string) string {
 	return fmt.Sprintf("The table belongs to another cluster, %s. If that is still in use, give this one its own tables.url or "+
 		"tables.namespace. Otherwise, take the table over with brolga table reset %[2]s --to earliest (or --to current after a restore "+
-		"or a failover), or remove it with brolga table delete %[2]s --force.", clusterID, topic)
+		"or a failover), or remove it with brolga table delete %[2]s --force; the rows of expired records will not return.", clusterID, topic)
 }

@@ -50,7 +50,7 @@ func Evaluate(o Observations) Report {
 		GroupLate, GroupLateWithoutMembers, GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned)
 	blocked, _ := use(e, "transactions", o.Blocked, GroupBlocked)
 	queues, _ := use(e, "share groups", o.Queues, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull)
-	tables, _ := use(e, "tables", o.Tables, TableBlocked, TableBehind, TableGaps, TableMaintenanceFailing)
+	tables, _ := use(e, "tables", o.Tables, TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing)
 	connect, _ := use(e, "connectors", o.Connect, ConnectorFailed, ConnectUnreachable)
 	e.Checked = append(e.Checked, StatusUnknown)
 	if brokers.Probed {

@@ -141,6 +141,7 @@ var faults = []struct {
 	{mirror(MirrorOffsetsStale, ""), "Group offsets are outdated in mirror old.", "Mirror old: why."},
 	{table(TableBlocked), "Copying is blocked for table t.", "Topic t: why."},
 	{table(TableBehind), "Copying is behind for table t.", "Topic t: why."},
+	{table(TableLost), "Copying has started over for table t.", "Topic t: why."},
 	{table(TableGaps), "Records are missing from table t.", "Topic t: why."},
 	{table(TableMaintenanceFailing), "Maintenance is failing for table t.", "Topic t: why."},
 	{backups(Backups{}), allWell, ""},

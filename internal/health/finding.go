@@ -66,6 +66,7 @@ const (
 	TableBlocked            Name = "table_blocked"
 	TableBehind             Name = "table_behind"
 	TableGaps               Name = "table_gaps"
+	TableLost               Name = "table_lost"
 	TableMaintenanceFailing Name = "table_maintenance_failing"
 )
 
@@ -79,7 +80,7 @@ func Names() []Name {
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy, CertificateExpiring,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale,
 		GroupBlocked, GroupLate, GroupLateWithoutMembers, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull,
-		TableBlocked, TableBehind, TableGaps, TableMaintenanceFailing,
+		TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing,
 		ConnectorFailed, ConnectUnreachable,
 		StatusUnknown,
 		GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned,

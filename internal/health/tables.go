@@ -17,6 +17,8 @@ func (e *evaluation) checkTables(all []TableProblem) {
 				"does not wait for its table, so raise it if records could expire first."},
 		{Name: TableGaps, Summary: "records are missing from ",
 			Remedy: "Raise the topic's retention to prevent more gaps. To accept these, run brolga table reset TOPIC --to current."},
+		{Name: TableLost, Summary: "copying has started over for ",
+			Remedy: "Check tables.url and its volume or catalog. To accept the new table, run brolga table reset TOPIC --to current."},
 		{Name: TableMaintenanceFailing, Summary: "maintenance is failing for ",
 			Remedy: "Rows are still added, but files pile up. Check that the writer may list, read and delete objects in tables.url."},
 	} {

@@ -3,6 +3,8 @@ package manage
 import (
 	"fmt"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
 )
 
 // TableQuery is a program that shows the first rows of a table.
@@ -75,6 +77,9 @@ func (d TableDescription) Warnings() (all []string) {
 	if t := d.Table; t != nil {
 		add("This cluster cannot copy all records: ", t.Problem)
 		add("Maintenance is failing: ", t.MaintenanceProblem)
+		if t.Lost {
+			add("The table was lost: ", adminapi.TableLoss+". To accept that, run brolga table reset "+t.Topic+" --to current.")
+		}
 		for _, gap := range t.Gaps {
 			add("The table has a gap: ", gap.String())
 		}

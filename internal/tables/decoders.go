@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/column"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
@@ -30,12 +31,14 @@ type registryError struct{ error }
 // decoders finds the schemas of one round's records. It bypasses the client's cache, which may remember an ID as unknown from
 // before the record was written.
 type decoders struct {
-	registry func() (*schemaclient.Client, error)
+	registry func() (*subjects, error)
 	lookups  map[schema.ID]*lookup
 	bytes    int
 	maxBytes int
 	// subject says whether the topic has a subject for its values, once that is known.
 	subject *bool
+	// settled is when every server of the registry should have the schemas of the round's records.
+	settled time.Time
 }
 
 // lookup is a schema, or the reason why its records are errors.
@@ -77,7 +80,7 @@ func (ds *decoders) find(ctx context.Context, record *kgo.Record) (*decoder, []b
 	l := ds.lookups[id]
 	if l == nil {
 		l = new(lookup)
-		l.schema, l.err = ds.load(ctx, id, data.Subject)
+		l.schema, l.err = ds.load(ctx, id)
 		ds.lookups[id] = l
 		ds.bytes += lookupBytes
 	}
@@ -98,8 +101,10 @@ func (ds *decoders) find(ctx context.Context, record *kgo.Record) (*decoder, []b
 func (ds *decoders) hasSubject(ctx context.Context, subject string) (bool, error) {
 	if ds.subject == nil {
 		client, err := ds.registry()
-		if client != nil {
-			_, err = client.Version(schemaclient.RequireCurrent(ctx), subject, schemaclient.Latest)
+		if client != nil && err == nil {
+			_, err = askTwice(sr.WithParams(ctx, sr.ShowDeleted), ds.settled, func(ctx context.Context) (schemaclient.Definition, error) {
+				return client.Version(ctx, subject, schemaclient.Latest)
+			})
 		}
 		if err != nil && !schemaclient.IsNotFound(err) {
 			return false, registryError{fmt.Errorf("failed to query the schema registry: %w", err)}
@@ -131,7 +136,7 @@ func (ds *decoders) decoderOf(l *lookup, id schema.ID, message []int) *decoder {
 	return d
 }
 
-func (ds *decoders) load(ctx context.Context, id schema.ID, subject string) (*schema.Schema, error) {
+func (ds *decoders) load(ctx context.Context, id schema.ID) (*schema.Schema, error) {
 	client, err := ds.registry()
 	if err != nil {
 		return nil, registryError{err}
@@ -139,14 +144,7 @@ func (ds *decoders) load(ctx context.Context, id schema.ID, subject string) (*sc
 	if client == nil {
 		return nil, errors.New("no schema registry is configured")
 	}
-	source, err := fetchSchema(ctx, client, id, subject)
-	if err != nil { // the registry may not have caught up with the producer's
-		ctx = schemaclient.RequireCurrent(ctx)
-		source, err = fetchSchema(ctx, client, id, subject)
-	}
-	if err != nil && !concernsOneSchema(ctx, client, subject, err) {
-		err = registryError{fmt.Errorf("failed to query the schema registry: %w", err)}
-	}
+	source, err := ds.fetchSchema(ctx, client, id)
 	if err != nil {
 		return nil, err
 	}
@@ -157,24 +155,31 @@ func (ds *decoders) load(ctx context.Context, id schema.ID, subject string) (*sc
 	return s, err
 }
 
-func fetchSchema(ctx context.Context, client *schemaclient.Client, id schema.ID, subject string) (schema.Source, error) {
-	definition, err := client.Definition(ctx, id, subject)
-	if err != nil {
-		return schema.Source{}, err
+// fetchSchema returns a registryError unless the failure is due to the ID, which any producer can choose.
+func (ds *decoders) fetchSchema(ctx context.Context, client *subjects, id schema.ID) (source schema.Source, _ error) {
+	d, err := askTwice(ctx, ds.settled, func(ctx context.Context) (schemaclient.Definition, error) { return client.definition(ctx, id) })
+	if current := schemaclient.RequireCurrent(ctx); isRejection(err) && client.canLookUp(current) {
+		if d, err = client.definition(current, id); isRejection(err) { // asked again, because an outage may just have ended
+			return source, errors.New("the registry does not let the writer read it") // its own words may name a subject
+		}
 	}
-	return client.Source(ctx, definition)
+	if err == nil { // references may be in any subject, because registering one requires access to it
+		source, err = askTwice(ctx, ds.settled, func(ctx context.Context) (schema.Source, error) { return client.Source(ctx, d) })
+	}
+	if err != nil && !isAbsent(err) && !errors.Is(err, schema.ErrLimit) {
+		err = registryError{fmt.Errorf("failed to query the schema registry: %w", err)}
+	}
+	return source, err
 }
 
-// concernsOneSchema reports whether a lookup has failed because of its ID, which any producer can choose, and not because the
-// registry or the writer's access to it is broken. After a rejection, the test is whether the topic's own subject can be looked up.
-func concernsOneSchema(ctx context.Context, client *schemaclient.Client, subject string, err error) bool {
-	if schemaclient.IsNotFound(err) || errors.Is(err, schema.ErrLimit) {
-		return true
+// askTwice repeats a failed request, no earlier than settled, because the server may not have caught up with the producer's.
+func askTwice[T any](ctx context.Context, settled time.Time, ask func(context.Context) (T, error)) (T, error) {
+	result, err := ask(ctx)
+	if err == nil {
+		return result, nil
 	}
-	response, ok := errors.AsType[*sr.ResponseError](err)
-	if !ok || response.StatusCode >= http.StatusInternalServerError || schemaclient.IsOutage(err) {
-		return false
+	if err := sched.Sleep(ctx, time.Until(settled)); err != nil {
+		return result, err
 	}
-	_, err = client.Version(ctx, subject, schemaclient.Latest)
-	return err == nil || schemaclient.IsNotFound(err)
+	return ask(schemaclient.RequireCurrent(ctx))
 }

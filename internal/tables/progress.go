@@ -26,6 +26,9 @@ type progress struct {
 	// Diverged has, for each partition that has lost records that were copied, the offset from which its log differs. It is
 	// stored because the log may grow until the loss can no longer be seen.
 	Diverged map[int32]divergence `json:"diverged,omitempty"`
+	// Lost is set, until a reset, if the table replaces one that has vanished. LossUnknown is set until the group has been asked.
+	Lost        bool `json:"lost,omitempty"`
+	LossUnknown bool `json:"lossUnknown,omitempty"`
 
 	AppendedMs    int64               `json:"appendedMs,omitempty"`
 	ErrorRows     int64               `json:"errorRows,omitempty"`
@@ -93,7 +96,8 @@ func (p *progress) checkSource(s *source) error {
 		return blockedError(adminapi.OtherClustersTable(s.name, p.ClusterID))
 	case p.TopicID != s.topicID():
 		return blockedError(fmt.Sprintf("The topic was re-created, and the table has the rows of the old one. Continue the table with "+
-			"brolga table reset %[1]s --to earliest (or --to current after a restore), or remove it with brolga table delete %[1]s.", s.name))
+			"brolga table reset %[1]s --to earliest (or --to current after a restore), or remove it with brolga table delete %[1]s; "+
+			"the rows of the old topic and of expired records will not return.", s.name))
 	case len(p.Diverged) > 0:
 		partition := slices.Min(slices.Collect(maps.Keys(p.Diverged)))
 		return blockedError(fmt.Sprintf("The log of partition %d %v, so the table may have rows that the topic has lost. To keep them "+

@@ -23,7 +23,7 @@ const (
 	ResetCurrent ResetTarget = "current"
 )
 
-// Reset is a plan to attach a table to the topic that now has its name. It removes no rows, and acknowledges the table's gaps.
+// Reset is a plan to attach a table to the topic that now has its name. It removes no rows, and acknowledges gaps and a loss.
 type Reset struct {
 	// SameTopic is false if the cluster ID or the topic ID has changed. Equal offsets then need not be the same records.
 	SameTopic  bool
@@ -100,7 +100,7 @@ func (w *Warehouse) PlanReset(
 		p.Positions[partition] = at
 	}
 	p.ClusterID, p.TopicID = s.clusterID, s.topicID()
-	p.Diverged, p.Gaps = nil, nil
+	p.Diverged, p.Gaps, p.Lost = nil, nil, false
 	return r, nil
 }
 

@@ -59,7 +59,7 @@ func (r *round) run(ctx context.Context, topic string) (err error) {
 	}
 	r.table, err = r.w.o.Warehouse.Load(ctx, topic)
 	if errors.Is(err, iceberg.ErrNoTable) {
-		r.table, err = r.create(ctx)
+		r.table, err = r.create(ctx, iceberg.WasDropped(err))
 	}
 	if err != nil {
 		return err
@@ -71,13 +71,16 @@ func (r *round) run(ctx context.Context, topic string) (err error) {
 		return err
 	}
 	r.verified = true
+	r.progress.checkLoss(ctx, r.source)
 	r.progress.extend(len(r.source.partitions))
 	r.ends, r.obstacle = r.source.offsets(ctx, logEnd)
 	if int64(len(r.table.JSON)) > r.w.limits.metadata {
 		return errMetadataMemory
 	}
 	r.source.reads.RecordBytes = r.w.limits.row
-	if r.rows, err = newRows(r.table, r.progress, r.w.limits, &decoders{registry: sync.OnceValues(r.w.o.Registry)}); err != nil {
+	registry := sync.OnceValues(func() (*subjects, error) { return r.w.subjectsOf(ctx, topic) })
+	schemas := &decoders{registry: registry, maxBytes: int(r.w.limits.schemas), settled: time.Now().Add(r.w.o.RegistryLag)}
+	if r.rows, err = newRows(r.table, r.progress, r.w.limits, schemas); err != nil {
 		return err
 	}
 	err = r.readPartitions(ctx)
@@ -95,12 +98,13 @@ func (r *round) run(ctx context.Context, topic string) (err error) {
 }
 
 // create adds a table that starts with the records that the topic has now.
-func (r *round) create(ctx context.Context) (*iceberg.Table, error) {
+func (r *round) create(ctx context.Context, dropped bool) (*iceberg.Table, error) {
 	starts, err := r.source.offsets(ctx, logStart)
 	if err != nil {
 		return nil, err
 	}
-	p := progress{ClusterID: r.source.clusterID, TopicID: r.source.topicID()}
+	p := progress{ClusterID: r.source.clusterID, TopicID: r.source.topicID(), LossUnknown: !dropped}
+	p.checkLoss(ctx, r.source)
 	for partition := range int32(len(r.source.partitions)) {
 		p.Positions = append(p.Positions, position{starts[partition], unknownEpoch})
 	}

@@ -61,7 +61,6 @@ type rows struct {
 }
 
 func newRows(t *iceberg.Table, p *progress, l limits, d *decoders) (_ *rows, err error) {
-	d.maxBytes = int(l.schemas)
 	r := &rows{table: t, progress: p, limits: l, decoders: d, startMs: time.Now().UnixMilli()}
 	r.schema, r.raw, err = t.Schema().Union(kafkaFields(), t.NextSchemaID())
 	return r, err

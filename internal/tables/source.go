@@ -132,13 +132,16 @@ func (s *source) endOfEpoch(ctx context.Context, partition, epoch int32) (positi
 	return position{p.EndOffset, p.LeaderEpoch}, kerr.ErrorForCode(p.ErrorCode)
 }
 
-// publish commits positions to a group, so that the usual views show the lag. Writers never read them.
-func (s *source) publish(ctx context.Context, positions []position) error {
+// publish commits positions to a group, so that the usual views show the lag. Writers never resume from them.
+func (s *source) publish(ctx context.Context, p *progress) error {
+	if p.LossUnknown { // a commit would overwrite the evidence
+		return errors.New("failed to read the group; check that it is available, and that the writer has the Read permission on it")
+	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	var offsets kadm.Offsets
-	for partition, at := range positions {
-		offsets.AddOffset(s.name, int32(partition), at.Offset, at.Epoch)
+	for partition, at := range p.Positions {
+		offsets.Add(kadm.Offset{Topic: s.name, Partition: int32(partition), At: at.Offset, LeaderEpoch: at.Epoch, Metadata: s.mark()})
 	}
 	return kadm.NewClient(s.client).CommitAllOffsets(ctx, adminapi.TableGroup, offsets)
 }

@@ -101,6 +101,9 @@ func (w *Writer) report(j *job, r *round, began time.Time, err error) adminapi.T
 	if status.MissedOffsets > before.MissedOffsets && len(status.Gaps) > 0 {
 		w.o.Log.Warn("Records were deleted before they were copied to a table", "topic", status.Topic, "offsets", status.MissedOffsets)
 	}
+	if status.Lost && !before.Lost {
+		w.o.Log.Warn("A table was lost: "+adminapi.TableLoss, "topic", status.Topic)
+	}
 	return status.TableProgress
 }
 
@@ -121,7 +124,7 @@ func (w *Writer) schedule(j *job, state adminapi.TableState, began time.Time, un
 func (w *Writer) publish(ctx context.Context, j *job, r *round, logFailure bool) {
 	p, err := progressOf(r.table)
 	if err == nil {
-		err = r.source.publish(ctx, p.Positions)
+		err = r.source.publish(ctx, p)
 	}
 	if err == nil {
 		j.published = r.table.Properties[progressProperty]

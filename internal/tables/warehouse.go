@@ -77,7 +77,7 @@ func (w *Warehouse) Describe(ctx context.Context, topic string) (adminapi.TableC
 func contentsOf(t *iceberg.Table, p *progress) adminapi.TableContents {
 	s, _ := t.Current()
 	return adminapi.TableContents{
-		UUID: t.UUID, ClusterID: p.ClusterID, Location: t.Location, Snapshots: len(t.Snapshots),
+		UUID: t.UUID, ClusterID: p.ClusterID, Location: t.Location, Snapshots: len(t.Snapshots), Lost: p.Lost,
 		Rows: s.Count("total-records"), Files: s.Count("total-data-files"), Bytes: s.Count("total-files-size"),
 		AppendedMs: p.AppendedMs, ErrorRows: p.ErrorRows, LastError: p.LastError, MissedOffsets: p.MissedOffsets, Gaps: p.Gaps,
 	}

@@ -30,7 +30,7 @@ type Topic struct {
 	Retention time.Duration // of the rows; 0 is unlimited
 }
 
-// WriterOptions configure a Writer. All are required.
+// WriterOptions configure a Writer. Secured, SharedSubjects and RegistryLag are optional.
 type WriterOptions struct {
 	Warehouse *Warehouse
 	// Client has the seed brokers and the security settings.
@@ -38,6 +38,12 @@ type WriterOptions struct {
 	// Registry is called once in each round that meets a schema ID. An error fails the round. If the client is nil, such records
 	// become error rows.
 	Registry func() (*schemaclient.Client, error)
+	// RegistryLag is how far a server of the registry may be behind without knowing. A round waits that long, once, for unknown IDs.
+	RegistryLag time.Duration
+	// Secured is called after Registry. If it returns true, a table uses only its topic's subjects and SharedSubjects, which are
+	// names, or prefixes that end with *. An error fails the round.
+	Secured        func(context.Context, *kgo.Client) (bool, error)
+	SharedSubjects []string
 	// Topics returns the tables to write now. It is called concurrently, and for each commit.
 	Topics func() []Topic
 	// Interval is the time between the rounds of a table that is current.

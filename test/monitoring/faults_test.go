@@ -498,5 +498,7 @@ func TestAlertsForTables(t *testing.T) {
 	s.brolga("topic alter t --set table.enable=true")
 	s.fires("BrolgaTableGaps")
 	s.never(`alertname="BrolgaTableBehind"`)
+	s.must(os.Rename(filepath.Join(store, "kafka", "t"), filepath.Join(store, "elsewhere")))
+	s.fires("BrolgaTableLost")
 	s.firesWithin(7*time.Minute, "BrolgaTableBehind")
 }

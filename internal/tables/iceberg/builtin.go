@@ -25,6 +25,9 @@ const tombstone = `{"dropped":true}`
 // errDropped is the certain form of ErrNoTable: there is a tombstone.
 var errDropped = fmt.Errorf("%w", ErrNoTable)
 
+// WasDropped reports whether an error of Catalog.Load says that the table was removed by Drop, and has not just vanished.
+func WasDropped(err error) bool { return errors.Is(err, errDropped) }
+
 // builtIn is a catalog that lives in the store. A table's current metadata is metadata/vN.metadata.json with the highest N.
 type builtIn struct {
 	store     objstore.Backend
@@ -104,7 +107,7 @@ func (b *builtIn) read(ctx context.Context, name string, versions []int) (*Table
 	// A copy of a table refers to the files of the original, which its garbage collection would delete.
 	if want := b.store.URL() + "/" + b.dir(name); t.Location != want {
 		return nil, fmt.Errorf("the table in %s was created in %s. A table cannot be moved or copied: use the original location, "+
-			"or run brolga table delete and create it again", want, t.Location)
+			"or run brolga table delete and create it again, but the rows of expired records will not return", want, t.Location)
 	}
 	return t, nil
 }
@@ -129,7 +132,8 @@ func (b *builtIn) Create(ctx context.Context, name string, schema Schema, proper
 		return nil, err
 	}
 	if len(versions) == 0 && len(files) > 0 { // a new table would silently lack the rows whose records have expired
-		return nil, fmt.Errorf("%s/%s has files, but no table's metadata; restore it, or remove that directory", b.store.URL(), b.dir(name))
+		return nil, fmt.Errorf("%s/%s has files, but no table's metadata; restore it, or remove that directory, "+
+			"but the rows of expired records will not return", b.store.URL(), b.dir(name))
 	}
 	const noPartitionFields = 999 // their IDs start at 1000
 	return b.write(ctx, name, highest(versions)+1, Metadata{

@@ -103,8 +103,8 @@ func (g *garbage) spare(ctx context.Context, t *Table, expired []int64) error {
 				name := path.Base(e.File.Path)
 				delete(g.files, name)
 				if t.Owns(name) && g.listed[name] == "" {
-					g.missing = fmt.Errorf("the data file %s is missing, so queries fail; restore it, or delete the table and create it again",
-						e.File.Path)
+					g.missing = fmt.Errorf("the data file %s is missing, so queries fail; restore it, or delete the table and create it again, "+
+						"but the rows of expired records will not return", e.File.Path)
 				}
 			}
 		}

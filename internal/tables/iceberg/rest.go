@@ -73,7 +73,13 @@ func (r *rest) callForTable(ctx context.Context, name, method, path string, requ
 }
 
 func (r *rest) Load(ctx context.Context, name string) (*Table, error) {
-	return r.callForTable(ctx, name, http.MethodGet, r.tablePath(name), nil)
+	t, err := r.callForTable(ctx, name, http.MethodGet, r.tablePath(name), nil)
+	if errors.Is(err, ErrNoTable) {
+		if _, err := r.store.Read(ctx, r.tombstoneFile(name), int64(len(tombstone))); err == nil {
+			return nil, errDropped
+		}
+	}
+	return t, err
 }
 
 func (r *rest) Create(ctx context.Context, name string, schema Schema, properties map[string]string) (*Table, error) {
@@ -92,8 +98,15 @@ func (r *rest) Create(ctx context.Context, name string, schema Schema, propertie
 	// A table that was renamed keeps its directory, so its successor needs another.
 	location := r.store.URL() + "/" + r.namespace + "/" + name + "/" + randomName()
 	request := object{"name": name, "location": location, "schema": schema, "properties": all}
-	return r.callForTable(ctx, name, http.MethodPost, r.tablesPath(), request)
+	t, err := r.callForTable(ctx, name, http.MethodPost, r.tablesPath(), request)
+	if err == nil {
+		_ = r.store.Delete(ctx, r.tombstoneFile(name)) // a writer without maintenance may lack the permission
+	}
+	return t, err
 }
+
+// tombstoneFile exists from Drop to Create, because the catalog keeps no trace of a dropped table.
+func (r *rest) tombstoneFile(name string) string { return r.namespace + "/" + name + "/dropped.json" }
 
 func (r *rest) commit(ctx context.Context, c *Change) (*Table, error) {
 	base := c.base
@@ -144,6 +157,9 @@ func (r *rest) Drop(ctx context.Context, name, property string) error {
 	}
 	// Without access to the store, the files would outlive the only reference to them.
 	if _, err := listFiles(ctx, r.store, dir); err != nil {
+		return err
+	}
+	if err := r.store.Put(ctx, r.tombstoneFile(name), []byte(tombstone)); err != nil {
 		return err
 	}
 	if err := r.call(ctx, http.MethodDelete, r.tablePath(name), nil, nil); err != nil {

@@ -61,7 +61,7 @@ func (t *Table) objectName(location string) (string, error) {
 	name = strings.TrimSuffix(name, "/")
 	if !ok || !fs.ValidPath(name) {
 		return "", fmt.Errorf("the table refers to %s, which is outside tables.url (%s). A table cannot be moved: put it back, "+
-			"or run brolga table delete and create it again", location, t.store.URL())
+			"or run brolga table delete and create it again, but the rows of expired records will not return", location, t.store.URL())
 	}
 	return name, nil
 }

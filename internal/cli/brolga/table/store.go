@@ -128,7 +128,7 @@ func resetCommand(env *process.Env) *cobra.Command {
 	cmd := withConfigFlag(topicCommand(env, native.Spec{
 		Use: "reset TOPIC", Short: "Set the offsets from which a table continues", Effect: native.Destroys,
 		Long: "Set the offsets from which a table continues, and acknowledge its gaps. No rows are removed. Use --to earliest after the " +
-			"topic was re-created, and --to current after a gap or a diverged log." + credentialsHelp,
+			"topic was re-created, and --to current after a gap, a lost table or a diverged log." + credentialsHelp,
 		Example: "brolga table reset orders --to earliest\nbrolga table reset orders --to current --offset 0=1500",
 	}, func(c action.Call, topic string) error { return reset(c, topic, to, offsets) }, action.AtLeastOne("to")))
 	flagtype.ChoiceFlag(env, cmd, &to, "to", "where each partition continues", "earliest", "latest", "current")
@@ -174,8 +174,8 @@ func deleteCommand(env *process.Env) *cobra.Command {
 	var force bool
 	cmd := withConfigFlag(topicCommand(env, native.Spec{
 		Use: "delete TOPIC", Short: "Stop a table and delete its files", Effect: native.Destroys,
-		Long: "Stop a table and delete its files. The topic and its records are kept. A standalone writer creates the table again, " +
-			"unless you first remove the topic from its configuration." + credentialsHelp,
+		Long: "Stop a table and delete its files. The topic and its records are kept, but the rows of expired records will not " +
+			"return. A standalone writer creates the table again, unless you first remove the topic from its configuration." + credentialsHelp,
 		Example: "brolga table delete orders",
 	}, func(c action.Call, topic string) error { return remove(c, topic, force) }))
 	cmd.Flags().BoolVar(&force, "force", false, "delete the table even if another cluster has written it")

@@ -82,6 +82,7 @@ func printTables(c action.Call, all ...adminapi.Table) {
 		}
 		note(t.Behind, "behind")
 		note(t.Lag > 0, fmt.Sprint("lag ", t.Lag))
+		note(t.Lost, "its earlier files were lost")
 		note(t.MissedOffsets > 0, fmt.Sprint("missed offsets: ", t.MissedOffsets))
 		note(t.MaintenanceProblem != "", "maintenance is failing")
 		note(t.State == adminapi.TableStopped && t.Problem != "", "it belongs to another cluster")
