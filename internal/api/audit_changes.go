@@ -81,7 +81,8 @@ func (a *API) isAudited(c *Call, req wire.Request) bool {
 	}
 	switch req := req.(type) {
 	case *wire.OffsetCommitRequest: // an offset reset is a commit from outside the group
-		return req.GenerationIdOrMemberEpoch < 0
+		ownTable := req.GroupId == adminapi.TableGroup && stateOf(c.Conn).softwareName == adminapi.TableGroup && a.MayBeNode(c.Conn)
+		return req.GenerationIdOrMemberEpoch < 0 && !ownTable
 	case *wire.LeaveGroupRequest: // a member that leaves names only itself, by its ID
 		return len(req.Members) > 1 || slices.ContainsFunc(req.Members, func(m wire.LeaveGroupRequestMemberIdentity) bool {
 			return m.MemberId == "" || m.Reason != nil && strings.Contains(*m.Reason, "admin")

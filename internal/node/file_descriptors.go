@@ -63,7 +63,7 @@ func (n *Node) logStorageRetry(name string, err error) {
 	}
 }
 
-// MaxWebConns returns the number of file descriptors reserved for connections to a console in the same process.
+// MaxWebConns returns the number of file descriptors reserved for connections to each of the console, registry and table catalog.
 func (n *Node) MaxWebConns() int { return n.descriptors.web }
 
 // MaxProxyConns is the same for the HTTP proxy, whose streams need many more.

@@ -175,7 +175,7 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 		n.descriptors.clients = max(1, n.descriptors.clients-n.descriptors.web)
 	}
 	if config.ServesTableCatalog(cfg.String) {
-		n.descriptors.clients = max(1, n.descriptors.clients-n.MaxCatalogConns())
+		n.descriptors.clients = max(1, n.descriptors.clients-n.descriptors.web)
 	}
 	if cfg.String("http.proxy.listener") != web.Off {
 		n.descriptors.proxy = min(n.descriptors.clients/4+2, 4096)

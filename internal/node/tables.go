@@ -83,9 +83,6 @@ func (n *Node) ExportedTopics() map[string]time.Duration {
 	return exported
 }
 
-// MaxCatalogConns returns the number of connections that the table catalog may have.
-func (n *Node) MaxCatalogConns() int { return n.descriptors.web/4 + 2 }
-
 // IsSecured reports whether the node authenticates or authorizes its clients.
 func (n *Node) IsSecured() bool {
 	return n.security.Authorizer() != nil || n.security.ConsoleAccess().Secured

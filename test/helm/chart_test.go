@@ -31,6 +31,7 @@ func TestMistakesInValuesAreRejected(t *testing.T) {
 	for _, c := range []struct{ values, want string }{
 		{`{"replica": 3}`, "'replica' not allowed"},
 		{`{"tables": {"url": "file:///tables"}}`, "/tables/url"},
+		{`{"tables": {"sharedSubjects": ["a"]}}`, "requires tables.url"},
 		{`{"tables": {"allowedTopics": ["a"]}}`, "requires tables.url"},
 		{`{"tableWriter": {"enabled": true, "topics": ["a"]}}`, "tables.url in its config"},
 		{`{"replicas": 0}`, "/replicas"},
@@ -141,6 +142,25 @@ func TestTableWritersGetTheirOwnSettings(t *testing.T) {
 	} {
 		if n := strings.Count(out, want); n != 1 {
 			t.Errorf("%s occurs %d times, want once", want, n)
+		}
+	}
+}
+
+func TestTableWritersGetTheirSharedSubjects(t *testing.T) {
+	const values = `{"tables": {"url": "s3://lake/a", "sharedSubjects": ["a.*", "b"]}, "tableWriter": {"enabled": true, "topics": ["c"],
+		"sharedSubjects": ["com.shop.*", "money-value"], "config": {"tables.url": "s3://lake/c"}}}`
+	out, err := run(values, tool(t, "helm"), "template", "brolga", chart, "--values", "-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	out = strings.Join(strings.Fields(out), " ")
+	for _, want := range []string{
+		`KAFKA_TABLES_SHARED_SUBJECTS value: "a.*,b"`, "--override=tables.shared.subjects=com.shop.*,money-value",
+		"name: com.shop. operations: - Describe patternType: prefixed principal: User:brolga-table-writer",
+		"name: money operations: - Describe principal: User:brolga-table-writer",
+	} {
+		if !strings.Contains(out, want) {
+			t.Errorf("the manifests lack %s", want)
 		}
 	}
 }

@@ -183,12 +183,16 @@ tables:
   url: ""
   # Topics that may be exported, as names or as prefixes that end with *. With auth.enabled, empty allows none.
   allowedTopics: []
+  # With auth.enabled, the subjects that every table may use besides its topic's own, as names or as prefixes that end with *.
+  sharedSubjects: []
 
 # A standalone table writer, for busy topics. Do not also set table.enable on its topics.
 tableWriter:
   enabled: false
   # The topics to copy. The user brolga-table-writer is allowed to read them.
   topics: []
+  # Like tables.sharedSubjects. The user is allowed to read them, so also list the subjects that the topics' schemas reference.
+  sharedSubjects: []
   # Properties of the writer. tables.url is required. See docs/operate/services.md.
   config: {}
   # A Secret like storage.existingSecret, or an existing service account with an IAM role or an Azure identity.

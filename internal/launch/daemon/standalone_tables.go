@@ -29,6 +29,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/registry"
+	"github.com/brolga-io/brolga/internal/registry/clusterauth"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/tables"
 	"github.com/brolga-io/brolga/internal/web"
@@ -86,6 +87,7 @@ func startTableWriter(props config.Properties, log *slog.Logger) (*tableService,
 	if o.Registry, err = takeTableRegistry(u, o.Client); err != nil {
 		return nil, err
 	}
+	o.Secured, o.RegistryLag = detectSecured(security), externalRegistryLag
 	s, err := newTableService(cfg, o)
 	if err != nil {
 		return nil, err
@@ -97,6 +99,19 @@ func startTableWriter(props config.Properties, log *slog.Logger) (*tableService,
 	s.run()
 	log.Info("The table writer has started", "topics", len(topics))
 	return s, nil
+}
+
+// detectSecured returns tables.WriterOptions.Secured. A cluster is secured if the writer logs in, or unless it says that it has no
+// authorizer. Only that answer is asked for again, because the cluster may get one.
+func detectSecured(security client.Props) func(context.Context, *kgo.Client) (bool, error) {
+	certificate := cmp.Or(security["ssl.keystore.location"], security["ssl.keystore.key"])
+	secured := strings.HasPrefix(security["security.protocol"], "SASL_") || certificate != ""
+	return func(ctx context.Context, kafka *kgo.Client) (_ bool, err error) {
+		if !secured {
+			secured, err = clusterauth.HasAuthorizer(ctx, kafka)
+		}
+		return secured, err
+	}
 }
 
 // takeTableConfig validates the keys that the writer shares with a broker.

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/fair"
@@ -65,6 +67,7 @@ func newTableService(cfg *config.Static, o tables.WriterOptions) (_ *tableServic
 	}
 	o.Interval = time.Duration(cfg.Long("tables.interval.ms")) * time.Millisecond
 	o.Maintenance = cfg.Bool("tables.maintenance")
+	o.SharedSubjects = cfg.List("tables.shared.subjects")
 	s := &tableService{cfg: cfg, warehouse: o.Warehouse, writer: tables.NewWriter(o), reads: fair.NewSemaphore[string](2, 1)}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s, nil
@@ -159,7 +162,13 @@ func (n *instance) serveTables() error {
 	if err != nil {
 		return err
 	}
-	s, err := newTableService(n.cfg, tables.WriterOptions{Client: o.Client, Registry: schemas.client, Topics: n.tableTopics, Log: n.log})
+	software := kgo.SoftwareNameAndVersion(adminapi.TableGroup, "1") // keeps the writer's commits out of the audit log
+	writer := tables.WriterOptions{Client: append(o.Client, software), Registry: schemas.client, Topics: n.tableTopics, Log: n.log}
+	writer.Secured = func(context.Context, *kgo.Client) (bool, error) { return n.IsSecured(), nil }
+	if schemas.local == nil {
+		writer.RegistryLag = externalRegistryLag
+	}
+	s, err := newTableService(n.cfg, writer)
 	if err != nil {
 		return err
 	}
@@ -167,7 +176,6 @@ func (n *instance) serveTables() error {
 	s.closers = append(s.closers, schemas.close)
 	if config.ServesTableCatalog(n.cfg.String) {
 		o.TLS = n.Security().WebTLS(security.Tables)
-		o.MaxConns = n.MaxCatalogConns()
 		if err := n.secureService(&o, "table catalog"); err != nil {
 			return err
 		}

@@ -4,15 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/netip"
 	"net/url"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/records/schemas"
 	"github.com/brolga-io/brolga/internal/registry"
 	"github.com/brolga-io/brolga/internal/registry/validation"
@@ -22,6 +19,9 @@ import (
 
 // schemaTimeout limits a table writer's request to a schema registry.
 const schemaTimeout = 30 * time.Second
+
+// externalRegistryLag is tables.WriterOptions.RegistryLag for a registry that may not catch up on request, as brolga's does.
+const externalRegistryLag = time.Second
 
 // tableSchemas gives a broker's table writer the schemas of its cluster.
 type tableSchemas struct {
@@ -51,7 +51,7 @@ func (n *instance) newTableSchemas() (_ *tableSchemas, err error) {
 			}
 		}
 		o.URLs = []string{"http://localhost"}
-		o.Transport = s
+		o.Transport = s.local.TransportAs(registry.User{Principal: auth.User("brolga-tables"), ReadOnly: true, Source: allSubjects{}})
 	}
 	s.registry, err = schemaclient.New(o)
 	return s, err
@@ -83,25 +83,9 @@ func (s *tableSchemas) client() (*schemaclient.Client, error) {
 	return s.registry, nil // it asks the cluster, in case the image is outdated
 }
 
-// RoundTrip implements http.RoundTripper for the local registry. A producer can name any ID, so on a secured cluster an ID must belong
-// to a subject that may be exported. References are not restricted, because registering one requires access to it.
-func (s *tableSchemas) RoundTrip(r *http.Request) (*http.Response, error) {
-	subjects := allowedSubjects{"*"}
-	if strings.HasPrefix(r.URL.Path, "/schemas/") && s.n.IsSecured() {
-		subjects = s.n.cfg.List("tables.allowed.topics")
-	}
-	return s.local.TransportAs(registry.User{Principal: auth.User("brolga-tables"), ReadOnly: true, Source: subjects}).RoundTrip(r)
-}
+// allSubjects is the registry.PermissionSource of a writer, which itself decides what each table may use.
+type allSubjects struct{}
 
-// allowedSubjects is a registry.PermissionSource for patterns of config.MatchesTopic.
-type allowedSubjects []string
-
-func (a allowedSubjects) Permissions(_ context.Context, _ netip.Addr, topics []string) (registry.Permissions, error) {
-	granted := registry.Permissions{Topics: map[string]int32{}}
-	for _, topic := range topics {
-		if config.MatchesTopic(a, topic) {
-			granted.Topics[topic] = 1 << auth.Describe
-		}
-	}
-	return granted, nil
+func (allSubjects) Permissions(context.Context, netip.Addr, []string) (registry.Permissions, error) {
+	return registry.Permissions{Unrestricted: true}, nil
 }

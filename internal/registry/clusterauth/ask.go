@@ -1,6 +1,7 @@
 package clusterauth
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,16 +59,17 @@ func askBroker(ctx context.Context, broker *kgo.Broker, q adminapi.PermissionsQu
 	if !adminapi.IsUnsupported(err) {
 		return answer, err
 	}
-	// Any Kafka broker reveals whether it has an authorizer.
+	if has, err := HasAuthorizer(ctx, broker); has || err != nil {
+		return nil, cmp.Or(err, errCannotEnforce)
+	}
+	return &adminapi.Permissions{}, nil
+}
+
+// HasAuthorizer reports whether a broker has an authorizer. Any Kafka broker reveals that, to any user.
+func HasAuthorizer(ctx context.Context, broker kmsg.Requestor) (bool, error) {
 	req := kmsg.NewPtrDescribeACLsRequest()
 	req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeCluster, kmsg.ACLResourcePatternTypeLiteral
 	req.Operation, req.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
 	resp, err := req.RequestWith(ctx, broker)
-	if err != nil {
-		return nil, err
-	}
-	if resp.ErrorCode != kerr.SecurityDisabled.Code {
-		return nil, errCannotEnforce
-	}
-	return &adminapi.Permissions{}, nil
+	return err == nil && resp.ErrorCode != kerr.SecurityDisabled.Code, err
 }

@@ -29,6 +29,7 @@ restarts no pod. `brolga kubernetes run` adds the settings that differ between p
 {{- $_ := set $config "tables.url" $values.tables.url -}}
 {{- $_ = set $config "tables.listener" (printf "%s://0.0.0.0:8181" $scheme) -}}
 {{- with $values.tables.allowedTopics }}{{ $_ = set $config "tables.allowed.topics" . }}{{ end -}}
+{{- with $values.tables.sharedSubjects }}{{ $_ = set $config "tables.shared.subjects" . }}{{ end -}}
 {{- end -}}
 {{- /* Controllers use the store only to prepare a restore. */ -}}
 {{- if and (or .broker $values.diagnosticMode) (or $values.storage.url ($values.tables).url) -}}

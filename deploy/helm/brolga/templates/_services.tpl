@@ -29,6 +29,14 @@ The enabled standalone services as JSON, by component. The defaults repeat those
 {{- range (.Values.tableWriter).topics -}}
 {{- $reads = append $reads (dict "resource" "topic" "name" . "operations" (list "Read")) -}}
 {{- end -}}
+{{- /* The registry authorizes a subject as the topic with its name, without -key or -value. */ -}}
+{{- range (.Values.tableWriter).sharedSubjects -}}
+{{- $acl := dict "resource" "topic" "name" (regexReplaceAll "-(key|value)$" . "") "operations" (list "Describe") -}}
+{{- if and (hasSuffix "*" .) (ne . "*") -}}
+{{- $acl = merge (dict "name" (trimSuffix "*" .) "patternType" "prefixed") $acl -}}
+{{- end -}}
+{{- $reads = append $reads $acl | uniq -}}
+{{- end -}}
 {{- $writer := dict "port" 8181 "portName" "table-writer" "replicas" 1 "acls" $reads -}}
 {{- range $component, $pair := dict
   "console" (list .Values.console $console)

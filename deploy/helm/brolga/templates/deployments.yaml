@@ -86,6 +86,9 @@ spec:
             {{- end }}
             {{- if $writer }}
             - --override=topics={{ join "," $service.topics }}
+            {{- with $service.sharedSubjects }}
+            - {{ printf "--override=tables.shared.subjects=%s" (join "," .) | quote }}
+            {{- end }}
             {{- end }}
             {{- /* The writer's password must not be sent to another registry. */}}
             {{- if and (or $console $proxy (and $writer (not (hasKey $service.config "schema.registry.url")))) .Values.schemaRegistry.enabled }}

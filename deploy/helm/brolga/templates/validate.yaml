@@ -27,6 +27,7 @@
 {{- if and (not .url) (not ($.Values.tables).url) (or .endpoint .region .kmsKey .existingSecret) }}{{ fail "the storage settings require storage.url or tables.url" }}{{ end -}}
 {{- end -}}
 {{- if and (.Values.tables).allowedTopics (not .Values.tables.url) }}{{ fail "tables.allowedTopics requires tables.url" }}{{ end -}}
+{{- if and (.Values.tables).sharedSubjects (not .Values.tables.url) }}{{ fail "tables.sharedSubjects requires tables.url" }}{{ end -}}
 {{- with .Values.tableWriter -}}
 {{- if and .enabled (not (and .topics (get (.config | default dict) "tables.url"))) -}}
 {{- fail "tableWriter requires topics, and tables.url in its config" -}}
