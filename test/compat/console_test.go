@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -127,7 +128,7 @@ func consoleGroup(t *testing.T, a *api, b *harness.Broker) {
 		return nil
 	})
 	c.CloseAllowingRebalance()
-	waittest.Eventually(t, func() error {
+	waittest.Within(t, 20*time.Second, func() error { // before the session expires, after 45 s
 		if g := request[manage.Group](a, "GET", "groups/Pizza", nil); g.State != "Empty" || g.Why[0].Code != "no_members" {
 			return fmt.Errorf("group %+v", g)
 		}

@@ -133,7 +133,7 @@ func deleteRecords(t *testing.T, b *harness.Broker, topic string, before int64) 
 		t.Fatal(err)
 	}
 	first := filepath.Join(b.Dir, "data", topic+"-0", "00000000000000000000.log")
-	waittest.Eventually(t, func() error {
+	waittest.Within(t, 20*time.Second, func() error { // the default file.delete.delay.ms is a minute
 		if len(glob(t, first+"*")) > 0 {
 			return fmt.Errorf("%s still exists", first)
 		}

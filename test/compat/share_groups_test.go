@@ -57,7 +57,7 @@ func abortText(t *testing.T, b *harness.Broker, topic, text string) {
 		t.Fatal(err)
 	}
 	admin := harness.Admin(t, b.Address)
-	waittest.Eventually(t, func() error {
+	waittest.Within(t, 20*time.Second, func() error { // before the transaction times out, after 40 s
 		stable, err := admin.ListCommittedOffsets(t.Context(), topic)
 		end, err2 := admin.ListEndOffsets(t.Context(), topic)
 		s, _ := stable.Lookup(topic, 0)
