@@ -3,8 +3,8 @@
 #
 #   scripts/stress.sh SECONDS [BASE]
 #
-# It compares the work tree with the commit at which it left BASE (default: origin/main, or else main). Compiling does not count
-# towards the time. No run starts after SECONDS, and one that takes longer than SECONDS fails, so it ends within twice that time.
+# It compares the work tree with the commit at which it left BASE (default: origin/main, or else main). The packages share the time
+# equally, and compiling does not count. Each finishes its last run, which fails if it takes longer than SECONDS.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export CGO_ENABLED=1 GORACE="atexit_sleep_ms=0 ${GORACE:-}"
@@ -15,18 +15,15 @@ base=$(git merge-base HEAD "$base") || { echo "failed to find the base of the ch
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# declarations prints each top-level declaration of formatted Go source on one line, without imports and comment lines.
-declarations() { awk '/^(func|type|var|const) / { started = 1; print "" } started && !/^\t*\/\// { printf "%s", $0 }' | sort; }
-test_names() { sed -nE '/^func TestMain\(/d; s/^func ((Test|Fuzz|Example)[[:alnum:]_]*)\(.*/\1/p' "$@"; }
+test_names() { sed -nE '/^.?func TestMain\(/d; s/^[+ ]?func ((Test|Fuzz|Example)\w*)\(.*/\1/p' "$@"; }
 
-# changed_tests FILE selects all tests of the file if a helper or a table has changed, or those of the package if the file has none.
+# changed_tests FILE selects all tests of a file that is untracked or has a changed helper or table, or else those that have changed.
 changed_tests() {
-  { git show "$base:$1" 2>/dev/null || true; } | declarations >"$work/old"
-  declarations <"$1" >"$work/new"
-  if [ -z "$(comm -23 "$work/old" "$work/new" | grep -vE '^func (Test|Fuzz|Example|Benchmark)')" ]; then
-    comm -13 "$work/old" "$work/new" | test_names
+  git diff --no-color --no-ext-diff --unified=0 --function-context "$base" -- "$1" >"$work/diff"
+  if [ ! -s "$work/diff" ] || grep -qP '^[- ](?!package|import|func (Test(?!Main)|Fuzz|Example|Benchmark))\w' "$work/diff"; then
+    test_names "$1" | grep . || test_names "$(dirname "$1")"/*_test.go # a file of helpers serves the whole package
   else
-    test_names "$1" | grep . || test_names "$(dirname "$1")"/*_test.go
+    test_names "$work/diff"
   fi
 }
 
@@ -39,24 +36,18 @@ for file in $(git diff --name-only --diff-filter=d "$base" -- "${files[@]}"; git
     tests[$package]+="${tests[$package]:+|}$name"
   done
 done
-[ ${#tests[@]} -gt 0 ] || { echo "No test has changed since $base."; exit; }
+[ ${#tests[@]} -gt 0 ] || echo "No test has changed since $base."
 
 for package in "${!tests[@]}"; do
   echo "$package: ${tests[$package]//|/ }"
-  go -C "$package" test -c -race -vet=off -tags "${tags[$package]}" -o "$work/$package/stress.test"
-done
-
-packages=("${!tests[@]}")
-SECONDS=0
-for ((run = 0; run == 0 || SECONDS < $1; run++)); do
-  package=${packages[run % ${#packages[@]}]}
-  round=$((run / ${#packages[@]} + 1))
-  (cd "$package" && "$work/$package/stress.test" -test.v -test.paniconexit0 -test.timeout "$1s" -test.run "^(${tests[$package]})\$") \
-    >"$work/log" 2>&1 || { cat "$work/log"; echo "$package FAILED in round $round"; exit 1; }
-  ((round == 1)) || continue
+  go -C "$package" test -c -race -vet=off -tags "${tags[$package]}" -o "$work/$package/stress.test" # go test would link for each run
+  deadline=$((SECONDS + $1 / ${#tests[@]}))
+  for ((runs = 0; runs == 0 || SECONDS < deadline; runs++)); do
+    env -C "$package" "$work/$package/stress.test" -test.v -test.paniconexit0 -test.timeout "$1s" -test.run "^(${tests[$package]})\$" \
+      >"$work/log" 2>&1 || { cat "$work/log"; echo "$package FAILED in run $((runs + 1))"; exit 1; }
+  done
+  echo "No failure in $runs runs."
   for name in ${tests[$package]//|/ }; do
     grep -aq -e "--- PASS: $name " "$work/log" || echo "NOT STRESSED: $package $name was skipped; it may need BROLGA_TEST_FULL=1"
   done
 done
-((run >= ${#packages[@]})) || { echo "There was no time for ${packages[*]:run}; raise SECONDS." >&2; exit 1; }
-echo "No failure in $((run / ${#packages[@]})) rounds ($SECONDS s)."
