@@ -55,8 +55,10 @@ ci_smoke() {
 
 # make release-check
 
-matrices=($(packages_with 'testing\.Short\(\)|"BROLGA_TEST_FULL"' | grep -vx -e ./test/simulator -e ./internal/tables))
-release_check_matrices() { BROLGA_TEST_FULL=1 unit "${matrices[@]}" -p 3 -parallel 4 -timeout 55m; }
+release_check_matrices() {
+  BROLGA_TEST_FULL=1 unit $(packages_with 'testing\.Short\(\)|"BROLGA_TEST_FULL"' | grep -vx -e ./test/simulator -e ./internal/tables) \
+    -p 3 -parallel 4 -timeout 55m
+}
 
 release_check_simulator() {
   # These two repeat the first seeds of TestSeeds, for the mutants.
@@ -103,9 +105,8 @@ release_check_torture() { scripts/torture.sh; }
 
 explore_simulator() { make simulate FIRST="$SEED"; }
 
-properties=($(packages_with '"pgregory.net/rapid"' | grep -vx ./test/differential))
 explore_properties() {
-  step unit "${properties[@]}" -timeout 60m
+  step unit $(packages_with '"pgregory.net/rapid"' | grep -vx ./test/differential) -timeout 60m
   BROLGA_CRASH_SCRIPTS=${SCRIPTS:-20} step unit ./internal/commitlog ./internal/logdir -timeout 60m -run PowerLossAtEvery
   BROLGA_CLUSTER_FIRST_SEED=$SEED step unit ./test/testcluster -timeout 60m
   BROLGA_ORACLE_SEED=$SEED step external ./test/compat -run '^(TestACLOracle|TestNameOracle)$'
@@ -151,82 +152,61 @@ explore_vulncheck() { make vulncheck; }
 # step runs one of several commands of a part. If it fails, the part continues and fails at the end.
 step() { "$@" || failed_step=$?; }
 
-# rows TARGET prints the name, the limit and the dependencies of each part.
+# rows TARGET prints the name, the limit, the dependencies and the packages of each part.
 rows() { sed -n "s/^$1  *//p" test/tiers.txt; }
 names() { rows "$1" | cut -d ' ' -f 1; }
+row() { rows "$target" | grep "^$1 "; }
 
-results=.test-results
-lock=${BROLGA_TIERS_LOCK:-/tmp/brolga-tiers.lock} # not in TMPDIR, which differs between users
-group=                                            # the process group of the running part
-own_engine=false
+# files PATHSPEC… lists files that Git does not ignore. Naming .git keeps Git from finding a repository above a source archive.
+files() { [ -e .git ] && git --git-dir=.git ls-files -z --cached --others --exclude-standard -- "$@"; }
 
-# commands TEXT prints the text, the functions and arrays that it names, and the test commands of the scripts that it names.
-commands() {
-  local word
-  echo "$1"
-  while read -r word; do
-    case $word in
-      scripts/*.sh) grep -sE '^[^#]*(go test|go-test\.sh) .*\./' "$word" ;;
-      *'[@]') echo "${!word}" ;;
-      *) ! declare -F -- "$word" >/dev/null || commands "$(declare -f "$word" | tail -n +2)" ;;
-    esac
-  done < <(grep -oE '[[:alnum:]_./-]+(\[@\])?' <<<"$1")
+# input_files PART lists all files except the tests of the packages under test/ that the part does not run.
+input_files() {
+  local package tested=()
+  [[ $(row "$1") = *'|'* ]] || tested=(test)
+  for package in $(row "$1" | cut -s -d '|' -f 2); do
+    tested+=(":(glob)test/$package/*_test.go")
+  done
+  files ':!test/*_test.go' && files 'test/*/testdata/*' "${tested[@]}"
 }
 
-# scan describes every file that Git does not ignore, in lines that end with its path. If that fails, as it does outside a checkout,
-# there is no description, and nothing is skipped or recorded.
-scan() {
-  # Naming the directory keeps Git from finding an unrelated repository above an unpacked source archive.
-  local list=(git --git-dir=.git --work-tree=. ls-files -z)
-  local describe='find "$@" -maxdepth 0 -printf "time %T@ %p\ntype %y %l %p\n" -perm -u+x -printf "executable %p\n" &&
-    find "$@" -maxdepth 0 -xtype f -exec sha256sum {} +'
-  [ -e .git ] && "${list[@]}" --cached --others --exclude-standard | grep -zvxFf <("${list[@]}" --deleted | tr '\0' '\n') |
-    sed -z 's,^,./,' | xargs -0 sh -c "$describe" sh | LC_ALL=C sort -u >"$work/files" || rm -f "$work/files"
-}
-
-# inputs PART prints the lines of the last scan on which a result depends. The packages are taken from the part's own commands. If
-# those may run or read tests that they do not name, every file counts.
-inputs() {
-  local text everything=0 unnamed='/\.\.\.|\$\(|\./test/[^[:space:]]*[$*{]|\./test/(lint|mutation)|make '
-  [ -f "$work/files" ] || return
-  text=$(commands "${target//-/_}_$1")
-  [[ ${text//make dist/} =~ $unnamed ]] && everything=1
-  awk -v everything=$everything -v tested=" $(grep -oE '\./test(/[[:alnum:]_-]+)+' <<<"$text" | xargs) " '
-    everything || $NF !~ /^\.\/test\/.*_test\.go$/ || /\/testdata\// { print; next }
-    { package = $NF; sub(/\/[^\/]*$/, "", package) }
-    index(tested, " " package " ")' "$work/files"
-}
-
-# settings prints the Go version and the variables that change what a part does, so that a narrowed run never counts as a full one.
-settings() {
+# hash_inputs PART [TAR OPTION] includes the variables that change what a part does, so that a narrowed run never counts as a full one.
+hash_inputs() {
   local variables='(BROLGA|COMPAT|CONSOLE|KAFKA|RAPID)_\w+|HELM|IMAGE|BROKERS|PARTITIONS|GO(DEBUG|GC|MAXPROCS|MEMLIMIT|RACE)'
   [ "$target" != explore ] || variables+='|SEEDS|VARIANT|SCRIPTS|SEQUENCES|ROUNDS|SECONDS|FAULTS|ARGS|FUZZTIME|MUTANTS|KEYS|HOURS|VULNDB'
-  env | grep -E "^($variables)=" | grep -vE '^BROLGA_(TEST_EVENTS|TIERS_LOCK)=' | LC_ALL=C sort
-  go env GOVERSION GOOS GOARCH GOEXPERIMENT GOFLAGS | sed 's/ *-trimpath//' # make adds this flag
+  {
+    env | grep -E "^($variables)=" | grep -vE '^BROLGA_(TEST_EVENTS|TIERS_LOCK)=' | LC_ALL=C sort
+    go env GOVERSION GOOS GOARCH GOEXPERIMENT GOFLAGS | sed 's/ *-trimpath//' # make adds this flag
+    # An archive covers names, contents, links and executable bits. Git also lists deleted files, which tar cannot read.
+    input_files "$1" | LC_ALL=C sort -zu |
+      tar -cf - --format=gnu --owner=0 --group=0 --mode=go= --ignore-failed-read --warning=none "${@:2}" --null -T -
+  } | b2sum --length 128 | cut -d ' ' -f 1
 }
 
-# record_of PART prints the path of the file that has a line for each attempt on the scanned inputs.
-record_of() {
-  local hash
-  hash=$({ settings && inputs "$1" | grep -av '^time '; } | sha256sum) || return
-  echo "$results/$target/$1/${hash%% *}"
-}
+# record_of PART prints the path of the file that has a line for each attempt on the current inputs. It fails outside a checkout.
+record_of() { hash_inputs "$1" --mtime=@0 | sed "s,^,.test-results/$target/$1/,"; }
 
-# state PART prints the attempts on the scanned inputs.
-state() {
-  local record
-  if record=$(record_of "$1") && [ -s "$record" ]; then
-    sed '2,$s/^/ then /' "$record" | paste -sd ,
-  elif [ -d "$results/$target/$1" ]; then
-    echo "stale (the inputs have changed)"
-  else
-    echo "no result"
-  fi
+# summarize PART… prints the recorded attempts and the notes of this run. It fails unless each part has passed and never failed.
+summarize() {
+  local part record state status=0
+  for part; do
+    state="no result"
+    if record=$(record_of "$part") && [ -s "$record" ]; then
+      state=$(sed '2,$s/^/ then /' "$record" | paste -sd ,)
+    elif [ -d "${record%/*}" ]; then
+      state="stale (the inputs have changed)"
+    fi
+    echo "$part: $state"
+    [ -z "${notes[$part]:-}" ] || echo "${notes[$part]}"
+    [[ $state = passed* && $state != *FAILED* ]] || status=1
+  done
+  return $status
 }
 
 # run_part TARGET PART is the process to which the time limit applies.
 run_part() {
   local failed_step=0
+  export MAKEFLAGS=--no-print-directory # an inherited flag such as --ignore-errors would turn a failure into a pass
   make build || return
   "${1//-/_}_$2" || return
   return $failed_step
@@ -235,22 +215,17 @@ run_part() {
 # with_limit MINUTES COMMAND… runs a command in the background, so that the runner can handle signals. The timeout process keeps the
 # lock even if the runner is killed. The command gets neither the lock nor a pipe, because a daemon would hold them open.
 with_limit() {
-  local code=0
-  rm -f "$work/log"
-  touch "$work/log"
-  timeout --kill-after=20 "$1m" sh -c 'exec "$@" 9<&-' sh "${@:2}" </dev/null >>"$work/log" 2>&1 &
+  : >"$log"
+  timeout --kill-after=20 "$1m" sh -c 'exec "$@" 9<&-' sh "${@:2}" </dev/null >>"$log" 2>&1 &
   group=$!
-  tail -n +1 -f -s 0.1 --pid $group "$work/log" 9<&- &
-  wait $group || code=$?
-  wait $!
-  return $code
+  tail -n +1 -f -s 0.1 --pid $group "$log" 9<&- &
+  wait $! $group
 }
 
-# The lock is a directory, which every user can open.
 acquire_lock() {
+  local lock=${BROLGA_TIERS_LOCK:-/tmp/brolga-tiers.lock} # a directory, which every user can open; TMPDIR differs between users
   mkdir -p -m 755 "$lock" && exec 9<"$lock" || return
-  flock --nonblock 9 && return
-  echo "Waiting for another part on this machine to finish ($lock)"
+  flock --nonblock 9 || echo "Waiting for another part on this machine to finish ($lock)"
   until flock --wait 1 9; do
     [ $? = 1 ] || return # the timeout only lets the runner handle signals
   done
@@ -261,9 +236,8 @@ release_lock() {
   if [ -n "$group" ] && kill -- "-$group" 2>/dev/null; then
     timeout 20 bash -c "while kill -0 -- -$group; do sleep 0.1; done" 2>/dev/null || kill -KILL -- "-$group" 2>/dev/null
   fi
-  group=
   ! $own_engine || scripts/docker.sh down
-  own_engine=false
+  group= own_engine=false
   exec 9<&-
 }
 
@@ -275,78 +249,50 @@ install_dependencies() { # limit dependency…
   fi
 }
 
-# attempt PART LIMIT DEPENDENCY… runs a part unless it has passed, and records the result. It sets outcome and totals.
+# attempt PART LIMIT DEPENDENCY… runs a part unless it has passed, and records the result.
 attempt() {
-  local part=$1 record before result=passed started=$SECONDS
-  scan
-  before=$(inputs "$part" | sha256sum) # the modification times reveal a change that is undone before the part ends
-  record=$(record_of "$part")
-  if [[ $FORCE != 1 && -f $record && $(tail -n 1 "$record") = passed* ]]; then
-    outcome[$part]=skipped
+  local part=$1 before after record result=passed started=$SECONDS
+  before=$(hash_inputs "$part") # with modification times, which reveal a change that is undone before the part ends
+  if record=$(record_of "$part") && [[ $target != ci && ${FORCE:-} != 1 && -f $record && $(tail -n 1 "$record") = passed* ]]; then
+    echo "Skipped, because it has passed on the same inputs."
     return
   fi
   if ! install_dependencies "${@:2}"; then
-    outcome[$part]="FAILED to install its dependencies"
-    return
+    notes[$part]="FAILED to install its dependencies"
+    return 1
   fi
   with_limit "$2" scripts/tiers.sh --part "$target" "$part" || result="FAILED (exit code $?)"
-  outcome[$part]="$result in $((SECONDS - started)) s"
-  totals[$part]=$(grep -aE '^(DONE|FLAKY)' "$work/log")
-  [ -n "$record" ] || return
-  scan
-  if [[ $record = "$(record_of "$part")" && $before = "$(inputs "$part" | sha256sum)" ]]; then
-    mkdir -p "${record%/*}" && echo "${outcome[$part]}" >>"$record"
+  result+=" in $((SECONDS - started)) s"
+  if after=$(hash_inputs "$part") && [ "$after" = "$before" ]; then
+    mkdir -p "${record%/*}" && echo "$result" >>"$record"
   else
-    outcome[$part]+=", but the inputs changed during the run"
+    printf '\nNOT RECORDED: %s, but the inputs changed during the run or are not in a Git checkout\n' "$result" >>"$log"
   fi
+  notes[$part]=$(grep -aE '^(DONE|FLAKY|NOT RECORDED)' "$log")
+  [[ $result = passed* ]]
 }
 
-# summarize PART… fails if a part has failed in this run. Except in make ci, it also fails if a failure is on record and,
-# unless the run is forced, if a result does not apply to the current inputs.
-summarize() {
-  local part now recorded status=0
-  printf '\n==== summary of make %s, %s s\n' "$target" "$SECONDS"
-  for part; do
-    now=${outcome[$part]}
-    recorded=$(state "$part")
-    if [ "$now" = "$recorded" ]; then
-      echo "$part: $now"
-    else
-      echo "$part: $now; on record: $recorded"
-    fi
-    [ -z "${totals[$part]:-}" ] || echo "${totals[$part]}"
-    [[ $now = FAILED* ]] && status=1
-    [[ $target != ci && $recorded = *FAILED* ]] && status=1
-    [[ $FORCE != 1 && -e .git && $recorded != passed* ]] && status=1
-  done
-  return $status
-}
-
-run_target() { # part…
-  local part
-  local -A outcome totals
+run_parts() {
+  local part status=0
+  group= own_engine=false # what release_lock has to stop
+  log=$(mktemp) || return
+  trap 'release_lock; rm -f "$log"' EXIT
+  trap 'trap "" HUP INT TERM; exit 130' HUP INT TERM
   for part; do
     printf '\n==== make %s PART=%s\n' "$target" "$part"
     acquire_lock || return
-    attempt $(rows "$target" | grep "^$part ")
+    attempt $(row "$part" | cut -d '|' -f 1) || status=1
     release_lock
-    echo "==== ${outcome[$part]}"
   done
-  summarize "$@"
+  printf '\n==== summary of make %s, %s s\n' "$target" "$SECONDS"
+  summarize "$@" || [[ $target = ci || ! -e .git ]] || status=1 # in make ci and in a source archive, only this run counts
+  exit $status # after a return, bash would read on in this file, which may have been edited since
 }
 
-print_status() { # part…
-  local part
-  scan
-  for part; do
-    echo "$part: $(state "$part")"
-  done
-}
-
-main() { # function target part…
-  local part selected=() FORCE=${FORCE:-}
-  target=${2:-}
-  export MAKEFLAGS=--no-print-directory # an inherited flag such as --ignore-errors would turn a failure into a pass
+# main FUNCTION TARGET [PART…] calls the function with the parts, in the environment of the target.
+main() {
+  local target=${2:-} part parts=${*:3}
+  local -A notes
   case $target in
     ci | release-check) export CI=true RAPID_SEED=1 ;; # with CI, the tests of network and disk faults fail if they cannot run
     explore)
@@ -356,28 +302,21 @@ main() { # function target part…
       ;;
     *)
       sed -n '2,9s/^# \{0,1\}//p' scripts/tiers.sh >&2
-      return 2
+      exit 2
       ;;
   esac
-  [ "$target" != ci ] || FORCE=1
   for part in "${@:3}"; do
     if ! grep -qxF -- "$part" <<<"$(names "$target")"; then
       echo "make $target has no part named $part. Its parts are:" $(names "$target") >&2
-      return 2
+      exit 2
     fi
   done
-  for part in $(names "$target"); do
-    [[ $# = 2 || " ${*:3} " = *" $part "* ]] && selected+=("$part")
-  done
-  work=$(mktemp -d) || return
-  trap 'release_lock; rm -rf "$work"' EXIT
-  trap 'trap "" HUP INT TERM; exit 130' HUP INT TERM
-  "$1" "${selected[@]}"
+  "$1" ${parts:-$(names "$target")}
 }
 
 case ${1:-} in
   --list) names "$2" ;;
-  --part) run_part "${@:2}" ;;
-  --status) main print_status "${@:2}" ;;
-  *) main run_target "$@" ;;
+  --part) run_part "${@:2}"; exit ;;
+  --status) main summarize "${@:2}" || true ;;
+  *) main run_parts "$@" ;;
 esac

@@ -27,7 +27,7 @@ func newRepository(t *testing.T) *repository {
 	if runtime.GOOS != "linux" {
 		t.Skip("needs Linux")
 	}
-	for _, program := range []string{"bash", "git", "make", "find", "flock", "setsid", "timeout"} {
+	for _, program := range []string{"bash", "git", "make", "tar", "flock", "setsid", "timeout"} {
 		if err := exec.Command(program, "--version").Run(); err != nil { // BusyBox lacks this option too
 			t.Skipf("needs %s: %v", program, err)
 		}

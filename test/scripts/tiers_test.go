@@ -24,16 +24,13 @@ func newTiers(t *testing.T) *repository {
 	_, runner, _ := strings.Cut(rest, "\n# The runner\n")
 	for path, text := range map[string]string{
 		"scripts/tiers.sh": head + `
-packages=(./test/b)
-helper() { unit "${packages[@]}"; }
 release_check_a() { step unit ./test/a; true; }
-release_check_b() { helper; scripts/more.sh; }
+release_check_b() { unit ./test/b ./test/more; }
 ci_a() { unit ./test/a ./...; }
 explore_a() { unit ./test/a; }
 ` + runner,
-		"test/tiers.txt":     "release-check a 5\nrelease-check b 5 kafka\nci a 5\nexplore a 5\n",
+		"test/tiers.txt":     "release-check a 5 | a\nrelease-check b 5 kafka | b more\nci a 5\nexplore a 5\n",
 		"scripts/go-test.sh": "#!/bin/sh\necho DONE $1; . bin/${1##*/}",
-		"scripts/more.sh":    "#!/bin/sh\ntrue go test ./test/more",
 		"scripts/deps.sh":    "#!/bin/sh\n[ ! -e bin/offline ]",
 		"scripts/docker.sh":  "#!/bin/sh\necho docker $1; [ $1 = down ] || [ ! -e /dev/fd/9 ]",
 		"bin/docker":         "#!/bin/sh\n[ -e bin/engine ]",
@@ -61,7 +58,7 @@ func TestInterruptedRunResumes(t *testing.T) {
 		r.run(0, status, "a: passed in", "b: no result", "!DONE")
 	}
 	r.write("bin/b", "")
-	r.run(0, release, "a: skipped; on record: passed in", "!DONE ./test/a", "b: passed in")
+	r.run(0, release, "PART=a\nSkipped", "a: passed in", "!DONE ./test/a", "b: passed in")
 	r.run(0, `[ -z "$(git status --porcelain)" ]`)
 }
 
@@ -96,9 +93,9 @@ func TestFailureStaysUntilAnInputChanges(t *testing.T) {
 	r.write("bin/a", "exit 3")
 	r.run(1, release, "a: FAILED (exit code 3)", "b: passed")
 	r.write("bin/a", "")
-	r.run(1, release, "on record: FAILED (exit code 3)", "then passed")
-	r.run(1, release, "a: skipped; on record: FAILED")
-	r.run(0, "echo >test/a/a_test.go; "+release, "!FAILED", "b: skipped")
+	r.run(1, release, "a: FAILED (exit code 3)", "then passed")
+	r.run(1, release, "PART=a\nSkipped", "a: FAILED")
+	r.run(0, "echo >test/a/a_test.go; "+release, "!FAILED", "PART=b\nSkipped")
 }
 
 func TestTimeoutIsAFailure(t *testing.T) {
@@ -114,21 +111,21 @@ func TestFlagsOfMakeDoNotHideAFailure(t *testing.T) {
 }
 
 func TestFailedInstallationIsNotRecorded(t *testing.T) {
-	newTiers(t).run(1, "touch bin/offline; "+release+" b", "b: FAILED to install its dependencies; on record: no result", "!DONE")
+	newTiers(t).run(1, "touch bin/offline; "+release+" b", "b: no result\nFAILED to install its dependencies", "!DONE")
 }
 
 func TestChangeDuringTheRunIsNotRecorded(t *testing.T) {
 	r := newTiers(t)
 	for _, change := range []string{"echo >main.go; git checkout -q main.go", "chmod -x main.go", "touch new; exit 1"} {
 		r.write("bin/a", change)
-		r.run(1, "touch -d yesterday main.go; "+release+" a", "changed during the run; on record: no result")
+		r.run(1, "touch -d yesterday main.go; "+release+" a", "changed during the run", "a: no result")
 	}
 }
 
 func TestResultThatBecomesStaleFailsTheRun(t *testing.T) {
 	r := newTiers(t)
 	r.write("bin/b", "echo >test/a/a_test.go")
-	r.run(1, release, "on record: stale", "!FAILED")
+	r.run(1, "FORCE=1 "+release, "a: stale", "!FAILED")
 }
 
 func TestCIAndForcedRunsNeverSkip(t *testing.T) {
@@ -152,7 +149,32 @@ func TestSearchIsRecordedWithItsSettings(t *testing.T) {
 }
 
 func TestSourceArchiveRunsWithoutRecords(t *testing.T) {
-	newTiers(t).run(0, "rm -rf .git; "+release+" a", "a: passed", "on record: no result")
+	r := newTiers(t)
+	r.run(0, "rm -rf .git; "+release+" a", "a: no result", "NOT RECORDED: passed")
+	r.run(1, "echo false >bin/a; "+release+" a", "NOT RECORDED: FAILED")
+}
+
+func TestCommittingChangesNoInput(t *testing.T) {
+	r := newTiers(t)
+	r.run(0, "rm main.go; touch new.go; "+release+" a")
+	r.run(0, "git add -A; git commit -qm next; "+status, "a: passed")
+}
+
+func TestEditingTheRunnerDoesNotHideAFailure(t *testing.T) {
+	r := newTiers(t)
+	r.write("bin/a", "echo true >>scripts/tiers.sh; exit 3")
+	r.run(1, "scripts/tiers.sh ci", "FAILED (exit code 3)")
+}
+
+func TestPartKeepsTheLockIfTheRunnerIsKilled(t *testing.T) {
+	r := newTiers(t)
+	r.write("bin/a", "kill -9 $RUNNER; "+block)
+	r.run(137, "sh -c 'RUNNER=$$ TMPDIR=bin exec "+release+" a'; exit $?")
+	next := r.start(release + " b")
+	next.await("Waiting for another part")
+	r.write("bin/continue", "")
+	next.finish(0)
+	r.run(0, status, "a: no result")
 }
 
 func TestSecondCheckoutWaitsForTheLock(t *testing.T) {
