@@ -182,6 +182,14 @@ func (c *Client) parseSource(source schema.Source) (*schema.Schema, error) {
 
 // Source fetches the transitive references of d, including soft-deleted ones. If d has an ID, it is parsed leniently.
 func (c *Client) Source(ctx context.Context, d Definition) (schema.Source, error) {
+	return c.Resolve(ctx, d, true)
+}
+
+// ErrAlias means that a reference leads to another subject than the one that its author was authorized to read.
+var ErrAlias = errors.New("one of its references is an alias")
+
+// Resolve is like Source, but returns ErrAlias unless aliases are allowed.
+func (c *Client) Resolve(ctx context.Context, d Definition, allowAliases bool) (schema.Source, error) {
 	source := schema.Source{Type: cmp.Or(d.Type, schema.Avro), Text: d.Schema, Lenient: d.ID != 0}
 	ctx = sr.WithParams(ctx, sr.ShowDeleted)
 	seen, size := map[string]bool{}, 0
@@ -199,6 +207,9 @@ func (c *Client) Source(ctx context.Context, d Definition) (schema.Source, error
 			child, err := c.Version(ctx, subject, ref.Version)
 			if err != nil {
 				return fmt.Errorf("failed to fetch reference %s (subject %s, version %d): %w", ref.Name, subject, ref.Version, err)
+			}
+			if !allowAliases && strings.TrimPrefix(cmp.Or(child.Subject, subject), ":.:") != strings.TrimPrefix(subject, ":.:") {
+				return ErrAlias
 			}
 			size += len(child.Schema)
 			if err := visit(child); err != nil {
