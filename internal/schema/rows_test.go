@@ -330,6 +330,9 @@ func TestRowsWithinAMemoryLimit(t *testing.T) {
 		{schema.Avro, `["string","int"]`, string(binary.AppendVarint([]byte{0}, 2*n)) + strings.Repeat("a", 2*n)},
 		{schema.JSON, `{"properties":{"a":{"type":"integer"}}}`, `{"undeclared":[` + strings.Repeat("0,", n) + `0]}`},
 		{schema.Protobuf, `syntax = "proto3"; message M { repeated M m = 1; }`, "\x0a\xd0\x0f" + strings.Repeat("\x0a\x00", 1000)},
+		// Neither the messages, the string nor the names would exceed the limit without the other two.
+		{schema.Protobuf, `syntax = "proto3"; message M { repeated M ` + strings.Repeat("m", 30) + ` = 1; string s = 2; }`,
+			strings.Repeat("\x0a\x1e\x12\x1c"+strings.Repeat("s", 28), 90)},
 	} {
 		decoder, err := parse(t, c.typ, c.text).Rows(nil)
 		wantError(t, err, "")
@@ -338,6 +341,19 @@ func TestRowsWithinAMemoryLimit(t *testing.T) {
 			if _, _, err := decoder.Decode([]byte(c.payload)); !errors.Is(err, want) {
 				t.Errorf("%s with %d bytes: got %v, want %v", c.text, memory, err, want)
 			}
+		}
+	}
+}
+
+func TestALargeOneofCountsAsWork(t *testing.T) {
+	var members strings.Builder
+	for i := 1; i < 1000; i++ {
+		fmt.Fprintf(&members, "int32 f%d = %[1]d; ", i)
+	}
+	s := parse(t, schema.Protobuf, `syntax = "proto3"; message M { oneof o { `+members.String()+`} }`)
+	for count, want := range map[int]error{1000: nil, 100_000: schema.ErrLimit} {
+		if _, err := s.Decode([]byte(strings.Repeat("\x08\x01", count)), nil); !errors.Is(err, want) {
+			t.Errorf("%d values: got %v, want %v", count, err, want)
 		}
 	}
 }

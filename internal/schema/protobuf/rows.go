@@ -63,8 +63,12 @@ func (r *rowReader) message(m protoreflect.MessageDescriptor, path rows.Path) (r
 }
 
 func (r *rowReader) readJSON(v protoreflect.Value) (column.Value, error) {
+	before := r.decoder.names
 	if err := r.decoder.prepare(v.Message()); err != nil {
 		return column.Value{}, cleanError(err)
+	}
+	if err := r.row.Reserve((r.decoder.names - before) * rows.JSONExpansion); err != nil {
+		return column.Value{}, err
 	}
 	text, err := r.decoder.marshal(v.Message().Interface(), true)
 	return rows.JSON(text), err

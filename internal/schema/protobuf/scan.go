@@ -150,6 +150,9 @@ func (s *scanner) value(read, written protoreflect.FieldDescriptor, number proto
 	if size < 0 {
 		return 0, cleanError(protowire.ParseError(size))
 	}
+	if written != nil && written.ContainingOneof() != nil {
+		s.budget.Spend(written.ContainingOneof().Fields().Len() / 32) // Unmarshal clears every other member
+	}
 	if !s.budget.Spend(valueCost) {
 		return 0, s.budget.Err()
 	}

@@ -89,8 +89,8 @@ type Builder struct {
 // Estimates of a decoder's memory.
 const (
 	valueBytes = 80 // a column.Value, and the spare capacity of its slice
-	// jsonExpansion is the factor for a payload that may become JSON text: an escaped byte takes six, in a growing buffer.
-	jsonExpansion = 12
+	// JSONExpansion is the factor for bytes that may become JSON text: an escaped byte takes six, in a growing buffer.
+	JSONExpansion = 12
 )
 
 // Reserve accounts for n bytes that the current record is about to need, or returns column.ErrMemory.
@@ -165,12 +165,12 @@ func Decoder[S any](b *Builder, root Column[S], open func(payload []byte) (S, er
 	d := &column.Decoder{Fields: root.Type.Fields, MaxMemory: math.MaxInt64}
 	expands := slices.ContainsFunc(d.Fields, hasJSON)
 	d.Decode = func(payload []byte) ([]column.Value, bool, error) {
-		if expands && int64(len(payload))*jsonExpansion > d.MaxMemory {
-			return nil, false, column.ErrMemory
-		}
 		// A row that is no larger than the previous one needs only this allocation.
 		*b = Builder{pending: b.pending, free: make([]column.Value, min(b.values, maxSpare)), memory: d.MaxMemory}
 		defer b.release()
+		if expands && b.Reserve(len(payload)*JSONExpansion) != nil {
+			return nil, false, column.ErrMemory
+		}
 		var row column.Value
 		source, err := open(payload)
 		if err == nil {
