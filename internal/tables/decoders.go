@@ -164,9 +164,11 @@ func (ds *decoders) fetchSchema(ctx context.Context, client *subjects, id schema
 		}
 	}
 	if err == nil { // references may be in any subject, because registering one requires access to it
-		source, err = askTwice(ctx, ds.settled, func(ctx context.Context) (schema.Source, error) { return client.Source(ctx, d) })
+		source, err = askTwice(ctx, ds.settled, func(ctx context.Context) (schema.Source, error) {
+			return client.Resolve(ctx, d, client.allowed == nil)
+		})
 	}
-	if err != nil && !isAbsent(err) && !errors.Is(err, schema.ErrLimit) {
+	if err != nil && !isAbsent(err) && !errors.Is(err, schema.ErrLimit) && !errors.Is(err, schemaclient.ErrAlias) {
 		err = registryError{fmt.Errorf("failed to query the schema registry: %w", err)}
 	}
 	return source, err

@@ -122,8 +122,9 @@ func (f *fixture) writer(inject func(objstoretest.Op, string) objstoretest.Fault
 		Registry: func() (*schemaclient.Client, error) {
 			return schemaclient.New(schemaclient.Options{URLs: []string{"http://registry"}, Transport: f, Now: time.Now})
 		},
-		Topics: func() []Topic { return []Topic{{Name: orders, Retention: f.retention}} },
-		Client: f.options, Interval: 30 * time.Second, Maintenance: true, Log: slog.New(slog.DiscardHandler),
+		Secured: func(context.Context, *kgo.Client) (bool, error) { return false, nil },
+		Topics:  func() []Topic { return []Topic{{Name: orders, Retention: f.retention}} },
+		Client:  f.options, Interval: 30 * time.Second, Maintenance: true, Log: slog.New(slog.DiscardHandler),
 	})
 	f.Cleanup(w.disconnect)
 	return w

@@ -26,6 +26,7 @@ func (p *progress) checkLoss(ctx context.Context, s *source) {
 	p.LossUnknown = err != nil && !errors.Is(err, kerr.GroupIDNotFound)
 	for _, o := range offsets[s.name] {
 		p.LossUnknown = p.LossUnknown || o.Err != nil
-		p.Lost = p.Lost || o.At > 0 && o.Metadata == s.mark()
+		earlierVersion := o.Metadata == "" && o.LeaderEpoch >= 0 // the tools for resetting offsets set no epoch
+		p.Lost = p.Lost || o.At > 0 && (o.Metadata == s.mark() || earlierVersion)
 	}
 }

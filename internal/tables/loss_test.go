@@ -62,10 +62,19 @@ func TestOffsetsOfUsersAndOfOtherTopicsAreNoLoss(t *testing.T) {
 	earlier := must(openSource(t.Context(), f.client, orders))
 	earlier.id[0]++
 	var offsets kadm.Offsets
-	offsets.Add(kadm.Offset{Topic: orders, Partition: 0, At: 1})
+	offsets.Add(kadm.Offset{Topic: orders, Partition: 0, At: 1, LeaderEpoch: unknownEpoch})
 	offsets.Add(kadm.Offset{Topic: orders, Partition: 1, At: 1, Metadata: earlier.mark()})
 	f.check(f.admin.CommitAllOffsets(t.Context(), adminapi.TableGroup, offsets))
 	f.expectLost(false)
+}
+
+func TestALossDuringAnUpgradeIsReported(t *testing.T) {
+	f := withBroker(t)
+	f.produce(4)
+	var offsets kadm.Offsets
+	offsets.AddOffset(orders, 0, 2, 0)
+	f.check(f.admin.CommitAllOffsets(t.Context(), adminapi.TableGroup, offsets))
+	f.expectLost(true)
 }
 
 func TestARivalsOffsetsAreNoLoss(t *testing.T) {

@@ -140,7 +140,7 @@ func (m maintenance) magnitude(size int64, cost datafile.Cost) (n int) {
 	if cost.Decoded <= 0 || cost.Memory > m.limits.row {
 		return 0
 	}
-	for decoded := cost.Decoded; size*mergeCount <= 2*m.limits.file && decoded <= maxMergeDecoded/2; n++ {
+	for decoded := cost.Decoded; size*mergeCount <= m.limits.merged && decoded <= maxMergeDecoded/2; n++ {
 		size *= mergeCount
 		decoded *= mergeCount
 	}

@@ -29,8 +29,9 @@ var errDisabled = errors.New("the table was stopped or has another writer")
 
 // round copies the next records of a topic with one commit. Nothing of it is used by the next round.
 type round struct {
-	w      *Writer
-	source *source
+	w        *Writer
+	source   *source
+	busyTime time.Duration // at most maxBusyTime
 	// table is the latest version that the round knows, or nil.
 	table *iceberg.Table
 	// verified is set once the table is known to belong to the source.
@@ -59,7 +60,7 @@ func (r *round) run(ctx context.Context, topic string) (err error) {
 	}
 	r.table, err = r.w.o.Warehouse.Load(ctx, topic)
 	if errors.Is(err, iceberg.ErrNoTable) {
-		r.table, err = r.create(ctx, iceberg.WasDropped(err))
+		r.table, err = r.create(ctx, errors.Is(err, iceberg.ErrDropped))
 	}
 	if err != nil {
 		return err
@@ -188,7 +189,9 @@ func (r *round) addChunk(ctx context.Context, partition int32, c *chunk) (err er
 			err = r.rows.add(ctx, record, c.unreadable)
 		}
 		if errors.Is(err, column.ErrMemory) {
-			r.pause = pausedAt(r.source.name, partition, record.Offset)
+			if pause := pausedAt(r.source.name, partition, record.Offset); r.pause == nil || pause.Error() < r.pause.Error() {
+				r.pause = pause // the same in each round, whatever the order of the partitions
+			}
 		}
 		if err != nil {
 			break
@@ -213,7 +216,7 @@ func (r *round) makeRoom(ctx context.Context) error {
 	switch {
 	case file == nil:
 		return nil
-	case r.rows.busy > maxBusyTime, r.storedBytes+file.Size() >= maxRoundBytes:
+	case r.rows.busy > r.busyTime, r.storedBytes+file.Size() >= maxRoundBytes:
 		return errRoundFull
 	case file.Size() < r.w.limits.file && !file.Full():
 		return nil

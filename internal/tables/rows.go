@@ -35,6 +35,7 @@ func kafkaFields() []column.Field {
 }
 
 const (
+	headerBytes = 256 // the memory for a header, without its data
 	noTimestamp = -1
 	// The years 1 to 9999, which are those of SQL.
 	minTimestampMs, maxTimestampMs = -62135596800000, 253402300799999
@@ -81,7 +82,10 @@ func (r *rows) add(ctx context.Context, record *kgo.Record, unreadable error) er
 	if d == nil {
 		return r.addRaw(record, err)
 	}
-	d.MaxMemory = r.limits.decoding
+	d.MaxMemory = r.limits.decoding - int64(len(record.Key))
+	for _, h := range record.Headers {
+		d.MaxMemory -= int64(headerBytes + len(h.Key) + len(h.Value))
+	}
 	fields, partial, err := d.Decode(payload)
 	schema, binding := r.schema, d.binding
 	if err == nil && binding == nil { // only now, so that bytes that merely resemble a schema ID add no columns

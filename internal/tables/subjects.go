@@ -30,9 +30,6 @@ func (w *Writer) subjectsOf(ctx context.Context, topic string) (*subjects, error
 		return nil, err
 	}
 	s := &subjects{Client: client, value: schema.TopicSubject(topic, false)}
-	if w.o.Secured == nil {
-		return s, nil
-	}
 	secured, err := w.o.Secured(ctx, w.client)
 	if secured {
 		s.allowed = append([]string{s.value, schema.TopicSubject(topic, true)}, w.o.SharedSubjects...)
@@ -53,6 +50,9 @@ func (s *subjects) definition(ctx context.Context, id schema.ID) (d schemaclient
 		return d, err
 	}
 	ids, err := s.SchemaIDsByGUID(ctx, id.String())
+	if err == nil && len(ids) == 0 { // the list omits what the writer may not read, but this request fails with the reason
+		_, err = s.Definition(ctx, id, s.value)
+	}
 	if err != nil {
 		return d, err
 	}

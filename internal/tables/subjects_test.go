@@ -17,6 +17,8 @@ import (
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
 
+const guid = "01010101-0101-0101-0101-010101010101"
+
 // faultyRegistry has the topic's schema 1, which has a reference. It fails with the status that it returns for a path, unless that is 0.
 // The tests of launch/daemon use a real registry.
 type faultyRegistry func(path string) int
@@ -31,8 +33,12 @@ func (fault faultyRegistry) RoundTrip(r *http.Request) (*http.Response, error) {
 	w.WriteString(map[string]string{
 		"/schemas/ids/1/versions":                `[{"subject":"orders-value"}]`,
 		"/schemas/ids/1":                         `{"schema":"\"int\"","references":[{"name":"r","subject":"common","version":1}]}`,
-		"/subjects/common/versions/1":            `{"schema":"{\"type\":\"fixed\",\"name\":\"r\",\"size\":1}"}`,
+		"/subjects/common/versions/1":            `{"subject":"common","schema":"{\"type\":\"fixed\",\"name\":\"r\",\"size\":1}"}`,
 		"/subjects/orders-value/versions/latest": `{"id":1}`,
+		"/schemas/ids/3/versions":                `[{"subject":"orders-value"}]`,
+		"/schemas/ids/3":                         `{"schema":"\"r\"","references":[{"name":"r","subject":"alias","version":1}]}`,
+		"/subjects/alias/versions/1":             `{"subject":"payroll","schema":"{\"type\":\"fixed\",\"name\":\"r\",\"size\":1}"}`,
+		"/schemas/guids/" + guid + "/ids":        `[]`,
 	}[r.URL.Path])
 	return w.Result(), nil
 }
@@ -114,5 +120,29 @@ func TestManyDeniedIDsTakeOneRoundAndRevealNothing(t *testing.T) {
 		if status.ErrorRows != 2000 || strings.Contains(status.LastError, "payroll") {
 			t.Errorf("got %+v", status)
 		}
+	})
+}
+
+// Whoever owns a referenced subject can turn it into an alias after the registry has authorized the reference.
+func TestAReferenceCannotLeadThroughAnAlias(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := withFakeBroker(t)
+		f.send(kgo.SliceRecord([]byte{0, 0, 0, 0, 3, 2}))
+		if status := f.reach(f.securedWriter(failAt("/", 0)), adminapi.TableCurrent); !strings.Contains(status.LastError, "is an alias") {
+			t.Errorf("got %+v", status)
+		}
+	})
+}
+
+func TestAGUIDWaitsForTheWritersPermissions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := withFakeBroker(t)
+		f.send(&kgo.Record{Value: []byte{2}, Headers: []kgo.RecordHeader{{Key: "__value_schema_id", Value: []byte(strings.Repeat("\x01", 17))}}})
+		f.reach(f.securedWriter(func(path string) int {
+			if strings.HasSuffix(path, "/ids") {
+				return 0
+			}
+			return http.StatusForbidden
+		}), adminapi.TableFailing)
 	})
 }

@@ -22,7 +22,8 @@ const (
 // visit runs a round and the maintenance that is due, and schedules the next visit.
 func (w *Writer) visit(ctx context.Context, j *job, topic Topic) {
 	began := time.Now()
-	r := &round{w: w}
+	// A table that is not yet known to be large has a short round, because many such tables may precede a small one.
+	r := &round{w: w, busyTime: min(maxBusyTime/4+j.took, maxBusyTime)}
 	err := w.connect()
 	if err == nil {
 		err = w.contain(func() error { return r.run(ctx, topic.Name) })
@@ -93,7 +94,7 @@ func (w *Writer) report(j *job, r *round, began time.Time, err error) adminapi.T
 		status.State, status.CurrentAsOfMs = adminapi.TableCurrent, began.UnixMilli()
 		j.fresh = began
 	}
-	if status.Problem != "" && status.State != before.State {
+	if status.Problem != "" && status.State != before.State || paused && status.Problem != before.Problem {
 		w.o.Log.Warn("Failed to copy records to a table", "topic", status.Topic, "err", err)
 	} else if status.Problem == "" && before.Problem != "" {
 		w.o.Log.Info("Records are being copied to the table again", "topic", status.Topic)

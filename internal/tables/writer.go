@@ -30,7 +30,7 @@ type Topic struct {
 	Retention time.Duration // of the rows; 0 is unlimited
 }
 
-// WriterOptions configure a Writer. Secured, SharedSubjects and RegistryLag are optional.
+// WriterOptions configure a Writer. SharedSubjects and RegistryLag are optional.
 type WriterOptions struct {
 	Warehouse *Warehouse
 	// Client has the seed brokers and the security settings.
@@ -74,19 +74,20 @@ type job struct {
 
 	// Used only by Run:
 	due, cleanupDue   time.Time
-	yield             time.Duration // see yieldFactor
+	took              time.Duration // the last visit
 	retention         time.Duration // at the last cleanup
 	published         string        // the progress that the group has
 	failures          int           // consecutive rounds
 	maintenanceFailed bool          // since the last complete cleanup
 }
 
-// precedes reports whether j is visited before other. A small table thus waits for one large table, not for all of them.
+// precedes reports whether j is visited before other. It lets a small table overtake large ones.
 func (j *job) precedes(other *job, now time.Time) bool {
 	if j.due.After(now) || other.due.After(now) {
 		return j.due.Before(other.due)
 	}
-	return j.due.Add(j.yield).Before(other.due.Add(other.yield))
+	turn := func(j *job) time.Time { return j.due.Add(min(yieldFactor*j.took, maxYield)) }
+	return turn(j).Before(turn(other))
 }
 
 // NewWriter returns a Writer that does nothing until Run is called.
@@ -109,7 +110,7 @@ func (w *Writer) Run(ctx context.Context) {
 		} else {
 			began := time.Now()
 			w.visit(ctx, j, topic)
-			j.yield = min(yieldFactor*time.Since(began), maxYield)
+			j.took = time.Since(began)
 			continue
 		}
 		select {

@@ -22,11 +22,8 @@ import (
 // table cannot create the highest one.
 const tombstone = `{"dropped":true}`
 
-// errDropped is the certain form of ErrNoTable: there is a tombstone.
-var errDropped = fmt.Errorf("%w", ErrNoTable)
-
-// WasDropped reports whether an error of Catalog.Load says that the table was removed by Drop, and has not just vanished.
-func WasDropped(err error) bool { return errors.Is(err, errDropped) }
+// ErrDropped is the certain form of ErrNoTable: there is a tombstone, so the table has not just vanished.
+var ErrDropped = fmt.Errorf("%w", ErrNoTable)
 
 // builtIn is a catalog that lives in the store. A table's current metadata is metadata/vN.metadata.json with the highest N.
 type builtIn struct {
@@ -98,7 +95,7 @@ func (b *builtIn) read(ctx context.Context, name string, versions []int) (*Table
 		return nil, err
 	}
 	if string(text) == tombstone {
-		return nil, errDropped
+		return nil, ErrDropped
 	}
 	t := b.table(name, versions, text)
 	if t.Metadata, err = parseMetadata(text); err != nil {
@@ -150,8 +147,8 @@ func (b *builtIn) commit(ctx context.Context, c *Change) (*Table, error) {
 	t, err := b.write(ctx, c.base.name, highest(c.base.versions)+1, c.apply())
 	if errors.Is(err, ErrConflict) {
 		current, err := b.Load(ctx, c.base.name)
-		if errors.Is(err, errDropped) || err == nil && current.UUID != c.base.UUID {
-			return nil, errDropped
+		if errors.Is(err, ErrDropped) || err == nil && current.UUID != c.base.UUID {
+			return nil, ErrDropped
 		}
 	}
 	return t, err
@@ -255,7 +252,7 @@ func (b *builtIn) Drop(ctx context.Context, name, property string) error {
 	}
 	own := slices.ContainsFunc(files, func(name string) bool { return strings.HasPrefix(path.Base(name), "brolga-") })
 	switch t, err := b.read(ctx, name, versions); {
-	case len(versions) == 0 && !own, errors.Is(err, errDropped) && len(files) == 1:
+	case len(versions) == 0 && !own, errors.Is(err, ErrDropped) && len(files) == 1:
 		return ErrNoTable
 	case err == nil && t.Properties[property] == "":
 		return ErrForeign

@@ -171,7 +171,7 @@ func (c *Change) Commit(ctx context.Context, operation Operation) (*Table, error
 	s.Summary = c.summarize(operation)
 	s.TimestampMs = max(time.Now().UnixMilli(), c.base.LastUpdatedMs) // readers reject a history that is not in order
 	t, err := c.base.catalog.commit(ctx, c)
-	if errors.Is(err, errDropped) {
+	if errors.Is(err, ErrDropped) {
 		err = errors.Join(ErrConflict, c.base.deleteOwnFiles(ctx))
 	}
 	return t, err

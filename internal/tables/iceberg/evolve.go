@@ -155,9 +155,12 @@ func freeName(columns []Field, f column.Field, topLevel bool) string {
 	return name
 }
 
-// isReserved reports whether Iceberg has a metadata column with the name. Spark cannot read a table that also has one.
+// isReserved reports whether Iceberg or Arrow has a metadata column with the name. Spark or pyiceberg cannot read a table that has one.
 func isReserved(name string) bool {
-	return slices.Contains([]string{"_file", "_pos", "_deleted", "_spec_id", "_partition", "_row_id", "_last_updated_sequence_number"}, name)
+	return slices.Contains([]string{
+		"_file", "_pos", "_deleted", "_spec_id", "_partition", "_row_id", "_last_updated_sequence_number",
+		"__filename", "__fragment_index", "__batch_index", "__last_in_fragment",
+	}, name)
 }
 
 // newField returns a column for a type. Its structs are empty until merge fills them.

@@ -25,3 +25,10 @@ func TestTheLimitsOnSchemas(t *testing.T) {
 		}
 	}
 }
+
+func TestArrowsNamesAreReserved(t *testing.T) {
+	s, _, err := Schema{}.Union([]column.Field{{Name: "__filename", Type: column.Type{Kind: column.String}}}, 0)
+	if err != nil || s.Fields[0].Name != "__filename_string" {
+		t.Errorf("got %+v, %v", s, err)
+	}
+}

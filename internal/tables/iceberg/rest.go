@@ -76,7 +76,7 @@ func (r *rest) Load(ctx context.Context, name string) (*Table, error) {
 	t, err := r.callForTable(ctx, name, http.MethodGet, r.tablePath(name), nil)
 	if errors.Is(err, ErrNoTable) {
 		if _, err := r.store.Read(ctx, r.tombstoneFile(name), int64(len(tombstone))); err == nil {
-			return nil, errDropped
+			return nil, ErrDropped
 		}
 	}
 	return t, err

@@ -30,12 +30,12 @@ func TestRESTCatalogTellsADropFromALoss(t *testing.T) {
 	if err := catalog.Drop(t.Context(), "orders", "owner"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := catalog.Load(t.Context(), "orders"); !errors.Is(err, ErrNoTable) || !WasDropped(err) {
+	if _, err := catalog.Load(t.Context(), "orders"); !errors.Is(err, ErrNoTable) || !errors.Is(err, ErrDropped) {
 		t.Errorf("after a drop: %v", err)
 	}
 	must(catalog.Create(t.Context(), "orders", table.Schema(), nil))
 	missing.Store(true)
-	if _, err := catalog.Load(t.Context(), "orders"); !errors.Is(err, ErrNoTable) || WasDropped(err) {
+	if _, err := catalog.Load(t.Context(), "orders"); !errors.Is(err, ErrNoTable) || errors.Is(err, ErrDropped) {
 		t.Errorf("after a loss: %v", err)
 	}
 }
