@@ -27,7 +27,8 @@ services:
       - -admin.ui=false
       - -webdav=false
       - -master.telemetry=false
-      # By default, any web page could use the example's key from your browser. No page can have this origin.
+      # By default, any web page could read objects with the example's key. No page can have this origin. A page can still list the
+      # buckets and upload a form, which only a key of your own prevents.
       - -s3.allowedOrigins=https://none.invalid
       - -filer.allowedOrigins=https://none.invalid
     environment: *credentials

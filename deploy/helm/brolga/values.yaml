@@ -191,7 +191,7 @@ tableWriter:
   enabled: false
   # The topics to copy. The user brolga-table-writer is allowed to read them.
   topics: []
-  # Like tables.sharedSubjects. The user is allowed to read them, so also list the subjects that the topics' schemas reference.
+  # Like tables.sharedSubjects. The user is allowed to read them. For subjects that are only referenced, add a Describe ACL instead.
   sharedSubjects: []
   # Properties of the writer. tables.url is required. See docs/operate/services.md.
   config: {}
