@@ -186,7 +186,7 @@ func (c *Client) Source(ctx context.Context, d Definition) (schema.Source, error
 }
 
 // ErrAlias means that a reference leads to another subject than the one that its author was authorized to read.
-var ErrAlias = errors.New("one of its references is an alias")
+var ErrAlias = errors.New("one of its references is an alias; remove the alias, or reference its target")
 
 // Resolve is like Source, but returns ErrAlias unless aliases are allowed.
 func (c *Client) Resolve(ctx context.Context, d Definition, allowAliases bool) (schema.Source, error) {
