@@ -23,8 +23,8 @@ builds:
     flags: [-trimpath, -buildvcs=false]
     ldflags:
       - -s -w
-      - -X github.com/brolga-io/brolga/internal/version.linkedVersion={{ envOrDefault "BROLGA_VERSION" .Version }}
-      - -X github.com/brolga-io/brolga/internal/version.linkedCommit={{ envOrDefault "BROLGA_COMMIT" (replace .FullCommit "none" "") }}
+      - -X github.com/brolga-io/brolga/internal/base/version.linkedVersion={{ envOrDefault "BROLGA_VERSION" .Version }}
+      - -X github.com/brolga-io/brolga/internal/base/version.linkedCommit={{ envOrDefault "BROLGA_COMMIT" (replace .FullCommit "none" "") }}
     hooks:
       post: # the Python wheel, the npm package and the jar
         - cmd: bin/release/testbroker -binary "{{ .Path }}" -version {{ .Version }} -out dist

@@ -96,7 +96,7 @@ vulncheck:
 console:
 	scripts/console.sh
 
-## generate: regenerate internal/wire from Kafka's message definitions; KAFKA_VERSION selects the release
+## generate: regenerate internal/model/wire from Kafka's message definitions; KAFKA_VERSION selects the release
 generate:
 	scripts/generate.sh $(KAFKA_VERSION)
 

@@ -20,8 +20,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/brolga-io/brolga/bench/workload"
-	"github.com/brolga-io/brolga/internal/sched"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 )
 
 // The steady load. Its segments are small and its retention is short, so that half an hour has as much housekeeping as days would.

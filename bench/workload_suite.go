@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/brolga-io/brolga/bench/workload"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/base/vfs"
 )
 
 // stallTimeout is the time allowed for clients to connect, or for a run's records to arrive after its end.

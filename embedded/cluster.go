@@ -12,13 +12,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/fault"
+	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/broker/api/fault"
+	"github.com/brolga-io/brolga/internal/broker/node"
 	"github.com/brolga-io/brolga/internal/launch/nodeset"
-	"github.com/brolga-io/brolga/internal/logdir/diskspace"
-	"github.com/brolga-io/brolga/internal/logging"
-	"github.com/brolga-io/brolga/internal/node"
-	"github.com/brolga-io/brolga/internal/registry"
-	"github.com/brolga-io/brolga/internal/registry/validation"
+	"github.com/brolga-io/brolga/internal/service/registry"
+	"github.com/brolga-io/brolga/internal/service/registry/validation"
+	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
 )
 
 // ErrClosed is returned when a node of a closed cluster is started or stopped, or a fault is injected into it.

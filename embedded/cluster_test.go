@@ -21,8 +21,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"github.com/brolga-io/brolga/embedded"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 func TestMain(m *testing.M) { proctest.Main(m) }
@@ -312,11 +312,12 @@ func TestDoesNotLinkTheConsole(t *testing.T) {
 	t.Parallel()
 	out, err := exec.Command("go", "list", "-deps", "-f", "{{if .Module}}{{.ImportPath}} {{.EmbedFiles}}{{end}}").Output()
 	check(t, err)
-	if !strings.Contains(string(out), "/internal/node ") {
+	if !strings.Contains(string(out), "/internal/broker/node ") {
 		t.Fatalf("go list printed %s", out)
 	}
 	for line := range strings.Lines(string(out)) {
-		if strings.Contains(line, "brolga/internal/console") || strings.Contains(line, ".html") || strings.Contains(line, "brolga/internal/cli") {
+		if strings.Contains(line, "brolga/internal/service/console") || strings.Contains(line, ".html") ||
+			strings.Contains(line, "brolga/internal/cli/") {
 			t.Errorf("package embedded depends on %s", line)
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/fault"
+	"github.com/brolga-io/brolga/internal/broker/api/fault"
 )
 
 // Unlimited is the [Fault.Count] of a fault that applies until it is removed.

@@ -21,8 +21,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/brolga-io/brolga/embedded"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 func inject(t *testing.T, c *embedded.Cluster, f embedded.Fault) *embedded.InjectedFault {

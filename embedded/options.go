@@ -10,10 +10,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/apply"
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/client/apply"
 	"github.com/brolga-io/brolga/internal/launch/nodeset"
 	"github.com/brolga-io/brolga/internal/launch/seed"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 const clientListener = "CLIENT"

@@ -8,10 +8,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/launch/seed"
-	"github.com/brolga-io/brolga/internal/registry"
-	"github.com/brolga-io/brolga/internal/web"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/service/registry"
 )
 
 // SchemaRegistryURL returns the URL of the schema registry, for the serializer setting schema.registry.url. It is "" unless the

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Builds the console UI into internal/console/ui/dist, which is embedded in the binary.
+# Builds the console UI into internal/service/console/ui/dist, which is embedded in the binary.
 # With "check", runs the UI's checks and tests and verifies that the committed build is up to date.
 set -euo pipefail
-cd "$(dirname "$0")/../internal/console/ui"
+cd "$(dirname "$0")/../internal/service/console/ui"
 
 if [ "$(cat node_modules/.stamp 2>/dev/null)" != "$(sha256sum package-lock.json | cut -d' ' -f1)" ]; then
   echo "console: the npm packages are missing or outdated; run make deps DEPS=console" >&2

@@ -5,7 +5,7 @@
 #   scripts/deps.sh            everything that make ci needs
 #   scripts/deps.sh GROUP…     only these groups
 #
-#   console   build and lint tools for the console, in internal/console/ui/node_modules
+#   console   build and lint tools for the console, in internal/service/console/ui/node_modules
 #   lint      console; golangci-lint and actionlint in bin/tools
 #   site      the generator of the documentation site, in tools/site
 #   kafka     Kafka's broker, tools, clients, Streams and Connect, and Apache Avro, in test/compat/java/target
@@ -134,7 +134,7 @@ install_site() {
   node_modules ../../tools/site
 }
 
-install_console() { node_modules ../../internal/console/ui; }
+install_console() { node_modules ../../internal/service/console/ui; }
 
 install_lint() {
   local tool

@@ -12,7 +12,7 @@ corpus="$(go env GOCACHE)/fuzz/$(go list -m)" # shared with go test -fuzz
 fuzz() {
   local time=${FUZZTIME:-10s}
   # This target covers some 300 messages, which unauthenticated clients can send.
-  if [ "$1 $2" = "internal/wire FuzzMessage" ] && [[ $time =~ ^([0-9]+)([smhx])$ ]]; then
+  if [ "$1 $2" = "internal/model/wire FuzzMessage" ] && [[ $time =~ ^([0-9]+)([smhx])$ ]]; then
     time=$((30 * BASH_REMATCH[1]))${BASH_REMATCH[2]}
   fi
   (cd "$1" && "$work/fuzz.test" -test.run '^$' -test.fuzz "^$2\$" -test.fuzztime "$time" \

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Generates internal/wire from the message definitions in Kafka's jars.
+# Generates internal/model/wire from the message definitions in Kafka's jars.
 #
 #   scripts/generate.sh           the version in the KAFKA_VERSION file
 #   scripts/generate.sh 4.4.1     a specific version
@@ -12,7 +12,7 @@ set -eu
 cd "$(dirname "$0")/.."
 version=${1:-$(cat KAFKA_VERSION)}
 cache=.cache/kafka-$version
-wire=internal/wire
+wire=internal/model/wire
 jackson=2.21.2 # needed to print internal topic records as JSON
 
 mkdir -p "$cache"

@@ -39,11 +39,11 @@ while read -r path version dir; do
   license_files "$dir" | component "$path $version" "$dir"
 done <<<"$modules"
 
-ui=internal/console/ui
+ui=internal/service/console/ui
 if [ ! -d $ui/node_modules ]; then
   ui=$(mktemp -d)
   trap 'rm -rf "$ui"' EXIT
-  cp internal/console/ui/package{,-lock}.json "$ui"
+  cp internal/service/console/ui/package{,-lock}.json "$ui"
   npm --prefix "$ui" ci --omit dev --ignore-scripts --loglevel error --no-audit --no-fund >&2
 fi
 packages=$(node -p 'Object.entries(JSON.parse(fs.readFileSync(process.argv[1])).packages)

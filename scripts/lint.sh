@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 GOFLAGS="$(go env GOFLAGS) -trimpath -buildvcs=false"
 export CGO_ENABLED=0 GOFLAGS
 
-biome=internal/console/ui/node_modules/.bin/biome
+biome=internal/service/console/ui/node_modules/.bin/biome
 for tool in bin/tools/golangci-lint bin/tools/actionlint $biome; do
   [ -x $tool ] || { echo "lint: $tool is not installed; run make deps DEPS=lint" >&2; exit 1; }
 done

@@ -8,6 +8,6 @@ root=$(dirname "$0")/..
 
 contents=$(mktemp -d)
 trap 'rm -rf "$contents"' EXIT
-cp "$1" "$root/internal/console/ui/package-lock.json" "$contents"
+cp "$1" "$root/internal/service/console/ui/package-lock.json" "$contents"
 SYFT_CHECK_FOR_APP_UPDATE=false "$root/scripts/pinned-tool.sh" syft scan "dir:$contents" \
   --source-name brolga --source-version "$2" --output spdx-json >"$3"

@@ -8,7 +8,7 @@ scripts/deps.sh site
 tools=$PWD/tools/site
 rm -rf bin/site
 "$tools/venv/bin/python" "$tools/stage.py" . bin/site/pages
-cp "$tools/node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js" internal/console/ui/src/icon.svg "$tools/site.css" bin/site/pages/
+cp "$tools/node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js" internal/service/console/ui/src/icon.svg "$tools/site.css" bin/site/pages/
 cp "$tools/mkdocs.yml" bin/site/
 cd bin/site
 "$tools/venv/bin/zensical" build --strict

@@ -35,9 +35,9 @@ ci_lint() {
 }
 
 ci_race() {
-  local concurrent=(api auth/oauth backup balancer cluster/membership commitlog connectors console controller fault group mirror httpproxy
-    launch/container launch/daemon launch/lab logdir logging manage monitor node peer quorum quota records registry remote replica
-    server shard share tables telemetry tiering txn)
+  local concurrent=(launch/{container,daemon,lab} service client/{connectors,manage,monitor,records}
+    broker/{api,backup,balancer,cluster/membership,controller,group,mirror,node,peer,quorum,replica,server,shard,share,tiering,txn}
+    storage model/{auth/oauth,quota} base/logging)
   CGO_ENABLED=1 unit $(printf './internal/%s/... ' "${concurrent[@]}") ./test/testcluster ./embedded -race -short -p 3 -timeout 30m
 }
 
@@ -56,7 +56,7 @@ ci_smoke() {
 # make release-check
 
 release_check_matrices() {
-  BROLGA_TEST_FULL=1 unit $(packages_with 'testing\.Short\(\)|"BROLGA_TEST_FULL"' | grep -vx -e ./test/simulator -e ./internal/tables) \
+  BROLGA_TEST_FULL=1 unit $(packages_with 'testing\.Short\(\)|"BROLGA_TEST_FULL"' | grep -vx -e ./test/simulator -e ./internal/service/tables) \
     -p 3 -parallel 4 -timeout 55m
 }
 
@@ -78,7 +78,7 @@ release_check_profiles() {
 }
 
 release_check_apps() { external ./test/apps -timeout 55m; }
-release_check_tables() { BROLGA_TEST_FULL=1 external ./internal/tables ./test/tables -parallel 2 -timeout 85m; }
+release_check_tables() { BROLGA_TEST_FULL=1 external ./internal/service/tables ./test/tables -parallel 2 -timeout 85m; }
 release_check_images() { external ./test/docker -timeout 55m; }
 release_check_helm() { external ./test/helm -timeout 55m; }
 
@@ -107,7 +107,7 @@ explore_simulator() { make simulate FIRST="$SEED"; }
 
 explore_properties() {
   step unit $(packages_with '"pgregory.net/rapid"' | grep -vx ./test/differential) -timeout 60m
-  BROLGA_CRASH_SCRIPTS=${SCRIPTS:-20} step unit ./internal/commitlog ./internal/logdir -timeout 60m -run PowerLossAtEvery
+  BROLGA_CRASH_SCRIPTS=${SCRIPTS:-20} step unit ./internal/storage/commitlog ./internal/storage/logdir -timeout 60m -run PowerLossAtEvery
   BROLGA_CLUSTER_FIRST_SEED=$SEED step unit ./test/testcluster -timeout 60m
   BROLGA_ORACLE_SEED=$SEED step external ./test/compat -run '^(TestACLOracle|TestNameOracle)$'
 }

@@ -14,7 +14,7 @@ own_git() { git --git-dir=.git --work-tree=. "$@" 2>/dev/null; }
 
 version() {
   tag=$(own_git describe --tags --exact-match --match 'v[0-9]*.[0-9]*.[0-9]*') || tag=
-  [ -n "$tag" ] || tag=$(sed -n 's/^const Source = "\(.*\)"$/\1/p' internal/version/build.go)
+  [ -n "$tag" ] || tag=$(sed -n 's/^const Source = "\(.*\)"$/\1/p' internal/base/version/build.go)
   tag=${BROLGA_VERSION:-$tag}
   echo "${tag#v}"
 }
@@ -32,7 +32,7 @@ commit() {
   fi
 }
 
-package=github.com/brolga-io/brolga/internal/version
+package=github.com/brolga-io/brolga/internal/base/version
 case ${1:-} in
   version) version ;;
   commit) commit ;;

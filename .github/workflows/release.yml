@@ -15,8 +15,8 @@ jobs:
       - uses: actions/checkout@v5
       - name: Check that the tag matches the source
         run: |
-          grep -qxF "const Source = \"${GITHUB_REF_NAME#v}\"" internal/version/build.go ||
-            { echo "::error::Set Source in internal/version/build.go to ${GITHUB_REF_NAME#v} before tagging"; exit 1; }
+          grep -qxF "const Source = \"${GITHUB_REF_NAME#v}\"" internal/base/version/build.go ||
+            { echo "::error::Set Source in internal/base/version/build.go to ${GITHUB_REF_NAME#v} before tagging"; exit 1; }
           grep -qxF "appVersion: ${GITHUB_REF_NAME#v}" deploy/helm/brolga/Chart.yaml ||
             { echo "::error::Set appVersion in deploy/helm/brolga/Chart.yaml to ${GITHUB_REF_NAME#v} before tagging"; exit 1; }
 

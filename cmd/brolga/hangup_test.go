@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // TestHangUp closes the terminal of a server whose log goes to a pipeline.

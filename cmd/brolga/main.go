@@ -8,14 +8,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/broker/node"
 	"github.com/brolga-io/brolga/internal/cli"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/launch/container"
 	"github.com/brolga-io/brolga/internal/launch/daemon"
 	"github.com/brolga-io/brolga/internal/launch/kubernetes"
 	"github.com/brolga-io/brolga/internal/launch/lab"
-	"github.com/brolga-io/brolga/internal/node"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 func main() {

@@ -6,10 +6,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/base/version"
 	"github.com/brolga-io/brolga/internal/cli/argparse"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/version"
 )
 
 // Root builds the tree of all commands. more has those that are implemented in higher layers, such as the server. They are listed

@@ -17,7 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/kafka/topics"
 	"github.com/brolga-io/brolga/internal/cli/kafka/transactions"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/schema"
+	"github.com/brolga-io/brolga/internal/client/schema"
 )
 
 // tool is an entry in the table of tools.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // scenarios are the attacks other than the floods.

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/test/harness"
 )
 

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/registry"
-	"github.com/brolga-io/brolga/internal/registry/store"
+	"github.com/brolga-io/brolga/internal/service/registry"
+	"github.com/brolga-io/brolga/internal/service/registry/store"
 )
 
 // jsonType is the part of an OpenAPI schema that the generator needs.
@@ -174,7 +174,7 @@ func consoleTargets(t *testing.T) (all []target) {
 			}
 		}
 	}
-	if err := json.Unmarshal(must(os.ReadFile("../../internal/console/openapi.json")), &api); err != nil {
+	if err := json.Unmarshal(must(os.ReadFile("../../internal/service/console/openapi.json")), &api); err != nil {
 		t.Fatal(err)
 	}
 	for path, methods := range api.Paths {

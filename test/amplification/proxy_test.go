@@ -19,9 +19,9 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // proxyOperation is the part of an operation in the HTTP proxy's OpenAPI description that the generator needs.
@@ -42,7 +42,7 @@ func proxyTargets(t *testing.T) (all []target) {
 		Components struct{ Schemas map[string]*jsonType }
 		Paths      map[string]map[string]proxyOperation
 	}
-	description := string(must(os.ReadFile("../../internal/httpproxy/openapi.json")))
+	description := string(must(os.ReadFile("../../internal/service/httpproxy/openapi.json")))
 	description = strings.ReplaceAll(description, `"additionalProperties": false`, `"additionalProperties": null`)
 	if err := json.Unmarshal([]byte(description), &api); err != nil {
 		t.Fatal(err)

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/auth/oauth"
-	"github.com/brolga-io/brolga/internal/connectors"
-	"github.com/brolga-io/brolga/internal/remote/objstore"
-	"github.com/brolga-io/brolga/internal/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/client/connectors"
+	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/model/auth/oauth"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
 )
 
 // TestEndlessResponsesAreRejected gives each HTTP client a response that stays well-formed for 300 MiB.

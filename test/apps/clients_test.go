@@ -5,7 +5,7 @@ package apps
 import (
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 

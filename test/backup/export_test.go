@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 )
 
 func TestExportIncludesLaterUploads(t *testing.T) {

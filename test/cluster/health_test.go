@@ -17,12 +17,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/auth/authtest"
-	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/health"
-	"github.com/brolga-io/brolga/internal/manage"
-	"github.com/brolga-io/brolga/internal/monitor/history"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/model/auth/authtest"
+	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/service/console/view"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )

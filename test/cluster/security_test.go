@@ -20,8 +20,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/brolga-io/brolga/internal/auth/oauth/oauthtest"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/model/auth/oauth/oauthtest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -65,7 +65,7 @@ func TestInterNodeSecurity(t *testing.T) {
 }
 
 func testInterNodeSecurity(t *testing.T, protocol string, overrides ...string) {
-	stores, err := filepath.Abs("../../internal/auth/testdata")
+	stores, err := filepath.Abs("../../internal/model/auth/testdata")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 )
 

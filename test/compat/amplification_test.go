@@ -25,7 +25,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sys/unix"
 
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -228,7 +228,7 @@ func (n *attackedNode) attackAPIs(t *testing.T) {
 
 func (n *attackedNode) attackRoutes(t *testing.T) {
 	var api struct{ Paths map[string]map[string]any }
-	description, err := os.ReadFile("../../internal/console/openapi.json")
+	description, err := os.ReadFile("../../internal/service/console/openapi.json")
 	if err := errors.Join(err, json.Unmarshal(description, &api)); err != nil || len(api.Paths) == 0 {
 		t.Fatalf("failed to read the routes: %v", err)
 	}

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/schema"
+	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/test/harness"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 

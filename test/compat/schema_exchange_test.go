@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protodesc"
 
-	"github.com/brolga-io/brolga/internal/schema"
+	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/test/harness"
 )
 

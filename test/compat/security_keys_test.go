@@ -21,12 +21,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/auth/authtest"
-	"github.com/brolga-io/brolga/internal/auth/oauth"
-	"github.com/brolga-io/brolga/internal/auth/oauth/oauthtest"
-	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/broker/peer"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/auth/authtest"
+	"github.com/brolga-io/brolga/internal/model/auth/oauth"
+	"github.com/brolga-io/brolga/internal/model/auth/oauth/oauthtest"
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/test/harness"
 )
 

@@ -15,7 +15,7 @@ import (
 // stores returns a directory with a key and a certificate for this host, in all store formats.
 func stores(t *testing.T) string {
 	t.Helper()
-	dir, err := filepath.Abs("../../internal/auth/testdata")
+	dir, err := filepath.Abs("../../internal/model/auth/testdata")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
-	"github.com/brolga-io/brolga/internal/auth/oauth/oauthtest"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/model/auth/oauth/oauthtest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 

@@ -8,8 +8,8 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/api"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/broker/api"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 const (

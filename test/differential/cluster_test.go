@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/test/harness"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // The kinds of group.

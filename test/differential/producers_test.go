@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // producer is a transactional producer or, without a transactional ID, an idempotent one.

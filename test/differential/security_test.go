@@ -3,7 +3,7 @@
 package differential
 
 import (
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // The codes of Kafka's ResourceType, PatternType, AclOperation and AclPermissionType.

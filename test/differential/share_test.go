@@ -3,7 +3,7 @@
 package differential
 
 import (
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // The members of share groups use the topic b, which has one partition. Which partitions they get of a larger topic is arbitrary.

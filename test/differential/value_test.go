@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // value is a message in a form that can be compared between brokers. It has either a text or children, whose keys are

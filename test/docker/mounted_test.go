@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 )
 
 // TestMountedProperties verifies that a server.properties mounted at any path used by Kafka images is picked up,

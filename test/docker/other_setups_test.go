@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 )
 
 // TestThreeZooKeepers verifies that three controllers can replace three ZooKeeper nodes: one becomes the leader, any

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 )
 
 // secrets returns a world-readable directory with the files that the secured Compose files mount.
@@ -31,7 +31,7 @@ func secrets(t *testing.T) string {
 		"node.jks": {"node.jks"}, "trust.jks": {"trust.jks"}, "node.p12": {"node.p12", "bitnami/kafka.keystore.jks"},
 		"trust.p12": {"trust.p12", "bitnami/kafka.truststore.jks"},
 	} {
-		text, err := os.ReadFile(filepath.Join("internal/auth/testdata", from))
+		text, err := os.ReadFile(filepath.Join("internal/model/auth/testdata", from))
 		if err != nil {
 			t.Fatal(err)
 		}

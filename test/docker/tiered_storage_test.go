@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 )
 
 // useLocalS3Image builds the image of the examples' S3 server from a local SeaweedFS binary.

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -99,7 +99,7 @@ func TestPackages(t *testing.T) {
 		t.Parallel()
 		p := newProject(t)
 		p.need("KAFKAJS", "test/compat/kafkajs/node_modules/kafkajs")
-		p.need("TSC", "internal/console/ui/node_modules/.bin/tsc")
+		p.need("TSC", "internal/service/console/ui/node_modules/.bin/tsc")
 		p.run(`cp "$ROOT"/examples/node/*.mjs "$ROOT"/test/ephemeral/testdata/node/* "$ROOT"/test/ephemeral/testdata/seed/* .
 			cp types.mts types.cts
 			echo '{}' >package.json

@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 )
 
 // controlled is a server with a control channel, which has applied a file for a production cluster.

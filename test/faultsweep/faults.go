@@ -7,8 +7,8 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
 // Faults returns the names of the changes that Damage can make to a file or a kind of file.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/base/vfs"
 )
 
 // Files holds the content of the files in some data directories, by path.

@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/vfs"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
-	"github.com/brolga-io/brolga/internal/sched"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
-	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/test/harness"
 )
 

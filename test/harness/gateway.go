@@ -15,7 +15,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sasl"
 
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // startGateway accepts plaintext connections at address, and relays each over its own authenticated TLS connection to a broker.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // WireClient sends requests exactly as given, without the retries and version negotiation of a real client.

@@ -14,7 +14,7 @@ func TestOnlyTestBrokersInjectFaults(t *testing.T) {
 	var found []string
 	for _, path := range tracked(t) {
 		if strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go") {
-			if text := readTracked(t, path); strings.Contains(text, `/internal/fault"`) && creates.MatchString(text) {
+			if text := readTracked(t, path); strings.Contains(text, `/internal/broker/api/fault"`) && creates.MatchString(text) {
 				found = append(found, path)
 			}
 		}

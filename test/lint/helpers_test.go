@@ -10,7 +10,7 @@ import (
 // TestWaitingIsNotReimplemented rejects test helpers that take a condition and call it in a loop with a timer.
 func TestWaitingIsNotReimplemented(t *testing.T) {
 	for _, s := range sources(t) {
-		if !s.test() || s.internalPackage() == "sched/waittest" {
+		if !s.test() || s.internalPackage() == "base/sched/waittest" {
 			continue
 		}
 		for _, decl := range s.syntax.Decls {

@@ -139,11 +139,11 @@ func TestImportsMatchArchitecture(t *testing.T) {
 // is part of launch/daemon.
 func TestOnlyLaunchImportsTheConsole(t *testing.T) {
 	for _, s := range sources(t) {
-		if s.test() || strings.HasPrefix(s.path, "internal/launch/") || strings.HasPrefix(s.path, "internal/console/") {
+		if s.test() || strings.HasPrefix(s.path, "internal/launch/") || strings.HasPrefix(s.path, "internal/service/console/") {
 			continue
 		}
 		for _, imp := range s.syntax.Imports {
-			if path, _ := strconv.Unquote(imp.Path.Value); strings.HasPrefix(path+"/", module+"/internal/console/") {
+			if path, _ := strconv.Unquote(imp.Path.Value); strings.HasPrefix(path+"/", module+"/internal/service/console/") {
 				t.Errorf("%s: imports the console; move the shared code to records, monitor or manage", s.at(imp))
 			}
 		}

@@ -13,9 +13,9 @@ import (
 // front end can miss its checks.
 func TestResourcesAreChangedByManage(t *testing.T) {
 	exempt := []string{
-		"manage/",
+		"client/manage/",
 		"cli/kafka/", "cli/adminclient/", // reproduce Java's retries and messages
-		"registry/topiclog/", // creates the registry's own topic
+		"service/registry/topiclog/", // creates the registry's own topic
 	}
 	request := regexp.MustCompile(`^kmsg\.(New|NewPtr)?((Create|Delete)(Topics|ACLs)|CreatePartitions|(Incremental)?AlterConfigs|` +
 		`AlterClientQuotas|AlterUserSCRAMCredentials)Request$`)
@@ -25,7 +25,7 @@ func TestResourcesAreChangedByManage(t *testing.T) {
 	allowed := regexp.MustCompile(`(\.(admin|manager|Resources)\(\)|\.manager|\bc\.Cluster|resources\.Cluster\{.*\}\)?|^p|^plan)$`)
 	for _, s := range sources(t) {
 		pkg := s.internalPackage()
-		isClient := pkg != "" && !slices.Contains([]string{"api", "controller"}, pkg)
+		isClient := pkg != "" && !slices.Contains([]string{"broker/api", "broker/controller"}, pkg)
 		if !isClient || s.test() || slices.ContainsFunc(exempt, func(prefix string) bool { return strings.HasPrefix(pkg+"/", prefix) }) {
 			continue
 		}
@@ -35,7 +35,7 @@ func TestResourcesAreChangedByManage(t *testing.T) {
 				continue
 			}
 			receiver := types.ExprString(e.X)
-			isOperation := pkg == "console" && (receiver == "c" || receiver == "(*call)") // a call embeds a manage.Operation
+			isOperation := pkg == "service/console" && (receiver == "c" || receiver == "(*call)") // a call embeds a manage.Operation
 			if request.MatchString(types.ExprString(e)) || method.MatchString(e.Sel.Name) && !allowed.MatchString(receiver) && !isOperation {
 				t.Errorf("%s: use package manage instead of %s", s.at(e), types.ExprString(e))
 			}
@@ -46,7 +46,7 @@ func TestResourcesAreChangedByManage(t *testing.T) {
 // TestSharedCodeServesNoHTTPRequests verifies that the code that the commands share with the console cannot depend on an HTTP request.
 func TestSharedCodeServesNoHTTPRequests(t *testing.T) {
 	for _, s := range sources(t) {
-		if pkg := s.internalPackage(); pkg != "manage" && pkg != "records" || s.test() {
+		if pkg := s.internalPackage(); pkg != "client/manage" && pkg != "client/records" || s.test() {
 			continue
 		}
 		for n := range ast.Preorder(s.syntax) {

@@ -14,10 +14,10 @@ import (
 // MustCompile.
 func TestPatternsUseTheCostModel(t *testing.T) {
 	exempt := []string{
-		"pattern/",
-		"cli/",                                 // the user's own process
-		"auth/rules.go", "config/providers.go", // the configuration file
-		"schema/jsonschema/ecma.go", // after Budget.ChargeBacktracking
+		"base/pattern/",
+		"cli/",                                             // the user's own process
+		"model/auth/rules.go", "model/config/providers.go", // the configuration file
+		"client/schema/jsonschema/ecma.go", // after Budget.ChargeBacktracking
 	}
 	call := regexp.MustCompile(`\b(regexp2?\.(Compile|Match)\w*|syntax\.Parse)\(`)
 	internal := os.DirFS(filepath.Join(root, "internal"))

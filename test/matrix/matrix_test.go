@@ -11,9 +11,9 @@ import (
 
 	"github.com/aymanbagabas/go-udiff"
 
-	"github.com/brolga-io/brolga/internal/api"
+	"github.com/brolga-io/brolga/internal/broker/api"
 	"github.com/brolga-io/brolga/internal/cli"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/test/differential"
 )
 

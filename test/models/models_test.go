@@ -15,7 +15,7 @@ import (
 var option = regexp.MustCompile(`WITHOUT_\w+`)
 
 func TestModels(t *testing.T) {
-	paths, err := filepath.Glob("../../internal/replica/models/*.pml")
+	paths, err := filepath.Glob("../../internal/broker/replica/models/*.pml")
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("no models found: %v", err)
 	}

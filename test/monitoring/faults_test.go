@@ -22,10 +22,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sys/unix"
 
-	"github.com/brolga-io/brolga/internal/auth/authtest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/auth/authtest"
+	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )

@@ -6,8 +6,8 @@
 // A mutant is a file test/mutation/testdata/NAME.txt:
 //
 //	bug: One line that says what goes wrong.
-//	file: internal/auth/plain.go
-//	test: ./internal/auth TestPlain
+//	file: internal/model/auth/plain.go
+//	test: ./internal/model/auth TestPlain
 //	-- old --
 //	if onBehalf != "" && onBehalf != name {
 //	-- new --
@@ -32,7 +32,7 @@
 //	go run ./test/mutation -keys [key...]
 //
 // checks that the tests of each configuration key fail when the key is ignored. They are the
-// subtests of TestEveryKey in internal/node and those in internal/node/testdata/key_tests.txt.
+// subtests of TestEveryKey in internal/broker/node and those in internal/broker/node/testdata/key_tests.txt.
 // Each test binary is built once, with an overlay that makes package config ignore the key named in
 // an environment variable. The result "validated" means that the test only detects that an invalid
 // value is accepted, which is enough for keys whose only purpose is to reject a configuration.

@@ -17,17 +17,17 @@ import (
 
 // keyTable lists the tests of configuration keys other than the subtests of everyKey, one
 // "KEY PACKAGE TEST" per line.
-const keyTable = "internal/node/testdata/key_tests.txt"
+const keyTable = "internal/broker/node/testdata/key_tests.txt"
 
 // everyKey is the test that has one subtest per configuration key, named after the key.
-var everyKey = target{pkg: "./internal/node", name: "TestEveryKey"}
+var everyKey = target{pkg: "./internal/broker/node", name: "TestEveryKey"}
 
 // ignoreKey makes package config ignore the static and dynamic values of the key in
 // BROLGA_IGNORE_KEY, with or without a listener prefix. Static values are validated first, unless
 // BROLGA_IGNORE_INVALID is set.
 var ignoreKey = mutant{edits: []edit{
-	{"internal/config/static.go", `"slices"`, `"os"; "slices"`},
-	{"internal/config/static.go", "merged, err := merged.Resolve(from)", `
+	{"internal/model/config/static.go", `"slices"`, `"os"; "slices"`},
+	{"internal/model/config/static.go", "merged, err := merged.Resolve(from)", `
 	if os.Getenv("BROLGA_IGNORE_INVALID") == "" {
 		if _, err := loadMerged(maps.Clone(merged), from); err != nil {
 			return nil, err
@@ -52,8 +52,8 @@ func withoutIgnoredKey(all map[string]string) map[string]string {
 
 func loadMerged(merged Properties, from Sources) (*Static, error) {
 	merged, err := merged.Resolve(from)`},
-	{"internal/config/effective.go", "{e.PerBroker, Source", "{withoutIgnoredKey(e.PerBroker), Source"},
-	{"internal/config/effective.go", "{e.Cluster, Source", "{withoutIgnoredKey(e.Cluster), Source"},
+	{"internal/model/config/effective.go", "{e.PerBroker, Source", "{withoutIgnoredKey(e.PerBroker), Source"},
+	{"internal/model/config/effective.go", "{e.Cluster, Source", "{withoutIgnoredKey(e.Cluster), Source"},
 }}
 
 // keyTest is a test that must fail when a key is ignored.

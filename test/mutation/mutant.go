@@ -22,7 +22,7 @@ type mutant struct {
 
 // target identifies one test or subtest.
 type target struct {
-	pkg  string // such as ./internal/auth
+	pkg  string // such as ./internal/model/auth
 	name string // such as TestPlain or TestPlain/empty_name
 	tags string // comma-separated build tags
 }

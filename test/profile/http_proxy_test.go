@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 )
 
 // proxyCall sends a request such as "GET /topics" to the HTTP proxy as the profile's user, and returns the body of a successful response.

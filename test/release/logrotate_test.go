@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/logging"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/version"
+	"github.com/brolga-io/brolga/internal/base/version"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -31,7 +31,7 @@ func TestVersionScript(t *testing.T) {
 		t.Skip("needs Git")
 	}
 	dir := t.TempDir()
-	shell(t, harness.Root(t), "tar -c .gitattributes scripts/version.sh internal/version/build.go | tar -x -C "+dir)
+	shell(t, harness.Root(t), "tar -c .gitattributes scripts/version.sh internal/base/version/build.go | tar -x -C "+dir)
 	head := shell(t, dir, "git init -q -b main; git add .; git -c user.name=a -c user.email=a@example.com commit -qm a; git rev-parse HEAD")
 	for _, step := range []struct{ name, prepare, version, commit string }{
 		{"a checkout without tags", ":", version.Source, head},
@@ -50,8 +50,8 @@ func TestVersionScript(t *testing.T) {
 		}
 	}
 	// A source tree that is itself an archive has no placeholder left.
-	if text := shell(t, filepath.Join(dir, "internal", "version"), "cat build.go"); strings.Contains(text, "$Format") {
-		shell(t, dir, `grep 'archiveCommit = "`+head+`"' a/internal/version/build.go`)
+	if text := shell(t, filepath.Join(dir, "internal", "base", "version"), "cat build.go"); strings.Contains(text, "$Format") {
+		shell(t, dir, `grep 'archiveCommit = "`+head+`"' a/internal/base/version/build.go`)
 	}
 }
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/controller"
-	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // admin is the client that creates topics and makes the administrative changes that faults require.

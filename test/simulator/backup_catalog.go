@@ -7,13 +7,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/remote/catalog"
-	"github.com/brolga-io/brolga/internal/remote/objstore"
-	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
-	"github.com/brolga-io/brolga/internal/remote/remotelog"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/remote/catalog"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
 )
 
 // catalogView is what has been read from the bucket, with the production readers but without going through any broker.

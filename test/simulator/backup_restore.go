@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/backup/clusterrestore"
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/remote/catalog"
-	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
-	"github.com/brolga-io/brolga/internal/remote/remotelog"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/broker/backup/clusterrestore"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/remote/catalog"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
 )
 
 // restoreSpan is the duration of the faults and the load in a restored cluster.

@@ -4,14 +4,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/controller"
-	"github.com/brolga-io/brolga/internal/group"
-	"github.com/brolga-io/brolga/internal/logdir"
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/group"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
 )
 
 // registrar registers the broker and sends heartbeats, as package membership does.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/base/sched"
 )
 
 // call is an invocation of production code that may block. It runs as a coroutine: the simulation continues while it

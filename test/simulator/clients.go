@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // clients holds all clients of the cluster in a run.

@@ -3,8 +3,8 @@ package simulator
 import (
 	"maps"
 
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/replica"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 

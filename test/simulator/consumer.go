@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/group"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/broker/group"
+	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 

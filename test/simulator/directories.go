@@ -3,9 +3,9 @@ package simulator
 import (
 	"slices"
 
-	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/controller"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // reportDirectories reports replica directories that differ from the metadata to the controller, as package assignment

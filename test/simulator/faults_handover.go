@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
 )
 
 func fullDisk(w *simulation, rng *rand.Rand) bool {

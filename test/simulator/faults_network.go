@@ -7,7 +7,7 @@ import (
 
 	"go.etcd.io/raft/v3"
 
-	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
 // healAfter schedules the end of a network fault.

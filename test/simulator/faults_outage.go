@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
 // outageFaults cut nodes off from the controllers for longer than a session. Replication and clients are unaffected.

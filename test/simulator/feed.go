@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // batchOf is a committed metadata entry or a snapshot.

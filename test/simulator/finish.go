@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 

@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/backup/clusterrestore"
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/remote/catalog"
-	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/broker/backup/clusterrestore"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/remote/catalog"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore/objstoretest"
 )
 
 // bankMirror copies the topics of the bank. The lossy and recreated topics have mirrors with their own names, because they may fail or

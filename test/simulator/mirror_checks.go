@@ -6,15 +6,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/group"
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/broker/group"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
-// The invariants of a mirrored run. M1 to M8 are those of internal/mirror/DESIGN.md.
+// The invariants of a mirrored run. M1 to M8 are those of internal/broker/mirror/DESIGN.md.
 //
 //	M1 equality:   a mirrored batch is the source's batch at that offset, and follows the same batch as in the source.
 //	M2 one writer: local clients write only after the stop, and the mirror only before it.

@@ -7,8 +7,8 @@ import (
 
 	"go.etcd.io/raft/v3"
 
-	"github.com/brolga-io/brolga/internal/logdir"
-	"github.com/brolga-io/brolga/internal/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
 )
 
 // dataDir is the data directory in each node's file system.

@@ -9,7 +9,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/broker/shard"
 )
 
 const (

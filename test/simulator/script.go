@@ -3,9 +3,9 @@ package simulator
 import (
 	"time"
 
-	"github.com/brolga-io/brolga/internal/group"
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/broker/group"
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
 // script is a client written as sequential code, which blocks on each response.

@@ -3,8 +3,8 @@ package simulator
 import (
 	"time"
 
-	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // produceRequest is a Produce request with one batch for one partition.

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/group"
-	"github.com/brolga-io/brolga/internal/memory"
-	"github.com/brolga-io/brolga/internal/share"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/broker/group"
+	"github.com/brolga-io/brolga/internal/broker/memory"
+	"github.com/brolga-io/brolga/internal/broker/share"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // shareMember is a member of a share group (KIP-932). It fetches from the leaders of its partitions and accepts, releases,

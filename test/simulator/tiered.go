@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/metrics"
-	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/model/metrics"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore/objstoretest"
 )
 
 // The additional topics of a tiered run, in which the steady, recreated and short topics are tiered too.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
-	"github.com/brolga-io/brolga/internal/remote/remotelog"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
 )
 
 // damage is a data object that a fault has changed, until the operator has dealt with it.

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
-	"github.com/brolga-io/brolga/internal/remote/remotelog"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/group"
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/txn"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/broker/group"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/broker/txn"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // buildTransactions creates the transaction coordinator, like package node.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
 // The topics of a run.

@@ -23,8 +23,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/remote/objstore"
-	"github.com/brolga-io/brolga/internal/remote/remotelog"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
+	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
 )
 
 // suite describes a store. Settings are key=value; later ones take precedence, and an empty value removes a key.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/sched/waittest"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/test/harness"
 )
 

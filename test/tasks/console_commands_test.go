@@ -15,7 +15,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -180,7 +180,7 @@ func methods(t *testing.T) map[string]string {
 		Paths      map[string]map[string]json.RawMessage
 		Components struct{ Schemas map[string]json.RawMessage }
 	}
-	text, err := os.ReadFile(filepath.Join(harness.Root(t), "internal/console/openapi.json"))
+	text, err := os.ReadFile(filepath.Join(harness.Root(t), "internal/service/console/openapi.json"))
 	if err != nil || json.Unmarshal(text, &api) != nil {
 		t.Fatal("failed to read openapi.json", err)
 	}

@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/logdir/diskspace"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
 	"github.com/brolga-io/brolga/test/harness"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
 // The topics of an auditedLoad. The compacted one has gaps but no tombstones. The records of the trimmed one are deleted once they

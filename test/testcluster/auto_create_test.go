@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/peer"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/broker/peer"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // TestMissingTopicsDoNotBlockConnections sends each request that creates a topic as a side effect while no controller can do so.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
 )
 
 func TestMaintenanceKeepsAMajorityOfVoters(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
 // TestNATS7549DamagedLog covers a NATS bug in which a server with corrupt data could become leader with the remaining

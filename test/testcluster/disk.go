@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/vfs"
-	"github.com/brolga-io/brolga/internal/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
 )
 
 // disk is a machine's file system as seen by one process. Once that process is dead, its operations have no effect, and

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/logdir"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 

@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/logdir"
-	"github.com/brolga-io/brolga/internal/vfs"
-	"github.com/brolga-io/brolga/internal/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
 	"github.com/brolga-io/brolga/test/faultsweep"
 )
 

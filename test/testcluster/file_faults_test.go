@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
 	"github.com/brolga-io/brolga/test/faultsweep"
 )
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/vfs"
-	"github.com/brolga-io/brolga/internal/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
 )
 
 // TestDamagedMetadataOfSingleNode flips a bit in the record that contains a text, after a kill. The node must stop without changing

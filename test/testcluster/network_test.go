@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/broker/peer"
 )
 
 // pair returns a network with a connection from 10.0.0.1 to 10.0.0.2.

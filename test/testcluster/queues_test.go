@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/health"
-	"github.com/brolga-io/brolga/internal/manage/resources"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 var smallShareState = []string{"share.coordinator.state.topic.num.partitions=1"}

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/health"
-	"github.com/brolga-io/brolga/internal/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // copiesOfRemovedRecords returns the suffixes of the files in which m keeps records that it removed from t-0.

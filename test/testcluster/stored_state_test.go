@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // TestReplicatedProducersExceedTheLimitAndAreReported gives a follower less memory than the state that its leader accepts.

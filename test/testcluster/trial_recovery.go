@@ -1,7 +1,7 @@
 package testcluster
 
 import (
-	"github.com/brolga-io/brolga/internal/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
 	"github.com/brolga-io/brolga/test/testcluster/dump"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )

@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/base/vfs"
 	"github.com/brolga-io/brolga/test/testcluster/dump"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )

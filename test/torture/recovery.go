@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/vfs"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
-	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/test/testcluster/dump"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 	"github.com/brolga-io/brolga/test/torture/cluster"

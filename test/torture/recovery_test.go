@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/base/vfs"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
-	"github.com/brolga-io/brolga/internal/logdir"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 	"github.com/brolga-io/brolga/test/torture/cluster"
 )

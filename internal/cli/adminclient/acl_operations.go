@@ -3,7 +3,7 @@ package adminclient
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
 // ACLOperations returns the operations that are valid for a resource type, in the order in which kafka-acls lists them.

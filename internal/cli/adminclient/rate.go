@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
 )
 
 // ParseRate parses a number of bytes with an optional binary unit, such as 50M, 50MiB or 50MB/s.

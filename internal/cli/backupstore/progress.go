@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/health"
-	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/storage/remote/catalog"
 )
 
 const slowStore = "still waiting for the object store. Check that it is running and reachable."

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/base/sched"
 )
 
 // reconnects applies reconnect backoff per address, as Java's clients do. The library backs off between requests, but

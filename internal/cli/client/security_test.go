@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
 func TestSecurityConfigErrors(t *testing.T) {

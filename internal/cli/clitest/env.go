@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // Env returns a process environment with the given standard input, a fixed clock and no signals, and

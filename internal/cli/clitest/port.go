@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // ClosedPort returns a loopback port on which nothing listens. It is reserved until the test ends.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // TestExceptionOfCode compares the results with testdata/exceptions.txt, which lists Kafka's error codes and their

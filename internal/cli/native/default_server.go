@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 const defaultPort = 9092 // of DefaultServer

@@ -10,7 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/config/cmdline"
+	"github.com/brolga-io/brolga/internal/model/config/cmdline"
 )
 
 // Annotations of commands.

@@ -18,7 +18,7 @@ import (
 
 	"github.com/brolga-io/brolga/embedded"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // shell runs `brolga profile` and `brolga try`, with a home directory of its own.

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/config/cmdline"
+	"github.com/brolga-io/brolga/internal/model/config/cmdline"
 )
 
 // Family returns a command that only groups others. Without arguments, it prints its help.

@@ -12,10 +12,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/web"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // NodeAccess derives a node's access rules from its configuration.

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // LocalArgs are the arguments of `brolga server`: a file and overrides.

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // bitnamiCerts are the directories in which Bitnami's image looks for key stores.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // secured returns the properties of a container with Bitnami's variables.

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // fourLetterHandler responds to ZooKeeper's four-letter commands on behalf of a controller, reporting its state in the quorum

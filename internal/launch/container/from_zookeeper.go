@@ -11,7 +11,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // zooVariables maps the variables of ZooKeeper's official image and of Bitnami's to

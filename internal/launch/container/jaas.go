@@ -7,8 +7,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // jaasFile matches the JVM option that names a broker's JAAS file.

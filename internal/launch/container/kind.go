@@ -5,7 +5,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // Kind is the kind of a container.

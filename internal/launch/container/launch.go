@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // localClient returns the bootstrap address and a new client properties file with which a tool in the container can

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // mounts lists the mount points of the container.

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/sched"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // prerequisiteUsage is printed after an invalid command line for cub, dub or ub.

@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 var testNode = nodeContext{hostname: "box", dataDir: dataDir, zooKeeperDir: dataDir}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // unappliedRule covers settings of other images that a container cannot apply.

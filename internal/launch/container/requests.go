@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/peer"
-	"github.com/brolga-io/brolga/internal/sched"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/broker/peer"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 const (

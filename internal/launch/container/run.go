@@ -7,7 +7,7 @@ import (
 	"os"
 	"os/signal"
 
-	"github.com/brolga-io/brolga/internal/stopsignal"
+	"github.com/brolga-io/brolga/internal/base/stopsignal"
 )
 
 // Host provides a container with its process environment and the programs that it runs.

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/config/kafkaui"
+	"github.com/brolga-io/brolga/internal/model/config/kafkaui"
 )
 
 // The prefixes of the variables of Confluent's images.

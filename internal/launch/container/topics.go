@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // parseTopics parses BROLGA_TOPICS, a comma-separated list of config.TopicSpecSyntax, or the equivalent KAFKA_CREATE_TOPICS of

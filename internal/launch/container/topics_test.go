@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 func TestParseTopics(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/config/kafkaui"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/config/kafkaui"
 )
 
 // containerHost provides facts about the container's environment.

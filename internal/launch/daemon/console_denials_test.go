@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
-	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
 func TestConsoleListsDenialsWithTheirACLs(t *testing.T) {

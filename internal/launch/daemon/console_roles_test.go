@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/brolga-io/brolga/internal/console/sso/ssotest"
+	"github.com/brolga-io/brolga/internal/service/console/sso/ssotest"
 )
 
 func TestGroupsAndRolesApplyToConsoleAndRegistry(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
-	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
 func TestConsoleUsesConfiguredSchemaRegistry(t *testing.T) {

@@ -13,11 +13,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/console/sso"
-	"github.com/brolga-io/brolga/internal/console/sso/ssotest"
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/service/console"
+	"github.com/brolga-io/brolga/internal/service/console/sso"
+	"github.com/brolga-io/brolga/internal/service/console/sso/ssotest"
+	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
 // ssoSettings configures single sign-on and three listeners: PLAINTEXT, on which every client is a super user, TOKENS for

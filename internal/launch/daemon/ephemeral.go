@@ -16,11 +16,11 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/brolga-io/brolga/internal/fault"
-	"github.com/brolga-io/brolga/internal/logging"
-	"github.com/brolga-io/brolga/internal/node"
-	"github.com/brolga-io/brolga/internal/stopsignal"
-	"github.com/brolga-io/brolga/internal/version"
+	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/base/stopsignal"
+	"github.com/brolga-io/brolga/internal/base/version"
+	"github.com/brolga-io/brolga/internal/broker/api/fault"
+	"github.com/brolga-io/brolga/internal/broker/node"
 )
 
 const (

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/broker/node"
 	"github.com/brolga-io/brolga/internal/launch/nodeset"
-	"github.com/brolga-io/brolga/internal/node"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // httpListeners returns the keys of the HTTP listeners, which each node of an ephemeral server opens on free ports.

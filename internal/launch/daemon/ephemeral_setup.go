@@ -10,11 +10,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/apply"
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/client/apply"
 	"github.com/brolga-io/brolga/internal/launch/nodeset"
 	"github.com/brolga-io/brolga/internal/launch/seed"
-	"github.com/brolga-io/brolga/internal/web"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // Flags that set up a server. A normal server accepts only applyFlag.

@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
 // faultyDisk injects faults into file operations. A command has the form "OPERATIONS HOW PART", where HOW is "hang", a

@@ -2,7 +2,7 @@
 
 package daemon
 
-import "github.com/brolga-io/brolga/internal/node"
+import "github.com/brolga-io/brolga/internal/broker/node"
 
 // faultsVariable is unused: only builds with the faults tag inject faults.
 const faultsVariable = ""

@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/node"
-	"github.com/brolga-io/brolga/internal/sched"
-	"github.com/brolga-io/brolga/internal/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/broker/node"
 )
 
 // TestFaultyClock verifies that the wall clock jumps as requested while timers are unaffected.

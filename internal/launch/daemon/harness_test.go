@@ -6,11 +6,11 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/broker/node"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
-	"github.com/brolga-io/brolga/internal/logdir/diskspace"
-	"github.com/brolga-io/brolga/internal/logging"
-	"github.com/brolga-io/brolga/internal/node"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
 )
 
 func TestMain(m *testing.M) { proctest.Main(m) }

@@ -7,13 +7,13 @@ import (
 	"os"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/httpproxy"
-	"github.com/brolga-io/brolga/internal/node"
-	"github.com/brolga-io/brolga/internal/registry"
-	"github.com/brolga-io/brolga/internal/registry/validation"
-	"github.com/brolga-io/brolga/internal/server/security"
+	"github.com/brolga-io/brolga/internal/broker/node"
+	"github.com/brolga-io/brolga/internal/broker/server/security"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/service/console"
+	"github.com/brolga-io/brolga/internal/service/httpproxy"
+	"github.com/brolga-io/brolga/internal/service/registry"
+	"github.com/brolga-io/brolga/internal/service/registry/validation"
 )
 
 // instance is a running node with its console. A process has one at a time.

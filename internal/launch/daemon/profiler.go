@@ -9,7 +9,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/web"
+	"github.com/brolga-io/brolga/internal/base/web"
 )
 
 const (

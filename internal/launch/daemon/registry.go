@@ -14,14 +14,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/console/login"
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
-	"github.com/brolga-io/brolga/internal/registry"
-	"github.com/brolga-io/brolga/internal/server/security"
-	"github.com/brolga-io/brolga/internal/web"
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/broker/server/security"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/service/console/login"
+	"github.com/brolga-io/brolga/internal/service/registry"
 )
 
 const (

@@ -15,11 +15,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/crypto/bcrypt"
 
-	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/auth/authtest"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/auth/authtest"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 const anyRegistryPort = registryKey + "=http://127.0.0.1:0"

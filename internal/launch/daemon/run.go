@@ -19,17 +19,17 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/brolga-io/brolga/internal/apply"
+	"github.com/brolga-io/brolga/internal/base/fair"
+	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/stopsignal"
+	"github.com/brolga-io/brolga/internal/base/version"
+	"github.com/brolga-io/brolga/internal/broker/node"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/fair"
-	"github.com/brolga-io/brolga/internal/logdir/diskspace"
-	"github.com/brolga-io/brolga/internal/logging"
-	"github.com/brolga-io/brolga/internal/node"
-	"github.com/brolga-io/brolga/internal/sched"
-	"github.com/brolga-io/brolga/internal/stopsignal"
-	"github.com/brolga-io/brolga/internal/version"
+	"github.com/brolga-io/brolga/internal/client/apply"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
 )
 
 // Exit codes of a server process.

@@ -12,11 +12,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/apply"
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/client/apply"
 	"github.com/brolga-io/brolga/internal/launch/seed"
-	"github.com/brolga-io/brolga/internal/sched"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // appliedMarker is the file in the metadata directory that holds the digest of the last applied file. Without it, every restart

@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 func seedFile(t *testing.T, text string) string {

@@ -14,10 +14,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/cli/client"
-	"github.com/brolga-io/brolga/internal/registry"
-	"github.com/brolga-io/brolga/internal/registry/clusterauth"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/service/registry"
+	"github.com/brolga-io/brolga/internal/service/registry/clusterauth"
 )
 
 // registryAccess holds the settings that determine who may use a standalone registry.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/brolga-io/brolga/internal/metrics"
-	"github.com/brolga-io/brolga/internal/web"
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/model/metrics"
 )
 
 const metricsKey = "metrics.listener"

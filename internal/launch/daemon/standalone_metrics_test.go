@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 func TestMetricsOfStandaloneServices(t *testing.T) {

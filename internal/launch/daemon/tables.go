@@ -12,17 +12,17 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/fair"
-	"github.com/brolga-io/brolga/internal/metrics"
-	"github.com/brolga-io/brolga/internal/node"
-	"github.com/brolga-io/brolga/internal/registry"
-	"github.com/brolga-io/brolga/internal/server/security"
-	"github.com/brolga-io/brolga/internal/tables"
-	"github.com/brolga-io/brolga/internal/tables/iceberg"
-	"github.com/brolga-io/brolga/internal/tables/restcatalog"
-	"github.com/brolga-io/brolga/internal/web"
+	"github.com/brolga-io/brolga/internal/base/fair"
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/broker/node"
+	"github.com/brolga-io/brolga/internal/broker/server/security"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metrics"
+	"github.com/brolga-io/brolga/internal/service/registry"
+	"github.com/brolga-io/brolga/internal/service/tables"
+	"github.com/brolga-io/brolga/internal/service/tables/iceberg"
+	"github.com/brolga-io/brolga/internal/service/tables/restcatalog"
 )
 
 const (

@@ -9,12 +9,12 @@ import (
 	"os"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/records/schemas"
-	"github.com/brolga-io/brolga/internal/registry"
-	"github.com/brolga-io/brolga/internal/registry/validation"
-	"github.com/brolga-io/brolga/internal/schema/schemaclient"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/service/registry"
+	"github.com/brolga-io/brolga/internal/service/registry/validation"
 )
 
 // schemaTimeout limits a table writer's request to a schema registry.

@@ -20,9 +20,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sys/unix"
 
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/node"
+	"github.com/brolga-io/brolga/internal/broker/node"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // brokerCPU returns the CPU time of this process without that of the calling thread, which is the client.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/auth/authtest"
+	"github.com/brolga-io/brolga/internal/model/auth/authtest"
 )
 
 func TestUpperCaseHTTPSUsesTLSAndChecksClientCertificates(t *testing.T) {

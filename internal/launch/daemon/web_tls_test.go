@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/auth/authtest"
+	"github.com/brolga-io/brolga/internal/model/auth/authtest"
 )
 
 // TestWebTLS verifies that the console and the metrics are served over HTTPS with the node's certificate or their own,

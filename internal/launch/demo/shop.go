@@ -21,10 +21,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/apply"
-	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/schema"
-	"github.com/brolga-io/brolga/internal/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/client/apply"
+	"github.com/brolga-io/brolga/internal/client/schema"
+	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
 //go:embed shop.yaml

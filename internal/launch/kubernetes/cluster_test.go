@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 func provisionResources(t *testing.T, bootstrap, resources string) error {

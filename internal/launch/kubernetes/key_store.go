@@ -11,8 +11,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/auth/provision"
-	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/auth/provision"
 )
 
 const (

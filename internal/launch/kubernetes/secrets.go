@@ -15,11 +15,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/auth/provision"
 	"github.com/brolga-io/brolga/internal/cli/client"
-	"github.com/brolga-io/brolga/internal/config/cmdline"
-	"github.com/brolga-io/brolga/internal/manage/resources"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/auth/provision"
+	"github.com/brolga-io/brolga/internal/model/config/cmdline"
 )
 
 // secrets holds the directories at which Secrets are mounted. They determine the security protocol.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/launch/container"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // The users, ports and paths of the services, which the chart's templates also use.

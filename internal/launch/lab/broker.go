@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/jsontype"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
 // Timeouts for starting and stopping a broker.

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/auth/provision"
-	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
-	"github.com/brolga-io/brolga/internal/version"
-	"github.com/brolga-io/brolga/internal/web"
+	"github.com/brolga-io/brolga/internal/base/version"
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/auth/provision"
+	"github.com/brolga-io/brolga/internal/service/console"
 )
 
 // serveConsole serves the console from the lab's own process, so that it keeps running when brokers are stopped. stop

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
 // request is sent by another `brolga lab` process. An empty verb only queries the state.

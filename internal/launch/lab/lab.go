@@ -13,10 +13,10 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/launch/demo"
-	"github.com/brolga-io/brolga/internal/manage"
-	"github.com/brolga-io/brolga/internal/web"
+	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
 // Lab is a running lab. It implements console.LabControl.

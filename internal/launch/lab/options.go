@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/brolga-io/brolga/internal/auth/provision"
+	"github.com/brolga-io/brolga/internal/model/auth/provision"
 )
 
 // Defaults of a lab.

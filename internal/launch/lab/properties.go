@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/web"
+	"github.com/brolga-io/brolga/internal/base/web"
 )
 
 // properties returns the properties file of a broker. It uses standard keys, so that it can be read, changed and used

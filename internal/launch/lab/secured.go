@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/auth/provision"
+	"github.com/brolga-io/brolga/internal/model/auth/provision"
 )
 
 // secure creates the certificates and credentials of a secured lab, or renews its certificates.

@@ -7,7 +7,7 @@ import (
 	"io"
 	"sync/atomic"
 
-	"github.com/brolga-io/brolga/internal/node"
+	"github.com/brolga-io/brolga/internal/broker/node"
 )
 
 // Launch starts a node, and returns it with the closer of the node and its services.

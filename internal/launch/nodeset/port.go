@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/server"
+	"github.com/brolga-io/brolga/internal/broker/server"
 )
 
 // port is a TCP port on 127.0.0.1 that is reserved whether or not a node listens on it.

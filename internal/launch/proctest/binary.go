@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/brolga-io/brolga/internal/logdir/diskspace"
+	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
 )
 
 // built holds the executable that is built on demand if BROLGA is not set.

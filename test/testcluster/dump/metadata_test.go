@@ -6,11 +6,11 @@ import (
 	"os"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/vfs"
-	"github.com/brolga-io/brolga/internal/vfs/vfstest"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/logdir"
-	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 

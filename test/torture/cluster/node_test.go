@@ -6,7 +6,7 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 )
 
 // testNode returns a node whose binary only sleeps.

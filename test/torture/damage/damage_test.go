@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
 // example creates a data directory with all types of files that can be damaged.

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
 // directory is the data directory of a stopped broker.

@@ -15,10 +15,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/cli/clitest"
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/remote/catalog"
-	"github.com/brolga-io/brolga/internal/remote/objstore"
-	"github.com/brolga-io/brolga/internal/remote/remotelog"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/storage/remote/catalog"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
+	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
 )
 
 func must(t *testing.T, err error) {

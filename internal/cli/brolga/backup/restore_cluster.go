@@ -11,20 +11,20 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/backup/clusterrestore"
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/broker/backup/clusterrestore"
 	"github.com/brolga-io/brolga/internal/cli/backupstore"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/health"
-	"github.com/brolga-io/brolga/internal/logdir/diskspace"
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/remote/catalog"
-	"github.com/brolga-io/brolga/internal/remote/objstore"
-	"github.com/brolga-io/brolga/internal/vfs"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
+	"github.com/brolga-io/brolga/internal/storage/remote/catalog"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
 )
 
 // clusterRestore holds the arguments of `brolga restore cluster`.

@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 func TestMain(m *testing.M) { proctest.Main(m) }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
-	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // diagnoseCapacity finds the largest topic on a disk that is running out of space, and checks the

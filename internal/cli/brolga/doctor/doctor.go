@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // Severities of findings. A serious finding means that records can be lost or that clients are failing.

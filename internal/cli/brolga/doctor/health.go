@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
-	"github.com/brolga-io/brolga/internal/connectors"
-	"github.com/brolga-io/brolga/internal/health"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/client/connectors"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // observe samples the cluster in the same way as the console. It returns a bootstrap server that

@@ -9,7 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // clientRoute is an advertised listener of a broker, with the result of connecting to it.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
-	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // nodeSettings is a node's configuration, with the context that doctor needs to check it.

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/clusterinfo"
-	"github.com/brolga-io/brolga/internal/manage"
-	"github.com/brolga-io/brolga/internal/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 )
 
 func TestOlderLeaderLeavesTheOutcomesUnknown(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/config/kafkaui"
+	"github.com/brolga-io/brolga/internal/model/config/kafkaui"
 )
 
 // Command returns `brolga health`, which requests /readyz from a node's metrics.listener. It exits with 0 if the node is

@@ -11,10 +11,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
-	"github.com/brolga-io/brolga/internal/health"
-	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
 // checkDestination looks for name conflicts, missing capacity and weaker access control.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/records"
+	"github.com/brolga-io/brolga/internal/client/records"
 )
 
 var invalidRecords = []string{

@@ -12,11 +12,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/schema"
-	"github.com/brolga-io/brolga/internal/schema/schemaclient"
-	"github.com/brolga-io/brolga/internal/wording"
+	"github.com/brolga-io/brolga/internal/client/schema"
+	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 )
 
 const maxCheckedRecords = 1_000_000

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 )
 
 // tool holds the state of one invocation.

@@ -14,16 +14,16 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/manage"
-	"github.com/brolga-io/brolga/internal/tables"
-	"github.com/brolga-io/brolga/internal/tables/iceberg"
-	"github.com/brolga-io/brolga/internal/wording"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/service/tables"
+	"github.com/brolga-io/brolga/internal/service/tables/iceberg"
 )
 
 // stateUnknown is the state of a standalone writer's table, which only that writer's log and metrics report.

@@ -9,13 +9,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/health"
-	"github.com/brolga-io/brolga/internal/jsontype"
-	"github.com/brolga-io/brolga/internal/manage"
-	"github.com/brolga-io/brolga/internal/wording"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // Command returns brolga topic.

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // RunBrokerAPIVersions runs kafka-broker-api-versions, which lists the APIs that each broker

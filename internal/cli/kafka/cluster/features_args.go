@@ -2,7 +2,7 @@ package cluster
 
 import (
 	"github.com/brolga-io/brolga/internal/cli/argparse"
-	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
 // featureArgs are the subcommands and options of kafka-features.

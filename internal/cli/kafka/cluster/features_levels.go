@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/cli/java"
-	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
 // The tools also know the level that is under development in Kafka 4.4, which no broker supports.

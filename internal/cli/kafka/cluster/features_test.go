@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/cli/clitest"
-	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
 func TestFeatureLevel(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 func (t *quorumTool) describeStatus() error {

@@ -3,7 +3,7 @@ package cluster
 import (
 	"github.com/brolga-io/brolga/internal/cli/argparse"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
 // storageArgs are the subcommands and options of kafka-storage.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // newUUID returns a random UUID that is never one of the reserved IDs. Its text does not start with a dash, which a

@@ -15,7 +15,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/cli/java"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // scramMechanism is a SCRAM mechanism, with its hash function and its name and number in

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/cli/java"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // parseInitialControllers parses entries of the form id@host:port:directoryId. The voters it

@@ -4,9 +4,9 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/cli/java"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // jsonMessage is a stored message that can be printed as JSON.

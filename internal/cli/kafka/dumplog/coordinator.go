@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/cli/java"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // groupLog decodes a record of the group coordinator's log. The logs of the three coordinators differ only in their

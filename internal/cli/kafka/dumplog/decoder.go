@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
 // textDecoder converts a key or a value to text.

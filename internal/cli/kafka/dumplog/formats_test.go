@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
 func TestFirstSequence(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"sort"
 	"strconv"
 
-	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
 const offsetEntrySize = 8

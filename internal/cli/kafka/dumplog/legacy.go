@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
-	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
 // Message formats 0 and 1 were used before Kafka 0.11, and old segments may still contain them. In these formats, a

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // parseMetadataRecord formats a record of the metadata log.

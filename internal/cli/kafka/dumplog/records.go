@@ -3,7 +3,7 @@ package dumplog
 import (
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
 // recordText is the decoded text of a record. A nil part is not printed.

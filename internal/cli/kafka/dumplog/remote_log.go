@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // parseRemoteLogRecord formats a record of the remote log metadata topic (KIP-405) as the toString methods of the Java

@@ -7,8 +7,8 @@ import (
 	"math"
 	"os"
 
-	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
 const timeEntrySize = 12

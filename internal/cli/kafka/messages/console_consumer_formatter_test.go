@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 func TestDefaultFormatter(t *testing.T) {

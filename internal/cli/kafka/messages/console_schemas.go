@@ -20,8 +20,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/schema"
-	"github.com/brolga-io/brolga/internal/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/client/schema"
+	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 )
 
 const (

@@ -3,9 +3,9 @@ package messages
 import (
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/ratelimit"
+	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/ratelimit"
-	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // throttle limits a loop to a number of iterations per second.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
-	"github.com/brolga-io/brolga/internal/controller/placement"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/model/placement"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // runGenerate proposes new replicas for the partitions of the given topics.

@@ -3,10 +3,10 @@ package reassign
 import (
 	"fmt"
 
-	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
 // fetchedReplica is a broker's response for one partition.

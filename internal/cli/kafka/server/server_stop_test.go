@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
-	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 func TestServerArgs(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/jsontype"
-	"github.com/brolga-io/brolga/internal/manage"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // ParsedFlag is a flag without a default whose values go to a function.

@@ -1,4 +1,4 @@
-// Records Kafka's configuration definitions and validation results for internal/config:
+// Records Kafka's configuration definitions and validation results for internal/model/config:
 //
 //   keys.tsv     kind, name, type, default, importance, update mode, internal
 //   values.tsv   kind, name, input, parsed value or error

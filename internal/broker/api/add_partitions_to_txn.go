@@ -1,0 +1,86 @@
+package api
+
+import (
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/broker/txn"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// AddPartitionsToTxn (key 24), versions 0–5.
+//
+//	v2  PRODUCER_FENCED
+//	v3  flexible
+//	v4  batched transactions, for requests from partition leaders (KIP-890)
+//	v5  TRANSACTION_ABORTABLE
+//
+// If any partition does not exist, none is added, as in Kafka.
+func (a *API) addPartitionsToTxn(c *Call, req *wire.AddPartitionsToTxnRequest) *wire.AddPartitionsToTxnResponse {
+	if c.Version >= addPartitionsForLeaders {
+		return a.AddPartitionsForLeaders(req)
+	}
+	resp := &wire.AddPartitionsToTxnResponse{}
+	add, missing, anyMissing := a.partitionsToAdd(c, req.V3AndBelowTransactionalId,
+		txn.Producer{ID: req.V3AndBelowProducerId, Epoch: req.V3AndBelowProducerEpoch}, req.V3AndBelowTopics)
+	code := wire.OperationNotAttempted
+	if !anyMissing {
+		code = a.Transactions.AddPartitions(clientConn(c), add)
+		if code == txn.Stale {
+			return nil
+		}
+	}
+	codes := slices.Repeat([]wire.ErrorCode{code}, len(missing))
+	resp.ResultsByTopicV3AndBelow = addedResults(req.V3AndBelowTopics, missing, codes)
+	return resp
+}
+
+// addPartitionsForLeaders is the first version that batches transactions and is sent by brokers.
+const addPartitionsForLeaders = 4
+
+// AddPartitionsForLeaders adds or verifies partitions on behalf of their leaders.
+func (a *API) AddPartitionsForLeaders(req *wire.AddPartitionsToTxnRequest) *wire.AddPartitionsToTxnResponse {
+	resp := &wire.AddPartitionsToTxnResponse{
+		ResultsByTransaction: make([]wire.AddPartitionsToTxnResponseAddPartitionsToTxnResult, len(req.Transactions)),
+	}
+	c := &Call{Image: a.Image()}
+	var adds []txn.Addition
+	var place []int
+	for i := range req.Transactions {
+		q, out := &req.Transactions[i], &resp.ResultsByTransaction[i]
+		out.TransactionalId = q.TransactionalId
+		add, missing, anyMissing := a.partitionsToAdd(c, q.TransactionalId, txn.Producer{ID: q.ProducerId, Epoch: q.ProducerEpoch}, q.Topics)
+		if anyMissing {
+			codes := slices.Repeat([]wire.ErrorCode{wire.OperationNotAttempted}, len(missing))
+			out.TopicResults = addedResults(q.Topics, missing, codes)
+			continue
+		}
+		add.VerifyOnly = q.VerifyOnly
+		adds, place = append(adds, add), append(place, i)
+	}
+	for i, codes := range a.Transactions.AddForLeaders(adds) {
+		q := &req.Transactions[place[i]]
+		resp.ResultsByTransaction[place[i]].TopicResults = addedResults(q.Topics, make([]bool, len(codes)), codes)
+	}
+	return resp
+}
+
+// addedResults builds the results of all partitions, in the order of the request.
+func addedResults(
+	topics []wire.AddPartitionsToTxnRequestAddPartitionsToTxnTopic, missing []bool, codes []wire.ErrorCode,
+) []wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult {
+	results := make([]wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult, len(topics))
+	k := 0
+	for i := range topics {
+		results[i].Name = topics[i].Name
+		for _, number := range topics[i].Partitions {
+			code := codes[k]
+			if missing[k] {
+				code = wire.UnknownTopicOrPartition
+			}
+			results[i].ResultsByPartition = append(results[i].ResultsByPartition,
+				wire.AddPartitionsToTxnResponseAddPartitionsToTxnPartitionResult{PartitionIndex: number, PartitionErrorCode: code})
+			k++
+		}
+	}
+	return results
+}

@@ -1,0 +1,88 @@
+package api
+
+import (
+	"github.com/brolga-io/brolga/internal/broker/quorum"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// DescribeQuorum (key 55), versions 0–2 (KIP-595, KIP-836).
+//
+//	v1: last fetch and last caught-up timestamps
+//	v2: directory ids, endpoints of the nodes, error messages
+//
+// The only partition is __cluster_metadata-0. Every other request gets UNKNOWN_TOPIC_OR_PARTITION for each of its
+// partitions.
+func (a *API) describeQuorum(c *Call, req *wire.DescribeQuorumRequest) *wire.DescribeQuorumResponse {
+	resp := &wire.DescribeQuorumResponse{ErrorMessage: noMessage()}
+	if !requestsMetadataLog(req) {
+		for i := range req.Topics {
+			resp.Topics = append(resp.Topics, unknownQuorums(&req.Topics[i]))
+		}
+		return resp
+	}
+	status := a.Quorum()
+	p := wire.DescribeQuorumResponsePartitionData{ErrorMessage: noMessage()}
+	if status.LeaderID != a.BrokerID {
+		p.ErrorCode, p.ErrorMessage = wire.NotLeaderOrFollower, new(wire.NotLeaderOrFollower.Error())
+	} else {
+		p.LeaderId, p.LeaderEpoch = status.LeaderID, status.LeaderEpoch
+		p.HighWatermark = status.HighWatermark
+		p.CurrentVoters = quorumReplicas(status.Voters)
+		p.Observers = append(quorumReplicas(status.Learners), quorumReplicas(status.Observers)...)
+		resp.Nodes = quorumNodes(status, c.Image)
+	}
+	resp.Topics = []wire.DescribeQuorumResponseTopicData{{
+		TopicName: metadata.ClusterMetadataTopic, Partitions: []wire.DescribeQuorumResponsePartitionData{p},
+	}}
+	return resp
+}
+
+// noMessage returns the empty error message for responses in which Kafka sends "" instead of null on success.
+func noMessage() *string { return new(string) }
+
+func requestsMetadataLog(req *wire.DescribeQuorumRequest) bool {
+	return len(req.Topics) == 1 && req.Topics[0].TopicName == metadata.ClusterMetadataTopic &&
+		len(req.Topics[0].Partitions) == 1 && req.Topics[0].Partitions[0].PartitionIndex == 0
+}
+
+func unknownQuorums(t *wire.DescribeQuorumRequestTopicData) wire.DescribeQuorumResponseTopicData {
+	row := wire.DescribeQuorumResponseTopicData{TopicName: t.TopicName}
+	for _, p := range t.Partitions {
+		message := wire.UnknownTopicOrPartition.Error()
+		row.Partitions = append(row.Partitions, wire.DescribeQuorumResponsePartitionData{
+			PartitionIndex: p.PartitionIndex, ErrorCode: wire.UnknownTopicOrPartition, ErrorMessage: &message,
+		})
+	}
+	return row
+}
+
+func quorumReplicas(members []quorum.ReplicaStatus) []wire.DescribeQuorumResponseReplicaState {
+	var rows []wire.DescribeQuorumResponseReplicaState
+	for _, m := range members {
+		rows = append(rows, wire.DescribeQuorumResponseReplicaState{
+			ReplicaId: m.NodeID, ReplicaDirectoryId: m.DirectoryID, LogEndOffset: m.LogEndOffset,
+			LastFetchTimestamp: m.LastFetchMs, LastCaughtUpTimestamp: m.LastCaughtUpMs,
+		})
+	}
+	return rows
+}
+
+// quorumNodes lists the endpoints of the voters, from the quorum or, for a single controller,
+// from its registration.
+func quorumNodes(s quorum.Status, image *metadata.Image) []wire.DescribeQuorumResponseNode {
+	var nodes []wire.DescribeQuorumResponseNode
+	for _, m := range s.Voters {
+		n := wire.DescribeQuorumResponseNode{NodeId: m.NodeID}
+		for _, e := range m.Endpoints {
+			n.Listeners = append(n.Listeners, wire.DescribeQuorumResponseListener{Name: e.Name, Host: e.Host, Port: e.Port})
+		}
+		if registered := image.Controller(m.NodeID); registered != nil && len(m.Endpoints) == 0 {
+			for _, e := range registered.Endpoints {
+				n.Listeners = append(n.Listeners, wire.DescribeQuorumResponseListener{Name: e.Name, Host: e.Host, Port: e.Port})
+			}
+		}
+		nodes = append(nodes, n)
+	}
+	return nodes
+}

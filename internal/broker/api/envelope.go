@@ -1,0 +1,70 @@
+package api
+
+import (
+	"net/netip"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/server"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Envelope (key 58), version 0 (KIP-590): a client's request that a broker forwards to the active controller, with the
+// principal and the address of the client. The inner request is served by the same table. The sender needs
+// CLUSTER_ACTION on the cluster.
+func (a *API) envelope(c *Call, req *wire.EnvelopeRequest) *wire.EnvelopeResponse {
+	respData, code := a.openEnvelope(c, req)
+	return &wire.EnvelopeResponse{ErrorCode: code, ResponseData: respData}
+}
+
+// openEnvelope serves the inner request and returns its response with the header.
+func (a *API) openEnvelope(c *Call, req *wire.EnvelopeRequest) ([]byte, wire.ErrorCode) {
+	if !a.Controller.IsActive() {
+		return nil, wire.NotController
+	}
+	from, err := parseForwarded(req.RequestPrincipal)
+	if err != nil {
+		return nil, wire.PrincipalDeserializationFailure
+	}
+	addr, ok := netip.AddrFromSlice(req.ClientHostAddress)
+	if !ok && len(req.ClientHostAddress) > 0 {
+		return nil, wire.InvalidRequest
+	}
+	from.host = addr.Unmap()
+	if from.principal == (auth.Principal{}) {
+		from.principal, from.host = c.Conn.Principal(), c.Conn.RemoteAddr().Addr().Unmap()
+	}
+	inner := &Call{Conn: c.Conn, Image: c.Image, NowMs: c.NowMs, forwarded: &from, quotas: callQuotas{table: c.quotas.table}}
+	inner.memory = a.Accounts.Open(inner.memoryOwner(), nil)
+	defer inner.memory.Close()
+	inner.reader.Reset(req.RequestData)
+	if err := inner.Header.Decode(&inner.reader); err != nil {
+		return nil, wire.InvalidRequest
+	}
+	inner.Version = inner.Header.APIVersion
+	r := a.rows[inner.Header.APIKey]
+	switch {
+	case r == nil || r.servedBy == servedLocally && r.key != wire.APIKeyAdmin:
+		return nil, wire.InvalidRequest
+	case inner.Version < r.min || inner.Version > r.max:
+		return nil, wire.UnsupportedVersion
+	}
+	var out server.Response
+	out.B = wire.AppendResponseHeader(nil, inner.Header.APIKey, inner.Version, inner.Header.CorrelationID)
+	begin := time.Now()
+	inner.row, inner.waited = r, 0
+	r.measured(a.Metrics)
+	err = r.serve(a, inner, &inner.reader, &out)
+	took := time.Since(begin)
+	a.count(inner, took)
+	r.api.Send.Observe(0) // sending counts toward the envelope
+	r.api.Total.Observe(took)
+	if err != nil {
+		return nil, wire.InvalidRequest
+	}
+	if from.broker == controller.NoBroker {
+		return out.B, wire.None
+	}
+	return appendOffset(out.B, a.Image().EndOffset()), wire.None
+}

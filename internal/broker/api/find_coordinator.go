@@ -1,0 +1,137 @@
+package api
+
+import (
+	"fmt"
+
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/share"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Coordinator types of FindCoordinator.
+const (
+	coordinatorGroup       = 0
+	coordinatorTransaction = 1
+	coordinatorShare       = 2
+)
+
+// FindCoordinator (key 10), versions 0–6.
+//
+//	v1: types other than groups
+//	v4: batched keys, errors per key (KIP-699)
+//	v6: share groups (KIP-932)
+//
+// The coordinator of a group is the leader of its partition of __consumer_offsets. Transactional IDs use
+// __transaction_state in the same way, and share partitions (group:topicId:partition, for brokers only) use
+// __share_group_state. The first request creates the topic.
+func (a *API) findCoordinator(c *Call, req *wire.FindCoordinatorRequest) *wire.FindCoordinatorResponse {
+	if c.Version < 4 {
+		return singleCoordinator(a.coordinatorOf(c, req.KeyType, req.Key))
+	}
+	resp := &wire.FindCoordinatorResponse{Coordinators: make([]wire.FindCoordinatorResponseCoordinator, len(req.CoordinatorKeys))}
+	for i, key := range req.CoordinatorKeys {
+		resp.Coordinators[i] = a.coordinatorOf(c, req.KeyType, key)
+	}
+	return resp
+}
+
+// singleCoordinator returns the response for versions below 4, whose request has only one key.
+func singleCoordinator(row wire.FindCoordinatorResponseCoordinator) *wire.FindCoordinatorResponse {
+	return &wire.FindCoordinatorResponse{
+		ErrorCode: row.ErrorCode, ErrorMessage: row.ErrorMessage, NodeId: row.NodeId, Host: row.Host, Port: row.Port,
+	}
+}
+
+func (a *API) coordinatorOf(c *Call, keyType int8, key string) wire.FindCoordinatorResponseCoordinator {
+	var name string
+	var coordinator interface {
+		PartitionFor(key string) int32
+		Leads(partition int32) bool
+	}
+	switch keyType {
+	case coordinatorGroup:
+		name, coordinator = metadata.OffsetsTopic, a.Groups
+	case coordinatorTransaction:
+		name, coordinator = metadata.TransactionTopic, a.Transactions
+	case coordinatorShare:
+		if c.Version < 6 || !share.ValidKey(key) {
+			return noCoordinator(key, wire.InvalidRequest, wire.InvalidRequest.Error())
+		}
+		name, coordinator = metadata.ShareStateTopic, a.ShareStates
+	default:
+		return noCoordinator(key, wire.InvalidRequest, fmt.Sprintf("Unknown coordinator type %d.", keyType))
+	}
+	topic := c.Image.TopicByName(name)
+	if topic == nil {
+		topic = a.createCoordinatorTopic(c, name)
+	}
+	if topic == nil {
+		return noCoordinator(key, wire.CoordinatorNotAvailable, wire.CoordinatorNotAvailable.Error())
+	}
+	number := coordinator.PartitionFor(key)
+	p := topic.Partition(number)
+	if p.Leader == a.BrokerID && !coordinator.Leads(number) {
+		// The topic was just created for another client, and its partitions are not loaded yet. A client directed to
+		// the coordinator now would get NOT_COORDINATOR, which librdkafka reports to the application.
+		a.AwaitMetadata()
+	}
+	b := c.Image.Broker(p.Leader)
+	if b == nil || b.Fenced {
+		return noCoordinator(key, wire.CoordinatorNotAvailable, wire.CoordinatorNotAvailable.Error())
+	}
+	ep, ok := b.Endpoint(c.Conn.Listener())
+	if !ok {
+		return noCoordinator(key, wire.CoordinatorNotAvailable, wire.CoordinatorNotAvailable.Error())
+	}
+	return wire.FindCoordinatorResponseCoordinator{Key: key, NodeId: b.ID, Host: ep.Host, Port: int32(ep.Port)}
+}
+
+// createCoordinatorTopic creates the topic and waits for the image that contains it. If it
+// returns nil, the client will retry.
+func (a *API) createCoordinatorTopic(c *Call, name string) *metadata.Topic {
+	req := a.autoRequest()
+	req.Topics = append(req.Topics, controller.AutoTopic(name, a.Config().Static))
+	resp, err := a.createNeeded(c, req, true)
+	if err != nil {
+		return nil
+	}
+	a.logNoCoordinators(resp)
+	c.Image = a.Image()
+	return c.Image.TopicByName(name)
+}
+
+// logNoCoordinators logs why a coordinator's topic cannot be created and what to do about it, because clients only see
+// a retriable error and retry forever. Each reason is logged once.
+func (a *API) logNoCoordinators(resp *wire.CreateTopicsResponse) {
+	for i := range resp.Topics {
+		t := &resp.Topics[i]
+		reason := ""
+		if t.ErrorCode != wire.None && t.ErrorCode != wire.TopicAlreadyExists {
+			reason = errorText(t.ErrorCode, t.ErrorMessage)
+		}
+		if last, _ := a.noCoordinators.Swap(t.Name, reason); reason == "" || last == reason {
+			continue
+		}
+		users, factor := "consumer groups", "offsets.topic.replication.factor"
+		switch t.Name {
+		case metadata.TransactionTopic:
+			users, factor = "transactions", "transaction.state.log.replication.factor"
+		case metadata.ShareStateTopic:
+			users, factor = "share groups", "share.coordinator.state.topic.replication.factor"
+		}
+		remedy := ""
+		if t.ErrorCode == wire.InvalidReplicationFactor {
+			remedy = fmt.Sprintf(" Start enough brokers for %s=%d, or lower it on every broker and restart them; 1 is sufficient for "+
+				"development.",
+				factor, a.Config().Static.Int(factor))
+		}
+		a.log.Warn(fmt.Sprintf("Failed to create %s, which %s require: %s%s", t.Name, users, reason, remedy))
+	}
+}
+
+func noCoordinator(key string, code wire.ErrorCode, message string) wire.FindCoordinatorResponseCoordinator {
+	return wire.FindCoordinatorResponseCoordinator{
+		Key: key, NodeId: -1, Port: -1, ErrorCode: code, ErrorMessage: &message,
+	}
+}

@@ -1,0 +1,195 @@
+package api
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Loggers manages the log levels of this process (KIP-412). Loggers and levels have log4j's
+// names: root, and DEBUG, ERROR, FATAL, INFO, TRACE, WARN.
+type Loggers interface {
+	// Levels returns every logger with its current level.
+	Levels() map[string]string
+	// Set sets a logger's own level.
+	Set(logger, level string)
+	// Unset removes a logger's own level; it then inherits the level of its nearest ancestor.
+	Unset(logger string)
+}
+
+// rootLogger always has a level.
+const rootLogger = "root"
+
+// logLevels are the valid levels, sorted.
+var logLevels = []string{"DEBUG", "ERROR", "FATAL", "INFO", "TRACE", "WARN"}
+
+// loggerLevels returns the log levels of this process.
+func (a *API) loggerLevels() map[string]string {
+	if a.Loggers == nil {
+		return nil
+	}
+	return a.Loggers.Levels()
+}
+
+// loggers describes the log levels of this broker.
+func (d configDescription) loggers(broker string) ([]configRow, error) {
+	if broker == "" {
+		return nil, wire.Errorf(wire.InvalidRequest, "Broker id must not be empty")
+	}
+	id, err := strconv.ParseInt(broker, 10, 32)
+	if err != nil {
+		return nil, wire.Errorf(wire.InvalidRequest, "Broker id must be an integer, but it is: %s", broker)
+	}
+	if int32(id) != d.a.BrokerID {
+		return nil, wire.Errorf(wire.InvalidRequest, "Unexpected broker id, expected %d but received %s", d.a.BrokerID, broker)
+	}
+	rows := []configRow{}
+	for name, level := range d.a.loggerLevels() {
+		if len(d.keys) > 0 && !slices.Contains(d.keys, name) {
+			continue
+		}
+		rows = append(rows, configRow{
+			Name: name, Value: &level, ConfigSource: int8(config.SourceBrokerLogger),
+			Synonyms: []wire.DescribeConfigsResponseDescribeConfigsSynonym{},
+		})
+	}
+	slices.SortFunc(rows, func(a, b configRow) int { return strings.Compare(a.Name, b.Name) })
+	return rows, nil
+}
+
+type (
+	alteredResource = wire.IncrementalAlterConfigsRequestAlterConfigsResource
+	alteredRow      = wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse
+)
+
+func hasLoggers(req *wire.IncrementalAlterConfigsRequest) bool {
+	return slices.ContainsFunc(req.Resources, func(r alteredResource) bool { return r.ResourceType == resourceBrokerLogger })
+}
+
+// alterWithLoggers applies log level changes locally and sends all other changes to the controller. The results are in
+// request order.
+func (a *API) alterWithLoggers(c *Call, req *wire.IncrementalAlterConfigsRequest) *wire.IncrementalAlterConfigsResponse {
+	rest := wire.IncrementalAlterConfigsRequest{ValidateOnly: req.ValidateOnly}
+	brokers := make(map[string]int) // occurrences of each broker in the request
+	for i := range req.Resources {
+		if r := &req.Resources[i]; r.ResourceType == resourceBrokerLogger {
+			brokers[r.ResourceName]++
+		} else {
+			rest.Resources = append(rest.Resources, *r)
+		}
+	}
+	var others []alteredRow
+	if len(rest.Resources) > 0 {
+		others = a.incrementalAlterConfigs(c, &rest).Responses
+	}
+	resp := &wire.IncrementalAlterConfigsResponse{}
+	resp.SetDefaults()
+	for i := range req.Resources {
+		r := &req.Resources[i]
+		if r.ResourceType != resourceBrokerLogger {
+			if len(others) == 0 {
+				return nil // the controller's response does not match the request
+			}
+			resp.Responses, others = append(resp.Responses, others[0]), others[1:]
+			continue
+		}
+		err := wire.Errorf(wire.InvalidRequest, "Each resource must appear at most once.")
+		if brokers[r.ResourceName] == 1 {
+			err = a.alterLoggers(r, req.ValidateOnly)
+		}
+		row := alteredRow{ErrorMessage: noMessage(), ResourceType: r.ResourceType, ResourceName: r.ResourceName}
+		if err != nil {
+			row.ErrorCode, row.ErrorMessage = errorCode(err), new(err.Error())
+		}
+		resp.Responses = append(resp.Responses, row)
+	}
+	return resp
+}
+
+// alterLoggers atomically changes the levels of one broker's loggers (Kafka's RuntimeLoggerManager).
+func (a *API) alterLoggers(r *alteredResource, validateOnly bool) error {
+	if err := a.checkLoggers(r); err != nil {
+		return err
+	}
+	if validateOnly {
+		return nil
+	}
+	for i := range r.Configs {
+		op := &r.Configs[i]
+		if op.ConfigOperation == opSet {
+			a.Loggers.Set(op.Name, *op.Value)
+			a.log.Warn("Updated the log level of " + op.Name + " to " + *op.Value)
+			continue
+		}
+		a.Loggers.Unset(op.Name)
+		a.log.Warn("Unset the log level of " + op.Name)
+	}
+	return nil
+}
+
+// Operations of IncrementalAlterConfigs.
+const (
+	opSet      = 0
+	opUnset    = 1
+	opAppend   = 2
+	opSubtract = 3
+)
+
+func (a *API) checkLoggers(r *alteredResource) error {
+	seen := make(map[string]bool, len(r.Configs))
+	var null []string
+	for i := range r.Configs {
+		op := &r.Configs[i]
+		if seen[op.Name] {
+			return wire.Errorf(wire.InvalidRequest, "Error due to duplicate config keys")
+		}
+		seen[op.Name] = true
+		if op.Value == nil && op.ConfigOperation != opUnset {
+			null = append(null, op.Name)
+		}
+	}
+	if len(null) > 0 {
+		return wire.Errorf(wire.InvalidRequest, "Null value not supported for : %s", strings.Join(null, ", "))
+	}
+	id, err := strconv.ParseInt(r.ResourceName, 10, 32)
+	switch {
+	case err != nil:
+		return wire.Errorf(wire.InvalidRequest, "Node id must be an integer, but it is: %s", r.ResourceName)
+	case int32(id) != a.BrokerID:
+		return wire.Errorf(wire.InvalidRequest, "Unexpected node id. Expected %d, but received %d", a.BrokerID, id)
+	}
+	levels := a.loggerLevels()
+	for i := range r.Configs {
+		if err := checkLogger(levels, &r.Configs[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func checkLogger(levels map[string]string, op *wire.IncrementalAlterConfigsRequestAlterableConfig) error {
+	switch op.ConfigOperation {
+	case opAppend:
+		return wire.Errorf(wire.InvalidRequest, "APPEND operation is not allowed for the BROKER_LOGGER resource")
+	case opSubtract:
+		return wire.Errorf(wire.InvalidRequest, "SUBTRACT operation is not allowed for the BROKER_LOGGER resource")
+	case opSet, opUnset:
+	default:
+		return wire.Errorf(wire.InvalidRequest, "Unknown operation type %d is not allowed for the BROKER_LOGGER resource",
+			op.ConfigOperation)
+	}
+	_, exists := levels[op.Name]
+	switch {
+	case !exists:
+		return wire.Errorf(wire.InvalidConfig, "Logger %s does not exist!", op.Name)
+	case op.ConfigOperation == opSet && !slices.Contains(logLevels, *op.Value):
+		return wire.Errorf(wire.InvalidConfig, "Cannot set the log level of %s to %s as it is not a supported log level. Valid log levels are %s",
+			op.Name, *op.Value, strings.Join(logLevels, ", "))
+	case op.ConfigOperation == opUnset && op.Name == rootLogger:
+		return wire.Errorf(wire.InvalidRequest, "Removing the log level of the root logger is not allowed")
+	}
+	return nil
+}

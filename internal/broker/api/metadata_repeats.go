@@ -1,0 +1,92 @@
+package api
+
+import (
+	"bytes"
+	"hash/maphash"
+	"sync/atomic"
+	"weak"
+
+	"github.com/brolga-io/brolga/internal/broker/server"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/quota"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// metadataRepeats caches the last large Metadata response that was requested twice in a row. When an application
+// starts, hundreds of its clients request the same topics, and describing a thousand partitions costs more than
+// everything else that the broker does for a new connection.
+type metadataRepeats struct {
+	seed     maphash.Seed
+	lastHash atomic.Uint64 // hash of the last request with a cacheable response
+	last     atomic.Pointer[metadataRepeat]
+}
+
+type metadataRepeat struct {
+	image             weak.Pointer[metadata.Image] // weak, so that the cache does not retain an old image
+	listener          string
+	version           int16
+	request, response []byte
+	errors            errorCounts
+}
+
+// Size limits of cached responses. Smaller ones are cheap to encode, and larger responses or requests take too much
+// memory.
+const (
+	minRepeatBytes = 4 << 10
+	maxRepeatBytes = 256 << 10
+)
+
+// repeatedMetadata wraps the Metadata handler with the response cache.
+func repeatedMetadata(serve handler) handler {
+	return func(a *API, c *Call, r *wire.Reader, out *server.Response) error {
+		if l := a.limit(c, quota.Request); l.Applies() {
+			return serve(a, c, r, out) // the response has its own throttle time
+		}
+		unread := *r
+		request, kept := unread.Rest(), a.metadataRepeats.last.Load()
+		if kept != nil && kept.matches(c, request) {
+			c.row.countErrors(&kept.errors)
+			out.B = append(out.B, kept.response...)
+			return nil
+		}
+		begin, image := len(out.B), c.Image
+		if err := serve(a, c, r, out); err != nil {
+			return err
+		}
+		if c.Image != image {
+			return nil // a topic was created, so the response mixes two images
+		}
+		if size := len(out.B) - begin; size >= minRepeatBytes && max(size, len(request)) <= maxRepeatBytes && a.isCacheable(c) {
+			a.metadataRepeats.record(c, request, out.B[begin:])
+		}
+		return nil
+	}
+}
+
+func (m *metadataRepeat) matches(c *Call, request []byte) bool {
+	return m.version == c.Version && bytes.Equal(m.request, request) && m.listener == c.Conn.Listener() && m.image.Value() == c.Image
+}
+
+// isCacheable reports whether the response depends only on the request, the listener and the image. It does not if ACLs
+// apply, if a fenced broker is listed for some clients, or if a missing topic may be created.
+func (a *API) isCacheable(c *Call) bool {
+	if a.Authorizer != nil || len(c.errors.others) > 0 {
+		return false
+	}
+	for b := range c.Image.Brokers() {
+		if b.Fenced {
+			return false
+		}
+	}
+	return true
+}
+
+func (m *metadataRepeats) record(c *Call, request, response []byte) {
+	if sum := maphash.Bytes(m.seed, request); m.lastHash.Swap(sum) != sum {
+		return
+	}
+	m.last.Store(&metadataRepeat{
+		image: weak.Make(c.Image), listener: c.Conn.Listener(), version: c.Version,
+		request: bytes.Clone(request), response: bytes.Clone(response), errors: c.errors,
+	})
+}

@@ -1,0 +1,100 @@
+package api
+
+import (
+	"errors"
+	"net/netip"
+
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// forwarded identifies the original client of a forwarded request.
+type forwarded struct {
+	principal auth.Principal
+	host      netip.Addr // invalid if unknown
+	broker    int32
+	// onBehalfOf is the user whose quota is charged for a request that the broker sends with its own permissions.
+	onBehalfOf string
+}
+
+var errPrincipal = errors.New("malformed principal")
+
+const (
+	principalVersion = 0
+	// brokerTag is our own tagged field after the principal: the ID of the forwarding broker.
+	// Kafka skips it.
+	brokerTag      = 10_000
+	brokerTagBytes = 4
+	// onBehalfTag holds forwarded.onBehalfOf.
+	onBehalfTag = 10_001
+	// groupsTag holds the principal's groups, if its login reports them.
+	groupsTag = 10_002
+)
+
+// append appends the principal field of an envelope: a version followed by Kafka's DefaultPrincipalData. It omits the host.
+func (f forwarded) append(dst []byte) []byte {
+	dst = wire.AppendInt16(dst, principalVersion)
+	dst = wire.AppendCompactString(dst, f.principal.Type)
+	dst = wire.AppendCompactString(dst, f.principal.Name)
+	dst = wire.AppendBool(dst, f.principal.Token)
+	tags := 1 + uint32(min(len(f.onBehalfOf), 1))
+	if f.principal.Groups.Reported() {
+		tags++
+	}
+	dst = wire.AppendUVarint(dst, tags)
+	dst = wire.AppendUVarint(dst, brokerTag)
+	dst = wire.AppendUVarint(dst, brokerTagBytes)
+	dst = wire.AppendInt32(dst, f.broker)
+	if f.onBehalfOf != "" {
+		dst = appendTaggedText(dst, onBehalfTag, f.onBehalfOf)
+	}
+	if f.principal.Groups.Reported() {
+		dst = appendTaggedText(dst, groupsTag, f.principal.Groups.Encode())
+	}
+	return dst
+}
+
+func appendTaggedText(dst []byte, tag uint32, text string) []byte {
+	dst = wire.AppendUVarint(dst, tag)
+	dst = wire.AppendUVarint(dst, uint32(len(text)))
+	return append(dst, text...)
+}
+
+// parseForwarded is the inverse of forwarded.append. The broker is controller.NoBroker if the sender, for example a
+// Kafka broker, did not add it.
+func parseForwarded(b []byte) (forwarded, error) {
+	var r wire.Reader
+	r.Reset(b)
+	if version := r.Int16(); version != principalVersion {
+		return forwarded{}, errPrincipal
+	}
+	f := forwarded{principal: auth.Principal{Type: r.CompactString(), Name: r.CompactString(), Token: r.Bool()}, broker: controller.NoBroker}
+	for n := r.UVarint(); n > 0 && r.Err() == nil; n-- {
+		tag, size := r.UVarint(), r.UVarint()
+		switch {
+		case int64(size) > int64(r.Remaining()):
+			return forwarded{}, errPrincipal
+		case tag == brokerTag && size == brokerTagBytes:
+			f.broker = r.Int32()
+		default:
+			switch value := b[len(b)-r.Remaining():][:size]; tag {
+			case onBehalfTag:
+				f.onBehalfOf = string(value)
+			case groupsTag:
+				groups, err := auth.DecodeGroups(string(value))
+				if err != nil {
+					return forwarded{}, errPrincipal
+				}
+				f.principal.Groups = groups
+			}
+			for range size {
+				r.Int8()
+			}
+		}
+	}
+	if r.Err() != nil || r.Remaining() > 0 {
+		return forwarded{}, errPrincipal
+	}
+	return f, nil
+}

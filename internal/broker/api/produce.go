@@ -1,0 +1,395 @@
+package api
+
+// Produce (key 0), versions 3–13; versions 0–2 are advertised but rejected (KAFKA-18659).
+//
+//	v5   log start offset in the response
+//	v7   zstd
+//	v8   record errors and error message (KIP-467)
+//	v9   flexible
+//	v10  leader hints (KIP-951)
+//	v12  implicit addition to the transaction (KIP-890)
+//	v13  topic ids instead of names (KIP-516)
+//
+// Differences from Kafka: if a request lists a partition twice, the second entry gets INVALID_REQUEST (Kafka omits one
+// of them from the response). Clients cannot write to internal topics, regardless of their client ID.
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/api/flow"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/broker/server"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// produceRun implements server.Run for Produce: requests that arrived together are staged in
+// their logs, each log is committed once, and the responses are sent with one write. It is
+// pooled, and staging a valid, uncompressed batch allocates nothing.
+type produceRun struct {
+	api   *API
+	conn  *server.Conn
+	out   *server.StagedResponses
+	image *metadata.Image
+
+	req      produceRequest
+	elements int // topics and partitions of all requests so far
+	staged   []stagedPart
+	dirty    []dirtyPartition
+	hints    []int32        // leader hints of the current response
+	topic    *replica.Topic // topic of the last staged partition
+	at       replica.Staged // position of the last staged batch
+
+	mayWrite, mayTransact writeDecision // cached decisions, based on the run's image
+	quotas                produceQuotas
+	lightTurn, heavyTurn  decoderTurn
+
+	begin       time.Time
+	errorCounts errorCounts // error codes of the partitions, except the pending ones, which the server counts
+	count       int64       // number of requests
+}
+
+// stagedPart is a staged batch whose response is written but not yet valid.
+type stagedPart struct {
+	part          *replica.Partition
+	dirty         int   // index in produceRun.dirty
+	required      int64 // exclusive offset that must be committed for acks=all
+	epoch         int32
+	acks          int16
+	version       int16 // version of its request
+	responseIndex int   // index of its response
+	errorAt       int   // position of its error code in the responses' bytes
+	waitMs        int32
+	ticket        uint64
+	pending       bool
+}
+
+// dirtyPartition is a partition with staged batches.
+type dirtyPartition struct {
+	part    *replica.Partition
+	traffic replica.Traffic
+	err     error // result of its commit
+
+	topic      wire.UUID
+	clientID   *string
+	duplicates replica.Traffic // the part of traffic that was already in the log
+}
+
+// Values of acks in a Produce request.
+const (
+	acksAll  = -1
+	acksNone = 0
+	acksOne  = 1
+)
+
+// maxProduceWaitMs limits how long a produce may wait.
+const maxProduceWaitMs = 15 * 60 * 1000
+
+// Stages implements server.Handler.
+func (a *API) Stages(apiKey int16) bool {
+	return apiKey == wire.APIKeyProduce
+}
+
+// NewRun implements server.Handler.
+func (a *API) NewRun(c *server.Conn, out *server.StagedResponses) server.Run {
+	r, _ := a.runs.Get().(*produceRun)
+	if r == nil {
+		r = &produceRun{api: a}
+	}
+	r.conn, r.out = c, out
+	r.lightTurn = decoderTurn{a.lightDecoders, r}
+	r.heavyTurn = decoderTurn{a.heavyDecoders, r}
+	r.image = a.Image()
+	r.mayWrite, r.mayTransact = writeDecision{}, writeDecision{}
+	r.begin = time.Now()
+	r.quotas.table = a.Quotas.Table()
+	if a.Faults != nil {
+		return faultRun{r}
+	}
+	return r
+}
+
+// Stage implements server.Run.
+func (r *produceRun) Stage(frame []byte) error {
+	q, st := &r.req, stateOf(r.conn)
+	reserved := st.reservedParts
+	st.reservedParts = 0
+	if err := r.parse(frame, max(reserved, maxKeptProduceParts)); err != nil {
+		return err
+	}
+	if row := r.api.produceRow; q.version < row.min || q.version > row.max {
+		return fmt.Errorf("%w: Produce version %d", errNotServed, q.version)
+	}
+	if r.api.listenerKind(r.conn.Listener()) != wire.BrokerListener {
+		return errListener
+	}
+	if err := r.recordClient(); err != nil {
+		return err
+	}
+	limited := r.quotas.table != nil
+	if limited && r.mustHold(len(frame)) {
+		return server.ErrNotReady
+	}
+	if q.elements > reserved && !r.tryReserve() {
+		return server.ErrNotReady
+	}
+	if q.transactional != nil && !r.prepared() {
+		return server.ErrNotReady
+	}
+	defer r.clearPrepared()
+	r.count++
+	r.api.produceRow.received(r.api.Metrics, q.version)
+	if q.acks == acksNone {
+		if limited {
+			r.throttle(len(frame))
+		}
+		return r.stageWithoutResponse()
+	}
+	responseIndex := r.out.Next()
+	b := r.appendHead(r.out.Begin())
+	for i := range q.topics {
+		t := &q.topics[i]
+		b = r.appendTopic(b, t)
+		for j := range q.parts[t.first : t.first+t.count] {
+			b = r.stageWithResponse(b, t, j, responseIndex)
+		}
+		b = r.appendNoTags(b)
+	}
+	var throttleMs int32
+	if limited {
+		throttleMs = r.throttle(len(frame))
+	}
+	b = r.appendTail(b, throttleMs)
+	r.out.End(b, q.waitMs(), int16(wire.RequestTimedOut))
+	return nil
+}
+
+// parse reads a request into r.req, and keeps at most the given number of its topics and partitions.
+func (r *produceRun) parse(frame []byte, elements int) error {
+	if !r.req.parse(frame, elements) {
+		return errMalformed
+	}
+	if limit := r.api.scaled(maxElements); r.req.elements > limit {
+		return tooManyElements(limit)
+	}
+	return nil
+}
+
+// freeProduceParts is the number of topics and partitions in a run whose memory is not worth a reservation.
+const freeProduceParts = 128
+
+// tryReserve reserves the memory for staging the current request. If it returns false, Prepare must wait for it.
+func (r *produceRun) tryReserve() bool {
+	q := &r.req
+	r.elements += q.elements
+	return r.elements <= freeProduceParts || q.elements <= q.limit && r.conn.Memory().TryReserve(int64(q.elements)*elementCost)
+}
+
+// reserve waits for the memory of a request that was not ready, and parses it.
+func (r *produceRun) reserve(frame []byte) error {
+	q := &r.req
+	if err := r.parse(frame, 0); err != nil {
+		return err
+	}
+	if len(frame) > smallRequestBytes && q.elements > freeProduceParts {
+		if err := r.conn.Memory().Reserve(int64(q.elements) * elementCost); err != nil {
+			return err
+		}
+	}
+	stateOf(r.conn).reservedParts = q.elements
+	q.parse(frame, q.elements)
+	return nil
+}
+
+// recordClient remembers the client ID.
+func (r *produceRun) recordClient() error {
+	st, id := stateOf(r.conn), r.req.clientID
+	switch {
+	case id == nil:
+		st.clientID = nil
+	case st.clientID == nil || *st.clientID != string(id):
+		return setClientID(r.conn, new(string(id)))
+	}
+	return nil
+}
+
+// promisedAcks returns the effective acks of a staged batch. Transactional requests always use acks=all: the coordinator
+// commits all acknowledged records, and a record that exists only on the leader could be lost before then.
+func (q *produceRequest) promisedAcks(at *replica.Staged) int16 {
+	if q.acks == acksOne && (q.transactional != nil || at.MustReplicate) {
+		return acksAll
+	}
+	return q.acks
+}
+
+// minAcksOneWaitMs applies if acks=1 has to wait for replication. Kafka ignores the timeout of such a request, so it may be 0.
+const minAcksOneWaitMs = 5000
+
+// waitMs returns how long the client waits for replication.
+func (q *produceRequest) waitMs() int32 {
+	least := int32(0)
+	if q.acks == acksOne {
+		least = minAcksOneWaitMs
+	}
+	return min(max(q.timeoutMs, least), maxProduceWaitMs)
+}
+
+// stageWithoutResponse stages a request with acks=0. Such a request has no response, so an error is signaled by closing the
+// connection.
+func (r *produceRun) stageWithoutResponse() error {
+	var failed error
+	for i := range r.req.topics {
+		t := &r.req.topics[i]
+		for j := range r.req.parts[t.first : t.first+t.count] {
+			part, err := r.stagePart(t, j)
+			if err != nil {
+				r.errorCounts.add(produceErrorCode(r.req.version, err))
+				failed = err
+				continue
+			}
+			r.recordStaged(part, len(r.req.parts[t.first+j].records), -1, 0)
+		}
+	}
+	return failed
+}
+
+// stageWithResponse stages one partition and appends its response.
+func (r *produceRun) stageWithResponse(b []byte, t *produceTopic, j, responseIndex int) []byte {
+	p := &r.req.parts[t.first+j]
+	part, err := r.stagePart(t, j)
+	if err != nil {
+		r.errorCounts.add(produceErrorCode(r.req.version, err))
+		return r.appendRejected(b, t, p.index, err)
+	}
+	r.recordStaged(part, len(p.records), responseIndex, len(b)+4)
+	return r.appendStaged(b, p.index, &r.at)
+}
+
+// recordStaged records a newly staged batch of size bytes and marks its log as needing a commit. errorAt is the position
+// of its error code in the responses.
+func (r *produceRun) recordStaged(part *replica.Partition, size, responseIndex, errorAt int) {
+	n, clientID := len(r.dirty), stateOf(r.conn).clientID
+	if n == 0 || r.dirty[n-1].part != part || r.dirty[n-1].clientID != clientID {
+		// The same partition may occur again later in the run. Committing it twice is cheaper than
+		// searching for it among thousands.
+		r.dirty = append(r.dirty, dirtyPartition{part: part, topic: r.topic.ID, clientID: clientID})
+		n++
+	}
+	traffic := &r.dirty[n-1].traffic
+	traffic.Batches++
+	traffic.Records += r.at.LastOffset - r.at.BaseOffset + 1
+	traffic.Bytes += int64(size)
+	if r.at.Duplicate {
+		duplicates := &r.dirty[n-1].duplicates
+		duplicates.Records += r.at.LastOffset - r.at.BaseOffset + 1
+		duplicates.Bytes += int64(size)
+	}
+	r.staged = append(r.staged, stagedPart{
+		part: part, dirty: n - 1, required: r.at.Required(), epoch: r.at.Epoch, acks: r.req.promisedAcks(&r.at),
+		responseIndex: responseIndex, errorAt: errorAt, waitMs: r.req.waitMs(), version: r.req.version,
+	})
+}
+
+// Commit implements server.Run.
+func (r *produceRun) Commit() error {
+	for i := range r.dirty {
+		d := &r.dirty[i]
+		d.err = d.part.Commit()
+		d.part.Count(d.traffic)
+		if d.err == nil {
+			counter := r.api.beginFlow(r.conn, d.clientID, r.begin).Counter(flow.Produce, d.topic)
+			counter.Add(d.traffic.Records-d.duplicates.Records, d.traffic.Bytes-d.duplicates.Bytes)
+		}
+	}
+	// The session or the leadership may have ended after a batch was staged, while a later one waited.
+	alive := len(r.staged) > 0 && r.api.Replicas.Alive()
+	var failed error
+	for i := range r.staged {
+		s := &r.staged[i]
+		err := r.dirty[s.dirty].err
+		epoch, _ := s.part.Leads()
+		switch {
+		case s.acks == acksNone && err != nil:
+			r.errorCounts.add(produceErrorCode(s.version, err))
+			failed = err
+		case err != nil:
+			code := produceErrorCode(s.version, err)
+			r.errorCounts.add(code)
+			r.rewriteAsError(s, code)
+		case s.acks == acksAll, s.acks == acksOne && (!alive || epoch != s.epoch):
+			r.completeOrWait(s)
+		default:
+			r.errorCounts.none++
+		}
+	}
+	if r.count > 0 {
+		r.measure()
+	}
+	if r.quotas.table != nil {
+		r.chargeTime(false)
+		r.quotas = produceQuotas{}
+	}
+	return failed
+}
+
+// measure records what is known about the run's requests. The server records the rest when it has sent their responses.
+func (r *produceRun) measure() {
+	row, st := r.api.produceRow, stateOf(r.conn)
+	local := time.Since(r.begin)
+	row.api.Local.ObserveN(local, r.count)
+	row.addErrors(&r.errorCounts)
+	r.out.Measure(&row.meter, r.begin.Add(-st.prepareTime), local)
+	if unanswered := r.count - int64(r.out.Next()); unanswered > 0 { // acks=0
+		row.api.Remote.ObserveN(st.prepareTime, unanswered)
+		row.api.Send.ObserveN(0, unanswered)
+		row.api.Total.ObserveN(st.prepareTime+local, unanswered)
+	}
+	r.count = 0
+	r.errorCounts = errorCounts{}
+	st.prepareTime = 0
+}
+
+// completeOrWait completes the response to an acks=all batch if the batch is committed, and otherwise leaves its error
+// code pending.
+func (r *produceRun) completeOrWait(s *stagedPart) {
+	code, known := s.part.Committed(s.required, s.epoch)
+	if known {
+		putCode(r.out.Bytes(), s.errorAt, code)
+		r.errorCounts.add(code)
+		return
+	}
+	s.ticket, s.pending = r.out.AddPendingCode(s.responseIndex, s.errorAt), true
+}
+
+// OnQueued implements server.Run.
+func (r *produceRun) OnQueued() {
+	for i := range r.staged {
+		if s := &r.staged[i]; s.pending {
+			s.part.Await(s.required, s.epoch, r.conn, s.ticket, r.conn.NowMs(), r.conn.NowMs()+int64(s.waitMs))
+		}
+	}
+	r.recycle()
+}
+
+// maxKeptProduceParts is the number of partitions whose memory a run keeps for the next one.
+const maxKeptProduceParts = 4096
+
+func (r *produceRun) recycle() {
+	a := r.api
+	clear(r.req.topics)
+	clear(r.req.parts)
+	clear(r.staged)
+	clear(r.dirty)
+	r.conn = nil
+	r.out = nil
+	r.image = nil
+	r.topic = nil
+	r.elements = 0
+	r.req.clientID, r.req.transactional = nil, nil
+	r.staged, r.dirty = r.staged[:0], r.dirty[:0]
+	if cap(r.req.parts) > maxKeptProduceParts || cap(r.req.topics) > maxKeptProduceParts || cap(r.staged) > maxKeptProduceParts {
+		*r = produceRun{api: a}
+	}
+	a.runs.Put(r)
+}

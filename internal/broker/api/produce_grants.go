@@ -1,0 +1,52 @@
+package api
+
+import (
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/model/auth"
+)
+
+// Limits of a writeGrants, which keep it below 100 KiB.
+const (
+	maxWriteGrants = 256
+	maxGrantName   = 249
+)
+
+// writeGrants remembers the resources that a connection may write to. A decision takes one lookup per group and role, which is
+// too slow to repeat for every Produce request. Any change to ACLs or roles replaces the index, and a re-authentication with
+// other groups replaces the principal; either empties the cache.
+type writeGrants struct {
+	index     *auth.Index
+	principal auth.Principal
+	allowed   map[grantedResource]auth.Decision
+}
+
+type grantedResource struct {
+	kind auth.ResourceType
+	name string
+}
+
+// decide is authorizer.Decide for a WRITE request of the connection.
+func (g *writeGrants) decide(authorizer *auth.Authorizer, index *auth.Index, q *auth.Request) auth.Decision {
+	if !index.HasMemberships(&q.Principal) || len(q.Name) > maxGrantName {
+		return authorizer.Decide(index, q)
+	}
+	if g.index != index || g.principal != q.Principal {
+		*g = writeGrants{index, q.Principal, map[grantedResource]auth.Decision{}}
+	}
+	if v, ok := g.allowed[grantedResource{q.Resource, q.Name}]; ok {
+		return v
+	}
+	v := authorizer.Decide(index, q)
+	if !v.Allowed {
+		return v
+	}
+	if len(g.allowed) == maxWriteGrants {
+		for arbitrary := range g.allowed {
+			delete(g.allowed, arbitrary)
+			break
+		}
+	}
+	g.allowed[grantedResource{q.Resource, strings.Clone(q.Name)}] = v
+	return v
+}

@@ -1,0 +1,198 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/base/fair"
+	"github.com/brolga-io/brolga/internal/broker/memory"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// stagePart stages the batch for the j-th partition of topic t and stores its position in r.at.
+func (r *produceRun) stagePart(t *produceTopic, j int) (*replica.Partition, error) {
+	q := &r.req
+	p := &q.parts[t.first+j]
+	part, err := r.find(t, p.index)
+	if r.api.Faults != nil {
+		if injected := r.injectedError(t, p, part); injected != nil {
+			return nil, injected
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := q.check(t, j); err != nil {
+		return nil, err
+	}
+	o := replica.StageOptions{NowMs: r.conn.NowMs(), AllAcks: q.acks == acksAll, RejectZstd: q.version < 7, Schemas: r.api.Schemas}
+	o.LightTurn, o.HeavyTurn = &r.lightTurn, &r.heavyTurn
+	if q.transactional != nil {
+		if err := r.transactional(part, p.records, &o); err != nil {
+			return nil, err
+		}
+	}
+	return part, part.Stage(p.records, o, &r.at)
+}
+
+// decoderTurn is a connection's turn to use a decoder. More decoders than cores would add only memory.
+type decoderTurn struct {
+	decoders *fair.Semaphore[memory.Owner]
+	run      *produceRun
+}
+
+// Lock implements sync.Locker.
+func (t *decoderTurn) Lock() {
+	_ = t.decoders.Acquire(context.Background(), t.run.conn.Memory().Owner(), 1) // it fails only if the context ends
+}
+
+// Unlock implements sync.Locker.
+func (t *decoderTurn) Unlock() { t.decoders.Release(t.run.conn.Memory().Owner(), 1) }
+
+// check rejects batches that are invalid regardless of the partition's state.
+func (q *produceRequest) check(t *produceTopic, j int) error {
+	p := &q.parts[t.first+j]
+	switch {
+	case q.acks < acksAll || q.acks > acksOne:
+		return wire.InvalidRequiredAcks
+	case len(p.records) == 0:
+		return errNoBatch
+	case p.repeated:
+		return wire.InvalidRequest
+	}
+	// The batch's transactional flag is authoritative, not the request's transactional ID.
+	if q.transactional == nil && batch.ClaimsTransaction(p.records) {
+		return wire.TransactionalIdAuthorizationFailed
+	}
+	return nil
+}
+
+var errNoBatch = &batch.Error{Kind: batch.InvalidRecord, Message: "Produce requests must contain exactly one record batch per partition"}
+
+// find returns the partition to append to, if the client is authorized.
+func (r *produceRun) find(t *produceTopic, index int32) (*replica.Partition, error) {
+	if len(t.name) > maxQuotedName {
+		// The name is too long to be valid. Truncating it bounds the work for each of its partitions.
+		short := *t
+		short.name, t = t.name[:maxQuotedName], &short
+	}
+	part, err := r.lookup(t, index)
+	if r.api.Authorizer == nil {
+		return part, err
+	}
+	if r.req.transactional != nil && !r.mayUseTransactionalID() {
+		return nil, wire.TransactionalIdAuthorizationFailed
+	}
+	name := ""
+	if err == nil {
+		name = part.Topic()
+	} else {
+		name = r.topicName(t)
+	}
+	if name != "" && !r.authorizeWrite(auth.Topic, name) { // an unknown topic ID has no name to authorize
+		return nil, wire.TopicAuthorizationFailed
+	}
+	return part, err
+}
+
+// mayUseTransactionalID authorizes the request's transactional ID. It copies the ID only if the last decision was for another one.
+func (r *produceRun) mayUseTransactionalID() bool {
+	if last := &r.mayTransact; last.known && last.name == string(r.req.transactional) {
+		return last.allowed
+	}
+	return r.authorizeWrite(auth.TransactionalID, string(r.req.transactional))
+}
+
+// writeDecision caches whether the client may write to the named resource.
+type writeDecision struct {
+	name           string
+	known, allowed bool
+	denials        int // number of denials in this run
+}
+
+// authorizeWrite authorizes a write, once for consecutive partitions of the same topic.
+func (r *produceRun) authorizeWrite(kind auth.ResourceType, name string) bool {
+	last := &r.mayWrite
+	if kind == auth.TransactionalID {
+		last = &r.mayTransact
+	}
+	if last.known && last.name == name {
+		return last.allowed
+	}
+	q := auth.Request{
+		Principal: r.conn.Principal(), Host: r.conn.RemoteAddr().Addr().Unmap().WithZone(""), Operation: auth.Write, Resource: kind, Name: name,
+	}
+	v := stateOf(r.conn).grants.decide(r.api.Authorizer, r.image.ACLIndex(), &q)
+	denials := last.denials
+	if !v.Allowed {
+		denials++
+		if denials <= maxLoggedDenials {
+			r.api.denials.add(q, wire.APIKeyProduce, string(r.req.clientID[:min(len(r.req.clientID), maxDenialClientID)]), r.conn.NowMs())
+		}
+	}
+	if v.Allowed || denials <= maxLoggedDenials {
+		r.api.logDecision(r.conn.Listener(), wire.APIKeyProduce, &q, v)
+	}
+	*last = writeDecision{name, true, v.Allowed, denials}
+	return v.Allowed
+}
+
+// lookup returns the partition without authorizing the request.
+func (r *produceRun) lookup(t *produceTopic, index int32) (*replica.Partition, error) {
+	topic := r.topic
+	byID := r.req.version >= produceTopicIDFrom
+	switch {
+	case topic != nil && byID && topic.ID == t.id:
+	case topic != nil && !byID && topic.Name == string(t.name):
+	case byID:
+		topic = r.api.Replicas.TopicByID(t.id)
+	default:
+		topic = r.api.Replicas.TopicByName(t.name)
+	}
+	if topic == nil {
+		return nil, r.missing(t, index)
+	}
+	if topic.Internal {
+		return nil, wire.InvalidTopicException
+	}
+	part := topic.Partition(index)
+	if part == nil || part.Gone() {
+		return nil, r.missing(t, index)
+	}
+	r.topic = topic
+	return part, nil
+}
+
+// missing returns the error for a partition that is not on this broker.
+func (r *produceRun) missing(t *produceTopic, index int32) error {
+	if r.req.version >= produceTopicIDFrom {
+		_, err := r.api.Replicas.FindByID(r.image, t.id, index)
+		return notFound(err)
+	}
+	if name := string(t.name); replica.IsInternal(name) {
+		return wire.InvalidTopicException
+	}
+	_, err := r.api.Replicas.Find(r.image, string(t.name), index)
+	return notFound(err)
+}
+
+// notFound returns the error of a second lookup. If the partition has appeared in the
+// meantime, the client should retry.
+func notFound(err error) error {
+	if err == nil {
+		return wire.NotLeaderOrFollower
+	}
+	return err
+}
+
+// noSchemas is the validator of a broker that cannot use a schema registry.
+type noSchemas struct{}
+
+func (noSchemas) Validate(string, *config.SchemaValidation, []byte, sync.Locker) error {
+	return errors.New("this broker has no schema registry")
+}

@@ -1,0 +1,85 @@
+package api
+
+import (
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/server"
+	"github.com/brolga-io/brolga/internal/model/quota"
+)
+
+// produceQuotas is the state of a produceRun for client quotas. Its table is nil if the cluster has no quotas, and the
+// functions in this file are then not called.
+type produceQuotas struct {
+	table *quota.Table
+	// time is the request_percentage of the last request, and charged is the part of the run's time that has been charged.
+	time    quota.Limit
+	charged time.Duration
+}
+
+// heldProduce is a request that was charged in advance and must wait before it is staged; see quota.Limit.Join.
+type heldProduce struct {
+	wait   time.Duration
+	lifted <-chan struct{}
+}
+
+// limit returns the quota of one kind for the current request.
+func (r *produceRun) limit(kind quota.Kind) quota.Limit {
+	c := Call{Conn: r.conn, Image: r.image, quotas: callQuotas{table: r.quotas.table}}
+	c.Header.ClientID = stateOf(r.conn).clientID
+	return r.api.limit(&c, kind)
+}
+
+// mustHold reports whether the current request, of size bytes, must wait in Prepare.
+func (r *produceRun) mustHold(size int) bool {
+	st := stateOf(r.conn)
+	if st.hasProduced {
+		return false
+	}
+	st.hasProduced = true
+	_ = r.recordClient() // Stage reports the error
+	l := r.limit(quota.Produce)
+	wait := l.Join(size)
+	if wait > 0 {
+		st.held = &heldProduce{wait, r.quotas.table.Replaced()}
+	}
+	return wait > 0
+}
+
+// awaitHeld delays the connection's next request if it is held.
+func awaitHeld(c *server.Conn) {
+	if st := stateOf(c); st.held != nil {
+		c.Delay(st.held.wait, st.held.lifted)
+		st.held, st.prepaid = nil, true
+	}
+}
+
+// throttle charges the current request, of size bytes, and mutes the connection if it exceeds a quota. It returns the throttle
+// time in milliseconds. As in Kafka, a request with acks=0 is exempt from request_percentage.
+func (r *produceRun) throttle(size int) int32 {
+	if st := stateOf(r.conn); st.prepaid {
+		size, st.prepaid = 0, false
+	}
+	bytes := r.limit(quota.Produce)
+	wait := bytes.Charge(size)
+	r.quotas.time = quota.Limit{}
+	if r.req.acks != acksNone {
+		r.quotas.time = r.limit(quota.Request)
+	}
+	wait = max(wait, r.chargeTime(true))
+	if wait > 0 {
+		r.conn.Mute(wait, r.quotas.table.Replaced())
+	}
+	return int32(wait.Milliseconds())
+}
+
+// chargeTime charges the run's time since the last charge. The time of the commit counts against the next request, because
+// the responses have been encoded by then.
+func (r *produceRun) chargeTime(throttle bool) time.Duration {
+	q := &r.quotas
+	if !q.time.Applies() {
+		return 0
+	}
+	more := time.Since(r.begin) - q.charged
+	q.charged += more
+	return q.time.ChargeTime(more, throttle)
+}

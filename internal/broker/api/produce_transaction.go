@@ -1,0 +1,156 @@
+package api
+
+import (
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/broker/server"
+	"github.com/brolga-io/brolga/internal/broker/txn"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// A batch that starts a transaction in its partition must first be verified with the transaction coordinator (KIP-890):
+// Stage returns server.ErrNotReady, Prepare contacts the coordinator, and the request is staged again. From version 12,
+// this also adds the partition to the transaction; older clients add it themselves.
+
+// produceAddsPartitionsVersion is the first version that adds partitions to transactions.
+const produceAddsPartitionsVersion = 12
+
+// preparedProduce is the result of Prepare for the request that is staged next.
+type preparedProduce struct {
+	done     bool
+	rejected []rejectedPart
+}
+
+type rejectedPart struct {
+	part *replica.Partition
+	code wire.ErrorCode
+}
+
+// prepared reports whether the request can be staged.
+func (r *produceRun) prepared() bool {
+	st := stateOf(r.conn)
+	if st.prepared.done {
+		return true
+	}
+	return len(r.api.unverifiedParts(&r.req, r)) == 0
+}
+
+// clearPrepared discards the result of Prepare once its request has been staged.
+func (r *produceRun) clearPrepared() {
+	if r.req.transactional != nil {
+		stateOf(r.conn).prepared = preparedProduce{}
+	}
+}
+
+// verificationEnabled reports whether transactions are verified
+// (transaction.partition.verification.enable).
+func (a *API) verificationEnabled() bool {
+	value, _ := a.Config().Lookup("transaction.partition.verification.enable")
+	return value != "false"
+}
+
+// transactional sets the options for a transactional batch, or returns why the transaction
+// does not accept it.
+func (r *produceRun) transactional(part *replica.Partition, records []byte, o *replica.StageOptions) error {
+	for _, rejected := range stateOf(r.conn).prepared.rejected {
+		if rejected.part == part {
+			if rejected.code == wire.NotEnoughReplicas {
+				part.RecordRejected(records, o.NowMs)
+			}
+			return rejected.code
+		}
+	}
+	o.Guarded = r.req.version >= produceAddsPartitionsVersion || r.api.verificationEnabled()
+	o.FromZero = r.req.version >= produceAddsPartitionsVersion
+	o.AllAcks = o.AllAcks || r.req.acks == acksOne
+	return nil
+}
+
+// unverifiedPart is a partition in which a request would begin a transaction.
+type unverifiedPart struct {
+	part     *replica.Partition
+	producer txn.Producer
+}
+
+// unverifiedParts returns the partitions in which a request would begin a transaction.
+func (a *API) unverifiedParts(q *produceRequest, r *produceRun) []unverifiedPart {
+	if q.version < produceAddsPartitionsVersion && !a.verificationEnabled() {
+		return nil
+	}
+	var found []unverifiedPart
+	for i := range q.topics {
+		t := &q.topics[i]
+		for j := range q.parts[t.first : t.first+t.count] {
+			p := &q.parts[t.first+j]
+			if !batch.ClaimsTransaction(p.records) || q.check(t, j) != nil {
+				continue
+			}
+			part, err := r.find(t, p.index)
+			if err != nil {
+				continue
+			}
+			if id, epoch, needed := part.Guard(p.records); needed {
+				found = append(found, unverifiedPart{part, txn.Producer{ID: id, Epoch: epoch}})
+			}
+		}
+	}
+	return found
+}
+
+// Prepare implements server.Handler.
+func (a *API) Prepare(c *server.Conn, frame []byte) error {
+	begin := time.Now()
+	defer func() { stateOf(c).prepareTime = time.Since(begin) }()
+	awaitHeld(c)
+	if rule := stateOf(c).fault.rule; rule != nil {
+		prepareFault(c, rule)
+	}
+	r := &produceRun{api: a, conn: c, image: a.Image()}
+	q := &r.req
+	if err := r.reserve(frame); err != nil {
+		return err
+	}
+	if q.transactional == nil {
+		return nil // the request was only held by its memory, its quota or a fault
+	}
+	p := preparedProduce{done: true}
+	parts := a.unverifiedParts(q, r)
+	for len(parts) > 0 {
+		producer, some := parts[0].producer, parts
+		rest := slices.IndexFunc(parts, func(u unverifiedPart) bool { return u.producer != producer })
+		parts = nil
+		if rest >= 0 { // clients do not mix producers in one request
+			some, parts = some[:rest], some[rest:]
+		}
+		a.verify(q, producer, some, &p)
+	}
+	stateOf(c).prepared = p
+	return nil
+}
+
+// verify checks with the coordinator the partitions in which a producer starts its transaction.
+func (a *API) verify(q *produceRequest, producer txn.Producer, parts []unverifiedPart, p *preparedProduce) {
+	add := txn.Addition{TransactionalID: string(q.transactional), Producer: producer, VerifyOnly: q.version < produceAddsPartitionsVersion}
+	for _, u := range parts {
+		add.Partitions = append(add.Partitions, txn.Partition{Topic: u.part.Topic(), Number: u.part.Number()})
+	}
+	for i, code := range a.Verifier.Verify(add) {
+		if code == wire.None {
+			parts[i].part.Verified(producer.ID, producer.Epoch)
+			continue
+		}
+		p.rejected = append(p.rejected, rejectedPart{parts[i].part, unverifiedCode(code, q.version)})
+	}
+}
+
+// unverifiedCode returns the error code for a transaction that could not be verified.
+// Producers do not expect coordinator errors, but retry after NOT_ENOUGH_REPLICAS.
+func unverifiedCode(code wire.ErrorCode, version int16) wire.ErrorCode {
+	if isTransactionError(code) {
+		return produceErrorCode(version, code)
+	}
+	return wire.NotEnoughReplicas
+}

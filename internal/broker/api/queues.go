@@ -1,0 +1,61 @@
+package api
+
+import (
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+func (a *API) queueStatus(c *Call, query adminapi.QueueQuery) (adminapi.QueueStatuses, error) {
+	if len(query.Queues) > adminapi.MaxQueues {
+		return adminapi.QueueStatuses{}, wire.Errorf(wire.InvalidRequest, "A query may name at most %d partitions.", adminapi.MaxQueues)
+	}
+	statuses := make([]*adminapi.QueueStatus, len(query.Queues))
+	for i, q := range query.Queues {
+		t := c.Image.TopicByName(q.Topic)
+		if t != nil && a.Shares != nil && a.mayDescribeQueue(c, q.Group, q.Topic) {
+			statuses[i], _ = a.Shares.Status(t.ID, q) // nil if this broker is not the leader
+		}
+	}
+	return adminapi.QueueStatuses{Statuses: statuses}, nil
+}
+
+// mayDescribeQueue does not audit a denial, because monitoring asks for whatever the caller may see.
+func (a *API) mayDescribeQueue(c *Call, group, topic string) bool {
+	return a.isAllowed(c, auth.Describe, auth.Group, group) && a.isAllowed(c, auth.Describe, auth.Topic, topic)
+}
+
+func (a *API) groupWaits(c *Call, q adminapi.GroupWaitsQuery) (result adminapi.GroupWaits, _ error) {
+	if a.GroupWaits == nil {
+		return result, nil
+	}
+	var groups, others []health.Group
+	groups, result.Watched = a.GroupWaits()
+	for _, g := range groups {
+		if q.Group != "" && g.Name != q.Group || !a.isAllowed(c, auth.Describe, auth.Group, g.Name) {
+			continue
+		}
+		g = g.Restrict(func(topic string) bool { return a.isAllowed(c, auth.Describe, auth.Topic, topic) })
+		g.Waits = g.Waits[:min(len(g.Waits), adminapi.MaxGroupWaits)]
+		if name, _ := g.Problem(); name != "" && name.Severity() == health.Warning {
+			result.Groups = append(result.Groups, g)
+		} else if len(g.Waits) > 0 {
+			others = append(others, g)
+		}
+	}
+	result.Groups = append(result.Groups, others...)
+	kept := min(len(result.Groups), adminapi.MaxGroupWaits)
+	result.Truncated = slices.ContainsFunc(result.Groups[kept:], func(g health.Group) bool { return g.Exceeds(g.Longest()) })
+	result.Groups = result.Groups[:kept]
+	return result, nil
+}
+
+func (a *API) lagExport(*Call, struct{}) (adminapi.LagExport, error) {
+	if a.LagExport == nil {
+		return adminapi.LagExport{}, nil
+	}
+	return a.LagExport(), nil
+}

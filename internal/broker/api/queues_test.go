@@ -1,0 +1,135 @@
+package api
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/broker/share"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+func TestQueuesAreFilteredByPermissions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const topic, group, cluster = 2, 3, 4
+		b := newDataBroker(t)
+		var query adminapi.QueueQuery
+		var problems []health.QueueProblem
+		for _, name := range []string{"granted", "other"} {
+			b.topic(name, 1)
+			b.client().produce(9, produceTo(name, 0, acksOne, records("a")))
+			for _, id := range []string{"granted", "other"} {
+				query.Queues = append(query.Queues, adminapi.Queue{Group: id, Topic: name})
+				problems = append(problems, health.QueueProblem{Name: health.QueueWindowFull, Group: id, Topic: name})
+			}
+		}
+		b.api.Shares = share.NewLeader(share.LeaderOptions{
+			Runtime: shard.NewRuntime(nil), Group: func(string) share.GroupConfig { return share.GroupConfig{} },
+			Find: func(id wire.UUID, number int32) (share.Source, error) {
+				return b.api.Replicas.FindByID(b.api.Image(), id, number)
+			},
+		})
+		b.api.ReplicaStatus = func() adminapi.ReplicaStatus { return adminapi.ReplicaStatus{Queues: problems} }
+		b.api.Authorizer = &auth.Authorizer{}
+		b.apply(allow(1, topic, "granted", auth.Describe), allow(2, group, "granted", auth.Describe))
+		call := func(operation string, result any) {
+			arguments, _ := json.Marshal(query)
+			var resp wire.DocumentResponse
+			b.client().roundTrip(&wire.AdminRequest{Operation: operation, Arguments: arguments}, 0, &resp)
+			if err := json.Unmarshal(resp.Body, result); err != nil {
+				t.Fatal(resp.ErrorCode, err)
+			}
+		}
+		var got adminapi.QueueStatuses
+		call(adminapi.QueueStatusOperation, &got)
+		for i, s := range got.Statuses {
+			if (s != nil) != (i == 0) || s != nil && s.Ready != 1 {
+				t.Errorf("%+v: got %+v", query.Queues[i], s)
+			}
+		}
+		b.apply(allow(3, cluster, auth.ClusterName, auth.Describe))
+		var status adminapi.ReplicaStatus
+		call(adminapi.ReplicaStatusOperation, &status)
+		if q := status.Queues; len(q) != 1 || q[0].Group != "granted" || q[0].Topic != "granted" {
+			t.Errorf("got the problems %+v", q)
+		}
+	})
+}
+
+func TestGroupWaitsAreFilteredByPermissions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const topic, group = 2, 3
+		b := newDataBroker(t)
+		waits := []health.Wait{{Topic: "other"}, {Topic: "granted"}}
+		b.api.GroupWaits = func() ([]health.Group, bool) {
+			return []health.Group{{Name: "other", Waits: waits}, {Name: "granted", Waits: waits},
+				{Name: "elsewhere", Waits: waits[:1]}}, true
+		}
+		b.api.Authorizer = &auth.Authorizer{}
+		b.apply(allow(1, topic, "granted", auth.Describe), allow(2, group, "granted", auth.Describe), allow(3, group, "elsewhere", auth.Describe))
+		var resp wire.DocumentResponse
+		b.client().roundTrip(&wire.AdminRequest{Operation: adminapi.GroupWaitsOperation, Arguments: []byte("{}")}, 0, &resp)
+		var got adminapi.GroupWaits
+		if err := json.Unmarshal(resp.Body, &got); err != nil {
+			t.Fatal(resp.ErrorCode, err)
+		}
+		if g := got.Groups; len(g) != 1 || g[0].Name != "granted" || len(g[0].Waits) != 1 || bytes.Contains(resp.Body, []byte("other")) {
+			t.Errorf("got %s", resp.Body)
+		}
+	})
+}
+
+// A standalone console has only DESCRIBE on groups, and must still know their limits.
+func TestDescribeOnAGroupRevealsOnlyItsLagLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const limit, other = "lag.warning.ms", "errors.deadletterqueue.topic.name"
+		b := newDataBroker(t)
+		b.api.Authorizer = &auth.Authorizer{}
+		b.apply(allow(1, int8(auth.Group), "granted", auth.Describe), allow(2, int8(auth.Group), "configs", auth.DescribeConfigs))
+		for _, c := range []struct {
+			kind int8
+			name string
+			keys []string
+			want wire.ErrorCode
+		}{
+			{resourceGroup, "granted", []string{limit}, wire.None},
+			{resourceGroup, "configs", []string{limit}, wire.None},
+			{resourceGroup, "other", []string{limit}, wire.GroupAuthorizationFailed},
+			{resourceGroup, "granted", nil, wire.GroupAuthorizationFailed},
+			{resourceGroup, "granted", []string{limit, other}, wire.GroupAuthorizationFailed},
+			{resourceTopic, "granted", []string{limit}, wire.TopicAuthorizationFailed},
+		} {
+			var resp wire.DescribeConfigsResponse
+			b.client().roundTrip(&wire.DescribeConfigsRequest{Resources: []wire.DescribeConfigsRequestDescribeConfigsResource{
+				{ResourceType: c.kind, ResourceName: c.name, ConfigurationKeys: c.keys},
+			}}, 4, &resp)
+			if got := resp.Results[0]; got.ErrorCode != c.want || c.want == wire.None && (len(got.Configs) != 1 || got.Configs[0].Name != limit) {
+				t.Errorf("%+v: got %+v", c, got)
+			}
+		}
+	})
+}
+
+func TestGroupWaitsSayIfLateGroupsAreLeftOut(t *testing.T) {
+	for _, c := range []struct {
+		late, waiting int
+		want          bool
+	}{{adminapi.MaxGroupWaits, 5, false}, {adminapi.MaxGroupWaits + 1, 0, true}} {
+		waits := []health.Wait{{Topic: "t", Duration: time.Minute}}
+		groups := slices.Concat(slices.Repeat([]health.Group{{Limit: time.Hour, Waits: waits}}, c.waiting),
+			slices.Repeat([]health.Group{{Limit: time.Second, Waits: waits}}, c.late))
+		a := &API{}
+		a.GroupWaits = func() ([]health.Group, bool) { return groups, true }
+		got, _ := a.groupWaits(nil, adminapi.GroupWaitsQuery{})
+		if got.Truncated != c.want || len(got.Groups) != adminapi.MaxGroupWaits {
+			t.Errorf("%+v: got %d groups, truncated: %v", c, len(got.Groups), got.Truncated)
+		}
+	}
+}

@@ -1,0 +1,140 @@
+package api
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/server"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+var (
+	errNotServed = errors.New("unsupported API or version")
+	errListener  = errors.New("API not enabled on this listener")
+)
+
+// Connected implements server.Handler.
+func (a *API) Connected(c *server.Conn) {
+	c.State = &connState{number: a.connections.Add(1)}
+}
+
+// Disconnected implements server.Handler.
+func (a *API) Disconnected(c *server.Conn) {
+	if a.Shares != nil { // nil on a controller
+		a.Shares.Disconnected(c)
+	}
+	if st, ok := c.State.(*connState); ok && a.Telemetry != nil {
+		a.Telemetry.Disconnected(&st.telemetry)
+	}
+	if p, ok := a.heartbeats.lost(c); ok && c.PeerClosed() {
+		a.Controller.BrokerConnectionLost(p.broker, p.epoch)
+	}
+}
+
+// Serve implements server.Handler: it decodes the header and calls the API's handler.
+func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error {
+	if !conn.Open() {
+		if done, err := a.Logins.Admit(conn, frame, out); done || err != nil {
+			return err
+		}
+	}
+	c := a.newCall(conn, frame)
+	defer a.endCall(c)
+	if err := c.Header.Decode(&c.reader); err != nil {
+		return err
+	}
+	if err := setClientID(conn, c.Header.ClientID); err != nil {
+		return err
+	}
+	c.Version = c.Header.APIVersion
+	r, err := a.rowFor(c)
+	if err != nil {
+		return err
+	}
+	if r == nil {
+		return a.unsupportedApiVersions(c, out)
+	}
+	c.Image = a.Image()
+	header := len(out.B)
+	out.B = wire.AppendResponseHeader(out.B, c.Header.APIKey, c.Version, c.Header.CorrelationID)
+	begin := time.Now()
+	c.row, c.waited = r, 0
+	out.Measure(r.measured(a.Metrics), begin)
+	c.quotas.table, c.quotas.work.begin = a.Quotas.Table(), begin
+	if c.quotas.table != nil {
+		a.beginWork(c, len(frame))
+	}
+	if a.Faults != nil {
+		err = a.executeWithFaults(c, frame, header, out)
+	} else {
+		err = a.execute(c, frame, header, out)
+	}
+	if r.key == wire.APIKeySaslHandshake || r.key == wire.APIKeySaslAuthenticate {
+		c.countEncoded(out.B[header:]) // Logins encodes these, and also runs without an API
+	}
+	a.count(c, time.Since(begin))
+	if c.quotas.table != nil {
+		a.endThrottled(c)
+	}
+	return err
+}
+
+// execute handles a request or forwards it to the controller. header is the start of the response header in out.
+func (a *API) execute(c *Call, frame []byte, header int, out *server.Response) error {
+	if !a.mustForward(c.row, c) {
+		return c.row.serve(a, c, &c.reader, out)
+	}
+	begin := time.Now()
+	err := a.forwardRequest(c.row, c, frame, header, out)
+	c.waited = time.Since(begin)
+	return err
+}
+
+func (a *API) newCall(conn *server.Conn, frame []byte) *Call {
+	c, _ := a.calls.Get().(*Call)
+	if c == nil {
+		c = &Call{}
+	}
+	c.Conn = conn
+	c.memory = conn.Memory()
+	c.NowMs = conn.NowMs()
+	c.forwarded = nil
+	c.controllerErr = nil
+	c.Header.ClientID, c.logged = stateOf(conn).clientID, 0
+	c.reader.Reset(frame)
+	return c
+}
+
+func (a *API) endCall(c *Call) {
+	c.memory = nil
+	a.endWork(&c.quotas.work)
+	c.quotas = callQuotas{}
+	c.resetRows()
+	a.calls.Put(c)
+}
+
+// rowFor returns the row that serves a request. It is nil for an unsupported version of
+// ApiVersions, which still gets a response.
+func (a *API) rowFor(c *Call) (*served, error) {
+	h := &c.Header
+	r := a.rows[h.APIKey]
+	if r == nil {
+		return nil, fmt.Errorf("%w: key %d version %d", errNotServed, h.APIKey, h.APIVersion)
+	}
+	api, _ := wire.LookupAPI(h.APIKey)
+	kind := a.listenerKind(c.Conn.Listener())
+	if !api.Listeners.Has(kind) {
+		return nil, fmt.Errorf("%w: %s", errListener, api.Name)
+	}
+	if h.APIKey == wire.APIKeyFetch && kind == wire.ControllerListener {
+		r = a.metadataFetchRow
+	}
+	if h.APIVersion >= r.min && h.APIVersion <= r.max {
+		return r, nil
+	}
+	if h.APIKey == wire.APIKeyApiVersions {
+		return nil, nil
+	}
+	return nil, fmt.Errorf("%w: %s version %d", errNotServed, api.Name, h.APIVersion)
+}

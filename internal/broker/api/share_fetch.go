@@ -1,0 +1,159 @@
+package api
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/broker/server"
+	"github.com/brolga-io/brolga/internal/broker/share"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// shareFetch handles ShareFetch (key 78), versions 1–2 (KIP-932).
+//
+//	v2  strict record limit (KIP-1206), lock renewal (KIP-1222)
+//
+// It fails with UNSUPPORTED_VERSION while the feature share.version is 0. The records are sent directly from the log
+// file, as in Fetch. A partition without records and without an error appears only in the response to the request that
+// adds it to the session. Difference from Kafka: the acquired ranges of a read_committed group include neither aborted
+// records nor control batches.
+func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
+	var req wire.ShareFetchRequest
+	if err := a.decode(c, r, &req); err != nil {
+		return err
+	}
+	req.MaxWaitMs = c.limitWait(req.MaxWaitMs)
+	var resp wire.ShareFetchResponse
+	resp.SetDefaults()
+	code := a.checkShare(c, req.GroupId, req.MemberId)
+	if code == wire.None {
+		limited := a.beginFetchQuota(c)
+		if limited != nil {
+			limited.restrictShareFetch(&req)
+			defer limited.end(out)
+		}
+		got, err := a.Shares.Fetch(c.Conn, &req, func(topic string) bool { return a.admitShareReader(c, topic) })
+		code = errorCode(err)
+		if err == nil {
+			out.Owner = got
+			c.waited = got.Waited
+			a.fillShareFetch(c, &resp, got)
+			a.countShareFetch(c, got)
+			if limited != nil {
+				limited.chargeShareFetch(got)
+			}
+			resp.ThrottleTimeMs = a.throttleTimeMs(c)
+			out.B = resp.Append(out.B, c.Version)
+			addShareFiles(out, &resp, got)
+			return nil
+		}
+	}
+	resp.ErrorCode, resp.ThrottleTimeMs = code, a.throttleTimeMs(c)
+	c.row.countError(code)
+	out.B = resp.Append(out.B, c.Version)
+	return nil
+}
+
+// checkShare rejects a request if share groups are disabled, the client may not read the group, or the member ID is
+// invalid.
+func (a *API) checkShare(c *Call, group, member *string) wire.ErrorCode {
+	switch {
+	case c.Image.Feature(metadata.ShareVersion) < 1:
+		return wire.UnsupportedVersion
+	case group == nil:
+		return wire.InvalidRequest
+	case !a.checkAccess(c, auth.Read, auth.Group, *group):
+		return wire.GroupAuthorizationFailed
+	case member != nil && isLongMemberID(*member):
+		return wire.InvalidRequest
+	}
+	return wire.None
+}
+
+func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, got *share.Fetch) {
+	resp.AcquisitionLockTimeoutMs = got.LockMs
+	var tally errorCounts
+	var hints []int32
+	// The files are sent in the order of the parts, so the partitions of a topic must be adjacent.
+	slices.SortStableFunc(got.Parts, func(x, y share.FetchedPart) int { return bytes.Compare(x.Topic[:], y.Topic[:]) })
+	for i := range got.Parts {
+		p := &got.Parts[i]
+		row := wire.ShareFetchResponsePartitionData{PartitionIndex: p.Number, ErrorCode: errorCode(p.Err),
+			AcknowledgeErrorCode: errorCode(p.ResultErr), AcknowledgeErrorMessage: rejectionMessage(p.ResultErr), Records: noRecords,
+			CurrentLeader: wire.ShareFetchResponseLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1}}
+		tally.add(row.ErrorCode)
+		if row.AcknowledgeErrorCode != wire.None {
+			tally.add(row.AcknowledgeErrorCode)
+		}
+		if n := p.Records.Len(); n > 0 {
+			row.Records, row.RecordsSize = nil, int32(n) // the records are sent from the file
+		}
+		for _, q := range p.Acquired {
+			row.AcquiredRecords = append(row.AcquiredRecords, wire.ShareFetchResponseAcquiredRecords{
+				FirstOffset: q.First, LastOffset: q.Last, DeliveryCount: q.Count,
+			})
+		}
+		if leader := a.newLeader(c, p.Topic, p.Number, row.ErrorCode, row.AcknowledgeErrorCode); leader != nil {
+			row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch = leader.Leader, leader.LeaderEpoch
+			hints = append(hints, leader.Leader)
+		}
+		if i == 0 || got.Parts[i-1].Topic != p.Topic {
+			resp.Responses = append(resp.Responses, wire.ShareFetchResponseShareFetchableTopicResponse{TopicId: p.Topic})
+		}
+		topic := &resp.Responses[len(resp.Responses)-1]
+		topic.Partitions = append(topic.Partitions, row)
+	}
+	if len(got.Parts) == 0 {
+		tally.add(wire.None)
+	}
+	c.row.countErrors(&tally)
+	for _, e := range nodeEndpoints(c.Image, c.Conn.Listener(), hints) {
+		resp.NodeEndpoints = append(resp.NodeEndpoints, wire.ShareFetchResponseNodeEndpoint{
+			NodeId: e.id, Host: e.host, Port: e.port, Rack: e.rack,
+		})
+	}
+}
+
+// newLeader returns the partition's current state as a leader hint. It returns nil unless one of the codes indicates a
+// leader change and this broker is not the leader.
+func (a *API) newLeader(c *Call, topic wire.UUID, number int32, codes ...wire.ErrorCode) *metadata.Partition {
+	for _, code := range codes {
+		if code != wire.NotLeaderOrFollower && code != wire.FencedLeaderEpoch {
+			continue
+		}
+		if t := c.Image.TopicByID(topic); t != nil {
+			if p := t.Partition(number); p != nil && p.Leader != a.BrokerID {
+				return p
+			}
+		}
+	}
+	return nil
+}
+
+// addShareFiles inserts the records into the encoded response.
+func addShareFiles(out *server.Response, resp *wire.ShareFetchResponse, got *share.Fetch) {
+	i := 0
+	for t := range resp.Responses {
+		for p := range resp.Responses[t].Partitions {
+			if row := &resp.Responses[t].Partitions[p]; row.RecordsSize > 0 {
+				out.AddFile(row.RecordsAt, sharedRecords{&got.Parts[i]})
+			}
+			i++
+		}
+	}
+}
+
+// sharedRecords implements server.FileSlice.
+type sharedRecords struct{ *share.FetchedPart }
+
+func (r sharedRecords) Len() int { return r.Records.Len() }
+
+func (r sharedRecords) Region() (fd uintptr, pos int64, ok bool) {
+	file, pos, _ := r.Records.File()
+	if file == nil {
+		return 0, 0, false
+	}
+	return file.Fd(), pos, true
+}

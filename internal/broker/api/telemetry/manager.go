@@ -1,0 +1,239 @@
+package telemetry
+
+import (
+	"errors"
+	"log/slog"
+	"math"
+	"strings"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/metrics"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Options configures a Manager. All fields are required.
+type Options struct {
+	// Config provides telemetry.enable, telemetry.max.bytes and telemetry.max.series.
+	Config *config.Static
+	// Image returns the newest metadata, which contains the subscriptions.
+	Image func() *metadata.Image
+	// NowMs returns the time in Unix milliseconds. It must not go backwards.
+	NowMs func() int64
+	// NewUUID generates client instance IDs.
+	NewUUID func() wire.UUID
+	// Metrics receives the Manager's own metrics and the series that clients push.
+	Metrics *metrics.ClientTelemetry
+	Log     *slog.Logger
+}
+
+// maxConcurrentDecodes limits the memory and CPU that decoding takes from the rest of the broker.
+const maxConcurrentDecodes = 2
+
+// Manager handles the telemetry requests of one broker.
+type Manager struct {
+	o        Options
+	maxBytes int
+	decoding chan struct{} // semaphore
+
+	mu            sync.Mutex
+	subscriptions map[string]*subscription
+	version       int64 // incremented when subscriptions changes
+	store         store
+	lastSession   sessionID
+}
+
+// New returns a Manager and connects it to o.Metrics.
+func New(o Options) *Manager {
+	m := &Manager{
+		o: o, maxBytes: o.Config.Int("telemetry.max.bytes"), decoding: make(chan struct{}, maxConcurrentDecodes),
+		subscriptions: map[string]*subscription{}, store: newStore(o.Config.Int("telemetry.max.series")),
+	}
+	o.Metrics.Usage.Set(m.usage)
+	o.Metrics.Series.Set(m.allSeries)
+	return m
+}
+
+// Advertised reports whether clients should be offered the telemetry APIs. By default they are not until a subscription exists,
+// because merely asking for subscriptions can make some Java clients send records to the wrong broker (KAFKA-20393).
+func (m *Manager) Advertised() bool {
+	for range m.o.Image().ConfigsOfType(metadata.ClientMetricsResource) {
+		return true
+	}
+	return m.o.Config.Bool("telemetry.enable")
+}
+
+// Session is the telemetry state of a connection. The zero value is ready to use. Its requests must not overlap.
+type Session struct {
+	id      sessionID // assigned at the first request
+	current *instance
+}
+
+// sessionID identifies a Session. Instances outlive connections, so a pointer would retain the state of closed ones.
+type sessionID uint64
+
+const noSession sessionID = 0
+
+// noVersion is the version of an instance whose exchange starts over at its next request.
+const noVersion = -1
+
+// never is the time of a request that was not received yet.
+const never = math.MinInt64 / 2
+
+// exchange is the protocol state of a client instance, like Kafka's ClientMetricsInstance.
+type exchange struct {
+	lastGetMs, lastPushMs int64
+	terminating           bool
+	lastError             wire.ErrorCode
+}
+
+func newExchange() exchange { return exchange{lastGetMs: never, lastPushMs: never} }
+
+// instance returns the up-to-date state of a client instance, which it creates if necessary.
+func (m *Manager) instance(s *Session, c *Client, id wire.UUID, nowMs int64) *instance {
+	m.refreshSubscriptions()
+	m.store.expireIfDue(nowMs)
+	if s.id == noSession {
+		m.lastSession++
+		s.id = m.lastSession
+	}
+	key := instanceKey{strings.ToValidUTF8(c.Principal.String(), "\uFFFD"), c.Address.Addr().Unmap().WithZone(""), id}
+	in := m.store.instances[key]
+	switch {
+	case in != nil:
+	case s.current != nil && s.current.key == key:
+		in = s.current
+	default:
+		in = &instance{key: key, version: noVersion}
+	}
+	if in.version != m.version {
+		in.version = m.version
+		in.assignment = m.assign(c, id)
+		in.exchange = newExchange()
+		in.origin = s.id
+		m.store.dropUnrequested(in)
+	}
+	s.current, in.session, in.seenMs = in, s.id, nowMs
+	m.store.touch(in, c)
+	return in
+}
+
+// Disconnected must be called when a connection has closed. As in Kafka, a client whose exchange began on that
+// connection may then start over without waiting for its push interval. Its series remain until they expire.
+func (m *Manager) Disconnected(s *Session) {
+	if s.current == nil {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	in := s.current
+	if in.origin == s.id {
+		in.version, in.origin = noVersion, noSession
+	}
+	if in.session == s.id {
+		in.session = noSession
+		m.store.disconnected(in)
+	}
+	s.current = nil
+}
+
+// GetSubscriptions handles GetTelemetrySubscriptions. It returns THROTTLING_QUOTA_EXCEEDED within the push interval of the
+// client's previous request, unless the subscriptions have changed or the client's last push told it to ask again.
+func (m *Manager) GetSubscriptions(
+	s *Session, c *Client, req *wire.GetTelemetrySubscriptionsRequest,
+) *wire.GetTelemetrySubscriptionsResponse {
+	id := req.ClientInstanceId
+	if id.IsZero() {
+		id = m.o.NewUUID()
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	nowMs := m.o.NowMs()
+	in := m.instance(s, c, id, nowMs)
+	switch {
+	case nowMs-max(in.lastGetMs, in.lastPushMs) >= int64(in.assignment.intervalMs):
+		in.lastGetMs = nowMs
+	case in.lastError != wire.UnknownSubscriptionId && in.lastError != wire.UnsupportedCompressionType:
+		return &wire.GetTelemetrySubscriptionsResponse{ErrorCode: wire.ThrottlingQuotaExceeded}
+	}
+	in.lastError = wire.None
+	return &wire.GetTelemetrySubscriptionsResponse{
+		ClientInstanceId: id, SubscriptionId: in.assignment.id, RequestedMetrics: in.assignment.prefixesFor(c),
+		PushIntervalMs: in.assignment.intervalMs, TelemetryMaxBytes: int32(m.maxBytes), DeltaTemporality: true,
+		// Java 3.8 to 4.0.0 fails in poll if it cannot load the library of the first codec (KAFKA-19506). Pushes are small and
+		// rare, so no client is offered one.
+		AcceptedCompressionTypes: []int8{},
+	}
+}
+
+// Push handles PushTelemetry and returns its error code. A payload that cannot be decoded gets INVALID_RECORD, and one that
+// decompresses to more than telemetry.max.bytes gets TELEMETRY_TOO_LARGE. Data points that exceed a limit are dropped without an
+// error, because most errors make a client stop pushing permanently.
+func (m *Manager) Push(s *Session, c *Client, req *wire.PushTelemetryRequest) wire.ErrorCode {
+	code := m.push(s, c, req)
+	if code == wire.None {
+		m.o.Metrics.Pushes.Inc()
+	} else {
+		m.o.Metrics.Rejected.Inc()
+	}
+	return code
+}
+
+func (m *Manager) push(s *Session, c *Client, req *wire.PushTelemetryRequest) wire.ErrorCode {
+	if id := req.ClientInstanceId; id.IsZero() || id == (wire.UUID{15: 1}) { // Kafka's reserved IDs
+		return wire.InvalidRequest
+	}
+	m.mu.Lock()
+	nowMs := m.o.NowMs()
+	in := m.instance(s, c, req.ClientInstanceId, nowMs)
+	code, assigned := m.admitPush(in, req, nowMs), in.assignment
+	in.lastError = code
+	if code == wire.None { // a rejected terminating push may be retried (KAFKA-20898)
+		in.terminating = req.Terminating
+	}
+	m.mu.Unlock()
+	if code != wire.None || len(req.Metrics) == 0 || len(assigned.prefixes) == 0 {
+		return code
+	}
+
+	m.decoding <- struct{}{}
+	defer func() { <-m.decoding }()
+	points, dropped, err := decode(batch.Codec(req.CompressionType), req.Metrics, m.maxBytes, assigned.requests)
+	if err != nil {
+		m.o.Log.Debug("Rejected client telemetry", "principal", c.Principal.String(), "clientInstanceId", in.key.id.String(), "err", err)
+		if e, ok := errors.AsType[*batch.Error](err); ok && e.OverLimit {
+			return wire.TelemetryTooLarge // unlike INVALID_RECORD, this does not stop the client's pushes (KAFKA-21076)
+		}
+		return wire.InvalidRecord
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	dropped += m.store.update(in, points, nowMs)
+	in.pushedMs, in.dropped, in.terminated = nowMs, dropped, req.Terminating
+	m.o.Metrics.Dropped.Add(int64(dropped))
+	return wire.None
+}
+
+// admitPush validates a push in the order of Kafka's ClientMetricsManager.
+func (m *Manager) admitPush(in *instance, req *wire.PushTelemetryRequest, nowMs int64) wire.ErrorCode {
+	if in.terminating {
+		return wire.InvalidRequest
+	}
+	// The first push after GetTelemetrySubscriptions may be early, because clients add jitter to it.
+	if in.lastGetMs > in.lastPushMs || nowMs-in.lastPushMs >= int64(in.assignment.intervalMs) {
+		in.lastPushMs = nowMs
+	} else if !req.Terminating {
+		return wire.ThrottlingQuotaExceeded
+	}
+	switch {
+	case req.SubscriptionId != in.assignment.id:
+		return wire.UnknownSubscriptionId
+	case req.CompressionType < 0 || !batch.Codec(req.CompressionType).Valid():
+		return wire.UnsupportedCompressionType
+	case len(req.Metrics) > m.maxBytes:
+		return wire.TelemetryTooLarge
+	}
+	return wire.None
+}

@@ -1,0 +1,269 @@
+package telemetry
+
+import (
+	"container/list"
+	"math"
+	"net/netip"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/metrics"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// The store is measured in units, of which there are telemetry.max.series.
+const (
+	// unitBytes is the size of the name and labels that one unit pays for. Typical series take one unit.
+	unitBytes = 512
+	// maxInstanceSeries limits the series of one client instance.
+	maxInstanceSeries = 2000
+	// minRetentionMs and retainedIntervals determine how long an instance or series is kept without an update. The values
+	// are those of Kafka's client instance cache.
+	minRetentionMs    = 60_000
+	retainedIntervals = 3
+	// expiryCheckMs is the minimum time between two scans for expired state.
+	expiryCheckMs = 1000
+)
+
+type instanceKey struct {
+	principal string
+	address   netip.Addr
+	id        wire.UUID
+}
+
+// instance is a client instance. It is in the store if account is not nil, and otherwise known only to its Session.
+type instance struct {
+	key        instanceKey
+	version    int64 // of the subscriptions that assignment was computed from
+	assignment assignment
+	exchange
+	origin  sessionID // the connection on which the exchange began
+	session sessionID // the connection that it last used, or noSession if that has closed
+	seenMs  int64
+
+	account *account
+	element *list.Element   // in account.instances
+	labels  []metrics.Label // assigned by the broker; see clientLabels
+	series  map[string]*series
+	// The outcome of the last push that was decoded.
+	pushedMs   int64
+	dropped    int
+	terminated bool
+}
+
+type series struct {
+	point
+	updatedMs int64
+}
+
+// account is the usage of a principal or, for anonymous clients, of an address.
+type account struct {
+	name      string
+	units     int
+	instances list.List // disconnected instances first, then by the time of their last request
+}
+
+// store holds the instances that have a subscription, and their series.
+type store struct {
+	instances    map[instanceKey]*instance
+	accounts     map[string]*account
+	units, limit int
+	series       int
+	checkedMs    int64
+}
+
+func newStore(limit int) store {
+	return store{instances: map[instanceKey]*instance{}, accounts: map[string]*account{}, limit: limit, checkedMs: never}
+}
+
+// units returns the cost of a series with the given key. The instance itself costs as much as two series without a key.
+func (in *instance) units(key string) int {
+	size := len(key)
+	for _, l := range in.labels {
+		size += len(l.Name) + len(l.Value)
+	}
+	return 1 + size/unitBytes
+}
+
+func (in *instance) retentionMs() int64 {
+	if in.terminated {
+		return minRetentionMs
+	}
+	return max(minRetentionMs, retainedIntervals*int64(in.assignment.intervalMs))
+}
+
+// touch records a request. It adds an instance with a subscription to the store if there is space for it.
+func (s *store) touch(in *instance, c *Client) {
+	if in.account != nil {
+		in.account.instances.MoveToBack(in.element)
+		return
+	}
+	if len(in.assignment.prefixes) == 0 {
+		return
+	}
+	name := in.key.principal
+	if c.Principal.Is(auth.Anonymous) {
+		name = auth.AddressKey(in.key.address)
+	}
+	a := s.accounts[name]
+	if a == nil {
+		a = &account{name: name}
+	}
+	in.labels = clientLabels(in.key, c)
+	if !s.reserve(a, 2*in.units("")) {
+		return
+	}
+	in.account, in.element, in.series = a, a.instances.PushBack(in), map[string]*series{}
+	s.accounts[name], s.instances[in.key] = a, in
+}
+
+// reserve charges units to an account. If the store is full, it evicts instances of the largest account, provided that it
+// is larger than a would be, or else disconnected instances of a itself.
+func (s *store) reserve(a *account, units int) bool {
+	for s.units+units > s.limit {
+		victim := a
+		for _, other := range s.accounts {
+			if other.units > victim.units && other.units > a.units+units {
+				victim = other
+			}
+		}
+		oldest := victim.instances.Front()
+		if oldest == nil || victim == a && oldest.Value.(*instance).session != noSession {
+			return false
+		}
+		s.remove(oldest.Value.(*instance))
+	}
+	s.charge(a, units)
+	return true
+}
+
+func (s *store) charge(a *account, units int) {
+	a.units += units
+	s.units += units
+}
+
+func (s *store) remove(in *instance) {
+	for key := range in.series {
+		s.removeSeries(in, key)
+	}
+	a := in.account
+	s.charge(a, -2*in.units(""))
+	a.instances.Remove(in.element)
+	if a.instances.Len() == 0 {
+		delete(s.accounts, a.name)
+	}
+	delete(s.instances, in.key)
+	in.account, in.element, in.series = nil, nil, nil
+}
+
+func (s *store) removeSeries(in *instance, key string) {
+	delete(in.series, key)
+	s.charge(in.account, -in.units(key))
+	s.series--
+}
+
+func (s *store) disconnected(in *instance) {
+	switch {
+	case in.account == nil:
+	case len(in.series) == 0:
+		s.remove(in)
+	default:
+		in.account.instances.MoveToFront(in.element)
+	}
+}
+
+// dropUnrequested removes what the instance's new assignment no longer covers.
+func (s *store) dropUnrequested(in *instance) {
+	if in.account != nil && len(in.assignment.prefixes) == 0 {
+		s.remove(in)
+	}
+	for key, ser := range in.series {
+		if !in.assignment.requests(ser.metric) {
+			s.removeSeries(in, key)
+		}
+	}
+}
+
+// update applies a push and returns the number of points that it could not store. Gauges that the push does not contain
+// are removed. Sums stay until they expire, because a client may omit a delta of zero.
+func (s *store) update(in *instance, points []point, nowMs int64) (dropped int) {
+	if in.account == nil || in.session == noSession { // evicted, or taken over by a connection that has closed since
+		return len(points)
+	}
+	pushed := make(map[string]bool, len(points))
+	for i := range points {
+		pushed[points[i].key] = true
+	}
+	for key, ser := range in.series {
+		if ser.kind == gauge && !pushed[key] {
+			s.removeSeries(in, key)
+		}
+	}
+	full := false
+	for _, p := range points {
+		ser := in.series[p.key]
+		if ser == nil {
+			if full = full || len(in.series) >= maxInstanceSeries || !s.reserve(in.account, in.units(p.key)); full {
+				dropped++
+				continue
+			}
+			ser = &series{point: p}
+			ser.value, in.series[p.key] = 0, ser
+			s.series++
+		}
+		if p.kind == delta {
+			p.value += ser.value
+		}
+		if math.IsInf(p.value, 0) {
+			dropped++
+			continue
+		}
+		ser.value, ser.kind, ser.updatedMs = p.value, p.kind, nowMs
+	}
+	return dropped
+}
+
+// expireIfDue removes the instances and series that have not been updated for their retention time.
+func (s *store) expireIfDue(nowMs int64) {
+	if nowMs-s.checkedMs < expiryCheckMs {
+		return
+	}
+	s.checkedMs = nowMs
+	for _, in := range s.instances {
+		oldestMs := nowMs - in.retentionMs()
+		if in.seenMs < oldestMs {
+			s.remove(in)
+		}
+		for key, ser := range in.series {
+			if ser.updatedMs < oldestMs {
+				s.removeSeries(in, key)
+			}
+		}
+	}
+}
+
+// The labels that the broker assigns.
+const (
+	labelClientID        = "client_id"
+	labelInstanceID      = "client_instance_id"
+	labelSoftwareName    = "client_software_name"
+	labelSoftwareVersion = "client_software_version"
+	labelAddress         = "client_source_address"
+	labelPrincipal       = "principal"
+)
+
+// clientLabels returns the labels that the broker assigns to an instance's series. They include the complete key, so the
+// series of different instances never have the same labels.
+func clientLabels(key instanceKey, c *Client) []metrics.Label {
+	clean := func(s string) string {
+		return strings.Clone(strings.ToValidUTF8(s[:min(len(s), maxLabelValueBytes)], "?"))
+	}
+	return []metrics.Label{
+		{Name: labelClientID, Value: clean(c.ID)},
+		{Name: labelInstanceID, Value: key.id.String()},
+		{Name: labelSoftwareName, Value: clean(orUnknown(c.SoftwareName))},
+		{Name: labelSoftwareVersion, Value: clean(orUnknown(c.SoftwareVersion))},
+		{Name: labelAddress, Value: key.address.String()},
+		{Name: labelPrincipal, Value: key.principal},
+	}
+}

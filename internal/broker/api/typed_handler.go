@@ -1,0 +1,70 @@
+package api
+
+import (
+	"reflect"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/broker/server"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// handler handles a request. It reads the body from r and appends the response to the header that is already in out. An
+// error closes the connection.
+type handler func(a *API, c *Call, r *wire.Reader, out *server.Response) error
+
+// typed turns a method that takes and returns messages into a handler. A nil response closes the connection. Error
+// codes are downgraded to those that the request's version supports.
+func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ) PR) handler {
+	errorFields := sync.OnceValue(func() errorFields { return errorFieldsOf(reflect.TypeFor[R]()) })
+	downgrades := downgradesOf(PQ(new(Q)).APIKey())
+	readOnly := isDescribeAPI(PQ(new(Q)).APIKey())
+	return func(a *API, c *Call, r *wire.Reader, out *server.Response) error {
+		req, body := PQ(new(Q)), *r
+		if err := a.decode(c, r, req); err != nil {
+			return err
+		}
+		if readOnly {
+			dropRepeats(reflect.ValueOf(req).Elem())
+			if r.Elements() > maxRepeats*maxRepeats {
+				dropRepeatedPartitions(req)
+			}
+		}
+		if err := a.reserveResponse(c, req); err != nil {
+			return err
+		}
+		audited := a.isAudited(c, req)
+		resp := method(a, c, req)
+		if resp == nil {
+			return server.ErrClose
+		}
+		if audited {
+			req = PQ(new(Q)) // authorization has removed the denied resources from the first copy
+			req.Decode(new(body), c.Version)
+			a.auditChange(c, req, resp)
+		}
+		fields := errorFields()
+		c.errors = errorCounts{}
+		fields.each(reflect.ValueOf(resp).Elem(), func(code *wire.ErrorCode) {
+			if known := downgrades.forVersion(c.Version, *code); known != *code {
+				*code = known
+			}
+			c.errors.add(*code)
+		})
+		c.row.countErrors(&c.errors)
+		if c.quotas.table != nil {
+			a.setThrottleTime(c, resp)
+		}
+		out.B = resp.Append(out.B, c.Version)
+		return nil
+	}
+}
+
+type request[Q any] interface {
+	*Q
+	wire.Request
+}
+
+type response[R any] interface {
+	*R
+	wire.Message
+}

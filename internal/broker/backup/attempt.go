@@ -1,0 +1,452 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/remote/catalog"
+	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
+)
+
+// attempt is the coordinator's state of one attempt.
+type attempt struct {
+	m      *Manager
+	ctx    context.Context
+	job    *job
+	config Config
+	last   bool
+	id     attemptID
+	// began is the metadata at the start, and image that of the descriptor.
+	began, image *metadata.Image
+	timeMs       int64
+	brokers      []*participant // sorted by ID
+	// exact has the partitions that are saved up to a valid checkpoint.
+	exact map[metadata.RemoteLogKey]entry
+}
+
+// participant is a broker in an attempt. During a step, only that broker's goroutine uses it.
+type participant struct {
+	id       int32
+	err      error // excludes the broker from further steps
+	idle     bool  // it led no partition at the start, so its failure matters only if plan misses a mark
+	request  []entry
+	response *message
+	marks    map[metadata.RemoteLogKey]entry
+	counted  wire.BackupProgress // what the job's status includes
+}
+
+// storeProbe stores the object by which brokers recognize that they share the coordinator's store.
+func (a *attempt) storeProbe() error {
+	from := &a.job.from
+	id, err := a.m.storage.NewID()
+	if err != nil {
+		return err
+	}
+	a.id = attemptID{
+		StorageID: from.storageID, Probe: remotelog.Object{ID: id, Generation: from.generation}, Coordinator: a.m.o.BrokerID,
+		Offset: a.began.EndOffset(),
+	}
+	if from.unsaved {
+		// Uploads of earlier attempts are reused only if the store has not been replaced since.
+		if err := a.m.findProbe(a.ctx, a.job.probe); err != nil {
+			if errors.Is(err, errNoProbe) {
+				*from = baseline{}
+			}
+			return err
+		}
+	}
+	if err := a.m.storage.Store().Put(a.ctx, a.id.Probe.Name(a.id.StorageID), id[:]); err != nil {
+		return fmt.Errorf("failed to write to the store: %w", err)
+	}
+	a.job.probe = a.id
+	return nil
+}
+
+// end releases the brokers. It does not wait, because a session also ends on its own. Garbage collection deletes the probe.
+func (a *attempt) end() {
+	a.m.mu.Lock()
+	defer a.m.mu.Unlock()
+	for _, b := range a.brokers {
+		a.m.startLocked(func() { _, _ = a.call(b.id, opEnd, nil) })
+	}
+}
+
+func (a *attempt) setPhase(phase string) { a.m.update(func() { a.job.status.Phase = phase }) }
+
+// call runs an operation on a broker.
+func (a *attempt) call(broker int32, operation string, entries []entry) (*message, error) {
+	req := &wire.BackupRequest{Operation: operation, Arguments: (&message{attempt: a.id, entries: entries}).encode()}
+	var resp *wire.DocumentResponse
+	var err error
+	if broker == a.m.o.BrokerID {
+		resp = a.m.Serve(req)
+	} else if resp, err = a.m.o.Send(broker, req); err != nil {
+		return nil, err
+	}
+	switch {
+	case resp.ErrorCode != wire.None && resp.ErrorMessage != nil:
+		return nil, errors.New(*resp.ErrorMessage)
+	case resp.ErrorCode != wire.None:
+		return nil, resp.ErrorCode
+	}
+	return decodeMessage(resp.Body)
+}
+
+// step runs an operation on all brokers that have not failed, concurrently, and waits for the uploads that it starts. It returns
+// the first failure of any step so far.
+func (a *attempt) step(operation string) error {
+	_ = a.m.o.Sched.Parallel(len(a.brokers), len(a.brokers), func(i int) error {
+		b := a.brokers[i]
+		b.response = nil
+		if b.err != nil {
+			return nil
+		}
+		response, err := a.call(b.id, operation, b.request)
+		for err == nil && (operation == opBegin || operation == opUpload) && !a.count(b, response.progress) {
+			if err = a.ctx.Err(); err == nil {
+				response, err = a.call(b.id, opPoll, nil)
+			}
+		}
+		b.request = nil
+		if err != nil {
+			b.err = fmt.Errorf("broker %d: %w", b.id, err)
+		} else {
+			b.response = response
+		}
+		return nil
+	})
+	for _, b := range a.brokers {
+		if b.err != nil && !b.idle {
+			return b.err
+		}
+	}
+	return nil
+}
+
+// count adds a broker's progress to the job's status, and reports whether its uploads are done.
+func (a *attempt) count(b *participant, p wire.BackupProgress) bool {
+	a.m.mu.Lock()
+	defer a.m.mu.Unlock()
+	a.job.status.UploadedBytes += p.Bytes - b.counted.Bytes
+	a.job.status.PartitionsDone += int(p.Partitions - b.counted.Partitions)
+	b.counted = p
+	return p.Done
+}
+
+// broker returns a participant, or nil.
+func (a *attempt) broker(id int32) *participant {
+	if i, ok := slices.BinarySearchFunc(a.brokers, id, func(b *participant, id int32) int { return cmp.Compare(b.id, id) }); ok {
+		return a.brokers[i]
+	}
+	return nil
+}
+
+// eachPartition calls fn for all partitions of a.image.
+func (a *attempt) eachPartition(fn func(t *metadata.Topic, key metadata.RemoteLogKey, p *metadata.Partition, excluded bool)) {
+	for t := range a.image.Topics() {
+		excluded := a.config.excludes(t.Name)
+		for number, p := range t.Partitions() {
+			fn(t, metadata.RemoteLogKey{TopicID: t.ID, Partition: number}, p, excluded)
+		}
+	}
+}
+
+// previous returns the manifest that a partition's leader should extend.
+func (a *attempt) previous(key metadata.RemoteLogKey) entry {
+	if e, ok := a.job.from.entries[key]; ok {
+		return e
+	}
+	return entry{Key: key, Log: emptyLog(0)}
+}
+
+// run takes the checkpoint and uploads the records. It returns nil if the backup is complete.
+func (a *attempt) run() error {
+	var failure error // the first one
+	// stop records an error and reports whether the attempt should be abandoned.
+	stop := func(err error) bool {
+		failure = cmp.Or(failure, err, a.ctx.Err())
+		return failure != nil && !a.last || a.ctx.Err() != nil
+	}
+	if err := a.uploadBacklog(); errors.Is(err, errMoreBacklog) {
+		return err
+	} else if stop(err) {
+		return failure
+	}
+	a.setPhase("checkpoint")
+	if stop(a.step(opPrepare)) {
+		return failure
+	}
+	consistent, err := a.checkpoint()
+	if stop(err) {
+		return failure
+	}
+	// An election during the pause may be unknown to every broker that took part.
+	image, err := a.m.commit(a.ctx, controller.SyncStorage, struct{}{})
+	if err != nil {
+		return cmp.Or(failure, err)
+	}
+	a.image = image
+	a.warnOfStalledPartitions()
+	if stop(a.plan()) {
+		return failure
+	}
+	a.setPhase("uploading")
+	stop(a.upload())
+	if !consistent {
+		a.exact = nil
+	}
+	return failure
+}
+
+// warnOfStalledPartitions notes the partitions whose high watermarks, at which the backup ends, may be far behind their logs.
+func (a *attempt) warnOfStalledPartitions() {
+	var first, warning string
+	stalled := 0
+	a.eachPartition(func(t *metadata.Topic, key metadata.RemoteLogKey, p *metadata.Partition, excluded bool) {
+		if !excluded && a.m.o.Replicas().UnderMinISR(a.image, t.Name, p) {
+			first = cmp.Or(first, fmt.Sprintf("%s-%d", t.Name, key.Partition))
+			stalled++
+		}
+	})
+	if stalled > 0 {
+		warning = fmt.Sprintf("The ISR is below min.insync.replicas in %s, including %s. The backup lacks any records that producers "+
+			"with acks=0 or acks=1 have written there since. Bring the replicas back in sync, and take another backup.",
+			adminapi.Count(stalled, "partition"), first)
+	}
+	a.m.update(func() { a.job.status.Warning = warning })
+}
+
+// uploadBacklog begins the attempt on all leaders.
+func (a *attempt) uploadBacklog() error {
+	a.m.update(func() {
+		s := &a.job.status
+		s.Phase, s.Partitions, s.PartitionsDone = "uploading the backlog", a.image.PartitionCount(), 0
+	})
+	backlog := map[int32][]entry{}
+	a.eachPartition(func(_ *metadata.Topic, key metadata.RemoteLogKey, p *metadata.Partition, excluded bool) {
+		entries := backlog[p.Leader]
+		if !excluded {
+			entries = append(entries, a.previous(key))
+		}
+		backlog[p.Leader] = entries
+	})
+	for b := range a.image.Brokers() {
+		// Any running broker may lead a partition by the time of the checkpoint.
+		if entries, leads := backlog[b.ID]; leads || !b.Fenced {
+			a.brokers = append(a.brokers, &participant{id: b.ID, request: entries, idle: !leads})
+		}
+	}
+	slices.SortFunc(a.brokers, func(a, b *participant) int { return cmp.Compare(a.id, b.id) })
+	err := a.step(opBegin)
+	for _, b := range a.brokers {
+		if b.response != nil {
+			a.keep(b.response.entries)
+			if b.response.progress.More && len(b.response.entries) > 0 {
+				err = errMoreBacklog
+			}
+		}
+	}
+	return err
+}
+
+// keep adds uploads to the job's baseline.
+func (a *attempt) keep(entries []entry) {
+	from := &a.job.from
+	for _, e := range entries {
+		from.unsaved = from.unsaved || !e.Log.Empty() && e.Log.Manifest != from.entries[e.Key].Log.Manifest
+		from.entries[e.Key] = e
+	}
+}
+
+// checkpoint pauses and resumes the brokers. The result is consistent if there was an instant at which all of them were paused.
+func (a *attempt) checkpoint() (consistent bool, err error) {
+	a.timeMs = a.m.nowMs()
+	_ = a.step(opPause) // the next step returns the same error, and must run for the brokers that have paused
+	err, consistent = a.step(opResume), true
+	var longest int64
+	for _, b := range a.brokers {
+		if b.response == nil {
+			continue
+		}
+		b.marks = make(map[metadata.RemoteLogKey]entry, len(b.response.entries))
+		for _, e := range b.response.entries {
+			b.marks[e.Key] = e
+		}
+		longest = max(longest, b.response.progress.PauseMicros)
+		if !b.response.progress.Paused {
+			consistent = false
+			err = cmp.Or(err, fmt.Errorf("broker %d: the checkpoint took longer than %v; a broker or the network is overloaded", b.id, PauseLimit))
+		}
+	}
+	a.m.update(func() { a.job.status.PauseMicros = longest })
+	return consistent, err
+}
+
+// plan compares the brokers' marks with the descriptor's image, and determines what each broker has to upload. It returns an error
+// if a partition lacks a valid mark.
+func (a *attempt) plan() (first error) {
+	a.exact = make(map[metadata.RemoteLogKey]entry, a.image.PartitionCount())
+	a.eachPartition(func(t *metadata.Topic, key metadata.RemoteLogKey, p *metadata.Partition, excluded bool) {
+		var mark entry
+		marked, b := false, a.broker(p.Leader)
+		if b != nil {
+			mark, marked = b.marks[key]
+		}
+		switch {
+		case marked && mark.Epoch == p.LeaderEpoch && excluded:
+			a.exact[key] = entry{Key: key, Log: emptyLog(mark.Log.EndOffset)}
+		case marked && mark.Epoch == p.LeaderEpoch:
+			b.request = append(b.request, a.previous(key))
+		case !marked && b != nil && b.marks != nil && a.isNew(key, p):
+			a.exact[key] = entry{Key: key, Log: emptyLog(0), RewrittenMs: a.timeMs}
+		case p.Leader == metadata.NoLeader && excluded:
+			a.exact[key] = entry{Key: key, Log: emptyLog(a.previous(key).Log.EndOffset)}
+		case first != nil:
+		case p.Leader == metadata.NoLeader:
+			first = fmt.Errorf("partition %s-%d has no leader", t.Name, key.Partition)
+		default:
+			first = fmt.Errorf("broker %d was not serving partition %s-%d during the checkpoint", p.Leader, t.Name, key.Partition)
+		}
+	})
+	a.m.update(func() { a.job.status.Partitions, a.job.status.PartitionsDone = a.image.PartitionCount(), len(a.exact) })
+	return first
+}
+
+// isNew reports whether a partition was created empty during the attempt and still has its first leader. It had no records at the
+// checkpoint unless that broker has reported it.
+func (a *attempt) isNew(key metadata.RemoteLogKey, p *metadata.Partition) bool {
+	t := a.began.TopicByID(key.TopicID)
+	remote, _ := a.image.RemoteLog(key.TopicID, key.Partition)
+	mirrored, _ := a.image.MirrorPartition(key.TopicID, key.Partition) // other partitions start at epoch 0
+	return (t == nil || t.Partition(key.Partition) == nil) && p.LeaderEpoch == mirrored.BaseEpoch && remote.EndOffset == 0
+}
+
+// upload has the brokers upload their partitions. It returns nil if all have reached the checkpoint.
+func (a *attempt) upload() error {
+	requested := make([][]entry, len(a.brokers))
+	for i, b := range a.brokers {
+		requested[i] = b.request
+	}
+	_ = a.step(opUpload) // a failure matters only if it leaves a partition short of the checkpoint
+	for _, b := range a.brokers {
+		if b.response == nil {
+			continue
+		}
+		a.keep(b.response.entries)
+		for _, e := range b.response.entries {
+			if mark, ok := b.marks[e.Key]; ok && e.Complete && e.Log.EndOffset == mark.Log.EndOffset {
+				a.exact[e.Key] = e
+			}
+		}
+	}
+	if err := a.dropDeletedTopics(); err != nil {
+		return err
+	}
+	for i, b := range a.brokers {
+		switch {
+		case !slices.ContainsFunc(requested[i], func(e entry) bool { return a.lacks(e.Key) }):
+		case b.err != nil:
+			return b.err
+		default:
+			return fmt.Errorf("broker %d: %s", b.id, cmp.Or(b.response.problem, "some partitions were not uploaded"))
+		}
+	}
+	return nil
+}
+
+// lacks reports whether a partition belongs in the backup, but has not reached the checkpoint.
+func (a *attempt) lacks(key metadata.RemoteLogKey) bool {
+	_, exact := a.exact[key]
+	return !exact && a.image.TopicByID(key.TopicID) != nil
+}
+
+// dropDeletedTopics leaves out the topics that were deleted before they had been uploaded, as if that had preceded the checkpoint.
+func (a *attempt) dropDeletedTopics() error {
+	if len(a.exact) == a.image.PartitionCount() {
+		return nil
+	}
+	now, err := a.m.commit(a.ctx, controller.SyncStorage, struct{}{}) // a leader may have learned of a deletion first
+	if err != nil {
+		return err
+	}
+	var removals []wire.Record
+	for t := range a.image.Topics() {
+		for number := range t.Partitions() {
+			if now.TopicByID(t.ID) == nil && a.lacks(metadata.RemoteLogKey{TopicID: t.ID, Partition: number}) {
+				a.m.o.Log.Info("A topic was deleted during the backup, and is left out of it", "topic", t.Name)
+				removals = append(removals, &wire.RemoveTopicRecord{TopicId: t.ID})
+				break
+			}
+		}
+	}
+	image, _, err := a.image.Apply(removals, a.image.EndOffset(), a.image.Epoch())
+	if err != nil {
+		return err
+	}
+	a.image = image
+	a.m.update(func() {
+		s := &a.job.status
+		s.Partitions = image.PartitionCount()
+		s.PartitionsDone = min(s.PartitionsDone, s.Partitions)
+	})
+	return nil
+}
+
+// overtaken reports whether a partition has been created or has changed its leader since the attempt began.
+func (a *attempt) overtaken() bool {
+	now, _ := a.m.current()
+	for t := range now.Topics() {
+		before := a.began.TopicByID(t.ID)
+		for number, p := range t.Partitions() {
+			if before == nil || before.Partition(number) == nil || before.Partition(number).LeaderEpoch != p.LeaderEpoch {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// maxClockSkew is how far another coordinator's clock may be ahead without changing the order of backups.
+const maxClockSkew = time.Minute
+
+// describe returns the descriptor. A partition that has not reached the checkpoint keeps its latest manifest.
+func (a *attempt) describe(complete bool) (*catalog.Descriptor, error) {
+	from := &a.job.from
+	d := &catalog.Descriptor{StorageID: from.storageID, ClusterID: a.m.o.ClusterID, Image: a.image, Defaults: a.config.Defaults}
+	d.Generation, d.TimeMs, d.Complete = from.generation, a.timeMs, complete
+	if ahead := from.backup.TimeMs - d.TimeMs; ahead >= 0 && ahead < maxClockSkew.Milliseconds() {
+		d.TimeMs += ahead + 1
+	}
+	if complete {
+		d.Name = a.job.name // otherwise the command can be run again
+	}
+	a.eachPartition(func(_ *metadata.Topic, key metadata.RemoteLogKey, _ *metadata.Partition, excluded bool) {
+		e, exact := a.exact[key]
+		if !exact {
+			e = a.previous(key)
+			if remote, ok := a.image.RemoteLog(key.TopicID, key.Partition); ok && remote.EndOffset >= e.Log.EndOffset {
+				e.Log = remote
+			}
+			if excluded {
+				e.Log = emptyLog(e.Log.EndOffset)
+			}
+		}
+		e.Log.Version = 0
+		d.Partitions = append(d.Partitions,
+			catalog.Partition{Key: key, Log: e.Log, Incomplete: !exact, Excluded: excluded, RewrittenMs: e.RewrittenMs})
+	})
+	slices.SortFunc(d.Partitions, func(a, b catalog.Partition) int { return catalog.CompareKeys(a.Key, b.Key) })
+	var err error
+	if d.ID, err = a.m.storage.NewID(); err != nil {
+		return nil, err
+	}
+	return d, d.Validate()
+}

@@ -1,0 +1,236 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/remote/catalog"
+)
+
+// maxAttempts is the number of failed attempts after which a job settles for an incomplete backup. With the default backoff they
+// take over 20 seconds, which is enough to elect new leaders after a broker has failed.
+const maxAttempts = 10
+
+// maxOvertaken is the number of further attempts that may fail while partitions are created or leaders move.
+const maxOvertaken = 50
+
+// errMoreBacklog ends an attempt that has uploaded as much backlog as it may. It does not count as a failure.
+var errMoreBacklog = errors.New("the backlog is still being uploaded")
+
+// job takes one backup.
+type job struct {
+	name   string
+	status adminapi.BackupJob // guarded by Manager.mu
+
+	// The other fields are owned by Manager.run.
+	from baseline
+	// probe is the last attempt that stored its probe object.
+	probe attemptID
+	// submitted has the backups that the job has asked the controller to register, whatever the outcome.
+	submitted []wire.UUID
+	// overtaken is set if the last attempt may have failed only because the cluster was changing.
+	overtaken bool
+	// damage has the problems that the last failed verification has found.
+	damage map[string]bool
+}
+
+// baseline has the manifests that an attempt extends: those of a backup, and what earlier attempts have added to them. It is
+// valid only in one generation, and only while that backup is the newest.
+type baseline struct {
+	storageID  wire.UUID
+	generation int32
+	backup     metadata.Backup // zero if there is none
+	entries    map[metadata.RemoteLogKey]entry
+	unsaved    bool // entries has uploads that no backup refers to
+}
+
+// run makes attempts until one has registered and published a complete backup, or too many have failed.
+func (m *Manager) run(ctx context.Context, j *job) {
+	var err error
+	began := m.o.Sched.Now()
+	for failures, excused := 0, 0; ; {
+		j.overtaken = false
+		if err = m.attempt(ctx, j, failures == maxAttempts-1); err == nil || ctx.Err() != nil {
+			break
+		}
+		if errors.Is(err, errMoreBacklog) {
+			continue
+		}
+		if j.overtaken && excused < maxOvertaken {
+			excused++
+		} else {
+			failures++
+		}
+		if failures == maxAttempts || errors.Is(err, wire.PolicyViolation) || errors.Is(err, errRemoteDamage) {
+			break
+		}
+		m.o.Metrics.Backup.Retries.Inc()
+		m.o.Log.Debug("A backup attempt failed and will be repeated", "attempt", failures, "err", err)
+		m.update(func() { j.status.Phase, j.status.Error = "waiting to retry", err.Error() })
+		m.o.Sched.Sleep(ctx, sched.Backoff{Min: m.o.Timing.Backoff, Max: 50 * m.o.Timing.Backoff}.Delay(max(failures-1, 0)))
+		m.update(func() { j.status.Attempt++ })
+	}
+	if err != nil && ctx.Err() != nil {
+		err = errNotCoordinator
+	}
+	image, _ := m.current()
+	result, saved := j.result(image)
+	if err != nil {
+		m.o.Metrics.Backup.Failures.Inc()
+		m.o.Log.Error("Failed to take a complete backup", "name", j.name, "err", err)
+	} else {
+		m.o.Log.Info("Completed a backup", "name", catalog.ListedName(result), "partitions", image.PartitionCount(),
+			"durationMs", m.o.Sched.Since(began).Milliseconds())
+	}
+	m.update(func() {
+		if err == nil && j.status.Warning != "" {
+			m.o.Log.Warn("A backup may lack acknowledged records", "name", catalog.ListedName(result), "reason", j.status.Warning)
+		}
+		j.from, j.damage = baseline{}, nil
+		j.status.Done = true
+		j.status.Phase = "done"
+		j.status.Error = ""
+		m.ranAt, m.failed = began, err != nil
+		if m.failed {
+			j.status.Phase, j.status.Error = "failed", err.Error()
+			m.ranAt = m.o.Sched.Now()
+		}
+		if saved && (err == nil || !result.Complete) { // a complete backup that is not published cannot be restored yet
+			j.status.Backup = new(Describe(result))
+		}
+	})
+}
+
+// result returns the newest backup that the job has registered.
+func (j *job) result(image *metadata.Image) (result metadata.Backup, ok bool) {
+	for _, id := range j.submitted {
+		if b, registered := image.Backup(id); registered && (b.Complete || !result.Complete) {
+			result, ok = b, true
+		}
+	}
+	return result, ok
+}
+
+// attempt tries once to take the backup. If last is set, it uploads what it can although the backup will be incomplete.
+func (m *Manager) attempt(ctx context.Context, j *job, last bool) error {
+	defer m.beginAttempt(ctx)()
+	image, c := m.current()
+	var err error
+	if image.Storage().ID.IsZero() || len(j.submitted) > 0 {
+		if image, err = m.commit(ctx, controller.SyncStorage, struct{}{}); err != nil {
+			return err
+		}
+	}
+	if b, _ := j.result(image); b.Complete { // an earlier attempt did not learn the outcome, or could not publish it
+		return m.publishAgain(ctx, image.Storage().ID, b)
+	}
+	if r := controller.CheckNewBackup(image, j.name); r != nil {
+		return r
+	}
+	if err := m.loadBaseline(ctx, &j.from, image); err != nil {
+		return err
+	}
+	a := &attempt{m: m, ctx: ctx, job: j, config: c, began: image, image: image, last: last, timeMs: m.nowMs()}
+	defer a.end()
+	if err := a.storeProbe(); err != nil {
+		return err
+	}
+	err = a.run()
+	j.overtaken = err != nil && a.overtaken()
+	if err == nil {
+		err = a.save(true)
+		if !errors.Is(err, catalog.ErrDamaged) && !errors.Is(err, errRemoteDamage) {
+			return err
+		}
+		last = last || errors.Is(err, errRemoteDamage) // the other partitions are still worth saving
+	}
+	m.mu.Lock()
+	collectionDue := m.collectionDue // the next generation would invalidate the uploads
+	m.mu.Unlock()
+	if ctx.Err() == nil && (last || j.from.unsaved && (collectionDue || errors.Is(err, errMoreBacklog))) {
+		if failure := a.save(false); failure != nil {
+			return fmt.Errorf("%v; also failed to save an incomplete backup: %w", err, failure)
+		}
+	}
+	return err
+}
+
+// loadBaseline makes from valid for an image, which takes the newest backup as its base.
+func (m *Manager) loadBaseline(ctx context.Context, from *baseline, image *metadata.Image) error {
+	next := baseline{storageID: image.Storage().ID, generation: image.Storage().Generation, entries: map[metadata.RemoteLogKey]entry{}}
+	if all := image.Backups(); len(all) > 0 {
+		next.backup = all[len(all)-1]
+		// The descriptor is read for every attempt, because that shows that the store is still the one that has the backup.
+		switch d, err := catalog.Load(ctx, m.storage.Store(), next.storageID, next.backup); {
+		case errors.Is(err, catalog.ErrDamaged):
+			m.o.Log.Warn("The previous backup is missing or corrupt; uploading all records again", "err", err)
+		case err != nil:
+			return fmt.Errorf("failed to read the previous backup: %w", err)
+		default:
+			for _, p := range d.Partitions {
+				next.entries[p.Key] = entry{Key: p.Key, Log: p.Log, RewrittenMs: p.RewrittenMs}
+			}
+		}
+	}
+	if from.storageID == next.storageID && from.generation == next.generation && from.backup.ID == next.backup.ID {
+		maps.Copy(next.entries, from.entries)
+		next.unsaved = from.unsaved
+	}
+	*from = next
+	return nil
+}
+
+// save verifies, uploads, registers and publishes the attempt's descriptor.
+func (a *attempt) save(complete bool) error {
+	m, j, store := a.m, a.job, a.m.storage.Store()
+	a.setPhase("saving")
+	d, err := a.describe(complete)
+	if err != nil {
+		return err
+	}
+	if complete {
+		if err := a.verify(d); err != nil {
+			return err
+		}
+	}
+	if err := catalog.Upload(a.ctx, store, d); err != nil {
+		return fmt.Errorf("failed to upload the descriptor: %w", err)
+	}
+	if err := m.findProbe(a.ctx, a.id); err != nil {
+		return err
+	}
+	superseded := j.submitted
+	j.submitted = append(j.submitted, d.ID)
+	release, err := m.lockCatalog(a.ctx)
+	if err != nil {
+		return err
+	}
+	defer release()
+	image, err := m.commit(a.ctx, controller.RegisterBackup, controller.BackupRegistration{
+		StorageID: d.StorageID, Backup: controller.BackupDocument(d.Backup), Base: controller.BackupDocument(j.from.backup),
+	})
+	if err == nil {
+		err = catalog.Publish(a.ctx, store, d)
+	}
+	if err != nil {
+		m.update(func() { m.published = false })
+		return err
+	}
+	if !complete && (j.from.backup.Damaged || j.damage != nil) {
+		m.checkSoon() // it may have inherited the damage
+	}
+	for _, id := range superseded {
+		// If this fails, the backup remains until it expires.
+		if b, ok := image.Backup(id); ok && !b.Complete && m.o.Tiering.CheckOwner(a.ctx) == nil {
+			_ = m.remove(a.ctx, d.StorageID, b)
+		}
+	}
+	return nil
+}

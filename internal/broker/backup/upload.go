@@ -1,0 +1,391 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
+)
+
+const (
+	// uploadMemory limits the total size of the segments that are being built and uploaded.
+	uploadMemory = 256 << 20
+	// commitPoll is how often a leader checks whether a checkpoint offset has been committed.
+	commitPoll = 5 * time.Millisecond
+	// rewriteDays is the age at which the backup of a compacted log is replaced if it has records that compaction has removed.
+	rewriteDays = 7
+)
+
+var (
+	errDeposed = errors.New("its leader has changed")
+	// errCompacted means that a manifest cannot be extended. A missed tombstone would revive its key, and a missed marker could
+	// change the outcome of a transaction.
+	errCompacted = errors.New("compaction has removed records that are not in the previous backup")
+)
+
+// source is a pinned log that is uploaded up to End.
+type source struct {
+	*replica.Mark
+	s *session
+}
+
+// forEach calls fn for all entries, on several goroutines.
+func (s *session) forEach(entries []entry, fn func(*entry)) {
+	_, c := s.m.current()
+	_ = s.m.o.Sched.Parallel(len(entries), c.Uploads, func(i int) error {
+		fn(&entries[i])
+		return nil
+	})
+}
+
+// uploadBacklog extends the given manifests by full segments, and returns those that it has extended. It ignores failures, because
+// the upload to the checkpoint deals with them.
+func (s *session) uploadBacklog(entries []entry) []entry {
+	m := s.m
+	deadline := m.o.Sched.Now().Add(m.o.Timing.Backlog)
+	s.forEach(entries, func(e *entry) {
+		before := e.Log
+		image, _ := m.current()
+		if p, err := m.o.Replicas().FindByID(image, e.Key.TopicID, e.Key.Partition); err == nil {
+			s.uploadBacklogOf(p, e, deadline)
+		}
+		if e.Log == before {
+			e.Log = metadata.RemoteLog{}
+		}
+	})
+	return slices.DeleteFunc(entries, func(e entry) bool { return e.Log.Empty() })
+}
+
+func (s *session) uploadBacklogOf(p *replica.Partition, e *entry, deadline time.Time) {
+	m := s.m
+	p.ResumeRecovery()
+	epoch, leads := p.Leads()
+	// Logs are loaded here, so that the later steps are short.
+	if s.ctx.Err() != nil || !leads || p.Log().Unused() || p.Log().Load() != nil {
+		return
+	}
+	for end := p.HighWatermark(); p.Log().Size() >= m.storage.SegmentBytes() && s.pace() == nil; {
+		pin, err := p.Log().Pin()
+		if err != nil {
+			return
+		}
+		src := source{&replica.Mark{Partition: p, Pin: pin, Epoch: epoch, End: end}, s}
+		src.Remote, src.HasRemote = p.Remote()
+		more := src.uploadFullSegment(e, deadline)
+		pin.Release()
+		if !more {
+			return
+		}
+	}
+}
+
+// uploadFullSegment extends e by one segment if that many records are waiting, and reports whether it has.
+func (src source) uploadFullSegment(e *entry, deadline time.Time) bool {
+	m := src.s.m
+	if src.compacted() || src.Pin.Start >= src.End {
+		return false // a compacted log must be uploaded under a single pin
+	}
+	next := src.fresh(e.Key)
+	if src.mismatch(e.Log) == "" && e.Log.EndOffset > next.Log.EndOffset {
+		next = *e
+	}
+	base, limit := next.Log, m.storage.SegmentBytes()
+	if bytes, err := src.Pin.Bytes(base.EndOffset, src.End, limit); err != nil || bytes < limit {
+		return false
+	}
+	if m.o.Sched.Now().After(deadline) {
+		m.update(func() { src.s.response.progress.More = true })
+		return false
+	}
+	if src.findLast(base) != nil || src.uploadSegment(&next, !src.isPointer(base)) != nil {
+		return false
+	}
+	*e = next
+	src.offerToPointer(base, next)
+	return true
+}
+
+// uploadAll uploads the given partitions up to the checkpoint, releases all pins, and returns what the store now has of them.
+func (s *session) uploadAll(entries []entry) []entry {
+	m := s.m
+	m.mu.Lock()
+	c := s.checkpoint
+	m.mu.Unlock()
+	defer c.Release()
+	deadline := m.o.Sched.Now().Add(m.o.Timing.Wait)
+	marks, wanted := make(map[metadata.RemoteLogKey]*replica.Mark, len(entries)), make(map[metadata.RemoteLogKey]bool, len(entries))
+	for i := range entries {
+		wanted[entries[i].Key] = true
+	}
+	for i := range c.Marks {
+		if mark := &c.Marks[i]; wanted[mark.Partition.Key()] && mark.Epoch >= 0 {
+			marks[mark.Partition.Key()] = mark
+		} else {
+			mark.Release()
+		}
+	}
+	// Compacted logs go first, because the cleaner waits for their pins.
+	first := 0
+	for i, e := range entries {
+		if mark := marks[e.Key]; mark != nil && (source{mark, s}).compacted() {
+			entries[first], entries[i] = e, entries[first]
+			first++
+		}
+	}
+	s.forEach(entries, func(e *entry) {
+		mark := marks[e.Key]
+		e.Complete = false
+		if mark == nil {
+			return
+		}
+		err := source{mark, s}.uploadToCheckpoint(e, deadline)
+		mark.Release()
+		if err != nil {
+			mark.Partition.Report(err)
+			s.noteProblem(fmt.Errorf("failed to upload %s-%d: %w", mark.Partition.Topic(), e.Key.Partition, cmp.Or(context.Cause(s.ctx), err)))
+			return
+		}
+		e.Complete = true
+		s.noteProgress(1, 0)
+	})
+	return entries
+}
+
+func (s *session) noteProblem(err error) {
+	s.m.mu.Lock()
+	defer s.m.mu.Unlock()
+	s.response.problem = cmp.Or(s.response.problem, err.Error())
+}
+
+func (s *session) noteProgress(partitions int32, bytes int64) {
+	s.m.o.Metrics.Backup.UploadedBytes.Add(bytes)
+	s.m.mu.Lock()
+	defer s.m.mu.Unlock()
+	s.response.progress.Partitions += partitions
+	s.response.progress.Bytes += bytes
+	s.progressAt = s.m.o.Sched.Now()
+}
+
+// pace waits for the upload throttle.
+func (s *session) pace() error {
+	for throttle := s.m.o.Tiering.Throttle(); s.ctx.Err() == nil && throttle.Delay() > 0; {
+		s.m.o.Sched.Sleep(s.ctx, min(throttle.Delay(), s.m.o.Timing.Poll)) // the rate may change
+	}
+	return context.Cause(s.ctx)
+}
+
+// uploadToCheckpoint replaces e, the partition's previous manifest, by one that ends at the checkpoint. After an error, e is the
+// furthest that the store has.
+func (src source) uploadToCheckpoint(e *entry, deadline time.Time) error {
+	if err := src.awaitCommit(deadline); err != nil {
+		return err
+	}
+	next := *e
+	extended, err := src.extendPrevious(&next)
+	if _, damaged := errors.AsType[*remotelog.DamageError](err); damaged {
+		src.s.m.o.Log.Warn("The previous backup of a partition is damaged; uploading it again", "topic", src.Partition.Topic(),
+			"partition", e.Key.Partition, "err", err)
+		*e, extended = entry{Key: e.Key}, false
+	}
+	if !extended {
+		next = src.fresh(e.Key)
+		err = src.extend(&next, false)
+		if _, damaged := errors.AsType[*remotelog.DamageError](err); damaged && src.HasRemote {
+			err = fmt.Errorf("%w; %w", err, errRemoteDamage)
+		}
+	}
+	if err == nil || next.Log.EndOffset > e.Log.EndOffset {
+		*e = next
+	}
+	return err
+}
+
+// awaitCommit waits until the records up to the checkpoint are committed.
+func (src source) awaitCommit(deadline time.Time) error {
+	if src.Committed {
+		return src.check()
+	}
+	for src.End > src.Pin.Start && src.Partition.HighWatermark() < src.End {
+		if err := src.check(); err != nil {
+			return err
+		}
+		if src.s.m.o.Sched.Now().After(deadline) {
+			return fmt.Errorf("offset %d has not been committed; check the partition's in-sync replicas", src.End-1)
+		}
+		src.s.m.o.Sched.Sleep(src.s.ctx, commitPoll)
+	}
+	err := src.check()
+	src.Committed = err == nil
+	return err
+}
+
+// check returns nil if everything that has been read so far was the leader's log at the checkpoint.
+// Committed records remain valid when the leadership moves, unless an unclean election truncates them.
+func (src source) check() error {
+	if src.Committed {
+		return cmp.Or(context.Cause(src.s.ctx), src.Pin.CheckBelow(src.End))
+	}
+	if epoch, leads := src.Partition.Leads(); !leads || epoch != src.Epoch {
+		return errDeposed
+	}
+	return cmp.Or(context.Cause(src.s.ctx), src.Pin.Check())
+}
+
+func (src source) compacted() bool { return src.Pin.Config().Compact && !src.HasRemote }
+
+func (src source) log(p metadata.RemoteLog) remotelog.Log {
+	return src.s.m.storage.Log(src.s.id.StorageID, src.Partition.Key(), p)
+}
+
+// fresh returns the manifest that needs no previous backup: the partition's pointer, or else an empty one.
+func (src source) fresh(key metadata.RemoteLogKey) entry {
+	e := entry{Key: key, Log: emptyLog(src.Pin.Start), RewrittenMs: src.s.m.nowMs()}
+	if src.HasRemote && src.Remote.EndOffset >= src.Pin.Start {
+		e.Log = src.Remote
+		e.Log.Version = 0
+	}
+	return e
+}
+
+func (src source) isPointer(p metadata.RemoteLog) bool {
+	return src.HasRemote && p.Manifest == src.Remote.Manifest && p.EndOffset == src.Remote.EndOffset
+}
+
+// mismatch returns why the local log does not continue a previous backup, or "".
+func (src source) mismatch(p metadata.RemoteLog) string {
+	switch {
+	case p.Empty():
+		return "there is none"
+	case p.EndOffset > src.End:
+		return "the log is shorter"
+	case p.EndOffset <= src.Pin.Start:
+		return "retention has overtaken it"
+	case src.Pin.EpochAt(p.EndOffset-1) != p.LastEpoch:
+		return "the log has diverged"
+	}
+	return ""
+}
+
+// extendPrevious extends the manifest of a previous backup. It returns false if that is impossible or wasteful.
+func (src source) extendPrevious(e *entry) (extended bool, err error) {
+	if p := e.Log; p.Empty() || p.EndOffset <= src.Pin.Start || src.HasRemote && p.EndOffset <= src.Remote.EndOffset {
+		return false, nil // routine, for example because Kafka Streams purges its repartition topics
+	}
+	if reason := src.mismatch(e.Log); reason != "" {
+		src.s.m.o.Log.Warn("The previous backup of a partition cannot be extended, because "+reason+"; starting a new manifest",
+			"topic", src.Partition.Topic(), "partition", e.Key.Partition, "backupEndOffset", e.Log.EndOffset,
+			"logStartOffset", src.Pin.Start, "highWatermark", src.End)
+		return false, nil
+	}
+	if src.compacted() {
+		if rewrite, err := src.needsRewrite(e); rewrite || err != nil {
+			return err != nil, err
+		}
+	}
+	err = src.extend(e, true)
+	return !errors.Is(err, errCompacted), err
+}
+
+// needsRewrite reports whether a compacted log must be uploaded again, or should be because its backup has many removed records.
+func (src source) needsRewrite(e *entry) (bool, error) {
+	p, m := e.Log, src.s.m
+	if p.Bytes > 0 && p.Bytes >= 2*src.Pin.Size() {
+		return true, nil
+	}
+	if m.nowMs()-e.RewrittenMs >= rewriteDays*m.o.Timing.Day.Milliseconds() {
+		if local, err := src.Pin.Bytes(src.Pin.Start, p.EndOffset, math.MaxInt64); err != nil || local < p.Bytes {
+			return true, err
+		}
+	}
+	dense, err := src.Pin.Dense(p.EndOffset, src.End)
+	return !dense, err
+}
+
+// extend makes e cover the log from its start to the checkpoint. If dense is set, it fails with errCompacted unless each new
+// offset has its record.
+func (src source) extend(e *entry, dense bool) error {
+	s, base := src.s, e.Log
+	if base.EndOffset > src.End {
+		return fmt.Errorf("the remote log ends at offset %d, beyond the checkpoint", base.EndOffset)
+	}
+	trimmed, err := src.log(base).WithStart(s.ctx, max(src.Pin.Start, src.Remote.StartOffset))
+	if err != nil {
+		return err
+	}
+	e.Log = trimmed
+	if e.Log.EndOffset == src.End {
+		return src.check()
+	}
+	if err := src.findLast(e.Log); err != nil {
+		return err
+	}
+	for e.Log.EndOffset < src.End {
+		if err := src.uploadSegment(e, dense); err != nil {
+			return err
+		}
+	}
+	src.offerToPointer(base, *e)
+	return nil
+}
+
+// findLast returns a *remotelog.DamageError if a manifest is missing or corrupt in the store. An upload would take it from the cache.
+func (src source) findLast(p metadata.RemoteLog) error {
+	for _, err := range src.log(p).StoredSegments(src.s.ctx) {
+		return err
+	}
+	return nil
+}
+
+// uploadSegment extends e by one segment. See extend for dense.
+func (src source) uploadSegment(e *entry, dense bool) error {
+	s, m, from := src.s, src.s.m, e.Log.EndOffset
+	bytes, err := src.Pin.Bytes(from, src.End, m.storage.SegmentBytes())
+	if err = cmp.Or(err, s.pace()); err != nil {
+		return err
+	}
+	m.o.Tiering.Throttle().Take(int(bytes))
+	var image *metadata.Image
+	reserved := m.await(s.ctx, 0, func() bool {
+		image = m.image
+		if m.uploadBytes > 0 && m.uploadBytes+bytes > uploadMemory {
+			return false
+		}
+		m.uploadBytes += bytes
+		return true
+	})
+	if !reserved {
+		return context.Cause(s.ctx)
+	}
+	defer m.update(func() { m.uploadBytes -= bytes })
+	upload := src.log(e.Log).UploadMerging
+	if image.Restoring(e.Key.TopicID, e.Key.Partition) {
+		upload = src.log(e.Log).Upload // the replicas are downloading the existing segments
+	}
+	next, err := upload(s.ctx, src.Pin, src.End, s.id.Probe.Generation)
+	if err == nil && dense {
+		// The topic may have been compacted under an earlier config, or on another replica.
+		if dense, err = src.Pin.Dense(from, next.EndOffset); err == nil && !dense {
+			err = errCompacted
+		}
+	}
+	if err = cmp.Or(src.check(), err); err != nil {
+		return err
+	}
+	s.noteProgress(0, max(0, next.Bytes-e.Log.Bytes))
+	e.Log = next
+	return nil
+}
+
+// offerToPointer saves tiered storage from uploading the same records again.
+func (src source) offerToPointer(base metadata.RemoteLog, next entry) {
+	if src.isPointer(base) {
+		src.s.m.o.Tiering.ExtendRemoteLog(src.s.ctx, next.Key, src.Epoch, base, next.Log)
+	}
+}

@@ -1,0 +1,145 @@
+package balancer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/quorum"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// voterSilence is the time without a message after which a voter counts as down.
+const voterSilence = 3 * time.Second
+
+// votersAmong returns the given nodes that are members of the quorum.
+func votersAmong(status quorum.Status, ids []int32) (members []quorum.ReplicaStatus) {
+	for _, m := range slices.Concat(status.Learners, status.Voters) {
+		if slices.Contains(ids, m.NodeID) {
+			members = append(members, m)
+		}
+	}
+	return members
+}
+
+// quorumObstacle explains why the nodes cannot leave the quorum, or returns "".
+func quorumObstacle(status quorum.Status, ids []int32, now time.Time) string {
+	leaving := votersAmong(status, ids)
+	if len(leaving) == 0 {
+		return ""
+	}
+	remaining, down := 0, []int32(nil)
+	for _, v := range status.Voters {
+		if slices.Contains(ids, v.NodeID) {
+			continue
+		}
+		remaining++
+		if now.UnixMilli()-v.LastFetchMs > voterSilence.Milliseconds() {
+			down = append(down, v.NodeID)
+		}
+	}
+	switch {
+	case remaining == 0:
+		return "The controller quorum would have no voter left. Add another controller first."
+	case !status.Mode.Dynamic:
+		return fmt.Sprintf("Node %d is a voter of a static controller quorum, so its vote cannot be removed. Make the quorum dynamic "+
+			"first: kafka-features --bootstrap-server HOST:PORT upgrade --feature kraft.version=1", leaving[0].NodeID)
+	case 2*len(down) >= remaining:
+		return fmt.Sprintf("The remaining voters would have no majority, because controller %d is down. Start it, or remove it first.", down[0])
+	}
+	return ""
+}
+
+// concludeDecommission moves the replicas that the plan has missed and then removes the votes. It returns true once
+// neither are left.
+func (b *Balancer) concludeDecommission(j *job) (done bool, err error) {
+	image, err := b.latest()
+	if err != nil {
+		return false, err
+	}
+	if b.count(image).hosts(j.Targets) {
+		if b.Sched.Now().Before(b.nextReplan) {
+			return false, nil
+		}
+		b.nextReplan = b.Sched.Now().Add(replanInterval)
+		return false, b.replan(image, j)
+	}
+	status := b.Quorum.Status()
+	members := votersAmong(status, j.Targets)
+	if len(members) == 0 {
+		return !status.Changing, nil
+	}
+	// Voters that are down go first, so that the quorum has a majority after each removal.
+	next := slices.MinFunc(members, func(a, b quorum.ReplicaStatus) int { return int(a.LastFetchMs - b.LastFetchMs) })
+	if obstacle := quorumObstacle(status, []int32{next.NodeID}, b.Sched.Now()); obstacle != "" {
+		b.observe(j, j.CopiedBytes, obstacle, false)
+		return false, nil
+	}
+	b.observe(j, j.CopiedBytes, fmt.Sprintf("Removing node %d from the controller quorum.", next.NodeID), true)
+	b.Log.Info("Balancer is removing a decommissioned node from the quorum", "node", next.NodeID)
+	removed := make(chan error, 1)
+	b.Quorum.Remove(next.RaftID, func(err error) { removed <- err })
+	select {
+	case err = <-removed:
+	case <-b.stop:
+	}
+	return false, err
+}
+
+// replan adds moves for the replicas that are still on the targets, such as those of topics that were created between
+// planning and confirmation.
+func (b *Balancer) replan(image *metadata.Image, j *job) error {
+	s, image, err := b.takeSurvey(image)
+	if err != nil {
+		return err
+	}
+	p := &plan{BalancePlan: adminapi.BalancePlan{Kind: j.Kind, Targets: j.Targets, Throttle: j.Throttle}}
+	obstacles := b.planMoves(p, image, s, slices.Concat(j.Targets, b.timers.dead))
+	if len(p.moves) == 0 {
+		obstacles = append(obstacles, "Waiting for other reassignments to complete.")
+		b.observe(j, j.CopiedBytes, obstacles[0], false)
+		return nil
+	}
+	return b.Controller.Edit(func(e controller.Edit) error {
+		current := loadJob(e.Image())
+		if err := current.checkRunning(j.ID); err != nil {
+			return err
+		}
+		chunks := chunk(p.moves)
+		for i, text := range chunks[:min(len(chunks), chunksPerBatch)] {
+			pendingTable.set(e, chunkKey(i), text)
+			for _, m := range decodeMoves(text) {
+				current.Partitions++
+				current.Bytes += m.bytes()
+			}
+		}
+		current.save(e)
+		return nil
+	})
+}
+
+// markDecommissioned records that the job's targets have left.
+func (b *Balancer) markDecommissioned(e controller.Edit, j *job) error {
+	if b.count(e.Image()).hosts(j.Targets) {
+		return wire.ReassignmentInProgress
+	}
+	for _, id := range j.Targets {
+		var value []string
+		if broker := e.Image().Broker(id); broker != nil {
+			value = append(value, string(metadata.Decommissioned))
+			for _, dir := range broker.LogDirs {
+				value = append(value, dir.String())
+			}
+		}
+		modesTable.set(e, idText(id), strings.Join(value, " "))
+		if b.stopped(id) {
+			e.UnregisterIfStopped(id)
+		}
+	}
+	j.Message = fmt.Sprintf("You can now shut down %s permanently.", adminapi.BrokersText(j.Targets))
+	return nil
+}

@@ -1,0 +1,343 @@
+package balancer
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+)
+
+const (
+	// maxMovingReplicas limits the replicas of the partitions that are being copied, which keeps a topic's list of throttled
+	// replicas within the size of a config value.
+	maxMovingReplicas = 1000
+	// A broker receives minPerBroker replicas at a time, and up to maxPerBroker if it can copy them in batchSeconds.
+	minPerBroker, maxPerBroker, batchSeconds = 2, 100, 5
+	// maxExamined limits the pending moves that a step looks at, and maxReordered those that it completes without copying.
+	maxExamined, maxReordered = 5000, 500
+	// replanInterval is the pause between attempts to plan for what a decommission has left behind.
+	replanInterval = 5 * time.Second
+)
+
+// step is one edit that advances the running job.
+type step struct {
+	controller.Edit
+	image   *metadata.Image
+	job     *job
+	reports map[int32]progressReport
+	// dead lists the brokers that are no longer waited for.
+	dead []int32
+
+	moving    []move
+	replicas  int // of the partitions in moving
+	incoming  map[int32]incoming
+	reordered int
+	// pending is set if moves have yet to start, and progressing if any move is not blocked.
+	pending, progressing bool
+	// blocked explains why the first blocked move is waiting.
+	blocked string
+}
+
+// incoming is what a broker is receiving.
+type incoming struct {
+	replicas  int
+	remaining int64
+}
+
+// execute advances the running job.
+func (b *Balancer) execute() error {
+	s := &step{dead: b.timers.dead, incoming: map[int32]incoming{}}
+	b.mu.Lock()
+	s.reports = maps.Clone(b.reports)
+	b.mu.Unlock()
+	if err := b.Controller.Edit(func(e controller.Edit) error {
+		s.Edit, s.image, s.job = e, e.Image(), loadJob(e.Image())
+		if s.job.running() {
+			s.review()
+			s.startMoves()
+			applyOverrides(e, b.wantedOverrides(s.image, s.job, s.moving))
+			s.job.save(e)
+		}
+		return nil
+	}); err != nil || !s.job.running() {
+		return err
+	}
+	if !s.pending && len(s.moving) == 0 {
+		return b.conclude(s.job)
+	}
+	b.observe(s.job, s.copiedBytes(), s.blocked, s.progressing)
+	return nil
+}
+
+func (s *step) copiedBytes() int64 {
+	copied := s.job.CopiedBytes
+	for _, m := range s.moving {
+		for _, id := range m.added() {
+			copied += copiedBy(s.image, s.reports, m, id)
+		}
+	}
+	return copied
+}
+
+// copiedBy returns how much of a move's planned size a new replica has.
+func copiedBy(image *metadata.Image, reports map[int32]progressReport, m move, broker int32) int64 {
+	if _, p := m.find(image); p != nil && slices.Contains(p.ISR, broker) {
+		return m.size
+	}
+	return min(reports[broker].sizes[m.partitionID], m.size)
+}
+
+func (j *job) complete(m move) {
+	j.Moved++
+	j.CopiedBytes += m.bytes()
+}
+
+func (j *job) skip(m move) {
+	j.Skipped++
+	j.Bytes -= m.bytes()
+}
+
+// inProgress reports whether the partition's reassignment is the one that m has started.
+func (m move) inProgress(p *metadata.Partition) bool {
+	return p != nil && p.Reassigning() && slices.Equal(target(p), m.to)
+}
+
+// review accounts for the moves that have ended.
+func (s *step) review() {
+	for _, m := range movesInProgress(s.image) {
+		switch t, p := m.find(s.image); {
+		case m.inProgress(p):
+			if !s.hopeless(m) || !s.Revert(t, m.partition, m.from) {
+				s.track(m, s.obstacle(m, t, p))
+				continue
+			}
+			s.job.skip(m)
+		case p != nil && slices.Equal(p.Replicas, m.to):
+			s.ElectPreferred(t, m.partition)
+			s.job.complete(m)
+		default:
+			s.job.skip(m)
+		}
+		movingTable.set(s.Edit, m.String(), "")
+	}
+}
+
+// hopeless reports whether a move needs a broker that is not expected to return.
+func (s *step) hopeless(m move) bool {
+	return overlap(m.to, s.dead) || slices.ContainsFunc(m.added(), func(id int32) bool { return s.image.Broker(id) == nil })
+}
+
+// obstacle explains why a move cannot complete at the moment, or returns "".
+func (s *step) obstacle(m move, t *metadata.Topic, p *metadata.Partition) string {
+	for _, id := range m.to {
+		switch {
+		case !active(s.image, id):
+			return fmt.Sprintf("Waiting for broker %d, which is down.", id)
+		case p.Leader == metadata.NoLeader:
+			return fmt.Sprintf("Waiting for %s-%d, which has no leader.", t.Name, m.partition)
+		case !s.image.Broker(id).HasOnlineDir(p.Directory(id)):
+			return fmt.Sprintf("Waiting for broker %d, whose directory for %s-%d is offline.", id, t.Name, m.partition)
+		}
+	}
+	return ""
+}
+
+func (s *step) block(reason string) {
+	if s.blocked == "" {
+		s.blocked = reason
+	}
+}
+
+// track counts a move in progress.
+func (s *step) track(m move, obstacle string) {
+	s.block(obstacle)
+	s.progressing = s.progressing || obstacle == ""
+	s.moving = append(s.moving, m)
+	s.replicas += len(m.from) + len(m.added())
+	for _, id := range m.added() {
+		in := s.incoming[id]
+		s.incoming[id] = incoming{in.replicas + 1, in.remaining + m.size - copiedBy(s.image, s.reports, m, id)}
+	}
+}
+
+// startMoves starts the first pending moves for which there is capacity.
+func (s *step) startMoves() {
+	chunks, examined := pendingTable.read(s.image), 0
+	for _, key := range slices.Sorted(maps.Keys(chunks)) {
+		if examined >= maxExamined {
+			s.pending = true
+			return
+		}
+		var rest strings.Builder
+		for _, m := range decodeMoves(chunks[key]) {
+			examined++
+			if !s.start(m) {
+				rest.WriteString(m.encode())
+				s.pending = true
+			}
+		}
+		pendingTable.set(s.Edit, key, rest.String())
+	}
+}
+
+// start starts or skips a pending move. It returns false if the move has to wait.
+func (s *step) start(m move) bool {
+	t, p := m.find(s.image)
+	added := m.added()
+	if p == nil || p.Reassigning() || !slices.Equal(p.Replicas, m.from) || s.hopeless(m) ||
+		slices.ContainsFunc(added, func(id int32) bool { return !s.image.Broker(id).HasUncordonedDir() }) {
+		s.job.skip(m)
+		return true
+	}
+	if len(added) == 0 {
+		if lagging := difference(m.to, p.ISR); len(m.to) < len(m.from) && len(lagging) > 0 {
+			s.block(fmt.Sprintf("Waiting for broker %d, whose replica of %s-%d is out of sync.", lagging[0], t.Name, m.partition))
+			return false
+		}
+		s.progressing = true
+		if s.reordered >= maxReordered {
+			return false
+		}
+		s.reordered++
+		s.Reassign(t, m.partition, m.to)
+		s.job.complete(m)
+		return true
+	}
+	if obstacle := s.obstacle(m, t, p); obstacle != "" {
+		s.block(obstacle)
+		return false
+	}
+	if s.replicas >= maxMovingReplicas || slices.ContainsFunc(added, func(id int32) bool { return !s.accepts(id, m) }) {
+		return false
+	}
+	s.Reassign(t, m.partition, m.to)
+	movingTable.set(s.Edit, m.String(), m.encode())
+	s.track(m, "")
+	return true
+}
+
+// accepts reports whether a broker can start to copy another replica.
+func (s *step) accepts(id int32, m move) bool {
+	in := s.incoming[id]
+	report, reported := s.reports[id]
+	switch bytes := in.remaining + m.size; {
+	case !reported: // its first report is due within a second
+		s.progressing = true
+		return false
+	case in.replicas >= maxPerBroker || in.replicas >= minPerBroker && bytes/batchSeconds > s.job.Throttle:
+		return false
+	case report.free >= 0 && bytes > report.free-report.free/10:
+		if in.replicas == 0 {
+			s.block(fmt.Sprintf("Waiting for free disk space on broker %d.", id))
+		}
+		return false
+	}
+	return true
+}
+
+// conclude ends a job that has no moves left, unless a decommission has more to do.
+func (b *Balancer) conclude(j *job) error {
+	if j.Kind == adminapi.Decommission {
+		if done, err := b.concludeDecommission(j); !done || err != nil {
+			return err
+		}
+	}
+	err := b.Controller.Edit(func(e controller.Edit) error {
+		if j = loadJob(e.Image()); !j.running() {
+			return reject("The job has ended.")
+		}
+		switch {
+		case j.Kind == adminapi.Decommission:
+			if err := b.markDecommissioned(e, j); err != nil {
+				return err
+			}
+		case j.Kind == adminapi.ReplicationFactor:
+			if missed := missedPartitions(e.Image(), j); len(missed) > 0 {
+				j.Incomplete = true
+				j.Message = fmt.Sprintf("The cluster changed meanwhile, and the replication factor of %s is not %d. Run the command again.",
+					partitionsText(e.Image(), missed), j.Factor)
+			}
+		case j.Skipped > 0:
+			j.Message = fmt.Sprintf("Skipped %s because the cluster changed.", adminapi.Count(j.Skipped, "partition"))
+		}
+		b.end(e, j, adminapi.Completed)
+		return nil
+	})
+	if err == nil {
+		b.ended(j)
+	}
+	return err
+}
+
+// end stores the outcome of a job and removes everything else that it has stored or overridden.
+func (b *Balancer) end(e controller.Edit, j *job, state adminapi.JobState) {
+	j.State, j.EndedMs = state, b.Sched.WallMs()
+	j.save(e)
+	pendingTable.clear(e)
+	movingTable.clear(e)
+	applyOverrides(e, nil)
+}
+
+func (b *Balancer) ended(j *job) {
+	b.Log.Info(fmt.Sprintf("Balancer has %s the %s", j.State, j.Title()), "job", j.ID, "moved", j.Moved, "skipped", j.Skipped,
+		"bytes", j.CopiedBytes)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.reports, b.progress = nil, progress{}
+}
+
+// cancel ends the running job and reverts its moves in progress. Completed moves stay.
+func (b *Balancer) cancel(id string) error {
+	var canceled *job
+	err := b.Controller.Edit(func(e controller.Edit) error {
+		j := loadJob(e.Image())
+		if j.id() == id && j != nil && j.State == adminapi.Canceled {
+			return nil // a repeated request
+		}
+		if err := j.checkRunning(id); err != nil {
+			return err
+		}
+		kept := 0
+		for _, m := range movesInProgress(e.Image()) {
+			switch t, p := m.find(e.Image()); {
+			case m.inProgress(p) && !e.Revert(t, m.partition, m.from):
+				kept++
+			case p != nil && !p.Reassigning() && slices.Equal(p.Replicas, m.to):
+				j.complete(m)
+			}
+		}
+		if kept > 0 {
+			j.Message = fmt.Sprintf("The reassignment of %s continues without a throttle, because reverting it would leave too few "+
+				"in-sync replicas.", adminapi.Count(kept, "partition"))
+		}
+		for _, id := range j.Targets {
+			switch {
+			case j.Kind != adminapi.Decommission:
+			case slices.Contains(j.InMaintenance, id):
+				modesTable.set(e, idText(id), string(metadata.Maintenance))
+			default:
+				modesTable.set(e, idText(id), "")
+			}
+		}
+		b.end(e, j, adminapi.Canceled)
+		canceled = j
+		return nil
+	})
+	if err != nil || canceled == nil {
+		return err
+	}
+	b.ended(canceled)
+	return b.settle(nil)
+}
+
+func (j *job) checkRunning(id string) error {
+	if !j.running() || j.ID != id {
+		return reject("That operation is not running.")
+	}
+	return nil
+}

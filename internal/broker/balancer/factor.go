@@ -1,0 +1,108 @@
+package balancer
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// checkFactor rejects invalid parameters for a change of the replication factor.
+func (b *Balancer) checkFactor(image *metadata.Image, p *plan) error {
+	if p.Kind != adminapi.ReplicationFactor {
+		if p.Factor != 0 || len(p.Topics) > 0 {
+			return reject("A %s takes neither topics nor a replication factor.", p.Kind)
+		}
+		return nil
+	}
+	switch brokers := len(b.count(image).brokers(image, nil)); {
+	case p.Factor < 1 || p.Factor > brokers:
+		return reject("The replication factor must be between 1 and %d, the number of brokers.", brokers)
+	case len(p.Topics) > adminapi.MaxTopics:
+		return reject("An operation takes at most %d topics. Use several operations, or --all-topics.", adminapi.MaxTopics)
+	}
+	for _, name := range p.Topics {
+		t := image.TopicByName(name)
+		if t == nil {
+			return wire.Errorf(wire.UnknownTopicOrPartition, "Topic %.249q does not exist.", name)
+		}
+		if minISR := b.minISR(image, t); p.Factor < min(minISR, largestFactor(t)) {
+			return reject("Topic %s has min.insync.replicas=%d. Lower that first: kafka-configs --bootstrap-server HOST:PORT --alter "+
+				"--topic %[1]s --add-config min.insync.replicas=%[3]d", name, minISR, p.Factor)
+		}
+	}
+	return nil
+}
+
+// resizes reports whether the plan changes the replication factor of a partition with that many replicas.
+func (p *plan) resizes(t *metadata.Topic, replicas int) bool {
+	if len(p.Topics) == 0 {
+		return replicas < p.Factor
+	}
+	_, named := slices.BinarySearch(p.Topics, t.Name)
+	return named && replicas != p.Factor
+}
+
+// describeFactor explains a change of the replication factor. It rejects one that cannot be made in full.
+func (b *Balancer) describeFactor(image *metadata.Image, p *plan, obstacles []string) error {
+	if len(obstacles) > 0 {
+		return reject("Cannot change the replication factor to %d. %s", p.Factor, strings.Join(obstacles, " "))
+	}
+	var raised, lowered, kept, relaxed, tight, lax []partitionID
+	for t := range image.Topics() {
+		minISR := b.minISR(image, t)
+		for n, part := range t.Partitions() {
+			id, replicas := partitionID{t.ID, n}, len(target(part))
+			switch {
+			case !p.resizes(t, replicas):
+				if len(p.Topics) == 0 && replicas > p.Factor {
+					kept = append(kept, id)
+				}
+				continue
+			case replicas > p.Factor:
+				lowered = append(lowered, id)
+			default:
+				raised = append(raised, id)
+				if replicas < minISR {
+					relaxed = append(relaxed, id)
+				}
+			}
+			if p.Factor <= minISR {
+				tight = append(tight, id)
+			} else if minISR == 1 && p.Factor > 2 {
+				lax = append(lax, id)
+			}
+		}
+	}
+	say := func(add func(string, ...any), ids []partitionID, format string, args ...any) {
+		if len(ids) > 0 {
+			add(format, append([]any{partitionsText(image, ids)}, args...)...)
+		}
+	}
+	if len(p.moves) == 0 {
+		p.step("Nothing to do: no partition needs a change for replication factor %d.", p.Factor)
+	}
+	say(p.step, raised, "Raise the replication factor of %s to %d.", p.Factor)
+	say(p.step, lowered, "Lower the replication factor of %s to %d, and delete the other replicas.", p.Factor)
+	say(p.warn, kept, "The higher replication factor of %s stays. To lower it, name the topic with --topic.")
+	say(p.warn, relaxed,
+		"To keep %s writable, min.insync.replicas of the whole topic is lowered to the old replication factor during the copy.")
+	say(p.warn, tight, "Afterwards, the failure of any one replica blocks writes to %s, because min.insync.replicas requires all of them.")
+	say(p.warn, lax, "min.insync.replicas is 1 for %s. Raise it to 2 afterwards, so that acknowledged records are on two brokers.")
+	return nil
+}
+
+// missedPartitions returns the partitions that do not have the replication factor that a job was to give them.
+func missedPartitions(image *metadata.Image, j *job) (missed []partitionID) {
+	p := &plan{BalancePlan: adminapi.BalancePlan{FactorChange: j.FactorChange}}
+	for t := range image.Topics() {
+		for n, part := range t.Partitions() {
+			if p.resizes(t, len(target(part))) {
+				missed = append(missed, partitionID{t.ID, n})
+			}
+		}
+	}
+	return missed
+}

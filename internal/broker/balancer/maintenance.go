@@ -1,0 +1,193 @@
+package balancer
+
+import (
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+)
+
+// transition returns the mode that an operation expects its targets to have, and the one that it gives them.
+func transition(kind adminapi.BalanceKind) (from, to metadata.BrokerMode) {
+	switch kind {
+	case adminapi.Maintenance:
+		return metadata.InService, metadata.Maintenance
+	case adminapi.EndMaintenance:
+		return metadata.Maintenance, metadata.InService
+	}
+	return metadata.Decommissioned, metadata.InService
+}
+
+// planModeChange plans an operation that only changes broker modes and leaders, and reports whether there is anything
+// to do.
+func (b *Balancer) planModeChange(image *metadata.Image, p *plan) (needed bool, err error) {
+	from, to := transition(p.Kind)
+	for _, id := range p.Targets {
+		switch mode := p.modes.Of(id); mode {
+		case from:
+			needed = true
+		case to:
+		case metadata.Maintenance:
+			return false, reject("Broker %d is in maintenance. To end that, run brolga cluster maintenance %[1]d --end.", id)
+		case metadata.Decommissioning:
+			return false, reject("Broker %d is being decommissioned. To stop that, run brolga cluster cancel.", id)
+		default:
+			return false, reject("Broker %d is decommissioned. To use it again, run brolga cluster recommission %[1]d.", id)
+		}
+	}
+	targets := adminapi.BrokersText(p.Targets)
+	resting := func(id int32) bool {
+		if slices.Contains(p.Targets, id) {
+			return to == metadata.Maintenance
+		}
+		return p.modes.Of(id) == metadata.Maintenance
+	}
+	b.planLeaders(image, p, resting)
+	switch {
+	case p.Kind == adminapi.Maintenance:
+		p.step("Move the leadership of %s away from %s. No data is copied.", adminapi.Count(p.Partitions, "partition"), targets)
+		p.step("Keep leadership away, also after a restart, until the maintenance ends.")
+		if err := b.checkStop(image, p, resting); err != nil {
+			return false, err
+		}
+		if !needed && p.Partitions == 0 {
+			p.Steps = []string{"Nothing to do: the maintenance of " + targets + " has begun already."}
+		}
+		return needed || p.Partitions > 0, nil
+	case !needed:
+		p.step("Nothing to do: there is no restriction on %s.", targets)
+	case p.Kind == adminapi.EndMaintenance:
+		p.step("End the maintenance of %s, and return the leadership of %s.", targets, adminapi.Count(p.Partitions, "partition"))
+	default:
+		p.step("Allow new partitions on %s. To move existing ones there, rebalance afterwards.", targets)
+	}
+	return needed, nil
+}
+
+// planLeaders predicts the elections that follow a change of modes. resting reports whether a broker is then in
+// maintenance.
+func (b *Balancer) planLeaders(image *metadata.Image, p *plan, resting func(int32) bool) {
+	gained := map[int32]int{}
+	for t := range image.Topics() {
+		for n, part := range t.Partitions() {
+			mayLead := func(id int32) bool { return slices.Contains(part.ISR, id) && active(image, id) && !resting(id) }
+			preferred := part.PreferredReplica()
+			if !resting(part.Leader) && (!slices.Contains(p.Targets, preferred) || !mayLead(preferred)) {
+				continue
+			}
+			i := slices.IndexFunc(part.Replicas, mayLead)
+			if i < 0 || part.Replicas[i] == part.Leader {
+				continue
+			}
+			gained[part.Leader]--
+			gained[part.Replicas[i]]++
+			p.Partitions++
+			if len(p.Moves) < adminapi.MaxListedMoves {
+				p.Moves = append(p.Moves, adminapi.Move{Topic: t.Name, Partition: n, From: []int32{part.Leader}, To: part.Replicas[i : i+1]})
+			}
+		}
+	}
+	c := b.count(image)
+	for _, broker := range c.brokers(image, p.Targets) {
+		before := c.loads[broker.ID]
+		after := before
+		after.Leaders += gained[broker.ID]
+		p.Brokers = append(p.Brokers, adminapi.BrokerPlan{Broker: broker, Before: before, After: after})
+	}
+}
+
+// checkStop checks what happens when all brokers in maintenance are stopped. It warns about partitions that never have
+// a replica to spare, and rejects the plan if others would fall below min.insync.replicas, unless it is forced.
+func (b *Balancer) checkStop(image *metadata.Image, p *plan, resting func(int32) bool) error {
+	targets := adminapi.BrokersText(p.Targets)
+	if !slices.ContainsFunc(p.Brokers, func(other adminapi.BrokerPlan) bool {
+		return other.Online && !resting(other.ID) && !p.modes.Of(other.ID).Leaving()
+	}) {
+		return reject("No other broker is in service to take over from %s.", targets)
+	}
+	var unreplicated, tight, unsafe []partitionID
+	for t := range image.Topics() {
+		minISR := b.minISR(image, t)
+		for n, part := range t.Partitions() {
+			if !overlap(part.ISR, p.Targets) {
+				continue
+			}
+			left := len(slices.DeleteFunc(slices.Clone(part.ISR), resting))
+			switch id, factor := (partitionID{t.ID, n}), len(target(part)); {
+			case left >= min(minISR, factor):
+			case factor == 1:
+				unreplicated = append(unreplicated, id)
+			case factor <= minISR && left == factor-1:
+				tight = append(tight, id)
+			default:
+				unsafe = append(unsafe, id)
+			}
+		}
+	}
+	if len(unreplicated) > 0 {
+		p.warn("Stopping %s takes %s offline, because the replication factor is 1.", targets, partitionsText(image, unreplicated))
+	}
+	if len(tight) > 0 {
+		p.warn("Stopping %s blocks writes to %s, because min.insync.replicas requires every replica.", targets, partitionsText(image, tight))
+	}
+	switch {
+	case len(unsafe) == 0:
+	case !p.force:
+		return reject("Stopping %s would take %s below min.insync.replicas, because other replicas are out of sync or in maintenance too. "+
+			"Wait until they are back, or use --force.", targets, partitionsText(image, unsafe))
+	default:
+		p.warn("Stopping %s takes %s below min.insync.replicas.", targets, partitionsText(image, unsafe))
+	}
+	return b.checkMajority(p, resting)
+}
+
+// checkMajority is like checkStop for the controller quorum. It only warns if the quorum never has a voter to spare.
+func (b *Balancer) checkMajority(p *plan, resting func(int32) bool) error {
+	voters, affected, left := b.Quorum.Status().Voters, false, 0
+	for _, v := range voters {
+		affected = affected || slices.Contains(p.Targets, v.NodeID)
+		if !resting(v.NodeID) && b.Sched.Now().UnixMilli()-v.LastFetchMs <= voterSilence.Milliseconds() {
+			left++
+		}
+	}
+	switch targets := adminapi.BrokersText(p.Targets); {
+	case !affected || 2*left > len(voters):
+	case p.force || len(voters) < 3:
+		p.warn("Stopping %s stops the whole cluster, because the controller quorum loses its majority.", targets)
+	default:
+		return reject("Stopping %s would stop the whole cluster, because only %d of %d controllers would be running and not in "+
+			"maintenance. Wait until a majority would remain, or use --force.", targets, left, len(voters))
+	}
+	return nil
+}
+
+// changeModes executes a plan that is not a job.
+func (b *Balancer) changeModes(p *plan) error {
+	// Planning again repeats the safety checks, because a replica may have fallen out of sync since.
+	again, err := b.newPlan(adminapi.PlanOptions{Kind: p.Kind, Targets: p.Targets, Force: p.force})
+	if err != nil || again.ID == "" {
+		return err
+	}
+	_, to := transition(p.Kind)
+	if err := b.Controller.Edit(func(e controller.Edit) error {
+		for _, id := range p.Targets {
+			modesTable.set(e, idText(id), string(to))
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+	return b.settle(p.Targets)
+}
+
+// settle moves leadership away from brokers in maintenance, and back to the given brokers.
+func (b *Balancer) settle(preferred []int32) (err error) {
+	for more := true; more && err == nil; {
+		err = b.Controller.Edit(func(e controller.Edit) error {
+			more = (len(preferred) > 0 || len(e.Image().BrokerModes()) > 0) && e.Settle(preferred)
+			return nil
+		})
+	}
+	return err
+}

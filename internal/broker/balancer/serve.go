@@ -1,0 +1,193 @@
+package balancer
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+const (
+	// maxPlans limits the unconfirmed plans, and planLifetime their age.
+	maxPlans     = 8
+	planLifetime = 15 * time.Minute
+	// maxPrincipal limits the stored length of a principal, in bytes.
+	maxPrincipal = 256
+)
+
+// Start executes a plan on behalf of a principal.
+func (b *Balancer) Start(id, principal string) error {
+	principal = strings.ToValidUTF8(principal[:min(len(principal), maxPrincipal)], "")
+	return b.with(b.changing, func() error { return b.startPlan(id, principal) })
+}
+
+// Cancel cancels the running job.
+func (b *Balancer) Cancel(id string) error {
+	return b.with(b.changing, func() error { return b.cancel(id) })
+}
+
+// SetThrottle changes the throttle of the running job, in bytes per second and broker. Its next step applies the rate.
+func (b *Balancer) SetThrottle(id string, throttle int64) error {
+	if throttle < adminapi.MinThrottle {
+		return errLowThrottle
+	}
+	return b.with(b.changing, func() error { return b.setThrottle(id, throttle) })
+}
+
+var errLowThrottle = reject("The throttle must be at least %d bytes per second.", adminapi.MinThrottle)
+
+// Plan returns what an operation would do, and keeps the plan for Start.
+func (b *Balancer) Plan(o adminapi.PlanOptions) (result *adminapi.BalancePlan, err error) {
+	if o.Throttle != 0 && o.Throttle < adminapi.MinThrottle {
+		return nil, errLowThrottle
+	}
+	switch o.Kind {
+	case adminapi.Rebalance, adminapi.Decommission, adminapi.Maintenance, adminapi.EndMaintenance, adminapi.Recommission,
+		adminapi.ReplicationFactor:
+	default:
+		return nil, reject("Unknown operation %.40q.", o.Kind)
+	}
+	err = b.with(b.planning, func() error {
+		p, err := b.newPlan(o)
+		if err != nil {
+			return err
+		}
+		result = new(p.BalancePlan)
+		if p.ID != "" {
+			p.expires = b.Sched.Now().Add(planLifetime)
+			b.mu.Lock()
+			defer b.mu.Unlock()
+			b.plans = slices.DeleteFunc(b.plans, b.expired)
+			b.plans = append(slices.Delete(b.plans, 0, max(len(b.plans)+1-maxPlans, 0)), p)
+		}
+		return nil
+	})
+	return result, err
+}
+
+func (b *Balancer) expired(p *plan) bool { return b.Sched.Now().After(p.expires) }
+
+func stale(reason string) error {
+	return &wire.Error{Code: adminapi.StalePlan, Message: "The plan is out of date because " + reason + ". Nothing was changed."}
+}
+
+// startPlan executes a plan that a client has confirmed.
+func (b *Balancer) startPlan(id, principal string) error {
+	image, err := b.latest()
+	if err != nil || id != "" && loadJob(image).id() == id { // a repeated request
+		return err
+	}
+	b.mu.Lock()
+	b.plans = slices.DeleteFunc(b.plans, b.expired)
+	var p *plan
+	if i := slices.IndexFunc(b.plans, func(p *plan) bool { return p.ID == id }); i >= 0 {
+		p = b.plans[i]
+	}
+	b.mu.Unlock()
+	switch {
+	case p == nil:
+		return stale("it has expired or the active controller has changed")
+	case p.Kind.IsJob():
+		return b.startJob(p, principal, func(controller.Edit) {})
+	}
+	if err := b.changeModes(p); err != nil {
+		return err
+	}
+	b.Log.Info("Balancer changed the mode of brokers", "operation", p.Kind, "brokers", p.Targets, "principal", principal)
+	return nil
+}
+
+// checkCurrent rejects the plan of a job if the cluster has changed in a way that affects it.
+func (b *Balancer) checkCurrent(image *metadata.Image, p *plan) error {
+	if err := b.checkRequest(image, p); err != nil {
+		return err
+	}
+	if loadJob(image).id() != p.lastJob || !maps.Equal(image.BrokerModes(), p.modes) {
+		return stale("another operation has run since")
+	}
+	for _, m := range p.moves {
+		if t, current := m.find(image); current != nil && !slices.Equal(current.Replicas, m.from) {
+			return stale(fmt.Sprintf("%s-%d has been reassigned", t.Name, m.partition))
+		}
+	}
+	if obstacle := quorumObstacle(b.Quorum.Status(), p.Targets, b.Sched.Now()); obstacle != "" && p.Kind == adminapi.Decommission {
+		return reject("%s", obstacle)
+	}
+	return nil
+}
+
+// startJob stores a plan and starts its job. also is part of the last edit. The job record comes last, so a plan that
+// was stored only in part never runs.
+func (b *Balancer) startJob(p *plan, principal string, also func(controller.Edit)) error {
+	image, err := b.latest()
+	if err == nil {
+		err = b.checkCurrent(image, p)
+	}
+	if err != nil {
+		return err
+	}
+	edit := func(fn func(controller.Edit)) {
+		if err != nil {
+			return
+		}
+		err = b.Controller.Edit(func(e controller.Edit) error {
+			if stateTable.read(e.Image())[jobKey] != stateTable.read(image)[jobKey] {
+				return stale("another controller has started an operation")
+			}
+			fn(e)
+			return nil
+		})
+	}
+	edit(pendingTable.clear)
+	chunks := chunk(p.moves)
+	for first := 0; first < len(chunks); first += chunksPerBatch {
+		edit(func(e controller.Edit) {
+			for i := first; i < min(first+chunksPerBatch, len(chunks)); i++ {
+				pendingTable.set(e, chunkKey(i), chunks[i])
+			}
+		})
+	}
+	j := &job{BusiestBytes: p.busiestBytes, BalanceJob: adminapi.BalanceJob{
+		ID: p.ID, Kind: p.Kind, Targets: p.Targets, State: adminapi.Running, StartedBy: principal, StartedMs: b.Sched.WallMs(),
+		Throttle: p.Throttle, Partitions: len(p.moves), Bytes: p.Bytes, FactorChange: p.FactorChange,
+	}}
+	edit(func(e controller.Edit) {
+		for _, id := range p.Targets {
+			if p.Kind != adminapi.Decommission {
+				break
+			}
+			if p.modes.Of(id) == metadata.Maintenance {
+				j.InMaintenance = append(j.InMaintenance, id)
+			}
+			modesTable.set(e, idText(id), string(metadata.Decommissioning))
+		}
+		j.save(e)
+		also(e)
+	})
+	if err == nil {
+		b.Log.Info("Balancer has started the "+j.Title(), "job", j.ID, "partitions", j.Partitions, "bytes", j.Bytes, "throttle", j.Throttle,
+			"principal", principal)
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.plans = slices.DeleteFunc(b.plans, func(p *plan) bool { return p.Kind.IsJob() })
+	}
+	return err
+}
+
+func (b *Balancer) setThrottle(id string, throttle int64) error {
+	return b.Controller.Edit(func(e controller.Edit) error {
+		j := loadJob(e.Image())
+		if err := j.checkRunning(id); err != nil {
+			return err
+		}
+		j.Throttle = throttle
+		j.save(e)
+		return nil
+	})
+}

@@ -1,0 +1,168 @@
+package balancer
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+)
+
+// census holds the counts that require a pass over all partitions.
+type census struct {
+	offset int64
+	// loads has an entry for each broker with replicas.
+	loads           map[int32]adminapi.BrokerLoad
+	underReplicated int
+}
+
+// count returns the census of an image. The last one is cached.
+func (b *Balancer) count(image *metadata.Image) *census {
+	b.mu.Lock()
+	c := b.census
+	b.mu.Unlock()
+	if c != nil && c.offset == image.EndOffset() {
+		return c
+	}
+	c = &census{offset: image.EndOffset(), loads: map[int32]adminapi.BrokerLoad{}}
+	for t := range image.Topics() {
+		for _, p := range t.Partitions() {
+			if len(p.ISR) < len(p.Replicas) {
+				c.underReplicated++
+			}
+			for _, id := range p.Replicas {
+				load := c.loads[id]
+				load.Replicas++
+				if id == p.Leader {
+					load.Leaders++
+				}
+				c.loads[id] = load
+			}
+		}
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.census = c
+	return c
+}
+
+// hosts reports whether any of the brokers has a replica.
+func (c *census) hosts(ids []int32) bool {
+	return slices.ContainsFunc(ids, func(id int32) bool { return c.loads[id].Replicas > 0 })
+}
+
+// brokers describes the brokers that are registered, have replicas or are listed in also, in order of their IDs.
+func (c *census) brokers(image *metadata.Image, also []int32) []adminapi.Broker {
+	ids := slices.AppendSeq(slices.Clone(also), maps.Keys(c.loads))
+	for broker := range image.Brokers() {
+		ids = append(ids, broker.ID)
+	}
+	slices.Sort(ids)
+	var all []adminapi.Broker
+	for _, id := range slices.Compact(ids) {
+		described := adminapi.Broker{ID: id, Mode: string(image.BrokerModes().Of(id)), Online: active(image, id)}
+		if broker := image.Broker(id); broker != nil && broker.Rack != nil {
+			described.Rack = *broker.Rack
+		}
+		all = append(all, described)
+	}
+	return all
+}
+
+const (
+	// rateWindow is the period over which the copy rate is measured, and minRateWindow the shortest usable period.
+	rateWindow, minRateWindow = 30 * time.Second, 5 * time.Second
+)
+
+// progress is what the steps of the running job have observed.
+type progress struct {
+	job      string
+	throttle int64
+	message  string
+	stalled  bool
+	samples  []sample // oldest first
+}
+
+type sample struct {
+	at       time.Time
+	copied   int64
+	finished int // partitions
+}
+
+// observe records the state of the running job after a step.
+func (b *Balancer) observe(j *job, copied int64, message string, progressing bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	p, now := &b.progress, b.Sched.Now()
+	if p.job != j.ID || p.throttle != j.Throttle || !progressing {
+		*p = progress{job: j.ID, throttle: j.Throttle}
+	}
+	p.message, p.stalled = message, !progressing
+	p.samples = slices.DeleteFunc(p.samples, func(s sample) bool { return now.Sub(s.at) > rateWindow })
+	p.samples = append(p.samples, sample{now, copied, j.Moved + j.Skipped})
+}
+
+// estimate returns the remaining seconds and the message of the running job. It extrapolates the measured rate or, until
+// there is one, the planned rate. catchingUp is set if all moves in progress have copied their planned size.
+func (p *progress) estimate(j *job, catchingUp bool) (seconds int64, message string) {
+	rate := float64(j.Throttle) * float64(max(j.Bytes, 1)) / float64(max(j.BusiestBytes, 1))
+	remaining := float64(j.Bytes-j.CopiedBytes) / rate
+	if p.job == j.ID && p.throttle == j.Throttle {
+		first, last := p.samples[0], p.samples[len(p.samples)-1]
+		message = p.message
+		switch period := last.at.Sub(first.at); {
+		case p.stalled:
+			return -1, message
+		case period < minRateWindow:
+		case last.copied > first.copied:
+			remaining = float64(j.Bytes-j.CopiedBytes) / float64(last.copied-first.copied) * period.Seconds()
+		case last.finished > first.finished:
+			remaining = float64(j.Partitions-last.finished) / float64(last.finished-first.finished) * period.Seconds()
+		case catchingUp:
+			return -1, "Waiting for the new replicas to catch up with recent writes. If they do not, raise the throttle."
+		}
+	}
+	return max(int64(math.Ceil(remaining)), 1), message
+}
+
+// Status returns the state of the balancer.
+func (b *Balancer) Status() (*adminapi.BalanceStatus, error) {
+	image, err := b.latest()
+	if err != nil {
+		return nil, err
+	}
+	c, s := b.count(image), b.settings(image)
+	status := &adminapi.BalanceStatus{Automatic: s.automatic, DeadBrokerTimeoutMs: s.deadMs, DefaultThrottle: s.throttleBps}
+	for _, broker := range c.brokers(image, nil) {
+		load := c.loads[broker.ID]
+		status.Brokers = append(status.Brokers, adminapi.BrokerStatus{Broker: broker, Replicas: load.Replicas, Leaders: load.Leaders})
+	}
+	j, moving := loadJob(image), movesInProgress(image)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	status.AutomaticMessage = b.automaticMessage
+	if j == nil {
+		return status, nil
+	}
+	status.Job, j.Moving = &j.BalanceJob, []adminapi.Move{}
+	if !j.running() {
+		return status, nil
+	}
+	for _, m := range moving {
+		t, p := m.find(image)
+		if p == nil {
+			continue
+		}
+		described := m.describe(t)
+		for _, id := range m.added() {
+			described.CopiedBytes += copiedBy(image, b.reports, m, id)
+		}
+		j.CopiedBytes += described.CopiedBytes
+		j.Moving = append(j.Moving, described)
+	}
+	copying := slices.ContainsFunc(j.Moving, func(m adminapi.Move) bool { return m.CopiedBytes < m.Bytes })
+	j.RemainingSeconds, j.Message = b.progress.estimate(j, len(j.Moving) > 0 && !copying)
+	return status, nil
+}

@@ -1,0 +1,127 @@
+package balancer
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+const (
+	// surveyTimeout exceeds the default session timeout, so that a broker that has just died is fenced before it ends.
+	surveyTimeout = 12 * time.Second
+	surveyPoll    = 10 * time.Millisecond
+	// maxReplicaBytes bounds a reported size, so that sums cannot overflow.
+	maxReplicaBytes = 1 << 48
+)
+
+// survey collects the disk usage of all active brokers.
+type survey struct {
+	id string
+	// sizes holds the size of the largest replica of each partition, by topic.
+	sizes map[wire.UUID][]int64
+	// free holds the free bytes of the brokers that have answered.
+	free map[int32]int64
+}
+
+func (s *survey) size(p partitionID) int64 {
+	if sizes := s.sizes[p.topic]; int(p.partition) < len(sizes) {
+		return sizes[p.partition]
+	}
+	return 0
+}
+
+// progressReport is a broker's latest report during a job.
+type progressReport struct {
+	free  int64
+	sizes map[partitionID]int64
+}
+
+// Report records a broker's disk usage. It returns wire.NotController on a standby controller.
+func (b *Balancer) Report(req *wire.ReportDiskUsageRequest) error {
+	if !b.Controller.IsActive() {
+		return wire.NotController
+	}
+	image := b.image.Load()
+	if image.Broker(req.BrokerId) == nil {
+		return wire.BrokerIdNotRegistered
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch s := b.survey; {
+	case req.Survey == "":
+		r := progressReport{free: req.FreeBytes, sizes: map[partitionID]int64{}}
+		for _, replica := range req.Replicas {
+			id := partitionID{replica.TopicId, replica.Partition}
+			if _, p := id.find(image); p != nil && p.Reassigning() {
+				r.sizes[id] = max(replica.Bytes, 0)
+			}
+		}
+		if b.reports == nil {
+			b.reports = map[int32]progressReport{}
+		}
+		b.reports[req.BrokerId] = r
+	case s != nil && s.id == req.Survey:
+		s.free[req.BrokerId] = req.FreeBytes
+		for _, r := range req.Replicas {
+			if sizes := s.sizes[r.TopicId]; r.Partition >= 0 && int(r.Partition) < len(sizes) {
+				sizes[r.Partition] = max(sizes[r.Partition], min(r.Bytes, maxReplicaBytes))
+			}
+		}
+	}
+	return nil
+}
+
+// takeSurvey asks the brokers for their disk usage. It returns metadata in which every active broker has answered.
+func (b *Balancer) takeSurvey(before *metadata.Image) (s *survey, image *metadata.Image, err error) {
+	s = &survey{id: rand.Text(), sizes: make(map[wire.UUID][]int64, before.TopicCount()), free: map[int32]int64{}}
+	for t := range before.Topics() {
+		s.sizes[t.ID] = make([]int64, t.PartitionCount())
+	}
+	announce := func(s *survey, id string) error {
+		b.mu.Lock()
+		b.survey = s
+		b.mu.Unlock()
+		return b.Controller.Edit(func(e controller.Edit) error {
+			stateTable.set(e, surveyKey, id)
+			return nil
+		})
+	}
+	err = b.with(b.surveying, func() (err error) {
+		if err = announce(s, s.id); err == nil {
+			image, err = b.awaitAnswers(s)
+		}
+		return errors.Join(err, announce(nil, ""))
+	})
+	return s, image, err
+}
+
+func (b *Balancer) awaitAnswers(s *survey) (*metadata.Image, error) {
+	for deadline := b.Sched.Now().Add(surveyTimeout); b.Sched.SleepUnless(b.stop, surveyPoll); {
+		image, err := b.latest()
+		if err != nil {
+			return nil, err
+		}
+		var silent []int32
+		b.mu.Lock()
+		for broker := range image.Brokers() {
+			if _, answered := s.free[broker.ID]; broker.Active() && !answered {
+				silent = append(silent, broker.ID)
+			}
+		}
+		b.mu.Unlock()
+		switch {
+		case len(silent) == 0:
+			return image, nil
+		case b.Sched.Now().After(deadline):
+			return nil, &wire.Error{Code: wire.BrokerNotAvailable, Message: fmt.Sprintf(
+				"There is no disk usage report from %s after %v. Check the broker's log and disks.", adminapi.BrokersText(silent), surveyTimeout)}
+		}
+	}
+	return nil, wire.NotController
+}

@@ -1,0 +1,60 @@
+package bootstrap
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/broker/peer"
+	"github.com/brolga-io/brolga/internal/model/health"
+)
+
+// Contact queries the configured controllers and those at more addresses, to explain why the node cannot join them. It includes the
+// node's own listener, which reveals a certificate that the others reject. Only Config and Peer must be set.
+func (o Options) Contact(more ...string) (result health.Contact) {
+	addresses := slices.Concat(o.configuredControllers(), more)
+	for _, v := range o.Config.Voters() {
+		addresses = append(addresses, addressOf(v))
+	}
+	slices.Sort(addresses)
+	o.Peer.ConnectTimeout = max(o.Peer.ConnectTimeout, peer.RejectionTimeout)
+	var answers []string
+	var peerAnswered, peerHasLeader bool
+	for _, c := range o.queryAll(slices.Compact(addresses)) {
+		answer := fmt.Sprintf("answers, knows a leader: %t", c.LeaderID >= 0)
+		var failed *net.OpError
+		switch {
+		case c.err != nil:
+			answer = c.err.Error()
+			isSilent := peer.Refused(c.err) || errors.As(c.err, &failed) && failed.Op == "dial"
+			peerAnswered = peerAnswered || !isSilent
+			result.Rejected = result.Rejected || peer.Rejected(c.err)
+		case c.NodeID == o.Config.NodeID() && len(c.Members) > 0: // an observer reports neither
+			result.Running, result.HasLeader = true, c.LeaderID >= 0
+		default:
+			peerAnswered = true
+			peerHasLeader = peerHasLeader || c.LeaderID >= 0
+		}
+		answers = append(answers, c.address+": "+answer)
+	}
+	result.Answers = strings.Join(answers, "; ")
+	result.HasLeader = result.HasLeader || !result.Running && peerHasLeader
+	switch {
+	case result.Rejected:
+		result.Remedy = "A login or a certificate was rejected. Correct the key store, the trust store, the password or super.users. " +
+			"The last two need a restart; begin with the node that cannot join. If someone has changed the password of the nodes' user " +
+			"with kafka-configs, change it back to the configured one before you restart anything"
+	case peerHasLeader:
+		result.Remedy = "Another controller knows a leader. Check the network between the leader and this node in both directions, and " +
+			"this node's log for logins or certificates that it rejects"
+	case peerAnswered:
+		result.Remedy = "Start a majority of the controllers. If they are running, check their logs, the network between them, and " +
+			"that listener.security.protocol.map gives the controller listener the same protocol on every node"
+	default:
+		result.Remedy = "No other controller answers. Start them, or repair the network. Only if a majority of the controllers have lost " +
+			"their disks permanently, stop all controllers and see brolga quorum recover --help; recovery can lose data"
+	}
+	return result
+}

@@ -1,0 +1,35 @@
+package recovery
+
+import (
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/broker/quorum"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+func TestRecoveryDistrustsTheStorageState(t *testing.T) {
+	topic := wire.UUID{1}
+	image, _, err := metadata.Empty().Apply([]wire.Record{
+		&wire.TopicRecord{Name: "t", TopicId: topic},
+		&wire.PartitionRecord{TopicId: topic, Replicas: []int32{1}, Isr: []int32{1}, Leader: 1},
+		&wire.ConfigRecord{ResourceType: metadata.TopicResource, ResourceName: "t", Name: "remote.storage.enable", Value: new("true")},
+		&wire.StorageRecord{StorageId: wire.UUID{2}, Generation: 7, Tokens: []wire.UUID{{3}}, StoreId: wire.UUID{4}},
+		&wire.RemoteLogRecord{TopicId: topic, Version: 1},
+	}, 5, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 2 { // a second recovery must not narrow the search
+		r := newReplay()
+		read := func(each func([]byte) error) error { return writeRecovered(image, nil, 0, each) }
+		if err := r.Snapshot(quorum.SnapshotID{EndOffset: 9}, read); err != nil {
+			t.Fatal(err)
+		}
+		image = r.image
+		p, _ := image.RemoteLog(topic, 0)
+		if s := image.Storage(); p.StaleGeneration != 8 || len(s.Tokens) > 0 || s.Generation < generationGap || s.StoreID != (wire.UUID{4}) {
+			t.Errorf("got %+v and %+v", p, s)
+		}
+	}
+}

@@ -1,0 +1,258 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+type (
+	partitionRequest  = wire.AlterPartitionRequestPartitionData
+	partitionResponse = wire.AlterPartitionResponsePartitionData
+	isrMember         = wire.AlterPartitionRequestBrokerState
+)
+
+// AlterPartition applies ISR changes requested by partition leaders (KIP-497). Each change is a compare-and-set on the
+// leader epoch and the partition epoch. A replica may join the ISR only if it has the current broker epoch and is
+// neither fenced nor shutting down (KIP-841, KIP-903).
+//
+// A leader whose log is corrupt resigns by requesting the recovery state RECOVERING with an ISR that contains only
+// other in-sync replicas. One of them is elected, and the response is NEW_LEADER_ELECTED. Kafka controllers
+// reject such a request with INVALID_REQUEST.
+//
+// A follower disputes the leader in the same way, with an ISR that contains only itself.
+func (c *Controller) AlterPartition(caller Caller, req *wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error) {
+	resp := &wire.AlterPartitionResponse{}
+	// A request that does not fit into one batch is split across several.
+	for at, more := (cursor{}), true; more; more = at.topic < len(req.Topics) {
+		_, err := decide(c, func(d *decision) (struct{}, error) {
+			if _, f := d.brokerOf(req.BrokerId, req.BrokerEpoch); f != nil {
+				resp.ErrorCode, resp.Topics = f.code, nil
+				at.topic = len(req.Topics)
+				return struct{}{}, nil
+			}
+			at = d.alterPartitions(caller, req, at, resp)
+			return struct{}{}, nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return resp, nil
+}
+
+// cursor is a position in a request.
+type cursor struct{ topic, partition int }
+
+// partitionKey identifies a partition.
+type partitionKey struct {
+	topic     wire.UUID
+	partition int32
+}
+
+// alterPartitions processes partitions, starting at the cursor, until the batch is full, and returns the position at
+// which it stopped.
+func (d *decision) alterPartitions(caller Caller, req *wire.AlterPartitionRequest, at cursor, resp *wire.AlterPartitionResponse) cursor {
+	done := make(map[partitionKey]bool)
+	for ; at.topic < len(req.Topics); at.topic++ {
+		requested := &req.Topics[at.topic]
+		t := d.image.TopicByID(requested.TopicId)
+		if len(resp.Topics) == at.topic {
+			resp.Topics = append(resp.Topics, wire.AlterPartitionResponseTopicData{TopicId: requested.TopicId})
+		}
+		row := &resp.Topics[at.topic]
+		for ; at.partition < len(requested.Partitions); at.partition++ {
+			if d.full() {
+				return at
+			}
+			p := &requested.Partitions[at.partition]
+			key := partitionKey{requested.TopicId, p.PartitionIndex}
+			result, code := partitionResponse{}, wire.InvalidUpdateVersion
+			if !done[key] { // a second change to the same partition would have stale epochs
+				result, code = d.alterPartition(caller, req.BrokerId, t, p)
+			}
+			done[key] = true
+			result.PartitionIndex, result.ErrorCode = p.PartitionIndex, code
+			row.Partitions = append(row.Partitions, result)
+		}
+		at.partition = 0
+	}
+	return at
+}
+
+// alterPartition adds the record for one ISR change, or returns an error code.
+func (d *decision) alterPartition(
+	caller Caller, broker int32, t *metadata.Topic, requested *partitionRequest,
+) (partitionResponse, wire.ErrorCode) {
+	var none partitionResponse
+	if t == nil {
+		return none, wire.UnknownTopicId
+	}
+	p := t.Partition(requested.PartitionIndex)
+	if p == nil {
+		return none, wire.UnknownTopicOrPartition
+	}
+	members := requestedISR(caller.Version, requested)
+	code := checkAlterPartition(broker, p, requested, members)
+	if isDispute(broker, p, requested, idsOf(members)) {
+		return none, d.dispute(broker, t, requested.PartitionIndex)
+	}
+	if code == wire.None && !d.mayJoinISR(p, members) {
+		code = wire.IneligibleReplica
+	}
+	if code != wire.None {
+		d.Log.Debug("Rejected AlterPartition "+
+			"request", "broker", broker, "topic", t.Name, "partition", requested.PartitionIndex, "err", code.Name())
+		return none, code
+	}
+	settings := d.electionSettings(t.Name)
+	var c partitionChange
+	c.begin(d, settings, t.ID, requested.PartitionIndex, p)
+	c.unclean = settings.unclean
+	c.isr = idsOf(members)
+	c.recovery = requested.LeaderRecoveryState
+	resigning := isResignation(p, requested, c.isr)
+	if resigning {
+		c.recovery, c.unclean = metadata.Recovered, false
+	}
+	r := c.record()
+	if resigning && (r == nil || !slices.Contains(idsOf(members), r.Leader)) {
+		return none, wire.IneligibleReplica // no other replica can be elected, so the corrupt leader stays
+	}
+	if r != nil {
+		d.add(r)
+	}
+	preferred := p.PreferredReplica()
+	if p.Leader != preferred && slices.Contains(c.isr, preferred) && !slices.Contains(p.ISR, preferred) {
+		d.schedulePreferred()
+	}
+	result := afterChange(p, r)
+	if result.LeaderId != broker {
+		// The change completed a reassignment that removed the leader, or the leader resigned. The old leader must wait
+		// for the new metadata before sending more requests.
+		return none, wire.NewLeaderElected
+	}
+	return result, wire.None
+}
+
+// requestedISR returns the requested ISR for any request version. Version 2 has no broker epochs.
+func requestedISR(version int16, requested *partitionRequest) []isrMember {
+	if version >= 3 {
+		return requested.NewIsrWithEpochs
+	}
+	members := make([]isrMember, len(requested.NewIsr))
+	for i, id := range requested.NewIsr {
+		members[i] = isrMember{BrokerId: id, BrokerEpoch: unknownBrokerEpoch}
+	}
+	return members
+}
+
+// unknownBrokerEpoch is sent by a leader that does not know a follower's broker epoch.
+const unknownBrokerEpoch = -1
+
+func idsOf(members []isrMember) []int32 {
+	ids := make([]int32, len(members))
+	for i, m := range members {
+		ids[i] = m.BrokerId
+	}
+	return ids
+}
+
+// checkAlterPartition validates the requested change against the current partition state. A higher epoch in the request
+// implies that a newer controller exists.
+func checkAlterPartition(broker int32, p *metadata.Partition, requested *partitionRequest, members []isrMember) wire.ErrorCode {
+	switch isr := idsOf(members); {
+	case requested.LeaderEpoch > p.LeaderEpoch || requested.PartitionEpoch > p.PartitionEpoch:
+		return wire.NotController
+	case requested.LeaderEpoch < p.LeaderEpoch:
+		return wire.FencedLeaderEpoch
+	case broker != p.Leader:
+		return wire.InvalidRequest
+	case requested.PartitionEpoch < p.PartitionEpoch:
+		return wire.InvalidUpdateVersion
+	case isResignation(p, requested, isr):
+	case requested.ReplacesLeader || !slices.Contains(isr, p.Leader) || containsOther(isr, p.Replicas) || repeats(isr):
+		return wire.InvalidRequest
+	case requested.LeaderRecoveryState != metadata.Recovered && requested.LeaderRecoveryState != metadata.Recovering:
+		return wire.InvalidRequest
+	// A recovering leader must finish its recovery before other replicas may join the ISR.
+	case requested.LeaderRecoveryState == metadata.Recovering && (len(isr) > 1 || p.LeaderRecoveryState == metadata.Recovered):
+		return wire.InvalidRequest
+	}
+	return wire.None
+}
+
+// isResignation reports whether the leader is requesting to be replaced by one of the in-sync replicas in isr.
+func isResignation(p *metadata.Partition, requested *partitionRequest, isr []int32) bool {
+	return requested.ReplacesLeader && len(isr) > 0 && !slices.Contains(isr, p.Leader) &&
+		!containsOther(isr, p.ISR) && !repeats(isr)
+}
+
+// isDispute reports whether a follower is requesting to replace the current leader, which lacks some of its records. The
+// partition epoch is irrelevant, because dispute depends only on the current state.
+func isDispute(broker int32, p *metadata.Partition, requested *partitionRequest, isr []int32) bool {
+	return requested.ReplacesLeader && broker != p.Leader && slices.Equal(isr, []int32{broker}) && requested.LeaderEpoch == p.LeaderEpoch
+}
+
+// dispute elects the broker as the only member of the ISR, if it is in the ISR or the ELR. Nothing has then been committed
+// without it, so a mistaken dispute is just a clean election. For the same reason, the other members remain eligible.
+func (d *decision) dispute(broker int32, t *metadata.Topic, partition int32) wire.ErrorCode {
+	p := t.Partition(partition)
+	var c partitionChange
+	c.begin(d, d.electionSettings(t.Name), t.ID, partition, p)
+	if !slices.Contains(slices.Concat(p.ISR, p.ELR), broker) || !c.acceptable(broker) {
+		return wire.IneligibleReplica
+	}
+	c.isr, c.recovery = []int32{broker}, metadata.Recovered
+	r := c.record()
+	if r == nil || r.Leader != broker {
+		return wire.IneligibleReplica
+	}
+	d.add(r)
+	return wire.NewLeaderElected
+}
+
+func repeats(ids []int32) bool {
+	for i, id := range ids {
+		if slices.Contains(ids[:i], id) {
+			return true
+		}
+	}
+	return false
+}
+
+// mayJoinISR reports whether all members are eligible for the ISR: each has the broker epoch that the leader observed,
+// and is neither fenced nor shutting down. A new member must not be in the middle of a removal, or in an offline directory.
+func (d *decision) mayJoinISR(p *metadata.Partition, members []isrMember) bool {
+	return !slices.ContainsFunc(members, func(m isrMember) bool {
+		b := d.image.Broker(m.BrokerId)
+		if b == nil || !b.Active() || m.BrokerEpoch != unknownBrokerEpoch && m.BrokerEpoch != b.Epoch {
+			return true
+		}
+		removed := d.leaving(b.ID) || !b.HasOnlineDir(p.Directory(b.ID))
+		return removed && !slices.Contains(p.ISR, b.ID) // adding it would undo its removal
+	})
+}
+
+// afterChange returns the partition state after applying r, which may be nil.
+func afterChange(p *metadata.Partition, r *wire.PartitionChangeRecord) partitionResponse {
+	a := partitionResponse{
+		LeaderId: p.Leader, LeaderEpoch: p.LeaderEpoch, Isr: p.ISR,
+		LeaderRecoveryState: p.LeaderRecoveryState, PartitionEpoch: p.PartitionEpoch,
+	}
+	if r == nil {
+		return a
+	}
+	a.PartitionEpoch++
+	if r.Leader != metadata.NoLeaderChange {
+		a.LeaderId, a.LeaderEpoch = r.Leader, a.LeaderEpoch+1
+	}
+	if r.Isr != nil {
+		a.Isr = r.Isr
+	}
+	if r.LeaderRecoveryState != keepRecovery {
+		a.LeaderRecoveryState = r.LeaderRecoveryState
+	}
+	return a
+}

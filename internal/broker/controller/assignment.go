@@ -1,0 +1,158 @@
+package controller
+
+import (
+	"math/rand/v2"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/placement"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// assignment holds the replicas of a new partition and its initial ISR. The ISR consists of the active replicas, and
+// its first member that is not in maintenance is the leader.
+type assignment struct {
+	replicas, isr []int32
+}
+
+// newPlacer returns a placer for the brokers that accept replicas.
+func newPlacer(image *metadata.Image, rand *rand.Rand) *placement.Placer {
+	var brokers []placement.Broker
+	modes := image.BrokerModes()
+	for b := range image.Brokers() {
+		// Skip brokers in controlled shutdown. A broker that has completed its shutdown is treated as fenced.
+		if b.HasUncordonedDir() && (!b.InControlledShutdown || b.Fenced) && !modes.Of(b.ID).Leaving() {
+			brokers = append(brokers, placement.Broker{ID: b.ID, Rack: b.Rack, Fenced: b.Fenced})
+		}
+	}
+	// A broker in maintenance is treated as fenced too, unless no other can lead.
+	if slices.ContainsFunc(brokers, func(b placement.Broker) bool { return !b.Fenced && modes.Of(b.ID) != metadata.Maintenance }) {
+		for i, b := range brokers {
+			brokers[i].Fenced = b.Fenced || modes.Of(b.ID) == metadata.Maintenance
+		}
+	}
+	return placement.New(brokers, rand)
+}
+
+// place assigns new partitions to brokers.
+func (d *decision) place(partitions, replicas int) ([]assignment, *apiError) {
+	p := newPlacer(d.image, d.Rand)
+	switch {
+	case replicas <= 0:
+		return nil, reject(wire.InvalidReplicationFactor,
+			"Invalid replication factor %d: the replication factor must be positive.", replicas)
+	case p.Alive == 0:
+		return nil, reject(wire.InvalidReplicationFactor,
+			"All brokers are currently fenced, or have all their log directories cordoned.")
+	case replicas > p.Total:
+		return nil, reject(wire.InvalidReplicationFactor,
+			"The target replication factor of %d cannot be reached because only %d broker(s) are registered "+
+				"or some brokers have all their log directories cordoned.", replicas, p.Total)
+	}
+	placed := make([]assignment, partitions)
+	for i := range placed {
+		a := assignment{replicas: p.Place(replicas)}
+		if a.isr = d.activeReplicas(a.replicas); len(a.isr) == 0 {
+			return nil, reject(wire.InvalidReplicationFactor,
+				"All brokers are currently fenced or in controlled shutdown.")
+		}
+		placed[i] = a
+	}
+	return placed, nil
+}
+
+// activeReplicas returns the replicas on active brokers. If all are active, it returns replicas itself.
+func (d *decision) activeReplicas(replicas []int32) []int32 {
+	if !slices.ContainsFunc(replicas, func(id int32) bool { return !d.active(id) }) {
+		return replicas
+	}
+	return slices.DeleteFunc(slices.Clone(replicas), func(id int32) bool { return !d.active(id) })
+}
+
+// checkReplicas validates a client-supplied replica list. want is the required number of replicas, or 0 for any. As in
+// Kafka 4.4, a cordoned broker is rejected even if it already has a replica.
+func (d *decision) checkReplicas(replicas []int32, want int) *apiError {
+	if len(replicas) == 0 {
+		return reject(wire.InvalidReplicaAssignment, "The manual partition assignment includes an empty replica list.")
+	}
+	sorted := slices.Sorted(slices.Values(replicas))
+	for i, id := range sorted {
+		switch b := d.image.Broker(id); {
+		case b == nil:
+			return reject(wire.InvalidReplicaAssignment,
+				"The manual partition assignment includes broker %d, but no such broker is registered.", id)
+		case i > 0 && id == sorted[i-1]:
+			return reject(wire.InvalidReplicaAssignment,
+				"The manual partition assignment includes the broker %d more than once.", id)
+		case !b.HasUncordonedDir():
+			return reject(wire.InvalidReplicaAssignment,
+				"The manual partition assignment includes broker %d, but all its log directories are cordoned.", id)
+		}
+	}
+	if want > 0 && len(replicas) != want {
+		return reject(wire.InvalidReplicaAssignment,
+			"The manual partition assignment includes a partition with %d replica(s), but this is not consistent "+
+				"with previous partitions, which have %d replica(s).", len(replicas), want)
+	}
+	return nil
+}
+
+// checkNotLeaving rejects new replicas on a broker that is being decommissioned or has been.
+func (d *decision) checkNotLeaving(added []int32) *apiError {
+	for _, id := range added {
+		if mode := d.modeOf(id); mode.Leaving() {
+			return reject(wire.InvalidReplicaAssignment, "The manual partition assignment includes broker %d, but it is %s.", id, mode)
+		}
+	}
+	return nil
+}
+
+// clientAssignment converts a client-supplied replica list to the assignment of a new partition. want is the
+// replication factor of the preceding partitions, or 0 for the first.
+func (d *decision) clientAssignment(partition int, replicas []int32, want int) (assignment, *apiError) {
+	if f := d.checkReplicas(replicas, want); f != nil {
+		return assignment{}, f
+	}
+	if f := d.checkNotLeaving(replicas); f != nil {
+		return assignment{}, f
+	}
+	a := assignment{replicas: replicas, isr: d.activeReplicas(replicas)}
+	if len(a.isr) == 0 {
+		return assignment{}, reject(wire.InvalidReplicaAssignment,
+			"All brokers specified in the manual partition assignment for partition %d are fenced or in controlled shutdown.", partition)
+	}
+	return a, nil
+}
+
+// addPartition adds the record of a new partition.
+func (d *decision) addPartition(topic wire.UUID, id int, a assignment) {
+	if slices.Contains(a.replicas, d.NodeID) {
+		d.newLocalReplicas++
+	}
+	r := &wire.PartitionRecord{
+		TopicId: topic, PartitionId: int32(id), Replicas: a.replicas, Isr: a.isr, Leader: a.isr[0],
+	}
+	if i := slices.IndexFunc(a.isr, func(b int32) bool { return !d.inMaintenance(b) }); i > 0 {
+		r.Leader = a.isr[i]
+	}
+	if d.directories() {
+		r.Directories = make([]wire.UUID, len(a.replicas))
+		for i, b := range a.replicas {
+			r.Directories[i] = d.newReplicaDir(b)
+		}
+	}
+	d.add(r)
+}
+
+// newReplicaDir returns the directory of a new replica if the broker has only one. Otherwise
+// the broker chooses and reports its choice.
+func (d *decision) newReplicaDir(broker int32) wire.UUID {
+	b := d.image.Broker(broker)
+	switch {
+	case b == nil || len(b.LogDirs) > 1:
+		return metadata.UnassignedDir
+	case len(b.LogDirs) == 0:
+		return metadata.MigratingDir
+	}
+	return b.LogDirs[0]
+}

@@ -1,0 +1,151 @@
+package controller
+
+import (
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Operations of ChangeStorage on backups. Each can be repeated if its outcome is unknown, and returns a StorageCommit.
+const (
+	// SyncStorage takes no arguments. It creates the storage ID if there is none. It always writes a record, so that its
+	// result includes every change that any controller had committed before the call.
+	SyncStorage = "backup.sync"
+	// RegisterBackup takes a BackupRegistration. It fails with INVALID_UPDATE_VERSION if garbage collection may not have
+	// kept the backup's objects, DUPLICATE_RESOURCE if the name is in use, and POLICY_VIOLATION beyond the limits.
+	RegisterBackup = "backup.register"
+	// RemoveBackup takes a BackupID and removes the registration, if there is one.
+	RemoveBackup = "backup.remove"
+	// MarkBackupDamaged takes a BackupID and flags that backup, if it is registered.
+	MarkBackupDamaged = "backup.damaged"
+	// MarkBackupIntact takes a BackupID and removes that flag.
+	MarkBackupIntact = "backup.intact"
+)
+
+// Limits on the registered backups. Named ones never expire, so they must leave room for the others.
+const (
+	MaxBackups      = 4096
+	MaxNamedBackups = 1024
+)
+
+// StorageCommit is the result of an operation on backups.
+type StorageCommit struct {
+	// EndOffset is the lowest metadata.Image.EndOffset that reflects the operation.
+	EndOffset int64 `json:"EndOffset"`
+}
+
+// BackupID selects a registered backup.
+type BackupID struct {
+	ID wire.UUID `json:"ID"`
+}
+
+// BackupRegistration is a backup whose objects are all in the store.
+type BackupRegistration struct {
+	StorageID wire.UUID `json:"StorageID"`
+	// Backup.Generation is the generation in which the backup began.
+	Backup BackupDocument `json:"Backup"`
+	// Base is the backup whose manifests it extends, as it was registered at that time. It is zero if there is none.
+	Base BackupDocument `json:"Base"`
+}
+
+// BackupDocument is the form of a metadata.Backup in ChangeStorage. The two are convertible.
+type BackupDocument struct {
+	ID         wire.UUID `json:"ID"`
+	Generation int32     `json:"Generation"`
+	Length     int32     `json:"Length"`
+	Name       string    `json:"Name"`
+	TimeMs     int64     `json:"TimeMs"`
+	Complete   bool      `json:"Complete"`
+	Damaged    bool      `json:"Damaged"`
+}
+
+// commit returns the result of an operation that adds at most one record.
+func (d *decision) commit() (StorageCommit, *apiError) {
+	return StorageCommit{d.end + int64(len(d.records))}, nil
+}
+
+func (d *decision) syncStorage(int32, struct{}) (StorageCommit, *apiError) {
+	state := d.image.Storage().Record()
+	if state.StorageId.IsZero() {
+		state = wire.StorageRecord{StorageId: d.NewUUID(), Version: 1}
+	}
+	d.add(&state)
+	return d.commit()
+}
+
+func (d *decision) registerBackup(_ int32, r BackupRegistration) (StorageCommit, *apiError) {
+	b, state := metadata.Backup(r.Backup), d.image.Storage()
+	if _, repeated := d.image.Backup(b.ID); repeated {
+		return d.commit()
+	}
+	var f *apiError
+	switch base, _ := d.image.Backup(r.Base.ID); {
+	case b.ID.IsZero() || b.Length <= 0:
+		f = reject(wire.InvalidRequest, "The backup has no descriptor.")
+	case d.image.Restore().NeedsSource():
+		f = reject(wire.InvalidRequest, "The cluster still depends on the backup from which it was restored.")
+	case state.ID.IsZero() || r.StorageID != state.ID || b.Generation != state.Generation:
+		f = reject(wire.InvalidUpdateVersion, "Garbage collection has started since the backup began.")
+	case base != metadata.Backup(r.Base):
+		f = reject(wire.InvalidUpdateVersion, "The previous backup has been deleted or found damaged since this one began.")
+	default:
+		if e := CheckNewBackup(d.image, b.Name); e != nil {
+			f = reject(e.Code, "%s", e.Message)
+		}
+	}
+	if f != nil {
+		return StorageCommit{}, f
+	}
+	d.add(new(b.Record()))
+	return d.commit()
+}
+
+// maxBackupName limits the length of a backup's name.
+const maxBackupName = 100
+
+// CheckNewBackup returns the reason why a backup of the given name, which may be empty, cannot be added to an image, or nil.
+func CheckNewBackup(image *metadata.Image, name string) *wire.Error {
+	if name != "" && (len(name) > maxBackupName || metadata.InvalidTopicNameReason(name) != "" || !isLetter(name[0])) {
+		// Times and generated names start with a digit.
+		return &wire.Error{Code: wire.InvalidRequest, Message: "Invalid backup name: it must start with a letter and consist of at most 100 " +
+			"ASCII letters, digits, '.', '_' and '-'."}
+	}
+	all, named := image.Backups(), 0
+	for _, b := range all {
+		if name != "" && b.Name == name {
+			return &wire.Error{Code: wire.DuplicateResource,
+				Message: "A backup named " + name + " already exists. Choose another name or delete it."}
+		}
+		if b.Name != "" {
+			named++
+		}
+	}
+	if len(all) >= MaxBackups || name != "" && named >= MaxNamedBackups {
+		return &wire.Error{Code: wire.PolicyViolation, Message: "The cluster has too many backups. Delete some with brolga backup delete."}
+	}
+	return nil
+}
+
+func isLetter(c byte) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' }
+
+func (d *decision) removeBackup(_ int32, q BackupID) (StorageCommit, *apiError) {
+	if _, ok := d.image.Backup(q.ID); ok {
+		d.add(&wire.RemoveBackupRecord{Id: q.ID})
+	}
+	return d.commit()
+}
+
+func (d *decision) markBackupDamaged(_ int32, q BackupID) (StorageCommit, *apiError) {
+	return d.setBackupDamaged(q.ID, true)
+}
+
+func (d *decision) markBackupIntact(_ int32, q BackupID) (StorageCommit, *apiError) {
+	return d.setBackupDamaged(q.ID, false)
+}
+
+func (d *decision) setBackupDamaged(id wire.UUID, damaged bool) (StorageCommit, *apiError) {
+	if b, ok := d.image.Backup(id); ok && b.Damaged != damaged {
+		b.Damaged = damaged
+		d.add(new(b.Record()))
+	}
+	return d.commit()
+}

@@ -1,0 +1,51 @@
+package controller
+
+import (
+	"errors"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+)
+
+// workRetryMs is the delay before retrying a batch that the log rejected as overloaded.
+const workRetryMs = 100
+
+// batchedOperation is an operation that may be too large for one batch. Each call adds the records of the next batch and returns
+// true if more remain. The state must be valid after each batch, because other decisions run in between and another
+// controller may take over.
+type batchedOperation func(d *decision) (more bool)
+
+// begin runs the work batch by batch, each one after the previous one is committed.
+func (m *machine) begin(w batchedOperation) {
+	m.shard.Submit(func(int64) shard.Result { return m.workStep(w) }, nil)
+}
+
+func (m *machine) workStep(w batchedOperation) shard.Result {
+	d, err := m.decision()
+	if err != nil {
+		return shard.Result{}
+	}
+	more := w(d)
+	d.logUncleanElections()
+	return shard.Result{
+		Records: d.encode(d.image.Feature(metadata.MetadataVersion)),
+		Done:    func(err error) { m.workDone(w, more, err) },
+	}
+}
+
+// workDone schedules the next batch. If leadership was lost, it stops, and the next controller resumes from the
+// committed state.
+func (m *machine) workDone(w batchedOperation, more bool, err error) {
+	switch {
+	case errors.Is(err, shard.ErrOverloaded):
+		m.shard.Schedule(new(workTimer), workRetryMs, func(int64) shard.Result { return m.workStep(w) })
+	case err == nil && more:
+		m.begin(w)
+	}
+}
+
+// workTimer is a timer key. It has a non-zero size, so that distinct values have distinct pointers.
+type workTimer struct{ _ byte }
+
+// full reports whether the batch has reached its limit.
+func (d *decision) full() bool { return len(d.records) >= d.batchLimit }

@@ -1,0 +1,104 @@
+package controller
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// minISRKey is the config for the minimum ISR size at which acks=all writes are accepted.
+const minISRKey = "min.insync.replicas"
+
+// DefaultFeatures returns the records that finalize a new cluster's features for the given metadata.version, matching
+// `kafka-storage format` in Kafka 4.4.
+func DefaultFeatures(metadataVersion int16) []wire.Record {
+	records := []wire.Record{&wire.FeatureLevelRecord{Name: metadata.MetadataVersion, FeatureLevel: metadataVersion}}
+	for _, f := range metadata.Features() {
+		level := f.DefaultLevel(metadataVersion)
+		// The kraft.version level is stored in the log's control records instead.
+		if f.Name == metadata.MetadataVersion || f.Name == metadata.KRaftVersion || level == 0 {
+			continue
+		}
+		records = append(records, &wire.FeatureLevelRecord{Name: f.Name, FeatureLevel: level})
+	}
+	return records
+}
+
+// submitBootstrap writes a new cluster's bootstrap records atomically, in one batch unless they come from a backup.
+func (m *machine) submitBootstrap() {
+	switch {
+	case m.restores():
+		m.submitRestore()
+		return
+	case m.image().InTransaction():
+		m.Log.Error("Another controller has begun to restore a backup, and this one cannot continue because brolga restore cluster " +
+			"was not run for it. Stop this node until the others have finished")
+		return
+	}
+	m.Log.Info("The metadata log is empty; writing the bootstrap records")
+	m.shard.Submit(func(int64) shard.Result {
+		d := &decision{machine: m, image: m.image()}
+		level := d.bootstrap()
+		return shard.Result{Records: d.encode(level), Done: m.becameActive}
+	}, nil)
+}
+
+// bootstrap adds the bootstrap records and returns the metadata.version that they finalize.
+func (d *decision) bootstrap() int16 {
+	first := d.Bootstrap
+	if len(first) == 0 {
+		first = DefaultFeatures(metadata.LastMetadataVersion)
+	}
+	level, elr := metadata.MinMetadataVersion, false
+	for _, r := range first {
+		f, ok := r.(*wire.FeatureLevelRecord)
+		switch {
+		case ok && f.Name == metadata.MetadataVersion:
+			level = f.FeatureLevel
+		case ok && f.Name == metadata.ELRVersion:
+			elr = f.FeatureLevel > 0
+		}
+	}
+	if !d.restores() { // the records of a backup are in the formats of its own level
+		first = append(first[:len(first):len(first)],
+			&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: metadata.LatestBrolgaLevel})
+	}
+	if elr && !hasClusterConfig(first, minISRKey) {
+		first = append(first[:len(first):len(first)], clusterMinISR(d.Static))
+	}
+	if d.Static.IsSet(durabilityKey) && !hasClusterConfig(first, durabilityKey) {
+		first = append(first[:len(first):len(first)], clusterConfig(durabilityKey, d.Static.String(durabilityKey)))
+	}
+	if !metadata.TransactionsSupported(level) && !d.restores() {
+		d.records = first
+		return level
+	}
+	// The transaction's name carries the cluster ID.
+	name := metadata.BootstrapName(d.ClusterID)
+	d.add(&wire.BeginTransactionRecord{Name: &name})
+	d.records = append(d.records, first...)
+	d.add(&wire.EndTransactionRecord{})
+	return level
+}
+
+func hasClusterConfig(records []wire.Record, key string) bool {
+	return slices.ContainsFunc(records, func(r wire.Record) bool {
+		c, ok := r.(*wire.ConfigRecord)
+		return ok && c.ResourceType == metadata.BrokerResource && c.ResourceName == "" && c.Name == key
+	})
+}
+
+// clusterMinISR returns the record that sets min.insync.replicas for the whole cluster. Eligible leader replicas are
+// safe only if the leaders and the controller use the same value (KIP-966).
+func clusterMinISR(static *config.Static) wire.Record {
+	return clusterConfig(minISRKey, strconv.Itoa(static.Int(minISRKey)))
+}
+
+// clusterConfig returns the record of a cluster-wide config.
+func clusterConfig(key, value string) wire.Record {
+	return &wire.ConfigRecord{ResourceType: metadata.BrokerResource, Name: key, Value: &value}
+}

@@ -1,0 +1,215 @@
+package controller
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// BrokerHeartbeat renews a broker's session and moves the broker between its states: fenced,
+// unfenced, shutting down (KIP-631).
+func (c *Controller) BrokerHeartbeat(caller Caller, req *wire.BrokerHeartbeatRequest) (*wire.BrokerHeartbeatResponse, error) {
+	resp, err := decide(c, func(d *decision) (*wire.BrokerHeartbeatResponse, error) {
+		b, f := d.brokerOf(req.BrokerId, req.BrokerEpoch)
+		if f != nil {
+			return &wire.BrokerHeartbeatResponse{ErrorCode: f.code, IsFenced: true}, nil
+		}
+		d.session(b).local = caller.InProcess
+		return d.heartbeat(b, req), nil
+	})
+	if errors.Is(err, wire.RequestTimedOut) && c.machine != nil {
+		c.machine.Metrics.TimedOutHeartbeats.Inc()
+	}
+	return resp, err
+}
+
+// brokerOf returns the broker if epoch is its current broker epoch. This rejects requests from a previous incarnation.
+func (d *decision) brokerOf(id int32, epoch int64) (*metadata.Broker, *apiError) {
+	b := d.image.Broker(id)
+	if b == nil {
+		return nil, reject(wire.StaleBrokerEpoch, "No broker registration found for broker id %d", id)
+	}
+	if b.Epoch != epoch {
+		return nil, reject(wire.StaleBrokerEpoch, "Expected broker epoch %d, but got broker epoch %d", b.Epoch, epoch)
+	}
+	return b, nil
+}
+
+// brokerState is a broker's state in the heartbeat state machine (Kafka's BrokerControlState).
+type brokerState int8
+
+const (
+	fenced brokerState = iota
+	unfenced
+	shuttingDown
+	// shutdownNow means that the broker is permanently fenced and its process may exit.
+	shutdownNow
+)
+
+func stateOf(b *metadata.Broker) brokerState {
+	switch {
+	case b.Fenced:
+		return fenced
+	case b.InControlledShutdown:
+		return shuttingDown
+	}
+	return unfenced
+}
+
+func (d *decision) heartbeat(b *metadata.Broker, req *wire.BrokerHeartbeatRequest) *wire.BrokerHeartbeatResponse {
+	s := d.session(b)
+	s.metadataOffset = req.CurrentMetadataOffset
+	next := d.nextState(b, s, req)
+	d.renewSession(b.ID, s)
+	switch {
+	case next != stateOf(b):
+		next = d.enterState(b, s, next)
+	case d.directories():
+		// Skipped during a state change, which modifies the same partitions. The next heartbeat reports the failed
+		// directories again.
+		d.failDirectories(b, req.OfflineLogDirs)
+	}
+	if metadata.CordonedDirsSupported(d.image.Feature(metadata.MetadataVersion)) {
+		d.recordCordoned(b, req.CordonedLogDirs)
+	}
+	return &wire.BrokerHeartbeatResponse{
+		IsCaughtUp:     d.hasReplayedFencing(b, req),
+		IsFenced:       next == fenced || next == shutdownNow,
+		ShouldShutDown: next == shutdownNow,
+	}
+}
+
+// hasReplayedFencing reports whether the broker has replayed the record that fenced it. Until then it could mistake old
+// leaderships for current ones.
+func (d *decision) hasReplayedFencing(b *metadata.Broker, req *wire.BrokerHeartbeatRequest) bool {
+	return req.CurrentMetadataOffset >= d.fencedAt[b.ID]
+}
+
+// nextState returns the broker's state after this heartbeat.
+func (d *decision) nextState(b *metadata.Broker, s *session, req *wire.BrokerHeartbeatRequest) brokerState {
+	switch state := stateOf(b); state {
+	case fenced:
+		switch {
+		case req.WantShutDown:
+			return shutdownNow
+		// An incarnation that has shut down is never unfenced; the broker must register again.
+		case !req.WantFence && !b.InControlledShutdown && d.hasReplayedFencing(b, req):
+			return unfenced
+		}
+		return fenced
+	case unfenced:
+		switch {
+		case req.WantFence && req.WantShutDown:
+			return shutdownNow
+		case req.WantFence:
+			return fenced
+		case req.WantShutDown && d.awaitOtherShutdowns(s):
+			return unfenced
+		case req.WantShutDown && d.leads(b.ID):
+			return shuttingDown
+		case req.WantShutDown:
+			return shutdownNow
+		}
+		return unfenced
+	default:
+		if d.leads(b.ID) {
+			return shuttingDown
+		}
+		if s.shutdownOffset < 0 {
+			s.shutdownOffset = d.end - 1
+		}
+		// Wait until every active broker has seen that this one is no longer a leader.
+		if s.shutdownOffset <= d.lowestActiveOffset() {
+			return shutdownNow
+		}
+		return shuttingDown
+	}
+}
+
+// awaitOtherShutdowns records a broker's shutdown request and reports whether to wait for other brokers that may be
+// shutting down too. Brokers that stop together leave the ISRs in one step, so that all of them remain eligible leaders
+// regardless of the restart order.
+func (d *decision) awaitOtherShutdowns(s *session) bool {
+	if s.shutdownRequestedMs == 0 {
+		s.shutdownRequestedMs = d.sessionNow()
+	}
+	if d.sessionNow()-s.shutdownRequestedMs >= d.SharedShutdownMs {
+		return false
+	}
+	for b := range d.image.Brokers() {
+		if b.Active() && !d.wantsShutdown(b.ID) {
+			return true
+		}
+	}
+	return false
+}
+
+// wantsShutdown reports whether the broker has requested a controlled shutdown.
+func (d *decision) wantsShutdown(id int32) bool {
+	b, s := d.image.Broker(id), d.sessions[id]
+	return b != nil && s != nil && s.epoch == b.Epoch && s.shutdownRequestedMs > 0
+}
+
+// enterState adds the records for the transition to next and returns the resulting state. This is the old state if the
+// broker has so many partitions that fencing continues in later batches.
+func (d *decision) enterState(b *metadata.Broker, s *session, next brokerState) brokerState {
+	switch next {
+	case unfenced:
+		d.add(&wire.BrokerRegistrationChangeRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch, Fenced: -1})
+		if d.electForLeaderless(b.ID) {
+			d.continueElections(b.ID, b.Epoch)
+		}
+	case shuttingDown:
+		d.add(&wire.BrokerRegistrationChangeRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch, InControlledShutdown: 1})
+		s.shutdownOffset = -1
+		if d.removeBroker(b.ID, true, everyPartition) {
+			d.continueShutdown(b.ID, b.Epoch)
+		} else {
+			s.shutdownOffset = d.end + int64(len(d.records)) - 1
+		}
+	case shutdownNow, fenced:
+		if !b.Fenced && d.fence(b) {
+			d.continueFencing(b.ID, b.Epoch)
+			return stateOf(b)
+		}
+		if next == shutdownNow {
+			s.deadlineMs = 0
+		}
+	}
+	d.Log.Info("Broker state changed", "broker", b.ID, "epoch", b.Epoch,
+		"fenced", next == fenced || next == shutdownNow, "shuttingDown", next == shuttingDown || next == shutdownNow)
+	return next
+}
+
+// failDirectories handles the broker's failed directories (KIP-858).
+func (d *decision) failDirectories(b *metadata.Broker, offline []wire.UUID) {
+	left := slices.DeleteFunc(slices.Clone(b.LogDirs), func(dir wire.UUID) bool { return slices.Contains(offline, dir) })
+	if len(left) == len(b.LogDirs) {
+		return
+	}
+	more := d.removeBroker(b.ID, true, func(p *metadata.Partition) bool {
+		dir := p.Directory(b.ID)
+		return slices.Contains(b.LogDirs, dir) && !slices.Contains(left, dir)
+	})
+	if more {
+		return // the remaining partitions are handled on the next heartbeat
+	}
+	// An empty list in the record would mean no change. A broker with no online directories shuts itself down.
+	if len(left) > 0 {
+		d.add(&wire.BrokerRegistrationChangeRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch, LogDirs: left})
+	}
+	d.Log.Warn("Broker reported offline log directories", "broker", b.ID, "epoch", b.Epoch, "onlineDirs", len(left))
+}
+
+// recordCordoned records which directories are cordoned and accept no new replicas. cordoned is nil if the broker has
+// not loaded its configuration yet.
+func (d *decision) recordCordoned(b *metadata.Broker, cordoned []wire.UUID) {
+	if cordoned == nil || slices.Equal(cordoned, b.CordonedLogDirs) {
+		return
+	}
+	d.add(&wire.BrokerRegistrationChangeRecord{
+		BrokerId: b.ID, BrokerEpoch: b.Epoch, CordonedLogDirs: slices.Clone(cordoned),
+	})
+}

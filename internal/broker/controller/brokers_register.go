@@ -1,0 +1,162 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// BrokerRegistration assigns a broker epoch to a new broker incarnation (KIP-631). The broker stays fenced until a
+// heartbeat requests unfencing. A retry from the same incarnation returns the same epoch.
+func (c *Controller) BrokerRegistration(caller Caller, req *wire.BrokerRegistrationRequest) (*wire.BrokerRegistrationResponse, error) {
+	for {
+		more := false
+		resp, err := decide(c, func(d *decision) (*wire.BrokerRegistrationResponse, error) {
+			var epoch int64
+			var f *apiError
+			epoch, more, f = d.register(caller, req)
+			if f != nil {
+				d.records = nil
+				d.Log.Warn("Rejected broker registration", "broker", req.BrokerId, "err", *f.text)
+			}
+			return &wire.BrokerRegistrationResponse{ErrorCode: f.codeOf(), BrokerEpoch: epoch}, nil
+		})
+		if err != nil || !more {
+			return resp, err
+		}
+	}
+}
+
+// register adds the records that clean up after the broker's previous incarnation and register the new one. If they do
+// not fit into one batch, it adds part of the cleanup and returns more = true, and must be called again.
+func (d *decision) register(caller Caller, req *wire.BrokerRegistrationRequest) (epoch int64, more bool, f *apiError) {
+	old := d.image.Broker(req.BrokerId)
+	if f := d.checkRegistration(caller, req, old); f != nil {
+		return -1, false, f
+	}
+	r := d.registration(req)
+	if old != nil && old.IncarnationID == req.IncarnationId {
+		r.BrokerEpoch, r.Fenced, r.InControlledShutdown = old.Epoch, old.Fenced, old.InControlledShutdown
+		d.add(r)
+		return r.BrokerEpoch, false, nil
+	}
+	// A broker sends its previous epoch only if it cannot have lost acknowledged records, such as after a clean
+	// shutdown. A broker without a previous registration is assumed to have lost records.
+	intact := old != nil && (req.PreviousBrokerEpoch == old.Epoch || continuesRegistration(req, old))
+	lost := func(p *metadata.Partition) bool { return !d.keepsDirectory(req, p) }
+	kept := func(p *metadata.Partition) bool { return d.keepsDirectory(req, p) && (old != nil || !d.neverLed(p)) }
+	if d.removeWipedReplicas(req.BrokerId, lost) || d.removeBroker(req.BrokerId, intact, kept) {
+		return -1, true, nil
+	}
+	// The log end offset grows with each registration, so every epoch is unique.
+	r.BrokerEpoch = d.end
+	d.add(r)
+	d.recommissionIfNew(req)
+	d.Log.Info("Registering broker", "broker", req.BrokerId, "epoch", r.BrokerEpoch, "intact", intact,
+		"changedPartitions", len(d.records)-1)
+	// The value changes in the batch of the registration, which the broker replays before it is unfenced.
+	registered := &metadata.Broker{ID: req.BrokerId}
+	for _, f := range req.Features {
+		registered.Features = append(registered.Features, metadata.FeatureRange{Name: f.Name})
+	}
+	d.adoptMinISR(append(d.brokersExcept(req.BrokerId), registered))
+	return r.BrokerEpoch, false, nil
+}
+
+// continuesRegistration reports whether the broker's previous process crashed before it could save its epoch, and has therefore
+// acknowledged nothing. The first halves of their incarnation IDs are then equal; see logdir.Dirs.Registering.
+func continuesRegistration(req *wire.BrokerRegistrationRequest, old *metadata.Broker) bool {
+	return req.PreviousBrokerEpoch >= 0 && [8]byte(req.IncarnationId[:]) == [8]byte(old.IncarnationID[:])
+}
+
+// keepsDirectory reports whether the registering broker still has the replica's log directory. If the directory was
+// removed from log.dirs, its records are lost even after a clean shutdown.
+func (d *decision) keepsDirectory(req *wire.BrokerRegistrationRequest, p *metadata.Partition) bool {
+	dir := p.Directory(req.BrokerId)
+	return !d.directories() || dir == metadata.UnassignedDir || dir == metadata.MigratingDir || slices.Contains(req.LogDirs, dir)
+}
+
+// registration returns the registration record for a broker, which starts out fenced.
+func (d *decision) registration(req *wire.BrokerRegistrationRequest) *wire.RegisterBrokerRecord {
+	r := &wire.RegisterBrokerRecord{
+		BrokerId: req.BrokerId, IncarnationId: req.IncarnationId, Rack: req.Rack, Fenced: true,
+	}
+	for _, l := range req.Listeners {
+		r.EndPoints = append(r.EndPoints, wire.RegisterBrokerRecordBrokerEndpoint(l))
+	}
+	for _, f := range req.Features {
+		r.Features = append(r.Features, wire.RegisterBrokerRecordBrokerFeature(f))
+	}
+	if d.directories() {
+		r.LogDirs = req.LogDirs
+	}
+	return r
+}
+
+func (d *decision) checkRegistration(caller Caller, req *wire.BrokerRegistrationRequest, old *metadata.Broker) *apiError {
+	if req.ClusterId != d.ClusterID {
+		return reject(wire.InconsistentClusterId, "Expected cluster ID %s, but got cluster ID %s", d.ClusterID, req.ClusterId)
+	}
+	// The broker in the controller's process need not wait for the old session to expire. Its predecessor cannot be
+	// alive, because both would use the same data directories.
+	if old != nil && old.IncarnationID != req.IncarnationId && d.sessionAlive(old) && !caller.InProcess {
+		return reject(wire.DuplicateBrokerRegistration, "Another broker is registered with that broker id. If the broker "+
+			"was recently restarted this should self-resolve once the heartbeat manager expires the broker's session.")
+	}
+	if req.IsMigratingZkBroker {
+		return reject(wire.BrokerIdNotRegistered, "Controller does not support registering ZK brokers.")
+	}
+	if d.directories() {
+		if f := d.checkDirectories(req); f != nil {
+			return f
+		}
+	}
+	return d.checkFeatures(req)
+}
+
+func (d *decision) checkDirectories(req *wire.BrokerRegistrationRequest) *apiError {
+	if len(req.LogDirs) == 0 {
+		return reject(wire.InvalidRegistration, "No directories specified in request")
+	}
+	for i, dir := range req.LogDirs {
+		if metadata.ReservedDir(dir) {
+			return reject(wire.InvalidRegistration, "Reserved directory ID in request")
+		}
+		if slices.Contains(req.LogDirs[:i], dir) {
+			return reject(wire.InvalidRegistration, "Duplicate directory ID in request")
+		}
+		for b := range d.image.Brokers() {
+			if b.ID != req.BrokerId && slices.Contains(b.LogDirs, dir) {
+				return reject(wire.InvalidRegistration, "Broker %d is already registered with directory %s", b.ID, dir)
+			}
+		}
+	}
+	return nil
+}
+
+// checkFeatures verifies that the broker supports every finalized feature level. A feature that it does not list is
+// supported at level 0 only.
+func (d *decision) checkFeatures(req *wire.BrokerRegistrationRequest) *apiError {
+	known := make(map[string]bool, len(req.Features))
+	for _, f := range req.Features {
+		known[f.Name] = true
+		if level := d.image.Feature(f.Name); level < f.MinSupportedVersion || level > f.MaxSupportedVersion {
+			return unsupportedLevel(f.Name, level, f.MinSupportedVersion, f.MaxSupportedVersion)
+		}
+	}
+	if !known[metadata.MetadataVersion] {
+		return reject(wire.InvalidRegistration, "Request features do not contain '%s'", metadata.MetadataVersion)
+	}
+	for name, level := range d.image.FinalizedFeatures() {
+		if !known[name] {
+			return unsupportedLevel(name, level, 0, 0)
+		}
+	}
+	return nil
+}
+
+func unsupportedLevel(name string, level, low, high int16) *apiError {
+	return reject(wire.UnsupportedVersion, "Unable to register because the broker does not support finalized version %d of %s. "+
+		"The broker wants a version between %d and %d, inclusive.", level, name, low, high)
+}

@@ -1,0 +1,46 @@
+package controller
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// useKafkaFormats lowers brolga.version to 0, as after an import from Apache Kafka.
+func (f *fixture) useKafkaFormats() {
+	f.inject(&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion})
+}
+
+func TestLevelsOfDevelopmentBuildsCannotBeFinalized(t *testing.T) {
+	f := newFixture(t)
+	f.useKafkaFormats()
+	for _, u := range []featureUpdate{
+		{Feature: metadata.BrolgaVersion, MaxVersionLevel: metadata.OwnFormatsLevel - 1, UpgradeType: upgradeOnly},
+		{Feature: metadata.BrolgaVersion, MaxVersionLevel: metadata.LatestBrolgaLevel + 1, UpgradeType: upgradeOnly},
+		{Feature: "brolga.storage.version", MaxVersionLevel: 1, UpgradeType: upgradeOnly},
+	} {
+		f.expectCode(fmt.Sprint(u), f.update(false, u).ErrorCode, wire.InvalidUpdateVersion)
+	}
+}
+
+func TestRaisingTheLevelNeedsEveryNode(t *testing.T) {
+	f := newFixture(t)
+	f.useKafkaFormats()
+	older := registration(1, 1)
+	older.Features = slices.DeleteFunc(older.Features, func(f wire.BrokerRegistrationRequestFeature) bool {
+		return f.Name == metadata.BrolgaVersion
+	})
+	f.register(older)
+	raise := featureUpdate{Feature: metadata.BrolgaVersion, MaxVersionLevel: metadata.OwnFormatsLevel, UpgradeType: upgradeOnly}
+	f.expectCode("with an older broker", f.update(false, raise).ErrorCode, wire.InvalidUpdateVersion)
+	f.register(registration(1, 1))
+	f.expectCode("after its upgrade", f.update(false, raise).ErrorCode, wire.None)
+	resp, err := f.c.BrokerRegistration(Caller{Broker: 1}, older)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.expectCode("rollback", resp.ErrorCode, wire.UnsupportedVersion)
+}

@@ -1,0 +1,114 @@
+package controller
+
+import (
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// changedTopic is a topic that a decision created or added partitions to.
+type changedTopic struct {
+	name                 string
+	id                   wire.UUID
+	created              bool
+	partitions, replicas int
+	configs              []string
+}
+
+// changedConfigs are the new settings of a resource.
+type changedConfigs struct {
+	of      metadata.Resource
+	configs []string
+}
+
+// log logs the topic, partition, config and quota changes made by a client request. It is called after the records are
+// committed.
+func (d *decision) log() {
+	var topics []*changedTopic
+	byID := map[wire.UUID]*changedTopic{}
+	var settings []*changedConfigs
+	for _, r := range d.records {
+		switch r := r.(type) {
+		case *wire.TopicRecord:
+			t := &changedTopic{name: r.Name, id: r.TopicId, created: true}
+			topics, byID[r.TopicId] = append(topics, t), t
+		case *wire.PartitionRecord:
+			t := byID[r.TopicId]
+			if t == nil {
+				t = &changedTopic{name: d.image.TopicByID(r.TopicId).Name, id: r.TopicId}
+				topics, byID[r.TopicId] = append(topics, t), t
+			}
+			t.partitions++
+			t.replicas = len(r.Replicas)
+		case *wire.RemoveTopicRecord:
+			t := d.image.TopicByID(r.TopicId)
+			d.Log.Info("Deleted topic", d.withCaller("topic", t.Name, "partitions", t.PartitionCount(), "topicId", t.ID.String())...)
+		case *wire.ClientQuotaRecord:
+			d.logQuota(r)
+		case *wire.ConfigRecord:
+			if n := len(topics); n > 0 && r.ResourceType == metadata.TopicResource && topics[n-1].name == r.ResourceName {
+				topics[n-1].configs = append(topics[n-1].configs, setting(r)) // a new topic's configs follow its TopicRecord
+				continue
+			}
+			of := metadata.Resource{Type: r.ResourceType, Name: r.ResourceName}
+			if n := len(settings); n == 0 || settings[n-1].of != of {
+				settings = append(settings, &changedConfigs{of: of})
+			}
+			last := settings[len(settings)-1]
+			last.configs = append(last.configs, setting(r))
+		}
+	}
+	for _, t := range topics {
+		what := "Created topic"
+		if !t.created {
+			what = "Added partitions to topic"
+		}
+		attrs := []any{"topic", t.name, "partitions", t.partitions, "replicas", t.replicas, "topicId", t.id.String()}
+		if len(t.configs) > 0 {
+			attrs = append(attrs, "configs", strings.Join(t.configs, ", "))
+		}
+		d.Log.Info(what, d.withCaller(attrs...)...)
+	}
+	for _, s := range settings {
+		d.Log.Info("Changed configs", d.withCaller("resource", resourceName(s.of), "configs", strings.Join(s.configs, ", "))...)
+	}
+}
+
+// withCaller appends the client ID and principal of the request to the log attributes.
+func (d *decision) withCaller(attrs ...any) []any {
+	attrs = append(attrs, "client", d.caller.ClientID)
+	if d.caller.Principal != (auth.Principal{}) && d.caller.Principal != auth.Anonymous {
+		attrs = append(attrs, "principal", d.caller.Principal.String())
+	}
+	return attrs
+}
+
+// setting formats a config for the log, without secrets.
+func setting(r *wire.ConfigRecord) string {
+	_, _, key := config.SplitListenerPrefix(r.Name)
+	def, known := keyOf(r.ResourceType, key)
+	switch {
+	case r.Value == nil:
+		return r.Name + " deleted"
+	case def.Sensitive(), !known && r.ResourceType == metadata.BrokerResource:
+		return r.Name + "=[hidden]"
+	}
+	return r.Name + "=" + *r.Value
+}
+
+func resourceName(r metadata.Resource) string {
+	switch {
+	case r.Type == metadata.TopicResource:
+		return "topic " + r.Name
+	case r.Type == metadata.GroupResource:
+		return "group " + r.Name
+	case r.Type == metadata.ClientMetricsResource:
+		return "client metrics " + r.Name
+	case r.Name == "":
+		return "all brokers"
+	}
+	return "broker " + r.Name
+}

@@ -1,0 +1,57 @@
+package controller
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// AlterConfigs replaces all configs of each resource with those in the request (KIP-133), in one batch. The changes to
+// each resource are atomic.
+func (c *Controller) AlterConfigs(caller Caller, req *wire.AlterConfigsRequest) (*wire.AlterConfigsResponse, error) {
+	return decide(c, func(d *decision) (*wire.AlterConfigsResponse, error) {
+		d.caller = caller
+		resources := make([]metadata.Resource, len(req.Resources))
+		for i := range req.Resources {
+			resources[i] = metadata.Resource{Type: req.Resources[i].ResourceType, Name: req.Resources[i].ResourceName}
+		}
+		errs := d.alterAll(caller, resources, func(i int) (*alteration, *apiError) {
+			return d.replace(resources[i], req.Resources[i].Configs)
+		})
+		if req.ValidateOnly {
+			d.records = nil
+		}
+		resp := &wire.AlterConfigsResponse{}
+		for i, f := range errs {
+			code, text := f.parts()
+			resp.Responses = append(resp.Responses, wire.AlterConfigsResponseAlterConfigsResourceResponse{
+				ErrorCode: code, ErrorMessage: text, ResourceType: resources[i].Type, ResourceName: resources[i].Name,
+			})
+		}
+		return resp, nil
+	})
+}
+
+// replace sets the given configs and deletes all others.
+func (d *decision) replace(r metadata.Resource, configs []wire.AlterConfigsRequestAlterableConfig) (*alteration, *apiError) {
+	a := newAlteration(r, d.image.Config(r.Type, r.Name))
+	var keys, null []string
+	for i := range configs {
+		keys = append(keys, configs[i].Name)
+		if configs[i].Value == nil {
+			null = append(null, configs[i].Name)
+		}
+		a.set(configs[i].Name, configs[i].Value)
+	}
+	if f := checkKeys(keys, null); f != nil {
+		return nil, f
+	}
+	for _, key := range slices.Sorted(maps.Keys(a.old)) {
+		if _, given := a.index[key]; !given {
+			a.set(key, nil)
+		}
+	}
+	return a, nil
+}

@@ -1,0 +1,59 @@
+package controller
+
+import (
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// ControllerRegistration records a controller's endpoints and supported features (KIP-919).
+func (c *Controller) ControllerRegistration(
+	_ Caller, req *wire.ControllerRegistrationRequest,
+) (*wire.ControllerRegistrationResponse, error) {
+	return decide(c, func(d *decision) (*wire.ControllerRegistrationResponse, error) {
+		resp := &wire.ControllerRegistrationResponse{}
+		if !metadata.ControllersRegister(d.image.Feature(metadata.MetadataVersion)) {
+			f := reject(wire.UnsupportedVersion, "The current MetadataVersion is too old to support controller registrations.")
+			resp.ErrorCode, resp.ErrorMessage = f.parts()
+			return resp, nil
+		}
+		// A controller retries its request until it sees its registration in the log.
+		if known := d.image.Controller(req.ControllerId); known != nil && known.IncarnationID == req.IncarnationId {
+			return resp, nil
+		}
+		r := &wire.RegisterControllerRecord{ControllerId: req.ControllerId, IncarnationId: req.IncarnationId}
+		for _, l := range req.Listeners {
+			r.EndPoints = append(r.EndPoints, wire.RegisterControllerRecordControllerEndpoint(l))
+		}
+		for _, f := range req.Features {
+			r.Features = append(r.Features, wire.RegisterControllerRecordControllerFeature(f))
+		}
+		d.add(r)
+		d.Log.Info("Registering controller", "controller", req.ControllerId)
+		return resp, nil
+	})
+}
+
+// UnregisterController removes the registration of a controller that has left the cluster, so that it no longer prevents
+// feature upgrades. A voter is rejected. As in Kafka, a controller that is still running registers again.
+func (c *Controller) UnregisterController(_ Caller, req *wire.UnregisterControllerRequest) (*wire.UnregisterControllerResponse, error) {
+	return decide(c, func(d *decision) (*wire.UnregisterControllerResponse, error) {
+		var f *apiError
+		switch {
+		case req.ControllerId == d.NodeID:
+			f = reject(wire.InvalidRequest, "Controller cannot unregister itself while it is active.")
+		case d.Quorum != nil && d.Quorum.IsVoter(req.ControllerId): // feature upgrades would no longer check it (KAFKA-20865)
+			f = reject(wire.InvalidRequest, "Controller %d is still a voter. Remove it from the quorum first, with "+
+				"kafka-metadata-quorum remove-controller.", req.ControllerId)
+		case !metadata.ControllersUnregister(d.image.Feature(metadata.MetadataVersion)):
+			f = reject(wire.UnsupportedVersion, "The current MetadataVersion is too old to support controller unregistration.")
+		case d.image.Controller(req.ControllerId) == nil:
+			f = reject(wire.ControllerIdNotRegistered, "Controller ID %d is not currently registered.", req.ControllerId)
+		default:
+			d.add(&wire.UnregisterControllerRecord{ControllerId: req.ControllerId})
+			d.Log.Info("Unregistering controller", "controller", req.ControllerId)
+		}
+		resp := &wire.UnregisterControllerResponse{}
+		resp.ErrorCode, resp.ErrorMessage = f.parts()
+		return resp, nil
+	})
+}

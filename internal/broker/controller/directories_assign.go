@@ -1,0 +1,86 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+type (
+	dirRequest  = wire.AssignReplicasToDirsRequestDirectoryData
+	dirResponse = wire.AssignReplicasToDirsResponseDirectoryData
+)
+
+// AssignReplicasToDirs records the log directories of a broker's replicas (KIP-858). A replica in an offline directory
+// is removed from the ISR.
+func (c *Controller) AssignReplicasToDirs(_ Caller, req *wire.AssignReplicasToDirsRequest) (*wire.AssignReplicasToDirsResponse, error) {
+	return decide(c, func(d *decision) (*wire.AssignReplicasToDirsResponse, error) {
+		resp := &wire.AssignReplicasToDirsResponse{}
+		if !d.directories() {
+			resp.ErrorCode = wire.UnsupportedVersion
+			return resp, nil
+		}
+		b, f := d.brokerOf(req.BrokerId, req.BrokerEpoch)
+		if f != nil {
+			resp.ErrorCode = f.code
+			return resp, nil
+		}
+		done := make(map[partitionKey]bool)
+		for i := range req.Directories {
+			resp.Directories = append(resp.Directories, d.assignDir(done, b, &req.Directories[i]))
+		}
+		return resp, nil
+	})
+}
+
+func (d *decision) assignDir(done map[partitionKey]bool, b *metadata.Broker, requested *dirRequest) dirResponse {
+	dir := dirResponse{Id: requested.Id}
+	for i := range requested.Topics {
+		topic := wire.AssignReplicasToDirsResponseTopicData{TopicId: requested.Topics[i].TopicId}
+		for _, p := range requested.Topics[i].Partitions {
+			key := partitionKey{topic.TopicId, p.PartitionIndex}
+			topic.Partitions = append(topic.Partitions, wire.AssignReplicasToDirsResponsePartitionData{
+				PartitionIndex: p.PartitionIndex, ErrorCode: d.assignReplica(done, b, requested.Id, key),
+			})
+		}
+		dir.Topics = append(dir.Topics, topic)
+	}
+	return dir
+}
+
+// assignReplica adds the record for one directory assignment, or returns an error code. The broker retries assignments
+// that do not fit into the batch.
+func (d *decision) assignReplica(done map[partitionKey]bool, b *metadata.Broker, dir wire.UUID, key partitionKey) wire.ErrorCode {
+	t := d.image.TopicByID(key.topic)
+	if t == nil {
+		return wire.UnknownTopicId
+	}
+	p := t.Partition(key.partition)
+	switch {
+	case p == nil:
+		return wire.UnknownTopicOrPartition
+	case !slices.Contains(p.Replicas, b.ID):
+		return wire.NotLeaderOrFollower
+	case done[key]:
+		return wire.InvalidRequest
+	case d.full():
+		return wire.NotController // the broker retries
+	}
+	done[key] = true
+	settings := d.electionSettings(t.Name)
+	var c partitionChange
+	c.begin(d, settings, key.topic, key.partition, p)
+	c.unclean = settings.unclean
+	c.moved, c.dir = b.ID, dir
+	if !b.HasOnlineDir(dir) {
+		c.leavingBroker = b.ID
+		if !c.hasSingleReplica() {
+			c.isr = without(c.isr, b.ID)
+		}
+	}
+	if r := c.record(); r != nil {
+		d.add(r)
+	}
+	return wire.None
+}

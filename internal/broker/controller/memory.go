@@ -1,0 +1,105 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/base/fair"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// replicaBytes is the memory of a replica that has been written to, with its metadata.
+const replicaBytes = 6 << 10
+
+// The metadata does not record who has created a partition or a config.
+func replicasOwner() fair.StateOwner { return fair.ByKind("partitions") }
+func configsOwner() fair.StateOwner  { return fair.ByKind("topic and group configs") }
+
+// ChargeMetadata enters a change of the configs, and of the replicas on a node, in that node's budget.
+func ChargeMetadata(b *fair.StateBudget, node int32, delta *metadata.Delta) {
+	hosted := func(t *metadata.Topic, id int32) int64 {
+		if int(id) < t.PartitionCount() && slices.Contains(t.Partition(id).Replicas, node) {
+			return 1
+		}
+		return 0
+	}
+	var added int64
+	for _, t := range delta.CreatedTopics {
+		for id := range int32(t.PartitionCount()) {
+			added += hosted(t, id)
+		}
+	}
+	for _, t := range delta.DeletedTopics {
+		for id := range int32(t.PartitionCount()) {
+			added -= hosted(t, id)
+		}
+	}
+	for _, change := range delta.ChangedTopics {
+		for _, id := range change.Partitions {
+			added += hosted(change.New, id) - hosted(change.Old, id)
+		}
+	}
+	b.Add(replicasOwner(), added*replicaBytes)
+	b.Add(configsOwner(), delta.To.ConfigBytes()-delta.From.ConfigBytes())
+}
+
+// admitPartitions checks new partitions against the memory limit, and charges them to the caller's quota.
+func (d *decision) admitPartitions(added []assignment) *apiError {
+	if f := d.checkReplicaMemory(added); f != nil {
+		return f
+	}
+	return d.chargeMutations(len(added))
+}
+
+// checkReplicaMemory rejects partitions that this node's own broker could not hold. The memory of other nodes is not known.
+func (d *decision) checkReplicaMemory(added []assignment) *apiError {
+	// The budget lags behind the controller's image, so the growth is measured from what it has been charged.
+	charged, room := d.Stored.Share(replicasOwner())
+	if int64(d.image.PartitionCount()+len(d.records)+len(added))*replicaBytes-charged <= room {
+		return nil
+	}
+	n := 0
+	for _, a := range added {
+		if slices.Contains(a.replicas, d.NodeID) {
+			n++
+		}
+	}
+	if n == 0 {
+		return nil
+	}
+	if d.localReplicas == nil {
+		d.localReplicas = new(0)
+		d.partitionsOf(d.NodeID, func(*metadata.Topic, int32, *metadata.Partition) bool {
+			*d.localReplicas++
+			return true
+		})
+	}
+	if !d.Stored.Admit(replicasOwner(), int64(*d.localReplicas+d.newLocalReplicas+n)*replicaBytes-charged, fair.Create) {
+		return reject(wire.PolicyViolation, "Broker %d has no memory for %d more partitions (stored.state.max.bytes). "+
+			"Run brolga doctor to see what uses it, or raise the limit.", d.NodeID, n)
+	}
+	return nil
+}
+
+// usualTopicConfigBytes is the memory of about ten short configs.
+const usualTopicConfigBytes = 4 << 10
+
+// admitConfigs rejects an alteration that would exceed the memory for configs. Broker configs, and the usual configs of a topic,
+// are always admitted, so that a user who has used up that memory cannot obstruct administrators or other teams.
+func (d *decision) admitConfigs(a *alteration) *apiError {
+	if d.Stored == nil || a.resource.Type == metadata.BrokerResource {
+		return nil
+	}
+	bytes := a.resource.ConfigBytes(a.after())
+	growth := bytes - a.resource.ConfigBytes(a.old)
+	if growth <= 0 || a.resource.Type == metadata.TopicResource && bytes <= usualTopicConfigBytes {
+		return nil
+	}
+	charged, _ := d.Stored.Share(configsOwner())
+	if !d.Stored.Admit(configsOwner(), d.image.ConfigBytes()+d.newConfigBytes+growth-charged, fair.Create) {
+		return reject(wire.PolicyViolation, "Node %d has no memory for more configs (stored.state.max.bytes). "+
+			"Delete unused topic or group configs, or raise the limit.", d.NodeID)
+	}
+	d.newConfigBytes += growth
+	return nil
+}

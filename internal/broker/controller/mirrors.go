@@ -1,0 +1,239 @@
+package controller
+
+import (
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+const (
+	maxMirrors = 64
+	// maxMirrorBytes limits the record of a mirror, which is rewritten with every change.
+	maxMirrorBytes = 64 << 10
+	// A new mirror skips a number of producer IDs in this range, because running producers may bring theirs from the source.
+	minProducerIDJump, maxProducerIDJump = 1 << 40, 1 << 48
+)
+
+// mirrorOperation adapts a decision about mirrors. One that has more work than fits into a batch stops once d.full returns true, and is
+// repeated. It must therefore add no records for what is already done.
+func mirrorOperation[A any](decide func(d *decision, broker int32, arguments A) *apiError) storageHandler {
+	return storageOperation(func(d *decision, broker int32, arguments A) (MirrorResult, *apiError) {
+		f := decide(d, broker, arguments)
+		if q, ok := any(arguments).(interface{ validateOnly() bool }); ok && q.validateOnly() {
+			d.records = nil
+		}
+		return MirrorResult{Offset: d.end + int64(len(d.records)), More: d.full()}, f
+	})
+}
+
+func (q MirrorDefinition) validateOnly() bool { return q.ValidateOnly }
+func (q MirrorSelection) validateOnly() bool  { return q.ValidateOnly }
+
+// mirror returns a copy of a mirror, for setMirror.
+func (d *decision) mirror(name string) (*metadata.Mirror, *apiError) {
+	m := d.image.Mirror(name)
+	if m == nil {
+		return nil, reject(wire.ResourceNotFound, "There is no mirror named %s. To see the mirrors, run brolga mirror list.", name)
+	}
+	return new(*m), nil
+}
+
+// coordinatedMirror is like mirror, but rejects a coordinator that has been replaced.
+func (d *decision) coordinatedMirror(broker int32, name string, version int64) (*metadata.Mirror, *apiError) {
+	m, f := d.mirror(name)
+	if f == nil && (m.Version != version || m.Coordinator != broker) {
+		return nil, reject(wire.InvalidUpdateVersion, "Mirror %s has a new coordinator. Run the command again.", name)
+	}
+	return m, f
+}
+
+func (d *decision) setMirror(m *metadata.Mirror) {
+	if !m.Equal(d.image.Mirror(m.Name)) {
+		d.add(m.Record())
+	}
+}
+
+func (d *decision) setMirrorTopic(t metadata.MirrorTopic) {
+	if old, _ := d.image.MirrorTopic(t.ID); old != t {
+		d.add(t.Record())
+	}
+}
+
+// selectMirrorTopics returns the mirror and the selected topics, each once.
+func (d *decision) selectMirrorTopics(q MirrorSelection) (m *metadata.Mirror, topics []metadata.MirrorTopic, f *apiError) {
+	if m, f = d.mirror(q.Mirror); f != nil {
+		return nil, nil, f
+	}
+	if q.All {
+		for _, mt := range d.image.MirrorTopics(m.Name) {
+			topics = append(topics, mt)
+		}
+		return m, topics, nil
+	}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(q.Topics))) {
+		_, mt := d.mirrorTopicNamed(name)
+		if mt.Mirror != m.Name {
+			return nil, nil, reject(wire.UnknownTopicOrPartition, "Mirror %s has no topic %s. Run brolga mirror status.", m.Name, name)
+		}
+		topics = append(topics, mt)
+	}
+	return m, topics, nil
+}
+
+// mirrorTopicNamed returns a topic, or nil, and its state, which is zero if it has never been mirrored.
+func (d *decision) mirrorTopicNamed(name string) (t *metadata.Topic, mt metadata.MirrorTopic) {
+	if t = d.image.TopicByName(name); t != nil {
+		mt, _ = d.image.MirrorTopic(t.ID)
+	}
+	return t, mt
+}
+
+func (d *decision) createMirror(broker int32, q MirrorDefinition) *apiError {
+	if old := d.image.Mirror(q.Name); old != nil {
+		same := *old
+		same.SourceClusterID, same.MirrorSettings, same.Reverse = q.SourceClusterID, q.Settings, q.Reverse
+		same.Ended = false
+		if same.Equal(old) {
+			return nil // a retry
+		}
+		return reject(wire.DuplicateResource, "Mirror %s already exists. Update or delete it, or choose another name.", q.Name)
+	}
+	jump := minProducerIDJump + d.Rand.Int64N(maxProducerIDJump-minProducerIDJump)
+	switch {
+	case metadata.InvalidTopicNameReason(q.Name) != "":
+		return reject(wire.InvalidRequest, "Invalid mirror name: use up to 249 letters, digits, dots, underscores and dashes.")
+	case q.SourceClusterID == "" || q.SourceClusterID == d.ClusterID:
+		return reject(wire.InvalidRequest, "The source must be a cluster with another ID. Check bootstrap.servers in %s.properties.", q.Name)
+	case d.image.MirrorCount() >= maxMirrors:
+		return reject(wire.PolicyViolation, "A cluster can have at most %d mirrors. Delete those that are no longer needed.", maxMirrors)
+	case d.image.NextProducerID() > math.MaxInt64/2:
+		return reject(wire.PolicyViolation, "The cluster has too few producer IDs left for another mirror. Use MirrorMaker.")
+	}
+	m := &metadata.Mirror{Name: q.Name, SourceClusterID: q.SourceClusterID, MirrorSettings: q.Settings, Reverse: q.Reverse,
+		Coordinator: NoBroker, Version: d.end + 1, CreatedMs: d.Runtime.Now().UnixMilli()}
+	floor := d.image.NextProducerID() + jump
+	d.add(m.Record())
+	d.add(&wire.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: floor})
+	d.add(&wire.ProducerIdJumpRecord{Floor: floor, Skipped: d.image.ProducerIDJump().Skipped + jump})
+	return d.checkMirrorSettings(broker, m)
+}
+
+func (d *decision) updateMirror(broker int32, q MirrorDefinition) *apiError {
+	m, f := d.mirror(q.Name)
+	if f != nil {
+		return f
+	}
+	if q.SourceClusterID != "" && q.SourceClusterID != m.SourceClusterID {
+		return reject(wire.InconsistentClusterId, "Mirror %s copies cluster %s. Check its bootstrap.servers.", m.Name, m.SourceClusterID)
+	}
+	m.MirrorSettings = q.Settings
+	d.setMirror(m)
+	return d.checkMirrorSettings(broker, m)
+}
+
+func (d *decision) checkMirrorSettings(broker int32, m *metadata.Mirror) *apiError {
+	if err := m.CheckFilters(); err != nil {
+		return reject(wire.InvalidRequest, "Invalid %v. Use a regular expression, such as 'orders.*'.", err)
+	}
+	a := newAlteration(metadata.Resource{Type: metadata.TopicResource, Name: m.Name}, nil)
+	for _, key := range slices.Sorted(maps.Keys(m.Configs)) {
+		if config.MirroredTopicConfig(key) {
+			return reject(wire.InvalidConfig, "This config is copied. Change %s in the source cluster.", key)
+		}
+		a.set(key, new(m.Configs[key]))
+	}
+	switch {
+	case m.Throttle < 0:
+		return reject(wire.InvalidRequest, "The throttle cannot be negative. For no limit, use none.")
+	case m.ReplicationFactor < 0 || int(m.ReplicationFactor) > d.image.BrokerCount():
+		return reject(wire.InvalidReplicationFactor, "Use a replication factor between 1 and the number of brokers.")
+	case len(wire.AppendMetadataRecord(nil, m.Record(), 0)) > maxMirrorBytes:
+		return reject(wire.InvalidRequest, "The settings of a mirror can have at most %d bytes. Use shorter filters.", maxMirrorBytes)
+	}
+	return d.checkAlteration(Caller{Broker: broker}, a)
+}
+
+func (d *decision) pauseMirror(_ int32, q MirrorSelection) *apiError {
+	return d.switchMirror(q, metadata.MirrorPaused)
+}
+
+func (d *decision) resumeMirror(_ int32, q MirrorSelection) *apiError {
+	return d.switchMirror(q, metadata.Mirroring)
+}
+
+// switchMirror pauses or resumes topics. A failed topic can be paused, so that it does not delay group offsets, but remains failed.
+func (d *decision) switchMirror(q MirrorSelection, to metadata.MirrorState) *apiError {
+	m, topics, f := d.selectMirrorTopics(q)
+	switch {
+	case f != nil:
+		return f
+	case q.All:
+		m.Paused = to == metadata.MirrorPaused
+		d.setMirror(m)
+	case m.Paused && to == metadata.Mirroring:
+		return reject(wire.PolicyViolation, "All of mirror %s is paused. Resume it without --topics.", m.Name)
+	}
+	for _, mt := range topics {
+		if !mt.State.Copy() || d.full() {
+			continue
+		}
+		mt.State = to
+		if to == metadata.Mirroring && mt.Cause != "" {
+			mt.State = metadata.MirrorFailed
+		}
+		d.setMirrorTopic(mt)
+	}
+	return nil
+}
+
+func (d *decision) readmitMirrorTopics(_ int32, q MirrorSelection) *apiError {
+	m, f := d.mirror(q.Mirror)
+	if f != nil {
+		return f
+	}
+	for _, name := range q.Topics {
+		switch _, released := d.image.MirrorRelease(m.Name, name); {
+		case !released || d.full():
+		case m.Ended || !m.MatchesTopic(name):
+			return reject(wire.PolicyViolation, "Mirror %s has failed over or no longer selects topic %s. Update it or create a new one.",
+				m.Name, name)
+		case d.image.TopicByName(name) != nil:
+			return reject(wire.TopicAlreadyExists, "Topic %s is writable here. To replace it, %s.", name, adminapi.SecondAttemptAdvice)
+		default:
+			d.add(&wire.MirrorReleaseRecord{Mirror: m.Name, Topic: name})
+		}
+	}
+	return nil
+}
+
+func (d *decision) deleteMirror(_ int32, q MirrorSelection) *apiError {
+	if _, f := d.mirror(q.Mirror); f != nil {
+		return f
+	}
+	for t, mt := range d.image.MirrorTopics(q.Mirror) {
+		if mt.State.Attached() {
+			return reject(wire.PolicyViolation, "Topic %s of mirror %s is %v. To keep the topics, run brolga mirror promote %s first. "+
+				"To discard them, pause the mirror, save what the source lacks, and delete them.", t.Name, q.Mirror, mt.State, q.Mirror)
+		}
+	}
+	d.add(&wire.MirrorRecord{Name: q.Mirror, Removed: true})
+	return nil
+}
+
+func (d *decision) claimMirror(broker int32, q MirrorSelection) *apiError {
+	m, f := d.mirror(q.Mirror)
+	if f != nil {
+		return f
+	}
+	if coordinator, _ := d.image.MirrorCoordinator(); coordinator != broker {
+		return reject(wire.InvalidUpdateVersion, "Broker %d does not coordinate mirrors. Run the command again.", broker)
+	}
+	m.Coordinator, m.Version = broker, d.end+1
+	d.add(m.Record())
+	return nil
+}

@@ -1,0 +1,142 @@
+package controller
+
+import (
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// CreatePartitions adds partitions to topics, in one batch (KIP-195). Errors are reported per topic in the response.
+func (c *Controller) CreatePartitions(caller Caller, req *wire.CreatePartitionsRequest) (*wire.CreatePartitionsResponse, error) {
+	return decide(c, func(d *decision) (*wire.CreatePartitionsResponse, error) {
+		d.caller = caller
+		resp := &wire.CreatePartitionsResponse{}
+		f := d.tooManyAdditional(req)
+		if f == nil {
+			d.createPartitions(req, resp)
+			f = d.tooLarge()
+		}
+		if f != nil {
+			resp.Results = nil
+			for i := range req.Topics {
+				resp.Results = append(resp.Results, partitionsResult(req.Topics[i].Name, f))
+			}
+		}
+		if f != nil || req.ValidateOnly {
+			d.records = nil
+		}
+		return resp, nil
+	})
+}
+
+// tooManyAdditional rejects a request that adds too many partitions in total, before any memory is allocated for them.
+func (d *decision) tooManyAdditional(req *wire.CreatePartitionsRequest) *apiError {
+	total := 0
+	for i := range req.Topics {
+		requested := &req.Topics[i]
+		if t := d.image.TopicByName(requested.Name); t != nil {
+			total += max(0, int(requested.Count)-t.PartitionCount())
+		}
+	}
+	if total > maxNewPartitions {
+		return reject(wire.PolicyViolation, "Excessively large number of additional partitions per request.")
+	}
+	return nil
+}
+
+func partitionsResult(name string, f *apiError) wire.CreatePartitionsResponseCreatePartitionsTopicResult {
+	code, text := f.parts()
+	return wire.CreatePartitionsResponseCreatePartitionsTopicResult{Name: name, ErrorCode: code, ErrorMessage: text}
+}
+
+func (d *decision) createPartitions(req *wire.CreatePartitionsRequest, resp *wire.CreatePartitionsResponse) {
+	count := make(map[string]int, len(req.Topics))
+	for i := range req.Topics {
+		count[req.Topics[i].Name]++
+	}
+	for i := range req.Topics {
+		requested := &req.Topics[i]
+		switch n := count[requested.Name]; {
+		case n < 0: // duplicate that was already reported
+			continue
+		case n > 1:
+			count[requested.Name] = -1
+			resp.Results = append(resp.Results, partitionsResult(requested.Name, reject(wire.InvalidRequest, "Duplicate topic name.")))
+			continue
+		}
+		before := len(d.records)
+		f := d.checkNotMirrored(requested.Name)
+		if f == nil {
+			f = d.addPartitions(requested)
+		}
+		if f != nil {
+			d.records = d.records[:before]
+		}
+		resp.Results = append(resp.Results, partitionsResult(requested.Name, f))
+	}
+}
+
+func (d *decision) addPartitions(requested *wire.CreatePartitionsRequestCreatePartitionsTopic) *apiError {
+	t := d.image.TopicByName(requested.Name)
+	if t == nil {
+		return rejectWithoutMessage(wire.UnknownTopicOrPartition)
+	}
+	has, want := t.PartitionCount(), int(requested.Count)
+	switch {
+	case want > has && isCoordinatorTopic(t.Name):
+		// Kafka allows this, but most groups then lose their state because their IDs hash to a different partition.
+		return reject(wire.InvalidPartitions, "The number of partitions of %s cannot be changed: group IDs and transactional IDs are "+
+			"mapped to partitions by the partition count, so existing state would no longer be found.", t.Name)
+	case want == has:
+		return reject(wire.InvalidPartitions, "Topic already has %d partition(s).", has)
+	case want < has:
+		return reject(wire.InvalidPartitions, "The topic %s currently has %d partition(s); %d would not be an increase.", t.Name, has, want)
+	case requested.Assignments != nil && len(requested.Assignments) != want-has:
+		return reject(wire.InvalidReplicaAssignment, "Attempted to add %d additional partition(s), but only %d assignment(s) were specified.",
+			want-has, len(requested.Assignments))
+	}
+	if has == 0 {
+		return rejectWithoutMessage(wire.UnknownServerError) // brolga never creates a topic without partitions
+	}
+	if f := checkPartitionNames(t.Name, want); f != nil {
+		return f
+	}
+	replicas := reassignedSize(t.Partition(0))
+	added, f := d.assignAdditional(requested, has, want-has, replicas)
+	if f == nil {
+		f = d.admitPartitions(added)
+	}
+	if f != nil {
+		return f
+	}
+	for i, a := range added {
+		d.addPartition(t.ID, has+i, a)
+	}
+	return nil
+}
+
+func (d *decision) assignAdditional(
+	requested *wire.CreatePartitionsRequestCreatePartitionsTopic, first, n, replicas int,
+) ([]assignment, *apiError) {
+	if requested.Assignments == nil {
+		return d.place(n, replicas)
+	}
+	added := make([]assignment, n)
+	for i := range added {
+		a, f := d.clientAssignment(first+i, requested.Assignments[i].BrokerIds, replicas)
+		if f != nil {
+			return nil, f
+		}
+		added[i] = a
+	}
+	return added, nil
+}
+
+// isCoordinatorTopic reports whether coordinators store their state in the topic. Keys are mapped to its partitions by
+// the partition count.
+func isCoordinatorTopic(topic string) bool {
+	switch topic {
+	case metadata.OffsetsTopic, metadata.TransactionTopic, metadata.ShareStateTopic:
+		return true
+	}
+	return false
+}

@@ -1,0 +1,134 @@
+package controller
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// restoreBatchBytes is the size at which a batch of a restored cluster's bootstrap records is full.
+const restoreBatchBytes = 1 << 20
+
+// restores reports whether the bootstrap records come from a backup.
+func (m *machine) restores() bool {
+	return slices.ContainsFunc(m.Bootstrap, func(r wire.Record) bool {
+		_, ok := r.(*wire.RestoreRecord)
+		return ok
+	})
+}
+
+// submitRestore writes the bootstrap records of a restored cluster, in one transaction of several batches. If an earlier
+// controller has left its transaction open, it aborts that and starts over.
+func (m *machine) submitRestore() {
+	d := &decision{machine: m, image: m.image()}
+	m.Log.Info("Restoring the metadata from a backup", "records", len(m.Bootstrap), "restarted", d.image.InTransaction())
+	if d.image.InTransaction() {
+		d.add(&wire.AbortTransactionRecord{})
+	}
+	level := d.bootstrap()
+	d.skipLostSchemaIDs()
+	for i, r := range d.records {
+		if s, ok := r.(*wire.StorageRecord); ok && s.StorageId.IsZero() {
+			state := *s
+			state.StorageId = m.NewUUID()
+			d.records[i] = &state
+		}
+	}
+	m.shard.Submit(m.restoreBatch(d.encode(level), m.batchRecords), nil)
+}
+
+// restoreBatch returns the decision that appends the next batch of at most limit records.
+func (m *machine) restoreBatch(records []shard.Record, limit int) shard.Decide {
+	n := 0
+	for size := 0; n < min(limit, len(records)) && size < restoreBatchBytes; n++ {
+		size += len(records[n].Value)
+	}
+	done := func(err error) {
+		switch {
+		case errors.Is(err, shard.ErrOverloaded):
+			m.shard.Schedule(new(workTimer), workRetryMs, m.restoreBatch(records, limit))
+		case errors.Is(err, shard.ErrTooLarge) && n > 1:
+			m.shard.Submit(m.restoreBatch(records, n/2), nil)
+		case err == nil && n < len(records):
+			m.shard.Submit(m.restoreBatch(records[n:], limit), nil)
+		case err == nil:
+			m.shard.Submit(m.activate, nil)
+		default:
+			m.becameActive(err)
+		}
+	}
+	return func(int64) shard.Result { return shard.Result{Records: records[:n:n], Done: done} }
+}
+
+// neverLed reports whether a restored partition is still waiting for its first leader. Its replicas have no records yet, so
+// a broker that registers for the first time cannot have lost any.
+func (d *decision) neverLed(p *metadata.Partition) bool {
+	if p.Leader != metadata.NoLeader || len(p.ISR) < 2 {
+		return false
+	}
+	r := d.image.Restore()
+	return !r.BackupID.IsZero() && p.LeaderEpoch == r.LeaderEpoch
+}
+
+// dropAbsentReplicas removes the brokers that have not started from the ISR of a restored partition that is about to get its
+// first leader. They would otherwise delay acks=all writes for replica.lag.time.max.ms.
+func (c *partitionChange) dropAbsentReplicas() {
+	if !c.d.neverLed(c.from) {
+		return
+	}
+	if present := slices.DeleteFunc(slices.Clone(c.isr), func(id int32) bool { return !c.acceptable(id) }); len(present) > 0 {
+		c.isr = present
+	}
+}
+
+// FinishRestoreOperation is the operation of ChangeStorage that resumes the retention and offset expiry of restored topics. It
+// takes the topic defaults that all brokers share, by key, and returns FinishedRestore.
+const FinishRestoreOperation = "restore.finish"
+
+// FinishedRestore is the result of FinishRestoreOperation.
+type FinishedRestore struct {
+	// Topics is the number of topics that were changed. If More is set, the operation must be repeated for the rest.
+	Topics int  `json:"topics"`
+	More   bool `json:"more,omitempty"`
+}
+
+func (d *decision) finishRestore(broker int32, defaults map[string]string) (result FinishedRestore, _ *apiError) {
+	for t := range d.image.Topics() {
+		for _, p := range t.Partitions() {
+			if slices.ContainsFunc(p.Replicas, func(replica int32) bool { return d.image.Broker(replica) == nil }) {
+				defaults = nil // a broker that has never started may have other defaults, and any topic may move to it
+			}
+		}
+	}
+	for id, inherited := range d.image.SuspendedTopics() {
+		if result.More = d.full(); result.More {
+			break
+		}
+		t := d.image.TopicByID(id)
+		for _, key := range inherited { // the topic follows an equal default again, which changes no effective value
+			if value, known := defaults[key]; known && value == d.image.Config(metadata.TopicResource, t.Name)[key] {
+				d.add(&wire.ConfigRecord{ResourceType: metadata.TopicResource, ResourceName: t.Name, Name: key})
+			}
+		}
+		d.add(&wire.RestoredTopicRecord{TopicId: id, Finished: true})
+		result.Topics++
+	}
+	if result.Topics > 0 {
+		d.Log.Info("Resuming the retention of restored topics", "topics", result.Topics, "broker", broker)
+	}
+	return result, nil
+}
+
+// FinishRestore runs FinishRestoreOperation until no topic is left, and returns the number of topics.
+func (c StorageClient) FinishRestore(defaults map[string]string) (topics int, err error) {
+	for step := (FinishedRestore{More: true}); step.More; topics += step.Topics {
+		step = FinishedRestore{}
+		if err := c.Call(FinishRestoreOperation, defaults, &step); err != nil {
+			return topics, err
+		}
+	}
+	return topics, nil
+}

@@ -1,0 +1,143 @@
+package controller
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// CreateRestoredTopic is the operation of ChangeStorage that creates a topic together with its manifest pointers, and suspends
+// its retention. It takes a TopicRestore and returns a TopicRestored. Besides the errors of CreateTopics, it fails with
+// INVALID_UPDATE_VERSION if garbage collection may delete objects that the pointers need.
+const CreateRestoredTopic = "restore.topic"
+
+// TopicRestore describes a topic to create from a backup.
+type TopicRestore struct {
+	// BackupID is the backup that keeps the shared objects from being deleted.
+	BackupID wire.UUID `json:"BackupID"`
+	Name     string    `json:"Name"`
+	// TopicID is new. The broker chooses it, because the manifests contain it.
+	TopicID wire.UUID         `json:"TopicID"`
+	Configs map[string]string `json:"Configs"`
+	// ReplicationFactor is reduced if the cluster has fewer brokers that accept replicas.
+	ReplicationFactor int `json:"ReplicationFactor"`
+	// LeaderEpoch is the first leader epoch of every partition. It must exceed the epochs in Logs.
+	LeaderEpoch int32 `json:"LeaderEpoch"`
+	// Logs has the pointer of each partition. All objects that the backup lacks have the generation of their manifest.
+	Logs []RemoteLogDocument `json:"Logs"`
+	// ValidateOnly checks everything except TopicID and the contents of Logs, and changes nothing.
+	ValidateOnly bool `json:"ValidateOnly"`
+}
+
+// RemoteLogDocument is the form of a metadata.RemoteLog in ChangeStorage.
+type RemoteLogDocument struct {
+	Manifest    ManifestDocument `json:"Manifest"`
+	StartOffset int64            `json:"StartOffset"`
+	EndOffset   int64            `json:"EndOffset"`
+	LastEpoch   int32            `json:"LastEpoch"`
+	Bytes       int64            `json:"Bytes"`
+	Version     int64            `json:"Version"`
+}
+
+// ManifestDocument is the form of a metadata.ManifestLocation in ChangeStorage. The two are convertible.
+type ManifestDocument struct {
+	Object     wire.UUID `json:"Object"`
+	Generation int32     `json:"Generation"`
+	Offset     int32     `json:"Offset"`
+	Length     int32     `json:"Length"`
+}
+
+// RemoteLogDocuments converts manifest pointers for TopicRestore.Logs.
+func RemoteLogDocuments(logs []metadata.RemoteLog) []RemoteLogDocument {
+	documents := make([]RemoteLogDocument, len(logs))
+	for i, l := range logs {
+		documents[i] = RemoteLogDocument{ManifestDocument(l.Manifest), l.StartOffset, l.EndOffset, l.LastEpoch, l.Bytes, l.Version}
+	}
+	return documents
+}
+
+// RemoteLog returns the manifest pointer that the document describes.
+func (l RemoteLogDocument) RemoteLog() metadata.RemoteLog {
+	return metadata.RemoteLog{
+		Manifest: metadata.ManifestLocation(l.Manifest), StartOffset: l.StartOffset, EndOffset: l.EndOffset,
+		LastEpoch: l.LastEpoch, Bytes: l.Bytes, Version: l.Version,
+	}
+}
+
+// TopicRestored is the result of CreateRestoredTopic.
+type TopicRestored struct {
+	ReplicationFactor int `json:"ReplicationFactor"`
+}
+
+func (d *decision) createRestoredTopic(broker int32, r TopicRestore) (TopicRestored, *apiError) {
+	if t := d.image.TopicByID(r.TopicID); t != nil && t.Name == r.Name { // a retry after a lost response
+		return TopicRestored{len(t.Partition(0).Replicas)}, nil
+	}
+	if f := d.checkTopicRestore(&r); f != nil {
+		return TopicRestored{}, f
+	}
+	replicas := min(r.ReplicationFactor, max(newPlacer(d.image, d.Rand).Total, 1))
+	t := wire.CreateTopicsRequestCreatableTopic{Name: r.Name, NumPartitions: int32(len(r.Logs)), ReplicationFactor: int16(replicas)}
+	for _, key := range slices.Sorted(maps.Keys(r.Configs)) {
+		t.Configs = append(t.Configs, topicConfigs(key, r.Configs[key])...)
+	}
+	caller := Caller{ClientID: CreateRestoredTopic, Broker: broker}
+	configs, partitions, f := d.planTopic(caller, &t)
+	if f != nil {
+		return TopicRestored{}, f
+	}
+	d.addTopic(r.Name, r.TopicID, configs, partitions)
+	if f := d.tooLarge(); f != nil || r.ValidateOnly {
+		d.records = nil
+		return TopicRestored{replicas}, f
+	}
+	for _, record := range d.records {
+		if p, ok := record.(*wire.PartitionRecord); ok {
+			p.LeaderEpoch = r.LeaderEpoch
+		}
+	}
+	for i := range r.Logs {
+		l := r.Logs[i].RemoteLog()
+		if f := d.checkRestoredLog(l, r.LeaderEpoch); f != nil {
+			return TopicRestored{}, f
+		}
+		l.Version = d.end + 1
+		d.add(new(l.Record(metadata.RemoteLogKey{TopicID: r.TopicID, Partition: int32(i)})))
+	}
+	d.add(&wire.RestoredTopicRecord{TopicId: r.TopicID})
+	d.restoreSchemaTopic(&r)
+	d.caller = caller
+	return TopicRestored{replicas}, nil
+}
+
+// checkTopicRestore makes the checks that the creation of an empty topic does not need.
+func (d *decision) checkTopicRestore(r *TopicRestore) *apiError {
+	switch _, registered := d.image.Backup(r.BackupID); {
+	case !registered:
+		return reject(wire.InvalidUpdateVersion, "The backup has expired or been deleted. Choose another one.")
+	case metadata.InternalTopic(r.Name) || r.Name == metadata.ClusterMetadataTopic:
+		return reject(wire.InvalidTopicException, "The name %s is reserved for an internal topic.", r.Name)
+	case len(r.Logs) > maxNewPartitions:
+		return reject(wire.PolicyViolation, "A topic with more than %d partitions cannot be created in one step.", maxNewPartitions)
+	case r.ReplicationFactor < 1 || !r.ValidateOnly && (r.TopicID.IsZero() || d.image.TopicByID(r.TopicID) != nil):
+		return reject(wire.InvalidRequest, "Invalid replication factor or topic ID.")
+	}
+	for b := range d.image.Brokers() {
+		if !b.Fenced && !b.HasStorage() {
+			return reject(wire.InvalidConfig, "Broker %d cannot read backups. Set storage.url on every broker.", b.ID)
+		}
+	}
+	return nil
+}
+
+func (d *decision) checkRestoredLog(l metadata.RemoteLog, leaderEpoch int32) *apiError {
+	switch generation := d.image.Storage().Generation; {
+	case !l.Valid() || l.Manifest.Generation > generation || leaderEpoch <= max(l.LastEpoch, -1):
+		return reject(wire.InvalidRequest, "Invalid manifest pointer.")
+	case !l.Empty() && l.Manifest.Generation < generation-1:
+		return reject(wire.InvalidUpdateVersion, "The restore took so long that garbage collection may delete its objects. Run it again.")
+	}
+	return nil
+}

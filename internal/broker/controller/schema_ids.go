@@ -1,0 +1,224 @@
+package controller
+
+import (
+	"math"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Limits of a metadata.SchemaUsage. Beyond maxSchemaFingerprints, IDs are reserved without their fingerprints.
+const (
+	maxSchemaTopics       = 10_000
+	maxSchemaContexts     = 10_000
+	maxSchemaFingerprints = 100_000
+	maxSchemaContextBytes = 1024
+)
+
+// ReserveSchemaID implements adminapi.SchemaReserveOperation.
+func (c *Controller) ReserveSchemaID(q adminapi.SchemaReservation) (adminapi.SchemaReserved, error) {
+	return decide(c, func(d *decision) (result adminapi.SchemaReserved, _ error) {
+		counter, err := d.schemaCounter(q.SchemaTopic, q.Context)
+		if err != nil {
+			return result, err
+		}
+		topic, skipped, err := d.observeSchemaLog(q.SchemaTopic, q.Log)
+		if err != nil {
+			return result, err
+		}
+		d.setSchemaTopic(topic)
+		result.ID = q.ID
+		if q.ID <= 0 {
+			if result.ID, err = d.nextSchemaID(&counter, &q, skipped); err != nil {
+				return result, err
+			}
+		} else if was, ok := counter.Fingerprint(q.ID); ok && was != q.Fingerprint && was != q.Original {
+			return result, wire.Errorf(wire.PolicyViolation, "Id %d in context %s was given to another schema. Records may still "+
+				"refer to it, so it cannot be reused; import into another context.", q.ID, q.Context)
+		}
+		d.addSchemaIDs(&counter, adminapi.SchemaIDs{
+			SchemaTopic: q.SchemaTopic, Context: q.Context, Highest: q.Highest,
+			IDs: []adminapi.SchemaID{{ID: result.ID, Fingerprint: q.Fingerprint}},
+		})
+		d.chargeSchemaUsage(q.SchemaTopic)
+		return result, nil
+	})
+}
+
+// nextSchemaID returns the ID for a new schema. If that skips IDs, it updates counter.Skipped.
+func (d *decision) nextSchemaID(counter *metadata.SchemaCounter, q *adminapi.SchemaReservation, skipped int64) (int32, error) {
+	// A retry, or another node with the same schema, gets the same ID.
+	for id, fingerprint := range counter.FingerprintsFrom(q.Highest) {
+		if id > q.Highest && fingerprint == q.Fingerprint {
+			return id, nil
+		}
+	}
+	highest := max(counter.Highest, q.Highest, d.image.SchemaIDFloor())
+	if highest == math.MaxInt32 {
+		return 0, wire.Errorf(wire.PolicyViolation, "Context %s has used up its schema IDs.", q.Context)
+	}
+	gap := min(skipped-counter.Skipped, int64(math.MaxInt32-highest)/2)
+	counter.Skipped = skipped
+	return highest + int32(gap) + 1, nil
+}
+
+// RecordSchemaIDs implements adminapi.SchemaRecordOperation.
+func (c *Controller) RecordSchemaIDs(q adminapi.SchemaIDs) (struct{}, error) {
+	return decide(c, func(d *decision) (struct{}, error) {
+		counter, err := d.schemaCounter(q.SchemaTopic, q.Context)
+		if err == nil {
+			d.addSchemaIDs(&counter, q)
+			d.chargeSchemaUsage(q.SchemaTopic)
+		}
+		return struct{}{}, err
+	})
+}
+
+// CheckpointSchemas implements adminapi.SchemaCheckpointOperation.
+func (c *Controller) CheckpointSchemas(q adminapi.SchemaCheckpoint) (struct{}, error) {
+	return decide(c, func(d *decision) (struct{}, error) {
+		t, _, err := d.observeSchemaLog(q.SchemaTopic, q.Log)
+		if err != nil {
+			return struct{}{}, err
+		}
+		if t.TopicId == q.Log.TopicID && q.Log.LeaderEpoch >= t.LeaderEpoch {
+			t.LeaderEpoch = q.Log.LeaderEpoch
+			t.EndOffset = max(t.EndOffset, q.Log.EndOffset)
+			t.Unread = false
+			t.Truncated = t.Truncated && !q.AcceptLoss
+		}
+		d.setSchemaTopic(t)
+		d.chargeSchemaUsage(q.SchemaTopic)
+		return struct{}{}, nil
+	})
+}
+
+// checkSchemaTopic returns an error if nothing can be stored for a registry.
+func (d *decision) checkSchemaTopic(q adminapi.SchemaTopic) error {
+	name := q.Topic
+	switch _, known := d.image.SchemaTopic(name); {
+	case !d.image.HasOwnFormats():
+		return wire.Errorf(wire.UnsupportedVersion, "%s", metadata.OwnFormatsRequired("reserved schema IDs"))
+	case known:
+	case d.image.TopicByName(name) == nil:
+		return wire.Errorf(wire.UnknownTopicOrPartition, "The schema registry's topic does not exist.")
+	case d.schemaRoom(q).Topics <= 0:
+		return wire.Errorf(wire.PolicyViolation, "Too many topics have stored schemas. Use one of them, or the topic %s.", metadata.SchemasTopic)
+	}
+	return nil
+}
+
+// schemaCounter returns the counter of a context, or an error if it cannot be stored.
+func (d *decision) schemaCounter(q adminapi.SchemaTopic, context string) (metadata.SchemaCounter, error) {
+	counter, ok := d.image.SchemaCounter(metadata.SchemaContext{Topic: q.Topic, Name: context})
+	switch {
+	case ok:
+	case len(context) > maxSchemaContextBytes:
+		return counter, wire.Errorf(wire.PolicyViolation, "The name of a context can have at most %d bytes.", maxSchemaContextBytes)
+	case d.schemaRoom(q).Contexts <= 0, q.Topic != metadata.SchemasTopic && d.image.SchemaContexts(q.Topic) >= maxContextsPerCustomTopic:
+		return counter, wire.Errorf(wire.PolicyViolation, "This registry cannot reserve schema IDs for more contexts. Use an existing context.")
+	}
+	return counter, d.checkSchemaTopic(q)
+}
+
+// addSchemaIDs reserves the IDs that are not reserved yet. A fingerprint is never replaced.
+func (d *decision) addSchemaIDs(counter *metadata.SchemaCounter, q adminapi.SchemaIDs) {
+	r := &wire.SchemaIdsRecord{Topic: q.Topic, Context: q.Context, Highest: max(counter.Highest, q.Highest), Skipped: counter.Skipped}
+	room := d.schemaRoom(q.SchemaTopic).Fingerprints
+	for _, id := range q.IDs {
+		r.Highest = max(r.Highest, id.ID)
+		if _, ok := counter.Fingerprint(id.ID); !ok && len(r.Ids) < room {
+			r.Ids = append(r.Ids, wire.SchemaFingerprint{Id: id.ID, Fingerprint: id.Fingerprint})
+		}
+	}
+	if r.Highest > counter.Highest || len(r.Ids) > 0 {
+		d.add(r)
+	}
+}
+
+// observeSchemaLog compares a registry's log with what it is known to have had. It returns the state to store, and the
+// resulting Image.SkippedSchemaIDs.
+func (d *decision) observeSchemaLog(q adminapi.SchemaTopic, log adminapi.SchemaLog) (t wire.SchemaTopicRecord, skipped int64, _ error) {
+	name := q.Topic
+	if err := d.checkSchemaTopic(q); err != nil {
+		return t, 0, err
+	}
+	if current := d.image.TopicByName(name); current == nil || current.ID != log.TopicID {
+		return t, 0, wire.Errorf(wire.UnknownTopicOrPartition, "The schema registry's topic has been deleted.")
+	}
+	t, known := d.image.SchemaTopic(name)
+	skipped = d.image.SkippedSchemaIDs()
+	if t.TopicId != log.TopicID {
+		if known && !log.Owned { // any client may have created this topic by asking for it
+			return t, skipped, nil
+		}
+		return wire.SchemaTopicRecord{Topic: name, TopicId: log.TopicID, StartOffset: log.StartOffset}, d.skipUnreadSchemas(t), nil
+	}
+	if log.StartOffset > t.StartOffset {
+		t.StartOffset = log.StartOffset
+		t.Truncated = true
+		skipped = d.skipUnreadSchemas(t)
+	}
+	// Within one epoch, a shorter log is only an older observation.
+	if log.LeaderEpoch > t.LeaderEpoch && log.EndOffset < t.EndOffset {
+		t.LeaderEpoch, t.EndOffset = log.LeaderEpoch, log.EndOffset
+		t.Truncated = true
+	}
+	return t, skipped, nil
+}
+
+// skipUnreadSchemas skips IDs if a topic that has lost records was never read. It returns the resulting Image.SkippedSchemaIDs.
+func (d *decision) skipUnreadSchemas(lost wire.SchemaTopicRecord) int64 {
+	skipped := d.image.SkippedSchemaIDs()
+	if lost.Unread {
+		skipped += metadata.SchemaIDGap(0)
+		d.add(&wire.SchemaIdsRecord{Skipped: skipped})
+	}
+	return skipped
+}
+
+func (d *decision) setSchemaTopic(t wire.SchemaTopicRecord) {
+	if before, _ := d.image.SchemaTopic(t.Topic); before != t {
+		d.add(&t)
+	}
+}
+
+// noteSchemasTopic belongs to the batch that finalizes metadata.OwnFormatsLevel. It protects the existing IDs until a registry
+// has reported them.
+func (d *decision) noteSchemasTopic() {
+	_, reported := d.image.SchemaTopic(metadata.SchemasTopic)
+	if t := d.image.TopicByName(metadata.SchemasTopic); t != nil && !reported {
+		d.add(&wire.SchemaTopicRecord{Topic: t.Name, TopicId: t.ID, Unread: true})
+	}
+}
+
+// restoreSchemaTopic makes a restored topic the successor of the registry's topic with its name, if there was one.
+func (d *decision) restoreSchemaTopic(r *TopicRestore) {
+	lost, ok := d.image.SchemaTopic(r.Name)
+	if !ok && r.Name == metadata.SchemasTopic {
+		// The topic was lost before IDs were reserved, so nothing is known of those that are newer than the backup.
+		lost.Unread = true
+	}
+	if ok || lost.Unread {
+		d.skipUnreadSchemas(lost)
+		d.add(&wire.SchemaTopicRecord{Topic: r.Name, TopicId: r.TopicID, StartOffset: r.Logs[0].StartOffset})
+	}
+}
+
+// skipLostSchemaIDs adds a gap to the bootstrap records of a restored cluster. The plan cannot contain it, because it depends
+// on the time and every node must compute the same plan.
+func (d *decision) skipLostSchemaIDs() {
+	var age time.Duration
+	for _, r := range d.records {
+		if restore, ok := r.(*wire.RestoreRecord); ok {
+			age = d.Runtime.Now().Sub(time.UnixMilli(restore.BackupTimeMs))
+		}
+	}
+	for i, r := range d.records {
+		if ids, ok := r.(*wire.SchemaIdsRecord); ok && ids.Topic == "" {
+			d.records[i] = &wire.SchemaIdsRecord{Skipped: ids.Skipped + metadata.SchemaIDGap(age)}
+		}
+	}
+}

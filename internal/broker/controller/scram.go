@@ -1,0 +1,159 @@
+package controller
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"crypto/sha512"
+	"hash"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Limits of a SCRAM credential's iterations (RFC 7677; Kafka's ScramMechanism and
+// ScramControlManager).
+const (
+	minScramIterations = 4096
+	maxScramIterations = 16384
+)
+
+// scramHash returns the hash function of a mechanism, nil for an unknown one.
+func scramHash(mechanism int8) func() hash.Hash {
+	switch mechanism {
+	case 1:
+		return sha256.New
+	case 2:
+		return sha512.New
+	}
+	return nil
+}
+
+// AlterUserScramCredentials stores and deletes SCRAM credentials (KIP-554). A request may contain at most one change
+// per user, and each change succeeds or fails independently.
+func (c *Controller) AlterUserScramCredentials(
+	_ Caller, req *wire.AlterUserScramCredentialsRequest,
+) (*wire.AlterUserScramCredentialsResponse, error) {
+	return decide(c, func(d *decision) (*wire.AlterUserScramCredentialsResponse, error) {
+		changes := make(scramChanges, len(req.Deletions)+len(req.Upsertions))
+		for i := range req.Deletions {
+			del := &req.Deletions[i]
+			changes.add(del.Name, func() (wire.Record, *apiError) { return d.removeScram(del) })
+		}
+		for i := range req.Upsertions {
+			up := &req.Upsertions[i]
+			changes.add(up.Name, func() (wire.Record, *apiError) { return d.storeScram(up) })
+		}
+		resp := &wire.AlterUserScramCredentialsResponse{}
+		for _, user := range scramUsers(req) {
+			change := changes[user]
+			if change.err == nil {
+				d.add(change.record)
+			}
+			code, text := change.err.parts()
+			resp.Results = append(resp.Results, wire.AlterUserScramCredentialsResponseAlterUserScramCredentialsResult{
+				User: user, ErrorCode: code, ErrorMessage: text,
+			})
+		}
+		if f := d.tooLarge(); f != nil {
+			d.records = nil
+			for i := range resp.Results {
+				resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = f.code, f.text
+			}
+		}
+		return resp, nil
+	})
+}
+
+// scramChange is the result for one user: either a record or an error.
+type scramChange struct {
+	record wire.Record
+	err    *apiError
+}
+
+type scramChanges map[string]scramChange
+
+// add prepares a user's change. An earlier error for the user is preserved, and a second change for the same user fails
+// both.
+func (s scramChanges) add(user string, prepare func() (wire.Record, *apiError)) {
+	earlier, twice := s[user]
+	switch {
+	case earlier.err != nil:
+	case twice:
+		s[user] = scramChange{err: reject(wire.DuplicateResource, "A user credential cannot be altered twice in the same request")}
+	default:
+		record, f := prepare()
+		s[user] = scramChange{record, f}
+	}
+}
+
+// scramUsers returns the distinct users in a request, in order of first appearance.
+func scramUsers(req *wire.AlterUserScramCredentialsRequest) []string {
+	var users []string
+	seen := make(map[string]bool, len(req.Deletions)+len(req.Upsertions))
+	add := func(user string) {
+		if !seen[user] {
+			seen[user] = true
+			users = append(users, user)
+		}
+	}
+	for i := range req.Deletions {
+		add(req.Deletions[i].Name)
+	}
+	for i := range req.Upsertions {
+		add(req.Upsertions[i].Name)
+	}
+	return users
+}
+
+// checkScram rejects invalid user names and mechanisms.
+func (d *decision) checkScram(user string, mechanism int8) *apiError {
+	switch {
+	case !metadata.ScramSupported(d.image.Feature(metadata.MetadataVersion)):
+		return reject(wire.UnsupportedVersion, "The current metadata.version does not support SCRAM")
+	case user == "":
+		return reject(wire.UnacceptableCredential, "Username must not be empty")
+	case scramHash(mechanism) == nil:
+		return reject(wire.UnsupportedSaslMechanism, "Unknown SCRAM mechanism")
+	}
+	return nil
+}
+
+func (d *decision) removeScram(del *wire.AlterUserScramCredentialsRequestScramCredentialDeletion) (wire.Record, *apiError) {
+	if f := d.checkScram(del.Name, del.Mechanism); f != nil {
+		return nil, f
+	}
+	for c := range d.image.ScramCredentials() {
+		if c.User == del.Name && c.Mechanism == del.Mechanism {
+			return &wire.RemoveUserScramCredentialRecord{Name: del.Name, Mechanism: del.Mechanism}, nil
+		}
+	}
+	return nil, reject(wire.ResourceNotFound, "Attempt to delete a user credential that does not exist")
+}
+
+// storeScram derives the stored key and the server key from the salted password, which is not stored (RFC 5802, section
+// 3).
+func (d *decision) storeScram(up *wire.AlterUserScramCredentialsRequestScramCredentialUpsertion) (wire.Record, *apiError) {
+	f := d.checkScram(up.Name, up.Mechanism)
+	switch {
+	case f != nil:
+		return nil, f
+	case up.Iterations < minScramIterations:
+		return nil, reject(wire.UnacceptableCredential, "Too few iterations")
+	case up.Iterations > maxScramIterations:
+		return nil, reject(wire.UnacceptableCredential, "Too many iterations")
+	case len(up.SaltedPassword) == 0:
+		return nil, reject(wire.UnacceptableCredential, "The salted password must not be empty")
+	}
+	newHash := scramHash(up.Mechanism)
+	keyed := func(text string) []byte {
+		mac := hmac.New(newHash, up.SaltedPassword)
+		mac.Write([]byte(text))
+		return mac.Sum(nil)
+	}
+	stored := newHash()
+	stored.Write(keyed("Client Key"))
+	return &wire.UserScramCredentialRecord{
+		Name: up.Name, Mechanism: up.Mechanism, Salt: up.Salt, Iterations: up.Iterations,
+		StoredKey: stored.Sum(nil), ServerKey: keyed("Server Key"),
+	}, nil
+}

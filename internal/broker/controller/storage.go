@@ -1,0 +1,170 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// UpdateRemoteLogs commits the manifest pointers that partition leaders propose. Each update is a compare-and-set on
+// the leader epoch and the pointer's version. Its result is one of:
+//
+//   - FENCED_LEADER_EPOCH: the broker is not the leader in that epoch.
+//   - INVALID_UPDATE_VERSION: the pointer has changed, or a new object is so old that garbage collection may delete it.
+//   - INVALID_CONFIG: the topic is neither tiered nor being restored.
+//   - INVALID_REQUEST: the pointer is inconsistent, or one of its offsets would decrease.
+//   - UNKNOWN_TOPIC_ID or UNKNOWN_TOPIC_OR_PARTITION.
+func (c *Controller) UpdateRemoteLogs(_ Caller, req *wire.UpdateRemoteLogsRequest) (*wire.UpdateRemoteLogsResponse, error) {
+	if len(req.Updates) > wire.MaxRemoteLogUpdates {
+		return &wire.UpdateRemoteLogsResponse{ErrorCode: wire.InvalidRequest}, nil
+	}
+	return decide(c, func(d *decision) (*wire.UpdateRemoteLogsResponse, error) {
+		if code := d.checkStorageRequest(req.BrokerId, req.BrokerEpoch); code != wire.None {
+			return &wire.UpdateRemoteLogsResponse{ErrorCode: code}, nil
+		}
+		resp := &wire.UpdateRemoteLogsResponse{Results: make([]wire.ErrorCode, len(req.Updates))}
+		done := make(map[metadata.RemoteLogKey]bool, len(req.Updates))
+		for i := range req.Updates {
+			u := &req.Updates[i]
+			key := metadata.RemoteLogKey{TopicID: u.Log.TopicId, Partition: u.Log.PartitionId}
+			resp.Results[i] = wire.InvalidUpdateVersion // a second update of the same pointer has a stale version
+			if !done[key] {
+				resp.Results[i] = d.updateRemoteLog(req.BrokerId, u)
+			}
+			done[key] = true
+		}
+		if len(d.records) > 0 && d.image.Storage().ID == wire.ZeroUUID {
+			d.records = slices.Insert(d.records, 0, wire.Record(&wire.StorageRecord{StorageId: d.NewUUID(), Version: 1}))
+		}
+		return resp, nil
+	})
+}
+
+func (d *decision) checkStorageRequest(broker int32, epoch int64) wire.ErrorCode {
+	if _, f := d.brokerOf(broker, epoch); f != nil {
+		return f.code
+	}
+	if !d.image.HasOwnFormats() {
+		return wire.UnsupportedVersion
+	}
+	return wire.None
+}
+
+func (d *decision) updateRemoteLog(broker int32, u *wire.RemoteLogUpdate) wire.ErrorCode {
+	key, next := metadata.RemoteLogOf(&u.Log)
+	t := d.image.TopicByID(key.TopicID)
+	if t == nil {
+		return wire.UnknownTopicId
+	}
+	p := t.Partition(key.Partition)
+	current, exists := d.image.RemoteLog(key.TopicID, key.Partition)
+	generation := d.image.Storage().Generation
+	oldest := u.OldestGeneration
+	if !next.Empty() && next.Manifest != current.Manifest && (oldest < 0 || oldest > next.Manifest.Generation) {
+		oldest = next.Manifest.Generation
+	}
+	switch {
+	case p == nil:
+		return wire.UnknownTopicOrPartition
+	case p.Leader != broker || p.LeaderEpoch != u.LeaderEpoch:
+		return wire.FencedLeaderEpoch
+	case !exists && !config.IsTiered(d.image.Config(metadata.TopicResource, t.Name)):
+		return wire.InvalidConfig
+	case next.Version != current.Version:
+		return wire.InvalidUpdateVersion
+	case oldest >= 0 && oldest < generation-1:
+		return wire.InvalidUpdateVersion
+	case !next.Valid() || next.Manifest.Generation > generation || !exists && !next.Empty():
+		return wire.InvalidRequest
+	case next.StartOffset < current.StartOffset || next.EndOffset < current.EndOffset:
+		return wire.InvalidRequest
+	}
+	if !exists {
+		// Starting at the metadata offset ensures that no version is reused if tiering is disabled and enabled again.
+		next.Version = d.end
+	}
+	next.Version++
+	r := next.Record(key)
+	d.add(&r)
+	return wire.None
+}
+
+// UpdateStorage commits the state of garbage collection. It is a compare-and-set on the state's version, which fails
+// with INVALID_UPDATE_VERSION. The generation cannot decrease, and the storage ID cannot change.
+func (c *Controller) UpdateStorage(_ Caller, req *wire.UpdateStorageRequest) (*wire.UpdateStorageResponse, error) {
+	return decide(c, func(d *decision) (*wire.UpdateStorageResponse, error) {
+		current, next := d.image.Storage(), req.State
+		code := d.checkStorageRequest(req.BrokerId, req.BrokerEpoch)
+		switch {
+		case code != wire.None:
+		case current.ID == wire.ZeroUUID || next.StorageId != current.ID || next.Version != current.Version:
+			code = wire.InvalidUpdateVersion
+		case next.Generation < current.Generation, len(next.Tokens) > metadata.MaxStorageTokens:
+			code = wire.InvalidRequest
+		default:
+			next.Version++
+			next.StoreId = current.StoreID
+			d.add(&next)
+		}
+		return &wire.UpdateStorageResponse{ErrorCode: code}, nil
+	})
+}
+
+// IdentifyStore is the operation of ChangeStorage that sets metadata.Storage.StoreID. It takes a StoreIdentity, and returns one whose
+// ID is the current one, whether or not it has changed.
+const IdentifyStore = "store.identify"
+
+// StoreIdentity is a compare-and-set of the store's identity from Previous to ID.
+type StoreIdentity struct {
+	Previous wire.UUID `json:"previous"`
+	ID       wire.UUID `json:"id"`
+}
+
+func (d *decision) identifyStore(_ int32, q StoreIdentity) (StoreIdentity, *apiError) {
+	state := d.image.Storage().Record()
+	switch {
+	case state.StorageId.IsZero() || q.ID.IsZero():
+		return q, reject(wire.InvalidRequest, "The storage ID or the identity is missing.")
+	case state.StoreId == q.Previous:
+		state.StoreId = q.ID
+		d.add(&state)
+	}
+	return StoreIdentity{q.Previous, state.StoreId}, nil
+}
+
+// checkTiering returns an error if an alteration enables tiered storage where it is unavailable. A topic that is
+// already tiered is not checked again, so that its retention can be changed while a broker is misconfigured.
+func (d *decision) checkTiering(a *alteration) *apiError {
+	if config.IsTiered(a.old) || !config.IsTiered(a.after()) {
+		return nil
+	}
+	if f := d.checkRestoring(a); f != nil {
+		return f
+	}
+	if _, ok := d.image.StorageCoordinator(); !ok {
+		return reject(wire.InvalidConfig,
+			"Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.")
+	}
+	if !d.image.HasOwnFormats() {
+		return reject(wire.InvalidConfig, "%s", metadata.OwnFormatsRequired("tiered storage"))
+	}
+	for b := range d.image.Brokers() {
+		if !b.Fenced && !b.HasStorage() {
+			return reject(wire.InvalidConfig, "Tiered storage is disabled on broker %d. Set storage.url on every broker.", b.ID)
+		}
+	}
+	if metadata.InternalTopic(a.resource.Name) {
+		return reject(wire.InvalidConfig, "Internal topics cannot be configured with remote log storage.")
+	}
+	return nil
+}
+
+// removeRemoteLogs returns the record that drops a topic's manifest pointers if the alteration disables tiered storage.
+func (d *decision) removeRemoteLogs(a *alteration) []wire.Record {
+	if a.resource.Type != metadata.TopicResource || !config.IsTiered(a.old) || config.IsTiered(a.after()) || d.image.RemoteLogCount() == 0 {
+		return nil
+	}
+	return []wire.Record{&wire.RemoveRemoteLogsRecord{TopicId: d.image.TopicByName(a.resource.Name).ID}}
+}

@@ -1,0 +1,123 @@
+package controller
+
+import (
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// DeleteTopics deletes topics and their configs, in one batch. Topics are identified by name or, from version 6, by ID
+// (KIP-516). Results are in request order, with a single result for a duplicated name or ID.
+func (c *Controller) DeleteTopics(caller Caller, req *wire.DeleteTopicsRequest) (*wire.DeleteTopicsResponse, error) {
+	return decide(c, func(d *decision) (*wire.DeleteTopicsResponse, error) {
+		d.caller = caller
+		requested := requestedTopics(caller, req)
+		resp := &wire.DeleteTopicsResponse{}
+		if !d.static().Bool("delete.topic.enable") {
+			code := wire.TopicDeletionDisabled
+			if caller.Version < 3 {
+				code = wire.InvalidRequest
+			}
+			for _, t := range requested {
+				resp.Responses = append(resp.Responses, deleteResult(t.Name, t.TopicId, rejectWithoutMessage(code)))
+			}
+			return resp, nil
+		}
+		d.deleteTopics(requested, resp)
+		if f := d.tooLarge(); f != nil {
+			d.records = nil
+			resp.Responses = nil
+			for _, t := range requested {
+				resp.Responses = append(resp.Responses, deleteResult(t.Name, t.TopicId, rejectWithoutMessage(f.code)))
+			}
+		}
+		return resp, nil
+	})
+}
+
+// requestedTopics returns the topics of a request of any version.
+func requestedTopics(caller Caller, req *wire.DeleteTopicsRequest) []wire.DeleteTopicsRequestDeleteTopicState {
+	if caller.Version >= 6 {
+		return req.Topics
+	}
+	requested := make([]wire.DeleteTopicsRequestDeleteTopicState, len(req.TopicNames))
+	for i := range requested {
+		requested[i].Name = &req.TopicNames[i]
+	}
+	return requested
+}
+
+func deleteResult(name *string, id wire.UUID, f *apiError) wire.DeleteTopicsResponseDeletableTopicResult {
+	code, text := f.parts()
+	return wire.DeleteTopicsResponseDeletableTopicResult{Name: name, TopicId: id, ErrorCode: code, ErrorMessage: text}
+}
+
+// deletion counts how often each topic name and ID appears in a request.
+type deletion struct {
+	names map[string]int
+	ids   map[wire.UUID]int
+	// resolved counts the distinct names and IDs that refer to each topic.
+	resolved map[*metadata.Topic]int
+}
+
+func (d *decision) deleteTopics(requested []wire.DeleteTopicsRequestDeleteTopicState, resp *wire.DeleteTopicsResponse) {
+	n := deletion{make(map[string]int), make(map[wire.UUID]int), make(map[*metadata.Topic]int)}
+	for _, t := range requested {
+		switch {
+		case t.Name != nil && t.TopicId.IsZero():
+			if n.names[*t.Name]++; n.names[*t.Name] == 1 {
+				n.resolved[d.image.TopicByName(*t.Name)]++
+			}
+		case t.Name == nil && !t.TopicId.IsZero():
+			if n.ids[t.TopicId]++; n.ids[t.TopicId] == 1 {
+				n.resolved[d.image.TopicByID(t.TopicId)]++
+			}
+		}
+	}
+	seen := deletion{names: make(map[string]int), ids: make(map[wire.UUID]int)}
+	for _, t := range requested {
+		if t.Name != nil && t.TopicId.IsZero() {
+			if seen.names[*t.Name]++; seen.names[*t.Name] > 1 {
+				continue
+			}
+		} else if t.Name == nil && !t.TopicId.IsZero() {
+			if seen.ids[t.TopicId]++; seen.ids[t.TopicId] > 1 {
+				continue
+			}
+		}
+		resp.Responses = append(resp.Responses, d.deleteTopic(t, &n))
+	}
+}
+
+// deleteTopic adds the record for one deletion and returns the result.
+func (d *decision) deleteTopic(
+	requested wire.DeleteTopicsRequestDeleteTopicState, n *deletion,
+) wire.DeleteTopicsResponseDeletableTopicResult {
+	name, id := requested.Name, requested.TopicId
+	var t *metadata.Topic
+	switch {
+	case name == nil && id.IsZero():
+		return deleteResult(nil, id, reject(wire.InvalidRequest, "Neither topic name nor id were specified."))
+	case name != nil && !id.IsZero():
+		return deleteResult(name, id, reject(wire.InvalidRequest, "You may not specify both topic name and topic id."))
+	case name != nil && n.names[*name] > 1:
+		return deleteResult(name, id, reject(wire.InvalidRequest, "Duplicate topic name."))
+	case name == nil && n.ids[id] > 1:
+		return deleteResult(nil, id, reject(wire.InvalidRequest, "Duplicate topic id."))
+	case name != nil:
+		if t = d.image.TopicByName(*name); t == nil {
+			return deleteResult(name, id, rejectWithDefaultMessage(wire.UnknownTopicOrPartition))
+		}
+	default:
+		if t = d.image.TopicByID(id); t == nil {
+			return deleteResult(nil, id, rejectWithDefaultMessage(wire.UnknownTopicId))
+		}
+	}
+	if n.resolved[t] > 1 {
+		return deleteResult(&t.Name, t.ID, reject(wire.InvalidRequest, "The provided topic name maps to an ID that was already supplied."))
+	}
+	if f := d.chargeMutations(t.PartitionCount()); f != nil {
+		return deleteResult(&t.Name, t.ID, f)
+	}
+	d.add(&wire.RemoveTopicRecord{TopicId: t.ID})
+	return deleteResult(&t.Name, t.ID, nil)
+}

@@ -1,0 +1,384 @@
+package group
+
+import (
+	"cmp"
+	"container/heap"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// stickyAssignorName is the name of the only task assignor.
+const stickyAssignorName = "sticky"
+
+// taskInput is the input of the task assignor.
+type taskInput struct {
+	subtopologies []taskSubtopology // empty while the topology is not ready
+	members       []taskMember
+	standbys      int // standby replicas of each stateful task
+}
+
+type taskSubtopology struct {
+	key      wire.UUID
+	tasks    int32
+	stateful bool
+}
+
+type taskMember struct {
+	id, process string
+	tags        []string   // the values of the rack-aware tags
+	previous    assignment // the previous target assignment
+	offsets     []taskOffset
+}
+
+// taskInput describes a streams group for the assignor.
+func (c *groupChange) taskInput() *taskInput {
+	t, settings := c.streams.topology, c.m.streamsConfig(c.id)
+	in := &taskInput{standbys: settings.StandbyReplicas}
+	if configured := t.configure(c.topics); configured.Problem == nil {
+		for i := range t.Subtopologies {
+			s := &t.Subtopologies[i]
+			in.subtopologies = append(in.subtopologies,
+				taskSubtopology{subtopologyKey(s.SubtopologyId), configured.Tasks[s.SubtopologyId], len(s.StateChangelogTopics) > 0})
+		}
+	}
+	for mem := range c.each {
+		member := taskMember{id: mem.id, process: mem.streams.ProcessId, previous: mem.target, offsets: c.taskOffsets(mem.id).offsets}
+		for _, key := range settings.RackAwareTags {
+			value, _ := tagValue(mem.streams, key)
+			member.tags = append(member.tags, value)
+		}
+		in.members = append(in.members, member)
+	}
+	return in
+}
+
+// assign computes a sticky task assignment. It is a pure function of its input, and guarantees that:
+//
+//   - every task is active on exactly one member, and the members' numbers of active tasks differ by at most one;
+//   - every stateful task has the configured number of standby tasks, if there are enough processes;
+//   - no process has two copies of a task.
+//
+// Within these rules, a task stays on its member, or else moves to where its state is. The copies of a task differ in the
+// rack-aware tags where possible, which takes precedence over keeping a standby task in place.
+func (in *taskInput) assign() map[string]assignment {
+	a := newTaskAssigner(in)
+	a.assignActive()
+	if replicas := min(in.standbys, len(a.processes)-1); replicas > 0 {
+		a.assignStandby(replicas)
+	}
+	targets := make(map[string]assignment, len(a.threads))
+	for _, task := range a.tasks {
+		role := activeTask
+		for _, t := range task.copies {
+			targets[t.id], role = append(targets[t.id], assignedPartition{task.id.as(role), 0}), standbyTask
+		}
+	}
+	for _, t := range a.threads {
+		targets[t.id] = newAssignment(targets[t.id])
+	}
+	return targets
+}
+
+// thread is a member during an assignment.
+type thread struct {
+	*taskMember
+	host *taskProcess
+	load int // number of assigned tasks
+	// rank orders members with the same load: the first member of each process, then the second, and so on.
+	rank, index int
+}
+
+// taskProcess is an application instance during an assignment.
+type taskProcess struct {
+	threads     loadQueue[*thread]
+	tasks       int
+	tags        []string
+	rank, index int
+}
+
+// placement is a task during an assignment.
+type placement struct {
+	id       topicPartition
+	stateful bool
+	// Where the task's state is: the previous owner, the previous standbys, and other members that report offsets.
+	owner    *thread
+	standbys []*thread
+	local    []localState
+	// copies holds the members to which the task has been assigned, the active one first.
+	copies []*thread
+}
+
+type localState struct {
+	thread *thread
+	offset int64
+}
+
+type taskAssigner struct {
+	threads   []*thread
+	processes loadQueue[*taskProcess]
+	tasks     []*placement // by subtopology, then partition
+	tagValues []int        // the number of distinct values of each rack-aware tag
+}
+
+func newTaskAssigner(in *taskInput) *taskAssigner {
+	a, byID := &taskAssigner{}, map[topicPartition]*placement{}
+	for _, s := range in.subtopologies {
+		for n := range s.tasks {
+			task := &placement{id: topicPartition{s.key, n}, stateful: s.stateful}
+			a.tasks, byID[task.id] = append(a.tasks, task), task
+		}
+	}
+	slices.SortFunc(in.members, func(a, b taskMember) int { return cmp.Or(cmp.Compare(a.process, b.process), cmp.Compare(a.id, b.id)) })
+	var host *taskProcess
+	for i := range in.members {
+		m := &in.members[i]
+		if i == 0 || m.process != in.members[i-1].process {
+			host = &taskProcess{tags: m.tags, rank: len(a.processes)}
+			a.processes.Push(host)
+		}
+		t := &thread{taskMember: m, host: host, rank: len(host.threads)*len(in.members) + host.rank}
+		host.threads.Push(t)
+		a.threads = append(a.threads, t)
+		t.findState(byID)
+	}
+	heap.Init(&a.processes)
+	for _, task := range a.tasks {
+		slices.SortStableFunc(task.local, func(a, b localState) int { return cmp.Compare(b.offset, a.offset) })
+	}
+	if host != nil {
+		for k := range host.tags {
+			a.tagValues = append(a.tagValues, distinctTagValues(a.threads, k))
+		}
+	}
+	return a
+}
+
+// findState records the tasks whose state the member has.
+func (t *thread) findState(tasks map[topicPartition]*placement) {
+	for _, p := range t.previous {
+		switch task := tasks[p.as(activeTask)]; {
+		case task == nil:
+		case p.role() == activeTask:
+			task.owner = t
+		default:
+			task.standbys = append(task.standbys, t)
+		}
+	}
+	var key wire.UUID
+	for i, o := range t.offsets {
+		if i == 0 || o.SubtopologyId != t.offsets[i-1].SubtopologyId {
+			key = subtopologyKey(o.SubtopologyId)
+		}
+		if task := tasks[topicPartition{key, o.Partition}]; task != nil {
+			task.local = append(task.local, localState{t, o.Offset})
+		}
+	}
+}
+
+// withState returns the members that could take the task without restoring it from scratch, best first. The members of a
+// process share its state directory, so each member that has the state is followed by the least loaded one of its process.
+func (task *placement) withState() []*thread {
+	list := slices.Clone(task.standbys)
+	if task.owner != nil {
+		list = append(list, task.owner)
+	}
+	for _, l := range task.local {
+		list = append(list, l.thread)
+	}
+	both := make([]*thread, 0, 2*len(list))
+	for _, t := range list {
+		both = append(both, t, t.host.threads[0])
+	}
+	return both
+}
+
+// give adds a copy of the task. The first one is the active task.
+func (a *taskAssigner) give(task *placement, t *thread) {
+	task.copies = append(task.copies, t)
+	a.addLoad(t, 1)
+}
+
+func (a *taskAssigner) addLoad(t *thread, tasks int) {
+	t.load += tasks
+	t.host.tasks += tasks
+	heap.Fix(&t.host.threads, t.index)
+	heap.Fix(&a.processes, t.host.index)
+}
+
+func (a *taskAssigner) assignActive() {
+	if len(a.threads) == 0 {
+		return
+	}
+	quota, extra := len(a.tasks)/len(a.threads), len(a.tasks)%len(a.threads)
+	offer := func(task *placement, t *thread) bool {
+		switch {
+		case t == nil || len(task.copies) > 0 || t.load > quota || t.load == quota && extra == 0:
+			return false
+		case t.load == quota:
+			extra--
+		}
+		a.give(task, t)
+		return true
+	}
+	// Going by partition makes a member that has too many tasks give up some of each subtopology.
+	byPartition := slices.Clone(a.tasks)
+	slices.SortStableFunc(byPartition, func(a, b *placement) int { return cmp.Compare(a.id.number, b.id.number) })
+	for _, task := range byPartition {
+		offer(task, task.owner)
+	}
+	for _, task := range byPartition {
+		if len(task.copies) == 0 {
+			_ = slices.ContainsFunc(task.withState(), func(t *thread) bool { return offer(task, t) })
+		}
+	}
+	// Deal the remaining tasks in rounds, which spreads each subtopology over the members and processes.
+	rest := slices.DeleteFunc(slices.Clone(a.tasks), func(task *placement) bool { return len(task.copies) > 0 })
+	open := slices.SortedFunc(slices.Values(a.threads), func(a, b *thread) int { return cmp.Compare(a.rank, b.rank) })
+	for level := 0; len(rest) > 0; level++ {
+		for _, t := range open {
+			if len(rest) > 0 && t.load == level {
+				a.give(rest[0], t)
+				rest = rest[1:]
+			}
+		}
+	}
+}
+
+func (a *taskAssigner) assignStandby(replicas int) {
+	stateful := slices.DeleteFunc(slices.Clone(a.tasks), func(task *placement) bool { return !task.stateful })
+	quota := (len(a.tasks) + replicas*len(stateful) + len(a.threads) - 1) / len(a.threads)
+	keep := func(candidates func(task *placement) []*thread) {
+		for _, task := range stateful {
+			for _, t := range candidates(task) {
+				if len(task.copies) <= replicas && t.load < quota && task.diversity(t.host) == a.bestDiversity(task) {
+					a.give(task, t)
+				}
+			}
+		}
+	}
+	keep(func(task *placement) []*thread { return task.standbys })
+	keep((*placement).withState)
+	for _, task := range stateful {
+		for len(task.copies) <= replicas {
+			best := a.leastLoaded(task)
+			for _, t := range task.standbys { // do not move a task unless that improves the balance
+				if t.load <= best.load && task.diversity(t.host) >= task.diversity(best.host) {
+					best = t
+				}
+			}
+			a.give(task, best)
+		}
+	}
+	for _, task := range stateful {
+		a.balanceStandbys(task, quota)
+	}
+}
+
+// balanceStandbys moves the task's standbys from busy members to ones that have at least two tasks fewer. Keeping standbys
+// in place can leave only busy members eligible for the last tasks.
+func (a *taskAssigner) balanceStandbys(task *placement, quota int) {
+	for range len(task.copies) - 1 {
+		t := task.copies[1]
+		task.copies = slices.Delete(task.copies, 1, 2)
+		if t.load >= quota {
+			if other := a.leastLoaded(task); other.load+1 < t.load && task.diversity(other.host) >= task.diversity(t.host) {
+				a.addLoad(t, -1)
+				a.give(task, other)
+				continue
+			}
+		}
+		task.copies = append(task.copies, t)
+	}
+}
+
+// leastLoaded returns the least loaded member of the process that is best suited for another copy of the task.
+func (a *taskAssigner) leastLoaded(task *placement) *thread {
+	var best *taskProcess
+	var seen []*taskProcess
+	for goal := a.bestDiversity(task); len(a.processes) > 0 && (best == nil || task.diversity(best) < goal); {
+		p, _ := heap.Pop(&a.processes).(*taskProcess)
+		seen = append(seen, p)
+		if best == nil || task.diversity(p) > task.diversity(best) {
+			best = p
+		}
+	}
+	for _, p := range seen {
+		heap.Push(&a.processes, p)
+	}
+	return best.threads[0]
+}
+
+// diversity returns the number of rack-aware tags in which the process differs from all copies of the task, or -1 if the
+// process already has a copy.
+func (task *placement) diversity(p *taskProcess) int {
+	if slices.ContainsFunc(task.copies, func(t *thread) bool { return t.host == p }) {
+		return -1
+	}
+	n := 0
+	for k, value := range p.tags {
+		if !slices.ContainsFunc(task.copies, func(t *thread) bool { return t.host.tags[k] == value }) {
+			n++
+		}
+	}
+	return n
+}
+
+// bestDiversity returns an upper bound for diversity: the number of tags with a value that no copy of the task has.
+func (a *taskAssigner) bestDiversity(task *placement) int {
+	n := 0
+	for k, values := range a.tagValues {
+		if values > distinctTagValues(task.copies, k) {
+			n++
+		}
+	}
+	return n
+}
+
+func distinctTagValues(threads []*thread, tag int) int {
+	values := map[string]bool{}
+	for _, t := range threads {
+		values[t.host.tags[tag]] = true
+	}
+	return len(values)
+}
+
+func (t *thread) Lighter(o *thread) bool {
+	return cmp.Or(cmp.Compare(t.load, o.load), cmp.Compare(t.rank, o.rank)) < 0
+}
+
+// Lighter compares the number of tasks per member.
+func (p *taskProcess) Lighter(o *taskProcess) bool {
+	return cmp.Or(cmp.Compare(p.tasks*len(o.threads), o.tasks*len(p.threads)), cmp.Compare(p.rank, o.rank)) < 0
+}
+
+func (t *thread) Moved(index int)      { t.index = index }
+func (p *taskProcess) Moved(index int) { p.index = index }
+
+// loadQueue is a heap with the least loaded item first. It implements heap.Interface.
+type loadQueue[T interface {
+	Lighter(T) bool
+	Moved(index int)
+}] []T
+
+func (q *loadQueue[T]) Len() int           { return len(*q) }
+func (q *loadQueue[T]) Less(i, j int) bool { return (*q)[i].Lighter((*q)[j]) }
+
+func (q *loadQueue[T]) Swap(i, j int) {
+	items := *q
+	items[i], items[j] = items[j], items[i]
+	items[i].Moved(i)
+	items[j].Moved(j)
+}
+
+func (q *loadQueue[T]) Push(x any) {
+	item, _ := x.(T)
+	item.Moved(len(*q))
+	*q = append(*q, item)
+}
+
+func (q *loadQueue[T]) Pop() any {
+	last := (*q)[len(*q)-1]
+	*q = (*q)[:len(*q)-1]
+	return last
+}

@@ -1,0 +1,230 @@
+package group
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// This file supports classic-protocol members in a consumer group. There is no group leader. JoinGroup reports the
+// member's owned partitions and returns immediately, SyncGroup returns its current assignment, and Heartbeat triggers a
+// rejoin when partitions must be revoked or can be assigned.
+
+// joinClassic handles a JoinGroup request from a classic member.
+func (g *consumerGroup) joinClassic(t *shard.Operation, j *joinRequest) {
+	migrationDisabled := !g.m.config.ConsumerUpgrade && !g.m.config.ConsumerDowngrade // KAFKA-20640
+	if migrationDisabled || j.ProtocolType != consumerProtocolType || !g.supports(j) {
+		j.reject(t, "", wire.InconsistentGroupProtocol)
+		return
+	}
+	id := strings.Clone(j.MemberId)
+	if id == "" {
+		id = memberID(j.client.ID, g.m.newUUID())
+		if j.GroupInstanceId != nil {
+			id = memberID(*j.GroupInstanceId, g.m.newUUID())
+		} else if j.version >= 4 { // KIP-394
+			j.reject(t, id, wire.MemberIdRequired)
+			return
+		}
+	}
+	subscription, err := wire.DecodeSubscription(j.Protocols[0].Metadata)
+	if err != nil {
+		j.reject(t, "", wire.InconsistentGroupProtocol)
+		return
+	}
+	c := g.groupChange(t)
+	before, isNew, code := c.classicMemberOf(j, id)
+	if code != wire.None {
+		j.reject(t, "", code)
+		return
+	}
+	mem := *before
+	meta, _ := classicMeta(&member{
+		id: id, instanceID: j.GroupInstanceId, clientID: j.client.ID, clientHost: javaHost(j.client.Host),
+		sessionTimeoutMs: j.SessionTimeoutMs, rebalanceTimeoutMs: j.RebalanceTimeoutMs, protocols: ownProtocols(j.Protocols),
+	})
+	meta.InstanceId = cmp.Or(meta.InstanceId, before.meta.InstanceId)
+	meta.RackId = cmp.Or(meta.RackId, before.meta.RackId)
+	mem.meta = meta
+	c.members[mem.id] = &mem
+	t.Append(memberRecord(c.id, mem.id, meta))
+	if isNew || !sameSubscription(before.meta, meta) {
+		c.dropRegexes()
+		c.newEpoch()
+	}
+	targetEpoch := c.target(&mem)
+	had := mem.current
+	mem.current = reconcile(had, targetEpoch, mem.target, ownedBy(&subscription, c.topics), true, func(p topicPartition) bool {
+		return c.free(p, mem.id)
+	})
+	if !mem.current.same(&had) {
+		t.Append(currentRecord(c.id, mem.id, &mem.current))
+	}
+	s := g.touch(&mem)
+	s.endRejoin()
+	s.awaitRevocation(&mem, !mem.current.revoking.same(had.revoking))
+	kind, name := consumerProtocolType, strings.Clone(j.Protocols[0].Name)
+	j.reply.Value = &wire.JoinGroupResponse{GenerationId: mem.current.epoch, ProtocolType: &kind, ProtocolName: &name, MemberId: id}
+	t.Respond(j.reply)
+	t.Then(func(err error) {
+		if err == nil {
+			g.m.downgradeLater(g.id)
+		}
+	})
+}
+
+// supports reports whether the member supports a protocol that all classic members support, which a downgrade to a classic group
+// requires.
+func (g *consumerGroup) supports(j *joinRequest) bool {
+	counts := map[string]int{}
+	for _, mem := range g.members {
+		if mem.usesClassic() {
+			for _, p := range mem.meta.ClassicMemberMetadata.SupportedProtocols {
+				counts[p.Name]++
+			}
+		}
+	}
+	return slices.ContainsFunc(j.Protocols, func(p wire.JoinGroupRequestProtocol) bool { return counts[p.Name] == g.classic })
+}
+
+// classicMemberOf returns the joining member. A static member replaces its predecessor, regardless of the predecessor's
+// protocol.
+func (c *groupChange) classicMemberOf(j *joinRequest, id string) (mem *consumerMember, isNew bool, code wire.ErrorCode) {
+	if j.GroupInstanceId != nil {
+		old, known := c.static[*j.GroupInstanceId]
+		switch {
+		case !known && j.MemberId != "":
+			return nil, false, wire.UnknownMemberId
+		case known && j.MemberId != "" && old != id:
+			return nil, false, wire.FencedInstanceId
+		case known && old != id:
+			return c.replace(c.consumerGroup.members[old], id), false, wire.None
+		}
+	}
+	if mem = c.consumerGroup.members[id]; mem != nil {
+		return mem, false, wire.None
+	}
+	if c.count() >= c.m.config.ConsumerMaxSize || !c.fits(id) {
+		return nil, false, wire.GroupMaxSizeReached
+	}
+	return &consumerMember{id: id, meta: new(wire.ConsumerGroupMemberMetadataValue)}, true, wire.None
+}
+
+// ownedBy returns the owned partitions listed in a subscription.
+func ownedBy(s *wire.ConsumerProtocolSubscription, topics Topics) assignment {
+	var owned []assignedPartition
+	for _, t := range s.OwnedPartitions {
+		if topic, ok := topics.TopicByName(t.Topic); ok {
+			for _, p := range t.Partitions {
+				owned = append(owned, assignedPartition{topicPartition{topic.ID, p}, 0})
+			}
+		}
+	}
+	return newAssignment(owned)
+}
+
+// findClassic looks up and validates the member of a classic-protocol request.
+func (g *consumerGroup) findClassic(memberID string, instanceID *string, generation int32) (*consumerMember, wire.ErrorCode) {
+	mem, code := g.find(memberID, instanceID)
+	switch {
+	case code != wire.None:
+		return nil, code
+	case !mem.usesClassic():
+		return nil, wire.UnknownMemberId
+	case generation != mem.current.epoch:
+		return nil, wire.IllegalGeneration
+	}
+	return mem, wire.None
+}
+
+// syncClassic handles a SyncGroup request from a classic member.
+func (g *consumerGroup) syncClassic(t *shard.Operation, s *syncRequest) {
+	mem, code := g.findClassic(s.MemberId, s.GroupInstanceId, s.GenerationId)
+	if code != wire.None {
+		s.reject(t, code)
+		return
+	}
+	kind, name := consumerProtocolType, mem.meta.ClassicMemberMetadata.SupportedProtocols[0].Name
+	if conflicts(s.ProtocolType, &kind) || conflicts(s.ProtocolName, &name) {
+		s.reject(t, wire.InconsistentGroupProtocol)
+		return
+	}
+	if mem.current.epoch < g.targetEpoch && mem.current.state != unrevoked { // the assignment is already outdated
+		s.reject(t, wire.RebalanceInProgress)
+		return
+	}
+	g.touch(mem)
+	s.reply.Value = &wire.SyncGroupResponse{ProtocolType: &kind, ProtocolName: &name, Assignment: assignmentBytes(mem, g.m.topics())}
+	t.Respond(s.reply)
+}
+
+// heartbeatClassic handles a Heartbeat request from a classic member.
+func (g *consumerGroup) heartbeatClassic(req *wire.HeartbeatRequest) wire.ErrorCode {
+	mem, code := g.findClassic(req.MemberId, req.GroupInstanceId, req.GenerationId)
+	if code != wire.None {
+		return code
+	}
+	s := g.touch(mem)
+	if !g.needsRejoin(mem) {
+		return wire.None
+	}
+	s.awaitRejoin(mem)
+	return wire.RebalanceInProgress
+}
+
+// needsRejoin reports whether the member must rejoin to revoke or receive partitions.
+func (g *consumerGroup) needsRejoin(mem *consumerMember) bool {
+	switch {
+	case mem.current.epoch < g.targetEpoch, mem.current.state == unrevoked:
+		return true
+	case mem.current.state == memberStable:
+		return false
+	}
+	c := g.groupChange(nil)
+	return slices.ContainsFunc(mem.target, func(p assignedPartition) bool {
+		return !mem.current.partitions.has(p.topicPartition) && c.free(p.topicPartition, mem.id)
+	})
+}
+
+// leaveClassic handles a LeaveGroup. An administrator may use it to remove members of either protocol (KAFKA-18188),
+// and may identify a static member by its instance ID alone.
+func (g *consumerGroup) leaveClassic(t *shard.Operation, leaving []wire.LeaveGroupRequestMemberIdentity) *wire.LeaveGroupResponse {
+	resp := &wire.LeaveGroupResponse{Members: make([]wire.LeaveGroupResponseMemberResponse, len(leaving))}
+	var gone []*consumerMember
+	for i := range leaving {
+		identity := &leaving[i]
+		id := identity.MemberId
+		if id == "" && identity.GroupInstanceId != nil {
+			id = g.static[*identity.GroupInstanceId]
+		}
+		mem, code := g.find(id, identity.GroupInstanceId)
+		switch {
+		case code != wire.None:
+		case slices.Contains(gone, mem):
+			code = wire.UnknownMemberId
+		default:
+			gone = append(gone, mem)
+		}
+		resp.Members[i] = wire.LeaveGroupResponseMemberResponse{
+			MemberId: identity.MemberId, GroupInstanceId: identity.GroupInstanceId, ErrorCode: code,
+		}
+	}
+	if len(gone) > 0 {
+		g.groupChange(t).leave(gone...)
+	}
+	return resp
+}
+
+// downgradeLater schedules a downgrade to a classic group if only classic members remain.
+func (m *machine) downgradeLater(id string) {
+	if g := m.consumerGroup(id); g != nil && g.classic > 0 && g.classic == len(g.members) {
+		m.Submit(nil, func(t *shard.Operation) {
+			if g := m.consumerGroup(id); g != nil {
+				g.downgrade(t)
+			}
+		})
+	}
+}

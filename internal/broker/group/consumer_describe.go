@@ -1,0 +1,74 @@
+package group
+
+import "github.com/brolga-io/brolga/internal/model/wire"
+
+// Types of a member in ConsumerGroupDescribe (KIP-1099).
+const (
+	classicMember = 0
+	newMember     = 1
+)
+
+// ConsumerGroupDescribe returns the state, members and assignments of consumer groups. It supports versions 0–1;
+// version 1 adds each member's protocol. A group of another type gets GROUP_ID_NOT_FOUND, like a missing group, but
+// with a different message. The caller fills in the authorized operations.
+func (c *Coordinator) ConsumerGroupDescribe(req *wire.ConsumerGroupDescribeRequest) *wire.ConsumerGroupDescribeResponse {
+	groups := describeEach(c, req.GroupIds, rejectEmptyID, (*machine).describeConsumerGroup, newConsumerDescription)
+	return &wire.ConsumerGroupDescribeResponse{Groups: groups}
+}
+
+func newConsumerDescription(id string, code wire.ErrorCode) *wire.ConsumerGroupDescribeResponseDescribedGroup {
+	d := &wire.ConsumerGroupDescribeResponseDescribedGroup{}
+	d.SetDefaults()
+	d.GroupId, d.ErrorCode = id, code
+	return d
+}
+
+func (m *machine) describeConsumerGroup(id string) *wire.ConsumerGroupDescribeResponseDescribedGroup {
+	d := newConsumerDescription(id, wire.None)
+	g := m.consumerGroup(id)
+	if g == nil {
+		message := "Group " + id + " not found."
+		if m.groupKind(id) != nil {
+			message = "Group " + id + " is not a consumer group."
+		}
+		d.ErrorCode, d.ErrorMessage = wire.GroupIdNotFound, &message
+		return d
+	}
+	c := g.groupChange(nil) // read-only
+	d.GroupState = g.state()
+	d.GroupEpoch = g.epoch
+	d.AssignmentEpoch = g.targetEpoch
+	d.AssignorName = c.assignorName()
+	for _, mem := range g.sortedMembers() {
+		meta := mem.meta
+		row := wire.ConsumerGroupDescribeResponseMember{
+			MemberId: mem.id, InstanceId: meta.InstanceId, RackId: meta.RackId, MemberEpoch: mem.current.epoch,
+			ClientId: meta.ClientId, ClientHost: meta.ClientHost, SubscribedTopicNames: meta.SubscribedTopicNames,
+			SubscribedTopicRegex: meta.SubscribedTopicRegex,
+			// partitions pending revocation are still owned
+			Assignment:       c.described(mem.current.partitions.with(mem.current.revoking)),
+			TargetAssignment: c.described(mem.target), MemberType: newMember,
+		}
+		if row.SubscribedTopicRegex == nil {
+			row.SubscribedTopicRegex = new(string) // as in Kafka
+		}
+		if mem.usesClassic() {
+			row.MemberType = classicMember
+		}
+		d.Members = append(d.Members, row)
+	}
+	return d
+}
+
+// described converts an assignment to its response form with topic names. Deleted topics are omitted.
+func (c *groupChange) described(a assignment) wire.ConsumerGroupDescribeResponseAssignment {
+	var out wire.ConsumerGroupDescribeResponseAssignment
+	for id, partitions := range a.topics {
+		if topic, ok := c.topics.TopicByID(id); ok {
+			out.TopicPartitions = append(out.TopicPartitions, wire.ConsumerGroupDescribeResponseTopicPartitions{
+				TopicId: id, TopicName: topic.Name, Partitions: partitions.numbers(),
+			})
+		}
+	}
+	return out
+}

@@ -1,0 +1,240 @@
+package group
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// consumerHeartbeat is a ConsumerGroupHeartbeat in progress.
+type consumerHeartbeat struct {
+	*wire.ConsumerGroupHeartbeatRequest
+	client Client
+	// reported holds the partitions that the member owns. It is only valid if hasReported is set.
+	reported    assignment
+	hasReported bool
+	// resolved holds the topics that match the member's regular expression, if it has been resolved.
+	resolved *wire.ConsumerGroupRegularExpressionValue
+}
+
+// heartbeatResult is either a response or a regular expression that must be resolved first.
+type heartbeatResult struct {
+	resp    *wire.ConsumerGroupHeartbeatResponse
+	resolve string
+}
+
+// ConsumerGroupHeartbeat joins or leaves a consumer group, renews the member's session, and returns its assignment
+// (KIP-848). It supports versions 0–1; version 1 adds regular expressions and client-generated member IDs.
+//
+// mayDescribe reports whether the client is authorized to describe a topic. Regular expressions only match such topics.
+func (c *Coordinator) ConsumerGroupHeartbeat(
+	client Client, version int16, req *wire.ConsumerGroupHeartbeatRequest, mayDescribe func(topic string) bool,
+) *wire.ConsumerGroupHeartbeatResponse {
+	if rejection := c.checkConsumerHeartbeat(version, req); rejection != nil {
+		return rejection
+	}
+	if req.MemberId == "" {
+		req.MemberId = c.opts.NewUUID().String()
+	}
+	h := &consumerHeartbeat{ConsumerGroupHeartbeatRequest: req, client: client, hasReported: req.TopicPartitions != nil}
+	var owned []assignedPartition
+	for _, topic := range req.TopicPartitions {
+		for _, p := range topic.Partitions {
+			owned = append(owned, assignedPartition{topicPartition{topic.TopicId, p}, 0})
+		}
+	}
+	h.reported = newAssignment(owned)
+	for {
+		result, code := shard.Execute(c.partitions, req.GroupId,
+			func(m *machine, t *shard.Operation) heartbeatResult { return m.consumerHeartbeat(t, h) })
+		switch {
+		case code != wire.None:
+			return heartbeatError(code, c.ledger.Explain(req.GroupId))
+		case result.resp != nil:
+			return result.resp
+		}
+		release, err := client.reserveForPattern()
+		if err != nil {
+			return heartbeatError(wire.CoordinatorLoadInProgress, err.Error())
+		}
+		topics, err := resolveRegex(c.opts.Topics(), result.resolve, mayDescribe)
+		release()
+		if err != nil {
+			return heartbeatError(wire.InvalidRegularExpression,
+				fmt.Sprintf("SubscribedTopicRegex `%s` is not a valid regular expression: %s.", result.resolve, err))
+		}
+		h.resolved = topics
+	}
+}
+
+func heartbeatError(code wire.ErrorCode, message string) *wire.ConsumerGroupHeartbeatResponse {
+	resp := &wire.ConsumerGroupHeartbeatResponse{ErrorCode: code}
+	if message != "" {
+		resp.ErrorMessage = &message
+	}
+	return resp
+}
+
+// checkConsumerHeartbeat performs the validation that does not depend on the group. It returns nil if the request is
+// valid.
+func (c *Coordinator) checkConsumerHeartbeat(version int16, req *wire.ConsumerGroupHeartbeatRequest) *wire.ConsumerGroupHeartbeatResponse {
+	invalid := func(message string) *wire.ConsumerGroupHeartbeatResponse {
+		return heartbeatError(wire.InvalidRequest, message)
+	}
+	blank := func(s *string) bool { return s != nil && strings.TrimSpace(*s) == "" }
+	switch {
+	case blank(&req.GroupId):
+		return invalid("GroupId can't be empty.")
+	case blank(req.InstanceId):
+		return invalid("InstanceId can't be empty.")
+	case blank(req.RackId):
+		return invalid("RackId can't be empty.")
+	case req.MemberEpoch < staticLeaveEpoch:
+		return invalid("MemberEpoch is invalid.")
+	case blank(&req.MemberId) && (version >= 1 || req.MemberEpoch != joinEpoch):
+		return invalid("MemberId can't be empty.")
+	case req.MemberEpoch == staticLeaveEpoch && req.InstanceId == nil:
+		return invalid("InstanceId can't be null.")
+	case req.MemberEpoch == joinEpoch && req.TopicPartitions == nil && req.MemberId != "":
+		// librdkafka 2.15 sends an incomplete heartbeat when it subscribes right after leaving. It treats Kafka's
+		// INVALID_REQUEST as fatal, whereas UNKNOWN_MEMBER_ID makes it rejoin with a full heartbeat.
+		return heartbeatError(wire.UnknownMemberId, "TopicPartitions must be empty when (re-)joining.")
+	case req.MemberEpoch == joinEpoch && req.RebalanceTimeoutMs == -1:
+		return invalid("RebalanceTimeoutMs must be provided in first request.")
+	case req.MemberEpoch == joinEpoch && (req.TopicPartitions == nil || len(req.TopicPartitions) > 0):
+		return invalid("TopicPartitions must be empty when (re-)joining.")
+	case req.MemberEpoch == joinEpoch && req.SubscribedTopicNames == nil && req.SubscribedTopicRegex == nil:
+		return invalid("Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.")
+	}
+	if a := req.ServerAssignor; a != nil && !slices.Contains(c.opts.Config.ConsumerAssignors, *a) {
+		return heartbeatError(wire.UnsupportedAssignor,
+			fmt.Sprintf("ServerAssignor %s is not supported. Supported assignors: %s.", *a, strings.Join(c.opts.Config.ConsumerAssignors, ", ")))
+	}
+	return nil
+}
+
+// consumerHeartbeat handles a ConsumerGroupHeartbeat request.
+func (m *machine) consumerHeartbeat(t *shard.Operation, h *consumerHeartbeat) heartbeatResult {
+	g := m.consumerGroup(h.GroupId)
+	switch {
+	case g == nil && m.modernGroup(h.GroupId) != nil:
+		return rejected(wire.GroupIdNotFound, "Group "+h.GroupId+" is not a consumer group.")
+	case g == nil && h.MemberEpoch < joinEpoch:
+		return rejected(wire.GroupIdNotFound, "Group "+h.GroupId+" not found.")
+	case g == nil && h.MemberEpoch != joinEpoch:
+		// Avoid GROUP_ID_NOT_FOUND, which is fatal to a consumer that resumes after a long pause.
+		return rejected(wire.UnknownMemberId, "Group "+h.GroupId+" has no member "+h.MemberId+".")
+	case h.MemberEpoch < joinEpoch:
+		return g.leaveConsumer(t, h)
+	}
+	if regex := m.unresolved(g, h); regex != "" {
+		return heartbeatResult{resolve: regex}
+	}
+	if g == nil {
+		var code wire.ErrorCode
+		switch g, code = m.newConsumerGroup(t, strings.Clone(h.GroupId)); code {
+		case wire.None:
+		case wire.GroupMaxSizeReached:
+			return rejected(code, "Group "+h.GroupId+" has too many members to be upgraded to the consumer protocol.")
+		default:
+			return rejected(code, "Classic group "+h.GroupId+" cannot be upgraded to the consumer protocol. That requires "+
+				"group.consumer.migration.policy to allow it, and every member to be a consumer whose assignments have no user data, "+
+				"which some sticky and custom assignors add. Change the members' assignor, or stop them all first.")
+		}
+	}
+	return g.heartbeat(t, h)
+}
+
+func rejected(code wire.ErrorCode, message string) heartbeatResult {
+	return heartbeatResult{resp: heartbeatError(code, message)}
+}
+
+// newConsumerGroup creates or upgrades a group for its first consumer-protocol member, or returns an error code. An
+// empty classic group is converted and keeps its offsets.
+func (m *machine) newConsumerGroup(t *shard.Operation, id string) (*consumerGroup, wire.ErrorCode) {
+	if old := m.group(id); old != nil && old.state != empty {
+		return old.upgrade(t)
+	}
+	m.dropEmptyClassicGroup(t, id)
+	c := newConsumerState(id, m.state.topics)
+	c.epoch, c.targetEpoch = 1, 1 // as in Kafka; both epochs are bumped when the first member joins
+	return &consumerGroup{m, c}, wire.None
+}
+
+// dropEmptyClassicGroup prepares an empty classic group, if there is one, for a change of type. It keeps its offsets.
+func (m *machine) dropEmptyClassicGroup(t *shard.Operation, id string) {
+	if gs := m.state.group(id); gs != nil && gs.meta != nil {
+		t.Append(groupTombstone(id))
+	}
+	m.forget(id) // a group that has only given out member IDs has no record
+}
+
+// heartbeat handles the heartbeat of an existing or joining member.
+func (g *consumerGroup) heartbeat(t *shard.Operation, h *consumerHeartbeat) heartbeatResult {
+	c := g.groupChange(t)
+	before, isNew, rejection := c.memberOf(h)
+	if rejection != nil {
+		return *rejection
+	}
+	mem := *before
+	mem.meta = h.merge(before.meta)
+	c.members[mem.id] = &mem
+	if mem.meta != before.meta || isNew {
+		t.Append(memberRecord(c.id, mem.id, mem.meta))
+	}
+	newAssignor := differs(before.meta.ServerAssignor, mem.meta.ServerAssignor) && c.assignorName() != g.groupChange(t).assignorName()
+	targetEpoch := c.subscribe(&mem, h, isNew || newAssignor || !sameSubscription(before.meta, mem.meta))
+	had := mem.current
+	mem.current = reconcile(had, targetEpoch, mem.target, h.reported, h.hasReported, func(p topicPartition) bool { return c.free(p, mem.id) })
+	if !mem.current.same(&had) {
+		t.Append(currentRecord(c.id, mem.id, &mem.current))
+	}
+	session := g.touch(&mem)
+	session.awaitRevocation(&mem, !mem.current.revoking.same(had.revoking))
+	resp := &wire.ConsumerGroupHeartbeatResponse{
+		MemberId: &h.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: session.expect(c.interval(&mem), t),
+	}
+	full := h.RebalanceTimeoutMs != -1 && (h.SubscribedTopicNames != nil || h.SubscribedTopicRegex != nil) && h.hasReported
+	// Resend the assignment until the member reports it. After a lost response, librdkafka retries without sending a
+	// full request.
+	session.unacked = !mem.current.partitions.same(had.partitions) ||
+		session.unacked && !(h.hasReported && h.reported.same(mem.current.partitions))
+	if full || h.MemberEpoch != had.epoch || session.unacked {
+		resp.Assignment = responseAssignment(mem.current.partitions)
+	}
+	return heartbeatResult{resp: resp}
+}
+
+// subscribe bumps the group epoch if the member is new, its subscription or the group's assignor has changed, or its regular
+// expression matches different topics. It returns the target assignment epoch.
+func (c *groupChange) subscribe(mem *consumerMember, h *consumerHeartbeat, changed bool) int32 {
+	joins, alone := h.MemberEpoch == joinEpoch, c.count() == 1
+	matched := h.resolved != nil && mem.meta.SubscribedTopicRegex != nil
+	// As in Kafka, explicitly named topics are assigned before those matched by the regular expression.
+	namesFirst := matched && joins && alone && len(mem.meta.SubscribedTopicNames) > 0
+	if matched && !namesFirst && c.resolved(*mem.meta.SubscribedTopicRegex, h.resolved) || changed {
+		c.dropRegexes()
+		c.newEpoch()
+	}
+	targetEpoch := c.targetEpoch
+	if joins || !changed || !alone {
+		targetEpoch = c.target(mem)
+	} // otherwise deferred to the next heartbeat; see nextStepMs
+	if namesFirst && c.resolved(*mem.meta.SubscribedTopicRegex, h.resolved) {
+		c.newEpoch()
+	}
+	return targetEpoch
+}
+
+func responseAssignment(a assignment) *wire.ConsumerGroupHeartbeatResponseAssignment {
+	out := &wire.ConsumerGroupHeartbeatResponseAssignment{TopicPartitions: []wire.ConsumerGroupHeartbeatResponseTopicPartitions{}}
+	for topic, partitions := range a.topics {
+		out.TopicPartitions = append(out.TopicPartitions, wire.ConsumerGroupHeartbeatResponseTopicPartitions{
+			TopicId: topic, Partitions: partitions.numbers(),
+		})
+	}
+	return out
+}

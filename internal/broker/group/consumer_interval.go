@@ -1,0 +1,94 @@
+package group
+
+import (
+	"math"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+)
+
+// Members that are waiting for other members or for a target assignment get a shortened heartbeat interval, because
+// Kafka's default of five seconds per step makes rebalances slow. In a large group, however, frequent heartbeats would
+// dominate the cost and most would make no progress. Members of large groups are therefore given an interval that ends
+// when progress is expected.
+const (
+	soonMs = 500
+	// earlyPerMs is the maximum number of early heartbeats per millisecond for one group.
+	earlyPerMs = 5
+	// idlePollMs is the minimum average interval between a group's heartbeats that are unlikely to make progress.
+	idlePollMs = 10
+	// followMs is the initial heartbeat interval of a group's first member. That member owns all partitions, so members
+	// that join after it must wait for its next heartbeat.
+	followMs = 1_000
+	// slackMs is the time allowed for a client to revoke partitions, or for the coordinator to compute a target
+	// assignment.
+	slackMs = 100
+	// nextStepMs is the heartbeat interval of a sole member whose subscription has changed. The new assignment is
+	// deferred to that heartbeat, because librdkafka 2.16 never rejoins if the application unsubscribes and subscribes
+	// during a revocation.
+	nextStepMs = 50
+)
+
+// interval returns the delay until the member's next heartbeat, in milliseconds.
+func (c *groupChange) interval(mem *consumerMember) int32 {
+	interval := c.settings().HeartbeatIntervalMs
+	if mem.current.state == memberStable && mem.current.epoch == c.epoch && !c.initializing() {
+		if c.share == nil && c.count() == 1 && c.t.NowMs-c.targetMs < followMs {
+			return min(interval, followMs)
+		}
+		return interval
+	}
+	if mem.current.state == memberStable && c.share == nil && c.count() == 1 {
+		return min(interval, nextStepMs)
+	}
+	count := int64(c.count())
+	early := max(soonMs, count/earlyPerMs)
+	if idlePoll := count * idlePollMs; idlePoll > early {
+		spread := count / earlyPerMs // stagger the members that are waiting for the same event over this period
+		if wait := min(c.untilProgress(mem, spread), idlePoll); wait > early {
+			c.m.staggered++
+			early = wait + int64(c.m.staggered/earlyPerMs)%(spread+1)
+		}
+	}
+	return int32(min(int64(interval), early))
+}
+
+// untilProgress returns the milliseconds until the member can be expected to make progress. Members that own partitions
+// are scheduled first, over a period of spread milliseconds, so that they have revoked them by the time the others send
+// a heartbeat.
+func (c *groupChange) untilProgress(mem *consumerMember, spread int64) int64 {
+	switch {
+	case mem.current.state == unrevoked || c.initializing():
+		return 0
+	case c.epoch != c.targetEpoch:
+		wait := c.untilTarget() + slackMs
+		if r := c.m.bursts[c.id]; c.epoch-max(r.epoch, c.targetEpoch) > burstChanges && r.waits < maxBurstWaits {
+			wait += c.settings().AssignmentIntervalMs // the computation will be postponed; see postponeTarget
+		}
+		if len(mem.current.partitions) == 0 {
+			wait += spread + slackMs
+		}
+		return wait
+	case mem.current.state != unreleased:
+		return 0
+	}
+	first, last := int64(math.MaxInt64), (*consumerMember)(nil)
+	for _, p := range mem.target {
+		holder := c.owners[p.topicPartition]
+		if holder == nil || holder == last || holder.id == mem.id {
+			continue
+		}
+		last = holder
+		s := c.m.sessions[sessionKey{c.id, holder.id}]
+		if s == nil || holder.current.state == unrevoked {
+			return 0 // the current owner may revoke the partition at any time
+		}
+		first = min(first, s.dueMs)
+	}
+	return first - c.t.NowMs + slackMs
+}
+
+// expect records when the member's next heartbeat is due and returns intervalMs.
+func (s *consumerSession) expect(intervalMs int32, t *shard.Operation) int32 {
+	s.dueMs = t.NowMs + int64(intervalMs)
+	return intervalMs
+}

@@ -1,0 +1,175 @@
+package group
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// memberOf returns the member that sent the heartbeat, or a new one if it joins.
+func (c *groupChange) memberOf(h *consumerHeartbeat) (mem *consumerMember, isNew bool, rejection *heartbeatResult) {
+	reject := func(code wire.ErrorCode, format string, args ...any) (*consumerMember, bool, *heartbeatResult) {
+		r := rejected(code, fmt.Sprintf(format, args...))
+		return nil, false, &r
+	}
+	kind, maxSize := consumerType, c.m.config.ConsumerMaxSize
+	if c.streams != nil {
+		kind, maxSize = streamsType, c.m.streamsConfig(c.id).MaxSize
+	}
+	mem = c.consumerGroup.members[h.MemberId]
+	if h.InstanceId != nil {
+		id, known := c.static[*h.InstanceId]
+		switch {
+		case !known && h.MemberEpoch != joinEpoch:
+			return reject(wire.UnknownMemberId, "Instance id %s is unknown.", *h.InstanceId)
+		case known && id != h.MemberId && h.MemberEpoch != joinEpoch:
+			return reject(wire.FencedInstanceId, "Static member %s with instance id %s was fenced by member %s.", h.MemberId, *h.InstanceId, id)
+		case known && id != h.MemberId:
+			old := c.consumerGroup.members[id]
+			if old.current.epoch != staticLeaveEpoch && !old.usesClassic() {
+				return reject(wire.UnreleasedInstanceId,
+					"Static member %s with instance id %s cannot join the group because the instance id is owned by %s member.",
+					h.MemberId, *h.InstanceId, id)
+			}
+			return c.replace(old, strings.Clone(h.MemberId)), false, nil
+		}
+	}
+	switch {
+	case mem == nil && h.MemberEpoch != joinEpoch:
+		return reject(wire.UnknownMemberId, "Member %s is not a member of group %s.", h.MemberId, c.id)
+	case mem == nil && c.count() >= maxSize:
+		return reject(wire.GroupMaxSizeReached, "The %s group has reached its maximum capacity of %d members.", kind, maxSize)
+	case mem == nil && !c.fits(h.MemberId):
+		return reject(wire.GroupMaxSizeReached,
+			"The %s group has reached its maximum capacity: its target assignment would be too large to store.", kind)
+	case mem == nil:
+		return &consumerMember{id: strings.Clone(h.MemberId), meta: &wire.ConsumerGroupMemberMetadataValue{RebalanceTimeoutMs: -1}}, true, nil
+	}
+	has := &mem.current
+	lostResponse := has.epoch != staticLeaveEpoch && h.MemberEpoch == has.previousEpoch && h.hasReported &&
+		!slices.ContainsFunc(h.reported, func(p assignedPartition) bool { return !has.partitions.has(p.topicPartition) })
+	switch {
+	case h.MemberEpoch == joinEpoch || h.MemberEpoch == has.epoch || lostResponse:
+		return mem, false, nil
+	case h.MemberEpoch > has.epoch:
+		return reject(wire.FencedMemberEpoch,
+			"The %s group member has a greater member epoch (%d) than the one known by the group coordinator (%d). "+
+				"The member must abandon all its partitions and rejoin.", kind, h.MemberEpoch, has.epoch)
+	}
+	return reject(wire.FencedMemberEpoch,
+		"The %s group member has a smaller member epoch (%d) than the one known by the group coordinator (%d). "+
+			"The member must abandon all its partitions and rejoin.", kind, h.MemberEpoch, has.epoch)
+}
+
+// replace transfers a static member's state and partitions to its new member ID.
+func (c *groupChange) replace(old *consumerMember, id string) *consumerMember {
+	next := *old
+	next.id = id
+	next.current = memberAssignment{partitions: old.current.partitions}
+	c.remove(old)
+	c.t.Append(c.memberRecords().member(c.id, &next))
+	c.t.Append(c.records().target(c.id, id, next.target))
+	group, oldID := c.id, old.id
+	c.t.Then(func(err error) {
+		if err == nil {
+			c.m.endSession(group, oldID)
+		}
+	})
+	return &next
+}
+
+// free reports whether the partition is unowned, or owned only by the given member.
+func (c *groupChange) free(p topicPartition, member string) bool {
+	holder, held := c.owners[p]
+	if !held || holder.id == member {
+		return true
+	}
+	now, changed := c.members[holder.id]
+	return changed && now == nil
+}
+
+// same reports whether a and b are equal, ignoring assignment epochs.
+func (a *memberAssignment) same(b *memberAssignment) bool {
+	return a.epoch == b.epoch && a.previousEpoch == b.previousEpoch && a.state == b.state && a.partitions.same(b.partitions) &&
+		a.revoking.same(b.revoking)
+}
+
+// merge returns the member's metadata updated with the heartbeat's fields. It returns old itself if nothing has
+// changed.
+func (h *consumerHeartbeat) merge(old *wire.ConsumerGroupMemberMetadataValue) *wire.ConsumerGroupMemberMetadataValue {
+	host := javaHost(h.client.Host)
+	if h.unchanged(old) && old.ClientId == h.client.ID && old.ClientHost == host && old.ClassicMemberMetadata == nil {
+		return old
+	}
+	updated := *old
+	updated.ClientId, updated.ClientHost, updated.ClassicMemberMetadata = h.client.ID, host, nil
+	if h.InstanceId != nil {
+		updated.InstanceId = h.InstanceId
+	}
+	if h.RackId != nil {
+		updated.RackId = h.RackId
+	}
+	if h.RebalanceTimeoutMs != -1 {
+		updated.RebalanceTimeoutMs = h.RebalanceTimeoutMs
+	}
+	if h.ServerAssignor != nil {
+		updated.ServerAssignor = h.ServerAssignor
+	}
+	if h.SubscribedTopicNames != nil {
+		updated.SubscribedTopicNames = sortedNames(h.SubscribedTopicNames)
+	}
+	if h.SubscribedTopicRegex != nil {
+		updated.SubscribedTopicRegex = h.SubscribedTopicRegex
+		if *h.SubscribedTopicRegex == "" {
+			updated.SubscribedTopicRegex = nil
+		}
+	}
+	return &updated
+}
+
+// unchanged reports whether the heartbeat leaves the member's metadata unchanged, which is the common case.
+func (h *consumerHeartbeat) unchanged(old *wire.ConsumerGroupMemberMetadataValue) bool {
+	same := func(sent, known *string) bool { return sent == nil || !differs(sent, known) }
+	regex := h.SubscribedTopicRegex
+	return (h.RebalanceTimeoutMs == -1 || h.RebalanceTimeoutMs == old.RebalanceTimeoutMs) &&
+		same(h.InstanceId, old.InstanceId) && same(h.RackId, old.RackId) && same(h.ServerAssignor, old.ServerAssignor) &&
+		(same(regex, old.SubscribedTopicRegex) || *regex == "" && old.SubscribedTopicRegex == nil) &&
+		(h.SubscribedTopicNames == nil || slices.Equal(h.SubscribedTopicNames, old.SubscribedTopicNames) ||
+			slices.Equal(sortedNames(h.SubscribedTopicNames), old.SubscribedTopicNames))
+}
+
+func sortedNames(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+// sameSubscription reports whether a and b have the same topic names and regular expression.
+func sameSubscription(a, b *wire.ConsumerGroupMemberMetadataValue) bool {
+	return slices.Equal(a.SubscribedTopicNames, b.SubscribedTopicNames) && !differs(a.SubscribedTopicRegex, b.SubscribedTopicRegex)
+}
+
+func differs(a, b *string) bool {
+	return (a == nil) != (b == nil) || a != nil && *a != *b
+}
+
+// leaveConsumer removes a leaving member. A static member that leaves temporarily keeps its partitions until its
+// session expires.
+func (g *consumerGroup) leaveConsumer(t *shard.Operation, h *consumerHeartbeat) heartbeatResult {
+	mem, code := g.find(h.MemberId, h.InstanceId)
+	switch code {
+	case wire.None:
+	case wire.FencedInstanceId:
+		return rejected(code, fmt.Sprintf("Static member %s with instance id %s was fenced by member %s.",
+			h.MemberId, *h.InstanceId, g.static[*h.InstanceId]))
+	default:
+		return rejected(code, fmt.Sprintf("Member %s is not a member of group %s.", h.MemberId, g.id))
+	}
+	if h.MemberEpoch == staticLeaveEpoch {
+		away := memberAssignment{epoch: staticLeaveEpoch, previousEpoch: mem.current.epoch, partitions: mem.current.partitions}
+		t.Append(g.memberRecords().current(g.id, mem.id, &away))
+	} else {
+		g.groupChange(t).leave(mem)
+	}
+	g.m.log.Info("Member left the group", "group", g.id, "member", mem.id, "epoch", h.MemberEpoch)
+	return heartbeatResult{resp: &wire.ConsumerGroupHeartbeatResponse{MemberId: &h.MemberId, MemberEpoch: h.MemberEpoch}}
+}

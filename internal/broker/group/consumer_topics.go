@@ -1,0 +1,138 @@
+package group
+
+import (
+	"hash/fnv"
+	"maps"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// topicIndex maps each topic to the consumer, share and streams groups that subscribe to it.
+type topicIndex map[string]map[string]struct{}
+
+// countSubscriptions adds the delta more to the subscription count of each topic and updates the index.
+func (c *consumerState) countSubscriptions(topics []string, more int) {
+	for _, topic := range topics {
+		c.wanted[topic] += more
+		groups := c.index[topic]
+		switch {
+		case c.wanted[topic] <= 0:
+			delete(c.wanted, topic)
+			delete(groups, c.id)
+			if len(groups) == 0 {
+				delete(c.index, topic)
+			}
+		case groups == nil:
+			c.index[topic] = map[string]struct{}{c.id: {}}
+		default:
+			groups[c.id] = struct{}{}
+		}
+	}
+}
+
+// forgetTopics removes a deleted group from the index. Entries may remain if compaction left records of its members.
+func (c *consumerState) forgetTopics() {
+	for topic := range c.wanted {
+		c.countSubscriptions([]string{topic}, -c.wanted[topic])
+	}
+}
+
+// setRegex stores the topics that match a regular expression. A nil value removes it.
+func (c *consumerState) setRegex(regex string, v *wire.ConsumerGroupRegularExpressionValue) {
+	if old := c.regexes[regex]; old != nil {
+		c.countSubscriptions(old.Topics, -1)
+		delete(c.regexes, regex)
+	}
+	if v != nil {
+		c.countSubscriptions(v.Topics, 1)
+		if c.regexes == nil {
+			c.regexes = map[string]*wire.ConsumerGroupRegularExpressionValue{}
+		}
+		c.regexes[regex] = v
+	}
+}
+
+// subscribedTopicNames returns the topics to which the group subscribes after the change, sorted.
+func (c *groupChange) subscribedTopicNames() []string {
+	wanted, own := c.wanted, false
+	add := func(topics []string, more int) {
+		if len(topics) == 0 {
+			return
+		}
+		if !own {
+			wanted, own = maps.Clone(wanted), true
+		}
+		for _, topic := range topics {
+			wanted[topic] += more
+		}
+	}
+	for id, mem := range c.members {
+		old := c.consumerGroup.members[id]
+		if old != nil && mem != nil && sameSubscription(old.meta, mem.meta) {
+			continue
+		}
+		if old != nil {
+			add(old.meta.SubscribedTopicNames, -1)
+		}
+		if mem != nil {
+			add(mem.meta.SubscribedTopicNames, 1)
+		}
+	}
+	for regex, v := range c.regexes {
+		if old := c.consumerGroup.regexes[regex]; old != nil {
+			add(old.Topics, -1)
+		}
+		if v != nil {
+			add(v.Topics, 1)
+		}
+	}
+	names := make([]string, 0, len(wanted))
+	for name, n := range wanted {
+		if n > 0 {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// hash returns a hash of the IDs, partition counts and racks of the subscribed topics.
+func (c *groupChange) hash() int64 {
+	if c.streams != nil {
+		c.streams.topology.configure(c.topics)
+		return c.streams.topology.hash
+	}
+	names := c.subscribedTopicNames()
+	if len(names) == 0 {
+		return 0
+	}
+	h := fnv.New64a()
+	for _, name := range names {
+		if topic, ok := c.topics.TopicByName(name); ok {
+			_, _ = h.Write(wire.AppendInt32(topic.ID[:], topic.Partitions))
+			for _, racks := range c.topics.Racks(topic.ID) {
+				for _, rack := range racks {
+					_, _ = h.Write([]byte(rack + "\x00"))
+				}
+				_, _ = h.Write([]byte{1})
+			}
+		}
+	}
+	return int64(h.Sum64())
+}
+
+// fits reports whether the group's target assignment would still fit into one batch if this member joined.
+func (c *groupChange) fits(id string) bool {
+	const perMember, perTopic, perPartition = recordOverheadBytes + 2 + 2 + 2 + 2 + 5 + 1, 16 + 5 + 1, 4
+	members, partitions, topics := c.count()+1, 0, 0
+	for name := range c.wanted {
+		if topic, ok := c.topics.TopicByName(name); ok {
+			partitions += int(topic.Partitions)
+			topics++
+		}
+	}
+	bytes := members*(perMember+len(c.id)) + c.idBytes + len(id) + min(partitions, members*topics)*perTopic + partitions*perPartition
+	return bytes <= shard.MaxBatchBytes/2 // leave space for replaced members and for other records
+}

@@ -1,0 +1,84 @@
+package group
+
+import (
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// DeleteGroups deletes empty groups and their offsets (versions 0–3), and returns a result for each group. As in Kafka,
+// the error message in version 3 is null for classic groups.
+func (c *Coordinator) DeleteGroups(req *wire.DeleteGroupsRequest) *wire.DeleteGroupsResponse {
+	resp := &wire.DeleteGroupsResponse{}
+	seen := make(map[string]bool, len(req.GroupsNames))
+	for _, id := range req.GroupsNames {
+		if seen[id] {
+			continue
+		}
+		seen[id] = true
+		resp.Results = append(resp.Results, wire.DeleteGroupsResponseDeletableGroupResult{
+			GroupId: id, ErrorCode: c.deleteGroup(id),
+		})
+	}
+	return resp
+}
+
+// deleteGroup deletes one group, in as many batches as its offsets need.
+func (c *Coordinator) deleteGroup(id string) wire.ErrorCode {
+	for {
+		step, code := shard.Execute(c.partitions, id, func(m *machine, t *shard.Operation) deleteStep { return m.deleteGroup(t, id) })
+		switch {
+		case code != wire.None:
+			return code
+		case step.code != wire.None || step.done:
+			return step.code
+		case step.states != nil:
+			failed, code := c.deleteShareStates(step.states)
+			for _, first := range failed {
+				code = first
+			}
+			if code != wire.None {
+				return code
+			}
+		}
+	}
+}
+
+// deleteStep is the result of one step of a group deletion.
+type deleteStep struct {
+	code wire.ErrorCode
+	done bool
+	// states, if not nil, is a request to send to the share coordinators before the next step.
+	states *wire.DeleteShareGroupStateRequest
+}
+
+// deleteGroup deletes one batch of the group's offsets. The last batch also deletes the group.
+func (m *machine) deleteGroup(t *shard.Operation, id string) deleteStep {
+	g := m.groupKind(id)
+	switch {
+	case g == nil:
+		return deleteStep{code: wire.GroupIdNotFound}
+	case !g.status().empty:
+		return deleteStep{code: wire.NonEmptyGroup}
+	}
+	if g, ok := g.(*shareGroup); ok {
+		if states := g.forgetTopics(t, g.share.all()); states != nil {
+			return deleteStep{states: states}
+		}
+	}
+	batch := tombstones{t: t, bytes: batchOverheadBytes, limit: m.maxBytes()}
+	full := false
+	if gs := m.state.group(id); gs != nil {
+		gs.eachPartition(func(topic string, partition int32) bool {
+			full = !batch.offset(id, topic, partition)
+			return !full
+		})
+	}
+	if full {
+		return deleteStep{}
+	}
+	over := g.tombstones(&batch)
+	if over {
+		m.log.Info("Deleted group", "group", id)
+	}
+	return deleteStep{done: over}
+}

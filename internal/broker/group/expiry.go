@@ -1,0 +1,129 @@
+package group
+
+import "github.com/brolga-io/brolga/internal/broker/shard"
+
+// sweepGroups and sweepRecords limit the groups checked and the records written in one step of offset expiration. Other
+// requests run between steps.
+const (
+	sweepGroups  = 1_000
+	sweepRecords = 1_000
+)
+
+// expiryKey is the timer key for offset expiration.
+type expiryKey struct{}
+
+// expirySweep is an offset expiration pass in progress, with the groups still to check.
+type expirySweep struct {
+	left []string
+}
+
+// scheduleExpiry schedules the next offset expiration pass.
+func (m *machine) scheduleExpiry() {
+	m.Shard.Schedule(expiryKey{}, m.config.OffsetsRetentionCheckIntervalMs, m.Decision(nil, func(t *shard.Operation) {
+		for id := range m.state.groups {
+			m.expiry.left = append(m.expiry.left, id)
+		}
+		m.sweep(t)
+	}))
+}
+
+// sweep expires offsets for the next batch of groups, and schedules another step if groups remain.
+func (m *machine) sweep(t *shard.Operation) {
+	batch := tombstones{t: t, bytes: batchOverheadBytes, limit: m.maxBytes()}
+	nowMs := min(t.NowMs, m.Runtime.SteadyMs())
+	for visited := 0; len(m.expiry.left) > 0 && visited < sweepGroups && !batch.full; visited++ {
+		id := m.expiry.left[0]
+		m.expireGroup(id, nowMs, &batch)
+		if !batch.full {
+			m.expiry.left = m.expiry.left[1:]
+		}
+	}
+	if n := batch.offsets; n > 0 {
+		m.log.Info("Removing expired offsets", "count", n)
+		t.Then(func(err error) {
+			if err == nil {
+				m.metrics.ExpiredGroups.Add(int64(n))
+			}
+		})
+	}
+	if len(m.expiry.left) == 0 {
+		m.expiry.left = nil
+		m.scheduleExpiry()
+		return
+	}
+	m.Shard.Schedule(expiryKey{}, 0, m.Decision(nil, m.sweep))
+}
+
+// expireGroup deletes the expired offsets of a group, and the group if it is empty and has
+// none left.
+func (m *machine) expireGroup(id string, nowMs int64, batch *tombstones) {
+	g, gs := m.groupKind(id), m.state.group(id)
+	if gs == nil {
+		return
+	}
+	kept := len(gs.pending)
+	for topic, partitions := range gs.offsets {
+		if g.subscribesTo(topic) || m.keptForMirror(topic, nowMs) || m.topics().RetentionSuspended(topic) {
+			kept += len(partitions)
+			continue
+		}
+		for partition, c := range partitions {
+			if gs.pending.has(topic, partition) || !m.expired(g, c, nowMs) {
+				kept++
+			} else if !batch.offset(id, topic, partition) {
+				return
+			}
+		}
+	}
+	if kept == 0 && g.idle() {
+		g.tombstones(batch)
+	}
+}
+
+// expired reports whether an offset has exceeded its retention. An explicit expiry time, which old clients can set,
+// takes precedence.
+func (m *machine) expired(g groupKind, c *committedOffset, nowMs int64) bool {
+	since, counts := g.retainedSince(c)
+	switch {
+	case !counts:
+		return false
+	case c.expireMs != noExpiry:
+		return nowMs >= c.expireMs
+	}
+	return nowMs-since >= m.config.OffsetsRetentionMs
+}
+
+// tombstones collects tombstones for one batch.
+type tombstones struct {
+	t       *shard.Operation
+	bytes   int
+	limit   int
+	offsets int
+	full    bool
+}
+
+// offset adds the tombstone of an offset, unless the batch is full.
+func (b *tombstones) offset(groupID, topic string, partition int32) bool {
+	if !b.add(offsetTombstone(groupID, topic, partition)) {
+		return false
+	}
+	b.offsets++
+	return true
+}
+
+// add adds the records, either all or none, and reports whether they fit into the batch.
+func (b *tombstones) add(records ...shard.Record) bool {
+	size := 0
+	for _, r := range records {
+		size += recordBytes(r)
+	}
+	if n := len(b.t.Records); n > 0 && (b.bytes+size > b.limit || n >= sweepRecords) {
+		b.full = true
+		return false
+	}
+	b.bytes += size
+	for _, r := range records {
+		b.t.Append(r)
+	}
+	return true
+}

@@ -1,0 +1,51 @@
+package group
+
+import (
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// canStore reports whether the group can still be stored after the join request is applied to mem, which may be a new
+// or existing member. The group's record, without assignments, must fit into a batch of __consumer_offsets, and the
+// metadata of all protocols must not exceed the group's memory limit.
+func (g *classicGroup) canStore(mem *member, j *joinRequest) bool {
+	after := member{id: mem.id, instanceID: mem.instanceID, clientID: mem.clientID, clientHost: mem.clientHost}
+	after.protocols = make([]protocol, len(j.Protocols))
+	for i := range j.Protocols {
+		after.protocols[i] = protocol{j.Protocols[i].Name, j.Protocols[i].Metadata}
+	}
+	least, all := g.members.least+after.leastRecordBytes(), g.members.bytes+after.metadataBytes()
+	if g.members.byID[mem.id] == mem {
+		least, all = least-mem.leastRecordBytes(), all-mem.metadataBytes()
+	}
+	limit := g.m.maxBytes()
+	return g.recordBytes(least) <= limit && all <= maxMetadataFactor*limit
+}
+
+// recordBytes returns an upper bound for a batch with the group's record, given the size of
+// its members.
+func (g *classicGroup) recordBytes(memberBytes int) int {
+	const fixed = batchOverheadBytes + recordOverheadBytes + 2 + 2 + 2 + 4 + 4*2 + 8 + 4
+	return fixed + len(g.id) + lengthOf(g.protocolType) + lengthOf(g.protocol) + memberBytes
+}
+
+// batchFits reports whether records of that size fit into one batch.
+func (m *machine) batchFits(bytes int) bool { return batchOverheadBytes+bytes <= m.maxBytes() }
+
+// decisionFits reports whether records of this total size can be written atomically, as one oversized batch.
+func decisionFits(bytes int) bool { return batchOverheadBytes+bytes <= shard.MaxBatchBytes }
+
+// uniqueProtocols removes duplicate protocols, keeping the first of each name.
+func uniqueProtocols(list []wire.JoinGroupRequestProtocol) []wire.JoinGroupRequestProtocol {
+	unique := list[:0]
+	for i := range list {
+		seen := false
+		for k := range unique {
+			seen = seen || unique[k].Name == list[i].Name
+		}
+		if !seen {
+			unique = append(unique, list[i])
+		}
+	}
+	return unique
+}

@@ -1,0 +1,185 @@
+package group
+
+import (
+	"context"
+	"log/slog"
+	"math"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/metrics"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// machine is the state machine of one partition's shard. The shard's loop owns all of it.
+type machine struct {
+	shard.Operations
+
+	partition int32
+	config    Config
+	topics    func() Topics
+	// groupConfig returns the settings of a consumer group.
+	groupConfig func(id string) ConsumerGroupConfig
+	// shareConfig returns the settings of a share group.
+	shareConfig func(id string) ConsumerGroupConfig
+	// streamsConfig returns the settings of a streams group.
+	streamsConfig func(id string) *StreamsGroupConfig
+	shareStates   ShareStates
+	newUUID       func() wire.UUID
+	level         func() int16 // Options.MetadataVersion
+	maxBytes      func() int
+	metrics       *metrics.Group
+	log           *slog.Logger
+	deleted       deletedTopics
+	restoredEnd   func(partition int32) int64
+
+	// state is the replicated state. All following fields are soft state.
+	state state
+	// groups holds the classic groups that have members or pending joins.
+	groups map[string]*classicGroup
+	// sessions holds the sessions of the members of consumer, share and streams groups.
+	sessions map[sessionKey]*consumerSession
+	// streamsSessions holds the streams groups that have members.
+	streamsSessions map[string]*streamsSession
+	// assigning is the set of groups whose target assignment is being computed.
+	assigning map[string]bool
+	// bursts holds the groups whose target assignment is postponed because many members are joining.
+	bursts map[string]joinBurst
+	// initializing is the set of share groups whose share partitions are being initialized.
+	initializing map[string]bool
+	// staggered is a counter used to spread heartbeats over time; see change.interval.
+	staggered uint32
+	// topicsVersion is the version of the last image in which topics changed.
+	topicsVersion int64
+	// pendingJoins counts the pending joins of all groups.
+	pendingJoins int
+	expiry       expirySweep
+	// guards holds the transaction verification state of each producer, by producer ID.
+	guards map[int64]offsetGuard
+	backup backupMembers
+}
+
+func newMachine(partition int32, o *Options) *machine {
+	m := &machine{
+		partition: partition, config: o.Config, topics: o.Topics, groupConfig: o.ConsumerGroup, shareConfig: o.ShareGroup,
+		streamsConfig: o.StreamsGroup, shareStates: o.ShareStates, newUUID: o.NewUUID, level: o.MetadataVersion,
+		maxBytes: o.MaxMessageBytes, metrics: o.Metrics, restoredEnd: o.RestoredEnd,
+		log: o.Log.With("topic", offsetsTopic, "partition", partition),
+	}
+	m.reset()
+	return m
+}
+
+func (m *machine) reset() {
+	m.state = *newState()
+	m.groups = map[string]*classicGroup{}
+	m.sessions = map[sessionKey]*consumerSession{}
+	m.assigning = map[string]bool{}
+	m.bursts = map[string]joinBurst{}
+	m.initializing = map[string]bool{}
+	m.streamsSessions = map[string]*streamsSession{}
+	m.backup = backupMembers{}
+	m.ForgetOperations()
+	m.pendingJoins, m.expiry, m.guards = 0, expirySweep{}, map[int64]offsetGuard{}
+}
+
+// Replay implements shard.Machine.
+func (m *machine) Replay(offset int64, r shard.Record) error {
+	if !m.backup.found {
+		m.findBackupMembers(offset)
+	}
+	if r.Txn.Ends() {
+		m.state.endTransaction(&r.Txn)
+		return nil
+	}
+	deleted, err := m.state.apply(offset, r)
+	if deleted != "" {
+		m.forget(deleted)
+	}
+	return err
+}
+
+// Loaded implements shard.Machine. It starts a new session for each member restored from the log.
+func (m *machine) Loaded(int64) {
+	members := 0
+	var active []string // sorted below, for determinism
+	for id, gs := range m.state.groups {
+		if gs.consumer != nil || gs.exists && gs.meta != nil && len(gs.meta.Members) > 0 {
+			active = append(active, id)
+		}
+	}
+	slices.Sort(active)
+	for _, id := range active {
+		gs := m.state.groups[id]
+		if gs.meta != nil {
+			members += len(gs.meta.Members)
+			m.restoreGroup(id, gs.meta)
+		}
+		if gs.consumer != nil {
+			members += len(gs.consumer.members)
+			m.restoreConsumerGroup(id, gs.consumer)
+		}
+	}
+	if !m.backup.found {
+		m.findBackupMembers(math.MaxInt64)
+	}
+	m.removeBackupMembers()
+	m.topicsVersion = m.topics().Version()
+	m.scheduleExpiry()
+	m.findReplacedTopics()
+	m.Submit(nil, m.deleteTopics)
+	level := slog.LevelDebug // most partitions are empty
+	if len(m.state.groups) > 0 {
+		level = slog.LevelInfo
+	}
+	m.log.Log(context.Background(), level, "Finished loading groups", "groups", len(m.state.groups), "members", members)
+}
+
+// Unloaded implements shard.Machine.
+func (m *machine) Unloaded(err error) {
+	for _, g := range m.groups {
+		g.abandon(shard.CodeOf(err))
+	}
+	m.reset()
+}
+
+// group returns the classic group, or nil if it does not exist. A caller that modifies it must register it with keep.
+func (m *machine) group(id string) *classicGroup {
+	if g := m.groups[id]; g != nil {
+		return g
+	}
+	if gs := m.state.group(id); gs != nil && gs.consumer == nil {
+		return emptyGroup(m, id, gs.meta)
+	}
+	return nil
+}
+
+// keep registers a group so that its soft state is retained.
+func (m *machine) keep(g *classicGroup) { m.groups[g.id] = g }
+
+// forget drops a group's soft state and timers, if any.
+func (m *machine) forget(id string) {
+	if g := m.groups[id]; g != nil {
+		g.cancelTimers()
+		m.pendingJoins -= len(g.pendingJoins)
+		code := wire.UnknownMemberId
+		if g.upgrading {
+			code = wire.RebalanceInProgress // the members rejoin the upgraded group
+		}
+		g.abandon(code)
+		delete(m.groups, id)
+		m.SetSoftBytes(id, 0)
+	}
+}
+
+// forgetIfIdle drops the soft state of a group without members and pending joins.
+func (m *machine) forgetIfIdle(g *classicGroup) {
+	if m.groups[g.id] != g || g.state != empty || len(g.pendingJoins) > 0 {
+		return
+	}
+	if gs := m.state.group(g.id); gs != nil && gs.meta != nil && len(gs.meta.Members) > 0 {
+		return // the append of the empty group's record failed
+	}
+	delete(m.groups, g.id)
+	m.SetSoftBytes(g.id, 0)
+}

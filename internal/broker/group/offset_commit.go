@@ -1,0 +1,225 @@
+package group
+
+import (
+	"cmp"
+	"math"
+	"unicode/utf16"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// commitRequest is an OffsetCommit with its topics resolved: one item for each partition that
+// may be committed, with a pointer to its result.
+type commitRequest struct {
+	version     int16
+	groupID     string
+	memberID    string
+	instanceID  *string
+	generation  int32
+	retentionMs int64
+	items       []commitItem
+	txn         shard.Txn // set for a TxnOffsetCommit
+}
+
+type commitItem struct {
+	topic     string
+	topicID   wire.UUID
+	partition int32
+	committed *wire.OffsetCommitRequestPartition
+	code      *wire.ErrorCode
+	// tooLarge is set if the metadata is too large. As in Kafka, that is reported only to a client that may commit.
+	tooLarge bool
+}
+
+// OffsetCommit stores offsets and returns a result for each partition. It supports versions 2–10: versions 2–4 carry a
+// retention time, and version 6 adds leader epochs, 7 static members, 9 GROUP_ID_NOT_FOUND, and 10 topic IDs.
+//
+// Unlike Kafka, it splits a request that does not fit into one batch.
+func (c *Coordinator) OffsetCommit(version int16, req *wire.OffsetCommitRequest) *wire.OffsetCommitResponse {
+	resp := &wire.OffsetCommitResponse{Topics: make([]wire.OffsetCommitResponseTopic, len(req.Topics))}
+	r := commitRequest{
+		version: version, groupID: req.GroupId, memberID: req.MemberId, instanceID: req.GroupInstanceId,
+		generation: req.GenerationIdOrMemberEpoch, retentionMs: req.RetentionTimeMs,
+	}
+	for i := range req.Topics {
+		r.items = c.resolveCommit(version, &req.Topics[i], &resp.Topics[i], r.items)
+	}
+	code := wire.None
+	for items := r.items; len(items) > 0; {
+		n := c.itemsPerBatch(r.groupID, items)
+		r.items, items = items[:n], items[n:]
+		code = c.commitBatch(&r, code)
+	}
+	return resp
+}
+
+// resolveCommit prepares the response for one topic and adds its existing partitions to the
+// items.
+func (c *Coordinator) resolveCommit(
+	version int16, req *wire.OffsetCommitRequestTopic, resp *wire.OffsetCommitResponseTopic, items []commitItem,
+) []commitItem {
+	resp.Name, resp.TopicId = req.Name, req.TopicId
+	resp.Partitions = make([]wire.OffsetCommitResponsePartition, len(req.Partitions))
+	codes := make([]*wire.ErrorCode, len(req.Partitions))
+	for i := range req.Partitions {
+		resp.Partitions[i].PartitionIndex = req.Partitions[i].PartitionIndex
+		codes[i] = &resp.Partitions[i].ErrorCode
+	}
+	return c.resolvePartitions(version >= 10, req, codes, items)
+}
+
+// resolvePartitions adds the existing partitions to the items and sets the error of the
+// others.
+func (c *Coordinator) resolvePartitions(
+	byID bool, req *wire.OffsetCommitRequestTopic, codes []*wire.ErrorCode, items []commitItem,
+) []commitItem {
+	topic, missing := c.lookupTopic(byID, req.Name, req.TopicId)
+	for i := range req.Partitions {
+		p := &req.Partitions[i]
+		switch {
+		case missing != wire.None:
+			*codes[i] = missing
+		case p.PartitionIndex < 0 || p.PartitionIndex >= topic.Partitions:
+			*codes[i] = wire.UnknownTopicOrPartition
+		default: // negative offsets are allowed, as in Kafka; kafkajs commits -1 to reset a group
+			items = append(items, commitItem{
+				topic: topic.Name, topicID: topic.ID, partition: p.PartitionIndex, committed: p, code: codes[i],
+				tooLarge: p.CommittedMetadata != nil && tooLong(*p.CommittedMetadata, c.opts.Config.OffsetMetadataMaxBytes),
+			})
+		}
+	}
+	return items
+}
+
+// tooLong reports whether the text exceeds offset.metadata.max.bytes, which Kafka counts in
+// UTF-16 units.
+func tooLong(text string, most int) bool {
+	if len(text) <= most {
+		return false
+	}
+	units := 0
+	for _, r := range text {
+		units += max(utf16.RuneLen(r), 1)
+	}
+	return units > most
+}
+
+// lookupTopic finds a topic by ID or by name.
+func (c *Coordinator) lookupTopic(byID bool, name string, id wire.UUID) (Topic, wire.ErrorCode) {
+	topics := c.opts.Topics()
+	if byID {
+		if topic, ok := topics.TopicByID(id); ok && !id.IsZero() {
+			return topic, wire.None
+		}
+		return Topic{}, wire.UnknownTopicId
+	}
+	if topic, ok := topics.TopicByName(name); ok {
+		return topic, wire.None
+	}
+	return Topic{}, wire.UnknownTopicOrPartition
+}
+
+// itemsPerBatch returns how many of the items fit into one batch, at least one.
+func (c *Coordinator) itemsPerBatch(groupID string, items []commitItem) int {
+	const fixed = recordOverheadBytes + 2 + 2 + 2 + 4 + 2 + 8 + 4 + 3 + 8 + 19
+	size, most := batchOverheadBytes, c.opts.MaxMessageBytes()
+	for i := range items {
+		size += fixed + len(groupID) + len(items[i].topic) + lengthOf(items[i].committed.CommittedMetadata)
+		if size > most && i > 0 {
+			return i
+		}
+	}
+	return len(items)
+}
+
+// commitBatch stores the items and sets their results. earlier is the error of the previous batch; if it is set, this
+// batch fails with it too. commitBatch returns the error to pass to the next batch.
+func (c *Coordinator) commitBatch(r *commitRequest, earlier wire.ErrorCode) wire.ErrorCode {
+	code := earlier
+	if code == wire.None {
+		var decided wire.ErrorCode
+		decided, code = shard.Execute(c.partitions, r.groupID, func(m *machine, t *shard.Operation) wire.ErrorCode { return m.commit(t, r) })
+		code = cmp.Or(code, decided)
+	}
+	for _, item := range r.items {
+		*item.code = code
+		if code == wire.None && item.tooLarge {
+			*item.code = wire.OffsetMetadataTooLarge
+		}
+	}
+	return code
+}
+
+// commit handles the items of an OffsetCommit and stores those whose metadata is not too large.
+func (m *machine) commit(t *shard.Operation, r *commitRequest) wire.ErrorCode {
+	if code := m.checkCommit(r); code != wire.None {
+		return code
+	}
+	inTxn := r.txn.Kind == shard.InTransaction
+	if inTxn && !m.guarded(&r.txn, false) {
+		return wire.ConcurrentTransactions // the transaction has ended in the meantime; the client retries
+	}
+	expireMs := expireTimestampMs(t.NowMs, r.retentionMs)
+	size := 0
+	for i := range r.items {
+		item := &r.items[i]
+		if item.tooLarge {
+			continue
+		}
+		offset := committedOffset{
+			offset: item.committed.CommittedOffset, leaderEpoch: max(item.committed.CommittedLeaderEpoch, -1),
+			commitMs: t.NowMs, expireMs: expireMs, topicID: item.topicID,
+		}
+		if item.committed.CommittedMetadata != nil {
+			offset.metadata = *item.committed.CommittedMetadata
+		}
+		record := offsetCommitRecord(m.offsetCommitVersion(), r.groupID, item.topic, item.partition, &offset)
+		record.Txn = r.txn
+		size += recordBytes(record)
+		t.Append(record)
+	}
+	if !m.batchFits(size) {
+		t.Records = nil
+		return wire.InvalidCommitOffsetSize
+	}
+	count := int64(len(t.Records))
+	t.Then(func(err error) {
+		if err == nil {
+			m.metrics.OffsetCommits.Add(count)
+		}
+	})
+	return wire.None
+}
+
+// expireTimestampMs is the expiry time of an offset whose client sent a retention time.
+func expireTimestampMs(nowMs, retentionMs int64) int64 {
+	switch {
+	case retentionMs == -1:
+		return noExpiry
+	case retentionMs < 0:
+		return nowMs
+	case retentionMs > math.MaxInt64-nowMs:
+		return math.MaxInt64
+	}
+	return nowMs + retentionMs
+}
+
+// checkCommit checks whether the client may commit for the group.
+func (m *machine) checkCommit(r *commitRequest) wire.ErrorCode {
+	g := m.groupKind(r.groupID)
+	simple := r.generation < 0
+	// Old transactional clients send neither a member ID nor a generation.
+	inTxn := r.txn.Kind == shard.InTransaction
+	switch {
+	case inTxn && simple && r.memberID == "" && r.instanceID == nil && m.shareGroup(r.groupID) == nil:
+		return wire.None
+	case g == nil && simple:
+		return wire.None // a group without members, perhaps created by this commit
+	case g == nil && r.version >= 9:
+		return wire.GroupIdNotFound
+	case g == nil:
+		return wire.IllegalGeneration
+	}
+	return g.checkCommit(r)
+}

@@ -1,0 +1,240 @@
+package group
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// OffsetFetch returns committed offsets. It supports versions 1–10: version 2 adds all-topics requests and a top-level
+// error, 5 leader epochs, 7 RequireStable, 8 multiple groups, 9 the member ID and epoch (ignored for classic groups),
+// and 10 topic IDs.
+//
+// An unknown group is not an error; all its offsets are -1. If a client requires stable offsets (KIP-447), a partition
+// with an offset in an open transaction gets UNSTABLE_OFFSET_COMMIT.
+func (c *Coordinator) OffsetFetch(version int16, req *wire.OffsetFetchRequest) *wire.OffsetFetchResponse {
+	if version < 8 {
+		return c.fetchOne(version, req)
+	}
+	waits := make([]*shard.Reply[*wire.OffsetFetchResponseGroup], len(req.Groups))
+	for i := range req.Groups {
+		waits[i] = c.startFetch(version, &req.Groups[i], req.RequireStable)
+	}
+	resp := &wire.OffsetFetchResponse{Groups: make([]wire.OffsetFetchResponseGroup, len(waits))}
+	for i, w := range waits {
+		resp.Groups[i] = *c.endFetch(version, &req.Groups[i], w)
+	}
+	return resp
+}
+
+// fetchOne handles OffsetFetch versions before 8, which contain a single group and use different structs.
+func (c *Coordinator) fetchOne(version int16, req *wire.OffsetFetchRequest) *wire.OffsetFetchResponse {
+	one := wire.OffsetFetchRequestGroup{GroupId: req.GroupId, MemberEpoch: -1}
+	if req.Topics != nil {
+		one.Topics = make([]wire.OffsetFetchRequestTopics, len(req.Topics))
+	}
+	for i := range req.Topics {
+		one.Topics[i] = wire.OffsetFetchRequestTopics{
+			Name: req.Topics[i].Name, PartitionIndexes: req.Topics[i].PartitionIndexes,
+		}
+	}
+	group := c.endFetch(version, &one, c.startFetch(version, &one, req.RequireStable))
+	resp := &wire.OffsetFetchResponse{
+		ErrorCode: group.ErrorCode, Topics: make([]wire.OffsetFetchResponseTopic, len(group.Topics)),
+	}
+	for i := range group.Topics {
+		topic := &group.Topics[i]
+		resp.Topics[i].Name = topic.Name
+		resp.Topics[i].Partitions = make([]wire.OffsetFetchResponsePartition, len(topic.Partitions))
+		for k := range topic.Partitions {
+			resp.Topics[i].Partitions[k] = wire.OffsetFetchResponsePartition(topic.Partitions[k])
+		}
+	}
+	return resp
+}
+
+func (c *Coordinator) startFetch(
+	version int16, req *wire.OffsetFetchRequestGroup, stable bool,
+) *shard.Reply[*wire.OffsetFetchResponseGroup] {
+	c.resolveTopics(version, req.Topics)
+	return shard.Start(c.partitions, req.GroupId, func(m *machine, t *shard.Operation, r *shard.Reply[*wire.OffsetFetchResponseGroup]) {
+		if code := m.checkFetch(req); code != wire.None {
+			r.Value = fetchError(version, req, code)
+		} else if req.Topics == nil {
+			r.Value = m.fetchAll(req.GroupId, stable)
+		} else {
+			r.Value = m.fetch(version, req, stable)
+		}
+		t.Respond(r)
+	})
+}
+
+// checkFetch rejects a consumer or streams group member with a stale epoch, because the partitions may have been
+// reassigned since.
+func (m *machine) checkFetch(req *wire.OffsetFetchRequestGroup) wire.ErrorCode {
+	g := m.modernGroup(req.GroupId)
+	// Admin clients and some consumers do not send a member epoch.
+	if g == nil || g.share != nil || lengthOf(req.MemberId) == 0 && req.MemberEpoch < 0 {
+		return wire.None
+	}
+	if req.MemberId == nil {
+		return wire.UnknownMemberId
+	}
+	mem := g.members[*req.MemberId]
+	switch {
+	case mem == nil:
+		return wire.UnknownMemberId
+	case mem.usesClassic() || req.MemberEpoch == mem.current.epoch:
+		return wire.None
+	}
+	return wire.StaleMemberEpoch
+}
+
+// resolveTopics fills in the topic names or IDs that the request lacks. Without the ID, an offset of a deleted topic
+// would apply to a new topic with the same name, and the consumer would skip records.
+func (c *Coordinator) resolveTopics(version int16, topics []wire.OffsetFetchRequestTopics) {
+	for i := range topics {
+		requested := &topics[i]
+		if version >= 10 {
+			topic, _ := c.lookupTopic(true, "", requested.TopicId)
+			requested.Name = topic.Name
+			continue
+		}
+		topic, _ := c.lookupTopic(false, requested.Name, wire.UUID{})
+		requested.TopicId = topic.ID
+	}
+}
+
+func (c *Coordinator) endFetch(
+	version int16, req *wire.OffsetFetchRequestGroup, w *shard.Reply[*wire.OffsetFetchResponseGroup],
+) *wire.OffsetFetchResponseGroup {
+	resp, code := w.Wait()
+	switch {
+	case code != wire.None:
+		return fetchError(version, req, fetchCode(code))
+	case version >= 10 && req.Topics == nil:
+		c.addTopicIDs(resp)
+	}
+	return resp
+}
+
+// addTopicIDs adds topic IDs to an all-topics response. Deleted topics are omitted.
+func (c *Coordinator) addTopicIDs(resp *wire.OffsetFetchResponseGroup) {
+	known, topics := resp.Topics[:0], c.opts.Topics()
+	for i := range resp.Topics {
+		if topic, ok := topics.TopicByName(resp.Topics[i].Name); ok {
+			resp.Topics[i].TopicId = topic.ID
+			known = append(known, resp.Topics[i])
+		}
+	}
+	resp.Topics = known
+}
+
+// fetchError returns the response for a group that cannot be read. Version 1 can report the
+// error only per partition.
+func fetchError(version int16, req *wire.OffsetFetchRequestGroup, code wire.ErrorCode) *wire.OffsetFetchResponseGroup {
+	resp := &wire.OffsetFetchResponseGroup{GroupId: req.GroupId, ErrorCode: code}
+	if version >= 2 {
+		return resp
+	}
+	none := new(string)
+	for i := range req.Topics {
+		topic := fetchedTopic(&req.Topics[i])
+		for k, partition := range req.Topics[i].PartitionIndexes {
+			topic.Partitions[k] = noOffset(partition, code, none)
+		}
+		resp.Topics = append(resp.Topics, topic)
+	}
+	return resp
+}
+
+func fetchedTopic(req *wire.OffsetFetchRequestTopics) wire.OffsetFetchResponseTopics {
+	return wire.OffsetFetchResponseTopics{
+		Name: req.Name, TopicId: req.TopicId,
+		Partitions: make([]wire.OffsetFetchResponsePartitions, len(req.PartitionIndexes)),
+	}
+}
+
+// noOffset returns the response for a partition without a committed offset. metadata must point to "".
+func noOffset(partition int32, code wire.ErrorCode, metadata *string) wire.OffsetFetchResponsePartitions {
+	return wire.OffsetFetchResponsePartitions{
+		PartitionIndex: partition, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: metadata, ErrorCode: code,
+	}
+}
+
+func fetchedOffset(partition int32, c committedOffset) wire.OffsetFetchResponsePartitions {
+	metadata := c.metadata
+	return wire.OffsetFetchResponsePartitions{
+		PartitionIndex: partition, CommittedOffset: c.offset, CommittedLeaderEpoch: c.leaderEpoch, Metadata: &metadata,
+	}
+}
+
+// committed returns the group's offsets, or nil if the group does not exist.
+func (m *machine) committed(groupID string) offsets {
+	if gs := m.state.group(groupID); gs != nil {
+		return gs.offsets
+	}
+	return nil
+}
+
+// unstable reports whether an open transaction may change the offset.
+func (m *machine) unstable(groupID, topic string, partition int32) bool {
+	gs := m.state.groups[groupID]
+	return gs != nil && gs.pending.has(topic, partition)
+}
+
+// fetch returns the offsets of the requested partitions.
+func (m *machine) fetch(version int16, req *wire.OffsetFetchRequestGroup, stable bool) *wire.OffsetFetchResponseGroup {
+	committed, none := m.committed(req.GroupId), new(string)
+	resp := &wire.OffsetFetchResponseGroup{
+		GroupId: req.GroupId, Topics: make([]wire.OffsetFetchResponseTopics, len(req.Topics)),
+	}
+	for i := range req.Topics {
+		requested := &req.Topics[i]
+		topic, code := fetchedTopic(requested), wire.None
+		if version >= 10 && requested.Name == "" {
+			code = wire.UnknownTopicId
+		}
+		for k, partition := range requested.PartitionIndexes {
+			offset, ok := committed.find(requested.Name, partition)
+			if stable && code == wire.None && m.unstable(req.GroupId, requested.Name, partition) {
+				topic.Partitions[k] = noOffset(partition, wire.UnstableOffsetCommit, none)
+			} else if ok && code == wire.None && sameTopic(offset.topicID, requested.TopicId) {
+				topic.Partitions[k] = fetchedOffset(partition, offset)
+			} else {
+				topic.Partitions[k] = noOffset(partition, code, none)
+			}
+		}
+		resp.Topics[i] = topic
+	}
+	return resp
+}
+
+// sameTopic reports whether a committed offset belongs to the requested topic and not to
+// another of the same name. If either ID is unknown, it assumes the same topic.
+func sameTopic(committed, requested wire.UUID) bool {
+	return committed == requested || committed.IsZero() || requested.IsZero()
+}
+
+// fetchAll returns all offsets of the group, by topic and partition.
+func (m *machine) fetchAll(groupID string, stable bool) *wire.OffsetFetchResponseGroup {
+	committed, topics := m.committed(groupID), m.topics()
+	resp := &wire.OffsetFetchResponseGroup{GroupId: groupID, Topics: make([]wire.OffsetFetchResponseTopics, 0, len(committed))}
+	for _, name := range slices.Sorted(maps.Keys(committed)) {
+		topic := wire.OffsetFetchResponseTopics{Name: name}
+		now, _ := topics.TopicByName(name)
+		for _, partition := range slices.Sorted(maps.Keys(committed[name])) {
+			if stable && m.unstable(groupID, name, partition) {
+				topic.Partitions = append(topic.Partitions, noOffset(partition, wire.UnstableOffsetCommit, new(string)))
+			} else if c := committed[name][partition]; sameTopic(c.topicID, now.ID) {
+				topic.Partitions = append(topic.Partitions, fetchedOffset(partition, *c))
+			}
+		}
+		if len(topic.Partitions) > 0 {
+			resp.Topics = append(resp.Topics, topic)
+		}
+	}
+	return resp
+}

@@ -1,0 +1,66 @@
+package group
+
+import (
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/base/pattern"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// regexPauseMs is the minimum interval between two resolutions of a regular expression when topics are created.
+const regexPauseMs = 10_000
+
+// resolveRegex returns the topics whose full names match and that the client is authorized to describe. The syntax is
+// RE2, as in Kafka.
+func resolveRegex(topics Topics, regex string, mayDescribe func(topic string) bool) (*wire.ConsumerGroupRegularExpressionValue, error) {
+	re, err := pattern.Compile(regex)
+	if err != nil {
+		return nil, err
+	}
+	re.Longest() // leftmost-longest matching finds a full match if one exists
+	v := &wire.ConsumerGroupRegularExpressionValue{Topics: []string{}, Version: topics.Version()}
+	for name := range topics.Names() {
+		if at := re.FindStringIndex(name); at != nil && at[0] == 0 && at[1] == len(name) && mayDescribe(name) {
+			v.Topics = append(v.Topics, name)
+		}
+	}
+	slices.Sort(v.Topics)
+	return v, nil
+}
+
+// unresolved returns the member's regular expression if it must be resolved before the heartbeat can be handled, and ""
+// otherwise. g may be nil.
+func (m *machine) unresolved(g *consumerGroup, h *consumerHeartbeat) string {
+	if h.resolved != nil {
+		return ""
+	}
+	regex := h.SubscribedTopicRegex
+	if regex == nil && g != nil && g.members[h.MemberId] != nil {
+		regex = g.members[h.MemberId].meta.SubscribedTopicRegex
+	}
+	if regex == nil || *regex == "" {
+		return ""
+	}
+	if g != nil {
+		if v := g.regexes[*regex]; v != nil {
+			ageMs := m.Runtime.SteadyMs() - v.Timestamp
+			// The age is negative if the previous coordinator's clock was ahead.
+			if ageMs >= 0 && (ageMs < regexPauseMs || ageMs < m.config.ConsumerRegexRefreshMs && v.Version >= m.topicsVersion) {
+				return ""
+			}
+		}
+	}
+	return *regex
+}
+
+// resolved stores the topics that match a regular expression and reports whether they have changed.
+func (c *groupChange) resolved(regex string, v *wire.ConsumerGroupRegularExpressionValue) bool {
+	old := c.consumerGroup.regexes[regex]
+	v.Timestamp = c.m.Runtime.SteadyMs()
+	c.setRegex(regex, v)
+	c.t.Append(regexRecord(c.id, regex, v))
+	if old == nil {
+		return len(v.Topics) > 0
+	}
+	return !slices.Equal(old.Topics, v.Topics)
+}

@@ -1,0 +1,211 @@
+package group
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// ShareStates is the client for the share coordinators, which store the delivery state of share groups. Its methods
+// block. COORDINATOR_NOT_AVAILABLE means that the outcome of a request is unknown.
+type ShareStates interface {
+	Initialize(*wire.InitializeShareGroupStateRequest) *wire.InitializeShareGroupStateResponse
+	Delete(*wire.DeleteShareGroupStateRequest) *wire.DeleteShareGroupStateResponse
+	ReadSummary(*wire.ReadShareGroupStateSummaryRequest) *wire.ReadShareGroupStateSummaryResponse
+}
+
+// Start offsets for initializing a share partition.
+const (
+	// uninitializedStartOffset defers the choice to share.auto.offset.reset.
+	uninitializedStartOffset = -1
+	// firstStart is used for a partition that was added to a topic that the group already consumes, so that no records
+	// are skipped.
+	firstStart = 0
+)
+
+// initializing reports whether share partitions of the group are being initialized.
+func (c *groupChange) initializing() bool { return c.m.initializing[c.id] }
+
+// initialize requests initialization of the share partitions to which the group has newly subscribed. The intent is
+// recorded first, so that a new coordinator can resume. again is set if this is an immediate retry after
+// FENCED_STATE_EPOCH. It returns false if there is no memory for the share partitions.
+func (c *groupChange) initialize(again bool) (fits bool) {
+	if c.share == nil || c.initializing() {
+		return true
+	}
+	next, wanted, changed := c.share.clone(), map[wire.UUID]sharedTopic{}, false
+	for mem := range c.each {
+		for _, name := range mem.meta.SubscribedTopicNames {
+			topic, ok := c.topics.TopicByName(name)
+			if _, seen := wanted[topic.ID]; !ok || seen || c.share.deleting[topic.ID] != "" {
+				continue
+			}
+			missing := sharedTopic{name: name}
+			for p := range topic.Partitions {
+				if _, has := slices.BinarySearch(c.share.initialized[topic.ID].partitions, p); !has {
+					missing.partitions = append(missing.partitions, p)
+				}
+			}
+			if len(missing.partitions) > 0 {
+				wanted[topic.ID], next.initializing[topic.ID] = missing, missing
+				changed = changed || !slices.Equal(c.share.initializing[topic.ID].partitions, missing.partitions)
+			}
+		}
+	}
+	if len(wanted) == 0 {
+		return true
+	}
+	if changed {
+		record := sharedTopicsRecord(c.id, next)
+		if !c.m.Fits(record) {
+			return false
+		}
+		c.t.Append(record)
+	}
+	req := &wire.InitializeShareGroupStateRequest{GroupId: c.id}
+	for _, id := range slices.SortedFunc(maps.Keys(wanted), compareIDs) {
+		topic, row := wanted[id], wire.InitializeShareGroupStateRequestInitializeStateData{TopicId: id}
+		start := int64(uninitializedStartOffset)
+		if len(c.share.initialized[id].partitions) > 0 {
+			start = firstStart
+		}
+		for _, p := range topic.partitions {
+			row.Partitions = append(row.Partitions, wire.InitializeShareGroupStateRequestPartitionData{
+				Partition: p, StateEpoch: c.epoch, StartOffset: start,
+			})
+		}
+		req.Topics = append(req.Topics, row)
+	}
+	m, initializing := c.m, c.m.initializing // capture the map, which is replaced when leadership changes
+	initializing[c.id] = true
+	c.t.Then(func(err error) {
+		if err != nil {
+			delete(initializing, req.GroupId)
+			return // retried on the next heartbeat
+		}
+		m.Runtime.Go(func() {
+			begun := initializeStates(m.shareStates, req)
+			begun.retried = again
+			m.Submit(nil, func(t *shard.Operation) {
+				delete(initializing, req.GroupId)
+				m.initialized(t, req, &begun)
+			})
+		})
+	})
+	return true
+}
+
+// initResult is the result of an InitializeShareGroupState request.
+type initResult struct {
+	*wire.InitializeShareGroupStateResponse
+	// laterEpoch, if not 0, is the highest state epoch left by an earlier group with the same name. The group epoch
+	// must be raised above it.
+	laterEpoch int32
+	// retried is set if the request was an immediate retry.
+	retried bool
+}
+
+func initializeStates(states ShareStates, req *wire.InitializeShareGroupStateRequest) initResult {
+	begun, query := initResult{InitializeShareGroupStateResponse: states.Initialize(req)}, &wire.ReadShareGroupStateSummaryRequest{
+		GroupId: req.GroupId,
+	}
+	for _, t := range begun.Results {
+		row := wire.ReadShareGroupStateSummaryRequestReadStateSummaryData{TopicId: t.TopicId}
+		for _, p := range t.Partitions {
+			if p.ErrorCode == wire.FencedStateEpoch {
+				row.Partitions = append(row.Partitions, wire.ReadShareGroupStateSummaryRequestPartitionData{Partition: p.Partition})
+			}
+		}
+		if len(row.Partitions) > 0 {
+			query.Topics = append(query.Topics, row)
+		}
+	}
+	if len(query.Topics) > 0 {
+		for _, t := range states.ReadSummary(query).Results {
+			for _, p := range t.Partitions {
+				begun.laterEpoch = max(begun.laterEpoch, p.StateEpoch)
+			}
+		}
+	}
+	return begun
+}
+
+// initialized records the topics whose initialization succeeded. A topic is only recorded once all its requested
+// partitions have succeeded, so that original partitions are not mistaken for added ones.
+func (m *machine) initialized(t *shard.Operation, req *wire.InitializeShareGroupStateRequest, resp *initResult) {
+	g := m.shareGroup(req.GroupId)
+	if g == nil {
+		return
+	}
+	failed := map[wire.UUID]wire.ErrorCode{}
+	for _, topic := range resp.Results {
+		for _, p := range topic.Partitions {
+			if p.ErrorCode != wire.None {
+				failed[topic.TopicId] = p.ErrorCode
+			}
+		}
+	}
+	// A single retry with a higher epoch should succeed.
+	again := resp.laterEpoch > 0 && !resp.retried
+	next, done := g.share.clone(), false
+	for _, topic := range req.Topics {
+		waiting, ok := next.initializing[topic.TopicId]
+		if code := failed[topic.TopicId]; code == wire.FencedStateEpoch && again {
+			continue
+		} else if code != wire.None {
+			m.log.Warn("Failed to initialize share partition state; retrying", "group", g.id, "subscribedTopic", waiting.name, "err", code)
+			continue
+		}
+		if !ok {
+			continue // deleted in the meantime
+		}
+		begun := sharedTopic{name: waiting.name}
+		for _, p := range topic.Partitions {
+			begun.partitions = append(begun.partitions, p.Partition)
+		}
+		next.initialized[topic.TopicId] = begun.with(next.initialized[topic.TopicId].partitions)
+		delete(next.initializing, topic.TopicId)
+		done = true
+	}
+	c := g.groupChange(t)
+	if done {
+		t.Append(sharedTopicsRecord(g.id, next))
+	}
+	c.epoch = max(c.epoch, resp.laterEpoch)
+	if done && len(g.members) > 0 || resp.laterEpoch >= g.epoch {
+		c.newEpoch()
+		c.scheduleTarget()
+	}
+	switch {
+	case len(failed) == 0:
+	case again:
+		m.initializeIn(g.id, 0)
+	default:
+		m.pauseInitializing(g.id)
+	}
+}
+
+// pauseInitializing backs off after a failed initialization. After a short delay a heartbeat may trigger a retry, and
+// after ShareInitializeRetryMs a timer does.
+func (m *machine) pauseInitializing(id string) {
+	pauseMs := min(retryMs, m.config.ShareInitializeRetryMs)
+	m.initializing[id] = true
+	m.Shard.Schedule(initializeKey(id), pauseMs, m.Decision(nil, func(*shard.Operation) {
+		delete(m.initializing, id)
+		m.initializeIn(id, m.config.ShareInitializeRetryMs-pauseMs)
+	}))
+}
+
+// initializeKey is the timer key for retrying a group's share partition initialization.
+type initializeKey string
+
+// initializeIn retries the initialization after pauseMs.
+func (m *machine) initializeIn(id string, pauseMs int64) {
+	m.Shard.Schedule(initializeKey(id), pauseMs, m.Decision(nil, func(t *shard.Operation) {
+		if g := m.shareGroup(id); g != nil {
+			g.groupChange(t).initialize(pauseMs == 0)
+		}
+	}))
+}

@@ -1,0 +1,339 @@
+package group
+
+import (
+	"fmt"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// A share group's offsets are the start offsets of its share partitions, below which all records have completed
+// delivery. They are stored by the share coordinators.
+
+// DescribeShareGroupOffsets returns the start offsets of share groups. It supports versions 0–1; version 1 adds the
+// lag, which excludes records that have completed delivery. If no topics are given, it returns all topics for which the
+// group has state.
+func (c *Coordinator) DescribeShareGroupOffsets(req *wire.DescribeShareGroupOffsetsRequest) *wire.DescribeShareGroupOffsetsResponse {
+	resp := &wire.DescribeShareGroupOffsetsResponse{Groups: make([]wire.DescribeShareGroupOffsetsResponseGroup, len(req.Groups))}
+	for i := range req.Groups {
+		resp.Groups[i] = c.describeShareOffsets(&req.Groups[i])
+	}
+	return resp
+}
+
+func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRequestGroup) wire.DescribeShareGroupOffsetsResponseGroup {
+	out := wire.DescribeShareGroupOffsetsResponseGroup{GroupId: req.GroupId}
+	requested := req.Topics
+	if requested == nil {
+		known, code := c.SharedTopics(req.GroupId)
+		if code != wire.None {
+			message := code.Error()
+			out.ErrorCode, out.ErrorMessage = code, &message
+			return out
+		}
+		requested = known
+	}
+	topics, query := c.opts.Topics(), &wire.ReadShareGroupStateSummaryRequest{GroupId: req.GroupId}
+	names, rows, seen := map[wire.UUID]string{}, map[wire.UUID]int{}, map[topicPartition]bool{}
+	for _, t := range requested {
+		topic, _ := topics.TopicByName(t.TopicName)
+		row := wire.DescribeShareGroupOffsetsResponseTopic{TopicName: t.TopicName, TopicId: topic.ID}
+		read := wire.ReadShareGroupStateSummaryRequestReadStateSummaryData{TopicId: topic.ID}
+		for _, p := range t.Partitions {
+			switch at := (topicPartition{topic.ID, p}); {
+			case p >= topic.Partitions:
+				// As in Kafka, an unknown partition is reported like one that has never been consumed.
+				row.Partitions = append(row.Partitions, shareOffset(p, noStart, 0))
+			case !seen[at]:
+				seen[at] = true
+				read.Partitions = append(read.Partitions, wire.ReadShareGroupStateSummaryRequestPartitionData{Partition: p})
+			}
+		}
+		if len(read.Partitions) > 0 {
+			names[topic.ID], rows[topic.ID] = topic.Name, len(out.Topics)
+			query.Topics = append(query.Topics, read)
+		}
+		out.Topics = append(out.Topics, row)
+	}
+	if len(query.Topics) == 0 {
+		return out
+	}
+	found := c.opts.ShareStates.ReadSummary(query)
+	ends := c.endsOf(found, names)
+	for _, t := range found.Results {
+		row := &out.Topics[rows[t.TopicId]]
+		for _, p := range t.Partitions {
+			offset := shareOffset(p.Partition, p.StartOffset, p.LeaderEpoch)
+			switch endOffset, known := ends[topicPartition{t.TopicId, p.Partition}]; {
+			case p.ErrorCode != wire.None:
+				offset = shareOffset(p.Partition, 0, 0)
+				offset.ErrorCode, offset.ErrorMessage = p.ErrorCode, p.ErrorMessage
+			case known && endOffset.code != wire.None:
+				message := endOffset.code.Error()
+				offset = shareOffset(p.Partition, 0, 0)
+				offset.ErrorCode, offset.ErrorMessage = endOffset.code, &message
+			case known:
+				offset.Lag = endOffset.offset - p.StartOffset - int64(p.DeliveryCompleteCount)
+			}
+			row.Partitions = append(row.Partitions, offset)
+		}
+	}
+	return out
+}
+
+// noStart is the start offset and lag of a share partition that has never been consumed.
+const noStart = -1
+
+func shareOffset(partition int32, start int64, leaderEpoch int32) wire.DescribeShareGroupOffsetsResponsePartition {
+	return wire.DescribeShareGroupOffsetsResponsePartition{
+		PartitionIndex: partition, StartOffset: start, LeaderEpoch: leaderEpoch, Lag: noStart,
+	}
+}
+
+// endOffset is the end offset of a partition, or the error from looking it up.
+type endOffset struct {
+	offset int64
+	code   wire.ErrorCode
+}
+
+// endsOf fetches the end offsets of the partitions whose lag can be computed.
+func (c *Coordinator) endsOf(found *wire.ReadShareGroupStateSummaryResponse, names map[wire.UUID]string) map[topicPartition]endOffset {
+	req, ids := &wire.ListOffsetsRequest{ReplicaId: -1}, map[string]wire.UUID{}
+	for _, t := range found.Results {
+		row := wire.ListOffsetsRequestListOffsetsTopic{Name: names[t.TopicId]}
+		for _, p := range t.Partitions {
+			if p.ErrorCode == wire.None && p.StartOffset != noStart && p.DeliveryCompleteCount != -1 {
+				const latest = -1
+				row.Partitions = append(row.Partitions, wire.ListOffsetsRequestListOffsetsPartition{
+					PartitionIndex: p.Partition, CurrentLeaderEpoch: -1, Timestamp: latest,
+				})
+			}
+		}
+		if len(row.Partitions) > 0 {
+			req.Topics, ids[row.Name] = append(req.Topics, row), t.TopicId
+		}
+	}
+	if len(req.Topics) == 0 {
+		return nil
+	}
+	ends := map[topicPartition]endOffset{}
+	for _, t := range c.opts.ListOffsets(req).Topics {
+		for _, p := range t.Partitions {
+			ends[topicPartition{ids[t.Name], p.PartitionIndex}] = endOffset{p.Offset, p.ErrorCode}
+		}
+	}
+	return ends
+}
+
+// SharedTopics returns the topics for which a share group has state. As in Kafka, an unknown group has none. It fails unless this
+// broker has loaded the group as its coordinator.
+func (c *Coordinator) SharedTopics(id string) ([]wire.DescribeShareGroupOffsetsRequestTopic, wire.ErrorCode) {
+	return shard.Execute(c.partitions, id, func(m *machine, _ *shard.Operation) []wire.DescribeShareGroupOffsetsRequestTopic {
+		return m.sharedTopics(id)
+	})
+}
+
+func (m *machine) sharedTopics(id string) []wire.DescribeShareGroupOffsetsRequestTopic {
+	g := m.shareGroup(id)
+	if g == nil {
+		return nil
+	}
+	var topics []wire.DescribeShareGroupOffsetsRequestTopic
+	for _, topic := range g.share.all() {
+		if known, ok := g.share.initialized[topic]; ok {
+			topics = append(topics, wire.DescribeShareGroupOffsetsRequestTopic{TopicName: known.name, Partitions: known.partitions})
+		}
+	}
+	return topics
+}
+
+// AlterShareGroupOffsets sets the start offsets of share partitions (version 0). The group must be empty, and is
+// created if it does not exist.
+func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsRequest) *wire.AlterShareGroupOffsetsResponse {
+	reject := func(code wire.ErrorCode, message string) *wire.AlterShareGroupOffsetsResponse {
+		return &wire.AlterShareGroupOffsetsResponse{ErrorCode: code, ErrorMessage: &message}
+	}
+	if req.GroupId == "" {
+		return reject(wire.InvalidGroupId, wire.InvalidGroupId.Error())
+	}
+	resp, query := &wire.AlterShareGroupOffsetsResponse{}, &wire.InitializeShareGroupStateRequest{GroupId: req.GroupId}
+	topics, places := c.opts.Topics(), map[topicPartition]*wire.AlterShareGroupOffsetsResponsePartition{}
+	for _, t := range req.Topics {
+		topic, _ := topics.TopicByName(t.TopicName)
+		row := wire.AlterShareGroupOffsetsResponseTopic{
+			TopicName: t.TopicName, TopicId: topic.ID, Partitions: make([]wire.AlterShareGroupOffsetsResponsePartition, len(t.Partitions)),
+		}
+		moved := wire.InitializeShareGroupStateRequestInitializeStateData{TopicId: topic.ID}
+		for i, p := range t.Partitions {
+			out := &row.Partitions[i]
+			out.PartitionIndex = p.PartitionIndex
+			if p.PartitionIndex < 0 || p.PartitionIndex >= topic.Partitions {
+				message := wire.UnknownTopicOrPartition.Error()
+				out.ErrorCode, out.ErrorMessage = wire.UnknownTopicOrPartition, &message
+				continue
+			}
+			moved.Partitions = append(moved.Partitions, wire.InitializeShareGroupStateRequestPartitionData{
+				Partition: p.PartitionIndex, StartOffset: max(p.StartOffset, 0),
+			})
+			places[topicPartition{topic.ID, p.PartitionIndex}] = out
+		}
+		if len(moved.Partitions) > 0 {
+			query.Topics = append(query.Topics, moved)
+		}
+		resp.Responses = append(resp.Responses, row)
+	}
+	for range maxAlterAttempts {
+		altered, code := c.moveStates(query)
+		switch {
+		case code == wire.GroupIdNotFound:
+			return reject(code, fmt.Sprintf("Group %s is not a share group.", req.GroupId))
+		case code != wire.None:
+			return reject(code, code.Error())
+		}
+		for _, t := range altered.Results {
+			for _, p := range t.Partitions {
+				if out := places[topicPartition{t.TopicId, p.Partition}]; out != nil {
+					out.ErrorCode, out.ErrorMessage = p.ErrorCode, p.ErrorMessage
+				}
+			}
+		}
+		if altered.laterEpoch == 0 {
+			break
+		}
+	}
+	return resp
+}
+
+// maxAlterAttempts is the maximum number of attempts to alter offsets. An attempt is fenced if an earlier group with the same
+// name, or a concurrent request, has used its epoch.
+const maxAlterAttempts = 5
+
+// moveStates reinitializes the share partitions of an empty group.
+func (c *Coordinator) moveStates(query *wire.InitializeShareGroupStateRequest) (*initResult, wire.ErrorCode) {
+	result, code := shard.Execute(c.partitions, query.GroupId, func(m *machine, t *shard.Operation) wire.ErrorCode {
+		return m.alterShareOffsets(t, query)
+	})
+	if code == wire.None {
+		code = result
+	}
+	if code != wire.None || len(query.Topics) == 0 {
+		return &initResult{InitializeShareGroupStateResponse: new(wire.InitializeShareGroupStateResponse)}, code
+	}
+	begun := initializeStates(c.opts.ShareStates, query)
+	_, code = shard.Execute(c.partitions, query.GroupId, func(m *machine, t *shard.Operation) struct{} {
+		m.initialized(t, query, &begun)
+		return struct{}{}
+	})
+	return &begun, code
+}
+
+// alterShareOffsets marks the partitions as initializing and sets the state epochs in the request.
+func (m *machine) alterShareOffsets(t *shard.Operation, query *wire.InitializeShareGroupStateRequest) wire.ErrorCode {
+	g := m.shareGroup(query.GroupId)
+	switch {
+	case g == nil && m.groupKind(query.GroupId) != nil:
+		return wire.GroupIdNotFound
+	case g == nil:
+		c := newShareState(query.GroupId, m.state.topics)
+		c.epoch, c.targetEpoch = 1, 1
+		g = &shareGroup{&consumerGroup{m, c}}
+	case len(g.members) > 0:
+		return wire.NonEmptyGroup
+	}
+	if len(query.Topics) == 0 {
+		return wire.None
+	}
+	c := g.groupChange(t)
+	c.newEpoch()
+	next := g.share.clone()
+	for i := range query.Topics {
+		row := &query.Topics[i]
+		topic, ok := c.topics.TopicByID(row.TopicId)
+		if !ok {
+			continue
+		}
+		delete(next.deleting, topic.ID)
+		waiting := sharedTopic{name: topic.Name}
+		for j := range row.Partitions {
+			row.Partitions[j].StateEpoch = c.epoch
+			waiting.partitions = append(waiting.partitions, row.Partitions[j].Partition)
+		}
+		next.initializing[topic.ID] = waiting.with(next.initializing[topic.ID].partitions)
+	}
+	t.Append(sharedTopicsRecord(g.id, next))
+	return wire.None
+}
+
+// DeleteShareGroupOffsets deletes a share group's state for the given topics (version 0). The group must be empty.
+func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsRequest) *wire.DeleteShareGroupOffsetsResponse {
+	missing := "not found."
+	reject := func(code wire.ErrorCode) *wire.DeleteShareGroupOffsetsResponse {
+		message := code.Error()
+		if code == wire.GroupIdNotFound {
+			message = "Group " + req.GroupId + " " + missing
+		}
+		return &wire.DeleteShareGroupOffsetsResponse{ErrorCode: code, ErrorMessage: &message}
+	}
+	if req.GroupId == "" {
+		return reject(wire.InvalidGroupId)
+	}
+	type step struct {
+		code   wire.ErrorCode
+		other  bool // the group exists but is not a share group
+		rows   []wire.DeleteShareGroupOffsetsResponseTopic
+		states *wire.DeleteShareGroupStateRequest
+	}
+	begun, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Operation) step {
+		g := m.shareGroup(req.GroupId)
+		switch {
+		case g == nil:
+			return step{code: wire.GroupIdNotFound, other: m.groupKind(req.GroupId) != nil}
+		case len(g.members) > 0:
+			return step{code: wire.NonEmptyGroup}
+		}
+		s, ids, topics := step{}, []wire.UUID(nil), m.topics()
+		for _, requested := range req.Topics {
+			row := wire.DeleteShareGroupOffsetsResponseTopic{TopicName: requested.TopicName}
+			topic, ok := topics.TopicByName(requested.TopicName)
+			message := ""
+			switch row.TopicId = topic.ID; {
+			case !ok:
+				message = wire.UnknownTopicOrPartition.Error()
+			case !g.share.has(topic.ID):
+				message = "There is no offset information to delete."
+			default:
+				ids = append(ids, topic.ID)
+			}
+			if message != "" {
+				row.ErrorCode, row.ErrorMessage = wire.UnknownTopicOrPartition, &message
+			}
+			s.rows = append(s.rows, row)
+		}
+		s.states = g.forgetTopics(t, ids)
+		return s
+	})
+	if code == wire.None {
+		code = begun.code
+	}
+	if begun.other {
+		missing = "is not a share group."
+	}
+	if code != wire.None {
+		return reject(code)
+	}
+	resp := &wire.DeleteShareGroupOffsetsResponse{Responses: begun.rows}
+	if begun.states == nil {
+		return resp
+	}
+	failed, code := c.deleteShareStates(begun.states)
+	if code != wire.None {
+		return reject(code)
+	}
+	for i := range resp.Responses {
+		if code := failed[resp.Responses[i].TopicId]; code != wire.None && resp.Responses[i].ErrorCode == wire.None {
+			message := code.Error()
+			resp.Responses[i].ErrorCode, resp.Responses[i].ErrorMessage = code, &message
+		}
+	}
+	return resp
+}

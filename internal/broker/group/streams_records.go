@@ -1,0 +1,120 @@
+package group
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// streamsRecords are the records of streams groups. All have version 0 in Kafka 4.4.
+type streamsRecords struct{ topology *streamsTopology }
+
+func (r streamsRecords) epoch(c *groupChange) shard.Record {
+	v := &wire.StreamsGroupMetadataValue{}
+	v.SetDefaults()
+	v.Epoch, v.MetadataHash, v.LastAssignmentConfigs = c.epoch, c.hash(), c.m.streamsConfig(c.id).assignmentConfigs()
+	if r.topology.configure(c.topics).Problem == nil {
+		v.ValidatedTopologyEpoch = r.topology.Record.Epoch
+	}
+	return consumerRecord(&wire.StreamsGroupMetadataKey{GroupId: c.id}, v)
+}
+
+func (streamsRecords) targetEpoch(group string, epoch int32, nowMs int64) shard.Record {
+	return consumerRecord(&wire.StreamsGroupTargetAssignmentMetadataKey{GroupId: group},
+		&wire.StreamsGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: nowMs})
+}
+
+func (r streamsRecords) target(group, member string, target assignment) shard.Record {
+	v := &wire.StreamsGroupTargetAssignmentMemberValue{}
+	v.ActiveTasks, v.StandbyTasks, v.WarmupTasks = taskLists[wire.StreamsGroupTargetAssignmentMemberValueTaskIds](r.topology, target)
+	return consumerRecord(&wire.StreamsGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}, v)
+}
+
+func (streamsRecords) member(group string, mem *consumerMember) shard.Record {
+	return consumerRecord(&wire.StreamsGroupMemberMetadataKey{GroupId: group, MemberId: mem.id}, mem.streams)
+}
+
+// streamsStateOffset is added to a memberState when it is stored, because Kafka numbers the states of streams group
+// members from 1.
+const streamsStateOffset = 1
+
+type storedTasks = wire.StreamsGroupCurrentMemberAssignmentValueTaskIds
+
+func (r streamsRecords) current(group, member string, a *memberAssignment) shard.Record {
+	list := func(tasks assignment, role taskRole) (out []storedTasks) {
+		for _, s := range r.topology.bySubtopology(tasks, role) {
+			ids := storedTasks{SubtopologyId: s.id, Partitions: s.tasks.numbers(), AssignmentEpochs: []int32{}}
+			if role == activeTask {
+				for _, p := range s.tasks {
+					ids.AssignmentEpochs = append(ids.AssignmentEpochs, p.since)
+				}
+			}
+			out = append(out, ids)
+		}
+		return out
+	}
+	return consumerRecord(&wire.StreamsGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member},
+		&wire.StreamsGroupCurrentMemberAssignmentValue{
+			MemberEpoch: a.epoch, PreviousMemberEpoch: a.previousEpoch, State: int8(a.state) + streamsStateOffset,
+			ActiveTasks: list(a.partitions, activeTask), ActiveTasksPendingRevocation: list(a.revoking, activeTask),
+			StandbyTasks: list(a.partitions, standbyTask), StandbyTasksPendingRevocation: list(a.revoking, standbyTask),
+			WarmupTasks: list(a.partitions, warmupTask), WarmupTasksPendingRevocation: list(a.revoking, warmupTask),
+		})
+}
+
+// currentTasksOf decodes a member's current assignment. Missing assignment epochs default to the member epoch.
+func currentTasksOf(v *wire.StreamsGroupCurrentMemberAssignmentValue) memberAssignment {
+	decode := func(lists ...[]storedTasks) assignment {
+		var tasks []assignedPartition
+		for role, list := range lists {
+			for _, ids := range list {
+				key := subtopologyKey(ids.SubtopologyId)
+				for i, number := range ids.Partitions {
+					since := v.MemberEpoch
+					if i < len(ids.AssignmentEpochs) {
+						since = ids.AssignmentEpochs[i]
+					}
+					tasks = append(tasks, assignedPartition{topicPartition{key, number}.as(taskRole(role)), since})
+				}
+			}
+		}
+		return newAssignment(tasks)
+	}
+	a := memberAssignment{
+		epoch: v.MemberEpoch, previousEpoch: v.PreviousMemberEpoch, state: memberState(v.State - streamsStateOffset),
+		partitions: decode(v.ActiveTasks, v.StandbyTasks, v.WarmupTasks),
+		revoking:   decode(v.ActiveTasksPendingRevocation, v.StandbyTasksPendingRevocation, v.WarmupTasksPendingRevocation),
+	}
+	if a.state < memberStable || a.state > unreleased {
+		a.state = unrevoked // a state of a later Kafka release; the next heartbeat reconciles the member
+	}
+	return a
+}
+
+// memberTombstones returns the tombstones for a member. The metadata tombstone comes last, because replaying it removes
+// the member.
+func (streamsRecords) memberTombstones(group, member string) []shard.Record {
+	return []shard.Record{
+		consumerTombstone(&wire.StreamsGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member}),
+		consumerTombstone(&wire.StreamsGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}),
+		consumerTombstone(&wire.StreamsGroupMemberMetadataKey{GroupId: group, MemberId: member}),
+	}
+}
+
+func topologyRecord(group string, t *streamsTopology) shard.Record {
+	return consumerRecord(&wire.StreamsGroupTopologyKey{GroupId: group}, t.Record)
+}
+
+// streamsGroupTombstones returns the tombstones for a group and any remaining members, in Kafka's order.
+func streamsGroupTombstones(c *consumerState) []shard.Record {
+	var records []shard.Record
+	for _, id := range slices.Sorted(maps.Keys(c.members)) {
+		records = append(records, streamsRecords{}.memberTombstones(c.id, id)...)
+	}
+	return append(records,
+		consumerTombstone(&wire.StreamsGroupTargetAssignmentMetadataKey{GroupId: c.id}),
+		consumerTombstone(&wire.StreamsGroupMetadataKey{GroupId: c.id}),
+		consumerTombstone(&wire.StreamsGroupTopologyKey{GroupId: c.id}))
+}

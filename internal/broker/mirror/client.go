@@ -1,0 +1,380 @@
+package mirror
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/broker/peer"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+const (
+	maxSourceBrokers = 4096
+	// parallelCalls limits the concurrent requests of one step, and namesPerRequest the topics or groups in each.
+	parallelCalls   = 16
+	namesPerRequest = 200
+)
+
+// client reads everything but records from a source. One goroutine uses it at a time.
+type client struct {
+	m *Manager
+	identity
+	// file is the connection file as of the last load, and topics and groups are what it permits.
+	file           *Source
+	topics, groups filter
+	advertised     []string
+	next           int         // selects the address that is tried first
+	abandoned      func() bool // see link
+
+	mu    sync.Mutex
+	links map[string]*link // the idle ones, by address
+}
+
+func (m *Manager) newClient(id identity) *client {
+	return &client{m: m, identity: id, links: map[string]*link{}}
+}
+
+func (c *client) close() {
+	for _, address := range sortedKeys(c.links) {
+		c.links[address].close()
+	}
+	clear(c.links)
+}
+
+// load reads the connection file. If that fails, nothing is permitted.
+func (c *client) load() error {
+	c.topics, c.groups = nil, nil
+	file, err := c.m.o.Source(c.name)
+	if err != nil {
+		return err
+	}
+	topics, topicsErr := newFilter(file.Topics)
+	groups, groupsErr := newFilter(file.Groups)
+	if err := cmp.Or(topicsErr, groupsErr); err != nil {
+		return fmt.Errorf("invalid %s.properties: %w", c.name, err)
+	}
+	if c.file != nil && !slices.Equal(c.file.Addresses, file.Addresses) {
+		c.close()
+		c.advertised = nil
+	}
+	c.file, c.topics, c.groups = file, topics, groups
+	return nil
+}
+
+// with calls f with a link to the address, and again if an existing link turns out to be closed. Calls may be concurrent.
+func (c *client) with(address string, f func(*link) error) (err error) {
+	c.mu.Lock()
+	l := c.links[address]
+	delete(c.links, address)
+	c.mu.Unlock()
+	if l.usable() {
+		err = f(l)
+	}
+	if !l.usable() && !errors.Is(err, os.ErrDeadlineExceeded) {
+		if l, err = c.m.connect(c.identity, address, false); err != nil {
+			return err
+		}
+		l.abandoned = c.abandoned
+		err = f(l)
+	}
+	c.mu.Lock()
+	other := c.links[address]
+	c.links[address] = l
+	c.mu.Unlock()
+	other.close()
+	return err
+}
+
+// withAny tries the source's brokers until f succeeds for one.
+func (c *client) withAny(f func(*link) error) (failure error) {
+	addresses := slices.Clone(c.file.Addresses)
+	for _, address := range c.advertised {
+		if !slices.Contains(addresses, address) {
+			addresses = append(addresses, address)
+		}
+	}
+	for range addresses {
+		err := c.with(addresses[c.next%len(addresses)], f)
+		if err == nil {
+			return nil
+		}
+		if failure == nil || peer.Refused(failure) { // a broker that is down explains the least
+			failure = err
+		}
+		c.next++
+	}
+	return failure
+}
+
+// withEach calls f concurrently for the addresses, and returns the error of each. The links share an allowance.
+func (c *client) withEach(addresses []string, f func(i int, l *link) error) []error {
+	shared := c.m.newAllowance()
+	return c.m.each(len(addresses), func(i int) error {
+		return c.with(addresses[i], func(l *link) error {
+			defer l.share(l.allowance)
+			l.share(shared)
+			return f(i, l)
+		})
+	})
+}
+
+// each calls f(0) to f(n-1) concurrently, and returns the error of each.
+func (m *Manager) each(n int, f func(i int) error) []error {
+	errs := make([]error, n)
+	_ = m.o.Sched.Parallel(n, parallelCalls, func(i int) error { // no call fails, so that all are made
+		errs[i] = f(i)
+		return nil
+	})
+	return errs
+}
+
+// view is one source broker's metadata, which may be stale.
+type view struct {
+	clusterID string
+	addresses []string
+	topics    map[string]*sourceTopic
+	bytes     int // what the response took from its allowance
+}
+
+type sourceTopic struct {
+	id         wire.UUID
+	err        error
+	internal   bool
+	replicas   int
+	partitions []sourceLeader
+}
+
+// sourceLeader is the leader of a source partition. Its address is empty if there is none.
+type sourceLeader struct {
+	address string
+	epoch   int32
+}
+
+var (
+	errNotListed = errors.New("the source does not list the topic: it has been deleted, or the mirror's principal may not describe it")
+	errNoLeader  = errors.New("the partition has no leader in the source")
+	errForbidden = errors.New("the connection file does not permit the topic: add it to " + adminapi.MirrorTopicsKey)
+	errRecreated = errors.New("the source topic has been deleted and re-created")
+)
+
+// topic returns a topic, whose err is set if it is missing.
+func (v *view) topic(name string) *sourceTopic {
+	if t := v.topics[name]; t != nil {
+		return t
+	}
+	return &sourceTopic{err: errNotListed}
+}
+
+// offline reports whether a partition has no leader.
+func (s *sourceTopic) offline() bool {
+	return slices.ContainsFunc(s.partitions, func(l sourceLeader) bool { return l.address == "" })
+}
+
+// continues returns an error unless the metadata allows s to be the source of a copy.
+func (s *sourceTopic) continues(t *metadata.Topic, mt metadata.MirrorTopic) error {
+	switch {
+	case s.err != nil:
+		return s.err
+	case !mt.SourceID.IsZero() && s.id.IsZero():
+		return errors.New("the source no longer reports the topic's ID")
+	case s.replaces(&mt):
+		return fmt.Errorf("%w: its ID is %v instead of %v", errRecreated, s.id, mt.SourceID)
+	case len(s.partitions) < t.PartitionCount():
+		return fmt.Errorf("%w: it has %d partitions instead of %d", errRecreated, len(s.partitions), t.PartitionCount())
+	}
+	return nil
+}
+
+// metadata reloads the connection file and describes the named topics, or all if names is nil.
+func (c *client) metadata(names []string) (v *view, _ error) {
+	if err := c.load(); err != nil {
+		return nil, err
+	}
+	err := c.withAny(func(l *link) (err error) {
+		v, err = l.metadata(names)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	c.advertised = v.addresses
+	for _, address := range sortedKeys(c.links) {
+		if !slices.Contains(v.addresses, address) && !slices.Contains(c.file.Addresses, address) {
+			c.links[address].close()
+			delete(c.links, address)
+		}
+	}
+	return v, nil
+}
+
+func addressOf(host string, port int32) string {
+	return net.JoinHostPort(host, strconv.Itoa(int(port)))
+}
+
+func (l *link) metadata(names []string) (*view, error) {
+	req := &wire.MetadataRequest{AllowAutoTopicCreation: false}
+	if names != nil {
+		req.Topics = make([]wire.MetadataRequestTopic, len(names))
+	}
+	for i := range names {
+		req.Topics[i].Name = &names[i]
+	}
+	var resp wire.MetadataResponse
+	if err := l.call(req, metadataVersion, &resp); err != nil {
+		return nil, err
+	}
+	if len(resp.Brokers) == 0 || len(resp.Brokers) > maxSourceBrokers { // a broker that is starting knows no topics either
+		return nil, fmt.Errorf("the source's metadata lists %d brokers", len(resp.Brokers))
+	}
+	brokers := map[int32]string{}
+	for _, b := range resp.Brokers {
+		brokers[b.NodeId] = addressOf(b.Host, b.Port)
+	}
+	v := &view{clusterID: l.clusterID, addresses: slices.Compact(slices.Sorted(maps.Values(brokers))), topics: map[string]*sourceTopic{}}
+	v.bytes = l.held
+	for i := range resp.Topics {
+		t := &resp.Topics[i]
+		if t.Name == nil || metadata.InvalidTopicNameReason(*t.Name) != "" {
+			return nil, fmt.Errorf("%w: invalid topic name", errMalformed)
+		}
+		v.topics[*t.Name] = topicOf(t, brokers)
+	}
+	l.obey(resp.ThrottleTimeMs)
+	return v, nil
+}
+
+func topicOf(t *wire.MetadataResponseTopic, brokers map[int32]string) *sourceTopic {
+	s := &sourceTopic{id: t.TopicId, internal: t.IsInternal, err: sourceError(t.ErrorCode), replicas: math.MaxInt16}
+	slices.SortFunc(t.Partitions, func(a, b wire.MetadataResponsePartition) int { return cmp.Compare(a.PartitionIndex, b.PartitionIndex) })
+	for i, p := range t.Partitions {
+		if int(p.PartitionIndex) != i {
+			s.err = fmt.Errorf("%w: partition %d is missing", errMalformed, i)
+		}
+		leader := sourceLeader{epoch: p.LeaderEpoch}
+		if p.LeaderEpoch >= 0 { // without an epoch, fetches would not notice an election
+			leader.address = brokers[p.LeaderId]
+		}
+		s.partitions = append(s.partitions, leader)
+		s.replicas = min(s.replicas, len(p.ReplicaNodes)) // a reassignment adds replicas
+	}
+	if s.err == nil && len(s.partitions) == 0 {
+		s.err = errNoLeader
+	}
+	return s
+}
+
+// unanimous reports whether every source broker responds, and describes a topic in a way that satisfies agrees. A permanent failure
+// needs this, because a single broker may have stale metadata.
+func (c *client) unanimous(topic string, agrees func(*sourceTopic) bool) bool {
+	first, err := c.metadata([]string{topic})
+	if err != nil {
+		return false
+	}
+	agreed := make([]bool, len(first.addresses))
+	c.withEach(first.addresses, func(i int, l *link) error {
+		v, err := l.metadata([]string{topic})
+		agreed[i] = err == nil && slices.Equal(v.addresses, first.addresses) && agrees(v.topic(topic))
+		return err
+	})
+	return !slices.Contains(agreed, false)
+}
+
+// offsets lists an offset for each partition of the named topics.
+func (c *client) offsets(v *view, names []string, kind offsetKind) map[string][]*offsetQuery {
+	byTopic, byLeader := map[string][]*offsetQuery{}, map[string][]*offsetQuery{}
+	for _, name := range names {
+		for number, leader := range v.topic(name).partitions {
+			q := &offsetQuery{partitionName: partitionName{name, int32(number)}, epoch: leader.epoch, err: errNoLeader}
+			byTopic[name] = append(byTopic[name], q)
+			if leader.address != "" {
+				byLeader[leader.address] = append(byLeader[leader.address], q)
+			}
+		}
+	}
+	addresses := sortedKeys(byLeader)
+	for i, err := range c.withEach(addresses, func(i int, l *link) error { return l.listOffsets(kind, byLeader[addresses[i]]) }) {
+		for _, q := range byLeader[addresses[i]] {
+			q.err = cmp.Or(err, q.err)
+		}
+	}
+	return byTopic
+}
+
+// topicConfigs are the effective values of a source topic's mirrored configs.
+type topicConfigs struct {
+	values map[string]string
+	// overrides is the value for metadata.MirrorTopic.Overrides.
+	overrides string
+	table     bool // table.enable is set in the source
+	err       error
+}
+
+func compacted(configs map[string]string) bool {
+	return strings.Contains(configs["cleanup.policy"], "compact")
+}
+
+func (c *client) configs(names []string) map[string]topicConfigs {
+	result := map[string]topicConfigs{}
+	kept := c.m.newAllowance()
+	var err error
+	for chunk := range slices.Chunk(names, namesPerRequest) {
+		var req wire.DescribeConfigsRequest
+		var resp wire.DescribeConfigsResponse
+		for _, name := range chunk {
+			req.Resources = append(req.Resources,
+				wire.DescribeConfigsRequestDescribeConfigsResource{ResourceType: metadata.TopicResource, ResourceName: name})
+		}
+		if err == nil {
+			err = c.withAny(func(l *link) error { return l.call(&req, describeConfigsVersion, &resp) })
+		}
+		for i := 0; err == nil && i < len(resp.Results); i++ {
+			name, configs := resp.Results[i].ResourceName, configsOf(&resp.Results[i])
+			size := elementBytes + len(name)
+			for _, value := range configs.values {
+				size += len(value)
+			}
+			err = kept.take(size)
+			result[name] = configs
+		}
+		for _, name := range chunk {
+			if _, answered := result[name]; !answered || err != nil {
+				result[name] = topicConfigs{err: cmp.Or(err, errOmitted)}
+			}
+		}
+	}
+	return result
+}
+
+func configsOf(r *wire.DescribeConfigsResponseDescribeConfigsResult) topicConfigs {
+	values, explicit := map[string]string{}, map[string]string{}
+	for _, entry := range r.Configs {
+		if entry.Value == nil {
+			continue
+		}
+		values[entry.Name] = *entry.Value
+		if config.Source(entry.ConfigSource) == config.SourceTopic {
+			explicit[entry.Name] = *entry.Value
+		}
+	}
+	values = config.MirroredValues(values)
+	err := sourceError(r.ErrorCode)
+	for _, key := range []string{"cleanup.policy", "retention.ms", "retention.bytes", "delete.retention.ms"} {
+		if _, ok := values[key]; !ok && err == nil { // the local default could delete records
+			err = fmt.Errorf("%w: the topic has no %s", errMalformed, key)
+		}
+	}
+	overrides := cmp.Or(strings.Join(sortedKeys(config.MirroredValues(explicit)), ","), "none")
+	return topicConfigs{values, overrides, config.IsTrue(explicit["table.enable"]), err}
+}

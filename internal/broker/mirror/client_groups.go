@@ -1,0 +1,437 @@
+package mirror
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/brolga-io/brolga/internal/broker/group"
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// sourceGroup is what has been read about a group in the source.
+type sourceGroup struct {
+	name, address string // the address is that of its coordinator
+	kind, state   string // in lowercase; empty if the source does not list them
+	offsets       []group.MirroredOffset
+	unlisted      bool
+	// unstable lists the topics whose offsets an open transaction may change.
+	unstable []string
+	members  int
+	// subscribed lists the topics of the members. It is incomplete if hidden is set.
+	subscribed []string
+	hidden     bool
+	err        error
+	bytes      int // what keep has counted
+}
+
+func (g *sourceGroup) shares() bool { return g.kind == "share" }
+
+// consumed returns the topics that the group's members may be reading.
+func (g *sourceGroup) consumed() []string {
+	if g.members == 0 {
+		return nil
+	}
+	topics := slices.Clone(g.subscribed)
+	if g.hidden {
+		for _, o := range g.offsets {
+			topics = append(topics, o.Topic)
+		}
+	}
+	slices.Sort(topics)
+	return slices.Compact(topics)
+}
+
+// copiesGroup reports whether both the connection file and the mirror's filters select a group.
+func (c *client) copiesGroup(def *metadata.Mirror, name string) bool {
+	return c.groups.matches(name) && def.MatchesGroup(name) && !strings.HasPrefix(name, adminapi.CopyBackGroupPrefix) &&
+		utf8.ValidString(name) && len(name) <= math.MaxInt16
+}
+
+// listGroups returns the groups of the brokers, sorted by name. It includes the expected ones even if they are not listed, as happens
+// while their coordinator is offline or moving.
+func (c *client) listGroups(addresses, expected []string) ([]*sourceGroup, error) {
+	responses := make([]wire.ListGroupsResponse, len(addresses))
+	errs := c.withEach(addresses, func(i int, l *link) error {
+		err := l.call(&wire.ListGroupsRequest{}, listGroupsVersion, &responses[i])
+		if err != nil {
+			responses[i] = wire.ListGroupsResponse{}
+		}
+		l.held = 0 // the response is kept, so it is not returned to the allowance
+		return cmp.Or(err, sourceError(responses[i].ErrorCode))
+	})
+	if err := cmp.Or(errs...); err != nil {
+		return nil, fmt.Errorf("failed to list the source's groups: %w", err)
+	}
+	groups := map[string]*sourceGroup{}
+	for i, resp := range responses {
+		for _, g := range resp.Groups {
+			groups[g.GroupId] = &sourceGroup{
+				name: g.GroupId, address: addresses[i], kind: strings.ToLower(g.GroupType), state: strings.ToLower(g.GroupState),
+			}
+		}
+	}
+	for _, name := range expected {
+		if groups[name] == nil {
+			groups[name] = c.findGroup(name)
+		}
+	}
+	return slices.SortedFunc(maps.Values(groups), func(a, b *sourceGroup) int { return cmp.Compare(a.name, b.name) }), nil
+}
+
+func (c *client) findGroup(name string) *sourceGroup {
+	var resp wire.FindCoordinatorResponse
+	err := c.withAny(func(l *link) error {
+		return l.call(&wire.FindCoordinatorRequest{Key: name}, findCoordinatorVersion, &resp)
+	})
+	return &sourceGroup{name: name, unlisted: true, address: addressOf(resp.Host, resp.Port), err: cmp.Or(err, sourceError(resp.ErrorCode))}
+}
+
+// readStableGroups is readGroups for the final offsets of some topics, whose names are sorted. A request for all of a group's offsets
+// omits a partition whose first offset is still pending. Naming every partition finds it, but is too expensive to do for every group.
+func (c *client) readStableGroups(groups []*sourceGroup, wanted func(name string) bool, v *view, topics []string) {
+	var named []wire.OffsetFetchRequestTopic
+	for _, name := range topics {
+		if t := v.topic(name); t.err == nil {
+			request := wire.OffsetFetchRequestTopic{Name: name}
+			for number := range t.partitions {
+				request.PartitionIndexes = append(request.PartitionIndexes, int32(number))
+			}
+			named = append(named, request)
+		}
+	}
+	settled, doubtful := c.splitSettled(groups, v)
+	c.readGroups(settled, wanted, true, nil)
+	c.readGroups(doubtful, wanted, true, named)
+	unselected := func(topic string) bool {
+		_, found := slices.BinarySearch(topics, topic)
+		return !found
+	}
+	for _, g := range groups {
+		g.unstable = slices.DeleteFunc(g.unstable, unselected)
+		g.offsets = slices.DeleteFunc(g.offsets, func(o group.MirroredOffset) bool { return unselected(o.Topic) })
+	}
+}
+
+// splitSettled separates the groups that have no pending offsets from before the call, because all transactions that were open in
+// their partition of __consumer_offsets have ended. If the principal may not describe that topic, all groups are doubtful.
+func (c *client) splitSettled(groups []*sourceGroup, v *view) (settled, doubtful []*sourceGroup) {
+	list := func(kind offsetKind) []*offsetQuery {
+		return c.offsets(v, []string{metadata.OffsetsTopic}, kind)[metadata.OffsetsTopic]
+	}
+	ends := list(logEnd)
+	if len(ends) == 0 {
+		return nil, groups
+	}
+	const maxWaits = 3 // for the short transactions of other applications
+	stable := list(lastStable)
+	isOpen := func(q *offsetQuery) bool {
+		return cmp.Or(q.err, stable[q.number].err) != nil || stable[q.number].offset < q.offset
+	}
+	for waits := 0; waits < maxWaits && slices.ContainsFunc(ends, isOpen) && c.m.o.Sched.Sleep(c.m.ctx, pollInterval); waits++ {
+		stable = list(lastStable)
+	}
+	isDoubtful := func(g *sourceGroup) bool { return isOpen(ends[shard.PartitionOf(g.name, int32(len(ends)))]) }
+	settled = slices.DeleteFunc(slices.Clone(groups), isDoubtful)
+	return settled, slices.DeleteFunc(slices.Clone(groups), func(g *sourceGroup) bool { return !isDoubtful(g) })
+}
+
+// readGroups reads the members of the groups, and then the offsets of those that are wanted. The offsets of a group without members
+// are therefore final. stable sets RequireStable and includes share groups, and named, unless nil, limits the partitions.
+func (c *client) readGroups(groups []*sourceGroup, wanted func(name string) bool, stable bool, named []wire.OffsetFetchRequestTopic) {
+	byAddress := map[string][]*sourceGroup{}
+	for _, g := range groups {
+		if g.err == nil {
+			byAddress[g.address] = append(byAddress[g.address], g)
+		}
+	}
+	partitions := 1
+	for _, t := range named {
+		partitions += len(t.PartitionIndexes)
+	}
+	const offsetsPerResponse = 100_000
+	perRequest := max(1, min(namesPerRequest, offsetsPerResponse/partitions))
+	addresses := sortedKeys(byAddress)
+	errs := c.withEach(addresses, func(i int, l *link) error {
+		for chunk := range slices.Chunk(byAddress[addresses[i]], perRequest) {
+			if err := cmp.Or(l.describeGroups(chunk), l.keep(chunk)); err != nil {
+				return err
+			}
+			chunk = slices.DeleteFunc(slices.Clone(chunk), func(g *sourceGroup) bool { return g.err != nil || !wanted(g.name) && !g.hidden })
+			consumers := slices.DeleteFunc(slices.Clone(chunk), (*sourceGroup).shares)
+			if err := cmp.Or(l.fetchOffsets(consumers, stable, named), l.keep(consumers)); err != nil {
+				return err
+			}
+			shares := slices.DeleteFunc(chunk, func(g *sourceGroup) bool { return !g.shares() || !stable })
+			if err := cmp.Or(l.fetchStartOffsets(shares), l.keep(shares)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	for i, err := range errs {
+		for _, g := range byAddress[addresses[i]] {
+			g.err = cmp.Or(err, g.err)
+		}
+	}
+}
+
+// keep replaces the last response in the allowance with what it has added to the groups. Groups that do not fit lose their data.
+func (l *link) keep(groups []*sourceGroup) (err error) {
+	l.release()
+	for _, g := range groups {
+		size := 16*(len(g.subscribed)+len(g.unstable)) + 64*len(g.offsets)
+		for _, topic := range g.subscribed {
+			size += len(topic)
+		}
+		for i, o := range g.offsets {
+			size += len(o.Metadata)
+			if i == 0 || o.Topic != g.offsets[i-1].Topic {
+				size += len(o.Topic)
+			}
+		}
+		if err = cmp.Or(err, l.allowance.take(size-g.bytes)); err != nil {
+			g.subscribed, g.offsets = nil, nil
+			g.unstable, g.err = nil, err
+		}
+		g.bytes = size
+	}
+	return err
+}
+
+// awaited holds the groups that a response must cover.
+type awaited map[string]*sourceGroup
+
+func (a awaited) add(g *sourceGroup) { a[g.name], g.err = g, errOmitted }
+
+// answer records the error code for a group and returns the group, or a throwaway if it was not requested.
+func (a awaited) answer(name string, code wire.ErrorCode) *sourceGroup {
+	g := cmp.Or(a[name], new(sourceGroup))
+	g.err = sourceError(code)
+	return g
+}
+
+func (l *link) describeGroups(groups []*sourceGroup) (err error) {
+	byKind := map[string]awaited{}
+	for _, g := range groups {
+		g.err = nil
+		if g.state == "empty" {
+			continue
+		}
+		if byKind[g.kind] == nil {
+			byKind[g.kind] = awaited{}
+		}
+		byKind[g.kind].add(g)
+	}
+	for _, kind := range sortedKeys(byKind) {
+		switch kind {
+		case "consumer":
+			err = l.describeConsumerGroups(byKind[kind])
+		case "share":
+			err = l.describeShareGroups(byKind[kind])
+		case "streams":
+			err = l.describeStreamsGroups(byKind[kind])
+		default:
+			err = l.describeClassicGroups(byKind[kind])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (l *link) describeClassicGroups(groups awaited) error {
+	var resp wire.DescribeGroupsResponse
+	if err := l.call(&wire.DescribeGroupsRequest{Groups: sortedKeys(groups)}, describeGroupsVersion, &resp); err != nil {
+		return err
+	}
+	for _, d := range resp.Groups {
+		g := groups.answer(d.GroupId, d.ErrorCode)
+		g.members = len(d.Members)
+		if d.ProtocolType != "consumer" {
+			continue
+		}
+		for _, member := range d.Members {
+			var subscription wire.ConsumerProtocolSubscription
+			var tooLarge error
+			r := wire.NewReader(member.MemberMetadata)
+			r.ChargeElements(func(n int) error {
+				tooLarge = l.chargeElements(n)
+				return tooLarge
+			})
+			r.Int16() // every version starts like version 0
+			subscription.Decode(r, 0)
+			if tooLarge != nil {
+				return tooLarge
+			}
+			g.subscribed = append(g.subscribed, subscription.Topics...)
+			g.hidden = g.hidden || r.Err() != nil // only a stable group has its members' metadata
+		}
+	}
+	return nil
+}
+
+func (l *link) describeConsumerGroups(groups awaited) error {
+	var resp wire.ConsumerGroupDescribeResponse
+	if err := l.call(&wire.ConsumerGroupDescribeRequest{GroupIds: sortedKeys(groups)}, 0, &resp); err != nil {
+		return err
+	}
+	for _, d := range resp.Groups {
+		g := groups.described(d.GroupId, d.ErrorCode, len(d.Members))
+		for _, member := range d.Members {
+			g.subscribed = append(g.subscribed, member.SubscribedTopicNames...)
+			for _, t := range slices.Concat(member.Assignment.TopicPartitions, member.TargetAssignment.TopicPartitions) {
+				g.subscribed = append(g.subscribed, t.TopicName)
+			}
+		}
+	}
+	return nil
+}
+
+func (l *link) describeShareGroups(groups awaited) error {
+	var resp wire.ShareGroupDescribeResponse
+	if err := l.call(&wire.ShareGroupDescribeRequest{GroupIds: sortedKeys(groups)}, 1, &resp); err != nil {
+		return err
+	}
+	for _, d := range resp.Groups {
+		g := groups.described(d.GroupId, d.ErrorCode, len(d.Members))
+		for _, member := range d.Members {
+			g.subscribed = append(g.subscribed, member.SubscribedTopicNames...)
+		}
+	}
+	return nil
+}
+
+func (l *link) describeStreamsGroups(groups awaited) error {
+	var resp wire.StreamsGroupDescribeResponse
+	if err := l.call(&wire.StreamsGroupDescribeRequest{GroupIds: sortedKeys(groups)}, 0, &resp); err != nil {
+		return err
+	}
+	for _, d := range resp.Groups {
+		g := groups.described(d.GroupId, d.ErrorCode, len(d.Members))
+		if d.Topology == nil {
+			continue
+		}
+		for _, s := range d.Topology.Subtopologies {
+			g.subscribed = append(g.subscribed, s.SourceTopics...)
+			for _, t := range slices.Concat(s.RepartitionSourceTopics, s.StateChangelogTopics) {
+				g.subscribed = append(g.subscribed, t.Name)
+			}
+		}
+	}
+	return nil
+}
+
+// described is like answer for the newer protocols, which hide the members if they use a topic that the principal may not describe.
+func (a awaited) described(name string, code wire.ErrorCode, members int) *sourceGroup {
+	g := a.answer(name, code)
+	g.members = members
+	if code == wire.TopicAuthorizationFailed {
+		g.err, g.members, g.hidden = nil, 1, true
+	}
+	return g
+}
+
+// fetchStartOffsets reads the offsets of share groups below which all records have been processed.
+func (l *link) fetchStartOffsets(groups []*sourceGroup) error {
+	if len(groups) == 0 || !l.serves(wire.APIKeyDescribeShareGroupOffsets, 0) {
+		return nil
+	}
+	req, pending := &wire.DescribeShareGroupOffsetsRequest{}, awaited{}
+	for _, g := range groups {
+		pending.add(g)
+		req.Groups = append(req.Groups, wire.DescribeShareGroupOffsetsRequestGroup{GroupId: g.name})
+	}
+	var resp wire.DescribeShareGroupOffsetsResponse
+	if err := l.call(req, 0, &resp); err != nil {
+		return err
+	}
+	for _, d := range resp.Groups {
+		g := pending.answer(d.GroupId, d.ErrorCode)
+		g.offsets = nil
+		for _, t := range d.Topics {
+			for _, p := range t.Partitions {
+				g.addOffset(t.TopicName,
+					wire.OffsetFetchResponsePartition{PartitionIndex: p.PartitionIndex, CommittedOffset: p.StartOffset, ErrorCode: p.ErrorCode})
+			}
+		}
+	}
+	l.obey(resp.ThrottleTimeMs)
+	return nil
+}
+
+func (l *link) fetchOffsets(groups []*sourceGroup, stable bool, named []wire.OffsetFetchRequestTopic) error {
+	if len(groups) == 0 || !l.serves(wire.APIKeyOffsetFetch, offsetFetchVersion) {
+		return l.fetchOffsetsSingly(groups, stable, named)
+	}
+	req, pending := &wire.OffsetFetchRequest{RequireStable: stable}, awaited{}
+	var topics []wire.OffsetFetchRequestTopics
+	for _, t := range named {
+		topics = append(topics, wire.OffsetFetchRequestTopics{Name: t.Name, PartitionIndexes: t.PartitionIndexes})
+	}
+	for _, g := range groups {
+		pending.add(g)
+		req.Groups = append(req.Groups, wire.OffsetFetchRequestGroup{GroupId: g.name, MemberEpoch: -1, Topics: topics})
+	}
+	var resp wire.OffsetFetchResponse
+	if err := l.call(req, offsetFetchVersion, &resp); err != nil {
+		return err
+	}
+	for _, d := range resp.Groups {
+		g := pending.answer(d.GroupId, d.ErrorCode)
+		g.offsets = nil
+		for _, t := range d.Topics {
+			for _, p := range t.Partitions {
+				g.addOffset(t.Name, wire.OffsetFetchResponsePartition(p))
+			}
+		}
+	}
+	l.obey(resp.ThrottleTimeMs)
+	return nil
+}
+
+func (l *link) fetchOffsetsSingly(groups []*sourceGroup, stable bool, named []wire.OffsetFetchRequestTopic) error {
+	for _, g := range groups {
+		var resp wire.OffsetFetchResponse
+		req := &wire.OffsetFetchRequest{GroupId: g.name, Topics: named, RequireStable: stable}
+		if err := l.call(req, offsetFetchVersion-1, &resp); err != nil {
+			return err
+		}
+		g.offsets, g.err = nil, sourceError(resp.ErrorCode)
+		for _, t := range resp.Topics {
+			for _, p := range t.Partitions {
+				g.addOffset(t.Name, p)
+			}
+		}
+		if err := l.keep([]*sourceGroup{g}); err != nil {
+			return err
+		}
+		l.obey(resp.ThrottleTimeMs)
+	}
+	return nil
+}
+
+func (g *sourceGroup) addOffset(topic string, p wire.OffsetFetchResponsePartition) {
+	o := group.MirroredOffset{Topic: topic, Partition: p.PartitionIndex, Offset: p.CommittedOffset}
+	if p.Metadata != nil {
+		o.Metadata = []byte(*p.Metadata)
+	}
+	switch {
+	case p.ErrorCode == wire.UnstableOffsetCommit:
+		g.unstable = append(g.unstable, topic)
+	case p.ErrorCode != wire.None:
+		g.err = sourceError(p.ErrorCode)
+	case o.Partition < 0 || len(o.Metadata) > math.MaxInt16:
+		g.err = fmt.Errorf("%w: invalid committed offset", errMalformed)
+	case o.Offset >= 0:
+		g.offsets = append(g.offsets, o)
+	}
+}

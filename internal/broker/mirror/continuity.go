@@ -1,0 +1,243 @@
+package mirror
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+const (
+	// comparedBatches and comparedBytes limit the tail of the copy that a continuity check refetches.
+	comparedBatches = 5
+	comparedBytes   = 8 << 20
+)
+
+var errDiverged = errors.New("the source has diverged from the copy")
+
+// errShorter is fatal only if the broker that reported it is still the leader.
+var errShorter = fmt.Errorf("%w by losing records", errDiverged)
+
+// comparison is the outcome of a continuity check for a task that has no error.
+type comparison struct {
+	// hasRecords is set unless the copy is empty, and matched if the source has at least one of its last records.
+	hasRecords, matched bool
+	// first is the header of the batch at the source's log start, if that is beyond the end of the copy.
+	first batch.Header
+}
+
+// compare checks that the source's logs continue the copies, and sets the err of each task for which it cannot tell that they do.
+// It changes nothing. The tasks have the same route.
+func (l *link) compare(tasks []*task) ([]comparison, error) {
+	if err := l.readBounds(tasks); err != nil {
+		return nil, err
+	}
+	results := make([]comparison, len(tasks))
+	var cursors []*cursor
+	for i, t := range tasks {
+		if t.err != nil {
+			continue
+		}
+		result, end := &results[i], t.local.Log().EndOffset()
+		tail, err := t.local.LastBatches(comparedBatches, comparedBytes)
+		result.hasRecords, result.first.BaseOffset = len(tail) > 0, t.start
+		switch {
+		case err != nil:
+			t.err = err
+		case t.end < end:
+			t.err = fmt.Errorf("%w: it ends at offset %d, and the copy at %d", errShorter, t.end, end)
+		case t.start >= end && t.start < t.end && t.start > 0:
+			cursors = append(cursors, headerAt(t, t.start, &result.first))
+		case len(tail) > 0:
+			cursors = append(cursors, tailCursor(t, tail, l.allowance.limit, result))
+		}
+	}
+	if err := l.scan(cursors); err != nil {
+		return nil, err
+	}
+	return results, l.checkIDs(tasks)
+}
+
+func (l *link) readBounds(tasks []*task) error {
+	var starts, ends []*offsetQuery
+	for _, t := range tasks {
+		q := offsetQuery{partitionName: t.partitionName, epoch: t.source.epoch}
+		starts, ends = append(starts, new(q)), append(ends, new(q))
+	}
+	if err := cmp.Or(l.listOffsets(logStart, starts), l.listOffsets(highWatermark, ends)); err != nil {
+		return err
+	}
+	for i, t := range tasks {
+		t.start, t.end, t.err = starts[i].offset, ends[i].offset, cmp.Or(starts[i].err, ends[i].err)
+		if t.err == nil && t.start > t.end {
+			t.err = fmt.Errorf("%w: the log starts at offset %d and ends at %d", errMalformed, t.start, t.end)
+		}
+	}
+	return nil
+}
+
+// checkIDs comes last, because ListOffsets and older fetches name their topics. The coordinator fails a re-created one.
+func (l *link) checkIDs(tasks []*task) error {
+	names := map[string]bool{}
+	for _, t := range tasks {
+		names[t.topic] = true
+	}
+	v, err := l.metadata(sortedKeys(names))
+	if err != nil {
+		return err
+	}
+	for _, t := range tasks {
+		if s := v.topic(t.topic); s.err != nil || s.id != t.sourceID {
+			t.err = cmp.Or(s.err, errRecreated)
+		}
+	}
+	return nil
+}
+
+// tailCursor compares the source with the last batches of a copy.
+func tailCursor(t *task, tail [][]byte, limit int64, result *comparison) *cursor {
+	first, _ := batch.ParseHeader(tail[0]) // the log has parsed it
+	c := &cursor{task: t, at: max(first.BaseOffset, t.start), until: t.local.Log().EndOffset()}
+	for _, b := range tail {
+		c.maxBytes += int32(len(b))
+	}
+	c.visit = func(batches [][]byte) error {
+		// The batches are read again, so that those of all partitions are never in memory together.
+		tail, err := t.local.LastBatches(comparedBatches, comparedBytes)
+		if err != nil {
+			return err
+		}
+		for _, theirs := range batches {
+			for _, ours := range tail {
+				matched, err := compareBatches(ours, theirs, limit)
+				if err != nil {
+					return err
+				}
+				result.matched = result.matched || matched
+			}
+		}
+		// Compaction may have left the batches far apart here, but not in the source.
+		for _, ours := range tail {
+			if h, _ := batch.ParseHeader(ours); h.NextOffset() > c.at {
+				c.at = max(c.at, h.BaseOffset)
+				return nil
+			}
+		}
+		c.at = c.until
+		return nil
+	}
+	return c
+}
+
+func diverged(offset int64) error {
+	return fatal("%w: their records differ at offset %d", errDiverged, offset)
+}
+
+// compareBatches returns a fatal error if two batches contradict each other, and reports whether they share a record. Compaction
+// removes records from a batch, but keeps its offsets and its producer. Neither is decompressed to more than limit bytes.
+func compareBatches(ours, theirs []byte, limit int64) (matched bool, _ error) {
+	a, errA := batch.ParseHeader(ours)
+	b, errB := batch.ParseHeader(theirs)
+	switch {
+	case errA != nil || errB != nil:
+		return false, cmp.Or(errA, errB)
+	case a.LastOffset() < b.BaseOffset || b.LastOffset() < a.BaseOffset || a.Count == 0 || b.Count == 0:
+		return false, nil
+	case a.BaseOffset == b.BaseOffset && bytes.Equal(ours[magicAt:], theirs[magicAt:]):
+		return true, nil
+	case !batch.CheckCRC(ours):
+		return false, fmt.Errorf("the local batch at offset %d is corrupt", a.BaseOffset)
+	case a.BaseOffset != b.BaseOffset, a.LastOffsetDelta != b.LastOffsetDelta, a.ProducerID != b.ProducerID,
+		a.ProducerEpoch != b.ProducerEpoch, a.IsControl() != b.IsControl(), a.IsTransactional() != b.IsTransactional():
+		return false, diverged(max(a.BaseOffset, b.BaseOffset))
+	}
+	left, errA := batch.NewReader(ours, min(limit, batch.OutputCap(len(ours))))
+	right, errB := batch.NewReader(theirs, min(limit, batch.OutputCap(len(theirs))))
+	if err := cmp.Or(errA, errB); err != nil {
+		return false, fmt.Errorf("failed to compare the source's batch at offset %d, which may use %d MiB under this broker's memory limit: %w",
+			b.BaseOffset, limit>>20, err)
+	}
+	for more := left.Next() && right.Next(); more; {
+		switch x, y := left.Record(), right.Record(); {
+		case x.Offset < y.Offset:
+			more = left.Next()
+		case x.Offset > y.Offset:
+			more = right.Next()
+		case !sameRecord(&x, &y):
+			return false, diverged(x.Offset)
+		default:
+			matched, more = true, left.Next() && right.Next()
+		}
+	}
+	return matched, cmp.Or(left.Err(), right.Err())
+}
+
+func sameRecord(x, y *batch.Record) bool {
+	same := func(a, b []byte) bool { return bytes.Equal(a, b) && (a == nil) == (b == nil) }
+	return x.Timestamp == y.Timestamp && same(x.Key, y.Key) && same(x.Value, y.Value) &&
+		slices.EqualFunc(x.Headers, y.Headers, func(a, b batch.RecordHeader) bool { return a.Key == b.Key && same(a.Value, b.Value) })
+}
+
+// check runs the continuity check, and acts on its outcome.
+func (f *fetcher) check(tasks []*task) error {
+	began := f.m.o.Sched.Now()
+	results, err := f.link.compare(tasks)
+	if err != nil {
+		return err
+	}
+	f.link.release()
+	for i, t := range tasks {
+		if t.err == nil {
+			t.err = f.conclude(t, &results[i])
+		}
+		if t.err == nil {
+			t.continuous, t.answered = true, f.m.o.Sched.Now()
+			f.update(t, func(p *progress) { p.checked, p.last = began, reading{began, t.fetchedStart, t.end} })
+		}
+	}
+	return nil
+}
+
+func (f *fetcher) conclude(t *task, c *comparison) error {
+	end := t.local.Log().EndOffset()
+	unproven := c.hasRecords && !c.matched && !t.continuous
+	switch restart := min(t.start, c.first.BaseOffset); {
+	case t.local.Log().LossAccepted():
+		return fatal("brolga log accept-loss has given up records of the copy, which the source may still have")
+	case unproven && t.sourceID.IsZero():
+		return fatal("%w, or has deleted the last copied records and has no topic IDs to show that it is the same topic", errDiverged)
+	case t.start >= end && restart < end:
+		return diverged(restart)
+	case restart > end:
+		return f.restart(t, end, restart)
+	case unproven:
+		return f.unverify(t, "the source no longer had the last records of the copy, so they could not be compared")
+	}
+	return nil
+}
+
+// restart discards a copy that ends below the source's log start. It first has the source confirm that with a fetch, so that no
+// single malformed response deletes records.
+func (f *fetcher) restart(t *task, end, offset int64) error {
+	if err := f.link.scan([]*cursor{headerAt(t, end, new(batch.Header))}); err != nil {
+		return err
+	}
+	if !errors.Is(t.err, wire.OffsetOutOfRange) {
+		return cmp.Or(t.err, fmt.Errorf("%w: it has records below its log start offset", errMalformed))
+	}
+	if _, err := f.m.o.Controller.Restart(controller.MirrorRestart{MirrorLeader: t.leader(), EndOffset: end, Offset: offset}); err != nil {
+		return fmt.Errorf("failed to restart the copy at offset %d: %w", offset, err)
+	}
+	f.m.o.Log.Info("Skipping offsets that the source has deleted", "topic", t.topic, "partition", t.number, "from", end, "to", offset)
+	return errReassign
+}
+
+func (f *fetcher) unverify(t *task, reason string) error {
+	cause := fmt.Sprintf("partition %d: %s", t.number, reason)
+	return f.m.applied(f.m.o.Controller.ReportProblem(controller.MirrorProblem{MirrorLeader: t.leader(), Cause: cause, Unverified: true}))
+}

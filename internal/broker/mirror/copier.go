@@ -1,0 +1,317 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// copier assigns the partitions of one mirror that this broker leads to fetchers.
+type copier struct {
+	m *Manager
+	identity
+	ctx       context.Context
+	cancel    context.CancelFunc
+	client    *client
+	throttle  *throttle
+	allowance *allowance // shared by the fetchers
+	refreshed time.Time
+	image     *metadata.Image // the image that led was derived from
+	led       []*progress
+
+	// Guarded by Manager.mu.
+	partitions map[partitionID]*progress
+	fetchers   map[route]*fetcher
+}
+
+type partitionID struct {
+	topic  wire.UUID
+	number int32
+}
+
+// route is what the partitions of a fetcher have in common.
+type route struct {
+	address string
+	// hasID is set for topics that have an ID, and exempt for those that are not throttled.
+	hasID, exempt bool
+}
+
+// progress is a leader's knowledge of a source partition. It outlasts the copy, so that a failover can report the last lag. It is
+// guarded by Manager.mu.
+type progress struct {
+	id      partitionID
+	task    *task // nil while no fetcher has the partition
+	err     error
+	retryAt time.Time
+	backoff sched.Backoff
+	// checked is when the task's last successful continuity check began, or zero.
+	checked time.Time
+	// last is the latest reading of the source's end, and ahead are readings that the high watermark has not reached.
+	last  reading
+	ahead []reading
+	// caughtUp is the time of the latest reading that it has reached in the local leader epoch, or zero.
+	caughtUp time.Time
+	epoch    int32
+	// grown is the time of the latest reading with a higher end than the one before, or zero.
+	grown time.Time
+}
+
+// reading is the source's log start offset and high watermark in response to a request that was sent at a given time.
+type reading struct {
+	at         time.Time
+	start, end int64
+}
+
+const maxReadings = 32
+
+// observe records a reading. committed is the local high watermark.
+func (p *progress) observe(r reading, committed int64) {
+	if !p.last.at.IsZero() && r.end > p.last.end {
+		p.grown = r.at
+	}
+	p.last, p.err = r, nil
+	p.backoff.Reset()
+	switch n := len(p.ahead); {
+	case n > 0 && p.ahead[n-1].end == r.end:
+		p.ahead = p.ahead[:n-1]
+	case n == maxReadings: // drop the one whose neighbors are closest, which keeps the rest evenly spaced
+		drop := 1
+		for i := 2; i < n-1; i++ {
+			if p.ahead[i+1].at.Sub(p.ahead[i-1].at) < p.ahead[drop+1].at.Sub(p.ahead[drop-1].at) {
+				drop = i
+			}
+		}
+		p.ahead = slices.Delete(p.ahead, drop, drop+1)
+	}
+	p.ahead = append(p.ahead, r)
+	p.advance(committed)
+}
+
+func (p *progress) advance(committed int64) {
+	for len(p.ahead) > 0 && p.ahead[0].end <= committed {
+		p.caughtUp = p.ahead[0].at
+		p.ahead = slices.Delete(p.ahead, 0, 1)
+	}
+}
+
+// task is the copying of a partition in one local leader epoch and one source leader epoch, over one connection. Any error ends it,
+// and every task begins with a continuity check.
+type task struct {
+	partitionName
+	progress *progress
+	local    *replica.Partition
+	epoch    int32
+	sourceID wire.UUID
+	source   sourceLeader
+	configs  map[string]string // the source's, when the task began
+	began    time.Time
+	// canceled asks the fetcher to end the task, and recheck to repeat the continuity check.
+	canceled, recheck atomic.Bool
+
+	// The remaining fields belong to the fetcher.
+	err error
+	// continuous is set while the source's log is known to be the one that passed the check.
+	continuous bool
+	// start and end are the source's log start offset at the last check, and its high watermark.
+	start, end int64
+	// fetchedStart is the log start offset in the last fetch response.
+	fetchedStart int64
+	answered     time.Time
+	stalls       int // consecutive responses with records of which none could be used
+}
+
+func (t *task) leader() controller.MirrorLeader {
+	return controller.MirrorLeader{TopicID: t.local.TopicID(), Partition: t.number, LeaderEpoch: t.epoch}
+}
+
+func newCopier(m *Manager, id identity) *copier {
+	c := &copier{m: m, identity: id, client: m.newClient(id), throttle: newThrottle(m.o.Sched), fetchers: map[route]*fetcher{}}
+	c.allowance = m.newAllowance()
+	c.ctx, c.cancel = context.WithCancel(m.ctx)
+	return c
+}
+
+func (c *copier) run() {
+	defer c.client.close()
+	c.client.abandoned = func() bool { return c.ctx.Err() != nil }
+	c.m.loop(c.ctx, c.step)
+}
+
+func (c *copier) step(image *metadata.Image) time.Duration {
+	def := c.in(image)
+	if def == nil {
+		return untilChanged
+	}
+	if image != c.image {
+		c.apply(image, def)
+	}
+	if len(c.led) == 0 {
+		c.client.close()
+		return untilChanged
+	}
+	// Running tasks are reviewed too, because a deposed source leader may keep responding.
+	now := c.m.o.Sched.Now()
+	review := now.Sub(c.refreshed) >= c.m.o.Config.DiscoveryInterval
+	if review {
+		c.refreshed = now
+	}
+	var due []*progress
+	c.m.locked(func() {
+		for _, p := range c.led {
+			if p.task == nil && !now.Before(p.retryAt) || p.task != nil && review {
+				due = append(due, p)
+			}
+		}
+	})
+	if len(due) > 0 {
+		c.assign(image, due)
+	}
+	return pollInterval
+}
+
+// apply finds the partitions that this broker should copy.
+func (c *copier) apply(image *metadata.Image, def *metadata.Mirror) {
+	c.m.mu.Lock()
+	defer c.m.mu.Unlock()
+	known, total := c.partitions, 0
+	c.image, c.led, c.partitions = image, nil, map[partitionID]*progress{}
+	for t, mt := range image.MirrorTopics(c.name) {
+		if mt.State == metadata.Mirroring {
+			total += t.PartitionCount()
+		}
+		for number, state := range t.Partitions() {
+			if state.Leader != c.m.o.BrokerID {
+				continue
+			}
+			id := partitionID{t.ID, number}
+			p := known[id]
+			if p == nil {
+				p = &progress{id: id, backoff: sched.Backoff{Min: pollInterval / 2, Max: 2 * time.Second}}
+			}
+			if p.epoch != state.LeaderEpoch { // the epoch fences the old task, and the log may have been truncated
+				*p = progress{id: id, backoff: p.backoff, last: p.last, epoch: state.LeaderEpoch}
+			}
+			c.partitions[id] = p
+			if mt.State == metadata.Mirroring {
+				c.led = append(c.led, p)
+			} else if p.task != nil {
+				p.task.canceled.Store(true)
+			}
+		}
+	}
+	c.throttle.configure(def.Throttle, float64(max(len(c.led), 1))/float64(max(total, 1)))
+}
+
+// assign starts a task for each of the partitions that has none, and cancels those that are outdated.
+func (c *copier) assign(image *metadata.Image, due []*progress) {
+	var names []string
+	for _, p := range due {
+		names = append(names, image.TopicByID(p.id.topic).Name)
+	}
+	names = slices.Compact(names)
+	v, failure := c.client.metadata(names)
+	var configs map[string]topicConfigs
+	if failure == nil {
+		configs = c.client.configs(names)
+	}
+	c.client.next++ // do not depend on one broker's metadata
+	var start []*fetcher
+	for _, p := range due {
+		topic := image.TopicByID(p.id.topic)
+		mt, _ := image.MirrorTopic(topic.ID)
+		permitted := c.client.topics.matches(topic.Name)
+		var t *task
+		err := failure
+		if err == nil && !permitted {
+			err = errForbidden
+		}
+		if err == nil {
+			err = cmp.Or(v.topic(topic.Name).continues(topic, mt), configs[topic.Name].err)
+		}
+		if err == nil {
+			t, err = c.m.newTask(image, p, v.topic(topic.Name), configs[topic.Name].values)
+		}
+		c.m.locked(func() {
+			switch {
+			case p.task != nil:
+				if !permitted || errors.Is(err, errRecreated) || err == nil && t.source.epoch > p.task.source.epoch {
+					p.task.canceled.Store(true)
+				}
+			case err != nil:
+				c.retryLater(p, err)
+			default:
+				r := t.route()
+				if c.fetchers[r] == nil {
+					c.fetchers[r] = &fetcher{m: c.m, copier: c, route: r, client: c.m.newClient(c.identity)}
+					start = append(start, c.fetchers[r])
+				}
+				p.task = t
+				c.fetchers[r].added = append(c.fetchers[r].added, t)
+			}
+		})
+	}
+	for _, f := range start {
+		c.m.spawn(f.run)
+	}
+}
+
+func (t *task) route() route {
+	return route{address: t.source.address, hasID: !t.sourceID.IsZero(), exempt: t.topic == metadata.SchemasTopic}
+}
+
+// newTask requires that the source has the partition.
+func (m *Manager) newTask(image *metadata.Image, p *progress, source *sourceTopic, configs map[string]string) (*task, error) {
+	local, epoch, err := m.leading(image, p.id)
+	if err != nil {
+		return nil, err
+	}
+	leader := source.partitions[p.id.number]
+	if leader.address == "" {
+		return nil, errNoLeader
+	}
+	return &task{
+		partitionName: partitionName{local.Topic(), p.id.number}, progress: p, local: local, epoch: epoch,
+		sourceID: source.id, source: leader, configs: configs, began: m.o.Sched.Now(),
+	}, nil
+}
+
+// leading returns a partition that this broker leads in the image's leader epoch.
+func (m *Manager) leading(image *metadata.Image, id partitionID) (*replica.Partition, int32, error) {
+	p, err := m.o.Replicas.FindByID(image, id.topic, id.number)
+	if err != nil {
+		return nil, 0, err
+	}
+	epoch, leads := p.Leads()
+	if !leads || p.Log() == nil || epoch != image.TopicByID(id.topic).Partition(id.number).LeaderEpoch {
+		return nil, 0, replica.ErrNotLeader
+	}
+	return p, epoch, nil
+}
+
+// errReassign ends a task for a reason that operators need not see.
+var errReassign = errors.New("the partition must be assigned again")
+
+// retryLater records why a partition has no task. The caller holds Manager.mu.
+func (c *copier) retryLater(p *progress, err error) {
+	p.task, p.checked = nil, time.Time{}
+	p.retryAt = c.m.o.Sched.Now().Add(p.backoff.Next())
+	if !errors.Is(err, errSessionEnded) && !superseded(err) {
+		p.err = err
+		c.m.o.Metrics.FetchErrors.Inc()
+	}
+}
+
+// superseded reports whether an error only means that the local partition has changed.
+func superseded(err error) bool {
+	changes := []error{errReassign, replica.ErrNotLeader, replica.ErrFencedEpoch, replica.ErrNotMirroring}
+	return !errors.Is(err, errRejected) && slices.ContainsFunc(changes, func(change error) bool { return errors.Is(err, change) })
+}

@@ -1,0 +1,224 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/group"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Failover implements adminapi.MirrorFailoverOperation. It needs neither the source nor the coordinator.
+func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi.MirrorResult, error) {
+	image := m.image.Load()
+	names, only, err := selectTopics(image, &q)
+	if err != nil {
+		return result{}, err
+	}
+	def := image.Mirror(q.Name)
+	leftovers := m.leftoverOffsets(image, def, q.Topics)  // they are not counted once their topics have stopped
+	uncopied := m.gatherAfter(&q).mirrorLosses(def, only) // the coordinator forgets the problems of stopped topics
+	stop := controller.MirrorStop{MirrorSelection: selectionOf(&q, names), Failover: true, Defaults: m.TopicDefaults()}
+	if err := m.applied(m.o.Controller.Stop(stop)); err != nil {
+		return result{}, err
+	}
+	if len(q.Topics) == 0 { // discovery may have added topics before it ended
+		later, _, _ := selectTopics(m.image.Load(), &q)
+		names = slices.Compact(slices.Sorted(slices.Values(append(names, later...))))
+	}
+	r := result{Topics: names, SourceClusterID: def.SourceClusterID}
+	if !q.DryRun {
+		r.Obstacles = m.awaitWritable(names, timeoutOf(q.TimeoutMs))
+	}
+	r.Done, r.Partial = len(r.Obstacles) == 0, len(r.Obstacles) > 0
+	if !r.Done && m.ctx.Err() != nil {
+		return result{}, errClosed
+	}
+	reports := m.gatherAfter(&q)
+	r.Stopped = reports.describeTopics(q.Name, only, true)
+	for i := range r.Stopped {
+		r.Warnings = append(r.Warnings, reports.recordLosses(&r.Stopped[i])...)
+	}
+	for _, name := range names { // a topic that was being reversed has left the mirror
+		switch _, mt := localTopic(image, name); {
+		case mt.State == metadata.MirrorPaused:
+			r.Warnings = append(r.Warnings, topicIssue(name, "it was paused, %s", notAwaited))
+		case mt.State == metadata.MirrorReversing:
+			r.Warnings = append(r.Warnings, topicIssue(name, "it was being reversed, so none of the source's new records were copied"))
+		case mt.SourceLost:
+			r.Warnings = append(r.Warnings, topicIssue(name, "its source topic was deleted or replaced, %s", notAwaited))
+		}
+	}
+	r.Warnings = slices.Concat(r.Warnings, adminapi.GrowthWarnings(r.Stopped), reports.omissionLosses(image, def, only),
+		uncopied, inventoryOf(def).losses(image), leftovers, keptDefaults(image, names, stop.Defaults))
+	return r, nil
+}
+
+const notAwaited = "so its group offsets are stale, and those of other topics may be ahead of its records"
+
+// TopicDefaults returns the value for controller.MirrorStop.Defaults. It is empty unless every registered broker has responded, because
+// one that is down may have a shorter retention.
+func (m *Manager) TopicDefaults() map[string]string {
+	image := m.image.Load()
+	replies := m.broadcast(image, PeerRequest{Defaults: true})
+	if len(replies) < len(slices.Collect(image.Brokers())) {
+		return nil
+	}
+	defaults := m.o.TopicDefaults(image)
+	for _, r := range replies {
+		maps.DeleteFunc(defaults, func(key, value string) bool { return r.err != nil || r.Defaults[key] != value })
+	}
+	return defaults
+}
+
+// keptDefaults returns a warning if any of the topics is about to stop, and the result of TopicDefaults is empty.
+func keptDefaults(image *metadata.Image, topics []string, defaults map[string]string) []issue {
+	if len(defaults) > 0 || !slices.ContainsFunc(topics, func(name string) bool { return image.MirrorState(name).Copy() }) {
+		return nil
+	}
+	return []issue{{Reason: "a broker has not responded, so the topics keep the source's defaults as topic configs"}}
+}
+
+// leftoverOffsets describes the copied group offsets that the source no longer has, and the local positions of its share groups.
+func (m *Manager) leftoverOffsets(image *metadata.Image, def *metadata.Mirror, topics []string) (losses []issue) {
+	only, _ := newFilter(topics) // selectTopics has checked them
+	var source group.OffsetCounts
+	var failure error
+	local := group.OffsetCounts{}
+	for _, r := range m.broadcast(image, PeerRequest{Mirror: def.Name, Groups: true, Topics: topics}) {
+		losses = append(losses, r.SharePositions...)
+		failure = cmp.Or(failure, r.err)
+		maps.Copy(local, r.Offsets)
+		if r.SourceOffsets != nil {
+			source = r.SourceOffsets
+		}
+	}
+	if failure != nil || source == nil && len(local) > 0 {
+		return append(losses, issue{Reason: "groups may have offsets that have been deleted in the source, or that they committed here"})
+	}
+	for _, name := range sortedKeys(local) {
+		for _, topic := range sortedKeys(local[name]) {
+			if local[name][topic] > source[name][topic] && image.MirrorState(topic) == metadata.Mirroring && only.selects(topic) {
+				losses = append(losses, issue{Topic: topic, Group: name, Reason: "it has offsets that the mirror no longer finds in the " +
+					"source; its consumers resume at them"})
+			}
+		}
+	}
+	return losses
+}
+
+// gatherAfter collects reports from brokers that have applied a change, and so accept writes after a stop.
+func (m *Manager) gatherAfter(q *adminapi.MirrorChange) *reports {
+	return m.gather(PeerRequest{Mirror: q.Name, Topics: q.Topics, MetadataOffset: m.image.Load().EndOffset()})
+}
+
+// awaitWritable waits for stopping topics, and returns an obstacle for each that is still not writable.
+func (m *Manager) awaitWritable(names []string, timeout time.Duration) (obstacles []issue) {
+	m.await(timeout, func(image *metadata.Image) bool {
+		obstacles = nil
+		settled := true
+		for _, name := range names {
+			t, mt := localTopic(image, name)
+			if mt.State != metadata.MirrorStopping {
+				continue
+			}
+			if reason := stateObstacle(image, t, &mt); reason != "" {
+				obstacles = append(obstacles, issue{Topic: name, Reason: reason})
+			}
+			var waiting []int32
+			for number := range t.Partitions() {
+				if p, _ := image.MirrorPartition(t.ID, number); p.StopOffset < 0 {
+					waiting = append(waiting, number)
+				}
+			}
+			if len(waiting) > 0 {
+				settled = false
+				obstacles = append(obstacles,
+					topicIssue(name, "partitions %v become writable once they have a leader and enough in-sync replicas", waiting))
+			}
+		}
+		return settled
+	})
+	return obstacles
+}
+
+// recordLosses describes the records that the failover of a topic may lose.
+func (r *reports) recordLosses(t *adminapi.MirrorTopic) (losses []issue) {
+	if t.State == adminapi.MirrorReversing || t.State == adminapi.MirrorStopped && !t.Failover {
+		return nil
+	}
+	add := func(format string, args ...any) { losses = append(losses, topicIssue(t.Topic, format, args...)) }
+	if t.LastLagRecords == nil {
+		add("its last lag is unknown, so any number of records may be lost")
+	} else {
+		add("its last known lag was %d records, %.0f seconds ago; those and any later records are lost", *t.LastLagRecords,
+			*r.secondsSince(t.LastContactMs))
+	}
+	id, _ := wire.ParseUUID(t.TopicID) // describeTopic has formatted it
+	aborted := t.AbortedTransactions
+	for i := range t.Partitions {
+		aborted += int64(t.Partitions[i].OpenTransactions)
+		switch p := r.partitions[partitionID{id, t.Partitions[i].Partition}]; {
+		case p == nil:
+		case p.Corrupt:
+			add("the copy of partition %d is corrupt", p.Partition)
+		case p.ContactAge >= 0 && p.Start > p.SourceStart:
+			add("partition %d starts at offset %d, but in the source at %d", p.Partition, p.Start, p.SourceStart)
+		}
+	}
+	if aborted > 0 {
+		add("open transactions that are aborted: %d; they may have committed in the source and in other partitions", aborted)
+	}
+	if t.Incomplete {
+		add("its copy is incomplete, so group offsets may be missing or may skip records")
+	}
+	if t.Cause != "" {
+		add("it had failed: %s", strings.TrimSuffix(t.Cause, failureAdvice))
+	}
+	if t.Unverified != "" {
+		add("it is unverified: %s", t.Unverified)
+	}
+	return losses
+}
+
+// mirrorLosses describes the topics and group offsets that a failover lacks.
+func (r *reports) mirrorLosses(def *metadata.Mirror, only filter) (losses []issue) {
+	for _, name := range sortedKeys(r.findings.Unsynced) {
+		if _, omitted := r.findings.Omitted[name]; !omitted && only.selects(name) {
+			losses = append(losses, topicIssue(name, "it could not be created or updated: %s", r.findings.Unsynced[name]))
+		}
+	}
+	for _, i := range r.findings.Activity {
+		if only.selects(i.Topic) && strings.HasSuffix(i.Reason, notReplicated) { // the lag does not count these records
+			losses = append(losses, i)
+		}
+	}
+	for _, name := range r.findings.Uncreated {
+		if only.selects(name) {
+			losses = append(losses, topicIssue(name, "some or all of its partitions were never copied"))
+		}
+	}
+	switch ms := max(def.SnapshotMs, r.findings.SnapshotMs); {
+	case len(def.Groups) == 0 || ms == 0:
+		losses = append(losses, issue{Reason: "group offsets are missing, so consumers start according to auto.offset.reset"})
+	default:
+		losses = append(losses, topicIssue("", "group offsets are up to %.0f seconds old, so consumers repeat what they have processed since",
+			math.Ceil(*r.secondsSince(ms))))
+	}
+	if r.findings.SnapshotMs == 0 && def.SnapshotMs > 0 { // findings are not stored
+		losses = append(losses, issue{Reason: "the mirror's coordinator has changed since offsets were last copied, so this report may omit " +
+			"uncopied partitions and groups; a group that has committed in this cluster keeps those offsets, and may skip records"})
+	}
+	for _, name := range r.findings.Waiting {
+		losses = append(losses, issue{Group: name, Reason: "its offsets may be missing, because they were waiting for the copy"})
+	}
+	return append(losses, r.findings.SkippedGroups...)
+}

@@ -1,0 +1,262 @@
+package mirror
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+const (
+	// fetchWait is how long the source holds a fetch that has no records.
+	fetchWait = 500 * time.Millisecond
+	// partitionBytes is half of what a leader may be ahead of its followers.
+	partitionBytes = 8 << 20
+	noSession      = -1
+)
+
+// fetchKey identifies a partition in a fetch, by either topic name or ID.
+type fetchKey struct {
+	name   string
+	id     wire.UUID
+	number int32
+}
+
+// fetchRequest is a read_uncommitted consumer's fetch.
+type fetchRequest struct {
+	wire.FetchRequest
+	link *link
+	byID bool
+}
+
+func (l *link) newFetch(hasID bool, maxBytes int32) *fetchRequest {
+	r := &fetchRequest{link: l, byID: hasID && l.serves(wire.APIKeyFetch, fetchVersion)}
+	r.SetDefaults()
+	r.MaxWaitMs, r.MinBytes = int32(fetchWait.Milliseconds()), 1
+	r.MaxBytes, r.SessionEpoch = maxBytes, noSession
+	r.IncludeEmptyBatches = true // see admitUnprotectedGap
+	return r
+}
+
+func (r *fetchRequest) key(name string, id wire.UUID, number int32) fetchKey {
+	if r.byID {
+		return fetchKey{id: id, number: number}
+	}
+	return fetchKey{name: name, number: number}
+}
+
+func (r *fetchRequest) keyOf(t *task) fetchKey { return r.key(t.topic, t.sourceID, t.number) }
+
+func (r *fetchRequest) add(t *task, offset int64, maxBytes int32) {
+	if n := len(r.Topics); n == 0 || r.Topics[n-1].Topic != t.topic || r.Topics[n-1].TopicId != t.sourceID {
+		r.Topics = append(r.Topics, wire.FetchRequestFetchTopic{Topic: t.topic, TopicId: t.sourceID})
+	}
+	var p wire.FetchRequestFetchPartition
+	p.SetDefaults()
+	p.Partition, p.CurrentLeaderEpoch = t.number, t.source.epoch
+	p.FetchOffset, p.PartitionMaxBytes = offset, maxBytes
+	topic := &r.Topics[len(r.Topics)-1]
+	topic.Partitions = append(topic.Partitions, p)
+}
+
+// fetchResponse is valid until the link is used again.
+type fetchResponse struct {
+	wire.FetchResponse
+	partitions map[fetchKey]*wire.FetchResponsePartitionData
+}
+
+func (r *fetchRequest) send() (*fetchResponse, error) {
+	version := int16(fetchVersion)
+	if !r.byID {
+		version--
+	}
+	resp := &fetchResponse{partitions: map[fetchKey]*wire.FetchResponsePartitionData{}}
+	if err := r.link.call(&r.FetchRequest, version, &resp.FetchResponse); err != nil {
+		return nil, err
+	}
+	for _, t := range resp.Responses {
+		for i := range t.Partitions {
+			key := r.key(t.Topic, t.TopicId, t.Partitions[i].PartitionIndex)
+			if resp.partitions[key] != nil {
+				return nil, fmt.Errorf("%w: a partition is repeated", errMalformed)
+			}
+			resp.partitions[key] = &t.Partitions[i]
+		}
+	}
+	return resp, sourceError(resp.ErrorCode)
+}
+
+// session is the client's side of a fetch session (KIP-227).
+type session struct {
+	id, epoch int32
+	// members are the tasks that the source knows, and offsets their last fetch offsets.
+	members []*task
+	offsets map[*task]int64
+}
+
+// reset makes the next fetch a full one, which also closes the old session.
+func (s *session) reset() { *s = session{id: s.id} }
+
+// prepare adds to a request what has changed since the last one.
+func (s *session) prepare(r *fetchRequest, tasks []*task) {
+	r.SessionId, r.SessionEpoch = s.id, s.epoch
+	offsets := make(map[*task]int64, len(tasks))
+	for _, t := range tasks {
+		offsets[t] = max(t.local.Log().EndOffset(), t.start) // the source's log may start inside the next batch
+		if old, known := s.offsets[t]; !known || old != offsets[t] {
+			r.add(t, offsets[t], partitionBytes)
+		}
+	}
+	for _, t := range s.members {
+		if _, stays := offsets[t]; !stays {
+			r.ForgottenTopicsData = append(r.ForgottenTopicsData,
+				wire.FetchRequestForgottenTopic{Topic: t.topic, TopicId: t.sourceID, Partitions: []int32{t.number}})
+		}
+	}
+	s.members, s.offsets = tasks, offsets
+}
+
+// advance takes the session ID of a response, which is 0 if the source keeps no session.
+func (s *session) advance(id int32) {
+	s.id = id
+	s.epoch = s.epoch%math.MaxInt32 + 1
+	if id == 0 {
+		s.reset()
+	}
+}
+
+// fatalError is a reason to fail a topic.
+type fatalError struct{ error }
+
+func (e *fatalError) Unwrap() error { return e.error }
+
+func fatal(format string, args ...any) error { return &fatalError{fmt.Errorf(format, args...)} }
+
+func isFatal(err error) bool {
+	_, ok := errors.AsType[*fatalError](err)
+	return ok
+}
+
+// The positions of the fields that all message formats share.
+const lengthAt, lengthEnd, magicAt = 8, 12, 16
+
+// nextBatch returns the first batch of fetched records, or nil if the size limit has cut it off. It does not check the CRC.
+func nextBatch(b []byte) (h batch.Header, raw []byte, err error) {
+	if len(b) <= magicAt {
+		return h, nil, nil
+	}
+	size := lengthEnd + int64(int32(binary.BigEndian.Uint32(b[lengthAt:])))
+	if size > int64(len(b)) {
+		return h, nil, nil
+	}
+	if size > magicAt && b[magicAt] < byte(batch.Magic) && crc32.ChecksumIEEE(b[magicAt:size]) == binary.BigEndian.Uint32(b[lengthEnd:]) {
+		return h, nil, fatal("offset %d has the old message format v%d, which cannot be mirrored; "+
+			"exclude this topic, and copy it to an empty one with MirrorMaker", binary.BigEndian.Uint64(b), b[magicAt])
+	}
+	if h, raw, _, err = batch.Next(b); err != nil {
+		return h, nil, fmt.Errorf("%w: %w", errMalformed, err)
+	}
+	return h, raw, nil
+}
+
+func checkCRC(h *batch.Header, raw []byte) error {
+	if !batch.CheckCRC(raw) {
+		return fmt.Errorf("%w: the batch at offset %d is corrupt", errMalformed, h.BaseOffset)
+	}
+	return nil
+}
+
+// cursor reads the source's batches for the offsets from at up to until. Its errors go to the task.
+type cursor struct {
+	*task
+	at, until int64
+	maxBytes  int32
+	// visit receives the intact batches of one response.
+	visit func(batches [][]byte) error
+}
+
+// maxDownloadStalls is how often a scan repeats an empty fetch, which a tiered source returns while it waits for its object store.
+const maxDownloadStalls = 10
+
+// scan runs cursors of different partitions to their ends, outside the fetch session.
+func (l *link) scan(cursors []*cursor) error {
+	defer l.release()
+	for stalls := 0; ; {
+		cursors = slices.DeleteFunc(cursors, func(c *cursor) bool { return c.err != nil || c.at >= c.until })
+		if len(cursors) == 0 {
+			return nil
+		}
+		req := l.newFetch(!cursors[0].sourceID.IsZero(), l.m.memory.fetchBytes())
+		for _, c := range cursors {
+			req.add(c.task, c.at, c.maxBytes)
+		}
+		resp, err := req.send()
+		if err != nil {
+			return err
+		}
+		moved := false
+		for _, c := range cursors {
+			before := c.at
+			if d := resp.partitions[req.keyOf(c.task)]; d != nil {
+				c.err = c.read(d)
+			}
+			moved = moved || c.at > before || c.err != nil
+		}
+		stalls++
+		if moved {
+			stalls = 0
+		}
+		for _, c := range cursors {
+			switch d := resp.partitions[req.keyOf(c.task)]; {
+			case moved || resp.ThrottleTimeMs > 0:
+			case d != nil && len(d.Records) == 0 && d.HighWatermark >= c.until && compacted(c.configs):
+				c.at = c.until // compaction has removed the rest of the log
+			case d != nil && len(d.Records) == 0 && stalls <= maxDownloadStalls:
+			default:
+				c.err = fmt.Errorf("%w: it has no complete batch at offset %d", errMalformed, c.at)
+			}
+		}
+		l.obey(resp.ThrottleTimeMs)
+	}
+}
+
+func (c *cursor) read(d *wire.FetchResponsePartitionData) error {
+	if d.ErrorCode != wire.None {
+		return sourceError(d.ErrorCode)
+	}
+	var batches [][]byte
+	for rest := d.Records; c.at < c.until; {
+		h, raw, err := nextBatch(rest)
+		if err != nil {
+			return err
+		}
+		if raw == nil {
+			break
+		}
+		if h.NextOffset() <= c.at || h.NextOffset() > d.HighWatermark {
+			return fmt.Errorf("%w: the batch at offset %d is out of place", errMalformed, h.BaseOffset)
+		}
+		if err := checkCRC(&h, raw); err != nil {
+			return err
+		}
+		batches, rest, c.at = append(batches, raw), rest[len(raw):], h.NextOffset()
+	}
+	if len(batches) == 0 {
+		return nil
+	}
+	return c.visit(batches)
+}
+
+// headerAt returns a cursor that stores the header of the first batch that ends after offset. Without one, h is unchanged.
+func headerAt(t *task, offset int64, h *batch.Header) *cursor {
+	return &cursor{task: t, at: offset, until: offset + 1, maxBytes: 64 << 10, visit: func(batches [][]byte) (err error) {
+		*h, err = batch.ParseHeader(batches[0])
+		return err
+	}}
+}

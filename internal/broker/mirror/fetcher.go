@@ -1,0 +1,316 @@
+package mirror
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+const (
+	// busyWait is the delay while a partition waits for its followers.
+	busyWait = 5 * time.Millisecond
+	// maxBlindTime is how long a topic that is fetched by name may go unfetched before it could have been re-created unnoticed.
+	maxBlindTime = 2 * time.Second
+	maxStalls    = 3
+	// failureAdvice ends the cause of every failure.
+	failureAdvice = ". The copied records are kept, and may be the only ones left: " + failoverAdvice + "; " + recopyAdvice
+)
+
+// fetcher copies partitions from one source broker over one connection. It ends with its last task.
+type fetcher struct {
+	m      *Manager
+	copier *copier
+	route
+	added []*task // guarded by Manager.mu
+
+	tasks   []*task
+	link    *link
+	session session
+	// client makes the requests that are needed while a response of link is in use.
+	client *client
+}
+
+func (f *fetcher) run() {
+	defer f.client.close()
+	f.client.abandoned = f.abandoned
+	for f.takeTasks() {
+		err := cmp.Or(f.copier.ctx.Err(), f.step())
+		f.link.release()
+		if err != nil {
+			f.link.close()
+		}
+		f.tasks = slices.DeleteFunc(f.tasks, func(t *task) bool {
+			t.err = cmp.Or(err, t.err)
+			if t.err != nil {
+				f.finish(t)
+			}
+			return t.err != nil
+		})
+	}
+	f.link.close()
+}
+
+// takeTasks adopts new tasks, or retires the fetcher if it has none.
+func (f *fetcher) takeTasks() bool {
+	f.m.mu.Lock()
+	defer f.m.mu.Unlock()
+	if len(f.added) > 0 {
+		f.session.reset() // a request must not both add and forget a partition
+	}
+	f.tasks, f.added = append(f.tasks, f.added...), nil
+	if len(f.tasks) == 0 {
+		delete(f.copier.fetchers, f.route)
+	}
+	return len(f.tasks) > 0
+}
+
+// update changes the progress of a partition, unless the task has been replaced.
+func (f *fetcher) update(t *task, change func(*progress)) {
+	f.m.mu.Lock()
+	defer f.m.mu.Unlock()
+	if t.progress.task == t {
+		change(t.progress)
+	}
+}
+
+// finish returns a partition to the copier, and fails its topic if the error is permanent.
+func (f *fetcher) finish(t *task) {
+	stillLeads := func(s *sourceTopic) bool {
+		return s.err == nil && s.id == t.sourceID && int(t.number) < len(s.partitions) && s.partitions[t.number] == t.source
+	}
+	if isFatal(t.err) || errors.Is(t.err, errShorter) && f.client.unanimous(t.topic, stillLeads) {
+		problem := controller.MirrorProblem{MirrorLeader: t.leader(), Cause: fmt.Sprintf("partition %d: %v", t.number, t.err)}
+		problem.SourceLost = t.sourceID.IsZero() && errors.Is(t.err, errDiverged) // without IDs, this is how a quick re-creation looks
+		f.m.fail(t.topic, problem)
+	}
+	f.update(t, func(p *progress) { f.copier.retryLater(p, t.err) })
+}
+
+// fail makes a topic FAILED. If the controller is unavailable, the next attempt to copy it finds the problem again.
+func (m *Manager) fail(topic string, problem controller.MirrorProblem) {
+	problem.Cause += failureAdvice
+	if err := m.applied(m.o.Controller.ReportProblem(problem)); err != nil {
+		m.warn("Failed to record the failure of a mirror topic", "topic", topic, "cause", problem.Cause, "err", err)
+		return
+	}
+	m.o.Log.Error("Mirroring of a topic has failed", "topic", topic, "cause", problem.Cause)
+}
+
+// step checks or fetches the tasks that are ready. An error ends all tasks.
+func (f *fetcher) step() (err error) {
+	ready, wait := f.readyTasks()
+	delay, maxBytes := time.Duration(0), f.m.memory.fetchBytes()
+	if !f.exempt {
+		delay, maxBytes = f.copier.throttle.admit(maxBytes)
+	}
+	if len(ready) == 0 {
+		delay = wait
+	}
+	if delay > 0 {
+		f.m.o.Sched.Sleep(f.copier.ctx, min(delay, pollInterval))
+		return f.keepWatching(ready)
+	}
+	if !f.link.usable() {
+		if f.link, err = f.m.connect(f.copier.identity, f.address, true); err != nil {
+			return err
+		}
+		f.link.abandoned = f.abandoned
+		f.link.share(f.copier.allowance)
+		f.session.reset()
+		for _, t := range f.tasks {
+			t.continuous = false
+		}
+	}
+	req := f.link.newFetch(f.hasID, maxBytes)
+	req.MaxWaitMs = int32(wait.Milliseconds())
+	var unchecked []*task
+	for _, t := range ready {
+		if !req.byID && f.m.o.Sched.Since(t.answered) > maxBlindTime {
+			t.continuous = t.continuous && f.hasID // the check compares the ID
+			t.recheck.Store(true)
+		}
+		if t.recheck.Swap(false) || !t.continuous {
+			unchecked = append(unchecked, t)
+		}
+	}
+	if len(unchecked) > 0 {
+		if err := f.check(unchecked); err != nil {
+			return err
+		}
+		req.MaxWaitMs = 0 // failures and the lag are reported after the fetch
+	}
+	return f.fetch(req, slices.DeleteFunc(ready, func(t *task) bool { return t.err != nil }))
+}
+
+// keepWatching reads the source's ends while the throttle delays a fetch, which keeps the lag known and the tasks continuous.
+func (f *fetcher) keepWatching(tasks []*task) error {
+	sent := f.m.o.Sched.Now()
+	tasks = slices.DeleteFunc(tasks, func(t *task) bool {
+		return !t.continuous || sent.Sub(t.answered) < fetchWait || sent.Sub(t.answered) > maxBlindTime
+	})
+	if len(tasks) == 0 || !f.link.usable() {
+		return nil
+	}
+	var ends []*offsetQuery
+	for _, t := range tasks {
+		ends = append(ends, &offsetQuery{partitionName: t.partitionName, epoch: t.source.epoch})
+	}
+	if err := f.link.listOffsets(highWatermark, ends); err != nil {
+		return err
+	}
+	for i, t := range tasks {
+		if ends[i].err != nil || ends[i].offset < t.end {
+			t.err = cmp.Or(ends[i].err, errReassign)
+			continue
+		}
+		t.end = ends[i].offset
+		f.observe(t, sent)
+	}
+	return nil
+}
+
+// observe records the source's response to a request that was sent at the given time.
+func (f *fetcher) observe(t *task, sent time.Time) {
+	t.answered = f.m.o.Sched.Now()
+	committed := t.local.HighWatermark()
+	f.update(t, func(p *progress) { p.observe(reading{sent, t.fetchedStart, t.end}, committed) })
+}
+
+// abandoned reports whether none of the tasks is needed any longer.
+func (f *fetcher) abandoned() bool {
+	return !slices.ContainsFunc(f.tasks, func(t *task) bool { return !t.outdated(t.local.MirrorReady(t.epoch)) })
+}
+
+// outdated reports whether a task must end, given the result of MirrorReady.
+func (t *task) outdated(ready error) bool {
+	return t.canceled.Load() || t.local.Gone() || superseded(ready)
+}
+
+// readyTasks returns the tasks whose partitions can take records, and how soon the others should be reconsidered.
+func (f *fetcher) readyTasks() (ready []*task, wait time.Duration) {
+	wait = min(fetchWait, f.m.o.Config.OffsetsInterval) // a snapshot waits for the next fetch
+	for _, t := range f.tasks {
+		switch err := t.local.MirrorReady(t.epoch); {
+		case t.outdated(err):
+			t.err, wait = errReassign, busyWait
+		case err == nil:
+			ready = append(ready, t)
+		case errors.Is(err, replica.ErrFollowersBehind):
+			wait = busyWait
+		default:
+			f.update(t, func(p *progress) { p.err = fmt.Errorf("fetching is paused: %w", err) })
+		}
+	}
+	return ready, wait
+}
+
+func (f *fetcher) fetch(req *fetchRequest, tasks []*task) error {
+	if len(tasks) == 0 {
+		return nil
+	}
+	full := f.session.epoch == 0
+	f.session.prepare(req, tasks)
+	sent := f.m.o.Sched.Now()
+	resp, err := req.send()
+	if !full && (errors.Is(err, wire.FetchSessionIdNotFound) || errors.Is(err, wire.InvalidFetchSessionEpoch)) {
+		f.session.reset()
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	f.session.advance(resp.SessionId)
+	answered, copied := f.m.o.Sched.Now(), 0
+	for _, t := range tasks {
+		switch d := resp.partitions[req.keyOf(t)]; {
+		case d == nil && resp.ThrottleTimeMs > 0: // a throttled response says nothing about the partition
+			continue
+		case d == nil && full:
+			t.err = errOmitted
+		case d == nil: // unchanged
+		case d.ErrorCode == wire.OffsetOutOfRange && t.stalls < maxStalls:
+			t.stalls++
+			t.recheck.Store(true)
+			continue
+		default:
+			var n int
+			n, t.err = f.receive(t, d)
+			copied += n
+		}
+		if t.err == nil {
+			f.observe(t, sent)
+		}
+	}
+	f.link.release()
+	f.m.o.Metrics.CopiedBytes.Add(int64(copied))
+	if !f.exempt {
+		f.copier.throttle.charge(copied)
+	}
+	if full { // without a session, the source serves the partitions in the order of the request
+		f.tasks = append(f.tasks[1:], f.tasks[0])
+	}
+	if copied == 0 && answered.Sub(sent) < busyWait {
+		f.m.o.Sched.Sleep(f.copier.ctx, busyWait)
+	}
+	f.link.obey(resp.ThrottleTimeMs)
+	return nil
+}
+
+// receive appends a partition's records, and returns their size.
+func (f *fetcher) receive(t *task, d *wire.FetchResponsePartitionData) (copied int, _ error) {
+	if d.ErrorCode != wire.None {
+		return 0, sourceError(d.ErrorCode)
+	}
+	start, end := t.local.Log().StartOffset(), t.local.Log().EndOffset()
+	if d.HighWatermark < end {
+		return 0, fmt.Errorf("the source's high watermark %d is below the end of the copy, %d", d.HighWatermark, end)
+	}
+	t.fetchedStart, t.end = d.LogStartOffset, d.HighWatermark
+	dense, sparse, err := splitAtGap(d.Records, end, d.HighWatermark)
+	if err != nil {
+		return 0, err
+	}
+	if len(d.Records) > 0 && len(dense)+len(sparse) == 0 {
+		return 0, f.stall(t)
+	}
+	t.stalls = 0
+	if len(dense) > 0 {
+		if _, err := t.local.AppendMirrored(t.epoch, dense); err != nil {
+			return 0, appendError(err)
+		}
+	}
+	if len(sparse) > 0 {
+		if err := f.admitGap(t, sparse, start == end); err != nil {
+			return len(dense), err
+		}
+		if _, err := t.local.AppendMirrored(t.epoch, sparse); err != nil {
+			return len(dense), appendError(err)
+		}
+	}
+	return len(dense) + len(sparse), nil
+}
+
+// stall handles records that contain no usable batch. That is normal if other partitions have filled the response, until it is this
+// partition's turn to come first.
+func (f *fetcher) stall(t *task) error {
+	t.stalls++
+	if t.stalls <= maxStalls+len(f.tasks) {
+		return nil
+	}
+	return fmt.Errorf("%w: it repeatedly has no complete batch between offset %d and the high watermark", errMalformed,
+		t.local.Log().EndOffset())
+}
+
+func appendError(err error) error {
+	if errors.Is(err, commitlog.ErrInvalidBatch) {
+		return fmt.Errorf("%w: %w", errMalformed, err)
+	}
+	return err
+}

@@ -1,0 +1,122 @@
+package mirror
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// splitAtGap returns the complete batches in records that lie between the offsets next and highWatermark. dense has every offset from
+// next on, and sparse begins with the first batch that follows or contains a gap. An error is returned only for the first batch, so
+// that everything before a problem is copied.
+func splitAtGap(records []byte, next, highWatermark int64) (dense, sparse []byte, _ error) {
+	size, gap := 0, len(records)
+	for {
+		h, raw, err := nextBatch(records[size:])
+		opensGap := raw != nil && gap > size && (h.BaseOffset > next || h.Count <= h.LastOffsetDelta)
+		switch {
+		case raw == nil:
+		case h.BaseOffset < next:
+			err = fmt.Errorf("%w: expected offset %d, but got a batch at %d", errMalformed, next, h.BaseOffset)
+		case h.Count < 0 || h.Count-1 > h.LastOffsetDelta:
+			err = fmt.Errorf("%w: the batch at offset %d has %d records", errMalformed, h.BaseOffset, h.Count)
+		case opensGap: // corruption must not fail the topic; the append checks the other batches
+			err = checkCRC(&h, raw)
+		}
+		if err != nil && size == 0 {
+			return nil, nil, err
+		}
+		// Kafka reads its high watermark before the records, so the last ones may exceed it.
+		if err != nil || raw == nil || h.NextOffset() > highWatermark {
+			gap = min(gap, size)
+			return records[:gap], records[gap:size], nil
+		}
+		if opensGap {
+			gap = size
+		}
+		size, next = size+len(raw), h.NextOffset()
+	}
+}
+
+// admitGap returns an error unless batches with gaps may be appended. A gap may hide a tombstone or an abort marker for records that
+// earlier responses have delivered. wasEmpty is set if the log held none of those.
+func (f *fetcher) admitGap(t *task, sparse []byte, wasEmpty bool) error {
+	end := t.local.Log().EndOffset()
+	first, _ := batch.ParseHeader(sparse) // splitAtGap has parsed it
+	if !compacted(t.configs) && first.BaseOffset > end {
+		// The topic may once have been compacted. But the CRC does not cover offsets, so the gap must appear twice.
+		again, err := f.client.header(t, max(end, t.start))
+		if err != nil {
+			return err
+		}
+		if again.BaseOffset != first.BaseOffset {
+			return fmt.Errorf("%w: it skips offsets %d to %d", errMalformed, end, first.BaseOffset-1)
+		}
+	}
+	if wasEmpty {
+		return nil
+	}
+	image := f.m.image.Load()
+	mt, _ := image.MirrorTopic(t.local.TopicID())
+	state, _ := image.MirrorPartition(mt.ID, t.number)
+	ageMs, initial := f.m.o.Sched.WallMs()-mt.CopiedMs, mt.IncompleteAt != 0
+	if end < state.CopiedOffset { // an unclean election has lost records that CopiedMs relied on
+		ageMs, initial = f.m.o.Sched.WallMs()-mt.StartedMs, true
+	}
+	limitMs := mt.DeleteRetentionMs
+	var caughtUp time.Time
+	f.update(t, func(p *progress) { caughtUp = p.caughtUp })
+	if !caughtUp.IsZero() {
+		ageMs, initial = f.m.o.Sched.Since(caughtUp).Milliseconds(), false
+	}
+	if atStart, err := strconv.ParseInt(t.configs["delete.retention.ms"], 10, 64); err == nil && caughtUp.Before(t.began) {
+		limitMs = min(limitMs, atStart) // it may have been lowered during an outage or a pause
+	}
+	if ageMs > limitMs {
+		return fatal("the source has compacted offsets from %d on, and the copy is %v behind, which exceeds delete.retention.ms=%d; "+
+			"it may have missed tombstones or abort markers, so raise that config in the source", end, millis(ageMs), limitMs)
+	}
+	switch {
+	case !initial:
+		return nil
+	case !f.link.serves(wire.APIKeyFetch, fetchVersion):
+		return f.admitUnprotectedGap(t, &mt, "a source older than Kafka 3.1 may have removed tombstones during the initial copy")
+	case t.source.epoch != state.BaseEpoch-metadata.MirrorEpochGap:
+		return f.admitUnprotectedGap(t, &mt, "the source's leader changed during the initial copy, and may have removed other tombstones")
+	}
+	return nil
+}
+
+// admitUnprotectedGap rules out a missed abort marker, and leaves missed tombstones to brolga mirror verify. A marker outlives the
+// batches of its transaction, so it was not in the gap if the first one still exists.
+func (f *fetcher) admitUnprotectedGap(t *task, mt *metadata.MirrorTopic, reason string) error {
+	open, err := t.local.Log().OpenTransactions()
+	if err != nil {
+		return err
+	}
+	for _, producer := range sortedKeys(open) {
+		h, err := f.client.header(t, max(open[producer], t.start))
+		if err != nil {
+			return err
+		}
+		if h.BaseOffset != open[producer] || h.ProducerID != producer {
+			return fatal("the source has removed the transaction at offset %d before its outcome was copied", open[producer])
+		}
+	}
+	if mt.Unverified != "" {
+		return nil
+	}
+	return f.unverify(t, reason)
+}
+
+// header returns the header of the source's first batch that ends after offset. Its BaseOffset is -1 if there is none.
+func (c *client) header(t *task, offset int64) (batch.Header, error) {
+	h := batch.Header{BaseOffset: -1}
+	err := c.with(t.source.address, func(l *link) error { return l.scan([]*cursor{headerAt(t, offset, &h)}) })
+	return h, cmp.Or(err, t.err)
+}

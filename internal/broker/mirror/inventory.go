@@ -1,0 +1,138 @@
+package mirror
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+const maxInventoryBytes = 32 << 10
+
+// deniedBackoff multiplies the interval after an incomplete inventory, because the source logs every denied request.
+const deniedBackoff = 20
+
+// inventory is what the source has and the mirror does not copy. It is stored, because the source is gone when a failover reports it.
+type inventory struct {
+	Unmatched   []issue
+	ShareGroups []string
+	Configs     []groupConfig
+	// Complete is set if the source has revealed the configs of all groups, and they fit.
+	Complete bool
+}
+
+type groupConfig struct{ Group, Key, Value string }
+
+func inventoryOf(def *metadata.Mirror) (i inventory) {
+	_ = json.Unmarshal([]byte(def.Inventory), &i) // without one, the result is incomplete
+	return i
+}
+
+func (c *coordinator) recordInventory(def *metadata.Mirror, v *view, s *snapshot) error {
+	i := inventoryOf(def)
+	var groups, shareGroups []string
+	for _, g := range s.copied {
+		groups = append(groups, g.name)
+		// A source that is going down no longer lists all of its groups.
+		offline := g.unlisted && g.err != nil && !errors.Is(g.err, wire.GroupAuthorizationFailed)
+		if g.shares() || offline && slices.Contains(i.ShareGroups, g.name) {
+			shareGroups = append(shareGroups, g.name)
+		}
+	}
+	i.Unmatched, i.ShareGroups = c.client.unmatched(&def.MirrorSettings, v, s.groups), shareGroups
+	if now := c.m.o.Sched.Now(); !now.Before(c.inventoryDue) {
+		c.inventoryDue = now.Add(c.m.o.Config.DiscoveryInterval)
+		if c.client.withAny(func(l *link) error { return l.readGroupConfigs(groups, &i) }) == nil && !i.Complete {
+			c.inventoryDue = now.Add(deniedBackoff * c.m.o.Config.DiscoveryInterval)
+		}
+	}
+	for _, fitting := range []inventory{i, {Unmatched: i.Unmatched, ShareGroups: shareGroups}, {}} {
+		if text, _ := json.Marshal(fitting); string(text) == def.Inventory {
+			break
+		} else if len(text) <= maxInventoryBytes {
+			return c.progress(controller.MirrorProgress{Inventory: string(text)})
+		}
+	}
+	return nil
+}
+
+// readGroupConfigs sets i.Configs and i.Complete, unless it fails.
+func (l *link) readGroupConfigs(groups []string, i *inventory) error {
+	next := inventory{Unmatched: i.Unmatched, ShareGroups: i.ShareGroups, Complete: true}
+	if !l.serves(wire.APIKeyConsumerGroupDescribe, 1) { // groups have configs from Kafka 4.0 on
+		groups = nil
+	}
+	// The source logs each group that it denies, so the requests start small and end at the first error.
+	for size := 1; len(groups) > 0 && next.Complete; size = min(2*size, namesPerRequest) {
+		req, resp := wire.DescribeConfigsRequest{}, wire.DescribeConfigsResponse{}
+		for _, name := range groups[:min(size, len(groups))] {
+			req.Resources = append(req.Resources,
+				wire.DescribeConfigsRequestDescribeConfigsResource{ResourceType: metadata.GroupResource, ResourceName: name})
+		}
+		groups = groups[len(req.Resources):]
+		if err := l.call(&req, describeConfigsVersion, &resp); err != nil {
+			return err
+		}
+		for _, r := range resp.Results {
+			next.Complete = next.Complete && r.ErrorCode == wire.None
+			for _, entry := range r.Configs {
+				if config.Source(entry.ConfigSource) == config.SourceGroup && entry.Value != nil {
+					next.Configs = append(next.Configs, groupConfig{r.ResourceName, entry.Name, *entry.Value})
+				}
+			}
+		}
+	}
+	*i = next
+	return nil
+}
+
+// sharePositions returns PeerResponse.SharePositions for the groups that this broker coordinates. It omits writable topics.
+func (m *Manager) sharePositions(q *PeerRequest) (issues []issue) {
+	only, _ := newFilter(q.Topics) // the sender has checked them
+	image := m.image.Load()
+	def := cmp.Or(image.Mirror(q.Mirror), &metadata.Mirror{})
+	for _, name := range inventoryOf(def).ShareGroups {
+		topics, _ := m.o.Groups.SharedTopics(name) // MirroredGroups reports a coordinator that is unavailable
+		for _, t := range topics {
+			if _, mt := localTopic(image, t.TopicName); mt.Mirror == q.Mirror && mt.State.Attached() && only.selects(t.TopicName) {
+				issues = append(issues, issue{Topic: t.TopicName, Group: name, Reason: adminapi.SharePositionLoss})
+			}
+		}
+	}
+	return issues
+}
+
+// losses describes what a failover lacks besides records and offsets. No remedy needs the source.
+func (i inventory) losses(image *metadata.Image) []issue {
+	losses := i.Unmatched
+	for _, name := range i.ShareGroups {
+		if image.Config(metadata.GroupResource, name)[adminapi.ShareResetKey] != "earliest" {
+			losses = append(losses, issue{Group: name, Reason: adminapi.ShareGroupLoss(name)})
+		}
+	}
+	for _, c := range i.Configs {
+		overruled := c.Key == adminapi.ShareResetKey && slices.Contains(i.ShareGroups, c.Group)
+		if !overruled && image.Config(metadata.GroupResource, c.Group)[c.Key] != c.Value {
+			losses = append(losses, issue{Group: c.Group, Reason: "its configs are not mirrored, so this cluster's " + c.Key + " applies; " +
+				adminapi.GroupConfigAdvice(c.Group, c.Key, c.Value)})
+		}
+	}
+	if !i.Complete {
+		losses = append(losses, issue{Reason: "the mirror could not read all groups and their configs, so more may use this cluster's " +
+			"defaults, with which a share group skips its queued records; set their configs with brolga group alter"})
+	}
+	return append(losses,
+		issue{Reason: "SCRAM users are not mirrored, so they cannot log in; " +
+			"for each that brolga user list lacks, run brolga user create USER --mechanism MECHANISM"},
+		issue{Reason: "ACLs, role members, quotas and delegation tokens are not mirrored, so clients may be denied or unthrottled; " +
+			"create the missing ones with kafka-acls, brolga role add, kafka-configs and kafka-delegation-tokens"},
+		issue{Reason: "share groups may repeat records; this cluster's broker settings apply; the latest changes of topics and group configs " +
+			"may be missing; the configs of groups that never started, and the topics and groups that the mirror's principal may not " +
+			"describe, are missing and cannot be named"})
+}

@@ -1,0 +1,290 @@
+package mirror
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/broker/peer"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// The newest versions that a mirror sends. Connections negotiate older ones, back to those of Kafka 2.4.
+const (
+	fetchVersion           = 13 // the first with topic IDs, from Kafka 3.1
+	metadataVersion        = 12
+	listOffsetsVersion     = 7
+	describeConfigsVersion = 4
+	listGroupsVersion      = 5
+	describeGroupsVersion  = 5
+	findCoordinatorVersion = 3
+	offsetFetchVersion     = 8 // the first with several groups
+
+	oldestFetchVersion = 11
+)
+
+// errMalformed is retried, because it says nothing about the source's log.
+var errMalformed = errors.New("malformed response from the source")
+
+// link is a connection to a broker that has proved to be in the source cluster. One goroutine uses it at a time.
+type link struct {
+	m         *Manager
+	conn      Conn
+	clusterID string
+	broken    bool
+	// abandoned, if not nil, reports that waiting for a quota has become pointless.
+	abandoned func() bool
+	// giveBack returns the memory of the last response, or is nil.
+	giveBack func()
+	// held is what the last response has taken from the allowance, in bytes.
+	allowance *allowance
+	held      int
+}
+
+// connect opens a link with the current connection file. An empty id.clusterID accepts any cluster. If budgeted is set, each response
+// counts against the memory budget until release or the next request.
+func (m *Manager) connect(id identity, address string, budgeted bool) (*link, error) {
+	source, err := m.o.Source(id.name)
+	if err != nil {
+		return nil, err
+	}
+	l := &link{m: m, allowance: m.newAllowance()}
+	buffer := l.allocate
+	if budgeted {
+		buffer = l.buffer
+	}
+	if l.conn, err = source.Connect(address, buffer, l.chargeElements); err != nil {
+		return nil, err
+	}
+	m.locked(func() { m.links = append(m.links, l) })
+	if err := l.identify(id, address); err != nil {
+		l.close()
+		return nil, err
+	}
+	return l, nil
+}
+
+func (l *link) identify(id identity, address string) error {
+	var resp wire.MetadataResponse
+	switch err := l.call(&wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{}}, metadataVersion, &resp); {
+	case errors.Is(err, peer.ErrLogin):
+		return fmt.Errorf("%w; check the credentials in %s.properties", err, id.name)
+	case err != nil:
+		return fmt.Errorf("%w; check that the source runs Kafka 2.4 or later, and the addresses and security settings in %s.properties",
+			err, id.name)
+	case !l.serves(wire.APIKeyFetch, oldestFetchVersion):
+		return fmt.Errorf("the broker at %s is older than Kafka 2.4: upgrade it, or use MirrorMaker", address)
+	case resp.ClusterId == nil || *resp.ClusterId == "":
+		return fmt.Errorf("%w: %s has no cluster ID", errMalformed, address)
+	case id.clusterID != "" && *resp.ClusterId != id.clusterID:
+		return fmt.Errorf("wrong cluster: %s has cluster ID %.64s, but the mirror copies %s; check bootstrap.servers in %s.properties",
+			address, *resp.ClusterId, id.clusterID, id.name)
+	}
+	l.clusterID = *resp.ClusterId
+	return nil
+}
+
+func (l *link) buffer(size int) (b []byte, err error) {
+	l.release()
+	if limit := 2 * l.allowance.limit; int64(size) > limit {
+		return nil, tooLarge(limit)
+	}
+	b, l.giveBack, err = l.m.memory.take(l.m.ctx, size)
+	return b, err
+}
+
+func (l *link) allocate(size int) ([]byte, error) {
+	if err := l.charge(size); err != nil {
+		return nil, err
+	}
+	return make([]byte, size), nil
+}
+
+// charge takes n bytes from the allowance until release.
+func (l *link) charge(n int) error {
+	l.held += n
+	return l.allowance.take(n)
+}
+
+func (l *link) chargeElements(n int) error { return l.charge(n * elementBytes) }
+
+// share makes the link use another allowance.
+func (l *link) share(a *allowance) {
+	l.release()
+	l.allowance = a
+}
+
+// release invalidates the byte slices of the last response.
+func (l *link) release() {
+	if l == nil {
+		return
+	}
+	l.allowance.used.Add(-int64(l.held))
+	l.held = 0
+	if l.giveBack != nil {
+		l.giveBack()
+		l.giveBack = nil
+	}
+}
+
+func (l *link) call(req wire.Request, version int16, resp wire.Message) error {
+	l.release()
+	if l.m.ctx.Err() != nil {
+		return errClosed
+	}
+	if l.broken {
+		return peer.ErrClosed
+	}
+	err := l.conn.RoundTrip(req, version, resp)
+	if err != nil {
+		l.close()
+	}
+	if errors.Is(err, peer.ErrSize) && l.clusterID != "" { // before that, the cause is the wrong protocol
+		return fmt.Errorf("%w; %s", err, sizeAdvice)
+	}
+	return err
+}
+
+func (l *link) serves(key, version int16) bool {
+	_, highest, ok := l.conn.Serves(key)
+	return ok && highest >= version
+}
+
+func (l *link) usable() bool { return l != nil && !l.broken }
+
+func (l *link) close() {
+	if !l.usable() {
+		return
+	}
+	l.broken = true
+	l.release()
+	l.conn.Close()
+	l.m.locked(func() { l.m.links = slices.DeleteFunc(l.m.links, func(other *link) bool { return other == l }) })
+}
+
+// maxQuotaDelay limits the throttle time that a source can impose on a mirror.
+const maxQuotaDelay = 5 * time.Minute
+
+// obey waits for as long as the source's quota demands. If it gives up, it closes the link.
+func (l *link) obey(throttleMs int32) {
+	for left := min(millis(int64(throttleMs)), maxQuotaDelay); left > 0 && l.usable(); left -= pollInterval {
+		l.release()
+		if !l.m.o.Sched.Sleep(l.m.ctx, min(left, pollInterval)) || l.abandoned != nil && l.abandoned() {
+			l.close()
+		}
+	}
+}
+
+// errRejected tells the source's error codes from those of this cluster.
+var errRejected = errors.New("the source responded with")
+
+// sourceError explains an error code from the source. It returns nil for wire.None.
+func sourceError(code wire.ErrorCode) error {
+	advice := ""
+	switch code {
+	case wire.None:
+		return nil
+	case wire.TopicAuthorizationFailed:
+		advice = "; grant the mirror's principal READ and DESCRIBE_CONFIGS on the topic, by name: a wildcard can lock others out"
+	case wire.GroupAuthorizationFailed:
+		advice = "; grant the mirror's principal DESCRIBE on the group, by name: a wildcard can lock others out"
+	case wire.OffsetNotAvailable:
+		advice = "; its new leader has unreplicated records; if this lasts, bring its followers back in sync"
+	case wire.UnstableOffsetCommit:
+		advice = "; an open transaction is committing offsets; wait until it ends"
+	}
+	return fmt.Errorf("%w %s (%w)%s", errRejected, code.Name(), code, advice)
+}
+
+// partitionName identifies a partition in both clusters.
+type partitionName struct {
+	topic  string
+	number int32
+}
+
+// offsetQuery asks a source leader for one offset, and receives the result.
+type offsetQuery struct {
+	partitionName
+	epoch  int32
+	offset int64
+	err    error
+}
+
+var errOmitted = fmt.Errorf("%w: a requested entry is missing", errMalformed)
+
+// offsetKind holds the ListOffsets arguments that select an offset of a partition.
+type offsetKind struct {
+	replicaID int32
+	timestamp int64
+	isolation int8
+}
+
+var (
+	logStart = offsetKind{replicaID: -1, timestamp: replica.EarliestTimestamp}
+	// A new leader whose high watermark may be behind rejects a query for it.
+	highWatermark = offsetKind{replicaID: -1, timestamp: replica.LatestTimestamp}
+	// The log end includes records that the leader has acknowledged with acks=1, but not yet replicated. The replica ID is Kafka's
+	// ListOffsetsRequest.DEBUGGING_REPLICA_ID, which needs only DESCRIBE on the topic.
+	logEnd = offsetKind{replicaID: -2, timestamp: replica.LatestTimestamp}
+	// Isolation level 1 is read_committed.
+	lastStable = offsetKind{replicaID: -1, timestamp: replica.LatestTimestamp, isolation: 1}
+)
+
+func (l *link) listOffsets(kind offsetKind, queries []*offsetQuery) error {
+	req := &wire.ListOffsetsRequest{ReplicaId: kind.replicaID, IsolationLevel: kind.isolation}
+	byName, index := map[partitionName]*offsetQuery{}, map[string]int{}
+	for _, q := range queries {
+		byName[q.partitionName], q.err = q, errOmitted
+		if _, ok := index[q.topic]; !ok {
+			index[q.topic] = len(req.Topics)
+			req.Topics = append(req.Topics, wire.ListOffsetsRequestListOffsetsTopic{Name: q.topic})
+		}
+		t := &req.Topics[index[q.topic]]
+		t.Partitions = append(t.Partitions,
+			wire.ListOffsetsRequestListOffsetsPartition{PartitionIndex: q.number, CurrentLeaderEpoch: q.epoch, Timestamp: kind.timestamp})
+	}
+	var resp wire.ListOffsetsResponse
+	if err := l.call(req, listOffsetsVersion, &resp); err != nil {
+		return err
+	}
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			q := byName[partitionName{t.Name, p.PartitionIndex}]
+			if q == nil {
+				continue
+			}
+			q.offset, q.err = p.Offset, sourceError(p.ErrorCode)
+			if q.err == nil && q.offset < 0 {
+				q.err = fmt.Errorf("%w: offset %d", errMalformed, q.offset)
+			}
+		}
+	}
+	l.obey(resp.ThrottleTimeMs)
+	return nil
+}
+
+// admin runs an operation of a brolga source's Admin API. Other sources fail with UNSUPPORTED_VERSION.
+func (l *link) admin(operation string, arguments, result any) error {
+	if !l.serves(wire.APIKeyAdmin, 0) {
+		return wire.UnsupportedVersion
+	}
+	text, err := json.Marshal(arguments)
+	if err != nil {
+		return err
+	}
+	var resp wire.DocumentResponse
+	if err := l.call(&wire.AdminRequest{Operation: operation, Arguments: text}, 0, &resp); err != nil {
+		return err
+	}
+	if err := resp.Err(); err != nil {
+		return err
+	}
+	if err := l.chargeElements(web.CountJSONValues(resp.Body)); err != nil {
+		return err
+	}
+	return json.Unmarshal(resp.Body, result)
+}

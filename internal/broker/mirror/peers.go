@@ -1,0 +1,311 @@
+package mirror
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/group"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// PeerRequest is a request to another broker. Unless it has Probe, Store, Groups, Defaults, Compare or Share, it gets a report.
+type PeerRequest struct {
+	Mirror string `json:"mirror"`
+	// MetadataOffset is the metadata that the broker must have first.
+	MetadataOffset int64 `json:"metadataOffset,omitempty"`
+	// Probe asks the broker to connect to the source.
+	Probe bool                   `json:"probe,omitempty"`
+	Store *group.MirroredOffsets `json:"store,omitempty"`
+	// Groups asks for the broker's groups that have offsets from the mirror, and for SharePositions.
+	Groups bool `json:"groups,omitempty"`
+	// Defaults asks for the broker's defaults of topic configs.
+	Defaults bool `json:"defaults,omitempty"`
+	// Compare asks for a continuity check of the broker's partitions of a topic that is being reversed.
+	Compare string `json:"compare,omitempty"`
+	// Share is the fraction of the throttle that the broker may use.
+	Share float64 `json:"share,omitempty"`
+
+	// Topics are filters for the report and SharePositions. Topic instead names one topic, which need not be mirrored.
+	Topic  string   `json:"topic,omitempty"`
+	Topics []string `json:"topics,omitempty"`
+	// CheckedWithin makes the reported partitions repeat a continuity check that is older.
+	CheckedWithin time.Duration `json:"checkedWithin,omitempty"`
+	// FollowStarts makes the broker apply the stored log start offsets first.
+	FollowStarts bool `json:"followStarts,omitempty"`
+	// LastWrites asks for PartitionReport.LastWriteMs, which reads the logs.
+	LastWrites bool `json:"lastWrites,omitempty"`
+}
+
+// Slow reports whether the response may have to wait for the source or for a write.
+func (q *PeerRequest) Slow() bool {
+	return q.Probe || q.Store != nil || q.Compare != "" || q.FollowStarts || q.LastWrites
+}
+
+// PeerResponse is the response to a PeerRequest.
+type PeerResponse struct {
+	SourceClusterID string            `json:"sourceClusterId,omitempty"`
+	Defaults        map[string]string `json:"defaults,omitempty"`
+	// Offsets counts the mirrored offsets of the broker's groups. The coordinator adds SourceOffsets, which are those of its last snapshot.
+	Offsets       group.OffsetCounts `json:"offsets,omitempty"`
+	SourceOffsets group.OffsetCounts `json:"sourceOffsets,omitzero"`
+	// Skipped is the reason why some offsets were not stored.
+	Skipped string `json:"skipped,omitempty"`
+	// Compared is the number of partitions that passed the check, and Diverged describes one that never will.
+	Compared int    `json:"compared,omitempty"`
+	Diverged string `json:"diverged,omitempty"`
+
+	Partitions []PartitionReport `json:"partitions,omitempty"`
+	// ThrottledBytes only increases while the broker runs. Limited is set if it could use a larger share.
+	ThrottledBytes int64 `json:"throttledBytes,omitempty"`
+	Limited        bool  `json:"limited,omitempty"`
+	// Findings are set by the coordinator.
+	Findings *Findings `json:"findings,omitempty"`
+	// SharePositions names the topics that the source's share groups have read in this cluster.
+	SharePositions []issue `json:"sharePositions,omitempty"`
+}
+
+// PartitionReport is a leader's view of a partition. It has ages instead of times, so that clocks need not agree. An age is
+// negative if the event has not happened.
+type PartitionReport struct {
+	TopicID          string `json:"topicId"`
+	Partition        int32  `json:"partition"`
+	LeaderEpoch      int32  `json:"leaderEpoch"`
+	Start            int64  `json:"start"`
+	Stable           int64  `json:"stable"`
+	HighWatermark    int64  `json:"highWatermark"`
+	End              int64  `json:"end"`
+	OpenTransactions int    `json:"openTransactions,omitempty"`
+	Error            string `json:"error,omitempty"`
+	// Corrupt is set if the leader has found missing or damaged records in its log.
+	Corrupt bool `json:"corrupt,omitempty"`
+	// SourceStart and SourceEnd were read ContactAge ago.
+	SourceStart int64         `json:"sourceStart"`
+	SourceEnd   int64         `json:"sourceEnd"`
+	ContactAge  time.Duration `json:"contactAge"`
+	// CheckAge is the age of the continuity check on the current connection, whose leader has SourceEpoch.
+	CheckAge    time.Duration `json:"checkAge"`
+	SourceEpoch int32         `json:"sourceEpoch"`
+	// CaughtUpAge is the age of the latest source end that is committed here.
+	CaughtUpAge time.Duration `json:"caughtUpAge"`
+	// LastWriteMs is as in adminapi.PlannedTopic. Being a record's timestamp, it cannot be an age.
+	LastWriteMs int64 `json:"lastWriteMs,omitempty"`
+}
+
+// Serve handles a request from a broker of this cluster.
+func (m *Manager) Serve(q PeerRequest) (resp PeerResponse, err error) {
+	if err := m.applied(q.MetadataOffset, nil); err != nil {
+		return resp, err
+	}
+	switch {
+	case q.Probe:
+		resp.SourceClusterID, err = m.probe(q.Mirror)
+	case q.Store != nil:
+		resp.Skipped, err = m.o.Groups.StoreMirrored(*q.Store)
+	case q.Groups:
+		resp.Offsets, err = m.o.Groups.MirroredGroups(q.Mirror)
+		resp.SharePositions = m.sharePositions(&q)
+		m.locked(func() {
+			if c := m.coordinators[q.Mirror]; c != nil {
+				resp.SourceOffsets = c.counts
+			}
+		})
+	case q.Defaults:
+		resp.Defaults = m.o.TopicDefaults(m.image.Load())
+	case q.Compare != "":
+		return m.compareTopic(q.Mirror, q.Compare)
+	case q.Share > 0:
+		m.locked(func() {
+			if c := m.copiers[q.Mirror]; c != nil {
+				c.throttle.grant(min(q.Share, 1))
+			}
+		})
+	default:
+		return m.report(&q)
+	}
+	return resp, err
+}
+
+// ServeJSON implements adminapi.MirrorPeerOperation.
+func (m *Manager) ServeJSON(text json.RawMessage) (json.RawMessage, error) {
+	var q PeerRequest
+	if err := json.Unmarshal(text, &q); err != nil {
+		return nil, wire.Errorf(wire.InvalidRequest, "Invalid arguments: %v.", err)
+	}
+	resp, err := m.Serve(q)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(resp)
+}
+
+func (m *Manager) send(broker int32, q PeerRequest) (PeerResponse, error) {
+	if broker == m.o.BrokerID {
+		return m.Serve(q)
+	}
+	return m.o.Send(broker, q)
+}
+
+// reply is one broker's part of a broadcast.
+type reply struct {
+	PeerResponse
+	broker int32
+	err    error
+}
+
+// broadcast sends a request to all unfenced brokers.
+func (m *Manager) broadcast(image *metadata.Image, q PeerRequest) (replies []reply) {
+	for b := range image.Brokers() {
+		if !b.Fenced {
+			replies = append(replies, reply{broker: b.ID})
+		}
+	}
+	m.each(len(replies), func(i int) error {
+		r := &replies[i]
+		r.PeerResponse, r.err = m.send(r.broker, q)
+		return r.err
+	})
+	return replies
+}
+
+func (m *Manager) age(t time.Time) time.Duration {
+	if t.IsZero() {
+		return -1
+	}
+	return m.o.Sched.Since(t)
+}
+
+func (m *Manager) report(q *PeerRequest) (resp PeerResponse, _ error) {
+	topics, err := newFilter(q.Topics)
+	if err == nil && q.FollowStarts {
+		err = m.o.Replicas.FollowMirrorStarts()
+	}
+	if err != nil {
+		return resp, err
+	}
+	image := m.image.Load()
+	var selected []*metadata.Topic
+	if t := image.TopicByName(q.Topic); t != nil {
+		selected = append(selected, t)
+	} else if q.Mirror != "" {
+		for t := range image.MirrorTopics(q.Mirror) {
+			if topics.selects(t.Name) {
+				selected = append(selected, t)
+			}
+		}
+	}
+	for _, t := range selected {
+		for number, p := range t.Partitions() {
+			if p.Leader != m.o.BrokerID {
+				continue
+			}
+			if r, err := m.reportPartition(image, partitionID{t.ID, number}, q); err == nil { // the others count as having no leader
+				resp.Partitions = append(resp.Partitions, r)
+			}
+		}
+	}
+	m.locked(func() {
+		if c := m.copiers[q.Mirror]; c != nil {
+			resp.ThrottledBytes, resp.Limited = c.throttle.usage()
+		}
+		if c := m.coordinators[q.Mirror]; c != nil {
+			resp.Findings = new(c.findings)
+		}
+	})
+	return resp, nil
+}
+
+func (m *Manager) reportPartition(image *metadata.Image, id partitionID, q *PeerRequest) (PartitionReport, error) {
+	r := PartitionReport{TopicID: id.topic.String(), Partition: id.number, ContactAge: -1, CheckAge: -1, CaughtUpAge: -1}
+	local, epoch, err := m.leading(image, id)
+	if err != nil {
+		return r, err
+	}
+	open, err := local.Log().OpenTransactions()
+	if err != nil {
+		return r, err
+	}
+	r.LeaderEpoch, r.OpenTransactions = epoch, len(open)
+	r.Corrupt = local.Log().Corrupt()
+	r.Start, r.HighWatermark, r.End = local.Log().StartOffset(), local.HighWatermark(), local.Log().EndOffset()
+	if r.Stable, err = local.Log().LastStableOffset(r.HighWatermark); err != nil {
+		return r, err
+	}
+	if q.LastWrites {
+		last, err := local.LastBatches(1, 0)
+		if err != nil {
+			return r, err
+		}
+		for _, b := range last {
+			h, _ := batch.ParseHeader(b) // the log has parsed it
+			r.LastWriteMs = max(1, h.MaxTimestamp)
+		}
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	c := m.copiers[q.Mirror]
+	if c == nil || c.partitions[id] == nil {
+		return r, nil
+	}
+	p := c.partitions[id]
+	r.SourceStart, r.SourceEnd = p.last.start, p.last.end
+	r.ContactAge, r.Error = m.age(p.last.at), textOf(p.err)
+	if q.LastWrites && !p.grown.IsZero() { // producers choose the timestamps, so a busy topic may have old ones
+		r.LastWriteMs = max(r.LastWriteMs, m.o.Sched.WallMs()-m.age(p.grown).Milliseconds())
+	}
+	if p.epoch != epoch {
+		return r, nil
+	}
+	p.advance(r.HighWatermark)
+	r.CaughtUpAge = m.age(p.caughtUp)
+	if p.task != nil && !p.task.canceled.Load() {
+		r.CheckAge, r.SourceEpoch = m.age(p.checked), p.task.source.epoch
+		if q.CheckedWithin > 0 && r.CheckAge > q.CheckedWithin {
+			p.task.recheck.Store(true)
+		}
+	}
+	return r, nil
+}
+
+// reports are the leaders' reports for one mirror.
+type reports struct {
+	image *metadata.Image
+	// asked precedes all reports, so subtracting an age from it never gives too late a time.
+	asked      time.Time
+	askedMs    int64
+	replies    []reply
+	partitions map[partitionID]*PartitionReport
+	findings   Findings
+}
+
+// gather collects reports. A partition has none unless its current leader responds.
+func (m *Manager) gather(q PeerRequest) *reports {
+	all := m.noReports()
+	all.replies = m.broadcast(all.image, q)
+	all.image = m.image.Load()
+	coordinator, _ := all.image.MirrorCoordinator()
+	for _, r := range all.replies {
+		if r.broker == coordinator && r.Findings != nil {
+			all.findings = *r.Findings
+		}
+		for i := range r.Partitions {
+			p := &r.Partitions[i]
+			id, _ := wire.ParseUUID(p.TopicID) // an invalid ID matches no topic
+			t := all.image.TopicByID(id)
+			if t != nil && p.Partition >= 0 && int(p.Partition) < t.PartitionCount() && t.Partition(p.Partition).LeaderEpoch == p.LeaderEpoch {
+				all.partitions[partitionID{id, p.Partition}] = p
+			}
+		}
+	}
+	return all
+}
+
+func (m *Manager) noReports() *reports {
+	return &reports{image: m.image.Load(), asked: m.o.Sched.Now(), askedMs: m.o.Sched.WallMs(), partitions: map[partitionID]*PartitionReport{}}
+}
+
+// confirms reports whether a leader has read, since a given time, from a source log that continues its copy. p may be nil.
+func (r *reports) confirms(p *PartitionReport, since time.Time) bool {
+	return p != nil && p.CheckAge >= 0 && p.ContactAge >= 0 && p.ContactAge <= r.asked.Sub(since)
+}

@@ -1,0 +1,71 @@
+package mirror
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+)
+
+// planID identifies a sorted list of topics. It changes if one of them is re-created.
+func planID(image *metadata.Image, names []string) string {
+	hash := sha256.New()
+	for _, name := range names {
+		if t := image.TopicByName(name); t != nil {
+			hash.Write(t.ID[:])
+		}
+	}
+	return hex.EncodeToString(hash.Sum(nil))
+}
+
+// plan adds what the operator must review to the result of a dry run.
+func (p *promotion) plan(def *metadata.Mirror, r *result) {
+	reports := p.m.gather(PeerRequest{Mirror: p.name, Topics: p.request.Topics, LastWrites: true})
+	s := cmp.Or(p.quiet, new(snapshot)) // there is none if all topics have begun to stop
+	groups := s.groupsByTopic()
+	for _, name := range p.names {
+		t, mt := localTopic(reports.image, name)
+		planned := adminapi.PlannedTopic{Topic: name, State: mt.State.String(), Groups: groups[name]}
+		if t != nil && s.topics[name] != nil {
+			planned.LastWriteMs = reports.lastWrite(t, s.topics[name])
+		}
+		r.Plan = append(r.Plan, planned)
+	}
+	r.PlanID = planID(reports.image, p.names)
+	r.Warnings = slices.Concat(r.Warnings, reports.findings.SkippedGroups, reports.omissions(reports.image, def, p.only),
+		inventoryOf(def).Unmatched, keptDefaults(reports.image, p.names, p.m.TopicDefaults()))
+	for _, reply := range p.m.broadcast(reports.image, PeerRequest{Mirror: p.name, Groups: true, Topics: p.request.Topics}) {
+		r.Warnings = append(r.Warnings, reply.SharePositions...)
+	}
+}
+
+// lastWrite returns adminapi.PlannedTopic.LastWriteMs.
+func (r *reports) lastWrite(t *metadata.Topic, source *topicSnapshot) *int64 {
+	var last int64
+	for _, watermark := range source.watermarks {
+		p := r.partitions[partitionID{t.ID, watermark.number}]
+		if p == nil || p.End < watermark.offset {
+			return nil
+		}
+		last = max(last, p.LastWriteMs)
+	}
+	return &last
+}
+
+// groupsByTopic returns, for each topic, the sorted names of the groups that have members or offsets for it.
+func (s *snapshot) groupsByTopic() map[string][]string {
+	groups := map[string][]string{}
+	for _, g := range s.groups {
+		topics := g.consumed()
+		for _, o := range g.offsets {
+			topics = append(topics, o.Topic)
+		}
+		for _, topic := range slices.Compact(slices.Sorted(slices.Values(topics))) {
+			groups[topic] = append(groups[topic], g.name)
+		}
+	}
+	return groups
+}

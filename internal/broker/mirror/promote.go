@@ -1,0 +1,401 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/group"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// promotion waits until topics can be made writable without losing anything.
+type promotion struct {
+	*operation
+	request adminapi.MirrorChange
+	only    filter
+	// quiet is the first snapshot since which the source has not changed, and changes describes the change before it.
+	quiet   *snapshot
+	changes []issue
+	// groups store the offsets of the request's groups.
+	groups []*groupSync
+
+	// The results of the last attempt: the selected topics, the ends of those that are still mirrored, the warnings, and client.growth.
+	names    []string
+	ends     map[string][]int64
+	warnings []issue
+	growth   map[string]int64
+}
+
+// dryRunWait is the time beyond the quiet period for which a dry run waits.
+const dryRunWait = 3 * time.Second
+
+// Promote implements adminapi.MirrorPromoteOperation. If ctx ends while it waits for an obstacle, it changes nothing.
+func (m *Manager) Promote(ctx context.Context, q adminapi.MirrorChange) (adminapi.MirrorResult, error) {
+	only, err := newFilter(q.Topics)
+	if err != nil {
+		return result{}, err
+	}
+	return m.operate(ctx, q.Name, q.TimeoutMs, func(o *operation) (result, error) {
+		if q.DryRun && !q.PlanOnly {
+			o.timeout = min(o.timeout, m.o.Config.Quiet+dryRunWait)
+		}
+		p := &promotion{operation: o, request: q, only: only}
+		for _, name := range q.Groups {
+			p.groups = append(p.groups, &groupSync{operation: o, request: adminapi.SyncMirrorGroup{Group: name}})
+		}
+		obstacles, err := o.retry(p.attempt)
+		r := result{Done: len(obstacles) == 0, Obstacles: obstacles, Topics: p.names, Warnings: p.warnings, SourceClusterID: o.clusterID}
+		for _, name := range p.names {
+			_, mt := localTopic(m.image.Load(), name)
+			if _, checked := p.growth[name]; !checked && mt.StoppedMs != 0 && !mt.State.Copy() && !mt.Failover {
+				r.Warnings = append(r.Warnings, topicIssue(name, "it was promoted earlier, and its source was not checked for newer records; "+
+					"once that is reachable, run brolga mirror verify FILE"))
+			}
+		}
+		if def := o.in(m.image.Load()); def != nil && err == nil && q.DryRun && (r.Done || p.quiet != nil) {
+			p.plan(def, &r)
+		}
+		slices.SortStableFunc(r.Warnings, func(a, b issue) int { return cmp.Compare(a.Group, b.Group) })
+		r.Warnings = slices.Compact(r.Warnings) // several steps report on a group
+		if err != nil || !r.Done || q.DryRun {
+			return r, err
+		}
+		return p.stop(r)
+	})
+}
+
+// attempt returns the obstacles to the promotion. If there are none, it has stored the final offsets.
+func (p *promotion) attempt() (obstacles []issue, permanent bool) {
+	_, def, err := p.current()
+	if err != nil {
+		return failedTo("read the mirror", err), true
+	}
+	var v *view
+	var unsynced, outgrown []issue
+	if !def.Ended {
+		if v, err = p.source.metadata(nil); err == nil {
+			unsynced, err = p.discover(p.source, v, p.only)
+			outgrown = p.outgrown(v)
+		}
+	}
+	image := p.m.image.Load()
+	var unmatched error
+	p.names, _, unmatched = selectTopics(image, &p.request)
+	copying := slices.DeleteFunc(slices.Clone(p.names), func(name string) bool { return !image.MirrorState(name).Copy() })
+	switch obstacles = append(p.stateObstacles(image, unsynced), outgrown...); {
+	case len(obstacles) > 0:
+		return obstacles, true
+	case len(unsynced) > 0:
+		p.source.next++ // its metadata may be stale
+		return unsynced, false
+	case err != nil && (len(copying) > 0 || len(p.names) == 0):
+		return failedTo("read from the source", err), false
+	case unmatched != nil || len(p.names) == 0:
+		return []issue{{Reason: cmp.Or(textOf(unmatched), "the mirror has no topics; check its filters and its connection file")}}, true
+	case p.request.PlanID != "" && p.request.PlanID != planID(image, p.names):
+		return []issue{{Reason: "the selected topics are no longer those of the plan; run the command again to review a new one"}}, true
+	case len(copying) == 0: // an earlier command has begun the stop, which does not need the source
+		return nil, false
+	case def.Ended:
+		return []issue{{Reason: "the mirror is failing over; to finish that, run brolga mirror failover NAME again"}}, true
+	}
+	p.warnings = nil
+	waiting, permanent := p.syncGroups(true)
+	switch {
+	case permanent:
+		return waiting, true
+	case p.request.DryRun && p.request.PlanOnly:
+		s, found := p.observe(def, v)
+		if s == nil {
+			return found, false
+		}
+		p.warnings = append(p.warnings, found...)
+		return nil, false
+	}
+	return p.synchronize(def, v, copying, waiting), false
+}
+
+// syncGroups stores or checks the offsets of the request's groups. Progress that one has made in this cluster is only a warning.
+func (p *promotion) syncGroups(dryRun bool) (obstacles []issue, permanent bool) {
+	for _, y := range p.groups {
+		y.request.DryRun = dryRun
+		found, final := y.attempt()
+		if y.kept {
+			p.warnings = append(p.warnings, found...)
+			continue
+		}
+		obstacles, permanent = append(obstacles, found...), permanent || final
+	}
+	return obstacles, permanent
+}
+
+// stateObstacles returns the obstacles that waiting cannot remove.
+func (p *promotion) stateObstacles(image *metadata.Image, unsynced []issue) []issue {
+	obstacles := slices.DeleteFunc(slices.Clone(unsynced), func(i issue) bool { return !isConflict(i) })
+	othersRemain := false
+	for t, mt := range image.MirrorTopics(p.name) {
+		if !p.only.selects(t.Name) {
+			othersRemain = othersRemain || mt.State.Copy()
+		} else if reason := stateObstacle(image, t, &mt); reason != "" {
+			obstacles = append(obstacles, issue{Topic: t.Name, Reason: reason})
+		}
+	}
+	if othersRemain && slices.Contains(p.names, metadata.SchemasTopic) && image.MirrorState(metadata.SchemasTopic).Copy() {
+		obstacles = append(obstacles, topicIssue(metadata.SchemasTopic,
+			"it must be promoted last, because the producers of the mirror's other topics may still register schemas in the source; "+
+				"omit it from --topics"))
+	}
+	return obstacles
+}
+
+// outgrown returns an obstacle for each topic that was promoted earlier and lacks the source's newer records, as after a rollback.
+func (p *promotion) outgrown(v *view) (obstacles []issue) {
+	image := p.m.image.Load()
+	p.growth = p.source.growth(image, v)
+	for t, mt := range image.MirrorTopics(p.name) {
+		promoted := mt.State == metadata.MirrorStopped && !mt.Failover
+		if promoted && p.only.selects(t.Name) && (p.growth[t.Name] > 0 || v.topic(t.Name).replaces(&mt)) {
+			obstacles = append(obstacles, topicIssue(t.Name, "it was promoted earlier, and lacks the source's newer records or topic; %s; "+
+				"to promote other topics, omit it from --topics", adminapi.SourceGrowthAdvice))
+		}
+	}
+	return obstacles
+}
+
+// observe takes a snapshot, restarts the quiet period if the source has changed, and returns the obstacles in the source.
+func (p *promotion) observe(def *metadata.Mirror, v *view) (*snapshot, []issue) {
+	s, err := p.read(p.source, v, scope{topics: p.only, stable: true})
+	if err != nil {
+		return nil, failedTo("read from the source", err)
+	}
+	if unread := s.unread(); len(unread) > 0 {
+		p.source.next++ // its metadata may be stale
+		return nil, append(unread, s.consumers()...)
+	}
+	changes := slices.Concat(s.growthSince(p.quiet), s.commitsSince(p.quiet))
+	if p.quiet == nil || len(changes) > 0 || len(s.topics) != len(p.quiet.topics) || p.quiet.obsolete(p.m.image.Load(), def, s) {
+		p.quiet, p.changes = s, changes
+	}
+	return s, s.consumers()
+}
+
+// unsettled returns obstacles unless the source had been unchanged for long enough when s was read.
+func (p *promotion) unsettled(s *snapshot) []issue {
+	switch {
+	case s != p.quiet && s.began.Sub(p.quiet.ended) >= p.m.o.Config.Quiet:
+		return nil
+	case len(p.changes) > 0:
+		return p.changes
+	}
+	return []issue{topicIssue("", "the source has not yet been unchanged for %v", p.m.o.Config.Quiet)}
+}
+
+func (p *promotion) synchronize(def *metadata.Mirror, v *view, copying []string, waiting []issue) []issue {
+	s, obstacles := p.observe(def, v)
+	if s == nil {
+		return obstacles
+	}
+	r := p.m.gather(PeerRequest{Mirror: p.name, Topics: p.request.Topics, CheckedWithin: p.m.o.Sched.Since(p.began)})
+	reached, lagging := p.quiet.reached(def, r)
+	if obstacles = slices.Concat(obstacles, p.unsettled(s), lagging, waiting); len(obstacles) > 0 {
+		return obstacles
+	}
+	if !slices.Equal(sortedKeys(reached), copying) || !slices.Equal(sortedKeys(s.topics), copying) {
+		return []issue{{Reason: "the selected topics are changing"}}
+	}
+	p.ends = map[string][]int64{}
+	for _, name := range copying {
+		p.ends[name] = s.topics[name].endOffsets()
+		if reason := p.differs(reached[name], s.topics[name], v, r); reason != "" {
+			obstacles = append(obstacles, issue{Topic: name, Reason: reason})
+		}
+	}
+	if len(obstacles) == 0 {
+		obstacles = p.outdated(s, def, v)
+	}
+	if len(obstacles) > 0 || p.request.DryRun {
+		return obstacles
+	}
+	stored := p.store(s, reached, true)
+	p.warnings = append(p.warnings, stored.skipped...)
+	if len(stored.failed) > 0 {
+		return stored.failed
+	}
+	if obstacles, _ = p.syncGroups(false); len(obstacles) > 0 {
+		return obstacles
+	}
+	if err := cmp.Or(p.recordSnapshot(s, reached, false), p.copySchemaIDs(p.source)); err != nil {
+		return failedTo("record the final state", err)
+	}
+	p.m.gather(PeerRequest{MetadataOffset: p.m.image.Load().EndOffset(), FollowStarts: true})
+	// Storing takes time, in which a forgotten client may have returned.
+	if s, obstacles = p.observe(def, v); len(obstacles) > 0 {
+		return obstacles
+	}
+	return p.unsettled(s)
+}
+
+// differs returns the reason why a topic that has reached the quiet snapshot is not known to equal its source, or "".
+func (p *promotion) differs(t *metadata.Topic, source *topicSnapshot, v *view, r *reports) string {
+	if t.PartitionCount() != len(source.ends) || t.PartitionCount() != len(source.starts) {
+		return "its partitions are changing"
+	}
+	for i, end := range source.ends {
+		switch local := r.partitions[partitionID{t.ID, end.number}]; {
+		case local.Corrupt:
+			return fmt.Sprintf("partition %d: %s", i, corruptCopy)
+		case local.End != end.offset || local.SourceEnd != end.offset:
+			return fmt.Sprintf("partition %d ends at offset %d, and in the source at %d", i, local.End, max(end.offset, local.SourceEnd))
+		case local.OpenTransactions > 0:
+			return fmt.Sprintf("partition %d has an open transaction", i)
+		case local.CheckAge > r.asked.Sub(p.began) || local.SourceEpoch != end.epoch:
+			return fmt.Sprintf("partition %d: %s", i, cmp.Or(local.Error, "the continuity check has not been repeated yet"))
+		case local.Start > source.starts[i]:
+			if err := p.checkExpired(v.topic(t.Name), end.partitionName, local.Start-1); err != nil {
+				return fmt.Sprintf("partition %d starts at offset %d, and in the source at %d: %v", i, local.Start, source.starts[i], err)
+			}
+			p.warnings = append(p.warnings,
+				topicIssue(t.Name, "partition %d: offsets %d to %d have expired here, but not yet in the source", i, source.starts[i], local.Start-1))
+		default:
+			source.starts[i] = min(source.starts[i], local.SourceStart)
+		}
+	}
+	return ""
+}
+
+// checkExpired returns an error if a topic's current retention would have kept the source's record at an offset. The copy may have
+// applied an older one, for example while it was paused.
+func (p *promotion) checkExpired(source *sourceTopic, name partitionName, offset int64) error {
+	configs := p.m.image.Load().Config(metadata.TopicResource, name.topic)
+	retention := config.ResolveTopic(configs, func(string) (string, bool) { return "", false })
+	if retention.Delete && retention.RetentionBytes >= 0 {
+		return nil
+	}
+	t := &task{partitionName: name, sourceID: source.id, source: source.partitions[name.number], configs: configs}
+	h, err := p.source.header(t, offset)
+	// After a gap, the batch is a later one that says nothing about the age.
+	expired := h.BaseOffset > offset || h.MaxTimestamp < p.m.o.Sched.WallMs()-retention.RetentionMs
+	if err != nil || retention.Delete && retention.RetentionMs >= 0 && expired {
+		return err
+	}
+	return errors.New("an earlier retention setting or a repair has deleted records; " + recopyAdvice + "; if they are not needed, " +
+		"as when a crash has undone their deletion in the source, delete them there too")
+}
+
+// outdated returns an obstacle if any source broker knows a leader, a partition or a topic that a snapshot lacks. A broker that has lost
+// its controller keeps serving the end offsets that it had.
+func (p *promotion) outdated(s *snapshot, def *metadata.Mirror, v *view) []issue {
+	image := p.m.image.Load()
+	agrees := func(_ int, l *link) error {
+		other, err := l.metadata(nil)
+		if err != nil {
+			return err
+		}
+		for _, name := range p.source.matching(image, def, other, p.only) {
+			for i, leader := range other.topic(name).partitions {
+				if t := s.topics[name]; t == nil || i >= len(t.ends) || leader.epoch > t.ends[i].epoch {
+					return errors.New("the source's brokers disagree about its topics or leaders")
+				}
+			}
+		}
+		return nil
+	}
+	together := max(1, int(p.m.o.Config.ResponseBytes)/(2*v.bytes+1)) // every broker sends all the metadata
+	for addresses := range slices.Chunk(v.addresses, together) {
+		if err := cmp.Or(p.source.withEach(addresses, agrees)...); err != nil {
+			p.source.next++
+			p.quiet = nil
+			return failedTo("confirm the end offsets", err)
+		}
+	}
+	return nil
+}
+
+// stop makes the checked topics writable, the registry's last.
+func (p *promotion) stop(r result) (result, error) {
+	steps := [][]string{p.names}
+	if i := slices.Index(p.names, metadata.SchemasTopic); i >= 0 && len(p.names) > 1 {
+		steps = [][]string{slices.Delete(slices.Clone(p.names), i, i+1), p.names}
+	}
+	began, defaults := p.m.o.Sched.Now(), p.m.TopicDefaults()
+	r.Warnings = append(r.Warnings, keptDefaults(p.m.image.Load(), p.names, defaults)...)
+	for _, names := range steps {
+		stop := controller.MirrorStop{MirrorSelection: controller.MirrorSelection{Mirror: p.name, Topics: names}, Ends: p.ends}
+		stop.Defaults = defaults
+		if err := p.m.applied(p.m.o.Controller.Stop(stop)); err != nil {
+			return result{}, err
+		}
+		if r.Obstacles = p.m.awaitWritable(names, p.timeout-p.m.o.Sched.Since(began)); len(r.Obstacles) > 0 {
+			r.Done, r.Partial = false, true
+			break
+		}
+	}
+	if !r.Done && p.m.ctx.Err() != nil {
+		return result{}, errClosed
+	}
+	r.Stopped = p.m.gatherAfter(&p.request).describeTopics(p.name, p.only, true)
+	r.Stopped = slices.DeleteFunc(r.Stopped, func(t adminapi.MirrorTopic) bool { return t.StoppedMs == 0 })
+	for i := range r.Stopped {
+		if r.Stopped[i].Failover {
+			r.Warnings = append(r.Warnings, topicIssue(r.Stopped[i].Topic, "it had already failed over, so it may lack records"))
+		}
+	}
+	r.Warnings = append(r.Warnings, adminapi.GrowthWarnings(r.Stopped)...)
+	return r, nil
+}
+
+// unread returns an issue for each topic or group whose state the snapshot lacks.
+func (s *snapshot) unread() (issues []issue) {
+	for _, name := range sortedKeys(s.topics) {
+		if err := s.topics[name].err; err != nil {
+			issues = append(issues, issue{Topic: name, Reason: textOf(err)})
+		}
+	}
+	for _, g := range s.groups {
+		switch {
+		case errors.Is(g.err, wire.GroupAuthorizationFailed) && !slices.Contains(s.copied, g): // listed only thanks to a cluster ACL
+		case g.err != nil:
+			issues = append(issues, issue{Group: g.name, Reason: textOf(g.err)})
+		case len(g.unstable) > 0:
+			issues = append(issues, issue{Topic: g.unstable[0], Group: g.name, Reason: textOf(sourceError(wire.UnstableOffsetCommit))})
+		}
+	}
+	return issues
+}
+
+// commitsSince returns an issue for each group whose offsets differ from those in an older snapshot, which may be nil. This finds
+// consumers that assign partitions themselves, and so are not members.
+func (s *snapshot) commitsSince(older *snapshot) (issues []issue) {
+	if older == nil {
+		return nil
+	}
+	before, now := older.offsetsByGroup(), s.offsetsByGroup()
+	both := maps.Clone(before)
+	maps.Copy(both, now)
+	same := func(a, b group.MirroredOffset) bool {
+		return a.Topic == b.Topic && a.Partition == b.Partition && a.Offset == b.Offset
+	}
+	for _, name := range sortedKeys(both) {
+		if !slices.EqualFunc(before[name], now[name], same) {
+			issues = append(issues, issue{Group: name, Reason: "the group is still committing offsets in the source; stop it"})
+		}
+	}
+	return issues
+}
+
+func (s *snapshot) offsetsByGroup() map[string][]group.MirroredOffset {
+	offsets := map[string][]group.MirroredOffset{}
+	for _, g := range s.copied {
+		offsets[g.name] = g.offsets
+	}
+	return offsets
+}

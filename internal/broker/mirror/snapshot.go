@@ -1,0 +1,438 @@
+package mirror
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/group"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// snapshot is the source's log starts, group offsets and log ends, read in that order. A copy that has reached the log ends therefore
+// has all output that applications wrote before they committed those offsets, even with acks=1.
+type snapshot struct {
+	stamp          wire.MirrorStamp
+	began, ended   time.Time
+	beganMs        int64
+	metadataOffset int64
+	topics         map[string]*topicSnapshot
+	// groups are all groups that were read, and copied those whose offsets the mirror selects.
+	groups, copied []*sourceGroup
+}
+
+type topicSnapshot struct {
+	// id is the source topic's. copyID is that of the local topic, or zero if there was none.
+	id, copyID wire.UUID
+	// err is set if the topic could not be read.
+	err error
+	// starts lacks the partitions that appeared while the snapshot was read.
+	starts []int64
+	ends   []*offsetQuery
+	// watermarks are read after the ends, and are lower while the source has not replicated all records.
+	watermarks []*offsetQuery
+}
+
+// scope limits a snapshot for an operation. The zero value covers the whole mirror.
+type scope struct {
+	topics filter
+	// group selects one group, and the topics for which it has offsets.
+	group string
+	// stable rejects offsets that an open transaction may change.
+	stable bool
+}
+
+// outlived reports whether the copy has been deleted since the snapshot. Without topic IDs, nothing else keeps the offsets of a deleted
+// source topic from being stored for the copy of its successor.
+func (t *topicSnapshot) outlived(image *metadata.Image) bool {
+	return !t.copyID.IsZero() && image.TopicByID(t.copyID) == nil
+}
+
+func firstError(queries []*offsetQuery) error {
+	for _, q := range queries {
+		if q.err != nil {
+			return fmt.Errorf("partition %d: %w", q.number, q.err)
+		}
+	}
+	return nil
+}
+
+// read takes a snapshot. v is recent metadata of all topics.
+func (c *coordinator) read(source *client, v *view, sc scope) (*snapshot, error) {
+	image, def, err := c.current()
+	if err != nil {
+		return nil, err
+	}
+	s := &snapshot{
+		stamp: wire.MirrorStamp{Version: def.Version, Snapshot: c.snapshots.Add(1)}, began: c.m.o.Sched.Now(), beganMs: c.m.o.Sched.WallMs(),
+		metadataOffset: image.EndOffset(), topics: map[string]*topicSnapshot{},
+	}
+	names := source.matching(image, def, v, sc.topics)
+	starts := source.offsets(v, names, logStart)
+	if err := c.readGroups(source, def, v, names, sc, s); err != nil {
+		return nil, err
+	}
+	after, err := source.metadata(nil) // output may have gone to new topics and partitions
+	if err != nil {
+		return nil, err
+	}
+	names = source.matching(image, def, after, sc.topics)
+	if sc.group != "" {
+		names = slices.DeleteFunc(names, func(name string) bool { return !s.groups[0].hasOffsets(name) })
+	}
+	ends := source.offsets(after, names, logEnd)
+	watermarks := source.offsets(after, names, highWatermark)
+	for _, name := range names {
+		now, before := after.topic(name), v.topic(name)
+		t := &topicSnapshot{id: now.id, ends: ends[name], watermarks: watermarks[name]}
+		t.err = cmp.Or(now.err, firstError(starts[name]), firstError(t.ends), firstError(t.watermarks))
+		if t.err == nil && before.err == nil && (before.id != now.id || len(before.partitions) > len(now.partitions)) {
+			t.err = errRecreated
+		}
+		local, mt := localTopic(image, name)
+		t.copyID = mt.ID
+		if t.err == nil && mt.Mirror == c.name {
+			t.err = now.continues(local, mt) // stale metadata may lack partitions
+		}
+		for i, q := range starts[name] {
+			if t.err == nil && (i >= len(t.ends) || q.offset > t.ends[i].offset) {
+				t.err = fmt.Errorf("%w: partition %d starts after its end", errMalformed, i)
+			}
+			t.starts = append(t.starts, q.offset)
+		}
+		s.topics[name] = t
+	}
+	s.ended = c.m.o.Sched.Now()
+	return s, nil
+}
+
+func (g *sourceGroup) hasOffsets(topic string) bool {
+	return slices.Contains(g.unstable, topic) || slices.ContainsFunc(g.offsets, func(o group.MirroredOffset) bool { return o.Topic == topic })
+}
+
+// knownGroups returns the groups that the source is known to have had. Its ListGroups responses silently omit a group whose coordinator
+// is offline. The findings do not survive a restart, so a final snapshot also consults the stored offsets.
+func (c *coordinator) knownGroups(shareGroups []string, final bool) (names []string, _ error) {
+	c.note(func(f *Findings) { names = slices.Concat(f.Groups, f.Waiting, shareGroups) })
+	if !final {
+		return names, nil
+	}
+	for _, r := range c.m.broadcast(c.m.image.Load(), PeerRequest{Mirror: c.name, Groups: true}) {
+		if r.err != nil {
+			return nil, fmt.Errorf("failed to list the copied groups on broker %d of this cluster: %w", r.broker, r.err)
+		}
+		names = append(names, sortedKeys(r.Offsets)...)
+	}
+	return names, nil
+}
+
+func (c *coordinator) readGroups(source *client, def *metadata.Mirror, v *view, topics []string, sc scope, s *snapshot) (err error) {
+	expected := []string{sc.group}
+	if sc.group == "" {
+		if expected, err = c.knownGroups(inventoryOf(def).ShareGroups, sc.stable); err != nil {
+			return err
+		}
+		expected = slices.DeleteFunc(expected, func(name string) bool { return !source.copiesGroup(def, name) })
+	}
+	if sc.stable && sc.group == "" && v.topic(metadata.OffsetsTopic).offline() {
+		return errors.New("some of its groups have no coordinator")
+	}
+	if s.groups, err = source.listGroups(v.addresses, expected); err != nil {
+		return err
+	}
+	s.groups = slices.DeleteFunc(s.groups, func(g *sourceGroup) bool { return sc.group != "" && g.name != sc.group })
+	wanted := func(name string) bool { return source.copiesGroup(def, name) }
+	if sc.stable {
+		source.readStableGroups(s.groups, wanted, v, topics)
+	} else {
+		source.readGroups(s.groups, wanted, false, nil)
+	}
+	for _, g := range s.groups {
+		slices.SortFunc(g.offsets, func(a, b group.MirroredOffset) int {
+			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+		})
+		if sc.stable && g.unlisted && g.err == nil && len(g.offsets) > 0 { // without its type, its members are unknown
+			g.err = errors.New("its coordinator in the source is changing")
+		}
+		if source.copiesGroup(def, g.name) {
+			s.copied = append(s.copied, g)
+		}
+	}
+	return nil
+}
+
+// awaits reports whether snapshots must wait for a source topic. Those that are paused, stopped, lost or in conflict will not catch up.
+func awaits(image *metadata.Image, def *metadata.Mirror, name string) bool {
+	t, mt := localTopic(image, name)
+	if t == nil {
+		return image.MirrorWants(def, name)
+	}
+	awaited := []metadata.MirrorState{metadata.Mirroring, metadata.MirrorFailed, metadata.MirrorReversing}
+	return mt.Mirror == def.Name && !mt.SourceLost && slices.Contains(awaited, mt.State)
+}
+
+// flawed reports whether the snapshot lacks a topic that it must wait for.
+func (s *snapshot) flawed(image *metadata.Image, def *metadata.Mirror) bool {
+	for name, t := range s.topics {
+		if t.err != nil && awaits(image, def, name) {
+			return true
+		}
+	}
+	return false
+}
+
+// obsolete reports whether a newer snapshot shows that the copy can never reach this one. Lag is no reason to replace it.
+func (s *snapshot) obsolete(image *metadata.Image, def *metadata.Mirror, newer *snapshot) bool {
+	for name, t := range s.topics {
+		switch now := newer.topics[name]; {
+		case !awaits(image, def, name):
+		case t.err != nil || now == nil || t.outlived(image):
+			return true
+		case now.err != nil:
+		case now.id != t.id || len(now.ends) < len(t.ends):
+			return true
+		default:
+			for i, end := range t.ends {
+				if now.ends[i].epoch < end.epoch || now.ends[i].offset < end.offset {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
+// reached returns the local topics that have caught up with the snapshot, and an obstacle for each that it still waits for.
+func (s *snapshot) reached(def *metadata.Mirror, r *reports) (topics map[string]*metadata.Topic, obstacles []issue) {
+	topics = map[string]*metadata.Topic{}
+	for _, name := range sortedKeys(s.topics) {
+		if !awaits(r.image, def, name) {
+			continue
+		}
+		if reason := s.waitsFor(name, r); reason != "" {
+			obstacles = append(obstacles, issue{Topic: name, Reason: reason})
+		} else {
+			topics[name] = r.image.TopicByName(name)
+		}
+	}
+	return topics, obstacles
+}
+
+// waitsFor returns the reason why a topic has not reached the snapshot, or "".
+func (s *snapshot) waitsFor(name string, r *reports) string {
+	source := s.topics[name]
+	t, mt := localTopic(r.image, name)
+	switch {
+	case mt.State == metadata.MirrorFailed:
+		return "it has failed: " + mt.Cause
+	case mt.State == metadata.MirrorReversing:
+		return "it is not being copied yet; " + reverseAdvice
+	case source.err != nil:
+		return textOf(source.err)
+	case t == nil || t.PartitionCount() < len(source.ends) || source.outlived(r.image):
+		return "not all of its partitions have been created here"
+	case !mt.SourceID.IsZero() && mt.SourceID != source.id:
+		return textOf(errRecreated)
+	}
+	for i, end := range source.ends {
+		p := r.partitions[partitionID{t.ID, end.number}]
+		confirmed := r.confirms(p, s.ended)
+		if confirmed && p.SourceEpoch > end.epoch { // the end may have come from a deposed leader
+			end.offset, end.epoch = p.SourceEnd, p.SourceEpoch
+		}
+		if confirmed && p.SourceEnd < end.offset && p.HighWatermark >= p.SourceEnd {
+			return unreplicated(end.number, p.SourceEnd, end.offset)
+		}
+		if reason := behind(p, end.number, end.offset); reason != "" {
+			return reason
+		}
+		if !confirmed || p.SourceEpoch != end.epoch {
+			return fmt.Sprintf("partition %d: %s", end.number, cmp.Or(p.Error, "waiting for the next response from the source"))
+		}
+		if i < len(source.starts) { // records are deleted only if two responses agree
+			source.starts[i] = min(source.starts[i], p.SourceStart)
+		}
+	}
+	return ""
+}
+
+// behind returns the reason why a partition's last stable offset is not known to have reached end, or "". p may be nil.
+func behind(p *PartitionReport, number int32, end int64) string {
+	switch {
+	case p == nil:
+		return fmt.Sprintf("partition %d has no leader that responds", number)
+	case p.HighWatermark < end && p.Error != "":
+		return fmt.Sprintf("partition %d: %s", number, p.Error)
+	case p.HighWatermark < end:
+		return fmt.Sprintf("partition %d lags: it has been copied up to offset %d of %d", number, p.HighWatermark, end)
+	case p.Stable < end:
+		return fmt.Sprintf("partition %d has an open transaction at offset %d; %s", number, p.Stable, transactionAdvice)
+	}
+	return ""
+}
+
+// unreplicated describes the records between a source partition's high watermark and its log end, which cannot be fetched.
+func unreplicated(number int32, watermark, end int64) string {
+	return fmt.Sprintf("partition %d: offsets %d to %d %s", number, watermark, end-1, notReplicated)
+}
+
+const notReplicated = "have not been replicated in the source, so they cannot be copied; bring its followers back in sync"
+
+// unreplicatedSince returns an issue for each topic with records that the source had in an older snapshot, which may be nil, and has
+// still not replicated.
+func (s *snapshot) unreplicatedSince(older *snapshot) (issues []issue) {
+	if older == nil {
+		return nil
+	}
+	for _, name := range sortedKeys(s.topics) {
+		now, before := s.topics[name], older.topics[name]
+		if before == nil || before.err != nil || now.err != nil {
+			continue
+		}
+		for i := range min(len(now.ends), len(before.ends)) {
+			watermark, end := now.watermarks[i].offset, now.ends[i].offset
+			if watermark < min(end, before.ends[i].offset) {
+				issues = append(issues, issue{Topic: name, Reason: unreplicated(now.ends[i].number, watermark, end)})
+				break
+			}
+		}
+	}
+	return issues
+}
+
+// consumers returns an issue for each source group and each of the snapshot's topics that it is reading.
+func (s *snapshot) consumers() (issues []issue) {
+	for _, g := range s.groups {
+		for _, name := range g.consumed() {
+			if s.topics[name] != nil {
+				issues = append(issues, issue{Topic: name, Group: g.name, Reason: "the group is still consuming in the source; stop it"})
+			}
+		}
+	}
+	return issues
+}
+
+// growthSince returns an issue for each topic whose end differs from that in an older snapshot, which may be nil.
+func (s *snapshot) growthSince(older *snapshot) (issues []issue) {
+	if older == nil {
+		return nil
+	}
+	for _, name := range sortedKeys(s.topics) {
+		now, before := s.topics[name], older.topics[name]
+		if before != nil && before.err == nil && now.err == nil && !slices.Equal(now.endOffsets(), before.endOffsets()) {
+			issues = append(issues, topicIssue(name, "the source is still growing; stop its producers"))
+		}
+	}
+	return issues
+}
+
+func (t *topicSnapshot) endOffsets() (offsets []int64) {
+	for _, q := range t.ends {
+		offsets = append(offsets, q.offset)
+	}
+	return offsets
+}
+
+// offsetsOf returns a group's offsets for the topics that have reached the snapshot, capped at its log ends.
+func (s *snapshot) offsetsOf(g *sourceGroup, topics map[string]*metadata.Topic) (offsets []group.MirroredOffset) {
+	for _, o := range g.offsets {
+		if t := topics[o.Topic]; t != nil && int(o.Partition) < len(s.topics[o.Topic].ends) {
+			o.TopicID, o.Offset = t.ID, min(o.Offset, s.topics[o.Topic].ends[o.Partition].offset)
+			offsets = append(offsets, o)
+		}
+	}
+	return offsets
+}
+
+// countOffsets counts the offsets that the snapshot has for some topics.
+func (s *snapshot) countOffsets(topics map[string]*metadata.Topic) group.OffsetCounts {
+	counts := group.OffsetCounts{}
+	for _, g := range s.copied {
+		counts[g.name] = map[string]int{}
+		for _, o := range s.offsetsOf(g, topics) {
+			counts[g.name][o.Topic]++
+		}
+	}
+	return counts
+}
+
+// storeResult lists the groups whose offsets were stored, deliberately skipped, or not stored because of an error.
+type storeResult struct {
+	stored          []string
+	skipped, failed []issue
+}
+
+// store sends a snapshot's offsets for some topics to the group coordinators. For final, see group.MirroredOffsets.
+func (c *coordinator) store(s *snapshot, topics map[string]*metadata.Topic, final bool) (result storeResult) {
+	counts, skipped := make([]int, len(s.copied)), make([]string, len(s.copied))
+	errs := c.m.each(len(s.copied), func(i int) (err error) {
+		g := s.copied[i]
+		if g.err != nil {
+			return g.err
+		}
+		offsets := s.offsetsOf(g, topics)
+		counts[i] = len(offsets)
+		skipped[i], err = c.storeGroup(group.MirroredOffsets{Group: g.name, Stamp: s.stamp, Final: final, Share: g.shares()}, offsets)
+		return err
+	})
+	for i, g := range s.copied {
+		switch {
+		case errors.Is(g.err, wire.GroupAuthorizationFailed) && !final: // it has been withdrawn from the mirror's principal
+			result.skipped = append(result.skipped, issue{Group: g.name, Reason: textOf(g.err)})
+		case errs[i] != nil:
+			result.failed = append(result.failed, issue{Group: g.name, Reason: "failed to copy its offsets: " + textOf(errs[i])})
+		case skipped[i] != "":
+			result.skipped = append(result.skipped, issue{Group: g.name, Reason: skipped[i]})
+		case counts[i] > 0:
+			result.stored = append(result.stored, g.name)
+		}
+	}
+	return result
+}
+
+func (c *coordinator) storeGroup(q group.MirroredOffsets, offsets []group.MirroredOffset) (skipped string, _ error) {
+	const offsetBytes = 192 // an upper bound for the JSON of an offset without its topic and metadata
+	for len(offsets) > 0 {
+		n := 0
+		for size := 0; n < len(offsets) && size < adminapi.MaxArgumentBytes/4; n++ {
+			size += offsetBytes + len(offsets[n].Topic) + 2*len(offsets[n].Metadata)
+		}
+		q.Offsets, offsets = offsets[:n], offsets[n:]
+		resp, err := c.sendOffsets(q)
+		// A new __consumer_offsets partition needs a moment to load.
+		for tries := 0; errors.Is(err, wire.CoordinatorLoadInProgress) && tries < 3 && c.m.o.Sched.Sleep(c.ctx, pollInterval); tries++ {
+			resp, err = c.sendOffsets(q)
+		}
+		if err != nil {
+			return "", err
+		}
+		skipped = cmp.Or(skipped, resp.Skipped)
+	}
+	return skipped, nil
+}
+
+func (c *coordinator) sendOffsets(q group.MirroredOffsets) (PeerResponse, error) {
+	needed := []string{metadata.OffsetsTopic}
+	if q.Share {
+		needed = append(needed, metadata.ShareStateTopic)
+	}
+	for _, name := range needed {
+		exists := func(image *metadata.Image) bool { return image.TopicByName(name) != nil }
+		if exists(c.m.image.Load()) {
+			continue
+		}
+		if err := c.m.o.CreateCoordinatorTopic(name); err != nil || !c.m.await(time.Second, exists) {
+			return PeerResponse{}, fmt.Errorf("failed to create %s: %w", name, cmp.Or[error](err, wire.RequestTimedOut))
+		}
+	}
+	image := c.m.image.Load()
+	t, number := image.TopicByName(metadata.OffsetsTopic), c.m.o.Groups.PartitionFor(q.Group)
+	if t == nil || int(number) >= t.PartitionCount() || t.Partition(number).Leader < 0 {
+		return PeerResponse{}, wire.CoordinatorNotAvailable
+	}
+	return c.m.send(t.Partition(number).Leader, PeerRequest{Mirror: c.name, MetadataOffset: image.EndOffset(), Store: &q})
+}

@@ -1,0 +1,57 @@
+package node
+
+import (
+	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
+	"github.com/brolga-io/brolga/internal/broker/cluster/membership"
+	"github.com/brolga-io/brolga/internal/broker/peer"
+	"github.com/brolga-io/brolga/internal/broker/quorum"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// newChannel creates the channel to the active controller. It connects lazily.
+func (n *Node) newChannel() *membership.Channel {
+	c := &membership.Channel{Self: n.cfg.NodeID(), Local: n.controller, Leader: n.ActiveController}
+	c.Address = func() (string, bool) {
+		id := c.Leader()
+		if id < 0 {
+			return "", false
+		}
+		return n.controllerAddress(id)
+	}
+	c.Heartbeats = peer.NewConn(n.peerOptions("heartbeat", membership.HeartbeatTimeout), c.Address)
+	c.Requests = peer.NewConn(n.peerOptions("controller",
+		n.durationOr("controller.socket.timeout.ms", membership.RequestTimeout.Milliseconds())), c.Address)
+	return c
+}
+
+// becameActive is called when this node has become the active controller.
+func (n *Node) becameActive() {
+	n.heartbeatNow() // the local broker may be waiting for a controller to register with
+	n.balancer.Activate()
+	n.probes.BeginAll(n.publisher.Image(), n.cfg.NodeID(), func(brokerID int32, brokerEpoch int64) {
+		n.controller.BrokerConnectionLost(brokerID, brokerEpoch)
+	})
+}
+
+// newVoter returns nil for a broker-only or standalone node.
+func (n *Node) newVoter(listeners []wire.ControllerRegistrationRequestListener) *membership.Voter {
+	if !n.isController() || n.cfg.IsStandalone() {
+		return nil
+	}
+	o := membership.VoterOptions{
+		Log: n.log, ClusterID: n.clusterID, Self: n.cfg.NodeID(), DirectoryID: n.metadata.ID,
+		AutoJoin: n.cfg.Bool("controller.quorum.auto.join.enable"),
+		Quorum:   n.quorum, Leader: n.metadataLog.Leader, Members: n.metadataLog.Members, LeaderAddress: n.channel.Address,
+		Candidates: n.controllerCandidates, Connection: n.peerOptions("voter", membership.ForwardTimeout), Removed: n.leave,
+	}
+	for _, m := range bootstrap.ConfiguredVoters(n.cfg) {
+		if m.NodeID == o.Self { // a configured voter uses its configured endpoints
+			o.Replace, o.Endpoints = true, m.Endpoints
+			return membership.NewVoter(o)
+		}
+	}
+	for _, l := range listeners {
+		o.Endpoints = append(o.Endpoints, quorum.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
+	}
+	return membership.NewVoter(o)
+}

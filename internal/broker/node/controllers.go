@@ -1,0 +1,199 @@
+package node
+
+import (
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"net"
+	"strconv"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/broker/balancer"
+	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/peer"
+	"github.com/brolga-io/brolga/internal/broker/quorum"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// metadataLog is this node's source of committed metadata: its quorum replica, or an observer's copy of the log.
+type metadataLog interface {
+	Start()
+	Members() []quorum.Member
+	// MemberSince reports whether the log up to endOffset makes this observer a member of the quorum.
+	MemberSince(endOffset int64) bool
+	// Observe delivers committed batches to o, starting at offset from.
+	Observe(from int64, o quorum.Observer) (stop func())
+	ReplayStored(o quorum.Observer) error
+	HighWatermark() int64
+	LogBytesSinceSnapshot() int64
+	// FetchedBytes increases while this node is catching up with the quorum.
+	FetchedBytes() int64
+	WriteSnapshot(endOffset int64, epoch int32, write func(add func(value []byte) error) error) error
+	Status() quorum.Status
+	Mode() quorum.Mode
+	// Leader returns the node ID of the active controller, -1 if unknown, and its epoch.
+	Leader() (nodeID, epoch int32)
+	Close() error
+}
+
+// role forwards the quorum's notifications to the controller, which is created later.
+type role struct {
+	controller *controller.Controller
+}
+
+// Lead implements quorum.Role.
+func (r *role) Lead(epoch int32) { r.controller.Lead(epoch) }
+
+// Resign implements quorum.Role.
+func (r *role) Resign() { r.controller.Resign() }
+
+// quorumOptions returns the options that controllers and observers have in common.
+func (n *Node) quorumOptions(log *slog.Logger) quorum.Options {
+	o := quorumOptions(n.cfg)
+	o.FS, o.Dir = n.metadataFS(), n.metadata.LogPath()
+	o.ClusterID, o.NodeID, o.DirectoryID = n.clusterID, n.cfg.NodeID(), n.metadata.ID
+	o.Clock, o.Logger, o.Metrics = n.o.Clock, log, &n.metrics.Quorum
+	return o
+}
+
+// openController opens this node's quorum replica and creates the controller.
+func (n *Node) openController(plan bootstrap.Plan) (err error) {
+	relay := &role{}
+	o := n.quorumOptions(n.logger(logging.Quorum))
+	o.RaftID = plan.RaftID
+	o.Voters = plan.Voters
+	o.Static = plan.Static
+	o.Rejoin = plan.Rejoin
+	o.AwaitAllVoters = n.awaitsAllVoters()
+	o.Role, o.Failed = relay, n.quorumFailed
+	if !n.cfg.IsStandalone() {
+		n.network = n.newNetwork()
+		o.Transport, o.Peers = n.network, n.network
+	}
+	if n.quorum, err = quorum.Open(o); err != nil {
+		return err
+	}
+	n.metadataLog = n.quorum
+	first, err := bootstrap.Records(n.o.FS, n.metadata.Path)
+	if err != nil {
+		return err
+	}
+	n.controller = controller.New(controller.Options{
+		Runtime: n.runtime, MetadataLog: n.quorum, Quorum: n.quorum, NodeID: n.cfg.NodeID(), ClusterID: n.clusterID, Static: n.cfg,
+		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), NewUUID: bootstrap.NewUUID, Bootstrap: first,
+		Crashed:          n.dirs != nil && n.dirs.Crashed(), // preflight opens no data directories
+		Stored:           n.stored,
+		SharedShutdownMs: clusterStopDelay.Milliseconds(),
+		Probe:            n.probes.Begin, Active: n.becameActive, Metrics: &n.metrics.Controller, Log: n.logger(logging.Controller),
+
+		MaxReplicationFactor: n.o.MaxReplicationFactor,
+	})
+	relay.controller = n.controller
+	n.balancer = balancer.New(balancer.Options{
+		Controller: n.controller, Quorum: n.quorum, Static: n.cfg, Log: n.logger(logging.Controller), Sched: n.runtime.Scheduler,
+	})
+	return nil
+}
+
+// awaitsAllVoters reports whether creating the metadata log requires all voters. If directories are formatted automatically, an
+// empty one may be an unmounted volume, and a missing voter may have the cluster's log.
+func (n *Node) awaitsAllVoters() bool {
+	if voters := n.cfg.String("controller.quorum.first.start.voters"); voters != "auto" {
+		return voters == "all"
+	}
+	return n.o.AutoFormatted || n.o.ClusterID != "" || n.identity.New
+}
+
+// openObserver opens this node's copy of the metadata log.
+func (n *Node) openObserver() error {
+	n.source = quorum.NewNetworkSource(quorum.NetworkSourceOptions{
+		Peer: n.peerOptions("observer", 0), ClusterID: n.clusterID, NodeID: n.cfg.NodeID(), DirectoryID: n.metadata.ID,
+		Candidates: n.controllerCandidates, AddressOf: n.controllerAddress, Logger: n.logger(logging.Quorum),
+	})
+	o := n.quorumOptions(n.log)
+	o.RaftID, o.Voters, o.Static = quorum.JoinedRaftID(n.metadata.ID), n.plan.Voters, true
+	o.Source, o.Disposable, o.Failed = n.source, !n.isController(), n.quorumFailed
+	observer, err := quorum.Open(o)
+	if err != nil {
+		return err
+	}
+	n.metadataLog = observer
+	return nil
+}
+
+// controllerCandidates returns the addresses of possible controllers.
+func (n *Node) controllerCandidates() []string {
+	var all []string
+	for _, v := range n.cfg.Voters() {
+		all = append(all, net.JoinHostPort(v.Host, strconv.Itoa(v.Port)))
+	}
+	for _, b := range n.cfg.BootstrapControllers() {
+		all = append(all, net.JoinHostPort(b.Host, strconv.Itoa(b.Port)))
+	}
+	for _, m := range n.metadataLog.Status().Voters {
+		if len(m.Endpoints) > 0 {
+			all = append(all, m.Endpoints[0].Address())
+		}
+	}
+	return all
+}
+
+// newNetwork creates the transport to the other controllers.
+func (n *Node) newNetwork() *quorum.Network {
+	return quorum.NewNetwork(quorum.NetworkOptions{
+		Peer: n.peerOptions("raft", n.durationOr("controller.quorum.request.timeout.ms", 2000)), ClusterID: n.clusterID,
+		NodeID: n.cfg.NodeID(), DirectoryID: n.metadata.ID, MaxLevel: metadata.LatestBrolgaLevel,
+		Address:     n.raftAddress,
+		Name:        func(raftID uint64) string { return n.quorum.Name(raftID) },
+		Dead:        func(raftID uint64) { n.quorum.LeaderDead(raftID) },
+		Unreachable: func(raftID uint64) { n.quorum.Unreachable(raftID) },
+		Envelope:    func(raftID uint64) quorum.Envelope { return n.quorum.Envelope(raftID) },
+		Rejected:    func() { n.quorum.RequestSurvey() },
+		Logger:      n.logger(logging.Quorum), RetryBackoff: quorumOptions(n.cfg).RetryBackoff,
+	})
+}
+
+// peerOptions returns the options for connections to controllers.
+func (n *Node) peerOptions(purpose string, requestTimeout time.Duration) peer.Options {
+	return peer.Options{
+		ClientID: fmt.Sprintf("%s%d-%s", wire.NodeClientPrefix, n.cfg.NodeID(), purpose), Dial: n.security.DialController(n.o.Dial),
+		ConnectTimeout: connectTimeout(n.cfg), RequestTimeout: requestTimeout, Negotiate: true,
+	}
+}
+
+// raftAddress returns the address of a controller in the quorum. The configuration overrides
+// the log, so that a controller that has moved can be found.
+func (n *Node) raftAddress(raftID uint64) (string, bool) {
+	for _, v := range n.cfg.Voters() {
+		if quorum.InitialRaftID(v.ID) == raftID {
+			return net.JoinHostPort(v.Host, strconv.Itoa(v.Port)), true
+		}
+	}
+	for _, m := range n.quorum.Members() {
+		if m.RaftID == raftID && len(m.Endpoints) > 0 {
+			return m.Endpoints[0].Address(), true
+		}
+	}
+	return "", false
+}
+
+// controllerAddress returns the address of the controller with that node ID.
+func (n *Node) controllerAddress(nodeID int32) (string, bool) {
+	for _, v := range n.cfg.Voters() {
+		if v.ID == nodeID {
+			return net.JoinHostPort(v.Host, strconv.Itoa(v.Port)), true
+		}
+	}
+	for _, m := range n.metadataLog.Status().Voters {
+		if m.NodeID == nodeID && len(m.Endpoints) > 0 {
+			return m.Endpoints[0].Address(), true
+		}
+	}
+	if n.source != nil {
+		return n.source.Endpoint(nodeID)
+	}
+	return "", false
+}

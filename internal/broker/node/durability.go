@@ -1,0 +1,219 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/logdir/journal"
+)
+
+const (
+	durabilityKey   = "log.durability"
+	journalBytesKey = "log.journal.bytes"
+	durableFsync    = "fsync"
+	// recordBackoff is the backoff between attempts to store log.durability in the cluster metadata.
+	recordBackoff = time.Second
+)
+
+// durability tracks the effective log.durability. The setting is recorded once for the whole cluster, because an
+// acknowledgement also depends on the followers' disks. Until it is recorded, each node uses its own configuration.
+type durability struct {
+	record chan struct{} // capacity 1; signaled if the setting is in this node's file but not yet recorded
+	stop   chan struct{}
+	done   chan struct{}
+
+	effective atomic.Bool    // log.durability is fsync
+	syncing   sync.WaitGroup // calls of claimOnceSynced
+
+	mu       sync.Mutex // held while the directories are updated
+	switches int        // number of times that the setting has changed
+	synced   bool       // all acknowledged records are synced, including those from before fsync was enabled
+	epoch    int64      // this process's broker epoch, once known
+}
+
+func newDurability() *durability {
+	return &durability{record: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{})}
+}
+
+// fsyncs reports whether acknowledged records are synced (log.durability=fsync).
+func (n *Node) fsyncs() bool { return n.durability.effective.Load() }
+
+// syncBeforeRegistration syncs the data written by earlier processes. With log.durability=fsync, all records in the
+// logs can then be acknowledged. The sync also makes the records that a killed process acknowledged durable; a
+// standalone node skips it in that case, because no other broker can replace the node.
+func (n *Node) syncBeforeRegistration() error {
+	if n.cfg.IsStandalone() && n.cfg.String(durabilityKey) != durableFsync {
+		return nil
+	}
+	if err := n.dirs.SyncAll(); err != nil {
+		return fmt.Errorf("failed to sync the logs: %w", err)
+	}
+	return nil
+}
+
+// incarnation returns the incarnation ID with which this process registers. A directory that cannot store it goes
+// offline.
+func (n *Node) incarnation() wire.UUID {
+	if n.cfg.IsStandalone() {
+		return bootstrap.NewUUID()
+	}
+	id, err := n.dirs.Registering(newID())
+	if err != nil {
+		n.log.Error("Failed to record the broker registration in every data directory", "broker", n.cfg.NodeID(), "err", err)
+	}
+	return wire.UUID(id)
+}
+
+// applyDurability applies the log.durability of an image. It runs before the replicas see the image, so that the
+// setting takes effect before the broker leads any partition.
+func (n *Node) applyDurability(image *metadata.Image, e *config.Effective) {
+	value, source, _ := e.Get(durabilityKey)
+	recorded := source == config.SourceDynamicDefaultBroker
+	if !recorded && n.cfg.IsSet(durabilityKey) {
+		sched.Notify(n.durability.record)
+	}
+	if fsync := value == durableFsync; fsync != n.fsyncs() {
+		n.switchDurability(fsync, image)
+	}
+}
+
+// applyJournal enables or disables the journals. Apache Kafka cannot replay them.
+func (n *Node) applyJournal(image *metadata.Image) {
+	n.dirs.SetJournal(n.fsyncs() && n.isBroker() && n.cfg.Long(journalBytesKey) > 0 && image.HasOwnFormats())
+}
+
+// journalBytes returns the size of a new journal in dir: log.journal.bytes, but at most 5% of the available space.
+func (n *Node) journalBytes(dir string) int64 {
+	size := max(n.cfg.Long(journalBytesKey), journal.MinBytes)
+	if available, known := n.space.Space(dir); known {
+		return min(size, available/20)
+	}
+	return size
+}
+
+// switchDurability turns fsync on or off. The marker in the directories that says all acknowledged records are synced
+// must never be wrong, so it is written only after that is true and removed before fsync is turned off.
+func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
+	first := n.publisher.Applied().EndOffset() == 0
+	n.log.Info("Writes are acknowledged "+map[bool]string{true: "after fsync", false: "from the page cache"}[fsync],
+		durabilityKey,
+		map[bool]string{true: durableFsync, false: "os"}[fsync])
+	if fsync && first && n.cfg.IsStandalone() { // in a cluster, syncBeforeRegistration has already synced
+		if err := n.dirs.SyncAll(); err != nil {
+			n.log.Error("Failed to sync the logs", "err", err) // the directory is offline
+		}
+	}
+	d := n.durability
+	d.effective.Store(fsync)
+	d.mu.Lock()
+	d.switches++
+	switches := d.switches
+	d.synced = fsync && first
+	if b := image.Broker(n.cfg.NodeID()); b != nil {
+		d.epoch = b.Epoch
+	}
+	if err := n.claimLocked(); err != nil {
+		n.log.Error("Failed to write the broker epoch to every data directory", "err", err)
+	}
+	d.mu.Unlock()
+	if fsync {
+		n.replicas.SetFlusher(n.dirs)
+	} else {
+		n.replicas.SetFlusher(nil)
+	}
+	if fsync && !first {
+		d.syncing.Go(func() { n.claimOnceSynced(switches) })
+	}
+}
+
+// claimOnceSynced syncs the records that were acknowledged before fsync was enabled, which takes too long for the metadata publisher.
+// It then writes the marker, unless the setting has changed again.
+func (n *Node) claimOnceSynced(switches int) {
+	n.dirs.SyncLoaded()
+	d := n.durability
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.switches != switches {
+		return
+	}
+	d.synced = true
+	if err := n.claimLocked(); err != nil {
+		n.log.Error("Failed to write the broker epoch to every data directory", "err", err)
+		return
+	}
+	n.log.Info("The records from before log.durability=fsync was enabled are on disk")
+}
+
+// noteRegistration saves this process's broker epoch in the data directories before the
+// controller lets it lead.
+func (n *Node) noteRegistration(epoch int64) error {
+	d := n.durability
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.epoch = epoch
+	return n.claimLocked()
+}
+
+// claimLocked stores the broker epoch and whether all records acknowledged in that epoch are synced. The caller must
+// hold durability.mu.
+func (n *Node) claimLocked() error {
+	if n.cfg.IsStandalone() {
+		n.dirs.SetBrokerEpoch(n.durability.epoch)
+		return nil
+	}
+	return n.dirs.Registered(n.durability.epoch, n.durability.synced)
+}
+
+// runRecordDurability stores this node's log.durability as the cluster default, unless one exists.
+func (n *Node) runRecordDurability() {
+	d := n.durability
+	defer close(d.done)
+	select {
+	case <-d.stop:
+		return
+	case <-d.record:
+	}
+	own := n.cfg.String(durabilityKey)
+	for {
+		if value, recorded := n.publisher.Image().Config(metadata.BrokerResource, "")[durabilityKey]; recorded {
+			n.log.Info("Using the cluster-wide durability setting", durabilityKey, value)
+			return
+		}
+		if err := n.recordDurability(own); err != nil {
+			n.log.Debug("Failed to record log.durability; retrying", "err", err)
+		}
+		if !sched.SleepUnless(d.stop, recordBackoff) {
+			return
+		}
+	}
+}
+
+func (n *Node) recordDurability(value string) error {
+	resp, err := n.channel.AlterConfigs(
+		&wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
+			ResourceType: metadata.BrokerResource,
+			Configs:      []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: durabilityKey, Value: &value}},
+		}}})
+	if err != nil {
+		return err
+	}
+	for _, r := range resp.Responses {
+		if r.ErrorCode != wire.None {
+			err = errors.Join(err, r.ErrorCode)
+		}
+	}
+	return err
+}
+
+func (d *durability) close() {
+	close(d.stop)
+	<-d.done
+}

@@ -1,0 +1,227 @@
+package node
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/broker/group"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// groupConfig returns the configuration of the group coordinator.
+func groupConfig(cfg *config.Static) group.Config {
+	return group.Config{
+		InitialRebalanceDelayMs:         cfg.Long("group.initial.rebalance.delay.ms"),
+		MinSessionTimeoutMs:             int32(cfg.Int("group.min.session.timeout.ms")),
+		MaxSessionTimeoutMs:             int32(cfg.Int("group.max.session.timeout.ms")),
+		MaxSize:                         cfg.Int("group.max.size"),
+		OffsetMetadataMaxBytes:          cfg.Int("offset.metadata.max.bytes"),
+		OffsetsRetentionMs:              cfg.Long("offsets.retention.minutes") * 60_000,
+		OffsetsRetentionCheckIntervalMs: cfg.Long("offsets.retention.check.interval.ms"),
+		OffsetCommitTimeoutMs:           cfg.Long("offsets.commit.timeout.ms"),
+		ConsumerMaxSize:                 cfg.Int("group.consumer.max.size"),
+		ConsumerAssignors:               consumerAssignors(cfg),
+		ConsumerRegexRefreshMs:          cfg.Long("group.consumer.regex.refresh.interval.ms"),
+		ShareMaxSize:                    cfg.Int("group.share.max.size"),
+		ShareInitializeRetryMs:          cfg.Long("group.share.initialize.retry.interval.ms"),
+		ConsumerUpgrade:                 allowsMigration(cfg, "UPGRADE"),
+		ConsumerDowngrade:               allowsMigration(cfg, "DOWNGRADE"),
+	}
+}
+
+func consumerAssignors(cfg *config.Static) []string {
+	var names []string
+	for _, text := range cfg.List("group.consumer.assignors") {
+		name, _ := config.ConsumerAssignor(text) // already validated
+		names = append(names, name)
+	}
+	return names
+}
+
+// allowsMigration reports whether non-empty groups may migrate between protocols in the given direction.
+func allowsMigration(cfg *config.Static, direction string) bool {
+	policy := cfg.String("group.consumer.migration.policy")
+	return strings.EqualFold(policy, direction) || strings.EqualFold(policy, "BIDIRECTIONAL")
+}
+
+// consumerGroupConfig returns the settings of a group with the consumer protocol.
+func (n *Node) consumerGroupConfig(id string) group.ConsumerGroupConfig {
+	return n.modernGroupConfig("consumer", id)
+}
+
+// shareGroupConfig returns the settings of a share group.
+func (n *Node) shareGroupConfig(id string) group.ConsumerGroupConfig {
+	return n.modernGroupConfig("share", id)
+}
+
+// modernGroupConfig returns the settings of a consumer or share group. It caches the defaults, because it is called for
+// every heartbeat and few groups have overrides.
+func (n *Node) modernGroupConfig(kind, id string) group.ConsumerGroupConfig {
+	configs, effective := n.publisher.Image().Config(metadata.GroupResource, id), n.effective.Load()
+	if len(configs) > 0 {
+		return resolveGroupConfig(effective, kind, configs)
+	}
+	d := n.groupDefaults.Load()
+	if d == nil || d.of != effective {
+		d = &groupDefaults{
+			of: effective, consumer: resolveGroupConfig(effective, "consumer", nil), share: resolveGroupConfig(effective, "share", nil),
+		}
+		n.groupDefaults.Store(d)
+	}
+	if kind == "share" {
+		return d.share
+	}
+	return d.consumer
+}
+
+// groupDefaults caches the settings of groups without overrides for one effective broker configuration.
+type groupDefaults struct {
+	of              *config.Effective
+	consumer, share group.ConsumerGroupConfig
+}
+
+func resolveGroupConfig(effective *config.Effective, kind string, configs map[string]string) group.ConsumerGroupConfig {
+	value := func(name string) int32 {
+		text, _, _ := effective.GroupValue(name, configs)
+		ms, err := strconv.ParseInt(text, 10, 32)
+		if err != nil {
+			panic("BUG: " + name + " is not a number: " + text)
+		}
+		return int32(ms)
+	}
+	return group.ConsumerGroupConfig{
+		SessionTimeoutMs: value(kind + ".session.timeout.ms"), HeartbeatIntervalMs: value(kind + ".heartbeat.interval.ms"),
+		AssignmentIntervalMs: int64(value(kind + ".assignment.interval.ms")),
+	}
+}
+
+// offsetsCodec returns the compression codec of __consumer_offsets. The config uses the same codec IDs as record
+// batches.
+func offsetsCodec(cfg *config.Static) batch.Codec {
+	return batch.Codec(cfg.Int("offsets.topic.compression.codec"))
+}
+
+// offsetsPartitions returns the number of partitions that __consumer_offsets has or will have.
+func (n *Node) offsetsPartitions() int32 {
+	if t := n.publisher.Image().TopicByName(metadata.OffsetsTopic); t != nil {
+		return int32(t.PartitionCount())
+	}
+	return int32(n.cfg.Int("offsets.topic.num.partitions"))
+}
+
+// coordinator is notified about the partitions of its topic that this broker leads.
+type coordinator interface {
+	Elected(number, epoch int32, log shard.Log)
+	Resigned(number int32)
+}
+
+// coordinatorOf returns the coordinator that stores its state in topic, or nil.
+func (n *Node) coordinatorOf(topic string) coordinator {
+	switch topic {
+	case metadata.OffsetsTopic:
+		return n.groups
+	case metadata.TransactionTopic:
+		return n.transactions
+	case metadata.ShareStateTopic:
+		return n.shareStates
+	}
+	return nil
+}
+
+// notifyCoordinators notifies the coordinators of leadership changes in their topics and of deleted topics. It is a publisher
+// step that runs after the replicas are updated.
+func (n *Node) notifyCoordinators(image *metadata.Image, delta *metadata.Delta) {
+	for _, t := range delta.DeletedTopics {
+		if c := n.coordinatorOf(t.Name); c != nil {
+			for p := range t.Partitions() {
+				c.Resigned(p)
+			}
+		}
+		n.groups.TopicDeleted(t.Name, t.ID)
+	}
+	n.groups.TopicsChanged(delta)
+	for _, t := range delta.CreatedTopics {
+		if c := n.coordinatorOf(t.Name); c != nil {
+			for p := range t.Partitions() {
+				n.notifyCoordinator(c, image, t, p)
+			}
+		}
+	}
+	for _, changed := range delta.ChangedTopics {
+		if c := n.coordinatorOf(changed.New.Name); c != nil {
+			for _, p := range changed.Partitions {
+				n.notifyCoordinator(c, image, changed.New, p)
+			}
+		}
+	}
+}
+
+func (n *Node) notifyCoordinator(c coordinator, image *metadata.Image, t *metadata.Topic, number int32) {
+	partition, err := n.replicas.FindByID(image, t.ID, number)
+	if err != nil {
+		c.Resigned(number)
+		return
+	}
+	epoch, leads := partition.Elected()
+	if !leads {
+		c.Resigned(number)
+		return
+	}
+	o := shardLogOptions(n.cfg, t.Name)
+	kept := &n.cachedBufferBytes
+	if t.Name == metadata.ShareStateTopic {
+		kept = &n.cachedShareBufferBytes
+	}
+	o.NowMs, o.KeptBytes = n.nowMs, func() int { return int(kept.Load()) }
+	c.Elected(number, epoch, partition.ShardLog(o))
+}
+
+// shardLogOptions returns the options with which a coordinator reads and writes its topic.
+func shardLogOptions(cfg *config.Static, topic string) replica.ShardLogOptions {
+	var o replica.ShardLogOptions
+	load := "transaction.state.log.load.buffer.size"
+	switch topic {
+	case metadata.OffsetsTopic:
+		o.Codec, load = offsetsCodec(cfg), "offsets.load.buffer.size"
+	case metadata.ShareStateTopic:
+		o.Codec, load = batch.Codec(cfg.Int("share.coordinator.state.topic.compression.codec")), "share.coordinator.load.buffer.size"
+	}
+	if cfg.IsSet(load) {
+		o.LoadBytes = cfg.Int(load)
+	}
+	return o
+}
+
+// cachedBufferBytes returns the value of a coordinator's cached.buffer.max.bytes key.
+func cachedBufferBytes(e *config.Effective, name string) int64 {
+	text, _ := e.Lookup(name)
+	bytes, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		panic("BUG: " + name + " is not a number: " + text)
+	}
+	return bytes
+}
+
+// The keys that cachedBufferBytes reads.
+const (
+	groupBufferKey = "group.coordinator.cached.buffer.max.bytes"
+	shareBufferKey = "share.coordinator.cached.buffer.max.bytes"
+)
+
+// resignOffline stops coordinating for partitions that went offline, because another broker may acknowledge commits for
+// them before this one learns of the leader change.
+func (n *Node) resignOffline(partitions []commitlog.TopicPartition) {
+	if n.groups == nil {
+		return // still starting
+	}
+	for _, tp := range partitions {
+		if c := n.coordinatorOf(tp.Topic); c != nil {
+			c.Resigned(tp.Partition)
+		}
+	}
+}

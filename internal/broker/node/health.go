@@ -1,0 +1,161 @@
+package node
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/metrics"
+)
+
+// ObserveClientsWith sets the function that adds consumer groups and connectors to the observations
+// of Health. A node does not know the state of groups that other brokers coordinate.
+func (n *Node) ObserveClientsWith(add func(*health.Observations)) { n.observeClients.Store(&add) }
+
+// ExportLagWith sets the function that provides the lag of groups for the node's metrics.
+func (n *Node) ExportLagWith(lags metrics.GroupLags) {
+	if n.metricsHTTP != nil {
+		n.metrics.Lags.Store(&lags)
+		n.exportsLagSinceMs.Store(time.Now().UnixMilli())
+	}
+}
+
+func (n *Node) lagExport() (export adminapi.LagExport) {
+	if _, watched := n.groupWaits(); watched {
+		export.SinceMs = n.exportsLagSinceMs.Load()
+	}
+	return export
+}
+
+// Health evaluates the health model on this node's view of the cluster. It sends no requests.
+func (n *Node) Health() health.Report {
+	now, image := time.Now(), n.publisher.Image()
+	var brokers health.Brokers
+	for b := range image.Brokers() {
+		brokers.List = append(brokers.List, health.Broker{ID: b.ID, Fenced: b.Fenced, Responds: b.ID == n.cfg.NodeID()})
+	}
+	o := health.Observations{Now: now, Brokers: health.Current(brokers, now), Quorum: health.Current(n.quorumHealth(now), now),
+		Partitions: health.Current(n.partitionHealth(image), now), LogDirs: health.Current(n.logDirHealth(), now),
+		ObjectStores: health.Current(n.storeHealth(image, now), now)}
+	status := n.replicaStatus()
+	o.Certificates = health.Current(status.Certificates, now)
+	o.Replicas, o.Mirrors = health.Current(status.Problems, now), health.Current(status.Mirrors, now)
+	o.Memory, o.Queues = health.Current(status.Memory, now), health.Current(status.Queues, now)
+	o.Tables = health.Current(status.Tables, now)
+	if o.Quorum.Value.Leader < 0 {
+		o.Brokers.At, o.Partitions.At = time.Time{}, time.Time{} // the metadata is no longer being updated
+	}
+	if add := n.observeClients.Load(); add != nil {
+		(*add)(&o)
+	}
+	return health.Evaluate(o)
+}
+
+// groupWaits returns the waits of groups that the node's console has recently observed, or false if there is no such observation.
+func (n *Node) groupWaits() ([]health.Group, bool) {
+	var o health.Observations
+	if add := n.observeClients.Load(); add != nil {
+		(*add)(&o)
+	}
+	if time.Since(o.Groups.At) > o.Groups.MaxAge {
+		return nil, false
+	}
+	return o.Groups.Value, true
+}
+
+// healthFindings returns the values of brolga_health_finding. It omits the findings that this node
+// cannot determine, rather than reporting them as 0.
+func (n *Node) healthFindings() []metrics.Finding {
+	var all []metrics.Finding
+	for name, count := range n.Health().Counts() {
+		all = append(all, metrics.Finding{Name: string(name), Severity: string(name.Severity()), Count: count})
+	}
+	return all
+}
+
+func (n *Node) quorumHealth(now time.Time) health.Quorum {
+	status := n.metadataLog.Status()
+	q := health.Quorum{Leader: status.LeaderID}
+	if status.LeadingFor >= time.Second { // only the leader tracks the other voters, and they need time to respond to a new one
+		for _, v := range status.Voters {
+			q.Voters = append(q.Voters, health.NewVoter(v.NodeID, v.LastCaughtUpMs, now.UnixMilli()))
+		}
+	}
+	return q
+}
+
+func (n *Node) partitionHealth(image *metadata.Image) health.Partitions {
+	var all health.Partitions // Total is only needed for the summary
+	for t := range image.Topics() {
+		for number, p := range t.Partitions() {
+			if p.Leader == metadata.NoLeader || len(p.ISR) < len(p.Replicas) {
+				all.Degraded = append(all.Degraded, health.Partition{Topic: t.Name, Number: int32(number), Leader: p.Leader,
+					Replicas: p.Replicas, ISR: p.ISR, MinISR: int(n.topicSettings(image, t.Name).MinInsyncReplicas)})
+			}
+		}
+	}
+	return all
+}
+
+func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
+	status.Memory = n.memory.check()
+	status.Certificates = n.security.Certificates()
+	if !n.isBroker() {
+		return status
+	}
+	counts := map[health.Name]int{}
+	add := func(name health.Name, p *replica.Partition, detail string) {
+		counts[name]++
+		if counts[name] <= adminapi.MaxReplicaProblems {
+			status.Problems = append(status.Problems,
+				health.ReplicaProblem{Name: name, Broker: n.cfg.NodeID(), Partition: fmt.Sprintf("%s-%d", p.Topic(), p.Number()), Detail: detail})
+		}
+	}
+	n.replicas.All(func(p *replica.Partition) {
+		found := p.Problems()
+		if found.Corrupt != nil {
+			add(health.ReplicaCorrupt, p, found.Corrupt.Error())
+		}
+		if found.Load != nil {
+			add(health.CoordinatorFailed, p, found.Load.Error())
+		}
+		if found.Rebuild != nil {
+			add(health.RebuildBlocked, p, found.Rebuild.Error())
+		}
+		if files := found.LostFiles; len(files) == 1 {
+			add(health.LostRecords, p, files[0])
+		} else if len(files) > 1 {
+			add(health.LostRecords, p, fmt.Sprintf("%s and %d more in that directory", files[0], len(files)-1))
+		}
+	})
+	if loss := n.Image().SchemaLoss(metadata.SchemasTopic); loss != "" {
+		status.Problems = append(status.Problems, health.ReplicaProblem{
+			Name: health.SchemasLost, Broker: n.cfg.NodeID(), Partition: metadata.SchemasTopic + "-0",
+			Detail: "topic " + metadata.SchemasTopic + " " + loss,
+		})
+	}
+	status.Queues = n.queueProblems()
+	status.Tables = n.tableProblems()
+	mirrors := n.mirrors.LastStatus()
+	status.Mirrors = mirrors.Observe(time.Now())
+	slices.SortStableFunc(status.Problems, func(a, b health.ReplicaProblem) int { return strings.Compare(a.Partition, b.Partition) })
+	return status
+}
+
+func (n *Node) logDirHealth() []health.LogDir {
+	var all []health.LogDir
+	for _, d := range n.dirs.Dirs() {
+		if d.Offline {
+			all = append(all, health.LogDir{Broker: n.cfg.NodeID(), Path: d.Path, Offline: true})
+		}
+	}
+	for _, d := range n.space.Spaces() {
+		all = append(all, health.LogDir{Broker: n.cfg.NodeID(), Path: d.Path, Total: d.Total, Usable: d.Usable, Reserve: d.Reserve, Full: d.Full})
+	}
+	return all
+}

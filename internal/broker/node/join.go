@@ -1,0 +1,212 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/broker/balancer"
+	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
+	"github.com/brolga-io/brolga/internal/broker/cluster/membership"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/logdir/assignment"
+)
+
+const (
+	// defaultHeartbeatMs and defaultSessionMs apply unless they are configured. With Kafka's defaults of 2 and 9
+	// seconds, detecting a dead broker would take three times as long.
+	defaultHeartbeatMs = 500
+	defaultSessionMs   = 3000
+	// standaloneHeartbeatMs is the heartbeat interval of a standalone node, which needs no failure detection.
+	standaloneHeartbeatMs = 5000
+)
+
+// join starts the quorum, registers this broker, and waits until its own image shows it as unfenced. At that point the
+// partitions that it leads are ready.
+func (n *Node) join(ctx context.Context) error {
+	// A node that is only a controller also publishes the batches that it replays, whose elections would raise their alert again.
+	startedMs := time.Now().UnixMilli()
+	countNewElections := func(image *metadata.Image, d *metadata.Delta) {
+		if n.publisher.appendedSince(startedMs) {
+			n.countElections(image, d)
+		}
+	}
+	n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
+		n.reconfigure, countNewElections, n.logReplicaChanges, n.snapshots.step,
+	}
+	if n.isBroker() {
+		if err := n.prepareRegistration(); err != nil {
+			return err
+		}
+		n.publisher.ready = n.registrar.Registered
+		n.assigner = assignment.NewAssigner(assignment.AssignerOptions{
+			Log: n.log, Broker: n.cfg.NodeID(), Dirs: n.dirs, Epoch: n.brokerEpoch, Send: n.channel.AssignDirs,
+		})
+		n.logEnds = membership.StartLogEndReporter(membership.LogEndReporterOptions{
+			Log: n.log, Broker: n.cfg.NodeID(), LogEnd: n.replicas.LogEnd, Send: n.channel.ReportLogEnds,
+		})
+		n.diskUsage = balancer.NewReporter(n.runtime.Scheduler, n.cfg.NodeID(), n.measureDisks, func(req *wire.ReportDiskUsageRequest) error {
+			return n.channel.ReportDiskUsage(req, n.balancer.Report)
+		})
+		strays := assignment.NewStrays(n.log, n.dirs, n.cfg.NodeID(), func() bool { return n.metadataLog.Mode().Recoveries > 0 })
+		n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
+			n.reconfigure, strays.Step, n.replicas.Apply, n.notifyCoordinators,
+			n.countElections, n.logReplicaChanges, n.snapshots.step, n.confirmShutdowns,
+			n.assigner.Step, n.logEnds.Step, n.logIneffectiveConfigs, n.diskUsage.Step, n.orphans.Apply, n.discardProducerIDs,
+			n.reconfigureShares, n.indexTables,
+		}
+	}
+	n.publisher.steps = append(n.publisher.steps, n.quotas.Apply, bootstrap.RestoreStep(n.bootstrapOptions(), n.identity, n.fail))
+	if n.stored != nil {
+		n.publisher.steps = append(n.publisher.steps, n.chargeMetadata)
+	}
+	if n.remote != nil {
+		n.publisher.steps = append(n.publisher.steps, n.remote.Apply)
+	}
+	if n.mirrors != nil {
+		n.publisher.steps = append(n.publisher.steps, n.mirrors.Apply)
+	}
+	if n.backups != nil {
+		n.publisher.steps = append(n.publisher.steps, n.backups.Apply)
+	}
+	if n.balancer != nil {
+		n.publisher.steps = append(n.publisher.steps, n.balancer.Step)
+	}
+	switch {
+	case !n.isController() || n.cfg.IsStandalone():
+	case n.quorum == nil:
+		n.publisher.seen = n.joinQuorum
+	default:
+		n.publisher.seen = n.leaveQuorum
+	}
+	for _, l := range n.controllerListeners {
+		n.controllerServer.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
+	}
+	n.metadataLog.Start()
+	if !n.cfg.IsStandalone() {
+		running, stop := context.WithCancel(context.WithoutCancel(ctx))
+		n.stopLeaderless = stop
+		n.leaderless.Go(func() { n.logLeaderless(running) })
+	}
+	if len(n.controllerListeners) > 0 {
+		req, err := n.controllerRegistration()
+		if err != nil {
+			return err
+		}
+		n.controllerRegistrar = membership.NewControllerRegistrar(n.log, n.channel, n.publisher, req)
+		go n.controllerRegistrar.Run()
+		if n.voter = n.newVoter(req.Listeners); n.voter != nil {
+			go n.voter.Run()
+		}
+	}
+	n.unobserve = n.metadataLog.Observe(0, n.publisher)
+	if !n.isBroker() {
+		return nil
+	}
+	if err := n.awaitUnfenced(ctx); err != nil {
+		return err
+	}
+	if !n.publisher.Image().HasOwnFormats() {
+		n.log.Warn(metadata.OwnFormatsRequired(metadata.OwnFormatsFeatures))
+	}
+	_, disagreements := metadata.SharedConfigs(slices.Collect(n.publisher.Image().Brokers()))
+	for _, warning := range disagreements {
+		n.log.Warn(warning)
+	}
+	n.dirs.StartScrubber()
+	if !n.cfg.IsStandalone() {
+		n.hanging.Start()
+	}
+	return nil
+}
+
+// prepareRegistration creates the registrar without starting it.
+func (n *Node) prepareRegistration() error {
+	heartbeatMs, sessionMs := int64(defaultHeartbeatMs), int64(defaultSessionMs)
+	if n.cfg.IsStandalone() {
+		heartbeatMs, sessionMs = standaloneHeartbeatMs, 3*standaloneHeartbeatMs
+	}
+	n.registrar = membership.NewRegistrar(membership.RegistrarOptions{
+		Log: n.log, Channel: n.channel, Image: n.publisher.Image, Request: n.registration(), OfflineDirs: n.offlineDirs,
+		CordonedDirs: n.cordonedDirs, WantsFence: func() bool { return !n.listening.Load() || n.hanging != nil && n.hanging.Hangs.Load() },
+		Wake: n.heartbeatWanted, RegisteredAs: n.noteRegistration,
+		Interval:    n.durationOr("broker.heartbeat.interval.ms", heartbeatMs),
+		Session:     n.durationOr("broker.session.timeout.ms", sessionMs),
+		ReportLimit: time.Duration(n.cfg.Long("log.dir.failure.timeout.ms")) * time.Millisecond,
+	})
+	if !n.isController() {
+		n.registrar.Controllers = n.controllerCandidates
+	}
+	if n.quorum != nil {
+		n.registrar.RolledBack, n.registrar.MarkIncomplete = n.quorum.RolledBack, n.dirs.MarkIncomplete
+	}
+	endpoints, err := advertise(n.cfg.AdvertisedListeners(), n.listeners)
+	if err != nil {
+		return err
+	}
+	for _, e := range endpoints {
+		n.registrar.Request.Listeners = append(n.registrar.Request.Listeners, wire.BrokerRegistrationRequestListener{
+			Name: e.Name, Host: e.Host, Port: e.Port, SecurityProtocol: e.Protocol,
+		})
+	}
+	return nil
+}
+
+// awaitUnfenced registers the broker, opens its ports once it has caught up, and waits until it is unfenced.
+func (n *Node) awaitUnfenced(ctx context.Context) error {
+	go n.registrar.Run(n.publisher, n.fail)
+	go n.assigner.Run()
+	go n.runRecordDurability()
+	late := time.NewTimer(startupTimeout(n.cfg))
+	defer late.Stop()
+	var fetched int64
+	for {
+		changed := n.publisher.NextChange()
+		image := n.publisher.Applied()
+		if n.registrar.Registered(image) && !n.listening.Load() {
+			// Scripts take an open port for a broker that serves, but the controller takes an unfenced broker without one for dead.
+			if err := n.bind(n.listeners, nil); err != nil {
+				return err
+			}
+			n.listening.Store(true)
+			n.heartbeatNow()
+		}
+		if n.registrar.Unfenced(image) {
+			return nil
+		}
+		select {
+		case <-changed:
+		case err := <-n.failed:
+			return err
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-late.C:
+			if now := n.metadataLog.FetchedBytes(); now > fetched {
+				fetched = now // the node is still catching up, which may take arbitrarily long on a slow link
+				late.Reset(startupTimeout(n.cfg))
+				continue
+			}
+			return fmt.Errorf("The broker failed to join the cluster within %s. %s", startupTimeout(n.cfg), n.registrar.Advice())
+		}
+	}
+}
+
+// durationOr returns the value of a key in milliseconds if it is set, and defaultMs if not.
+func (n *Node) durationOr(key string, defaultMs int64) time.Duration {
+	ms := defaultMs
+	if n.cfg.IsSet(key) {
+		ms = n.cfg.Long(key)
+	}
+	return time.Duration(ms) * time.Millisecond
+}
+
+// logReplicaChanges is a publisher step; see replica.LogChanges.
+func (n *Node) logReplicaChanges(image *metadata.Image, d *metadata.Delta) {
+	if len(d.ChangedTopics) > 0 {
+		replica.LogChanges(n.logger(logging.Replica), image, d, n.cfg.NodeID(), n.ActiveController() == n.cfg.NodeID())
+	}
+}

@@ -1,0 +1,126 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/broker/server/security"
+)
+
+const metricsKey = "metrics.listener"
+
+// metricsAddress returns the address in metrics.listener, or nil if it is disabled.
+func (n *Node) metricsAddress() (*web.Address, error) {
+	where := n.cfg.String(metricsKey)
+	if where == web.Off {
+		return nil, nil
+	}
+	a, err := web.ParseAddress(where)
+	if err != nil {
+		return nil, fmt.Errorf("Invalid value %s for configuration %s: expected http://host:port, https://host:port or none", where, metricsKey)
+	}
+	return &a, nil
+}
+
+// serveMetrics opens metrics.listener. If the port is in use, it logs a warning and the node runs without it.
+func (n *Node) serveMetrics() error {
+	address, err := n.metricsAddress()
+	if address == nil {
+		return err
+	}
+	n.metricsHTTP, err = web.Listen(*address, web.Options{
+		TLS: n.security.WebTLS(security.Metrics), MaxConns: n.descriptors.web, WriteTimeout: 30 * time.Second, Log: n.log,
+	})
+	if errors.Is(err, web.ErrListen) {
+		n.log.Warn("Metrics and health checks are disabled: failed to open the port ("+metricsKey+")", "err", err)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	const hostsKey = "console.allowed.hosts"
+	hosts := append([]string{address.Host}, n.cfg.List(hostsKey)...)
+	for _, l := range n.cfg.AdvertisedListeners() {
+		hosts = append(hosts, l.Host)
+	}
+	n.metricsHTTP.Serve(context.Background(), web.CheckLoopbackHost(hosts, hostsKey, n.metricsHandler()))
+	n.log.Info("Metrics are available at " + n.MetricsURL())
+	return nil
+}
+
+// MetricsURL returns the URL of /metrics, or "" if the node does not serve it.
+func (n *Node) MetricsURL() string {
+	if n.metricsHTTP == nil {
+		return ""
+	}
+	return n.metricsHTTP.Address().String() + "/metrics"
+}
+
+func (n *Node) metricsHandler() http.Handler {
+	mux := http.NewServeMux()
+	scrapes := make(chan struct{}, 4)
+	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
+		select {
+		case scrapes <- struct{}{}:
+			defer func() { <-scrapes }()
+		case <-r.Context().Done():
+			return
+		}
+		gatherer := n.metrics.Only(r.URL.Query()["name[]"])
+		if gatherer == nil {
+			gatherer = n.metrics.Gatherer()
+		}
+		promhttp.HandlerFor(gatherer, promhttp.HandlerOpts{}).ServeHTTP(w, r)
+	})
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { writeHealth(w, n.Unhealthy()) })
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { writeHealth(w, n.Unready()) })
+	return mux
+}
+
+// writeHealth responds with 200 if reason is empty, and with 503 otherwise.
+func writeHealth(w http.ResponseWriter, reason string) {
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	if reason != "" {
+		w.WriteHeader(http.StatusServiceUnavailable)
+		fmt.Fprintln(w, reason)
+		return
+	}
+	fmt.Fprintln(w, "ok")
+}
+
+// Unhealthy returns the reason why the process should be restarted, or "" if it is healthy.
+func (n *Node) Unhealthy() string {
+	if len(n.failed) > 0 {
+		return "the node is shutting down after a fatal error"
+	}
+	return ""
+}
+
+// Unready returns the reason why the node cannot serve clients, or "" if it is ready.
+func (n *Node) Unready() string {
+	b := n.publisher.Image().Broker(n.cfg.NodeID())
+	switch {
+	case n.Unhealthy() != "":
+		return n.Unhealthy()
+	case !n.isBroker():
+		if id, _ := n.metadataLog.Leader(); id < 0 {
+			return "the quorum has no active controller"
+		}
+		return ""
+	case b == nil:
+		return "the broker is not registered"
+	case b.Fenced:
+		return "the broker is fenced"
+	case !n.serving.Load():
+		return "the listeners are not open"
+	case n.o.Seeding != nil && n.o.Seeding():
+		return "the initial resources have not been created yet"
+	}
+	return ""
+}

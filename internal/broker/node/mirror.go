@@ -1,0 +1,75 @@
+package node
+
+import (
+	"cmp"
+	"encoding/json"
+	"os"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/mirror"
+	"github.com/brolga-io/brolga/internal/broker/share"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// mirrorPeers are the connections of mirrors to the other brokers. A report must not wait long for a broker that has just died.
+type mirrorPeers struct{ reports, slow *brokerConns }
+
+func (p mirrorPeers) send(broker int32, q mirror.PeerRequest) (result mirror.PeerResponse, _ error) {
+	arguments, err := json.Marshal(q)
+	if err != nil {
+		return result, err
+	}
+	conns := p.reports
+	if q.Slow() {
+		conns = p.slow
+	}
+	req, resp := &wire.AdminRequest{Operation: adminapi.MirrorPeerOperation, Arguments: arguments}, new(wire.DocumentResponse)
+	if err := cmp.Or(conns.send(broker, "mirror", q.Mirror, req, resp), resp.Err()); err != nil {
+		return result, err
+	}
+	err = json.Unmarshal(resp.Body, &result)
+	return result, err
+}
+
+// buildMirrors creates the manager of mirrors on a broker.
+func (n *Node) buildMirrors() {
+	if !n.isBroker() {
+		return
+	}
+	n.mirrorPeers = mirrorPeers{reports: newBrokerConns(n, 2*time.Second), slow: newBrokerConns(n, time.Minute)}
+	files := mirror.Files{Dir: n.cfg.String("mirror.config.dir"), System: config.Sources{Env: os.LookupEnv, File: os.ReadFile}, Dial: n.o.Dial}
+	client := controller.StorageClient{BrokerID: n.cfg.NodeID(), BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}
+	n.mirrors = mirror.New(mirror.Options{
+		BrokerID: n.cfg.NodeID(), ClusterID: n.clusterID, Config: mirror.ConfigOf(n.cfg), Source: files.Load,
+		Controller: controller.MirrorClient{StorageClient: client}, Replicas: n.replicas, Groups: n.groups, Send: n.mirrorPeers.send,
+		Sched: n.runtime.Scheduler, Metrics: &n.metrics.Mirror, Log: n.logger(logging.Replica),
+		TopicDefaults: func(image *metadata.Image) map[string]string {
+			return config.MirroredDefaults(n.effectiveIn(image).Lookup)
+		},
+		CreateCoordinatorTopic: func(name string) error { // as a side effect of the first lookup
+			req, resp := &wire.FindCoordinatorRequest{CoordinatorKeys: []string{"mirror"}}, new(wire.FindCoordinatorResponse)
+			if name == metadata.ShareStateTopic {
+				req.KeyType, req.CoordinatorKeys = 2, []string{share.KeyOf("mirror", wire.UUID{}, 0)} // a share partition
+			}
+			err := n.shareSender.send(n.cfg.NodeID(), "mirror", "", req, resp)
+			if err == nil && len(resp.Coordinators) == 1 && resp.Coordinators[0].ErrorCode != wire.None {
+				return resp.Coordinators[0].ErrorCode
+			}
+			return err
+		},
+	})
+}
+
+// interruptMirrors makes mirrors end their work, and the commands that wait for them return.
+func (n *Node) interruptMirrors() {
+	if n.mirrors != nil {
+		n.mirrors.Stop()
+		n.mirrorPeers.reports.close()
+		n.mirrorPeers.slow.close()
+	}
+}

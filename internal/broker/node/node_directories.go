@@ -1,0 +1,68 @@
+package node
+
+import (
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/logdir/assignment"
+)
+
+// offlineDirs returns the data directories that have failed, for heartbeats. Directories whose identity could never be
+// read are omitted, because they were never registered.
+func (n *Node) offlineDirs() []wire.UUID {
+	var offline []wire.UUID
+	for _, d := range n.dirs.Dirs() {
+		if id := wire.UUID(d.DirectoryID); d.Offline && !id.IsZero() {
+			offline = append(offline, id)
+		}
+	}
+	return offline
+}
+
+// cordonedDirs returns the data directories that accept no new replicas, for heartbeats. It
+// returns nil until this broker has seen its configuration.
+func (n *Node) cordonedDirs() []wire.UUID {
+	if n.publisher.Image().EndOffset() == 0 {
+		return nil
+	}
+	cordoned := []wire.UUID{}
+	for _, d := range n.dirs.Dirs() {
+		if id := wire.UUID(d.DirectoryID); d.Cordoned && !id.IsZero() {
+			cordoned = append(cordoned, id)
+		}
+	}
+	return cordoned
+}
+
+// watchDisks sets up detection of hung disks, if other brokers can replace this one.
+func (n *Node) watchDisks() {
+	if n.cfg.IsStandalone() || !n.isBroker() {
+		return
+	}
+	session := n.durationOr("broker.session.timeout.ms", defaultSessionMs)
+	n.hanging = assignment.NewHangingDisk(n.o.FS, assignment.HangingDiskOptions{
+		Log: n.log, Broker: n.cfg.NodeID(), Session: session, Image: n.Image,
+		Probe: func() {
+			if n.quorum != nil {
+				n.quorum.ProbeDisk()
+			}
+		},
+		Syncs: n.fsyncs, Fenced: func() bool { return n.registrar.Fenced.Load() },
+		Disconnect: func() { n.server.Disconnect() }, SendHeartbeat: n.heartbeatNow,
+	})
+}
+
+// dataFS returns the file system for partitions.
+func (n *Node) dataFS() vfs.FS {
+	if n.hanging == nil {
+		return n.o.FS
+	}
+	return n.hanging.Data
+}
+
+// metadataFS returns the file system for the metadata log.
+func (n *Node) metadataFS() vfs.FS {
+	if n.hanging == nil {
+		return n.o.FS
+	}
+	return n.hanging.Meta
+}

@@ -1,0 +1,81 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
+	"github.com/brolga-io/brolga/internal/broker/cluster/kafkaimport"
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/metrics"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
+)
+
+// preflight runs the startup checks before the first write, and determines the node's identity. A scratch node opens
+// the directories and the metadata on an overlay of the file system, so every check in bootstrap.Identify, logdir.Open
+// and openMetadata is part of the preflight.
+func (n *Node) preflight(ctx context.Context) (err error) {
+	overlay := vfs.NewOverlay(n.o.FS)
+	o := n.bootstrapOptions()
+	o.FS = overlay
+	if err := kafkaimport.Check(overlay, n.cfg); err != nil {
+		return err
+	}
+	for _, check := range []func() error{func() error { return bootstrap.Preflight(o) }, n.checkListeners} {
+		if err := check(); err != nil {
+			return err
+		}
+	}
+	if n.identity, err = bootstrap.Identify(ctx, o); err != nil {
+		return err
+	}
+	dirs, err := logdir.Check(n.logDirConfig(), overlay)
+	if err = n.explainUnformatted(err); err != nil {
+		return err
+	}
+	dry := &Node{cfg: n.cfg, o: n.o, log: slog.New(slog.DiscardHandler), security: n.security, clusterID: n.identity.ClusterID,
+		metrics: new(metrics.Registry), runtime: shard.NewRuntime(n.o.Clock)}
+	defer dry.runtime.Close()
+	dry.o.FS = overlay
+	if dry.metadata, err = bootstrap.OpenMetadataDir(o, n.identity, dirs); err != nil {
+		return err
+	}
+	if n.plan, err = bootstrap.PlanQuorum(ctx, o, n.identity, dry.metadata); err != nil {
+		return errors.Join(err, dry.metadata.Close())
+	}
+	dry.plan = n.plan
+	if err = bootstrap.Explain(o, dry.openMetadata()); err == nil {
+		err = dry.checkStoredMetadata()
+	}
+	return errors.Join(append(dry.stopController(), err, dry.metadata.Close())...)
+}
+
+// checkStoredMetadata verifies that this release can read the node's metadata log and snapshot.
+func (n *Node) checkStoredMetadata() error {
+	p := newPublisher(n.log)
+	if err := n.metadataLog.ReplayStored(p); err != nil {
+		return err
+	}
+	if p.Image().IsFromDevelopmentBuild() {
+		return errors.New("the data was written by a development build from before 0.1.0, which this release does not support; " +
+			"start that build again, or set log.dirs to empty directories to create a new cluster")
+	}
+	return nil
+}
+
+// checkListeners verifies that all listeners can be opened. It releases the ports again, because other nodes treat an
+// open port as a sign of a live process, and log recovery may take a long time.
+func (n *Node) checkListeners() error {
+	all := withoutSockets(slices.Concat(n.cfg.Listeners(), n.cfg.ControllerListeners()))
+	if err := n.bind(all, n.o.canBind); err != nil {
+		return err
+	}
+	closeAll(all)
+	if _, err := n.metricsAddress(); err != nil || n.o.Preflight == nil {
+		return err
+	}
+	return n.o.Preflight(n.security)
+}

@@ -1,0 +1,55 @@
+package node
+
+import (
+	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// controllerRegistration returns the request that registers this controller.
+func (n *Node) controllerRegistration() (wire.ControllerRegistrationRequest, error) {
+	req := wire.ControllerRegistrationRequest{ControllerId: n.cfg.NodeID(), IncarnationId: bootstrap.NewUUID()}
+	endpoints, err := advertise(n.cfg.AdvertisedControllerListeners(), n.controllerListeners)
+	for _, e := range endpoints {
+		req.Listeners = append(req.Listeners, wire.ControllerRegistrationRequestListener{
+			Name: e.Name, Host: e.Host, Port: e.Port, SecurityProtocol: e.Protocol,
+		})
+	}
+	for _, f := range metadata.Features() {
+		req.Features = append(req.Features, wire.ControllerRegistrationRequestFeature{
+			Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max,
+		})
+	}
+	return req, err
+}
+
+// registration returns the request that registers this broker.
+func (n *Node) registration() wire.BrokerRegistrationRequest {
+	req := wire.BrokerRegistrationRequest{
+		BrokerId: n.cfg.NodeID(), ClusterId: n.clusterID, PreviousBrokerEpoch: n.dirs.PreviousBrokerEpoch(), IncarnationId: n.incarnation(),
+	}
+	if rack := n.cfg.String("broker.rack"); rack != "" {
+		req.Rack = &rack
+	}
+	for _, d := range n.dirs.Dirs() {
+		if !d.Offline {
+			req.LogDirs = append(req.LogDirs, wire.UUID(d.DirectoryID))
+		}
+	}
+	for _, f := range metadata.Features() {
+		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{
+			Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max,
+		})
+	}
+	if n.tiering != nil {
+		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: metadata.StorageConfigured, MaxSupportedVersion: 1})
+	}
+	if n.cfg.Bool(config.ReplacesZooKeeperKey) {
+		for _, key := range config.SharedKeys {
+			name := metadata.SharedConfigPrefix + key + "=" + n.cfg.String(key)
+			req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: name})
+		}
+	}
+	return req
+}

@@ -1,0 +1,103 @@
+package node
+
+import (
+	"net"
+	"strconv"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/cluster/membership"
+	"github.com/brolga-io/brolga/internal/broker/peer"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// leaderConn is a fetcher's connection to a leader broker.
+type leaderConn struct {
+	*peer.Conn
+}
+
+// Fetch implements replica.Leader.
+func (l leaderConn) Fetch(req *wire.FetchRequest, resp *wire.FetchResponse) error {
+	return l.RoundTrip(req, membership.NewestVersion(req), resp)
+}
+
+// OffsetForLeaderEpoch implements replica.Leader.
+func (l leaderConn) OffsetForLeaderEpoch(req *wire.OffsetForLeaderEpochRequest, resp *wire.OffsetForLeaderEpochResponse) error {
+	return l.RoundTrip(req, membership.NewestVersion(req), resp)
+}
+
+// connectLeader is replica.Options.Connect. The address is looked up in the newest image for
+// each connection.
+func (n *Node) connectLeader(brokerID int32) replica.Leader {
+	o := n.peerOptions("fetcher", time.Duration(n.cfg.Long("replica.socket.timeout.ms"))*time.Millisecond)
+	dial := n.o.Dial
+	o.MaxResponseBytes = n.cfg.Int("socket.request.max.bytes")
+	o.Repeatable = true
+	if n.cfg.IsSet("replica.socket.receive.buffer.bytes") {
+		if bytes := n.cfg.Int("replica.socket.receive.buffer.bytes"); bytes > 0 {
+			dial = withReceiveBuffer(dial, bytes)
+		}
+	}
+	o.Dial = n.security.DialBroker(dial)
+	return leaderConn{peer.NewConn(o, func() (string, bool) { return n.brokerAddress(brokerID) })}
+}
+
+// brokerAddress returns the address of a broker's inter-broker listener.
+func (n *Node) brokerAddress(id int32) (string, bool) {
+	b := n.publisher.Image().Broker(id)
+	if b == nil {
+		return "", false
+	}
+	e, ok := b.Endpoint(n.cfg.InterBrokerListener())
+	return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))), ok
+}
+
+// brokerEpoch returns this process's broker epoch, -1 before its registration. The metadata
+// may contain it before the response to the registration arrives.
+func (n *Node) brokerEpoch() int64 {
+	if n.registrar == nil {
+		return -1
+	}
+	epoch := n.registrar.Epoch.Load()
+	if image := n.publisher.Image(); epoch < 0 && n.registrar.Registered(image) {
+		return image.Broker(n.cfg.NodeID()).Epoch
+	}
+	return epoch
+}
+
+// alive reports whether the controller has responded to a heartbeat within the session timeout.
+func (n *Node) alive() bool { return n.registrar != nil && n.registrar.Alive() }
+
+// fenced reports whether the broker knows that it is fenced.
+func (n *Node) fenced() bool { return n.registrar == nil || n.registrar.KnowsFenced() }
+
+// replicationConfig returns the replication settings.
+func replicationConfig(cfg *config.Static) replica.ReplicationConfig {
+	ms := func(key string) time.Duration { return time.Duration(cfg.Long(key)) * time.Millisecond }
+	return replica.ReplicationConfig{
+		ThrottleWindow:   quotaWindow(cfg, "replication.quota.window"),
+		Fetchers:         cfg.Int("num.replica.fetchers"),
+		FetchMaxBytes:    int32(cfg.Int("replica.fetch.max.bytes")),
+		FetchMinBytes:    int32(cfg.Int("replica.fetch.min.bytes")),
+		ResponseMaxBytes: int32(cfg.Int("replica.fetch.response.max.bytes")),
+		WaitMax:          ms("replica.fetch.wait.max.ms"),
+		BackoffMax:       ms("replica.fetch.backoff.ms"),
+		LagTimeMax:       ms("replica.lag.time.max.ms"),
+		RackAware:        cfg.String("replica.selector.class") == rackAwareSelector,
+	}
+}
+
+// quotaWindow returns the period over which replication traffic is measured, or 0 if it is not
+// configured. Kafka's default allows bursts of ten seconds of traffic; ours is shorter to
+// avoid them.
+func quotaWindow(cfg *config.Static, prefix string) time.Duration {
+	samples, sample := prefix+".num", prefix+".size.seconds"
+	if !cfg.IsSet(samples) && !cfg.IsSet(sample) {
+		return 0
+	}
+	return time.Duration(cfg.Int(samples)) * time.Duration(cfg.Int(sample)) * time.Second
+}
+
+// rackAwareSelector is Kafka's only replica selector with an effect (KIP-392).
+const rackAwareSelector = "org.apache.kafka.common.replica.RackAwareReplicaSelector"

@@ -1,0 +1,56 @@
+package node
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/broker/api"
+	"github.com/brolga-io/brolga/internal/broker/server"
+	"github.com/brolga-io/brolga/internal/broker/server/security"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+)
+
+// openSecurity loads the TLS and SASL settings of the listeners.
+func (n *Node) openSecurity() (err error) {
+	n.security, err = security.Open(n.effective.Load, n.log)
+	return err
+}
+
+// hasScramCredential reports whether the metadata has a user's credential for a mechanism.
+func (n *Node) hasScramCredential(mechanism int8, user string) bool {
+	return n.publisher.Image().ScramCredential(metadata.ScramKey{User: user, Mechanism: mechanism}) != nil
+}
+
+// openAudit opens audit.log.file if it is configured.
+func (n *Node) openAudit() error {
+	const key = "audit.log.file"
+	path := n.cfg.String(key)
+	if path == "" {
+		return nil
+	}
+	var err error
+	if n.audit, err = logging.OpenAuditFile(path, n.cfg.NodeID(), n.log); err != nil {
+		return fmt.Errorf("Invalid value %s for configuration %s: %w", path, key, err)
+	}
+	return nil
+}
+
+// apiLogins returns the client authentication settings for package api.
+func (n *Node) apiLogins() *api.Logins {
+	return &api.Logins{
+		Of: n.security.Logins, Image: n.publisher.Image, Log: n.logger(logging.Server),
+		Audit: n.logger(logging.Authorizer), Events: n.audit.Logger(),
+		FailureDelay: time.Duration(n.cfg.Int("connection.failed.authentication.delay.ms")) * time.Millisecond,
+		Metrics:      &n.metrics.Server, TokenSecret: n.cfg.String("delegation.token.secret.key"),
+	}
+}
+
+// listenerSecurity returns the security requirements of a listener, whose certificate logins go to the audit log.
+func (n *Node) listenerSecurity(listener string) server.Security {
+	s := n.security.Server(listener)
+	if n.audit != nil {
+		s.CertificateChecked = api.AuditCertificates(n.audit.Logger(), listener)
+	}
+	return s
+}

@@ -1,0 +1,191 @@
+package node
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// reconfigure updates the effective configuration. It is the first publisher step, so that later steps see the new
+// values.
+func (n *Node) reconfigure(image *metadata.Image, _ *metadata.Delta) {
+	defer n.applyJournal(image) // also depends on the feature level
+	stored := n.brokerConfigsIn(image)
+	e := &stored.effective
+	if e == n.effective.Load() {
+		return
+	}
+	n.applyDurability(image, e)
+	if cleaner := cleanerConfig(n.cfg, e); cleaner != cleanerConfig(n.cfg, n.effective.Load()) {
+		n.dirs.SetCleaner(cleaner)
+	}
+	n.cachedBufferBytes.Store(cachedBufferBytes(e, groupBufferKey))
+	n.cachedShareBufferBytes.Store(cachedBufferBytes(e, shareBufferKey))
+	before := n.effective.Swap(e)
+	for _, level := range []struct{ now, was map[string]string }{{e.Cluster, before.Cluster}, {e.PerBroker, before.PerBroker}} {
+		n.logIneffective("Dynamic configuration", func(yield func(string) bool) {
+			for name, value := range level.now {
+				if was, set := level.was[name]; (!set || was != value) && !yield(name) {
+					return
+				}
+			}
+		})
+	}
+	n.logIgnored(stored.ignored)
+	for _, name := range e.Overridden() {
+		if value := e.Cluster[name]; value != before.Cluster[name] && image.ConfigOrigin(name) != metadata.FromBrokers {
+			n.log.Warn(fmt.Sprintf("Ignoring %s=%s in this node's configuration because the cluster uses %s. To change it for all nodes, run: "+
+				"kafka-configs --alter --entity-type brokers --entity-default --add-config %[1]s=%[2]s", name, n.cfg.String(name), value))
+		}
+	}
+	n.cordon(e)
+	if ms, ok := e.Lookup("producer.id.expiration.ms"); ok {
+		if ms, err := strconv.ParseInt(ms, 10, 64); err == nil {
+			n.dirs.SetProducerIDExpiration(ms)
+		}
+	}
+	n.server.SetLimits(connectionLimits(e))
+	n.security.Reload()
+	n.throttled.leader.Store(throttledRate(e, "leader.replication.throttled.rate"))
+	n.throttled.follower.Store(throttledRate(e, "follower.replication.throttled.rate"))
+	if fetchers, ok := e.Lookup("num.replica.fetchers"); ok {
+		if count, err := strconv.Atoi(fetchers); err == nil {
+			n.replicas.SetFetchers(count)
+		}
+	}
+	n.dirs.SetMoveRate(throttledRate(e, "replica.alter.log.dirs.io.max.bytes.per.second"))
+}
+
+// cordon applies cordoned.log.dirs and reports any change to the controller (KIP-1066).
+func (n *Node) cordon(e *config.Effective) {
+	list, _ := e.Lookup("cordoned.log.dirs")
+	if n.dirs.SetCordoned(config.SplitList(list)) {
+		n.heartbeatNow()
+	}
+}
+
+// throttledRates are the current replication throttles (KIP-73), in bytes per second.
+type throttledRates struct {
+	leader, follower atomic.Int64
+}
+
+func (r *throttledRates) both() (leader, follower int64) { return r.leader.Load(), r.follower.Load() }
+
+// throttledRate returns the value of a dynamic-only throttle, or math.MaxInt64 if it is not set.
+func throttledRate(cfg *config.Effective, key string) int64 {
+	if value, ok := cfg.Lookup(key); ok {
+		if rate, err := strconv.ParseInt(value, 10, 64); err == nil {
+			return rate
+		}
+	}
+	return math.MaxInt64
+}
+
+// brokerConfigs caches the effective configuration for the stored dynamic configs, because it
+// is needed for every topic of every image.
+type brokerConfigs struct {
+	cluster, broker map[string]string // as stored
+	effective       config.Effective
+	ignored         []config.Ignored
+}
+
+func (n *Node) effectiveIn(image *metadata.Image) *config.Effective {
+	return &n.brokerConfigsIn(image).effective
+}
+
+func (n *Node) brokerConfigsIn(image *metadata.Image) *brokerConfigs {
+	cluster, broker := image.Config(metadata.BrokerResource, ""), image.Config(metadata.BrokerResource, strconv.Itoa(int(n.cfg.NodeID())))
+	if last := n.brokerConfigs.Load(); last != nil && maps.Equal(last.cluster, cluster) && maps.Equal(last.broker, broker) {
+		return last
+	}
+	c := &brokerConfigs{cluster: cluster, broker: broker}
+	c.effective, c.ignored = config.ResolveEffective(n.cfg, cluster, broker)
+	n.brokerConfigs.Store(c)
+	return c
+}
+
+// logIgnored logs which stored configs are ignored, and how to delete them.
+func (n *Node) logIgnored(ignored []config.Ignored) {
+	for _, i := range ignored {
+		entity := "--entity-default"
+		if i.PerBroker {
+			entity = fmt.Sprintf("--entity-name %d", n.cfg.NodeID())
+		}
+		fallback := "It is treated as unset."
+		if effective, set := n.effective.Load().Lookup(i.Name); set && i.Value == "" {
+			fallback = "The previous value applies." // the value may be sensitive
+		} else if set {
+			fallback = "The effective value is " + effective + "."
+		}
+		n.log.Error(fmt.Sprintf("Ignoring stored dynamic config %s=%s: %s %s To remove it, run: kafka-configs --alter --entity-type "+
+			"brokers %s --delete-config %s",
+			i.Name, i.Value, errorSentence(i.Reason), fallback, entity, i.Name))
+	}
+}
+
+// keysPerLine keeps log lines readable.
+const keysPerLine = 20
+
+// logIneffective logs which of the given configs have no effect, with one line per reason.
+func (n *Node) logIneffective(source string, keys iter.Seq[string]) {
+	n.logByReason(source, config.WithoutEffect(slices.Collect(keys)))
+}
+
+// logIneffectiveConfigs is a publisher step. It logs newly set group configs without an effect. Each key is logged once
+// per change, regardless of how many groups set it.
+func (n *Node) logIneffectiveConfigs(image *metadata.Image, d *metadata.Delta) {
+	idle := map[string][]string{}
+	for _, r := range d.Configs {
+		before := d.From.Config(r.Type, r.Name)
+		for name, value := range image.Config(r.Type, r.Name) {
+			if was, set := before[name]; set && was == value || r.Type != metadata.GroupResource {
+				continue
+			}
+			if reason, ok := config.NoEffect("group." + name); ok && !slices.Contains(idle[reason], name) {
+				idle[reason] = append(idle[reason], name)
+				slices.Sort(idle[reason])
+			}
+		}
+	}
+	n.logByReason("Group configuration", idle)
+}
+
+// logByReason logs the names of configs that have no effect. idle maps each reason to its names.
+func (n *Node) logByReason(source string, idle map[string][]string) {
+	for _, reason := range slices.Sorted(maps.Keys(idle)) {
+		for names := range slices.Chunk(idle[reason], keysPerLine) {
+			n.log.Info(fmt.Sprintf("%s contains keys that have no effect because %s: %s", source, reason, strings.Join(names, ", ")))
+		}
+	}
+}
+
+// errorSentence returns the text of err with a trailing period.
+func errorSentence(err error) string { return strings.TrimSuffix(err.Error(), ".") + "." }
+
+// topicSettings returns the effective settings of a topic on this broker.
+func (n *Node) topicSettings(image *metadata.Image, topic string) config.TopicSettings {
+	return config.ResolveTopic(image.Config(metadata.TopicResource, topic), n.effectiveIn(image).Lookup)
+}
+
+// offsetsMaxMessageBytes returns the maximum batch size of __consumer_offsets.
+func (n *Node) offsetsMaxMessageBytes() int {
+	return int(n.topicSettings(n.publisher.Image(), metadata.OffsetsTopic).MaxMessageBytes)
+}
+
+// watermark returns a partition's current high watermark.
+func (n *Node) watermark(tp commitlog.TopicPartition) (int64, bool) {
+	p, err := n.replicas.Find(n.publisher.Image(), tp.Topic, tp.Partition)
+	if err != nil || p.Log() == nil { // the replica has failed to open its log
+		return 0, false
+	}
+	return p.HighWatermark(), true
+}

@@ -1,0 +1,161 @@
+package node
+
+import (
+	"strconv"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/broker/share"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// shareConfig returns the configuration of the share coordinator.
+func shareConfig(cfg *config.Static) share.Config {
+	return share.Config{
+		UpdatesPerSnapshot: cfg.Int("share.coordinator.snapshot.update.records.per.snapshot"),
+		WriteTimeoutMs:     cfg.Long("share.coordinator.write.timeout.ms"),
+		SnapshotAfterMs:    cfg.Long("share.coordinator.cold.partition.snapshot.interval.ms"),
+		PruneIntervalMs:    cfg.Long("share.coordinator.state.topic.prune.interval.ms"),
+	}
+}
+
+// sharePartitions returns the number of partitions that __share_group_state has or will have.
+func (n *Node) sharePartitions() int32 {
+	if t := n.publisher.Image().TopicByName(metadata.ShareStateTopic); t != nil {
+		return int32(t.PartitionCount())
+	}
+	return int32(n.cfg.Int("share.coordinator.state.topic.num.partitions"))
+}
+
+// buildShareGroups creates the share coordinator and the persister, which sends requests to the share coordinators of
+// all brokers.
+func (n *Node) buildShareGroups() {
+	n.shareStates = share.New(share.Options{
+		Runtime: n.runtime, Config: shareConfig(n.cfg), Partitions: n.sharePartitions, Log: n.logger(logging.Share),
+		Exists: func(topic wire.UUID, partition int32) bool {
+			t := n.publisher.Image().TopicByID(topic)
+			return t != nil && t.Partition(partition) != nil
+		},
+	})
+	n.shareSender = &shareSender{n: n, brokerConns: newBrokerConns(n, shareRequestTimeout)}
+	n.sharePersister = share.NewPersister(share.PersisterOptions{
+		Runtime: n.runtime, Image: n.publisher.Image, Sender: n.shareSender, RetryTimeout: shareRequestTimeout,
+	})
+}
+
+// shareRequestTimeout is the timeout for requests to a share coordinator.
+const shareRequestTimeout = 5 * time.Second
+
+// shareSender implements share.Sender.
+type shareSender struct {
+	n *Node
+	*brokerConns
+}
+
+// statePartition returns the partition of __share_group_state that stores a share partition's state, for use as a
+// request key.
+func (s *shareSender) statePartition(group string, topic wire.UUID, partition int32) string {
+	return strconv.Itoa(int(s.n.shareStates.PartitionFor(share.KeyOf(group, topic, partition))))
+}
+
+// listOffsets sends a ListOffsets request to the leaders of its partitions and merges the responses.
+func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
+	image, byLeader := n.publisher.Image(), map[int32]*wire.ListOffsetsRequest{}
+	resp := &wire.ListOffsetsResponse{}
+	unknown := func(topic string, partition int32) {
+		row := wire.ListOffsetsResponseListOffsetsPartitionResponse{}
+		row.SetDefaults()
+		row.PartitionIndex, row.ErrorCode = partition, wire.LeaderNotAvailable
+		resp.Topics = append(resp.Topics, wire.ListOffsetsResponseListOffsetsTopicResponse{
+			Name: topic, Partitions: []wire.ListOffsetsResponseListOffsetsPartitionResponse{row},
+		})
+	}
+	for _, t := range req.Topics {
+		topic := image.TopicByName(t.Name)
+		for _, p := range t.Partitions {
+			if topic == nil || topic.Partition(p.PartitionIndex) == nil || topic.Partition(p.PartitionIndex).Leader < 0 {
+				unknown(t.Name, p.PartitionIndex)
+				continue
+			}
+			leader := topic.Partition(p.PartitionIndex).Leader
+			q := byLeader[leader]
+			if q == nil {
+				q = &wire.ListOffsetsRequest{ReplicaId: req.ReplicaId, IsolationLevel: req.IsolationLevel}
+				byLeader[leader] = q
+			}
+			if last := len(q.Topics) - 1; last < 0 || q.Topics[last].Name != t.Name {
+				q.Topics = append(q.Topics, wire.ListOffsetsRequestListOffsetsTopic{Name: t.Name})
+			}
+			row := &q.Topics[len(q.Topics)-1]
+			row.Partitions = append(row.Partitions, p)
+		}
+	}
+	for leader, q := range byLeader {
+		leaderResp := new(wire.ListOffsetsResponse)
+		if leader == n.cfg.NodeID() {
+			leaderResp = n.api.ListOffsets(q)
+		} else if err := n.shareSender.send(leader, "offsets", "", q, leaderResp); err != nil {
+			for _, t := range q.Topics {
+				for _, p := range t.Partitions {
+					unknown(t.Name, p.PartitionIndex)
+				}
+			}
+			continue
+		}
+		resp.Topics = append(resp.Topics, leaderResp.Topics...)
+	}
+	return resp
+}
+
+// InitializeShareGroupState implements share.Sender.
+func (s *shareSender) InitializeShareGroupState(
+	broker int32, q *wire.InitializeShareGroupStateRequest,
+) (*wire.InitializeShareGroupStateResponse, error) {
+	if broker == s.n.cfg.NodeID() {
+		return s.n.shareStates.Initialize(q), nil
+	}
+	resp := new(wire.InitializeShareGroupStateResponse)
+	return resp, s.send(broker, "share groups", q.GroupId, q, resp)
+}
+
+// ReadShareGroupState implements share.Sender.
+func (s *shareSender) ReadShareGroupState(broker int32, q *wire.ReadShareGroupStateRequest) (*wire.ReadShareGroupStateResponse, error) {
+	if broker == s.n.cfg.NodeID() {
+		return s.n.shareStates.Read(q), nil
+	}
+	resp := new(wire.ReadShareGroupStateResponse)
+	return resp, s.send(broker, "share state", s.statePartition(q.GroupId, q.Topics[0].TopicId, q.Topics[0].Partitions[0].Partition), q, resp)
+}
+
+// WriteShareGroupState implements share.Sender.
+func (s *shareSender) WriteShareGroupState(broker int32, q *wire.WriteShareGroupStateRequest) (*wire.WriteShareGroupStateResponse, error) {
+	if broker == s.n.cfg.NodeID() {
+		return s.n.shareStates.Write(q), nil
+	}
+	resp := new(wire.WriteShareGroupStateResponse)
+	return resp, s.send(broker, "share state", s.statePartition(q.GroupId, q.Topics[0].TopicId, q.Topics[0].Partitions[0].Partition), q, resp)
+}
+
+// DeleteShareGroupState implements share.Sender.
+func (s *shareSender) DeleteShareGroupState(
+	broker int32, q *wire.DeleteShareGroupStateRequest,
+) (*wire.DeleteShareGroupStateResponse, error) {
+	if broker == s.n.cfg.NodeID() {
+		return s.n.shareStates.Delete(q), nil
+	}
+	resp := new(wire.DeleteShareGroupStateResponse)
+	return resp, s.send(broker, "share groups", q.GroupId, q, resp)
+}
+
+// ReadShareGroupStateSummary implements share.Sender.
+func (s *shareSender) ReadShareGroupStateSummary(
+	broker int32, q *wire.ReadShareGroupStateSummaryRequest,
+) (*wire.ReadShareGroupStateSummaryResponse, error) {
+	if broker == s.n.cfg.NodeID() {
+		return s.n.shareStates.ReadSummary(q), nil
+	}
+	resp := new(wire.ReadShareGroupStateSummaryResponse)
+	return resp, s.send(broker, "share groups", q.GroupId, q, resp)
+}

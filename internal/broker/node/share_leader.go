@@ -1,0 +1,82 @@
+package node
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/broker/share"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// buildShareLeader creates the component that delivers records to share groups.
+func (n *Node) buildShareLeader() {
+	n.shares = share.NewLeader(share.LeaderOptions{
+		Runtime: n.runtime,
+		Find: func(topic wire.UUID, partition int32) (share.Source, error) {
+			p, err := n.replicas.FindByID(n.publisher.Image(), topic, partition)
+			if err != nil {
+				return nil, err
+			}
+			return p, nil
+		},
+		States: n.sharePersister, Group: n.sharedRecordsConfig, MaxSessions: n.cfg.Int("group.share.max.share.sessions"),
+		MaxBytes: n.cfg.Int("fetch.max.bytes"), DeadLetters: deadLetters{n}, Metrics: &n.metrics.Share, Log: n.logger(logging.Share),
+	})
+}
+
+// reconfigureShares is a publisher step that applies changed group configs to waiting records.
+func (n *Node) reconfigureShares(_ *metadata.Image, d *metadata.Delta) {
+	for _, r := range d.Configs {
+		if r.Type == metadata.GroupResource {
+			n.shares.Reconfigure(r.Name)
+		}
+	}
+}
+
+// queueProblems returns the problems of share groups in the partitions that this broker leads, sorted.
+func (n *Node) queueProblems() []health.QueueProblem {
+	all := n.shares.Problems(func(topic string) int64 {
+		if settings := n.topicSettings(n.publisher.Image(), topic); settings.Delete {
+			return settings.RetentionMs
+		}
+		return -1
+	})
+	slices.SortFunc(all, health.QueueProblem.Compare)
+	all = slices.Compact(all)
+	return all[:min(len(all), adminapi.MaxReplicaProblems)]
+}
+
+// sharedRecordsConfig returns the record delivery settings of a share group.
+func (n *Node) sharedRecordsConfig(id string) share.GroupConfig {
+	image, effective := n.publisher.Image(), n.effective.Load()
+	configs := image.Config(metadata.GroupResource, id)
+	text := func(name string) string {
+		value, _, _ := effective.GroupValue(name, configs)
+		return value
+	}
+	number := func(name string) int64 {
+		v, err := strconv.ParseInt(text(name), 10, 64)
+		if err != nil {
+			panic("BUG: " + name + " is not a number: " + text(name))
+		}
+		return v
+	}
+	reset := text("share.auto.offset.reset")
+	c := share.GroupConfig{
+		LockMs: number("share.record.lock.duration.ms"), Deliveries: int16(number("share.delivery.count.limit")),
+		Locks: number("share.partition.max.record.locks"), Renew: text("share.renew.acknowledge.enable") == "true",
+		CommittedOnly: text("share.isolation.level") == "read_committed",
+		Begin:         func(nowMs int64) int64 { return config.ResetTimestamp(reset, nowMs) },
+		BackoffMs:     number("share.retry.backoff.ms"), MaxBackoffMs: number("share.retry.backoff.max.ms"),
+		DelayMs: number("share.delivery.delay.ms"),
+	}
+	if image.Feature(metadata.ShareVersion) >= 2 {
+		c.DeadLetters, c.CopyDeadLetters = text("errors.deadletterqueue.topic.name"), text("errors.deadletterqueue.copy.record.enable") == "true"
+	}
+	return c
+}

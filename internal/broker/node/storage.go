@@ -1,0 +1,105 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
+	"github.com/brolga-io/brolga/internal/broker/cluster/kafkaimport"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
+)
+
+// lateTransactionBufferMs is the time beyond the maximum timeout after which a transaction is considered hanging
+// (Kafka's ProducerStateManager.LATE_TRANSACTION_BUFFER_MS).
+const lateTransactionBufferMs = 5 * 60 * 1000
+
+// openStorage opens the data directories and recovers their logs.
+func (n *Node) openStorage() (err error) {
+	n.clusterID = n.identity.ClusterID
+	if err := kafkaimport.Import(n.o.FS, n.cfg, n.log); err != nil {
+		return err
+	}
+	if n.dirs, err = logdir.Open(n.logDirConfig(), n.dataFS(), n.nowMs); err != nil {
+		return n.explainUnformatted(err)
+	}
+	if n.identity.New {
+		n.log.Info("Formatted the data directories for a new cluster", "clusterId", n.clusterID, "dirs", n.cfg.LogDirs())
+	}
+	n.warnIfCaseInsensitive(n.o.FS)
+	if err := n.syncBeforeRegistration(); err != nil {
+		return err
+	}
+	if n.metadata, err = bootstrap.OpenMetadataDir(n.bootstrapOptions(), n.identity, n.dirs.Dirs()); err != nil {
+		return err
+	}
+	n.space.Start(append(n.dirs.OnlinePaths(), n.metadata.Path))
+	return nil
+}
+
+// logDirConfig returns the settings of the data directories.
+func (n *Node) logDirConfig() logdir.Config {
+	id := n.identity
+	movers, window := moveLimits(n.cfg)
+	return logdir.Config{
+		MoveThreads: movers, MoveWindow: window,
+		Dirs: n.cfg.LogDirs(), NodeID: n.cfg.NodeID(), ClusterID: id.ClusterID, Format: id.MayFormat,
+		Log: n.logConfig(), RecoveryThreads: n.cfg.Int("num.recovery.threads.per.data.dir"),
+		ProducerIDExpirationMs:  n.cfg.Long("producer.id.expiration.ms"),
+		Stored:                  n.stored,
+		LateTransactionMs:       n.cfg.Long("transaction.max.timeout.ms") + lateTransactionBufferMs,
+		RetentionInterval:       time.Duration(n.cfg.Long("log.retention.check.interval.ms")) * time.Millisecond,
+		FirstRetention:          time.Duration(n.cfg.Long("log.initial.task.delay.ms")) * time.Millisecond,
+		ProducerIDCheckInterval: time.Duration(n.cfg.Int("producer.id.expiration.check.interval.ms")) * time.Millisecond,
+		CheckpointEvery:         checkpointInterval(n.cfg),
+		Cleaner:                 cleanerConfig(n.cfg, n.effective.Load()),
+		ScrubBytesPerSecond:     n.cfg.Long("log.scrub.bytes.per.second"),
+		ScrubInterval:           time.Duration(n.cfg.Long("log.scrub.interval.ms")) * time.Millisecond,
+		Replicated:              !n.cfg.IsStandalone(),
+		MaxOpenFiles:            n.descriptors.files,
+		Machine:                 n.o.Machine, OnFailure: n.directoryFailed, FlushTimes: &n.metrics.Log.Flush,
+		Logger: n.logger(logging.Logs), NewID: newID, Admit: n.space.Admit, JournalBytes: n.journalBytes, OnProgress: n.o.OnProgress,
+	}
+}
+
+// explainUnformatted adds advice to the error for a data directory that is not formatted.
+func (n *Node) explainUnformatted(err error) error {
+	if errors.Is(err, logdir.ErrNotFormatted) {
+		return fmt.Errorf("%w, but other directories of this node are; mount its disk or, if the disk is new, run: kafka-storage format "+
+			"--ignore-formatted --cluster-id %s --config <file>", err, n.identity.ClusterID)
+	}
+	return err
+}
+
+// newID is bootstrap.NewUUID for packages that do not import wire.
+func newID() logdir.UUID { return logdir.UUID(bootstrap.NewUUID()) }
+
+// logConfig returns the default log configuration, which applies until the topic's configuration is known.
+func (n *Node) logConfig() *commitlog.Config {
+	return replica.LogConfig(config.ResolveTopic(nil, n.cfg.Lookup))
+}
+
+// explainDiskError adds advice to a failed file operation. Other errors are returned unchanged.
+func explainDiskError(err error) error {
+	const advice = "Check the mount and the files' permissions, repair or replace the disk if it has failed, and restart the node"
+	if !errors.Is(err, commitlog.ErrStorage) && !errors.Is(err, syscall.EIO) || strings.Contains(err.Error(), advice) {
+		return err
+	}
+	return fmt.Errorf("%w. %s", err, advice)
+}
+
+// directoryFailed is called when a data directory goes offline.
+func (n *Node) directoryFailed(f logdir.Failure) {
+	n.log.Error("Data directory is offline", "dir", f.Dir, "partitions", len(f.Partitions), "err", explainDiskError(f.Err))
+	n.resignOffline(f.Partitions)
+	n.heartbeatNow()
+	if len(n.cfg.LogDirs()) == 1 || f.Dir == n.cfg.MetadataLogDir() {
+		n.fail(fmt.Errorf("data directory %s failed: %w", f.Dir, f.Err))
+	}
+}

@@ -1,0 +1,209 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+)
+
+// tableStoreTimeout limits the time that a request waits for the store of the tables.
+const tableStoreTimeout = 10 * time.Second
+
+// TableService is the table writer in a broker's process.
+type TableService struct {
+	Settings adminapi.TableSettings
+	// Wake is called when ExportedTopics may have changed, and Status returns the state of those topics. Neither may block.
+	Wake   func()
+	Status func() []adminapi.Table
+	// Stored reads the table of a topic, or for "" all wanted tables without their columns. With an error, the result is partial.
+	Stored func(ctx context.Context, user, topic string, wanted func(string) bool) (map[string]adminapi.TableContents, error)
+}
+
+// tableIndex tracks the topics with table.enable, so that no cost depends on the number of other topics.
+type tableIndex struct {
+	service atomic.Pointer[TableService] // nil without tables.url, and during the start
+	mu      sync.Mutex
+	enabled map[string]time.Duration // the config.TableRetention of each
+}
+
+func (n *Node) indexTables(image *metadata.Image, delta *metadata.Delta) {
+	x := &n.tables
+	changed := false
+	update := func(topic string) {
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		if _, was := x.enabled[topic]; !was && image.Config(metadata.TopicResource, topic)["table.enable"] == "" {
+			return
+		}
+		changed = true
+		delete(x.enabled, topic)
+		if settings := n.topicSettings(image, topic); settings.Table {
+			x.enabled[topic] = config.TableRetention(settings.TableRetentionMs)
+		}
+	}
+	for _, resource := range delta.Configs {
+		if resource.Type == metadata.TopicResource {
+			update(resource.Name)
+		}
+	}
+	for _, t := range slices.Concat(delta.CreatedTopics, delta.DeletedTopics) {
+		update(t.Name)
+	}
+	for _, t := range delta.ChangedTopics {
+		update(t.New.Name)
+	}
+	if s := x.service.Load(); s != nil && changed {
+		s.Wake()
+	}
+}
+
+func (x *tableIndex) topics() map[string]time.Duration {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return maps.Clone(x.enabled)
+}
+
+// AttachTables connects the table writer in this process to the node's metadata, Admin API and findings.
+func (n *Node) AttachTables(s *TableService) { n.tables.service.Store(s) }
+
+// ExportedTopics returns the topics whose tables this broker must write now, each with its config.TableRetention.
+func (n *Node) ExportedTopics() map[string]time.Duration {
+	exported := n.tables.topics()
+	maps.DeleteFunc(exported, func(topic string, _ time.Duration) bool { return !n.leadsTable(topic) || n.tableRefusal(topic) != "" })
+	return exported
+}
+
+// IsSecured reports whether the node authenticates or authorizes its clients.
+func (n *Node) IsSecured() bool {
+	return n.security.Authorizer() != nil || n.security.ConsoleAccess().Secured
+}
+
+func (n *Node) leadsTable(topic string) bool {
+	t := n.Image().TopicByName(topic)
+	return t != nil && t.Partition(0) != nil && t.Partition(0).Leader == n.cfg.NodeID()
+}
+
+// tableRefusal returns adminapi.TableNotes.Refusal.
+func (n *Node) tableRefusal(topic string) string {
+	allowed := n.cfg.List("tables.allowed.topics")
+	switch {
+	case n.cfg.String("tables.url") == "":
+		return fmt.Sprintf("tables are disabled on broker %d; set tables.url on all brokers and restart them", n.cfg.NodeID())
+	case strings.HasPrefix(topic, "__") || topic == metadata.SchemasTopic:
+		return "an internal topic cannot be exported as a table; leave table.enable unset"
+	case topic != "" && !config.MatchesTopic(allowed, topic) && (len(allowed) > 0 || n.IsSecured()):
+		return fmt.Sprintf("broker %d may not export the topic; add it to tables.allowed.topics on all brokers and restart them", n.cfg.NodeID())
+	}
+	return ""
+}
+
+// enabledTables returns the state of the enabled tables that this broker is responsible for, and placeholders for the others.
+func (n *Node) enabledTables(visible func(string) bool) (own, others []adminapi.Table) {
+	written := map[string]adminapi.Table{}
+	if s := n.tables.service.Load(); s != nil {
+		for _, t := range s.Status() {
+			written[t.Topic] = t
+		}
+	}
+	for _, topic := range slices.Sorted(maps.Keys(n.tables.topics())) {
+		if !visible(topic) {
+			continue
+		}
+		t, known := written[topic]
+		switch refusal := n.tableRefusal(topic); {
+		case !n.leadsTable(topic):
+			others = append(others, unwrittenTable(topic, adminapi.TableFailing,
+				"the leader of partition 0 has not reported on the table; check that it is running a release that supports tables"))
+		case refusal != "":
+			own = append(own, unwrittenTable(topic, adminapi.TableFailing, refusal))
+		case !known:
+			own = append(own, unwrittenTable(topic, adminapi.TableStarting, ""))
+		default:
+			own = append(own, t)
+		}
+	}
+	return own, others
+}
+
+func unwrittenTable(topic string, state adminapi.TableState, problem string) adminapi.Table {
+	return adminapi.Table{Topic: topic, TableProgress: adminapi.TableProgress{State: state, Problem: problem, Lag: -1}}
+}
+
+func (n *Node) tableProblems() (all []health.TableProblem) {
+	own, _ := n.enabledTables(n.leadsTable)
+	counts := map[health.Name]int{}
+	for _, t := range own {
+		if n.tableRefusal(t.Topic) != "" { // waiting will not help
+			t.State = adminapi.TableBlocked
+		}
+		for _, p := range t.Problems() {
+			counts[p.Name]++
+			if counts[p.Name] <= adminapi.MaxReplicaProblems {
+				all = append(all, p)
+			}
+		}
+	}
+	return all
+}
+
+// tableStatus implements api.TableStatusFunc.
+func (n *Node) tableStatus(q adminapi.TableQuery, user string, visible func(string) bool) (status adminapi.TableStatus) {
+	status.Leader = n.leadsTable(q.Topic)
+	status.Refusal = n.tableRefusal(q.Topic)
+	status.Tables, status.Others = n.enabledTables(visible)
+	s := n.tables.service.Load()
+	if s != nil && q.Topic != "" {
+		status.Settings = s.Settings
+	}
+	switch {
+	case !q.Stored:
+		status.Others = nil
+	case s != nil:
+		n.addStoredTables(&status, q.Topic, user, visible)
+	case n.cfg.String("tables.url") != "":
+		status.StoreError = "the broker is starting; try again"
+	}
+	status.Truncated = max(len(status.Tables), len(status.Others)) > adminapi.MaxTables
+	status.Tables = status.Tables[:min(len(status.Tables), adminapi.MaxTables)]
+	status.Others = status.Others[:min(len(status.Others), adminapi.MaxTables)]
+	return status
+}
+
+func (n *Node) addStoredTables(status *adminapi.TableStatus, topic, user string, visible func(string) bool) {
+	enabled := map[string]*adminapi.Table{}
+	for _, tables := range [][]adminapi.Table{status.Tables, status.Others} {
+		for i := range tables {
+			enabled[tables[i].Topic] = &tables[i]
+		}
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), tableStoreTimeout)
+	defer cancel()
+	stored, err := n.tables.service.Load().Stored(ctx, user, topic, func(name string) bool { return enabled[name] == nil && visible(name) })
+	if err != nil {
+		status.StoreError = err.Error()
+	}
+	for name, contents := range stored {
+		if t := enabled[name]; t != nil {
+			t.TableContents = contents
+			continue
+		}
+		t := unwrittenTable(name, adminapi.TableStopped, "")
+		t.TableContents = contents
+		if contents.ClusterID == n.clusterID {
+			t.TopicDeleted = n.Image().TopicByName(name) == nil
+		} else {
+			t.Problem = adminapi.OtherClustersTable(name, contents.ClusterID)
+		}
+		status.Others = append(status.Others, t)
+	}
+}

@@ -1,0 +1,83 @@
+package node
+
+import (
+	"net"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/brolga-io/brolga/internal/broker/cluster/membership"
+	"github.com/brolga-io/brolga/internal/broker/peer"
+	"github.com/brolga-io/brolga/internal/model/config"
+)
+
+// startupTimeout returns how long a broker waits to join its cluster.
+func startupTimeout(cfg *config.Static) time.Duration {
+	limit := membership.StartTimeout
+	if cfg.IsSet("initial.broker.registration.timeout.ms") {
+		limit = time.Duration(cfg.Long("initial.broker.registration.timeout.ms")) * time.Millisecond
+	}
+	if cfg.IsSet("server.max.startup.time.ms") {
+		limit = min(limit, time.Duration(cfg.Long("server.max.startup.time.ms"))*time.Millisecond)
+	}
+	return limit
+}
+
+// connectTimeout returns the timeout for connecting to another node.
+func connectTimeout(cfg *config.Static) time.Duration {
+	limit := time.Second // latency within a cluster is low
+	for _, key := range []string{"socket.connection.setup.timeout.ms", "socket.connection.setup.timeout.max.ms"} {
+		if cfg.IsSet(key) {
+			limit = time.Duration(cfg.Long(key)) * time.Millisecond
+		}
+	}
+	if cfg.IsSet("socket.connection.setup.timeout.ms") {
+		limit = min(limit, time.Duration(cfg.Long("socket.connection.setup.timeout.ms"))*time.Millisecond)
+	}
+	return limit
+}
+
+// checkpointInterval returns the interval at which the directories checkpoint start offsets, recovery points and high
+// watermarks. One pass writes all of them, at the shortest configured interval. It returns 0, which selects the
+// default, if none is configured.
+func checkpointInterval(cfg *config.Static) time.Duration {
+	var least time.Duration
+	for _, key := range []string{
+		"replica.high.watermark.checkpoint.interval.ms", "log.flush.offset.checkpoint.interval.ms",
+		"log.flush.start.offset.checkpoint.interval.ms",
+	} {
+		every := time.Duration(cfg.Long(key)) * time.Millisecond
+		if cfg.IsSet(key) && every > 0 && (least == 0 || every < least) {
+			least = every
+		}
+	}
+	return least
+}
+
+// setBacklog sets the accept backlog of a listening socket.
+func setBacklog(l net.Listener, backlog int) error {
+	tcp, ok := l.(*net.TCPListener)
+	if !ok {
+		return nil
+	}
+	raw, err := tcp.SyscallConn()
+	if err != nil {
+		return err
+	}
+	var failed error
+	if err := raw.Control(func(fd uintptr) { failed = unix.Listen(int(fd), backlog) }); err != nil {
+		return err
+	}
+	return failed
+}
+
+// withReceiveBuffer sets the receive buffer of dialed connections.
+func withReceiveBuffer(dial peer.Dial, bytes int) peer.Dial {
+	return func(address string, timeout time.Duration) (net.Conn, error) {
+		c, err := dial(address, timeout)
+		if tcp, ok := c.(*net.TCPConn); ok && err == nil {
+			_ = tcp.SetReadBuffer(bytes) // keep the default on error
+		}
+		return c, err
+	}
+}

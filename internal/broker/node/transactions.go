@@ -1,0 +1,92 @@
+package node
+
+import (
+	"strconv"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/broker/txn"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// transactionConfig returns the configuration of the transaction coordinator.
+func transactionConfig(cfg *config.Static) txn.Config {
+	var abortCheckMs int64
+	if key := "transaction.abort.timed.out.transaction.cleanup.interval.ms"; cfg.IsSet(key) {
+		abortCheckMs = cfg.Long(key)
+	}
+	return txn.Config{
+		AbortCheckMs:      abortCheckMs,
+		MaxTimeoutMs:      cfg.Long("transaction.max.timeout.ms"),
+		ExpirationMs:      cfg.Long("transactional.id.expiration.ms"),
+		ExpirationCheckMs: cfg.Long("transaction.remove.expired.transaction.cleanup.interval.ms"),
+		CommitTimeoutMs:   cfg.Long("offsets.commit.timeout.ms"),
+	}
+}
+
+// transactionPartitions returns the number of partitions that __transaction_state has or will
+// have.
+func (n *Node) transactionPartitions() int32 {
+	if t := n.publisher.Image().TopicByName(metadata.TransactionTopic); t != nil {
+		return int32(t.PartitionCount())
+	}
+	return int32(n.cfg.Int("transaction.state.log.num.partitions"))
+}
+
+// buildTransactions creates the transaction coordinator and the transaction verifier.
+func (n *Node) buildTransactions() {
+	n.producerIDs = txn.NewProducerIDs(n.allocateProducerIDs)
+	n.txnSender = &txnSender{n, newBrokerConns(n, txnRequestTimeout)}
+	n.transactions = txn.New(txn.Options{
+		Stored:  n.stored,
+		Runtime: n.runtime, Config: transactionConfig(n.cfg), Image: n.publisher.Image, Partitions: n.transactionPartitions,
+		IDs: n.producerIDs, Sender: n.txnSender, Log: n.logger(logging.Txn),
+	})
+	n.orphans = txn.NewOrphans(txn.OrphanOptions{
+		Runtime: n.runtime, BrokerID: n.cfg.NodeID(), Coordinator: n.transactions, Producers: n.replicas.LeaderProducers,
+		Log: n.logger(logging.Txn), Admin: func(broker int32, req *wire.AdminRequest) (*wire.DocumentResponse, error) {
+			resp := new(wire.DocumentResponse)
+			return resp, n.txnSender.send(broker, "restore", "", req, resp)
+		},
+	})
+	pause, timeout := verifyBackoff(n.cfg)
+	n.verifier = txn.NewVerifier(txn.VerifierOptions{
+		Runtime: n.runtime, Image: n.publisher.Image, Sender: n.txnSender, Pause: pause, GiveUpAfter: timeout,
+	})
+}
+
+// txnRequestTimeout is the timeout for transaction requests between brokers.
+const txnRequestTimeout = 5 * time.Second
+
+// txnSender implements txn.Sender.
+type txnSender struct {
+	n *Node
+	*brokerConns
+}
+
+// WriteTxnMarkers implements txn.Sender.
+func (s *txnSender) WriteTxnMarkers(broker, lane int32, req *wire.WriteTxnMarkersRequest) (*wire.WriteTxnMarkersResponse, error) {
+	if broker == s.n.cfg.NodeID() {
+		return s.n.api.WriteTxnMarkers(s.n.nowMs(), req), nil
+	}
+	resp := new(wire.WriteTxnMarkersResponse)
+	// The purpose is part of the client ID, by which the leader recognizes replaced connections.
+	return resp, s.send(broker, "markers-"+strconv.Itoa(int(lane)), "", req, resp)
+}
+
+// AddPartitionsToTxn implements txn.Sender.
+func (s *txnSender) AddPartitionsToTxn(broker int32, req *wire.AddPartitionsToTxnRequest) (*wire.AddPartitionsToTxnResponse, error) {
+	if broker == s.n.cfg.NodeID() {
+		return s.n.api.AddPartitionsForLeaders(req), nil
+	}
+	resp := new(wire.AddPartitionsToTxnResponse)
+	return resp, s.send(broker, "transactions", req.Transactions[0].TransactionalId, req, resp)
+}
+
+// verifyBackoff returns the backoff and the total timeout for retrying AddPartitionsToTxn.
+func verifyBackoff(cfg *config.Static) (pause, timeout time.Duration) {
+	ms := func(key string) time.Duration { return time.Duration(cfg.Int(key)) * time.Millisecond }
+	return ms("add.partitions.to.txn.retry.backoff.ms"), ms("add.partitions.to.txn.retry.backoff.max.ms")
+}

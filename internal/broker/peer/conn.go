@@ -1,0 +1,207 @@
+package peer
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Conn is a connection to a node whose address may change. It is dialed on the first request, and redialed on the next
+// request after an error or an address change.
+type Conn struct {
+	o       Options
+	address func() (string, bool)
+
+	// sem is a semaphore of capacity 1 that is held during a request and guards the fields below. It is a channel
+	// rather than a mutex, so that Close can interrupt waiters.
+	sem      chan struct{}
+	out      []byte
+	in       frameReader
+	at       string       // the address of nc, or of the last dial
+	next     int32        // last correlation ID used
+	link     progressConn // wraps nc for the current request
+	backoff  sched.Backoff
+	nextDial time.Time // earliest time of the next dial
+	latency  latency   // round-trip time to the peer
+	// versions holds the peer's supported API versions, or nil until they are negotiated.
+	versions atomic.Pointer[versions]
+
+	mu     sync.Mutex // never held during I/O
+	nc     net.Conn   // nil if not connected
+	closed bool
+	done   chan struct{} // closed by Close
+}
+
+// NewConn returns a Conn that is not connected yet. address is called before each request and
+// returns false if the address is unknown.
+func NewConn(o Options, address func() (string, bool)) *Conn {
+	o = o.withDefaults()
+	return &Conn{
+		o: o, address: address, sem: make(chan struct{}, 1), done: make(chan struct{}),
+		in:      frameReader{maxBytes: o.MaxResponseBytes, borrow: o.Buffer},
+		backoff: sched.Backoff{Min: o.MinBackoff, Max: o.MaxBackoff},
+	}
+}
+
+// RoundTrip sends a request in the given version and decodes the response. Byte slices in resp are valid only until the
+// next RoundTrip, so callers that share a Conn must not use them. After ErrNoAddress or ErrConnect, the request was not
+// sent. After any other error, it may have been processed.
+func (c *Conn) RoundTrip(req wire.Request, version int16, resp wire.Message) error {
+	select {
+	case c.sem <- struct{}{}:
+		defer func() { <-c.sem }()
+	case <-c.done:
+		return ErrClosed
+	}
+	nc, err := c.connect()
+	if err != nil {
+		return err
+	}
+	if err := c.negotiate(nc); err != nil {
+		return c.fail(nc, err)
+	}
+	version, err = c.version(req.APIKey(), version)
+	if err != nil {
+		return err
+	}
+	c.next++
+	began := time.Now()
+	h := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: version, CorrelationID: c.next, ClientID: &c.o.ClientID}
+	c.out = appendRequest(c.out[:0], h, req)
+	err = c.exchange(nc, &h, resp)
+	c.latency = c.latency.after(nc, time.Since(began), c.o.RequestTimeout)
+	if err != nil {
+		return c.fail(nc, err)
+	}
+	if cap(c.out) > keptBufferBytes {
+		c.out = nil
+	}
+	return nil
+}
+
+// exchange writes the request and reads the response.
+func (c *Conn) exchange(nc net.Conn, h *wire.RequestHeader, resp wire.Message) error {
+	c.link = progressConn{Conn: nc, limit: c.latency.limit(c.o.RequestTimeout)}
+	if err := c.link.begin(); err != nil {
+		return err
+	}
+	if _, err := c.link.Write(c.out); err != nil {
+		return err
+	}
+	frame, err := c.in.next(&c.link)
+	if err != nil {
+		return err
+	}
+	if c.in.rest() > 0 {
+		return fmt.Errorf("%w: unexpected data after the response", errResponse)
+	}
+	return decodeResponse(frame, h, resp, c.o.Charge)
+}
+
+// connect returns the open connection, or dials after the backoff.
+func (c *Conn) connect() (net.Conn, error) {
+	address, ok := c.address()
+	if !ok {
+		return nil, ErrNoAddress
+	}
+	if address != c.at {
+		c.drop()
+		c.at = address
+		c.backoff.Reset()
+		c.nextDial = time.Time{}
+	}
+	c.mu.Lock()
+	nc, closed := c.nc, c.closed
+	c.mu.Unlock()
+	if closed {
+		return nil, ErrClosed
+	}
+	if nc != nil {
+		ends := expiring(nc)
+		if !ends && (c.o.Repeatable || !stale(nc)) {
+			return nc, nil
+		}
+		c.drop()
+		if !ends {
+			c.lost(io.EOF)
+		}
+	}
+	if !sched.SleepUnless(c.done, time.Until(c.nextDial)) {
+		return nil, ErrClosed
+	}
+	nc, err := c.o.Dial(address, c.latency.limit(c.o.ConnectTimeout))
+	if err != nil {
+		c.nextDial = time.Now().Add(c.backoff.Next())
+		return nil, fmt.Errorf("%w to %s: %w", ErrConnect, address, err)
+	}
+	c.backoff.Reset()
+	c.nextDial = time.Time{}
+	c.in.reset()
+	c.versions.Store(nil)
+	return nc, c.adopt(nc)
+}
+
+// adopt makes nc the open connection, unless Close was called.
+func (c *Conn) adopt(nc net.Conn) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		nc.Close()
+		return ErrClosed
+	}
+	c.nc = nc
+	return nil
+}
+
+// fail closes the connection after err.
+func (c *Conn) fail(nc net.Conn, err error) error {
+	c.mu.Lock()
+	closed := c.closed
+	c.mu.Unlock()
+	if closed {
+		return ErrClosed
+	}
+	where := c.at
+	c.drop()
+	if lost(err) {
+		c.lost(err)
+	}
+	return fmt.Errorf("request to %s failed: %w", where, err)
+}
+
+func (c *Conn) lost(err error) {
+	if c.o.OnLost != nil {
+		c.o.OnLost(err)
+	}
+}
+
+// drop closes the connection; the next request dials again.
+func (c *Conn) drop() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.nc != nil {
+		c.nc.Close()
+		c.nc = nil
+	}
+}
+
+// Close closes the connection and interrupts a running request. A second call does nothing.
+func (c *Conn) Close() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		return nil
+	}
+	c.closed = true
+	close(c.done)
+	if c.nc == nil {
+		return nil
+	}
+	return c.nc.Close()
+}

@@ -1,0 +1,112 @@
+package quorum
+
+import (
+	"fmt"
+
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"go.etcd.io/raft/v3/raftpb"
+)
+
+// appendWork is one task for the append loop. Exactly one of msg, bind, update and probe is set. Tasks run in queue
+// order.
+type appendWork struct {
+	// msg is raft's MsgStorageAppend, base the base offset of its first entry, and restore the
+	// snapshot that it carries, if any.
+	msg     *raftpb.Message
+	base    int64
+	restore *snapshotHeader
+	// bind persists the directory of a newly seen raft ID before its messages are processed.
+	bind *binding
+	// update modifies hard state fields that raft does not manage.
+	update func(*hardState)
+	// probe only tests whether the disk responds.
+	probe bool
+}
+
+// binding associates a raft ID with the directory ID of its first message. held contains the messages that wait for it
+// to be persisted.
+type binding struct {
+	raftID uint64
+	dir    wire.UUID
+	held   []*raftpb.Message
+}
+
+// runAppends is the append loop, the only writer of the log and the hard state. It writes all queued tasks with a
+// single sync.
+func (q *Quorum) runAppends() {
+	defer q.running.Done()
+	for {
+		select {
+		case <-q.work:
+		case <-q.stop:
+			return
+		}
+		if !q.linger() {
+			return
+		}
+		q.mu.Lock()
+		todo := q.pending
+		q.pending = nil
+		dead, tick := q.failed != nil, q.stall.now
+		q.mu.Unlock()
+		if dead || len(todo) == 0 {
+			continue
+		}
+		began := q.opts.Clock.Now()
+		// The write runs without mu, so raft keeps ticking and replicating. Whatever it queues meanwhile shares the next sync.
+		if err := q.writeAll(todo); err != nil {
+			q.log.Error("Failed to write the metadata log", "err", err)
+			q.fail(fmt.Errorf("metadata log: %w", err))
+			continue
+		}
+		q.completeAll(todo, tick)
+		q.recordBusyTime(began)
+	}
+}
+
+// writeAll makes the tasks durable.
+func (q *Quorum) writeAll(todo []appendWork) error {
+	for _, w := range todo {
+		if err := q.disk.execute(w); err != nil {
+			return err
+		}
+	}
+	return q.disk.sync()
+}
+
+// completeAll notifies raft and the other voters that the tasks are durable. began is the tick at which the write
+// started.
+func (q *Quorum) completeAll(todo []appendWork, began int) {
+	_ = q.drive(func() error {
+		q.recordAppendLocked(began)
+		for _, w := range todo {
+			switch {
+			case w.probe, w.update != nil:
+			case w.bind != nil:
+				q.boundLocked(w.bind)
+			default:
+				q.storedLocked(w)
+			}
+		}
+		return nil
+	})
+}
+
+// storedLocked releases the responses that waited for a write. A node that has lost entries
+// sends none until it is readmitted.
+func (q *Quorum) storedLocked(w appendWork) {
+	if w.restore != nil {
+		q.restoredLocked(w.restore)
+	}
+	for _, resp := range w.msg.GetResponses() {
+		switch {
+		case resp.GetTo() == q.opts.RaftID:
+			q.stepLocked(resp)
+		case !q.awaitsAdmissionLocked():
+			q.effects.send = append(q.effects.send, resp)
+		}
+	}
+	if w.msg.Term != nil {
+		q.voteStoredLocked(w.msg.GetTerm())
+	}
+}

@@ -1,0 +1,99 @@
+package quorum
+
+import (
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/tracker"
+)
+
+// Close stops this node's participation in the quorum. A leader with followers first stops accepting appends and
+// transfers leadership to the most up-to-date follower, which takes at most one election timeout. The log is then
+// closed cleanly, so that the next start needs no recovery. The caller should close the transport afterwards.
+func (q *Quorum) Close() error {
+	q.mu.Lock()
+	if q.closing {
+		q.mu.Unlock()
+		return nil
+	}
+	q.closing = true
+	q.mu.Unlock()
+	// The transfer needs raft and the append loop, so stopped is set only afterwards. closing already rejects new proposals.
+	q.transferLeadership()
+	q.mu.Lock()
+	q.stopped = true
+	if q.ticker != nil {
+		q.ticker.Stop()
+	}
+	q.dropReadsLocked()
+	q.endConfLocked(shard.ErrUnknownOutcome)
+	// drive no longer runs its function once stopped is set, so the callbacks of the failed operations are collected here.
+	fx := q.effects
+	q.effects = effects{}
+	for _, ob := range q.observers {
+		close(ob.stop)
+	}
+	q.observers = nil
+	clean := q.failed == nil
+	q.mu.Unlock()
+	q.runEffects(fx, nil)
+	close(q.stop)
+	// Requests in flight do not watch q.stop, and would delay Wait until they time out.
+	if q.isObserver() {
+		q.opts.Source.Close()
+	}
+	if q.opts.Peers != nil {
+		q.opts.Peers.CloseQueries()
+	}
+	q.running.Wait()
+	// The append loop has exited, so this goroutine now owns the disk. Updates of these fields may not have reached it yet.
+	q.disk.hard.Replicated = q.hard.Replicated
+	q.disk.hard.Lost = q.hard.Lost
+	return q.disk.close(clean)
+}
+
+// transferLeadership makes the controller role resign, transfers leadership if an active follower exists, and waits for
+// the transfer to finish or time out.
+func (q *Quorum) transferLeadership() {
+	var handed chan struct{}
+	_ = q.drive(func() error {
+		to := q.successorLocked()
+		if to == 0 {
+			return nil
+		}
+		handed = make(chan struct{})
+		q.transferDone, q.transferTarget = handed, to
+		q.rn.TransferLeader(to)
+		return nil
+	})
+	q.notifyRole()
+	if handed == nil {
+		return
+	}
+	timeout := make(chan struct{})
+	timer := q.opts.Clock.AfterFunc(q.opts.electionTimeout(), func() { close(timeout) })
+	select {
+	case <-handed:
+	case <-timeout:
+	}
+	timer.Stop()
+}
+
+// successorLocked returns the raft ID of the most up-to-date active follower, or 0 if there is none.
+func (q *Quorum) successorLocked() uint64 {
+	if q.state != raft.StateLeader {
+		return 0
+	}
+	var best, bestMatch uint64
+	q.rn.WithProgress(func(id uint64, typ raft.ProgressType, pr tracker.Progress) {
+		if id != q.opts.RaftID && typ == raft.ProgressTypePeer && pr.RecentActive && pr.Match >= bestMatch {
+			best, bestMatch = id, pr.Match
+		}
+	})
+	return best
+}
+
+func (q *Quorum) isStopped() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.stopped || q.closing
+}

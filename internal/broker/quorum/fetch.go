@@ -1,0 +1,155 @@
+package quorum
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+)
+
+// snapshotFetch tracks the download of a snapshot that the leader has instructed this node to install.
+type snapshotFetch struct {
+	id SnapshotID
+	// These fields are guarded by Quorum.mu. msg is replaced if the leader repeats it during the download.
+	msg    *raftpb.Message // raft's message, to be processed when the file is complete
+	header *snapshotHeader // set when the file is complete and verified
+	done   bool            // the download has succeeded or failed
+}
+
+// fetched returns the header of the downloaded snapshot that corresponds to s.
+func (q *Quorum) fetched(s *raftpb.Snapshot) *snapshotHeader {
+	id, err := snapshotIDOf(s)
+	if err != nil || q.fetching == nil || q.fetching.header == nil || q.fetching.id != id {
+		return nil
+	}
+	return q.fetching.header
+}
+
+// snapshotReadyLocked reports whether the snapshot named in raft's message is on disk. If not, it starts fetching it,
+// unless another fetch is in progress.
+func (q *Quorum) snapshotReadyLocked(m *raftpb.Message) bool {
+	id, err := snapshotIDOf(m.GetSnapshot())
+	if err != nil || q.opts.Transport == nil {
+		return false
+	}
+	f := q.fetching
+	switch {
+	case m.GetSnapshot().GetMetadata().GetIndex() <= q.applied:
+		return true // raft ignores an outdated snapshot and responds with its commit index
+	case f != nil && f.id == id && f.header != nil:
+		return true
+	case f != nil && !f.done:
+		if f.id == id {
+			f.msg = m
+		}
+		return false
+	}
+	// Raft discards its log as soon as it accepts the message, so the message is held back until the file has been verified.
+	f = &snapshotFetch{id: id, msg: m}
+	q.fetching = f
+	q.running.Add(1)
+	go q.runFetch(f, m.GetFrom())
+	return false
+}
+
+// runFetch downloads a snapshot from the leader, verifies it, and passes the pending message to raft. The file is
+// renamed to its final name once raft decides to restore it.
+func (q *Quorum) runFetch(f *snapshotFetch, from uint64) {
+	defer q.running.Done()
+	header, err := q.fetchSnapshot(f, from)
+	if err != nil {
+		q.log.Warn("Failed to fetch a metadata snapshot", "snapshot", f.id.String(), "from", q.Name(from), "err", err)
+	}
+	_ = q.drive(func() error {
+		f.done = true
+		if err != nil || q.fetching != f {
+			return nil
+		}
+		f.header = header
+		return q.rn.Step(f.msg)
+	})
+}
+
+func (q *Quorum) fetchSnapshot(f *snapshotFetch, from uint64) (*snapshotHeader, error) {
+	err := q.copySnapshot(f.id, func(position int64) ([]byte, int64, error) {
+		return q.opts.Transport.FetchSnapshot(from, f.id, position, q.opts.MaxSnapshotPart)
+	})
+	if err != nil {
+		return nil, err
+	}
+	header, err := walkSnapshot(q.opts.FS, q.opts.Dir, f.id, partSuffix, nil)
+	if err == nil {
+		q.mu.Lock()
+		md := f.msg.GetSnapshot().GetMetadata()
+		q.mu.Unlock()
+		err = checkFetched(&header, q.opts.effective(header.Members, header.Mode), md)
+	}
+	return &header, err
+}
+
+// checkFetched verifies that the snapshot header matches the metadata in raft's message.
+func checkFetched(h *snapshotHeader, ms members, md *raftpb.SnapshotMetadata) error {
+	want := sortedConf(ms.confState())
+	got := sortedConf(proto.Clone(raftpb.EnsureConfState(md.GetConfState())).(*raftpb.ConfState))
+	switch {
+	case md.GetIndex() != h.Index:
+		return fmt.Errorf("snapshot index %d does not match index %d in the raft message", h.Index, md.GetIndex())
+	case !proto.Equal(got, want):
+		return fmt.Errorf("snapshot membership %v does not match membership %v in the raft message", want, got)
+	}
+	return nil
+}
+
+// copySnapshot writes the snapshot into a .part file and syncs it.
+func (q *Quorum) copySnapshot(id SnapshotID, fetch fetchPart) error {
+	part := filepath.Join(q.opts.Dir, id.String()+partSuffix)
+	f, err := q.opts.FS.Open(part, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
+	if err != nil {
+		return err
+	}
+	err = q.copyParts(f, fetch)
+	if err == nil {
+		err = f.Sync()
+	}
+	if cerr := f.Close(); err == nil {
+		err = cerr
+	}
+	return err
+}
+
+// fetchPart reads a chunk of a snapshot, starting at position, and returns it with the total file size.
+type fetchPart func(position int64) (part []byte, size int64, err error)
+
+// snapshotTries is the number of attempts per chunk. Retrying avoids restarting the download after a connection
+// failure.
+const snapshotTries = 3
+
+func (q *Quorum) copyParts(f vfs.File, fetch fetchPart) error {
+	failed := 0
+	for pos := int64(0); ; {
+		part, size, err := fetch(pos)
+		if failed++; err != nil && failed < snapshotTries && !q.isStopped() {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		failed = 0
+		if _, err := f.WriteAt(part, pos); err != nil {
+			return err
+		}
+		pos += int64(len(part))
+		q.catchUp.note(q.log, "snapshot", len(part), pos, size)
+		switch {
+		case pos == size:
+			return nil
+		case len(part) == 0 || pos > size:
+			return fmt.Errorf("%w: transfer ended at %d of %d bytes", errSnapshot, pos, size)
+		case q.isStopped():
+			return ErrClosed
+		}
+	}
+}

@@ -1,0 +1,299 @@
+package quorum
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// loaded is the state recovered from disk.
+type loaded struct {
+	table     *entryTable
+	hard      hardState
+	snapshots []snapshotHeader // oldest first
+	applied   uint64           // index of the newest snapshot, or 0
+	// recorded is the newest configuration on disk, committed or not. Its members are nil if there is none.
+	recorded confChange
+}
+
+// loader opens the metadata directory.
+type loader struct {
+	o     *Options
+	d     *disk
+	found bool             // a hard state exists
+	snaps []snapshotHeader // usable snapshots, oldest first, at most keptSnapshots
+	// recorded is the newest configuration change in the log.
+	recorded confChange
+}
+
+// openDisk opens the metadata directory and repairs the inconsistencies that a crash can cause. Any other inconsistency
+// is an error, because acknowledged entries or votes may have been lost.
+func openDisk(o *Options) (*disk, *loaded, error) {
+	d, st, err := tryDisk(o)
+	if !o.Disposable || !errors.Is(err, ErrLostEntries) {
+		return d, st, err
+	}
+	o.Logger.Warn("The local copy of the metadata log is unusable; fetching it again", "err", err)
+	if err := discard(o.FS, o.Dir, 0); err != nil {
+		return nil, nil, err
+	}
+	return tryDisk(o)
+}
+
+func tryDisk(o *Options) (*disk, *loaded, error) {
+	watch := vfs.NewWatch(o.FS)
+	l := &loader{o: o, d: &disk{fs: watch, watch: watch, dir: o.Dir}}
+	st, err := l.load()
+	if err != nil && l.d.log != nil {
+		return nil, nil, errors.Join(err, l.d.log.Close(false))
+	}
+	return l.d, st, err
+}
+
+func (l *loader) load() (*loaded, error) {
+	var err error
+	if l.d.unsynced, err = vfs.MakeDir(l.o.FS, l.o.Dir); err != nil {
+		return nil, err
+	}
+	if err := FinishDiscard(l.o.FS, l.o.Dir); err != nil {
+		return nil, err
+	}
+	// The log is opened after the hard state and the snapshots, which supply its recovery point and its start offset.
+	if err := l.loadHard(); err != nil {
+		return nil, err
+	}
+	if err := l.loadSnapshots(); err != nil {
+		return nil, err
+	}
+	if err := l.openLog(); err != nil {
+		return nil, err
+	}
+	table, err := l.loadTable()
+	if err != nil {
+		return nil, err
+	}
+	return l.result(table)
+}
+
+// loadHard reads the hard state and checks that it belongs to this node.
+func (l *loader) loadHard() error {
+	h, found, err := loadHardState(l.o.FS, l.o.Dir)
+	switch {
+	case err != nil:
+		return err
+	case !found && l.isApacheKafkaDir():
+		return fmt.Errorf("%s: %w", l.o.Dir, ErrApacheKafka)
+	case !found:
+		h.RaftID, h.DirectoryID = l.o.RaftID, l.o.DirectoryID
+	case h.Lost && l.o.Source == nil && l.o.Peers == nil: // an observer has no votes or acknowledged entries to lose
+		return ErrLostEntries
+	case h.RaftID != l.o.RaftID || h.DirectoryID != l.o.DirectoryID:
+		return fmt.Errorf(
+			"%w: %s belongs to controller %s with directory ID %v, but this node is controller %d with directory ID %v: the metadata "+
+				"directory was copied or its meta.properties changed",
+			ErrOtherOwner, filepath.Join(l.o.Dir, hardStateName), nameOf(h.RaftID), h.DirectoryID, l.o.NodeID, l.o.DirectoryID)
+	}
+	l.found = found
+	l.d.saved, l.d.hard = h, h
+	if !found {
+		return nil
+	}
+	if l.d.mark, err = loadFlushMark(l.o.FS, l.o.Dir); err != nil {
+		return err
+	}
+	if l.d.mark.term > h.Term {
+		return fmt.Errorf("%w: %s is outdated, because this node has been in epoch %d",
+			ErrLostEntries, filepath.Join(l.o.Dir, hardStateName), l.d.mark.term)
+	}
+	return nil
+}
+
+// ErrOtherOwner means that the metadata log was written by another node or with a different directory ID.
+var ErrOtherOwner = errors.New("the metadata log belongs to another node")
+
+// ErrApacheKafka means that the metadata directory was written by Apache Kafka.
+var ErrApacheKafka = errors.New("the directory contains the data of an Apache Kafka node, which has not been imported")
+
+// isApacheKafkaDir reports whether the directory contains Kafka's quorum-state file.
+func (l *loader) isApacheKafkaDir() bool {
+	_, err := l.o.FS.Stat(filepath.Join(l.o.Dir, KafkaStateName))
+	return err == nil
+}
+
+// loadSnapshots finds the latest snapshots and fully verifies the newest. If that one is corrupt, it falls back to the
+// previous snapshot, for which the log is still retained.
+func (l *loader) loadSnapshots() error {
+	ids, err := listSnapshots(l.o.FS, l.o.Dir)
+	if err != nil {
+		return err
+	}
+	for i := len(ids) - 1; i >= 0; i-- {
+		if len(l.snaps) == keptSnapshots {
+			if err := l.o.FS.Remove(filepath.Join(l.o.Dir, ids[i].String())); err != nil {
+				return err
+			}
+			continue
+		}
+		h, err := l.checkSnapshot(ids[i], len(l.snaps) == 0)
+		switch {
+		case errors.Is(err, errSnapshot):
+			l.o.Logger.Error("Skipping a corrupt metadata snapshot", "err", err)
+		case err != nil:
+			return err
+		default:
+			l.snaps = append([]snapshotHeader{h}, l.snaps...)
+		}
+	}
+	return nil
+}
+
+func (l *loader) checkSnapshot(id SnapshotID, whole bool) (snapshotHeader, error) {
+	if whole {
+		return walkSnapshot(l.o.FS, l.o.Dir, id, "", nil)
+	}
+	r, err := openSnapshot(l.o.FS, filepath.Join(l.o.Dir, id.String()), id)
+	if err != nil {
+		return snapshotHeader{}, err
+	}
+	defer r.close()
+	return r.header()
+}
+
+// openLog opens the log and syncs it, because entries that a crashed process left unsynced are treated as durable from
+// now on.
+func (l *loader) openLog() error {
+	start := commitlog.Unknown
+	if len(l.snaps) == keptSnapshots {
+		start = l.snaps[0].ID.EndOffset // the log below the snapshot has been deleted
+	}
+	log, err := commitlog.Open(l.o.Dir, commitlog.Options{
+		Env: &commitlog.Env{
+			FS:  l.d.fs,
+			Now: func() int64 { return sched.WallMs(l.o.Clock) },
+			FDs: commitlog.NewFDCache(maxOpenFiles),
+		},
+		Config:         l.o.logConfig(),
+		RecoveryPoint:  flushedOffset(&l.d.saved, l.d.mark),
+		LogStartOffset: start,
+	})
+	if errors.Is(err, commitlog.ErrCorrupt) {
+		return fmt.Errorf("%w: %w", ErrLostEntries, err)
+	}
+	if err != nil {
+		return err
+	}
+	l.d.log = log
+	if !l.found && (log.EndOffset() > 0 || len(l.snaps) > 0) {
+		return fmt.Errorf("%s is missing although the metadata log ends at offset %d, so this node's votes are lost; %w",
+			filepath.Join(l.o.Dir, hardStateName), log.EndOffset(), ErrLostEntries)
+	}
+	if !l.found { // the operator may have moved a damaged log away
+		if err := removeFlushMark(l.o.FS, l.o.Dir); err != nil {
+			return err
+		}
+	}
+	if r := log.Recovered(); r.TruncatedBytes > 0 {
+		l.o.Logger.Warn("Removed an interrupted write from the end of the metadata log",
+			"offset", log.EndOffset(), "bytes", r.TruncatedBytes, "reason", r.TruncatedReason)
+	}
+	return log.Sync()
+}
+
+// maxOpenFiles is the size of the file descriptor cache for the metadata log. Snapshots are only opened briefly.
+const maxOpenFiles = 16
+
+// loadTable rebuilds the entry table, starting at the oldest snapshot position (or offset 0) that the log still
+// contains.
+func (l *loader) loadTable() (*entryTable, error) {
+	if t, err := l.finishRestart(); t != nil || err != nil {
+		return t, err
+	}
+	log := l.d.log
+	for _, from := range l.anchors() {
+		if log.StartOffset() > from.endOffset || log.EndOffset() < from.endOffset {
+			continue
+		}
+		t, err := l.buildTable(from)
+		if err != nil {
+			return nil, err
+		}
+		return t, l.compare(t)
+	}
+	return nil, fmt.Errorf("%w: the log contains offsets %d to %d, but no snapshot covers the earlier offsets",
+		ErrLostEntries, log.StartOffset(), log.EndOffset())
+}
+
+// finishRestart completes a snapshot installation that a crash interrupted. If the snapshot has not been renamed yet,
+// the log is unchanged and the installation is abandoned.
+func (l *loader) finishRestart() (*entryTable, error) {
+	offset, n := l.d.hard.RestartOffset, len(l.snaps)
+	switch {
+	case offset == 0:
+		return nil, nil
+	case n == 0 || l.snaps[n-1].ID.EndOffset != offset:
+		// Clear the marker now, so that it cannot match a later snapshot at the same offset.
+		l.d.hard.RestartOffset = 0
+		return nil, l.d.saveHard()
+	}
+	l.snaps = l.snaps[n-1:]
+	l.o.Logger.Info("Restarting the metadata log from a fetched snapshot", "snapshot", l.snaps[0].ID.String())
+	return newEntryTable(l.snaps[0].position()), l.d.beginAt(offset)
+}
+
+// anchors returns the candidate start positions for the table, in order of preference.
+func (l *loader) anchors() []position {
+	var out []position
+	if l.d.log.StartOffset() == 0 && len(l.snaps) < keptSnapshots {
+		out = append(out, position{})
+	}
+	for i := range l.snaps {
+		out = append(out, l.snaps[i].position())
+	}
+	return out
+}
+
+// compare checks that each snapshot corresponds to a position in the log.
+func (l *loader) compare(t *entryTable) error {
+	for i := range l.snaps {
+		want := l.snaps[i].position()
+		if want.endOffset < t.anchor.endOffset {
+			continue
+		}
+		if p, ok := t.find(want.endOffset); !ok || p != want {
+			return fmt.Errorf("%w: snapshot %v ends at entry %d, but the log has entry %d of epoch %d at that offset",
+				ErrLostEntries, l.snaps[i].ID, want.index, p.index, p.term)
+		}
+	}
+	return nil
+}
+
+// result validates the log against the hard state and returns the loaded state.
+func (l *loader) result(t *entryTable) (*loaded, error) {
+	h := l.d.saved
+	last := t.at(t.lastIndex())
+	if last.term > h.Term {
+		return nil, fmt.Errorf("%w: the log is in epoch %d, but %s is in epoch %d", ErrLostEntries, last.term, hardStateName, h.Term)
+	}
+	if end, flushed := l.d.log.EndOffset(), flushedOffset(&h, l.d.mark); end < flushed {
+		return nil, fmt.Errorf("%w: the log ends at offset %d, but was synced up to offset %d", ErrLostEntries, end, flushed)
+	}
+	st := &loaded{table: t, snapshots: l.snaps}
+	if n := len(l.snaps); n > 0 {
+		newest := l.snaps[n-1]
+		st.applied, st.recorded = newest.Index, confChange{members: newest.Members, mode: newest.Mode}
+	}
+	if l.recorded.members != nil { // the log was scanned from the second-newest snapshot or earlier
+		st.recorded = l.recorded
+	}
+	h.Commit = max(h.Commit, st.applied)
+	if l.o.Source == nil { // an observer keeps the higher index; see MemberSince
+		h.Commit = min(h.Commit, t.lastIndex())
+	}
+	st.hard = h
+	l.d.commit = h.Commit
+	return st, nil
+}

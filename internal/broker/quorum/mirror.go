@@ -1,0 +1,312 @@
+package quorum
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// An observer is a Quorum without a raft state machine. It fetches a copy of the committed log from the controllers
+// (KIP-595). Its log contains only committed entries, so it never has a conflicting suffix to truncate.
+
+const (
+	minMirrorPause = 20 * time.Millisecond
+	maxMirrorPause = 500 * time.Millisecond
+	// mirrorSyncBytes is the number of bytes that an observer writes between syncs. Unsynced data lost in a crash is
+	// fetched again.
+	mirrorSyncBytes = 1 << 20
+)
+
+// isObserver reports whether this node is an observer.
+func (q *Quorum) isObserver() bool { return q.opts.Source != nil }
+
+// adoptMirrored applies all batches in an observer's log at startup.
+func (q *Quorum) adoptMirrored() error {
+	for at, end := q.table.endOffset(q.applied), q.table.end; at < end; {
+		raw, err := q.disk.readBatches(at, scanBytes, end)
+		if err != nil {
+			return err
+		}
+		err = batch.ForEach(raw, func(h batch.Header, b []byte) error {
+			at = h.NextOffset()
+			return q.applyMirroredLocked(h, b)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// applyMirroredLocked applies the next batch in the table, which makes it visible to readers.
+func (q *Quorum) applyMirroredLocked(h batch.Header, raw []byte) error {
+	index := q.applied + 1
+	e, err := storedEntry(index, h, raw)
+	if err != nil {
+		return err
+	}
+	if h.IsControl() {
+		change, err := parseConfChange(e.GetData())
+		if err != nil {
+			return err
+		}
+		q.setConfLocked(index, change.members, change.mode)
+	}
+	q.applied, q.highWatermark = index, h.NextOffset()
+	q.bytesSinceSnapshot += int64(len(raw))
+	return nil
+}
+
+// runMirror fetches the committed log until the quorum is closed.
+func (q *Quorum) runMirror() {
+	defer q.running.Done()
+	backoff := sched.Backoff{Min: q.opts.RetryBackoff, Max: max(maxMirrorPause, q.opts.RetryBackoff)}
+	for !q.isStopped() {
+		err := q.mirrorOnce()
+		if err == nil {
+			backoff.Reset()
+			continue
+		}
+		if q.mirrorFailed(err) {
+			return
+		}
+		q.log.Debug("Failed to fetch the metadata log", "err", err)
+		if !sched.SleepUnless(q.stop, backoff.Next()) {
+			return
+		}
+	}
+}
+
+// mirrorFailed reports whether err is fatal to the observer and, if so, stops the quorum with it.
+func (q *Quorum) mirrorFailed(err error) bool {
+	var fatal mirrorError
+	if !errors.As(err, &fatal) {
+		return false
+	}
+	if q.isStopped() {
+		return true
+	}
+	q.fail(fmt.Errorf("metadata log: %w", err))
+	return true
+}
+
+// mirrorError is an error that stops the observer.
+type mirrorError struct{ error }
+
+func (e mirrorError) Unwrap() error { return e.error }
+
+// mirrorOnce sends one fetch and processes the response.
+func (q *Quorum) mirrorOnce() error {
+	if err := q.verifySource(); err != nil {
+		q.recordLeader(-1, 0)
+		return err
+	}
+	q.mu.Lock()
+	offset := q.table.end
+	term, _ := q.table.term(q.table.lastIndex())
+	q.mu.Unlock()
+	f, err := q.opts.Source.Fetch(offset, int32(term))
+	if err != nil {
+		q.recordLeader(-1, 0)
+		return err
+	}
+	if f.Diverged {
+		return mirrorError{fmt.Errorf("%w: the controllers have not committed this node's record at offset %d", ErrDiverged, offset-1)}
+	}
+	q.recordLeader(f.LeaderID, f.LeaderEpoch)
+	switch {
+	case f.Snapshot != nil:
+		return q.mirrorSnapshot(*f.Snapshot)
+	case len(f.Batches) > 0:
+		err := q.mirrorBatches(f.Batches)
+		if err == nil {
+			q.catchUp.note(q.log, "log", len(f.Batches), q.endOffset(), f.HighWatermark)
+		}
+		return err
+	case f.LeaderID < 0:
+		return errNoLeader
+	}
+	return nil
+}
+
+// verifySource compares this observer's log with that of the controller it is about to fetch from. If the quorum has
+// been recovered, the observer deletes its copy of the old log.
+func (q *Quorum) verifySource() error {
+	q.mu.Lock()
+	query := q.queryLocked()
+	q.mu.Unlock()
+	err := q.opts.Source.Verify(query, func(peer PeerState) error {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		if err := q.compareLocked(&peer); err != nil {
+			return err
+		}
+		if peer.LastIndex < max(q.table.lastIndex(), 1) {
+			return errBehind // the controller's log is too short to be compared with this one
+		}
+		if q.hard.Term > 0 {
+			return nil // this node has already been part of the cluster, so an outdated voter list is harmless
+		}
+		return q.compareVotersLocked(&peer)
+	})
+	switch {
+	case errors.Is(err, ErrSuperseded):
+		if err := q.wipe(); err != nil {
+			return mirrorError{err}
+		}
+		return mirrorError{ErrCopyDeleted}
+	case errors.Is(err, ErrNoSource):
+		return mirrorError{err}
+	}
+	return err
+}
+
+func (q *Quorum) endOffset() int64 {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.table.end
+}
+
+var (
+	// ErrCopyDeleted means that an observer has deleted its copy of the log because the quorum was recovered. The node has
+	// to restart, and then fetches the recovered log.
+	ErrCopyDeleted = errors.New("the quorum has been recovered, so the local copy of its old log was deleted")
+	errNoLeader    = errors.New("no active controller is known")
+	errBehind      = errors.New("the controller's log is behind this node's")
+)
+
+// recordLeader records the leader, as reported to this observer.
+func (q *Quorum) recordLeader(nodeID, epoch int32) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if nodeID >= 0 {
+		q.countLeaderLocked(fmt.Sprint(nodeID), epoch)
+	}
+	if epoch >= q.leaderEpoch {
+		q.leaderNode, q.leaderEpoch = nodeID, epoch
+	} else if nodeID < 0 {
+		q.leaderNode = -1
+	}
+}
+
+// mirrorBatches checks fetched batches, writes them and makes them visible.
+func (q *Quorum) mirrorBatches(raw []byte) error {
+	defer q.recordBusyTime(q.opts.Clock.Now())
+	refs, end, err := q.checkMirrored(raw)
+	if err != nil {
+		return err
+	}
+	// Readers take the batches from the file, so they are written before the high watermark advances. Only this goroutine
+	// extends an observer's log, so the check above remains valid without the mutex.
+	if err := q.disk.mirror(raw, refs[len(refs)-1].term); err != nil {
+		return mirrorError{err}
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.hard.advanceTerm(uint64(refs[len(refs)-1].term))
+	q.countRecordsLocked(end - refs[0].base)
+	for i, r := range refs {
+		next := end
+		if i+1 < len(refs) {
+			next = refs[i+1].base
+		}
+		q.table.add(r, next)
+	}
+	at := 0
+	for _, r := range refs {
+		b := raw[at : at+int(r.size)]
+		at += int(r.size)
+		h, err := batch.ParseHeader(b)
+		if err == nil {
+			err = q.applyMirroredLocked(h, b)
+		}
+		if err != nil {
+			return mirrorError{err} // unreachable: checkMirrored has validated the batch
+		}
+	}
+	q.wakeObserversLocked()
+	return nil
+}
+
+// checkMirrored checks that batches continue the log and can be stored.
+func (q *Quorum) checkMirrored(raw []byte) (refs []entryRef, end int64, err error) {
+	q.mu.Lock()
+	end = q.table.end
+	term, _ := q.table.term(q.table.lastIndex())
+	q.mu.Unlock()
+	err = batch.ForEach(raw, func(h batch.Header, b []byte) error {
+		if h.BaseOffset != end || h.PartitionLeaderEpoch < 1 || uint64(h.PartitionLeaderEpoch) < term ||
+			h.LastOffsetDelta != h.Count-1 || !batch.CheckCRC(b) {
+			return fmt.Errorf("%w: a batch at offset %d of epoch %d after offset %d of epoch %d",
+				errEntry, h.BaseOffset, h.PartitionLeaderEpoch, end, term)
+		}
+		if _, err := storedEntry(1, h, b); err != nil {
+			return err
+		}
+		refs = append(refs, entryRef{base: h.BaseOffset, size: int32(len(b)), term: h.PartitionLeaderEpoch, crc: h.CRC})
+		end, term = h.NextOffset(), uint64(h.PartitionLeaderEpoch)
+		return nil
+	})
+	if err == nil && len(refs) == 0 {
+		err = fmt.Errorf("%w: no complete batch", errEntry)
+	}
+	return refs, end, err
+}
+
+// mirrorSnapshot fetches a snapshot and restarts the log at its end.
+func (q *Quorum) mirrorSnapshot(id SnapshotID) error {
+	err := q.copySnapshot(id, func(position int64) ([]byte, int64, error) {
+		return q.opts.Source.FetchSnapshot(id, position, q.opts.MaxSnapshotPart)
+	})
+	if err != nil {
+		return err
+	}
+	header, err := walkSnapshot(q.opts.FS, q.opts.Dir, id, partSuffix, nil)
+	if err != nil {
+		return err
+	}
+	// Reset the table first, so that concurrent readers see that the log is being restarted.
+	q.mu.Lock()
+	q.hard.advanceTerm(uint64(id.Epoch))
+	q.table = newEntryTable(header.position())
+	q.history = nil
+	q.setConfLocked(header.Index, header.Members, header.Mode)
+	q.mu.Unlock()
+	q.disk.hard.advanceTerm(uint64(id.Epoch))
+	if err := q.disk.restart(id); err != nil {
+		return mirrorError{err}
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.restoredLocked(&header)
+	return nil
+}
+
+// wipe deletes an observer's copy of the log.
+func (q *Quorum) wipe() error {
+	q.copyDeleted.Store(true)
+	return errors.Join(q.disk.log.Close(false), discard(q.opts.FS, q.opts.Dir, 0))
+}
+
+// mirror writes complete batches to an observer's log. epoch is the epoch of the last batch.
+func (d *disk) mirror(raw []byte, epoch int32) error {
+	// The term is saved first, because the loader rejects a log whose last epoch exceeds it.
+	if d.hard.Term < uint64(epoch) {
+		d.hard.advanceTerm(uint64(epoch))
+		if err := d.saveHard(); err != nil {
+			return err
+		}
+	}
+	d.dirty = true
+	if _, err := d.log.AppendAsFollower(raw); err != nil {
+		return err
+	}
+	if d.log.EndOffset() == 0 || d.log.Size()-d.mirrored < mirrorSyncBytes {
+		return nil
+	}
+	d.mirrored = d.log.Size()
+	return d.sync()
+}

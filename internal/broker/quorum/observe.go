@@ -1,0 +1,190 @@
+package quorum
+
+import (
+	"fmt"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// Batch is one committed batch of the metadata log.
+type Batch struct {
+	BaseOffset, EndOffset int64 // EndOffset is exclusive
+	Epoch                 int32
+	TimestampMs           int64
+	SizeInBytes           int
+	// Records are the values of the data records; a control batch has none. They are valid during
+	// the call only.
+	Records [][]byte
+}
+
+// Observer consumes the committed log. Its methods are called from one goroutine, in log order. Returning an error ends
+// the feed.
+type Observer interface {
+	// Snapshot replaces the observer's state with that of a snapshot. The implementation must call read exactly once.
+	// read calls each with the value of every record, which is only valid during that call.
+	Snapshot(id SnapshotID, read func(each func(value []byte) error) error) error
+	// Batch delivers the next batch, which starts at the end offset of the previous batch or snapshot.
+	Batch(b Batch) error
+	// Failed is called when the feed has ended with an error.
+	Failed(err error)
+}
+
+// observation is an observer's position in the log.
+type observation struct {
+	observer Observer
+	next     int64
+	wake     chan struct{} // capacity 1
+	stop     chan struct{}
+	done     chan struct{}
+}
+
+// Observe feeds the committed log to o, starting at offset from. If from is 0 or below the start of the log, the feed
+// begins with the latest snapshot. A snapshot is also delivered if this node later installs one from the leader. The
+// feed ends when the quorum is closed or stop is called; stop waits for any call in progress.
+func (q *Quorum) Observe(from int64, o Observer) (stop func()) {
+	ob := &observation{observer: o, next: from, wake: make(chan struct{}, 1),
+		stop: make(chan struct{}), done: make(chan struct{})}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.stopped {
+		close(ob.done)
+		return func() {}
+	}
+	q.observers = append(q.observers, ob)
+	// Close sets stopped under the mutex before it waits, so it cannot miss this goroutine.
+	q.running.Add(1)
+	go q.runObserver(ob)
+	return func() {
+		q.endObservation(ob)
+		<-ob.done
+	}
+}
+
+// endObservation stops the feed's goroutine. It is idempotent.
+func (q *Quorum) endObservation(ob *observation) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for i, other := range q.observers {
+		if other == ob {
+			q.observers = append(q.observers[:i], q.observers[i+1:]...)
+			close(ob.stop)
+			return
+		}
+	}
+}
+
+// wakeObserversLocked notifies observers and waiting fetches of new commits.
+func (q *Quorum) wakeObserversLocked() {
+	if q.commits != nil {
+		close(q.commits)
+		q.commits = nil
+	}
+	for _, ob := range q.observers {
+		sched.Notify(ob.wake)
+	}
+}
+
+func (q *Quorum) runObserver(ob *observation) {
+	defer q.running.Done()
+	defer close(ob.done)
+	for {
+		fed, err := q.feed(ob)
+		if err != nil {
+			if q.copyDeleted.Load() {
+				err = ErrCopyDeleted // the files were removed while the feed was reading them
+			}
+			q.endObservation(ob)
+			ob.observer.Failed(err)
+			return
+		}
+		if fed {
+			if sched.Closed(ob.stop) {
+				return
+			}
+			continue
+		}
+		select {
+		case <-ob.stop:
+			return
+		case <-ob.wake:
+		}
+	}
+}
+
+// feed delivers the next batches to the observer, or a snapshot if it needs one. fed is false if there is nothing to
+// deliver.
+func (q *Quorum) feed(ob *observation) (fed bool, err error) {
+	q.mu.Lock()
+	end := q.highWatermark
+	snapshot := q.snapshotForLocked(ob.next)
+	if snapshot != nil && snapshot.ID.EndOffset <= ob.next {
+		snapshot = nil
+	}
+	// While a snapshot is being installed, the table is ahead of the disk and there is nothing to deliver.
+	wait := snapshot == nil && (ob.next >= end || ob.next < q.table.anchor.endOffset)
+	// The log is read and the observer is called without the mutex. The pin keeps adoptSnapshot from deleting the log
+	// meanwhile, but does not delay a snapshot from the leader, which is detected below.
+	q.pins++
+	q.mu.Unlock()
+	defer q.unpin()
+	switch {
+	case wait:
+		return false, nil
+	case snapshot != nil:
+		return true, q.feedSnapshot(ob, snapshot)
+	}
+	raw, err := q.readCommitted(ob.next, scanBytes, end)
+	if err != nil {
+		if q.supersededBySnapshot(ob.next) {
+			return true, nil
+		}
+		return false, err
+	}
+	return true, ob.feedBatches(raw)
+}
+
+// supersededBySnapshot reports whether offset is no longer in the log because this node is installing a later snapshot.
+func (q *Quorum) supersededBySnapshot(offset int64) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return offset < q.table.anchor.endOffset
+}
+
+// unpin releases a reader's pin, which prevented deletion of old log segments.
+func (q *Quorum) unpin() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.pins--
+}
+
+func (q *Quorum) feedSnapshot(ob *observation, snapshot *snapshotHeader) error {
+	err := ob.observer.Snapshot(snapshot.ID, func(each func(value []byte) error) error {
+		_, err := walkSnapshot(q.opts.FS, q.opts.Dir, snapshot.ID, "", each)
+		return err
+	})
+	ob.next = snapshot.ID.EndOffset
+	return err
+}
+
+func (ob *observation) feedBatches(raw []byte) error {
+	return batch.ForEach(raw, func(h batch.Header, b []byte) error {
+		if h.BaseOffset != ob.next {
+			return fmt.Errorf("batch starts at offset %d, expected %d", h.BaseOffset, ob.next)
+		}
+		out := Batch{BaseOffset: h.BaseOffset, EndOffset: h.NextOffset(), Epoch: h.PartitionLeaderEpoch,
+			TimestampMs: h.MaxTimestamp, SizeInBytes: len(b)}
+		if !h.IsControl() {
+			out.Records = make([][]byte, 0, h.Count)
+			err := eachValue(b, func(value []byte) error {
+				out.Records = append(out.Records, value)
+				return nil
+			})
+			if err != nil {
+				return err
+			}
+		}
+		ob.next = out.EndOffset
+		return ob.observer.Batch(out)
+	})
+}

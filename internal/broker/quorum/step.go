@@ -1,0 +1,214 @@
+package quorum
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+)
+
+var (
+	// ErrWrongDirectory means that the directory ID of a message's sender or recipient differs from the one bound to
+	// its raft ID.
+	ErrWrongDirectory = errors.New("metadata directory ID mismatch")
+	// ErrStarting means that the controller does not accept messages yet. The sender retries them.
+	ErrStarting = errors.New("the controller is starting")
+	errMessage  = errors.New("invalid raft message")
+)
+
+// Step processes a message from another controller, whose metadata directory ID is from. The transport must have
+// authenticated the sender. Step validates the content, because raft panics on invalid messages. The caller must not
+// modify the message afterwards.
+func (q *Quorum) Step(from wire.UUID, m *raftpb.Message) error {
+	if err := checkMessage(m); err != nil {
+		return err
+	}
+	return q.drive(func() error { return q.receiveLocked(origin{dir: from}, m) })
+}
+
+// origin is the information that the transport provides about a message's sender.
+type origin struct {
+	dir wire.UUID // the sender's metadata directory ID
+	Envelope
+}
+
+// receiveLocked validates a message against the local state and passes it to raft.
+func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
+	if m.GetTo() != q.opts.RaftID || m.GetFrom() == q.opts.RaftID {
+		return fmt.Errorf("%w: from controller %s to controller %s", errMessage, q.members.name(m.GetFrom()), q.members.name(m.GetTo()))
+	}
+	if !q.started || q.survey.unverified || q.awaitsAdmissionLocked() || m.GetTerm() < q.admission.term && q.hard.Lost {
+		return ErrStarting
+	}
+	// The history is checked first, because identifyLocked may durably bind the raft ID to the sender's directory.
+	if err := q.checkHistoryLocked(from, m); err != nil {
+		q.survey.requested = true
+		return err
+	}
+	known, err := q.identifyLocked(from, m)
+	if err != nil || !known {
+		return err
+	}
+	if m.GetFrom() == q.lead && m.GetTerm() == q.hard.Term {
+		q.survey.leaderContact = q.opts.Clock.Now()
+		q.hard.Replicated = max(q.hard.Replicated, min(from.Replicated, q.applied))
+	}
+	switch m.GetType() {
+	case raftpb.MsgHeartbeat:
+		if m.GetCommit() > q.table.lastIndex() {
+			// The commit index in a heartbeat never exceeds the last entry that this node acknowledged.
+			q.handleShortLogLocked(fmt.Sprintf("it has acknowledged entry %d, but its log ends at entry %d", m.GetCommit(), q.table.lastIndex()))
+			return ErrLostEntries
+		}
+	case raftpb.MsgVote, raftpb.MsgPreVote:
+		if !q.mayVoteLocked() {
+			return nil
+		}
+	case raftpb.MsgAppResp, raftpb.MsgHeartbeatResp:
+		if !m.GetReject() && m.GetTerm() == q.hard.Term && m.GetIndex() > q.table.lastIndex() {
+			return fmt.Errorf("%w: controller %s acknowledged entry %d, but the last entry is %d",
+				errMessage, q.members.name(m.GetFrom()), m.GetIndex(), q.table.lastIndex())
+		}
+		q.recordResponseLocked(m)
+	case raftpb.MsgSnap:
+		if !q.snapshotReadyLocked(m) {
+			return nil
+		}
+	case raftpb.MsgVoteResp:
+		if q.earlyVoteLocked(from, m) {
+			return nil
+		}
+	case raftpb.MsgTimeoutNow:
+		if !q.diskResponsiveLocked() || !q.mayVoteLocked() {
+			return nil
+		}
+	}
+	return q.rn.Step(m)
+}
+
+// identifyLocked binds a raft ID to the directory ID in its first message, so that a wiped voter cannot vote a second
+// time. known is false while the binding is being persisted; the message is deferred until then.
+func (q *Quorum) identifyLocked(from origin, m *raftpb.Message) (known bool, err error) {
+	id := m.GetFrom()
+	dir, member := q.directoryLocked(id), q.members.find(id)
+	switch {
+	case from.dir.IsZero():
+		return false, fmt.Errorf("%w: no directory ID", errMessage)
+	case dir == from.dir:
+		return true, nil
+	case dir.IsZero() && (member == nil || !member.Vacant()):
+	case !raft.IsResponseMsg(m.GetType()) && from.To == q.opts.DirectoryID:
+		// The sender was readmitted in a part of the log that this node has not applied yet. Its requests are safe to
+		// process, because only responses count towards a majority.
+		return true, nil
+	default:
+		return false, fmt.Errorf("%w: controller %s is bound to directory %v, but sent a message from directory "+
+			"%v", ErrWrongDirectory, q.members.name(id), dir, from.dir)
+	}
+	if b := q.binding[id]; b != nil {
+		if b.dir == from.dir && len(b.held) < maxUnboundMessages {
+			b.held = append(b.held, m)
+		}
+		return false, nil
+	}
+	if len(q.hard.Bindings)+len(q.binding) >= maxBindings {
+		return false, fmt.Errorf("%w: too many distinct raft IDs", errMessage)
+	}
+	b := &binding{raftID: id, dir: from.dir, held: []*raftpb.Message{m}}
+	q.binding[id] = b
+	q.queueLocked(appendWork{bind: b})
+	return false, nil
+}
+
+// directoryLocked returns the directory ID of a member as recorded in the log or, failing that, as bound by its first
+// message. It returns zero if neither is known.
+func (q *Quorum) directoryLocked(raftID uint64) wire.UUID {
+	if m := q.members.find(raftID); m != nil && (m.Learner || !m.DirectoryID.IsZero()) {
+		return m.DirectoryID
+	}
+	if raftID == q.opts.RaftID {
+		return q.opts.DirectoryID
+	}
+	return q.hard.Bindings[raftID]
+}
+
+// rebindLocked updates the bindings of members whose directory the log has changed. A binding must not contradict the log.
+func (q *Quorum) rebindLocked() {
+	for _, m := range q.members {
+		if dir, bound := q.hard.Bindings[m.RaftID]; bound && dir != m.DirectoryID && !m.DirectoryID.IsZero() {
+			q.hard.Bindings = maps.Clone(q.hard.Bindings)
+			q.hard.Bindings[m.RaftID] = m.DirectoryID
+			q.queueLocked(appendWork{bind: &binding{raftID: m.RaftID, dir: m.DirectoryID}})
+		}
+	}
+}
+
+// maxUnboundMessages limits the number of messages that wait for a binding. Raft retransmits dropped messages.
+const maxUnboundMessages = 16
+
+// boundLocked processes the messages that waited for a binding.
+func (q *Quorum) boundLocked(b *binding) {
+	delete(q.binding, b.raftID)
+	bindings := maps.Clone(q.hard.Bindings)
+	bindings[b.raftID] = b.dir
+	q.hard.Bindings = bindings
+	q.directoriesPending = true
+	for _, m := range b.held {
+		if err := q.receiveLocked(origin{dir: b.dir}, m); err != nil {
+			q.log.Debug("Dropped a raft message", "err", err)
+		}
+	}
+}
+
+// checkMessage performs the stateless validation of a message. It rejects messages that no controller sends or that
+// would make raft panic.
+func checkMessage(m *raftpb.Message) error {
+	switch m.GetType() {
+	case raftpb.MsgApp, raftpb.MsgAppResp, raftpb.MsgVote, raftpb.MsgVoteResp, raftpb.MsgPreVote,
+		raftpb.MsgPreVoteResp, raftpb.MsgHeartbeat, raftpb.MsgHeartbeatResp, raftpb.MsgSnap, raftpb.MsgTimeoutNow:
+	default:
+		return fmt.Errorf("%w: type %v", errMessage, m.GetType())
+	}
+	if m.GetFrom() == 0 || m.GetFrom() >= 1<<63 || m.GetTerm() == 0 || m.GetTerm() > maxTerm || m.GetLogTerm() > maxTerm {
+		return fmt.Errorf("%w: from controller %s, term %d, log term %d", errMessage, nameOf(m.GetFrom()), m.GetTerm(), m.GetLogTerm())
+	}
+	if m.GetIndex() > maxIndex || m.GetCommit() > maxIndex || m.GetRejectHint() > maxIndex {
+		return fmt.Errorf("%w: index %d, commit %d", errMessage, m.GetIndex(), m.GetCommit())
+	}
+	if m.GetType() != raftpb.MsgApp && len(m.GetEntries()) > 0 {
+		return fmt.Errorf("%w: %v with entries", errMessage, m.GetType())
+	}
+	if m.GetType() == raftpb.MsgSnap {
+		return checkSnapshotMessage(m)
+	}
+	return checkEntries(m)
+}
+
+// checkEntries verifies that the entries of a message are contiguous and can be stored.
+func checkEntries(m *raftpb.Message) error {
+	term := m.GetLogTerm()
+	for i, e := range m.GetEntries() {
+		if e.GetIndex() != m.GetIndex()+1+uint64(i) || e.GetTerm() < term || e.GetTerm() > m.GetTerm() {
+			return fmt.Errorf("%w: entry %d of term %d after entry %d", errMessage, e.GetIndex(), e.GetTerm(), m.GetIndex()+uint64(i))
+		}
+		if err := checkEntry(e); err != nil {
+			return err
+		}
+		term = e.GetTerm()
+	}
+	return nil
+}
+
+func checkSnapshotMessage(m *raftpb.Message) error {
+	md := m.GetSnapshot().GetMetadata()
+	if md.GetIndex() == 0 || md.GetIndex() > maxIndex || md.GetTerm() == 0 || md.GetTerm() > m.GetTerm() {
+		return fmt.Errorf("%w: snapshot at index %d, term %d", errMessage, md.GetIndex(), md.GetTerm())
+	}
+	if _, err := snapshotIDOf(m.GetSnapshot()); err != nil {
+		return fmt.Errorf("%w: %w", errMessage, err)
+	}
+	return nil
+}

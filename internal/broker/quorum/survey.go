@@ -1,0 +1,391 @@
+package quorum
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+)
+
+// Raft is only safe if voters never lose their durable state. A controller therefore surveys (queries) the other
+// members at startup and whenever it has no leader. Their PeerStates determine whether it may take part in elections,
+// must rejoin (see rejoin.go), or must stop.
+
+// Peers queries other controllers.
+type Peers interface {
+	// Query sends a query to a member. It may block for a few seconds.
+	Query(raftID uint64, query Query) (PeerState, error)
+	// CloseQueries makes running and later queries fail.
+	CloseQueries()
+}
+
+var (
+	// ErrMajorityLost means that too many voters have lost their logs for the quorum ever to elect a leader again.
+	ErrMajorityLost = errors.New("a majority of the voters has lost the metadata log")
+	// ErrOtherVoters means that this controller has no log and that the quorum's voters differ from the configured
+	// ones.
+	ErrOtherVoters = errors.New("the quorum has different voters")
+	// ErrDuplicateNode means that another process is an active member of the quorum under this node ID.
+	ErrDuplicateNode = errors.New("another process is already active in the quorum with this node ID")
+	// ErrNotMember means that this controller has no usable log and is not a member under its raft ID. It has to Discard
+	// its log and restart.
+	ErrNotMember = errors.New("this controller is not a member of the quorum")
+)
+
+const (
+	// missingVoterTimeout is how long a starting controller waits for unresponsive voters before it starts an election.
+	// firstStartTimeout applies instead if the election would create a new log.
+	missingVoterTimeout = 4 * time.Second
+	firstStartTimeout   = 10 * time.Second
+	// newerVoterTimeout is how long a starting controller waits for a voter with a more up-to-date log to start the
+	// election.
+	newerVoterTimeout = 30 * time.Second
+	// duplicateAfter is the number of election timeouts for which peers must report messages from this node ID, while
+	// this node has no leader, before it concludes that a duplicate process exists.
+	duplicateAfter = 4
+	// The pause between surveys grows from minSurveyPause to maxSurveyPause.
+	minSurveyPause = 20 * time.Millisecond
+	maxSurveyPause = 500 * time.Millisecond
+	// waitLogInterval is the minimum interval between log messages that explain why this controller is waiting.
+	waitLogInterval = 10 * time.Second
+)
+
+// survey holds the state of the survey loop.
+type survey struct {
+	// unverified means that this controller ignores raft messages, because it has not yet compared its log with that of
+	// the leader or a majority. holding means that it does not start elections.
+	unverified, holding bool
+	// requested forces a survey even if there is a leader, for example after a rejected message.
+	requested bool
+
+	began, logged time.Time
+	leaderContact time.Time // time of the last message from the leader
+	inUseSince    time.Time // when peers first reported another process with this node ID
+}
+
+// response is one member's response to a survey.
+type response struct {
+	member Member
+	PeerState
+	err error
+}
+
+// surveyResult classifies the voters' responses to a survey. A voter that is in none of the lists has not responded, or has
+// not yet detected that it must rejoin.
+type surveyResult struct {
+	agreeing []response // voters that may vote and share this history
+	lost     []int32    // voters that are rejoining
+	diverged []int32
+	reason   error // cause of the last divergence
+}
+
+// startSurveyLocked starts the survey loop. A sole voter does not wait for responses, but still runs the loop because
+// members may be added later.
+func (q *Quorum) startSurveyLocked() {
+	if q.opts.Peers == nil {
+		return
+	}
+	wait := q.members.voters() > 1 || q.members.find(q.opts.RaftID) == nil || q.members.find(q.opts.RaftID).Learner
+	now := q.opts.Clock.Now()
+	q.survey = survey{unverified: wait, holding: wait, began: now, logged: now.Add(missingVoterTimeout - waitLogInterval)}
+	q.replicatedSaved.index, q.stats.electionBegan = q.hard.Replicated, now
+	q.running.Go(q.runSurveys)
+}
+
+// RequestSurvey makes this controller compare its log with the other members' soon.
+func (q *Quorum) RequestSurvey() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.survey.requested = true
+}
+
+func (q *Quorum) runSurveys() {
+	for pause := minSurveyPause; ; {
+		q.mu.Lock()
+		urgent := q.survey.holding || q.hard.Lost
+		due := q.failed == nil && (urgent || q.lead == 0 || q.survey.requested)
+		q.survey.requested = false
+		if q.lead != 0 {
+			q.survey.inUseSince = time.Time{}
+		}
+		progress := q.lead != 0
+		others, query := q.members.without(q.opts.RaftID), q.queryLocked()
+		q.mu.Unlock()
+		if due {
+			q.surveyOnce(others, query)
+		}
+		switch {
+		case !urgent:
+			pause = maxSurveyPause
+		case progress:
+			pause = minSurveyPause
+		default:
+			pause = min(pause+pause/8, maxSurveyPause/2)
+		}
+		if !sched.SleepUnless(q.stop, pause) {
+			return
+		}
+	}
+}
+
+// surveyOnce queries the other members in parallel and evaluates the responses as they arrive, so that an unreachable
+// member does not delay a decision that can be made without it.
+func (q *Quorum) surveyOnce(others members, query Query) {
+	// The buffer lets the remaining queries finish after an early return. Close waits for them.
+	arrivals := make(chan response, len(others))
+	for _, m := range others {
+		q.running.Go(func() {
+			state, err := q.opts.Peers.Query(m.RaftID, query)
+			arrivals <- response{m, state, err}
+		})
+	}
+	var responses []response
+	for waiting := len(others); waiting > 0; waiting-- {
+		r := <-arrivals
+		if r.err == nil && r.NodeID == r.member.NodeID { // a different node ID means that the address is wrong
+			responses = append(responses, r)
+		}
+		leader := uint64(0)
+		_ = q.drive(func() error { // nothing to do if the quorum has stopped
+			leader = q.evaluateLocked(responses, waiting == 1)
+			return nil
+		})
+		if leader != 0 {
+			q.requestRejoin(leader)
+			return
+		}
+	}
+}
+
+// evaluateLocked acts on the responses received so far; complete means that no more will arrive. It returns the raft ID
+// of the active controller if that controller has responded and shares this history, and 0 otherwise.
+func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uint64) {
+	var t surveyResult
+	for _, r := range responses {
+		err := q.compareLocked(&r.PeerState)
+		switch {
+		case errors.Is(err, ErrSuperseded):
+			q.failLocked(err)
+			return 0
+		case err != nil && q.lead == 0 && q.isOwnLeaderLocked(&r.PeerState):
+			q.failLocked(fmt.Errorf("%w, or this controller's log is outdated: %w", ErrMajorityLost, err))
+			return 0
+		case err == nil && r.Active:
+			q.followLocked(&r.PeerState)
+			return r.member.RaftID
+		case r.member.Learner:
+		case err != nil:
+			t.diverged, t.reason = append(t.diverged, r.member.NodeID), err
+		case r.Rejoining:
+			t.lost = append(t.lost, r.member.NodeID)
+		case q.agreesLocked(&r):
+			t.agreeing = append(t.agreeing, r)
+		}
+	}
+	if q.lead != 0 {
+		return 0
+	}
+	if complete { // the leader may be the process with this node ID
+		q.checkDuplicateLocked(slices.ContainsFunc(t.agreeing, func(r response) bool { return r.InUse }))
+	}
+	for _, r := range t.agreeing {
+		q.checkOwnLogLocked(&r.PeerState)
+	}
+	majority := q.members.voters()/2 + 1
+	switch empty := q.table.lastIndex() == 0; {
+	case empty && len(t.diverged) > 0 && complete:
+		q.failLocked(t.reason)
+	case q.members.voters()-len(t.diverged) < majority:
+		q.failLocked(fmt.Errorf("%w, because controllers %v have a different log: %w", ErrMajorityLost, t.diverged, t.reason))
+	case !q.mayVoteLocked():
+		q.logWaitLocked("Waiting for the other voters to elect a leader, because this controller's metadata log is incomplete")
+	case !empty && q.members.voters()-len(t.diverged)-len(t.lost) < majority:
+		q.failLocked(fmt.Errorf("%w: controllers %v have started with empty or outdated disks", ErrMajorityLost, append(t.lost, t.diverged...)))
+	case q.isFreshLocked():
+		if complete {
+			q.evaluateFreshLocked(responses, t)
+		}
+	case len(t.agreeing)+1 >= majority:
+		q.survey.unverified = false
+		if complete {
+			q.releaseInTurnLocked(t)
+		}
+	}
+	return 0
+}
+
+// isOwnLeaderLocked reports whether peer leads a quorum of this cluster that includes this node and has not been
+// superseded by a recovery.
+func (q *Quorum) isOwnLeaderLocked(peer *PeerState) bool {
+	return peer.Active && peer.ClusterID == q.opts.ClusterID && peer.Member(q.opts.NodeID) != nil &&
+		peer.Mode.Recoveries == q.mode.Recoveries
+}
+
+// isFreshLocked reports whether this controller has never taken part in an election, as far as its disk shows.
+func (q *Quorum) isFreshLocked() bool { return q.hard.Term == 0 && !q.hard.Lost }
+
+// agreesLocked reports whether a voter that shares this history counts toward a majority.
+func (q *Quorum) agreesLocked(r *response) bool {
+	if r.LastIndex == 0 && !slices.Equal(NodeIDs(r.Members), NodeIDs(q.members)) {
+		q.logWaitLocked(fmt.Sprintf("Controller %d is configured with the voters %v, but this controller with %v; use the same list on all "+
+			"nodes",
+			r.NodeID, NodeIDs(r.Members), NodeIDs(q.members)))
+		return false
+	}
+	wiped := r.Term == 0 && q.table.lastIndex() > 0 && !q.directoryLocked(r.member.RaftID).IsZero()
+	return !wiped && r.LastIndex >= q.hard.Replicated
+}
+
+// checkOwnLogLocked starts the rejoin procedure if a peer's state shows that this controller has lost entries.
+func (q *Quorum) checkOwnLogLocked(peer *PeerState) {
+	if q.hard.Lost || peer.LastIndex == 0 {
+		return
+	}
+	me := peer.Member(q.opts.NodeID)
+	switch fresh := q.isFreshLocked() && q.survey.unverified; {
+	case fresh && !q.checkVoterSetLocked(peer):
+	case fresh && !peer.NeverContacted(q.opts.NodeID):
+		q.handleLostEntriesLocked("the cluster has a metadata log but this disk has none")
+	case me == nil || me.Learner:
+	case peer.Replicated > q.table.lastIndex():
+		q.handleShortLogLocked("its metadata log is shorter than it was before, for example after a restore from a backup")
+	}
+}
+
+// checkVoterSetLocked stops a controller without a log if the quorum's voters differ from the configured ones. It
+// reports whether the controller may continue.
+func (q *Quorum) checkVoterSetLocked(peer *PeerState) bool {
+	if err := q.compareVotersLocked(peer); err != nil {
+		q.failLocked(err)
+	}
+	return q.failed == nil
+}
+
+// compareVotersLocked returns ErrOtherVoters if this node has no log and peer's voters differ from the configured ones.
+func (q *Quorum) compareVotersLocked(peer *PeerState) error {
+	remote, local := NodeIDs(peer.Members), NodeIDs(q.opts.Voters)
+	if !q.opts.Static || len(local) == 0 || q.table.lastIndex() > 0 || slices.Equal(remote, local) {
+		return nil
+	}
+	return fmt.Errorf("%w: controller %d has the voters %v, but this node is configured with "+
+		"%v", ErrOtherVoters, peer.NodeID, remote, local)
+}
+
+// followLocked acts on the state of the active controller.
+func (q *Quorum) followLocked(leader *PeerState) {
+	if q.lead != 0 || !q.checkVoterSetLocked(leader) {
+		return
+	}
+	q.checkDuplicateLocked(leader.InUse)
+	if q.failed != nil {
+		return
+	}
+	me := leader.Member(q.opts.NodeID)
+	switch incomplete := q.hard.Lost || q.isFreshLocked() && q.survey.unverified; {
+	case leader.Term < q.hard.Term && !incomplete:
+		q.checkOwnLogLocked(leader)
+	case me == nil || me.RaftID != q.opts.RaftID:
+		if incomplete {
+			q.failLocked(ErrNotMember)
+		}
+	case me.Vacant() || !me.DirectoryID.IsZero() && me.DirectoryID != q.opts.DirectoryID:
+		q.handleLostEntriesLocked("its node ID is registered in the quorum with a different directory ID")
+	default:
+		q.checkOwnLogLocked(leader)
+	}
+	q.survey.unverified, q.survey.holding = false, false
+}
+
+// checkDuplicateLocked stops this leaderless controller if peers keep receiving messages from another process with its
+// node ID.
+func (q *Quorum) checkDuplicateLocked(inUse bool) {
+	switch now, since := q.opts.Clock.Now(), &q.survey.inUseSince; {
+	case !inUse:
+		*since = time.Time{}
+	case since.IsZero():
+		*since = now
+	case now.Sub(*since) >= duplicateAfter*q.opts.electionTimeout():
+		q.failLocked(ErrDuplicateNode)
+	}
+}
+
+// evaluateFreshLocked decides whether a controller that has never voted may do so.
+func (q *Quorum) evaluateFreshLocked(responses []response, t surveyResult) {
+	voters := q.members.voters()
+	begun := slices.ContainsFunc(t.agreeing, func(r response) bool { return r.Term > 0 || r.LastIndex > 0 })
+	switch {
+	case q.failed != nil || len(t.agreeing)+1 <= voters/2:
+	case begun:
+		q.survey.unverified = false // this controller starts elections only after it has learned the current term
+	case len(t.lost) > 0:
+	case len(t.agreeing)+1 == voters:
+		q.survey.unverified = false
+		q.releaseInTurnLocked(t)
+	case q.opts.AwaitAllVoters:
+		missing := slices.DeleteFunc(NodeIDs(q.members), func(id int32) bool {
+			return id == q.opts.NodeID || slices.ContainsFunc(t.agreeing, func(r response) bool { return r.NodeID == id })
+		})
+		q.logWaitLocked(fmt.Sprintf("This node has no metadata log and is waiting for the controllers %v, which may have one. If the "+
+			"cluster has run before, mount this node's volume and restart it. If the cluster is new, start all voters, or set "+
+			"controller.quorum.first.start.voters=majority on the running ones for the first start", missing))
+	case q.opts.Clock.Now().Sub(q.survey.began) >= firstStartTimeout &&
+		!slices.ContainsFunc(t.agreeing, func(r response) bool { return r.member.RaftID < q.opts.RaftID }):
+		q.log.Warn("Creating a new metadata log although some voters are unreachable", "responding", len(responses)+1, "voters", voters)
+		// Skip ahead by stepping a message with a higher term, which raft adopts. The missing voters may have a log
+		// whose terms must not be reused.
+		q.stepLocked(&raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(t.agreeing[0].member.RaftID), To: new(q.opts.RaftID),
+			Term: new(skipTerms(0, 1000)), Reject: new(true)})
+		q.survey.unverified, q.survey.holding = false, false
+		q.campaignAfterLocked(0)
+	}
+}
+
+// releaseInTurnLocked allows this controller to start an election, with a delay that gives precedence to voters with an
+// equal log and a lower raft ID. It first waits a limited time for missing voters and for any voter with a newer log,
+// so that uncommitted entries are preserved.
+func (q *Quorum) releaseInTurnLocked(t surveyResult) {
+	if !q.survey.holding {
+		return
+	}
+	last := q.table.at(q.table.lastIndex())
+	waited, before := q.opts.Clock.Now().Sub(q.survey.began), 0
+	for _, r := range t.agreeing {
+		remote := position{index: r.LastIndex, term: uint64(r.LastEpoch)}
+		switch {
+		case isNewer(remote, last) && waited < newerVoterTimeout:
+			return
+		case !isNewer(last, remote) && r.member.RaftID < q.opts.RaftID:
+			before++
+		}
+	}
+	if len(t.agreeing)+len(t.lost)+len(t.diverged)+1 < q.members.voters() {
+		if waited < missingVoterTimeout {
+			return
+		}
+		q.log.Warn("Starting an election although some voters are unreachable", "waited", waited.Round(time.Millisecond))
+	}
+	q.survey.holding = false
+	q.campaignAfterLocked(time.Duration(before) * rankPause)
+}
+
+// isNewer reports whether a log that ends at a is more up to date than one that ends at b, by raft's rules.
+func isNewer(a, b position) bool { return a.term > b.term || a.term == b.term && a.index > b.index }
+
+func (q *Quorum) campaignAfterLocked(d time.Duration) {
+	if q.state != raft.StateLeader {
+		q.effects.calls = append(q.effects.calls, call{done: func(error) { q.campaignAfter(d, deadLeaderAttempts) }})
+	}
+}
+
+// logWaitLocked logs why this controller is waiting, at most once per waitLogInterval.
+func (q *Quorum) logWaitLocked(message string) {
+	if now := q.opts.Clock.Now(); now.Sub(q.survey.logged) >= waitLogInterval {
+		q.survey.logged = now
+		q.log.Warn(message)
+	}
+}

@@ -1,0 +1,220 @@
+package quorum
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/peer"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"go.etcd.io/raft/v3/raftpb"
+)
+
+// NetworkOptions configures a Network. All fields except Dead, Name, Unreachable, Envelope,
+// Rejected and Logger are required.
+type NetworkOptions struct {
+	Peer        peer.Options
+	ClusterID   string
+	NodeID      int32
+	DirectoryID wire.UUID
+	MaxLevel    int16 // see Envelope
+	// Address returns a controller's address, or false if it is unknown.
+	Address func(raftID uint64) (string, bool)
+	// Dead is called when a controller's process has exited: its connection was closed and two further dials were
+	// refused.
+	Dead func(raftID uint64)
+	// Name returns a controller's node ID for log messages.
+	Name func(raftID uint64) string
+	// Unreachable is called when messages to a controller may have been lost.
+	Unreachable func(raftID uint64)
+	// Envelope returns the Envelope to send with messages to a controller.
+	Envelope func(raftID uint64) Envelope
+	// Rejected is called when a controller has rejected messages.
+	Rejected func()
+	// RetryBackoff is the initial delay after a failed dial. Zero means the default.
+	RetryBackoff time.Duration
+	Logger       *slog.Logger
+}
+
+// Network is a Transport that connects to the controller listeners. Raft messages use a private API, and snapshots use
+// FetchSnapshot (KIP-630).
+type Network struct {
+	o        NetworkOptions
+	stop     chan struct{}
+	running  sync.WaitGroup
+	querying sync.Map // raft IDs with a query in progress
+
+	mu                    sync.Mutex
+	closed, queriesClosed bool
+	senders               map[lane]*sender
+	fetches               map[uint64]*peer.Conn
+	queries               map[uint64]*peer.Conn
+}
+
+// NewNetwork returns a Network without connections.
+func NewNetwork(o NetworkOptions) *Network {
+	if o.Logger == nil {
+		o.Logger = slog.New(slog.DiscardHandler)
+	}
+	if o.RetryBackoff == 0 {
+		o.RetryBackoff = minRedial
+	}
+	if o.Dead == nil {
+		o.Dead = func(uint64) {}
+	}
+	if o.Name == nil {
+		o.Name = nameOf
+	}
+	if o.Unreachable == nil {
+		o.Unreachable = func(uint64) {}
+	}
+	if o.Envelope == nil {
+		o.Envelope = func(uint64) Envelope { return Envelope{} }
+	}
+	if o.Rejected == nil {
+		o.Rejected = func() {}
+	}
+	return &Network{
+		o: o, stop: make(chan struct{}),
+		senders: make(map[lane]*sender), fetches: make(map[uint64]*peer.Conn), queries: make(map[uint64]*peer.Conn),
+	}
+}
+
+// Send implements Transport.
+func (w *Network) Send(msgs []*raftpb.Message) {
+	for _, m := range msgs {
+		if s := w.sender(laneOf(m)); s != nil {
+			s.push(m)
+		}
+	}
+}
+
+// lane identifies one of the two connections to a controller. Messages with entries use a separate connection, so that
+// large appends on a slow link do not delay heartbeats and responses, which would cause an election.
+type lane struct {
+	to   uint64
+	bulk bool
+}
+
+func laneOf(m *raftpb.Message) lane { return lane{m.GetTo(), m.GetType() == raftpb.MsgApp} }
+
+// sender returns the sender of a lane and starts it if needed.
+func (w *Network) sender(l lane) *sender {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.closed {
+		return nil
+	}
+	s := w.senders[l]
+	if s == nil {
+		s = &sender{net: w, to: l.to, wake: make(chan struct{}, 1)}
+		w.senders[l] = s
+		w.running.Add(1)
+		go s.run()
+	}
+	return s
+}
+
+// FetchSnapshot implements Transport.
+func (w *Network) FetchSnapshot(from uint64, id SnapshotID, position int64, maxBytes int) ([]byte, int64, error) {
+	conn, err := w.conn(w.fetches, from, true)
+	if err != nil {
+		return nil, 0, err
+	}
+	return RequestSnapshot(conn, w.o.ClusterID, w.o.NodeID, id, position, maxBytes)
+}
+
+var errQueryPending = errors.New("the previous query is still in progress")
+
+// Query implements Peers. It uses a dedicated connection, so that a snapshot transfer cannot delay it.
+func (w *Network) Query(raftID uint64, query Query) (PeerState, error) {
+	conn, err := w.conn(w.queries, raftID, false) // no version negotiation: an unformatted voter only serves queries
+	if err != nil {
+		return PeerState{}, err
+	}
+	// A survey does not wait for slow members, so allow only one query at a time. Concurrent queries would accumulate
+	// and share the connection's buffer.
+	if _, busy := w.querying.LoadOrStore(raftID, true); busy {
+		return PeerState{}, errQueryPending
+	}
+	defer w.querying.Delete(raftID)
+	return QueryPeer(conn, w.o.NodeID, w.o.DirectoryID, query)
+}
+
+// conn returns the connection to a controller in conns, and creates it if needed.
+func (w *Network) conn(conns map[uint64]*peer.Conn, from uint64, negotiate bool) (*peer.Conn, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.closed || w.queriesClosed {
+		return nil, ErrClosed
+	}
+	conn := conns[from]
+	if conn == nil {
+		o := w.o.Peer
+		o.Negotiate = o.Negotiate && negotiate
+		conn = peer.NewConn(o, func() (string, bool) { return w.o.Address(from) })
+		conns[from] = conn
+	}
+	return conn, nil
+}
+
+// Close closes all connections and waits for the goroutines.
+func (w *Network) Close() {
+	w.mu.Lock()
+	if w.closed {
+		w.mu.Unlock()
+		return
+	}
+	w.closed = true
+	close(w.stop)
+	for _, conn := range w.fetches {
+		_ = conn.Close() // the error is ignored because no data can be lost
+	}
+	w.mu.Unlock()
+	w.CloseQueries()
+	w.running.Wait()
+}
+
+// CloseQueries implements Peers.
+func (w *Network) CloseQueries() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.queriesClosed = true
+	for _, conn := range w.queries {
+		_ = conn.Close() // the error is ignored because no data can be lost
+	}
+}
+
+// fetchSnapshotVersion is the FetchSnapshot version used between nodes of this release.
+const fetchSnapshotVersion = 1
+
+// RequestSnapshot reads a part of another node's snapshot file. The part is valid until the
+// next request on conn.
+func RequestSnapshot(conn *peer.Conn, clusterID string, nodeID int32, id SnapshotID, position int64, maxBytes int) ([]byte, int64, error) {
+	req := &wire.FetchSnapshotRequest{ClusterId: &clusterID, ReplicaId: nodeID, MaxBytes: int32(maxBytes)}
+	part := wire.FetchSnapshotRequestPartitionSnapshot{Position: position, CurrentLeaderEpoch: -1}
+	part.SnapshotId = wire.FetchSnapshotRequestSnapshotId{EndOffset: id.EndOffset, Epoch: id.Epoch}
+	req.Topics = []wire.FetchSnapshotRequestTopicSnapshot{{
+		Name: metadataTopic, Partitions: []wire.FetchSnapshotRequestPartitionSnapshot{part},
+	}}
+	var resp wire.FetchSnapshotResponse
+	if err := conn.RoundTrip(req, fetchSnapshotVersion, &resp); err != nil {
+		return nil, 0, err
+	}
+	if resp.ErrorCode != wire.None {
+		return nil, 0, fmt.Errorf("failed to fetch a metadata snapshot: %w", resp.ErrorCode)
+	}
+	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
+		return nil, 0, fmt.Errorf("failed to fetch a metadata snapshot: %w", errMessage)
+	}
+	p := &resp.Topics[0].Partitions[0]
+	if p.ErrorCode != wire.None {
+		return nil, 0, fmt.Errorf("failed to fetch a metadata snapshot: %w", p.ErrorCode)
+	}
+	return p.UnalignedRecords, p.Size, nil
+}
+
+// metadataTopic is the topic name of the metadata log.
+const metadataTopic = "__cluster_metadata"

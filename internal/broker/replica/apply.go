@@ -1,0 +1,292 @@
+package replica
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
+)
+
+// Apply updates the set to a new metadata image, given its delta. It must be called from a single goroutine with every
+// image, in order, starting with one that contains this process's registration. A replica whose log cannot be opened
+// never becomes the leader, and requests for it fail with a storage error.
+func (s *Set) Apply(img *metadata.Image, d *metadata.Delta) {
+	for _, p := range s.apply(img, d) {
+		p.ResumeRecovery()
+	}
+}
+
+// apply implements Apply, and returns the partitions that need a recovery from remote storage.
+func (s *Set) apply(img *metadata.Image, d *metadata.Delta) (recovering []*Partition) {
+	s.applyMu.Lock()
+	defer s.applyMu.Unlock()
+	if s.closed {
+		return nil
+	}
+	if s.o.BeforeApply != nil {
+		s.o.BeforeApply(img)
+	}
+	s.first = s.image.Swap(img) == nil
+	// Deletions precede creations, because a topic that is recreated in the same delta has the same directory names.
+	for _, t := range d.DeletedTopics {
+		s.drop(t)
+	}
+	s.deleteLogs()
+	repointed := s.applyPointers(img, d.RemoteLogs)
+	if s.configs.outdated(d) {
+		s.configs.reset()
+		s.reconfigureAll(img)
+	} else {
+		for _, r := range d.Configs {
+			if r.Type == topicResource {
+				s.reconfigure(img, r.Name)
+			}
+		}
+	}
+	for _, id := range slices.Concat(d.RestoredTopics, d.MirrorTopics) {
+		if t := img.TopicByID(id); t != nil {
+			s.reconfigure(img, t.Name)
+		}
+	}
+	for _, t := range d.CreatedTopics {
+		s.update(img, t, allPartitions(t))
+	}
+	for _, c := range d.ChangedTopics {
+		s.update(img, c.New, c.Partitions)
+	}
+	s.deleteLogs()
+	for _, p := range repointed {
+		if !p.Gone() {
+			p.followPointer()
+		}
+	}
+	// Pruning after all assignments keeps the connection and session of a fetcher that loses some partitions and gains others.
+	s.fetchers.prune()
+	if len(d.Brokers) > 0 && s.o.AlterPartition != nil {
+		s.All((*Partition).reviewFollowers) // the set of brokers eligible for the ISR may have changed
+	}
+	recovering, s.recovering = s.recovering, nil
+	return recovering
+}
+
+// Config resource types.
+const (
+	topicResource  = 2
+	brokerResource = 4
+)
+
+func allPartitions(t *metadata.Topic) []int32 {
+	numbers := make([]int32, t.PartitionCount())
+	for i := range numbers {
+		numbers[i] = int32(i)
+	}
+	return numbers
+}
+
+// update applies the metadata of the given partitions of a topic. Partitions that are not assigned to this broker are
+// ignored or, if they have a local replica, removed.
+func (s *Set) update(img *metadata.Image, t *metadata.Topic, numbers []int32) {
+	topic := s.TopicByID(t.ID)
+	var parts []*Partition
+	if topic != nil {
+		parts = slices.Clone(*topic.parts.Load())
+	}
+	settings := s.configs.of(s, img, t.Name)
+	var local, leaving []*Partition
+	for _, number := range numbers {
+		mp := t.Partition(number)
+		assigned := mp != nil && slices.Contains(mp.Replicas, s.o.BrokerID)
+		have := int(number) < len(parts) && parts[number] != nil
+		if assigned && have && s.retireForReopening(parts[number]) {
+			have = false
+		}
+		switch {
+		case assigned && !have:
+			if topic == nil {
+				topic = &Topic{Name: t.Name, ID: t.ID, Internal: IsInternal(t.Name), set: s, counts: s.o.Metrics.Get(t.Name)}
+			}
+			parts = growTo(parts, int(number)+1)
+			parts[number] = s.open(topic, number, mp, settings)
+			local = append(local, parts[number])
+		case assigned:
+			local = append(local, parts[number])
+		case have:
+			leaving = append(leaving, parts[number])
+			parts[number] = nil
+		}
+	}
+	// Roles are set before a new replica is published, so that its first request is not rejected, and before fetchers.assign,
+	// which reads them.
+	for _, p := range local {
+		p.setRole(t.Partition(p.number), settings)
+	}
+	if topic != nil {
+		s.publish(topic, parts)
+	}
+	for _, p := range local {
+		s.fetchers.assign(p)
+	}
+	for _, p := range leaving {
+		s.removeReplica(p)
+	}
+}
+
+// retireForReopening retires p without deleting its files if its log must be reopened: either the log was rebuilt, or
+// it is corrupt and no longer the only copy. It reports whether p was retired.
+func (s *Set) retireForReopening(p *Partition) bool {
+	if !p.Gone() && !(p.unopenable && s.hasOtherEligibleLeader(p)) {
+		return false
+	}
+	p.removed.Store(true)
+	p.endRole(ErrNotLeader, nil)
+	s.fetchers.assign(p)
+	return true
+}
+
+func growTo(parts []*Partition, n int) []*Partition {
+	for len(parts) < n {
+		parts = append(parts, nil)
+	}
+	return parts
+}
+
+// publish makes the topic's partitions visible, or removes the topic if it has no local partitions left.
+func (s *Set) publish(t *Topic, parts []*Partition) {
+	t.parts.Store(&parts)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !slices.ContainsFunc(parts, func(p *Partition) bool { return p != nil }) {
+		s.removeLocked(t)
+		return
+	}
+	s.byName[t.Name], s.byID[t.ID] = t, t
+}
+
+// removeLocked removes a topic. A newer topic with the same name is unaffected.
+func (s *Set) removeLocked(t *Topic) {
+	delete(s.byID, t.ID)
+	if s.byName[t.Name] == t {
+		delete(s.byName, t.Name)
+		s.o.Metrics.Remove(t.Name)
+	}
+}
+
+// drop removes a deleted topic.
+func (s *Set) drop(t *metadata.Topic) {
+	topic := s.TopicByID(t.ID)
+	if topic == nil {
+		return
+	}
+	s.mu.Lock()
+	s.removeLocked(topic)
+	s.mu.Unlock()
+	for _, p := range *topic.parts.Load() {
+		if p != nil {
+			s.removeReplica(p)
+		}
+	}
+}
+
+// removeReplica removes a replica from this broker. It notifies all waiting requests, and leaves the files to deleteLogs.
+func (s *Set) removeReplica(p *Partition) {
+	// removed is set first, so that the fetches that endRole wakes look the partition up again.
+	p.removed.Store(true)
+	p.endRole(ErrUnknownPartition, nil)
+	s.fetchers.assign(p)
+	s.deletions = append(s.deletions, logdir.Deletion{TopicPartition: p.id(), TopicID: p.topic.ID})
+}
+
+// deleteLogs deletes the logs of the removed replicas together, so that later metadata does not wait for a sync for each.
+func (s *Set) deleteLogs() {
+	if len(s.deletions) == 0 {
+		return
+	}
+	if err := s.o.Logs.DeleteAll(s.deletions); err != nil {
+		s.log.Error("Failed to delete replicas", "partitions", len(s.deletions), "err", err)
+	}
+	s.deletions = nil
+}
+
+// dirAssignment returns the directory assignment of this broker's replica. The first image reflects the state before this
+// process started, so a replica that it lists as in sync must already have a log.
+func (s *Set) dirAssignment(mp *metadata.Partition) logdir.DirAssignment {
+	me := s.o.BrokerID
+	counts := mp.Leader == me || slices.Contains(mp.ISR, me) || slices.Contains(mp.ELR, me)
+	return logdir.DirAssignment{Dir: mp.Directory(me), MayHaveData: s.first && counts, OnlyReplica: s.first && len(mp.Replicas) == 1}
+}
+
+// open creates the replica and opens its log. If the log is damaged and another replica has the data, open keeps the
+// intact prefix and the rest is fetched again. This is safe because the broker has not registered with a clean
+// shutdown, so the replica is not in the ISR.
+func (s *Set) open(t *Topic, number int32, mp *metadata.Partition, settings *topicConfig) *Partition {
+	p := &Partition{topic: t, number: number}
+	p.watermark.Store(unknownOffset)
+	home := s.dirAssignment(mp)
+	log, err := s.o.Logs.Create(p.id(), t.ID, home, &settings.log)
+	if errors.Is(err, commitlog.ErrCorrupt) {
+		log, err = s.salvage(p, home, settings, err)
+	}
+	if p.unopenable {
+		s.logUnopenable(p, err)
+		return p
+	}
+	if err != nil {
+		s.log.Error("Failed to open replica log", "topic", t.Name, "partition", number, "err", err)
+		return p
+	}
+	log.SetConfig(&settings.log) // the log may have been opened with an older config
+	p.log = log
+	p.applyPointer(s.image.Load())
+	_ = p.report(log.RecheckCorrupt()) // before the replica reports itself as intact
+	return p
+}
+
+// checkpointed returns the checkpointed high watermark of p, or unknownOffset.
+func (s *Set) checkpointed(p *Partition) int64 {
+	if hw, ok := s.o.Logs.HighWatermark(p.id()); ok {
+		return hw
+	}
+	return unknownOffset
+}
+
+// reconfigureAll updates the config of every log after a default has changed.
+func (s *Set) reconfigureAll(img *metadata.Image) {
+	s.mu.RLock()
+	names := slices.Collect(maps.Keys(s.byName))
+	s.mu.RUnlock()
+	for _, name := range names {
+		s.reconfigure(img, name)
+	}
+}
+
+// reconfigure updates the settings of a topic's logs.
+func (s *Set) reconfigure(img *metadata.Image, name string) {
+	topic, t := s.TopicByName([]byte(name)), img.TopicByName(name)
+	if topic == nil || t == nil || t.ID != topic.ID {
+		return
+	}
+	settings := s.configs.of(s, img, name)
+	for _, p := range *topic.parts.Load() {
+		if p == nil || p.log == nil {
+			continue
+		}
+		p.log.SetConfig(&settings.log)
+		if mp := t.Partition(p.number); mp != nil {
+			p.setRole(mp, settings)
+		}
+	}
+}
+
+// UnderMinISR reports whether a partition of the topic has too few in-sync replicas to commit records. This broker need not have it.
+func (s *Set) UnderMinISR(img *metadata.Image, topic string, mp *metadata.Partition) bool {
+	return len(mp.ISR) < len(mp.Replicas) && len(mp.ISR) < minISR(new(s.o.Settings(img, topic)), len(mp.Replicas))
+}
+
+// minISR returns the effective min.insync.replicas: at most the number of replicas (KIP-966).
+func minISR(settings *config.TopicSettings, replicas int) int {
+	return min(int(settings.MinInsyncReplicas), replicas)
+}

@@ -1,0 +1,203 @@
+package replica
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// ReportCorrupt handles corruption that the scrubber or the cleaner has found in the log of a partition.
+func (s *Set) ReportCorrupt(tp commitlog.TopicPartition, err error) {
+	if p := s.partitionOf(tp); p != nil && p.log != nil {
+		p.recordCorrupt(err)
+	}
+}
+
+// CorruptReplicas returns the number of replicas on this broker that are known to be corrupt.
+func (s *Set) CorruptReplicas() (n int) {
+	s.All(func(p *Partition) {
+		if p.unopenable || p.log != nil && p.log.Corrupt() {
+			n++
+		}
+	})
+	return n
+}
+
+// recordCorrupt logs and counts a corrupt segment, once, and starts the repair: a leader transfers leadership to an
+// intact replica, and a follower rebuilds its log.
+func (p *Partition) recordCorrupt(err error) {
+	if !p.log.MarkCorrupt(err) {
+		return
+	}
+	if p.skipDeletedSegments() || p.evictDamaged(err) {
+		p.recordCorrupt(p.log.Corruption()) // there may be other damage
+		return
+	}
+	s := p.topic.set
+	s.o.ReplicaMetrics.Corruptions.Inc()
+	if !p.log.Loaded() {
+		s.logUnopenable(p, err)
+		return
+	}
+	s.log.Error("Found corrupt or missing data in a log; check the disk. The log will be repaired if an intact in-sync replica exists. "+
+		"Otherwise fetches of that data fail with CORRUPT_MESSAGE, and nothing is deleted: "+acceptLossAdvice,
+		"topic", p.topic.Name, "partition", p.number, "err", err)
+	p.reviewISR()
+	p.wakeFetcher()
+}
+
+// wakeFetcher makes a follower check whether it has to rebuild its log.
+func (p *Partition) wakeFetcher() {
+	if f := p.fetcher.Load(); f != nil {
+		f.send(fetcherCommand{p: p, recheck: true})
+	}
+}
+
+// load loads the log and records any corruption that it finds.
+func (p *Partition) load() error {
+	err := p.log.Load()
+	if err != nil {
+		return p.report(err)
+	}
+	_ = p.report(p.log.RecheckCorrupt()) // the intact part of the log remains usable
+	return nil
+}
+
+// readError reports a read error and returns the error to send to the client. Java consumers treat CORRUPT_MESSAGE as
+// fatal, so they get a retriable error as long as another replica can take over.
+func (p *Partition) readError(err error) error {
+	if !errors.Is(p.report(err), commitlog.ErrCorrupt) {
+		return err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	l := p.lead.Load()
+	if l == nil {
+		return ErrNotLeader
+	}
+	for i := range p.remotes {
+		if r := &p.remotes[i]; p.mayResign() && slices.Contains(l.isr, r.id) && r.intact() {
+			return ErrNotLeader
+		}
+	}
+	return ErrCorrupt
+}
+
+// spotCheckMs is the minimum interval between spot checks of a partition. Consumers and followers are tracked
+// separately.
+const spotCheckMs = 1000
+
+// spotCheck verifies the records of a read, at most once per spotCheckMs, and returns false if they are corrupt. The
+// caller must then repeat the read, which returns the batches before the corrupt one or an error.
+//
+// Records are normally sent from the file to the socket without verification. A client that receives a corrupt batch
+// fetches the same offset again, so it is sufficient to check non-sequential reads.
+func (p *Partition) spotCheck(records *commitlog.Slice, follower bool) (intact bool) {
+	due := &p.consumerCheckMs
+	if follower {
+		due = &p.followerCheckMs
+	}
+	nowMs, dueMs := p.topic.set.monotonicMs(), due.Load()
+	if nowMs < dueMs || !due.CompareAndSwap(dueMs, nowMs+spotCheckMs) {
+		return true
+	}
+	if err := p.report(p.log.VerifySlice(records)); err != nil {
+		records.Release()
+		return false
+	}
+	return true
+}
+
+// Read returns whole batches for a client, from the batch that contains offset up to the exclusive offset end. It
+// returns at least one batch, and otherwise at most maxBytes. If committedOnly is set, it also returns their aborted
+// transactions. A corrupt batch yields ErrNotLeader or ErrCorrupt, and a remote one may yield ErrDownloading or
+// ErrRemoteStorage. Other errors come from the log.
+func (p *Partition) Read(offset int64, maxBytes int, end int64, committedOnly bool) (commitlog.Slice, []commitlog.AbortedTxn, error) {
+	q := clientRead{offset: offset, end: end, maxBytes: maxBytes, minOne: true, committedOnly: committedOnly}
+	if p.log.Tiered() && offset < p.log.LocalStartOffset() {
+		q.maxBytes = min(maxBytes, maxSharedRemoteRead)
+	}
+	return p.read(q)
+}
+
+// maxSharedRemoteRead limits the remote records that Read holds in memory. Share groups request the response limit, but
+// acquire only a few hundred records.
+const maxSharedRemoteRead = 1 << 20
+
+// clientRead holds the arguments of a read for a consumer.
+type clientRead struct {
+	offset, end   int64
+	maxBytes      int
+	minOne        bool
+	committedOnly bool
+	sequential    bool // the read starts where the client's previous read ended
+	// ready is called after ErrDownloading, when the read should be repeated. It must not block. If it is nil, the
+	// partition's watchers are notified.
+	ready func()
+}
+
+func (p *Partition) read(q clientRead) (records commitlog.Slice, aborted []commitlog.AbortedTxn, err error) {
+	if r := p.remote.Load(); r != nil && q.offset < r.EndOffset && p.log.LossAccepted() && q.offset >= p.log.StartOffset() {
+		return p.readRemote(q) // the local log may have a gap where the store has the records
+	}
+	if q.committedOnly {
+		records, aborted, err = p.log.ReadCommitted(q.offset, q.maxBytes, q.end, q.minOne)
+	} else {
+		records, err = p.log.Read(q.offset, q.maxBytes, q.end, q.minOne)
+	}
+	if err != nil {
+		if errors.Is(err, commitlog.ErrNotLocal) {
+			return p.readRemote(q)
+		}
+		r, corrupt := p.remote.Load(), errors.Is(err, commitlog.ErrCorrupt)
+		err = p.readError(err)
+		if corrupt && q.offset < p.log.StartOffset() {
+			return records, nil, ErrOffsetOutOfRange // see skipDeletedSegments
+		}
+		if corrupt && r != nil && q.offset < r.EndOffset {
+			return p.readRemote(q) // the uploaded copy was verified
+		}
+		return records, nil, err
+	}
+	if q.sequential || records.Len() == 0 || p.spotCheck(&records, false) {
+		return records, aborted, nil
+	}
+	q.sequential = true
+	return p.read(q)
+}
+
+func (p *Partition) mayResign() bool { return p.topic.set.o.AlterPartition != nil }
+
+// proposeResignationLocked proposes a new ISR that consists of the intact followers and excludes this leader, if the
+// leader's log is corrupt or its disk is full, and there are such followers. The controller then elects one of them.
+func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
+	// Another replica may have the records that an operator gave up. It gets one chance, so that leadership cannot circle.
+	offersLoss := p.log.LossAccepted() && (!p.lossOffered || p.lossOfferedIn == l.epoch)
+	corrupt := p.needsRebuild() || offersLoss
+	if !p.mayResign() || (!corrupt && p.admit(0)) {
+		return false
+	}
+	c := &isrChange{leaderEpoch: l.epoch, partitionEpoch: l.partitionEpoch, joining: noReplica, shrinks: true, resigns: true}
+	for i := range p.remotes {
+		r := &p.remotes[i]
+		switch {
+		case !slices.Contains(l.isr, r.id) || !r.intact():
+		case r.full() && !corrupt: // it could not accept writes either
+		case r.endOffset == unknownOffset:
+			return false // wait until the follower reports its condition in a fetch or leaves the ISR
+		case p.topic.set.eligible(r):
+			c.isr = append(c.isr, wire.AlterPartitionRequestBrokerState{BrokerId: r.id, BrokerEpoch: r.brokerEpoch})
+		}
+	}
+	// With fewer replicas than min.insync.replicas, writes would still fail, and this one would rejoin and be elected again.
+	if len(c.isr) == 0 || (!corrupt && len(c.isr) < l.minISR) {
+		return false
+	}
+	if offersLoss {
+		p.lossOffered, p.lossOfferedIn = true, l.epoch
+	}
+	p.pending = c
+	return true
+}

@@ -1,0 +1,110 @@
+package replica
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// A leader whose volume was rolled back looks intact to itself and to the controller. Only its followers can notice, when it
+// asks them to truncate committed records. See DESIGN.md.
+
+// disputeWaitMs is how long a follower delays such a truncation, so that it or another eligible replica can be elected.
+const disputeWaitMs = 15_000
+
+var errDisputed = errors.New("the leader lacks records that this replica has; waiting for an election")
+
+// protectCommitted returns nil once the log may be truncated to an offset below the high watermark. A leader that lacks committed
+// offsets is outdated, even if this replica has since deleted their records.
+func (f *fetcher) protectCommitted(fp *followedPartition, to int64) error {
+	p := fp.p
+	f.fire(fp, eventLeaderOutdated)
+	if fp.state == stateDisputing && f.s.monotonicMs() < fp.disputeEndMs && f.seekElection(fp) {
+		return errDisputed
+	}
+	f.fire(fp, eventDisputeEnded)
+	if p.log.LocalStartOffset() >= p.HighWatermark() {
+		return nil // no committed records are left to copy
+	}
+	if err := p.log.SaveTail(to, p.admit); err != nil {
+		return p.report(err)
+	}
+	f.s.log.Info("Copied the records that will be truncated to the partition directory; see docs/operate/corruption.md",
+		"topic", p.topic.Name, "partition", p.number, "offset", to)
+	return nil
+}
+
+// seekElection disputes the leader if this replica is eligible, and reports whether an election may yet save the records.
+func (f *fetcher) seekElection(fp *followedPartition) bool {
+	mp := f.s.metadataOf(fp.p)
+	if mp == nil || f.s.o.AlterPartition == nil {
+		return false
+	}
+	if !slices.Contains(slices.Concat(mp.ISR, mp.ELR), f.s.o.BrokerID) {
+		return len(mp.ELR) > 0 // joining the ISR would end the eligibility of those replicas
+	}
+	fp.p.proposeDispute(fp.role, mp.PartitionEpoch)
+	return true
+}
+
+// proposeDispute asks the controller to elect this follower. The request is dropped when the role changes.
+func (p *Partition) proposeDispute(role *followerRole, partitionEpoch int32) {
+	s := p.topic.set
+	s.isr.start()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.follow.Load() != role || p.pending != nil && !p.pending.withdrawn {
+		return
+	}
+	s.log.Warn("Requesting leadership, because the leader lacks committed records",
+		"topic", p.topic.Name, "partition", p.number, "broker", role.leader, "highWatermark", p.watermark.Load())
+	p.pending = &isrChange{leaderEpoch: role.epoch, partitionEpoch: partitionEpoch, joining: noReplica, resigns: true,
+		isr: []wire.AlterPartitionRequestBrokerState{{BrokerId: s.o.BrokerID, BrokerEpoch: s.o.BrokerEpoch()}}}
+	s.isr.enqueue(p)
+}
+
+// withdrawDispute stops the retries of a dispute. It stays pending, because an earlier attempt may still succeed.
+func (p *Partition) withdrawDispute(role *followerRole) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.follow.Load() == role && p.pending != nil {
+		p.pending.withdrawn = true
+	}
+}
+
+// disputedLeaderLocked returns the leader that this follower has disputed, or noReplica.
+func (p *Partition) disputedLeaderLocked() int32 {
+	if role := p.follow.Load(); role != nil && p.pending != nil {
+		return role.leader
+	}
+	return noReplica
+}
+
+// reviewFollowers is reviewISR for callers that may also advance the high watermark.
+//
+// A dispute removes the old leader from the ISR before that broker knows of it. As for one that stays in the ISR, the high watermark
+// waits until it has fetched, has been fenced, or has exceeded firstFetchTimeoutMs.
+func (p *Partition) reviewFollowers() {
+	s := p.topic.set
+	released := false
+	p.mu.Lock()
+	for i := range p.remotes {
+		r := &p.remotes[i]
+		if r.deposedMs == never {
+			continue
+		}
+		if b := s.image.Load().Broker(r.id); b == nil || b.Fenced || s.monotonicMs()-r.deposedMs > s.firstFetchTimeoutMs() {
+			r.deposedMs, released = never, true
+		}
+	}
+	// The high watermark also waits for a replica outside the ISR for as long as that may rejoin it.
+	watermark := p.watermark.Load()
+	behind := watermark != unknownOffset && watermark < p.seenEnd
+	p.mu.Unlock()
+	if released || behind {
+		p.advance()
+	}
+	p.settleConfirmations()
+	p.reviewISR()
+}

@@ -1,0 +1,155 @@
+package replica
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
+)
+
+func inFsyncLab(t *testing.T, fn func(t *testing.T, l *lab), ids ...int32) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) { fn(t, newLab(t, true, ids...)) })
+}
+
+// TestPowerFailureOfEveryBroker verifies that with log.durability=fsync, all acknowledged records survive a
+// cluster-wide power failure.
+func TestPowerFailureOfEveryBroker(t *testing.T) {
+	inFsyncLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 1, 2, 3)
+		var acked []string
+		for i := range 20 {
+			l.mustProduce(1, "t", fmt.Sprint(i))
+			acked = append(acked, fmt.Sprint(i))
+		}
+		l.stageOnly(1, "t", "not acknowledged")
+		for _, id := range []int32{1, 2, 3} {
+			l.kill(id)
+		}
+		for _, id := range []int32{3, 2, 1} {
+			l.restart(id, true)
+		}
+		l.awaitIdle("t")
+		got := l.values(l.state("t").Leader, "t")
+		if len(got) < len(acked) || !slices.Equal(got[:len(acked)], acked) {
+			t.Errorf("records after the failure: %v", got)
+		}
+	}, 1, 2, 3)
+}
+
+// TestWatermarkWaitsForDisks verifies that the high watermark also waits for the leader's sync, and that all replicas
+// sync in parallel.
+func TestWatermarkWaitsForDisks(t *testing.T) {
+	inFsyncLab(t, func(t *testing.T, l *lab) {
+		l.topic("one", 1)
+		l.topic("two", 1, 2)
+		time.Sleep(time.Second)
+		for _, topic := range []string{"one", "two"} {
+			begin := time.Now()
+			l.stageOnly(1, topic, "a")
+			if hw := l.part(1, topic).HighWatermark(); hw != 0 {
+				t.Errorf("%s: high watermark is %d before the sync", topic, hw)
+			}
+			if c := l.consume(1, topic, 12, "", -1, 0, 0); c.values != nil {
+				t.Errorf("%s: consumers see %v", topic, c.values)
+			}
+			l.mustProduce(1, topic, "b")
+			if d := time.Since(begin); d < diskTime || d > 3*diskTime {
+				t.Errorf("%s: acknowledged after %v", topic, d)
+			}
+		}
+		synctest.Wait()
+	}, 1, 2)
+}
+
+// TestFollowerWithoutFsync verifies that a follower that does not report its synced offset does not count toward
+// acknowledgments.
+func TestFollowerWithoutFsync(t *testing.T) {
+	inFsyncLab(t, func(t *testing.T, l *lab) {
+		b := l.brokers[2]
+		b.set.SetFlusher(nil)
+		l.topic("t", 1, 2)
+		l.stageOnly(1, "t", "a")
+		time.Sleep(5 * time.Second)
+		if hw := l.part(1, "t").HighWatermark(); hw != 0 {
+			t.Errorf("watermark %d", hw)
+		}
+		if end := l.part(2, "t").log.EndOffset(); end != 1 {
+			t.Errorf("the follower has %d records", end)
+		}
+	}, 1, 2)
+}
+
+// TestFsyncIsTurnedOnAndOff changes log.durability on one broker at a time while partitions are in use. The high
+// watermark must not regress, and records acknowledged after all brokers have enabled fsync must survive a cluster-wide
+// power failure.
+func TestFsyncIsTurnedOnAndOff(t *testing.T) {
+	ids := []int32{1, 2, 3}
+	synctest.Test(t, func(t *testing.T) {
+		l := newLab(t, false, ids...)
+		l.topic("t", 1, 2, 3)
+		l.topic("idle", 1, 2, 3)
+		l.mustProduce(1, "t", "a")
+		l.mustProduce(1, "idle", "a")
+		l.awaitIdle("t")
+		hw := l.part(1, "t").HighWatermark()
+		for _, fetcherCommand := range [][]int32{{1, 2, 3}, {3, 2, 1}} {
+			for _, id := range fetcherCommand {
+				l.brokers[id].set.SetFlusher(l.brokers[id].logs)
+				if now := l.part(1, "t").HighWatermark(); now < hw {
+					t.Fatalf("high watermark decreased from %d to %d", hw, now)
+				}
+			}
+			l.mustProduce(1, "t", "b") // waits for all replicas
+			l.mustProduce(1, "idle", "b")
+			for _, id := range ids {
+				log := l.part(id, "t").log
+				if durable, want := log.RecoveryPoint(), l.part(1, "t").HighWatermark(); durable < want {
+					t.Errorf("broker %d has %d on disk, but %d was acknowledged", id, durable, want)
+				}
+			}
+			for _, id := range fetcherCommand {
+				l.brokers[id].set.SetFlusher(nil)
+			}
+			l.mustProduce(1, "t", "c")
+			l.awaitIdle("t")
+			if now := l.part(1, "t").HighWatermark(); now <= hw {
+				t.Fatalf("high watermark is stuck at %d", now)
+			} else {
+				hw = now
+			}
+		}
+	})
+}
+
+// lateFlusher delays every sync by an hour.
+type lateFlusher struct{}
+
+func (lateFlusher) SyncSoon(_ *commitlog.Log, to logdir.Waiter) {
+	time.AfterFunc(time.Hour, func() { to.Synced(logdir.ErrOffline) })
+}
+
+// TestReportsBeforeFsyncIsTurnedOnCount verifies that when the leader enables fsync, it uses the synced offsets that
+// followers reported earlier, because they do not repeat an unchanged offset.
+func TestReportsBeforeFsyncIsTurnedOnCount(t *testing.T) {
+	inFsyncLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 1, 2, 3)
+		time.Sleep(time.Second)
+		leader := l.brokers[1]
+		leader.set.SetFlusher(lateFlusher{})
+		l.stageOnly(1, "t", "a")
+		time.Sleep(time.Second)
+		if hw := l.part(1, "t").HighWatermark(); hw != 0 {
+			t.Fatalf("high watermark is %d before the leader synced", hw)
+		}
+		leader.set.SetFlusher(leader.logs)
+		time.Sleep(time.Second)
+		if hw := l.part(1, "t").HighWatermark(); hw != 1 {
+			t.Errorf("watermark %d, want 1", hw)
+		}
+	}, 1, 2, 3)
+}

@@ -1,0 +1,54 @@
+package replica
+
+import (
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// Compaction, mirrors and repairs leave batches without records, which followers need but some clients cannot read. kafka-go panics at
+// two adjacent ones. If a response has nothing else, it goes back to offset 1, and KafkaJS repeats the same fetch for ever.
+
+// searchBytes is the size of each read in a search for the next records.
+const searchBytes = 64 << 10
+
+// readRecords is like p.read, but only the last batch may be empty. That batch comes alone only if no records follow before q.end, because
+// a consumer's position must still reach the end.
+func (f *Fetch) readRecords(p *Partition, q clientRead) (commitlog.Slice, []commitlog.AbortedTxn, error) {
+	records, aborted, err := p.read(q)
+	if err != nil || f.includesEmpty || !records.OmitEmptyBatches() {
+		return records, aborted, err
+	}
+	records.Release()
+	if q.offset, err = p.skipEmptyBatches(q); err != nil {
+		return commitlog.Slice{}, nil, err
+	}
+	records, aborted, err = p.read(q)
+	if err == nil && records.OmitEmptyBatches() && f.needsRecords {
+		records.Release()
+		return commitlog.Slice{}, nil, nil
+	}
+	return records, aborted, err
+}
+
+// skipEmptyBatches returns the first offset from q.offset on that is in a batch with records or, failing that, in the last batch.
+func (p *Partition) skipEmptyBatches(q clientRead) (int64, error) {
+	q.maxBytes, q.minOne, q.committedOnly = searchBytes, true, false
+	offset := q.offset
+	for noRecords := true; noRecords && q.offset < q.end; {
+		records, _, err := p.read(q)
+		if err != nil || records.Len() == 0 {
+			return offset, err
+		}
+		noRecords = records.OmitEmptyBatches()
+		offset, q.offset = max(offset, records.FirstOffset), records.NextOffset
+		records.Release()
+	}
+	return offset, nil
+}
+
+// needsRecords reports whether a request may come from kafka-go, for which it is better to wait before an empty batch at the end of the
+// log. The Java consumers of that version, whose position must reach the end, always ask for a session.
+func needsRecords(version int16, req *wire.FetchRequest) bool {
+	const kafkaGoVersion = 10
+	return version == kafkaGoVersion && req.SessionEpoch == finalSessionEpoch
+}

@@ -1,0 +1,298 @@
+package replica
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// replicaOf returns the replica ID of a fetch request: a broker ID for followers, and a negative value for consumers
+// and tools.
+func replicaOf(req *wire.FetchRequest) int32 {
+	if req.ReplicaState.ReplicaId != noReplica {
+		return req.ReplicaState.ReplicaId
+	}
+	return req.ReplicaId
+}
+
+// chooseFollowerPartitions creates a session for a follower's full fetch. The session is not cached if the follower did not
+// request one or is not a registered broker.
+func (f *Fetch) chooseFollowerPartitions(req *wire.FetchRequest, nowMs int64) {
+	s := f.set
+	delay := watermarkDelay
+	if s.o.Replication.RackAware {
+		delay = 0 // consumers wait for the followers' high watermarks
+	}
+	if req.SessionEpoch == initialSessionEpoch && f.img.Broker(f.replica) != nil {
+		f.session = s.sessions.createFollower(f.replica, f.brokerEpoch, delay, nowMs)
+	} else {
+		f.session = newFollowerSession(f.replica, f.brokerEpoch, delay)
+	}
+	for i := range req.Topics {
+		t := &req.Topics[i]
+		for j := range t.Partitions {
+			f.session.put(f.img, t, &t.Partitions[j])
+		}
+	}
+}
+
+// runFollower serves a follower's fetch, reading only the partitions that have changed. It returns immediately for
+// records, errors and divergence, after a short delay for high watermark updates, and otherwise when the maximum wait
+// expires.
+func (f *Fetch) runFollower(stop <-chan struct{}) {
+	fd := f.session.feed
+	fd.lastFetchMs.Store(f.set.monotonicMs())
+	begin := time.Now()
+	for expired := false; ; {
+		done, updated, left := f.readRound(begin, expired)
+		if done {
+			break
+		}
+		if fd.park(left, updated) {
+			parked := time.Now()
+			select {
+			case <-fd.wake:
+			case <-fd.timer.C:
+				expired = true
+			case <-stop:
+				expired = true
+			}
+			f.waited += time.Since(parked)
+			fd.unpark()
+		}
+		f.releaseSlices()
+	}
+	f.keepChanged()
+}
+
+// readRound reads the changed partitions. It returns done if the response should be sent now. Otherwise it reports
+// whether there are high watermark updates and how much longer the fetch may wait.
+func (f *Fetch) readRound(begin time.Time, expired bool) (done, updated bool, left time.Duration) {
+	f.entries = f.session.feed.takeReady(f.entries)
+	f.held, f.throttledBytes = 0, 0
+	bytes, urgent, updated := f.readChanged()
+	left = f.set.followerWait(f.maxWait) - time.Since(begin)
+	if f.held > 0 && f.held < left {
+		left = f.held
+	}
+	noPartitions := !f.incremental && f.session.list.count == 0
+	done = urgent || bytes >= max(f.minBytes, 1) || expired || left <= 0 || noPartitions
+	return done, updated, left
+}
+
+// newLogsPerResponse limits the partitions whose first records are in one response. The follower creates files for each of them before
+// it fetches again, and until then it acknowledges nothing in any partition.
+const newLogsPerResponse = 100
+
+// readChanged reads the changed partitions. updated is true if any of them has a new high watermark or log start offset.
+func (f *Fetch) readChanged() (bytes int, urgent, updated bool) {
+	clear(f.Results)
+	f.Results = f.Results[:0]
+	newLogs := 0
+	for _, w := range f.entries {
+		fp := w.part
+		f.Results = append(f.Results, FetchResult{
+			Part: fp, Preferred: noReplica, HighWatermark: unknownOffset, LastStable: unknownOffset, LogStart: unknownOffset,
+		})
+		r := &f.Results[len(f.Results)-1]
+		limit := f.maxBytes - bytes
+		if fp.offset == 0 && newLogs == newLogsPerResponse {
+			limit = 0
+		}
+		r.Err = f.readForFollower(r, w, limit, bytes == 0)
+		if fp.offset == 0 && r.Bytes > 0 {
+			newLogs++
+		}
+		rejected := r.Err != nil || r.Diverging
+		w.rejected.Store(rejected)
+		if rejected || w.p.probeFollower(w, f.replica) {
+			urgent = true
+		}
+		updated = updated || r.HighWatermark != fp.sentWatermark || r.LogStart != fp.sentLogStart
+		bytes += r.Bytes
+	}
+	return bytes, urgent, updated
+}
+
+// readForFollower reads one partition for a follower, up to the log end offset. Before the first read at a new fetch
+// offset, it records the follower's position.
+func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first bool) error {
+	fp := w.part
+	p, err := f.resolve(fp)
+	if err != nil {
+		return err
+	}
+	// Attaching precedes the reads of the role and the offsets, so that every change is either seen here or queued in the
+	// feed.
+	w.attach(p)
+	l, err := p.leaderFor(fp.leaderEpoch)
+	if err != nil {
+		return err
+	}
+	if err := p.load(); err != nil {
+		return err
+	}
+	r.LogStart = p.log.StartOffset()
+	if fp.fresh {
+		if err := f.checkFollowerPosition(r, p, l); err != nil || r.Diverging {
+			r.leader.start = p.log.Start()
+			return err
+		}
+		fp.fresh = false
+	}
+	// This is read after the position has been recorded, so that the response includes any advance that this fetch has caused.
+	r.HighWatermark = p.HighWatermark()
+	end := p.log.EndOffset()
+	if fp.offset >= end || limit <= 0 && !first {
+		return nil
+	}
+	throttled := p.throttles(f.replica)
+	if throttled {
+		if held := f.set.leaderThrottle.delay(); held > 0 {
+			f.held = held
+			return nil
+		}
+		if f.throttledBytes > f.set.leaderThrottle.limiter.Available() {
+			return nil // this response has used up the throttle quota
+		}
+	}
+	limit = max(min(limit, int(fp.maxBytes)), 0)
+	r.source = p
+	r.Records, r.leader.purges, err = p.log.ReadForReplica(fp.offset, limit, end, first)
+	if err == nil && !fp.sequential && !p.spotCheck(&r.Records, true) {
+		r.Records, r.leader.purges, err = p.log.ReadForReplica(fp.offset, limit, end, first)
+	}
+	if errors.Is(err, commitlog.ErrNotLocal) {
+		r.leader.localStart = p.log.LocalStartOffset()
+		return wire.OffsetMovedToTieredStorage
+	}
+	if err != nil {
+		return p.readError(err)
+	}
+	p.log.Park(&r.Records, commitlog.FollowerReader)
+	if fp.condition&wire.ReplicaRebuilding != 0 {
+		r.leader.logBytes = p.log.BytesFrom(&r.Records)
+	}
+	fp.recordRead(&r.Records)
+	r.Bytes = r.Records.Len()
+	if throttled {
+		f.throttledBytes += r.Bytes
+	}
+	return nil
+}
+
+// checkFollowerPosition compares the follower's position with the leader's log and, if the logs do not diverge,
+// records it.
+func (f *Fetch) checkFollowerPosition(r *FetchResult, p *Partition, l *leadership) error {
+	fp := r.Part
+	if f.brokerEpoch < f.set.brokerEpochOf(f.replica) {
+		return wire.StaleBrokerEpoch // the request is from a previous incarnation of the broker (KIP-903)
+	}
+	if !p.hasRemote(f.replica) {
+		// The follower may learn about its assignment before this leader does.
+		return ErrUnknownEpoch
+	}
+	end := p.log.EndOffset()
+	if fp.offset < r.LogStart {
+		return ErrOffsetOutOfRange
+	}
+	if err := r.checkFollowerDivergence(p); err != nil || r.Diverging {
+		return err
+	}
+	if fp.offset > end {
+		return ErrOffsetOutOfRange
+	}
+	// An empty log without a stored epoch cannot be compared. If it is from a lost history, it would hide this leader's records below
+	// its start once it is elected, so it starts again unless it is known to have this history.
+	if fp.lastEpoch < 0 && fp.logStart >= fp.offset && fp.offset > r.LogStart && !p.sharesHistory(l, f.replica) {
+		r.setDiverging(-1, r.LogStart)
+		return nil
+	}
+	// The offset counts toward the high watermark only now that the follower is known to have this leader's records below it.
+	p.recordFollowerFetch(l, &fetchReport{replica: f.replica, brokerEpoch: f.brokerEpoch, endOffset: fp.offset,
+		durable: fp.durable, logStart: fp.logStart, condition: fp.condition, feed: f.session.feed})
+	return nil
+}
+
+// checkFollowerDivergence is like checkDivergence, but also compares a log that ends at this one's start offset, which the epoch
+// history does not cover. Such a follower would otherwise store the epoch of a diverged record, and dispute a later leader with it.
+func (r *FetchResult) checkFollowerDivergence(p *Partition) error {
+	fp := r.Part
+	if fp.offset != r.LogStart || fp.lastEpoch < 0 {
+		return r.checkDivergence(p)
+	}
+	start := p.log.Start()
+	if start.Offset != fp.offset || start.Epoch < 0 {
+		return r.checkDivergence(p)
+	}
+	if fp.lastEpoch != start.Epoch {
+		r.setDiverging(fp.lastEpoch, fp.offset-1)
+	}
+	return nil
+}
+
+// keepChanged drops unchanged partitions from the results, and requeues those whose records were not read.
+func (f *Fetch) keepChanged() {
+	kept := f.Results[:0]
+	for i := range f.Results {
+		r := &f.Results[i]
+		w := r.Part.feedEntry
+		w.taken = false
+		if r.Bytes > 0 && r.Part.replica.throttles(f.replica) {
+			f.set.leaderThrottle.record(r.Bytes)
+		}
+		if r.Err == nil && r.Bytes == 0 && !r.Diverging && r.Part.offset < r.Part.replica.log.EndOffset() {
+			w.feed.requeue(w)
+		}
+		if f.session.report(r) || !f.incremental {
+			kept = append(kept, *r)
+		}
+	}
+	clear(f.Results[len(kept):])
+	f.Results = kept
+}
+
+func (p *Partition) hasRemote(id int32) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return find(p.remotes, id) != nil
+}
+
+// For shortWaitPeriod after this broker becomes the leader of a partition, follower fetches wait at most
+// shortFollowerWait. A follower cannot request its new partitions while its fetch is parked here, which would delay the
+// acknowledgment of their records.
+const (
+	shortWaitPeriod   = time.Second
+	shortFollowerWait = 20 * time.Millisecond
+)
+
+// followerWait returns how long a follower's fetch may wait.
+func (s *Set) followerWait(wait time.Duration) time.Duration {
+	if s.monotonicMs() < s.shortWaitsUntilMs.Load() {
+		return min(wait, shortFollowerWait)
+	}
+	if limit := s.o.Replication.SessionTimeout / 3; wait > limit && !s.Alive() {
+		return limit // the partitions are served only while the followers' fetches are recent
+	}
+	return wait
+}
+
+// shortenFollowerWaits completes waiting follower fetches and starts a period of short waits.
+func (s *Set) shortenFollowerWaits() {
+	now := s.monotonicMs()
+	if until := now + shortWaitPeriod.Milliseconds(); s.shortWaitsUntilMs.Swap(until) < now+shortFollowerWait.Milliseconds() {
+		s.sessions.followers(func(session *Session) { session.feed.shortenWait() })
+	}
+}
+
+// sharesHistory reports whether a follower is in the ISR or the ELR, or has already matched this leader and may be about to join.
+func (p *Partition) sharesHistory(l *leadership, id int32) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	r := find(p.remotes, id)
+	matched := r != nil && r.endOffset != unknownOffset
+	return slices.Contains(l.isr, id) || slices.Contains(l.elr, id) || matched
+}

@@ -1,0 +1,271 @@
+package replica
+
+import (
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// fetcher replicates partitions from one leader broker. It uses one connection and one fetch session, with one request
+// in flight.
+type fetcher struct {
+	s    *Set
+	key  fetcherKey
+	conn Leader
+	stop chan struct{}
+
+	// mu guards inbox and stopped. Commands are queued, so that Apply never waits for a fetch in flight. The fetcher can
+	// therefore lag behind a role change; handle and the log's epoch fence discard what it fetched for the old role.
+	mu      sync.Mutex
+	inbox   []fetcherCommand
+	stopped bool
+	wake    chan struct{} // capacity 1
+
+	// Owned by the fetcher's goroutine.
+	parts          map[partKey]*followedPartition
+	due            []*followedPartition // offset or epoch must be sent in the next request
+	paused         []*followedPartition // backing off after a failure
+	throttled      []*followedPartition // delayed by the follower throttle
+	waiting        []waitingPartition   // see checkWaiting
+	checkWaitingMs int64                // when to check them again
+	forget         []*followedPartition // to be removed from the leader's session
+	unsynced       []*followedPartition // appended to by the current response
+	startAdvanced  []*followedPartition // log start offset advanced by the current response
+	session        fetcherSession
+	// reportsDurable is set if the session reports synced offsets.
+	reportsDurable bool
+	failed         backoff // backoff after failed requests
+	req            wire.FetchRequest
+	resp           wire.FetchResponse
+}
+
+// fetcherCommand instructs a fetcher to follow a partition in the given role, or to stop following it if role is nil.
+type fetcherCommand struct {
+	p    *Partition
+	role *followerRole
+	// recheck triggers an immediate fetch without changing the role. It is set when the log is found to be corrupt.
+	recheck bool
+}
+
+func newFetcher(s *Set, key fetcherKey) *fetcher {
+	f := &fetcher{s: s, key: key, conn: s.o.Connect(key.leader), stop: make(chan struct{}),
+		wake: make(chan struct{}, 1), parts: make(map[partKey]*followedPartition)}
+	f.failed.max = s.o.Replication.BackoffMax
+	return f
+}
+
+func (f *fetcher) follow(p *Partition, role *followerRole) { f.send(fetcherCommand{p: p, role: role}) }
+func (f *fetcher) unfollow(p *Partition)                   { f.send(fetcherCommand{p: p}) }
+
+func (f *fetcher) send(o fetcherCommand) {
+	f.mu.Lock()
+	f.inbox = append(f.inbox, o)
+	f.mu.Unlock()
+	sched.Notify(f.wake)
+}
+
+// close stops the fetcher and aborts any request in flight.
+func (f *fetcher) close() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if !f.stopped {
+		f.stopped = true
+		close(f.stop)
+		f.conn.Close()
+	}
+}
+
+func (f *fetcher) runFetcher() {
+	timer := time.NewTimer(time.Hour)
+	timer.Stop()
+	defer timer.Stop()
+	defer func() {
+		for _, fp := range f.parts {
+			f.remove(fp)
+		}
+	}()
+	for {
+		if sched.Closed(f.stop) {
+			return
+		}
+		send, wait := f.prepare()
+		if send {
+			f.handleResponse(f.conn.Fetch(&f.req, &f.resp))
+			continue
+		}
+		timer.Reset(wait)
+		select {
+		case <-f.stop:
+			return
+		case <-f.wake:
+			timer.Stop()
+		case <-timer.C:
+		}
+	}
+}
+
+// prepare builds the next request. If there is nothing to fetch or the fetcher is backing off, it returns how long to
+// wait instead.
+func (f *fetcher) prepare() (send bool, wait time.Duration) {
+	more := f.applyCommands()
+	f.checkWaiting()
+	rest := f.resumePaused()
+	if more {
+		rest = time.Millisecond
+	}
+	if next := f.admitThrottled(); next > 0 && (rest == 0 || next < rest) {
+		rest = next
+	}
+	if check := waitingCheckMs * time.Millisecond; len(f.waiting) > 0 && (rest == 0 || check < rest) {
+		rest = check
+	}
+	f.syncAppended()
+	if f.session.count+len(f.due) > 0 && f.failed.expired() {
+		f.buildRequest(rest)
+		return true, 0
+	}
+	wait = time.Hour
+	if rest > 0 {
+		wait = rest
+	}
+	if left := f.failed.left(); left > 0 {
+		wait = min(wait, left)
+	}
+	return false, wait
+}
+
+// commandsPerFetch limits the commands that are processed between two fetches. Following a partition opens its log, and the leader
+// waits for this follower in the partitions that are already in the session.
+const commandsPerFetch = 500
+
+// applyCommands processes the next commands queued by Apply, and reports whether there are more.
+func (f *fetcher) applyCommands() (more bool) {
+	f.mu.Lock()
+	commands := f.inbox
+	f.inbox = nil
+	more = len(commands) > commandsPerFetch
+	if more {
+		commands, f.inbox = commands[:commandsPerFetch], commands[commandsPerFetch:]
+	}
+	f.mu.Unlock()
+	for _, o := range commands {
+		fp := f.parts[o.p.key()]
+		switch {
+		case o.recheck:
+			if fp != nil && fp.p == o.p && fp.queue != queuePaused {
+				f.restart(fp)
+			}
+		case fp != nil && fp.role == o.role:
+			f.restart(fp) // the metadata has changed, so a failed fetch may now succeed
+		default:
+			// Nothing carries over to a new role. The new leader may have purged other tombstones, and its log may be intact.
+			if fp != nil {
+				f.remove(fp)
+			}
+			if o.role != nil {
+				f.add(o.p, o.role)
+			}
+		}
+	}
+	return more
+}
+
+// add starts following a partition.
+func (f *fetcher) add(p *Partition, role *followerRole) {
+	fp := &followedPartition{p: p, role: role, state: stateReplicating}
+	fp.backoff.max = f.s.o.Replication.BackoffMax
+	f.parts[p.key()] = fp
+	f.locate(fp)
+}
+
+// remove stops following a partition.
+func (f *fetcher) remove(fp *followedPartition) {
+	f.enter(fp, stateReplicating)
+	f.drop(fp)
+	delete(f.parts, fp.p.key())
+}
+
+// restart adds the partition to the session again, so that the leader includes it in a response even if nothing has changed.
+func (f *fetcher) restart(fp *followedPartition) {
+	f.drop(fp)
+	fp.backoff.reset()
+	fp.caughtUp = false
+	f.locate(fp)
+}
+
+// locate determines the log end offset. On error, the partition is paused.
+func (f *fetcher) locate(fp *followedPartition) {
+	if fp.state == stateAwaitingRebuild || f.awaitEmptied(fp) || f.awaitRestored(fp) {
+		return
+	}
+	end, epoch, err := fp.log().BeginFollowing(fp.role.epoch)
+	if err != nil {
+		f.failPart(fp, fp.p.report(err))
+		return
+	}
+	fp.offset, fp.lastEpoch = end, epoch
+	if !fp.p.admit(0) {
+		f.fire(fp, eventDiskFull)
+	}
+	f.markUnsynced(fp)   // recovered records may not be synced yet
+	fp.p.HighWatermark() // initializes the high watermark
+	f.markDue(fp)
+}
+
+// handleResponse completes a fetch round trip. Unless err is set, the response is in f.resp.
+func (f *fetcher) handleResponse(err error) {
+	if err == nil && f.resp.ErrorCode != wire.None {
+		err = f.resp.ErrorCode
+	}
+	if err != nil {
+		f.session.reset()
+		f.markAllDue()
+		if err == wire.FetchSessionIdNotFound || err == wire.InvalidFetchSessionEpoch {
+			return // the next request opens a new session
+		}
+		f.failed.fail()
+		f.log(err)
+		if f.failed.attempts == quietFailures {
+			for _, fp := range f.due {
+				f.stallRebuild(fp, err)
+			}
+		}
+		return
+	}
+	f.failed.reset()
+	f.session.update(&f.resp)
+	f.handle()
+	f.saveStartOffsets()
+	f.syncAppended()
+}
+
+// log logs a failed fetch, only once per series of consecutive failures.
+func (f *fetcher) log(err error) {
+	if sched.Closed(f.stop) {
+		return
+	}
+	if f.failed.attempts == 1 {
+		f.s.log.Warn("Failed to fetch from leader; retrying", "broker", f.key.leader, "err", err)
+	}
+}
+
+// handle processes the response, partition by partition.
+func (f *fetcher) handle() {
+	for i := range f.resp.Responses {
+		t := &f.resp.Responses[i]
+		for j := range t.Partitions {
+			d := &t.Partitions[j]
+			fp := f.parts[partKey{id: t.TopicId, number: d.PartitionIndex}]
+			switch {
+			case fp == nil || !fp.inSession:
+			case fp.p.follow.Load() == fp.role:
+				f.handlePart(fp, d)
+			default:
+				f.drop(fp) // the command for the new role may be far back in the inbox, and another fetch would confirm the old leader
+			}
+			d.Records = nil // the entry is reused, and must not keep alive a buffer that the connection has released
+		}
+	}
+}

@@ -1,0 +1,226 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// StageOptions controls how a client's batch is appended.
+type StageOptions struct {
+	NowMs      int64
+	AllAcks    bool // acks=all: reject the batch if the ISR is smaller than min.insync.replicas
+	RejectZstd bool // set for Produce versions below 7
+	// Guarded requires calls to Guard and Verified before a batch can start a transaction. FromZero requires a new
+	// producer to start at sequence 0 (KIP-890).
+	Guarded, FromZero bool
+	// Schemas validates the batch if the topic requires registered schemas. It is nil for the broker's own records.
+	Schemas SchemaValidator
+	// Decoding takes megabytes however small a batch is, so it takes turns. LightTurn is held to check a compressed batch of at most
+	// batch.OrdinaryOutput bytes, and HeavyTurn to check a larger one or to recompress any. Set both, or neither for no limit.
+	LightTurn, HeavyTurn sync.Locker
+}
+
+// SchemaValidator checks the schema IDs of a batch whose structure is valid. It may block briefly. It returns a
+// *batch.Error if the batch is invalid; any other error means that the result is unknown. It holds turn while it reads the
+// records, but not while it waits for a registry.
+type SchemaValidator interface {
+	Validate(topic string, rules *config.SchemaValidation, b []byte, turn sync.Locker) error
+}
+
+// ErrSchemaValidation rejects a batch that could not be validated. It is reported as NOT_ENOUGH_REPLICAS, because all
+// clients retry after that error.
+var ErrSchemaValidation = fmt.Errorf("schema validation is unavailable: %w", ErrNotEnoughReplicas)
+
+// AppendInfo is the position of a batch in the log.
+type AppendInfo = commitlog.AppendInfo
+
+// Staged is a batch with assigned offsets that Commit will write.
+type Staged struct {
+	AppendInfo
+	Epoch int32 // leader epoch of the append
+	// MustReplicate is set if this broker has no session with the controller. It may have been replaced, so even acks=1 must wait
+	// until the batch is committed.
+	MustReplicate bool
+}
+
+// Required returns the exclusive offset that has to be committed for acks=all.
+func (s *Staged) Required() int64 { return s.LastOffset + 1 }
+
+// Stage validates a client's batch, assigns its offsets in place, and stores the result in at. b must not be modified
+// until Commit returns. Stage returns one of this package's errors or a *batch.Error; on error, nothing is staged.
+func (p *Partition) Stage(b []byte, o StageOptions, at *Staged) error {
+	err := p.stage(b, o, at)
+	if err != nil {
+		p.rejected.record(b, o.NowMs, err)
+		n := p.topic.counts
+		n.ProduceRequests.Inc()
+		n.FailedProduce.Inc()
+		n.BytesRejected.Add(int64(len(b)))
+	}
+	return err
+}
+
+// Traffic accumulates the batches staged for a partition, so that the metrics can be updated in one call.
+type Traffic struct {
+	Batches, Records, Bytes int64
+}
+
+// Count adds staged batches to the topic's metrics. Its cost is independent of the number of batches.
+func (p *Partition) Count(t Traffic) {
+	n := p.topic.counts
+	n.ProduceRequests.Add(t.Batches)
+	n.MessagesIn.Add(t.Records)
+	n.BytesIn.Add(t.Bytes)
+}
+
+// stage implements Stage, without updating metrics.
+func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
+	l, _, err := p.writable(o.AllAcks)
+	if err != nil {
+		return err
+	}
+	if !p.admit(len(b)) {
+		p.reviewISR() // another replica may have space
+		return ErrDiskFull
+	}
+	var h batch.Header
+	if b, err = p.prepareBatch(l, &h, b, &o); err != nil {
+		return err
+	}
+	p.log.AwaitDescriptors()
+	// The batch may have waited for its turn, a registry or a file descriptor.
+	current, alive, err := p.writable(o.AllAcks)
+	if err != nil {
+		return err
+	}
+	if current.epoch != l.epoch {
+		return ErrNotLeader
+	}
+	at.Epoch, at.MustReplicate = l.epoch, !alive
+	at.AppendInfo, err = p.log.Stage(l.epoch, b, commitlog.AppendCheck{Origin: commitlog.Client, Header: &h,
+		NotFirst: p.rejected.blocks(&h, o.NowMs), Guarded: o.Guarded, FromZero: o.FromZero})
+	if err == nil {
+		p.rejected.forget(&h)
+	}
+	return p.report(err)
+}
+
+// writable returns the leader role if clients may write now, and whether the broker has a session.
+func (p *Partition) writable(allAcks bool) (l *leadership, alive bool, err error) {
+	if l, err = p.leaderFor(-1); err != nil {
+		return nil, false, err
+	}
+	alive = p.topic.set.Alive()
+	if !alive && !p.servesWithoutSession(l) {
+		return nil, false, ErrNotLeader
+	}
+	if err := l.mirror.checkWritable(); err != nil {
+		return nil, false, err
+	}
+	if (allAcks || !alive) && len(l.isr) < l.minISR {
+		return nil, false, ErrNotEnoughReplicas
+	}
+	return l, alive, nil
+}
+
+// prepareBatch validates b, and returns it as the topic stores it, with its header in h. It holds no lock of the partition.
+func (p *Partition) prepareBatch(l *leadership, h *batch.Header, b []byte, o *StageOptions) ([]byte, error) {
+	cfg := p.log.Config()
+	rules := batch.ValidateOptions{
+		MaxBytes:       int(cfg.MaxMessageBytes),
+		RequireKeys:    cfg.Compact,
+		RejectZstd:     o.RejectZstd,
+		MaxRecordBytes: int(cfg.MaxRecordBytes),
+		LogAppendTime:  cfg.LogAppendTime,
+		NowMs:          o.NowMs,
+		BeforeMaxMs:    cfg.TimestampBeforeMaxMs,
+		AfterMaxMs:     cfg.TimestampAfterMaxMs,
+	}
+	if o.LightTurn == nil {
+		o.LightTurn, o.HeavyTurn = noTurn{}, noTurn{}
+	}
+	turn, err := validateInTurn(h, b, &rules, o)
+	if err != nil {
+		return nil, err
+	}
+	if l.schemas != nil && o.Schemas != nil {
+		err = o.Schemas.Validate(p.topic.Name, l.schemas, b, turn)
+		if _, invalid := errors.AsType[*batch.Error](err); err != nil && !invalid {
+			err = fmt.Errorf("%w: %v", ErrSchemaValidation, err)
+		}
+	}
+	// As in Kafka, a batch that already uses the topic's codec is left unchanged, regardless of its level.
+	if err != nil || l.compression == nil || l.compression.codec == h.Codec() {
+		return b, err
+	}
+	o.HeavyTurn.Lock()
+	defer o.HeavyTurn.Unlock()
+	return batch.Recompress(h, b, l.compression.codec, l.compression.level, rules.MaxBytes)
+}
+
+// validateInTurn validates b, and returns the turn that it takes to read its records again.
+func validateInTurn(h *batch.Header, b []byte, rules *batch.ValidateOptions, o *StageOptions) (sync.Locker, error) {
+	if !batch.ClaimsCompression(b) {
+		return noTurn{}, batch.ValidateTo(h, b, rules)
+	}
+	attempt := func(turn sync.Locker, maxOutput int64) (sync.Locker, error) {
+		turn.Lock()
+		defer turn.Unlock()
+		rules.MaxOutput = maxOutput
+		return turn, batch.ValidateTo(h, b, rules)
+	}
+	// Only decoding reveals the size. A batch that proves to be large starts over, so that it holds no decoder while it waits.
+	if len(b) <= batch.OrdinaryOutput {
+		turn, err := attempt(o.LightTurn, batch.OrdinaryOutput)
+		if e, invalid := errors.AsType[*batch.Error](err); !invalid || !e.OverLimit {
+			return turn, err
+		}
+	}
+	return attempt(o.HeavyTurn, 0)
+}
+
+// noTurn is a sync.Locker that never waits.
+type noTurn struct{}
+
+func (noTurn) Lock()   {}
+func (noTurn) Unlock() {}
+
+// Guard reports whether a transactional batch would start a transaction in this partition. If so, the caller must
+// verify the transaction with the coordinator and then call Verified. A batch that will be rejected anyway needs no
+// guard.
+func (p *Partition) Guard(b []byte) (producerID int64, producerEpoch int16, needed bool) {
+	l, err := p.leaderFor(-1)
+	if err != nil || l.mirror.checkWritable() != nil {
+		return 0, 0, false
+	}
+	h, err := batch.ParseHeader(b)
+	if err != nil || !h.HasProducerID() || h.IsControl() {
+		return 0, 0, false
+	}
+	p.log.AwaitDescriptors()
+	needed, err = p.log.Guard(l.epoch, &h)
+	return h.ProducerID, h.ProducerEpoch, needed && err == nil
+}
+
+// Verified records that the coordinator has verified the producer's transaction, so that its first batch can be
+// appended. It has no effect if a marker ended the transaction after the call to Guard.
+func (p *Partition) Verified(producerID int64, producerEpoch int16) {
+	p.log.Verified(producerID, producerEpoch)
+}
+
+// Commit writes all staged batches, from any caller, with a single write and advances the high watermark. After an
+// error, no staged batch may be acknowledged.
+func (p *Partition) Commit() error {
+	p.log.AwaitDescriptors()
+	if err := p.log.Commit(); err != nil {
+		return p.report(err)
+	}
+	p.advance()
+	p.syncSoon()
+	return nil
+}

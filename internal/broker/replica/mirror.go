@@ -1,0 +1,352 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// Errors for clients that write to a mirror topic.
+var (
+	ErrMirrorTopic = wire.Errorf(wire.PolicyViolation,
+		"The topic is a read-only mirror of another cluster. Write to its source, or run brolga mirror promote NAME --topics TOPIC.")
+	// ErrMirrorStopping has a code after which all clients retry.
+	ErrMirrorStopping = wire.Errorf(wire.NotEnoughReplicas, "Mirroring is being stopped, and the partition is not writable yet.")
+)
+
+// Reasons why a mirror must not fetch.
+var (
+	ErrNotMirroring    = errors.New("the partition is not being mirrored")
+	ErrFollowersBehind = errors.New("waiting for the followers to catch up")
+	ErrUploadBacklog   = errors.New("waiting for uploads to the object store")
+)
+
+const (
+	// maxUncommittedBytes is how far a mirror may run ahead of the in-sync replicas, which would otherwise drop out of the ISR.
+	maxUncommittedBytes = 16 << 20
+	// maxBacklogSegments is how far it may run ahead of the segment that is being uploaded, in multiples of segment.bytes.
+	maxBacklogSegments = 2
+	// minBacklogBytes keeps small segments from slowing the copy down.
+	minBacklogBytes = 64 << 20
+	// lastBatchWait limits how long LastBatches waits for one download.
+	lastBatchWait = 30 * time.Second
+)
+
+// mirrorRole is the part of a leadership for a partition that is or was mirrored. It is immutable.
+type mirrorRole struct {
+	metadata.MirrorPartition
+	state metadata.MirrorState
+	// uploads is set if closed segments are due for upload at once.
+	uploads bool
+	// stop is where the copy ends in this leader's log. It is nil before the stop, and if the log has failed.
+	stop *mirrorStop
+}
+
+// mirrored returns the partition's state in the latest image.
+func (p *Partition) mirrored() (metadata.MirrorPartition, bool) {
+	return p.topic.set.image.Load().MirrorPartition(p.topic.ID, p.number)
+}
+
+// markMirrored sets commitlog.Config.Mirrored in a copy of the settings, if the topic is or was mirrored.
+func markMirrored(c *topicConfig, img *metadata.Image, topic string) *topicConfig {
+	if img.MirrorState(topic) == metadata.NotMirrored {
+		return c
+	}
+	marked := *c
+	marked.log.Mirrored = true
+	return &marked
+}
+
+// isCopy reports whether the partition's offsets are assigned by another cluster.
+func (p *Partition) isCopy() bool {
+	m, ok := p.mirrored()
+	return ok && !m.Writable
+}
+
+// leadMirror returns the mirrorRole for a leadership that is about to be installed, or nil for an ordinary partition. If the mirror has
+// been stopped, it first ends the copy. The caller holds applyMu.
+func (p *Partition) leadMirror(next *leadership, settings *topicConfig) *mirrorRole {
+	epoch := next.epoch
+	t, _ := p.topic.set.image.Load().MirrorTopic(p.topic.ID)
+	state, ok := p.mirrored()
+	if !ok && t.State != metadata.MirrorReversing {
+		return nil
+	}
+	if !ok {
+		state = metadata.NewMirrorPartition(0)
+	}
+	m := &mirrorRole{MirrorPartition: state, state: t.State}
+	delaysUploads := settings.RemoteCopyLagMs != 0 && settings.RemoteCopyLagBytes != 0
+	m.uploads = settings.RemoteStorage && !settings.RemoteCopyDisable && !delaysUploads
+	var err error
+	switch old := p.lead.Load(); {
+	case old != nil && old.epoch == epoch && old.mirror != nil:
+		m.stop = old.mirror.stop
+	case m.Writable && next.unreplicated && !p.log.Loaded() && p.closedAfter(m.ResetOffset):
+		m.stop = new(recordedStop(&state)) // there may be many idle logs, which need not be loaded
+	case m.StoppingEpoch >= 0:
+		m.stop, err = p.endCopy(epoch, &state)
+	case t.State == metadata.MirrorReversing:
+		_, err = p.log.BeginLeading(epoch) // waits for appends in flight, so that the end offset is final
+	}
+	if err != nil {
+		p.topic.set.log.Error("Failed to change the writer of a mirror partition; it stays read-only", "topic", p.topic.Name,
+			"partition", p.number, "epoch", epoch, "err", p.report(err))
+	}
+	return m
+}
+
+// checkWritable returns an error unless the partition belongs to local clients. m may be nil.
+func (m *mirrorRole) checkWritable() error {
+	switch {
+	case m == nil:
+		return nil
+	case m.StoppingEpoch < 0 || m.state == metadata.MirrorReversing:
+		return ErrMirrorTopic
+	case !m.Writable || m.stop == nil || m.mustReport():
+		return ErrMirrorStopping
+	}
+	return nil
+}
+
+// skipsMarker reports whether a local transaction's marker is acknowledged without being appended, because it would occupy a source
+// offset. The transaction has no records here, although it may have added the partition.
+func (p *Partition) skipsMarker(l *leadership, producerID int64) (bool, error) {
+	switch m := l.mirror; {
+	case m == nil:
+		return false, nil
+	case m.Writable && m.stop == nil:
+		return false, ErrMirrorStopping
+	case m.state != metadata.MirrorReversing:
+		return !m.Writable, nil
+	}
+	open, err := p.log.OpenTransactions()
+	if _, ends := open[producerID]; ends || err != nil {
+		return false, p.report(err)
+	}
+	return true, p.Commit() // a concurrent request may have staged the marker
+}
+
+// skippedMarkerEnd returns the offset that must be committed before a skipped marker is acknowledged.
+func (p *Partition) skippedMarkerEnd(l *leadership) int64 {
+	committed := p.HighWatermark()
+	if l.mirror.state == metadata.MirrorReversing {
+		return p.log.EndOffset() // it may repeat a marker that is not committed yet
+	}
+	return committed
+}
+
+// sourceEnd returns the offset at which the source's leader epochs end for consumers.
+func (m *mirrorRole) sourceEnd(logEnd int64) int64 {
+	if m.stop != nil {
+		return m.stop.offset
+	}
+	return logEnd
+}
+
+// checkConsumerDivergence is like checkDivergence, but allows for a consumer whose last epoch is from the source of a mirror.
+func (r *FetchResult) checkConsumerDivergence(p *Partition) error {
+	fp := r.Part
+	if fp.lastEpoch < 0 {
+		return nil
+	}
+	m, _ := p.mirrored()
+	if fp.lastEpoch >= m.BaseEpoch {
+		return r.checkDivergence(p)
+	}
+	if m.StopOffset >= 0 && m.StopOffset < fp.offset {
+		r.setDiverging(fp.lastEpoch, m.StopOffset)
+	}
+	return nil
+}
+
+// restartMirror empties a log that precedes the partition's restart offset. The caller holds applyMu, and assigns a role afterwards.
+func (p *Partition) restartMirror(mp *metadata.Partition) {
+	m, _ := p.mirrored()
+	if m.RestartOffset == 0 || p.log == nil {
+		return
+	}
+	if _, saved := p.log.Checkpoints(); saved >= m.RestartOffset || p.log.StartOffset() >= m.RestartOffset {
+		return
+	}
+	if mp.Leader != p.topic.set.o.BrokerID && p.log.EndOffset() == 0 {
+		return // the fetcher restarts an empty log at the leader's start, without delaying metadata updates
+	}
+	epoch := mp.LeaderEpoch
+	if f := p.follow.Load(); f != nil && f.epoch == epoch {
+		return // the log has been checked in this role, and now belongs to the fetcher
+	}
+	// A deposed leader may have copied beyond the restart offset. It restarts too, or it would know transactions that the others do not.
+	if last, _ := p.log.LatestEpoch(); last >= m.RestartEpoch && p.log.EndOffset() >= m.RestartOffset {
+		return
+	}
+	p.log.FenceEpoch(epoch)
+	p.endRole(ErrNotLeader, nil)
+	if _, _, err := p.log.RestartForLeader(epoch, commitlog.LogStart{Offset: m.RestartOffset, Epoch: -1}); p.report(err) == nil {
+		p.watermark.Store(m.RestartOffset)
+	}
+}
+
+// mirroringIn returns the leader role if it takes batches from the source in the given epoch.
+func (p *Partition) mirroringIn(epoch int32) (*leadership, error) {
+	l, err := p.leaderFor(epoch)
+	switch {
+	case err != nil:
+		return nil, err
+	case !p.serves(l):
+		return nil, ErrNotLeader
+	case l.mirror == nil || l.mirror.state != metadata.Mirroring:
+		return nil, ErrNotMirroring
+	}
+	return l, p.load()
+}
+
+// MirrorReady returns nil if the leader of the given epoch should fetch from the source, and otherwise the reason to wait.
+func (p *Partition) MirrorReady(epoch int32) error {
+	l, err := p.mirroringIn(epoch)
+	switch {
+	case err != nil:
+		return err
+	case len(l.isr) < l.minISR:
+		return ErrNotEnoughReplicas
+	case !p.admit(0):
+		p.reviewISR() // another replica may have space
+		return ErrDiskFull
+	}
+	if committed, end := p.HighWatermark(), p.log.EndOffset(); committed < end {
+		bytes, _ := p.log.BytesAt(committed, end) // the followers' fetches report a failure
+		if bytes+p.log.BytesAfter(committed) > maxUncommittedBytes {
+			return ErrFollowersBehind
+		}
+	}
+	remote, _ := p.Remote()
+	if l.mirror.uploads && p.log.BytesAfter(remote.EndOffset) > max(maxBacklogSegments*p.log.Config().SegmentBytes, minBacklogBytes) {
+		return ErrUploadBacklog
+	}
+	return nil
+}
+
+// AppendMirrored appends batches that the leader of the given epoch has fetched from the source, and returns the log end offset. The
+// caller has decided that any gaps are safe. See commitlog.Log.AppendMirrored.
+func (p *Partition) AppendMirrored(epoch int32, b []byte) (end int64, err error) {
+	l, err := p.mirroringIn(epoch)
+	if err != nil {
+		return unknownOffset, err
+	}
+	if h, err := batch.ParseHeader(b); err == nil && h.BaseOffset < l.mirror.RestartOffset {
+		return unknownOffset, fmt.Errorf("batch at offset %d precedes the restart offset: %w", h.BaseOffset, commitlog.ErrUnexpectedOffset)
+	}
+	if !p.admit(len(b)) {
+		p.reviewISR()
+		return unknownOffset, ErrDiskFull
+	}
+	if end, err = p.log.AppendMirrored(l.epoch, b); err != nil {
+		return unknownOffset, p.report(err)
+	}
+	p.advance()
+	p.syncSoon()
+	p.countMirrored(b)
+	return end, nil
+}
+
+func (p *Partition) countMirrored(b []byte) {
+	var t Traffic
+	for h, raw, rest, err := batch.Next(b); err == nil; h, raw, rest, err = batch.Next(rest) {
+		t.Bytes += int64(len(raw))
+		if !h.IsControl() {
+			t.Records += int64(max(h.Count, 0))
+		}
+	}
+	p.Count(t)
+}
+
+// LastBatches returns copies of the log's last n batches, oldest first. It returns fewer if they exceed maxBytes, but at least one
+// unless the log is empty. It waits for the object store if they have been evicted.
+func (p *Partition) LastBatches(n, maxBytes int) (batches [][]byte, _ error) {
+	if err := p.load(); err != nil {
+		return nil, err
+	}
+	for end := p.log.EndOffset(); len(batches) < n; {
+		h, b, err := p.batchBefore(end)
+		if err != nil {
+			return nil, err
+		}
+		maxBytes -= len(b)
+		if b == nil || maxBytes < 0 && len(batches) > 0 {
+			break
+		}
+		batches, end = append(batches, b), h.BaseOffset
+	}
+	slices.Reverse(batches)
+	return batches, nil
+}
+
+// batchBefore returns the last batch below the offset end, or nil. Logs can only be read forward, so it bisects a gap.
+func (p *Partition) batchBefore(end int64) (h batch.Header, last []byte, _ error) {
+	low, high := p.log.StartOffset(), end
+	for at := end - 1; low < high; at = low + (high-low)/2 {
+		b, err := p.batchAt(at, end)
+		if err != nil {
+			return h, nil, err
+		}
+		if len(b) == 0 {
+			high = at
+			continue
+		}
+		if h, last, _, err = batch.Next(b); err != nil {
+			return h, nil, err
+		}
+		low = h.NextOffset()
+	}
+	return h, last, nil
+}
+
+// batchAt returns the first batch with offsets between offset and end, if there is one.
+func (p *Partition) batchAt(offset, end int64) ([]byte, error) {
+	s := p.topic.set
+	for waited := time.Duration(0); ; waited += jobPoll {
+		records, _, err := p.read(clientRead{offset: offset, end: end, minOne: true})
+		if err == nil {
+			b, err := records.Bytes()
+			records.Release()
+			return b, err
+		}
+		if !errors.Is(err, ErrDownloading) || waited > lastBatchWait || s.ctx.Err() != nil {
+			return nil, err
+		}
+		s.o.Sched.SleepUnless(s.stop, jobPoll)
+	}
+}
+
+// FollowMirrorStarts advances the log start offsets of the copies that this broker leads to metadata.MirrorPartition.LogStart. For tiered
+// partitions it waits for the controller. A crash may undo it, but the next call then repeats it.
+func (s *Set) FollowMirrorStarts() (failed error) {
+	behind := s.sorted(func(p *Partition) bool {
+		l := p.lead.Load()
+		return l != nil && l.mirror != nil && l.mirror.state == metadata.Mirroring && l.mirror.LogStart > p.log.StartOffset()
+	})
+	for _, p := range behind {
+		// The high watermark is read before the state, so that it cannot include the markers of a stop.
+		committed := p.HighWatermark()
+		m, _ := p.mirrored()
+		if m.StoppingEpoch >= 0 {
+			continue
+		}
+		start := min(m.LogStart, committed)
+		err := p.advanceRemoteStart(start)
+		if err == nil {
+			err = p.report(p.log.AdvanceStartOffset(start))
+		}
+		if err != nil {
+			failed = fmt.Errorf("failed to advance the log start offset of %s-%d: %w", p.topic.Name, p.number, err)
+		}
+		p.notifyFollowers()
+	}
+	return failed
+}

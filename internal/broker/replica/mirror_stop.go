@@ -1,0 +1,157 @@
+package replica
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// mirrorStop is where a copy ends in one log: at offset, followed by abort markers and a reset marker. See DESIGN.md.
+type mirrorStop struct {
+	offset, resetOffset int64
+	resetEpoch          int32
+}
+
+func recordedStop(m *metadata.MirrorPartition) mirrorStop {
+	return mirrorStop{m.StopOffset, m.ResetOffset, m.ResetEpoch}
+}
+
+// mustReport reports whether the controller has yet to record this leader's stop. m may be nil.
+func (m *mirrorRole) mustReport() bool {
+	return m != nil && m.stop != nil && *m.stop != recordedStop(&m.MirrorPartition)
+}
+
+// closedAfter reports whether an unloaded log had passed an offset when it was closed.
+func (p *Partition) closedAfter(offset int64) bool {
+	end, _ := p.log.Checkpoints()
+	return end > offset
+}
+
+// endCopy makes sure that the source's transactions have ended in the log of a new leader, and returns its stop.
+func (p *Partition) endCopy(epoch int32, m *metadata.MirrorPartition) (*mirrorStop, error) {
+	stop, err := p.findOrAppendStop(epoch, m)
+	if err != nil {
+		return nil, err
+	}
+	// The leader that wrote the markers may not have known a transaction that began below the log start offset.
+	return stop, p.abortOpenTransactions(epoch, stop.offset)
+}
+
+// findOrAppendStop appends the markers if they are missing, which an unclean election can cause at any time after the stop.
+func (p *Partition) findOrAppendStop(epoch int32, m *metadata.MirrorPartition) (*mirrorStop, error) {
+	recorded := p.hasRecordedStop(m)
+	end, err := p.log.BeginLeading(epoch)
+	if err != nil {
+		return nil, err
+	}
+	if recorded {
+		return new(recordedStop(m)), nil
+	}
+	_, offset := p.log.EndOffsetForEpoch(m.StoppingEpoch - 1)
+	if offset == unknownOffset {
+		return nil, cmp.Or(p.log.CheckEpochs(), ErrStorage)
+	}
+	for at := max(offset, p.log.LocalStartOffset()); at < end; {
+		h, err := p.headerAt(at, end)
+		switch {
+		case err != nil:
+			return nil, err
+		case h.ProducerID == commitlog.ResetProducerID:
+			return &mirrorStop{offset, h.BaseOffset, h.PartitionLeaderEpoch}, nil
+		case !h.IsControl() && h.Count > 0 && m.Writable:
+			return new(recordedStop(m)), nil // a local client wrote this batch, so the log starts after its reset marker
+		}
+		at = h.NextOffset()
+	}
+	resetOffset, err := p.log.AppendReset(epoch)
+	if err != nil {
+		return nil, err
+	}
+	p.topic.set.log.Info("Stopped mirroring", "topic", p.topic.Name, "partition", p.number, "stopOffset", offset,
+		"abortedTransactions", resetOffset-end)
+	return &mirrorStop{offset, resetOffset, epoch}, nil
+}
+
+// hasRecordedStop reports whether the log contains, or starts after, the reset marker in the metadata. An offset and a leader epoch
+// identify a batch, so the marker need not be local.
+func (p *Partition) hasRecordedStop(m *metadata.MirrorPartition) bool {
+	if m.ResetOffset < 0 || m.ResetOffset >= p.log.EndOffset() {
+		return false
+	}
+	start := p.log.StartOffset()
+	if start <= m.ResetOffset {
+		return p.log.EpochAt(m.ResetOffset) == m.ResetEpoch
+	}
+	// The epoch of an empty log may come from a checkpoint that predates the marker. A cleanly elected replica has passed it anyway.
+	if mp := p.topic.set.metadataOf(p); start == p.log.EndOffset() && mp != nil && mp.LeaderRecoveryState != metadata.Recovering {
+		return true
+	}
+	epoch := p.log.EpochAt(start)
+	return epoch < 0 || epoch >= m.StoppingEpoch
+}
+
+func (p *Partition) headerAt(offset, end int64) (batch.Header, error) {
+	records, err := p.log.Read(offset, 0, end, true)
+	if err != nil {
+		return batch.Header{}, err
+	}
+	defer records.Release()
+	batches := records.Batches()
+	defer batches.Close()
+	h, _, err := batches.Next()
+	return h, err
+}
+
+// mirrorStops holds the partitions that may have a stop to report.
+type mirrorStops struct {
+	mu         sync.Mutex
+	partitions map[*Partition]struct{}
+}
+
+// trackMirrorStop is called after a change of the role. It also tracks a leader that is waiting for its remote log, because that wait
+// ends without a new image.
+func (p *Partition) trackMirrorStop() {
+	if !p.mayHaveStop() {
+		return
+	}
+	stops := &p.topic.set.stops
+	stops.mu.Lock()
+	defer stops.mu.Unlock()
+	if stops.partitions == nil {
+		stops.partitions = map[*Partition]struct{}{}
+	}
+	stops.partitions[p] = struct{}{}
+}
+
+func (p *Partition) mayHaveStop() bool {
+	if l := p.lead.Load(); l != nil {
+		return l.mirror.mustReport()
+	}
+	m, ok := p.mirrored()
+	return ok && m.StoppingEpoch >= 0 && p.log != nil && !p.Gone() && p.follow.Load() == nil
+}
+
+// MirrorStops returns the stops that the controller must record, for the partitions that this broker leads. Call it after every Apply,
+// and again after a short delay for as long as pending is set.
+func (s *Set) MirrorStops() (ready []metadata.MirrorStopReport, pending bool) {
+	s.stops.mu.Lock()
+	maps.DeleteFunc(s.stops.partitions, func(p *Partition, _ struct{}) bool { return !p.mayHaveStop() })
+	stopping := slices.SortedFunc(maps.Keys(s.stops.partitions), compareKeys)
+	s.stops.mu.Unlock()
+	for _, p := range stopping {
+		// If the role changes after this, the controller ignores the report because of its epoch.
+		l := p.lead.Load()
+		if l == nil || !l.mirror.mustReport() || p.HighWatermark() <= l.mirror.stop.resetOffset {
+			continue
+		}
+		stop := l.mirror.stop
+		ready = append(ready, metadata.MirrorStopReport{TopicID: p.topic.ID, Partition: p.number, LeaderEpoch: l.epoch,
+			StopOffset: stop.offset, ResetOffset: stop.resetOffset, ResetEpoch: stop.resetEpoch})
+	}
+	return ready, len(stopping) > 0
+}

@@ -1,0 +1,146 @@
+package replica
+
+import (
+	"context"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// Special timestamps of ListOffsets.
+const (
+	LatestTimestamp                int64 = -1
+	EarliestTimestamp              int64 = -2
+	MaxTimestamp                   int64 = -3 // KIP-734
+	EarliestLocalTimestamp         int64 = -4 // KIP-405
+	LatestTieredTimestamp          int64 = -5 // KIP-1005
+	EarliestPendingUploadTimestamp int64 = -6 // KIP-1023
+)
+
+// OffsetQuery is a request to look up an offset by timestamp.
+type OffsetQuery struct {
+	Timestamp     int64 // milliseconds, or one of the constants above
+	LeaderEpoch   int32 // the client's current leader epoch, or -1
+	CommittedOnly bool  // up to the last stable offset
+	ToLogEnd      bool  // up to the end of the log, for other brokers
+}
+
+// FoundOffset is the result of an OffsetQuery. All fields are -1 if no record matches.
+type FoundOffset struct {
+	Offset      int64
+	Timestamp   int64
+	LeaderEpoch int32
+}
+
+var offsetNotFound = FoundOffset{Offset: unknownOffset, Timestamp: batch.NoTimestamp, LeaderEpoch: -1}
+
+// OffsetFor handles one partition of a ListOffsets request. It may wait for the object store; see NeedsStore.
+func (p *Partition) OffsetFor(q OffsetQuery) (FoundOffset, error) {
+	return p.OffsetForContext(p.topic.set.ctx, q)
+}
+
+// OffsetForContext is like OffsetFor, but returns wire.RequestTimedOut if ctx ends while it waits for the store.
+func (p *Partition) OffsetForContext(ctx context.Context, q OffsetQuery) (FoundOffset, error) {
+	l, err := p.leaderFor(q.LeaderEpoch)
+	if err == nil && !q.ToLogEnd && !p.serves(l) {
+		err = ErrNotLeader
+	}
+	if err != nil {
+		return offsetNotFound, err
+	}
+	if err := p.load(); err != nil {
+		return offsetNotFound, err
+	}
+	watermark := p.HighWatermark() // read once, because it can change concurrently
+	end, err := p.fetchableEnd(q, watermark)
+	if err != nil {
+		return offsetNotFound, err
+	}
+	// A new leader's high watermark may be lower than one that consumers have already seen.
+	behind := !q.ToLogEnd && l.epochStart > watermark
+	switch q.Timestamp {
+	case LatestTimestamp:
+		if behind {
+			return offsetNotFound, ErrOffsetNotAvailable
+		}
+		return FoundOffset{Offset: end, Timestamp: batch.NoTimestamp, LeaderEpoch: l.epoch}, nil
+	case EarliestTimestamp, EarliestLocalTimestamp:
+		start := p.log.StartOffset()
+		if q.Timestamp == EarliestLocalTimestamp {
+			start = p.log.LocalStartOffset()
+		}
+		epoch := p.log.EpochAt(start)
+		if epoch == batch.NoLeaderEpoch && start == p.log.EndOffset() { // the log is empty, and its first record will have this epoch
+			epoch = l.epoch
+		}
+		return FoundOffset{Offset: start, Timestamp: batch.NoTimestamp, LeaderEpoch: epoch}, nil
+	case LatestTieredTimestamp, EarliestPendingUploadTimestamp:
+		return p.tieredOffset(q.Timestamp, end), nil
+	}
+	found, ok, err := p.lookUpTiered(ctx, q.Timestamp)
+	switch {
+	case err != nil:
+		return offsetNotFound, err
+	case ok && found.Offset < end:
+		return found, nil
+	case behind:
+		return offsetNotFound, ErrOffsetNotAvailable
+	}
+	return offsetNotFound, nil
+}
+
+// fetchableEnd returns the exclusive offset up to which the client may read.
+func (p *Partition) fetchableEnd(q OffsetQuery, watermark int64) (int64, error) {
+	switch {
+	case q.ToLogEnd:
+		return p.log.EndOffset(), nil
+	case q.CommittedOnly:
+		stable, err := p.log.LastStableOffset(watermark)
+		return stable, p.report(err)
+	}
+	return watermark, nil
+}
+
+// lookUp searches the local log.
+func (p *Partition) lookUp(timestamp int64) (FoundOffset, bool, error) {
+	if timestamp == MaxTimestamp {
+		f, ok, err := p.log.MaxTimestamp()
+		return FoundOffset(f), ok, p.report(err)
+	}
+	f, ok, err := p.log.OffsetForTime(timestamp)
+	return FoundOffset(f), ok, p.report(err)
+}
+
+// EndOfEpoch handles one partition of an OffsetForLeaderEpoch request. It returns the largest leader epoch in the log
+// that is at most epoch, and its end offset, or -1 for both if there is none. clientEpoch is the client's current
+// leader epoch, or -1.
+func (p *Partition) EndOfEpoch(clientEpoch, epoch int32) (found int32, endOffset int64, err error) {
+	l, err := p.leaderFor(clientEpoch)
+	if err != nil {
+		return -1, unknownOffset, err
+	}
+	if err := p.load(); err != nil {
+		return -1, unknownOffset, err
+	}
+	if epoch == l.epoch {
+		return epoch, p.log.EndOffset(), nil
+	}
+	if m := l.mirror; m != nil && epoch >= 0 && epoch < m.BaseEpoch {
+		return epoch, m.sourceEnd(p.log.EndOffset()), nil
+	}
+	found, endOffset = p.log.EndOffsetForEpoch(epoch)
+	return found, endOffset, nil
+}
+
+// EndOfEpochForConsumer is like EndOfEpoch, but also knows the earlier epochs of a log that has never held a record. A consumer would
+// take an unknown epoch for truncation, and reset its position.
+func (p *Partition) EndOfEpochForConsumer(clientEpoch, epoch int32) (found int32, endOffset int64, err error) {
+	found, endOffset, err = p.EndOfEpoch(clientEpoch, epoch)
+	if err != nil || found >= 0 || epoch < 0 {
+		return found, endOffset, err
+	}
+	l, err := p.leaderFor(clientEpoch)
+	if err == nil && epoch < l.epoch && p.log.EndOffset() == 0 {
+		return epoch, 0, nil
+	}
+	return found, endOffset, err
+}

@@ -1,0 +1,306 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// Rebuilder replaces the log of a replica with a new copy. See *logdir.Dirs, which implements it, for the method
+// documentation.
+type Rebuilder interface {
+	BeginRebuild(tp commitlog.TopicPartition) (*commitlog.Log, error)
+	FinishRebuild(tp commitlog.TopicPartition, replacement *commitlog.Log) error
+	CancelRebuild(replacement *commitlog.Log)
+}
+
+// rebuild is a plan to fetch a replacement log from scratch. The old log remains the replica, for elections and restarts, until the
+// replacement has caught up. A rebuild is limited to one leader epoch.
+type rebuild struct {
+	log    *commitlog.Log // nil until the rebuild starts
+	reason string
+	// target is the offset that the replacement must reach, in addition to the high watermark. A new leader's high
+	// watermark can be below committed records in the old log.
+	target int64
+	// matched is set if the leader has confirmed that the old log is a prefix of its own.
+	matched bool
+	// bytes is the expected size of the replacement as of the monotonicMs measuredMs, or 0 until the leader has reported it.
+	bytes      int64
+	measuredMs int64
+}
+
+// remeasureMs returns how long a rebuild waits for disk space before it asks again how much it needs, because the leader's log may
+// have shrunk. Asking takes the replica out of the ISR for a moment, so one that may be in it asks rarely.
+func remeasureMs(state followerState) int64 {
+	if state == stateAwaitingRepair {
+		return 10 * 60 * 1000
+	}
+	return 15 * 1000
+}
+
+// planRebuild applies an event that calls for a rebuild, and reports whether that has started at once.
+func (f *fetcher) planRebuild(fp *followedPartition, event followerEvent, r rebuild) (started bool) {
+	if !f.fire(fp, event) {
+		return false
+	}
+	fp.rebuild = new(r)
+	return f.startRebuild(fp)
+}
+
+// startRebuild starts an awaited rebuild if it has its turn and enough disk space, and reports whether it did.
+func (f *fetcher) startRebuild(fp *followedPartition) (started bool) {
+	p, r := fp.p, fp.rebuild
+	if f.s.monotonicMs()-r.measuredMs > remeasureMs(fp.state) {
+		r.bytes = 0
+	}
+	err := f.s.rebuilds.claim(p, rebuildSpace{needed: max(r.bytes, 1)})
+	if err == nil {
+		r.log, err = f.s.o.Rebuilder.BeginRebuild(p.id())
+	}
+	if err != nil {
+		f.s.rebuilds.release(p)
+		p.reportRebuildBlocked(err)
+		return false
+	}
+	if r.measuredMs == 0 {
+		f.s.log.Warn("Rebuilding replica from the leader; the old log is kept until the new one has caught up",
+			"topic", p.topic.Name, "partition", p.number, "broker", f.key.leader, "reason", r.reason)
+	}
+	if r.matched {
+		r.target = max(r.target, p.log.EndOffset())
+	}
+	fp.copiedSince = nil
+	f.fire(fp, eventRebuildStarted)
+	f.restart(fp)
+	return true
+}
+
+// discardReplacement deletes the replacement log, unless it has been handed to finishRebuild, and lets another rebuild start.
+func (f *fetcher) discardReplacement(fp *followedPartition) {
+	if r := fp.rebuild; r.log != nil {
+		f.s.o.Rebuilder.CancelRebuild(r.log)
+		r.log = nil
+	}
+	fp.copiedSince, fp.download = nil, nil
+	f.s.rebuilds.release(fp.p)
+}
+
+// deferRebuild discards the replacement and makes the rebuild wait again. A replacement that does not fit would otherwise keep the
+// disk full, and block the writes of all other partitions.
+func (f *fetcher) deferRebuild(fp *followedPartition, cause error) {
+	f.fire(fp, eventRebuildDeferred)
+	fp.p.reportRebuildBlocked(cause)
+	if fp.state == stateAwaitingRepair {
+		f.restart(fp)
+	}
+}
+
+// stallRebuild reports a rebuild, if there is one, whose fetches keep failing. It keeps what it has copied, but no longer holds up
+// the others.
+func (f *fetcher) stallRebuild(fp *followedPartition, cause error) {
+	if !fp.state.hasReplacement() {
+		return
+	}
+	f.s.rebuilds.release(fp.p)
+	fp.p.reportRebuildBlocked(fmt.Errorf("failed to fetch offset %d from broker %d: %w", fp.offset, f.key.leader, cause))
+}
+
+// reportRebuildBlocked records why a rebuild cannot proceed, for Problems. Waiting for its turn is not a problem.
+func (p *Partition) reportRebuildBlocked(cause error) {
+	if cause == nil || errors.Is(cause, errNotItsTurn) || errors.Is(cause, errRoleChanged) {
+		p.rebuildBlocked.Store(nil)
+	} else if p.rebuildBlocked.Swap(new(cause)) == nil {
+		p.topic.set.log.Warn("Replica rebuild cannot proceed; it continues once the cause is removed",
+			"topic", p.topic.Name, "partition", p.number, "err", cause)
+	}
+}
+
+// rebuildUnusable plans a rebuild for a log that is too corrupt to be appended to or compared with the leader's, and reports whether
+// it did. It waits until the replica has left the ISR, so that the replacement's offsets cannot be counted as replicated.
+func (f *fetcher) rebuildUnusable(fp *followedPartition) (planned bool) {
+	mp := f.s.metadataOf(fp.p)
+	if mp == nil || mp.LeaderEpoch != fp.role.epoch || slices.Contains(mp.ISR, f.s.o.BrokerID) {
+		return false
+	}
+	end, err := f.leaderEnd(fp)
+	if err != nil {
+		return false
+	}
+	f.planRebuild(fp, eventLogUnusable, rebuild{target: end, reason: "the log is corrupt"})
+	return true
+}
+
+// gapsAllowedFrom returns the lowest offset at which the batches of a response may have a gap. A gap below it may be a
+// purged tombstone or marker for records in this log.
+func (fp *followedPartition) gapsAllowedFrom(d *wire.FetchResponsePartitionData) int64 {
+	if fp.log().LocalStartOffset() == fp.offset {
+		fp.copiedSince = new(d.PurgeVersion)
+	}
+	switch {
+	case fp.copiedSince != nil && *fp.copiedSince == d.PurgeVersion:
+		return 0 // the whole log was fetched from this leader after its last purge
+	case d.PurgedEndOffset < 0:
+		return math.MaxInt64 // the leader does not report its purges
+	}
+	return d.PurgedEndOffset
+}
+
+// handleGap handles a response with a gap that may hide a purged tombstone or marker.
+func (f *fetcher) handleGap(fp *followedPartition, d *wire.FetchResponsePartitionData) {
+	if fp.state.hasReplacement() {
+		f.restartLog(fp, commitlog.LogStart{Epoch: -1})
+		return
+	}
+	// The rebuild must pass all such gaps. If the high watermark is stalled below one, it would otherwise end there and start again.
+	f.planRebuild(fp, eventLogUnusable, rebuild{target: max(fp.offset+1, d.PurgedEndOffset), matched: true,
+		reason: "compaction may have removed tombstones or transaction markers that this replica has not fetched"})
+}
+
+// oldLogCopyBytes is the number of bytes copied from the old log before the fetch from the leader is retried.
+const oldLogCopyBytes = 64 << 10
+
+// handleCorruptLeader handles a leader that cannot read a batch needed for a rebuild and cannot transfer leadership to
+// an intact replica.
+func (f *fetcher) handleCorruptLeader(fp *followedPartition) {
+	if fp.rebuild.matched && f.copyFromOldLog(fp) {
+		return
+	}
+	if !f.fire(fp, eventLeaderCorrupt) {
+		f.backOff(fp, wire.CorruptMessage)
+		return
+	}
+	fp.p.rebuildBlocked.Store(new(fmt.Errorf("offset %d is corrupt on the leader, broker %d, too", fp.offset, f.key.leader)))
+	f.s.log.Error("Cannot rebuild corrupt replica because the leader's log is also corrupt; keeping the existing log and continuing to "+
+		"replicate",
+		"topic", fp.p.topic.Name, "partition", fp.p.number, "broker", f.key.leader, "offset", fp.offset)
+	f.restart(fp)
+}
+
+// copyFromOldLog copies the next batches from the old log into the replacement, to get past a batch that is corrupt on
+// the leader. It does not apply to compacted logs, because one may contain a record whose tombstone the other has
+// purged.
+func (f *fetcher) copyFromOldLog(fp *followedPartition) bool {
+	old := fp.p.log
+	if old.Config().Compact {
+		return false
+	}
+	s, err := old.Read(fp.offset, oldLogCopyBytes, min(fp.rebuild.target, old.EndOffset()), true)
+	if err != nil {
+		return false
+	}
+	b, err := s.Bytes()
+	s.Release()
+	if err != nil {
+		return false
+	}
+	end, epoch, err := fp.rebuild.log.Replicate(fp.role.epoch, b, math.MaxInt64) // checks the CRCs
+	if err != nil || end == fp.offset {
+		return false
+	}
+	fp.offset, fp.lastEpoch = end, epoch
+	f.restart(fp)
+	return true
+}
+
+// continueRebuild handles a successful response during a rebuild. Once the replacement has caught up, the logs are
+// swapped, before the next fetch can report an offset that the old log does not contain.
+func (f *fetcher) continueRebuild(fp *followedPartition, d *wire.FetchResponsePartitionData) {
+	p, r := fp.p, fp.rebuild
+	space := rebuildSpace{written: r.log.Size(), needed: d.LogBytes}
+	r.bytes, r.measuredMs = space.written+space.needed, f.s.monotonicMs()
+	err := f.s.rebuilds.claim(p, space)
+	if err == nil && !p.admitReplacement(len(d.Records)) {
+		err = ErrDiskFull
+	}
+	if err != nil {
+		f.deferRebuild(fp, err)
+		return
+	}
+	if !f.appendFetched(fp, d) {
+		return
+	}
+	p.reportRebuildBlocked(nil)
+	err = r.log.AdvanceStartOffset(min(d.LogStartOffset, fp.offset))
+	if err == nil && (fp.offset < d.HighWatermark || fp.offset < r.target) {
+		return
+	}
+	if err == nil && p.watermark.Load() > fp.offset {
+		err = p.log.SaveTail(fp.offset, p.admit) // the leader has lost these records
+	}
+	if err == nil {
+		err = r.log.Sync() // sync before finishRebuild blocks metadata updates
+	}
+	if err != nil {
+		f.backOff(fp, p.report(err))
+		return
+	}
+	replacement := r.log
+	r.log = nil
+	if err := f.s.finishRebuild(p, fp.role, replacement, d.HighWatermark); err != nil {
+		f.deferRebuild(fp, err)
+		return
+	}
+	f.remove(fp)         // the new Partition is added by its own command
+	f.checkWaitingMs = 0 // the next rebuild can start
+}
+
+// errRoleChanged aborts a rebuild after a metadata update has changed the replica's role.
+var errRoleChanged = errors.New("the replica's role has changed")
+
+// finishRebuild replaces p by a new Partition with the replacement log, unless its role has changed.
+func (s *Set) finishRebuild(p *Partition, role *followerRole, replacement *commitlog.Log, watermark int64) error {
+	// applyMu keeps the replica from being elected, and its download from being confirmed, between these checks and the swap.
+	s.applyMu.Lock()
+	defer s.applyMu.Unlock()
+	if s.closed || p.follow.Load() != role {
+		s.o.Rebuilder.CancelRebuild(replacement)
+		return errRoleChanged
+	}
+	if !p.mayReplaceWith(replacement) {
+		s.o.Rebuilder.CancelRebuild(replacement)
+		return errPartialRebuild
+	}
+	end := replacement.EndOffset()
+	if err := s.o.Rebuilder.FinishRebuild(p.id(), replacement); err != nil {
+		return err
+	}
+	// Marking p first makes update open a new Partition, without deleting the files.
+	p.removed.Store(true)
+	img := s.image.Load()
+	s.update(img, img.TopicByID(p.topic.ID), []int32{p.number})
+	if next := p.topic.Partition(p.number); next.log != nil {
+		next.rebuilt.Store(p.rebuilt.Load() || p.unreplayable.Load())
+		next.confirmed.Store(p.confirmed.Load())
+		next.followWatermark(next.follow.Load(), watermark, end)
+	}
+	s.o.ReplicaMetrics.Rebuilds.Inc()
+	s.log.Info("Replica rebuild completed", "topic", p.topic.Name, "partition", p.number, "endOffset", end)
+	return nil
+}
+
+// catchUpStallMs is the maximum time for which a stalled follower can delay purges.
+const catchUpStallMs = 10 * 60 * 1000
+
+// CatchingUp reports whether this broker leads the partition and a live follower is still fetching below offset. If so,
+// compaction must not purge tombstones or markers, or the follower would have to start over. Fenced and stalled
+// followers are ignored.
+func (s *Set) CatchingUp(tp commitlog.TopicPartition, offset int64) bool {
+	p := s.partitionOf(tp)
+	if p == nil {
+		return false
+	}
+	nowMs := s.monotonicMs()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for i := range p.remotes {
+		r := &p.remotes[i]
+		if r.endOffset != unknownOffset && r.endOffset < offset && nowMs-r.movedMs < catchUpStallMs && s.eligible(r) {
+			return true
+		}
+	}
+	return false
+}

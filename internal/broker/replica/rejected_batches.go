@@ -1,0 +1,105 @@
+package replica
+
+import (
+	"errors"
+	"sync"
+	"sync/atomic"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// A producer with several requests in flight may have its first batch rejected, for example because the ISR is too
+// small or the leader was only just elected, and its second batch accepted. A log accepts any initial sequence from an
+// unknown producer, so the first batch could then never be written (KAFKA-14359). To prevent this, a partition tracks
+// rejected batches and rejects later ones from the same producer until the first is retried. As in Kafka 4.4, the
+// race remains if the first batch arrives before the partition exists. Requiring sequence 0 in a new log would close it, but would also
+// stop the running producers of a topic that is created again.
+
+const (
+	maxRejected = 64
+	// rejectedTTLMs is how long a rejected batch is tracked. It exceeds any client's retry period.
+	rejectedTTLMs = 10 * 60 * 1000
+)
+
+// rejectedBatches tracks the batches of idempotent producers that were rejected with a retriable error.
+type rejectedBatches struct {
+	notEmpty atomic.Bool // whether the map has entries
+
+	mu sync.Mutex
+	by map[int64]rejection // lowest rejected sequence per producer ID
+}
+
+type rejection struct {
+	epoch    int16
+	sequence int32
+	atMs     int64
+}
+
+// record records a rejected batch if err is one that the client will retry.
+func (r *rejectedBatches) record(b []byte, nowMs int64, err error) {
+	if !errors.Is(err, ErrNotLeader) && !errors.Is(err, ErrNotEnoughReplicas) && !errors.Is(err, ErrDiskFull) {
+		return
+	}
+	h, err := batch.ParseHeader(b)
+	if err != nil || !h.HasProducerID() || h.BaseSequence < 0 {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if before, ok := r.by[h.ProducerID]; ok && before.appliesTo(&h, nowMs) && before.sequence <= h.BaseSequence {
+		return
+	}
+	if len(r.by) >= maxRejected {
+		r.forgetOldLocked(nowMs)
+	}
+	if len(r.by) >= maxRejected {
+		return
+	}
+	if r.by == nil {
+		r.by = map[int64]rejection{}
+	}
+	r.by[h.ProducerID] = rejection{epoch: h.ProducerEpoch, sequence: h.BaseSequence, atMs: nowMs}
+	r.notEmpty.Store(true)
+}
+
+// RecordRejected records that a client's batch was rejected before it reached the log, so that later batches from its producer
+// cannot overtake it.
+func (p *Partition) RecordRejected(b []byte, nowMs int64) {
+	p.rejected.record(b, nowMs, ErrNotEnoughReplicas)
+}
+
+// appliesTo reports whether the rejection still applies to batch h.
+func (r *rejection) appliesTo(h *batch.Header, nowMs int64) bool {
+	age := nowMs - r.atMs
+	return r.epoch == h.ProducerEpoch && age >= 0 && age < rejectedTTLMs
+}
+
+// blocks reports whether a rejected batch from the same producer must be appended before h.
+func (r *rejectedBatches) blocks(h *batch.Header, nowMs int64) bool {
+	if !r.notEmpty.Load() || !h.HasProducerID() {
+		return false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	one, ok := r.by[h.ProducerID]
+	return ok && one.appliesTo(h, nowMs) && one.sequence < h.BaseSequence
+}
+
+// forget stops tracking a producer once the log has accepted one of its batches.
+func (r *rejectedBatches) forget(h *batch.Header) {
+	if !r.notEmpty.Load() || !h.HasProducerID() {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.by, h.ProducerID)
+	r.notEmpty.Store(len(r.by) > 0)
+}
+
+func (r *rejectedBatches) forgetOldLocked(nowMs int64) {
+	for id, one := range r.by {
+		if age := nowMs - one.atMs; age < 0 || age >= rejectedTTLMs {
+			delete(r.by, id)
+		}
+	}
+}

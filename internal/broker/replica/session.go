@@ -1,0 +1,128 @@
+package replica
+
+import (
+	"math"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/broker/memory"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Special session epochs of a fetch request (KIP-227).
+const (
+	initialSessionEpoch int32 = 0  // a full fetch that opens a session
+	finalSessionEpoch   int32 = -1 // a full fetch without a session
+)
+
+// Session is a fetch session (KIP-227): the state that a client need not repeat in each request. It is owned by one
+// Fetch at a time, and by the cache between fetches.
+type Session struct {
+	id    int32
+	byID  bool  // partitions are identified by topic ID (Fetch version 13 and later)
+	epoch int32 // expected in the next request
+	parts map[partKey]*FetchPart
+	list  partList // the partitions that are not idle
+	idle  idleParts
+	turns int64 // the latest FetchPart.turn
+	// feed is set only for a follower's session, which belongs to one incarnation of one broker.
+	feed        *feed
+	replica     int32
+	brokerEpoch int64
+
+	account *memory.Account // of the consumer that created the session
+
+	// Guarded by Sessions.mu.
+	busy       bool // a fetch is in progress
+	removed    bool
+	counted    int // partitions that are counted in Sessions.partitions and charged to account
+	createdMs  int64
+	lastUsedMs int64
+}
+
+// nextSessionEpoch returns the next session epoch, which wraps around from 2³¹-1 to 1.
+func nextSessionEpoch(epoch int32) int32 {
+	if epoch < 0 {
+		return finalSessionEpoch
+	}
+	if epoch == math.MaxInt32 {
+		return 1
+	}
+	return epoch + 1
+}
+
+// size returns the number of partitions in the session.
+func (s *Session) size() int { return s.list.count + len(s.idle.all) }
+
+// pushBack makes a partition the last to be read.
+func (s *Session) pushBack(fp *FetchPart) {
+	s.turns++
+	fp.turn = s.turns
+	s.list.pushBack(fp)
+}
+
+// put adds or updates a partition.
+func (s *Session) put(img *metadata.Image, t *wire.FetchRequestFetchTopic, p *wire.FetchRequestFetchPartition) {
+	if fp := s.parts[partKey{id: t.TopicId, name: t.Topic, number: p.Partition}]; fp != nil {
+		fp.unpark()
+		fp.update(p)
+		if s.feed != nil {
+			s.feed.requeue(fp.feedEntry)
+		}
+		return
+	}
+	fp := &FetchPart{Name: cloneName(img, t.Topic), ID: t.TopicId, Number: p.Partition,
+		sentWatermark: unknownOffset, sentLogStart: unknownOffset}
+	fp.update(p)
+	s.parts[fp.key()] = fp
+	s.pushBack(fp)
+	if s.feed != nil {
+		fp.feedEntry = &feedEntry{feed: s.feed, part: fp}
+		s.feed.requeue(fp.feedEntry)
+	}
+}
+
+// cloneName returns a copy of name that does not alias the request buffer.
+func cloneName(img *metadata.Image, name string) string {
+	if t := img.TopicByName(name); t != nil {
+		return t.Name
+	}
+	return strings.Clone(name)
+}
+
+// forget removes the partitions listed in the request's forgotten topics.
+func (s *Session) forget(t *wire.FetchRequestForgottenTopic) {
+	for _, number := range t.Partitions {
+		key := partKey{id: t.TopicId, name: t.Topic, number: number}
+		if fp := s.parts[key]; fp != nil {
+			s.unlink(fp)
+			delete(s.parts, key)
+			if fp.feedEntry != nil {
+				fp.feedEntry.drop()
+			}
+		}
+	}
+}
+
+// end removes a session from the lists of its partitions.
+func (s *Session) end() {
+	if s.feed == nil {
+		s.resumeAll()
+		return
+	}
+	for fp := s.list.first; fp != nil; fp = fp.next {
+		fp.feedEntry.drop()
+	}
+}
+
+// report reports whether an incremental response must include the partition, and records the values sent.
+func (s *Session) report(r *FetchResult) bool {
+	fp := r.Part
+	if r.Err != nil {
+		fp.sentWatermark = unknownOffset // forces the offsets to be resent after the error
+		return true
+	}
+	changed := fp.sentWatermark != r.HighWatermark || fp.sentLogStart != r.LogStart
+	fp.sentWatermark, fp.sentLogStart = r.HighWatermark, r.LogStart
+	return changed || r.Bytes > 0 || r.Diverging || r.Preferred != noReplica
+}

@@ -1,0 +1,41 @@
+package replica
+
+import (
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// transactions holds the aborted and open transactions of a log that is being replayed.
+type transactions struct {
+	aborted []commitlog.AbortedTxn
+	open    map[int64]int64 // first offset, keyed by producer ID
+}
+
+func transactionsOf(log *commitlog.Log, from, to int64) (*transactions, error) {
+	aborted, err := log.AbortedTxns(from, to)
+	if err != nil {
+		return nil, err
+	}
+	open, err := log.OpenTransactions()
+	return &transactions{aborted, open}, err
+}
+
+// of returns the transaction that a batch belongs to. Records of a committed transaction are treated as
+// non-transactional: for each key, the record with the higher offset wins regardless of commit order, because that is
+// the one that compaction keeps.
+func (t *transactions) of(h *batch.Header) (txn shard.Txn, aborted bool) {
+	if !h.IsTransactional() {
+		return shard.Txn{}, false
+	}
+	if first, ok := t.open[h.ProducerID]; ok && h.BaseOffset >= first {
+		return shard.Txn{Kind: shard.InTransaction, ProducerID: h.ProducerID, ProducerEpoch: h.ProducerEpoch}, false
+	}
+	for i := range t.aborted {
+		a := &t.aborted[i]
+		if a.ProducerID == h.ProducerID && a.FirstOffset <= h.BaseOffset && h.BaseOffset < a.LastOffset {
+			return shard.Txn{}, true
+		}
+	}
+	return shard.Txn{}, false
+}

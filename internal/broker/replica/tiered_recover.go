@@ -1,0 +1,279 @@
+package replica
+
+import (
+	"errors"
+	"math"
+	"sync/atomic"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// recovery is a pending download of the state that a log needs from its remote log: either the replica was elected with a
+// log that does not continue the remote one, or it has lost the state that was derived from evicted segments. A failed
+// attempt is repeated by the next use of the partition after a backoff, so that no timer is needed.
+type recovery struct {
+	dueMs    atomic.Int64          // monotonicMs of the next attempt, or attemptRunning
+	failures int                   // owned by the running attempt
+	err      atomic.Pointer[error] // of the last attempt
+}
+
+const (
+	attemptRunning = math.MaxInt64
+	// Bounds of the backoff between attempts.
+	minRecoveryBackoff = 100 * time.Millisecond
+	maxRecoveryBackoff = 3 * time.Second
+)
+
+// continuesRemote reports whether the log has all the offsets of the remote log, in the same leader epochs. It does not
+// access the store.
+func (p *Partition) continuesRemote(r *pointer) bool {
+	end, first := p.log.EndOffset(), p.log.LocalStartOffset()
+	switch {
+	case end < r.EndOffset:
+		return false
+	case r.empty() || p.log.StartOffset() >= r.EndOffset:
+		return true
+	case first == end && first > r.EndOffset && p.log.NeedsRemoteState():
+		return false // all segments were lost, and only the end offset is left
+	}
+	epoch := p.log.EpochAt(r.EndOffset - 1)
+	return epoch == r.LastEpoch || epoch < 0 || r.LastEpoch < 0
+}
+
+// mayLead reports whether a newly elected replica can serve its log. If not, the replica has no role until a recovery has
+// completed, so that neither followers nor consumers see the log.
+func (p *Partition) mayLead(epoch int32) bool {
+	r := p.remote.Load()
+	if r != nil && r.Stale() {
+		p.postponeLeading(epoch)
+		return false
+	}
+	if r == nil || (r.EndOffset == 0 && p.log.Unused()) {
+		return true
+	}
+	if p.load() != nil {
+		return true // the log rejects all requests
+	}
+	if r.empty() && !p.continuesRemote(r) {
+		p.endRole(ErrNotLeader, nil)
+		if p.resumeAt(epoch, r, commitlog.RemoteState{Offset: r.EndOffset}) != nil {
+			return true // the log has failed and rejects all requests
+		}
+	}
+	if first := p.log.LocalStartOffset(); r.empty() && first > p.log.StartOffset() {
+		// These records are in neither log, for example because tiering was disabled and enabled again while this
+		// replica was down. No remote records are lost by skipping them.
+		p.topic.set.log.Warn("Advancing the log start offset past records that are in neither the local nor the remote log",
+			"topic", p.topic.Name, "partition", p.number, "from", p.log.StartOffset(), "logStartOffset", first)
+		_ = p.report(p.log.AdvanceStartOffset(first))
+	}
+	if p.continuesRemote(r) && !p.repairable(r) {
+		return true
+	}
+	p.postponeLeading(epoch)
+	return false
+}
+
+// postponeLeading leaves an elected replica without a role until a recovery has completed.
+func (p *Partition) postponeLeading(epoch int32) {
+	p.log.FenceEpoch(epoch)
+	p.endRole(ErrNotLeader, nil)
+	p.scheduleRecovery()
+}
+
+// repairable reports whether the log has lost state that the remote log can supply.
+func (p *Partition) repairable(r *pointer) bool {
+	return p.log.NeedsRemoteState() && p.log.LocalStartOffset() <= r.EndOffset && r.EndOffset > p.log.StartOffset()
+}
+
+// coverRemote prepares a log that continues the remote one for its first request as the leader. The log start offset
+// advances to the pointer's, and the high watermark to the remote end, because only committed records are uploaded.
+func (p *Partition) coverRemote() {
+	r := p.remote.Load()
+	if r == nil || r.EndOffset == 0 {
+		return
+	}
+	_ = p.report(p.log.AdvanceStartOffset(r.StartOffset))
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if hw := p.watermark.Load(); hw != unknownOffset && hw < r.EndOffset && r.EndOffset <= p.log.EndOffset() {
+		p.watermark.Store(r.EndOffset)
+	}
+}
+
+// scheduleRecovery makes Apply start a recovery when it returns. The caller holds applyMu.
+func (p *Partition) scheduleRecovery() {
+	p.recovery.CompareAndSwap(nil, new(recovery))
+	p.topic.set.recovering = append(p.topic.set.recovering, p)
+}
+
+// ResumeRecovery starts the next attempt of a pending recovery if it is due. It does not block. A recovery has no timer: it
+// is resumed by requests, by the fetcher, and for an idle leader by the periodic scan of package tiering.
+func (p *Partition) ResumeRecovery() {
+	job, s := p.recovery.Load(), p.topic.set
+	if r := p.remote.Load(); job == nil || p.Gone() || (r != nil && r.Stale()) {
+		return
+	}
+	// Many requests can arrive here at once. The one that wins the CompareAndSwap starts the only attempt.
+	if dueMs := job.dueMs.Load(); s.monotonicMs() < dueMs || !job.dueMs.CompareAndSwap(dueMs, attemptRunning) {
+		return
+	}
+	p.goDownload(func() {
+		err := p.recoverFromRemote()
+		job.err.Store(&err)
+		if err != nil && job.failures%recoveryLogEvery == 0 && s.ctx.Err() == nil {
+			s.log.Warn("Failed to recover a replica from remote storage; it cannot lead until a retry succeeds",
+				"topic", p.topic.Name, "partition", p.number, "err", err)
+		}
+		backoff := sched.Backoff{Min: minRecoveryBackoff, Max: maxRecoveryBackoff}.Delay(job.failures)
+		job.failures++
+		job.dueMs.Store(s.monotonicMs() + backoff.Milliseconds()) // the next attempt owns the job from here on
+	})
+}
+
+// recoveryLogEvery is the number of failed attempts per log message.
+const recoveryLogEvery = 20
+
+// errRecoveryOutdated ends an attempt whose download no longer matches the pointer or the replica's role.
+var errRecoveryOutdated = errors.New("the partition changed during the download")
+
+// recoverFromRemote downloads the state that the log needs, installs it, and takes up the leader role if it was waiting.
+func (p *Partition) recoverFromRemote() error {
+	s := p.topic.set
+	var state commitlog.RemoteState
+	r := p.remote.Load()
+	if offset, needed := p.recoveryOffset(r); needed {
+		var err error
+		if state, err = p.downloadState(r, offset); err != nil {
+			return err
+		}
+		if epoch, elected := p.Elected(); elected && p.unstarted(r) {
+			if err := p.startRestored(epoch, r, state); err != nil {
+				return err
+			}
+		}
+	}
+	// applyMu is acquired only after the download, so that a slow store does not delay metadata updates. From here on, the
+	// pointer and the partition's metadata cannot change.
+	s.applyMu.Lock()
+	defer s.applyMu.Unlock()
+	mp := s.metadataOf(p)
+	if s.closed || p.Gone() || mp == nil {
+		return nil
+	}
+	if err := p.installState(mp, state); err != nil {
+		return err
+	}
+	job := p.recovery.Load()
+	if p.awaitsLeadership() {
+		img := s.image.Load()
+		p.setRole(mp, s.configs.of(s, img, p.topic.Name))
+		if p.awaitsLeadership() {
+			return errRecoveryOutdated
+		}
+	}
+	p.recovery.CompareAndSwap(job, nil)
+	return nil
+}
+
+// awaitsLeadership reports whether mayLead has left the replica without a role.
+func (p *Partition) awaitsLeadership() bool { return p.lead.Load() == nil && p.follow.Load() == nil }
+
+// recoveryOffset returns the offset whose remote state the log needs, if any.
+func (p *Partition) recoveryOffset(r *pointer) (offset int64, needed bool) {
+	switch {
+	case r == nil || r.empty():
+		return 0, false
+	case p.awaitsLeadership() && !p.continuesRemote(r):
+		return r.EndOffset, true
+	}
+	return p.log.LocalStartOffset(), p.repairable(r)
+}
+
+// installState applies a downloaded state. The need for it is evaluated again, because the download ran without locks.
+func (p *Partition) installState(mp *metadata.Partition, state commitlog.RemoteState) error {
+	r := p.remote.Load()
+	offset, needed := p.recoveryOffset(r)
+	switch {
+	case !needed && r != nil && p.follow.Load() != nil && p.log.NeedsRemoteState():
+		return errGap // wait until the leader has uploaded more
+	case !needed:
+		return nil
+	case state.Offset < offset:
+		return errRecoveryOutdated
+	case p.awaitsLeadership() && !p.continuesRemote(r):
+		return p.resumeAt(mp.LeaderEpoch, r, state)
+	}
+	if err := p.report(p.log.RepairState(state)); err != nil {
+		return err
+	}
+	p.topic.set.log.Info("Rebuilt producer state and leader epochs from remote storage", "topic", p.topic.Name,
+		"partition", p.number, "offset", state.Offset)
+	return nil
+}
+
+// resumeAt replaces the log of a new leader by an empty one at the remote end.
+func (p *Partition) resumeAt(epoch int32, r *pointer, state commitlog.RemoteState) error {
+	from, expected := p.log.EndOffset(), p.unstarted(r)
+	kept, err := p.log.Restore(epoch, r.StartOffset, state, true)
+	if err != nil {
+		return p.report(err)
+	}
+	// mu is not needed, because neither advance nor followWatermark moves the high watermark of a replica without a role.
+	p.watermark.Store(state.Offset)
+	if expected {
+		return nil
+	}
+	p.topic.set.log.Error("The new leader's log does not continue the remote log, because of an unclean election or lost files; "+
+		"resuming at the remote end offset. Any diverging records are preserved in .lost files", "topic", p.topic.Name,
+		"partition", p.number, "epoch", epoch, "localEndOffset", from, "remoteEndOffset", state.Offset, "lostFiles", kept)
+	if p.isCopy() {
+		return nil // the mirror fetches the markers again
+	}
+	return p.report(p.abortOpenTransactions(epoch, state.Offset))
+}
+
+// abortOpenTransactions ends the transactions whose markers may have been among the records that a new leader has lost. They would
+// otherwise block read_committed consumers, or share the outcome of their producer's next transaction.
+func (p *Partition) abortOpenTransactions(epoch int32, begunBefore int64) error {
+	producers, err := p.log.ActiveProducers()
+	if err != nil {
+		return err
+	}
+	for _, t := range producers {
+		if t.TxnStartOffset < 0 || t.TxnStartOffset >= begunBefore {
+			continue
+		}
+		p.topic.set.log.Error("Aborting a transaction whose end may have been lost", "topic", p.topic.Name, "partition", p.number,
+			"producerId", t.ProducerID, "firstOffset", t.TxnStartOffset)
+		if _, err := p.log.BeginLeading(epoch); err != nil {
+			return err
+		}
+		marker := batch.BuildMarker(t.ProducerID, t.ProducerEpoch, batch.EndTxnMarker{CoordinatorEpoch: t.CoordinatorEpoch}, t.LastTimestamp)
+		if _, err := p.log.Append(epoch, marker, commitlog.AppendCheck{Origin: commitlog.Coordinator}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// downloadState returns the state at the first remote segment boundary at or after offset. It blocks.
+func (p *Partition) downloadState(r *pointer, offset int64) (commitlog.RemoteState, error) {
+	counts := p.topic.counts.Remote()
+	counts.AuxStateRequests.Inc()
+	log, err := p.remoteLog(r)
+	if err != nil {
+		counts.AuxStateErrors.Inc()
+		return commitlog.RemoteState{}, err
+	}
+	state, err := log.StateAt(p.topic.set.ctx, offset)
+	if err != nil {
+		counts.AuxStateErrors.Inc()
+		return commitlog.RemoteState{}, err
+	}
+	return commitlog.RemoteState{Offset: state.Offset, Epochs: state.Epochs, Producers: state.Producers}, nil
+}

@@ -1,0 +1,105 @@
+package replica
+
+import (
+	"sync/atomic"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+)
+
+// fetchWaiter is a fetch that waits for more bytes. It is part of a pooled Fetch, so waiting
+// allocates nothing.
+type fetchWaiter struct {
+	ch      chan struct{} // capacity 1
+	missing atomic.Int64  // bytes still needed to complete the fetch
+	// downloaded is set when a download has ended, which may happen before the fetch starts to wait.
+	downloaded atomic.Bool
+}
+
+func (w *fetchWaiter) downloadEnded() {
+	w.downloaded.Store(true)
+	w.wake()
+}
+
+// wake makes the fetch read its partitions again. Spurious wakeups are harmless.
+func (w *fetchWaiter) wake() {
+	sched.Notify(w.ch)
+}
+
+// fetchWait is a fetchWaiter's entry in a partition's wait list.
+type fetchWait struct {
+	w          *fetchWaiter
+	p          *Partition // nil while not in a list
+	prev, next *fetchWait
+
+	seenEnd   int64 // high watermark at the last read
+	seenBytes int64 // log size at the last read
+	// stable is the last stable offset if an open transaction is blocking a read_committed fetch, and unknownOffset
+	// otherwise.
+	stable int64
+}
+
+// await adds n to the partition's wait list. If the partition has changed since the read, it returns false without
+// adding n, and the caller must read again.
+func (p *Partition) await(n *fetchWait, r *FetchResult) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.lead.Load() != r.lead || p.follow.Load() != r.follow || p.removed.Load() || p.watermark.Load() != n.seenEnd {
+		return false
+	}
+	n.p = p
+	n.prev, n.next = nil, p.fetches
+	if n.next != nil {
+		n.next.prev = n
+	}
+	p.fetches = n
+	n.seenBytes = p.log.Size()
+	return true
+}
+
+// leave removes n from its list, if it is in one.
+func (n *fetchWait) leave() {
+	p := n.p
+	if p == nil {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if n.next != nil {
+		n.next.prev = n.prev
+	}
+	if n.prev != nil {
+		n.prev.next = n.next
+	} else {
+		p.fetches = n.next
+	}
+	n.p, n.prev, n.next = nil, nil, nil
+}
+
+// wakeFetchesLocked wakes the waiting fetches that have enough data after a high watermark change. The number of newly
+// readable bytes is estimated from the growth of the log; a fetch that is woken too early waits again. A fetch blocked
+// by an open transaction is woken when the transaction ends, because a small marker can make many bytes readable.
+func (p *Partition) wakeFetchesLocked() {
+	p.wakeIdleLocked()
+	if p.fetches == nil {
+		return
+	}
+	size := p.log.Size()
+	end := p.watermark.Load()
+	stable := unknownOffset
+	for n := p.fetches; n != nil; n = n.next {
+		if n.stable != unknownOffset {
+			if stable == unknownOffset {
+				stable, _ = p.log.LastStableOffset(end) // the next read reports any error
+			}
+			if stable > n.stable {
+				n.w.wake()
+			}
+			continue
+		}
+		grown := max(size-n.seenBytes, 1)
+		n.seenEnd, n.seenBytes = end, size
+		if n.w.missing.Add(-grown) <= 0 {
+			n.w.wake()
+		}
+	}
+}

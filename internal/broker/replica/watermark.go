@@ -1,0 +1,166 @@
+package replica
+
+import "github.com/brolga-io/brolga/internal/model/wire"
+
+// HighWatermark returns this replica's high watermark, the exclusive offset up to which records are known to be
+// committed.
+func (p *Partition) HighWatermark() int64 {
+	if hw := p.watermark.Load(); hw != unknownOffset {
+		return hw
+	}
+	return p.initWatermark()
+}
+
+// initWatermark loads the log and determines the initial high watermark. It is the log end offset for an unreplicated
+// partition, and otherwise the checkpointed value, clamped to the log's range.
+func (p *Partition) initWatermark() int64 {
+	start, end := p.log.LocalStartOffset(), p.log.EndOffset()
+	if l := p.lead.Load(); l != nil && l.unreplicated {
+		p.advance()
+		p.syncSoon()
+		return max(p.watermark.Load(), start)
+	}
+	hw := min(max(p.topic.set.checkpointed(p), start), end)
+	if hw != unknownOffset {
+		// mu is not held, so another goroutine may already have set and advanced the high watermark.
+		p.watermark.CompareAndSwap(unknownOffset, hw)
+	}
+	return max(p.watermark.Load(), start)
+}
+
+// advance raises the high watermark as far as the in-sync replicas allow, and notifies the requests that are waiting
+// for it or for new records. It is called after every commit and every follower fetch.
+func (p *Partition) advance() {
+	// The role is read under mu, so that the ISR, the pending change and the followers' offsets belong together.
+	p.mu.Lock()
+	l := p.lead.Load()
+	if l == nil {
+		p.mu.Unlock()
+		return
+	}
+	// Followers are notified even if the high watermark stays, because it cannot advance until they have fetched.
+	if !l.unreplicated {
+		p.notifyFeedsLocked()
+	}
+	if !p.raiseLocked(l) {
+		p.mu.Unlock()
+		return
+	}
+	p.wakeFetchesLocked()
+	for w := p.feedEntries; w != nil; w = w.next {
+		w.feed.queueWatermark(w)
+	}
+	watermark := p.watermark.Load()
+	waiting := len(p.produces.list) > 0
+	code := l.commitErrorCode()
+	listener, watchers := p.onCommit, p.watchers
+	p.mu.Unlock()
+	// The callbacks run without mu, because they may call back into the partition. Those of concurrent calls can therefore run
+	// in any order.
+	if waiting {
+		p.finishProduces(watermark, code)
+	}
+	if listener != nil {
+		listener()
+	}
+	notifyWatchers(watchers)
+}
+
+// notifyFeedsLocked notifies the followers' sessions that there is something to fetch.
+func (p *Partition) notifyFeedsLocked() {
+	end := p.log.EndOffset()
+	if end == p.seenEnd {
+		return
+	}
+	p.recordEndLocked(end)
+	for w := p.feedEntries; w != nil; w = w.next {
+		w.feed.queue(w)
+	}
+}
+
+// raiseLocked raises the high watermark to the lowest acknowledged offset among the replicas that it must wait for. The
+// high watermark does not advance while the committed ISR is smaller than min.insync.replicas (KIP-966).
+func (p *Partition) raiseLocked(l *leadership) (moved bool) {
+	if len(l.isr) < l.minISR {
+		return false
+	}
+	hw := p.ackedEnd()
+	for i := range p.remotes {
+		if r := &p.remotes[i]; r.ackedOffset < hw && p.waitsForLocked(l, r) {
+			hw = r.ackedOffset
+		}
+	}
+	if m := p.mark; m != nil && hw > m.End && m.holds() {
+		hw = m.End
+	}
+	if hw <= p.watermark.Load() {
+		return false
+	}
+	p.watermark.Store(hw)
+	return true
+}
+
+// waitsForLocked reports whether the high watermark must wait for r. That is the case if r is in the ISR, has been
+// proposed for it, or is about to join it (Kafka's maximal ISR and shouldWaitForReplicaToJoinIsr), and while r may still act as
+// the leader.
+func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
+	if p.inMaximalISRLocked(l, r.id) {
+		return true
+	}
+	if r.deposedMs != never {
+		return true
+	}
+	s := p.topic.set
+	return !r.full() && r.ackedOffset != unknownOffset && r.caughtUp(p.seenEnd, s.monotonicMs(), s.lagMs()) && s.eligible(r)
+}
+
+// followWatermark raises a follower's high watermark to the leader's, capped at its own log end offset. It never lowers
+// it.
+func (p *Partition) followWatermark(role *followerRole, leaders, end int64) {
+	hw := min(leaders, end)
+	if hw <= p.watermark.Load() {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	// The fetcher checked the role without mu. If this broker has become the leader since, only its ISR may move the high
+	// watermark.
+	if p.follow.Load() != role || hw <= p.watermark.Load() {
+		return
+	}
+	p.watermark.Store(hw)
+	p.wakeFetchesLocked()
+}
+
+// lowerWatermark lowers a follower's high watermark after its log was truncated below it, and reports whether that was
+// necessary. If so, committed records were lost, which only an unclean election or a rolled-back leader can cause.
+func (p *Partition) lowerWatermark(end int64) (lost bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.watermark.Load() <= end {
+		return false
+	}
+	p.watermark.Store(end)
+	return true
+}
+
+// Committed reports whether all offsets below required, appended in the given leader epoch, are committed, and returns
+// the error code for the produce response. It returns false if the epoch has changed, because other records may have
+// replaced them; Await then returns the error.
+func (p *Partition) Committed(required int64, epoch int32) (code wire.ErrorCode, ok bool) {
+	watermark := p.watermark.Load() // load the high watermark before the role, so that the epoch check covers both
+	l := p.lead.Load()
+	if l == nil || l.epoch != epoch || watermark < required {
+		return wire.None, false
+	}
+	return l.commitErrorCode(), true
+}
+
+// commitErrorCode returns the error code for a committed produce request, which is an error if the ISR is too small. That
+// happens only in a race, because KIP-966 stops the high watermark in that state.
+func (l *leadership) commitErrorCode() wire.ErrorCode {
+	if len(l.isr) < l.minISR {
+		return ErrNotEnoughReplicasAfterAppend
+	}
+	return wire.None
+}

@@ -1,0 +1,229 @@
+package server
+
+import (
+	"encoding/binary"
+	"errors"
+	"net"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// ErrClose is returned by a handler to close a connection without a response. It is not logged.
+var ErrClose = errors.New("connection closed by the handler")
+
+// dispatch processes every complete request in the frame buffer. Consecutive staged requests form a run. Any other request is
+// served on its own, after all earlier responses have been written. An error closes the connection once the responses
+// to the preceding requests have been sent.
+func (c *Conn) dispatch() error {
+	c.nowMs = c.srv.now().UnixMilli()
+	defer c.enterPhase(phaseParked)
+	var run *stagedRun
+	var failed error
+	for failed == nil {
+		if c.muted != nil { // no run is open, because a mute ends it
+			if err := c.serveMute(); err != nil {
+				return err
+			}
+		}
+		frame, err := c.in.next()
+		if err != nil {
+			failed = c.srv.describeBadFrame(c, err)
+			break
+		}
+		if frame == nil {
+			break
+		}
+		if c.reserved && !sentByNode(frame) {
+			c.srv.logRejected(c.listener, c.ip, reasonNoDescriptors)
+			failed = ErrClose
+			break
+		}
+		if failed = c.identify(frame); failed != nil {
+			break
+		}
+		c.enterPhase(phaseBusy)
+		c.established = c.established || !isAPIVersions(frame)
+		if c.Open() && c.srv.handler.Stages(int16(binary.BigEndian.Uint16(frame))) {
+			if run == nil {
+				run = c.beginRun()
+			}
+			failed = run.handler.Stage(frame)
+			if failed == ErrNotReady {
+				if run, failed = c.stageLater(run, frame); run == nil {
+					return failed
+				}
+			}
+			if run.responses.Next() < run.capacity && c.muted == nil {
+				continue
+			}
+			if err := c.commitRun(run); err != nil {
+				return err
+			}
+			run = nil
+			continue
+		}
+		if run != nil {
+			if failed = c.commitRun(run); failed != nil {
+				return failed
+			}
+			run = nil
+		}
+		failed = c.serve(frame)
+	}
+	if run != nil {
+		if err := c.commitRun(run); failed == nil {
+			failed = err
+		}
+	}
+	return failed
+}
+
+func isAPIVersions(frame []byte) bool {
+	return len(frame) >= minFrameBytes && binary.BigEndian.Uint16(frame) == uint16(wire.APIKeyApiVersions)
+}
+
+// stageLater commits the current run, prepares a request that was not ready, and stages it in a new run. It returns a
+// nil run if the connection must be closed.
+func (c *Conn) stageLater(run *stagedRun, frame []byte) (*stagedRun, error) {
+	if err := c.commitRun(run); err != nil {
+		return nil, err
+	}
+	if err := c.srv.handler.Prepare(c, frame); err != nil {
+		return nil, err
+	}
+	if c.closing.Load() {
+		return nil, net.ErrClosed
+	}
+	run = c.beginRun()
+	return run, run.handler.Stage(frame)
+}
+
+// stagedRun is the server's state for a run. Instances are pooled.
+type stagedRun struct {
+	handler   Run
+	responses StagedResponses
+	capacity  int // number of responses that fit before MaxWaitingResponses is reached
+}
+
+func (c *Conn) beginRun() *stagedRun {
+	run, _ := c.srv.runs.Get().(*stagedRun)
+	if run == nil {
+		run = &stagedRun{}
+	}
+	var nextTicket uint64
+	run.capacity = MaxWaitingResponses
+	if q := c.queue.Load(); q != nil {
+		var waiting int
+		waiting, nextTicket = q.waiting()
+		run.capacity -= waiting // commitRun guarantees capacity for at least one response
+	}
+	run.responses.reset(nextTicket)
+	run.handler = c.srv.handler.NewRun(c, &run.responses)
+	return run
+}
+
+// largestKeptRun is the most memory for responses that a stagedRun keeps for the next run.
+const largestKeptRun = 256 << 10
+
+// commitRun commits the run's requests and sends the responses: in a single write if none is delayed, and otherwise
+// through the queue.
+func (c *Conn) commitRun(run *stagedRun) error {
+	err := run.handler.Commit()
+	queued, sendErr := c.sendStaged(&run.responses)
+	run.handler.OnQueued()
+	run.handler = nil
+	if cap(run.responses.b) <= largestKeptRun {
+		c.srv.runs.Put(run)
+	}
+	limit := MaxWaitingResponses
+	c.Memory().Shrink(0)
+	if c.Memory().Overdrawn() {
+		limit = 1 // the overdraft lasts until its responses are gone
+	}
+	if queued && !c.queue.Load().waitBelow(limit) {
+		sendErr = errBroken
+	}
+	if err == nil {
+		err = sendErr
+	}
+	return err
+}
+
+// sendStaged writes the responses, or queues them if any of them, or an earlier response, is delayed.
+func (c *Conn) sendStaged(a *StagedResponses) (queued bool, err error) {
+	q := c.queue.Load()
+	if q == nil && len(a.pendingCodes) > 0 {
+		q = newResponseQueue(c.Memory())
+		c.queue.Store(q)
+	}
+	idle := true
+	if q != nil {
+		idle = q.idle()
+	}
+	if idle && len(a.pendingCodes) == 0 {
+		if len(a.b) == 0 {
+			return false, nil
+		}
+		if len(a.b) > smallBytes {
+			if err := c.Memory().Settle(max(c.Memory().Reserved(), int64(len(a.b)))); err != nil {
+				return false, err
+			}
+		}
+		sending := time.Now()
+		err = c.write(a.b)
+		a.timing.record(len(a.ends), sending, time.Now())
+		return false, err
+	}
+	cost := queuedCost(len(a.b))
+	if err := c.Memory().Settle(cost); err != nil {
+		return false, err
+	}
+	c.Memory().Detach(cost)
+	if q.push(a, c.srv.now()) {
+		c.srv.conns.Add(1)
+		go c.runResponses()
+	}
+	return true, nil
+}
+
+// serve handles a request that is not staged.
+func (c *Conn) serve(frame []byte) error {
+	if q := c.queue.Load(); q != nil && !q.waitBelow(1) {
+		return errBroken
+	}
+	request, own, held := c.in.detach(frame)
+	mem := c.in.mem // authentication changes c.in.mem
+	out, _ := c.srv.responses.Get().(*Response)
+	if out == nil {
+		out = &Response{}
+	}
+	defer func() {
+		c.srv.recycle(out)
+		c.Memory().Shrink(0)
+	}()
+	out.begin(out.B)
+	err := c.srv.handler.Serve(c, request, out)
+	c.srv.buffers.put(own)
+	mem.Release(int64(held))
+	if err != nil {
+		out.sent(time.Now())
+		return err
+	}
+	out.seal()
+	if err := c.settle(out); err != nil {
+		out.sent(time.Now())
+		return err
+	}
+	sending := time.Now()
+	err = c.send(out)
+	out.sent(sending)
+	if err != nil {
+		return err
+	}
+	c.nowMs = c.srv.now().UnixMilli()
+	if out.CloseAfter {
+		return ErrClose
+	}
+	return nil
+}

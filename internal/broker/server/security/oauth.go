@@ -1,0 +1,39 @@
+package security
+
+import (
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/peer"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/auth/oauth"
+)
+
+// tokenSettings returns the configuration of OAUTHBEARER on a listener. Its keys may have the
+// prefix of the listener, or of listener and mechanism.
+func (s *Listeners) tokenSettings(listener string) oauth.Settings {
+	return oauth.Settings{Now: time.Now, Get: func(key string) string {
+		value, _, _ := s.cfg.Get(s.cfg.ListenerKey(listener, auth.OAuthBearer, key))
+		return value
+	}}
+}
+
+// loadTokens applies the OAUTHBEARER settings: token validation if this node serves the listener, and token retrieval
+// if it authenticates to other nodes with tokens.
+func (s *Listeners) loadTokens(next *auth.Logins, l *listenerLogins, settings oauth.Settings, listens, own bool) error {
+	if own {
+		token, err := settings.Token()
+		if err != nil {
+			return err
+		}
+		l.own = &peer.Login{Mechanism: auth.OAuthBearer, Token: token}
+	}
+	if !listens {
+		return nil
+	}
+	check, closeKeys, err := settings.Check(s.log)
+	if err != nil {
+		return err
+	}
+	next.Tokens, l.closeKeys = check, closeKeys
+	return nil
+}

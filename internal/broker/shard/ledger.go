@@ -1,0 +1,304 @@
+package shard
+
+import (
+	"errors"
+	"hash/maphash"
+	"sync"
+	"unique"
+
+	"github.com/brolga-io/brolga/internal/base/fair"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// ErrFull fails a request that would add to a coordinator's state beyond what its Ledger admits.
+var ErrFull = errors.New("the coordinator has no memory left for this user")
+
+// Ledger enters the memory of one coordinator's state in the node's budget. Without it, a user could store more groups or
+// transactional IDs than the broker can load again. Requests that do not add to the state always succeed, and so do loading and timers.
+//
+// The state is estimated from the live records of the coordinator's compacted topic, whose keys start with a type and the ID of a
+// group or transaction. The records do not name a user, so an ID belongs to the first user who uses it after it was loaded.
+//
+// A Ledger is safe for concurrent use. A nil Ledger has no limit.
+type Ledger struct {
+	o    LedgerOptions
+	seed maphash.Seed
+	idle unique.Handle[fair.StateOwner] // owns the IDs whose user is not known
+
+	mu       sync.Mutex
+	accounts map[uint64]account // by the hash of the ID
+	used     int64              // the sum of the accounts
+}
+
+// LedgerOptions configures a Ledger.
+type LedgerOptions struct {
+	Budget *fair.StateBudget
+	// IDs says what the IDs are, such as "groups".
+	IDs string
+	// IDBytes is the memory of an ID besides its records.
+	IDBytes int64
+	// Extra, if set, returns the memory of a record that is not proportional to its length.
+	Extra func(Record) int64
+}
+
+// account is the memory of one ID.
+type account struct {
+	owner    unique.Handle[fair.StateOwner]
+	bytes    int64
+	requests int32
+	rejected bool // since requests was last 0
+}
+
+// NewLedger returns a Ledger, which is nil if the budget is.
+func NewLedger(o LedgerOptions) *Ledger {
+	if o.Budget == nil {
+		return nil
+	}
+	idle := fair.ByKind(o.IDs + " that no client has used since they were loaded")
+	return &Ledger{o: o, seed: maphash.MakeSeed(), idle: unique.Make(idle), accounts: map[uint64]account{}}
+}
+
+// Use notes that an authorized user is making a request about an ID, until done is called.
+func (l *Ledger) Use(id string, user fair.StateOwner) (done func()) {
+	if l == nil {
+		return func() {}
+	}
+	hash := maphash.String(l.seed, id)
+	l.update(hash, func(a *account) {
+		if a.owner == l.idle {
+			a.owner = unique.Make(user)
+			l.o.Budget.Add(user, l.cost(a.bytes))
+			l.o.Budget.Add(l.idle.Value(), -l.cost(a.bytes))
+		}
+		a.requests++
+	})
+	return func() { l.update(hash, func(a *account) { a.requests-- }) }
+}
+
+// Bytes returns the estimated memory of the state of some IDs, or 0 if the Ledger is nil.
+func (l *Ledger) Bytes(ids ...string) (bytes int64) {
+	if l == nil {
+		return 0
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, id := range ids {
+		bytes += l.accounts[maphash.String(l.seed, id)].bytes
+	}
+	return bytes
+}
+
+// Total returns the estimated memory of all IDs, or 0 if the Ledger is nil.
+func (l *Ledger) Total() int64 {
+	if l == nil {
+		return 0
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.used
+}
+
+// Explain returns the error message for a request that has failed while it uses an ID, or "" if the Ledger is not the reason.
+func (l *Ledger) Explain(id string) string {
+	if l == nil {
+		return ""
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.accounts[maphash.String(l.seed, id)].rejected {
+		return ""
+	}
+	return "The coordinator has no memory left for this user (stored.state.max.bytes). Delete unused groups, or raise the limit."
+}
+
+// cost returns the memory of an ID whose entries have bytes.
+func (l *Ledger) cost(bytes int64) int64 {
+	if bytes == 0 {
+		return 0
+	}
+	return l.o.IDBytes + bytes
+}
+
+// update changes an account.
+func (l *Ledger) update(id uint64, change func(*account)) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	a, exists := l.accounts[id]
+	if !exists {
+		a.owner = l.idle
+	}
+	before := a.bytes
+	change(&a)
+	l.used += a.bytes - before
+	a.rejected = a.rejected && a.requests > 0
+	l.accounts[id] = a
+	if a.bytes == 0 && a.requests == 0 {
+		delete(l.accounts, id)
+	}
+}
+
+// admits reports whether an ID may grow by bytes. kind applies if the ID has state already.
+func (l *Ledger) admits(id uint64, bytes int64, kind fair.Growth) (admitted bool) {
+	if bytes <= 0 {
+		return true
+	}
+	l.update(id, func(a *account) {
+		if a.bytes == 0 {
+			kind = fair.Create
+		}
+		admitted = l.o.Budget.Admit(a.owner.Value(), l.cost(a.bytes+bytes)-l.cost(a.bytes), kind)
+		a.rejected = a.rejected || !admitted
+	})
+	return admitted
+}
+
+// entry is the memory of a record, or of soft state.
+type entry struct {
+	id    uint64
+	bytes int64
+}
+
+// pendingBytes is the additional memory of a record while its transaction is open.
+const pendingBytes = 300
+
+// entryOf returns the hash of a record's key, and its memory. Sizes are rounded, so that replacing a record rarely counts as growth.
+func (l *Ledger) entryOf(r Record) (uint64, entry) {
+	const overhead, factor, step = 240, 3, 32
+	const shortBytes = 96 // overhead includes the key and value of an ordinary offset
+	var key wire.Reader
+	key.Reset(r.Key)
+	key.Int16()
+	length := max(int(key.Int16()), 0)
+	id := r.Key[len(r.Key)-key.Remaining():]
+	e := entry{id: maphash.Bytes(l.seed, id[:min(length, len(id))])}
+	if r.Value != nil {
+		e.bytes = overhead + factor*int64(max(0, len(r.Key)+len(r.Value)-shortBytes)/step*step)
+		if r.Txn.Kind == InTransaction {
+			e.bytes += pendingBytes
+		}
+		if l.o.Extra != nil {
+			e.bytes += l.o.Extra(r)
+		}
+	}
+	return maphash.Bytes(l.seed, r.Key), e
+}
+
+// entries are indexed by the hash of a key.
+type entries map[uint64]entry
+
+func (l *Ledger) set(all entries, key uint64, e entry) {
+	if growth := e.bytes - all[key].bytes; growth != 0 {
+		l.update(e.id, func(a *account) {
+			l.o.Budget.Add(a.owner.Value(), l.cost(a.bytes+growth)-l.cost(a.bytes))
+			a.bytes += growth
+		})
+	}
+	all[key] = e
+	if e.bytes == 0 {
+		delete(all, key)
+	}
+}
+
+func (l *Ledger) clear(all entries) {
+	for key, e := range all {
+		l.set(all, key, entry{id: e.id})
+	}
+}
+
+// metered is a machine whose state is entered in a Ledger. It belongs to the loop of its shard.
+type metered struct {
+	Machine
+	ledger     *Ledger
+	live, soft entries
+	pending    map[int64]entries // the records of open transactions, by producer ID
+}
+
+func newMetered(m Machine, l *Ledger) *metered {
+	return &metered{Machine: m, ledger: l, live: entries{}, soft: entries{}, pending: map[int64]entries{}}
+}
+
+// Replay implements Machine.
+func (m *metered) Replay(offset int64, r Record) error {
+	l, producer := m.ledger, r.Txn.ProducerID
+	if r.Txn.Kind == Commits {
+		for key, e := range m.pending[producer] {
+			l.set(m.live, key, entry{e.id, e.bytes - pendingBytes})
+		}
+	}
+	if r.Txn.Ends() {
+		l.clear(m.pending[producer])
+		delete(m.pending, producer)
+	} else {
+		if r.Txn.Kind == InTransaction && m.pending[producer] == nil {
+			m.pending[producer] = entries{}
+		}
+		key, e := l.entryOf(r)
+		l.set(m.entriesFor(r), key, e)
+	}
+	return m.Machine.Replay(offset, r)
+}
+
+func (m *metered) entriesFor(r Record) entries {
+	if r.Txn.Kind == InTransaction {
+		return m.pending[r.Txn.ProducerID]
+	}
+	return m.live
+}
+
+// Unloaded implements Machine.
+func (m *metered) Unloaded(err error) {
+	m.Machine.Unloaded(err)
+	m.ledger.clear(m.live)
+	m.ledger.clear(m.soft)
+	for _, open := range m.pending {
+		m.ledger.clear(open)
+	}
+	*m = *newMetered(m.Machine, m.ledger)
+}
+
+// admits reports whether the records of a request fit. Requests that add to the state concern one ID. m may be nil.
+func (m *metered) admits(records []Record) bool {
+	if m == nil {
+		return true
+	}
+	kind := fair.Update
+	var growth entry
+	replaced := map[uint64]int64{} // a request can repeat a key
+	for _, r := range records {
+		if r.Txn.Ends() {
+			continue
+		}
+		key, e := m.ledger.entryOf(r)
+		before, repeated := replaced[key]
+		if !repeated {
+			before = m.entriesFor(r)[key].bytes
+		}
+		if e.bytes > 0 && m.live[key].bytes == 0 {
+			kind = fair.Extend
+		}
+		replaced[key] = e.bytes
+		growth = entry{e.id, growth.bytes + e.bytes - before}
+	}
+	return m.ledger.admits(growth.id, growth.bytes, kind)
+}
+
+// HasLedger reports whether a Ledger limits the state.
+func (ts *Operations) HasLedger() bool { return ts.metered != nil }
+
+// Fits reports whether there is memory for records of one ID. A timer that can add much state must ask, because only requests
+// are rejected.
+func (ts *Operations) Fits(records ...Record) bool { return ts.metered.admits(records) }
+
+// Admits reports whether the soft state of an ID may grow by bytes.
+func (ts *Operations) Admits(id string, bytes int) bool {
+	m := ts.metered
+	return m == nil || m.ledger.admits(maphash.String(m.ledger.seed, id), int64(bytes), fair.Extend)
+}
+
+// SetSoftBytes enters the memory of an ID that is not in any record in the Ledger.
+func (ts *Operations) SetSoftBytes(id string, bytes int) {
+	if m := ts.metered; m != nil {
+		hash := maphash.String(m.ledger.seed, id)
+		m.ledger.set(m.soft, hash, entry{hash, int64(bytes)})
+	}
+}

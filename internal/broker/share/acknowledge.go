@@ -1,0 +1,93 @@
+package share
+
+import (
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// resultKind is an acknowledgement type. The values are those of the protocol.
+type resultKind int8
+
+const (
+	gap    resultKind = 0 // there was no record at that offset
+	accept resultKind = 1
+	// release makes the record available for redelivery.
+	release resultKind = 2
+	reject  resultKind = 3
+	renew   resultKind = 4 // the member needs more time (KIP-1222)
+)
+
+// result is a member's acknowledgement of a contiguous range of records.
+type result struct {
+	first, last int64
+	kind        resultKind
+}
+
+var (
+	errNothingAcquired = wire.Errorf(wire.InvalidRecordState,
+		"Batch record not found. The request batch offsets are not found in the cache.")
+	errFirstOffsetNotFetched = wire.Errorf(wire.InvalidRequest,
+		"Batch record not found. The first offset in request is past acquired records.")
+	errLastOffsetNotFetched = wire.Errorf(wire.InvalidRequest, "Batch record not found. The last offset in request is past acquired records.")
+	errNotAcquired          = wire.Errorf(wire.InvalidRecordState, "The offset cannot be acknowledged. The offset is not acquired.")
+	errNotOwner             = wire.Errorf(wire.InvalidRecordState, "Member is not the owner of offset")
+	// errNoSharePartition is returned if the group has not fetched the partition from this broker.
+	errNoSharePartition = wire.Errorf(wire.UnknownTopicOrPartition, "%v", wire.UnknownTopicOrPartition)
+	errNoRenewal        = wire.Errorf(wire.InvalidRecordState, "Renewing acquisition locks is not enabled for the group.")
+)
+
+// acknowledge applies a member's acknowledgements atomically. Only the member that has acquired a record may
+// acknowledge it, and only once. Acknowledgements below the start offset are ignored.
+func (r *records) acknowledge(m *member, results []result, nowMs, renewedMs int64, p policy) error {
+	for _, q := range results {
+		if err := r.check(m, q, nowMs); err != nil {
+			return err
+		}
+	}
+	for _, q := range results {
+		r.change(q.first, q.last, func(s *offsetRange) {
+			if q.kind != renew {
+				s.owner = nil
+			}
+			switch q.kind {
+			case accept:
+				s.state, s.deadlineMs, s.unwritten = acknowledged, 0, true
+			case release:
+				r.retry(s, nowMs, p)
+			case reject:
+				p.reject(s)
+				s.rejected = true
+				r.countIfDropped(s)
+			case gap:
+				s.state, s.deadlineMs, s.unwritten = archived, 0, true
+			case renew:
+				s.deadlineMs = renewedMs
+			}
+		})
+	}
+	r.compact()
+	return nil
+}
+
+// check returns an error if the member may not acknowledge the records.
+func (r *records) check(m *member, q result, nowMs int64) error {
+	switch {
+	case q.last < r.start:
+		return nil
+	case r.start == r.end:
+		return errNothingAcquired
+	case q.first >= r.end:
+		return errFirstOffsetNotFetched
+	case q.last >= r.end:
+		return errLastOffsetNotFetched
+	}
+	for i := r.find(q.first); i < len(r.ranges) && r.ranges[i].first <= q.last; i++ {
+		// A lock is expired once its deadline has passed, even if the timer has not fired yet.
+		switch s := &r.ranges[i]; {
+		case s.state != acquired || nowMs >= s.deadlineMs:
+			return errNotAcquired
+		case s.owner != m:
+			return errNotOwner
+		}
+	}
+	return nil
+}

@@ -1,0 +1,222 @@
+package share
+
+import (
+	"errors"
+	"io"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// Records is a slice of record batches in a log segment.
+type Records = commitlog.Slice
+
+// claim is the exclusive right to acquire records from a partition. It prevents concurrent fetches from reading the
+// same records.
+type claim struct {
+	p       *partition
+	part    *part // the session's entry for the partition
+	records Records
+	aborted []commitlog.AbortedTxn // overlapping the records; nil unless the group is read_committed
+	from    int64                  // offset of the first available record
+	end     int64                  // end of the readable offsets
+}
+
+// claim reads the batches that a member could acquire. ok is false if there are none or if another fetch holds the
+// claim. A returned error is reported to the member and does not close the partition.
+func (p *partition) claim(f *fetchState, maxBytes int) (c claim, ok bool, reason error) {
+	log := p.source.Log()
+	log.AwaitDescriptors()
+	epoch, start, end, err := p.source.Readable(f.c.CommittedOnly)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch {
+	case p.closed != nil:
+		return c, false, nil
+	case err != nil && epoch == p.epoch:
+		return c, false, err // this broker may still be the leader, so keep the acquisition locks
+	case err != nil:
+		p.closeLocked(err)
+		return c, false, nil
+	case epoch != p.epoch:
+		p.closeLocked(errStateReset)
+		return c, false, nil
+	case p.r == nil || p.checking || p.stalled:
+		return c, false, nil
+	case p.reading:
+		p.contended = true
+		return c, false, nil
+	}
+	p.r.startAt(start)
+	p.noteFailuresLocked()
+	if f.c.DelayMs != p.delay.ms {
+		p.reconfigureLocked()
+	}
+	p.noticeLocked()
+	from, ok := p.r.next(p.r.window(f.c))
+	if !ok || from >= end || p.blockedLocked(from) {
+		return c, false, nil
+	}
+	p.reading = true
+	p.mu.Unlock()
+	records, aborted, err := p.source.Read(from, maxBytes, end, f.c.CommittedOnly)
+	p.mu.Lock()
+	if err != nil {
+		p.unclaimLocked(&f.waiter, false)
+		switch {
+		case errors.Is(err, wire.CorruptMessage), errors.Is(err, errRemoteStorage):
+			return c, false, err
+		case !errors.Is(err, errDownloading):
+			p.closeLocked(err)
+		}
+		return c, false, nil
+	}
+	if records.Len() == 0 && p.closed == nil {
+		// Compaction has removed all remaining records before the end offset.
+		a := p.r.acquire(f.s.m, from, acquireLimits{locks: p.r.window(f.c)}, policy{})
+		a.archive(from, end-1)
+		a.done()
+	}
+	if records.Len() == 0 || p.closed != nil {
+		records.Release()
+		p.unclaimLocked(&f.waiter, false)
+		return c, false, nil
+	}
+	log.Park(&records, commitlog.ClientReader)
+	return claim{p: p, records: records, aborted: aborted, from: from, end: end}, true, nil
+}
+
+// unclaim releases the claim. If more is set, records remain, and the fetch queued after w is woken.
+func (p *partition) unclaim(w *waiter, more bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.unclaimLocked(w, more)
+}
+
+func (p *partition) unclaimLocked(w *waiter, more bool) {
+	missed := p.contended
+	p.reading, p.contended = false, false
+	if missed {
+		for _, x := range p.waiting {
+			if x != w {
+				x.wake()
+				return
+			}
+		}
+	}
+	if more {
+		p.wakeLocked(w)
+	}
+}
+
+// span is a batch and its byte range within the claimed records.
+type span struct {
+	batchSpan
+	from, to int
+}
+
+// take acquires records from a claim for the member and releases the claim. It reports whether any records were
+// acquired.
+func (f *fetchState) take(c *claim) bool {
+	p := c.p
+	headers := reader{batches: c.records.Batches(), aborted: c.aborted}
+	defer headers.batches.Close()
+	var (
+		a        acquirer
+		from, to = -1, 0
+		rest     bool // there are records left in the log
+	)
+	for done := f.records <= 0 || f.bytes <= 0; !done; {
+		spans, err := headers.read(f.records)
+		p.mu.Lock()
+		if err != nil || p.closed != nil || len(spans) == 0 {
+			if err != nil {
+				p.closeLocked(err)
+			}
+			p.mu.Unlock()
+			break
+		}
+		if a.r == nil {
+			now := p.l.nowMs()
+			// The lock must outlast the wait for the confirmation, or it could use up delivery attempts. startLocks shortens it.
+			deadlineMs := now + ackTimeout.Milliseconds() + f.c.LockMs
+			a = p.r.acquire(f.s.m, c.from, acquireLimits{
+				records: f.records, strict: f.strict, batchSize: f.batchSize, deadlineMs: deadlineMs, nowMs: now,
+			}, f.c.policy())
+		}
+		a.limits.locks = p.r.window(f.c)
+		for i := 0; i < len(spans) && !done; i++ {
+			b := &spans[i]
+			if p.delay.ms > 0 && p.remainingLocked(&b.batchSpan) > 0 && p.r.offered(b.first, b.last+1) > 0 {
+				a.archive(a.seen, b.first-1)
+				p.delay.blocker = new(b.batchSpan)
+				done = true
+				break
+			}
+			switch taken := a.batch(b.batchSpan); {
+			case taken && from < 0:
+				from, to = b.from, b.to
+			case taken:
+				to = b.to
+			case from >= 0 && !b.skipped && !b.marker:
+				done, rest = true, true // do not send batches that other members have acquired
+			}
+			done = done || a.full
+		}
+		a.done()
+		p.setAlarmLocked()
+		p.mu.Unlock()
+	}
+	if from < 0 {
+		c.records.Release()
+	} else {
+		c.records.Cut(from, to)
+		c.records.OmitEmptyBatches()
+		p.source.Sent(c.records.Len())
+		out := f.out.part(p.key.topic, p.key.number)
+		out.Records, out.Acquired, out.source = c.records, a.acquired, p.source
+		f.confirmations = append(f.confirmations, p.confirm(f.since))
+		f.records, f.bytes = f.records-a.taken, f.bytes-c.records.Len()
+	}
+	p.unclaim(&f.waiter, rest || a.full || a.r == nil || c.records.NextOffset < c.end)
+	return from >= 0
+}
+
+// reader reads batch headers and identifies the batches that the group skips.
+type reader struct {
+	batches commitlog.Batches
+	aborted []commitlog.AbortedTxn
+	at      int
+}
+
+// read returns the next batches, which contain approximately the given number of records.
+func (r *reader) read(records int64) (spans []span, err error) {
+	for n := int64(0); n < records; {
+		h, end, err := r.batches.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		skipped := h.Count == 0 || (!h.IsControl() && r.isAborted(&h))
+		b := batchSpan{h.BaseOffset, h.LastOffset(), skipped, h.IsControl(), h.MaxTimestamp}
+		spans = append(spans, span{b, r.at, end})
+		n += int64(h.LastOffsetDelta) + 1
+		r.at = end
+	}
+	return spans, nil
+}
+
+func (r *reader) isAborted(h *batch.Header) bool {
+	if !h.IsTransactional() {
+		return false
+	}
+	for i := range r.aborted {
+		if a := &r.aborted[i]; a.ProducerID == h.ProducerID && a.FirstOffset <= h.BaseOffset && h.BaseOffset < a.LastOffset {
+			return true
+		}
+	}
+	return false
+}

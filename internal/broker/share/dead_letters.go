@@ -1,0 +1,244 @@
+package share
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// DeadLetterWriter writes undeliverable records to a group's dead-letter topic (KIP-1191).
+type DeadLetterWriter interface {
+	// WriteDeadLetters appends a batch to the partition of topic that corresponds to the source partition, and blocks
+	// until the batch is committed. After a retriable wire.ErrorCode the caller retries; any other error is permanent
+	// for this batch.
+	WriteDeadLetters(topic string, source int32, batch []byte) error
+}
+
+// Headers of dead-letter records, as in Kafka.
+const (
+	headerTopic         = "__dlq.errors.topic"
+	headerPartition     = "__dlq.errors.partition"
+	headerOffset        = "__dlq.errors.offset"
+	headerGroup         = "__dlq.errors.group"
+	headerDeliveryCount = "__dlq.errors.delivery.count"
+	headerMessage       = "__dlq.errors.message"
+)
+
+// Values of headerMessage, as in Kafka.
+const (
+	byMember = "Offset rejected by client."
+	byLimit  = "Offset delivery count exceeded the threshold."
+)
+
+const (
+	// maxDeadLetterRecords and maxDeadLetterBytes limit the size of one dead-letter batch.
+	maxDeadLetterRecords = 500
+	maxDeadLetterBytes   = 512 << 10
+	// Bounds of the retry backoff.
+	minDeadLetterBackoff = 100 * time.Millisecond
+	maxDeadLetterBackoff = 30 * time.Second
+)
+
+// sendDeadLettersLocked starts sending archiving records to the dead-letter topic. They stay in the archiving state in
+// the coordinator's log until they are written, so that a new leader resumes. Delivery to the dead-letter topic is at
+// least once.
+func (p *partition) sendDeadLettersLocked() {
+	if _, found := p.nextDeadLettersLocked(); found && !p.deadLettering {
+		p.deadLettering = p.l.start(p.runDeadLetters)
+	}
+}
+
+// nextDeadLettersLocked returns the next range to send. Its archiving state must already be persisted, because it could
+// otherwise be redelivered after a crash.
+func (p *partition) nextDeadLettersLocked() (offsetRange, bool) {
+	if p.closed != nil {
+		return offsetRange{}, false
+	}
+	for _, s := range p.r.ranges {
+		if s.state == archiving && !s.unwritten && !s.writing {
+			s.last = min(s.last, s.first+maxDeadLetterRecords-1)
+			return s, true
+		}
+	}
+	return offsetRange{}, false
+}
+
+// runDeadLetters sends dead letters until none are left.
+func (p *partition) runDeadLetters() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for {
+		s, found := p.nextDeadLettersLocked()
+		if !found {
+			p.deadLettering = false
+			p.closeIfIdleLocked()
+			return
+		}
+		var (
+			last    int64
+			written bool
+		)
+		p.withoutLock(func() { last, written = p.send(s) })
+		if p.closed != nil {
+			continue
+		}
+		p.r.change(s.first, last, func(s *offsetRange) {
+			if s.state != archiving {
+				return
+			}
+			s.state, s.unwritten = archived, true
+			if written {
+				p.r.outcomes.deadLettered += s.last - s.first + 1
+			} else {
+				p.r.outcomes.drop(s, health.DeadLetterFailed)
+			}
+		})
+		p.r.compact()
+		p.changedLocked()
+	}
+}
+
+// send retries until the records are written, they fail permanently or the partition is closed. It returns the last offset handled.
+func (p *partition) send(s offsetRange) (last int64, written bool) {
+	c := p.config()
+	if c.DeadLetters == "" {
+		return s.last, false // the dead-letter topic is no longer configured
+	}
+	now := wallMs()
+	letters, last, err := p.letters(s, c, now)
+	backoff := sched.Backoff{Min: minDeadLetterBackoff, Max: maxDeadLetterBackoff}
+	for err == nil {
+		err = p.l.o.DeadLetters.WriteDeadLetters(c.DeadLetters, p.key.number, letters)
+		if err == nil {
+			p.l.o.Metrics.DeadLetters.Add(last - s.first + 1)
+			return last, true
+		}
+		code, _ := err.(wire.ErrorCode)
+		tooLarge := code == wire.MessageTooLarge || code == wire.RecordListTooLarge
+		switch {
+		case code == wire.InvalidTimestamp && now != batch.NoTimestamp:
+			now = batch.NoTimestamp // the topic rejected the timestamp, probably because of clock skew between brokers
+		case tooLarge && last > s.first:
+			s.last = s.first + (last-s.first)/2
+		case tooLarge && c.CopyDeadLetters:
+			c.CopyDeadLetters = false // the record is too large with the added headers
+		case code.Retriable():
+			if !p.l.o.Runtime.SleepUnless(p.ended, backoff.Next()) {
+				return last, false
+			}
+			err = nil
+			continue
+		default:
+			continue
+		}
+		letters, last, err = p.letters(s, c, now)
+	}
+	if errors.Is(err, errClosedWhileReading) {
+		return last, false
+	}
+	p.l.o.Metrics.DroppedDeadLetters.Inc()
+	p.l.o.Log.Error("Failed to write records to the share group's dead-letter topic; dropping them", "group", p.key.group,
+		"topic", p.source.Topic(), "partition", p.key.number, "firstOffset", s.first, "lastOffset", last,
+		"deadLetterTopic", c.DeadLetters, "err", err)
+	return last, false
+}
+
+// letters builds a batch of dead-letter records and returns the last source offset in it. Unless copying is enabled,
+// the records contain only headers that point to the originals.
+func (p *partition) letters(s offsetRange, c *GroupConfig, nowMs int64) (b []byte, last int64, err error) {
+	records := map[int64]batch.Record{}
+	if c.CopyDeadLetters {
+		if s.last, err = p.readRecords(s.first, s.last, records); err != nil {
+			return nil, s.last, err
+		}
+	}
+	reason := byLimit
+	if s.rejected || s.count < c.Deliveries { // rejected is not persisted, so a new leader infers it from the count
+		reason = byMember
+	}
+	builder := batch.NewBuilder(batch.NoProducer())
+	for offset := s.first; offset <= s.last; offset++ {
+		r := records[offset] // null key and value if the record has been deleted from the log
+		headers := append(slices.Clip(r.Headers),
+			batch.RecordHeader{Key: headerTopic, Value: []byte(p.source.Topic())},
+			batch.RecordHeader{Key: headerPartition, Value: strconv.AppendInt(nil, int64(p.key.number), 10)},
+			batch.RecordHeader{Key: headerOffset, Value: strconv.AppendInt(nil, offset, 10)},
+			batch.RecordHeader{Key: headerGroup, Value: []byte(p.key.group)},
+			batch.RecordHeader{Key: headerDeliveryCount, Value: strconv.AppendInt(nil, int64(s.count), 10)},
+			batch.RecordHeader{Key: headerMessage, Value: []byte(reason)})
+		builder.Append(nowMs, r.Key, r.Value, headers...)
+	}
+	return builder.Build(nil), s.last, nil
+}
+
+// errClosedWhileReading ends the wait for unreadable records when the partition is closed.
+var errClosedWhileReading = errors.New("the share partition was closed")
+
+// readPatiently returns batches from the source and the offset after them. It retries for as long as the records exist but are
+// unreadable: the object store may be down, or the log may have been closed because another broker is taking over.
+func (p *partition) readPatiently(offset, end int64) (b []byte, next int64, _ error) {
+	backoff := sched.Backoff{Min: minDeadLetterBackoff / 8, Max: time.Second}
+	for {
+		records, _, err := p.source.Read(offset, maxDeadLetterBytes, end, false)
+		if err == nil && records.Len() > 0 {
+			b, err = records.Bytes()
+			records.Release()
+		}
+		if err == nil || errors.Is(err, commitlog.ErrOffsetOutOfRange) && p.source.Log().StartOffset() > offset {
+			return b, records.NextOffset, err
+		}
+		if !p.l.o.Runtime.SleepUnless(p.ended, backoff.Next()) {
+			return nil, offset, errClosedWhileReading
+		}
+	}
+}
+
+// readRecords reads the records in [first, last], stopping early at the size limit, and returns the last offset
+// covered.
+func (p *partition) readRecords(first, last int64, into map[int64]batch.Record) (int64, error) {
+	log := p.source.Log()
+	next := max(first, log.StartOffset())
+	for bytes := 0; next <= last; {
+		b, after, err := p.readPatiently(next, log.EndOffset())
+		if errors.Is(err, commitlog.ErrOffsetOutOfRange) {
+			next = log.StartOffset() // retention has deleted records in the meantime
+			continue
+		}
+		if err != nil || len(b) == 0 {
+			return last, err
+		}
+		err = batch.ForEach(b, func(h batch.Header, raw []byte) error {
+			if h.IsControl() || h.BaseOffset > last || bytes >= maxDeadLetterBytes {
+				return nil
+			}
+			r, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
+			if err != nil {
+				return err
+			}
+			for r.Next() {
+				rec := r.Record()
+				if rec.Offset < next || rec.Offset > last || bytes >= maxDeadLetterBytes {
+					continue
+				}
+				into[rec.Offset], next = rec, rec.Offset+1
+				bytes += len(rec.Key) + len(rec.Value)
+			}
+			return r.Err()
+		})
+		if err != nil {
+			return last, err
+		}
+		if bytes >= maxDeadLetterBytes {
+			return next - 1, nil
+		}
+		next = max(next, after)
+	}
+	return last, nil
+}

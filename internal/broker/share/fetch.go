@@ -1,0 +1,354 @@
+package share
+
+import (
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Fetch is the result of a ShareFetch request.
+type Fetch struct {
+	Parts []FetchedPart
+	// LockMs is the acquisition lock duration.
+	LockMs int32
+	// Waited is how long the request waited for records.
+	Waited time.Duration
+
+	indexes map[topicPartition]int // index into Parts, by partition
+}
+
+// FetchedPart holds a member's records from one partition and the result of its acknowledgements for that partition.
+type FetchedPart struct {
+	Topic  wire.UUID
+	Number int32
+	Err    error
+	// ResultErr is the acknowledgement error. It is nil if the acknowledgements succeeded or there were none.
+	ResultErr error
+	// Records holds complete batches, of which the member may only process the Acquired ranges. The caller must release
+	// it.
+	Records  Records
+	Acquired []Acquired
+
+	source Source
+}
+
+// ReadAt reads from Records, and reports a failure to the partition.
+func (p *FetchedPart) ReadAt(b []byte, off int64) (int, error) {
+	n, err := p.Records.ReadAt(b, off)
+	if err != nil {
+		p.source.CheckFailedRead(&p.Records)
+	}
+	return n, err
+}
+
+// Fetch opens or continues a member's share session, applies its acknowledgements, and acquires records for it
+// (KIP-932). It waits up to MaxWaitMs for records. The session is closed when conn closes. mayRead reports whether the
+// member is authorized to read a topic.
+func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topic string) bool) (*Fetch, error) {
+	key, err := keyOf(req.GroupId, req.MemberId)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkFetch(req); err != nil {
+		return nil, err
+	}
+	s, err := l.sessionFor(conn, key, req)
+	if err != nil {
+		return nil, err
+	}
+	defer s.mu.Unlock()
+	c := l.o.Group(key.group)
+	out := &Fetch{LockMs: int32(c.LockMs)}
+	since := l.changes.Load()
+	var results []Result
+	for i := range req.Topics {
+		t := &req.Topics[i]
+		for j := range t.Partitions {
+			p := &t.Partitions[j]
+			if len(p.AcknowledgementBatches) > 0 {
+				results = append(results, l.acknowledge(s, t.TopicId, p.PartitionIndex, resultsOf(p.AcknowledgementBatches, req.IsRenewAck), mayRead))
+			}
+			if req.ShareSessionEpoch != finalEpoch && s.add(t.TopicId, p.PartitionIndex) {
+				out.part(t.TopicId, p.PartitionIndex) // a newly added partition appears in the response even without records
+			}
+		}
+	}
+	for _, t := range req.ForgottenTopicsData {
+		for _, number := range t.Partitions {
+			s.drop(t.TopicId, number)
+		}
+	}
+	acks := len(results)
+	switch {
+	case req.ShareSessionEpoch == finalEpoch:
+		l.end(s)
+	case !req.IsRenewAck:
+		s.pruneDropped()
+		f := &fetchState{l: l, s: s, c: &c, mayRead: mayRead, out: out, strict: req.ShareAcquireMode == recordLimit,
+			records: int64(req.MaxRecords), bytes: min(int(req.MaxBytes), l.o.MaxBytes), minBytes: int(req.MinBytes),
+			batchSize: int64(req.BatchSize), since: since}
+		f.waiter.ch = make(chan struct{}, 1)
+		f.run(time.Duration(req.MaxWaitMs) * time.Millisecond)
+		results = append(results, f.confirmations...)
+	}
+	l.awaitResults(results)
+	for _, r := range results[:acks] {
+		out.part(r.Topic, r.Number).ResultErr = r.Err
+	}
+	for _, r := range results[acks:] {
+		p, part := s.named[topicPartition{r.Topic, r.Number}].p, out.part(r.Topic, r.Number)
+		if r.Err == nil {
+			p.startLocks(s.m, part.Acquired, int64(out.LockMs))
+		} else {
+			p.takeBack(s.m, part.Acquired)
+			part.withhold(r.Err)
+		}
+	}
+	return out, nil
+}
+
+// recordLimit is the acquire mode in which MaxRecords is a strict limit (KIP-1206).
+const recordLimit = 1
+
+func checkFetch(req *wire.ShareFetchRequest) error {
+	results := false
+	for i := range req.Topics {
+		for j := range req.Topics[i].Partitions {
+			results = results || len(req.Topics[i].Partitions[j].AcknowledgementBatches) > 0
+		}
+	}
+	switch {
+	case req.IsRenewAck && (req.MaxBytes != 0 || req.MinBytes != 0 || req.MaxRecords != 0 || req.MaxWaitMs != 0):
+		return wire.InvalidRequest // a renewal must not fetch records (KIP-1222)
+	case req.ShareAcquireMode < 0 || req.ShareAcquireMode > recordLimit:
+		return wire.InvalidRequest
+	case req.ShareSessionEpoch == firstEpoch && results:
+		return wire.InvalidRequest // a new session has nothing to acknowledge
+	}
+	return nil
+}
+
+// sessionFor returns the session of a fetch, with its mu held. If the session limit is reached or the session outgrows its user's
+// memory, the error is delayed by MaxWaitMs to prevent a tight retry loop.
+func (l *Leader) sessionFor(conn Conn, key sessionKey, req *wire.ShareFetchRequest) (*session, error) {
+	var s *session
+	var err error
+	if req.ShareSessionEpoch == firstEpoch {
+		s, err = l.begin(conn, key)
+	} else {
+		s, err = l.resume(key, req.ShareSessionEpoch)
+	}
+	if err == nil && req.ShareSessionEpoch != finalEpoch && !s.charge(req) {
+		l.end(s)
+		s.mu.Unlock()
+		s, err = nil, wire.ShareSessionLimitReached
+	}
+	if err == wire.ShareSessionLimitReached {
+		l.o.Runtime.SleepUnless(conn.Stopping(), time.Duration(req.MaxWaitMs)*time.Millisecond)
+	}
+	return s, err
+}
+
+// part returns the response entry for a partition, adding it if necessary.
+func (f *Fetch) part(topic wire.UUID, number int32) *FetchedPart {
+	i, ok := f.indexes[topicPartition{topic, number}]
+	if !ok {
+		if f.indexes == nil {
+			f.indexes = map[topicPartition]int{}
+		}
+		i = len(f.Parts)
+		f.indexes[topicPartition{topic, number}] = i
+		f.Parts = append(f.Parts, FetchedPart{Topic: topic, Number: number})
+	}
+	return &f.Parts[i]
+}
+
+// Release releases the log segments that the records refer to.
+func (f *Fetch) Release() {
+	for i := range f.Parts {
+		f.Parts[i].Records.Release()
+	}
+}
+
+// fetchState is the state of one ShareFetch while it looks for records.
+type fetchState struct {
+	l       *Leader
+	s       *session
+	c       *GroupConfig
+	mayRead func(string) bool
+	out     *Fetch
+	waiter  waiter
+
+	strict    bool
+	records   int64 // remaining record limit
+	bytes     int   // remaining byte limit
+	minBytes  int
+	batchSize int64 // see acquireLimits
+	awaited   []*partition
+
+	since         uint64   // Leader.changes when the fetch arrived or last waited
+	confirmations []Result // one for each partition with acquired records; see confirm.go
+}
+
+// run polls the partitions until there is a response or maxWait has elapsed.
+func (f *fetchState) run(maxWait time.Duration) {
+	if f.poll(maxWait <= 0) || maxWait <= 0 {
+		return
+	}
+	rt := f.l.o.Runtime
+	begin := rt.Monotonic()
+	over, timer := rt.After(maxWait)
+	defer timer.Stop()
+	defer f.s.conn.WatchPeer(func() { f.l.abandon(f.s) })()
+	defer f.leave()
+	defer func() { f.out.Waited = rt.Monotonic() - begin }()
+	for {
+		f.await()
+		if f.poll(false) {
+			return
+		}
+		if f.await() {
+			continue // a newly loaded partition may have become ready before this fetch registered with it
+		}
+		rt.Park(func() bool { return len(f.waiter.ch) > 0 || len(over) > 0 || sched.Closed(f.s.abandoned) })
+		last := false
+		select {
+		case <-f.waiter.ch:
+		case <-over:
+			last = true
+		case <-f.s.abandoned:
+			return
+		case <-f.s.conn.Stopping():
+			return
+		}
+		f.since = f.l.changes.Load()
+		*f.c = f.l.o.Group(f.s.key.group) // the settings may have changed
+		f.out.LockMs = int32(f.c.LockMs)
+		if last {
+			f.poll(true)
+			return
+		}
+	}
+}
+
+// await registers this fetch with all partitions of the session and reports whether any registration is new.
+func (f *fetchState) await() (added bool) {
+	for _, q := range f.s.parts {
+		if q.p != nil && q.awaited != q.p {
+			q.p.await(&f.waiter)
+			q.awaited, added = q.p, true
+			f.awaited = append(f.awaited, q.p)
+		}
+	}
+	return added
+}
+
+// leave undoes await. If this fetch has an unconsumed wakeup, it is passed on to the next waiting fetches.
+func (f *fetchState) leave() {
+	woken := false
+	select {
+	case <-f.waiter.ch:
+		woken = true
+	default:
+	}
+	for _, p := range f.awaited {
+		p.removeWaiter(&f.waiter, woken)
+	}
+	for _, q := range f.s.parts {
+		q.awaited = nil
+	}
+}
+
+// poll reads the partitions once and reports whether the response should be sent. last means that there is no time left
+// to wait for MinBytes.
+func (f *fetchState) poll(last bool) (done bool) {
+	var claims []claim
+	bytes, served := 0, false
+	limit := max(f.bytes/max(len(f.s.parts), 1), 1) // split the byte limit evenly among the partitions
+	for _, q := range f.s.parts {
+		if q.dropped || f.records <= 0 || f.bytes <= 0 {
+			continue
+		}
+		var (
+			c  claim
+			ok bool
+		)
+		p, err := f.resolve(q)
+		if err == nil {
+			c, ok, err = p.claim(f, limit)
+		}
+		if err != nil {
+			if code := clientError(err); code != nil {
+				f.out.part(q.topic, q.number).Err = code
+				done = done || q.lastErr != code
+				q.lastErr = code
+			}
+			continue
+		}
+		q.lastErr = nil
+		if !ok {
+			continue
+		}
+		c.part = q
+		claims, bytes = append(claims, c), bytes+c.records.Len()
+		if bytes < f.minBytes && !last {
+			continue
+		}
+		for _, c := range claims {
+			wanted := f.records
+			if f.take(&c) {
+				c.part.acquiredCount, served = wanted-f.records, true
+			}
+		}
+		claims = claims[:0]
+	}
+	for _, c := range claims {
+		c.records.Release()
+		c.p.unclaim(&f.waiter, true)
+	}
+	if served {
+		f.s.rotate()
+	}
+	return done || served
+}
+
+// resolve returns the share partition for a session entry. A partition that is still loading yields no records.
+func (f *fetchState) resolve(q *part) (*partition, error) {
+	source, err := f.l.o.Find(q.topic, q.number)
+	if source != nil && !f.mayRead(source.Topic()) {
+		return nil, wire.TopicAuthorizationFailed
+	}
+	if err != nil {
+		return nil, err
+	}
+	if q.p != nil {
+		over := q.p.closeReason()
+		if over == nil {
+			return q.p, nil
+		}
+		if q.tried {
+			return nil, over
+		}
+		q.p.leave(f.s.m)
+		q.p = nil
+	}
+	q.p, q.tried, err = f.l.partition(partitionKey{f.s.key.group, q.topic, q.number}, source)
+	return q.p, err
+}
+
+// closeReason returns the error with which the partition was closed, or nil if it is open.
+func (p *partition) closeReason() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.closed
+}
+
+// clientError returns the partition error to report to the client, or nil if the client should simply fetch again.
+func clientError(err error) error {
+	switch err {
+	case wire.CoordinatorNotAvailable, wire.OffsetNotAvailable, errStateReset, wire.InvalidRequest:
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,252 @@
+package share
+
+import (
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// partition is a share partition during one leader epoch of this broker. Its mutex is acquired before those of the
+// Leader and the source, and is never held during I/O.
+type partition struct {
+	l      *Leader
+	key    partitionKey
+	source Source
+	epoch  int32
+
+	mu sync.Mutex
+	// r is nil until the state has been read from the coordinator.
+	r          *records
+	stateEpoch int32
+	stored     stored
+	// closed is the reason why the partition was closed, such as a leader change, a state epoch change or topic
+	// deletion.
+	closed error
+	// checking is set while the state is being verified with the coordinator.
+	checking bool
+	sessions int
+	stop     func() // stops watching the source
+
+	// reading is set while a fetch holds the claim. missed is set if another fetch tried to claim the partition in the
+	// meantime.
+	reading, contended bool
+	waiting            []*waiter // in order of arrival
+
+	timer sched.Timer // fires when the earliest lock expires or wait ends
+	alarm int64       // when the timer fires, or noDeadline if it is not set
+
+	delay delay
+
+	writing     bool
+	changes     uint64 // sequence number of the last change
+	written     uint64 // sequence number of the last persisted change
+	pendingAcks []pendingAck
+	// stalled is set from the timeout of a confirmation until the next successful write. No records are acquired meanwhile, so that
+	// fetches do not keep the records of other partitions waiting.
+	stalled bool
+	// deadLettering is set while records are being sent to the dead-letter topic. ended is closed when the partition is
+	// closed.
+	deadLettering bool
+	ended         chan struct{}
+}
+
+// waiter is a fetch that waits for records.
+type waiter struct {
+	ch chan struct{} // capacity 1
+}
+
+func (w *waiter) wake() {
+	sched.Notify(w.ch)
+}
+
+// addSession adds a session. It returns false if the partition is closed or has a different leader epoch.
+func (p *partition) addSession(epoch int32) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.closed != nil || p.epoch != epoch {
+		return false
+	}
+	p.sessions++
+	if p.r != nil && !p.checking {
+		// The offsets may have been altered, or the group deleted, since the state was loaded.
+		p.checking = p.l.start(p.check)
+	}
+	return true
+}
+
+// leave removes a session and releases the records that its member has acquired.
+func (p *partition) leave(m *member) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.sessions--
+	if p.r != nil && p.closed == nil {
+		policy := p.config().policy()
+		if p.r.release(m, policy) {
+			p.changedLocked()
+		}
+	}
+	p.closeIfIdleLocked()
+}
+
+// closeIfIdleLocked closes the partition if it has no sessions, pending writes, dead letters or waits. The next session
+// reloads it from the coordinator.
+func (p *partition) closeIfIdleLocked() {
+	if p.sessions == 0 && !p.writing && !p.deadLettering && p.closed == nil && !p.tracksWaitsLocked() {
+		p.closeLocked(wire.NotLeaderOrFollower)
+	}
+}
+
+// tracksWaitsLocked reports whether closing the partition would shorten a backoff or restart a delay, which are not persisted.
+func (p *partition) tracksWaitsLocked() bool {
+	if p.r == nil || p.delay.ms == 0 && p.r.count(waiting) == 0 {
+		return false
+	}
+	epoch, _, _, _ := p.source.Readable(false)
+	return epoch == p.epoch && !p.source.Gone()
+}
+
+// withoutLock releases p.mu, runs f, which may block, and reacquires p.mu.
+func (p *partition) withoutLock(f func()) {
+	p.mu.Unlock()
+	defer p.mu.Lock()
+	f()
+}
+
+// acquiredRecords returns the number of acquired records. ok is false until the state is loaded.
+func (p *partition) acquiredRecords() (n int64, ok bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.r == nil {
+		return 0, false
+	}
+	return p.r.count(acquired), true
+}
+
+func (p *partition) config() *GroupConfig {
+	c := p.l.o.Group(p.key.group)
+	return &c
+}
+
+// close closes the partition and fails pending acknowledgements with reason.
+func (p *partition) close(reason error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.closeLocked(reason)
+}
+
+func (p *partition) closeLocked(reason error) {
+	if p.closed != nil {
+		return
+	}
+	p.closed, p.r = reason, nil
+	close(p.ended)
+	if p.timer != nil {
+		p.timer.Stop()
+	}
+	for _, a := range p.pendingAcks {
+		a.to <- reason
+	}
+	p.pendingAcks = nil
+	for _, w := range p.waiting {
+		w.wake()
+	}
+	if p.stop != nil {
+		p.stop()
+	}
+	p.l.forget(p)
+}
+
+// onLogChanged is called when new records may be readable or the leader has changed.
+func (p *partition) onLogChanged() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.noticeLocked()
+	p.wakeLocked(nil)
+	p.closeIfIdleLocked()
+}
+
+// wakeLocked wakes the waiting fetch after w, or the first one if w is nil.
+func (p *partition) wakeLocked(w *waiter) {
+	after := w == nil
+	for _, x := range p.waiting {
+		if after {
+			x.wake()
+			return
+		}
+		after = x == w
+	}
+}
+
+// await registers a fetch that found no records. The fetch must poll again afterwards to avoid a lost wakeup.
+func (p *partition) await(w *waiter) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.waiting = append(p.waiting, w)
+}
+
+// removeWaiter unregisters a fetch. If it has an unconsumed wakeup, the next fetch is woken instead.
+func (p *partition) removeWaiter(w *waiter, woken bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for i, x := range p.waiting {
+		if x == w {
+			p.waiting = append(p.waiting[:i], p.waiting[i+1:]...)
+			break
+		}
+	}
+	if woken {
+		p.wakeLocked(nil)
+	}
+}
+
+// changedLocked persists the state change and wakes a waiting fetch.
+func (p *partition) changedLocked() {
+	p.noteFailuresLocked()
+	p.writeLocked()
+	p.wakeLocked(nil)
+}
+
+// setAlarmLocked arms the timer for the earliest deadline. There is one timer for all locks and waits, and it is not
+// reset when they end early.
+func (p *partition) setAlarmLocked() {
+	deadlineMs := p.r.deadlineMs
+	if b := p.delay.blocker; b != nil {
+		deadlineMs = min(deadlineMs, p.l.nowMs()+p.remainingLocked(b))
+	}
+	if deadlineMs >= p.alarm {
+		return
+	}
+	p.alarm = deadlineMs
+	d := time.Duration(p.alarm-p.l.nowMs()) * time.Millisecond
+	if p.timer == nil {
+		p.timer = p.l.o.Runtime.AfterFunc(d, p.expire)
+	} else {
+		p.timer.Reset(d)
+	}
+}
+
+// expire releases the records whose acquisition locks have expired, and wakes a fetch for those whose wait has ended.
+func (p *partition) expire() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.closed != nil {
+		return
+	}
+	p.alarm = noDeadline
+	now := p.l.nowMs()
+	if p.r.endWaits(now) {
+		p.wakeLocked(nil)
+	}
+	if b := p.delay.blocker; b != nil && p.remainingLocked(b) <= 0 {
+		p.delay.blocker = nil
+		p.wakeLocked(nil)
+	}
+	if p.r.expire(now, p.config().policy()) {
+		p.l.o.Metrics.LockTimeouts.Inc()
+		p.changedLocked()
+	}
+	p.setAlarmLocked()
+	p.closeIfIdleLocked()
+}

@@ -1,0 +1,183 @@
+package share
+
+import (
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Sender sends requests to the share coordinator on a broker. An error means that it is unknown
+// whether the request was processed.
+type Sender interface {
+	InitializeShareGroupState(broker int32, q *wire.InitializeShareGroupStateRequest) (*wire.InitializeShareGroupStateResponse, error)
+	ReadShareGroupState(broker int32, q *wire.ReadShareGroupStateRequest) (*wire.ReadShareGroupStateResponse, error)
+	WriteShareGroupState(broker int32, q *wire.WriteShareGroupStateRequest) (*wire.WriteShareGroupStateResponse, error)
+	DeleteShareGroupState(broker int32, q *wire.DeleteShareGroupStateRequest) (*wire.DeleteShareGroupStateResponse, error)
+	ReadShareGroupStateSummary(broker int32, q *wire.ReadShareGroupStateSummaryRequest) (*wire.ReadShareGroupStateSummaryResponse, error)
+}
+
+// PersisterOptions configures a Persister.
+type PersisterOptions struct {
+	Runtime *shard.Runtime
+	// Image returns the latest metadata image.
+	Image  func() *metadata.Image
+	Sender Sender
+	// RetryTimeout is how long requests are retried while a coordinator is moving or loading.
+	RetryTimeout time.Duration
+}
+
+// Persister routes requests to the share coordinators. Its methods block and return a row for each requested partition.
+// COORDINATOR_NOT_AVAILABLE means that the outcome is unknown. All requests are idempotent.
+type Persister struct {
+	o      PersisterOptions
+	closed atomic.Bool
+}
+
+// NewPersister returns a Persister.
+func NewPersister(o PersisterOptions) *Persister { return &Persister{o: o} }
+
+// Close stops all retries. Close the Sender first, so that no request is in flight.
+func (p *Persister) Close() { p.closed.Store(true) }
+
+// Initialize creates or resets the state of share partitions.
+func (p *Persister) Initialize(q *wire.InitializeShareGroupStateRequest) *wire.InitializeShareGroupStateResponse {
+	return initializeResponse(p.run(q.GroupId, initializeItems(q), func(broker int32, items []item) ([]item, error) {
+		return roundTrip(broker, initializeRequest(q.GroupId, items), p.o.Sender.InitializeShareGroupState, initializedItems)
+	}))
+}
+
+// Read returns the state of share partitions to their leader.
+func (p *Persister) Read(q *wire.ReadShareGroupStateRequest) *wire.ReadShareGroupStateResponse {
+	return readResponse(p.run(q.GroupId, readItems(q), func(broker int32, items []item) ([]item, error) {
+		return roundTrip(broker, readRequest(q.GroupId, items), p.o.Sender.ReadShareGroupState, foundItems)
+	}))
+}
+
+// Write stores the delivery state of records.
+func (p *Persister) Write(q *wire.WriteShareGroupStateRequest) *wire.WriteShareGroupStateResponse {
+	return writeResponse(p.run(q.GroupId, writeItems(q), func(broker int32, items []item) ([]item, error) {
+		return roundTrip(broker, writeRequest(q.GroupId, items), p.o.Sender.WriteShareGroupState, writtenItems)
+	}))
+}
+
+// Delete deletes the state of share partitions.
+func (p *Persister) Delete(q *wire.DeleteShareGroupStateRequest) *wire.DeleteShareGroupStateResponse {
+	return deleteResponse(p.run(q.GroupId, deleteItems(q), func(broker int32, items []item) ([]item, error) {
+		return roundTrip(broker, deleteRequest(q.GroupId, items), p.o.Sender.DeleteShareGroupState, deletedItems)
+	}))
+}
+
+// ReadSummary returns the start offsets of share partitions.
+func (p *Persister) ReadSummary(q *wire.ReadShareGroupStateSummaryRequest) *wire.ReadShareGroupStateSummaryResponse {
+	return summaryResponse(p.run(q.GroupId, summaryItems(q), func(broker int32, items []item) ([]item, error) {
+		return roundTrip(broker, summaryRequest(q.GroupId, items), p.o.Sender.ReadShareGroupStateSummary, summarizedItems)
+	}))
+}
+
+func roundTrip[Q, R any](broker int32, q *Q, send func(int32, *Q) (*R, error), items func(*R) []item) ([]item, error) {
+	r, err := send(broker, q)
+	if err != nil {
+		return nil, err
+	}
+	return items(r), nil
+}
+
+// Bounds of the retry backoff.
+const (
+	minBackoff = 5 * time.Millisecond
+	maxBackoff = 500 * time.Millisecond
+)
+
+// run sends the items to their coordinators, retrying while a coordinator is unavailable, and returns the results in
+// the order of the items.
+func (p *Persister) run(group string, items []item, send func(broker int32, items []item) ([]item, error)) []item {
+	results := make([]item, len(items))
+	open := make([]int, len(items)) // indexes of the items without a result
+	for i := range items {
+		results[i] = items[i].failed(wire.CoordinatorNotAvailable, wire.CoordinatorNotAvailable.Error())
+		open[i] = i
+	}
+	begun := p.o.Runtime.Monotonic()
+	backoff := sched.Backoff{Min: minBackoff, Max: maxBackoff}
+	for {
+		pause := backoff.Next()
+		open = p.round(group, items, results, open, send)
+		if len(open) == 0 || p.closed.Load() || p.o.Runtime.Monotonic()-begun+pause > p.o.RetryTimeout {
+			return results
+		}
+		p.o.Runtime.SleepUnless(nil, pause)
+	}
+}
+
+// round sends one request to each coordinator in parallel and returns the items that must be retried.
+func (p *Persister) round(group string, items, results []item, open []int, send func(broker int32, items []item) ([]item, error)) []int {
+	byBroker := map[int32][]int{}
+	var left []int
+	for _, i := range open {
+		if broker, known := p.coordinator(group, &items[i]); known {
+			byBroker[broker] = append(byBroker[broker], i)
+		} else {
+			left = append(left, i)
+		}
+	}
+	rests := make(chan []int, len(byBroker))
+	for _, broker := range slices.Sorted(maps.Keys(byBroker)) {
+		indexes := byBroker[broker]
+		exchange := func() {
+			part := make([]item, len(indexes))
+			for n, i := range indexes {
+				part[n] = items[i]
+			}
+			responses, err := send(broker, part)
+			rests <- storeResults(items, results, indexes, responses, err)
+		}
+		if len(byBroker) == 1 {
+			exchange()
+		} else {
+			p.o.Runtime.Go(exchange)
+		}
+	}
+	for range byBroker {
+		sched.Await(p.o.Runtime.Scheduler, rests)
+		left = append(left, <-rests...)
+	}
+	return left
+}
+
+// storeResults stores one coordinator's results and returns the items that must be retried.
+func storeResults(items, results []item, indexes []int, responses []item, err error) (again []int) {
+	found := make(map[topicPartition]*item, len(responses))
+	for i := range responses {
+		found[topicPartition{responses[i].topic, responses[i].partition}] = &responses[i]
+	}
+	for _, i := range indexes {
+		response := found[topicPartition{items[i].topic, items[i].partition}]
+		if err != nil || response == nil {
+			again = append(again, i)
+			continue
+		}
+		switch response.code {
+		case wire.NotCoordinator, wire.CoordinatorNotAvailable, wire.CoordinatorLoadInProgress:
+			again = append(again, i)
+		default:
+			results[i] = *response
+		}
+	}
+	return again
+}
+
+// coordinator returns the broker that coordinates a share partition.
+func (p *Persister) coordinator(group string, it *item) (broker int32, known bool) {
+	t := p.o.Image().TopicByName(metadata.ShareStateTopic)
+	if t == nil {
+		return 0, false
+	}
+	leader := t.Partition(shard.PartitionOf(KeyOf(group, it.topic, it.partition), int32(t.PartitionCount()))).Leader
+	return leader, leader >= 0
+}

@@ -1,0 +1,119 @@
+package share
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// The log holds a snapshot of each share partition, followed by its updates. Pruning deletes the prefix of the log up
+// to the oldest snapshot that is still needed. Share partitions that rarely change get a new snapshot periodically, so
+// that they do not block pruning.
+
+// pruneKey and snapshotTimer are the timer keys for pruning and for periodic snapshots.
+type (
+	pruneKey      struct{}
+	snapshotTimer struct{}
+)
+
+func (m *machine) schedulePruning() {
+	m.Shard.Schedule(pruneKey{}, m.o.Config.PruneIntervalMs, m.Decision(nil, func(t *shard.Operation) {
+		m.forgetTopics(t)
+		maps.DeleteFunc(m.ended, func(_ stateKey, e endedState) bool { return e.offset < m.endedBefore })
+		m.endedBefore = m.end
+		m.prune(t)
+		m.schedulePruning()
+	}))
+}
+
+// needed returns the offset of the oldest snapshot.
+func (m *machine) needed() int64 {
+	oldest := m.end
+	for _, s := range m.states {
+		oldest = min(oldest, s.snapshotOffset)
+	}
+	return oldest
+}
+
+// prune deletes superseded records once the snapshots that replace them are committed.
+func (m *machine) prune(t *shard.Operation) {
+	needed := m.needed()
+	if needed <= m.kept {
+		return
+	}
+	t.Then(func(err error) {
+		if err == nil {
+			err = m.Shard.DeleteBefore(needed)
+		}
+		if err != nil {
+			m.log.Warn("Failed to prune old share partition state; will retry", "before", needed, "err", err)
+			return
+		}
+		m.kept = needed
+	})
+}
+
+// forgetTopics deletes the state of deleted topics. This broker's metadata may be behind, so a topic must be missing in
+// two consecutive passes.
+func (m *machine) forgetTopics(t *shard.Operation) {
+	missing := map[wire.UUID]bool{}
+	for k := range m.states {
+		if m.o.Exists(k.topic, k.partition) {
+			continue
+		}
+		missing[k.topic] = true
+		if m.missing[k.topic] && len(t.Records) < maxTombstones {
+			t.Append(tombstone(k))
+		}
+	}
+	m.missing = missing
+}
+
+const (
+	// maxTombstones and maxSnapshotRuns limit the records of one batch.
+	maxTombstones   = 1_000
+	maxSnapshotRuns = 10_000
+	// tolerated is the number of obsolete records, in addition to one per share partition, that does not trigger new
+	// snapshots.
+	tolerated = 100
+)
+
+func (m *machine) scheduleSnapshots() {
+	m.Shard.Schedule(snapshotTimer{}, m.o.Config.SnapshotAfterMs, m.Decision(nil, func(t *shard.Operation) {
+		m.snapshotOld(t)
+		m.scheduleSnapshots()
+	}))
+}
+
+// snapshotOld writes new snapshots for share partitions whose last snapshot is old, if the log is much longer than
+// necessary.
+func (m *machine) snapshotOld(t *shard.Operation) {
+	if m.end-m.needed() <= int64(2*len(m.states)+tolerated) {
+		return
+	}
+	byAge := slices.SortedFunc(maps.Keys(m.states), func(a, b stateKey) int {
+		return cmp.Compare(m.states[a].snapshotOffset, m.states[b].snapshotOffset)
+	})
+	allowed := maxSnapshotRuns
+	for _, k := range byAge {
+		s := m.states[k]
+		if t.NowMs-s.writtenMs < m.o.Config.SnapshotAfterMs {
+			continue
+		}
+		if allowed -= 1 + len(s.runs); allowed < 0 && len(t.Records) > 0 {
+			t.Then(func(err error) {
+				if err == nil {
+					m.Submit(nil, m.snapshotOld)
+				}
+			})
+			return
+		}
+		next := *s
+		next.snapshotEpoch++
+		next.writtenMs = t.NowMs
+		t.Append(next.snapshot(k))
+	}
+}

@@ -1,0 +1,330 @@
+package share
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/brolga-io/brolga/internal/model/health"
+)
+
+// state is the delivery state of a record. The values are those stored in __share_group_state.
+type state int8
+
+const (
+	available    state = 0
+	acquired     state = 1 // locked by a member; never persisted
+	acknowledged state = 2
+	archiving    state = 3 // undeliverable, but not yet written to the dead-letter topic (KIP-1191)
+	archived     state = 4 // undeliverable, or a gap
+	waiting      state = 5 // released, until its retry backoff has elapsed; persisted as available
+)
+
+// terminal reports whether the record's delivery is complete.
+func (s state) terminal() bool { return s == acknowledged || s == archived }
+
+// offsetRange is a contiguous range of records with identical state. Most ranges correspond to one acquisition, so
+// memory use grows with the number of acquisitions rather than records.
+type offsetRange struct {
+	first, last int64
+	// deadlineMs is when the acquisition lock expires or the retry backoff ends.
+	deadlineMs int64
+	// owner is the member that has acquired the records.
+	owner             *member
+	firstDeliverySize int32 // number of records in the first delivery
+	count             int16 // delivery count
+	state             state
+	// unwritten is set if this state has not been sent to the coordinator yet.
+	unwritten bool
+	// writing is set while the archiving state is being persisted. The records must not be dead-lettered until then.
+	writing bool
+	// rejected is set if a member rejected the records, as opposed to their reaching the delivery limit.
+	rejected bool
+}
+
+// member identifies a group member for the lifetime of its session.
+type member struct{ id string }
+
+func (s *offsetRange) sameState(t *offsetRange) bool {
+	return s.state == t.state && s.count == t.count && s.owner == t.owner && s.deadlineMs == t.deadlineMs &&
+		s.unwritten == t.unwritten && s.writing == t.writing && s.rejected == t.rejected
+}
+
+// records holds the in-flight state of a share partition. It is a pure state machine: the time is passed in, and it
+// performs no I/O.
+//
+// All offsets below start are complete. ranges covers the offsets from start to end, in order and without gaps. No
+// offset at or after end has been delivered.
+type records struct {
+	start, end int64
+	ranges     []offsetRange
+	// deadlineMs is a lower bound on the earliest deadline of a range. It may belong to records that have since been
+	// acknowledged.
+	deadlineMs int64
+	// startWritten is the last start offset sent to the coordinator.
+	startWritten int64
+	writing      bool // some range has its writing flag set
+	// outcomes has the records that were given up since the partition last passed them on to the Leader.
+	outcomes outcomes
+}
+
+// noDeadline is later than any deadline.
+const noDeadline = math.MaxInt64
+
+// newRecords returns the state for the given start offset and the ranges stored by the coordinator.
+func newRecords(start int64, known []offsetRange) *records {
+	r := &records{start: start, end: start, startWritten: start, deadlineMs: noDeadline}
+	slices.SortFunc(known, func(a, b offsetRange) int { return int(min(max(a.first-b.first, -1), 1)) })
+	for _, s := range known {
+		if s.first = max(s.first, r.end); s.first > s.last {
+			continue
+		}
+		r.extend(s.first)
+		s.firstDeliverySize = int32(min(s.last-s.first+1, math.MaxInt32))
+		r.ranges = append(r.ranges, s)
+		r.end = s.last + 1
+	}
+	r.compact()
+	return r
+}
+
+// extend grows the tracked range to end and marks the new offsets as available.
+func (r *records) extend(end int64) {
+	if end > r.end {
+		r.ranges = append(r.ranges, offsetRange{first: r.end, last: end - 1})
+		r.end = end
+	}
+}
+
+// find returns the index of the range that contains offset, or len(r.ranges).
+func (r *records) find(offset int64) int {
+	return sort.Search(len(r.ranges), func(i int) bool { return r.ranges[i].last >= offset })
+}
+
+// cut splits a range so that one begins at offset, and returns its index.
+func (r *records) cut(offset int64) int {
+	i := r.find(offset)
+	if i == len(r.ranges) || r.ranges[i].first >= offset {
+		return i
+	}
+	tail := r.ranges[i]
+	tail.first = offset
+	r.ranges[i].last = offset - 1
+	r.ranges = slices.Insert(r.ranges, i+1, tail)
+	return i + 1
+}
+
+// change calls f, which may modify its argument, for each range in [first, last]. The caller must call tidy afterwards.
+func (r *records) change(first, last int64, f func(*offsetRange)) {
+	if first, last = max(first, r.start), min(last, r.end-1); first > last {
+		return
+	}
+	from := r.cut(first)
+	to := r.cut(last + 1)
+	for i := from; i < to; i++ {
+		f(&r.ranges[i])
+	}
+}
+
+// compact merges adjacent ranges with identical state and advances the start offset past completed records.
+func (r *records) compact() {
+	list, n := r.ranges, 0
+	for i := range list {
+		s := &list[i]
+		switch {
+		case n == 0 && s.state.terminal():
+			r.start = s.last + 1
+		case n > 0 && list[n-1].sameState(s):
+			list[n-1].last, list[n-1].firstDeliverySize = s.last, max(list[n-1].firstDeliverySize, s.firstDeliverySize)
+		default:
+			if n != i {
+				list[n] = *s
+			}
+			n++
+		}
+	}
+	clear(list[n:])
+	r.ranges = list[:n]
+	if n == 0 && cap(list) > keptRanges {
+		r.ranges = nil
+	}
+}
+
+// keptRanges is the largest slice capacity that a partition with no in-flight records retains.
+const keptRanges = 64
+
+// startAt advances the start offset to the log start offset, archiving any records below it.
+func (r *records) startAt(offset int64) {
+	if offset <= r.start {
+		return
+	}
+	r.change(r.start, offset-1, func(s *offsetRange) {
+		if s.state == archiving {
+			r.outcomes.drop(s, health.DeadLetterFailed)
+		}
+		s.state, s.owner, s.unwritten = archived, nil, false
+	})
+	r.compact()
+	if offset >= r.end {
+		r.start, r.end = offset, offset
+	}
+}
+
+// next returns the first deliverable offset. ok is false if the in-flight window is full.
+func (r *records) next(maxLocks int64) (offset int64, ok bool) {
+	for i := range r.ranges {
+		if r.ranges[i].state == available {
+			return r.ranges[i].first, true
+		}
+	}
+	return r.end, r.end-r.start < maxLocks
+}
+
+// release releases all records that the member has acquired, because its session has ended.
+func (r *records) release(m *member, p policy) (changed bool) {
+	return r.releaseIf(p, func(s *offsetRange) bool { return s.owner == m })
+}
+
+// expire releases the records whose locks have expired.
+func (r *records) expire(nowMs int64, p policy) (changed bool) {
+	if nowMs < r.deadlineMs {
+		return false
+	}
+	changed = r.releaseIf(p, func(s *offsetRange) bool { return s.deadlineMs <= nowMs })
+	r.deadlineMs = noDeadline
+	for i := range r.ranges {
+		if s := &r.ranges[i]; s.state == acquired || s.state == waiting {
+			r.deadlineMs = min(r.deadlineMs, s.deadlineMs)
+		}
+	}
+	return changed
+}
+
+func (r *records) releaseIf(p policy, which func(*offsetRange) bool) (changed bool) {
+	for i := range r.ranges {
+		if s := &r.ranges[i]; s.state == acquired && which(s) {
+			p.release(s)
+			r.countIfDropped(s)
+			s.owner, changed = nil, true
+		}
+	}
+	if changed {
+		r.compact()
+	}
+	return changed
+}
+
+// policy holds the group settings that determine what happens to an undelivered record.
+type policy struct {
+	// deliveries is the maximum number of deliveries per record (share.delivery.count.limit).
+	deliveries int16
+	// deadLetters is set if undeliverable records go to a dead-letter topic.
+	deadLetters bool
+	// backoffMs is the wait after a member's first release of a record. It doubles with each delivery, up to maxBackoffMs.
+	backoffMs, maxBackoffMs int64
+}
+
+// release makes the records available again, or rejects them if they have reached the delivery limit.
+func (p policy) release(s *offsetRange) {
+	if s.count >= p.deliveries {
+		p.reject(s)
+		return
+	}
+	s.state, s.deadlineMs, s.unwritten = available, 0, true
+}
+
+func (p policy) reject(s *offsetRange) {
+	s.state, s.deadlineMs, s.unwritten = archived, 0, true
+	if p.deadLetters {
+		s.state = archiving
+	}
+}
+
+// takeUnwritten returns the changes that have not been sent to the coordinator. Locks are not persisted: an acquired
+// record is written as available, with its previous delivery count. Neither are waits.
+func (r *records) takeUnwritten() (start int64, changed []offsetRange) {
+	for i := range r.ranges {
+		s := &r.ranges[i]
+		if !s.unwritten {
+			continue
+		}
+		s.unwritten, s.writing = false, s.state == archiving
+		r.writing = r.writing || s.writing
+		t := *s
+		switch t.state {
+		case acquired:
+			t.state, t.count = available, t.count-1
+		case waiting:
+			t.state = available
+		}
+		if n := len(changed); n > 0 && changed[n-1].last+1 == t.first && changed[n-1].state == t.state && changed[n-1].count == t.count {
+			changed[n-1].last = t.last
+		} else {
+			changed = append(changed, t)
+		}
+	}
+	r.compact()
+	r.startWritten = r.start
+	return r.start, changed
+}
+
+// markPersisted is called once the changes returned by takeUnwritten are persisted.
+func (r *records) markPersisted() {
+	if !r.writing {
+		return
+	}
+	r.writing = false
+	for i := range r.ranges {
+		r.ranges[i].writing = false
+	}
+	r.compact()
+}
+
+// changed reports whether there are changes that have not been sent to the coordinator.
+func (r *records) changed() bool {
+	return r.start != r.startWritten || slices.ContainsFunc(r.ranges, func(s offsetRange) bool { return s.unwritten })
+}
+
+// finished returns the number of completed records after the start offset, which is used to compute the lag.
+func (r *records) finished() (n int64) {
+	for i := range r.ranges {
+		if s := &r.ranges[i]; s.state.terminal() {
+			n += s.last - s.first + 1
+		}
+	}
+	return n
+}
+
+// count returns the number of records in the given state.
+func (r *records) count(in state) (n int64) {
+	for i := range r.ranges {
+		if s := &r.ranges[i]; s.state == in {
+			n += s.last - s.first + 1
+		}
+	}
+	return n
+}
+
+// outcomes counts the records that were rejected or ran out of attempts, by what became of them.
+type outcomes struct {
+	deadLettered, dropped int64
+	// reason is why records were last dropped. It ignores those that a member rejected in a group without a dead-letter topic.
+	reason health.DropReason
+}
+
+// drop counts the records of s as dropped. reason is empty if that is what a member asked for.
+func (o *outcomes) drop(s *offsetRange, reason health.DropReason) {
+	o.dropped += s.last - s.first + 1
+	o.reason = cmp.Or(reason, o.reason)
+}
+
+// countIfDropped counts the records of s if the delivery that has just ended was their last, and there is no dead-letter topic.
+func (r *records) countIfDropped(s *offsetRange) {
+	switch {
+	case s.state == archived && s.rejected:
+		r.outcomes.drop(s, "")
+	case s.state == archived:
+		r.outcomes.drop(s, health.AttemptsExhausted)
+	}
+}

@@ -1,0 +1,175 @@
+package share
+
+import (
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Result is the outcome of a member's acknowledgements for one partition.
+type Result struct {
+	Topic  wire.UUID
+	Number int32
+	Err    error
+
+	outcome chan error // nil if Err is final
+}
+
+// Acknowledge applies a member's acknowledgements. It returns once they are persisted, so that no later leader
+// redelivers accepted records. mayRead reports whether the member is authorized to read a topic. lockMs is the duration
+// of renewed locks.
+func (l *Leader) Acknowledge(
+	req *wire.ShareAcknowledgeRequest, mayRead func(topic string) bool,
+) (results []Result, lockMs int32, err error) {
+	key, err := keyOf(req.GroupId, req.MemberId)
+	if err != nil {
+		return nil, 0, err
+	}
+	if req.ShareSessionEpoch == firstEpoch {
+		return nil, 0, wire.InvalidShareSessionEpoch
+	}
+	s, err := l.resume(key, req.ShareSessionEpoch)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer s.mu.Unlock()
+	for i := range req.Topics {
+		t := &req.Topics[i]
+		for j := range t.Partitions {
+			if p := &t.Partitions[j]; len(p.AcknowledgementBatches) > 0 {
+				results = append(results, l.acknowledge(s, t.TopicId, p.PartitionIndex, resultsOf(p.AcknowledgementBatches, req.IsRenewAck), mayRead))
+			}
+		}
+	}
+	if req.ShareSessionEpoch == finalEpoch {
+		l.end(s)
+	}
+	l.awaitResults(results)
+	return results, int32(l.o.Group(key.group).LockMs), nil
+}
+
+func keyOf(group, member *string) (sessionKey, error) {
+	if group == nil || *group == "" || member == nil || *member == "" {
+		return sessionKey{}, wire.InvalidRequest
+	}
+	return sessionKey{*group, *member}, nil
+}
+
+// ackBatch is an acknowledgement batch. It has either one type for all its records or one type per record.
+type ackBatch interface {
+	wire.ShareFetchRequestAcknowledgementBatch | wire.ShareAcknowledgeRequestAcknowledgementBatch
+}
+
+// resultsOf converts acknowledgement batches to results, or returns nil if they are invalid. Renewals are only valid if
+// renews is set.
+func resultsOf[B ackBatch](batches []B, renews bool) []result {
+	results, next := make([]result, 0, len(batches)), int64(0)
+	for _, b := range batches {
+		b := wire.ShareFetchRequestAcknowledgementBatch(b)
+		n := int64(len(b.AcknowledgeTypes))
+		if b.FirstOffset < next || b.LastOffset < b.FirstOffset || n != 1 && n != b.LastOffset-b.FirstOffset+1 {
+			return nil
+		}
+		next = b.LastOffset + 1
+		for i, kind := range b.AcknowledgeTypes {
+			if kind < int8(gap) || kind > int8(renew) || kind == int8(renew) && !renews {
+				return nil
+			}
+			q := result{b.FirstOffset + int64(i), b.FirstOffset + int64(i), resultKind(kind)}
+			if n == 1 {
+				q.last = b.LastOffset
+			}
+			if k := len(results) - 1; k >= 0 && results[k].kind == q.kind && results[k].last+1 == q.first {
+				results[k].last = q.last
+			} else {
+				results = append(results, q)
+			}
+		}
+	}
+	return results
+}
+
+// acknowledge applies a member's acknowledgements to a partition.
+func (l *Leader) acknowledge(s *session, topic wire.UUID, number int32, results []result, mayRead func(string) bool) Result {
+	out := Result{Topic: topic, Number: number}
+	source, err := l.o.Find(topic, number)
+	if err == nil {
+		_, _, _, err = source.Readable(false)
+	}
+	p := l.existing(partitionKey{s.key.group, topic, number})
+	switch {
+	case source != nil && !mayRead(source.Topic()):
+		out.Err = wire.TopicAuthorizationFailed
+	case err != nil:
+		out.Err = err
+	case results == nil:
+		out.Err = wire.InvalidRequest
+	case p == nil:
+		out.Err = errNoSharePartition
+	default:
+		out.outcome, out.Err = p.acknowledge(s, results)
+	}
+	return out
+}
+
+func (p *partition) acknowledge(s *session, results []result) (outcome chan error, err error) {
+	c := p.config()
+	if s.closing {
+		c.BackoffMs = 0 // clients release the records that they have not processed when they close
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch {
+	case p.closed != nil:
+		return nil, p.closed
+	case p.r == nil:
+		return nil, errNothingAcquired
+	}
+	renews := false
+	for _, q := range results {
+		renews = renews || q.kind == renew
+	}
+	if renews && !c.Renew {
+		return nil, errNoRenewal
+	}
+	now := p.l.nowMs()
+	if err := p.r.acknowledge(s.m, results, now, now+c.LockMs, c.policy()); err != nil {
+		return nil, err
+	}
+	for _, q := range results {
+		p.l.o.Metrics.Results[q.kind].Add(q.last - q.first + 1)
+	}
+	p.setAlarmLocked()
+	if p.r.changed() {
+		p.changedLocked()
+	}
+	return p.awaitWriteLocked(), nil
+}
+
+// awaitResults waits up to ackTimeout for all acknowledgements to be persisted.
+func (l *Leader) awaitResults(results []Result) {
+	var (
+		late <-chan struct{}
+		over bool
+	)
+	for i := range results {
+		r := &results[i]
+		if r.outcome == nil {
+			continue
+		}
+		if late == nil {
+			var timer sched.Timer
+			late, timer = l.o.Runtime.After(ackTimeout)
+			defer timer.Stop()
+		}
+		l.o.Runtime.Park(func() bool { return over || len(r.outcome) > 0 || len(late) > 0 })
+		if len(r.outcome) == 0 && over {
+			r.Err = wire.RequestTimedOut
+			continue
+		}
+		select {
+		case r.Err = <-r.outcome:
+		case <-late:
+			r.Err, over = wire.RequestTimedOut, true
+		}
+	}
+}

@@ -1,0 +1,319 @@
+package share
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/broker/memory"
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/metrics"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Special share session epochs (KIP-932).
+const (
+	firstEpoch int32 = 0  // opens a session
+	finalEpoch int32 = -1 // closes a session
+)
+
+// sessionKey identifies a share session. A member has one session per broker.
+type sessionKey struct{ group, member string }
+
+// session is a member's share session on this broker. It ends when its connection closes, which releases the member's
+// acquired records.
+type session struct {
+	key sessionKey
+	m   *member
+
+	// mu is held for the whole duration of a request, including any wait.
+	mu    requestLock
+	epoch int32
+	ended bool
+	// closing is set during the session's last request.
+	closing bool
+	parts   []*part // in the order in which the next fetch reads them
+	named   map[topicPartition]*part
+
+	conn    Conn
+	charged int64 // bytes charged to the connection
+	// abandoned is closed when the connection closes or the member opens a new session. It aborts a waiting fetch.
+	abandoned   chan struct{}
+	isAbandoned bool // guarded by Leader.mu
+}
+
+// requestLock is a mutex that may be held for a long time. Unlike sync.Mutex, it can be waited for under a
+// sched.Stepper.
+type requestLock struct {
+	rt   *shard.Runtime
+	free chan struct{} // holds a value while unlocked
+}
+
+func newRequestLock(rt *shard.Runtime) requestLock {
+	l := requestLock{rt, make(chan struct{}, 1)}
+	l.Unlock()
+	return l
+}
+
+func (l requestLock) Lock() {
+	sched.Await(l.rt.Scheduler, l.free)
+	<-l.free
+}
+
+func (l requestLock) Unlock() { l.free <- struct{}{} }
+
+// Conn is a member's connection. *server.Conn implements it.
+type Conn interface {
+	// WatchPeer calls gone, on any goroutine, if the peer closes the connection before stop is called.
+	WatchPeer(gone func()) (stop func())
+	// Stopping returns a channel that is closed when the broker shuts down.
+	Stopping() <-chan struct{}
+	// Memory returns the meter that the connection's sessions are charged to. It may be nil.
+	Memory() *memory.Meter
+}
+
+// topicPartition identifies a partition by topic ID.
+type topicPartition struct {
+	topic  wire.UUID
+	number int32
+}
+
+// part is a session's entry for one partition.
+type part struct {
+	topicPartition
+	// p is nil until the share partition has been resolved.
+	p *partition
+	// awaited is the share partition with which the current fetch is registered.
+	awaited *partition
+	// acquiredCount is the number of records acquired from the partition in this request.
+	acquiredCount int64
+	// tried is set if this request has started loading the partition, which it does at most once.
+	tried bool
+	// lastErr is the last error reported for the partition. A repeated error is only returned after the fetch's wait
+	// time, because some clients would otherwise retry thousands of times per second.
+	lastErr error
+	// dropped is set for a partition that was removed from the session while the member still has acquired records.
+	dropped bool
+}
+
+// begin opens a session, replacing any earlier session of the member.
+func (l *Leader) begin(conn Conn, key sessionKey) (*session, error) {
+	l.mu.Lock()
+	old := l.sessions[key]
+	l.mu.Unlock()
+	if old != nil {
+		l.abandon(old)
+		old.mu.Lock()
+		l.end(old)
+		old.mu.Unlock()
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case l.closed:
+		return nil, wire.NotLeaderOrFollower
+	case l.sessions[key] != nil:
+		return nil, wire.InvalidShareSessionEpoch // a concurrent request from the same member opened a session first
+	case len(l.sessions) >= l.o.MaxSessions:
+		return nil, wire.ShareSessionLimitReached
+	}
+	s := &session{
+		mu: newRequestLock(l.o.Runtime), key: key, m: &member{id: key.member}, conn: conn, epoch: 1, named: map[topicPartition]*part{},
+		abandoned: make(chan struct{}),
+	}
+	s.mu.Lock()
+	l.sessions[key] = s
+	l.byConn[conn] = append(l.byConn[conn], s)
+	return s, nil
+}
+
+// resume returns the session of a member, with mu held, if the epoch is the expected one.
+func (l *Leader) resume(key sessionKey, epoch int32) (*session, error) {
+	l.mu.Lock()
+	s := l.sessions[key]
+	l.mu.Unlock()
+	if s == nil {
+		return nil, wire.ShareSessionNotFound
+	}
+	s.mu.Lock()
+	switch {
+	case s.ended:
+		s.mu.Unlock()
+		return nil, wire.ShareSessionNotFound
+	case epoch == finalEpoch:
+		s.closing = true
+		return s, nil
+	case epoch != s.epoch:
+		s.mu.Unlock()
+		return nil, wire.InvalidShareSessionEpoch
+	}
+	if s.epoch++; s.epoch < 0 || s.epoch == math.MaxInt32 {
+		s.epoch = 1
+	}
+	return s, nil
+}
+
+// abandon aborts the session's waiting fetch after its client has disconnected or opened a new session.
+func (l *Leader) abandon(s *session) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !s.isAbandoned {
+		s.isAbandoned = true
+		close(s.abandoned)
+	}
+}
+
+// end closes a session. The caller must hold s.mu.
+func (l *Leader) end(s *session) {
+	if s.ended {
+		return
+	}
+	s.ended = true
+	for _, q := range s.parts {
+		if q.p != nil {
+			q.p.leave(s.m)
+		}
+	}
+	s.parts, s.named = nil, nil
+	s.conn.Memory().ReleaseSession(s.charged)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.sessions, s.key)
+	rest := slices.DeleteFunc(l.byConn[s.conn], func(x *session) bool { return x == s })
+	l.byConn[s.conn] = rest
+	if len(rest) == 0 {
+		delete(l.byConn, s.conn)
+	}
+}
+
+// Disconnected ends the sessions of a connection.
+func (l *Leader) Disconnected(conn Conn) {
+	l.mu.Lock()
+	sessions := slices.Clone(l.byConn[conn])
+	l.mu.Unlock()
+	for _, s := range sessions {
+		l.abandon(s)
+		s.mu.Lock()
+		l.end(s)
+		s.mu.Unlock()
+	}
+}
+
+// Counts returns the number of sessions and share partitions.
+func (l *Leader) Counts() metrics.ShareCounts {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return metrics.ShareCounts{Sessions: len(l.sessions), Partitions: len(l.partitions)}
+}
+
+// RecordCounts returns the counts of each share partition that is open on this broker, or has dead-lettered or dropped records here.
+func (l *Leader) RecordCounts() []metrics.ShareRecords {
+	l.mu.Lock()
+	counts := make(map[partitionKey]metrics.ShareRecords, len(l.partitions))
+	for key, f := range l.failures {
+		counts[key] = metrics.ShareRecords{
+			Group: key.group, Topic: f.topic, Partition: key.number, DeadLettered: f.deadLettered, Dropped: f.dropped,
+		}
+	}
+	l.mu.Unlock()
+	for _, p := range l.openPartitions() {
+		if n, ok := p.acquiredRecords(); ok {
+			c := counts[p.key]
+			c.Group, c.Topic, c.Partition = p.key.group, p.source.Topic(), p.key.number
+			c.Acquired = n
+			counts[p.key] = c
+		}
+	}
+	return slices.Collect(maps.Values(counts))
+}
+
+// The memory of a session, and of each partition in it, including the partition's entry in a response.
+const (
+	sessionBytes     = 1 << 10
+	sessionPartBytes = 512
+)
+
+// charge charges the session, with the partitions that a request adds, to its user. It returns false if they do not fit.
+func (s *session) charge(req *wire.ShareFetchRequest) bool {
+	partitions := len(s.parts)
+	for _, t := range req.Topics {
+		for _, p := range t.Partitions {
+			if s.named[topicPartition{t.TopicId, p.PartitionIndex}] == nil {
+				partitions++
+			}
+		}
+	}
+	// Only the peak counts, because Go maps do not shrink.
+	growth := int64(sessionBytes+len(s.key.group)+len(s.key.member)+partitions*sessionPartBytes) - s.charged
+	if growth <= 0 {
+		return true
+	}
+	if !s.conn.Memory().RetainSession(growth) {
+		s.conn.Memory().Account().CountRejection()
+		return false
+	}
+	s.charged += growth
+	return true
+}
+
+// add adds a partition to the session and reports whether it is new.
+func (s *session) add(topic wire.UUID, number int32) (added bool) {
+	at := topicPartition{topic, number}
+	if q := s.named[at]; q != nil {
+		added, q.dropped = q.dropped, false
+		return added
+	}
+	q := &part{topicPartition: at}
+	s.parts, s.named[at] = append(s.parts, q), q
+	return true
+}
+
+// drop removes a partition from the session. The member may still acknowledge records that it has acquired from it.
+func (s *session) drop(topic wire.UUID, number int32) {
+	if q := s.named[topicPartition{topic, number}]; q != nil {
+		q.dropped = true
+	}
+}
+
+// rotate orders the partitions for the next fetch to ensure fairness: those that returned no records come first,
+// followed by the others in order of increasing record count.
+func (s *session) rotate() {
+	var served []*part
+	rest := s.parts[:0]
+	for _, q := range s.parts {
+		if q.acquiredCount == 0 {
+			rest = append(rest, q)
+		} else {
+			served = append(served, q)
+		}
+	}
+	slices.SortStableFunc(served, func(a, b *part) int { return cmp.Compare(a.acquiredCount, b.acquiredCount) })
+	s.parts = append(rest, served...)
+	for _, q := range served {
+		q.acquiredCount = 0
+	}
+}
+
+// pruneDropped removes the dropped partitions from which the member has no acquired records.
+func (s *session) pruneDropped() {
+	s.parts = slices.DeleteFunc(s.parts, func(q *part) bool {
+		q.tried = false
+		if !q.dropped || q.p != nil && q.p.holds(s.m) {
+			return false
+		}
+		if q.p != nil {
+			q.p.leave(s.m)
+		}
+		delete(s.named, q.topicPartition)
+		return true
+	})
+}
+
+// holds reports whether the member has acquired any records of the partition.
+func (p *partition) holds(m *member) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.r != nil && slices.ContainsFunc(p.r.ranges, func(s offsetRange) bool { return s.state == acquired && s.owner == m })
+}

@@ -1,0 +1,147 @@
+package share
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// stateKey identifies a share partition, that is, a topic partition as consumed by one share group.
+type stateKey struct {
+	group     string
+	topic     wire.UUID
+	partition int32
+}
+
+// partitionState is the stored state of a share partition.
+type partitionState struct {
+	// snapshotEpoch counts the snapshots. An update applies to the snapshot with the same epoch.
+	snapshotEpoch int32
+	// stateEpoch is the group epoch at which the state was initialized. Altering offsets reinitializes it.
+	stateEpoch  int32
+	leaderEpoch int32 // epoch of the latest partition leader that has read the state
+	start       int64 // start offset; noOffset if not chosen yet
+	complete    int32 // number of completed records at or after start; unknownCount if unknown
+	runs        stateBatches
+	createdMs   int64
+	writtenMs   int64
+
+	updates int // number of updates since the last snapshot
+	// snapshotOffset is the log offset of the last snapshot. Earlier records for this share partition are obsolete.
+	snapshotOffset int64
+}
+
+// addRuns merges delivery state into s and drops the offsets below the start offset.
+func (s *partitionState) addRuns(more stateBatches) {
+	for _, r := range more {
+		s.runs = s.runs.merge(r)
+	}
+	s.runs = s.runs.from(s.start)
+}
+
+// snapshot returns a ShareSnapshot record (version 0) with the whole state.
+func (s *partitionState) snapshot(k stateKey) shard.Record {
+	v := wire.ShareSnapshotValue{
+		SnapshotEpoch: s.snapshotEpoch, StateEpoch: s.stateEpoch, LeaderEpoch: s.leaderEpoch, StartOffset: s.start,
+		DeliveryCompleteCount: s.complete, CreateTimestamp: s.createdMs, WriteTimestamp: s.writtenMs,
+	}
+	for _, r := range s.runs {
+		v.StateBatches = append(v.StateBatches, wire.ShareSnapshotValueStateBatch{
+			FirstOffset: r.first, LastOffset: r.last, DeliveryState: r.state, DeliveryCount: r.count,
+		})
+	}
+	return shard.Record{Key: snapshotKey(k), Value: wire.AppendCoordinatorValue(nil, &v, 0)}
+}
+
+func snapshotKey(k stateKey) []byte {
+	return wire.AppendCoordinatorKey(nil, &wire.ShareSnapshotKey{GroupId: k.group, TopicId: k.topic, Partition: k.partition})
+}
+
+// update returns a ShareUpdate record (version 0) with the epochs, start offset and runs in s.
+func (s *partitionState) update(k stateKey) shard.Record {
+	v := wire.ShareUpdateValue{
+		SnapshotEpoch: s.snapshotEpoch, LeaderEpoch: s.leaderEpoch, StartOffset: s.start, DeliveryCompleteCount: s.complete,
+	}
+	for _, r := range s.runs {
+		v.StateBatches = append(v.StateBatches, wire.ShareUpdateValueStateBatch{
+			FirstOffset: r.first, LastOffset: r.last, DeliveryState: r.state, DeliveryCount: r.count,
+		})
+	}
+	return shard.Record{
+		Key:   wire.AppendCoordinatorKey(nil, &wire.ShareUpdateKey{GroupId: k.group, TopicId: k.topic, Partition: k.partition}),
+		Value: wire.AppendCoordinatorValue(nil, &v, 0),
+	}
+}
+
+// tombstone returns the record that deletes the state.
+func tombstone(k stateKey) shard.Record { return shard.Record{Key: snapshotKey(k)} }
+
+// errBadRecord is returned for a record that does not match its type's format.
+var errBadRecord = errors.New("malformed record")
+
+// apply applies one record without retaining its slices.
+func (m *machine) apply(offset int64, r shard.Record) error {
+	key, err := wire.DecodeShareRecordKey(r.Key)
+	if errors.Is(err, wire.ErrUnknownRecordType) {
+		return nil // written by a later release
+	}
+	if err != nil {
+		return fmt.Errorf("%w: key: %w", errBadRecord, err)
+	}
+	var value wire.Record
+	if r.Value != nil {
+		if value, _, err = wire.DecodeShareRecordValue(key.RecordType(), r.Value); err != nil {
+			return fmt.Errorf("%w: type %d: %w", errBadRecord, key.RecordType(), err)
+		}
+	}
+	switch k := key.(type) {
+	case *wire.ShareSnapshotKey:
+		v, _ := value.(*wire.ShareSnapshotValue)
+		m.applySnapshot(offset, cloned(stateKey{k.GroupId, k.TopicId, k.Partition}), v)
+	case *wire.ShareUpdateKey:
+		if v, ok := value.(*wire.ShareUpdateValue); ok {
+			m.applyUpdate(stateKey{k.GroupId, k.TopicId, k.Partition}, v)
+		}
+	}
+	return nil
+}
+
+func (m *machine) applySnapshot(offset int64, k stateKey, v *wire.ShareSnapshotValue) {
+	if v == nil {
+		if old := m.states[k]; old != nil {
+			m.ended[k] = endedState{old.stateEpoch, offset}
+		}
+		delete(m.states, k)
+		return
+	}
+	s := &partitionState{
+		snapshotEpoch: v.SnapshotEpoch, stateEpoch: v.StateEpoch, leaderEpoch: v.LeaderEpoch, start: v.StartOffset,
+		complete:  v.DeliveryCompleteCount,
+		createdMs: v.CreateTimestamp, writtenMs: v.WriteTimestamp, snapshotOffset: offset,
+	}
+	if old := m.states[k]; old != nil {
+		s.leaderEpoch = max(s.leaderEpoch, old.leaderEpoch) // Kafka writes 0 when it reinitializes a state
+	}
+	for _, b := range v.StateBatches {
+		s.runs = s.runs.merge(stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
+	}
+	m.states[k] = s
+	delete(m.ended, k)
+}
+
+// applyUpdate applies an update. An update whose snapshot has been pruned is ignored, because a newer snapshot follows.
+func (m *machine) applyUpdate(k stateKey, v *wire.ShareUpdateValue) {
+	s := m.states[k]
+	if s == nil {
+		return
+	}
+	s.leaderEpoch, s.start, s.complete = max(s.leaderEpoch, v.LeaderEpoch), max(s.start, v.StartOffset), v.DeliveryCompleteCount
+	more := make(stateBatches, len(v.StateBatches))
+	for i, b := range v.StateBatches {
+		more[i] = stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount}
+	}
+	s.addRuns(more)
+	s.updates++
+}

@@ -1,0 +1,60 @@
+package share
+
+import (
+	"bytes"
+	"math"
+	"reflect"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// FuzzReplay checks that arbitrary records cause no panic, and that the resulting state survives a snapshot round trip.
+func FuzzReplay(f *testing.F) {
+	k := stateKey{"g", wire.UUID{1}, 2}
+	known := partitionState{
+		snapshotEpoch: 1, stateEpoch: 2, leaderEpoch: 3, start: 10, complete: 4, runs: stateBatches{{12, 15, 0, 2}, {17, 17, 2, 1}},
+		createdMs: 5, writtenMs: 6,
+	}
+	for _, r := range []shard.Record{known.snapshot(k), known.update(k), tombstone(k)} {
+		f.Add(r.Key, r.Value, r.Value == nil)
+	}
+	far := partitionState{runs: stateBatches{{math.MinInt64, -1, 0, 0}, {0, math.MaxInt64, 4, 1}}}
+	for _, r := range []shard.Record{far.snapshot(k), far.update(k)} {
+		f.Add(r.Key, r.Value, false)
+	}
+	f.Fuzz(func(t *testing.T, key, value []byte, deleted bool) {
+		if deleted {
+			value = nil
+		}
+		keyBefore, valueBefore := bytes.Clone(key), bytes.Clone(value)
+		replay := func(records ...shard.Record) map[stateKey]*partitionState {
+			m := &machine{states: map[stateKey]*partitionState{}, ended: map[stateKey]endedState{}}
+			for _, r := range records {
+				_ = m.apply(0, r) // errors are expected for invalid input
+			}
+			return m.states
+		}
+		got, again := replay(known.snapshot(k), shard.Record{Key: key, Value: value}),
+			replay(known.snapshot(k), shard.Record{Key: key, Value: value})
+		if !reflect.DeepEqual(got, again) || !bytes.Equal(key, keyBefore) || !bytes.Equal(value, valueBefore) {
+			t.Fatal("not the same twice")
+		}
+		for k, s := range got {
+			for i, r := range s.runs {
+				if r.first > r.last || i > 0 && r.first <= s.runs[i-1].last {
+					t.Fatalf("runs %v", s.runs)
+				}
+			}
+			written := replay(s.snapshot(k))[k]
+			written.updates = s.updates
+			if len(s.runs)+len(written.runs) == 0 {
+				s.runs, written.runs = nil, nil
+			}
+			if !reflect.DeepEqual(written, s) {
+				t.Fatalf("%+v is read as %+v", s, written)
+			}
+		}
+	})
+}

@@ -1,0 +1,200 @@
+package share
+
+import (
+	"maps"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Status returns the status of a share partition that this broker leads. An estimate reads a logarithmic number of batch headers.
+func (l *Leader) Status(topic wire.UUID, q adminapi.Queue) (*adminapi.QueueStatus, error) {
+	source, err := l.o.Find(topic, q.Partition)
+	if err != nil {
+		return nil, err
+	}
+	key, c := partitionKey{q.Group, topic, q.Partition}, l.o.Group(q.Group)
+	epoch, logStart, end, err := source.Readable(c.CommittedOnly)
+	if err != nil {
+		return nil, err
+	}
+	s := &adminapi.QueueStatus{Paced: c.BackoffMs > 0 || c.DelayMs > 0, DueEnd: end}
+	next := min(max(q.Start, logStart), end) // the first offset that was never delivered
+	s.Ready = end - next
+	if q.Lag != nil {
+		s.Ready = min(s.Ready, *q.Lag)
+	}
+	d, blocked := delay{ms: c.DelayMs}, false
+	if p := l.existing(key); p != nil && p.epoch == epoch {
+		p.mu.Lock()
+		d.marks = slices.Clone(p.delay.marks)
+		// Without members, the offsets may have been altered since the state was loaded.
+		if p.r != nil && (p.sessions > 0 || p.r.start == q.Start) {
+			r := *p.r
+			r.ranges = slices.Clone(r.ranges)
+			r.startAt(logStart)
+			r.describe(s, &c, end)
+			next = r.end
+			if b := p.delay.blocker; b != nil && b.last >= r.start && p.remainingLocked(b) > 0 {
+				next, blocked = max(b.first, r.start), true
+				s.Delayed = r.offered(next, end)
+			}
+		}
+		p.mu.Unlock()
+	}
+	if blocked {
+		s.DueEnd = next
+	} else if c.DelayMs > 0 && next < end {
+		s.DueEnd = l.estimateDueEnd(source, &d, next, end)
+		s.Delayed, s.Estimated = end-s.DueEnd, true
+	}
+	s.Ready = max(s.Ready-s.Delayed, 0)
+	s.WindowFull = s.WindowFull && s.Ready > 0
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	f := l.failures[key]
+	s.DeadLettered, s.Dropped, s.Dropping = &f.deadLettered, &f.dropped, f.recentReason(l.nowMs()) != ""
+	return s, nil
+}
+
+// describe sets the counts that do not depend on the delay. end is the end of the readable offsets.
+func (r *records) describe(s *adminapi.QueueStatus, c *GroupConfig, end int64) {
+	s.Ready = r.offered(r.start, end)
+	s.InFlight = r.count(acquired)
+	s.Retrying = r.count(waiting)
+	s.WindowFull = end > r.end && r.end-r.start >= r.window(c) && s.Retrying > s.InFlight+r.count(available)
+}
+
+// offered returns the number of records in [from, end) that are available or were never delivered.
+func (r *records) offered(from, end int64) int64 {
+	n := max(end-max(from, r.end), 0)
+	for _, s := range r.ranges[r.find(from):] {
+		if s.state == available && s.first < end {
+			n += min(s.last+1, end) - max(s.first, from)
+		}
+	}
+	return n
+}
+
+// estimateDueEnd searches [from, end) for the first batch that is not due. The time index alone would keep finding the same future
+// timestamp, so it is used only for remote records, which a binary search would have to download.
+func (l *Leader) estimateDueEnd(source Source, d *delay, from, end int64) int64 {
+	nowMs, wallMs := l.nowMs(), l.o.Runtime.WallMs()
+	local := min(max(from, source.Log().LocalStartOffset()), end)
+	due := sort.Search(int(end-local), func(i int) bool {
+		records, _, err := source.Read(local+int64(i), 1, end, false)
+		if err != nil {
+			return true
+		}
+		defer records.Release()
+		batches := records.Batches()
+		defer batches.Close()
+		h, _, err := batches.Next()
+		return err != nil || d.remaining(&batchSpan{last: h.LastOffset(), timestamp: h.MaxTimestamp}, nowMs, wallMs) > 0
+	})
+	if due > 0 || local == from {
+		return local + int64(due)
+	}
+	offset, err := source.OffsetAt(wallMs-d.ms+1, false)
+	if err != nil {
+		return from
+	}
+	return min(max(offset, from), local)
+}
+
+// failures describes the archived records of a share partition. It outlives the partition, which closes when its members leave.
+type failures struct {
+	topic      string
+	stateEpoch int32
+	outcomes
+	reasonMs int64 // when records were last dropped for the reason
+}
+
+// recentReason returns why records were dropped within dropReportTime, or "" if none were.
+func (f *failures) recentReason(nowMs int64) health.DropReason {
+	if nowMs-f.reasonMs >= dropReportTime.Milliseconds() {
+		return ""
+	}
+	return f.reason
+}
+
+const (
+	// maxFailures limits the number of share partitions whose failures are remembered.
+	maxFailures = 10_000
+	// dropReportTime is how long dropped records remain a finding.
+	dropReportTime = 15 * time.Minute
+)
+
+// noteFailuresLocked adds the records that were archived since its last call to the Leader's failures.
+func (p *partition) noteFailuresLocked() {
+	l, added := p.l, p.r.outcomes
+	if added == (outcomes{}) {
+		return
+	}
+	p.r.outcomes = outcomes{}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	f, known := l.failures[p.key]
+	if !known && len(l.failures) >= maxFailures {
+		maps.DeleteFunc(l.failures, func(key partitionKey, _ failures) bool { return l.partitions[key] == nil })
+	}
+	f.topic, f.stateEpoch = p.source.Topic(), p.stateEpoch
+	f.deadLettered += added.deadLettered
+	f.dropped += added.dropped
+	if added.reason != "" {
+		f.reason, f.reasonMs = added.reason, l.nowMs()
+	}
+	l.failures[p.key] = f
+}
+
+// forgetFailures discards the failures from before a share partition's offsets were altered or deleted, given its current state
+// epoch and start offset. A state without a start offset has delivered nothing, whatever its epoch.
+func (l *Leader) forgetFailures(key partitionKey, stateEpoch int32, start int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.failures[key].stateEpoch != stateEpoch || start == noOffset {
+		delete(l.failures, key)
+	}
+}
+
+// Problems returns one problem for each affected share partition, in no particular order. It does not read the logs. retentionMs returns
+// the age at which a topic deletes records, or a negative number if it does not.
+func (l *Leader) Problems(retentionMs func(topic string) int64) (all []health.QueueProblem) {
+	for _, p := range l.openPartitions() {
+		all = append(all, p.problems(retentionMs)...)
+	}
+	l.mu.Lock()
+	failed := maps.Clone(l.failures)
+	l.mu.Unlock()
+	for key, f := range failed {
+		if reason := f.recentReason(l.nowMs()); reason != "" {
+			all = append(all, health.QueueProblem{Name: health.QueueRecordsDropped, Group: key.group, Topic: f.topic, Reason: reason})
+		}
+	}
+	return all
+}
+
+func (p *partition) problems(retentionMs func(topic string) int64) (all []health.QueueProblem) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.r == nil || p.delay.ms == 0 && p.r.count(waiting) == 0 {
+		return nil
+	}
+	c, topic := p.config(), p.source.Topic()
+	var s adminapi.QueueStatus
+	p.r.describe(&s, c, p.source.Log().EndOffset())
+	if s.WindowFull {
+		all = append(all, health.QueueProblem{Name: health.QueueWindowFull, Group: p.key.group, Topic: topic})
+	}
+	if ms := retentionMs(topic); c.DelayMs > 0 && ms >= 0 && ms <= c.DelayMs {
+		all = append(all, health.QueueProblem{Name: health.QueueRetentionShort, Group: p.key.group, Topic: topic})
+	}
+	if len(all) > 0 && p.sessions == 0 && !p.checking {
+		p.checking = p.l.start(p.check) // the group may have been deleted
+	}
+	return all
+}

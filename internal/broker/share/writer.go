@@ -1,0 +1,123 @@
+package share
+
+import (
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// pendingAck is an acknowledgement or a fetch that is waiting for a change to be persisted.
+type pendingAck struct {
+	change uint64
+	to     chan error // capacity 1
+}
+
+// ackTimeout is how long a member waits for its acknowledgements to be persisted. After a timeout their outcome is
+// unknown.
+const ackTimeout = 5 * time.Second
+
+// wallMs returns the wall-clock time used for record timestamps.
+func wallMs() int64 { return time.Now().UnixMilli() }
+
+// writeLocked schedules a write of the changes to the coordinator. One write is in flight at a time, and the next one
+// includes all changes made in the meantime.
+func (p *partition) writeLocked() {
+	p.changes = p.l.changes.Add(1)
+	if !p.writing && p.closed == nil {
+		p.writing = p.l.start(p.write)
+	}
+}
+
+// awaitWriteLocked returns a channel that receives the outcome of the last change, or nil if it is already persisted.
+func (p *partition) awaitWriteLocked() chan error {
+	if p.written == p.changes {
+		return nil
+	}
+	to := make(chan error, 1)
+	p.pendingAcks = append(p.pendingAcks, pendingAck{p.changes, to})
+	return to
+}
+
+// write sends changes to the coordinator until none are pending.
+func (p *partition) write() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for p.closed == nil && p.written < p.changes {
+		written := p.changes
+		if p.config().BackoffMs > 0 {
+			p.r.forgetOutcomes()
+		}
+		start, changed := p.r.takeUnwritten()
+		req := p.request(p.stateEpoch, start, changed)
+		req.Topics[0].Partitions[0].DeliveryCompleteCount = int32(p.r.finished())
+		var err error
+		p.withoutLock(func() { err = p.store(req) })
+		if p.closed != nil {
+			break
+		}
+		if err != nil {
+			p.closeLocked(err)
+			break
+		}
+		p.written, p.stored.start = written, start
+		if n := len(changed); n > 0 {
+			p.stored.end = max(p.stored.end, changed[n-1].last+1)
+		}
+		p.r.markPersisted()
+		if p.stalled {
+			p.stalled = false
+			p.wakeLocked(nil)
+		}
+		rest := p.pendingAcks[:0]
+		for _, a := range p.pendingAcks {
+			if a.change <= written {
+				a.to <- nil
+			} else {
+				rest = append(rest, a)
+			}
+		}
+		p.pendingAcks = rest
+		p.sendDeadLettersLocked()
+	}
+	p.writing = false
+	p.closeIfIdleLocked()
+}
+
+func (p *partition) request(stateEpoch int32, start int64, changed []offsetRange) *wire.WriteShareGroupStateRequest {
+	data := wire.WriteShareGroupStateRequestPartitionData{
+		Partition: p.key.number, StateEpoch: stateEpoch, LeaderEpoch: p.epoch, StartOffset: start, DeliveryCompleteCount: -1,
+		StateBatches: make([]wire.WriteShareGroupStateRequestStateBatch, len(changed)),
+	}
+	for i, s := range changed {
+		data.StateBatches[i] = wire.WriteShareGroupStateRequestStateBatch{
+			FirstOffset: s.first, LastOffset: s.last, DeliveryState: int8(s.state), DeliveryCount: s.count,
+		}
+	}
+	return &wire.WriteShareGroupStateRequest{GroupId: p.key.group, Topics: []wire.WriteShareGroupStateRequestWriteStateData{{
+		TopicId: p.key.topic, Partitions: []wire.WriteShareGroupStateRequestPartitionData{data},
+	}}}
+}
+
+// store retries a write until its outcome is known. After an error the partition must be closed; instead of rolling
+// back, the next session reloads the state.
+func (p *partition) store(req *wire.WriteShareGroupStateRequest) error {
+	for {
+		resp := p.l.o.States.Write(req)
+		code := wire.CoordinatorNotAvailable
+		if len(resp.Results) == 1 && len(resp.Results[0].Partitions) == 1 {
+			code = resp.Results[0].Partitions[0].ErrorCode
+		}
+		if code == wire.None {
+			return nil
+		}
+		if err := stateError(code); err != wire.CoordinatorNotAvailable {
+			return err
+		}
+		p.mu.Lock()
+		over := p.closed
+		p.mu.Unlock()
+		if over != nil {
+			return over
+		}
+	}
+}

@@ -1,0 +1,43 @@
+package tiering
+
+import (
+	"context"
+
+	"github.com/brolga-io/brolga/internal/base/ratelimit"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
+)
+
+// Storage returns the broker's access to remote logs.
+func (m *Manager) Storage() *remotelog.Storage { return m.storage }
+
+// Throttle returns the limiter of uploads, in bytes (remote.log.manager.copy.max.bytes.per.second).
+func (m *Manager) Throttle() *ratelimit.Limiter { return m.throttle }
+
+// CheckOwner returns an error unless this broker may delete from the store. See gc.Collector.CheckOwner.
+func (m *Manager) CheckOwner(ctx context.Context) error { return m.collector.CheckOwner(ctx) }
+
+// DeferCollection sets the function that can postpone garbage collection. See gc.Options.Defer. It must be called before
+// the first Apply.
+func (m *Manager) DeferCollection(postpone func() bool) { m.deferCollection = postpone }
+
+// ExtendRemoteLog tries once to replace the manifest pointer base by next, which a backup has derived from it in the given
+// leader epoch with objects of a single generation. It does nothing if the remote log has been extended in the meantime or
+// is read-only, and it gives up when ctx ends. A failure only means that the records will be uploaded again.
+func (m *Manager) ExtendRemoteLog(ctx context.Context, key metadata.RemoteLogKey, epoch int32, base, next metadata.RemoteLog) {
+	u, proposed := &upload{epoch: epoch, base: base, next: next}, false
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer m.o.Sched.AfterFunc(requestTimeout, cancel).Stop()
+	_ = m.updateUntil(ctx, key, func(ctx context.Context, v *view) (*update, error) {
+		if proposed || !v.leads || v.policy.copyDisabled || !u.extends(v) {
+			return nil, nil
+		}
+		proposed = true
+		current, err := m.storage.Log(v.storage.ID, key, next).WithStart(ctx, v.remote.StartOffset)
+		if err != nil {
+			return nil, err
+		}
+		return v.replaceWith(current, next.Manifest.Generation), nil
+	})
+}

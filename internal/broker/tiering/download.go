@@ -1,0 +1,239 @@
+package tiering
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+const (
+	// maxDownloads and downloadMemory limit the concurrent download tasks and the records that they hold.
+	maxDownloads   = 8
+	downloadMemory = 256 << 20
+	// reportIntervals is the number of Config.Interval periods after which a complete replica is reported again.
+	reportIntervals = 5
+)
+
+var errNoSpace = errors.New("the download is paused, because the disk is too full for the remaining records and the producers; " +
+	"free up space or reassign the partition")
+
+// download is the progress of a replica that is being restored.
+type download struct {
+	// remaining is the approximate size of the records that are not local. It is valid if measured is set.
+	remaining int64
+	measured  bool
+	// refused is the size of the last download that did not fit.
+	refused int64
+	// The replica was last reported as complete at reportedAt, in reportedEpoch of the partition.
+	reportedAt    time.Time
+	reportedEpoch int32
+}
+
+// replicaStarted implements replica.Options.Started.
+func (m *Manager) replicaStarted(part *replica.Partition) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if p := m.partitionLocked(metadata.RemoteLogKey{TopicID: part.TopicID(), Partition: part.Number()}); p != nil {
+		m.enqueueLocked(p)
+		m.scheduleScanLocked()
+	}
+}
+
+// wantsDownload reports whether the replicas of a topic that is being restored download it.
+func wantsDownload(topic string, restore metadata.Restore) bool {
+	return !restore.Lazy || metadata.InternalTopic(topic)
+}
+
+// recoveryProblem returns the problem of a leader that is waiting for its remote log. Every restored partition starts like that,
+// so it has none until an attempt has failed.
+func recoveryProblem(v *view) error {
+	switch restored, err := v.replica.Starting(); {
+	case v.remote.Stale():
+		return errStale
+	case err != nil:
+		return fmt.Errorf("%w: %w", errRecovering, err)
+	case !restored:
+		return errRecovering
+	}
+	return nil
+}
+
+// planDownload queues the next step of a replica that is being restored.
+func (m *Manager) planDownload(v *view) {
+	t := &task{p: v.p, kind: downloadTask, urgent: metadata.InternalTopic(v.p.topic.name)}
+	switch {
+	case v.replica.Downloaded():
+		m.mu.Lock()
+		d := &v.p.download
+		d.remaining, d.measured = 0, true
+		due := d.reportedEpoch != v.partitionEpoch || m.o.Sched.Since(d.reportedAt) >= reportIntervals*m.config.Interval
+		m.mu.Unlock()
+		if due {
+			t.run = m.confirmDownload
+			m.queue(t)
+		}
+	case canDownload(v) && wantsDownload(v.p.topic.name, v.restore):
+		t.bytes, t.run = min(v.remote.Bytes, int64(m.o.SegmentBytes), downloadMemory), m.download
+		m.queue(t)
+	}
+}
+
+// canDownload reports whether the replica has reached the remote end and lacks earlier records. It may already have applied the
+// removal of the view's pointer.
+func canDownload(v *view) bool {
+	return !v.log.Unused() && v.log.EndOffset() >= v.remote.EndOffset &&
+		v.log.LocalStartOffset() > max(v.log.StartOffset(), v.remote.StartOffset)
+}
+
+// download adds the newest remote records that are not local to the local log.
+func (m *Manager) download(v *view) (*update, error) {
+	first, cfg := v.log.LocalStartOffset(), v.log.Config()
+	m.mu.Lock()
+	refused := v.p.download.refused
+	m.mu.Unlock()
+	switch {
+	case !canDownload(v):
+		return nil, errConflict
+	case first > v.remote.EndOffset:
+		return nil, fmt.Errorf("offsets %d to %d: %w", v.remote.EndOffset, first-1, errGap)
+	case !v.replica.Admit(0), !m.hasRoom(v, max(refused, 1)):
+		return nil, errNoSpace
+	}
+	prefix, remaining, err := m.remoteLog(v).Prefix(m.ctx, first, min(cfg.SegmentBytes, int64(m.o.SegmentBytes)), cfg.SegmentMs)
+	if err != nil {
+		return nil, err
+	}
+	bytes := 0
+	for _, run := range prefix.Batches {
+		bytes += len(run)
+	}
+	defer m.prepending.Add(-int64(bytes))
+	if !m.hasRoom(v, m.prepending.Add(int64(bytes))) || !v.replica.Admit(bytes) {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		v.p.download.refused = int64(bytes)
+		return nil, errNoSpace
+	}
+	switch err := v.replica.Prepend(prefix); {
+	case errors.Is(err, commitlog.ErrSegmentsChanged), errors.Is(err, commitlog.ErrClosed):
+		return nil, errConflict
+	case err != nil:
+		return nil, err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	v.p.download.remaining, v.p.download.measured = remaining, true
+	v.p.download.refused = 0
+	m.enqueueLocked(v.p)
+	return nil, nil
+}
+
+// hasRoom reports whether a download leaves enough space for producers. Clients need the internal topics in any case.
+func (m *Manager) hasRoom(v *view, bytes int64) bool {
+	if m.o.Space == nil || metadata.InternalTopic(v.p.topic.name) {
+		return true
+	}
+	room, known := m.o.Space(v.log.Dir())
+	return !known || bytes <= room
+}
+
+// confirmDownload syncs a complete replica and queues its report to the controller. The view's partition epoch was read first, so
+// the log was complete in that epoch.
+func (m *Manager) confirmDownload(v *view) (*update, error) {
+	if ok, err := v.replica.ConfirmDownload(); !ok {
+		return nil, cmp.Or(err, errConflict)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	v.p.download.reportedAt, v.p.download.reportedEpoch = m.o.Sched.Now(), v.partitionEpoch
+	key := v.p.key
+	m.reports = append(m.reports, controller.Download{TopicID: key.TopicID, Partition: key.Partition, PartitionEpoch: v.partitionEpoch})
+	if !m.reporting {
+		m.reporting = true
+		m.startLocked(m.sendReports)
+	}
+	return nil, nil
+}
+
+// sendReports sends the queued reports, one request at a time. After a failure it drops them, because the scanner repeats them.
+func (m *Manager) sendReports() {
+	for failed := false; ; {
+		m.mu.Lock()
+		n := min(len(m.reports), controller.MaxDownloads)
+		if n == 0 || failed || m.ctx.Err() != nil {
+			m.reports, m.reporting = nil, false
+			m.mu.Unlock()
+			return
+		}
+		report := controller.DownloadReport{Partitions: m.reports[:n:n]}
+		m.reports = m.reports[n:]
+		m.mu.Unlock()
+		failed = m.changeStorage(controller.ReportDownloads, report) != nil
+	}
+}
+
+func (m *Manager) changeStorage(operation string, arguments any) error {
+	return m.callController(operation, arguments, nil)
+}
+
+func (m *Manager) callController(operation string, arguments, result any) error {
+	if m.o.ChangeStorage == nil {
+		return wire.UnsupportedVersion
+	}
+	client := controller.StorageClient{BrokerID: m.o.BrokerID, BrokerEpoch: m.o.BrokerEpoch, Send: m.o.ChangeStorage}
+	return client.Call(operation, arguments, result)
+}
+
+// RestoreStatus returns this broker's view of the restores that are not finished. It does not access the store.
+func (m *Manager) RestoreStatus() (status adminapi.RestoreStatus) {
+	image, all := m.snapshots()
+	restore := image.Restore()
+	for range image.SuspendedTopics() {
+		status.SuspendedTopics++
+	}
+	for key := range image.RemoteLogs() {
+		if image.Restoring(key.TopicID, key.Partition) {
+			status.Partitions++
+		}
+	}
+	var problem error
+	for i := range all {
+		s := &all[i]
+		if !s.restoring && !restore.NeedsSource() {
+			continue
+		}
+		if s.restoring && wantsDownload(s.topic, restore) {
+			if s.download.measured {
+				s.remote.Bytes = min(s.remote.Bytes, s.download.remaining)
+			}
+			status.DownloadBytes += s.remote.Bytes
+		}
+		if d := m.storage.Log(image.Storage().ID, s.key, s.remote).Damage(); d != nil {
+			s.problem = d
+		}
+		if problem == nil && s.problem != nil {
+			problem = fmt.Errorf("partition %s-%d: %w", s.topic, s.key.Partition, s.problem)
+		}
+	}
+	if restore.NeedsSource() || !restore.HoldID.IsZero() {
+		status.SourceURL, status.BackupTimeMs, status.Lazy = restore.SourceURL, restore.BackupTimeMs, restore.Lazy
+		m.mu.Lock()
+		status.CopyBytes, problem = m.copier.remaining, cmp.Or(problem, m.copier.err)
+		m.mu.Unlock()
+	}
+	if _, err := m.storeFailure(); err != nil && (status.Partitions > 0 || restore.NeedsSource()) {
+		problem = err
+	}
+	if problem != nil {
+		status.Error = problem.Error()
+	}
+	return status
+}

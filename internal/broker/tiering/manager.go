@@ -1,0 +1,433 @@
+package tiering
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/binary"
+	"io"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/ratelimit"
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/metrics"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/remote/gc"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
+	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
+)
+
+// Options configures a Manager. All fields are required except those with a default.
+type Options struct {
+	BrokerID int32
+	// BrokerEpoch returns the epoch of this broker's registration.
+	BrokerEpoch func() int64
+	// Store is nil without storage.url. The manager then only serves the partitions of a restored cluster.
+	Store objstore.Store
+	// OpenSource returns the store at metadata.Restore.SourceURL, without performing I/O. ChangeStorage sends a request to the
+	// active controller. Both may be nil if nothing is ever restored.
+	OpenSource    func(url string) (objstore.Store, error)
+	ChangeStorage func(*wire.ChangeStorageRequest) (*wire.DocumentResponse, error)
+	// Find is replica.Set.FindByID.
+	Find func(image *metadata.Image, topicID wire.UUID, partition int32) (*replica.Partition, error)
+	// Space is diskspace.Guard.Space. If it is nil, downloads continue until the disk is full.
+	Space func(dirs ...string) (bytes int64, known bool)
+	// Settings returns the effective settings of a topic in an image.
+	Settings func(image *metadata.Image, topic string) config.TopicSettings
+	// Config returns the current broker settings. It is called by New, and by Apply when a broker config has changed.
+	Config     func() Config
+	Controller Controller
+	Metrics    *metrics.Registry
+	// Log defaults to discarding.
+	Log *slog.Logger
+
+	// The simulator sets the following. By default they use the Go runtime.
+	Sched sched.Scheduler
+	Rand  io.Reader // must be safe for concurrent use, and must not fail
+	// SegmentBytes limits the batches in a remote segment; 0 means remotelog.MaxSegmentBytes.
+	SegmentBytes int
+}
+
+// Controller sends requests to the active controller and waits for the responses. After an error, the outcome is unknown.
+type Controller interface {
+	UpdateRemoteLogs(*wire.UpdateRemoteLogsRequest) (*wire.UpdateRemoteLogsResponse, error)
+	UpdateStorage(*wire.UpdateStorageRequest) (*wire.UpdateStorageResponse, error)
+}
+
+// Manager performs the tiering work for the partitions on one broker.
+type Manager struct {
+	o                       Options
+	ctx                     context.Context // ends when the manager is closed
+	cancel                  context.CancelFunc
+	running                 sync.WaitGroup
+	overlay                 overlay
+	identity                identifiedStore
+	storage                 *remotelog.Storage
+	collector               *gc.Collector
+	throttle, fetchThrottle *ratelimit.Limiter
+
+	mu     sync.Mutex
+	config Config
+	image  *metadata.Image
+	topics map[wire.UUID]*topic
+	// changed, if not nil, is closed by the next image or the next response from the controller.
+	changed chan struct{}
+
+	scanner              scanner
+	uploads, expirations pool
+	throttled            sched.Timer // resumes the uploads; nil unless they are throttled
+	updates              []*update   // waiting for the sender
+	sending              bool
+
+	repairing *partition // the partition of the running Repair or CopyReplica
+	searches  pool
+	inventory *remotelog.Inventory // owned by the running search
+	// lastInventory is that of the last requested repair, until the next probe of the store.
+	lastInventory *remotelog.Inventory
+
+	downloads pool
+	reports   []controller.Download // waiting for sendReports
+	reporting bool
+	copier    copier
+	probing   bool
+
+	collecting               bool
+	deferCollection          func() bool // may be nil; see DeferCollection
+	collectTimer, probeTimer sched.Timer
+	testing                  bool    // see testIfIdle
+	foreign                  failure // set while the store does not have the cluster's remote logs
+
+	// prepending is the size of the downloaded records that are being written.
+	prepending atomic.Int64
+}
+
+// topic is a topic that is tiered or being restored, and has at least one such replica on this broker.
+type topic struct {
+	name       string
+	tiered     bool
+	counts     *metrics.RemoteTopic
+	policy     policy
+	partitions map[int32]*partition
+}
+
+// partition is the tiering state of a replica. Except where noted, it is guarded by Manager.mu.
+type partition struct {
+	key     metadata.RemoteLogKey
+	topic   *topic
+	removed bool
+	queued  bool // waiting for the scanner
+	tasks   [taskKinds]taskState
+	// events counts the reasons for an inspection so far, and scanned is its value when the last inspection began.
+	events, scanned uint64
+	suspended       bool // a repair keeps all tasks from starting
+	// updating is set while a pointer update is waiting for the controller's response.
+	updating bool
+	// replaced is the pointer version that the last accepted update replaced, or noVersion. The image is stale for as
+	// long as it has that version.
+	replaced int64
+
+	manifest summary
+	report   report
+	due      []dueMark
+	download download
+
+	unsent    *upload      // the last upload, which may not have been committed; owned by the upload task
+	searched  atomic.Int64 // one more than the remote end offset at which a search last found nothing
+	inspected inspection   // owned by the scanner
+}
+
+// noVersion differs from the version of every pointer, and from 0, which stands for no pointer.
+const noVersion = -1
+
+// New returns a manager without partitions. It starts nothing before the first call of Apply.
+func New(o Options) *Manager {
+	if o.Rand == nil {
+		o.Rand = rand.Reader
+	}
+	if o.Log == nil {
+		o.Log = slog.New(slog.DiscardHandler)
+	}
+	o.SegmentBytes = cmp.Or(o.SegmentBytes, remotelog.MaxSegmentBytes)
+	m := &Manager{o: o, config: o.Config(), image: metadata.Empty(), topics: map[wire.UUID]*topic{}}
+	m.ctx, m.cancel = context.WithCancel(context.Background())
+	m.throttle = ratelimit.New(o.Sched.Now, float64(m.config.UploadRate), m.config.UploadWindow)
+	m.fetchThrottle = ratelimit.New(o.Sched.Now, float64(m.config.FetchRate), m.config.FetchWindow)
+	m.identity.m, m.overlay.open = m, o.OpenSource
+	if o.Store != nil {
+		m.overlay.own = &m.identity
+	}
+	m.overlay.apply(m.image)
+	counters := &o.Metrics.Storage
+	if o.Store == nil {
+		counters = new(metrics.Storage) // a broker without a store does not export them
+	}
+	m.storage = remotelog.New(remotelog.Options{
+		Store: &m.overlay, CacheBytes: m.config.CacheBytes, SegmentBytes: o.SegmentBytes, Throttle: m.fetchThrottle, Metrics: counters,
+		Now: m.wallTime, Rand: o.Rand, Sched: o.Sched,
+	})
+	m.collector = m.newCollector()
+	counters.Topics.Set(m.topicSizes)
+	return m
+}
+
+// Connect sets the options that give a replica.Set access to tiered storage.
+func (m *Manager) Connect(o *replica.Options) {
+	o.Storage, o.AdvanceRemoteStart = m.storage, m.AdvanceStart
+	o.BeforeApply, o.Started = m.overlay.apply, m.replicaStarted
+}
+
+// Close aborts the calls to the store and waits for all tasks to end. A request to the controller that is in progress must
+// be aborted by the caller.
+func (m *Manager) Close() {
+	m.mu.Lock()
+	m.cancel()
+	for _, t := range []sched.Timer{m.scanner.timer, m.throttled, m.collectTimer, m.probeTimer, m.copier.timer} {
+		if t != nil {
+			t.Stop()
+		}
+	}
+	m.mu.Unlock()
+	m.storage.Close()
+	m.running.Wait()
+}
+
+// afterLocked sets a timer that starts fn through Options.Sched, unless the manager is closed.
+func (m *Manager) afterLocked(timer *sched.Timer, d time.Duration, fn func()) {
+	if m.ctx.Err() == nil {
+		*timer = m.o.Sched.AfterFunc(d, func() {
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			m.startLocked(fn)
+		})
+	}
+}
+
+// random returns a number in [0, 1).
+func (m *Manager) random() float64 {
+	var b [2]byte
+	_, _ = io.ReadFull(m.o.Rand, b[:]) // see Options.Rand
+	return float64(binary.BigEndian.Uint16(b[:])) / (1 << 16)
+}
+
+func (m *Manager) wallTime() time.Time {
+	if wall, ok := m.o.Sched.Clock.(sched.WallClock); ok {
+		return time.UnixMilli(wall.WallMs())
+	}
+	return m.o.Sched.Now()
+}
+
+// startLocked runs fn through Options.Sched, unless the manager is closed.
+func (m *Manager) startLocked(fn func()) {
+	if m.ctx.Err() != nil {
+		return
+	}
+	m.running.Add(1)
+	m.o.Sched.Go(func() {
+		defer m.running.Done()
+		fn()
+	})
+}
+
+// Apply must be called with every metadata image, in order, after replica.Set.Apply. It performs no I/O.
+func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	before := m.image
+	m.image = image
+	if m.o.Store == nil && image.Restore().BackupID.IsZero() && image.RemoteLogCount() == 0 && len(m.topics) == 0 {
+		return
+	}
+	if !m.probing && m.usesStoreLocked() {
+		m.probing = true
+		m.startLocked(m.probe)
+	}
+	if before.Storage().StoreID != image.Storage().StoreID && m.probeTimer != nil && m.probeTimer.Stop() {
+		m.startLocked(m.probe)
+	}
+	if m.collecting && slices.ContainsFunc(d.Brokers, func(id int32) bool { return restarts(before.Broker(id), image.Broker(id)) }) {
+		m.identity.expire()
+		if m.collectTimer != nil && m.collectTimer.Stop() {
+			m.startLocked(m.collect)
+		}
+	}
+	m.startCollectorLocked()
+	m.startCopierLocked()
+	for _, t := range d.DeletedTopics {
+		m.dropLocked(t.ID)
+	}
+	if slices.ContainsFunc(d.Configs, func(r metadata.Resource) bool { return r.Type == metadata.BrokerResource }) {
+		m.reconfigureLocked()
+	}
+	for _, r := range d.Configs {
+		if t := image.TopicByName(r.Name); r.Type == metadata.TopicResource && t != nil {
+			m.trackLocked(t, nil)
+		}
+	}
+	for _, t := range d.CreatedTopics {
+		m.trackLocked(t, nil)
+	}
+	for _, c := range d.ChangedTopics {
+		m.trackLocked(c.New, c.Partitions)
+	}
+	for _, id := range slices.Concat(d.RestoredTopics, d.MirrorTopics) {
+		if t := image.TopicByID(id); t != nil {
+			m.trackLocked(t, nil)
+		}
+	}
+	for _, key := range d.RemoteLogs {
+		m.noteRepairLocked(before, key)
+		m.exportNewLocked(before, key)
+		if t, tracked := image.TopicByID(key.TopicID), m.topics[key.TopicID]; t != nil && (tracked == nil || !tracked.tiered) {
+			m.trackLocked(t, []int32{key.Partition})
+		}
+		if p := m.partitionLocked(key); p != nil {
+			p.replaced = m.stillReplacedLocked(p)
+			m.enqueueLocked(p)
+		}
+	}
+	m.notifyLocked()
+	m.scheduleScanLocked()
+}
+
+// stillReplacedLocked returns p.replaced if the image still has that version, and otherwise noVersion.
+func (m *Manager) stillReplacedLocked(p *partition) int64 {
+	if remote, _ := m.image.RemoteLog(p.key.TopicID, p.key.Partition); remote.Version == p.replaced {
+		return p.replaced
+	}
+	return noVersion
+}
+
+// reconfigureLocked applies a change of the broker's configs, which are also the defaults of topics.
+func (m *Manager) reconfigureLocked() {
+	m.config = m.o.Config()
+	m.throttle.SetRate(float64(m.config.UploadRate))
+	m.fetchThrottle.SetRate(float64(m.config.FetchRate))
+	for id, t := range m.topics {
+		t.policy = m.policyLocked(id, t)
+	}
+	if m.throttled != nil {
+		m.throttled.Reset(0)
+	}
+	m.dispatchLocked()
+}
+
+// trackLocked updates the state of the given partitions of a topic. If numbers is nil, it updates the topic's settings
+// and all its partitions.
+func (m *Manager) trackLocked(mt *metadata.Topic, numbers []int32) {
+	t := m.topics[mt.ID]
+	if t == nil || numbers == nil {
+		isTiered := config.IsTiered(m.image.Config(metadata.TopicResource, mt.Name))
+		if isTiered && !m.usesStoreLocked() || !isTiered && m.image.RemoteLogCount() == 0 {
+			m.dropLocked(mt.ID)
+			return
+		}
+		if t == nil {
+			t = &topic{name: mt.Name, partitions: map[int32]*partition{}}
+		}
+		t.tiered = isTiered
+		defer func() {
+			if len(t.partitions) > 0 {
+				t.policy = m.policyLocked(mt.ID, t)
+			}
+		}()
+	}
+	if numbers == nil {
+		for number := range mt.Partitions() {
+			numbers = append(numbers, number)
+		}
+	}
+	for _, number := range numbers {
+		p, hosted := t.partitions[number], slices.Contains(mt.Partition(number).Replicas, m.o.BrokerID)
+		if hosted && !t.tiered {
+			_, hosted = m.image.RemoteLog(mt.ID, number)
+		}
+		switch {
+		case hosted && p == nil:
+			p = &partition{key: metadata.RemoteLogKey{TopicID: mt.ID, Partition: number}, topic: t, replaced: noVersion}
+			t.partitions[number] = p
+			m.scanner.all = append(m.scanner.all, p)
+			m.enqueueLocked(p)
+		case hosted:
+			m.enqueueLocked(p)
+		case p != nil:
+			p.removed = true
+			delete(t.partitions, number)
+		}
+	}
+	if len(t.partitions) == 0 {
+		delete(m.topics, mt.ID)
+		return
+	}
+	if t.counts == nil {
+		t.counts = m.o.Metrics.Topics.Get(mt.Name).Remote()
+	}
+	m.topics[mt.ID] = t
+}
+
+// policyLocked returns the policy of a topic. Only tiered topics upload and evict, and not in a lazily restored cluster.
+func (m *Manager) policyLocked(id wire.UUID, t *topic) policy {
+	settings := m.o.Settings(m.image, t.name)
+	p := policyOf(&settings)
+	if !t.tiered || m.image.Restore().Lazy {
+		p.local, p.copyDisabled, p.readOnly = limits{-1, -1}, true, true
+	}
+	if m.image.RetentionSuspended(id) || m.image.MirrorSuspendsRetention(id) {
+		p.total = limits{-1, -1}
+	}
+	return p
+}
+
+// usesStoreLocked reports whether this broker has a store of its own or reads from the source of a restore.
+func (m *Manager) usesStoreLocked() bool { return m.o.Store != nil || m.image.Restore().NeedsSource() }
+
+// dropLocked forgets a topic. Its tasks end on their own, and the scanner removes its partitions from its list.
+func (m *Manager) dropLocked(id wire.UUID) {
+	if t := m.topics[id]; t != nil {
+		for _, p := range t.partitions {
+			p.removed = true
+		}
+		delete(m.topics, id)
+	}
+}
+
+func (m *Manager) partitionLocked(key metadata.RemoteLogKey) *partition {
+	if t := m.topics[key.TopicID]; t != nil {
+		return t.partitions[key.Partition]
+	}
+	return nil
+}
+
+// nextChange returns a channel that is closed by the next image or the next response from the controller.
+func (m *Manager) nextChange() <-chan struct{} {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.changed == nil {
+		m.changed = make(chan struct{})
+	}
+	return m.changed
+}
+
+func (m *Manager) notifyLocked() {
+	if m.changed != nil {
+		close(m.changed)
+		m.changed = nil
+	}
+}
+
+// withTimeout is context.WithTimeout on the manager's clock. The context also ends when the manager is closed.
+func (m *Manager) withTimeout(d time.Duration) (context.Context, func()) {
+	ctx, cancel := context.WithCancel(m.ctx)
+	timer := m.o.Sched.AfterFunc(d, cancel)
+	return ctx, func() {
+		timer.Stop()
+		cancel()
+	}
+}

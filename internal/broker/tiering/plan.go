@@ -1,0 +1,127 @@
+package tiering
+
+import (
+	"math"
+
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// layout is a snapshot of a replica's local log. Its methods decide what to upload, expire and evict, and perform no
+// I/O.
+type layout struct {
+	segments []commitlog.SegmentInfo // oldest first; the last one is active
+	// start and remoteEnd are the pointer's offsets.
+	start, remoteEnd          int64
+	highWatermark, lastStable int64
+	// uploadedBytes is the size of the part below remoteEnd of the segment that contains remoteEnd.
+	uploadedBytes int64
+
+	nowMs int64
+	// dueMs is the earliest time at which a decision that was based on a segment's age will change.
+	dueMs int64
+}
+
+// older reports whether a timestamp is more than limitMs in the past.
+func (l *layout) older(timestampMs, limitMs int64) bool {
+	if limitMs < 0 {
+		return false
+	}
+	if l.nowMs-timestampMs > limitMs {
+		return true
+	}
+	if timestampMs < math.MaxInt64-limitMs {
+		l.dueMs = min(l.dueMs, timestampMs+limitMs+1)
+	}
+	return false
+}
+
+// breaches reports whether retention removes the oldest segment, given its largest timestamp and the bytes after it.
+func (l *layout) breaches(limit limits, timestampMs, following int64) bool {
+	return limit.bytes >= 0 && following >= limit.bytes || l.older(timestampMs, limit.ms)
+}
+
+// localOnly returns the segments with records beyond the remote end, and the total size of those records. The first
+// segment's size excludes what has been uploaded, so that no byte is counted twice (KAFKA-20732).
+func (l *layout) localOnly() (segments []commitlog.SegmentInfo, bytes int64) {
+	for _, s := range l.segments {
+		if s.End <= l.remoteEnd {
+			continue
+		}
+		if s.Base < l.remoteEnd {
+			s.Bytes -= l.uploadedBytes
+		}
+		segments = append(segments, s)
+		bytes += s.Bytes
+	}
+	return segments, bytes
+}
+
+func (l *layout) active(s *commitlog.SegmentInfo) bool {
+	return s.Base == l.segments[len(l.segments)-1].Base
+}
+
+// backlog returns the closed segments that have not been uploaded.
+func (l *layout) backlog() (closed amount) {
+	pending, _ := l.localOnly()
+	for i := range pending {
+		if !l.active(&pending[i]) {
+			closed = amount{closed.segments + 1, closed.bytes + pending[i].Bytes}
+		}
+	}
+	return closed
+}
+
+// uploadable returns the offset up to which records are due for upload, and their size.
+func (l *layout) uploadable(p *policy) (to int64, due amount) {
+	to = l.remoteEnd
+	pending, following := l.localOnly()
+	for i := range pending {
+		s := &pending[i]
+		following -= s.Bytes
+		if p.copyDisabled || l.active(s) || s.End > l.highWatermark {
+			break
+		}
+		future := p.copyLag.ms > 0 && s.MaxTimestampMs > l.nowMs // its age is unknown
+		if p.copyLag.ms != 0 && !future && !l.breaches(p.copyLag, s.MaxTimestampMs, following) {
+			break
+		}
+		to, due = s.End, amount{due.segments + 1, due.bytes + s.Bytes}
+	}
+	return to, due
+}
+
+// expiredLocally returns the log start offset that retention allows once the whole remote log has expired.
+func (l *layout) expiredLocally(p *policy) (start int64) {
+	start = l.remoteEnd
+	pending, following := l.localOnly()
+	for _, s := range pending {
+		following -= s.Bytes
+		if s.Bytes == 0 || s.End > l.highWatermark || !l.breaches(p.total, s.MaxTimestampMs, following) {
+			break
+		}
+		start = s.End
+	}
+	return start
+}
+
+// evictable returns the offset below which local segments can be deleted, or 0 if there are none. roll is set if only
+// the active segment remains and it should go as well, which requires closing it first.
+func (l *layout) evictable(p *policy) (below int64, roll bool) {
+	var following int64
+	for _, s := range l.segments {
+		following += s.Bytes
+	}
+	for i := range l.segments {
+		s := &l.segments[i]
+		following -= s.Bytes
+		unwanted := s.End <= l.start || s.End <= l.lastStable && l.breaches(p.local, s.MaxTimestampMs, following)
+		if l.active(s) {
+			return below, unwanted && s.Bytes > 0
+		}
+		if !unwanted || s.End > l.remoteEnd {
+			break
+		}
+		below = s.End
+	}
+	return below, false
+}

@@ -1,0 +1,92 @@
+package tiering
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// requestTimeout limits how long a client's request waits for a pointer update.
+const requestTimeout = 15 * time.Second
+
+// AdvanceStart commits offset as the log start offset of a tiered partition that this broker leads, and returns once the
+// replica has applied it. It implements replica.Options.AdvanceRemoteStart for DeleteRecords. The errors wrap
+// wire.NotLeaderOrFollower, wire.KafkaStorageError or wire.RequestTimedOut; the update may still take effect.
+func (m *Manager) AdvanceStart(part *replica.Partition, offset int64) error {
+	if !m.UsesStore() {
+		return fmt.Errorf("%w: %w", wire.KafkaStorageError, errNoStore)
+	}
+	key := metadata.RemoteLogKey{TopicID: part.TopicID(), Partition: part.Number()}
+	return m.updateNow(key, requestTimeout, func(ctx context.Context, v *view) (*update, error) {
+		if v.remote.StartOffset >= offset {
+			return nil, nil
+		}
+		if !v.leads || offset > max(v.remote.EndOffset, v.replica.HighWatermark()) { // the log was truncated since the caller's check
+			return nil, wire.NotLeaderOrFollower
+		}
+		next, err := m.remoteLog(v).WithStart(ctx, offset)
+		if err != nil {
+			return nil, fmt.Errorf("%w: failed to read the manifest: %w", wire.KafkaStorageError, err)
+		}
+		return v.replaceWith(next, noObjects), nil
+	})
+}
+
+// updateNow submits the updates that propose returns for the current state of a partition, until it returns none.
+func (m *Manager) updateNow(key metadata.RemoteLogKey, timeout time.Duration, propose func(context.Context, *view) (*update, error)) error {
+	ctx, cancel := m.withTimeout(timeout)
+	defer cancel()
+	return m.updateUntil(ctx, key, propose)
+}
+
+// updateUntil is like updateNow, but gives up when ctx ends.
+func (m *Manager) updateUntil(ctx context.Context, key metadata.RemoteLogKey, propose func(context.Context, *view) (*update, error)) error {
+	for ctx.Err() == nil {
+		changed := m.nextChange()
+		m.mu.Lock()
+		p := m.partitionLocked(key)
+		m.mu.Unlock()
+		if p == nil {
+			return wire.NotLeaderOrFollower
+		}
+		v, current := m.view(p)
+		if !v.leads && !v.recovering {
+			return wire.NotLeaderOrFollower
+		}
+		if current && v.exists {
+			u, err := propose(ctx, &v)
+			if u == nil {
+				return err
+			}
+			if m.submitAndWait(ctx, u) == nil {
+				continue
+			}
+			m.o.Sched.Sleep(ctx, retryDelay)
+			continue
+		}
+		m.o.Sched.Wait(ctx, changed)
+	}
+	return wire.RequestTimedOut
+}
+
+// retryDelay is the pause before a client's pointer update is prepared again.
+const retryDelay = 50 * time.Millisecond
+
+// submitAndWait returns nil once the controller has accepted an update.
+func (m *Manager) submitAndWait(ctx context.Context, u *update) error {
+	done, result := make(chan struct{}), error(wire.RequestTimedOut)
+	m.mu.Lock()
+	m.submitLocked(u, func(err error) {
+		result = err
+		close(done)
+	})
+	m.mu.Unlock()
+	m.o.Sched.Wait(ctx, done)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return result
+}

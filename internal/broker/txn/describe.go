@@ -1,0 +1,99 @@
+package txn
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Description is the state of one transactional ID.
+type Description struct {
+	ID         string
+	State      string
+	Producer   Producer
+	TimeoutMs  int32
+	StartMs    int64 // start of the current or last transaction; -1 if there was none
+	Partitions []Partition
+}
+
+func (tx *transaction) describe(id string) Description {
+	return Description{
+		ID: id, State: tx.status.String(), Producer: tx.producer, TimeoutMs: tx.timeoutMs, StartMs: tx.startMs,
+		Partitions: tx.partitions,
+	}
+}
+
+// Describe returns the state of a transactional ID, or TRANSACTIONAL_ID_NOT_FOUND.
+func (c *Coordinator) Describe(id string) (Description, wire.ErrorCode) {
+	found, code := shard.Execute(c.partitions, id, func(m *machine, _ *shard.Operation) *transaction { return m.ids[id] })
+	switch {
+	case code != wire.None:
+		return Description{}, code
+	case found == nil:
+		return Description{}, wire.TransactionalIdNotFound
+	}
+	return found.describe(id), wire.None
+}
+
+// Filter selects the transactional IDs that List returns. Zero fields select all.
+type Filter struct {
+	States      []string
+	ProducerIDs []int64
+	// MinDurationMs selects transactions that started more than this long ago. A negative value selects all.
+	MinDurationMs int64
+}
+
+// UnknownStates returns the entries of States that are not valid state names.
+func (f *Filter) UnknownStates() []string {
+	var unknown []string
+	for _, s := range f.States {
+		if !slices.Contains(statusNames[:], s) && s != "PrepareEpochFence" && s != "Dead" { // transient states of Kafka's
+			unknown = append(unknown, s)
+		}
+	}
+	return unknown
+}
+
+func (f *Filter) matches(tx *transaction, nowMs int64) bool {
+	switch {
+	case len(f.States) > 0 && !slices.Contains(f.States, tx.status.String()):
+	case len(f.ProducerIDs) > 0 && !slices.Contains(f.ProducerIDs, tx.producer.ID):
+	case f.MinDurationMs >= 0 && nowMs-tx.startMs <= f.MinDurationMs:
+	default:
+		return true
+	}
+	return false
+}
+
+// List returns the transactional IDs that this broker coordinates, sorted. It returns
+// COORDINATOR_LOAD_IN_PROGRESS while one of its partitions is loading.
+func (c *Coordinator) List(f Filter) ([]Description, wire.ErrorCode) {
+	var waits []*shard.Reply[[]Description]
+	for _, p := range c.partitions.All() {
+		r := shard.NewReply[[]Description](c.o.Runtime)
+		p.Run(r, func(t *shard.Operation) {
+			for id, tx := range p.Machine.ids {
+				if f.matches(tx, t.NowMs) {
+					r.Value = append(r.Value, tx.describe(id))
+				}
+			}
+			t.Respond(r)
+		})
+		waits = append(waits, r)
+	}
+	var all []Description
+	for _, r := range waits {
+		some, code := r.Wait()
+		switch code {
+		case wire.None:
+			all = append(all, some...)
+		case wire.NotCoordinator: // no longer the leader
+		default:
+			return nil, code
+		}
+	}
+	slices.SortFunc(all, func(a, b Description) int { return strings.Compare(a.ID, b.ID) })
+	return all, wire.None
+}

@@ -1,0 +1,181 @@
+package txn
+
+import (
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// endRequest is an EndTxn request in progress.
+type endRequest struct {
+	txnRequest
+	commit bool
+	// bumps is set if ending the transaction bumps the producer epoch (EndTxn version 5, KIP-890).
+	bumps bool
+	reply *shard.Reply[Producer]
+}
+
+// End commits or aborts a producer's transaction. It returns once the outcome is committed to the log; the markers are
+// written afterwards. If bumps is set, it returns the producer ID and epoch for the next transaction. A client that
+// missed the response may retry.
+func (c *Coordinator) End(conn uint64, id string, producer Producer, commit, bumps bool) (Producer, wire.ErrorCode) {
+	q := &endRequest{
+		txnRequest: txnRequest{id: id, producer: producer, conn: conn, mayWait: true, spareID: noProducerID}, commit: commit, bumps: bumps,
+	}
+	if bumps {
+		q.conn = 0
+	}
+	return withID(c, &q.txnRequest, func() (Producer, wire.ErrorCode) {
+		return shard.Start(c.partitions, id, func(m *machine, t *shard.Operation, r *shard.Reply[Producer]) {
+			q.reply = r
+			m.end(t, q)
+		}).Wait()
+	})
+}
+
+func (m *machine) end(t *shard.Operation, q *endRequest) {
+	tx := m.ids[q.id]
+	if q.bumps && tx != nil && tx.isPreviousEpoch(q.producer) {
+		m.endRetried(t, q, tx)
+		return
+	}
+	if code := m.check(tx, &q.txnRequest); code != wire.None {
+		q.reply.Fail(code)
+		return
+	}
+	switch {
+	case q.bumps && tx.status.isPreparing():
+		m.wait(q.id, &q.txnRequest, q.reply, func(t *shard.Operation) { m.end(t, q) })
+	case tx.status == ongoing || q.bumps && !q.commit:
+		if q.bumps && tx.producer.Epoch >= maxProducerEpoch && q.spareID == noProducerID {
+			q.reply.Fail(errNeedsID)
+			return
+		}
+		next := tx.end(t.NowMs, q.commit, q.bumps, q.spareID)
+		m.decideEnd(t, q.id, next)
+		q.reply.Value = next.current()
+		t.Respond(q.reply)
+	case !q.bumps && tx.status != empty && tx.status.commits() == q.commit:
+		q.reply.Value = tx.current()
+		t.Respond(q.reply) // a retry after a lost response
+	case q.bumps:
+		// The partition leaders may have begun the transaction at a new coordinator, and this error is fatal to the producer
+		// (KAFKA-21181). Only the current coordinator can commit a record, so the error waits for one that changes nothing.
+		m.store(t, q.id, tx)
+		t.Waiting = q.reply
+		t.Then(func(error) { q.reply.Fail(wire.InvalidTxnState) })
+	default:
+		q.reply.Fail(wire.InvalidTxnState)
+	}
+}
+
+// endRetried handles a retry of an EndTxn that has already bumped the epoch.
+func (m *machine) endRetried(t *shard.Operation, q *endRequest, tx *transaction) {
+	switch {
+	case tx.status == ongoing, tx.status == empty:
+		q.reply.Fail(wire.ProducerFenced)
+	case tx.status.commits() == q.commit:
+		q.reply.Value = tx.current()
+		t.Respond(q.reply)
+	case tx.status.commits():
+		q.reply.Fail(wire.InvalidTxnState)
+	default:
+		q.reply.Fail(wire.ProducerFenced)
+	}
+}
+
+// end returns the transaction in the PrepareCommit or PrepareAbort state, or completed if it has no partitions. If bump
+// is set, the epoch is bumped so that delayed requests cannot join the next transaction. If the epoch is exhausted,
+// spare becomes the next producer ID.
+func (tx *transaction) end(nowMs int64, commit, bump bool, spare int64) *transaction {
+	next := *tx
+	next.updatedMs, next.bumped = nowMs, bump
+	next.status = prepareAbort
+	if commit {
+		next.status = prepareCommit
+	}
+	if bump {
+		next.producer.Epoch++
+		if tx.producer.Epoch >= maxProducerEpoch {
+			next.nextID = spare
+		}
+	}
+	if tx.status != ongoing {
+		next.startMs = nowMs
+	}
+	if len(tx.partitions) == 0 {
+		return next.complete(nowMs)
+	}
+	return &next
+}
+
+// complete returns the transaction after all markers have been written.
+func (tx *transaction) complete(nowMs int64) *transaction {
+	next := *tx
+	next.partitions, next.updatedMs = nil, nowMs
+	next.status = completeAbort
+	if tx.status.commits() {
+		next.status = completeCommit
+	}
+	if tx.nextID != noProducerID {
+		next.previousID, next.producer, next.nextID = tx.producer.ID, Producer{tx.nextID, 0}, noProducerID
+	}
+	return &next
+}
+
+// decideEnd records the outcome of a transaction and sends the markers once the record is committed. Sending them
+// earlier could leave the transaction partially committed if the record were lost.
+func (m *machine) decideEnd(t *shard.Operation, id string, next *transaction) {
+	m.store(t, id, next)
+	m.Shard.Cancel(timeoutKey(id))
+	t.Then(func(err error) {
+		switch {
+		case err != nil:
+			m.retryTimeout(id)
+		case next.status.isPreparing():
+			m.writeMarkers(id)
+		}
+	})
+}
+
+// timeoutKey is the timer key of an open transaction.
+type timeoutKey string
+
+// retryTimeoutMs is the delay before retrying the abort of a timed-out transaction.
+const retryTimeoutMs = 100
+
+// scheduleTimeout aborts the transaction after the delay if it is still open.
+func (m *machine) scheduleTimeout(id string, delayMs int64) {
+	nowMs := m.Runtime.MonotonicMs()
+	if every := m.o.Config.AbortCheckMs; every > 0 && !m.retired(m.currentOf(m.ids[id])) {
+		delayMs += every - 1 - (nowMs+delayMs+every-1)%every // round up to the next check
+	}
+	m.softStateOf(id).timeoutMs = nowMs + delayMs
+	m.Shard.Schedule(timeoutKey(id), delayMs, m.Decision(nil, func(t *shard.Operation) { m.timeOut(t, id) }))
+}
+
+// retryTimeout rearms the timeout after a failure to record the outcome, because the producer may never retry.
+func (m *machine) retryTimeout(id string) {
+	if tx := m.ids[id]; tx != nil && tx.status == ongoing {
+		m.scheduleTimeout(id, max(m.softStateOf(id).timeoutMs-m.Runtime.MonotonicMs(), retryTimeoutMs))
+	}
+}
+
+func (m *machine) timeOut(t *shard.Operation, id string) {
+	tx := m.ids[id]
+	if tx == nil || tx.status != ongoing {
+		return
+	}
+	spare := noProducerID
+	if tx.producer.Epoch >= maxProducerEpoch {
+		if spare = m.o.IDs.TryNext(); spare == noProducerID {
+			m.scheduleTimeout(id, retryTimeoutMs)
+			return
+		}
+	}
+	if m.retired(tx.producer) {
+		m.log.Debug("Aborting a transaction that was open in the backup", "transactionalId", id, "producerId", tx.producer.ID)
+	} else {
+		m.log.Info("Aborting timed-out transaction", "transactionalId", id, "producerId", tx.producer.ID, "timeoutMs", tx.timeoutMs)
+	}
+	m.decideEnd(t, id, tx.end(t.NowMs, false, true, spare))
+}

@@ -1,0 +1,41 @@
+package txn
+
+import "github.com/brolga-io/brolga/internal/broker/shard"
+
+// sweepIDs is the number of transactional IDs checked in one step of expiration. Other requests run between steps.
+const sweepIDs = 1_000
+
+// sweepKey is the timer key for transactional ID expiration.
+type sweepKey struct{}
+
+// scheduleSweep schedules the next expiration pass.
+func (m *machine) scheduleSweep() {
+	m.Shard.Schedule(sweepKey{}, m.o.Config.ExpirationCheckMs, m.Decision(nil, func(t *shard.Operation) {
+		for id := range m.ids {
+			m.sweep = append(m.sweep, id)
+		}
+		m.sweepBatch(t)
+	}))
+}
+
+// sweepBatch deletes the expired IDs among the next sweepIDs. A forward jump of the wall clock does not expire IDs.
+func (m *machine) sweepBatch(t *shard.Operation) {
+	nowMs := min(t.NowMs, m.Runtime.SteadyMs())
+	n := min(sweepIDs, len(m.sweep))
+	for _, id := range m.sweep[:n] {
+		tx := m.ids[id]
+		if tx == nil || tx.status == ongoing || tx.status.isPreparing() || nowMs-tx.updatedMs < m.o.Config.ExpirationMs {
+			continue
+		}
+		t.Append(tombstone(id))
+		if a := m.active[id]; a != nil && len(a.waiting) == 0 {
+			delete(m.active, id)
+		}
+	}
+	if m.sweep = m.sweep[n:]; len(m.sweep) == 0 {
+		m.sweep = nil
+		m.scheduleSweep()
+		return
+	}
+	m.Shard.Schedule(sweepKey{}, 0, m.Decision(nil, m.sweepBatch))
+}

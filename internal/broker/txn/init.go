@@ -1,0 +1,142 @@
+package txn
+
+import (
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// initRequest is an InitProducerId request with a transactional ID.
+type initRequest struct {
+	txnRequest
+	timeoutMs int32
+	reply     *shard.Reply[Producer]
+}
+
+// InitProducerID makes the caller the only producer for its transactional ID. It fences the previous producer and
+// aborts its open transaction. given is the client's previous producer ID and epoch; the request is rejected if they
+// are stale (KIP-360).
+func (c *Coordinator) InitProducerID(conn uint64, id string, timeoutMs int32, given Producer) (Producer, wire.ErrorCode) {
+	if timeoutMs <= 0 || int64(timeoutMs) > c.o.Config.MaxTimeoutMs {
+		return noProducer, wire.InvalidTransactionTimeout
+	}
+	q := &initRequest{
+		txnRequest: txnRequest{id: id, producer: given, conn: conn, mayWait: true, spareID: noProducerID}, timeoutMs: timeoutMs,
+	}
+	return withID(c, &q.txnRequest, func() (Producer, wire.ErrorCode) {
+		return shard.Start(c.partitions, id, func(m *machine, t *shard.Operation, r *shard.Reply[Producer]) {
+			q.reply = r
+			m.init(t, q)
+		}).Wait()
+	})
+}
+
+// withID calls attempt, and retries with a newly allocated producer ID if it returns errNeedsID.
+func withID[T any](c *Coordinator, q *txnRequest, attempt func() (T, wire.ErrorCode)) (T, wire.ErrorCode) {
+	value, code := attempt()
+	for code == errNeedsID {
+		id, err := c.o.IDs.Next()
+		if err != nil {
+			c.o.Log.Warn("Failed to allocate a producer ID", "err", err)
+			return value, wire.CoordinatorLoadInProgress // a retriable error for clients
+		}
+		q.spareID = id
+		value, code = attempt()
+	}
+	return value, code
+}
+
+func (m *machine) init(t *shard.Operation, q *initRequest) {
+	tx := m.ids[q.id]
+	if tx == nil {
+		m.initNew(t, q)
+		return
+	}
+	if m.retired(q.producer) {
+		q.reply.Fail(wire.ProducerFenced)
+		return
+	}
+	a := m.softStateOf(q.id)
+	retried := q.producer == a.renewed && tx.producer == a.renewal && tx.status == empty
+	if q.producer != noProducer && q.producer != tx.current() && !retried && !tx.isPreviousEpoch(q.producer) {
+		q.reply.Fail(wire.ProducerFenced)
+		return
+	}
+	again := func(t *shard.Operation) { m.init(t, q) }
+	switch {
+	case tx.status.isPreparing():
+		m.wait(q.id, &q.txnRequest, q.reply, again)
+	case q.producer != noProducer && q.producer != tx.current():
+		m.resume(t, q, tx)
+	case tx.producer.Epoch >= maxProducerEpoch && q.spareID == noProducerID:
+		q.reply.Fail(errNeedsID)
+	case tx.status == ongoing:
+		next := tx.end(t.NowMs, false, true, q.spareID)
+		q.spareID = noProducerID
+		m.decideEnd(t, q.id, next)
+		m.wait(q.id, &q.txnRequest, q.reply, again)
+	case m.retired(tx.producer) && q.spareID == noProducerID:
+		q.reply.Fail(errNeedsID)
+	default:
+		next := tx.nextProducer(t.NowMs, q.spareID, m.retired(tx.producer))
+		next.status = empty
+		next.timeoutMs = q.timeoutMs
+		next.startMs = -1
+		// A producer that bumps its own epoch may miss the response, and must be able to retry at another coordinator (KAFKA-20357).
+		next.bumped = q.producer != noProducer
+		m.completeInit(t, q, next)
+	}
+}
+
+// resume returns the current epoch to a producer that has not learned of the last bump: the abort of its transaction, or
+// its own earlier request. No other producer can have initialized since, because that would have cleared bumped and renewed. The
+// epoch is not bumped again, so a delayed duplicate of the request cannot fence the producer.
+func (m *machine) resume(t *shard.Operation, q *initRequest, tx *transaction) {
+	next := *tx
+	next.timeoutMs, next.updatedMs = q.timeoutMs, t.NowMs
+	if !tx.status.commits() { // keep a commit outcome visible to a retried EndTxn
+		next.status = empty
+		next.startMs = -1
+	}
+	m.completeInit(t, q, &next)
+}
+
+func (m *machine) initNew(t *shard.Operation, q *initRequest) {
+	switch {
+	case len(m.ids) >= maxIDs && !m.HasLedger(): // a ledger limits each user instead
+		if m.limitWarnings.Allow() {
+			m.log.Warn("The partition has reached its transactional ID limit; new IDs are rejected with COORDINATOR_NOT_AVAILABLE. Make "+
+				"applications reuse their transactional.id, or lower transactional.id.expiration.ms", "limit", maxIDs, "transactionalId", q.id)
+		}
+		q.reply.Fail(wire.CoordinatorNotAvailable)
+	case q.spareID == noProducerID:
+		q.reply.Fail(errNeedsID)
+	default:
+		m.completeInit(t, q, &transaction{
+			producer: Producer{q.spareID, 0}, previousID: noProducerID, nextID: noProducerID,
+			timeoutMs: q.timeoutMs, status: empty, startMs: -1, updatedMs: t.NowMs,
+		})
+	}
+}
+
+// completeInit records the new producer and responds with it.
+func (m *machine) completeInit(t *shard.Operation, q *initRequest, next *transaction) {
+	a := m.softStateOf(q.id)
+	a.conn = max(a.conn, q.conn)
+	a.renewed, a.renewal = q.producer, next.producer
+	m.store(t, q.id, next)
+	q.reply.Value = next.producer
+	t.Respond(q.reply)
+}
+
+// nextProducer returns the transaction with the epoch bumped, or with spare as the new producer ID if the epoch is
+// exhausted or the ID is retired.
+func (tx *transaction) nextProducer(nowMs, spare int64, retired bool) *transaction {
+	next := *tx
+	next.updatedMs = nowMs
+	if tx.producer.Epoch < maxProducerEpoch && !retired {
+		next.producer.Epoch++
+		return &next
+	}
+	next.previousID, next.producer = tx.producer.ID, Producer{spare, 0}
+	return &next
+}

@@ -1,0 +1,221 @@
+package txn
+
+import (
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/ratelimit"
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+const (
+	// waitMs is how long a request waits for the previous transaction to complete. Clients would
+	// retry, but some treat CONCURRENT_TRANSACTIONS as fatal.
+	waitMs = 1_000
+	// maxIDs limits the number of transactional IDs per partition, because each uses memory until it expires. It applies only
+	// without Options.Stored.
+	maxIDs = 100_000
+	// maxWaiting limits the requests that wait for one transactional ID.
+	maxWaiting = 100
+)
+
+// machine is the state machine of one partition of __transaction_state. The shard's loop owns
+// all of it.
+type machine struct {
+	shard.Operations
+
+	o       *Options
+	markers *markerChannel
+	log     *slog.Logger
+
+	limitWarnings *ratelimit.Limiter // rate-limits the warning about maxIDs
+
+	// ids is the replicated state. Only Replay changes it.
+	ids map[string]*transaction
+	// active holds the soft state of each transactional ID that has one.
+	active map[string]*softState
+	sweep  []string // IDs still to check in the current expiration pass
+}
+
+// softState is the soft state of a transactional ID.
+type softState struct {
+	// conn is the newest connection from which the producer sent a request.
+	conn uint64
+	// renewed is the producer in the last InitProducerId request, and renewal is the producer that it returned. They
+	// identify a retry of that request if the record's version cannot store transaction.bumped.
+	renewed, renewal Producer
+	waiting          []*waitingRequest
+	timeoutMs        int64 // monotonic time at which the open transaction is aborted
+	pendingMarkers   *pendingMarkers
+}
+
+// waitingRequest is a request that waits for a transaction to complete.
+type waitingRequest struct {
+	f     shard.Failer
+	retry func(t *shard.Operation)
+}
+
+func newMachine(number int32, o *Options, markers *markerChannel) *machine {
+	m := &machine{o: o, markers: markers, log: o.Log.With("topic", Topic, "partition", number)}
+	m.limitWarnings = ratelimit.New(o.Runtime.Now, 1/time.Minute.Seconds(), 0)
+	m.reset()
+	return m
+}
+
+func (m *machine) reset() {
+	m.ForgetOperations()
+	m.ids, m.active, m.sweep = map[string]*transaction{}, map[string]*softState{}, nil
+}
+
+// Replay implements shard.Machine.
+func (m *machine) Replay(_ int64, r shard.Record) error {
+	id, tx, err := readRecord(r)
+	switch {
+	case err != nil:
+		return err
+	case tx != nil:
+		m.ids[id] = tx
+	case id != "":
+		delete(m.ids, id)
+	}
+	return nil
+}
+
+// Loaded implements shard.Machine. The timeouts of open transactions restart, because their producers may have been
+// unable to reach a coordinator. Markers for prepared transactions are sent once the loaded log is known to be
+// committed. Open transactions from a backup are aborted at once.
+func (m *machine) Loaded(int64) {
+	var ending []string
+	for _, id := range slices.Sorted(maps.Keys(m.ids)) { // sorted for deterministic simulation
+		switch tx := m.ids[id]; {
+		case tx.status == ongoing && m.retired(tx.producer):
+			m.scheduleTimeout(id, 0)
+		case tx.status == ongoing:
+			m.scheduleTimeout(id, int64(tx.timeoutMs))
+		case tx.status.isPreparing():
+			ending = append(ending, id)
+		}
+	}
+	m.scheduleSweep()
+	m.Submit(nil, func(t *shard.Operation) {
+		t.Then(func(err error) {
+			for _, id := range ending {
+				if err == nil {
+					m.writeMarkers(id)
+				}
+			}
+		})
+	})
+	if len(m.ids) > 0 {
+		m.log.Info("Finished loading transactional IDs", "ids", len(m.ids), "ending", len(ending))
+	}
+}
+
+// Unloaded implements shard.Machine.
+func (m *machine) Unloaded(err error) {
+	for _, a := range m.active {
+		for _, w := range a.waiting {
+			w.f.Fail(shard.CodeOf(err))
+		}
+	}
+	m.reset()
+}
+
+// softStateOf returns the soft state of a transactional ID and creates it if needed.
+func (m *machine) softStateOf(id string) *softState {
+	a := m.active[id]
+	if a == nil {
+		a = &softState{renewed: noProducer, renewal: noProducer}
+		m.active[id] = a
+	}
+	return a
+}
+
+// wait parks a request until the ending transaction is complete, and then invokes the again callback. If the request
+// may not wait or has waited too long, it fails with CONCURRENT_TRANSACTIONS, and the client retries.
+func (m *machine) wait(id string, q *txnRequest, f shard.Failer, again func(t *shard.Operation)) {
+	a, now := m.softStateOf(id), m.Runtime.MonotonicMs()
+	if q.untilMs == 0 {
+		q.untilMs = now + waitMs
+	}
+	if !q.mayWait || now >= q.untilMs || len(a.waiting) >= maxWaiting {
+		f.Fail(wire.ConcurrentTransactions)
+		return
+	}
+	w := &waitingRequest{f, again}
+	a.waiting = append(a.waiting, w)
+	m.Shard.Schedule(w, q.untilMs-now, func(int64) shard.Result {
+		for i := range a.waiting {
+			if a.waiting[i] == w {
+				a.waiting = append(a.waiting[:i:i], a.waiting[i+1:]...)
+				break
+			}
+		}
+		f.Fail(wire.ConcurrentTransactions)
+		return shard.Result{}
+	})
+}
+
+// wake runs the requests that waited for the transaction to complete.
+func (m *machine) wake(id string) {
+	a := m.active[id]
+	if a == nil {
+		return
+	}
+	waiting := a.waiting
+	a.waiting = nil
+	for _, w := range waiting {
+		m.Shard.Cancel(w)
+		m.Submit(w.f, w.retry)
+	}
+}
+
+// txnRequest is the common part of all requests about a transactional ID.
+type txnRequest struct {
+	id       string
+	producer Producer // the producer ID and epoch in the request
+	// conn is the sequence number of the client's connection; newer connections have higher numbers. It is 0 for
+	// KIP-890 requests, whose epochs already distinguish transactions.
+	conn    uint64
+	mayWait bool
+	untilMs int64 // monotonic deadline for waiting; set by the first wait
+	// spareID is a producer ID to use if one is needed, or noProducerID.
+	spareID int64
+}
+
+// errNeedsID is the result of a request that needs a spare producer ID and has none.
+const errNeedsID wire.ErrorCode = -1000
+
+// Stale is the result of a request on a connection that the producer has since replaced. Such a request was delayed and
+// may belong to a transaction that has already ended, as described in the 2024 Jepsen analysis of the transaction
+// protocol.
+const Stale wire.ErrorCode = -1001
+
+// check returns an error code if the request's producer is not the current producer of its transactional ID.
+func (m *machine) check(tx *transaction, q *txnRequest) wire.ErrorCode {
+	switch current := m.currentOf(tx); {
+	case tx == nil || q.producer.ID != current.ID:
+		return wire.InvalidProducerIdMapping
+	case q.producer.Epoch != current.Epoch, m.retired(q.producer):
+		return wire.ProducerFenced
+	}
+	if q.conn == 0 {
+		return wire.None
+	}
+	a := m.softStateOf(q.id)
+	if q.conn < a.conn {
+		return Stale
+	}
+	a.conn = q.conn
+	return wire.None
+}
+
+func (m *machine) currentOf(tx *transaction) Producer {
+	if tx == nil {
+		return noProducer
+	}
+	return tx.current()
+}

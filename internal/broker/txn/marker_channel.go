@@ -1,0 +1,157 @@
+package txn
+
+import (
+	"maps"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// A broker responds to WriteTxnMarkers when all its markers are committed or have timed out, so a
+// marker delays everything that shares its request or queues behind it. Each broker therefore has
+// several lanes, with one connection and one request in flight each.
+const (
+	// regularLanes is the number of lanes for healthy partitions. A marker uses an idle lane if there is one, so
+	// markers are batched only when all lanes are busy.
+	regularLanes = 4
+	// stalledLane is the lane for partitions whose last marker timed out.
+	stalledLane = regularLanes
+	// stalledMs is how long a partition counts as stalled without another timeout.
+	stalledMs = 60_000
+)
+
+// markerChannel sends markers to partition leaders. It is safe for concurrent use.
+//
+// A request that got no response may still be delivered later, and its marker could then end the producer's next
+// transaction. A leader ignores such an abandoned request once it has seen a newer connection for the same lane.
+// Markers are therefore not sent on any other lane of that broker until the affected lane has completed a new request.
+type markerChannel struct {
+	rt     *shard.Runtime
+	sender Sender
+	outbox *outbox[*markerJob]
+
+	mu        sync.Mutex
+	stalled   map[Partition]int64 // expiry of the stalled status, in monotonic ms
+	pruneMs   int64               // time of the next removal of expired entries from stalled
+	abandoned map[route]bool
+}
+
+func newMarkerChannel(rt *shard.Runtime, sender Sender) *markerChannel {
+	c := &markerChannel{rt: rt, sender: sender, stalled: map[Partition]int64{}, abandoned: map[route]bool{}}
+	c.outbox = newOutbox(rt, c.send)
+	return c
+}
+
+// add queues a marker for partitions that one broker leads. done may be called several times, on any goroutine, each
+// time with the results for a subset of the partitions.
+func (c *markerChannel) add(broker int32, marker Marker, partitions []Partition, done func([]Partition, []wire.ErrorCode)) {
+	regular, stalled := &markerJob{marker: marker, done: done}, &markerJob{marker: marker, done: done}
+	c.mu.Lock()
+	for _, p := range partitions {
+		job := regular
+		if untilMs, ok := c.stalled[p]; ok && c.rt.MonotonicMs() < untilMs {
+			job = stalled
+		}
+		job.partitions = append(job.partitions, p)
+	}
+	c.mu.Unlock()
+	if len(regular.partitions) > 0 {
+		c.outbox.add(c.outbox.pickLane(broker, regularLanes), regular)
+	}
+	if len(stalled.partitions) > 0 {
+		c.outbox.add(route{broker, stalledLane}, stalled)
+	}
+}
+
+// send sends the markers of several transactions in one request and reports their results.
+func (c *markerChannel) send(to route, jobs []*markerJob) {
+	other, own := c.abandonedLanes(to)
+	if other == to {
+		c.finish(jobs, c.roundTrip(to, jobs))
+		return
+	}
+	if own && c.roundTrip(to, nil) == nil {
+		c.finish(jobs, nil)
+		return
+	}
+	for _, j := range jobs {
+		c.outbox.add(other, j) // fails only if the coordinator has stopped
+	}
+}
+
+// abandonedLanes returns another lane of the same broker that has an abandoned request, or r if there is none. own
+// reports whether r itself has an abandoned request.
+func (c *markerChannel) abandonedLanes(r route) (other route, own bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for lane := range int32(stalledLane + 1) {
+		if other = (route{r.broker, lane}); other != r && c.abandoned[other] {
+			return other, c.abandoned[r]
+		}
+	}
+	return r, c.abandoned[r]
+}
+
+// roundTrip sends one request and returns nil if there is no response.
+func (c *markerChannel) roundTrip(to route, jobs []*markerJob) *wire.WriteTxnMarkersResponse {
+	resp, err := c.sender.WriteTxnMarkers(to.broker, to.lane, markerRequest(jobs))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err != nil {
+		c.abandoned[to] = true
+		return nil
+	}
+	delete(c.abandoned, to)
+	return resp
+}
+
+// finish reports the results of a response, which may be nil.
+func (c *markerChannel) finish(jobs []*markerJob, resp *wire.WriteTxnMarkersResponse) {
+	for i, j := range jobs {
+		codes := make([]wire.ErrorCode, len(j.partitions))
+		for k, p := range j.partitions {
+			codes[k] = wire.NetworkException // outcome unknown; retrying is harmless
+			if resp != nil && i < len(resp.Markers) {
+				codes[k] = markerCode(&resp.Markers[i], p)
+			}
+		}
+		c.recordStalled(j.partitions, codes)
+		j.done(j.partitions, codes)
+	}
+}
+
+// recordStalled records which partitions have timed out, and which have recovered.
+func (c *markerChannel) recordStalled(partitions []Partition, codes []wire.ErrorCode) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	nowMs := c.rt.MonotonicMs()
+	for i, p := range partitions {
+		switch codes[i] {
+		case wire.RequestTimedOut:
+			c.stalled[p] = nowMs + stalledMs
+		case wire.None:
+			delete(c.stalled, p)
+		}
+	}
+	if nowMs >= c.pruneMs {
+		c.pruneMs = nowMs + stalledMs
+		maps.DeleteFunc(c.stalled, func(_ Partition, untilMs int64) bool { return untilMs <= nowMs })
+	}
+}
+
+func markerRequest(jobs []*markerJob) *wire.WriteTxnMarkersRequest {
+	req := &wire.WriteTxnMarkersRequest{Markers: make([]wire.WriteTxnMarkersRequestWritableTxnMarker, len(jobs))}
+	for i, j := range jobs {
+		out := &req.Markers[i]
+		out.ProducerId, out.ProducerEpoch = j.marker.Producer.ID, j.marker.Producer.Epoch
+		out.TransactionResult, out.CoordinatorEpoch = j.marker.Commit, j.marker.CoordinatorEpoch
+		if j.marker.Bumped {
+			out.TransactionVersion = 2
+		}
+		for _, t := range byTopic(j.partitions) {
+			out.Topics = append(out.Topics, wire.WriteTxnMarkersRequestWritableTxnMarkerTopic{Name: t.name, PartitionIndexes: t.numbers})
+		}
+	}
+	return req
+}

@@ -1,0 +1,196 @@
+package txn
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Bounds of the backoff for retrying failed markers.
+const (
+	minMarkerBackoff = 20 * time.Millisecond
+	maxMarkerBackoff = time.Second
+)
+
+// Marker is a transaction's commit or abort marker, which is written to each of its partitions.
+type Marker struct {
+	Producer Producer
+	Commit   bool
+	// CoordinatorEpoch is the leader epoch of the coordinator's partition.
+	CoordinatorEpoch int32
+	// Bumped is set if the marker's epoch is higher than that of the records it ends. Records with
+	// the marker's own epoch belong to the next transaction (KIP-1228).
+	Bumped bool
+}
+
+// pendingMarkers is a transaction whose markers are being written. It is soft state: a new coordinator resends all markers, and
+// partitions that already have one report success.
+type pendingMarkers struct {
+	marker    Marker
+	remaining []Partition // sorted
+	// inFlight holds the remaining partitions whose marker is awaiting a response. They are not resent, because a
+	// duplicate could arrive after the transaction is complete and end the next one.
+	inFlight map[Partition]bool
+	backoff  sched.Backoff
+}
+
+// markerJob is the part of a transaction's markers that goes to one broker.
+type markerJob struct {
+	marker     Marker
+	partitions []Partition
+	// done is called with a code for each partition, on any goroutine.
+	done func(partitions []Partition, codes []wire.ErrorCode)
+}
+
+// writeMarkers starts writing the markers of a prepared transaction.
+func (m *machine) writeMarkers(id string) {
+	tx := m.ids[id]
+	if tx == nil || !tx.status.isPreparing() {
+		return
+	}
+	e := &pendingMarkers{
+		marker:    Marker{tx.producer, tx.status.commits(), m.Shard.Epoch(), tx.bumped},
+		remaining: slices.Clone(tx.partitions), inFlight: map[Partition]bool{},
+		backoff: sched.Backoff{Min: minMarkerBackoff, Max: maxMarkerBackoff},
+	}
+	m.softStateOf(id).pendingMarkers = e
+	m.sendMarkers(id, e)
+}
+
+// sendMarkers sends the remaining markers to the current partition leaders. Deleted partitions
+// need none.
+func (m *machine) sendMarkers(id string, e *pendingMarkers) {
+	byLeader, image := map[int32][]Partition{}, m.o.Image()
+	e.remaining = slices.DeleteFunc(e.remaining, func(p Partition) bool {
+		if e.inFlight[p] {
+			return false
+		}
+		t := image.TopicByName(p.Topic)
+		if t == nil || t.Partition(p.Number) == nil {
+			return true
+		}
+		leader := t.Partition(p.Number).Leader
+		byLeader[leader] = append(byLeader[leader], p)
+		return false
+	})
+	leaderless := len(byLeader[noLeader]) > 0
+	delete(byLeader, noLeader)
+	for _, leader := range slices.Sorted(maps.Keys(byLeader)) {
+		for _, p := range byLeader[leader] {
+			e.inFlight[p] = true
+		}
+		m.markers.add(leader, e.marker, byLeader[leader], func(partitions []Partition, codes []wire.ErrorCode) {
+			m.Shard.Submit(m.Decision(nil, func(t *shard.Operation) { m.markersWritten(t, id, e, partitions, codes) }), nil)
+		})
+	}
+	if leaderless {
+		m.retryMarkers(id, e)
+	}
+	if len(e.remaining) == 0 {
+		m.Submit(nil, func(t *shard.Operation) { m.complete(t, id, e) })
+	}
+}
+
+// noLeader is the leader ID of an offline partition.
+const noLeader = -1
+
+// retryKey is the timer key for retrying failed markers.
+type retryKey string
+
+// retryMarkers resends the remaining markers after a backoff.
+func (m *machine) retryMarkers(id string, e *pendingMarkers) {
+	m.Shard.Schedule(retryKey(id), e.backoff.Next().Milliseconds(), func(int64) shard.Result {
+		if a := m.active[id]; a != nil && a.pendingMarkers == e {
+			m.sendMarkers(id, e)
+		}
+		return shard.Result{}
+	})
+}
+
+// markersWritten handles the response of one broker.
+func (m *machine) markersWritten(t *shard.Operation, id string, e *pendingMarkers, partitions []Partition, codes []wire.ErrorCode) {
+	a := m.active[id]
+	if a == nil || a.pendingMarkers != e {
+		return
+	}
+	again, written := false, map[Partition]bool{}
+	for i, p := range partitions {
+		delete(e.inFlight, p)
+		switch codes[i] {
+		case wire.None:
+		case wire.TransactionCoordinatorFenced:
+			a.pendingMarkers = nil // a newer coordinator has taken over
+			return
+		case wire.InvalidProducerEpoch:
+			m.log.Error("Transaction marker rejected because the partition has a newer producer epoch", "transactionalId", id,
+				"producerId", e.marker.Producer.ID, "producerEpoch", e.marker.Producer.Epoch, "markerTopic", p.Topic, "markerPartition", p.Number)
+		default:
+			again = true
+			continue
+		}
+		written[p] = true
+	}
+	e.remaining = slices.DeleteFunc(e.remaining, func(p Partition) bool { return written[p] })
+	switch {
+	case len(e.remaining) == 0:
+		m.complete(t, id, e)
+	case again:
+		m.retryMarkers(id, e)
+	}
+}
+
+// complete records that all partitions have their marker, so that the next transaction can
+// begin.
+func (m *machine) complete(t *shard.Operation, id string, e *pendingMarkers) {
+	a, tx := m.active[id], m.ids[id]
+	if a == nil || a.pendingMarkers != e || len(e.remaining) > 0 || tx == nil || !tx.status.isPreparing() {
+		return
+	}
+	m.store(t, id, tx.complete(t.NowMs))
+	t.Then(func(err error) {
+		if err != nil {
+			m.retryMarkers(id, e)
+		} else if a.pendingMarkers == e {
+			a.pendingMarkers = nil
+		}
+	})
+	m.wake(id) // the woken requests run after this decision and wait for its commit
+}
+
+func markerCode(result *wire.WriteTxnMarkersResponseWritableTxnMarkerResult, p Partition) wire.ErrorCode {
+	for i := range result.Topics {
+		if t := &result.Topics[i]; t.Name == p.Topic {
+			for _, r := range t.Partitions {
+				if r.PartitionIndex == p.Number {
+					return r.ErrorCode
+				}
+			}
+		}
+	}
+	return wire.RequestTimedOut
+}
+
+// topicPartitions are the partitions of one topic.
+type topicPartitions struct {
+	name    string
+	numbers []int32
+}
+
+// byTopic groups partitions by topic, in the order in which the topics first occur.
+func byTopic(partitions []Partition) []topicPartitions {
+	var topics []topicPartitions
+	place := map[string]int{}
+	for _, p := range partitions {
+		i, known := place[p.Topic]
+		if !known {
+			i = len(topics)
+			place[p.Topic], topics = i, append(topics, topicPartitions{name: p.Topic})
+		}
+		topics[i].numbers = append(topics[i].numbers, p.Number)
+	}
+	return topics
+}

@@ -1,0 +1,44 @@
+package apply
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
+	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
+)
+
+// defaultTimeout exceeds the time for which a broker waits for a controller by default.
+const defaultTimeout = 40 * time.Second
+
+// Cluster holds the clients of a cluster.
+type Cluster struct {
+	// Kafka needs adminapi.ClientOptions to manage roles.
+	Kafka *kgo.Client
+	// Registry may be nil unless schemas are applied or exported.
+	Registry *schemaclient.Client
+	// Timeout limits each Kafka request. The default is 40 seconds.
+	Timeout time.Duration
+}
+
+func (c Cluster) admin() resources.Cluster {
+	return resources.Cluster{Kafka: c.Kafka, Timeout: cmp.Or(c.Timeout, defaultTimeout)}
+}
+
+// checkAlter verifies the permission for the requests that have no validate-only mode: those for ACLs, roles and users.
+func (c Cluster) checkAlter(ctx context.Context) error {
+	req := kmsg.NewPtrDescribeClusterRequest()
+	req.IncludeClusterAuthorizedOperations = true
+	resp, err := req.RequestWith(ctx, c.admin())
+	known := err == nil && resp.ErrorCode == 0 && resp.ClusterAuthorizedOperations >= 0 // Kafka before 2.8 cannot tell
+	if known && resp.ClusterAuthorizedOperations&(1<<kmsg.ACLOperationAlter) == 0 {
+		return failure.Rejection{Code: kerr.ClusterAuthorizationFailed, Message: "changing ACLs, roles and users requires Alter on the cluster"}
+	}
+	return nil
+}

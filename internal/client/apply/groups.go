@@ -1,0 +1,98 @@
+package apply
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
+)
+
+// group is an entry of the groups section. A group can have configs before it exists.
+type group struct {
+	Name    string            `yaml:"name"`
+	Configs map[string]string `yaml:"configs,omitempty"`
+
+	line int
+}
+
+func parseGroup(o *object) group {
+	o.require("name")
+	g := group{Name: o.text("name"), Configs: o.settings("configs", checkGroupConfig), line: o.node.Line}
+	o.define("group", g.Name)
+	return g
+}
+
+// planGroups compares the configs of groups. It lists the other groups only to prune them, because that requires a cluster permission.
+func (p *Plan) planGroups(ctx context.Context) error {
+	admin, groups := p.cluster.admin(), slices.Clone(p.file.Groups)
+	if slices.Contains(p.options.Prune, Groups) {
+		names, err := admin.ConfiguredGroups(ctx)
+		if err != nil {
+			return err
+		}
+		for _, name := range names {
+			if !slices.ContainsFunc(p.file.Groups, func(g group) bool { return g.Name == name }) {
+				groups = append(groups, group{Name: name})
+			}
+		}
+	}
+	for _, g := range groups {
+		have, err := admin.Configs(ctx, kmsg.ConfigResourceTypeGroupConfig, g.Name)
+		if err != nil {
+			return err
+		}
+		c := p.compareConfigs(kmsg.ConfigResourceTypeGroupConfig, g.Name, g.Configs, have[g.Name])
+		p.checkDeadLetters(ctx, g)
+		if len(c.details) == 0 {
+			continue
+		}
+		change := &Change{Action: Update, Resource: "group", Name: g.Name, Details: c.describe(), Risk: c.pruningRisk(), Line: g.line}
+		if len(have[g.Name].Dynamic) == 0 {
+			change.Action = Create
+		}
+		err = p.addValidated(ctx, changeGroups, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
+			return admin.AlterConfigs(ctx, c.ConfigChange, dryRun)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkDeadLetters warns if the dead-letter topic that the file gives a group will not work once the file has been applied.
+func (p *Plan) checkDeadLetters(ctx context.Context, g group) {
+	name := g.Configs[resources.DeadLetterTopicKey]
+	var configs map[string]string
+	if i := slices.IndexFunc(p.file.Topics, func(t topic) bool { return t.Name == name }); i >= 0 {
+		configs = maps.Collect(maps.All(p.file.Topics[i].Configs)) // never nil
+	}
+	if warning := p.cluster.admin().DeadLetterWarning(ctx, name, p.file.Configs, configs); warning != "" {
+		p.Warnings = append(p.Warnings, "Group "+g.Name+": "+warning)
+	}
+}
+
+func (e *exporter) exportGroups(ctx context.Context) error {
+	admin := e.cluster.admin()
+	names, err := admin.ConfiguredGroups(ctx)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return nil
+	}
+	for _, name := range names {
+		have, err := admin.Configs(ctx, kmsg.ConfigResourceTypeGroupConfig, name)
+		if errors.Is(err, kerr.GroupAuthorizationFailed) {
+			e.warnf("Omitted group %s, whose configs you may not describe.", name)
+		} else if err != nil {
+			return err
+		}
+		if configs := e.exportable(kmsg.ConfigResourceTypeGroupConfig, name, have[name]); len(configs) > 0 {
+			e.Groups = append(e.Groups, group{Name: name, Configs: configs})
+		}
+	}
+	return err
+}

@@ -1,0 +1,235 @@
+package apply
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+)
+
+// topic is an entry of the topics section. A number that is 0 has the cluster's default, and is not compared.
+type topic struct {
+	Name              string            `yaml:"name"`
+	Partitions        int               `yaml:"partitions,omitempty"`
+	ReplicationFactor int               `yaml:"replicationFactor,omitempty"`
+	Configs           map[string]string `yaml:"configs,omitempty"`
+
+	line int
+	id   [16]byte // of a topic in the cluster
+}
+
+func parseTopic(o *object) topic {
+	o.require("name")
+	t := topic{
+		Name: o.text("name"), Partitions: o.count("partitions", math.MaxInt32), ReplicationFactor: o.count("replicationFactor", math.MaxInt16),
+		Configs: o.settings("configs", checkTopicConfig), line: o.node.Line,
+	}
+	switch reason := metadata.InvalidTopicNameReason(t.Name); {
+	case t.Name == "":
+	case reason != "":
+		o.reject("name", "invalid topic name: %s", reason)
+	case isInternal(t.Name):
+		o.reject("name", "%s is an internal topic, which the cluster manages itself", t.Name)
+	}
+	key := "topic " + strings.ReplaceAll(t.Name, ".", "_")
+	if line, ok := o.defined[key]; ok && t.Name != "" {
+		o.reject("name", `topic %s is already defined on %s (Kafka treats "." and "_" in topic names as equal)`, t.Name, o.sources.describe(line))
+	}
+	o.defined[key] = t.line
+	return t
+}
+
+// isInternal reports whether a topic belongs to the brokers or the schema registry.
+func isInternal(name string) bool {
+	return slices.Contains([]string{
+		"__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata", "__remote_log_metadata", "_schemas",
+	}, name)
+}
+
+func isUserTopic(t kmsg.MetadataResponseTopic) bool {
+	return t.Topic != nil && !t.IsInternal && !isInternal(*t.Topic)
+}
+
+// topics returns the topics that the client may describe, without internal topics and without configs. The replication
+// factor is 0 if it differs between partitions.
+func (c Cluster) topics(ctx context.Context) (map[string]topic, error) {
+	resp, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, c.admin())
+	if err != nil {
+		return nil, err
+	}
+	all := map[string]topic{}
+	for _, t := range resp.Topics {
+		if !isUserTopic(t) {
+			continue
+		}
+		if err := failure.BrokerError(t.ErrorCode, nil); err != nil {
+			return nil, fmt.Errorf("failed to describe topic %s: %w", *t.Topic, err)
+		}
+		found := topic{Name: *t.Topic, Partitions: len(t.Partitions), id: t.TopicID}
+		for i, partition := range t.Partitions {
+			if i > 0 && len(partition.Replicas) != found.ReplicationFactor {
+				found.ReplicationFactor = 0
+				break
+			}
+			found.ReplicationFactor = len(partition.Replicas)
+		}
+		all[found.Name] = found
+	}
+	return all, nil
+}
+
+// reassigning returns the topics that temporarily have both their old and their new replicas.
+func (c Cluster) reassigning(ctx context.Context) (map[string]bool, error) {
+	resp, err := kmsg.NewPtrListPartitionReassignmentsRequest().RequestWith(ctx, c.admin())
+	if err != nil {
+		return nil, err
+	}
+	all := map[string]bool{}
+	for _, t := range resp.Topics {
+		all[t.Topic] = true
+	}
+	return all, failure.BrokerError(resp.ErrorCode, resp.ErrorMessage)
+}
+
+func (p *Plan) planTopics(ctx context.Context) error {
+	have, err := p.cluster.topics(ctx)
+	if err != nil {
+		return err
+	}
+	var existing []string
+	for _, t := range p.file.Topics {
+		if _, ok := have[t.Name]; ok {
+			existing = append(existing, t.Name)
+		}
+	}
+	configs, err := p.cluster.admin().Configs(ctx, kmsg.ConfigResourceTypeTopic, existing...)
+	if err != nil {
+		return err
+	}
+	for _, t := range p.file.Topics {
+		if current, ok := have[t.Name]; ok {
+			err = p.planTopicUpdate(ctx, t, current, configs[t.Name])
+		} else {
+			err = p.planTopicCreation(ctx, t)
+		}
+		if err != nil {
+			return err
+		}
+		delete(have, t.Name)
+	}
+	for _, name := range sortedKeys(have) {
+		// By convention, such names belong to tools such as Kafka Connect, whose state a file does not describe.
+		if !strings.HasPrefix(name, "_") && p.prunes(Topics, name) {
+			change := &Change{Action: Delete, Resource: "topic", Name: name, Risk: resources.RiskTopicDeletion}
+			p.add(deleteTopics, change, func(ctx context.Context) error { return p.cluster.deleteTopic(ctx, have[name]) })
+		}
+	}
+	return nil
+}
+
+func (p *Plan) planTopicCreation(ctx context.Context, t topic) error {
+	change := &Change{Action: Create, Resource: "topic", Name: t.Name, Line: t.line}
+	if t.Partitions > 0 {
+		change.Details = append(change.Details, fmt.Sprint("partitions: ", t.Partitions))
+	}
+	if t.ReplicationFactor > 0 {
+		change.Details = append(change.Details, fmt.Sprint("replicationFactor: ", t.ReplicationFactor))
+	}
+	for _, key := range sortedKeys(t.Configs) {
+		change.Details = append(change.Details, key+": "+t.Configs[key])
+	}
+	create := resources.NewTopic{
+		Name: t.Name, Partitions: int32(t.Partitions), ReplicationFactor: int16(t.ReplicationFactor), Configs: t.Configs,
+	}
+	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
+		_, err := p.cluster.admin().CreateTopic(ctx, create, dryRun)
+		return nil, err
+	})
+}
+
+func (t topic) update(details ...string) *Change {
+	return &Change{Action: Update, Resource: "topic", Name: t.Name, Details: details, Line: t.line}
+}
+
+func (p *Plan) planTopicUpdate(ctx context.Context, want, have topic, configs resources.Configs) error {
+	p.checkReplicationFactor(ctx, want, have)
+	if c := p.compareConfigs(kmsg.ConfigResourceTypeTopic, want.Name, want.Configs, configs); len(c.details) > 0 {
+		change := want.update(c.describe()...)
+		change.Risk = c.pruningRisk()
+		send := func(ctx context.Context, dryRun bool) (resources.Risks, error) {
+			return p.cluster.admin().AlterConfigs(ctx, c.ConfigChange, dryRun)
+		}
+		if err := p.addValidated(ctx, changeTopics, change, send); err != nil {
+			return err
+		}
+	}
+	change := want.update(fmt.Sprintf("partitions: %d -> %d", have.Partitions, want.Partitions))
+	if want.Partitions == 0 || want.Partitions == have.Partitions || p.skips(change) {
+		return nil
+	}
+	if want.Partitions < have.Partitions {
+		p.problems.addf(want.line, "topic %s has %d partitions, and partitions cannot be removed; set partitions to %[2]d or more",
+			want.Name, have.Partitions)
+		return nil
+	}
+	change.Details[0] += " (new records of a key may go to another partition)"
+	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
+		return nil, p.cluster.admin().AddPartitions(ctx, want.Name, int32(want.Partitions), dryRun)
+	})
+}
+
+func (p *Plan) checkReplicationFactor(ctx context.Context, want, have topic) {
+	current := fmt.Sprint(have.ReplicationFactor)
+	if have.ReplicationFactor == 0 {
+		current = "mixed"
+	}
+	change := want.update(fmt.Sprintf("replicationFactor: %s -> %d", current, want.ReplicationFactor))
+	if want.ReplicationFactor == 0 || want.ReplicationFactor == have.ReplicationFactor || p.skips(change) {
+		return
+	}
+	if moving, err := p.cluster.reassigning(ctx); err == nil && moving[want.Name] {
+		p.notef("The replication factor of topic %s was not compared, because its partitions are being reassigned.", want.Name)
+		return
+	}
+	p.problems.addf(want.line, "the replication factor of topic %s is %s, not %d; correct the file, or move the replicas with "+
+		"kafka-reassign-partitions", want.Name, current, want.ReplicationFactor)
+}
+
+// deleteTopic deletes by ID where possible, which spares a topic that was created again after the plan was made.
+func (c Cluster) deleteTopic(ctx context.Context, t topic) error {
+	results, err := c.admin().DeleteTopics(ctx, []string{t.Name}, map[string][16]byte{t.Name: t.id})
+	return cmp.Or(err, results[t.Name])
+}
+
+func (e *exporter) exportTopics(ctx context.Context) error {
+	have, err := e.cluster.topics(ctx)
+	if err != nil {
+		return err
+	}
+	configs, err := e.cluster.admin().Configs(ctx, kmsg.ConfigResourceTypeTopic, sortedKeys(have)...)
+	if err != nil {
+		return err
+	}
+	moving, err := e.cluster.reassigning(ctx)
+	if err != nil {
+		e.warnf("Failed to list the reassignments, during which replication factors are temporarily higher: %v", err)
+	}
+	for _, name := range sortedKeys(have) {
+		t := have[name]
+		if moving[name] || t.ReplicationFactor == 0 {
+			t.ReplicationFactor = 0
+			e.warnf("Omitted the replication factor of topic %s: its partitions differ or are being reassigned.", name)
+		}
+		t.Configs = e.exportable(kmsg.ConfigResourceTypeTopic, "topic "+name, configs[name])
+		e.Topics = append(e.Topics, t)
+	}
+	return nil
+}

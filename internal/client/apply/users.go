@@ -1,0 +1,230 @@
+package apply
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
+	"github.com/brolga-io/brolga/internal/model/auth/provision"
+)
+
+const defaultMechanism = "SCRAM-SHA-512"
+
+// user is an entry of the users section.
+type user struct {
+	Name       string   `yaml:"name"`
+	Mechanisms []string `yaml:"mechanisms,flow"`
+
+	password string // "" if the file does not manage it
+	file     string // the password's, or ""
+	line     int
+}
+
+func parseUser(o *object) user {
+	o.require("name")
+	u := user{Name: o.text("name"), Mechanisms: o.texts("mechanisms", mechanismNames.match), line: o.node.Line}
+	o.define("user", u.Name)
+	if strings.HasPrefix(u.Name, "User:") {
+		o.reject("name", `write the user's name without "User:"`)
+	}
+	if o.has("password") {
+		o.reject("password", "the file must not contain passwords; use passwordEnv or passwordFile")
+		delete(o.fields, "password")
+	}
+	switch variable, file := o.text("passwordEnv"), o.text("passwordFile"); {
+	case variable != "" && file != "":
+		o.reject("passwordFile", "a user has either passwordEnv or passwordFile")
+	case variable != "":
+		u.password, _ = o.lookupEnv(variable)
+		if u.password == "" {
+			o.reject("passwordEnv", "the environment variable %s is empty or not set", variable)
+		}
+	case file != "":
+		path, text, err := o.referredFile(file)
+		u.file = path
+		u.password = strings.TrimRight(string(text), "\r\n") // echo and most editors add a newline
+		if err != nil || u.password == "" {
+			o.reject("passwordFile", "failed to read the password: %w", cmp.Or(err, fmt.Errorf("%s is empty", file)))
+		}
+	}
+	return u
+}
+
+// credentials returns the iteration count of each SCRAM credential, by user and mechanism.
+func (c Cluster) credentials(ctx context.Context) (map[string]map[string]int32, error) {
+	users, err := c.admin().Users(ctx)
+	all := map[string]map[string]int32{}
+	for name, credentials := range users {
+		all[name] = map[string]int32{}
+		for mechanism, iterations := range credentials {
+			all[name][mechanismNames.name(int8(mechanism))] = iterations
+		}
+	}
+	return all, err
+}
+
+func (p *Plan) planUsers(ctx context.Context) error {
+	have, err := p.cluster.credentials(ctx)
+	if err != nil {
+		return err
+	}
+	configured, err := p.cluster.admin().ConfiguredUsers(ctx)
+	if err != nil {
+		return err
+	}
+	listed := map[string][]string{}
+	var unknown []string
+	for _, u := range p.file.Users {
+		existing := sortedKeys(have[u.Name])
+		if len(u.Mechanisms) == 0 {
+			u.Mechanisms = existing
+		}
+		if len(u.Mechanisms) == 0 {
+			u.Mechanisms = []string{defaultMechanism}
+		}
+		listed[u.Name] = u.Mechanisms
+		outdated, err := p.isOutdated(ctx, u, existing)
+		if errors.Is(err, errNoSCRAM) {
+			unknown = append(unknown, u.Name)
+		} else if err != nil {
+			return fmt.Errorf("failed to check the password of user %s: %w", u.Name, err)
+		}
+		changes := outdated || slices.ContainsFunc(u.Mechanisms, func(m string) bool { return !slices.Contains(existing, m) })
+		if advice, harmful := configured.Advice(u.Name); changes && harmful {
+			p.problems.addf(u.line, "%s", advice)
+		} else if changes && advice != "" {
+			p.notef("%s", advice)
+		}
+		p.planCredentials(u, have[u.Name], outdated)
+	}
+	if len(unknown) > 0 {
+		p.notef("The passwords of these users were neither compared nor changed, because %v: %s. To set them, use --reset-passwords.",
+			errNoSCRAM, strings.Join(unknown, ", "))
+	}
+	for _, name := range sortedKeys(have) {
+		for _, mechanism := range sortedKeys(have[name]) {
+			if !slices.Contains(listed[name], mechanism) && !isBuiltIn(name) && p.prunes(Users, name+" ("+mechanism+")") {
+				if err := p.planCredentialDeletion(ctx, name, mechanism); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// isBuiltIn reports whether a user is the one with which the nodes of `brolga secure` and the Helm chart authenticate.
+func isBuiltIn(name string) bool { return name == provision.NodeUser }
+
+func (p *Plan) planCredentialDeletion(ctx context.Context, name, mechanism string) error {
+	admin := p.cluster.admin()
+	switch risks, err := admin.UserDeletionRisks(ctx, name, scramMechanism(mechanism)); {
+	case slices.Contains(risks, resources.RiskOwnUser):
+		p.notef("User %s is not pruned, because this command authenticates as that user.", name)
+	case err != nil:
+		return err
+	case slices.Contains(risks, resources.RiskNodeUser):
+		p.notef("User %s is not pruned, because it has the ClusterAction permission and the nodes may depend on it.", name)
+	default:
+		change := &Change{Action: Delete, Resource: "user", Name: name, Risk: riskText(risks)}
+		p.add(deleteCredentials, change, func(ctx context.Context) error { return admin.DeleteCredential(ctx, name, scramMechanism(mechanism)) })
+	}
+	return nil
+}
+
+func (p *Plan) planCredentials(u user, have map[string]int32, outdated bool) {
+	for _, mechanism := range mechanismNames[1:] {
+		iterations, exists := have[mechanism]
+		change := &Change{Action: Create, Resource: "user", Name: u.Name, Details: []string{"password for " + mechanism}, Line: u.line}
+		if u.file != "" {
+			change.Details = append(change.Details, "passwordFile: "+u.file)
+		}
+		switch {
+		case exists && outdated: // also for a mechanism that the file omits, or the old password would remain valid
+			change.Action = Update
+		case exists || !slices.Contains(u.Mechanisms, mechanism):
+			continue
+		case u.password == "":
+			p.problems.addf(u.line, "user %s has no %s password in this cluster; add passwordEnv or passwordFile", u.Name, mechanism)
+		}
+		upsert := kadm.UpsertSCRAM{User: u.Name, Mechanism: scramMechanism(mechanism), Iterations: iterations, Password: u.password}
+		p.add(setCredentials, change, func(ctx context.Context) error { return p.cluster.admin().SetCredential(ctx, upsert) })
+	}
+}
+
+func scramMechanism(name string) kadm.ScramMechanism {
+	return kadm.ScramMechanism(mechanismNames.number(name))
+}
+
+var errNoSCRAM = errors.New("this listener does not accept their SCRAM mechanisms")
+
+// isOutdated reports whether the password of an existing user must be set. No API reveals a credential, so the only way to
+// compare a password is to authenticate with it. The error is errNoSCRAM if that is impossible.
+func (p *Plan) isOutdated(ctx context.Context, u user, existing []string) (bool, error) {
+	switch {
+	case u.password == "" || len(existing) == 0 || p.options.KeepPasswords || p.options.CreateOnly:
+		return false, nil
+	case p.options.ResetPasswords:
+		return true, nil
+	}
+	result := errNoSCRAM
+	for _, mechanism := range existing {
+		switch err := p.cluster.authenticate(ctx, u, mechanism); {
+		case err == nil:
+			result = nil
+		case errors.Is(err, kerr.SaslAuthenticationFailed):
+			return true, nil
+		case !errors.Is(err, kerr.UnsupportedSaslMechanism):
+			return false, err
+		}
+	}
+	return false, result
+}
+
+// authenticate opens another connection to the client's listener as a user.
+func (c Cluster) authenticate(ctx context.Context, u user, mechanism string) error {
+	if mechanisms, _ := c.Kafka.OptValue(kgo.SASL).([]sasl.Mechanism); len(mechanisms) == 0 {
+		return kerr.UnsupportedSaslMechanism
+	}
+	credentials := scram.Auth{User: u.Name, Pass: u.password}
+	login := credentials.AsSha512Mechanism()
+	if login.Name() != mechanism {
+		login = credentials.AsSha256Mechanism()
+	}
+	// The dialer includes TLS. The other options are left out, because their hooks would report the failed attempt.
+	dial := c.Kafka.OptValue(kgo.Dialer).(func(context.Context, string, string) (net.Conn, error))
+	seeds := c.Kafka.OptValue(kgo.SeedBrokers).([]string)
+	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.Dialer(dial), kgo.SASL(login), kgo.ClientID("brolga-apply"),
+		kgo.DisableClientMetrics())
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	_, err = Cluster{Kafka: client, Timeout: c.Timeout}.admin().Request(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
+	return err
+}
+
+func (e *exporter) exportUsers(ctx context.Context) error {
+	have, err := e.cluster.credentials(ctx)
+	for _, name := range sortedKeys(have) {
+		if !isBuiltIn(name) {
+			e.Users = append(e.Users, user{Name: name, Mechanisms: sortedKeys(have[name])})
+		}
+	}
+	if len(e.Users) > 0 {
+		e.warnf("Passwords cannot be exported. To create the users in another cluster, add passwordEnv or passwordFile to each.")
+	}
+	return err
+}

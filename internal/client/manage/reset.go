@@ -1,0 +1,368 @@
+package manage
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/client/records"
+)
+
+// ResetGroup changes the committed offsets of a group. With dryRun it only returns the old and
+// new ones. The group does not have to exist.
+func (c *Operation) ResetGroup(group string, in Reset) (ResetResult, error) {
+	k := c.Cluster
+	if group == "" {
+		return ResetResult{}, failure.Invalid("", "Group name is required.")
+	}
+	if in.To == ResetSkip {
+		return c.skipRecords(group, in.Skip)
+	}
+	k.AwaitRefresh(c, k.Groups, k.Meta)
+	g, _, err := c.LatestGroups()
+	if err != nil {
+		return ResetResult{}, err
+	}
+	s := k.CurrentGroups(c, g, group).Get(group)
+	if s == nil {
+		s = &sampler.Group{Name: group, State: "Empty", Commits: map[clusterinfo.TopicPartition]sampler.Commit{}}
+	}
+	if err := s.Problem(); err != nil && !failure.Denied(err) {
+		return ResetResult{}, err // its offsets may be out of date
+	}
+	partitions, err := c.resetPartitions(s, in)
+	if err != nil {
+		return ResetResult{}, err
+	}
+	r := &reset{c: c, k: k, s: s, in: in, partitions: partitions}
+	if err := r.findOffsets(); err != nil {
+		return ResetResult{}, err
+	}
+	result := r.result()
+	if len(s.Members) > 0 {
+		busy := NonEmptyGroup(s).(*failure.Error)
+		result.Blocked = busy.Message + " " + busy.Hint
+	}
+	switch {
+	case c.DryRun:
+		return result, nil
+	case len(s.Members) > 0:
+		return ResetResult{}, NonEmptyGroup(s)
+	}
+	return result, r.commit(&result)
+}
+
+// reset is a reset in progress.
+type reset struct {
+	c          *Operation
+	k          *Cluster
+	s          *sampler.Group
+	in         Reset
+	partitions []clusterinfo.TopicPartition
+	bounds     map[clusterinfo.TopicPartition]clusterinfo.Bounds
+	after      map[clusterinfo.TopicPartition]int64
+	notes      map[clusterinfo.TopicPartition]string
+}
+
+// resetPartitions returns the partitions whose offsets will change.
+func (c *Operation) resetPartitions(s *sampler.Group, in Reset) ([]clusterinfo.TopicPartition, error) {
+	m, err := c.Cluster.Metadata(c)
+	if err != nil {
+		return nil, err
+	}
+	scope := in.Scope
+	if in.To == ResetPlan {
+		scope = nil
+		for _, o := range in.Offsets {
+			scope = append(scope, TopicPartitions{Topic: o.Topic, Partitions: []int32{o.Partition}})
+		}
+		if len(scope) == 0 {
+			return nil, failure.Invalid("offsets", "The plan is empty.")
+		}
+	}
+	set := map[clusterinfo.TopicPartition]bool{}
+	if len(scope) == 0 {
+		for p := range s.Commits {
+			// Rewinding a repartition topic together with its source would process records twice.
+			if !s.Topology.Repartitions(p.Topic) {
+				set[p] = true
+			}
+		}
+		if len(set) == 0 {
+			return nil, failure.Invalid("scope", "The group has no committed offsets. Select the topics to reset.")
+		}
+	}
+	for _, part := range scope {
+		t, err := m.Topic(part.Topic)
+		if err != nil {
+			return nil, err
+		}
+		chosen, err := records.ChoosePartitions(t, part.Partitions)
+		if err != nil {
+			return nil, err
+		}
+		for _, p := range chosen {
+			set[clusterinfo.TopicPartition{Topic: t.Name, Partition: p}] = true
+		}
+	}
+	return slices.SortedFunc(maps.Keys(set), clusterinfo.ComparePartitions), nil
+}
+
+// findOffsets determines the new offsets.
+func (r *reset) findOffsets() error {
+	r.after, r.notes, r.bounds = map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]string{},
+		map[clusterinfo.TopicPartition]clusterinfo.Bounds{}
+	starts, ends := r.listOffsets(clusterinfo.AtStart), r.listOffsets(clusterinfo.AtEnd)
+	for _, p := range r.partitions {
+		for _, l := range []clusterinfo.ListedOffset{starts[p], ends[p]} {
+			if l.Err != nil {
+				return failure.OfPartition(p.Topic, p.Partition, l.Err)
+			}
+		}
+		r.bounds[p] = clusterinfo.Bounds{Start: starts[p].Offset, End: ends[p].Offset}
+	}
+	want, err := r.targetOffsets()
+	if err != nil {
+		return err
+	}
+	for _, p := range r.partitions {
+		offset, ok := want[p]
+		if !ok {
+			continue
+		}
+		if inside := records.Clamp(offset, r.bounds[p]); inside != offset {
+			r.notes[p] = fmt.Sprintf("Offset %d is out of range, so the nearest valid offset is used.", offset)
+			offset = inside
+		}
+		r.after[p] = offset
+	}
+	return nil
+}
+
+func (r *reset) listOffsets(timestamp int64) map[clusterinfo.TopicPartition]clusterinfo.ListedOffset {
+	want := map[clusterinfo.TopicPartition]int64{}
+	for _, p := range r.partitions {
+		want[p] = timestamp
+	}
+	return r.k.ListOffsets(r.c, 0, want)
+}
+
+// targetOffsets returns the requested offsets, which may be outside the log.
+func (r *reset) targetOffsets() (map[clusterinfo.TopicPartition]int64, error) {
+	in := r.in
+	switch in.To {
+	case ResetEarliest:
+		return r.forEach(func(p clusterinfo.TopicPartition) int64 { return r.bounds[p].Start }), nil
+	case ResetLatest:
+		return r.forEach(func(p clusterinfo.TopicPartition) int64 { return r.bounds[p].End }), nil
+	case ResetCurrent:
+		return r.forEach(func(p clusterinfo.TopicPartition) int64 {
+			if c, ok := r.s.Commits[p]; ok {
+				return c.Offset
+			}
+			return r.bounds[p].End
+		}), nil
+	case ResetOffset:
+		if in.Offset == nil {
+			return nil, failure.Invalid("offset", "An offset is required.")
+		}
+		return r.forEach(func(clusterinfo.TopicPartition) int64 { return int64(*in.Offset) }), nil
+	case ResetShift:
+		return r.shiftedOffsets()
+	case ResetTime:
+		if in.Timestamp == nil || *in.Timestamp < 0 {
+			return nil, failure.Invalid("timestamp", "A timestamp is required.")
+		}
+		return r.offsetsForTime(int64(*in.Timestamp))
+	case ResetDuration:
+		if in.DurationMs == nil || *in.DurationMs < 0 {
+			return nil, failure.Invalid("durationMs", "A duration is required.")
+		}
+		return r.offsetsForTime(max(0, r.k.Now().UnixMilli()-int64(*in.DurationMs)))
+	case ResetGroup:
+		return r.offsetsOfGroup()
+	case ResetPlan:
+		want := map[clusterinfo.TopicPartition]int64{}
+		for _, o := range in.Offsets {
+			want[clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = int64(o.Offset)
+		}
+		return want, nil
+	}
+	return nil, failure.Invalid("to", "The reset target must be one of "+strings.Join(in.To.Values(), ", ")+".")
+}
+
+func (r *reset) forEach(offset func(clusterinfo.TopicPartition) int64) map[clusterinfo.TopicPartition]int64 {
+	want := map[clusterinfo.TopicPartition]int64{}
+	for _, p := range r.partitions {
+		want[p] = offset(p)
+	}
+	return want
+}
+
+func (r *reset) shiftedOffsets() (map[clusterinfo.TopicPartition]int64, error) {
+	if r.in.Shift == nil {
+		return nil, failure.Invalid("shift", "The number of records to shift by is required.")
+	}
+	want := map[clusterinfo.TopicPartition]int64{}
+	for _, p := range r.partitions {
+		c, ok := r.s.Commits[p]
+		if !ok {
+			return nil, failure.Invalid("scope", fmt.Sprintf("Partition %s-%d has no committed offset to shift.", p.Topic, p.Partition))
+		}
+		want[p] = c.Offset + min(int64(*r.in.Shift), math.MaxInt64-c.Offset)
+	}
+	return want, nil
+}
+
+// offsetsForTime returns the offset of the first record at or after timestamp in each partition, or the end offset if
+// there is none.
+func (r *reset) offsetsForTime(timestamp int64) (map[clusterinfo.TopicPartition]int64, error) {
+	want := map[clusterinfo.TopicPartition]int64{}
+	for p, l := range r.listOffsets(timestamp) {
+		switch {
+		case l.Err != nil:
+			return nil, failure.OfPartition(p.Topic, p.Partition, l.Err)
+		case l.Offset < 0:
+			want[p] = r.bounds[p].End
+			r.notes[p] = "No records at or after this time, so the end offset is used."
+		default:
+			want[p] = l.Offset
+		}
+	}
+	return want, nil
+}
+
+func (r *reset) offsetsOfGroup() (map[clusterinfo.TopicPartition]int64, error) {
+	g, _, err := r.c.LatestGroups()
+	if err != nil {
+		return nil, err
+	}
+	other := r.k.CurrentGroups(r.c, g, r.in.FromGroup).Get(r.in.FromGroup)
+	if other == nil {
+		return nil, failure.Invalid("fromGroup", "Group not found.")
+	}
+	if err := other.Problem(); err != nil {
+		return nil, err
+	}
+	want := map[clusterinfo.TopicPartition]int64{}
+	for _, p := range r.partitions {
+		if c, ok := other.Commits[p]; ok {
+			want[p] = c.Offset
+		} else {
+			r.notes[p] = "The source group has no committed offset for this partition, so the offset is unchanged."
+		}
+	}
+	if len(want) == 0 {
+		return nil, failure.Invalid("fromGroup", "The source group has no committed offsets for these partitions.")
+	}
+	return want, nil
+}
+
+// result builds the response from the old and new offsets.
+func (r *reset) result() ResetResult {
+	v := ResetResult{Done: jsontype.Done{DryRun: r.c.DryRun, Command: r.command()}}
+	for _, p := range r.partitions {
+		after, moves := r.after[p]
+		row := ResetRow{
+			Topic: p.Topic, Partition: p.Partition, Start: jsontype.Int64(r.bounds[p].Start), End: jsontype.Int64(r.bounds[p].End), Note: r.notes[p],
+		}
+		before, had := r.s.Commits[p]
+		if had {
+			at := jsontype.Int64(before.Offset)
+			row.Before = &at
+			v.Undo = append(v.Undo, PlannedOffset{Topic: p.Topic, Partition: p.Partition, Offset: at})
+		}
+		if !moves {
+			if !had {
+				continue
+			}
+			after = before.Offset
+		}
+		row.After, row.Lag = jsontype.Int64(after), jsontype.Int64(max(0, r.bounds[p].End-after))
+		if had {
+			row.Change = jsontype.Int64(records.Clamp(after, r.bounds[p]) - records.Clamp(before.Offset, r.bounds[p]))
+			if row.Change > 0 {
+				v.Skip += row.Change
+			} else {
+				v.Reread -= row.Change
+			}
+		}
+		v.Partitions = append(v.Partitions, row)
+	}
+	v.Message = fmt.Sprintf("%s will be reset: %s will be consumed again and %d skipped.",
+		wording.Count(len(r.after), "committed offset"), wording.Count(int(v.Reread), "record"), v.Skip)
+	return v
+}
+
+// commit commits the new offsets.
+func (r *reset) commit(v *ResetResult) error {
+	offsets := kadm.Offsets{}
+	for p, at := range r.after {
+		offsets.AddOffset(p.Topic, p.Partition, at, -1)
+	}
+	problems, err := r.k.setOffsets(r.c, r.s, offsets)
+	if err != nil {
+		return err
+	}
+	failed := 0
+	for i, row := range v.Partitions {
+		if err := problems[clusterinfo.TopicPartition{Topic: row.Topic, Partition: row.Partition}]; err != nil {
+			if errors.Is(err, kerr.TopicAuthorizationFailed) {
+				err = failure.NeedOnTopic("READ", row.Topic)
+			}
+			v.Partitions[i].Problem = r.c.itemProblem(r.s.Name, err)
+			failed++
+			v.Skip -= max(0, row.Change)
+			v.Reread -= max(0, -row.Change)
+		}
+	}
+	if failed > 0 && failed == len(r.after) {
+		return problems[slices.SortedFunc(maps.Keys(problems), clusterinfo.ComparePartitions)[0]]
+	}
+	v.Message = fmt.Sprintf("%s reset: %s will be consumed again and %d skipped.",
+		wording.Count(len(r.after)-failed, "committed offset"), wording.Count(int(v.Reread), "record"), v.Skip)
+	r.c.LogChange(history.Event{Group: r.s.Name, Sentence: "Group " + r.s.Name + ": " + v.Message})
+	r.k.AwaitRefresh(r.c, r.k.Groups)
+	return nil
+}
+
+// command returns the equivalent command line. If no option selects the same offsets, it reads them from standard input.
+func (r *reset) command() string {
+	line := r.k.BrolgaCommand("group", "reset-offsets").On(r.s.Name)
+	switch r.in.To {
+	case ResetEarliest, ResetLatest:
+		line.Add("--to-" + string(r.in.To))
+	case ResetOffset:
+		line.Add("--to-offset", fmt.Sprint(*r.in.Offset))
+	case ResetShift:
+		line.Add("--shift-by", fmt.Sprint(*r.in.Shift))
+	case ResetTime:
+		line.Add("--to-time", TimeFlag(*r.in.Timestamp))
+	case ResetDuration:
+		line.Add("--to-time", fmt.Sprintf("%ds", *r.in.DurationMs/1000))
+	default:
+		var plan []string
+		for _, p := range r.partitions {
+			if at, ok := r.after[p]; ok {
+				plan = append(plan, fmt.Sprintf("%s,%d,%d", p.Topic, p.Partition, at))
+			}
+		}
+		return line.Add("--from-file", "/dev/stdin", "--yes").Reading(plan...)
+	}
+	for _, part := range r.in.Scope {
+		line.Add("--topic", topicScope(part.Topic, part.Partitions))
+	}
+	return line.Add("--yes").String()
+}

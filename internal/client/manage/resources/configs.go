@@ -1,0 +1,107 @@
+package resources
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+)
+
+// Configs holds the configs of a topic or a broker.
+type Configs struct {
+	// Dynamic has those that a ConfigChange has set: on the topic or group itself or, for a broker, on it or on all brokers.
+	Dynamic   map[string]string
+	Effective map[string]string
+}
+
+// Configs describes topics, groups or brokers, and fails unless it can describe all. The broker "" stands for the cluster-wide defaults.
+func (c Cluster) Configs(ctx context.Context, kind kmsg.ConfigResourceType, names ...string) (map[string]Configs, error) {
+	return describeConfigs(ctx, c, kind, names...)
+}
+
+func describeConfigs(ctx context.Context, c kmsg.Requestor, kind kmsg.ConfigResourceType, names ...string) (map[string]Configs, error) {
+	dynamic := []kmsg.ConfigSource{kmsg.ConfigSourceDynamicBrokerConfig, kmsg.ConfigSourceDynamicDefaultBrokerConfig}
+	if kind != kmsg.ConfigResourceTypeBroker {
+		dynamic = []kmsg.ConfigSource{kmsg.ConfigSourceDynamicTopicConfig, kmsg.ConfigSourceGroupConfig}
+	}
+	all := map[string]Configs{}
+	for batch := range slices.Chunk(names, BatchSize) {
+		req := kmsg.NewPtrDescribeConfigsRequest()
+		for _, name := range batch {
+			req.Resources = append(req.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kind, ResourceName: name})
+		}
+		resp, err := req.RequestWith(ctx, c)
+		if err != nil || len(resp.Resources) != len(batch) {
+			return nil, cmp.Or(err, errOmitted)
+		}
+		for _, r := range resp.Resources {
+			if err := failure.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
+				return nil, fmt.Errorf("failed to describe the configs of %s: %w", cmp.Or(r.ResourceName, "the cluster"), err)
+			}
+			set := Configs{Dynamic: map[string]string{}, Effective: map[string]string{}}
+			for _, entry := range r.Configs {
+				if entry.Value != nil {
+					set.Effective[entry.Name] = *entry.Value
+				}
+				if slices.Contains(dynamic, entry.Source) {
+					set.Dynamic[entry.Name] = set.Effective[entry.Name]
+				}
+			}
+			all[r.ResourceName] = set
+		}
+	}
+	return all, nil
+}
+
+// ConfiguredGroups returns the sorted names of the groups that have configs. It returns errors.ErrUnsupported for Kafka before 4.1.
+func (c Cluster) ConfiguredGroups(ctx context.Context) (names []string, _ error) {
+	req := kmsg.NewPtrListConfigResourcesRequest()
+	req.ResourceTypes = []int8{int8(kmsg.ConfigResourceTypeGroupConfig)}
+	resp, err := req.RequestWith(ctx, c)
+	switch {
+	case err != nil && strings.Contains(err.Error(), "broker is too old"), err == nil && resp.Version == 0:
+		return nil, fmt.Errorf("failed to list the groups that have configs: %w", errors.ErrUnsupported)
+	case err != nil:
+		return nil, err
+	}
+	for _, r := range resp.ConfigResources {
+		names = append(names, r.Name)
+	}
+	slices.Sort(names)
+	return names, failure.BrokerError(resp.ErrorCode, nil)
+}
+
+// ConfigChange is one atomic change of the configs of a resource. The broker "" stands for the cluster-wide defaults.
+type ConfigChange struct {
+	Kind  kmsg.ConfigResourceType
+	Name  string
+	Set   map[string]string
+	Unset []string
+}
+
+// AlterConfigs makes a change. A dry run returns its ConfigRisks.
+func (c Cluster) AlterConfigs(ctx context.Context, change ConfigChange, dryRun bool) (Risks, error) {
+	r := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: change.Kind, ResourceName: change.Name}
+	for _, key := range slices.Sorted(maps.Keys(change.Set)) {
+		r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Value: new(change.Set[key])})
+	}
+	for _, key := range change.Unset {
+		r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: kmsg.IncrementalAlterConfigOpDelete})
+	}
+	req := &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{r}, ValidateOnly: dryRun}
+	resp, err := req.RequestWith(ctx, c)
+	if err != nil || len(resp.Resources) != 1 {
+		return nil, cmp.Or(err, errOmitted)
+	}
+	if err := failure.BrokerError(resp.Resources[0].ErrorCode, resp.Resources[0].ErrorMessage); err != nil || !dryRun {
+		return nil, err
+	}
+	return c.ConfigRisks(ctx, change)
+}

@@ -1,0 +1,177 @@
+package resources
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/model/config"
+)
+
+// discards compares the effective configs of a topic before and after a change. It returns a phrase for each reason why the
+// brokers would then remove records that they now keep.
+func discards(before, after map[string]string) []string {
+	var reasons []string
+	for _, policy := range []struct{ name, effect string }{
+		{"delete", "records beyond the retention limits will be deleted"},
+		{"compact", "compaction will discard all but the latest record of each key"},
+	} {
+		uses := func(configs map[string]string) bool {
+			return slices.Contains(config.SplitList(configs["cleanup.policy"]), policy.name)
+		}
+		if uses(after) && !uses(before) {
+			reasons = append(reasons, policy.effect)
+		}
+	}
+	// These count under any policy, because topics with other policies inherit a broker's limits.
+	for _, key := range []string{"retention.ms", "retention.bytes", "delete.retention.ms", "min.compaction.lag.ms"} {
+		if lowers(before[key], after[key]) {
+			reasons = append(reasons, "lowering "+key+" can discard existing records")
+		}
+	}
+	if key := "table.retention.ms"; lowers(before[key], after[key]) {
+		reasons = append(reasons, "lowering "+key+" can delete rows from the topic's table")
+	}
+	if config.IsTiered(before) && !config.IsTiered(after) {
+		reasons = append(reasons, "the records in tiered storage will be deleted")
+	}
+	if key := "unclean.leader.election.enable"; !config.IsTrue(before[key]) && config.IsTrue(after[key]) {
+		reasons = append(reasons, "an unclean leader election can discard acknowledged records")
+	}
+	return reasons
+}
+
+// ConfigRisks returns the reasons why a change would make the brokers remove records that they now keep. If the user may not
+// describe the configs, the only risk is that the others are unknown.
+func (c Cluster) ConfigRisks(ctx context.Context, change ConfigChange) (risks Risks, _ error) {
+	if !slices.ContainsFunc(slices.Concat(slices.Collect(maps.Keys(change.Set)), change.Unset), affectsRetention) {
+		return nil, nil
+	}
+	read, compare := c.replicaConfigs, discards
+	if change.Kind == kmsg.ConfigResourceTypeBroker {
+		read, compare = c.brokerConfigs, defaultsDiscard
+	}
+	views, err := read(ctx, change.Name)
+	if errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		return Risks{"it is unknown whether this change discards records, because you lack the DescribeConfigs permission"}, nil
+	}
+	for _, before := range views {
+		after := maps.Clone(before.Effective)
+		maps.Copy(after, change.Set)
+		risks = append(risks, compare(before.Effective, after)...)
+		for _, key := range change.Unset {
+			if _, isSet := before.Dynamic[key]; isSet && affectsRetention(key) {
+				risks = append(risks, "the default of "+key+" applies, which may discard records")
+			}
+		}
+	}
+	slices.Sort(risks)
+	return slices.Compact(risks), err
+}
+
+// brokerConfigs returns the configs of a broker, or those of all live brokers if name is "".
+func (c Cluster) brokerConfigs(ctx context.Context, name string) ([]Configs, error) {
+	resp, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}).RequestWith(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	var ids []string
+	for _, b := range resp.Brokers {
+		ids = append(ids, strconv.Itoa(int(b.NodeID)))
+	}
+	if name != "" {
+		ids = []string{name}
+	}
+	all, err := c.Configs(ctx, kmsg.ConfigResourceTypeBroker, ids...)
+	return slices.Collect(maps.Values(all)), err
+}
+
+// replicaConfigs returns a topic's configs as each live broker with a replica sees them, because each applies its own defaults.
+// If all of those are down, it returns the view of any broker.
+func (c Cluster) replicaConfigs(ctx context.Context, topic string) (views []Configs, _ error) {
+	req := kmsg.NewPtrMetadataRequest()
+	req.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
+	resp, err := req.RequestWith(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	var replicas []int32
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			replicas = append(replicas, p.Replicas...)
+		}
+	}
+	var brokers []kmsg.Requestor
+	for _, b := range resp.Brokers {
+		if slices.Contains(replicas, b.NodeID) {
+			brokers = append(brokers, c.Kafka.Broker(int(b.NodeID)))
+		}
+	}
+	if len(brokers) == 0 {
+		brokers = append(brokers, c)
+	}
+	ctx, cancel := c.Limit(ctx)
+	defer cancel()
+	for _, broker := range brokers {
+		found, err := describeConfigs(ctx, broker, kmsg.ConfigResourceTypeTopic, topic)
+		if err != nil {
+			return nil, fmt.Errorf("failed to ask a broker with a replica of %s whether the change discards records: %w", topic, err)
+		}
+		views = append(views, found[topic])
+	}
+	return views, nil
+}
+
+// lowers reports whether a limit may become lower. Kafka accepts numbers that brolga does not, such as those with full-width digits,
+// so a new value that cannot be parsed counts as lower.
+func lowers(before, after string) bool {
+	return before != after && retentionLimit(after, 0) < retentionLimit(before, math.MaxInt64)
+}
+
+// retentionLimit treats a negative or missing limit as infinite. It returns invalid if the value is not a number.
+func retentionLimit(value string, invalid int64) int64 {
+	n, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
+	switch {
+	case value == "" || n < 0:
+		return math.MaxInt64
+	case err != nil:
+		return invalid
+	}
+	return n
+}
+
+// defaultsDiscard is like discards for the configs of a broker, which topics inherit.
+func defaultsDiscard(before, after map[string]string) []string {
+	inherited := func(broker map[string]string) map[string]string {
+		values := map[string]string{}
+		for _, def := range config.TopicDefs() {
+			values[def.Name], _ = config.TopicValue(def, nil, func(key string) (string, bool) {
+				value, ok := broker[key]
+				return value, ok
+			})
+		}
+		return values
+	}
+	reasons := discards(inherited(before), inherited(after))
+	for i := range reasons {
+		reasons[i] += " in topics that use the default"
+	}
+	if key := "backup.retention.ms"; lowers(before[key], after[key]) {
+		reasons = append(reasons, "lowering "+key+" can delete existing backups")
+	}
+	return reasons
+}
+
+// affectsRetention reports whether a topic or broker config has a part in deciding which records are kept.
+func affectsRetention(key string) bool {
+	parts := []string{"retention", "cleanup.policy", "compaction.lag", "remote.storage.enable", "unclean.leader.election.enable"}
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(key, part) })
+}

@@ -1,0 +1,79 @@
+package resources
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+)
+
+// RiskTopicDeletion is the risk of DeleteTopics.
+const RiskTopicDeletion = "deleting a topic deletes all of its records"
+
+// NewTopic describes a topic to create. A number that is 0 or -1 selects the cluster's default.
+type NewTopic struct {
+	Name              string
+	Partitions        int32
+	ReplicationFactor int16
+	Configs           map[string]string
+}
+
+// CreateTopic creates a topic. The result has its effective settings if the user may describe them.
+func (c Cluster) CreateTopic(ctx context.Context, t NewTopic, dryRun bool) (created kmsg.CreateTopicsResponseTopic, _ error) {
+	topic := kmsg.CreateTopicsRequestTopic{
+		Topic: t.Name, NumPartitions: cmp.Or(t.Partitions, -1), ReplicationFactor: cmp.Or(t.ReplicationFactor, -1),
+	}
+	for _, key := range slices.Sorted(maps.Keys(t.Configs)) {
+		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: new(t.Configs[key])})
+	}
+	req := &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{topic}, TimeoutMillis: c.timeoutMillis(), ValidateOnly: dryRun}
+	resp, err := req.RequestWith(ctx, c)
+	if err != nil || len(resp.Topics) != 1 {
+		return created, cmp.Or(err, errOmitted)
+	}
+	return resp.Topics[0], failure.BrokerError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
+}
+
+// AddPartitions increases the partition count of a topic to total.
+func (c Cluster) AddPartitions(ctx context.Context, topic string, total int32, dryRun bool) error {
+	req := &kmsg.CreatePartitionsRequest{TimeoutMillis: c.timeoutMillis(), ValidateOnly: dryRun}
+	req.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: total}}
+	resp, err := req.RequestWith(ctx, c)
+	if err != nil || len(resp.Topics) != 1 {
+		return cmp.Or(err, errOmitted)
+	}
+	return failure.BrokerError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
+}
+
+// DeleteTopics deletes topics in one request, and returns the result of each by name. A topic with an entry in ids is deleted by
+// that ID if the brokers support it, which spares a later topic of the same name.
+func (c Cluster) DeleteTopics(ctx context.Context, names []string, ids map[string][16]byte) (map[string]error, error) {
+	req := &kmsg.DeleteTopicsRequest{TopicNames: names, TimeoutMillis: c.timeoutMillis()}
+	results := map[string]error{}
+	nameOf := map[[16]byte]string{}
+	for _, name := range names {
+		topic := kmsg.DeleteTopicsRequestTopic{TopicID: ids[name]}
+		if topic.TopicID == [16]byte{} {
+			topic.Topic = &name
+		}
+		req.Topics = append(req.Topics, topic)
+		results[name] = errOmitted
+		nameOf[topic.TopicID] = name
+	}
+	resp, err := req.RequestWith(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range resp.Topics {
+		name := nameOf[r.TopicID] // the result for an unknown ID has no name
+		if r.Topic != nil && *r.Topic != "" {
+			name = *r.Topic
+		}
+		results[name] = failure.BrokerError(r.ErrorCode, r.ErrorMessage)
+	}
+	return results, nil
+}

@@ -1,0 +1,138 @@
+package history
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+)
+
+// Events returns up to q.Limit events that match a query, newest first, as the viewer may see them.
+func (s *Store) Events(v *Viewer, now time.Time, q EventQuery) EventPage {
+	var page EventPage
+	if q.Topic != "" && (q.Topic == quorumSubject || !v.Topic(q.Topic)) {
+		return page
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	oldest := millis(now.Add(-Retention))
+	for _, e := range slices.Backward(s.events.all) {
+		if e.At < oldest || q.Before > 0 && e.ID >= q.Before || q.Kind != "" && e.Kind != q.Kind ||
+			q.Topic != "" && e.Topic != q.Topic && e.Counts[q.Topic] == nil || q.Group != "" && e.Group != q.Group {
+			continue
+		}
+		shown, ok := e.render(v)
+		if !ok {
+			continue
+		}
+		if len(page.Events) == q.Limit {
+			page.More = true
+			break
+		}
+		page.Events = append(page.Events, shown)
+	}
+	return page
+}
+
+// seesSubject reports whether the viewer may see the effects that are stored under a key of event.Counts.
+func (v *Viewer) seesSubject(topic string) bool {
+	switch topic {
+	case unnamed:
+		return v.Everything
+	case quorumSubject:
+		return v.Describe
+	}
+	return v.Topic(topic)
+}
+
+// render returns the part of an event that a viewer may see, or false if there is none.
+func (e *event) render(v *Viewer) (Event, bool) {
+	if e.Topic != "" && !v.Topic(e.Topic) || e.Group != "" && !v.Group(e.Group) || e.Restricted && !v.Everything {
+		return Event{}, false
+	}
+	if e.Kind == EventController && !v.Describe {
+		return Event{}, false
+	}
+	shown := e.Event
+	switch {
+	case e.Author == nil:
+	case *e.Author == v.Author || v.Alter && v.Everything:
+		shown.User = e.Author.User
+	case e.Kind == EventChange:
+		return Event{}, false
+	}
+	if len(e.Counts) == 0 {
+		return shown, true
+	}
+	var sum counts
+	total := 0
+	for topic, c := range e.Counts {
+		if v.seesSubject(topic) {
+			for change, n := range c {
+				sum[change] += n
+				total += int(n)
+			}
+		}
+	}
+	shown.Details = nil
+	for _, d := range e.Details {
+		if v.seesSubject(d.Topic) {
+			d.Topic = strings.TrimPrefix(d.Topic, quorumSubject)
+			shown.Details = append(shown.Details, d)
+		}
+	}
+	shown.MoreDetails = max(0, total-len(shown.Details))
+	if e.Sentence == "" && total == 1 && len(shown.Details) == 1 {
+		d := shown.Details[0]
+		shown.Sentence = d.Sentence
+		shown.Topic = d.Topic
+		shown.Partition = d.Partition
+		shown.Details = nil
+	} else {
+		shown.Sentence = joinSentence(e.Sentence, sum.summary())
+	}
+	if sum[LeaderLost] > 0 {
+		shown.Status = LevelBad
+	} else if sum[ISRShrunk] > 0 && !e.Cause.isBroker() {
+		shown.Status = LevelWarning
+	}
+	return shown, shown.Sentence != ""
+}
+
+func (c *counts) summary() []string {
+	var parts []string
+	for _, p := range []struct {
+		change                 Change
+		noun, singular, plural string
+	}{
+		{TopicCreated, "topic", "was created", "were created"},
+		{TopicDeleted, "topic", "was deleted", "were deleted"},
+		{TopicRecreated, "topic", "was recreated", "were recreated"},
+		{PartitionsAdded, "topic", "has new partitions", "have new partitions"},
+		{LeaderLost, "partition", "went offline", "went offline"},
+		{LeaderChanged, "partition", "changed leader", "changed leader"},
+		{ISRShrunk, "replica", "left the ISR", "left the ISR"},
+		{ISRExpanded, "replica", "joined the ISR", "joined the ISR"},
+	} {
+		if n := c[p.change]; n > 0 {
+			parts = append(parts, wording.CountThat(int(n), p.noun, p.singular, p.plural))
+		}
+	}
+	if c[ControllerChanged] > 0 {
+		parts = append(parts, "the active controller changed")
+	}
+	return parts
+}
+
+// joinSentence returns "Headline: first, second." or, without a headline, "First, second."
+func joinSentence(headline string, parts []string) string {
+	text := strings.Join(parts, ", ")
+	switch {
+	case text == "":
+		return headline
+	case headline == "":
+		return strings.ToUpper(text[:1]) + text[1:] + "."
+	}
+	return strings.TrimSuffix(headline, ".") + ": " + text + "."
+}

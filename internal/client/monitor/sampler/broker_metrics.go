@@ -1,0 +1,244 @@
+package sampler
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+)
+
+// BrokerMetrics holds the metrics of the brokers that have a metrics.listener. Apache Kafka has no such listener.
+type BrokerMetrics struct {
+	At      time.Time
+	Brokers map[int32]Samples
+	Missing bool // metrics are unavailable for at least one online broker
+	Charts  bool // only the metrics for the charts were requested
+}
+
+// Samples maps a series in the Prometheus text format, such as name{label="value"}, to its current value. Per-topic
+// series are omitted.
+type Samples map[string]float64
+
+// metricsSource reads the metrics of a cluster's brokers.
+type metricsSource struct {
+	http http.Client
+	mu   sync.Mutex
+	urls map[int32]string // by broker ID; "" if the broker has no reachable metrics listener
+	// allUntil is the Unix time in nanoseconds until which all metrics are scraped. With 10,000 partitions, that costs
+	// a broker about 20% of a core.
+	allUntil atomic.Int64
+}
+
+func newMetricsSource(secure *tls.Config) *metricsSource {
+	return &metricsSource{urls: map[int32]string{}, http: http.Client{Timeout: dialTimeout,
+		Transport: web.LimitedTransport{MaxBytes: 32 << 20, System: "the metrics endpoint", Advice: "check its URL", Next: &http.Transport{
+			DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, TLSClientConfig: secure, IdleConnTimeout: 2 * time.Minute,
+			MaxIdleConnsPerHost: 1,
+		}},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
+}
+
+// errNoMetrics is returned if no broker's metrics can be read.
+var errNoMetrics = errors.New("broker metrics are unavailable")
+
+// fetchBrokerMetrics scrapes the metrics of all online brokers.
+func (k *Cluster) fetchBrokerMetrics(ctx context.Context, _ *BrokerMetrics) (*BrokerMetrics, error) {
+	m := k.Meta.Newest.Load()
+	// The broker chooses the metrics address, so a user-added cluster could direct the console to any host and port.
+	if m == nil || k.Source == SourceAdded {
+		return nil, errNoMetrics
+	}
+	v := &BrokerMetrics{At: k.Now(), Brokers: map[int32]Samples{}, Charts: k.metrics.allUntil.Load() <= k.Now().UnixNano()}
+	var mu sync.Mutex
+	var all sync.WaitGroup
+	for _, b := range m.Brokers {
+		if !b.Online {
+			continue
+		}
+		all.Go(func() {
+			address, err := k.metricsURL(ctx, b)
+			if err != nil || address == "" {
+				return
+			}
+			if v.Charts {
+				address += "?" + chartMetrics
+			}
+			samples, err := k.metrics.read(ctx, address)
+			if err != nil {
+				k.Log.Debug("Failed to read broker metrics", "broker", b.ID, "err", err)
+				return
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			v.Brokers[b.ID] = samples
+		})
+	}
+	all.Wait()
+	v.Missing = len(v.Brokers) < m.Online()
+	if len(v.Brokers) == 0 {
+		return nil, errNoMetrics
+	}
+	return v, nil
+}
+
+// metricsURL returns the URL of a broker's metrics according to its metrics.listener, or "" if it has none.
+func (k *Cluster) metricsURL(ctx context.Context, b clusterinfo.Broker) (string, error) {
+	s := k.metrics
+	s.mu.Lock()
+	address, known := s.urls[b.ID]
+	s.mu.Unlock()
+	if known {
+		return address, nil
+	}
+	const key = "metrics.listener"
+	id := strconv.Itoa(int(b.ID))
+	all, err := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, []string{key})
+	if err != nil {
+		return "", err
+	}
+	for _, c := range all[id] {
+		if c.Name == key && c.Value != nil {
+			address = metricsAddress(*c.Value, b.Host, slices.Contains(k.LocalBrokers, b.ID))
+		}
+	}
+	s.mu.Lock()
+	s.urls[b.ID] = address
+	s.mu.Unlock()
+	return address, nil
+}
+
+// metricsAddress returns the URL at which this machine reaches a metrics listener. It returns "" for a loopback
+// listener on another machine.
+func metricsAddress(listener, brokerHost string, local bool) string {
+	a, err := web.ParseAddress(listener)
+	switch {
+	case err != nil, a.IsLoopback() && !local:
+		return ""
+	case a.IsWildcard() && local:
+		a.Host = "localhost"
+	case !a.IsLoopback():
+		a.Host = brokerHost
+	}
+	return a.String() + "/metrics"
+}
+
+func (s *metricsSource) read(ctx context.Context, address string) (Samples, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return nil, err
+	}
+	if req.URL.RawQuery != "" {
+		req.Header.Set("Accept-Encoding", "identity") // compression is not worthwhile for a few lines
+	}
+	resp, err := s.http.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s: %s", address, resp.Status)
+	}
+	return parseSamples(resp.Body)
+}
+
+// parseSamples parses the Prometheus text format.
+func parseSamples(r io.Reader) (Samples, error) {
+	samples := Samples{}
+	lines := bufio.NewScanner(r)
+	for lines.Scan() {
+		line := lines.Text()
+		if strings.HasPrefix(line, "#") || strings.Contains(line, `topic="`) {
+			continue
+		}
+		end := strings.LastIndexByte(line, '}') + 1 // label values may contain spaces
+		space := strings.IndexByte(line[end:], ' ')
+		if space < 0 {
+			continue
+		}
+		name, value := line[:end+space], line[end+space+1:]
+		if n, err := strconv.ParseFloat(value, 64); err == nil {
+			samples[name] = n
+		}
+	}
+	return samples, lines.Err()
+}
+
+// AllBrokerMetrics returns the full set of broker metrics, or nil if they are unavailable.
+func (k *Cluster) AllBrokerMetrics(ctx context.Context) *BrokerMetrics {
+	k.metrics.allUntil.Store(k.Now().Add(watchTime).UnixNano())
+	if m := k.BrokerMetrics.Newest.Load(); m == nil || !m.Charts {
+		return m
+	}
+	k.AwaitRefresh(ctx, k.BrokerMetrics)
+	if m := k.BrokerMetrics.Newest.Load(); m == nil || !m.Charts {
+		return m
+	}
+	return nil // the refresh failed
+}
+
+// The broker metrics that the charts show.
+const (
+	bytesIn          = "kafka_server_brokertopicmetrics_bytesin_total"
+	bytesOut         = "kafka_server_brokertopicmetrics_bytesout_total"
+	requestTotalTime = "kafka_network_requestmetrics_totaltimems"
+	requestLocalTime = "kafka_network_requestmetrics_localtimems"
+)
+
+// chartMetrics is the query string that selects those metrics, which spares an idle broker the cost of a full scrape.
+var chartMetrics = url.Values{"name[]": {bytesIn, bytesOut, requestTotalTime, requestLocalTime}}.Encode()
+
+// chartValues returns the chart values since an earlier response. Both responses may be nil.
+func (v *BrokerMetrics) chartValues(earlier *BrokerMetrics) history.BrokerValues {
+	if v == nil {
+		v = &BrokerMetrics{Missing: true}
+	}
+	const p99 = `",quantile="0.99"}`
+	return history.BrokerValues{
+		BytesIn: float32(v.rate(earlier, bytesIn)), BytesOut: float32(v.rate(earlier, bytesOut)),
+		ProduceMs: float32(v.largest(requestTotalTime + `{request="Produce` + p99)),
+		FetchMs:   float32(v.largest(requestLocalTime + `{request="Fetch` + p99)),
+	}
+}
+
+// rate returns the per-second increase of a counter, summed over all brokers. It is unknown if a broker is missing,
+// because a partial sum would be mistaken for the total.
+func (v *BrokerMetrics) rate(was *BrokerMetrics, name string) float64 {
+	if was == nil || v.Missing || was.Missing || !v.At.After(was.At) {
+		return history.Unknown
+	}
+	sum := 0.0
+	for id, samples := range v.Brokers {
+		if before, known := was.Brokers[id][name]; known {
+			sum += max(0, samples[name]-before) // a restart resets the counter
+		}
+	}
+	return sum / v.At.Sub(was.At).Seconds()
+}
+
+// largest returns the maximum of a metric over all brokers.
+func (v *BrokerMetrics) largest(name string) float64 {
+	limit := float64(history.Unknown)
+	for _, samples := range v.Brokers {
+		if n, known := samples[name]; known && n > limit { // false for NaN, which means no recent observations
+			limit = n
+		}
+	}
+	return limit
+}

@@ -1,0 +1,121 @@
+package sampler
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+)
+
+const (
+	// brokerCheckInterval is how often the collector contacts each broker.
+	brokerCheckInterval = 2 * time.Second
+	brokerCheckTimeout  = 3 * time.Second
+	// outageFailures is the number of consecutive failed checks that count as an outage.
+	outageFailures = 2
+)
+
+// watchBrokers records outages until ctx is canceled, and triggers a metadata refresh as soon as a broker is fenced or
+// unfenced. It requests no topics, so its cost does not depend on their number.
+func (k *Cluster) watchBrokers(ctx context.Context) {
+	tick := time.NewTicker(brokerCheckInterval)
+	defer tick.Stop()
+	clusterFailures, brokerFailures := 0, map[int32]int{}
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		resp, err := k.requestAny(ctx, newBrokerListRequest())
+		m, batch := k.Meta.Newest.Load(), &history.Batch{}
+		switch {
+		case err == nil:
+			if clusterFailures >= outageFailures {
+				batch.Add(history.Event{Kind: history.EventBroker, Status: history.LevelGood, Sentence: "The cluster is reachable again."})
+			}
+			clusterFailures = 0
+			online := resp.(*kmsg.MetadataResponse).Brokers
+			if m == nil || k.Meta.Problem() != nil || !sameOnlineBrokers(m, online) {
+				k.Meta.PollNow()
+			}
+			brokerFailures = addOutageEvents(batch, brokerFailures, k.pingBrokers(ctx, online))
+		case m != nil:
+			if clusterFailures++; clusterFailures == outageFailures {
+				batch.Add(history.Event{Kind: history.EventBroker, Status: history.LevelBad,
+					Sentence: "The cluster is unreachable: no broker responds."})
+			}
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		batch.At = k.Now()
+		k.Store.AddBatch(batch)
+	}
+}
+
+func newBrokerListRequest() *kmsg.MetadataRequest {
+	req := kmsg.NewPtrMetadataRequest()
+	req.Topics = []kmsg.MetadataRequestTopic{} // nil would mean all topics
+	return req
+}
+
+func sameOnlineBrokers(m *clusterinfo.Metadata, online []kmsg.MetadataResponseBroker) bool {
+	return len(online) == m.Online() && !slices.ContainsFunc(online, func(b kmsg.MetadataResponseBroker) bool {
+		known, _ := m.Broker(b.NodeID)
+		return !known.Online
+	})
+}
+
+// pingBrokers reports which brokers respond. Without a controller quorum, the metadata still lists failed brokers as online.
+func (k *Cluster) pingBrokers(ctx context.Context, brokers []kmsg.MetadataResponseBroker) map[int32]bool {
+	if len(brokers) == 1 {
+		return map[int32]bool{brokers[0].NodeID: true} // it has just returned the list
+	}
+	ctx, cancel := context.WithTimeout(ctx, brokerCheckTimeout)
+	defer cancel()
+	responds := make(map[int32]bool, len(brokers))
+	var mu sync.Mutex
+	var pending sync.WaitGroup
+	for _, b := range brokers {
+		pending.Go(func() {
+			_, err := k.Client.Broker(int(b.NodeID)).RetriableRequest(ctx, newBrokerListRequest())
+			mu.Lock()
+			defer mu.Unlock()
+			responds[b.NodeID] = err == nil
+		})
+	}
+	pending.Wait()
+	return responds
+}
+
+// addOutageEvents adds events for brokers that have stopped or resumed responding, and returns the updated counts of
+// consecutive failures. It ignores brokers that have not responded since they were unfenced.
+func addOutageEvents(batch *history.Batch, failures map[int32]int, responds map[int32]bool) map[int32]int {
+	updated := make(map[int32]int, len(responds))
+	for id, ok := range responds {
+		n, known := failures[id]
+		e := history.Event{Kind: history.EventBroker, Broker: &id}
+		switch {
+		case ok:
+			updated[id] = 0
+			if n >= outageFailures {
+				e.Status, e.Sentence = history.LevelGood, fmt.Sprintf("Broker %d is responding again.", id)
+				batch.AddBroker(history.BrokerOnline, e)
+			}
+		case known:
+			updated[id] = n + 1
+			if n+1 == outageFailures {
+				e.Status, e.Sentence = history.LevelBad, fmt.Sprintf("Broker %d is down or unreachable.", id)
+				batch.AddBroker(history.BrokerUnresponsive, e)
+			}
+		}
+	}
+	return updated
+}

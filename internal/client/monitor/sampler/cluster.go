@@ -1,0 +1,261 @@
+package sampler
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/client/records/budget"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+)
+
+// Cluster holds the Kafka clients for one cluster and the latest responses of its brokers.
+type Cluster struct {
+	Options
+	ID  string
+	Log *slog.Logger
+	Now func() time.Time
+
+	Client        *kgo.Client
+	Admin         *kadm.Client
+	ClientOptions []kgo.Opt // for creating additional clients
+	Producers     *records.Producers
+
+	Meta             *Poller[clusterinfo.Metadata]
+	Ends             *Poller[Ends]
+	Groups           *Poller[Groups]
+	LogDirs          *Poller[LogDirs]
+	BrokerMetrics    *Poller[BrokerMetrics]
+	Transactions     *Poller[Transactions]
+	TransactionalIDs *Poller[TransactionalIDs]
+	Published        *Poller[Published]
+	TopicConfigs     *TopicConfigs
+	Store            *history.Store // shared with the Collector; read it with Viewer
+	Denials          Denials
+	Changes          atomic.Int64 // incremented on every update
+
+	healthSamplers
+
+	NoDeletion        atomic.Bool  // delete.topic.enable is false
+	ListsTransactions atomic.Bool  // the brokers support ListTransactions
+	MaxTransactionMs  atomic.Int64 // transaction.max.timeout.ms
+
+	version             atomic.Pointer[string] // inferred from ApiVersions
+	metrics             *metricsSource
+	search              *kgo.Client // see searchClient
+	direct              directClients
+	searchOnce          sync.Once
+	timestampCache      timestampCache
+	firstRecords        firstRecords
+	isBrolga            atomic.Bool  // the brokers have the Admin API
+	watchedUntil        atomic.Int64 // Unix time in nanoseconds
+	startOffsetsChanged atomic.Bool
+	lastBroker          atomic.Pointer[kgo.Broker]
+	noQuorum            atomic.Bool // the cluster is older than KRaft
+	// quorumDeniedUntil is in nanoseconds since 1970; see DeniedPause.
+	quorumDeniedUntil atomic.Int64
+
+	grants             *Poller[grants]
+	chartsWatchedUntil atomic.Int64    // Unix time in nanoseconds
+	controller         controllerWatch // used only by the Meta poller
+	completeGroups     *Groups         // latest complete list; used only by the Groups poller
+	viewedGroups       viewedGroups
+	sampleNow          chan struct{}
+
+	ctx     context.Context
+	stop    context.CancelFunc
+	running sync.WaitGroup
+}
+
+// watchTime is how long a cluster is polled at the fast rate after Touch.
+const watchTime = 15 * time.Second
+
+// Open creates the clients of a cluster. It sends no requests before Start.
+func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func() time.Time) (*Cluster, error) {
+	if o.Reads == nil {
+		o.Reads = budget.NewReads(budget.DefaultReadMemory)
+	}
+	k := &Cluster{Options: o, ID: id, Log: log.With("cluster", wording.Clip(o.Name, 100)), Now: now,
+		Store: history.New(), TopicConfigs: newTopicConfigs(), sampleNow: make(chan struct{}, 1)}
+	k.Store = k.Collecting().Store
+	security, secure, err := SecurityOptions(o.Properties, o.Source != SourceAdded)
+	if err != nil {
+		return nil, err
+	}
+	k.ClientOptions = append([]kgo.Opt{
+		kgo.SeedBrokers(o.Bootstrap...),
+		kgo.ClientID(adminapi.ConsoleClientID),
+		kgo.DisableClientMetrics(),
+		kgo.DialTimeout(3 * time.Second),
+		kgo.RequestTimeoutOverhead(3 * time.Second),
+		kgo.RetryTimeout(4 * time.Second),
+		kgo.RequestRetries(3),
+		kgo.RetryBackoffFn(func(int) time.Duration { return 100 * time.Millisecond }),
+		kgo.MetadataMinAge(100 * time.Millisecond),
+		kgo.ConnIdleTimeout(3 * unwatchedInterval), // keeps connections open between idle polls
+		kgo.BrokerMaxReadBytes(maxResponseBytes),
+	}, slices.Concat(security, o.Security)...)
+	if o.Login != nil {
+		k.ClientOptions = append(k.ClientOptions, o.Login.option())
+	}
+	if dial := dialer(o.Dial, secure); dial != nil {
+		k.ClientOptions = append(k.ClientOptions, kgo.Dialer(dial))
+	}
+	if k.Client, err = kgo.NewClient(append(adminapi.ClientOptions(), k.ClientOptions...)...); err != nil {
+		return nil, fmt.Errorf("failed to create a client for cluster %s: %w", wording.Clip(o.Name, 100), err)
+	}
+	k.Admin = kadm.NewClient(k.Client)
+	k.Admin.SetTimeoutMillis(10_000)
+	k.direct.byBroker = map[int32]*prober{}
+	k.Producers = records.NewProducers(k.ClientOptions, now)
+	k.Meta = newPoller(time.Second, unwatchedInterval, k.FetchMetadata)
+	k.Ends = newPoller(time.Second, unwatchedInterval, k.fetchEnds)
+	k.Groups = newPoller(time.Second, unwatchedInterval, k.fetchGroups)
+	k.LogDirs = newPoller(5*time.Second, time.Minute, k.fetchLogDirs)
+	k.metrics = newMetricsSource(secure)
+	k.BrokerMetrics = newPoller(watchedSampleInterval, unwatchedInterval, k.fetchBrokerMetrics)
+	k.BrokerMetrics.onUpdate = func(_, _ *BrokerMetrics) { k.Changes.Add(1) }
+	k.Transactions = newPoller(time.Second, 0, k.fetchTransactions)
+	k.TransactionalIDs = newPoller(2*time.Second, 0, k.fetchTransactionalIDs)
+	k.Published = newPoller(10*time.Second, unwatchedInterval, k.fetchPublished)
+	k.grants = newPoller(time.Second, 0, k.fetchGrants)
+	if o.Collector == nil {
+		k.Meta.slow = idleMetadataInterval
+	}
+	k.Meta.minInterval = k.scaledInterval(800*time.Microsecond, 8*time.Second)
+	k.Ends.minInterval = k.scaledInterval(time.Millisecond, 10*time.Second)
+	k.LogDirs.minInterval = k.scaledInterval(5*time.Millisecond, time.Minute)
+	k.MaxTransactionMs.Store(defaultMaxTxnMs)
+	k.Meta.onUpdate = k.onMetadata
+	k.Ends.onUpdate = func(_, _ *Ends) { k.Changes.Add(1) }
+	k.Groups.onUpdate = k.onGroups
+	k.LogDirs.onUpdate = func(_, _ *LogDirs) { k.Changes.Add(1) }
+	k.Transactions.onUpdate = func(_, _ *Transactions) { k.Changes.Add(1) }
+	k.TransactionalIDs.onUpdate = func(_, _ *TransactionalIDs) { k.Changes.Add(1) }
+	k.openHealth()
+	k.ctx, k.stop = context.WithCancel(ctx)
+	return k, nil
+}
+
+// scaledInterval returns a function that computes a polling interval proportional to the number of partitions, up to
+// limit.
+func (k *Cluster) scaledInterval(perPartition, limit time.Duration) func() time.Duration {
+	return func() time.Duration { return min(time.Duration(k.partitionCount())*perPartition, limit) }
+}
+
+// MinInterval returns the shortest interval at which work for all partitions should be repeated. It is negligible for
+// small clusters.
+func (k *Cluster) MinInterval() time.Duration { return k.Meta.floor() }
+
+func (k *Cluster) partitionCount() int {
+	if m := k.Meta.Newest.Load(); m != nil {
+		return m.Partitions
+	}
+	return 0
+}
+
+// unwatchedInterval is the polling interval while no page is open. The collector refreshes its pollers more often.
+const unwatchedInterval = time.Minute
+
+// maxResponseBytes is the maximum size of a response.
+const maxResponseBytes = 128 << 20
+
+// Start starts the pollers and, unless the cluster has a Collector, history collection.
+func (k *Cluster) Start() {
+	if k.Collector == nil {
+		k.startCollector()
+	}
+	k.running.Go(func() { k.awaitVersion(k.ctx) })
+	k.running.Go(func() { k.runTopicConfigs(k.ctx) })
+	for _, run := range []func(context.Context, func() time.Time, func() bool){
+		k.Meta.run, k.Ends.run, k.Groups.run, k.LogDirs.run, k.BrokerMetrics.run, k.Transactions.run, k.TransactionalIDs.run,
+		k.grants.run, k.Published.run,
+	} {
+		k.running.Go(func() { run(k.ctx, k.Now, k.watched) })
+	}
+	k.running.Go(func() { k.Producers.Run(k.ctx) })
+	k.startHealth()
+}
+
+// Close stops polling and closes the connections.
+func (k *Cluster) Close() {
+	k.stop()
+	k.Client.Close() // interrupts requests to unresponsive brokers
+	k.direct.close()
+	k.searchOnce.Do(func() {})
+	if k.search != nil {
+		k.search.Close()
+	}
+	k.running.Wait()
+	k.Producers.Close()
+	k.metrics.http.CloseIdleConnections()
+}
+
+// Touch switches the pollers to the fast rate for watchTime. Every request for the cluster calls it.
+func (k *Cluster) Touch() {
+	k.Collecting().touchCharts()
+	was := k.watchedUntil.Swap(k.Now().Add(watchTime).UnixNano())
+	if was < k.Now().UnixNano() {
+		k.Meta.PollNow()
+		k.Ends.PollNow()
+		k.Groups.PollNow()
+		k.LogDirs.PollNow()
+		k.BrokerMetrics.PollNow()
+		k.wakeHealth()
+	}
+}
+
+func (k *Cluster) watched() bool { return k.watchedUntil.Load() > k.Now().UnixNano() }
+
+// AwaitRefresh makes the given pollers send a new request, and waits up to three seconds for the responses.
+func (k *Cluster) AwaitRefresh(ctx context.Context, parts ...refresher) {
+	awaitRefresh(ctx, 3*time.Second, parts...)
+}
+
+func awaitRefresh(ctx context.Context, timeout time.Duration, parts ...refresher) {
+	waitCtx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	var all sync.WaitGroup
+	for _, p := range parts {
+		all.Go(func() { p.refresh(waitCtx) })
+	}
+	all.Wait()
+}
+
+type refresher interface{ refresh(context.Context) }
+
+// Status returns the connection status of the cluster and, if it is offline, the reason.
+func (k *Cluster) Status() (ClusterStatus, string) {
+	err := k.Meta.Problem()
+	switch {
+	case err != nil:
+		f, _ := failure.Explain(err)
+		return StatusOffline, f.Message
+	case k.Meta.Newest.Load() == nil:
+		return StatusConnecting, ""
+	}
+	return StatusOnline, ""
+}
+
+// Metadata returns the cluster's metadata. It is at most a second old, unless the cluster is large or slow to respond.
+func (k *Cluster) Metadata(ctx context.Context) (*clusterinfo.Metadata, error) {
+	if m := k.Meta.Fresh(ctx, k.Now, time.Second); m != nil {
+		return m, nil
+	}
+	if err := k.Meta.Problem(); err != nil {
+		return nil, err
+	}
+	return nil, context.DeadlineExceeded
+}

@@ -1,0 +1,56 @@
+package sampler
+
+import (
+	"context"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+)
+
+// DescribeConfigs returns the named configs of several resources of one type. If names is empty, it returns all configs
+// with their documentation. Otherwise the request is treated as a poll, and skips resources for which access was
+// recently denied.
+func (k *Cluster) DescribeConfigs(
+	ctx context.Context, kind kmsg.ConfigResourceType, resources, names []string,
+) (map[string][]kmsg.DescribeConfigsResponseResourceConfig, error) {
+	req := kmsg.NewPtrDescribeConfigsRequest()
+	req.IncludeSynonyms, req.IncludeDocumentation = len(names) == 0, len(names) == 0
+	key := func(resource string) DenialKey { return DenialKey{"DescribeConfigs " + kind.String(), resource} }
+	var denied error
+	for _, name := range resources {
+		if err := k.Denials.Recent(key(name), k.Now()); err != nil && len(names) > 0 {
+			denied = err
+			continue
+		}
+		r := kmsg.NewDescribeConfigsRequestResource()
+		r.ResourceType, r.ResourceName, r.ConfigNames = kind, name, names
+		req.Resources = append(req.Resources, r)
+	}
+	all := map[string][]kmsg.DescribeConfigsResponseResourceConfig{}
+	if len(req.Resources) == 0 {
+		return all, denied
+	}
+	for _, shard := range k.Client.RequestSharded(ctx, req) {
+		if shard.Err != nil {
+			return all, shard.Err
+		}
+		for _, r := range shard.Resp.(*kmsg.DescribeConfigsResponse).Resources {
+			if err := failure.OfBroker(r.ErrorCode, r.ErrorMessage); err != nil {
+				k.Denials.Record(key(r.ResourceName), k.Now(), err)
+				if len(resources) == 1 {
+					return nil, err
+				}
+				if failure.Denied(err) {
+					denied = err
+				}
+				continue
+			}
+			all[r.ResourceName] = r.Configs
+		}
+	}
+	if len(all) == 0 {
+		return all, denied
+	}
+	return all, nil
+}

@@ -1,0 +1,60 @@
+package sampler
+
+import (
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+)
+
+// DeniedPause is how long a poll is suspended after an authorization failure. Brokers log every
+// denial, and repeated ones would bury those that operators need to see.
+const DeniedPause = 5 * time.Minute
+
+// maxDenials bounds the memory of Denials.
+const maxDenials = 20_000
+
+// Denials remembers recent authorization failures, so that polls can skip requests that would be
+// denied again. It never allows a request. The zero value is ready to use.
+type Denials struct {
+	mu     sync.Mutex
+	recent map[DenialKey]denial
+}
+
+// DenialKey identifies a request and the resource that it was denied on.
+type DenialKey struct{ Request, Resource string }
+
+// GroupDenial returns the key for requests that describe a group.
+func GroupDenial(group string) DenialKey { return DenialKey{"DescribeGroups", group} }
+
+type denial struct {
+	err   error
+	until time.Time
+}
+
+// Recent returns the error with which the request was denied within the last DeniedPause, or nil.
+func (d *Denials) Recent(key DenialKey, now time.Time) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if found, ok := d.recent[key]; ok && now.Before(found.until) {
+		return found.err
+	}
+	return nil
+}
+
+// Record remembers err if it is an authorization failure.
+func (d *Denials) Record(key DenialKey, now time.Time, err error) {
+	if !failure.Denied(err) {
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if len(d.recent) >= maxDenials {
+		maps.DeleteFunc(d.recent, func(_ DenialKey, old denial) bool { return !now.Before(old.until) })
+	}
+	if d.recent == nil || len(d.recent) >= maxDenials {
+		d.recent = map[DenialKey]denial{}
+	}
+	d.recent[key] = denial{err, now.Add(DeniedPause)}
+}

@@ -1,0 +1,125 @@
+package sampler
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"strconv"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+)
+
+// dialFunc has the signature of net.Dialer.DialContext.
+type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// dialTimeout limits both the TCP connect and the TLS handshake.
+const dialTimeout = 3 * time.Second
+
+// dialer wraps a dial function with TLS if secure is set. A nil dial function means the default dialer.
+func dialer(dial dialFunc, secure *tls.Config) dialFunc {
+	if secure == nil {
+		return dial
+	}
+	if dial == nil {
+		dial = (&net.Dialer{Timeout: dialTimeout}).DialContext
+	}
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		host, _, err := net.SplitHostPort(address)
+		if err != nil {
+			return nil, err
+		}
+		conn, err := dial(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		config := secure.Clone()
+		if config.ServerName == "" {
+			config.ServerName = host
+		}
+		if verify := config.VerifyConnection; verify != nil {
+			config.VerifyConnection = func(state tls.ConnectionState) error {
+				state.ServerName = host // empty for IP addresses, which are not sent in SNI
+				return verify(state)
+			}
+		}
+		handshakeCtx, cancel := context.WithTimeout(ctx, dialTimeout)
+		defer cancel()
+		tlsConn := tls.Client(conn, config)
+		if err := tlsConn.HandshakeContext(handshakeCtx); err != nil {
+			conn.Close()
+			return nil, err
+		}
+		return tlsConn, nil
+	}
+}
+
+// TLSDialer wraps a dial function, which may be nil, with TLS as configured by Java client properties.
+func TLSDialer(dial dialFunc, props map[string]string) (dialFunc, error) {
+	secure, err := tlsConfig(props)
+	if err != nil {
+		return nil, err
+	}
+	return dialer(dial, secure), nil
+}
+
+// DialFrom connects to a broker on behalf of a user at the address from. If both addresses are loopback addresses, the
+// connection originates from the user's address; otherwise it originates from this machine's.
+func DialFrom(ctx context.Context, from netip.Addr, network, address string) (net.Conn, error) {
+	d := net.Dialer{Timeout: dialTimeout}
+	nc, err := d.DialContext(ctx, network, address)
+	if err != nil || !from.IsLoopback() {
+		return nc, err
+	}
+	local, ok := nc.LocalAddr().(*net.TCPAddr)
+	if !ok || !local.IP.IsLoopback() || local.IP.Equal(from.AsSlice()) || (local.IP.To4() != nil) != from.Is4() {
+		return nc, nil
+	}
+	defer nc.Close()
+	d.LocalAddr = &net.TCPAddr{IP: from.AsSlice()}
+	return d.DialContext(ctx, network, nc.RemoteAddr().String())
+}
+
+// errLinkLocal is returned for link-local addresses, which include the instance metadata service of cloud providers.
+var errLinkLocal = errors.New("link-local addresses (169.254.0.0/16 and fe80::/10) are not allowed")
+
+// DialAdded connects to a broker of a user-added cluster. It rejects link-local addresses and those for which forbidden
+// returns true. forbidden may be nil.
+func DialAdded(ctx context.Context, network, address string, forbidden func(context.Context, netip.AddrPort) bool) (net.Conn, error) {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	number, err := strconv.ParseUint(port, 10, 16)
+	if err != nil {
+		return nil, err
+	}
+	ips, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	if err != nil {
+		return nil, err
+	}
+	d := net.Dialer{Timeout: dialTimeout}
+	var last error = &net.DNSError{Err: "no address", Name: host}
+	for _, ip := range ips {
+		if linkLocal(ip) {
+			last = fmt.Errorf("%s: %w", ip, errLinkLocal)
+			continue
+		}
+		if forbidden != nil && forbidden(ctx, netip.AddrPortFrom(ip.Unmap().WithZone(""), uint16(number))) {
+			return nil, failure.Forbidden("This address belongs to the console's own cluster, which cannot be added again.")
+		}
+		conn, err := d.DialContext(ctx, network, net.JoinHostPort(ip.String(), port))
+		if err == nil {
+			return conn, nil
+		}
+		last = err
+	}
+	return nil, last
+}
+
+func linkLocal(ip netip.Addr) bool {
+	return ip.Unmap().IsLinkLocalUnicast()
+}

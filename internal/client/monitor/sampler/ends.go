@@ -1,0 +1,162 @@
+package sampler
+
+import (
+	"context"
+	"errors"
+	"math"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+)
+
+// Ends is an immutable snapshot of the start and end offsets of all partitions.
+type Ends struct {
+	at       time.Time
+	startsAt time.Time
+	Topics   map[string][]PartitionEnds // indexed by partition
+	meta     *clusterinfo.Metadata      // the partitions that were requested
+	failed   bool                       // the request failed for at least one partition
+}
+
+// SampledBefore reports whether the offsets were read before t. e may be nil.
+func (e *Ends) SampledBefore(t time.Time) bool { return e != nil && e.at.Before(t) }
+
+// PartitionEnds holds a partition's log start offset, its high watermark, and the rate of incoming records per second.
+type PartitionEnds struct {
+	Start, End int64 // -1 if unknown
+	In         float64
+	Err        error     // of the latest request
+	At         time.Time // when End was last sampled
+}
+
+// startsAge is the maximum age of start offsets, which rarely change.
+// In a large cluster, it is startsIntervals polling intervals.
+const (
+	startsAge       = 10 * time.Second
+	startsIntervals = 3
+)
+
+// fetchEnds requests the offsets of all partitions from their leaders.
+func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
+	m := k.Meta.Fresh(ctx, k.Now, 2*time.Second)
+	if m == nil {
+		return nil, errors.Join(k.Meta.Problem(), context.DeadlineExceeded)
+	}
+	ends, starts := map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]int64{}
+	now := k.Now()
+	allStarts := k.startOffsetsChanged.Swap(false) || prev == nil || now.Sub(prev.startsAt) > max(startsAge, startsIntervals*k.Ends.floor())
+	for _, t := range m.Topics {
+		for p, meta := range t.Partitions {
+			if meta.Leader < 0 {
+				continue
+			}
+			ends[clusterinfo.TopicPartition{Topic: t.Name, Partition: int32(p)}] = clusterinfo.AtEnd
+			if allStarts || prev.Get(t.Name, int32(p)).Start < 0 || isNew(prev.meta, t, p) {
+				starts[clusterinfo.TopicPartition{Topic: t.Name, Partition: int32(p)}] = clusterinfo.AtStart
+			}
+		}
+	}
+	first := k.ListOffsets(ctx, 0, starts)
+	last := k.ListOffsets(ctx, 0, ends)
+	e := &Ends{at: now, startsAt: now, meta: m, Topics: make(map[string][]PartitionEnds, len(m.Topics))}
+	if !allStarts {
+		e.startsAt = prev.startsAt
+	}
+	for _, t := range m.Topics {
+		list := make([]PartitionEnds, len(t.Partitions))
+		for p := range list {
+			at := clusterinfo.TopicPartition{Topic: t.Name, Partition: int32(p)}
+			was := prev.Get(t.Name, int32(p))
+			if prev != nil && isNew(prev.meta, t, p) {
+				was = PartitionEnds{Start: -1, End: -1}
+				if start, ok := first[at]; ok && start.Err == nil {
+					was.End = start.Offset // all its records were appended since the previous response
+				}
+			}
+			if list[p] = nextEnds(was, first, last, at, prev.age(now)); list[p].Err == nil {
+				list[p].At = now
+			} else {
+				e.failed = true
+			}
+		}
+		e.Topics[t.Name] = list
+	}
+	return e, nil
+}
+
+// nextEnds returns a partition's offsets and rate, updated from the ListOffsets results.
+func nextEnds(
+	was PartitionEnds, first, last map[clusterinfo.TopicPartition]clusterinfo.ListedOffset,
+	at clusterinfo.TopicPartition, elapsed time.Duration,
+) PartitionEnds {
+	now := was
+	if s, ok := first[at]; ok && s.Err == nil {
+		now.Start = s.Offset
+	}
+	l, ok := last[at]
+	switch {
+	case !ok:
+		now.Err = kerr.LeaderNotAvailable
+	case l.Err != nil:
+		now.Err = l.Err
+	default:
+		now.Err, now.End = nil, l.Offset
+		now.In = smoothRate(was.In, was.End, l.Offset, elapsed)
+	}
+	return now
+}
+
+// rateTimeConstant is the time constant of the exponential moving average of rates.
+const rateTimeConstant = 4 * time.Second
+
+// smoothRate updates a moving average of the per-second rate of a counter. It returns 0 if the previous value is
+// unknown or the counter has decreased.
+func smoothRate(rate float64, was, now int64, elapsed time.Duration) float64 {
+	if was < 0 || now < was || elapsed <= 0 {
+		return 0
+	}
+	weight := 1 - math.Exp(-elapsed.Seconds()/rateTimeConstant.Seconds())
+	rate += (float64(now-was)/elapsed.Seconds() - rate) * weight
+	if rate < 0.005 {
+		return 0
+	}
+	return math.Round(rate*1000) / 1000
+}
+
+// Get returns the offsets of a partition, or -1 for both if they are unknown.
+func (e *Ends) Get(topic string, partition int32) PartitionEnds {
+	if e != nil {
+		if list := e.Topics[topic]; int(partition) < len(list) && partition >= 0 {
+			return list[partition]
+		}
+	}
+	return PartitionEnds{Start: -1, End: -1}
+}
+
+func (e *Ends) age(now time.Time) time.Duration {
+	if e == nil {
+		return 0
+	}
+	return now.Sub(e.at)
+}
+
+// Records returns the sum of end offset minus start offset over a topic's partitions, and its rate of incoming records.
+// ok is false if the offsets of any partition are unknown.
+func (e *Ends) Records(topic string, partitions int) (n int64, in float64, ok bool) {
+	ok = true
+	for p := range partitions {
+		ends := e.Get(topic, int32(p))
+		in += ends.In
+		if ends.Start < 0 || ends.End < 0 {
+			ok = false
+			continue
+		}
+		n += max(0, ends.End-ends.Start)
+	}
+	return n, in, ok
+}
+
+// RefreshStarts makes the next poll request all start offsets. Call it after deleting records.
+func (k *Cluster) RefreshStarts() { k.startOffsetsChanged.Store(true) }

@@ -1,0 +1,83 @@
+package sampler
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metrics"
+)
+
+// maxExportAge is the age from which a sample is not exported. It allows for the long intervals of a large cluster without viewers.
+const maxExportAge = 3 * maxSampleInterval
+
+// Lags returns the lag of every group in each topic for which it has committed offsets, or false if there is no recent sample.
+func (k *Cluster) Lags() (all []metrics.GroupLag, ok bool) {
+	g, e, now := k.Groups.Newest.Load(), k.Ends.Newest.Load(), k.Now()
+	if g == nil || e == nil || !k.Groups.sampled(now, maxExportAge) || !k.Ends.sampled(now, maxExportAge) {
+		return nil, false
+	}
+	for _, name := range g.Names {
+		s, lags := g.Groups[name], map[string]int64{}
+		current := s.err == nil && now.Sub(s.At) <= idleGroupInterval+maxExportAge
+		for p, c := range s.Commits {
+			ends := e.Get(p.Topic, p.Partition)
+			if lag, known := c.Lag(ends); known && ends.Err == nil && current && lags[p.Topic] >= 0 {
+				lags[p.Topic] += lag
+			} else {
+				lags[p.Topic] = -1 // the sum of the other partitions would look like an improvement
+			}
+		}
+		for _, topic := range slices.Sorted(maps.Keys(lags)) {
+			all = append(all, metrics.GroupLag{Group: name, Topic: topic, Lag: lags[topic], Wait: s.Wait(topic)})
+		}
+	}
+	return all, true
+}
+
+// Findings returns the findings of the collector's latest sample. It omits those that could not be determined.
+func (k *Cluster) Findings() (all []metrics.Finding) {
+	o := &k.onsets
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if k.Now().Sub(o.reportedAt) > maxExportAge {
+		return nil
+	}
+	for name, count := range o.report.Counts() {
+		all = append(all, metrics.Finding{Name: string(name), Severity: string(name.Severity()), Count: count})
+	}
+	return all
+}
+
+// IsLagExporter reports whether a broker is the one that exports the lag of groups, so that a sum over all nodes counts each group once.
+// That is the broker that has been watching the longest, because it knows the waits best, and a restart of another changes nothing.
+func (k *Cluster) IsLagExporter(broker int32) bool {
+	m := k.Meta.Newest.Load()
+	if m == nil {
+		return false
+	}
+	type candidate struct {
+		id      int32
+		sinceMs int64
+	}
+	ctx, cancel := context.WithTimeout(k.ctx, probeTimeout)
+	defer cancel()
+	candidates := make([]candidate, len(m.Brokers))
+	var requests sync.WaitGroup
+	for i, b := range m.Brokers {
+		if b.Online {
+			requests.Go(func() {
+				var export adminapi.LagExport
+				_ = callIfSupported(ctx, k.Client.Broker(int(b.ID)), adminapi.LagExportOperation, &export) // a failed broker is replaced
+				candidates[i] = candidate{b.ID, export.SinceMs}
+			})
+		}
+	}
+	requests.Wait()
+	candidates = slices.DeleteFunc(candidates, func(c candidate) bool { return c.sinceMs == 0 })
+	slices.SortFunc(candidates, func(a, b candidate) int { return cmp.Or(cmp.Compare(a.sinceMs, b.sinceMs), cmp.Compare(a.id, b.id)) })
+	return len(candidates) > 0 && candidates[0].id == broker
+}

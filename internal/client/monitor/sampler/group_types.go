@@ -1,0 +1,113 @@
+package sampler
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+)
+
+// addShareMembers fills in the members of share groups (KIP-932). Several members may be assigned the same partition.
+func (k *Cluster) addShareMembers(ctx context.Context, g *Groups, names []string) {
+	described, err := k.Admin.DescribeShareGroups(ctx, names...)
+	for _, name := range names {
+		s := g.Groups[name]
+		d, ok := described[name]
+		if !ok || d.Err != nil {
+			s.err = errors.Join(err, d.Err)
+			continue
+		}
+		s.State, s.Assignor, s.Epoch = d.GroupState, d.Assignor, &d.GroupEpoch
+		s.Members = make([]Member, 0, len(d.Members))
+		for _, m := range d.Members {
+			member := Member{
+				ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost, Epoch: &m.MemberEpoch, Subscribed: m.SubscribedTopicNames,
+				Assigned: sortedPartitions(m.Assignment),
+			}
+			if m.RackID != nil {
+				member.Rack = *m.RackID
+			}
+			s.Members = append(s.Members, member)
+		}
+	}
+}
+
+// addShareOffsets stores the share-partition start offsets as the committed offsets, because all earlier records are
+// complete.
+func (k *Cluster) addShareOffsets(ctx context.Context, g, prev *Groups, names []string) {
+	now := k.Now()
+	described, err := k.Admin.DescribeShareGroupOffsets(ctx, names...)
+	var fetched []string
+	for _, name := range names {
+		s := g.Groups[name]
+		d, ok := described[name]
+		if !ok || d.Err != nil {
+			s.setError(errors.Join(err, d.Err))
+			continue
+		}
+		fetched = append(fetched, name)
+		s.Commits, s.At = map[clusterinfo.TopicPartition]Commit{}, now
+		d.Offsets.Each(func(o kadm.ShareOffset) {
+			if o.Err != nil || o.StartOffset < 0 {
+				return
+			}
+			commit := Commit{Offset: o.StartOffset}
+			if o.Lag >= 0 {
+				commit.ShareLag = &o.Lag
+			}
+			s.Commits[clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = commit
+		})
+	}
+	k.addQueues(ctx, g, fetched)
+	for _, name := range fetched {
+		commits := g.Groups[name].Commits
+		for p, c := range commits {
+			commits[p] = c.withRate(prev.Get(name), p, now)
+		}
+	}
+}
+
+func sortedPartitions(set kadm.TopicsSet) []clusterinfo.TopicPartition {
+	var all []clusterinfo.TopicPartition
+	for topic, partitions := range set {
+		for p := range partitions {
+			all = append(all, clusterinfo.TopicPartition{Topic: topic, Partition: p})
+		}
+	}
+	slices.SortFunc(all, clusterinfo.ComparePartitions)
+	return all
+}
+
+// Waiting is a partition in a member's target assignment that another member must revoke first.
+type Waiting struct {
+	clusterinfo.TopicPartition
+	Holder string // ID of the current owner, or "" if the partition has been revoked
+}
+
+// WaitsFor returns the partitions that are in a member's target assignment but not yet in its current assignment
+// (KIP-848).
+func (s *Group) WaitsFor(m Member) []Waiting {
+	var all []Waiting
+	for _, p := range m.Target {
+		if slices.Contains(m.Assigned, p) {
+			continue
+		}
+		w := Waiting{TopicPartition: p}
+		for _, other := range s.Members {
+			if slices.Contains(other.Assigned, p) {
+				w.Holder = other.ID
+			}
+		}
+		all = append(all, w)
+	}
+	return all
+}
+
+// Group types that have their own command-line tools and admin APIs.
+const (
+	KindShare   = "share"
+	KindStreams = "streams"
+)

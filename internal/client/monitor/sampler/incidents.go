@@ -1,0 +1,128 @@
+package sampler
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/health"
+)
+
+// onsets remembers when the current findings were first seen. It is safe for concurrent use.
+type onsets struct {
+	mu        sync.Mutex
+	first     map[health.Name]time.Time
+	announced map[string]time.Time // when each event's problem was last seen, by its subject
+
+	report     health.Report // of the collector's latest sample
+	reportedAt time.Time
+}
+
+// quietPeriod is how long a problem must be absent before it gets another event.
+const quietPeriod = 5 * time.Minute
+
+// Since returns when a current finding began or, if its observations do not show that, when the console first saw it.
+func (k *Cluster) Since(f health.Finding) time.Time {
+	if !f.Since.IsZero() {
+		return f.Since
+	}
+	o := &k.Collecting().onsets
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.first[f.Name].IsZero() {
+		o.first[f.Name] = k.Now()
+	}
+	return o.first[f.Name]
+}
+
+// recordIncidents notes the start of each finding, whether or not a page is open, and adds events for the problems of groups.
+func (k *Cluster) recordIncidents(ctx context.Context) {
+	k.AwaitRefresh(ctx, k.Probes)
+	observed := k.observations(ctx)
+	report := health.Evaluate(observed)
+	for _, f := range report.Findings {
+		k.Since(f)
+	}
+	o, batch := &k.onsets, &history.Batch{At: observed.Now}
+	defer k.Store.AddBatch(batch)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.report, o.reportedAt = report, observed.Now
+	maps.DeleteFunc(o.first, func(name health.Name, _ time.Time) bool { return report.Find(name) == nil })
+	maps.DeleteFunc(o.announced, func(_ string, at time.Time) bool { return batch.At.Sub(at) > quietPeriod })
+	announce := func(problem health.Name, group, topic, sentence string) {
+		subject := string(problem) + " " + group
+		if o.announced[subject].IsZero() {
+			batch.Add(history.Event{Kind: history.EventGroup, Status: history.LevelWarning, Group: group, Topic: topic, Sentence: sentence})
+		}
+		o.announced[subject] = batch.At
+	}
+	for _, b := range observed.Blocked.Value {
+		announce(health.GroupBlocked, b.Group, "", "Group "+b.Group+" is "+health.BlockedPhrase+".")
+	}
+	for _, f := range report.Cards() {
+		switch {
+		case f.Name != health.GroupLate && f.Name != health.GroupLateWithoutMembers:
+		case f.Count == 1:
+			announce(health.GroupLate, f.Groups[0], f.Topics[0], f.Title()+".") // once, even if its members come and go
+		default:
+			announce(f.Name, "", "", f.Title()+".") // an event for each of thousands would displace all others
+		}
+	}
+}
+
+// ReportedWaits is what the brokers' built-in consoles have measured.
+type ReportedWaits struct {
+	Groups    map[string]health.Group // by name
+	Unwatched bool                    // there are groups, but no broker has reported on them
+	Truncated bool                    // more groups are late than a broker reports
+}
+
+// ReportedWaits returns the waits of the groups in g that the brokers' built-in consoles have measured. A command uses them,
+// because it does not run for long enough to measure any. Brokers that have no console or do not respond in time contribute none.
+func (k *Cluster) ReportedWaits(ctx context.Context, g *Groups) ReportedWaits {
+	all := ReportedWaits{Groups: map[string]health.Group{}}
+	m := k.Meta.Newest.Load()
+	if m == nil || g == nil || len(g.Groups) == 0 {
+		return all
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	reports := make([]adminapi.GroupWaits, len(m.Brokers))
+	var query adminapi.GroupWaitsQuery
+	if len(g.Names) == 1 {
+		query.Group = g.Names[0]
+	}
+	var requests sync.WaitGroup
+	for i, b := range m.Brokers {
+		if k.BrokerState(b) == health.StateOnline {
+			requests.Go(func() {
+				report, err := adminapi.Call[adminapi.GroupWaits](ctx, k.Client.Broker(int(b.ID)), adminapi.GroupWaitsOperation, query)
+				if err == nil {
+					reports[i] = *report
+				}
+			})
+		}
+	}
+	requests.Wait()
+	all.Unwatched = !slices.ContainsFunc(reports, func(r adminapi.GroupWaits) bool { return r.Watched })
+	for _, report := range reports {
+		all.Truncated = all.Truncated || report.Truncated
+		for _, found := range report.Groups {
+			s := g.Get(found.Name)
+			if s == nil {
+				continue
+			}
+			// A broker that has restarted has been watching for less time than the others.
+			found, best := s.confirm(found), all.Groups[s.Name].Waits
+			if len(found.Waits) > 0 && (len(best) == 0 || found.Waits[0].Duration > best[0].Duration) {
+				all.Groups[s.Name] = found
+			}
+		}
+	}
+	return all
+}

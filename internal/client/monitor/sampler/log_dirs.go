@@ -1,0 +1,172 @@
+package sampler
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+)
+
+// LogDirs is an immutable snapshot of the log directories of all brokers.
+type LogDirs struct {
+	at      time.Time
+	Brokers map[int32]BrokerDirs
+	Sizes   map[clusterinfo.TopicPartition]map[int32]ReplicaSize // by broker
+}
+
+// BrokerDirs holds the log directories of a broker, or the error that the request returned.
+type BrokerDirs struct {
+	Dirs []LogDir
+	Err  error
+}
+
+// LogDir describes a log directory. Logs is sorted by size, largest first.
+type LogDir struct {
+	Path        string
+	Err         error
+	Free, Total int64 // bytes, or -1 if unknown
+	Logs        []ReplicaLog
+}
+
+// ReplicaLog describes the log of a replica. Future is true while the replica is being moved to this directory
+// (KIP-113).
+type ReplicaLog struct {
+	clusterinfo.TopicPartition
+	Bytes, Lag int64
+	Future     bool
+}
+
+// ReplicaSize holds a replica's size in bytes and its offset lag.
+type ReplicaSize struct{ Bytes, Lag int64 }
+
+// denied reports whether every broker rejected the request as unauthorized.
+func (d *LogDirs) denied() bool {
+	for _, b := range d.Brokers {
+		if !errors.Is(b.Err, kerr.ClusterAuthorizationFailed) {
+			return false
+		}
+	}
+	return len(d.Brokers) > 0
+}
+
+// fetchLogDirs requests the log directories of all brokers.
+func (k *Cluster) fetchLogDirs(ctx context.Context, prev *LogDirs) (*LogDirs, error) {
+	if prev != nil && prev.denied() && k.Now().Sub(prev.at) < DeniedPause {
+		return prev, nil
+	}
+	req := kmsg.NewPtrDescribeLogDirsRequest()
+	d := &LogDirs{
+		at: k.Now(), Brokers: map[int32]BrokerDirs{}, Sizes: map[clusterinfo.TopicPartition]map[int32]ReplicaSize{},
+	}
+	var failed error
+	for _, shard := range k.Client.RequestSharded(ctx, req) {
+		id := shard.Meta.NodeID
+		if shard.Err != nil {
+			failed = shard.Err
+			d.Brokers[id] = BrokerDirs{Err: shard.Err}
+			continue
+		}
+		resp := shard.Resp.(*kmsg.DescribeLogDirsResponse)
+		d.Brokers[id] = BrokerDirs{Err: kerr.ErrorForCode(resp.ErrorCode), Dirs: d.addBroker(id, resp)}
+	}
+	if len(d.Sizes) == 0 && failed != nil {
+		return nil, failed
+	}
+	return d, nil
+}
+
+func (d *LogDirs) addBroker(broker int32, resp *kmsg.DescribeLogDirsResponse) []LogDir {
+	var dirs []LogDir
+	for _, r := range resp.Dirs {
+		dir := LogDir{Path: r.Dir, Err: kerr.ErrorForCode(r.ErrorCode), Free: r.UsableBytes, Total: r.TotalBytes}
+		for _, t := range r.Topics {
+			for _, p := range t.Partitions {
+				l := ReplicaLog{clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}, p.Size, p.OffsetLag, p.IsFuture}
+				dir.Logs = append(dir.Logs, l)
+				if l.Future {
+					continue
+				}
+				if d.Sizes[l.TopicPartition] == nil {
+					d.Sizes[l.TopicPartition] = map[int32]ReplicaSize{}
+				}
+				d.Sizes[l.TopicPartition][broker] = ReplicaSize{p.Size, p.OffsetLag}
+			}
+		}
+		slices.SortFunc(dir.Logs, func(a, b ReplicaLog) int {
+			if a.Bytes != b.Bytes {
+				return cmp.Compare(b.Bytes, a.Bytes)
+			}
+			return clusterinfo.ComparePartitions(a.TopicPartition, b.TopicPartition)
+		})
+		dirs = append(dirs, dir)
+	}
+	return dirs
+}
+
+func largest(sizes map[int32]ReplicaSize) int64 {
+	limit := int64(-1)
+	for _, s := range sizes {
+		limit = max(limit, s.Bytes)
+	}
+	return limit
+}
+
+// Largest returns the size in bytes of a partition's largest replica, or -1 if it is unknown.
+func (d *LogDirs) Largest(p clusterinfo.TopicPartition) int64 {
+	if d == nil {
+		return -1
+	}
+	return largest(d.Sizes[p])
+}
+
+// Replica returns the size and lag of a replica, or -1 for both if they are unknown.
+func (d *LogDirs) Replica(p clusterinfo.TopicPartition, broker int32) ReplicaSize {
+	if d != nil {
+		if s, ok := d.Sizes[p][broker]; ok {
+			return s
+		}
+	}
+	return ReplicaSize{-1, -1}
+}
+
+// TopicBytes returns the total size of a topic's replicas, or -1 if it is unknown.
+func (d *LogDirs) TopicBytes(topic string, partitions int) int64 {
+	if d == nil {
+		return -1
+	}
+	sum, known := int64(0), false
+	for p := range partitions {
+		for _, s := range d.Sizes[clusterinfo.TopicPartition{Topic: topic, Partition: int32(p)}] {
+			sum += s.Bytes
+			known = true
+		}
+	}
+	if !known {
+		return -1
+	}
+	return sum
+}
+
+// BrokerBytes returns the total size of the replicas on a broker, or -1 if it is unknown.
+func (d *LogDirs) BrokerBytes(id int32) int64 {
+	if d == nil {
+		return -1
+	}
+	b, ok := d.Brokers[id]
+	if !ok || b.Err != nil {
+		return -1
+	}
+	sum := int64(0)
+	for _, dir := range b.Dirs {
+		for _, l := range dir.Logs {
+			sum += l.Bytes
+		}
+	}
+	return sum
+}

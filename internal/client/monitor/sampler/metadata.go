@@ -1,0 +1,133 @@
+package sampler
+
+import (
+	"context"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+)
+
+// FetchMetadata requests the metadata of all topics from any broker.
+func (k *Cluster) FetchMetadata(ctx context.Context, prev *clusterinfo.Metadata) (*clusterinfo.Metadata, error) {
+	req := kmsg.NewPtrMetadataRequest()
+	req.AllowAutoTopicCreation = false
+	response, err := k.requestAny(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	resp := response.(*kmsg.MetadataResponse)
+	m := k.newMetadata(resp, prev)
+	m.Controller = k.activeController(ctx, resp)
+	return m, nil
+}
+
+func (k *Cluster) newMetadata(resp *kmsg.MetadataResponse, prev *clusterinfo.Metadata) *clusterinfo.Metadata {
+	m := &clusterinfo.Metadata{At: k.Now(), Controller: resp.ControllerID, Topics: make(map[string]*clusterinfo.Topic, len(resp.Topics))}
+	if resp.ClusterID != nil {
+		m.ClusterID = *resp.ClusterID
+	}
+	for _, t := range resp.Topics {
+		if t.Topic == nil || t.ErrorCode == kerr.UnknownTopicOrPartition.Code {
+			continue
+		}
+		addTopic(m, newTopic(t))
+	}
+	slices.Sort(m.Names)
+	slices.Sort(m.Degraded)
+	addBrokers(m, resp, prev, k.Probes.Newest.Load())
+	return m
+}
+
+func newTopic(t kmsg.MetadataResponseTopic) *clusterinfo.Topic {
+	topic := &clusterinfo.Topic{Name: *t.Topic, ID: t.TopicID, Internal: t.IsInternal, Problem: kerr.ErrorForCode(t.ErrorCode)}
+	slices.SortFunc(t.Partitions, func(a, b kmsg.MetadataResponseTopicPartition) int { return int(a.Partition - b.Partition) })
+	topic.Partitions = make([]clusterinfo.Partition, 0, len(t.Partitions))
+	for i, p := range t.Partitions {
+		if p.Partition != int32(i) {
+			break // after a gap, indexes would no longer match partition numbers
+		}
+		topic.Partitions = append(topic.Partitions, clusterinfo.Partition{
+			Leader: p.Leader, Epoch: p.LeaderEpoch, Replicas: p.Replicas, ISR: p.ISR, Offline: p.OfflineReplicas})
+		topic.ReplicationFactor = max(topic.ReplicationFactor, len(p.Replicas))
+		if len(p.ISR) < len(p.Replicas) {
+			topic.UnderReplicated++
+		}
+		if p.Leader < 0 {
+			topic.Offline++
+		}
+	}
+	return topic
+}
+
+func addTopic(m *clusterinfo.Metadata, t *clusterinfo.Topic) {
+	m.Topics[t.Name] = t
+	m.Names = append(m.Names, t.Name)
+	m.Partitions += len(t.Partitions)
+	if t.UnderReplicated+t.Offline > 0 {
+		m.Degraded = append(m.Degraded, t.Name)
+	}
+	if t.IsInternal() {
+		m.Internal++
+		m.InternalPartitions += len(t.Partitions)
+	}
+}
+
+// addBrokers adds the brokers in the response as online. Brokers that still host replicas or are still registered are
+// added as offline. If the registrations are unknown, the brokers that were seen before are added instead.
+func addBrokers(m *clusterinfo.Metadata, resp *kmsg.MetadataResponse, prev *clusterinfo.Metadata, probe *Probe) {
+	known := map[int32]clusterinfo.Broker{}
+	for _, t := range m.Topics {
+		for _, p := range t.Partitions {
+			for _, id := range p.Replicas {
+				known[id] = clusterinfo.Broker{ID: id}
+			}
+		}
+	}
+	var others []clusterinfo.Broker
+	switch {
+	case probe != nil && probe.Registered != nil && m.At.Sub(probe.At) <= maxProbeAge:
+		others = probe.Registered
+	case prev != nil && prev.ClusterID == m.ClusterID:
+		others = prev.Brokers
+	}
+	for _, b := range others {
+		b.Online = false
+		known[b.ID] = b
+	}
+	for _, b := range clusterinfo.LiveBrokers(resp) {
+		rack := ""
+		if b.Rack != nil {
+			rack = *b.Rack
+		}
+		known[b.NodeID] = clusterinfo.Broker{ID: b.NodeID, Host: b.Host, Port: b.Port, Rack: rack, Online: true}
+	}
+	for _, b := range known {
+		m.Brokers = append(m.Brokers, b)
+	}
+	slices.SortFunc(m.Brokers, func(a, b clusterinfo.Broker) int { return int(a.ID - b.ID) })
+}
+
+// FindTopic returns a topic and the metadata in which it was found.
+func (k *Cluster) FindTopic(ctx context.Context, name string) (*clusterinfo.Metadata, *clusterinfo.Topic, error) {
+	m, err := k.Metadata(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	t, err := m.Topic(name)
+	if err != nil {
+		// The topic may be newer than the cached metadata.
+		if m = k.RefreshMetadata(ctx); m != nil {
+			t, err = m.Topic(name)
+		}
+	}
+	return m, t, err
+}
+
+// RefreshMetadata requests the metadata again, and returns the newest snapshot, or nil if there is none.
+func (k *Cluster) RefreshMetadata(ctx context.Context) *clusterinfo.Metadata {
+	k.AwaitRefresh(ctx, k.Meta)
+	return k.Meta.Newest.Load()
+}

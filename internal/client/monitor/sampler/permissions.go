@@ -1,0 +1,118 @@
+package sampler
+
+import (
+	"context"
+	"math"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/model/auth"
+)
+
+// Operations is a bit field of authorized operations, as defined by KIP-430.
+type Operations int32
+
+// UnknownOperations is the protocol's value for "not reported".
+const UnknownOperations Operations = math.MinInt32
+
+// Allows reports whether an operation is known to be allowed.
+func (o Operations) Allows(op auth.Operation) bool { return o != UnknownOperations && o&(1<<op) != 0 }
+
+// Denies reports whether an operation is known to be denied.
+func (o Operations) Denies(op auth.Operation) bool { return o != UnknownOperations && o&(1<<op) == 0 }
+
+// AuthorizedOperations requests the current user's permissions on the cluster, a topic or a group.
+// The result is not cached, and is UnknownOperations if the request fails.
+func (k *Cluster) AuthorizedOperations(ctx context.Context, kind auth.ResourceType, name string) Operations {
+	switch kind {
+	case auth.Cluster:
+		req := kmsg.NewPtrDescribeClusterRequest()
+		req.IncludeClusterAuthorizedOperations = true
+		if resp, err := req.RequestWith(ctx, k.Client); err == nil && resp.ErrorCode == 0 {
+			return Operations(resp.ClusterAuthorizedOperations)
+		}
+	case auth.Topic:
+		if found, ok := k.TopicOperations(ctx, name)[name]; ok {
+			return found
+		}
+	case auth.Group:
+		return k.groupOperations(ctx, name)
+	}
+	return UnknownOperations
+}
+
+// TopicOperations returns the current user's permissions on those of the topics that it can describe.
+func (k *Cluster) TopicOperations(ctx context.Context, names ...string) map[string]Operations {
+	req := kmsg.NewPtrMetadataRequest()
+	req.IncludeTopicAuthorizedOperations = true
+	for _, name := range names {
+		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})
+	}
+	resp, err := req.RequestWith(ctx, k.Client)
+	if err != nil {
+		return nil
+	}
+	found := map[string]Operations{}
+	for _, t := range resp.Topics {
+		if t.Topic != nil && t.ErrorCode == 0 {
+			found[*t.Topic] = Operations(t.AuthorizedOperations)
+		}
+	}
+	return found
+}
+
+func (k *Cluster) groupOperations(ctx context.Context, name string) Operations {
+	g := k.Groups.Fresh(ctx, k.Now, k.Groups.Interval()).Get(name)
+	switch {
+	case g == nil:
+	case k.Denials.Recent(GroupDenial(name), k.Now()) != nil:
+		return 0
+	case g.Kind == "consumer":
+		req := kmsg.NewPtrConsumerGroupDescribeRequest()
+		req.Groups, req.IncludeAuthorizedOperations = []string{name}, true
+		if resp, err := req.RequestWith(ctx, k.Client); err == nil && len(resp.Groups) == 1 {
+			return describedOperations(resp.Groups[0].ErrorCode, resp.Groups[0].AuthorizedOperations)
+		}
+	case g.Kind == KindStreams:
+		req := kmsg.NewPtrStreamsGroupDescribeRequest()
+		req.Groups, req.IncludeAuthorizedOperations = []string{name}, true
+		if resp, err := req.RequestWith(ctx, k.Client.Broker(int(g.Coordinator))); err == nil && len(resp.Groups) == 1 {
+			return describedOperations(resp.Groups[0].ErrorCode, resp.Groups[0].AuthorizedOperations)
+		}
+	case g.Kind == KindShare:
+		req := kmsg.NewPtrShareGroupDescribeRequest()
+		req.GroupIDs, req.IncludeAuthorizedOperations = []string{name}, true
+		if resp, err := req.RequestWith(ctx, k.Client); err == nil && len(resp.Groups) == 1 {
+			return describedOperations(resp.Groups[0].ErrorCode, resp.Groups[0].AuthorizedOperations)
+		}
+	default:
+		req := kmsg.NewPtrDescribeGroupsRequest()
+		req.Groups, req.IncludeAuthorizedOperations = []string{name}, true
+		if resp, err := req.RequestWith(ctx, k.Client); err == nil && len(resp.Groups) == 1 {
+			return describedOperations(resp.Groups[0].ErrorCode, resp.Groups[0].AuthorizedOperations)
+		}
+	}
+	return UnknownOperations
+}
+
+func describedOperations(errorCode int16, authorized int32) Operations {
+	switch errorCode {
+	case 0:
+		return Operations(authorized)
+	case kerr.GroupAuthorizationFailed.Code:
+		return 0 // READ and DELETE would imply DESCRIBE
+	}
+	return UnknownOperations
+}
+
+// CheckTopic fails if the brokers report that the user lacks a permission on a topic. It lets a dry run
+// report the missing ACL, and keeps a producer from failing in InitProducerId with a misleading error
+// about the cluster.
+func (k *Cluster) CheckTopic(ctx context.Context, op auth.Operation, topic string) error {
+	if k.AuthorizedOperations(ctx, auth.Topic, topic).Denies(op) {
+		return failure.NeedOnTopic(op.String(), topic)
+	}
+	return nil
+}

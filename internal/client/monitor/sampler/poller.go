@@ -1,0 +1,205 @@
+package sampler
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+)
+
+// Poller repeats a request and caches the latest result. While no page is open, it polls at the slow rate and backs off
+// further if requests are expensive.
+type Poller[T any] struct {
+	fetch      func(ctx context.Context, prev *T) (*T, error)
+	onUpdate   func(prev, now *T) // optional
+	fast, slow time.Duration      // polling intervals; if slow is 0, it polls only on demand
+	timeout    time.Duration      // per request
+	// minInterval, if set, lengthens the intervals for large clusters. It also overrides a smaller maxAge in Fresh.
+	minInterval func() time.Duration
+	// manual is set if no goroutine runs the poller; see OpenManual. fetch may then be nil.
+	manual bool
+
+	Newest atomic.Pointer[T]
+	wake   chan struct{}
+
+	mu      sync.Mutex
+	waiting []chan struct{} // closed when the next poll to start has finished
+	err     error           // error of the latest request
+	at      time.Time       // time of the latest result
+	cost    time.Duration
+	polled  time.Time // when the latest request ended
+}
+
+// A poller waits costFactor times the duration of its last request before sending the next. While a page is open, that
+// backoff is capped at maxWatchedInterval, because requests are slowest during a broker failure, when updates matter
+// most.
+const (
+	costFactor         = 20
+	maxWatchedInterval = 4 * time.Second
+)
+
+func newPoller[T any](fast, slow time.Duration, fetch func(context.Context, *T) (*T, error)) *Poller[T] {
+	return &Poller[T]{fetch: fetch, fast: fast, slow: slow, timeout: 10 * time.Second, wake: make(chan struct{}, 1)}
+}
+
+// startDelay delays the first poll, so that a broker that has just started serves its clients first.
+const startDelay = 200 * time.Millisecond
+
+// run polls until ctx is canceled.
+func (p *Poller[T]) run(ctx context.Context, now func() time.Time, watched func() bool) {
+	timer := time.NewTimer(startDelay)
+	defer timer.Stop()
+	if p.slow == 0 {
+		timer.Stop()
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-timer.C:
+		case <-p.wake:
+		}
+		begun := now()
+		p.poll(ctx, now)
+		if p.slow == 0 {
+			continue
+		}
+		pause, limit := max(p.slow, min(idleFactor*p.floor(), time.Minute)), time.Minute
+		if watched() {
+			pause, limit = max(p.fast, p.floor()), maxWatchedInterval
+		}
+		cost := now().Sub(begun)
+		timer.Reset(max(pause, min(cost*costFactor, limit)))
+	}
+}
+
+// idleFactor multiplies minInterval while no page is open.
+const idleFactor = 12
+
+func (p *Poller[T]) floor() time.Duration {
+	if p.minInterval == nil {
+		return 0
+	}
+	return p.minInterval()
+}
+
+func (p *Poller[T]) poll(ctx context.Context, now func() time.Time) {
+	p.mu.Lock()
+	waiting := p.waiting
+	p.waiting = nil
+	p.mu.Unlock()
+	begun := now()
+	requestCtx, cancel := context.WithTimeout(ctx, p.timeout)
+	prev := p.Newest.Load()
+	response, err := p.fetch(requestCtx, prev)
+	cancel()
+	if err == nil {
+		p.Newest.Store(response)
+		if p.onUpdate != nil {
+			p.onUpdate(prev, response)
+		}
+	} else if errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		p.Newest.Store(nil) // the permission has been revoked
+	}
+	p.mu.Lock()
+	p.err, p.polled = err, now()
+	p.cost = now().Sub(begun)
+	if err == nil {
+		p.at = now()
+	}
+	p.mu.Unlock()
+	for _, w := range waiting {
+		close(w)
+	}
+}
+
+// PollNow triggers a poll without waiting for the result.
+func (p *Poller[T]) PollNow() {
+	sched.Notify(p.wake)
+}
+
+// refresh triggers a poll that starts after the call, and waits until it finishes or ctx is canceled.
+func (p *Poller[T]) refresh(ctx context.Context) {
+	if p.manual {
+		if p.fetch != nil {
+			p.poll(ctx, time.Now)
+		}
+		return
+	}
+	w := make(chan struct{})
+	p.mu.Lock()
+	p.waiting = append(p.waiting, w)
+	p.mu.Unlock()
+	p.PollNow()
+	select {
+	case <-w:
+	case <-ctx.Done():
+	}
+}
+
+// cheapRequest is the request duration up to which a page waits for a refresh.
+const cheapRequest = 50 * time.Millisecond
+
+// maxErrorAge is how long the failure of an on-demand request stands for the state of the cluster.
+const maxErrorAge = 10 * time.Second
+
+// Fresh returns a result that is at most maxAge old if requests are fast, and the latest result otherwise. It returns
+// nil if no request has succeeded yet.
+func (p *Poller[T]) Fresh(ctx context.Context, now func() time.Time, maxAge time.Duration) *T {
+	if p.manual {
+		return p.Newest.Load()
+	}
+	maxAge = max(maxAge, p.floor())
+	p.mu.Lock()
+	age, cost, failing := now().Sub(p.at), p.cost, p.err != nil
+	outdated := failing && p.slow == 0 && now().Sub(p.polled) > maxErrorAge
+	p.mu.Unlock()
+	have := p.Newest.Load()
+	if outdated {
+		have, failing = nil, false // wait as for the first request
+	}
+	if have != nil && (age <= maxAge || cost > cheapRequest || failing) {
+		p.pollIfOld(age, maxAge)
+		return have
+	}
+	if have == nil && failing {
+		p.pollIfOld(age, maxAge)
+		return nil
+	}
+	timeout := 5 * cheapRequest
+	if have == nil {
+		timeout = 5 * time.Second
+	}
+	waiting, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	p.refresh(waiting)
+	return p.Newest.Load()
+}
+
+// Interval returns how long a result remains current. It is longer for expensive requests.
+func (p *Poller[T]) Interval() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return max(p.fast, p.floor(), min(p.cost*costFactor, maxWatchedInterval))
+}
+
+func (p *Poller[T]) pollIfOld(age, maxAge time.Duration) {
+	if age > maxAge {
+		p.PollNow()
+	}
+}
+
+// Problem returns the error of the latest request, or nil.
+func (p *Poller[T]) Problem() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.err
+}
+
+// LiveAge is the target maximum age of the data on a page.
+const LiveAge = time.Second

@@ -1,0 +1,308 @@
+package sampler
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
+)
+
+// slowProbeInterval is how often the log directories and the certificate of a broker are checked.
+const slowProbeInterval = 3 * time.Second
+
+// ping checks whether the broker responds.
+func (e *endpoint) ping(ctx context.Context, k *Cluster, retry bool) {
+	started := k.Now()
+	e.noController, e.quorum = false, kmsg.DescribeQuorumResponseTopicPartition{}
+	if e.err = attempt(ctx, retry, func(ctx context.Context) error { return e.describeCluster(ctx, k) }); e.err == nil {
+		e.failingSince = time.Time{}
+		return
+	}
+	if e.failingSince.IsZero() {
+		e.failingSince = started
+	}
+	e.reserve = nil
+	e.dirs = nil
+	e.dirsAt = time.Time{}
+	e.tlsAt = time.Time{}
+	e.store, e.storeAt = nil, time.Time{}
+	e.notAfter = expiredAt(e.err)
+}
+
+// probe updates e, which holds the previous result, by contacting the broker.
+func (e *endpoint) probe(ctx context.Context, k *Cluster) {
+	started, hadController := k.Now(), !e.noController
+	e.ping(ctx, k, e.responds())
+	if !e.responds() {
+		return
+	}
+	if !e.plaintext && started.Sub(e.tlsAt) >= slowProbeInterval {
+		_ = attempt(ctx, false, func(ctx context.Context) error { return e.readCertificate(ctx, k) }) // repeated by the next probe
+	}
+	if e.describeDenied {
+		return
+	}
+	if e.id != unknownBroker && started.Sub(e.dirsAt) >= slowProbeInterval {
+		_ = attempt(ctx, false, func(ctx context.Context) error { // the last sample expires
+			if err := callIfSupported(ctx, e.broker, adminapi.ReplicaStatusOperation, &e.replicas); err != nil {
+				return err
+			}
+			return e.describeLogDirs(ctx, k)
+		})
+	}
+	age := started.Sub(e.storeAt)
+	if e.id != unknownBroker && (age >= time.Minute || e.store != nil && (age >= slowProbeInterval || e.testingStore)) {
+		_ = attempt(ctx, false, func(ctx context.Context) error { return e.readStorageStatus(ctx, k) }) // the last sample expires
+	}
+	e.checkController(ctx, k, hadController)
+}
+
+// checkController determines whether the broker can reach an active controller.
+func (e *endpoint) checkController(ctx context.Context, k *Cluster, retry bool) {
+	switch err := attempt(ctx, retry, func(ctx context.Context) error { return e.describeQuorum(ctx, k) }); {
+	case err == nil:
+	case isUnsupported(err):
+		e.noController = e.controller < 0 // with ZooKeeper, the metadata names the controller
+	case failure.Denied(err):
+		e.describeDenied, e.deniedUntil = true, k.Now().Add(DeniedPause)
+	default:
+		e.ping(ctx, k, false) // the broker itself may have failed in the meantime
+		e.noController = e.responds()
+	}
+}
+
+// describeQuorum sends a request that the broker has to forward to the active controller.
+func (e *endpoint) describeQuorum(ctx context.Context, k *Cluster) error {
+	sent := k.Now()
+	_, q, err := describeQuorum(ctx, e.broker.Request)
+	if err == nil {
+		e.quorum, e.quorumAt, e.controller = q, sent, q.LeaderID
+	}
+	return err
+}
+
+// describeCluster checks that the broker responds, and reads its list of brokers and the user's
+// permissions, so that the probe sends no requests that would be denied and logged.
+func (e *endpoint) describeCluster(ctx context.Context, k *Cluster) error {
+	req := kmsg.NewPtrDescribeClusterRequest()
+	// Without DESCRIBE, even the request for the permissions is logged as denied.
+	req.IncludeFencedBrokers, req.IncludeClusterAuthorizedOperations = true, !k.Now().Before(e.deniedUntil)
+	resp, err := req.RequestWith(ctx, e.broker)
+	if err != nil && failure.Unsupported(err) {
+		resp, err = describeClusterByMetadata(ctx, e.broker, req.IncludeClusterAuthorizedOperations)
+	}
+	if err != nil {
+		return err
+	}
+	if err := kerr.ErrorForCode(resp.ErrorCode); err != nil {
+		return err
+	}
+	if m := k.Meta.Newest.Load(); m != nil && m.ClusterID != "" && resp.ClusterID != m.ClusterID {
+		return fmt.Errorf("it belongs to cluster %s", resp.ClusterID)
+	}
+	e.controller, e.live, e.registered = resp.ControllerID, nil, nil
+	for _, n := range resp.Brokers {
+		broker := clusterinfo.Broker{ID: n.NodeID, Host: n.Host, Port: n.Port, Online: !n.IsFenced}
+		if n.Rack != nil {
+			broker.Rack = *n.Rack
+		}
+		if broker.Online {
+			e.live = append(e.live, broker)
+		}
+		if resp.Version >= 2 {
+			e.registered = append(e.registered, broker)
+		}
+	}
+	if req.IncludeClusterAuthorizedOperations {
+		operations := resp.ClusterAuthorizedOperations
+		reported := operations >= 0
+		e.describeDenied, e.configsDenied = reported && operations&(1<<auth.Describe) == 0, reported && operations&(1<<auth.DescribeConfigs) == 0
+		if e.describeDenied {
+			e.deniedUntil = k.Now().Add(DeniedPause)
+		}
+	}
+	return nil
+}
+
+// describeClusterByMetadata replaces DescribeCluster for brokers before Kafka 2.8.
+func describeClusterByMetadata(ctx context.Context, b *kgo.Broker, operations bool) (*kmsg.DescribeClusterResponse, error) {
+	req := kmsg.NewPtrMetadataRequest()
+	req.Topics, req.IncludeClusterAuthorizedOperations = []kmsg.MetadataRequestTopic{}, operations
+	m, err := req.RequestWith(ctx, b)
+	if err != nil {
+		return nil, err
+	}
+	resp := &kmsg.DescribeClusterResponse{ControllerID: m.ControllerID, ClusterAuthorizedOperations: m.AuthorizedOperations}
+	if m.ClusterID != nil {
+		resp.ClusterID = *m.ClusterID
+	}
+	for _, n := range m.Brokers {
+		resp.Brokers = append(resp.Brokers, kmsg.DescribeClusterResponseBroker{NodeID: n.NodeID, Host: n.Host, Port: n.Port, Rack: n.Rack})
+	}
+	return resp, nil
+}
+
+// describeLogDirs reads the state of the log directories without the sizes of their logs.
+func (e *endpoint) describeLogDirs(ctx context.Context, k *Cluster) error {
+	if e.reserve == nil && !e.configsDenied {
+		if err := e.readReserve(ctx); err != nil {
+			return err
+		}
+	}
+	req := kmsg.NewPtrDescribeLogDirsRequest()
+	req.Topics = []kmsg.DescribeLogDirsRequestTopic{}
+	resp, err := req.RequestWith(ctx, e.broker)
+	if err != nil {
+		return err
+	}
+	if err := kerr.ErrorForCode(resp.ErrorCode); err != nil {
+		return err
+	}
+	e.dirs, e.dirsAt = nil, k.Now()
+	for _, d := range resp.Dirs {
+		dir := health.LogDir{Broker: e.id, Path: wording.Clip(d.Dir, 500), Offline: d.ErrorCode != 0, Total: d.TotalBytes, Usable: d.UsableBytes}
+		dir.Reserve = diskspace.DefaultReserve(d.TotalBytes)
+		if e.reserve != nil && *e.reserve >= 0 {
+			dir.Reserve = *e.reserve
+		}
+		e.dirs = append(e.dirs, dir)
+	}
+	return nil
+}
+
+// readStorageStatus reads the state of tiered storage, backups and restores, which Apache Kafka does not report.
+func (e *endpoint) readStorageStatus(ctx context.Context, k *Cluster) error {
+	status, err := adminapi.Call[adminapi.StorageStatus](ctx, e.broker, adminapi.StorageStatusOperation, nil)
+	if adminapi.IsUnsupported(err) {
+		e.store, e.storeAt = nil, k.Now()
+		return nil
+	} else if err != nil {
+		return err
+	}
+	backups, restore := &adminapi.BackupStatus{}, &adminapi.RestoreStatus{}
+	err = callIfSupported(ctx, e.broker, adminapi.RestoreStatusOperation, restore) // a restored cluster need not have a store
+	if err == nil && status.ReportsBackups(e.id) {
+		err = callIfSupported(ctx, e.broker, adminapi.BackupStatusOperation, backups)
+	}
+	if err != nil {
+		return err
+	}
+	e.store, e.storeAt = nil, k.Now()
+	e.testingStore = status.Testing
+	o := status.Observe(e.id, e.storeAt)
+	o.Backups, o.Restore = backups.Observe(restore, e.storeAt), restore.Observe()
+	if status.InUse() || o.Backups != nil || o.Restore != (health.Restore{}) {
+		e.store = &o
+	}
+	return nil
+}
+
+// callIfSupported runs an operation of the Admin API. It leaves result unchanged if the broker runs an earlier release.
+func callIfSupported[T any](ctx context.Context, b *kgo.Broker, operation string, result *T) error {
+	v, err := adminapi.Call[T](ctx, b, operation, nil)
+	if err == nil {
+		*result = *v
+	} else if !adminapi.IsUnsupported(err) {
+		return err
+	}
+	return nil
+}
+
+// readReserve reads log.dir.reserve.bytes. Apache Kafka does not have it, and gets the default.
+func (e *endpoint) readReserve(ctx context.Context) error {
+	const key = "log.dir.reserve.bytes"
+	req := kmsg.NewPtrDescribeConfigsRequest()
+	req.Resources = []kmsg.DescribeConfigsRequestResource{
+		{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(e.id)), ConfigNames: []string{key}},
+	}
+	resp, err := req.RequestWith(ctx, e.broker)
+	if err != nil {
+		return err
+	}
+	reserve := int64(-1)
+	for _, r := range resp.Resources {
+		for _, c := range r.Configs {
+			if c.Name == key && c.Value != nil {
+				reserve, _ = strconv.ParseInt(*c.Value, 10, 64) // validated by the broker
+			}
+		}
+	}
+	e.reserve = &reserve
+	return nil
+}
+
+// readCertificate opens a new connection, because established ones outlive both the expiry and the
+// replacement of a certificate.
+func (e *endpoint) readCertificate(ctx context.Context, k *Cluster) error {
+	dial, ok := k.Client.OptValue(kgo.Dialer).(dialFunc)
+	if !ok {
+		panic("BUG: the Kafka client has no dialer")
+	}
+	conn, err := dial(ctx, "tcp", e.address)
+	if err != nil {
+		if at := expiredAt(err); !at.IsZero() {
+			e.notAfter, e.tlsAt = at, k.Now()
+		}
+		return err
+	}
+	defer conn.Close()
+	secure, ok := conn.(*tls.Conn)
+	if e.plaintext = !ok; e.plaintext {
+		return nil
+	}
+	e.notAfter, e.tlsAt = time.Time{}, k.Now()
+	for _, c := range secure.ConnectionState().PeerCertificates {
+		if e.notAfter.IsZero() || c.NotAfter.Before(e.notAfter) {
+			e.notAfter = c.NotAfter
+		}
+	}
+	return nil
+}
+
+// expiredAt returns the expiry of the certificate that caused err, or the zero time.
+func expiredAt(err error) time.Time {
+	var invalid x509.CertificateInvalidError
+	// x509.Expired also covers certificates that are not valid yet.
+	if errors.As(err, &invalid) && invalid.Reason == x509.Expired && time.Now().After(invalid.Cert.NotAfter) {
+		return invalid.Cert.NotAfter
+	}
+	return time.Time{}
+}
+
+// classify converts the error of a probe.
+func classify(address string, err error) *health.Failure {
+	f := &health.Failure{Address: wording.Clip(address, 300)}
+	var lookup *net.DNSError
+	switch {
+	case errors.Is(err, syscall.ECONNREFUSED):
+		f.Kind = health.FailedRefused
+	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+		f.Kind = health.FailedReset
+	case errors.As(err, &lookup):
+		f.Kind = health.FailedLookup
+	case !expiredAt(err).IsZero():
+		f.Kind = health.FailedCertificate
+	case isTimeout(err):
+		f.Kind = health.FailedTimeout
+	default:
+		f.Detail = wording.Clip(err.Error(), 200)
+	}
+	return f
+}

@@ -1,0 +1,35 @@
+package sampler
+
+import (
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/model/health"
+)
+
+// Right after an election, no voter has responded to the leader yet.
+func TestVoterIsNotReportedByTheFirstProbeOfAnEpoch(t *testing.T) {
+	now := time.Now()
+	p := &Probe{At: now, source: &endpoint{controller: 1, quorum: kmsg.DescribeQuorumResponseTopicPartition{
+		LeaderID: 1, LeaderEpoch: 7, CurrentVoters: []kmsg.DescribeQuorumResponseTopicPartitionReplicaState{
+			{ReplicaID: 1, LastCaughtUpTimestamp: now.UnixMilli()}, {ReplicaID: 2, LastCaughtUpTimestamp: -1},
+		},
+	}}}
+	for _, p.newEpoch = range []bool{true, false} {
+		reported := health.Evaluate(health.Observations{Now: now, Quorum: p.quorum()}).Find(health.ControllerDown) != nil
+		if conclusive := p.conclusive(nil); reported == p.newEpoch || conclusive == p.newEpoch {
+			t.Errorf("first probe: %t, reported: %t, conclusive: %t", p.newEpoch, reported, conclusive)
+		}
+	}
+}
+
+// The first probe can finish between reading its result and reading its time.
+func TestProbeTimeWithoutResultIsNotASample(t *testing.T) {
+	k := &Cluster{Now: time.Now}
+	k.Probes = &Poller[Probe]{at: time.Now()}
+	if k.hasRecentSamples() {
+		t.Error("a missing probe counts as a recent sample")
+	}
+}

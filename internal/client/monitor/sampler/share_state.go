@@ -1,0 +1,207 @@
+package sampler
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// deliveryAvailable is the delivery state of available records in __share_group_state (KIP-932).
+const deliveryAvailable = 0
+
+// Returned counts the released records of a group's share partitions that await redelivery, according to the share coordinators. It
+// requires CLUSTER_ACTION on the cluster.
+func (k *Cluster) Returned(
+	ctx context.Context, group string, partitions []clusterinfo.TopicPartition,
+) (map[clusterinfo.TopicPartition]int64, error) {
+	m, err := k.Metadata(ctx)
+	if err != nil {
+		return nil, err
+	}
+	find := kmsg.NewPtrFindCoordinatorRequest()
+	const shareCoordinator = 2
+	find.CoordinatorType = shareCoordinator
+	named := map[string]clusterinfo.TopicPartition{}
+	for _, p := range partitions {
+		if t := m.Topics[p.Topic]; t != nil {
+			key := group + ":" + wire.UUID(t.ID).String() + ":" + strconv.Itoa(int(p.Partition))
+			named[key] = p
+			find.CoordinatorKeys = append(find.CoordinatorKeys, key)
+		}
+	}
+	if len(named) == 0 {
+		return nil, nil
+	}
+	found, err := find.RequestWith(ctx, k.Client)
+	if err != nil {
+		return nil, err
+	}
+	byNode := map[int32][]clusterinfo.TopicPartition{}
+	for _, c := range found.Coordinators {
+		if err := kerr.ErrorForCode(c.ErrorCode); err != nil {
+			return nil, err
+		}
+		byNode[c.NodeID] = append(byNode[c.NodeID], named[c.Key])
+	}
+	all := map[clusterinfo.TopicPartition]int64{}
+	for node, list := range byNode {
+		if err := k.readShareState(ctx, m, node, group, list, all); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// readShareState reads the state from one coordinator. It first requests the stored leader epochs, because reading with a
+// newer epoch would update the coordinator's state.
+func (k *Cluster) readShareState(
+	ctx context.Context, m *clusterinfo.Metadata, node int32, group string, partitions []clusterinfo.TopicPartition,
+	all map[clusterinfo.TopicPartition]int64,
+) error {
+	broker := k.Client.Broker(int(node))
+	summary := kmsg.NewPtrReadShareGroupStateSummaryRequest()
+	summary.GroupID = group
+	names := map[[16]byte]string{}
+	for _, p := range partitions {
+		t := kmsg.NewReadShareGroupStateSummaryRequestTopic()
+		t.TopicID = m.Topics[p.Topic].ID
+		names[t.TopicID] = p.Topic
+		part := kmsg.NewReadShareGroupStateSummaryRequestTopicPartition()
+		part.Partition, part.LeaderEpoch = p.Partition, m.Topics[p.Topic].Partitions[p.Partition].Epoch
+		t.Partitions = append(t.Partitions, part)
+		summary.Topics = append(summary.Topics, t)
+	}
+	known, err := summary.RequestWith(ctx, broker)
+	if err != nil {
+		return err
+	}
+	read := kmsg.NewPtrReadShareGroupStateRequest()
+	read.GroupID = group
+	for _, t := range known.Topics {
+		query := kmsg.NewReadShareGroupStateRequestTopic()
+		query.TopicID = t.TopicID
+		for _, p := range t.Partitions {
+			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
+				return err
+			}
+			part := kmsg.NewReadShareGroupStateRequestTopicPartition()
+			part.Partition, part.LeaderEpoch = p.Partition, p.LeaderEpoch
+			query.Partitions = append(query.Partitions, part)
+		}
+		read.Topics = append(read.Topics, query)
+	}
+	states, err := read.RequestWith(ctx, broker)
+	if err != nil {
+		return err
+	}
+	for _, t := range states.Topics {
+		for _, p := range t.Partitions {
+			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
+				return err
+			}
+			all[clusterinfo.TopicPartition{Topic: names[t.TopicID], Partition: p.Partition}] = countReturned(p.StateBatches)
+		}
+	}
+	return nil
+}
+
+func countReturned(batches []kmsg.ReadShareGroupStateResponseTopicPartitionStateBatch) (n int64) {
+	for _, b := range batches {
+		if b.DeliveryState == deliveryAvailable && b.DeliveryCount > 0 {
+			n += b.LastOffset - b.FirstOffset + 1
+		}
+	}
+	return n
+}
+
+// Dropping reports whether a share group has the finding queue_records_dropped in a topic, or in any topic if topic is empty.
+func (s *Group) Dropping(topic string) bool {
+	for p, c := range s.Commits {
+		if c.Queue != nil && c.Queue.Dropping && (topic == "" || p.Topic == topic) {
+			return true
+		}
+	}
+	return false
+}
+
+// addQueues asks the partition leaders for the status of the share partitions whose offsets have just been fetched.
+func (k *Cluster) addQueues(ctx context.Context, g *Groups, names []string) {
+	m := k.Meta.Newest.Load()
+	if m == nil {
+		return
+	}
+	byLeader := map[int32][]adminapi.Queue{}
+	for _, name := range names {
+		if g.Groups[name].err != nil {
+			continue // its commits belong to an earlier snapshot
+		}
+		for p, c := range g.Groups[name].Commits {
+			t := m.Topics[p.Topic]
+			if t == nil || int(p.Partition) >= len(t.Partitions) || t.Partitions[p.Partition].Leader < 0 {
+				continue
+			}
+			leader := t.Partitions[p.Partition].Leader
+			q := adminapi.Queue{Group: name, Topic: p.Topic, Partition: p.Partition, Start: c.Offset, Lag: c.ShareLag}
+			byLeader[leader] = append(byLeader[leader], q)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*probeTimeout)
+	defer cancel()
+	var mu sync.Mutex
+	var requests sync.WaitGroup
+	for leader, all := range byLeader {
+		requests.Go(func() {
+			for queues := range slices.Chunk(all, adminapi.MaxQueues) {
+				query := adminapi.QueueQuery{Queues: queues}
+				got, err := adminapi.Call[adminapi.QueueStatuses](ctx, k.Client.Broker(int(leader)), adminapi.QueueStatusOperation, query)
+				if err != nil || len(got.Statuses) != len(queues) {
+					return
+				}
+				mu.Lock()
+				for i, q := range queues {
+					commits, p := g.Groups[q.Group].Commits, clusterinfo.TopicPartition{Topic: q.Topic, Partition: q.Partition}
+					c := commits[p]
+					c.Queue = got.Statuses[i]
+					commits[p] = c
+				}
+				mu.Unlock()
+			}
+		})
+	}
+	requests.Wait()
+}
+
+// completed returns Offset plus the number of later records that the group has completed. They matter with a backoff, because the start
+// offset then stays at a waiting record while the members continue.
+func (c Commit) completed() int64 {
+	if q := c.Queue; c.paced() {
+		return max(c.Offset, q.DueEnd-q.Ready-q.InFlight-q.Retrying)
+	}
+	return c.Offset
+}
+
+// paced is also false while the leader does not report, so completed is comparable only between commits that agree on it.
+func (c Commit) paced() bool { return c.Queue != nil && c.Queue.Paced }
+
+// progress returns the committed offset and the end offset of a backlog. Records that wait for a backoff or a delay are left
+// out of their difference, because the members cannot have them.
+func (c Commit) progress(logEnd int64) (done, end int64) {
+	q := c.Queue
+	switch {
+	case !c.paced() && c.ShareLag != nil && *c.ShareLag == 0:
+		return logEnd, logEnd
+	case !c.paced():
+		return c.Offset, logEnd
+	case q.WindowFull: // which is a finding of its own
+		return q.DueEnd, q.DueEnd
+	}
+	return q.DueEnd - q.Ready - q.InFlight, q.DueEnd
+}

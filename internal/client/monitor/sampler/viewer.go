@@ -1,0 +1,187 @@
+package sampler
+
+import (
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/model/auth"
+)
+
+// Viewer returns the current permissions of this cluster's principal, for filtering reads of k.Store. A permission that
+// cannot be determined is treated as denied.
+func (k *Cluster) Viewer(ctx context.Context) *history.Viewer {
+	if k.Unrestricted {
+		all := func(string) bool { return true }
+		return &history.Viewer{Topic: all, Group: all, Everything: true, Describe: true, DescribeConfigs: true, Alter: true}
+	}
+	var v *history.Viewer
+	if k.Allows != nil {
+		cluster := func(op auth.Operation) bool { return k.Allows(op, auth.Cluster, auth.ClusterName) }
+		v = &history.Viewer{
+			Topic:    func(name string) bool { return k.Allows(auth.Describe, auth.Topic, name) },
+			Group:    func(name string) bool { return k.Allows(auth.Describe, auth.Group, name) },
+			Describe: cluster(auth.Describe), DescribeConfigs: cluster(auth.DescribeConfigs), Alter: cluster(auth.Alter),
+		}
+	} else {
+		v = k.remoteViewer(ctx)
+	}
+	v.Everything = (v.Describe || k.Collector == nil) && k.seesAllNames(v)
+	return v
+}
+
+// seesAllNames reports whether a viewer may describe every topic and group that the collector has seen.
+func (k *Cluster) seesAllNames(v *history.Viewer) bool {
+	topics, groups := k.Store.Names()
+	all := func(names []string, sees func(string) bool) bool {
+		return !slices.ContainsFunc(names, func(name string) bool { return !sees(name) })
+	}
+	if !all(topics, v.Topic) || !all(groups, v.Group) {
+		return false
+	}
+	if k.Collector == nil {
+		return true
+	}
+	m, g := k.Collector.Meta.Newest.Load(), k.Collector.Groups.Newest.Load()
+	return m != nil && g != nil && all(m.Names, v.Topic) && all(g.Names, v.Group)
+}
+
+// grants is an immutable snapshot of the permissions that cannot be inferred from the topic and group lists: those on
+// the cluster, and those on deleted topics and on deleted or unavailable groups.
+type grants struct {
+	at             time.Time
+	clusterOps     int32 // a bit for each auth.Operation
+	topics, groups map[string]grant
+}
+
+// grant is the result of checking DESCRIBE on a resource.
+type grant struct {
+	allowed  bool
+	deniedAt time.Time // zero if it was allowed or the check failed
+}
+
+// maxGrantAge is the age at which grants expire while the cluster is reachable. During an outage, the last known grants
+// apply.
+const maxGrantAge = 10 * time.Second
+
+// remoteViewer derives the permissions from the brokers' responses to this principal.
+func (k *Cluster) remoteViewer(ctx context.Context) *history.Viewer {
+	m, g := k.Meta.Fresh(ctx, k.Now, LiveAge), k.Groups.Fresh(ctx, k.Now, LiveAge)
+	p := k.grants.Fresh(ctx, k.Now, k.grants.Interval())
+	if k.Meta.Problem() == nil {
+		expired := func() bool { return p == nil || k.Now().Sub(p.at) > maxGrantAge }
+		if topics, groups := k.unconfirmedNames(); expired() || !hasKeys(p.topics, topics) || !hasKeys(p.groups, groups) {
+			k.AwaitRefresh(ctx, k.grants)
+			p = k.grants.Newest.Load()
+		}
+		if expired() {
+			p = nil
+		}
+	}
+	if p == nil {
+		p = &grants{}
+	}
+	cluster := func(op auth.Operation) bool { return p.clusterOps&(1<<op) != 0 }
+	return &history.Viewer{
+		Topic:    func(name string) bool { return m != nil && m.Topics[name] != nil || p.topics[name].allowed },
+		Group:    func(name string) bool { s := g.Get(name); return s != nil && !s.At.IsZero() || p.groups[name].allowed },
+		Describe: cluster(auth.Describe), DescribeConfigs: cluster(auth.DescribeConfigs), Alter: cluster(auth.Alter),
+	}
+}
+
+func hasKeys(m map[string]grant, keys []string) bool {
+	return !slices.ContainsFunc(keys, func(key string) bool { _, ok := m[key]; return !ok })
+}
+
+// unconfirmedNames returns the topics and groups in the history that no longer exist or whose coordinator is
+// unavailable. Others are never checked by name, because brokers would log each denial.
+func (k *Cluster) unconfirmedNames() (topics, groups []string) {
+	m, g := k.Collecting().Meta.Newest.Load(), k.Collecting().Groups.Newest.Load()
+	topics, groups = k.Store.Names()
+	return slices.DeleteFunc(topics, func(name string) bool { return m == nil || m.Topics[name] != nil }),
+		slices.DeleteFunc(groups, func(name string) bool {
+			if g == nil {
+				return k.Collecting().Groups.Problem() == nil
+			}
+			return g.Get(name) != nil && !g.Get(name).unavailable()
+		})
+}
+
+// fetchGrants checks permissions with Metadata and FindCoordinator requests, which brokers authorize before checking
+// that the resource exists.
+func (k *Cluster) fetchGrants(ctx context.Context, prev *grants) (*grants, error) {
+	if prev == nil {
+		prev = &grants{}
+	}
+	p := &grants{at: k.Now(), topics: map[string]grant{}, groups: map[string]grant{}}
+	req := newBrokerListRequest()
+	find := kmsg.NewPtrFindCoordinatorRequest()
+	due := func(name string, before, now map[string]grant) bool {
+		if denied := before[name].deniedAt; p.at.Sub(denied) < DeniedPause {
+			now[name] = before[name]
+			return false
+		}
+		now[name] = grant{}
+		return true
+	}
+	result := func(denied bool) grant {
+		if denied {
+			return grant{deniedAt: p.at}
+		}
+		return grant{allowed: true}
+	}
+	topics, groups := k.unconfirmedNames()
+	for _, name := range topics {
+		if due(name, prev.topics, p.topics) {
+			req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})
+		}
+	}
+	find.CoordinatorKeys = slices.DeleteFunc(groups, func(name string) bool { return !due(name, prev.groups, p.groups) })
+	resp, err := k.requestAny(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range resp.(*kmsg.MetadataResponse).Topics {
+		if t.Topic != nil {
+			p.topics[*t.Topic] = result(t.ErrorCode == kerr.TopicAuthorizationFailed.Code)
+		}
+	}
+	if len(find.CoordinatorKeys) > 0 {
+		// The client returns an error if any coordinator is unavailable, but the response is still valid.
+		for _, shard := range k.Client.RequestSharded(ctx, find) {
+			found, ok := shard.Resp.(*kmsg.FindCoordinatorResponse)
+			if !ok || found == nil {
+				continue
+			}
+			for _, c := range found.Coordinators {
+				switch c.ErrorCode {
+				case 0, kerr.CoordinatorNotAvailable.Code, kerr.GroupAuthorizationFailed.Code:
+					p.groups[c.Key] = result(c.ErrorCode == kerr.GroupAuthorizationFailed.Code)
+				}
+			}
+		}
+	}
+	p.clusterOps = k.clusterOperations(ctx)
+	return p, nil
+}
+
+// clusterOperations returns the principal's authorized operations on the cluster (KIP-700). If the brokers do not report
+// them, a principal may still see what it collected itself.
+func (k *Cluster) clusterOperations(ctx context.Context) int32 {
+	req := kmsg.NewPtrDescribeClusterRequest()
+	req.IncludeClusterAuthorizedOperations = true
+	if resp, err := k.requestAny(ctx, req); err == nil {
+		if r := resp.(*kmsg.DescribeClusterResponse); r.ErrorCode == 0 && r.ClusterAuthorizedOperations != math.MinInt32 {
+			return r.ClusterAuthorizedOperations
+		}
+	}
+	if k.Collector == nil {
+		return math.MaxInt32
+	}
+	return 0
+}

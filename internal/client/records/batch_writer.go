@@ -1,0 +1,115 @@
+package records
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+)
+
+// maxRoundBytes keeps a batch below the default of max.message.bytes.
+const maxRoundBytes = 900 << 10
+
+// batchWriter produces any number of records in order, and reports the outcome of each. It sends them in rounds, with one batch
+// per partition, and makes the rounds smaller if a topic rejects their size. It therefore needs no permission to read
+// max.message.bytes. A broker rejects a whole batch for one invalid record, so the rounds also shrink until that record is alone.
+type batchWriter struct {
+	client  *kgo.Client
+	timeout time.Duration // for a round
+	limit   int           // bytes in a round with more than one record
+	count   int           // records in a round
+	known   map[string]bool
+	// stopsAtFailure makes the first rejected record the end of all writes.
+	stopsAtFailure bool
+	broken         error // why nothing more is sent
+}
+
+func newBatchWriter(k *Cluster, options ProducerOptions, timeout time.Duration) (*batchWriter, error) {
+	// Retries end shortly before the timeout, so that the error is the broker's.
+	const backoff = 250 * time.Millisecond
+	client, err := NewProducerClient(k.ClientOptions, options, kgo.ManualFlushing(), kgo.MaxBufferedRecords(maxRoundBytes),
+		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }), kgo.RecordRetries(1+int(timeout/backoff)*3/4))
+	return &batchWriter{client: client, timeout: timeout, limit: maxRoundBytes, count: maxRoundBytes, known: map[string]bool{}}, err
+}
+
+func (w *batchWriter) close() { w.client.Close() }
+
+// write returns the errors of the records that were not acknowledged, and the first of those errors.
+func (w *batchWriter) write(ctx context.Context, records []*kgo.Record) (failed map[*kgo.Record]error, first error) {
+	failed = map[*kgo.Record]error{}
+	for len(records) > 0 && w.broken == nil {
+		round, size := w.nextRound(records)
+		var again []*kgo.Record
+		w.count = min(2*w.count, maxRoundBytes)
+		for i, err := range w.send(ctx, round) {
+			r := round[i]
+			if failure.Denied(err) {
+				err = failure.NeedOnTopic("WRITE", r.Topic)
+			}
+			switch {
+			case err == nil:
+				w.known[r.Topic] = true
+			case len(round) > 1 && (errors.Is(err, kerr.MessageTooLarge) || errors.Is(err, kerr.RecordListTooLarge)):
+				again, w.limit = append(again, r), size/2
+			case len(round) > 1 && (errors.Is(err, kerr.InvalidRecord) || errors.Is(err, kerr.InvalidTimestamp)):
+				again, w.count = append(again, r), len(round)/2
+			default:
+				failed[r], first = err, cmp.Or(first, err)
+			}
+		}
+		records = records[len(round):]
+		if len(again) > 0 {
+			records = append(again, records...)
+		}
+		if w.stopsAtFailure {
+			w.broken = cmp.Or(w.broken, first)
+		}
+	}
+	for _, r := range records {
+		failed[r] = w.broken
+	}
+	return failed, cmp.Or(first, w.broken)
+}
+
+// nextRound returns a prefix of records and its size. It ends with the first record for a new topic: while the client looks up a
+// topic it may form several batches, and one of them could overtake another that is rejected.
+func (w *batchWriter) nextRound(records []*kgo.Record) (round []*kgo.Record, size int) {
+	for i, r := range records {
+		if i > 0 && (i == w.count || size+RecordBytes(r) > w.limit || !w.known[records[i-1].Topic]) {
+			return records[:i], size
+		}
+		size += RecordBytes(r)
+	}
+	return records, size
+}
+
+// send produces a round and returns the outcome of each record.
+func (w *batchWriter) send(ctx context.Context, round []*kgo.Record) []error {
+	var mu sync.Mutex
+	outcomes := slices.Repeat([]error{context.DeadlineExceeded}, len(round))
+	for i, r := range round {
+		w.client.Produce(context.WithoutCancel(ctx), r, func(_ *kgo.Record, err error) {
+			mu.Lock()
+			defer mu.Unlock()
+			outcomes[i] = err
+		})
+	}
+	ctx, cancel := context.WithTimeout(ctx, w.timeout)
+	defer cancel()
+	w.broken = w.client.Flush(ctx)
+	mu.Lock()
+	defer mu.Unlock()
+	for _, err := range outcomes {
+		if errors.Is(err, kgo.ErrRecordRetries) || kerr.IsRetriable(err) || lostSequence(err) {
+			w.broken = err // each further round would wait just as long
+		}
+	}
+	return slices.Clone(outcomes)
+}

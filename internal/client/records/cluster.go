@@ -1,0 +1,105 @@
+package records
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/records/rangeread"
+	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/model/auth"
+)
+
+// ChoosePartitions validates, sorts and deduplicates partition numbers. An empty list selects all partitions.
+func ChoosePartitions(t *clusterinfo.Topic, chosen []int32) ([]int32, error) {
+	if len(chosen) == 0 {
+		all := make([]int32, len(t.Partitions))
+		for i := range all {
+			all[i] = int32(i)
+		}
+		return all, nil
+	}
+	chosen = slices.Clone(chosen)
+	slices.Sort(chosen)
+	chosen = slices.Compact(chosen)
+	for _, p := range chosen {
+		if p < 0 || int(p) >= len(t.Partitions) {
+			return nil, failure.Invalid("partitions",
+				fmt.Sprintf("Topic %s has no partition %d. Valid partitions are 0 to %d.", wording.Clip(t.Name, 249), p, len(t.Partitions)-1))
+		}
+	}
+	return chosen, nil
+}
+
+// ReadRecord fetches the record at an offset, which may be a control record.
+func (k *Cluster) ReadRecord(ctx context.Context, t *clusterinfo.Topic, partition int32, offset int64) (*kgo.Record, error) {
+	if partition < 0 || int(partition) >= len(t.Partitions) {
+		return nil, failure.NotFound("Partition not found.")
+	}
+	f := k.Reader(t, 1)
+	f.Control = true
+	got := f.Read(ctx, []rangeread.Position{{Partition: partition, Offset: offset}})[partition]
+	if got.Err != nil && !errors.Is(got.Err, kerr.OffsetOutOfRange) && !errors.Is(got.Err, rangeread.ErrDeleted) {
+		return nil, failure.OfPartition(t.Name, partition, got.Err)
+	}
+	for _, r := range got.Records {
+		if r.Offset == offset {
+			return r, nil
+		}
+	}
+	return nil, failure.NotFound("No record at offset " + strconv.FormatInt(offset, 10) +
+		". It was deleted, removed by compaction, or has not been written yet.")
+}
+
+// ChoosePartition returns the requested partition if there is one, otherwise the partition for the key. For a nil key,
+// it selects partitions round-robin.
+func (k *Cluster) ChoosePartition(t *clusterinfo.Topic, requested *int32, key []byte) int32 {
+	switch {
+	case requested != nil:
+		return *requested
+	case key != nil:
+		return PartitionOf(key, len(t.Partitions))
+	}
+	return int32((k.nextPartition.Add(1) - 1) % uint64(len(t.Partitions)))
+}
+
+// Cluster is where records are read and written, as one principal. It is safe for concurrent use if its Topics are.
+type Cluster struct {
+	Topics
+	Client        *kgo.Client
+	ClientOptions []kgo.Opt         // for creating additional clients
+	Registry      *schemas.Registry // nil if there is none
+	// Deserializers apply to the queries that name none.
+	Deserializers Deserializers
+	Now           func() time.Time
+
+	nextPartition atomic.Uint64 // round-robin counter for records without a key
+}
+
+// Topics locates the partitions and offsets of a cluster's topics. The Cluster of package monitor/sampler implements it.
+type Topics interface {
+	// Metadata returns a recent snapshot.
+	Metadata(ctx context.Context) (*clusterinfo.Metadata, error)
+	// RefreshMetadata requests a new snapshot. If that fails, it returns the previous one, or nil.
+	RefreshMetadata(ctx context.Context) *clusterinfo.Metadata
+	// FindTopic returns a topic and the snapshot that has it.
+	FindTopic(ctx context.Context, name string) (*clusterinfo.Metadata, *clusterinfo.Topic, error)
+	// ListOffsets returns, for each partition, the first offset at or after a timestamp. isolation is 1 for read_committed.
+	ListOffsets(
+		ctx context.Context, isolation int8, timestamps map[clusterinfo.TopicPartition]int64,
+	) map[clusterinfo.TopicPartition]clusterinfo.ListedOffset
+	// Reader returns a reader of a topic that fetches up to maxBytes from each partition at a time.
+	Reader(t *clusterinfo.Topic, maxBytes int32) *rangeread.Reader
+	// CheckTopic fails if the principal is known to lack a permission on a topic.
+	CheckTopic(ctx context.Context, op auth.Operation, topic string) error
+}

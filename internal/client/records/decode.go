@@ -1,0 +1,122 @@
+package records
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/records/filter"
+	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/serde"
+)
+
+// Decoder applies the deserializers of a request to records. It is not safe for concurrent use.
+type Decoder struct {
+	key, value Deserializer
+	Schemas    *schemas.Decoder
+	raw        bool // Decode leaves records as they are
+}
+
+// NewDecoder returns a decoder for the records of a topic. It fails if a deserializer is unknown.
+func NewDecoder(k *Cluster, topic string, in Deserializers) (Decoder, error) {
+	key := cmp.Or(in.KeyDeserializer, k.Deserializers.KeyDeserializer)
+	value := cmp.Or(in.ValueDeserializer, k.Deserializers.ValueDeserializer)
+	d := Decoder{key: key, value: value, Schemas: schemas.NewDecoder(k.Registry, topic)}
+	return d, cmp.Or(key.check("keyDeserializer"), value.check("valueDeserializer"))
+}
+
+func (d Deserializer) check(field string) error {
+	if _, ok := serde.Lookup(string(d)); !ok && d != serde.Schema {
+		return failure.Invalid(field, "Unknown deserializer. Use one of "+strings.Join(d.Values(), ", ")+".")
+	}
+	return nil
+}
+
+func (d Deserializer) detects() bool { return d == "" || d == serde.Auto }
+
+// Part decodes the key or the value of a record.
+func (d Decoder) Part(r *kgo.Record, key bool) schemas.Part {
+	if key {
+		return d.Schemas.Part(r, true, string(d.key))
+	}
+	return d.Schemas.Part(r, false, string(d.value))
+}
+
+// DecodedRecord is a record with its decoded parts.
+type DecodedRecord struct {
+	Record     *kgo.Record
+	Key, Value schemas.Part
+	Headers    []schemas.Part // parallel to Record.Headers
+}
+
+// maxDecodedHeaderBytes is how many bytes of a record's header values are decoded. The remaining
+// headers are left as they are.
+const maxDecodedHeaderBytes = 64 << 10
+
+// Decode decodes the key, the value and the headers of a record. Control records are left as they are.
+func (d Decoder) Decode(r *kgo.Record) DecodedRecord {
+	if d.raw || r.Attrs.IsControl() {
+		return RawRecord(r)
+	}
+	return DecodedRecord{Record: r, Key: d.Part(r, true), Value: d.Part(r, false), Headers: DecodeHeaders(r)}
+}
+
+// DecodeHeaders detects the format of each header value, up to a total size of 64 KiB.
+func DecodeHeaders(r *kgo.Record) []schemas.Part {
+	headers := make([]schemas.Part, len(r.Headers))
+	left := maxDecodedHeaderBytes
+	for i, h := range r.Headers {
+		headers[i] = schemas.Undecoded(h.Value)
+		if len(h.Value) <= left {
+			left -= len(h.Value)
+			headers[i] = schemas.Deserialize(h.Value, serde.Auto)
+		}
+	}
+	return headers
+}
+
+// RawRecord returns a record without applying any deserializer.
+func RawRecord(r *kgo.Record) DecodedRecord {
+	raw := DecodedRecord{Record: r, Key: schemas.Undecoded(r.Key), Value: schemas.Undecoded(r.Value),
+		Headers: make([]schemas.Part, len(r.Headers))}
+	for i, h := range r.Headers {
+		raw.Headers[i] = schemas.Undecoded(h.Value)
+	}
+	return raw
+}
+
+// ForFilter returns the decoded record as input for a filter.
+func (d DecodedRecord) ForFilter() *filter.Record {
+	r := d.Record
+	f := &filter.Record{
+		Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp.UnixMilli(), Key: d.Key.Text, Value: d.Value.Text,
+		Headers: make([]filter.Header, len(r.Headers)),
+	}
+	for i, h := range r.Headers {
+		f.Headers[i] = filter.Header{Name: h.Key, Value: d.Headers[i].Text}
+	}
+	return f
+}
+
+// schemaProblem returns why a key or value with a schema ID was not decoded, or "".
+func (d DecodedRecord) schemaProblem() string {
+	for _, p := range []*schemas.Part{&d.Value, &d.Key} {
+		if p.Problem != "" && p.Schema() != nil {
+			return p.Problem
+		}
+	}
+	return ""
+}
+
+// Size returns the size of the record in bytes, including the decoded text.
+func (d DecodedRecord) Size() int {
+	n := RecordBytes(d.Record)
+	for _, p := range append([]schemas.Part{d.Key, d.Value}, d.Headers...) {
+		if p.Converted() {
+			n += len(p.Text)
+		}
+	}
+	return n
+}

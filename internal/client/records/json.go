@@ -1,0 +1,210 @@
+package records
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"regexp"
+	"slices"
+	"sync"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/serde"
+)
+
+// JSONRecord is a record as brolga consume --json and the HTTP proxy's events have it, and as brolga produce reads it. T is any for
+// printing, and json.RawMessage for reading, when a key or a value can be any JSON.
+type JSONRecord[T any] struct {
+	Topic     string `json:"topic"`
+	Partition *int32 `json:"partition"`
+	Offset    *int64 `json:"offset"`
+	Timestamp *int64 `json:"timestamp"`
+
+	Key         T         `json:"key"`
+	KeyEncoding string    `json:"keyEncoding,omitempty"`
+	KeyOriginal *Original `json:"keyOriginal,omitempty"`
+	KeyError    string    `json:"keyError,omitempty"`
+
+	Value         T         `json:"value"`
+	ValueEncoding string    `json:"valueEncoding,omitempty"`
+	ValueOriginal *Original `json:"valueOriginal,omitempty"`
+	ValueError    string    `json:"valueError,omitempty"`
+
+	Headers JSONHeaders `json:"headers"`
+
+	// The fields of kcat -J, which are only read.
+	Payload json.RawMessage `json:"payload,omitempty"`
+	TS      *int64          `json:"ts,omitempty"`
+	TSType  string          `json:"tstype,omitempty"`
+	Broker  int32           `json:"broker,omitempty"`
+}
+
+// Original has the bytes of a key or a value that was decoded. Encoding the text again would not always restore them.
+type Original struct {
+	Bytes        []byte                `json:"base64"`
+	Deserializer string                `json:"deserializer"`
+	Schema       *schemas.RecordSchema `json:"schema,omitempty"`
+	// Exact is the text with the branches of Avro unions, if that differs. It is used to serialize the data with another schema.
+	Exact string `json:"exact,omitempty"`
+	// TextCRC reveals an edit of the decoded text, which producing Bytes would silently drop.
+	TextCRC uint32 `json:"textCrc"`
+}
+
+// HasSchema reports whether the data was decoded with a schema. o may be nil.
+func (o *Original) HasSchema() bool { return o != nil && o.Schema != nil }
+
+// IsText reports whether text is what the data was decoded to.
+func (o *Original) IsText(text []byte) bool { return crc32.ChecksumIEEE(text) == o.TextCRC }
+
+// JSONHeader is a header of a JSONRecord.
+type JSONHeader struct {
+	Name          *string `json:"name"`
+	NameEncoding  string  `json:"nameEncoding,omitempty"`
+	Value         *string `json:"value"`
+	ValueEncoding string  `json:"valueEncoding,omitempty"`
+}
+
+// JSONHeaders are printed as a list of objects. They can also be read from a map, or from kcat's list of alternating names and values.
+type JSONHeaders []JSONHeader
+
+// UnmarshalJSON keeps the order of the headers, and those with the same name.
+func (h *JSONHeaders) UnmarshalJSON(data []byte) error {
+	invalid := errors.New("invalid headers: each needs a name, and a value that is a string or null")
+	in := json.NewDecoder(bytes.NewReader(data))
+	in.DisallowUnknownFields()
+	if data[0] != '{' && json.Unmarshal(data, new([]*string)) != nil {
+		if in.Decode((*[]JSONHeader)(h)) != nil {
+			return invalid
+		}
+		return nil
+	}
+	_, _ = in.Token() // the caller has checked the syntax
+	for in.More() {
+		first, _ := in.Token()
+		second, _ := in.Token()
+		name, hasName := first.(string)
+		value, hasValue := second.(string)
+		if !hasName || !hasValue && second != nil {
+			return invalid
+		}
+		header := JSONHeader{Name: &name}
+		if hasValue {
+			header.Value = &value
+		}
+		*h = append(*h, header)
+	}
+	return nil
+}
+
+const jsonBase64 = "base64"
+
+// Nesting selects the keys and values that a JSONRecord has as JSON instead of as a string. Only objects and arrays can be nested,
+// because other JSON could not be told from text or from a tombstone.
+type Nesting int
+
+// The kinds of Nesting.
+const (
+	NestNone  Nesting = iota
+	NestExact         // those from which the same bytes can be produced again
+	NestAll
+)
+
+// NewJSONRecord converts a record whose key and value have been decoded. It adds the Original of a part that names its deserializer.
+func NewJSONRecord(r *kgo.Record, key, value Decoded, nesting Nesting) *JSONRecord[any] {
+	j := &JSONRecord[any]{
+		Topic: r.Topic, Partition: &r.Partition, Offset: &r.Offset, Timestamp: new(r.Timestamp.UnixMilli()),
+		KeyError: key.Problem, ValueError: value.Problem, Headers: make([]JSONHeader, len(r.Headers)),
+	}
+	j.Key, j.KeyEncoding = jsonField(&key, nesting)
+	j.Value, j.ValueEncoding = jsonField(&value, nesting)
+	j.KeyOriginal = originalOf(r.Key, key)
+	j.ValueOriginal = originalOf(r.Value, value)
+	for i, h := range r.Headers {
+		j.Headers[i].Name, j.Headers[i].NameEncoding = EncodeBytes([]byte(h.Key))
+		j.Headers[i].Value, j.Headers[i].ValueEncoding = EncodeBytes(h.Value)
+	}
+	return j
+}
+
+// jsonField returns the field for a key or a value, and its encoding. If NestExact changes the spacing, it updates d.
+func jsonField(d *Decoded, nesting Nesting) (field any, encoding string) {
+	switch {
+	case nesting == NestNone || !isObjectOrArray(d.Text):
+		return EncodeBytes(d.Text)
+	case nesting == NestAll:
+		return json.RawMessage(d.Text), "" // encoding it removes the line breaks
+	case !serde.IsText(d.Text) || !IsUnicode(d.Text):
+		return EncodeBytes(d.Text)
+	}
+	var compact bytes.Buffer
+	_ = json.Compact(&compact, d.Text) // the text is valid
+	if compact.Len() != len(d.Text) {  // an exact copy needs the original spacing
+		d.Text = compact.Bytes()
+		d.Deserializer = cmp.Or(d.Deserializer, "json")
+	}
+	return json.RawMessage(d.Text), ""
+}
+
+func isObjectOrArray(text []byte) bool {
+	start := bytes.TrimSpace(text)
+	return len(start) > 0 && (start[0] == '{' || start[0] == '[') && json.Valid(text) && utf8.Valid(text)
+}
+
+func originalOf(raw []byte, d Decoded) *Original {
+	if d.Deserializer == "" {
+		return nil
+	}
+	o := &Original{Bytes: raw, Deserializer: d.Deserializer, Schema: d.Schema, TextCRC: crc32.ChecksumIEEE(d.Text)}
+	if d.Exact != nil {
+		if exact := d.Exact(); !bytes.Equal(exact, d.Text) {
+			o.Exact = string(exact)
+		}
+	}
+	return o
+}
+
+// EncodeBytes returns nil for nil, text as it is, and other data in base64, in which case encoding is "base64".
+func EncodeBytes(b []byte) (text *string, encoding string) {
+	switch {
+	case b == nil:
+		return nil, ""
+	case serde.IsText(b):
+		return new(string(b)), ""
+	}
+	return new(base64.StdEncoding.EncodeToString(b)), jsonBase64
+}
+
+// DecodeBytes reverses EncodeBytes.
+func DecodeBytes(text *string, encoding string) ([]byte, error) {
+	switch {
+	case encoding != "" && encoding != jsonBase64:
+		return nil, fmt.Errorf("unknown encoding %q: expected base64", encoding)
+	case text == nil:
+		return nil, nil
+	case encoding == "":
+		return []byte(*text), nil
+	}
+	return base64.StdEncoding.DecodeString(*text)
+}
+
+// escapes matches the escape sequences of JSON. The group is half of a surrogate pair without its other half.
+var escapes = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)\\(?:ud[89ab]..\\ud[c-f]..|(ud[89a-f]..)|.)`)
+})
+
+// IsUnicode reports whether a line of JSON can be decoded without replacing characters.
+func IsUnicode(line []byte) bool {
+	if bytes.Contains(line, []byte(`\ud`)) || bytes.Contains(line, []byte(`\uD`)) {
+		if slices.ContainsFunc(escapes().FindAllSubmatch(line, -1), func(match [][]byte) bool { return match[1] != nil }) {
+			return false
+		}
+	}
+	return utf8.Valid(line)
+}

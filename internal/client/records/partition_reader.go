@@ -1,0 +1,157 @@
+package records
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/client/records/rangeread"
+)
+
+// partitionReader reads a partition forward or backward. It buffers the records that pass the filter until the scan
+// consumes them.
+//
+// When reading forward, next is the first unread offset and stop is the exclusive upper bound. When reading backward,
+// next is the lowest offset read so far and stop is the inclusive lower bound. Brokers only read forward, so the reader
+// fetches a window of offsets before next and reverses it.
+type partitionReader struct {
+	partition int32
+	forward   bool
+	next      int64
+	stop      int64
+	buf       []*kgo.Record // in the order in which they are consumed
+	err       error
+
+	// State of the current window when reading backward:
+	window   int64 // size in offsets
+	from     int64 // first offset of the window
+	readTo   int64 // next offset to fetch within the window
+	found    []*kgo.Record
+	bytes    int // size of the records in found
+	read     int // size of all records in the window, whose buffers found retains
+	maxBytes int // upper limit for bytes
+}
+
+// Initial and maximum window size, in offsets, when reading backward.
+const (
+	firstWindow   = 64
+	largestWindow = 20_000
+)
+
+func newPartitionReader(number int32, forward bool, at, stop int64, maxBytes int) *partitionReader {
+	r := &partitionReader{partition: number, forward: forward, next: at, stop: stop, window: firstWindow, maxBytes: maxBytes}
+	if !forward {
+		r.startWindow()
+	}
+	return r
+}
+
+// done reports whether there is nothing left to read.
+func (r *partitionReader) done() bool {
+	if r.err != nil {
+		return true
+	}
+	if r.forward {
+		return r.next >= r.stop
+	}
+	return r.next <= r.stop
+}
+
+// position returns the offset at which to resume after the records consumed so far.
+func (r *partitionReader) position() int64 {
+	switch {
+	case len(r.buf) == 0:
+		return r.next
+	case r.forward:
+		return r.buf[0].Offset
+	}
+	return r.buf[0].Offset + 1
+}
+
+// startWindow starts a new window that ends at next.
+func (r *partitionReader) startWindow() {
+	r.from = max(r.stop, r.next-r.window)
+	r.readTo = r.from
+	r.found = nil
+	r.bytes = 0
+	r.read = 0
+}
+
+// nextFetch returns the position of the next fetch.
+func (r *partitionReader) nextFetch() rangeread.Position {
+	if r.forward {
+		return rangeread.Position{Partition: r.partition, Offset: r.next, End: r.stop}
+	}
+	return rangeread.Position{Partition: r.partition, Offset: r.readTo, End: r.next}
+}
+
+// add stores the fetched records for which keep returns true.
+func (r *partitionReader) add(f rangeread.Result, keep func(*kgo.Record) bool) {
+	switch deleted := errors.Is(f.Err, rangeread.ErrDeleted); {
+	case deleted && !r.forward:
+		r.stop = f.Next
+		r.startWindow()
+		return
+	case f.Err != nil && !deleted:
+		r.err = f.Err
+		return
+	}
+	if r.forward {
+		r.addForward(f, keep)
+		return
+	}
+	for _, rec := range f.Records {
+		r.read += RecordBytes(rec)
+		if keep(rec) {
+			r.found = append(r.found, rec)
+			r.bytes += RecordBytes(rec)
+		}
+	}
+	for r.bytes > r.maxBytes && len(r.found) > 1 {
+		r.bytes -= RecordBytes(r.found[0])
+		r.found[0], r.found = nil, r.found[1:]
+		r.from = r.found[0].Offset // earlier records will be read again later
+	}
+	if covered := f.Next - r.from; r.read > 2*r.maxBytes && covered > 0 && r.next-f.Next > covered {
+		r.window = covered // the records are large: skip to a window that fits
+		r.startWindow()
+		return
+	}
+	if f.Next < r.next {
+		r.readTo = f.Next
+		return
+	}
+	r.finishWindow()
+}
+
+// finishWindow reverses a window that has been read completely.
+func (r *partitionReader) finishWindow() {
+	slices.Reverse(r.found)
+	r.buf, r.found = r.found, nil
+	r.next = r.from
+	if r.read < r.maxBytes && (len(r.buf) < int(r.window)/4 || r.window < firstWindow) {
+		r.window = min(2*r.window, largestWindow)
+	}
+	if !r.done() {
+		r.startWindow()
+	}
+}
+
+func (r *partitionReader) addForward(f rangeread.Result, keep func(*kgo.Record) bool) {
+	for _, rec := range f.Records {
+		if keep(rec) {
+			r.buf = append(r.buf, rec)
+		}
+	}
+	r.next = f.Next
+}
+
+// RecordBytes estimates the uncompressed size of a record.
+func RecordBytes(r *kgo.Record) int {
+	n := len(r.Key) + len(r.Value) + 32
+	for _, h := range r.Headers {
+		n += len(h.Key) + len(h.Value)
+	}
+	return n
+}

@@ -1,0 +1,370 @@
+package records
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/records/filter"
+)
+
+// Plan is a validated query, with the offsets to read.
+type Plan struct {
+	k      *Cluster
+	Topic  *clusterinfo.Topic
+	Bounds map[int32]clusterinfo.Bounds
+	Cursor Cursor
+	Filter *filter.Program
+	fields []filter.Field
+	Query  MessageQuery
+
+	Decoder     Decoder
+	Unavailable SkippedPartitions // selected partitions that are not read
+	Strict      bool              // fail instead of skipping a partition
+	patience    time.Duration     // how long to wait for a broker; 0 for the defaults
+	exact       bool              // the filter must not compare a key or a value that could not be decoded
+}
+
+// Plan determines where a query starts and ends in each available partition.
+func (k *Cluster) Plan(ctx context.Context, topic string, q MessageQuery) (*Plan, error) {
+	_, t, err := k.FindTopic(ctx, topic)
+	if err != nil {
+		return nil, err
+	}
+	p := &Plan{k: k, Topic: t, Query: q}
+	if p.Decoder, err = NewDecoder(k, t.Name, q.Deserializers); err != nil {
+		return nil, err
+	}
+	if p.Filter, err = CompileFilter(q.Filter, q.Search); err != nil {
+		return nil, err
+	}
+	if p.fields, err = compileFields(q.Fields); err != nil {
+		return nil, err
+	}
+	partitions, err := ChoosePartitions(t, q.Partitions)
+	if err != nil {
+		return nil, err
+	}
+	isolation := int8(0)
+	if q.Isolation == ReadCommitted {
+		isolation = 1
+	}
+	if p.Bounds, p.Unavailable, err = k.AvailableBounds(ctx, t, partitions, isolation); err != nil {
+		return nil, err
+	}
+	if q.Cursor != "" {
+		p.Cursor, err = decodeCursor(q.Cursor)
+		for number := range p.Bounds {
+			if _, ok := p.Cursor.At[number]; !ok {
+				p.Unavailable[number] = errMissedFirstPage
+			}
+		}
+		return p, err
+	}
+	return p, p.setOffsets(ctx)
+}
+
+// StrictPlan is Plan for operations that write what they read, and therefore must not
+// skip a partition.
+func (k *Cluster) StrictPlan(ctx context.Context, topic string, q MessageQuery) (*Plan, error) {
+	p, err := k.Plan(ctx, topic, q)
+	if err != nil {
+		return nil, err
+	}
+	p.Strict = true
+	return p, p.Unavailable.err(p.Topic.Name)
+}
+
+// maxFields is the maximum number of fields extracted from each record.
+const maxFields = 20
+
+func compileFields(names []string) ([]filter.Field, error) {
+	if len(names) > maxFields {
+		return nil, failure.Invalid("fields", fmt.Sprintf("At most %d fields can be selected.", maxFields))
+	}
+	var all []filter.Field
+	for _, name := range names {
+		f, err := filter.CompileField(name)
+		if err != nil {
+			return nil, &failure.Error{
+				Status: 400, Code: failure.CodeInvalid, Field: "fields", Message: wording.Clip(name, 100) + " is not a valid field: " + err.Error(),
+			}
+		}
+		all = append(all, f)
+	}
+	return all, nil
+}
+
+// Message converts a record for a list. The result has a preview of the key and value, the requested fields, and an
+// excerpt around the search match if the match lies beyond the preview.
+func (p *Plan) Message(r *kgo.Record) Message {
+	decoded := p.Decoder.Decode(r)
+	m := MessageOf(decoded, PreviewBytes)
+	if p.Query.Search != "" {
+		lower := strings.ToLower(p.Query.Search)
+		m.Key.Hit, m.Value.Hit = excerpt(decoded.Key.Text, lower, m.Key), excerpt(decoded.Value.Text, lower, m.Value)
+	}
+	if len(p.fields) == 0 {
+		return m
+	}
+	seen := decoded.ForFilter()
+	for _, f := range p.fields {
+		text, ok := f.Text(seen)
+		text = strings.ToValidUTF8(wording.Clip(text, PreviewBytes), "\uFFFD")
+		if ok {
+			m.Fields = append(m.Fields, &text)
+		} else {
+			m.Fields = append(m.Fields, nil)
+		}
+	}
+	return m
+}
+
+// excerpt returns an excerpt of b around the first match of lower. It returns "" if there is no match or the match
+// is already visible in shown.
+func excerpt(b []byte, lower string, shown Payload) string {
+	const before, behind = 40, 120
+	visible := cmp.Or(shown.Text, shown.Data)
+	if shown.Format == KindBinary || len(visible) == len(b) {
+		return ""
+	}
+	i := filter.IndexFold(b, lower)
+	if i < 0 || i+len(lower) <= len(visible) {
+		return ""
+	}
+	return strings.ToValidUTF8(string(b[max(0, i-before):min(len(b), i+len(lower)+behind)]), "")
+}
+
+// CompileFilter combines a filter and a search text into one program.
+func CompileFilter(expression, search string) (*filter.Program, error) {
+	var program *filter.Program
+	if strings.TrimSpace(expression) != "" {
+		var err error
+		if program, err = filter.Compile(expression); err != nil {
+			e := err.(*filter.Error)
+			return nil, &failure.Error{Status: 400, Code: failure.CodeInvalid, Field: "filter", Message: e.Text,
+				Hint: fmt.Sprintf("The error is at position %d.", e.Pos+1)}
+		}
+	}
+	if len(search) > filter.MaxBytes {
+		return nil, failure.Invalid("q", "The search text is too long.")
+	}
+	if search != "" {
+		program = filter.And(filter.Anywhere(search), program)
+	}
+	return program, nil
+}
+
+// setOffsets determines the offsets for the requested position.
+func (p *Plan) setOffsets(ctx context.Context) error {
+	q := p.Query
+	p.Cursor = Cursor{Forward: q.Position != PositionNewest && q.Position != "", At: map[int32]int64{}, Stop: map[int32]int64{}}
+	switch q.Position {
+	case PositionOffset:
+		if q.Offset == nil || *q.Offset < 0 {
+			return failure.Invalid("offset", "A non-negative offset is required when the position is \"offset\".")
+		}
+	case PositionTime:
+		if q.Timestamp == nil || *q.Timestamp < 0 {
+			return failure.Invalid("timestamp", "A timestamp is required when the position is \"time\".")
+		}
+	}
+	times := map[clusterinfo.TopicPartition]clusterinfo.ListedOffset{}
+	if q.Position == PositionTime {
+		times = p.OffsetsForTime(ctx, int64(*q.Timestamp))
+	}
+	for number, b := range p.Bounds {
+		at := clusterinfo.TopicPartition{Topic: p.Topic.Name, Partition: number}
+		switch {
+		case !p.Cursor.Forward:
+			p.Cursor.At[number], p.Cursor.Stop[number] = b.End, b.Start
+			continue
+		case q.Position == PositionOffset:
+			p.Cursor.At[number] = Clamp(int64(*q.Offset), b)
+		case q.Position == PositionTime:
+			l := times[at]
+			if l.Err != nil && IsUnavailable(l.Err) && len(p.Bounds) > 1 {
+				p.Unavailable[number] = l.Err
+				delete(p.Bounds, number)
+				continue
+			}
+			if l.Err != nil {
+				return failure.OfPartition(p.Topic.Name, number, l.Err)
+			}
+			p.Cursor.At[number] = b.End
+			if l.Offset >= 0 {
+				p.Cursor.At[number] = min(l.Offset, b.End)
+			}
+		default:
+			p.Cursor.At[number] = b.Start
+		}
+		p.Cursor.Stop[number] = b.End
+	}
+	return nil
+}
+
+// OffsetsForTime returns the first offset at or after a timestamp in each available partition.
+func (p *Plan) OffsetsForTime(ctx context.Context, timestamp int64) map[clusterinfo.TopicPartition]clusterinfo.ListedOffset {
+	want := map[clusterinfo.TopicPartition]int64{}
+	for number := range p.Bounds {
+		want[clusterinfo.TopicPartition{Topic: p.Topic.Name, Partition: number}] = timestamp
+	}
+	return p.k.ListOffsets(ctx, 0, want)
+}
+
+// Scan creates a scan for a plan.
+func (p *Plan) Scan(budget Budget) *Scan {
+	s := &Scan{forward: p.Cursor.Forward, filter: p.Filter, budget: budget, now: p.k.Now,
+		decoder: p.Decoder, unavailable: SkippedPartitions{}, strict: p.Strict, exact: p.exact}
+	maps.Copy(s.unavailable, p.Unavailable)
+	s.Progress.Unavailable = s.unavailable.Summary()
+	maxBytes := int32(256 << 10)
+	if p.Filter != nil || budget == LongBudget || budget == noBudget {
+		maxBytes = 1 << 20
+	}
+	s.fetch = p.k.Reader(p.Topic, maxBytes)
+	s.fetch.Committed, s.fetch.Control = p.Query.Isolation == ReadCommitted, p.Query.Control
+	s.patience, s.fetch.Patience = p.patience, cmp.Or(p.patience, s.fetch.Patience)
+	s.Times = newTimeRange(p.Query)
+	for _, number := range slices.Sorted(maps.Keys(p.Cursor.At)) {
+		b, ok := p.Bounds[number]
+		if !ok {
+			continue // the cursor was created for a different set of partitions
+		}
+		at, stop := Clamp(p.Cursor.At[number], b), Clamp(p.Cursor.Stop[number], b)
+		r := newPartitionReader(number, s.forward, at, stop, p.Topic.PartitionMemory())
+		s.readers = append(s.readers, r)
+		if n := stop - at; s.forward {
+			s.Progress.Total += jsontype.Int64(max(0, n))
+		} else {
+			s.Progress.Total += jsontype.Int64(max(0, -n))
+		}
+	}
+	return s
+}
+
+// Clamp limits an offset to the bounds of the log.
+func Clamp(offset int64, b clusterinfo.Bounds) int64 { return min(max(offset, b.Start), b.End) }
+
+// Ranges returns the bounds of the partitions to read.
+func (p *Plan) Ranges() []OffsetBounds {
+	var all []OffsetBounds
+	for _, number := range slices.Sorted(maps.Keys(p.Bounds)) {
+		b := p.Bounds[number]
+		all = append(all, OffsetBounds{Partition: number, Start: jsontype.Int64(b.Start), End: jsontype.Int64(b.End)})
+	}
+	return all
+}
+
+// Cursor is the position at which a query resumes. For each partition, it holds the next offset and the offset to stop
+// at. When reading forward, At is inclusive and Stop is exclusive; when reading backward, At is exclusive and Stop is
+// inclusive.
+type Cursor struct {
+	Forward bool              `json:"f,omitempty"`
+	At      map[int32]int64   `json:"a"`
+	Stop    map[int32]int64   `json:"s"`
+	Back    []map[int32]int64 `json:"b,omitempty"` // values of At for the previous pages, most recent last
+}
+
+// MaxBack is the maximum number of previous pages that a cursor records.
+const MaxBack = 50
+
+// Encode returns the cursor as text for MessageQuery.Cursor.
+func (c Cursor) Encode() string {
+	b, err := json.Marshal(c)
+	if err != nil {
+		panic("BUG: " + err.Error()) // a cursor always encodes successfully
+	}
+	return base64.RawURLEncoding.EncodeToString(b)
+}
+
+func decodeCursor(text string) (Cursor, error) {
+	wrong := failure.Invalid("cursor", "Invalid cursor.")
+	const longest = 1 << 20
+	var c Cursor
+	if len(text) > longest {
+		return c, wrong
+	}
+	b, err := base64.RawURLEncoding.DecodeString(text)
+	if err != nil {
+		return c, wrong
+	}
+	if json.Unmarshal(b, &c) != nil || len(c.At) == 0 || len(c.Back) > MaxBack {
+		return c, wrong
+	}
+	for p, at := range c.At {
+		if stop, ok := c.Stop[p]; !ok || at < 0 || stop < 0 || p < 0 {
+			return c, wrong
+		}
+	}
+	return c, nil
+}
+
+// TimeRange selects records by timestamp. Producers choose timestamps, so the first record past the end time does not end the range.
+type TimeRange struct {
+	from, Until int64               // inclusive and exclusive
+	later       map[int32]recordRun // by partition, the current run of records past the end time
+	unread      OffsetRanges
+	Exhaustive  bool // never stop before the end of a partition
+}
+
+// recordRun is the size of a sequence of consecutive records.
+type recordRun struct{ records, bytes int64 }
+
+// A scan spends 1/lookaheadShare of its byte budget, and at least minLookahead records per partition, on records past the end time.
+// Without a limit, a short range at the start of a large topic could never be read within the budget.
+const (
+	lookaheadShare = 64
+	minLookahead   = 100
+)
+
+// newTimeRange returns nil if the query has no end time.
+func newTimeRange(q MessageQuery) *TimeRange {
+	if q.Until == nil || *q.Until < 0 {
+		return nil
+	}
+	t := &TimeRange{from: math.MinInt64, Until: int64(*q.Until), later: map[int32]recordRun{}}
+	if q.Position == PositionTime && q.Timestamp != nil {
+		t.from = int64(*q.Timestamp)
+	}
+	return t
+}
+
+// admit reports whether the next record of a partition is within the range.
+func (t *TimeRange) admit(r *kgo.Record) bool {
+	at := r.Timestamp.UnixMilli()
+	if at >= t.Until {
+		run := t.later[r.Partition]
+		t.later[r.Partition] = recordRun{run.records + 1, run.bytes + int64(RecordBytes(r))}
+		return false
+	}
+	delete(t.later, r.Partition)
+	return at >= t.from
+}
+
+// stopIfPassed stops a forward reader whose last lookahead bytes were all past the end time, and reports whether it did.
+func (t *TimeRange) stopIfPassed(r *partitionReader, lookahead int64) bool {
+	if run := t.later[r.partition]; t.Exhaustive || !r.forward || r.done() || run.records < minLookahead || run.bytes < lookahead {
+		return false
+	}
+	t.unread.Add(r.partition, r.next, r.stop)
+	r.stop = r.next
+	return true
+}
+
+func (t *TimeRange) warning() string {
+	return fmt.Sprintf("Reading stopped well past the end time. Any records with earlier timestamps in %s are not included.", &t.unread)
+}

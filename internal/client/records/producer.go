@@ -1,0 +1,186 @@
+package records
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/model/auth"
+)
+
+// AnyPartition is the partition of a record that lets a Producer choose.
+const AnyPartition = -1
+
+// stickyBytes is how much data without a key goes to one partition, as with the Java producer's default batch.size.
+const stickyBytes = 16 << 10
+
+// Producer writes a stream of records to a topic. Prepare and Write may be called from two different goroutines.
+type Producer struct {
+	// Warnings has the reasons not to write to this topic.
+	Warnings []string
+
+	o       StreamOptions
+	topic   *clusterinfo.Topic
+	writer  *batchWriter
+	online  []int32 // the partitions for records without a key
+	unkeyed int     // bytes, from a random start
+}
+
+// StreamOptions configure a Producer.
+type StreamOptions struct {
+	ProducerOptions
+	// Timeout limits the wait for the acknowledgment of a batch.
+	Timeout time.Duration
+	// DryRun makes Write count the records without sending them.
+	DryRun bool
+	// Explain converts the errors of Prepare and Write to the form that the caller reports. It must return nil for nil.
+	Explain func(error) error
+}
+
+// NewProducer checks that the topic exists and may be written to.
+func (k *Cluster) NewProducer(ctx context.Context, topic string, o StreamOptions) (_ *Producer, err error) {
+	p := &Producer{o: o, Warnings: SchemasWarning(AltersSchemas, topic)}
+	if _, p.topic, err = k.FindTopic(ctx, topic); err != nil {
+		return nil, err
+	}
+	if err := k.CheckTopic(ctx, auth.Write, topic); err != nil {
+		return nil, err
+	}
+	for number, partition := range p.topic.Partitions {
+		if partition.Leader >= 0 {
+			p.online = append(p.online, int32(number))
+		}
+	}
+	if len(p.online) == 0 {
+		return nil, failure.OfPartition(topic, 0, kerr.LeaderNotAvailable)
+	}
+	p.unkeyed = rand.IntN(len(p.online)) * stickyBytes
+	if p.writer, err = newBatchWriter(k, o.ProducerOptions, o.Timeout); err != nil {
+		return nil, err
+	}
+	p.writer.stopsAtFailure = true
+	return p, nil
+}
+
+// Close closes the producer's connections.
+func (p *Producer) Close() { p.writer.close() }
+
+// Partitions returns the partition count of the topic.
+func (p *Producer) Partitions() int { return len(p.topic.Partitions) }
+
+// Prepare sets the topic of a serialized record and, unless it has one, its partition.
+func (p *Producer) Prepare(r *kgo.Record) (err error) {
+	r.Topic = p.topic.Name
+	switch {
+	case r.Partition != AnyPartition:
+		_, err = ChoosePartitions(p.topic, []int32{r.Partition})
+	case r.Key != nil:
+		r.Partition = PartitionOf(r.Key, p.Partitions())
+	default:
+		r.Partition = p.online[p.unkeyed/stickyBytes%len(p.online)]
+		p.unkeyed += min(RecordBytes(r), stickyBytes)
+	}
+	return p.o.Explain(err)
+}
+
+// Write produces prepared records, and adds them to the counts and the partitions of result. If it fails, it returns the index
+// of the first record that was not acknowledged. Later records may have been written to other partitions, but not to that one.
+func (p *Producer) Write(ctx context.Context, records []*kgo.Record, result *Produced) (firstFailed int, err error) {
+	var failed map[*kgo.Record]error
+	if !p.o.DryRun {
+		failed, err = p.writer.write(ctx, records)
+	}
+	for _, r := range records {
+		if failed[r] == nil {
+			AddProduced(result, r, nil, !p.o.DryRun)
+		}
+	}
+	firstFailed = slices.IndexFunc(records, func(r *kgo.Record) bool { return failed[r] != nil })
+	if firstFailed < 0 {
+		return 0, nil
+	}
+	return firstFailed, p.o.Explain(ExplainProduceError(err))
+}
+
+// maxListedRecords is the maximum number of records that a response lists individually.
+const maxListedRecords = 1000
+
+// AddProduced adds the result for a record.
+func AddProduced(p *Produced, r *kgo.Record, err error, written bool) {
+	at := RecordAt{Partition: r.Partition, Offset: -1, Timestamp: jsontype.Int64(r.Timestamp.UnixMilli())}
+	if err != nil {
+		f, _ := failure.Explain(ExplainProduceError(err))
+		at.Problem = f.Message
+		p.Failed++
+	} else {
+		if written {
+			at.Offset = jsontype.Int64(r.Offset)
+			p.Written++
+		}
+		addToRange(p, at)
+	}
+	if len(p.Records) < maxListedRecords {
+		p.Records = append(p.Records, at)
+	}
+}
+
+func addToRange(p *Produced, at RecordAt) {
+	i, found := slices.BinarySearchFunc(p.Partitions, at.Partition, func(w WrittenRange, n int32) int { return int(w.Partition - n) })
+	if !found {
+		p.Partitions = slices.Insert(p.Partitions, i, WrittenRange{Partition: at.Partition, First: at.Offset, Last: at.Offset})
+	}
+	w := &p.Partitions[i]
+	w.Count++
+	w.First, w.Last = min(w.First, at.Offset), max(w.Last, at.Offset)
+}
+
+// ExplainProduceError converts common produce errors to user-facing errors with a hint.
+func ExplainProduceError(err error) error {
+	switch {
+	case errors.Is(err, kerr.MessageTooLarge):
+		return &failure.Error{Status: 413, Code: kerr.MessageTooLarge.Message,
+			Message: "The record exceeds the topic's maximum size.",
+			Hint:    "The limit is the topic config max.message.bytes, which defaults to the broker config message.max.bytes."}
+	case errors.Is(err, kerr.InvalidRecord): // the client does not pass on the broker's reason
+		return &failure.Error{Status: 400, Code: kerr.InvalidRecord.Message, Message: "The broker rejected the record as invalid.",
+			Hint: "A compacted topic requires a key. A topic with schema validation requires a registered schema, " +
+				"which brolga produce uses with --value-schema or --key-schema."}
+	case lostSequence(err):
+		return &failure.Error{Status: 502, Code: kerr.OutOfOrderSequenceNumber.Message,
+			Message: "The broker has lost track of this producer. " + unknownOutcome}
+	case errors.Is(err, kgo.ErrRecordTimeout), errors.Is(err, kgo.ErrRecordRetries), errors.Is(err, context.DeadlineExceeded):
+		return &failure.Error{Status: 504, Code: failure.CodeTimedOut, Message: "The produce request timed out. " + unknownOutcome,
+			Hint: "Check the topic for partitions that have no leader or too few in-sync replicas, and run brolga doctor " +
+				"to check that every broker is reachable from here."}
+	}
+	return err
+}
+
+const unknownOutcome = "Unacknowledged records may have been written; check the topic before you send them again."
+
+// lostSequence reports whether the broker can no longer tell a retry from new records.
+func lostSequence(err error) bool {
+	return errors.Is(err, kerr.OutOfOrderSequenceNumber) || errors.Is(err, kerr.UnknownProducerID)
+}
+
+// SchemasTopic is where brolga's schema registry, and by default those of other vendors, store their schemas.
+const SchemasTopic = "_schemas"
+
+// AltersSchemas is the consequence of producing to SchemasTopic.
+const AltersSchemas = "Records that the registry has not written can replace or delete schemas, and make brolga's registry read-only."
+
+// SchemasWarning returns a warning with the consequence of a change if it affects SchemasTopic.
+func SchemasWarning(consequence string, topics ...string) []string {
+	if !slices.Contains(topics, SchemasTopic) {
+		return nil
+	}
+	return []string{"Topic " + SchemasTopic + " stores the schemas of the schema registry. " + consequence}
+}

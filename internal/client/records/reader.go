@@ -1,0 +1,393 @@
+package records
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/records/rangeread"
+	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/model/auth"
+)
+
+// Selection selects records of a topic. The zero value of a field selects everything.
+type Selection struct {
+	Topic          string
+	Partitions     []int32
+	Filter, Search string
+	Deserializers
+	Uncommitted bool // include aborted and open transactions
+	Raw         bool // apply the filter to the stored bytes
+	// KeepUndecodable selects the records that might match the filter if they could be decoded.
+	KeepUndecodable bool
+	// Offset and UntilOffset apply to each partition. Like Since and Until, the first is inclusive and the second exclusive.
+	// A negative Offset counts back from the end.
+	Offset, UntilOffset *int64
+	Since, Until        *jsontype.Int64 // Unix time in milliseconds
+	// Warn receives what the user should know about the records, as soon as it is known.
+	Warn func(string)
+}
+
+// Reader reads a Selection, up to the end offsets at the time of its creation unless it follows the topic.
+type Reader struct {
+	k          *Cluster
+	o          ReaderOptions
+	in         Selection
+	p          *Plan
+	s          *Scan
+	noRegistry error
+	resumed    map[int32]int64 // the committed offsets that Resume was given
+	warned     map[string]bool
+	positions  []rangeread.Position // where poll continues
+}
+
+// ReaderOptions configure a Reader. All fields are required.
+type ReaderOptions struct {
+	// Patience limits each wait for a broker or the schema registry.
+	Patience time.Duration
+	// Registry returns the schema registry. It is called when a schema is needed, if the cluster has no registry.
+	Registry func() (*schemas.Registry, error)
+	// Explain converts the errors of reading to the form that the caller reports. It must return nil for nil.
+	Explain func(error) error
+}
+
+// NewReader validates a selection. It fails if a selected partition is unavailable.
+func (k *Cluster) NewReader(ctx context.Context, in Selection, o ReaderOptions) (*Reader, error) {
+	q := MessageQuery{
+		Position: PositionOldest, Partitions: in.Partitions, Filter: in.Filter, Search: in.Search, Until: in.Until,
+		Deserializers: in.Deserializers,
+	}
+	if !in.Uncommitted {
+		q.Isolation = ReadCommitted
+	}
+	if in.Since != nil { // only a query with an end time checks the timestamp of each record
+		q.Position, q.Timestamp, q.Until = PositionTime, in.Since, cmp.Or(in.Until, new(jsontype.Int64(math.MaxInt64)))
+	}
+	p, err := k.StrictPlan(ctx, in.Topic, q)
+	if err != nil {
+		return nil, err
+	}
+	if err := k.CheckTopic(ctx, auth.Read, in.Topic); err != nil {
+		return nil, err
+	}
+	r := &Reader{k: k, o: o, in: in, p: p, warned: map[string]bool{}}
+	p.Decoder.Schemas.Wait, p.Decoder.Schemas.Locate = o.Patience, r.locateRegistry
+	p.patience, p.Decoder.raw = o.Patience, in.Raw
+	p.exact, p.Decoder.Schemas.Strict = true, true
+	for _, partition := range slices.Sorted(maps.Keys(p.Bounds)) {
+		if in.Offset != nil {
+			r.seek(partition, *in.Offset)
+		}
+		if in.UntilOffset != nil {
+			p.Cursor.Stop[partition] = min(p.Cursor.Stop[partition], *in.UntilOffset)
+		}
+	}
+	r.startScan()
+	return r, nil
+}
+
+func (r *Reader) startScan() {
+	r.s = r.p.Scan(noBudget)
+	r.s.KeepUndecodable = r.in.KeepUndecodable
+}
+
+func (r *Reader) locateRegistry() *schemas.Registry {
+	registry, err := r.o.Registry()
+	r.noRegistry = err
+	return registry
+}
+
+// warn passes on a warning, unless it has done so before or there have been too many.
+func (r *Reader) warn(text string) {
+	const maxWarnings = 20
+	if !r.warned[text] && len(r.warned) < maxWarnings {
+		r.warned[text] = true
+		r.in.Warn(text)
+	}
+}
+
+// seek advances the start of a partition.
+func (r *Reader) seek(partition int32, offset int64) {
+	b := r.p.Bounds[partition]
+	if offset < 0 {
+		offset = Clamp(b.End+offset, b)
+	}
+	if Clamp(offset, b) != offset {
+		r.warn(fmt.Sprintf("Offset %d is outside partition %d, which starts at %d and ends at %d.", offset, partition, b.Start, b.End))
+	}
+	r.p.Cursor.At[partition] = max(r.p.Cursor.At[partition], Clamp(offset, b))
+}
+
+// KeepLast narrows the selection to its last n records.
+func (r *Reader) KeepLast(ctx context.Context, n int64) error {
+	backward := *r.p
+	backward.Cursor = Cursor{At: r.p.Cursor.Stop, Stop: r.p.Cursor.At}
+	s, starts := backward.Scan(noBudget), maps.Clone(r.p.Cursor.Stop)
+	var err error
+	if n > 0 {
+		err = s.Run(ctx, func(record *kgo.Record) error {
+			starts[record.Partition] = record.Offset
+			n--
+			if n == 0 {
+				return ErrStopScan
+			}
+			return nil
+		})
+	}
+	err = cmp.Or(err, s.incomplete())
+	if n == 0 {
+		r.p.Cursor.At = starts
+	}
+	r.startScan()
+	return r.o.Explain(err)
+}
+
+// Topic returns the name of the topic.
+func (r *Reader) Topic() string { return r.in.Topic }
+
+// Resume starts at a group's committed offsets, by partition.
+func (r *Reader) Resume(committed map[int32]int64) {
+	for partition := range r.p.Bounds {
+		if offset, ok := committed[partition]; ok {
+			r.seek(partition, max(0, offset))
+		}
+	}
+	r.resumed = committed
+	r.startScan()
+}
+
+// Offsets returns how far Read has got, as the offsets to commit.
+func (r *Reader) Offsets() kadm.Offsets {
+	offsets := kadm.Offsets{}
+	for _, p := range r.s.readers {
+		// The group can be beyond the last stable offset, and must not be moved back.
+		if before, ok := r.resumed[p.partition]; !ok || p.position() > before {
+			offsets.AddOffset(r.in.Topic, p.partition, p.position(), -1)
+		}
+	}
+	return offsets
+}
+
+// RecordFunc receives a record, and reports whether it wants another one.
+type RecordFunc func(*kgo.Record) (more bool, err error)
+
+// Read passes on the selected records of one reader after the other. Those of a partition are in offset order, and a topic's
+// partitions are merged by timestamp. With follow, it then waits for new records in all topics. Call Finish on each reader afterward.
+func (k *Cluster) Read(ctx context.Context, readers []*Reader, follow bool, each RecordFunc) error {
+	more := true
+	for _, r := range readers {
+		if !follow {
+			r.warnOfOpenTransactions(ctx)
+		}
+		var own error // is returned as it is
+		err := r.s.Run(ctx, func(record *kgo.Record) error {
+			if more, own = each(record); !more {
+				r.s.Stopped = "limit"
+			}
+			return own
+		})
+		switch {
+		case own != nil:
+			return own
+		case err != nil || !more:
+			return r.explain(ctx, err)
+		}
+	}
+	if follow {
+		return k.follow(ctx, readers, each)
+	}
+	return nil
+}
+
+// explain words an error of a fetch.
+func (r *Reader) explain(ctx context.Context, err error) error {
+	if err != nil && errors.Is(r.s.fetch.Topic.Refresh(ctx), kerr.UnknownTopicID) {
+		return fmt.Errorf("topic %s was deleted while it was being read", r.in.Topic)
+	}
+	return r.o.Explain(err)
+}
+
+func (r *Reader) warnOfOpenTransactions(ctx context.Context) {
+	if r.in.Uncommitted {
+		return
+	}
+	want := map[clusterinfo.TopicPartition]int64{}
+	for partition := range r.p.Bounds {
+		want[clusterinfo.TopicPartition{Topic: r.in.Topic, Partition: partition}] = clusterinfo.AtEnd
+	}
+	// In this order, records that are written between the two requests do not look like an open transaction.
+	ends := r.k.ListOffsets(ctx, 0, want)
+	for p, stable := range r.k.ListOffsets(ctx, 1, want) {
+		if stable.Err == nil && stable.Offset < ends[p].Offset {
+			r.warn(fmt.Sprintf("An open transaction hides the records of partition %d from offset %d on.", p.Partition, stable.Offset))
+		}
+	}
+}
+
+// follow continues finished scans without an end.
+func (k *Cluster) follow(ctx context.Context, readers []*Reader, each RecordFunc) error {
+	const idleWait, partitionCheckInterval = 250 * time.Millisecond, 3 * time.Second
+	for _, r := range readers {
+		r.s.fetch.MaxWait = 0
+		for _, warning := range r.s.Warnings() {
+			r.warn(warning)
+		}
+		for _, p := range r.s.readers {
+			r.positions = append(r.positions, rangeread.Position{Partition: p.partition, Offset: p.next})
+		}
+	}
+	check := time.NewTicker(partitionCheckInterval)
+	defer check.Stop()
+	for wait := time.Duration(0); ; {
+		select {
+		case <-check.C:
+			m := k.RefreshMetadata(ctx)
+			for _, r := range readers {
+				r.addNewPartitions(ctx, m.Topics[r.in.Topic])
+			}
+		default:
+		}
+		// An idle topic or leader must not slow down a busy one, so only one fetch waits, and only after a round without records.
+		readers[0].s.fetch.MaxWait = wait
+		wait = idleWait
+		for _, r := range readers {
+			advanced, err := r.poll(ctx, each)
+			if err != nil || r.s.Stopped != "" {
+				return err
+			}
+			if advanced {
+				wait = 0
+			}
+		}
+	}
+}
+
+// poll fetches once from each partition, and reports whether any of them had new offsets.
+func (r *Reader) poll(ctx context.Context, each RecordFunc) (advanced bool, err error) {
+	results := r.s.fetch.Read(ctx, r.positions)
+	if err := ctx.Err(); err != nil {
+		return false, err
+	}
+	for i, at := range r.positions {
+		got := results[at.Partition]
+		if errors.Is(got.Err, rangeread.ErrDeleted) {
+			r.Missed(at.Partition, at.Offset, got.Next)
+		} else if got.Err != nil {
+			return false, r.explain(ctx, failure.OfPartition(r.in.Topic, at.Partition, got.Err))
+		}
+		if got.Next > at.Offset {
+			r.positions[i].Offset = got.Next
+			advanced = true
+		}
+		for _, record := range got.Records {
+			if !r.Matches(record) {
+				continue
+			}
+			if more, err := each(record); err != nil || !more {
+				r.s.Stopped = "limit"
+				return advanced, err
+			}
+		}
+	}
+	return advanced, nil
+}
+
+func (r *Reader) addNewPartitions(ctx context.Context, topic *clusterinfo.Topic) {
+	if len(r.in.Partitions) > 0 || topic == nil || len(topic.Partitions) <= len(r.positions) {
+		return
+	}
+	if r.s.fetch.Topic.Refresh(ctx) != nil { // the next fetch reports a deleted topic
+		return
+	}
+	for len(r.positions) < len(topic.Partitions) {
+		r.positions = append(r.positions, rangeread.Position{Partition: int32(len(r.positions))})
+	}
+}
+
+// Missed notes that the offsets [from, to) were deleted before they could be read.
+func (r *Reader) Missed(partition int32, from, to int64) {
+	r.s.Deleted.Add(partition, from, to)
+	r.warn(fmt.Sprintf("Offsets %d to %d of partition %d were deleted before they could be read.", from, to-1, partition))
+}
+
+// Matches applies the selection to a record that has arrived after the reader was created.
+func (r *Reader) Matches(record *kgo.Record) bool {
+	problems := r.s.Progress.Errors
+	matches := (r.in.Offset == nil || record.Offset >= *r.in.Offset) && r.s.matches(record)
+	if r.s.Progress.Errors > problems {
+		r.warn("Skipping records on which the filter cannot be evaluated: " + r.s.firstProblem)
+	}
+	return matches
+}
+
+// Finish returns an error if records that might have been selected were skipped. Otherwise it warns about those to which
+// the filter does not apply.
+func (r *Reader) Finish() error {
+	err := r.s.incomplete()
+	if err == nil {
+		for _, warning := range r.s.Warnings() {
+			r.in.Warn(warning)
+		}
+	}
+	return err
+}
+
+// Decoded is the key or the value of a record after deserialization.
+type Decoded struct {
+	// Text is the raw data unless Deserializer is set.
+	Text         []byte
+	Deserializer string
+	Schema       *schemas.RecordSchema
+	// Problem says why the data could not be decoded.
+	Problem string
+	// NoRegistry is the cause of Problem if the data only appears to have a schema, and no registry was available to ask.
+	NoRegistry error
+	// Exact, which is set with Schema, returns JSON that is serialized to the same data. Unlike Text, it names the branches of unions.
+	Exact func() []byte
+}
+
+// Decode decodes the key or the value of a record, and warns if that fails.
+func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
+	p, decoder := r.p.Decoder.Part(record, key), r.p.Decoder.value
+	if key {
+		decoder = r.p.Decoder.key
+	}
+	switch {
+	case p.Converted() && p.Framed != nil:
+		return Decoded{Text: p.Text, Deserializer: p.Format, Schema: p.Schema(), Exact: p.Framed.Editable}
+	case p.Converted():
+		if decoder.detects() {
+			r.warn("Some binary data looks like the format " + p.Format + ", and is decoded as such. See --raw and the deserializer flags.")
+		}
+		return Decoded{Text: p.Text, Deserializer: p.Format}
+	case p.Schema() != nil && r.noRegistry != nil:
+		p.Problem = fmt.Sprintf("Data that appears to have a schema is not decoded: %v.", r.noRegistry)
+		r.warn(p.Problem)
+		if decoder.detects() {
+			return Decoded{Text: p.Text, Problem: p.Problem, NoRegistry: r.noRegistry}
+		}
+	case p.Problem != "":
+		r.warn(fmt.Sprintf("Offset %d of partition %d: %s", record.Offset, record.Partition, p.Problem))
+	}
+	return Decoded{Text: p.Text, Problem: p.Problem}
+}
+
+// NewRedrive returns a job for the selected dead letters, without a budget. The Records and Search of o must be empty. Each job of a
+// reader covers the same offsets.
+func (r *Reader) NewRedrive(ctx context.Context, o RedriveOptions) *redriveJob {
+	r.warnOfOpenTransactions(ctx)
+	o.Budget = noBudget
+	return r.p.NewRedrive(ctx, o)
+}

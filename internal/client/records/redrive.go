@@ -1,0 +1,446 @@
+package records
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/records/deadletter"
+	"github.com/brolga-io/brolga/internal/client/records/filter"
+	"github.com/brolga-io/brolga/internal/model/auth"
+)
+
+// RedriveOptions configure a RedriveJob.
+type RedriveOptions struct {
+	// Redrive selects records of the plan, and says how to send them. Its Search and Deserializers must already be in the plan.
+	Redrive
+	To     string // the destination of all records, or "" for their original topics
+	DryRun bool
+	Budget Budget
+	// MustTrack makes the job fail with ErrUntrackable instead of sending records that a later redrive would send again.
+	MustTrack bool
+	// Progress is called a few times per second. An error ends the job.
+	Progress func(RedriveProgress) error
+}
+
+// NewRedrive returns a job for the dead letters of a plan from StrictPlan. The job ends when ctx is canceled.
+func (p *Plan) NewRedrive(ctx context.Context, o RedriveOptions) *redriveJob {
+	return &redriveJob{ctx: ctx, p: p, in: o}
+}
+
+// Run sends the records. It must be called only once.
+func (j *redriveJob) Run() (err error) {
+	ctx, p := j.ctx, j.p
+	j.targets, j.reasons, j.unread = map[string]int64{}, map[string]int64{}, maps.Clone(p.Cursor.At)
+	j.denied = map[string]error{}
+	var warnings []string
+	var lock *redriveLock
+	if !j.in.DryRun {
+		switch lock, err = p.k.lockRedrive(ctx, p.Topic.Name); {
+		case err == nil:
+			defer lock.release()
+		case errors.Is(err, errRedriveLocked):
+			return redriveRunning(p.Topic.Name)
+		case j.in.MustTrack:
+			return j.untrackable(err)
+		case !failure.Denied(err): // a denial also prevents saving the progress, which has its own warning
+			f, _ := failure.Explain(err)
+			warnings = append(warnings, "Failed to check for another redrive of this topic: "+f.Message)
+		}
+	}
+	if j.log, err = p.LoadRedriveLog(ctx); err != nil {
+		if j.in.MustTrack {
+			return j.untrackable(err)
+		}
+		f, _ := failure.Explain(err)
+		warnings = append(warnings, "Failed to determine which records were already redriven: "+f.Message)
+	}
+	j.log.lock = lock
+	if j.metadata, err = p.k.Metadata(ctx); err != nil {
+		return err
+	}
+	if !j.in.DryRun {
+		if j.writer, err = newBatchWriter(p.k, ProducerOptions{}, cmp.Or(p.patience, produceTimeout)); err != nil {
+			return err
+		}
+		defer j.writer.close()
+	}
+	if len(j.in.Records) > 0 {
+		err = j.runChosen()
+	} else {
+		err = j.runAll()
+	}
+	if err != nil {
+		return err
+	}
+	warnings = append(warnings, j.warnings...)
+	if j.saveErr != nil {
+		f, _ := failure.Explain(j.saveErr)
+		warnings = append(warnings, "Failed to save the redrive progress: "+f.Message)
+	} else if !j.log.whole {
+		warnings = append(warnings, "Too many individual records were redriven to track all of them.")
+	}
+	if j.in.DryRun && len(j.targets) > 0 {
+		warnings = append(warnings, "Every group that reads a destination topic receives these records, even if it has already processed them.")
+	}
+	j.done = jsontype.Done{DryRun: j.in.DryRun, Warnings: warnings}
+	return nil
+}
+
+// Result describes what the job has done, without a command line. The counts are valid even after an error.
+func (j *redriveJob) Result() RedriveEnd {
+	end := RedriveEnd{Done: j.done, RedriveProgress: j.now()}
+	end.Message = j.message()
+	return end
+}
+
+// Incomplete returns an error if the finished job has skipped records that might have been selected.
+func (j *redriveJob) Incomplete() error { return j.incomplete }
+
+// redriveJob produces dead letters back to their original topics. Delivery is at least once: progress is committed after
+// each batch, so a batch interrupted by a lost connection or a broker failure may be produced again.
+type redriveJob struct {
+	ctx      context.Context
+	p        *Plan
+	in       RedriveOptions
+	writer   *batchWriter // nil in a dry run
+	log      *RedriveLog
+	metadata *clusterinfo.Metadata
+	done     jsontype.Done // set when the job has finished
+
+	batch      []letter
+	batchBytes int
+	progress   RedriveProgress
+	targets    map[string]int64
+	reasons    map[string]int64
+	reported   time.Time
+	warnings   []string         // about records that could not be read
+	incomplete error            // see scan.incomplete
+	denied     map[string]error // by target; the result of checking WRITE
+	unread     map[int32]int64  // the offset after the latest record of each partition
+	saveErr    error            // first error from saving the progress
+}
+
+// letter pairs the position of a dead letter with the record to produce to its original topic.
+type letter struct {
+	partition int32
+	offset    int64
+	back      *kgo.Record
+}
+
+// Maximum number of records and bytes in a batch.
+const (
+	RedriveBatch      = 500
+	redriveBatchBytes = 8 << 20
+)
+
+func (j *redriveJob) runChosen() error {
+	j.progress.Total = jsontype.Int64(len(j.in.Records))
+	for _, ref := range j.in.Records {
+		r, err := j.p.k.ReadRecord(j.ctx, j.p.Topic, ref.Partition, int64(ref.Offset))
+		if err != nil {
+			return err
+		}
+		if err := j.add(r); err != nil {
+			return err
+		}
+	}
+	return j.flush()
+}
+
+func (j *redriveJob) runAll() error {
+	s := j.p.Scan(j.in.Budget)
+	s.expand = j.withPayload
+	j.progress.Total = s.Progress.Total
+	if err := s.Run(j.ctx, j.add); err != nil {
+		return err
+	}
+	if err := j.flush(); err != nil {
+		return err
+	}
+	j.warnings, j.incomplete = s.Warnings(), s.incomplete()
+	if !s.Progress.Complete {
+		return &failure.Error{
+			Status: 503, Code: failure.CodeTimedOut, Message: fmt.Sprintf("Stopped after %s.", wording.Count(int(j.progress.Seen), "record")),
+			Hint: "Run the redrive again to continue where it stopped.",
+		}
+	}
+	return nil
+}
+
+// add adds a dead letter to the batch, and sends the batch if it is full.
+func (j *redriveJob) add(r *kgo.Record) error {
+	j.progress.Seen++
+	if len(j.in.Records) == 0 && j.p.Filter == nil && j.p.Query.Until == nil {
+		// Transaction markers and compaction leave gaps, each of which would otherwise take up room in the log.
+		j.log.at[r.Partition].AddRange(j.unread[r.Partition], r.Offset)
+		j.unread[r.Partition] = r.Offset + 1
+	}
+	if !j.in.Again && j.log.Has(r.Partition, r.Offset) {
+		j.progress.Before++
+	} else if back, err := j.restore(r); err != nil {
+		j.fail(err)
+	} else {
+		j.batch = append(j.batch, letter{r.Partition, r.Offset, back})
+		j.batchBytes += RecordBytes(r)
+	}
+	if len(j.batch) >= RedriveBatch || j.batchBytes >= redriveBatchBytes {
+		if err := j.flush(); err != nil {
+			return err
+		}
+	}
+	if now := j.p.k.Now(); now.Sub(j.reported) >= reportEvery {
+		j.reported = now
+		return j.in.Progress(j.now())
+	}
+	return nil
+}
+
+func (j *redriveJob) fail(err error) {
+	const maxReasons = 20
+	f, _ := failure.Explain(err)
+	j.progress.Failed++
+	if _, known := j.reasons[f.Message]; known || len(j.reasons) < maxReasons {
+		j.reasons[f.Message]++
+	} else {
+		j.reasons["Other reasons."]++
+	}
+}
+
+// restore reconstructs the original record from a dead letter. The record gets a new timestamp, because retention could
+// delete a record with an old one immediately.
+func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
+	if r.Attrs.IsControl() {
+		return nil, failure.Invalid("", "The record is a transaction marker.")
+	}
+	o := deadletter.Of(r.Headers)
+	t, err := j.destination(o)
+	if err != nil {
+		return nil, err
+	}
+	if t.Name == j.p.Topic.Name {
+		return nil, failure.Invalid("", "The destination is the dead letter topic itself.")
+	}
+	if t.Name == SchemasTopic { // anyone who can write a dead letter chooses its headers
+		return nil, failure.Invalid("", "The destination is "+SchemasTopic+", which only the schema registry should write to.")
+	}
+	if _, checked := j.denied[t.Name]; !checked {
+		j.denied[t.Name] = j.p.k.CheckTopic(j.ctx, auth.Write, t.Name)
+	}
+	if err := j.denied[t.Name]; err != nil {
+		return nil, err
+	}
+	back := &kgo.Record{Topic: t.Name, Key: r.Key, Value: r.Value, Headers: deadletter.Without(r.Headers), Timestamp: j.p.k.Now()}
+	if lacksPayload(r, o) {
+		original, err := j.original(r, o)
+		if err != nil {
+			return nil, err
+		}
+		back.Key, back.Value, back.Headers = original.Key, original.Value, original.Headers
+	}
+	var partition *int32
+	if !j.in.ByKey && o != nil && o.Topic == t.Name && o.Partition >= 0 && int(o.Partition) < len(t.Partitions) {
+		partition = &o.Partition
+	}
+	back.Partition = j.p.k.ChoosePartition(t, partition, back.Key)
+	return back, nil
+}
+
+// NoOrigin is the reason why a record without the headers of a dead letter cannot be redriven.
+const NoOrigin = "The record has no header that identifies its original topic."
+
+// destination returns the topic to send a dead letter to. o is nil if its headers do not name an origin.
+func (j *redriveJob) destination(o *deadletter.Origin) (*clusterinfo.Topic, error) {
+	switch {
+	case j.in.To != "":
+		return j.metadata.Topic(j.in.To)
+	case o == nil:
+		return nil, failure.Invalid("", NoOrigin)
+	}
+	return j.originalTopic(o)
+}
+
+func (j *redriveJob) originalTopic(o *deadletter.Origin) (*clusterinfo.Topic, error) {
+	t, err := j.metadata.Topic(o.Topic)
+	if err != nil {
+		return nil, failure.NotFound("The original topic " + wording.Clip(ValidUTF8(o.Topic), 249) +
+			" no longer exists, or you may not describe it.")
+	}
+	return t, nil
+}
+
+// lacksPayload reports whether the key and value of a dead letter exist only in the original topic. That is the case for share
+// groups, unless errors.deadletterqueue.copy.record.enable is set.
+func lacksPayload(r *kgo.Record, o *deadletter.Origin) bool {
+	return o != nil && o.By == "share" && r.Key == nil && r.Value == nil
+}
+
+// original reads the record to which a dead letter without a payload points.
+func (j *redriveJob) original(r *kgo.Record, o *deadletter.Origin) (*kgo.Record, error) {
+	t, err := j.originalTopic(o)
+	if err != nil {
+		return nil, err
+	}
+	original, err := j.p.k.ReadRecord(j.ctx, t, o.Partition, o.Offset)
+	if err != nil {
+		if f, _ := failure.Explain(err); f.Code != failure.CodeNotFound {
+			return nil, err
+		}
+		return nil, failure.NotFound("The dead letter has no payload, and the original record no longer exists.")
+	}
+	// The headers have no topic ID, so only the time can show that the offset now belongs to another record.
+	const clockSkew = time.Second
+	if !j.in.IgnoreTimestamps && r.Timestamp.UnixMilli() > 0 && original.Timestamp.Sub(r.Timestamp) > clockSkew {
+		return nil, failure.NotFound("The dead letter has no payload, and the record at its original offset is newer than the failure. " +
+			"The topic " + t.Name + " was probably re-created. If its timestamps are in the future instead, use brolga redrive --ignore-timestamps.")
+	}
+	return original, nil
+}
+
+// withPayload returns a dead letter as the filter should see it: with the key, value and headers that would be sent. If the filter
+// needs them and they cannot be read, it counts a failure and returns nil.
+func (j *redriveJob) withPayload(r *kgo.Record) *kgo.Record {
+	o := deadletter.Of(r.Headers)
+	if !lacksPayload(r, o) {
+		return r
+	}
+	original, err := j.original(r, o)
+	if err == nil {
+		whole := *r
+		whole.Key, whole.Value, whole.Headers = original.Key, original.Value, slices.Concat(original.Headers, r.Headers)
+		return &whole
+	}
+	in := j.p.Decoder.Decode(r).ForFilter()
+	in.KeyUndecoded, in.ValueUndecoded, in.HeadersIncomplete = true, true, true
+	if _, undecided := j.p.Filter.Match(in); !errors.Is(undecided, filter.ErrUndecoded) {
+		return r
+	}
+	if j.in.Again || !j.log.Has(r.Partition, r.Offset) {
+		j.fail(err)
+	}
+	return nil
+}
+
+// flush produces the batch and saves the progress.
+func (j *redriveJob) flush() error {
+	if len(j.batch) == 0 {
+		return nil
+	}
+	batch := j.batch
+	j.batch, j.batchBytes = nil, 0
+	if j.writer == nil {
+		for _, l := range batch {
+			j.count(l)
+			j.log.add(l.partition, l.offset)
+		}
+		return j.checkTracking()
+	}
+	if j.in.MustTrack && j.progress.Sent == 0 { // find out whether commits succeed before anything is sent
+		j.log.dirty[batch[0].partition] = true
+		if err := j.log.save(j.ctx); err != nil {
+			return j.untrackable(err)
+		}
+	}
+	records := make([]*kgo.Record, len(batch))
+	for i, l := range batch {
+		records[i] = l.back
+	}
+	// Finish the batch even if the request is canceled, so that the progress reflects what was written.
+	failed, first := j.writer.write(context.WithoutCancel(j.ctx), records)
+	for _, l := range batch {
+		if err := failed[l.back]; err != nil {
+			j.fail(ExplainProduceError(err))
+			continue
+		}
+		j.count(l)
+		j.log.add(l.partition, l.offset)
+	}
+	err := j.log.save(j.ctx)
+	if j.log.lock != nil && lostLock(err) {
+		return redriveLockLost()
+	}
+	j.saveErr = cmp.Or(j.saveErr, err)
+	if j.writer.broken != nil {
+		return ExplainProduceError(first) // the remaining batches would fail too
+	}
+	return cmp.Or(j.checkTracking(), j.ctx.Err())
+}
+
+// checkTracking enforces MustTrack after a batch.
+func (j *redriveJob) checkTracking() error {
+	switch {
+	case !j.in.MustTrack:
+		return nil
+	case j.saveErr != nil:
+		return j.untrackable(j.saveErr)
+	case !j.log.fits():
+		return j.untrackable(failure.Invalid("", "The selected records are too scattered: a partition has room for about 2,000 gaps."))
+	}
+	return nil
+}
+
+// ErrUntrackable is the failure of a redrive that cannot read or save which records have been redriven.
+var ErrUntrackable = errors.New("failed to track which records have been redriven")
+
+func (j *redriveJob) untrackable(err error) error {
+	if errors.Is(err, context.Canceled) {
+		return err
+	}
+	f, _ := failure.Explain(err)
+	if failure.Denied(err) {
+		return fmt.Errorf("%w. %s", ErrUntrackable, failure.Need("READ", "group "+RedriveGroup(j.p.Topic.Name)))
+	}
+	return fmt.Errorf("%w. %s", ErrUntrackable, f.Message)
+}
+
+func (j *redriveJob) count(l letter) {
+	const maxTargets = 100
+	j.progress.Sent++
+	if _, known := j.targets[l.back.Topic]; known || len(j.targets) < maxTargets || j.in.Budget == noBudget {
+		j.targets[l.back.Topic]++
+	}
+}
+
+func (j *redriveJob) now() RedriveProgress {
+	p := j.progress
+	p.Targets, p.Reasons = sortedCounts(j.targets), sortedCounts(j.reasons)
+	return p
+}
+
+// sortedCounts returns the counts in descending order.
+func sortedCounts(counts map[string]int64) []TopicCount {
+	var all []TopicCount
+	for name, n := range counts {
+		all = append(all, TopicCount{Name: name, Count: jsontype.Int64(n)})
+	}
+	slices.SortFunc(all, func(a, b TopicCount) int {
+		if a.Count != b.Count {
+			return int(b.Count - a.Count)
+		}
+		return strings.Compare(a.Name, b.Name)
+	})
+	return all
+}
+
+func (j *redriveJob) message() string {
+	verb := map[bool]string{true: "will be redriven", false: "redriven"}[j.in.DryRun]
+	text := fmt.Sprintf("%s from %s %s.", wording.Count(int(j.progress.Sent), "record"), j.p.Topic.Name, verb)
+	if j.progress.Before > 0 {
+		text += fmt.Sprintf(" %d already redriven.", j.progress.Before)
+	}
+	if j.progress.Failed > 0 {
+		text += fmt.Sprintf(" %d cannot be redriven.", j.progress.Failed)
+	}
+	return text
+}

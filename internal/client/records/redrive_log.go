@@ -1,0 +1,274 @@
+package records
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/records/deadletter"
+)
+
+// RedriveGroupPrefix is the prefix of the groups that track the redriven dead letters. No consumer joins
+// these groups, so Groups omits them.
+const RedriveGroupPrefix = "sent-back."
+
+// RedriveProtocolType is the protocol type with which a redrive joins such a group to lock it.
+const RedriveProtocolType = "brolga-redrive"
+
+// RedriveLog tracks which records of a dead letter topic have been redriven. It is stored as the committed offsets
+// of a group, so all consoles and commands share it.
+type RedriveLog struct {
+	k     *Cluster
+	topic *clusterinfo.Topic
+	lock  *redriveLock // nil if it is not held
+	at    map[int32]*deadletter.Offsets
+	dirty map[int32]bool
+	whole bool // false if the offset metadata had to be truncated
+}
+
+// RedriveGroup returns the name of the group that stores a topic's redrive progress.
+func RedriveGroup(topic string) string { return RedriveGroupPrefix + topic }
+
+// awaitCoordinator repeats a request for a few seconds while the group's coordinator is starting or moving. The cluster's client
+// gives up sooner than Kafka needs to create __consumer_offsets for the first group.
+func awaitCoordinator(ctx context.Context, request func(context.Context) error) error {
+	const attempts, backoff = 8, 400 * time.Millisecond
+	for attempt := 1; ; attempt++ {
+		err := request(ctx)
+		unavailable := errors.Is(err, kerr.CoordinatorNotAvailable) || errors.Is(err, kerr.CoordinatorLoadInProgress) ||
+			errors.Is(err, kerr.NotCoordinator)
+		if !unavailable || attempt == attempts || sched.Sleep(ctx, backoff) != nil {
+			return err
+		}
+	}
+}
+
+// LoadRedriveLog fetches the redrive progress of the partitions of the plan. The result is usable even after an error.
+func (p *Plan) LoadRedriveLog(ctx context.Context) (*RedriveLog, error) {
+	k, topic, bounds := p.k, p.Topic, p.Bounds
+	m := &RedriveLog{k: k, topic: topic, at: map[int32]*deadletter.Offsets{}, dirty: map[int32]bool{}, whole: true}
+	var responses kadm.OffsetResponses
+	err := awaitCoordinator(ctx, func(ctx context.Context) (err error) {
+		responses, err = kadm.NewClient(k.Client).FetchOffsets(ctx, RedriveGroup(topic.Name))
+		return err
+	})
+	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+		return m.startAt(bounds), err
+	}
+	for partition := range bounds {
+		if o, ok := responses.Lookup(topic.Name, partition); ok && o.Err == nil && o.At >= 0 {
+			m.at[partition] = deadletter.ParseOffsets(o.At, o.Metadata)
+		}
+	}
+	return m.startAt(bounds), responses.Error()
+}
+
+func (m *RedriveLog) startAt(bounds map[int32]clusterinfo.Bounds) *RedriveLog {
+	for partition, b := range bounds {
+		o := m.at[partition]
+		if o == nil {
+			o = &deadletter.Offsets{}
+			m.at[partition] = o
+		}
+		o.StartAt(b.Start)
+	}
+	return m
+}
+
+// Count returns how many records of a partition have been redriven, from an offset on.
+func (m *RedriveLog) Count(partition int32, from int64) int64 { return m.at[partition].Count(from) }
+
+// Has reports whether a record has been redriven.
+func (m *RedriveLog) Has(partition int32, offset int64) bool { return m.at[partition].Has(offset) }
+
+func (m *RedriveLog) add(partition int32, offset int64) {
+	m.at[partition].Add(offset)
+	m.dirty[partition] = true
+}
+
+// fits reports whether the offset metadata has room for all offsets.
+func (m *RedriveLog) fits() bool {
+	for partition := range m.dirty {
+		if _, whole := m.at[partition].Metadata(); !whole {
+			return false
+		}
+	}
+	return m.whole
+}
+
+// save commits the offsets added since the last save. It ignores cancellation of ctx, because the records have already
+// been produced.
+func (m *RedriveLog) save(ctx context.Context) error {
+	if len(m.dirty) == 0 {
+		return nil
+	}
+	const timeout = 10 * time.Second
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
+	defer cancel()
+	topic := kmsg.OffsetCommitRequestTopic{Topic: m.topic.Name, TopicID: m.topic.ID}
+	for partition := range m.dirty {
+		text, whole := m.at[partition].Metadata()
+		m.whole = m.whole && whole
+		offset := kmsg.NewOffsetCommitRequestTopicPartition()
+		offset.Partition, offset.Offset, offset.Metadata = partition, m.at[partition].Next, &text
+		topic.Partitions = append(topic.Partitions, offset)
+	}
+	req := kmsg.NewPtrOffsetCommitRequest()
+	req.Group, req.Topics = RedriveGroup(m.topic.Name), []kmsg.OffsetCommitRequestTopic{topic}
+	if m.lock != nil {
+		req.MemberID, req.Generation = m.lock.member, m.lock.generation
+	}
+	if err := awaitCoordinator(ctx, func(ctx context.Context) error { return m.commit(ctx, req) }); err != nil {
+		return err
+	}
+	clear(m.dirty)
+	return nil
+}
+
+func (m *RedriveLog) commit(ctx context.Context, req *kmsg.OffsetCommitRequest) error {
+	resp, err := req.RequestWith(ctx, m.k.Client)
+	if err != nil {
+		return err
+	}
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// redriveSessionTimeout is how long the lock outlives a process that was killed.
+const redriveSessionTimeout = 30 * time.Second
+
+var errRedriveLocked = errors.New("the redrive lock is held")
+
+// redriveLock keeps two redrives of a topic from sending the same records. Its holder is the only member of the topic's redrive
+// group: every redrive joins with a random protocol name, and a coordinator rejects a member that has no protocol in common with
+// the others. The coordinator also rejects the commits of a holder whose session has expired.
+//
+// The member is static (KIP-345), with a random instance ID. It therefore joins with one request, and can leave before that has
+// been answered. A dynamic member that loses the race would stay pending, and Kafka rebalances the group when it leaves.
+type redriveLock struct {
+	client     *kgo.Client
+	group      string
+	instance   string
+	member     string
+	generation int32
+	stop       context.CancelFunc
+	heartbeats sync.WaitGroup
+}
+
+// lockRedrive acquires the lock of a dead letter topic, which takes as long as the brokers' group.initial.rebalance.delay.ms. It
+// returns errRedriveLocked if the lock is held. The caller must call release.
+func (k *Cluster) lockRedrive(ctx context.Context, topic string) (*redriveLock, error) {
+	// A JoinGroup request blocks its connection, so the shared client would delay the redrives of other topics.
+	client, err := kgo.NewClient(k.ClientOptions...)
+	if err != nil {
+		return nil, err
+	}
+	l := &redriveLock{client: client, group: RedriveGroup(topic), instance: "redrive-" + rand.Text()}
+	held, stop := context.WithCancel(context.WithoutCancel(ctx)) // a canceled redrive still commits its last batch
+	l.stop = stop
+	if err := awaitCoordinator(ctx, l.join); err != nil {
+		l.release()
+		return nil, err
+	}
+	l.heartbeats.Go(func() { l.heartbeat(held) })
+	return l, nil
+}
+
+func (l *redriveLock) join(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, redriveSessionTimeout)
+	defer cancel()
+	join := kmsg.NewPtrJoinGroupRequest()
+	join.Group, join.InstanceID, join.ProtocolType = l.group, &l.instance, RedriveProtocolType
+	join.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: l.instance}}
+	join.SessionTimeoutMillis = int32(redriveSessionTimeout.Milliseconds())
+	join.RebalanceTimeoutMillis = join.SessionTimeoutMillis
+	joined, err := join.RequestWith(ctx, l.client)
+	if err != nil {
+		return err
+	}
+	if joined.ErrorCode == kerr.InconsistentGroupProtocol.Code {
+		return errRedriveLocked
+	}
+	if err := kerr.ErrorForCode(joined.ErrorCode); err != nil {
+		return err
+	}
+	l.member, l.generation = joined.MemberID, joined.Generation
+
+	assign := kmsg.NewPtrSyncGroupRequest()
+	assign.Group, assign.MemberID, assign.Generation = l.group, l.member, l.generation
+	assign.InstanceID, assign.ProtocolType, assign.Protocol = &l.instance, &join.ProtocolType, &l.instance
+	assign.GroupAssignment = []kmsg.SyncGroupRequestGroupAssignment{{MemberID: l.member}}
+	assigned, err := assign.RequestWith(ctx, l.client)
+	if err != nil {
+		return err
+	}
+	return kerr.ErrorForCode(assigned.ErrorCode)
+}
+
+func (l *redriveLock) heartbeat(ctx context.Context) {
+	tick := time.NewTicker(redriveSessionTimeout / 10)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			req := kmsg.NewPtrHeartbeatRequest()
+			req.Group, req.Generation = l.group, l.generation
+			req.InstanceID, req.MemberID = &l.instance, l.member
+			_, _ = req.RequestWith(ctx, l.client) // if the session expires, the next commit fails
+		}
+	}
+}
+
+// release leaves the group and closes the client.
+func (l *redriveLock) release() {
+	l.stop()
+	l.heartbeats.Wait()
+	defer l.client.Close()
+	const timeout = 2 * time.Second
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	req := kmsg.NewPtrLeaveGroupRequest()
+	req.Group, req.Members = l.group, []kmsg.LeaveGroupRequestMember{{InstanceID: &l.instance}}
+	_, _ = req.RequestWith(ctx, l.client) // otherwise the session expires
+}
+
+// lostLock reports whether a commit was rejected because its sender no longer holds the lock.
+func lostLock(err error) bool {
+	return errors.Is(err, kerr.UnknownMemberID) || errors.Is(err, kerr.IllegalGeneration)
+}
+
+func redriveRunning(topic string) error {
+	return &failure.Error{
+		Status: http.StatusConflict, Code: failure.CodeNotAvailable,
+		Message: fmt.Sprintf("Another redrive of %s is running, or group %s has other members.", topic, RedriveGroup(topic)),
+		Hint:    fmt.Sprintf("Try again when it has finished. If it was killed, wait %.0f seconds.", redriveSessionTimeout.Seconds()),
+	}
+}
+
+func redriveLockLost() error {
+	return &failure.Error{
+		Status: http.StatusConflict, Code: failure.CodeNotAvailable,
+		Message: "The redrive lost its lock, so its latest batch was sent but not tracked.",
+		Hint:    fmt.Sprintf("Another redrive may send up to %d of these records again.", RedriveBatch),
+	}
+}

@@ -1,0 +1,315 @@
+package schemas
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/client/records/serde"
+	"github.com/brolga-io/brolga/internal/client/schema"
+	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
+)
+
+const (
+	// PageWait limits how long a Decoder waits for the registry in each budgetPeriod. After that, records whose schema
+	// is not yet known are left undecoded.
+	PageWait = 3 * time.Second
+	// ExportWait replaces PageWait for an export.
+	ExportWait = 20 * time.Second
+	// budgetPeriod is the interval at which a long-running Decoder's waiting time and failed lookups are reset.
+	budgetPeriod = 30 * time.Second
+	// retryAfter is how long a Decoder remembers a failed lookup.
+	retryAfter = 10 * time.Second
+	// maxDecoderBytes limits the memory of the schemas that a Decoder holds. Each lookup counts as at least 1 KiB.
+	maxDecoderBytes = 32 << 20
+
+	usageTTL  = time.Minute
+	maxUsages = 1000
+)
+
+// evidence is how strongly data suggests that it starts with a schema ID. Many binary formats start with a zero byte.
+type evidence int
+
+const (
+	weak     evidence = iota // a GUID prefix, a very large ID, or the size of a long: failures are not reported
+	likely                   // a prefix with an ID in the range that registries assign
+	explicit                 // a header, or the user's choice of deserializer
+)
+
+// maxLikelyID is far above the IDs of most registries, yet only one in 4,096 random prefixes is below it.
+const maxLikelyID = 1 << 20
+
+// maxFailures returns how many lookups may fail in each budgetPeriod, for keys and for values.
+func (e evidence) maxFailures() int { return [...]int{weak: 4, likely: 16, explicit: 64}[e] }
+
+// Decoder decodes the records of one request. It is not safe for concurrent use.
+type Decoder struct {
+	registry *Registry // nil if the cluster has none
+	topic    string
+	// Wait is the time limit for waiting for the registry.
+	Wait time.Duration
+	// Locate, if set, is called for data with a schema ID while the decoder has no registry. It returns nil if it finds none.
+	Locate func() *Registry
+	// Strict also reports a problem for data of the size of a long or a UUID, where the registry could have settled the format.
+	Strict bool
+
+	lookups map[lookupKey]*lookup
+	bytes   int
+	period  time.Time // start of the current budgetPeriod
+	waited  time.Duration
+	failed  map[budgetKey]int
+	outage  string // why the latest lookup failed, if the registry was unavailable
+}
+
+type lookupKey struct {
+	id      schema.ID
+	subject string // the topic's subject
+}
+
+type budgetKey struct {
+	key      bool
+	evidence evidence
+}
+
+// lookup is the request for one schema. schema, usage and err may be read once done is closed.
+type lookup struct {
+	started time.Time
+	done    chan struct{}
+	counted bool
+	schema  *schema.Schema
+	usage   usage
+	err     error
+}
+
+// usage lists the versions that have a schema.
+type usage struct {
+	number   int
+	versions []SubjectVersion
+	expires  time.Time
+}
+
+// NewDecoder returns a decoder for the records of a topic. r is nil if the cluster has no registry.
+func NewDecoder(r *Registry, topic string) *Decoder {
+	return &Decoder{registry: r, topic: topic, Wait: PageWait, lookups: map[lookupKey]*lookup{}, failed: map[budgetKey]int{}}
+}
+
+// Decoded is a key or a value in Confluent's wire format. Either Text or Problem is set.
+type Decoded struct {
+	Text    []byte        // JSON
+	Schema  *RecordSchema // nil if the data has no schema ID
+	Problem string        // why the data was not decoded
+	// Temporary is true if the registry has not answered, so that a new Decoder may succeed.
+	Temporary bool
+
+	writer schemaclient.Framed
+}
+
+// Editable returns JSON that Encoder converts back to the same data, or nil.
+func (d Decoded) Editable() []byte {
+	if d.Text == nil {
+		return nil
+	}
+	text, _ := serde.Convert(d.writer.Payload, func(b []byte) ([]byte, error) { return d.writer.Schema.DecodeEditable(b, d.writer.Message) })
+	return text
+}
+
+// Decode decodes the key or the value of r, which must not be null. If detect is true, ok is false for data that is
+// probably in another format.
+func (d *Decoder) Decode(r *kgo.Record, key, detect bool) (out Decoded, ok bool) {
+	data := schemaclient.DataOf(r, key)
+	id, _, framed := schema.Unframe(data.Bytes, data.Header)
+	strength := explicit
+	switch {
+	case !framed:
+		return Decoded{Problem: "The data has no schema ID, neither in its first bytes nor in a header."}, !detect
+	case !detect || data.Header != nil:
+	case id.Number <= 0 && !id.IsGUID():
+		return out, false
+	case id.IsGUID() || id.Number >= maxLikelyID || len(data.Bytes) == 8:
+		strength = weak
+	default:
+		strength = likely
+	}
+	out.Schema = &RecordSchema{ID: int(id.Number), InHeader: data.Header != nil}
+	if id.IsGUID() {
+		out.Schema.GUID = id.String()
+	}
+	if d.registry == nil && d.Locate != nil {
+		d.registry = d.Locate()
+	}
+	if d.registry == nil {
+		out.Problem = fmt.Sprintf("The data appears to use schema %s, but this cluster has no schema registry configured.", id)
+		return out, strength == explicit || strength == likely && (len(data.Bytes) != 16 || d.Strict && !isUUID(data.Bytes))
+	}
+	data.Subject = d.registry.SubjectOf(d.topic, key)
+	l, problem := d.find(lookupKey{id, data.Subject}, budgetKey{key, strength})
+	if l == nil {
+		out.Problem = problem
+		tried := d.lookups[lookupKey{id, data.Subject}]
+		out.Temporary = tried == nil || !tried.counted || schemaclient.IsOutage(tried.err)
+		unsettled := d.Strict && d.outage != "" && !id.IsGUID() && id.Number < maxLikelyID
+		return out, unsettled || strength == explicit || strength == likely && !isUUID(data.Bytes)
+	}
+	own := d.decodeWith(l, data, &out)
+	if out.Text == nil {
+		return out, strength == explicit || strength == likely && !isUUID(data.Bytes)
+	}
+	// Every long between 2^24 and 2^32 starts with a small ID, and its last three bytes are often valid data.
+	return out, own || strength == explicit || len(data.Bytes) != 8
+}
+
+// isUUID reports whether data has the size, version and variant of an RFC 9562 UUID.
+func isUUID(data []byte) bool {
+	return len(data) == 16 && data[6]>>4 >= 1 && data[6]>>4 <= 8 && data[8]>>6 == 0b10
+}
+
+// decodeWith fills in out, and reports whether the schema is registered under one of the topic's subjects.
+func (d *Decoder) decodeWith(l *lookup, data schemaclient.Data, out *Decoded) (own bool) {
+	f, err := schemaclient.Framed{Schema: l.schema}, error(nil)
+	if f.Message, f.Payload, err = l.schema.Type().Payload(data.Bytes, data.Header); err == nil {
+		out.Text, err = serde.Convert(f.Payload, func(b []byte) ([]byte, error) { return l.schema.DecodePlain(b, f.Message) })
+	}
+	v, name := out.Schema, ""
+	v.Type, v.ID = SchemaType(l.schema.Type()), cmp.Or(v.ID, l.usage.number)
+	if err != nil {
+		out.Problem = "The data does not match its schema. " + Sentence(err.Error())
+	} else {
+		name = l.schema.RecordName(f.Message)
+		if l.schema.Type() == schema.Protobuf {
+			v.Message = name
+		}
+	}
+	out.writer = f
+	i := slices.IndexFunc(l.usage.versions, func(u SubjectVersion) bool {
+		return u.Subject == data.Subject || u.Subject == d.topic+"-"+name
+	})
+	if len(l.usage.versions) > 0 {
+		u := l.usage.versions[max(i, 0)]
+		v.Subject, v.Version = u.Subject, u.Version
+	}
+	return i >= 0
+}
+
+// find returns the successful lookup of a schema, or nil and the reason.
+func (d *Decoder) find(k lookupKey, budget budgetKey) (found *lookup, problem string) {
+	l := d.lookups[k]
+	if l != nil && l.counted && l.err == nil {
+		return l, ""
+	}
+	now := d.registry.now()
+	if now.Sub(d.period) > budgetPeriod {
+		d.period, d.waited = now, 0
+		clear(d.failed)
+	}
+	mayStart := d.waited < d.Wait && d.failed[budget] < budget.evidence.maxFailures()
+	if mayStart && (l == nil || l.counted && now.Sub(l.started) > retryAfter) {
+		if d.bytes += 1 << 10; d.bytes > maxDecoderBytes {
+			clear(d.lookups)
+			d.bytes = 0
+		}
+		l = &lookup{started: now, done: make(chan struct{})}
+		d.lookups[k] = l
+		go d.registry.run(l, k)
+	}
+	switch {
+	case l == nil && d.waited < d.Wait:
+		return nil, cmp.Or(d.outage, fmt.Sprintf("Schema %s was not looked up, because too many other lookups failed.", k.id))
+	case l == nil || !d.await(l):
+		return nil, "The schema registry did not respond in time."
+	case l.err == nil:
+		l.counted, d.outage = true, ""
+		d.bytes += l.schema.Size()
+		return l, ""
+	}
+	problem = fmt.Sprintf("Failed to load schema %s. %s", k.id, Reason(l.err))
+	if ErrorCode(l.err) == sr.ErrSchemaNotFound.Code {
+		problem = fmt.Sprintf("Schema %s is not in the schema registry, or you are not allowed to read it.", k.id)
+	} else if ErrorCode(l.err) == 0 {
+		d.outage = Reason(l.err)
+	}
+	if !l.counted {
+		l.counted = true
+		d.failed[budget]++
+	}
+	return nil, problem
+}
+
+// await waits for a lookup within the time that is left, and reports whether it has finished.
+func (d *Decoder) await(l *lookup) bool {
+	if sched.Closed(l.done) {
+		return true
+	}
+	if d.waited >= d.Wait {
+		return false
+	}
+	started, timer := d.registry.now(), time.NewTimer(d.Wait-d.waited)
+	defer timer.Stop()
+	select {
+	case <-l.done:
+		d.waited += d.registry.now().Sub(started)
+		return true
+	case <-timer.C:
+		d.waited = d.Wait
+		return false
+	}
+}
+
+// run performs a lookup. It outlives the request, so that a slow registry's response is cached for the next one.
+func (r *Registry) run(l *lookup, k lookupKey) {
+	defer close(l.done)
+	ctx, cancel := context.WithTimeout(r.ctx, requestTimeout)
+	defer cancel()
+	if l.schema, l.err = r.Client.Schema(ctx, k.id, k.subject); l.err == nil {
+		l.usage = r.usageOf(ctx, k)
+	}
+}
+
+// usageOf returns the versions that have a schema, as far as the registry reports them.
+func (r *Registry) usageOf(ctx context.Context, k lookupKey) usage {
+	r.mu.Lock()
+	u, ok := r.usages[k]
+	r.mu.Unlock()
+	if ok && r.now().Before(u.expires) {
+		return u
+	}
+	u = usage{number: int(k.id.Number), expires: r.now().Add(usageTTL)}
+	prefix, _ := schemaclient.SplitContext(k.subject)
+	if k.id.IsGUID() {
+		ids, err := r.Client.SchemaIDsByGUID(ctx, k.id.String())
+		if err != nil || len(ids) == 0 {
+			return u
+		}
+		u.number = ids[0].ID
+		if ids[0].Context != "." && ids[0].Context != "" {
+			prefix = ":" + ids[0].Context + ":"
+		}
+	}
+	if r.Get(ctx, fmt.Sprintf("/schemas/ids/%d/versions", u.number), &u.versions, sr.ShowDeleted, sr.Subject(prefix)) != nil {
+		return u
+	}
+	// A popular schema has thousands of subjects. Keep the topic's own, or else the first few.
+	if i := slices.IndexFunc(u.versions, func(v SubjectVersion) bool { return v.Subject == k.subject }); i >= 0 {
+		u.versions = u.versions[i : i+1]
+	}
+	u.versions = slices.Clone(u.versions[:min(len(u.versions), 20)])
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.usages) >= maxUsages {
+		clear(r.usages)
+	}
+	r.usages[k] = u
+	return u
+}
+
+// ForgetUsages is called after versions were added or removed.
+func (r *Registry) ForgetUsages() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	clear(r.usages)
+}

@@ -1,0 +1,131 @@
+package schemas
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/records/serde"
+	"github.com/brolga-io/brolga/internal/client/schema"
+)
+
+// Encoder serializes JSON with one registered schema.
+type Encoder struct {
+	schema   *schema.Schema
+	id       schema.ID
+	message  []int
+	inHeader bool
+}
+
+// Encoder fetches the selected schema. topicSubject selects the context in which an ID is looked up.
+func (r *Registry) Encoder(ctx context.Context, in RecordSchema, topicSubject string) (*Encoder, error) {
+	e := &Encoder{inHeader: in.InHeader}
+	var err error
+	switch {
+	case in.ID < 0 || in.ID > math.MaxInt32 || in.Version < 0:
+		return nil, failure.Invalid("", "Invalid schema ID or version.")
+	case in.ID != 0 || in.GUID != "":
+		if e.id, err = parseID(int32(in.ID), in.GUID); err == nil {
+			e.schema, err = r.Client.Schema(ctx, e.id, topicSubject)
+		}
+	case in.Subject != "":
+		err = r.selectVersion(ctx, e, in)
+	default:
+		return nil, failure.Invalid("", "A schema must be selected by id, guid or subject.")
+	}
+	if err != nil {
+		return nil, Explain(err)
+	}
+	if in.Message != "" {
+		messages := e.schema.Messages()
+		i := slices.IndexFunc(messages, func(m schema.Message) bool { return m.Name == in.Message })
+		if i < 0 {
+			return nil, failure.Invalid("message", "The schema has no message "+wording.Clip(in.Message, 200)+".")
+		}
+		e.message = messages[i].Index
+	}
+	return e, nil
+}
+
+func (r *Registry) selectVersion(ctx context.Context, e *Encoder, in RecordSchema) error {
+	d, err := r.Definition(ctx, in.Subject, in.Version)
+	if err != nil {
+		return err
+	}
+	if !in.InHeader { // Confluent's serializers write the ID in a prefix and the GUID in a header
+		d.GUID = ""
+	}
+	if e.id, err = parseID(d.ID, d.GUID); err != nil {
+		return err
+	}
+	e.schema, err = r.Client.Parse(ctx, d)
+	return err
+}
+
+// parseID returns the GUID if it is not empty, and the number otherwise.
+func parseID(number int32, guid string) (schema.ID, error) {
+	if guid == "" {
+		return schema.ID{Number: number}, nil
+	}
+	b, err := hex.DecodeString(strings.ReplaceAll(guid, "-", ""))
+	if err != nil || len(b) != 16 {
+		return schema.ID{}, failure.Invalid("", "Invalid schema GUID.")
+	}
+	return schema.ID{GUID: [16]byte(b)}, nil
+}
+
+// Type returns the type of the schema.
+func (e *Encoder) Type() schema.Type { return e.schema.Type() }
+
+// ID returns the ID or GUID that is written with each record.
+func (e *Encoder) ID() schema.ID { return e.id }
+
+// Message returns the full name of the Protobuf message, or "" for another type of schema.
+func (e *Encoder) Message() string {
+	if e.Type() != schema.Protobuf {
+		return ""
+	}
+	return e.schema.RecordName(e.message)
+}
+
+// Example returns generated JSON that Encode accepts.
+func (e *Encoder) Example() []byte { return e.schema.Example(e.message) }
+
+// IsFirstMessage reports whether the encoder uses the first message of a Protobuf schema, or another type of schema.
+func (e *Encoder) IsFirstMessage() bool {
+	return len(e.message) == 0 || slices.Equal(e.message, []int{0})
+}
+
+// Encode replaces the JSON in the key or the value of r with its serialized form. Null stays null. An existing schema ID
+// header is removed, because consumers would prefer it to the new ID.
+func (e *Encoder) Encode(r *kgo.Record, key bool) error {
+	data, field := &r.Value, "value"
+	if key {
+		data, field = &r.Key, "key"
+	}
+	r.Headers = slices.DeleteFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == schema.Header(key) })
+	if *data == nil {
+		return nil
+	}
+	if len(*data) > serde.MaxInputBytes {
+		return failure.Invalid(field, fmt.Sprintf("At most %d MiB of JSON can be serialized with a schema.", serde.MaxInputBytes>>20))
+	}
+	payload, err := serde.Convert(*data, func(text []byte) ([]byte, error) { return e.schema.EncodePlain(text, e.message) })
+	if err != nil {
+		return failure.Invalid(field, fmt.Sprintf("The %s does not match the schema. %s", field, Sentence(err.Error())))
+	}
+	id := e.schema.Type().AppendID(nil, e.id, e.message)
+	if e.inHeader {
+		r.Headers = append(r.Headers, kgo.RecordHeader{Key: schema.Header(key), Value: id})
+		id = []byte{} // an empty payload must not become null
+	}
+	*data = append(id, payload...)
+	return nil
+}

@@ -1,0 +1,267 @@
+package avro
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"unicode/utf8"
+
+	"github.com/brolga-io/brolga/internal/client/schema/jsontree"
+	"github.com/brolga-io/brolga/internal/client/schema/limit"
+	"github.com/brolga-io/brolga/internal/client/schema/rows"
+)
+
+var errTruncated = errors.New("the record ends unexpectedly")
+
+// input reads Avro's binary encoding.
+type input struct {
+	data   []byte
+	budget limit.Budget
+}
+
+// newInput prepares a payload for reading. Confluent's serializers write a top-level bytes value without its length.
+func newInput(root *node, payload []byte) input {
+	if root.kind == "bytes" {
+		payload = append(binary.AppendVarint(nil, int64(len(payload))), payload...)
+	}
+	return input{data: payload}
+}
+
+func (in *input) long() (int64, error) {
+	v, n := binary.Varint(in.data)
+	if n == 0 {
+		return 0, errTruncated
+	}
+	if n < 0 {
+		return 0, errors.New("invalid variable-length integer")
+	}
+	in.data = in.data[n:]
+	return v, nil
+}
+
+func (in *input) take(n int64) ([]byte, error) {
+	if n < 0 {
+		return nil, fmt.Errorf("invalid length %d", n)
+	}
+	if n > int64(len(in.data)) {
+		return nil, errTruncated
+	}
+	b := in.data[:n]
+	in.data = in.data[n:]
+	return b, nil
+}
+
+func (in *input) bytes() ([]byte, error) {
+	n, err := in.long()
+	if err != nil {
+		return nil, err
+	}
+	return in.take(n)
+}
+
+// branch reads the index of a union's branch.
+func (in *input) branch(union *node) (*node, error) {
+	i, err := in.long()
+	if err != nil {
+		return nil, err
+	}
+	if i < 0 || i >= int64(len(union.branches)) {
+		return nil, fmt.Errorf("invalid union branch %d", i)
+	}
+	return union.branches[i], nil
+}
+
+// scalar reads a value that contains no others: an int, long or enum as a number, and any other type as bytes.
+func (in *input) scalar(n *node) (number int64, b []byte, err error) {
+	switch n.kind {
+	case "boolean":
+		if b, err = in.take(1); err == nil && b[0] > 1 {
+			err = fmt.Errorf("invalid boolean %d", b[0])
+		}
+	case "int", "long", "enum":
+		number, err = in.long()
+		if err == nil && (n.kind == "int" && number != int64(int32(number)) ||
+			n.kind == "enum" && (number < 0 || number >= int64(len(n.symbols)))) {
+			err = fmt.Errorf("%d is out of range for %s", number, n.label())
+		}
+	case "float":
+		b, err = in.take(4)
+	case "double":
+		b, err = in.take(8)
+	case "fixed":
+		b, err = in.take(int64(n.size))
+	case "bytes", "string":
+		b, err = in.bytes()
+	}
+	return number, b, err
+}
+
+// each calls read for every item of an array or map. read must charge the budget, because an item can occupy no bytes.
+func (in *input) each(n *node, read func(key []byte) error) error {
+	for index := 0; ; {
+		count, err := in.long()
+		if err != nil || count == 0 {
+			return err
+		}
+		if count < -limit.Steps || count > limit.Steps {
+			return limit.Errorf("the %s has more than %d items", n.kind, limit.Steps)
+		}
+		if count < 0 { // the size of the block in bytes follows
+			count = -count
+			if _, err := in.long(); err != nil {
+				return err
+			}
+		}
+		for ; count > 0; count, index = count-1, index+1 {
+			if n.kind == "array" {
+				if err := read(nil); err != nil {
+					return limit.InItem(index, err)
+				}
+				continue
+			}
+			key, err := in.bytes()
+			if err != nil {
+				return err
+			}
+			if err := read(key); err != nil {
+				return limit.InField(string(key), err)
+			}
+		}
+	}
+}
+
+// Decode converts a binary record to Avro's JSON encoding. If plain is set, unions are not wrapped in an object, and
+// decimals, UUIDs, dates and times are in their usual notation.
+func (s *Schema) Decode(payload []byte, _ []int, plain bool) ([]byte, error) {
+	return s.decode(decoder{input: newInput(s.root, payload), plain: plain})
+}
+
+// DecodeEditable returns Avro's JSON encoding, which names the branches of unions, but with decimals as numbers for EncodePlain.
+func (s *Schema) DecodeEditable(payload []byte) ([]byte, error) {
+	return s.decode(decoder{input: newInput(s.root, payload), decimals: true})
+}
+
+func (s *Schema) decode(d decoder) ([]byte, error) {
+	if err := d.value(s.root); err != nil {
+		return nil, err
+	}
+	if err := d.end(); err != nil {
+		return nil, err
+	}
+	return d.out, nil
+}
+
+// end checks that the whole payload has been read.
+func (in *input) end() error {
+	if len(in.data) > 0 {
+		return fmt.Errorf("%d bytes follow the end of the record; it may have been written with another schema", len(in.data))
+	}
+	return nil
+}
+
+type decoder struct {
+	input
+	plain    bool
+	decimals bool // even if plain is not set, decimals are numbers
+	exact    bool // even if plain is set, a union of several types names its branch; invalid UTF-8 is an error
+	out      []byte
+}
+
+func (d *decoder) value(n *node) error {
+	if !d.budget.Enter() {
+		return d.budget.Err()
+	}
+	defer d.budget.Leave()
+	var err error
+	switch n.kind {
+	case "union":
+		err = d.union(n)
+	case "record":
+		d.out = append(d.out, '{')
+		for _, f := range n.fields {
+			d.out = jsontree.AppendKey(d.out, f.name)
+			if err := d.value(f.typ); err != nil {
+				return limit.InField(f.name, err)
+			}
+		}
+		d.out = append(d.out, '}')
+	case "array":
+		d.out = append(d.out, '[')
+		err = d.each(n, func([]byte) error {
+			d.out = jsontree.Comma(d.out)
+			return d.value(n.element)
+		})
+		d.out = append(d.out, ']')
+	case "map":
+		d.out = append(d.out, '{')
+		err = d.each(n, func(key []byte) error {
+			if d.exact && !utf8.Valid(key) {
+				return rows.ErrUTF8
+			}
+			d.out = jsontree.AppendKey(d.out, string(key))
+			return d.value(n.element)
+		})
+		d.out = append(d.out, '}')
+	default:
+		err = d.leaf(n)
+	}
+	if err == nil && len(d.out) > limit.RecordSize {
+		return limit.Errorf("the record is larger than %d bytes as JSON", limit.RecordSize)
+	}
+	return err
+}
+
+func (d *decoder) union(n *node) error {
+	branch, err := d.branch(n)
+	if err != nil {
+		return err
+	}
+	if d.plain && (!d.exact || n.onlyBranch() != nil) || branch.kind == "null" {
+		return d.value(branch)
+	}
+	d.out = jsontree.AppendKey(append(d.out, '{'), branch.label())
+	err = d.value(branch)
+	d.out = append(d.out, '}')
+	return err
+}
+
+func (d *decoder) leaf(n *node) error {
+	number, b, err := d.scalar(n)
+	if err != nil {
+		return err
+	}
+	if _, _, decimal := n.decimal(); d.plain || (d.decimals && decimal) {
+		if text, ok := formatLogical(n, number, b); ok {
+			d.out = append(d.out, text...)
+			return nil
+		}
+	}
+	switch n.kind {
+	case "null":
+		d.out = append(d.out, "null"...)
+	case "boolean":
+		d.out = strconv.AppendBool(d.out, b[0] == 1)
+	case "int", "long":
+		d.out = strconv.AppendInt(d.out, number, 10)
+	case "enum":
+		d.out = jsontree.AppendString(d.out, n.symbols[number])
+	case "float":
+		d.out = append(d.out, jsontree.JavaFloat(float64(math.Float32frombits(binary.LittleEndian.Uint32(b))), 32)...)
+	case "double":
+		d.out = append(d.out, jsontree.JavaFloat(math.Float64frombits(binary.LittleEndian.Uint64(b)), 64)...)
+	case "string":
+		if d.exact && !utf8.Valid(b) {
+			return rows.ErrUTF8
+		}
+		d.out = jsontree.AppendString(d.out, string(b))
+	default: // each byte becomes the code point with the same value
+		text := make([]rune, len(b))
+		for i, c := range b {
+			text[i] = rune(c)
+		}
+		d.out = jsontree.AppendString(d.out, string(text))
+	}
+	return nil
+}

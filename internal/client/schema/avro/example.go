@@ -1,0 +1,113 @@
+package avro
+
+import (
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/client/schema/jsontree"
+	"github.com/brolga-io/brolga/internal/client/schema/limit"
+)
+
+// exampleSteps is the number of values after which an example leaves out everything that is optional.
+const exampleSteps = 2000
+
+func exampleTime() time.Time { return time.Date(2025, 1, 1, 12, 0, 0, 0, time.UTC) }
+
+// Example returns a record in the plain notation, or nil if the schema has no value within the limits.
+func (s *Schema) Example([]int) []byte {
+	g := generator{active: map[*node]bool{}}
+	if !g.value(s.root) {
+		return nil
+	}
+	return g.out
+}
+
+type generator struct {
+	out    []byte
+	active map[*node]bool // the enclosing records, which must not be entered again
+	budget limit.Budget
+}
+
+// value appends a value of type n. If there is none, it appends nothing and returns false.
+func (g *generator) value(n *node) bool {
+	if g.active[n] || len(g.out)+n.size > limit.ExampleSize || !g.budget.Spend(n.size/64) || !g.budget.Enter() {
+		return false
+	}
+	defer g.budget.Leave()
+	start, brief := len(g.out), g.budget.Spent() > exampleSteps
+	switch n.kind {
+	case "union":
+		return g.union(n, brief)
+	case "record":
+		g.active[n] = true
+		defer delete(g.active, n)
+		g.out = append(g.out, '{')
+		for _, f := range n.fields {
+			g.out = jsontree.AppendKey(g.out, f.name)
+			if !g.value(f.typ) {
+				g.out = g.out[:start]
+				return false
+			}
+		}
+		g.out = append(g.out, '}')
+	case "array":
+		g.out = append(g.out, '[')
+		if !brief {
+			g.value(n.element)
+		}
+		g.out = append(g.out, ']')
+	case "map":
+		g.out = append(g.out, `{"key":`...)
+		if brief || !g.value(n.element) {
+			g.out = g.out[:start+1]
+		}
+		g.out = append(g.out, '}')
+	case "enum":
+		if len(n.symbols) == 0 {
+			return false
+		}
+		g.out = jsontree.AppendString(g.out, n.symbols[0])
+	default:
+		g.out = append(g.out, exampleScalar(n)...)
+	}
+	return true
+}
+
+// union prefers a branch other than null, because it shows the structure of the data.
+func (g *generator) union(n *node, brief bool) bool {
+	g.budget.Spend(len(n.branches) / 8)
+	for _, null := range []bool{brief, !brief} {
+		for _, branch := range n.branches {
+			if (branch.kind == "null") == null && g.value(branch) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func exampleScalar(n *node) string {
+	if layout, _ := n.temporal(); layout != "" {
+		return `"` + exampleTime().Format(layout) + `"`
+	}
+	if _, _, ok := n.decimal(); ok && (n.kind == "bytes" || n.size > 0) {
+		text, _ := formatLogical(n, 0, []byte{0})
+		return text
+	}
+	if n.binaryUUID() || n.kind == "string" && n.logicalType() == "uuid" {
+		return `"00000000-0000-4000-8000-000000000000"`
+	}
+	switch n.kind {
+	case "null":
+		return "null"
+	case "boolean":
+		return "false"
+	case "int", "long":
+		return "0"
+	case "float", "double":
+		return "0.0"
+	case "fixed":
+		return `"` + strings.Repeat("0", n.size) + `"`
+	}
+	return `"` + n.kind + `"`
+}

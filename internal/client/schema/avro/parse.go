@@ -1,0 +1,336 @@
+// Package avro implements Avro schemas for package schema.
+//
+// The twmb/avro library decides whether the structure of a schema is valid. This package keeps its own type graph because canonical
+// text, compatibility reasons and JSON output must match Apache Avro's Java library, including the order of
+// properties and fields, and because records must be processed within a budget.
+package avro
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/avro"
+
+	"github.com/brolga-io/brolga/internal/client/schema/jsontree"
+	"github.com/brolga-io/brolga/internal/client/schema/limit"
+)
+
+// Schema is a parsed Avro schema. It is immutable.
+type Schema struct {
+	root  *node
+	named map[string]*node
+	own   []*node // the named types that are not from dependencies
+	size  int
+}
+
+// node is an Avro type. All uses of a named type share one node, so the graph can have cycles.
+type node struct {
+	kind     string // a primitive's name, or record, enum, fixed, array, map or union; empty until a name is defined
+	name     string // the full name of a record, enum or fixed
+	isError  bool   // a record that was declared with the type "error"
+	imported bool   // a named type that is defined by a dependency
+	complete bool   // a named type whose definition has ended
+	aliases  []string
+	source   *jsontree.Value // the defining object, or nil
+	fields   []*field
+	symbols  []string
+	index    map[string]int // 1 + the position of each field or symbol
+	size     int
+	element  *node // of an array or map
+	branches []*node
+}
+
+type field struct {
+	name     string
+	typ      *node
+	aliases  []string
+	fallback *jsontree.Value // the default value, or nil
+	source   *jsontree.Value
+}
+
+// maxNameLength bounds full names, which are repeated in every use of a type and in every error.
+const maxNameLength = 1000
+
+func primitive(name string) bool {
+	switch name {
+	case "null", "boolean", "int", "long", "float", "double", "bytes", "string":
+		return true
+	}
+	return false
+}
+
+func splitName(full string) (namespace, name string) {
+	i := strings.LastIndexByte(full, '.')
+	return full[:max(i, 0)], full[i+1:]
+}
+
+func fullName(name, namespace string) string {
+	if namespace == "" || strings.Contains(name, ".") {
+		return strings.TrimPrefix(name, ".")
+	}
+	return namespace + "." + name
+}
+
+// label returns the name that identifies n as a branch of a union.
+func (n *node) label() string {
+	if n.name != "" {
+		return n.name
+	}
+	return n.kind
+}
+
+// Parse parses a schema that may use the named types of its dependencies. If lenient is set, names and default values
+// are not validated.
+func Parse(text string, dependencies []string, lenient bool) (*Schema, error) {
+	p := parser{named: map[string]*node{}}
+	s := &Schema{named: p.named}
+	for _, dependency := range dependencies {
+		if _, err := p.document(dependency); err != nil {
+			return nil, fmt.Errorf("in a referenced schema: %w", err)
+		}
+		for _, n := range p.added {
+			n.imported = true
+		}
+	}
+	var err error
+	if s.root, err = p.document(text); err != nil {
+		return nil, err
+	}
+	s.own = p.added
+	s.size = bytesPerValue*p.values + bytesPerStep*p.budget.Spent()
+	if !lenient {
+		for _, err := range s.mistakes {
+			return nil, err
+		}
+	}
+	// The library sees one self-contained schema, without the attributes for which it is stricter than Java and the
+	// specification: an invalid logical type must be ignored, and any string is an alias.
+	out := printer{resolved: true, detail: structureOnly}
+	if _, err := avro.Parse(out.print(s), avro.WithLaxNames(nil)); err != nil {
+		return nil, errors.New(strings.TrimPrefix(err.Error(), "avro: "))
+	}
+	return s, nil
+}
+
+// RecordName returns the full name of a named type, and otherwise the name of the type, such as "string".
+func (s *Schema) RecordName([]int) string { return s.root.label() }
+
+// The memory of a JSON value with its node, and of the part of a full name that costs one step.
+const bytesPerValue, bytesPerStep = 300, 10
+
+// Size estimates the memory that the schema retains besides its texts.
+func (s *Schema) Size() int { return s.size }
+
+type parser struct {
+	named  map[string]*node
+	added  []*node // the named types that the current document introduced
+	budget limit.Budget
+	values int // at least the JSON values in all documents
+}
+
+func (p *parser) document(text string) (*node, error) {
+	tree, err := jsontree.Parse(jsontree.StripComments(text))
+	if err != nil {
+		return nil, err
+	}
+	p.added = nil
+	p.values += 1 + strings.Count(text, ",") + strings.Count(text, "[") + strings.Count(text, "{")
+	root, err := p.parse(tree, "")
+	if err != nil {
+		return nil, err
+	}
+	for _, n := range p.added {
+		if n.kind == "" {
+			return nil, fmt.Errorf("undefined type %q: define it, or add a reference to the schema that does", limit.Abbreviate(n.name))
+		}
+	}
+	return root, nil
+}
+
+// lookup returns the node for a full name, creating an undefined one for a name that is used before its definition.
+func (p *parser) lookup(name string) (*node, error) {
+	if len(name) > maxNameLength {
+		return nil, limit.Errorf("the name %q is longer than %d bytes", limit.Abbreviate(name), maxNameLength)
+	}
+	if !p.budget.Spend(len(name) / 8) {
+		return nil, p.budget.Err()
+	}
+	if p.named[name] == nil {
+		p.named[name] = &node{name: name}
+		p.added = append(p.added, p.named[name])
+	}
+	return p.named[name], nil
+}
+
+func (p *parser) reference(name, namespace string) (*node, error) {
+	if full := fullName(name, namespace); p.named[full] != nil || p.named[name] == nil {
+		name = full
+	}
+	return p.lookup(name)
+}
+
+func (p *parser) parse(v *jsontree.Value, namespace string) (*node, error) {
+	switch {
+	case v.Is(jsontree.String) && primitive(v.Text):
+		return &node{kind: v.Text}, nil
+	case v.Is(jsontree.String):
+		return p.reference(v.Text, namespace)
+	case v.Is(jsontree.Array):
+		n := &node{kind: "union"}
+		for _, item := range v.Items {
+			branch, err := p.parse(item, namespace)
+			if err != nil {
+				return nil, err
+			}
+			n.branches = append(n.branches, branch)
+		}
+		return n, nil
+	case !v.Is(jsontree.Object):
+		return nil, fmt.Errorf("expected a type name, an object or a union, found %s", v.Describe())
+	}
+	switch kind := v.Get("type").Str(); {
+	case kind == "":
+		return nil, fmt.Errorf(`expected a type name in "type", found %s`, v.Get("type").Describe())
+	case primitive(kind):
+		return &node{kind: kind, source: v}, nil
+	case kind == "array" || kind == "map":
+		if v.Get(elementKey(kind)) == nil {
+			return nil, fmt.Errorf("the %s has no %q", kind, elementKey(kind))
+		}
+		element, err := p.parse(v.Get(elementKey(kind)), namespace)
+		return &node{kind: kind, source: v, element: element}, err
+	case kind == "record" || kind == "error" || kind == "enum" || kind == "fixed":
+		return p.define(v, kind, namespace)
+	default:
+		return p.reference(kind, namespace)
+	}
+}
+
+func elementKey(kind string) string {
+	if kind == "array" {
+		return "items"
+	}
+	return "values"
+}
+
+func (p *parser) define(v *jsontree.Value, kind, namespace string) (*node, error) {
+	if v.Get("namespace").Is(jsontree.String) {
+		namespace = v.Get("namespace").Text
+	}
+	name := fullName(v.Get("name").Str(), namespace)
+	namespace, short := splitName(name)
+	if short == "" || name[0] == '.' {
+		return nil, fmt.Errorf(`the %s has no valid "name"`, kind)
+	}
+	n, err := p.lookup(name)
+	if err != nil {
+		return nil, err
+	}
+	if n.kind == "" {
+		return p.fill(n, v, kind, namespace)
+	}
+	// Referenced and generated schemas often repeat a shared type. Java accepts that if the definitions are equal.
+	again, err := p.fill(&node{name: name}, v, kind, namespace)
+	if err != nil {
+		return nil, err
+	}
+	if !n.complete || outline(n) != outline(again) {
+		return nil, fmt.Errorf("the type %q is defined twice, in different ways", name)
+	}
+	return n, nil
+}
+
+// fill sets the attributes of a named type from its definition.
+func (p *parser) fill(n *node, v *jsontree.Value, kind, namespace string) (_ *node, err error) {
+	defer func() { n.complete = true }()
+	name := n.name
+	n.kind, n.source, n.index = kind, v, map[string]int{}
+	if n.aliases, err = stringList(v, "aliases"); err != nil {
+		return nil, err
+	}
+	if !p.budget.Spend(len(n.aliases) * len(namespace) / 8) {
+		return nil, p.budget.Err()
+	}
+	for i, alias := range n.aliases {
+		n.aliases[i] = fullName(alias, namespace)
+	}
+	n.aliases = unique(n.aliases)
+	switch kind {
+	case "fixed":
+		size, err := strconv.ParseUint(v.Get("size").Describe(), 10, 31)
+		if err != nil {
+			return nil, fmt.Errorf(`the fixed type %q has no valid "size"`, name)
+		}
+		n.size = int(size)
+		return n, nil
+	case "enum":
+		if v.Get("symbols") == nil {
+			return nil, fmt.Errorf(`the enum %q has no "symbols"`, name)
+		}
+		n.symbols, err = stringList(v, "symbols")
+		for i, symbol := range n.symbols {
+			n.index[symbol] = i + 1
+		}
+		return n, err
+	}
+	n.kind, n.isError = "record", kind == "error"
+	return n, p.fields(n, namespace)
+}
+
+func (p *parser) fields(n *node, namespace string) error {
+	if !n.source.Get("fields").Is(jsontree.Array) {
+		return fmt.Errorf(`the record %q has no "fields" array`, n.name)
+	}
+	for _, v := range n.source.Get("fields").Items {
+		f := &field{name: v.Get("name").Str(), fallback: v.Get("default"), source: v}
+		if f.name == "" {
+			return fmt.Errorf(`a field of the record %q has no "name"`, n.name)
+		}
+		if len(f.name) > maxNameLength {
+			return limit.Errorf("the name %q is longer than %d bytes", limit.Abbreviate(f.name), maxNameLength)
+		}
+		var err error
+		if f.typ, err = p.parse(v.Get("type"), namespace); err != nil {
+			return limit.InField(f.name, err)
+		}
+		if f.aliases, err = stringList(v, "aliases"); err != nil {
+			return limit.InField(f.name, err)
+		}
+		f.aliases = unique(f.aliases)
+		// Java converts a quoted default of a floating-point field to a number.
+		if kind := f.typ.kind; (kind == "float" || kind == "double") && f.fallback.Is(jsontree.String) {
+			if number, err := jsontree.Parse(f.fallback.Text); err == nil && number.Is(jsontree.Number) {
+				f.fallback = &jsontree.Value{Kind: jsontree.Number, Text: javaDouble(number.Text)}
+			}
+		}
+		n.fields = append(n.fields, f)
+		n.index[f.name] = len(n.fields)
+	}
+	return nil
+}
+
+func stringList(v *jsontree.Value, key string) ([]string, error) {
+	list := v.Get(key)
+	if list != nil && (!list.Is(jsontree.Array) || slices.ContainsFunc(list.Items, func(v *jsontree.Value) bool {
+		return !v.Is(jsontree.String)
+	})) {
+		return nil, fmt.Errorf("%q must be an array of strings", key)
+	}
+	var out []string
+	for _, item := range list.Elements() {
+		out = append(out, item.Text)
+	}
+	return out, nil
+}
+
+func unique(list []string) []string {
+	seen := map[string]bool{}
+	return slices.DeleteFunc(list, func(s string) bool {
+		repeated := seen[s]
+		seen[s] = true
+		return repeated
+	})
+}

@@ -1,0 +1,180 @@
+package avro
+
+import (
+	"encoding/binary"
+	"errors"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/client/schema/column"
+	"github.com/brolga-io/brolga/internal/client/schema/rows"
+)
+
+type rowColumn = rows.Column[*rowInput]
+
+type rowInput struct {
+	decoder
+	key []byte // of the map entry that is being read
+}
+
+// Rows returns a decoder that converts records to rows.
+func (s *Schema) Rows([]int) (*column.Decoder, error) {
+	b := new(rows.Builder)
+	root, err := columnOf(b, s.root, nil)
+	if err != nil {
+		return nil, err
+	}
+	read := root.Read
+	root.Read = func(in *rowInput) (column.Value, error) {
+		v, err := read(in)
+		if err != nil {
+			return v, err
+		}
+		return v, in.end()
+	}
+	return rows.Decoder(b, root, func(payload []byte) (*rowInput, error) {
+		return &rowInput{decoder: decoder{input: newInput(s.root, payload), plain: true, exact: true}}, nil
+	})
+}
+
+// onlyBranch returns the branch of a union that is not null, or nil unless there is exactly one.
+func (n *node) onlyBranch() *node {
+	switch {
+	case len(n.branches) == 1, len(n.branches) == 2 && n.branches[1].kind == "null":
+		return n.branches[0]
+	case len(n.branches) == 2 && n.branches[0].kind == "null":
+		return n.branches[1]
+	}
+	return nil
+}
+
+func columnOf(b *rows.Builder, n *node, path rows.Path) (rowColumn, error) {
+	switch {
+	case n.onlyBranch() != nil:
+		return optionalColumn(b, n, path)
+	case len(n.fields) > 0 && path.Admits(n):
+		return recordColumn(b, n, append(path, n))
+	case n.element != nil && path.Admits(n):
+		element, err := columnOf(b, n.element, append(path, n))
+		if n.kind == "map" {
+			return mapColumn(b, n, element), err
+		}
+		return rows.List(element, func(in *rowInput) (column.Value, error) {
+			start := b.Start()
+			err := in.each(n, func([]byte) error { return element.Add(b, in) })
+			return b.Finish(start), err
+		}), err
+	case slices.Contains([]string{"union", "record", "array", "map"}, n.kind):
+		return rows.Primitive(column.JSON, func(in *rowInput) (column.Value, error) {
+			in.out = nil
+			err := in.value(n)
+			return rows.JSON(in.out), err
+		}), nil
+	}
+	return logicalColumn(n, scalarColumn(n)), nil
+}
+
+func optionalColumn(b *rows.Builder, union *node, path rows.Path) (rowColumn, error) {
+	only := union.onlyBranch()
+	c, err := columnOf(b, only, path)
+	read := c.Read
+	c.Read = func(in *rowInput) (column.Value, error) {
+		if branch, err := in.branch(union); branch != only {
+			return column.Value{}, err
+		}
+		return read(in)
+	}
+	return c, err
+}
+
+func recordColumn(b *rows.Builder, n *node, path rows.Path) (rowColumn, error) {
+	var names []string
+	for _, f := range n.fields {
+		names = append(names, f.name)
+	}
+	c, err := rows.Struct(b, names,
+		func(i int) (rowColumn, error) { return columnOf(b, n.fields[i].typ, path) },
+		func(in *rowInput, _ int) *rowInput { return in })
+	return c.Connect(n.name), err
+}
+
+func mapColumn(b *rows.Builder, n *node, value rowColumn) rowColumn {
+	key := rows.Primitive(column.String, func(in *rowInput) (column.Value, error) { return rows.Text(in.key) })
+	return rows.Map(key, value, func(in *rowInput) (column.Value, error) {
+		start := b.Start()
+		seen := map[string]bool{}
+		err := in.each(n, func(name []byte) error {
+			if seen[string(name)] {
+				return errors.New("the map has this key twice")
+			}
+			seen[string(name)] = true
+			in.key = name
+			if err := key.Add(b, in); err != nil {
+				return err
+			}
+			return value.Add(b, in)
+		})
+		return b.Finish(start), err
+	})
+}
+
+func scalarColumn(n *node) rowColumn {
+	kind := column.Kind(n.kind) // the other types have the same names
+	switch n.kind {
+	case "null", "enum":
+		kind = column.String
+	case "bytes", "fixed":
+		kind = column.Binary
+	}
+	return rows.Primitive(kind, func(in *rowInput) (column.Value, error) {
+		number, b, err := in.scalar(n)
+		if err != nil {
+			return column.Value{}, err
+		}
+		switch n.kind {
+		case "null":
+			return column.Value{}, nil
+		case "boolean":
+			return rows.Bool(b[0] == 1), nil
+		case "int", "long":
+			return rows.Int(number), nil
+		case "float":
+			return rows.Float(float64(math.Float32frombits(binary.LittleEndian.Uint32(b)))), nil
+		case "double":
+			return rows.Float(math.Float64frombits(binary.LittleEndian.Uint64(b))), nil
+		case "enum":
+			return rows.Bytes([]byte(n.symbols[number])), nil
+		case "string":
+			return rows.Text(b)
+		}
+		return rows.Bytes(b), nil
+	})
+}
+
+// logicalColumn applies the logical type of n, or else its Kafka Connect name, to the column of its underlying type.
+func logicalColumn(n *node, c rowColumn) rowColumn {
+	name := n.source.Get("connect.name").Str()
+	precision, scale, isDecimal := n.decimal()
+	decimal := rows.Decimal{Precision: precision, Scale: scale}
+	if !isDecimal && name == rows.ConnectDecimal && c.Type.Kind == column.Binary {
+		decimal, isDecimal = rows.ConnectParameters(n.source)
+	}
+	switch layout, unit := n.temporal(); {
+	case isDecimal:
+		return c.Convert(decimal.Type(), func(v column.Value) (column.Value, error) { return decimal.FromBytes(v.Bytes, int64(decimal.Scale)) })
+	case n.binaryUUID():
+		return c.Convert(column.Type{Kind: column.String}, func(v column.Value) (column.Value, error) {
+			return rows.Bytes([]byte(formatUUID(v.Bytes))), nil
+		})
+	case layout == time.DateOnly:
+		return c.Date()
+	case layout == timeLayout:
+		return c.Time(unit)
+	case layout == localLayout:
+		return c.Timestamp(column.Timestamp, unit)
+	case layout == time.RFC3339Nano:
+		return c.Timestamp(column.TimestampTZ, unit)
+	}
+	return c.Connect(name)
+}

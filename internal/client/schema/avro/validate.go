@@ -1,0 +1,106 @@
+package avro
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/brolga-io/brolga/internal/client/schema/jsontree"
+	"github.com/brolga-io/brolga/internal/client/schema/limit"
+)
+
+// mistakes yields the invalid names and defaults, which only a lenient parse accepts, each with a key that identifies it
+// across versions. Defaults share one budget, because those that rely on others can be endless or exponentially large.
+func (s *Schema) mistakes(yield func(string, error) bool) {
+	var budget limit.Budget
+	for _, n := range s.own {
+		names := append(strings.Split(n.name, "."), n.symbols...)
+		for _, f := range n.fields {
+			names = append(names, f.name)
+			if f.fallback == nil {
+				continue
+			}
+			err := checkDefault(f.typ, f.fallback, false, &budget)
+			if err != nil && !yield(n.name+"."+f.name, fmt.Errorf("invalid default value for %s.%s: %w", n.name, f.name, err)) {
+				return
+			}
+		}
+		for _, name := range slices.DeleteFunc(names, validName) {
+			if !yield(name, fmt.Errorf("invalid name %q in the %s %s: use letters, digits and underscores, and do not start with a digit",
+				limit.Abbreviate(name), n.kind, n.name)) {
+				return
+			}
+		}
+		if symbol := n.source.Get("default"); n.kind == "enum" && symbol.Is(jsontree.String) && !n.hasEnumDefault() &&
+			!yield(n.name+".", fmt.Errorf("the default %s is not a symbol of the enum %s", symbol.Describe(), n.name)) {
+			return
+		}
+	}
+}
+
+// InheritsMistakes reports whether every name and default that is invalid in s is also invalid in old.
+func (s *Schema) InheritsMistakes(old *Schema) bool {
+	known := maps.Collect(old.mistakes)
+	for key := range maps.Collect(s.mistakes) {
+		if known[key] == nil {
+			return false
+		}
+	}
+	return true
+}
+
+// validName follows Java, which allows the letters and digits of any script.
+func validName(name string) bool {
+	for i, r := range name {
+		if r != '_' && !unicode.IsLetter(r) && (i == 0 || !unicode.IsDigit(r)) {
+			return false
+		}
+	}
+	return name != ""
+}
+
+// checkDefault validates a default as Java's parser does, which looks only at JSON types and the range of integers. If
+// reading is set, enum symbols must exist too, as they must when a consumer uses the default.
+func checkDefault(n *node, v *jsontree.Value, reading bool, budget *limit.Budget) error {
+	if v == nil {
+		return errors.New("it is missing and has no default value")
+	}
+	if !budget.Enter() {
+		return budget.Err()
+	}
+	defer budget.Leave()
+	valid := accepts(n, v)
+	switch {
+	case !valid:
+	case n.kind == "union":
+		valid = slices.ContainsFunc(n.branches, func(branch *node) bool { return checkDefault(branch, v, reading, budget) == nil })
+	case n.kind == "int" || n.kind == "long":
+		number, err := strconv.ParseInt(v.Text, 10, 64)
+		valid = v.Is(jsontree.Number) && err == nil && (n.kind == "long" || number == int64(int32(number)))
+	case n.kind == "bytes" || n.kind == "fixed":
+		valid = v.Is(jsontree.String)
+	case n.kind == "enum":
+		valid = !reading || n.index[v.Text] > 0
+	case n.element != nil:
+		for _, item := range v.Items {
+			if err := checkDefault(n.element, item, reading, budget); err != nil {
+				return err
+			}
+		}
+	default:
+		for _, f := range n.fields {
+			if err := checkDefault(f.typ, cmp.Or(v.Get(f.name), f.fallback), reading, budget); err != nil {
+				return limit.InField(f.name, err)
+			}
+		}
+	}
+	if !valid && budget.Spend(4) {
+		return mismatch(n, v)
+	}
+	return budget.Err()
+}

@@ -1,0 +1,295 @@
+package jsonschema
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	lib "github.com/santhosh-tekuri/jsonschema/v6"
+
+	"github.com/brolga-io/brolga/internal/client/schema/limit"
+)
+
+// Incompatibilities returns the reasons why a value that is valid under writer may be invalid under reader, with the
+// error types of Confluent's SchemaDiff. The reasons call the schemas readerName and writerName.
+//
+// The check is a conservative proof that one set of values contains the other. docs/reference/schema-formats.md lists
+// the cases in which it follows Confluent instead. The error reports an exceeded limit or an invalid schema.
+func Incompatibilities(reader, writer *Schema, readerName, writerName string) ([]string, error) {
+	return incompatibilities(reader, writer, readerName, writerName, false)
+}
+
+// LenientIncompatibilities is like Incompatibilities, but allows optional properties to be added and removed in any content model.
+func LenientIncompatibilities(reader, writer *Schema, readerName, writerName string) ([]string, error) {
+	return incompatibilities(reader, writer, readerName, writerName, true)
+}
+
+func incompatibilities(reader, writer *Schema, readerName, writerName string, lenient bool) ([]string, error) {
+	c := checker{failed: map[comparison][]problem{}, shapes: map[*lib.Schema]*shape{}, lenient: lenient}
+	c.outlines, c.equal = map[*lib.Schema]outline{}, map[[2]*lib.Schema]bool{}
+	for i, s := range []*Schema{reader, writer} {
+		p, err := s.acquire(&c.budget)
+		if err != nil {
+			return nil, err
+		}
+		defer s.programs.Put(p)
+		c.programs[i] = p
+	}
+	if c.same(c.programs[0].root, c.programs[1].root) {
+		return nil, nil
+	}
+	// A comparison in progress is assumed to succeed, which ends recursion. If such an assumption turns out to be wrong,
+	// the successes that relied on it are void, and the check starts again with the failures that it has found.
+	var problems []problem
+	for c.retry = true; c.retry && len(problems) == 0 && c.budget.Err() == nil; {
+		c.retry, c.assumed = false, map[comparison]bool{}
+		problems = c.check(c.shapeOf(c.programs[0].root), c.shapeOf(c.programs[1].root), anyType)
+	}
+	var reasons []string
+	for _, p := range problems {
+		reasons = append(reasons, p.describe(readerName, writerName))
+	}
+	return reasons, c.budget.Err()
+}
+
+// comparison asks whether reader accepts those values of writer that have one of the types.
+type comparison struct {
+	reader, writer *shape
+	types          typeSet
+}
+
+type checker struct {
+	lenient  bool
+	programs [2]*program
+	shapes   map[*lib.Schema]*shape
+	failed   map[comparison][]problem
+	assumed  map[comparison]bool // comparisons that have succeeded or are in progress; true once the result was reused
+	retry    bool
+	budget   limit.Budget
+
+	outlines    map[*lib.Schema]outline
+	equal       map[[2]*lib.Schema]bool // the results of same
+	equalBudget limit.Budget            // once it is spent, subschemas count as changed
+}
+
+// add appends the problems found at a relative path, up to the limit on reasons.
+func (c *checker) add(problems []problem, path string, found ...problem) []problem {
+	for _, p := range found[:min(len(found), max(limit.Reasons-len(problems), 0))] {
+		c.budget.Spend(1 + len(p.path)/32)
+		if !c.tolerates(p.kind) {
+			problems = append(problems, problem{p.kind, path + p.path})
+		}
+	}
+	return problems
+}
+
+func fail(kind string) []problem { return []problem{{kind: kind}} }
+
+// subschemas compares two subschemas. Nil stands for the schema that accepts everything.
+func (c *checker) subschemas(reader, writer *lib.Schema) []problem {
+	return c.check(c.shapeOf(reader), c.shapeOf(writer), anyType)
+}
+
+func (c *checker) accepts(reader, writer *lib.Schema) bool {
+	return len(c.subschemas(reader, writer)) == 0
+}
+
+func (c *checker) check(r, w *shape, types typeSet) []problem {
+	if types &= w.types; types == 0 || r.form == everything || !c.budget.Spend(2) {
+		return nil
+	}
+	key := comparison{r, w, types}
+	if problems, ok := c.failed[key]; ok {
+		return problems
+	}
+	if _, ok := c.assumed[key]; ok {
+		c.assumed[key] = true
+		return nil
+	}
+	if !c.budget.Spend(3) || c.unchanged(r, w) || !c.budget.Enter() {
+		return nil
+	}
+	defer c.budget.Leave()
+	c.assumed[key] = false
+	problems := c.compare(r, w, types)
+	if len(problems) > 0 {
+		c.failed[key] = problems
+		c.retry = c.retry || c.assumed[key]
+		delete(c.assumed, key)
+	}
+	return problems
+}
+
+func (c *checker) compare(r, w *shape, types typeSet) []problem {
+	switch {
+	case w.form == enumeration:
+		return c.values(r, w, types)
+	case (r.form == anyOf || r.form == oneOf) && slices.ContainsFunc(r.parts, func(part *shape) bool {
+		return w.form != simple && c.budget.Spend(1) && c.unchanged(part, w)
+	}):
+		return nil
+	case w.form == anyOf || w.form == oneOf:
+		return c.alternatives(r, w, types)
+	case r.form == allOf:
+		return c.conjunction(r, w, types)
+	case w.form == allOf:
+		// It is enough that one part of the writer guarantees what the reader needs.
+		var closest []problem
+		for _, part := range w.parts {
+			problems := c.check(r, part, types)
+			if len(problems) == 0 {
+				return nil
+			}
+			if closest == nil || part.form == r.form && !w.explicit {
+				closest = problems
+			}
+		}
+		if r.form != anyOf && r.form != oneOf {
+			return closest
+		}
+		if c.union(r, w, types) == nil {
+			return nil
+		}
+		return closest
+	}
+	switch r.form {
+	case anyOf, oneOf:
+		return c.union(r, w, types)
+	case enumeration:
+		return c.enumerated(r, types)
+	case negation:
+		return c.negated(r, w, types)
+	case conditional:
+		return c.conditional(r, w, types)
+	}
+	if w.form != simple {
+		w = c.shapeOf(nil)
+	}
+	return c.simple(r, w, types)
+}
+
+// valid applies a subschema of either program to a value.
+func (c *checker) valid(s *lib.Schema, v any) (valid, known bool) {
+	first, second := c.programs[0], c.programs[1]
+	first.unsupported, second.unsupported = nil, nil
+	_, depth := measureValue(v)
+	second.weight = 2 + depth/8
+	valid = first.validate(s, v) == nil
+	return valid, first.unsupported == nil && second.unsupported == nil
+}
+
+// values checks a writer that has a finite set of values, by validating each one.
+func (c *checker) values(r, w *shape, types typeSet) []problem {
+	for _, value := range enumValues(w.schema) {
+		if written, known := c.valid(w.schema, value); !written && known || typeOf(value)&types == 0 {
+			continue
+		}
+		if read, known := c.valid(r.schema, value); read && known {
+			continue
+		}
+		if r.form != enumeration {
+			if problems := c.check(r, w.parts[0], types); len(problems) > 0 {
+				return problems
+			}
+			return fail("TYPE_CHANGED")
+		}
+		if problems := c.check(r.parts[0], w.parts[0], types); len(problems) > 0 {
+			return problems
+		}
+		if r.schema.Const != nil {
+			return []problem{{"ENUM_ARRAY_CHANGED", "/const"}}
+		}
+		if slices.ContainsFunc(r.schema.Enum.Values, func(v any) bool { old, _ := c.valid(w.schema, v); return !old }) {
+			return []problem{{"ENUM_ARRAY_CHANGED", "/enum"}}
+		}
+		return []problem{{"ENUM_ARRAY_NARROWED", "/enum"}}
+	}
+	return nil
+}
+
+// enumerated checks a reader that has a finite set of values against a writer that does not list its own.
+func (c *checker) enumerated(r *shape, types typeSet) []problem {
+	if types&^(nullType|booleanType) != 0 {
+		return fail("TYPE_CHANGED")
+	}
+	for _, value := range []any{nil, false, true} {
+		if read, _ := c.valid(r.schema, value); !read && typeOf(value)&types != 0 {
+			return fail("TYPE_CHANGED")
+		}
+	}
+	return nil
+}
+
+// alternatives checks each alternative of the writer.
+func (c *checker) alternatives(r, w *shape, types typeSet) []problem {
+	if w.form == anyOf && r.form == oneOf && len(w.parts) > 1 && len(r.parts) > 1 {
+		return fail("COMBINED_TYPE_CHANGED")
+	}
+	var problems []problem
+	for i, part := range w.parts {
+		found := c.check(r, part, types)
+		switch {
+		case len(found) == 0:
+		case r.form != anyOf && r.form != oneOf:
+			return found
+		case len(r.parts) < len(w.parts):
+			return fail("SUM_TYPE_NARROWED")
+		default:
+			// Confluent stops at this error type. The differences at the same position usually show the cause.
+			if problems == nil {
+				problems = fail("COMBINED_TYPE_SUBSCHEMAS_CHANGED")
+			}
+			problems = c.add(problems, "/"+string(r.form)+"/"+strconv.Itoa(i), c.check(r.parts[i], part, types)...)
+		}
+	}
+	return problems
+}
+
+// union checks that, for each type, one alternative of the reader accepts all values of the writer.
+func (c *checker) union(r, w *shape, types typeSet) []problem {
+	for t := typeSet(1); t <= types; t <<= 1 {
+		if t&types != 0 && !slices.ContainsFunc(r.parts, func(part *shape) bool {
+			return !c.budget.Spend(1) || part.types&t != 0 && len(c.check(part, w, t)) == 0
+		}) {
+			return fail("TYPE_CHANGED")
+		}
+	}
+	return nil
+}
+
+// conjunction checks each part of the reader.
+func (c *checker) conjunction(r, w *shape, types typeSet) (problems []problem) {
+	for _, part := range r.parts {
+		problems = c.add(problems, "", c.check(part, w, types)...)
+	}
+	switch {
+	case len(problems) == 0 || !r.explicit || w.form != allOf || !w.explicit:
+		return problems
+	case len(r.parts) > len(w.parts):
+		return fail("PRODUCT_TYPE_EXTENDED")
+	}
+	problems = fail("COMBINED_TYPE_SUBSCHEMAS_CHANGED")
+	for i, part := range r.parts {
+		if len(c.check(part, w, types)) > 0 {
+			problems = c.add(problems, fmt.Sprintf("/allOf/%d", i), c.check(part, w.parts[i], types)...)
+		}
+	}
+	return problems
+}
+
+func (c *checker) negated(r, w *shape, types typeSet) []problem {
+	excluded := c.shapeOf(r.schema.Not)
+	if excluded.types&types == 0 || w.form == negation && len(c.check(c.shapeOf(w.schema.Not), excluded, types)) == 0 {
+		return nil
+	}
+	return []problem{{"NOT_TYPE_EXTENDED", "/not"}}
+}
+
+func (c *checker) conditional(r, w *shape, types typeSet) []problem {
+	then, otherwise := w, w
+	if w.form == conditional && c.accepts(r.schema.If, w.schema.If) && c.accepts(w.schema.If, r.schema.If) {
+		then, otherwise = c.shapeOf(w.schema.Then), c.shapeOf(w.schema.Else)
+	}
+	problems := c.add(nil, "/then", c.check(c.shapeOf(r.schema.Then), then, types)...)
+	return c.add(problems, "/else", c.check(c.shapeOf(r.schema.Else), otherwise, types)...)
+}

@@ -1,0 +1,125 @@
+package protobuf
+
+import (
+	"strings"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/brolga-io/brolga/internal/client/schema/jsontree"
+	"github.com/brolga-io/brolga/internal/client/schema/limit"
+)
+
+// An example has only required fields beyond this number of values or this depth.
+const (
+	exampleSteps = 2000
+	exampleDepth = 20
+)
+
+// Example returns a record with every field and the first member of each oneof, or nil if there is none within the limits.
+func (s *Schema) Example(index []int) []byte {
+	message, err := s.message(index)
+	g := generator{active: map[protoreflect.MessageDescriptor]bool{}}
+	if err != nil || !g.message(message) {
+		return nil
+	}
+	return g.out
+}
+
+type generator struct {
+	out    []byte
+	active map[protoreflect.MessageDescriptor]bool // the enclosing messages, which must not be entered again
+	budget limit.Budget
+}
+
+// specialExample returns a value for the well-known types that have their own JSON notation, and otherwise "".
+func specialExample(name protoreflect.FullName) string {
+	short, ok := strings.CutPrefix(string(name), "google.protobuf.")
+	if !ok {
+		return ""
+	}
+	switch short {
+	case "Timestamp":
+		return `"2025-01-01T12:00:00Z"`
+	case "Duration":
+		return `"1s"`
+	case "Any", "Struct":
+		return "{}"
+	case "ListValue":
+		return "[]"
+	case "Value", "StringValue":
+		return `"string"`
+	case "FieldMask", "BytesValue":
+		return `""`
+	case "BoolValue":
+		return "false"
+	case "DoubleValue", "FloatValue", "Int32Value", "Int64Value", "UInt32Value", "UInt64Value":
+		return "0"
+	}
+	return ""
+}
+
+func (g *generator) message(m protoreflect.MessageDescriptor) bool {
+	if text := specialExample(m.FullName()); text != "" {
+		g.out = append(g.out, text...)
+		return true
+	}
+	if g.active[m] || len(g.active) >= maxNesting-2 || len(g.out) > limit.ExampleSize || !g.budget.Spend(1+m.Fields().Len()) {
+		return false
+	}
+	g.active[m] = true
+	defer delete(g.active, m)
+	chosen := map[protoreflect.OneofDescriptor]bool{}
+	brief := g.budget.Spent()-m.Fields().Len() > exampleSteps || len(g.active) > exampleDepth
+	g.out = append(g.out, '{')
+	for _, field := range all(m.Fields()) {
+		required, oneof, start := field.Cardinality() == protoreflect.Required, realOneof(field), len(g.out)
+		switch {
+		case !required && (brief || chosen[oneof]):
+		case g.field(field):
+			chosen[oneof] = oneof != nil
+		case required:
+			return false
+		default:
+			brief = brief || len(g.out) > limit.ExampleSize
+			g.out = g.out[:start]
+		}
+	}
+	g.out = append(g.out, '}')
+	return true
+}
+
+func (g *generator) field(field protoreflect.FieldDescriptor) bool {
+	g.out = jsontree.AppendKey(g.out, string(field.Name()))
+	closing := ""
+	switch {
+	case field.IsMap():
+		key := "0"
+		switch field.MapKey().Kind() {
+		case protoreflect.StringKind:
+			key = "key"
+		case protoreflect.BoolKind:
+			key = "false"
+		}
+		g.out, closing, field = jsontree.AppendKey(append(g.out, '{'), key), "}", field.MapValue()
+	case field.IsList():
+		g.out, closing = append(g.out, '['), "]"
+	}
+	switch field.Kind() {
+	case protoreflect.MessageKind, protoreflect.GroupKind:
+		if !g.message(field.Message()) {
+			return false
+		}
+	case protoreflect.EnumKind:
+		g.out = jsontree.AppendString(g.out, string(field.Enum().Values().Get(0).Name()))
+	case protoreflect.StringKind:
+		g.out = append(g.out, `"string"`...)
+	case protoreflect.BytesKind:
+		g.out = append(g.out, `"Ynl0ZXM="`...)
+	case protoreflect.BoolKind:
+		g.out = append(g.out, "false"...)
+	default:
+		g.out = append(g.out, '0')
+	}
+	g.out = append(g.out, closing...)
+	return len(g.out) <= limit.ExampleSize
+}

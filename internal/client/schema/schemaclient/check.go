@@ -1,0 +1,163 @@
+package schemaclient
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/client/schema"
+)
+
+const (
+	// maxProblems limits the distinct reasons in a Report. Further reasons are counted in one more Problem.
+	maxProblems = 20
+	// maxExamples and maxExampleBytes limit the examples of a Problem.
+	maxExamples     = 3
+	maxExampleBytes = 1 << 10
+	otherReasons    = "other reasons"
+)
+
+// Report is the result of checking a schema against records.
+type Report struct {
+	Checked    int        `json:"checked"`    // records, including null ones
+	Null       int        `json:"null"`       // records whose key or value is null, which any schema can read
+	Unreadable int        `json:"unreadable"` // the sum of the problems' counts
+	Problems   []*Problem `json:"problems"`   // in order of first occurrence
+}
+
+// Problem describes the records that cannot be read for the same reason.
+type Problem struct {
+	Reason   string    `json:"reason"`
+	SchemaID string    `json:"schemaId,omitempty"` // ID or GUID of the schema that the records were written with
+	Count    int       `json:"count"`
+	Examples []Example `json:"examples"`
+}
+
+// Example is an unreadable record.
+type Example struct {
+	Partition int32 `json:"partition"`
+	Offset    int64 `json:"offset"`
+	// Data is the key or value as JSON, decoded with its own schema, or else its bytes in Go's quoted form. It is
+	// truncated to about 1 KiB.
+	Data string `json:"data"`
+}
+
+// Checker finds the records that a consumer with a new schema could not read. It is not safe for concurrent use.
+type Checker struct {
+	Client *Client
+	Reader *schema.Schema // the new schema
+	Key    bool           // check keys instead of values
+	Report Report
+}
+
+// Add checks one record and updates the report. It returns an error, and does not count the record, only if the
+// registry is unavailable or rejects the request, so that the result is unknown.
+func (c *Checker) Add(ctx context.Context, r *kgo.Record) error {
+	data := DataOf(r, c.Key)
+	if data.Bytes == nil {
+		c.Report.Checked++
+		c.Report.Null++
+		return nil
+	}
+	f, err := c.Client.Unframe(ctx, data)
+	id := f.ID.String()
+	switch {
+	case errors.Is(err, ErrNoSchemaID):
+		id = ""
+	case IsNotFound(err):
+		err = errors.New("the schema that the record was written with is not registered")
+	case err != nil && f.Schema == nil:
+		return err
+	case err != nil: // invalid message index
+	case f.Schema.Type() != c.Reader.Type():
+		err = fmt.Errorf("the record was written with a schema of type %s, not %s", f.Schema.Type(), c.Reader.Type())
+	default:
+		err = c.Reader.CanRead(f.Schema, f.Payload, f.Message)
+	}
+	c.Report.Checked++
+	if err != nil {
+		c.Report.Unreadable++
+		p := c.Report.problem(truncate(err.Error()), id)
+		p.Count++
+		if len(p.Examples) < maxExamples {
+			p.Examples = append(p.Examples, Example{Partition: r.Partition, Offset: r.Offset, Data: exampleText(data.Bytes, f)})
+		}
+	}
+	return nil
+}
+
+// problem returns the entry for a reason, adding it if necessary.
+func (r *Report) problem(reason, id string) *Problem {
+	if i := slices.IndexFunc(r.Problems, func(p *Problem) bool { return p.Reason == reason && p.SchemaID == id }); i >= 0 {
+		return r.Problems[i]
+	}
+	switch {
+	case len(r.Problems) > maxProblems:
+		return r.Problems[maxProblems]
+	case len(r.Problems) == maxProblems:
+		reason, id = otherReasons, ""
+	}
+	p := &Problem{Reason: reason, SchemaID: id}
+	r.Problems = append(r.Problems, p)
+	return p
+}
+
+func exampleText(raw []byte, f Framed) string {
+	if f.Schema != nil {
+		if text, err := f.Schema.DecodePlain(f.Payload, f.Message); err == nil {
+			return truncate(string(text))
+		}
+	}
+	return truncate(fmt.Sprintf("%q", raw[:min(len(raw), maxExampleBytes)]))
+}
+
+func truncate(s string) string {
+	if len(s) <= maxExampleBytes {
+		return s
+	}
+	return strings.ToValidUTF8(s[:maxExampleBytes], "") + "…"
+}
+
+// ConsumerGroups returns the sorted names of the groups that consume a topic: consumer groups that have committed offsets
+// for it or a member that is assigned to it, and share groups with a member that subscribes to it. Groups that the client
+// may not describe are omitted.
+func ConsumerGroups(ctx context.Context, admin *kadm.Client, topic string) ([]string, error) {
+	all, err := admin.ListGroups(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("failed to list groups: %w", err)
+	}
+	found := map[string]bool{}
+	for names := range slices.Chunk(all.Groups(), 500) {
+		for name, r := range admin.FetchManyOffsets(ctx, names...) {
+			if len(r.Fetched[topic]) > 0 {
+				found[name] = true
+			}
+		}
+		// Each call fails for groups of the other types, and for brokers that lack the API.
+		classic, _ := admin.DescribeGroups(ctx, names...)
+		for name, g := range classic {
+			if _, ok := g.AssignedPartitions()[topic]; ok {
+				found[name] = true
+			}
+		}
+		consumer, _ := admin.DescribeConsumerGroups(ctx, names...)
+		for name, g := range consumer {
+			if _, ok := g.AssignedPartitions()[topic]; ok {
+				found[name] = true
+			}
+		}
+		share, _ := admin.DescribeShareGroups(ctx, names...)
+		for name, g := range share {
+			if slices.Contains(g.SubscribedTopics(), topic) {
+				found[name] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(found)), ctx.Err()
+}

@@ -1,0 +1,39 @@
+package adminapi
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+)
+
+// BrokersText names brokers in a sentence: "broker 1" or "brokers 1, 2".
+func BrokersText(ids []int32) string {
+	names := make([]string, len(ids))
+	for i, id := range ids {
+		names[i] = strconv.Itoa(int(id))
+	}
+	if len(ids) == 1 {
+		return "broker " + names[0]
+	}
+	return "brokers " + strings.Join(names, ", ")
+}
+
+// Count returns a number with a regular noun: "1 replica" or "2 replicas".
+func Count(n int, noun string) string { return wording.Count(n, noun) }
+
+// Title names the job in a sentence, as in "the decommission of broker 4".
+func (j *BalanceJob) Title() string {
+	if j.Kind == ReplicationFactor {
+		return fmt.Sprintf("change to replication factor %d", j.Factor)
+	}
+	title := string(j.Kind)
+	if j.StartedBy == "" {
+		title = "automatic " + title
+	}
+	if len(j.Targets) > 0 {
+		title += " of " + BrokersText(j.Targets)
+	}
+	return title
+}

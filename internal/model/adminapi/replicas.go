@@ -1,0 +1,53 @@
+package adminapi
+
+import "github.com/brolga-io/brolga/internal/model/health"
+
+// ReplicaStatusOperation returns a ReplicaStatus. Every broker serves it. Like DescribeLogDirs, it requires DESCRIBE.
+const ReplicaStatusOperation = "replica.status"
+
+// MaxReplicaProblems limits the problems of each kind in a ReplicaStatus.
+const MaxReplicaProblems = 100
+
+// ReplicaStatus lists the problems of a broker's replicas.
+type ReplicaStatus struct {
+	Problems []health.ReplicaProblem `json:"problems"`
+	// Mirrors is set by the broker that coordinates mirrors. It does not name the topics that the caller may not describe.
+	Mirrors []health.MirrorProblem `json:"mirrors,omitempty"`
+	// Memory lists the memory limits of the node that need attention.
+	Memory []health.MemoryProblem `json:"memory,omitempty"`
+	// Queues lists the problems of share groups. It omits the groups and topics that the caller may not describe.
+	Queues []health.QueueProblem `json:"queues,omitempty"`
+	// Tables lists the problems of the tables that the broker writes. It omits the topics that the caller may not describe.
+	Tables []health.TableProblem `json:"tables,omitempty"`
+	// Certificates lists the certificates on which the node depends. It requires DESCRIBE_CONFIGS on the cluster.
+	Certificates []health.Certificate `json:"certificates,omitempty"`
+}
+
+// GroupWaitsOperation takes a GroupWaitsQuery and returns GroupWaits. It omits the groups and topics that the caller may not describe.
+const GroupWaitsOperation = "group.waits"
+
+// MaxGroupWaits limits the groups in GroupWaits, and the partitions of each.
+const MaxGroupWaits = 200
+
+// GroupWaitsQuery selects one group, or all if Group is empty.
+type GroupWaitsQuery struct {
+	Group string `json:"group,omitempty"`
+}
+
+// GroupWaits lists the groups for which records are waiting, according to the broker's built-in console. Those with a warning come first.
+type GroupWaits struct {
+	Groups []health.Group `json:"groups"`
+	// Watched is false if the broker has no console, or the console has no current sample. Groups is then empty.
+	Watched bool `json:"watched"`
+	// Truncated is set if MaxGroupWaits has left out a group that is late.
+	Truncated bool `json:"truncated,omitempty"`
+}
+
+// LagExportOperation returns LagExport. It requires DESCRIBE on the cluster.
+const LagExportOperation = "group.lag.export"
+
+// LagExport says whether a broker could export the lag of groups as metrics.
+type LagExport struct {
+	// SinceMs is when its console started, as a Unix time. It is 0 without a console, a metrics listener or a current sample.
+	SinceMs int64 `json:"sinceMs"`
+}

@@ -1,0 +1,123 @@
+package adminapi
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/health"
+)
+
+// InUse reports whether the broker has an object store or needs one.
+func (s *StorageStatus) InUse() bool { return s.URL != "" || s.StorageID != "" }
+
+// Observe converts the status of a broker to the input of the health model.
+func (s *StorageStatus) Observe(broker int32, now time.Time) health.ObjectStore {
+	o := health.ObjectStore{Broker: broker, Error: s.Error, BacklogBytes: s.BacklogBytes}
+	if s.ErrorSinceMs > 0 {
+		o.FailingFor = now.Sub(time.UnixMilli(s.ErrorSinceMs))
+	}
+	for _, t := range s.Topics {
+		o.Lag = max(o.Lag, time.Duration(t.LagMs)*time.Millisecond)
+	}
+	for _, p := range s.Partitions {
+		problem := health.PartitionProblem{Partition: fmt.Sprintf("%s-%d", p.Topic, p.Partition), Problem: p.Problem}
+		if p.Damaged {
+			o.Damaged = append(o.Damaged, problem)
+		} else if p.Problem != "" {
+			o.Stalled = append(o.Stalled, problem)
+		}
+	}
+	if c := s.Collection; c != nil {
+		o.CollectionError, o.Contested = c.Error, c.Contested
+		for _, name := range c.Damaged {
+			if strings.Contains(name, " ") { // a backup, which is reported through its flag, or another cluster's hold
+				continue
+			}
+			if !slices.ContainsFunc(o.Damaged, func(p health.PartitionProblem) bool { return p.Partition == name }) {
+				o.Damaged = append(o.Damaged, health.PartitionProblem{Partition: name, Problem: "a referenced object is missing or corrupt"})
+			}
+		}
+	}
+	return o
+}
+
+// ReportsBackups reports whether the health model needs this broker's BackupStatus.
+func (s *StorageStatus) ReportsBackups(broker int32) bool {
+	return s.Coordinator == broker || s.Coordinator < 0
+}
+
+// LastGood returns the newest complete, undamaged backup, or nil.
+func (s *BackupStatus) LastGood() *Backup {
+	for i, b := range slices.Backward(s.Backups) {
+		if b.Complete && !b.Damaged {
+			return &s.Backups[i]
+		}
+	}
+	return nil
+}
+
+// Observe converts the status of a broker to the input of the health model. r is the same broker's RestoreStatus. It returns nil if
+// the cluster does not use backups.
+func (s *BackupStatus) Observe(r *RestoreStatus, now time.Time) *health.Backups {
+	if s.IntervalMs == 0 && len(s.Backups) == 0 {
+		return nil
+	}
+	o := &health.Backups{Interval: time.Duration(s.IntervalMs) * time.Millisecond, Obstacle: s.Unavailable}
+	if b := s.LastGood(); b != nil {
+		o.Last = time.UnixMilli(b.TimeMs)
+	}
+	if s.ScheduledSinceMs > 0 {
+		o.ScheduledFor = now.Sub(time.UnixMilli(s.ScheduledSinceMs))
+	}
+	switch {
+	case r.SourceURL != "" && s.Unavailable != "":
+		o.Interval = 0 // the schedule starts when the cluster no longer depends on the backup that it was restored from
+	case s.Coordinator < 0 && s.URL != "":
+		// This broker will be the coordinator once it is unfenced. In a new cluster, no backup has been missed yet.
+		o.Obstacle = ""
+		if len(s.Backups) > 0 {
+			o.Obstacle = "There is no storage coordinator, because every broker that has an object store is fenced."
+		}
+	}
+	for _, j := range s.Jobs {
+		if j.Done {
+			o.Error = j.Error
+		}
+	}
+	for _, b := range s.Backups {
+		if b.Damaged {
+			o.Damaged = append(o.Damaged, b.Name)
+		}
+	}
+	return o
+}
+
+// Observe converts the status of a broker to the input of the health model.
+func (r *RestoreStatus) Observe() health.Restore {
+	return health.Restore{Source: r.SourceURL, Lazy: r.Lazy, SuspendedTopics: r.SuspendedTopics, Downloading: r.Partitions, Error: r.Error}
+}
+
+// SumTopics combines the totals that the leaders report for each topic. The result is sorted by name.
+func SumTopics(statuses []*StorageStatus) []TieredTopic {
+	var all []TieredTopic
+	for _, s := range statuses {
+		all = append(all, s.Topics...)
+	}
+	slices.SortFunc(all, func(a, b TieredTopic) int { return strings.Compare(a.Topic, b.Topic) })
+	sums := all[:0]
+	for _, t := range all {
+		if len(sums) == 0 || sums[len(sums)-1].Topic != t.Topic {
+			sums = append(sums, t)
+			continue
+		}
+		sum := &sums[len(sums)-1]
+		sum.Partitions += t.Partitions
+		sum.LocalBytes += t.LocalBytes
+		sum.RemoteBytes += t.RemoteBytes
+		sum.LagBytes += t.LagBytes
+		sum.LagMs = max(sum.LagMs, t.LagMs)
+	}
+	return sums
+}

@@ -1,0 +1,216 @@
+package oauth
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/url"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/auth"
+)
+
+// Settings is the configuration of OAUTHBEARER on a listener or of a client.
+type Settings struct {
+	// Get returns the value of a key such as sasl.oauthbearer.token.endpoint.url, or "".
+	Get func(key string) string
+	// Options are the options of OAuthBearerLoginModule. The ssl.* options apply to connections to the identity
+	// provider.
+	Options map[string]string
+	Now     func() time.Time
+}
+
+// Names of Java classes that have built-in equivalents.
+const (
+	packageName       = "org.apache.kafka.common.security.oauthbearer."
+	unsecuredHandler  = packageName + "internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler"
+	assertedRetriever = packageName + "JwtBearerJwtRetriever"
+)
+
+// Token returns a function that obtains access tokens for this process.
+func (s Settings) Token() (func(context.Context) (string, error), error) {
+	const key = "sasl.oauthbearer.token.endpoint.url"
+	switch {
+	case s.Get(key) == "" && WantsUnsecured(s.Options):
+		if _, err := UnsecuredToken(s.Options, s.Now()); err != nil {
+			return nil, err
+		}
+		return func(context.Context) (string, error) { return UnsecuredToken(s.Options, s.Now()) }, nil
+	case s.Get(key) == "":
+		return nil, errors.New("OAUTHBEARER requires a token endpoint: set " + key)
+	}
+	at, err := ParseURL(key, s.Get(key))
+	if err != nil {
+		return nil, err
+	}
+	cfg, err := s.tokens(at)
+	if err == nil && cfg.Assertion.Claims != nil {
+		_, err = cfg.Assertion.make(s.Now()) // report an invalid key at startup
+	}
+	return NewTokens(cfg).Token, err
+}
+
+// tokens returns the configuration for obtaining tokens from a URL.
+func (s Settings) tokens(at *url.URL) (TokensConfig, error) {
+	cfg := TokensConfig{
+		URL: at, Now: s.Now,
+		ClientID:     orElse(s.Get("sasl.oauthbearer.client.credentials.client.id"), s.Options["clientId"]),
+		ClientSecret: orElse(s.Get("sasl.oauthbearer.client.credentials.client.secret"), s.Options["clientSecret"]),
+		Scope:        orElse(s.Get("sasl.oauthbearer.scope"), s.Options["scope"]),
+		EncodeHeader: s.Get("sasl.oauthbearer.header.urlencode") == "true",
+	}
+	var errs []error
+	switch cfg.Bearer = s.Get("sasl.oauthbearer.jwt.retriever.class") == assertedRetriever; {
+	case at.Scheme == "file" && cfg.Bearer:
+		return cfg, errors.New("JwtBearerJwtRetriever requires an http or https URL in sasl.oauthbearer.token.endpoint.url")
+	case at.Scheme == "file":
+	case cfg.Bearer, s.Get(assertionKeys+"file") != "", s.Get(assertionKeys+"claim.iss") != "":
+		cfg.Assertion = s.assertion(&errs)
+	case cfg.ClientID == "" || cfg.ClientSecret == "":
+		return cfg, errors.New("the token endpoint requires sasl.oauthbearer.client.credentials.client.id and " +
+			"sasl.oauthbearer.client.credentials.client.secret, or a signed assertion (sasl.oauthbearer.assertion.*)")
+	}
+	number := func(key string, orElse float64) float64 { return s.number(key, orElse, &errs) }
+	cfg.RetryBackoff = time.Duration(number("sasl.login.retry.backoff.ms", 100)) * time.Millisecond
+	cfg.RetryBackoffMax = time.Duration(number("sasl.login.retry.backoff.max.ms", 10_000)) * time.Millisecond
+	cfg.Refresh = Refresh{
+		WindowFactor: number("sasl.login.refresh.window.factor", 0.8),
+		WindowJitter: number("sasl.login.refresh.window.jitter", 0.05),
+		MinPeriod:    time.Duration(number("sasl.login.refresh.min.period.seconds", 60)) * time.Second,
+		Buffer:       time.Duration(number("sasl.login.refresh.buffer.seconds", 300)) * time.Second,
+	}
+	cfg.Client = s.client(at, &errs)
+	return cfg, errors.Join(errs...)
+}
+
+// Check returns the function with which a broker validates tokens. close stops the background key refresh.
+func (s Settings) Check(log *slog.Logger) (check auth.TokenCheck, close func(), err error) {
+	const key = "sasl.oauthbearer.jwks.endpoint.url"
+	unsecured := s.Get("sasl.server.callback.handler.class") == unsecuredHandler
+	switch address := s.Get(key); {
+	case address != "" && unsecured:
+		return nil, nil, errors.New("unsecured tokens cannot be validated with keys: " +
+			"remove " + key + " or sasl.server.callback.handler.class")
+	case address == "" && !unsecured && s.validatorKey() != "":
+		return nil, nil, fmt.Errorf("%s requires signed tokens, which cannot be validated without the identity provider's keys: set %s (a "+
+			"listener prefix must be in lower case)", s.validatorKey(), key)
+	case address == "" && !unsecured && !WantsUnsecured(s.Options):
+		return nil, nil, errors.New("tokens cannot be validated without the identity provider's keys: set " + key +
+			`. To accept unsigned tokens, for development only, add unsecuredLoginStringClaim_sub="…" to the OAuthBearerLoginModule, ` +
+			"or set sasl.server.callback.handler.class=" + unsecuredHandler)
+	case address == "":
+		u, err := NewUnsecured(s.Options, s.Now)
+		if err != nil {
+			return nil, nil, err
+		}
+		log.Warn("Unsecured tokens are accepted, so any client can authenticate as any user. Set " + key + " for production")
+		u.groups = strings.TrimSpace(s.Get(GroupsClaimKey))
+		return u.Check, func() {}, nil
+	}
+	rules, err := s.rules(log)
+	if err != nil {
+		return nil, nil, err
+	}
+	at, err := ParseURL(key, s.Get(key))
+	if err != nil {
+		return nil, nil, err
+	}
+	if at.Scheme == "http" && !slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, at.Hostname()) {
+		log.Warn("The identity provider's keys are fetched over unencrypted HTTP; an attacker on the network could replace them and "+
+			"authenticate as any user. Use https",
+			"url", at.Redacted())
+	}
+	cfg, err := s.keys(at, log)
+	if err != nil {
+		return nil, nil, err
+	}
+	keys := OpenKeys(cfg)
+	return (&Checker{Rules: rules, Keys: keys.Find, Now: s.Now}).Check, keys.Close, nil
+}
+
+// validatorKey returns a key that is set and only applies to signed tokens, or "".
+func (s Settings) validatorKey() string {
+	for _, key := range []string{
+		"sasl.server.callback.handler.class", "sasl.oauthbearer.expected.issuer", "sasl.oauthbearer.expected.audience",
+	} {
+		if s.Get(key) != "" {
+			return key
+		}
+	}
+	if key := "sasl.oauthbearer.jwt.validator.class"; s.Get(key) == packageName+"BrokerJwtValidator" {
+		return key
+	}
+	return ""
+}
+
+// keys returns the configuration for fetching the provider's keys from a URL.
+func (s Settings) keys(at *url.URL, log *slog.Logger) (KeysConfig, error) {
+	var errs []error
+	ms := func(key string, orElse float64) time.Duration {
+		return time.Duration(s.number("sasl.oauthbearer.jwks.endpoint."+key, orElse, &errs)) * time.Millisecond
+	}
+	client := s.client(at, &errs)
+	return KeysConfig{
+		Name: at.Redacted(), Read: func(ctx context.Context) ([]byte, error) { return client.Get(ctx, at) }, Log: log,
+		Refresh: ms("refresh.ms", 3_600_000), RetryBackoff: ms("retry.backoff.ms", 100), RetryBackoffMax: ms("retry.backoff.max.ms", 10_000),
+	}, errors.Join(errs...)
+}
+
+// rules returns the validation rules for tokens. As in Kafka 4.4, the issuer and the audience must be configured unless
+// their verification is explicitly disabled.
+func (s Settings) rules(log *slog.Logger) (Rules, error) {
+	var errs []error
+	r := Rules{
+		ExpectedIssuer: s.Get("sasl.oauthbearer.expected.issuer"),
+		ScopeClaim:     orElse(s.Get("sasl.oauthbearer.scope.claim.name"), "scope"),
+		SubClaim:       orElse(s.Get("sasl.oauthbearer.sub.claim.name"), "sub"),
+		GroupsClaim:    strings.TrimSpace(s.Get(GroupsClaimKey)),
+		ClockSkew:      time.Duration(s.number("sasl.oauthbearer.clock.skew.seconds", 30, &errs)) * time.Second,
+	}
+	for name := range strings.SplitSeq(s.Get("sasl.oauthbearer.expected.audience"), ",") {
+		if name = strings.TrimSpace(name); name != "" {
+			r.ExpectedAudience = append(r.ExpectedAudience, name)
+		}
+	}
+	for what, set := range map[string]bool{"audience": len(r.ExpectedAudience) > 0, "issuer": r.ExpectedIssuer != ""} {
+		allow := "sasl.oauthbearer.allow.unverified." + what
+		switch {
+		case set:
+		case s.Get(allow) != "true":
+			errs = append(errs, fmt.Errorf("set sasl.oauthbearer.expected.%s, or %s=true to accept tokens with any %[1]s", what, allow))
+		default:
+			log.Warn("Tokens with any " + what + " are accepted because " + allow + " is true")
+		}
+	}
+	return r, errors.Join(errs...)
+}
+
+// client returns an HTTP client for a URL. It trusts the operating system's certificates unless the options specify a
+// trust store.
+func (s Settings) client(at *url.URL, errs *[]error) *Client {
+	ms := func(key string) time.Duration { return time.Duration(s.number(key, 0, errs)) * time.Millisecond }
+	secure, err := auth.LoadTLS(func(key string) (string, bool) { v, set := s.Options[key]; return v, set }, os.ReadFile)
+	if err != nil {
+		*errs = append(*errs, err)
+		return nil
+	}
+	return NewClient(ms("sasl.login.connect.timeout.ms"), ms("sasl.login.read.timeout.ms"), secure.Client(at.Hostname()))
+}
+
+// number parses a non-negative number.
+func (s Settings) number(key string, orElse float64, errs *[]error) float64 {
+	text := s.Get(key)
+	if text == "" {
+		return orElse
+	}
+	n, err := strconv.ParseFloat(text, 64)
+	if err != nil || !(n >= 0) {
+		*errs = append(*errs, fmt.Errorf("Invalid value %s for configuration %s: expected a non-negative number", text, key))
+	}
+	return n
+}

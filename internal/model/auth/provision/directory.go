@@ -1,0 +1,211 @@
+package provision
+
+import (
+	"bytes"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/config"
+)
+
+// The super users of a new cluster.
+const (
+	NodeUser  = "node"
+	AdminUser = "admin"
+)
+
+// Options configures Make.
+type Options struct {
+	Dir string
+	// Hosts are the names and addresses by which clients reach the nodes. server.properties
+	// advertises the first one.
+	Hosts []string
+	// Ports are the ports of the client listeners, one per node.
+	Ports []int
+	// Nodes is the number of nodes that get a private key: at least 3, and one for each port.
+	Nodes int
+	// DataDir is the data directory in server.properties. If it is empty, that file is not written.
+	DataDir string
+	Now     time.Time
+}
+
+// Directory is a directory that Make has populated.
+type Directory struct {
+	path   string
+	logins config.Properties // passwords by user name
+	nodes  int
+	// authority is the PEM-encoded CA certificate.
+	authority string
+	// Hosts are the names and addresses in the nodes' certificates, and Until is their expiration time.
+	Hosts []string
+	Until time.Time
+	// Renewed is true if Make replaced an existing certificate.
+	Renewed bool
+}
+
+// File modes. Containers read the files in node/ as a different user, so these files are world-readable. The parent
+// directory, which only its owner can enter, protects them from other users of this machine.
+const (
+	secret     fs.FileMode = 0o600
+	public     fs.FileMode = 0o644
+	privateDir fs.FileMode = 0o700
+	publicDir  fs.FileMode = 0o755
+)
+
+// defaultHosts lists the names that every certificate includes: this machine and the services of the Compose files.
+var defaultHosts = []string{"localhost", "127.0.0.1", "::1", "kafka1", "kafka2", "kafka3"}
+
+// Make creates the directory and its files, or renews the certificates in an existing directory.
+func Make(o Options) (*Directory, error) {
+	path, err := filepath.Abs(o.Dir)
+	if err != nil {
+		return nil, err
+	}
+	d := &Directory{path: path}
+	modes := map[string]fs.FileMode{"": privateDir, "clients": privateDir}
+	for d.nodes < max(composeNodes, o.Nodes, len(o.Ports)) || exists(d.file(nodeDir(d.nodes+1))) {
+		d.nodes++
+		modes[nodeDir(d.nodes)] = publicDir
+	}
+	for dir, mode := range modes {
+		if err := os.MkdirAll(d.file(dir), mode); err != nil {
+			return nil, err
+		}
+		if err := os.Chmod(d.file(dir), mode); err != nil {
+			return nil, err
+		}
+	}
+	ca, err := openAuthority(d.file("ca.pem"), d.file("ca.key"), o.Now)
+	if err != nil {
+		return nil, err
+	}
+	d.authority = string(ca.pem)
+	if d.logins, err = openLogins(d.file("logins.properties")); err != nil {
+		return nil, err
+	}
+	if err := d.findHosts(d.Certificate(1), o.Hosts); err != nil {
+		return nil, err
+	}
+	if err := d.write(o); err != nil {
+		return nil, err
+	}
+	// Write the first node's certificate last, so that its presence implies that all other files were written.
+	for node := d.nodes; node >= 1; node-- {
+		var text []byte
+		if text, d.Until, err = ca.issue(d.Hosts, o.Now); err != nil {
+			return nil, err
+		}
+		if err := replaceFile(d.Certificate(node), text, public); err != nil {
+			return nil, err
+		}
+	}
+	return d, nil
+}
+
+// composeNodes is the number of nodes in the Compose files.
+const composeNodes = 3
+
+// nodeDir returns the directory with the files of a node. Nodes are numbered from 1.
+func nodeDir(node int) string {
+	if node == 1 {
+		return "node"
+	}
+	return "node" + strconv.Itoa(node)
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+func (d *Directory) file(name string) string { return filepath.Join(d.path, name) }
+
+// findHosts sets the names of a new certificate. They include those of the old one, because a running node rejects a
+// certificate that drops any name.
+func (d *Directory) findHosts(node string, hosts []string) error {
+	d.Hosts = slices.Concat(hosts, defaultHosts)
+	switch text, err := os.ReadFile(node); {
+	case err == nil:
+		old, err := parseCertificate(text)
+		if err != nil {
+			return fmt.Errorf("%s: %w", node, err)
+		}
+		d.Hosts, d.Renewed = append(d.Hosts, auth.CertificateHosts(old)...), true
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	}
+	slices.Sort(d.Hosts)
+	d.Hosts = slices.Compact(d.Hosts)
+	return nil
+}
+
+// openLogins reads the passwords of the nodes and of the administrator, or creates them.
+func openLogins(file string) (config.Properties, error) {
+	logins := config.Properties{}
+	switch text, err := os.ReadFile(file); {
+	case err == nil:
+		if logins, err = config.Parse(bytes.NewReader(text)); err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
+	case !errors.Is(err, fs.ErrNotExist):
+		return nil, err
+	}
+	missing := false
+	text := "# Passwords of the super users: the nodes and the administrator.\n"
+	for _, user := range []string{NodeUser, AdminUser} {
+		if logins[user] == "" {
+			logins[user], missing = rand.Text(), true
+		}
+		text += user + "=" + logins[user] + "\n"
+	}
+	if !missing {
+		return logins, nil
+	}
+	return logins, replaceFile(file, []byte(text), secret)
+}
+
+// replaceFile writes a file atomically, so that a node that reloads it never sees a partial file.
+func replaceFile(file string, text []byte, mode fs.FileMode) error {
+	next, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+"-*")
+	if err != nil {
+		return err
+	}
+	_, err = next.Write(text)
+	if err = errors.Join(err, next.Chmod(mode), next.Sync(), next.Close()); err == nil {
+		err = os.Rename(next.Name(), file)
+	}
+	if err != nil {
+		_ = os.Remove(next.Name()) // the first error is the one to report
+	}
+	return err
+}
+
+// createFile writes a file unless it exists, because the user may have edited it.
+func createFile(file string, text []byte, mode fs.FileMode) error {
+	if _, err := os.Lstat(file); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return replaceFile(file, text, mode)
+}
+
+// bootstrap returns the bootstrap servers: every combination of host and port, because a host may be an alias or a
+// separate node.
+func (o *Options) bootstrap() string {
+	var all []string
+	for _, host := range o.Hosts {
+		for _, port := range o.Ports {
+			all = append(all, net.JoinHostPort(host, strconv.Itoa(port)))
+		}
+	}
+	return strings.Join(all, ",")
+}

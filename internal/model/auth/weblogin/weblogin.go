@@ -1,0 +1,236 @@
+// Package weblogin verifies the passwords and bearer tokens that HTTP clients send with every request, for the schema registry and
+// the HTTP proxy. It remembers accepted credentials briefly, and throttles guessing with auth.Lockout.
+package weblogin
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/singleflight"
+
+	"github.com/brolga-io/brolga/internal/model/auth"
+)
+
+// The reasons to reject a request.
+var (
+	ErrMissing     = errors.New("missing or malformed credentials")
+	ErrCredentials = errors.New("invalid credentials")
+	ErrLockedOut   = errors.New("too many failed logins")
+)
+
+const (
+	// Lifetime is how long verified credentials are accepted without verifying them again.
+	Lifetime = 30 * time.Second
+	// maxLogins limits the remembered logins, each of which can retain a token of 32 KiB.
+	maxLogins = 2000
+	// maxCredentialBytes limits a user name and a password, each.
+	maxCredentialBytes = 1024
+	checkTimeout       = 20 * time.Second
+)
+
+// Attempt describes a login without its secret.
+type Attempt struct {
+	Scheme string // Basic or Bearer
+	Name   string // "" for a token
+	From   netip.Addr
+}
+
+// Options configure a Verifier of users of type U.
+type Options[U any] struct {
+	// Password and Token return ErrCredentials for wrong credentials. Any other error means that they could not be checked.
+	Password func(ctx context.Context, user, password string, from netip.Addr) (U, error)
+	Token    func(ctx context.Context, token string, from netip.Addr) (U, error)
+	// Report receives the result of each check, and ErrLockedOut for each attempt during a lockout.
+	Report func(Attempt, U, error)
+	Now    func() time.Time
+}
+
+// Verifier verifies credentials. It is safe for concurrent use.
+type Verifier[U any] struct {
+	o       Options[U]
+	ctx     context.Context
+	lockout *auth.Lockout
+	secret  []byte
+	checks  singleflight.Group
+
+	mu     sync.Mutex
+	recent map[digest]*Login[U]
+}
+
+// digest stands for credentials and the address that they came from.
+type digest = [sha256.Size]byte
+
+// Login is a user whose credentials have been verified.
+type Login[U any] struct {
+	User U
+	credentials[U]
+	expires time.Time
+}
+
+type credentials[U any] struct {
+	attempt  Attempt
+	digest   digest
+	notAfter time.Time // zero if the credentials do not expire
+	check    func(context.Context) (U, error)
+}
+
+// New returns a Verifier whose checks end when ctx is canceled.
+func New[U any](ctx context.Context, o Options[U]) *Verifier[U] {
+	return &Verifier[U]{o: o, ctx: ctx, lockout: auth.NewLockout(o.Now), secret: []byte(rand.Text()), recent: map[digest]*Login[U]{}}
+}
+
+// connKey is the context key of the digest of a connection's last login.
+type connKey struct{}
+
+// ConnContext is for web.Options. It lets Password recognize connections that have logged in.
+func ConnContext(ctx context.Context) context.Context {
+	return context.WithValue(ctx, connKey{}, new(atomic.Pointer[digest]))
+}
+
+// Password checks the credentials of HTTP Basic authentication. A lockout does not affect connections that have already logged in,
+// just as it does not end the console's sessions.
+func (v *Verifier[U]) Password(r *http.Request, from netip.Addr) (found *Login[U], err error) {
+	name, password, ok := r.BasicAuth()
+	if !ok || name == "" || password == "" || len(name) > maxCredentialBytes || len(password) > maxCredentialBytes {
+		return nil, ErrMissing
+	}
+	c := credentials[U]{
+		attempt: Attempt{"Basic", name, from}, digest: v.digest(fmt.Sprintf("Basic %s %s:%s", from, name, password)),
+		check: func(ctx context.Context) (U, error) { return v.o.Password(ctx, name, password, from) },
+	}
+	onConn, _ := r.Context().Value(connKey{}).(*atomic.Pointer[digest])
+	if onConn == nil {
+		onConn = new(atomic.Pointer[digest])
+	}
+	if last := onConn.Swap(nil); last != nil && *last == c.digest {
+		found, err = v.verify(r.Context(), c)
+	} else {
+		found, err = v.verifyCounted(r.Context(), c, v.lockout.Begin(r.Context(), name, from))
+	}
+	if err == nil {
+		onConn.Store(new(c.digest))
+	}
+	return found, err
+}
+
+// Token checks a bearer token. Tokens cannot be guessed, so a lockout does not affect those that have been accepted.
+func (v *Verifier[U]) Token(ctx context.Context, token string, from netip.Addr) (*Login[U], error) {
+	c := credentials[U]{
+		attempt: Attempt{Scheme: "Bearer", From: from}, digest: v.digest(fmt.Sprintf("Bearer %s %s", from, token)),
+		check: func(ctx context.Context) (U, error) { return v.o.Token(ctx, token, from) },
+	}
+	if expiry := ClaimsOf(token).Exp; expiry != 0 {
+		c.notAfter = time.Unix(int64(expiry), 0)
+	}
+	if v.last(c.digest) != nil {
+		return v.verify(ctx, c)
+	}
+	return v.verifyCounted(ctx, c, v.lockout.BeginToken(ctx, from))
+}
+
+// Recheck returns an error unless the credentials of an earlier login are still valid. A lockout does not affect it.
+func (v *Verifier[U]) Recheck(l *Login[U]) error {
+	_, err := v.verify(v.ctx, l.credentials)
+	return err
+}
+
+// Claims are some of the claims of a JWT.
+type Claims struct {
+	Exp      float64 // Unix time in seconds
+	Iss, Sub any
+}
+
+// ClaimsOf returns what a token claims, without verifying it. The result is empty unless the token is a JWT.
+func ClaimsOf(token string) (claims Claims) {
+	_, rest, _ := strings.Cut(token, ".")
+	encoded, _, _ := strings.Cut(rest, ".")
+	text, err := base64.RawURLEncoding.DecodeString(encoded)
+	if err != nil || json.Unmarshal(text, &claims) != nil {
+		return Claims{}
+	}
+	return claims
+}
+
+// verifyCounted is verify for an attempt that counts towards a lockout. end comes from auth.Lockout.
+func (v *Verifier[U]) verifyCounted(ctx context.Context, c credentials[U], end func(accepted bool, err error)) (*Login[U], error) {
+	if end == nil && ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	if end == nil {
+		var nobody U
+		v.o.Report(c.attempt, nobody, ErrLockedOut)
+		return nil, ErrLockedOut
+	}
+	found, err := v.verify(context.WithoutCancel(ctx), c) // the result counts even if the client is gone
+	if errors.Is(err, ErrCredentials) {
+		end(false, nil)
+	} else {
+		end(err == nil, err)
+	}
+	return found, err
+}
+
+// verify checks credentials, unless they were accepted recently. It stops waiting when ctx ends, because a request whose connection is
+// closed counts against no limit.
+func (v *Verifier[U]) verify(ctx context.Context, c credentials[U]) (*Login[U], error) {
+	if found := v.last(c.digest); found != nil && v.o.Now().Before(found.expires) {
+		return found, nil
+	}
+	select {
+	case result := <-v.checks.DoChan(string(c.digest[:]), func() (any, error) { return v.check(c) }):
+		return result.Val.(*Login[U]), result.Err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+func (v *Verifier[U]) check(c credentials[U]) (*Login[U], error) {
+	// A client that disconnects must not cancel the check: a broker delays only failures, so the client would learn the
+	// result without being counted.
+	ctx, cancel := context.WithTimeout(v.ctx, checkTimeout)
+	defer cancel()
+	user, err := c.check(ctx)
+	v.o.Report(c.attempt, user, err)
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if errors.Is(err, ErrCredentials) {
+		delete(v.recent, c.digest)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if len(v.recent) >= maxLogins {
+		clear(v.recent)
+	}
+	found := &Login[U]{User: user, credentials: c, expires: v.o.Now().Add(Lifetime)}
+	if !c.notAfter.IsZero() && c.notAfter.Before(found.expires) {
+		found.expires = c.notAfter
+	}
+	v.recent[c.digest] = found
+	return found, nil
+}
+
+func (v *Verifier[U]) digest(text string) digest {
+	mac := hmac.New(sha256.New, v.secret)
+	mac.Write([]byte(text))
+	return digest(mac.Sum(nil))
+}
+
+// last returns the login of credentials that were valid when they were last verified, or nil.
+func (v *Verifier[U]) last(d digest) *Login[U] {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.recent[d]
+}

@@ -1,0 +1,131 @@
+package config_test
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/model/config"
+)
+
+// referencePath is the document generated from the tables in this package.
+const referencePath = "../../../docs/reference/configuration.md"
+
+var update = flag.Bool("update", false, "regenerate the configuration reference")
+
+// TestReference verifies that the generated configuration reference is up to date.
+func TestReference(t *testing.T) {
+	want := reference()
+	if *update {
+		if err := os.WriteFile(referencePath, []byte(want), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	got, err := os.ReadFile(referencePath)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if string(got) != want {
+		t.Error("docs/reference/configuration.md is out of date: run go test ./internal/model/config -run TestReference -update")
+	}
+}
+
+const referenceHead = `# Configuration reference
+
+<!-- Generated from internal/model/config by: go test ./internal/model/config -run TestReference -update -->
+
+Keys, defaults and limits match Apache Kafka's; keys specific to brolga are marked. See
+[configuration](../operate/configuration.md) for how to set them.
+
+The **Update** column shows how to change a key: *restart* requires a restart, *broker* can be set per broker,
+and *cluster* can be set per broker or cluster-wide. Apply dynamic updates with ` + "`kafka-configs`" + `.
+
+Some delays, timeouts and buffer sizes apply only when they are set explicitly, such as
+` + "`controller.quorum.append.linger.ms`" + `. Otherwise brolga waits for less time than Kafka's default,
+which DescribeConfigs still reports.
+
+[Brokers and controllers](#brokers-and-controllers) ·
+[Topics](#topics) ·
+[Accepted without effect](#accepted-without-effect)
+`
+
+func reference() string {
+	var b strings.Builder
+	b.WriteString(referenceHead)
+	b.WriteString("\n## Brokers and controllers\n\n| Key | Default | Update | Description |\n|---|---|---|---|\n")
+	var idle []string
+	for _, d := range config.BrokerDefs() {
+		if _, ok := config.NoEffect(d.Name); ok {
+			idle = append(idle, d.Name)
+		} else if !d.Internal {
+			fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", d.Name, defaultOf(d), change(d), explain(d))
+		}
+	}
+	b.WriteString("\n## Topics\n\nA topic that does not set a key inherits the value of the corresponding broker key.\n\n")
+	b.WriteString("| Key | Default | Broker key | Description |\n|---|---|---|---|\n")
+	for _, d := range config.TopicDefs() {
+		without := slices.ContainsFunc(d.Synonyms, func(name string) bool { _, ok := config.NoEffect(name); return ok })
+		if d.Internal || without {
+			continue
+		}
+		synonym := ""
+		if len(d.Synonyms) > 0 {
+			synonym = "`" + d.Synonyms[0] + "`"
+		}
+		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", d.Name, defaultOf(d), synonym, explain(d))
+	}
+	b.WriteString("\n## Accepted without effect\n\nThese keys are accepted in `server.properties` but have no effect. " +
+		"The broker logs any that are set.\n")
+	byReason := config.WithoutEffect(idle)
+	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
+		fmt.Fprintf(&b, "\n**%s%s:** `%s`\n", strings.ToUpper(reason[:1]), reason[1:], strings.Join(byReason[reason], "`, `"))
+	}
+	return b.String()
+}
+
+func defaultOf(d config.Def) string {
+	if effective := regexp.MustCompile(`; (\d+) if not set`).FindStringSubmatch(d.Doc); effective != nil {
+		return "`" + effective[1] + "`"
+	}
+	switch {
+	case d.Required:
+		return "required"
+	case d.Null:
+		return "none"
+	case d.Default == "":
+		return "empty"
+	}
+	return "`" + d.Default + "`"
+}
+
+func change(d config.Def) string {
+	switch d.Update {
+	case config.PerBroker:
+		return "broker"
+	case config.ClusterWide:
+		return "cluster"
+	}
+	return "restart"
+}
+
+// explain returns the meaning and the valid values of a key.
+func explain(d config.Def) string {
+	text := d.Doc
+	switch r := d.Rule; r.Kind {
+	case config.AtLeast:
+		text += fmt.Sprintf(" At least %.0f.", r.Min)
+	case config.Between:
+		text += fmt.Sprintf(" From %.0f to %.0f.", r.Min, r.Max)
+	case config.OneOf, config.OneOfFold, config.ListOf, config.NonEmptyListOf:
+		text += " Values: `" + strings.Join(r.Values, "`, `") + "`."
+	}
+	if d.Own {
+		text += " *Specific to brolga.*"
+	}
+	return strings.ReplaceAll(text, "|", `\|`)
+}

@@ -1,0 +1,169 @@
+package metadata
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// Delta lists the keys that changed between two images; the values are in the images. Unlisted keys are equal in both.
+// Listed keys may also be equal, for example if a config was rewritten with the same value.
+type Delta struct {
+	From, To *Image
+
+	// CreatedTopics are topics of To.
+	CreatedTopics []*Topic
+	// DeletedTopics are topics of From. A recreated topic appears both here and in CreatedTopics, with different IDs.
+	DeletedTopics []*Topic
+	ChangedTopics []TopicChange
+
+	Configs          []Resource
+	Brokers          []int32
+	Controllers      []int32
+	Features         []string
+	ACLs             []wire.UUID
+	ScramCredentials []ScramKey
+	// RemoteLogs are the manifest pointers that were set or removed. They do not count as partition changes.
+	RemoteLogs []RemoteLogKey
+	// Backups are the backups that were registered, changed or removed.
+	Backups []wire.UUID
+	// RestoredTopics are the topics for which Image.RetentionSuspended has changed.
+	RestoredTopics []wire.UUID
+	// Mirrors are the mirrors that were created, changed or removed.
+	Mirrors []string
+	// MirrorTopics are the topics whose MirrorTopic, MirrorPartition or Image.MirrorSuspendsRetention has changed.
+	MirrorTopics []wire.UUID
+	// These flags report changes without listing keys, because the data is small or is reloaded as a whole.
+	ClientQuotas     bool
+	DelegationTokens bool
+	ProducerIDs      bool
+	Storage          bool
+	Restore          bool
+}
+
+// TopicChange is a topic that is in both images.
+type TopicChange struct {
+	Old, New *Topic
+	// Partitions are the changed or new partitions, sorted.
+	Partitions []int32
+}
+
+// Empty reports whether nothing has changed.
+func (d *Delta) Empty() bool {
+	return len(d.CreatedTopics) == 0 && len(d.DeletedTopics) == 0 && len(d.ChangedTopics) == 0 &&
+		len(d.Configs) == 0 && len(d.Brokers) == 0 && len(d.Controllers) == 0 && len(d.Features) == 0 &&
+		len(d.ACLs) == 0 && len(d.ScramCredentials) == 0 && len(d.RemoteLogs) == 0 && len(d.Backups) == 0 && len(d.RestoredTopics) == 0 &&
+		len(d.Mirrors) == 0 && len(d.MirrorTopics) == 0 &&
+		!d.ClientQuotas && !d.DelegationTokens && !d.ProducerIDs && !d.Storage && !d.Restore
+}
+
+// touched collects the keys of a Delta.
+type touched struct {
+	topics      map[wire.UUID]*touchedTopic
+	configs     map[Resource]struct{}
+	brokers     map[int32]struct{}
+	controllers map[int32]struct{}
+	features    map[string]struct{}
+	acls        map[wire.UUID]struct{}
+	scram       map[ScramKey]struct{}
+	remoteLogs  map[RemoteLogKey]struct{}
+	backups     map[wire.UUID]struct{}
+	restored    map[wire.UUID]struct{}
+	storage     bool
+	restore     bool
+	quotas      bool
+	tokens      bool
+	producerIDs bool
+
+	mirrors      map[string]struct{}
+	mirrorTopics map[wire.UUID]struct{}
+}
+
+// touchedTopic tracks the changes to one topic ID. old is nil for a topic that was not in the last image, in which case
+// partitions is not maintained.
+type touchedTopic struct {
+	old        *Topic
+	removed    bool
+	partitions []int32
+}
+
+func touch[K comparable](set *map[K]struct{}, k K) {
+	if *set == nil {
+		*set = make(map[K]struct{})
+	}
+	(*set)[k] = struct{}{}
+}
+
+// touchTopic records a change to the topic, whose state before the change is was. The first call for an ID therefore
+// captures the state in the last image.
+func (e *Editor) touchTopic(id wire.UUID, was *Topic) *touchedTopic {
+	t := e.touched.topics[id]
+	if t == nil {
+		t = &touchedTopic{old: was}
+		if e.touched.topics == nil {
+			e.touched.topics = make(map[wire.UUID]*touchedTopic)
+		}
+		e.touched.topics[id] = t
+	}
+	return t
+}
+
+func (t *touchedTopic) partition(p int32) {
+	if t.old != nil {
+		t.partitions = append(t.partitions, p)
+	}
+}
+
+func (t *touched) delta(from, to *Image) *Delta {
+	d := &Delta{
+		From: from, To: to,
+		Configs:          sortedKeys(t.configs, compareResources),
+		Brokers:          sortedKeys(t.brokers, cmp.Compare),
+		Controllers:      sortedKeys(t.controllers, cmp.Compare),
+		Features:         sortedKeys(t.features, strings.Compare),
+		ACLs:             sortedKeys(t.acls, compareUUIDs),
+		ScramCredentials: sortedKeys(t.scram, compareScramKeys),
+		RemoteLogs:       sortedKeys(t.remoteLogs, compareRemoteLogKeys),
+		Backups:          sortedKeys(t.backups, compareUUIDs),
+		RestoredTopics:   sortedKeys(t.restored, compareUUIDs),
+		Storage:          t.storage,
+		Restore:          t.restore,
+		ClientQuotas:     t.quotas,
+		DelegationTokens: t.tokens,
+		ProducerIDs:      t.producerIDs,
+	}
+	for id, touched := range t.topics {
+		now := to.TopicByID(id)
+		switch {
+		case touched.old != nil && now != nil && !touched.removed:
+			slices.Sort(touched.partitions)
+			d.ChangedTopics = append(d.ChangedTopics, TopicChange{touched.old, now, slices.Compact(touched.partitions)})
+			continue
+		case now != nil:
+			d.CreatedTopics = append(d.CreatedTopics, now)
+		}
+		if touched.old != nil {
+			d.DeletedTopics = append(d.DeletedTopics, touched.old)
+		}
+	}
+	d.sortTopics()
+	d.listMirrors(t)
+	return d
+}
+
+func (d *Delta) sortTopics() {
+	byName := func(a, b *Topic) int { return strings.Compare(a.Name, b.Name) }
+	slices.SortFunc(d.CreatedTopics, byName)
+	slices.SortFunc(d.DeletedTopics, byName)
+	slices.SortFunc(d.ChangedTopics, func(a, b TopicChange) int { return byName(a.New, b.New) })
+}
+
+func sortedKeys[K comparable](set map[K]struct{}, compare func(a, b K) int) []K {
+	if len(set) == 0 {
+		return nil
+	}
+	return slices.SortedFunc(maps.Keys(set), compare)
+}

@@ -1,0 +1,154 @@
+package metadata
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// ErrMismatch means that a record is inconsistent with the image: it refers to a topic, partition or broker that is
+// missing or already exists, or has a value that this release does not support. The log is corrupt or belongs to
+// another cluster.
+var ErrMismatch = errors.New("metadata record is inconsistent with the image")
+
+// Editor applies the records of a log in order and creates images. It keeps state that makes the next image cheap to
+// build, so use one Editor per log. It is not safe for concurrent use.
+type Editor struct {
+	// TimestampMs is the append time of the records being applied, or 0 if unknown.
+	TimestampMs int64
+
+	next    Image
+	last    *Image // result of the last Publish
+	owner   *owner
+	intern  interner
+	touched touched
+}
+
+// NewEditor returns an Editor that continues from the image.
+func NewEditor(from *Image) *Editor {
+	return &Editor{next: *from, last: from, owner: new(owner)}
+}
+
+// Publish returns the image that includes all applied records, and the delta since the previous call. endOffset is the
+// exclusive end offset of the applied log, and epoch is the epoch of its last record.
+func (e *Editor) Publish(endOffset int64, epoch int32) (*Image, *Delta) {
+	e.next.endOffset, e.next.epoch = endOffset, epoch
+	e.indexACLs()
+	image := e.next
+	delta := e.touched.delta(e.last, &image)
+	// The tree nodes are now shared with readers, so the Editor must copy them before any further change.
+	e.owner = new(owner)
+	e.touched = touched{}
+	e.last = &image
+	return &image, delta
+}
+
+// Apply applies one record to the next image. The caller may reuse the record. After an error, the Editor must not be
+// used again.
+func (e *Editor) Apply(r wire.Record) error {
+	var err error
+	if e.next.transaction != nil {
+		err = e.applyInTransaction(r)
+	} else {
+		err = e.apply(r)
+	}
+	if err != nil {
+		return fmt.Errorf("%T: %w", r, err)
+	}
+	return nil
+}
+
+func (e *Editor) apply(r wire.Record) error {
+	switch r := r.(type) {
+	case *wire.TopicRecord:
+		return e.addTopic(r)
+	case *wire.RemoveTopicRecord:
+		return e.removeTopic(r)
+	case *wire.PartitionRecord:
+		return e.setPartition(r)
+	case *wire.PartitionChangeRecord:
+		return e.changePartition(r)
+	case *wire.ClearElrRecord:
+		return e.clearELR(r)
+	case *wire.ConfigRecord:
+		e.setConfig(r)
+	case *wire.FeatureLevelRecord:
+		return e.setFeature(r)
+	case *wire.SchemaIdsRecord:
+		e.addSchemaIDs(r)
+	case *wire.SchemaUsageRecord:
+		treeSet(&e.next.schemas.principals, e.owner, r.Principal, *r)
+	case *wire.SchemaTopicRecord:
+		e.setSchemaTopic(r)
+	case *wire.ProducerIdsRecord:
+		return e.setProducerIDs(r)
+	case *wire.RemoteLogRecord:
+		return e.setRemoteLog(r)
+	case *wire.RemoveRemoteLogsRecord:
+		e.removeRemoteLogs(r.TopicId)
+	case *wire.StorageRecord:
+		e.setStorage(r)
+	case *wire.BackupRecord, *wire.RemoveBackupRecord, *wire.RemoveRemoteLogRecord, *wire.RestoreRecord, *wire.RestoredTopicRecord:
+		return e.applyBackup(r)
+	case *wire.MirrorRecord, *wire.MirrorTopicRecord, *wire.MirrorPartitionRecord, *wire.MirrorReleaseRecord, *wire.ProducerIdJumpRecord:
+		return e.applyMirror(r)
+	case *wire.BeginTransactionRecord:
+		e.beginTransaction(r)
+	case *wire.EndTransactionRecord, *wire.AbortTransactionRecord:
+		return fmt.Errorf("%w: no transaction is in progress", ErrMismatch)
+	case *wire.NoOpRecord, *wire.ZkMigrationStateRecord:
+		// NoOpRecord only advances the log, and ZooKeeper migration is no longer supported.
+	default:
+		return e.applyNode(r)
+	}
+	return nil
+}
+
+// applyNode applies records about brokers and controllers.
+func (e *Editor) applyNode(r wire.Record) error {
+	switch r := r.(type) {
+	case *wire.RegisterBrokerRecord:
+		e.registerBroker(r)
+	case *wire.UnregisterBrokerRecord:
+		return e.unregisterBroker(r)
+	case *wire.BrokerRegistrationChangeRecord:
+		return e.changeRegistration(r)
+	case *wire.FenceBrokerRecord:
+		return e.changeBroker(r.Id, r.Epoch, func(b *Broker) { b.Fenced, b.FencedMs = true, e.TimestampMs })
+	case *wire.UnfenceBrokerRecord:
+		return e.changeBroker(r.Id, r.Epoch, func(b *Broker) { b.Fenced = false })
+	case *wire.RegisterControllerRecord:
+		e.registerController(r)
+	case *wire.UnregisterControllerRecord:
+		return e.unregisterController(r)
+	default:
+		return e.applySecurity(r)
+	}
+	return nil
+}
+
+// applySecurity applies records about ACLs, roles, credentials, quotas and delegation tokens.
+func (e *Editor) applySecurity(r wire.Record) error {
+	switch r := r.(type) {
+	case *wire.AccessControlEntryRecord:
+		e.setACL(r)
+	case *wire.RemoveAccessControlEntryRecord:
+		return e.removeACL(r)
+	case *wire.RoleMemberRecord:
+		e.setRoleMember(r)
+	case *wire.UserScramCredentialRecord:
+		e.setScram(r)
+	case *wire.RemoveUserScramCredentialRecord:
+		return e.removeScram(r)
+	case *wire.ClientQuotaRecord:
+		e.setQuota(r)
+	case *wire.DelegationTokenRecord:
+		e.setToken(r)
+	case *wire.RemoveDelegationTokenRecord:
+		return e.removeToken(r)
+	default:
+		return fmt.Errorf("%w: not a metadata record type", ErrMismatch)
+	}
+	return nil
+}

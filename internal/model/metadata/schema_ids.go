@@ -1,0 +1,210 @@
+package metadata
+
+import (
+	"cmp"
+	"iter"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// SchemasTopic is the topic of the built-in schema registry, and the default of a standalone one.
+const SchemasTopic = "_schemas"
+
+const (
+	// minSchemaIDGap is the least number of IDs that are skipped when reservations may have been lost.
+	minSchemaIDGap = 1_000_000
+	// schemaIDsPerRecord limits a record of a snapshot.
+	schemaIDsPerRecord = 1000
+)
+
+// SchemaContext is a namespace of schema IDs: a context of the registry that is stored in a topic.
+type SchemaContext struct{ Topic, Name string }
+
+// SchemaCounter holds the reserved IDs of a SchemaContext. See docs/decisions/0008-schema-registry-fencing.md.
+type SchemaCounter struct {
+	// Highest is the highest reserved ID.
+	Highest int32
+	// Skipped is the part of Image.SkippedSchemaIDs that Highest includes.
+	Skipped      int64
+	fingerprints tree[int32, wire.UUID]
+}
+
+// Fingerprint returns the hash of the schema that an ID stands for, if it is known.
+func (c *SchemaCounter) Fingerprint(id int32) (wire.UUID, bool) { return c.fingerprints.get(id) }
+
+// FingerprintsFrom returns the known fingerprints in the order of their IDs, starting at an ID.
+func (c *SchemaCounter) FingerprintsFrom(id int32) iter.Seq2[int32, wire.UUID] {
+	return c.fingerprints.from(id)
+}
+
+// SchemaUsage counts the entries that schema registries have added to the metadata.
+type SchemaUsage struct{ Topics, Contexts, Fingerprints int }
+
+// schemaIDs is the state of all schema registries. Nothing is removed from it, because it must outlive their topics.
+type schemaIDs struct {
+	topics          tree[string, wire.SchemaTopicRecord]
+	counters        tree[SchemaContext, SchemaCounter]
+	skipped         int64
+	builtIn, others SchemaUsage
+	principals      tree[string, wire.SchemaUsageRecord] // their parts of others
+}
+
+func newSchemaIDs() schemaIDs {
+	return schemaIDs{
+		principals: newTree[string, wire.SchemaUsageRecord](strings.Compare),
+		topics:     newTree[string, wire.SchemaTopicRecord](strings.Compare),
+		counters: newTree[SchemaContext, SchemaCounter](func(a, b SchemaContext) int {
+			return cmp.Or(strings.Compare(a.Topic, b.Topic), strings.Compare(a.Name, b.Name))
+		}),
+	}
+}
+
+func (s *schemaIDs) usage(topic string) *SchemaUsage {
+	if topic == SchemasTopic {
+		return &s.builtIn
+	}
+	return &s.others
+}
+
+// SchemaUsage returns the usage of SchemasTopic or, for any other topic, that of all other topics together.
+func (i *Image) SchemaUsage(topic string) SchemaUsage { return *i.schemas.usage(topic) }
+
+// SchemaUsageOf returns what a principal has added for topics other than SchemasTopic.
+func (i *Image) SchemaUsageOf(principal string) wire.SchemaUsageRecord {
+	usage, _ := i.schemas.principals.get(principal)
+	usage.Principal = principal
+	return usage
+}
+
+// SchemaContexts returns the number of contexts that a topic has reserved IDs for.
+func (i *Image) SchemaContexts(topic string) (n int) {
+	for context := range i.schemas.counters.from(SchemaContext{Topic: topic}) {
+		if context.Topic != topic {
+			break
+		}
+		n++
+	}
+	return n
+}
+
+// HighestSchemaIDs returns, for each context of a registry, the highest ID that is reserved or that the next reservation skips.
+func (i *Image) HighestSchemaIDs(topic string) map[string]int32 {
+	highest := map[string]int32{}
+	for context, c := range i.schemas.counters.from(SchemaContext{Topic: topic}) {
+		if context.Topic != topic {
+			break
+		}
+		highest[context.Name] = int32(min(int64(c.Highest)+i.schemas.skipped-c.Skipped, math.MaxInt32))
+	}
+	return highest
+}
+
+// SchemaCounter returns the counter of a context, or an empty one and false.
+func (i *Image) SchemaCounter(context SchemaContext) (SchemaCounter, bool) {
+	c, ok := i.schemas.counters.get(context)
+	if !ok {
+		c.fingerprints = newTree[int32, wire.UUID](cmp.Compare[int32])
+	}
+	return c, ok
+}
+
+// SchemaTopic returns what is known about a registry's topic, which may have been deleted.
+func (i *Image) SchemaTopic(name string) (wire.SchemaTopicRecord, bool) {
+	return i.schemas.topics.get(name)
+}
+
+// SchemaLoss describes how a registry's topic has lost schemas, as a predicate such as "has been deleted", or returns "".
+func (i *Image) SchemaLoss(name string) string {
+	known, ok := i.SchemaTopic(name)
+	switch t := i.TopicByName(name); {
+	case !ok:
+		return ""
+	case t == nil:
+		return "has been deleted"
+	case t.ID != known.TopicId && !known.Unread: // an unread topic may belong to another vendor's registry
+		return "has been deleted and created again"
+	case known.Truncated:
+		return "has lost records"
+	}
+	return ""
+}
+
+// SkippedSchemaIDs returns the total number of IDs that every context must skip, including those that do not exist yet.
+func (i *Image) SkippedSchemaIDs() int64 { return i.schemas.skipped }
+
+// SchemaIDGap returns the number of IDs to skip if the reservations of a period were lost. It grows with the period, so that
+// clusters that are restored from one backup at different times start at different IDs. The square root keeps the gap of a
+// backup that is a year old below 3% of all IDs.
+func SchemaIDGap(lost time.Duration) int64 {
+	return minSchemaIDGap + int64(10_000*math.Sqrt(max(0, lost.Seconds())))
+}
+
+// SchemaIDFloor returns a number that new schema IDs must exceed. It accounts for the restores and recoveries that could not
+// record a gap; see HasOwnFormats. Their only trace is that each has skipped at least a billion producer IDs.
+func (i *Image) SchemaIDFloor() int32 {
+	return int32(min((i.NextProducerID()-i.mirrors.jump.Skipped)/1_000_000_000, 1000) * minSchemaIDGap)
+}
+
+func (e *Editor) setSchemaTopic(r *wire.SchemaTopicRecord) {
+	if _, ok := e.next.SchemaTopic(r.Topic); !ok {
+		e.next.schemas.usage(r.Topic).Topics++
+	}
+	treeSet(&e.next.schemas.topics, e.owner, r.Topic, *r)
+}
+
+func (e *Editor) addSchemaIDs(r *wire.SchemaIdsRecord) {
+	s := &e.next.schemas
+	if r.Topic == "" {
+		s.skipped = r.Skipped
+		return
+	}
+	context := SchemaContext{r.Topic, r.Context}
+	c, ok := e.next.SchemaCounter(context)
+	if !ok {
+		s.usage(r.Topic).Contexts++
+	}
+	before := c.fingerprints.len()
+	for _, id := range r.Ids {
+		treeSet(&c.fingerprints, e.owner, id.Id, id.Fingerprint)
+	}
+	s.usage(r.Topic).Fingerprints += c.fingerprints.len() - before
+	c.Highest, c.Skipped = r.Highest, r.Skipped
+	treeSet(&s.counters, e.owner, context, c)
+}
+
+// SchemaRecords yields the part of Records that describes the schema registries. The caller may keep these records.
+func (i *Image) SchemaRecords() iter.Seq[wire.Record] {
+	return func(yield func(wire.Record) bool) { i.writeSchemaIDs(yield) }
+}
+
+func (i *Image) writeSchemaIDs(yield func(wire.Record) bool) bool {
+	for _, t := range i.schemas.topics.all() {
+		if !yield(&t) {
+			return false
+		}
+	}
+	for _, usage := range i.schemas.principals.all() {
+		if !yield(&usage) {
+			return false
+		}
+	}
+	for context, c := range i.schemas.counters.all() {
+		r := wire.SchemaIdsRecord{Topic: context.Topic, Context: context.Name, Highest: c.Highest, Skipped: c.Skipped}
+		for id, fingerprint := range c.fingerprints.all() {
+			if len(r.Ids) == schemaIDsPerRecord {
+				if !yield(new(r)) {
+					return false
+				}
+				r.Ids = nil
+			}
+			r.Ids = append(r.Ids, wire.SchemaFingerprint{Id: id, Fingerprint: fingerprint})
+		}
+		if !yield(&r) {
+			return false
+		}
+	}
+	return i.schemas.skipped == 0 || yield(&wire.SchemaIdsRecord{Skipped: i.schemas.skipped})
+}

@@ -1,0 +1,180 @@
+package quota
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+)
+
+// Options configures a Manager.
+type Options struct {
+	// Samples and Sample are quota.window.num and quota.window.size.seconds. Both must be positive.
+	Samples int
+	Sample  time.Duration
+	// MutationSamples and MutationSample are the corresponding controller.quota.window settings.
+	MutationSamples int
+	MutationSample  time.Duration
+	// LookupHost resolves the host name of an IP entity. If it is nil, host names are invalid.
+	LookupHost func(ctx context.Context, host string) ([]netip.Addr, error)
+	// Log may be nil.
+	Log *slog.Logger
+}
+
+// OptionsOf returns the options for a node's configuration. They use the system's resolver.
+func OptionsOf(cfg *config.Static, log *slog.Logger) Options {
+	seconds := func(key string) time.Duration { return time.Duration(cfg.Int(key)) * time.Second }
+	return Options{
+		Samples: cfg.Int("quota.window.num"), Sample: seconds("quota.window.size.seconds"),
+		MutationSamples: cfg.Int("controller.quota.window.num"), MutationSample: seconds("controller.quota.window.size.seconds"),
+		LookupHost: func(ctx context.Context, host string) ([]netip.Addr, error) {
+			return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+		},
+		Log: log,
+	}
+}
+
+// Manager holds the quotas and the usage of one node. It is safe for concurrent use.
+type Manager struct {
+	o     Options
+	table atomic.Pointer[Table]
+	pools [kinds]pool
+
+	mu        sync.Mutex
+	image     *metadata.Image       // source of the table, kept only while host names are being resolved
+	hosts     map[string]netip.Addr // resolved host names of IP entities
+	resolving bool
+}
+
+// New returns a manager without quotas.
+func New(o Options) *Manager {
+	if o.Log == nil {
+		o.Log = slog.New(slog.DiscardHandler)
+	}
+	m := &Manager{o: o, hosts: map[string]netip.Addr{}}
+	for kind := range kinds {
+		p := &m.pools[kind]
+		p.epoch = time.Now()
+		p.window = window{sample: o.Sample.Seconds(), burst: float64(o.Samples-1) * o.Sample.Seconds()}
+		if kind == Mutation {
+			p.window = window{sample: o.MutationSample.Seconds(), burst: float64(o.MutationSamples) * o.MutationSample.Seconds(), refills: true}
+		}
+	}
+	return m
+}
+
+// Table returns the current quotas, or nil if there are none. It costs one atomic load.
+func (m *Manager) Table() *Table { return m.table.Load() }
+
+// Apply makes the quotas of a new metadata image take effect. It does not block: host names are resolved in the background.
+func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
+	if !d.ClientQuotas {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	unresolved := m.publishLocked(image)
+	if m.resolving || len(unresolved) > 0 {
+		m.image = image
+	}
+	if !m.resolving && len(unresolved) > 0 {
+		m.resolving = true
+		go m.resolve(image, unresolved)
+	}
+}
+
+func (m *Manager) publishLocked(image *metadata.Image) (unresolved []string) {
+	t, unresolved := m.newTable(image, m.hosts)
+	old := m.table.Swap(t)
+	for kind := range kinds {
+		var rates map[entity]float64
+		if t != nil {
+			rates = t.rules[kind].rates
+		}
+		m.pools[kind].update(rates)
+	}
+	if old != nil {
+		close(old.replaced)
+	}
+	return unresolved
+}
+
+// resolve looks up the host names of an image and publishes the quotas again. Names that fail are retried at the next change.
+func (m *Manager) resolve(image *metadata.Image, names []string) {
+	for {
+		for _, name := range names {
+			addr, ok := m.lookup(context.Background(), name)
+			if !ok {
+				m.o.Log.Warn("Failed to resolve the host name of a connection quota; the quota is not enforced", "host", name)
+				continue
+			}
+			m.mu.Lock()
+			m.hosts[name] = addr
+			m.mu.Unlock()
+		}
+		m.mu.Lock()
+		names = m.publishLocked(m.image)
+		if m.image == image || len(names) == 0 {
+			m.image, m.resolving = nil, false
+			m.mu.Unlock()
+			return
+		}
+		image = m.image
+		m.mu.Unlock()
+	}
+}
+
+// LookupTimeout limits the resolution of a host name.
+const LookupTimeout = 5 * time.Second
+
+// lookup returns one address of a host. Like Java, it prefers IPv4.
+func (m *Manager) lookup(ctx context.Context, host string) (netip.Addr, bool) {
+	if m.o.LookupHost == nil {
+		return netip.Addr{}, false
+	}
+	ctx, cancel := context.WithTimeout(ctx, LookupTimeout)
+	defer cancel()
+	addrs, err := m.o.LookupHost(ctx, host)
+	if err != nil || len(addrs) == 0 {
+		return netip.Addr{}, false
+	}
+	return addrs[max(slices.IndexFunc(addrs, func(a netip.Addr) bool { return a.Unmap().Is4() }), 0)], true
+}
+
+// IsValidHost reports whether name is an IP address or a host name that can be resolved. It may block for LookupTimeout.
+func (m *Manager) IsValidHost(ctx context.Context, name string) bool {
+	_, ok := parseIP(name)
+	if !ok && ctx.Err() == nil {
+		_, ok = m.lookup(ctx, name)
+	}
+	return ok
+}
+
+// AdmitConnection charges a new connection to its address (KIP-612). A positive result, which is at most one sample, means
+// that the connection exceeds the quota and must be closed after that delay. The default quota does not apply to a listener
+// that is reserved for brokers.
+func (m *Manager) AdmitConnection(from netip.Addr, interBroker bool) time.Duration {
+	t := m.Table()
+	if t == nil || t.rules[Connection].rates == nil || !from.IsValid() {
+		return 0
+	}
+	l := t.Limit(Connection, ipName(from), "")
+	p := l.pool
+	if p == nil || interBroker && l.rule.userMatch == byDefault {
+		return 0
+	}
+	b := p.lock(&l)
+	defer p.mu.Unlock()
+	wait := p.throttleLocked(b, min(b.debt(&p.window)+1/b.rate, p.sample))
+	if wait == 0 {
+		b.add(&p.window, 1)
+	}
+	return wait
+}

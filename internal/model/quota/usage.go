@@ -1,0 +1,111 @@
+package quota
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/metrics"
+)
+
+// MaxReported is the number of buckets of each kind that Usage and Metrics report.
+const MaxReported = 100
+
+// Usage describes the clients that share a quota. The rates are averages over the quota window.
+type Usage struct {
+	metrics.QuotaUsage
+	Kind Kind
+	// Entity is the entity whose quota applies.
+	Entity []metadata.QuotaPart
+	// Throttled is true if a throttle time ended less than one quota window ago, or has not ended. Remaining is the rest of it.
+	Throttled bool
+	Remaining time.Duration
+}
+
+// Usage returns at most MaxReported buckets of each kind, the throttled ones first and then those that are closest to their
+// quota. omitted is the number of other buckets.
+func (m *Manager) Usage() (top []Usage, omitted int) {
+	for kind := range kinds {
+		some, buckets, _ := m.pools[kind].report(kind)
+		top, omitted = append(top, some...), omitted+buckets-len(some)
+	}
+	return top, omitted
+}
+
+// Metrics is the source of metrics.Registry.Quotas.
+func (m *Manager) Metrics() []metrics.QuotaResource {
+	var resources []metrics.QuotaResource
+	for kind := range kinds {
+		r := metrics.QuotaResource{Name: kind.resource()}
+		var top []Usage
+		top, r.Buckets, r.Throttled = m.pools[kind].report(kind)
+		for i := range top {
+			r.Top = append(r.Top, top[i].QuotaUsage)
+		}
+		resources = append(resources, r)
+	}
+	return resources
+}
+
+func (p *pool) report(kind Kind) (top []Usage, buckets int, throttles int64) {
+	type row struct {
+		Usage
+		rule entity
+	}
+	p.mu.Lock()
+	now, span := p.now(), p.span()
+	p.sweepLocked(now)
+	rows := make([]*row, 0, len(p.buckets))
+	for key, b := range p.buckets {
+		r := &row{rule: b.rule}
+		r.User, r.ClientID = key.user, key.client
+		r.Rate, r.Limit, r.Tokens = b.used.sum(span, now)/span, b.rate, -b.debt(&p.window)*b.rate
+		if n := b.throttles.sum(span, now); n > 0 {
+			r.ThrottleMs = 1000 * b.throttleTime.sum(span, now) / n
+		}
+		r.Throttled, r.Remaining = b.throttledUntil > 0 && now < b.throttledUntil+span, duration(b.throttledUntil-now)
+		rows = append(rows, r)
+	}
+	throttles = p.throttles
+	p.mu.Unlock()
+
+	slices.SortFunc(rows, func(a, b *row) int {
+		if a.Throttled != b.Throttled {
+			if a.Throttled {
+				return -1
+			}
+			return 1
+		}
+		return cmp.Or(cmp.Compare(b.Rate/b.Limit, a.Rate/a.Limit), cmp.Compare(a.User, b.User), cmp.Compare(a.ClientID, b.ClientID))
+	})
+	for _, r := range rows[:min(len(rows), MaxReported)] {
+		r.Kind, r.Entity = kind, r.rule.parts(kind)
+		if kind == Connection {
+			r.IP, r.User = r.User, ""
+		}
+		top = append(top, r.Usage)
+	}
+	return top, len(rows), throttles
+}
+
+// parts is the inverse of entityOf.
+func (e entity) parts(kind Kind) []metadata.QuotaPart {
+	var parts []metadata.QuotaPart
+	add := func(entityType string, m match, name string) {
+		switch m {
+		case named:
+			parts = append(parts, metadata.QuotaPart{Type: entityType, Name: &name})
+		case byDefault:
+			parts = append(parts, metadata.QuotaPart{Type: entityType})
+		case absent:
+		}
+	}
+	if kind == Connection {
+		add(EntityIP, e.userMatch, e.user)
+		return parts
+	}
+	add(EntityUser, e.userMatch, e.user)
+	add(EntityClientID, e.clientMatch, e.client)
+	return parts
+}

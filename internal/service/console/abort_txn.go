@@ -1,0 +1,233 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// abortTransaction aborts an open transaction through its coordinator. A hanging transaction, which no coordinator
+// tracks, is aborted by writing the markers directly.
+func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransaction, error) {
+	k := c.k
+	id, err := c.producerID()
+	if err != nil {
+		return view.AbortedTransaction{}, err
+	}
+	if !c.DryRun {
+		k.AwaitRefresh(c, k.Transactions)
+	}
+	t, err := c.latestTransactions(k)
+	if err != nil {
+		return view.AbortedTransaction{}, err
+	}
+	s := t.Get(id)
+	if s == nil || s.Epoch != in.Epoch || !s.Hanging() && in.Began != nil && int64(*in.Began) != s.Began {
+		return view.AbortedTransaction{}, transactionEnded()
+	}
+	var done view.AbortedTransaction
+	if s.Hanging() {
+		done, err = c.abortHanging(k, s)
+	} else {
+		done, err = c.abortAtCoordinator(k, s)
+	}
+	done.DryRun = c.DryRun
+	if err != nil || c.DryRun || done.Blocked != "" {
+		return done, err
+	}
+	c.LogChange(history.Event{Sentence: done.Message})
+	k.AwaitRefresh(c, k.Transactions)
+	return done, nil
+}
+
+func transactionEnded() error {
+	return &failure.Error{Status: 409, Code: kerr.InvalidTxnState.Message, Message: "The transaction has already ended.",
+		Hint: "If the producer has started a new transaction, it is listed on this page."}
+}
+
+// transactionName returns a noun phrase that identifies a transaction in user-facing text.
+func transactionName(s *sampler.Transaction) string {
+	if s.ID == "" {
+		return fmt.Sprintf("the transaction of producer %d", s.Producer)
+	}
+	return fmt.Sprintf("transaction %s of producer %d", wording.Clip(s.ID, 200), s.Producer)
+}
+
+// abortAtCoordinator sends InitProducerId for the transactional ID, as a new producer would. The coordinator then
+// aborts the open transaction and fences the old producer.
+func (c *call) abortAtCoordinator(k *cluster, s *sampler.Transaction) (view.AbortedTransaction, error) {
+	done := view.AbortedTransaction{Done: jsontype.Done{
+		Command: k.ToolCommand("kafka-transactions", "forceTerminateTransaction", "--transactionalId", s.ID).String(),
+		Message: fmt.Sprintf("%s will be aborted in %s.", capital(transactionName(s)), wording.Count(len(s.Partitions), "partition")),
+	}}
+	if s.State != sampler.Ongoing {
+		done.Blocked = k.explainPendingCompletion(s)
+		return done, nil
+	}
+	if c.DryRun {
+		return done, nil
+	}
+	done.Message = fmt.Sprintf("%s was aborted and the producer was fenced.", capital(transactionName(s)))
+	ended, err := k.fence(c, s)
+	if !ended {
+		done.Warnings = append(done.Warnings, "Some abort markers have not been written yet. read_committed consumers will resume once "+
+			"every partition has its marker.")
+	}
+	return done, err
+}
+
+// explainPendingCompletion explains why a transaction is still open although its outcome is decided.
+func (k *cluster) explainPendingCompletion(s *sampler.Transaction) string {
+	word := map[string]string{sampler.PrepareCommit: "committed", sampler.PrepareAbort: "aborted"}[s.State]
+	text := fmt.Sprintf("The transaction is already being %s (%s). It completes once a marker has been written to every "+
+		"partition.", word, s.State)
+	m := k.Meta.Newest.Load()
+	for _, p := range s.Partitions {
+		if t := m.Topics[p.Topic]; t != nil && int(p.Partition) < len(t.Partitions) && t.Partitions[p.Partition].Leader < 0 {
+			return text + fmt.Sprintf(" Partition %s-%d has no leader. Start the brokers that host its replicas.", p.Topic, p.Partition)
+		}
+	}
+	return text
+}
+
+// fence sends InitProducerId with the producer ID and epoch of s, so that it only affects the transaction that was
+// shown to the user. ended is false if the abort has started but some markers have not been written yet.
+func (k *cluster) fence(ctx context.Context, s *sampler.Transaction) (ended bool, err error) {
+	req := kmsg.NewPtrInitProducerIDRequest()
+	req.TransactionalID, req.TransactionTimeoutMillis = &s.ID, s.TimeoutMs
+	req.ProducerID, req.ProducerEpoch = s.Producer, int16(s.Epoch)
+	resp, err := k.Client.Request(ctx, req)
+	if err != nil {
+		return false, err
+	}
+	err = kerr.ErrorForCode(resp.(*kmsg.InitProducerIDResponse).ErrorCode)
+	switch {
+	case errors.Is(err, kerr.ConcurrentTransactions):
+		return k.awaitEnd(ctx, s), nil
+	case errors.Is(err, kerr.ProducerFenced), errors.Is(err, kerr.InvalidProducerEpoch), errors.Is(err, kerr.InvalidProducerIDMapping):
+		return false, transactionEnded()
+	}
+	return err == nil, err
+}
+
+// awaitEnd waits up to five seconds for all markers of a completing transaction to be written, and reports whether they
+// were.
+func (k *cluster) awaitEnd(ctx context.Context, s *sampler.Transaction) bool {
+	const timeout, pause = 5 * time.Second, 100 * time.Millisecond
+	waitCtx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	for sched.Sleep(waitCtx, pause) == nil {
+		now := sampler.Transaction{ID: s.ID, Coordinator: s.Coordinator, State: s.State, Epoch: s.Epoch}
+		k.DescribeTransactions(waitCtx, []*sampler.Transaction{&now})
+		if !now.Open() || now.State == sampler.Ongoing && now.Epoch != s.Epoch {
+			return true
+		}
+	}
+	return false
+}
+
+// abortHanging writes abort markers for a transaction that no coordinator tracks.
+func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTransaction, error) {
+	var done view.AbortedTransaction
+	req := kmsg.NewPtrWriteTxnMarkersRequest()
+	var commands []string
+	youngest := int64(0)
+	for _, p := range s.Partitions {
+		if p.Hanging == nil {
+			continue
+		}
+		youngest = max(youngest, p.Last)
+		commands = append(commands, k.ToolCommand("kafka-transactions", "abort", "--topic", p.Topic,
+			"--partition", strconv.Itoa(int(p.Partition)),
+			"--start-offset", strconv.FormatInt(p.From, 10)).String())
+		m := kmsg.NewWriteTxnMarkersRequestMarker()
+		m.ProducerID, m.ProducerEpoch = p.Hanging.Producer, int16(p.Hanging.Epoch)
+		m.CoordinatorEpoch = max(0, p.Hanging.CoordinatorEpoch) // unknown before the producer's first marker
+		t := kmsg.NewWriteTxnMarkersRequestMarkerTopic()
+		t.Topic, t.Partitions = p.Topic, []int32{p.Partition}
+		m.Topics = append(m.Topics, t)
+		req.Markers = append(req.Markers, m)
+	}
+	done.Command = strings.Join(commands, " && ")
+	done.Message = fmt.Sprintf("%s will be aborted in %s.", capital(transactionName(s)), wording.Count(len(req.Markers), "partition"))
+	maxMs := k.MaxTransactionMs.Load()
+	if k.Now().UnixMilli()-youngest <= maxMs {
+		done.Blocked = fmt.Sprintf(
+			"The transaction was last written to less than %s ago. No coordinator lists it, but the console may lack permission to describe "+
+				"every transaction, and aborting part of an active transaction would break its atomicity. Try again after "+
+				"transaction.max.timeout.ms has elapsed.",
+			health.FormatDuration(time.Duration(maxMs)*time.Millisecond))
+		return done, nil
+	}
+	if c.DryRun {
+		return done, nil
+	}
+	ended := 0
+	for _, r := range k.writeMarkers(c, req) {
+		if r.OK {
+			ended++
+		}
+		done.Partitions = append(done.Partitions, r)
+	}
+	if ended == 0 && len(done.Partitions) > 0 {
+		return done, &failure.Error{Status: 502, Code: failure.CodeNotAvailable, Message: "Failed to abort the " +
+			"transaction: " + done.Partitions[0].Problem}
+	}
+	done.Message = fmt.Sprintf("%s was aborted in %s.", capital(transactionName(s)), wording.Count(ended, "partition"))
+	if failed := len(done.Partitions) - ended; failed > 0 {
+		done.Warnings = append(done.Warnings, fmt.Sprintf("The transaction is still open in %s.", wording.Count(failed, "partition")))
+	}
+	return done, nil
+}
+
+// writeMarkers sends a WriteTxnMarkers request and returns the result for each partition.
+func (k *cluster) writeMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersRequest) []manage.PartitionResult {
+	var results []manage.PartitionResult
+	add := func(topic string, partition int32, err error) {
+		r := manage.PartitionResult{Topic: topic, Partition: partition, OK: err == nil}
+		if err != nil {
+			f, _ := failure.Explain(err)
+			r.Problem = f.Message
+		}
+		results = append(results, r)
+	}
+	for _, shard := range k.Client.RequestSharded(ctx, req) {
+		if shard.Err != nil {
+			for _, m := range shard.Req.(*kmsg.WriteTxnMarkersRequest).Markers {
+				for _, t := range m.Topics {
+					for _, p := range t.Partitions {
+						add(t.Topic, p, shard.Err)
+					}
+				}
+			}
+			continue
+		}
+		for _, m := range shard.Resp.(*kmsg.WriteTxnMarkersResponse).Markers {
+			for _, t := range m.Topics {
+				for _, p := range t.Partitions {
+					add(t.Topic, p.Partition, kerr.ErrorForCode(p.ErrorCode))
+				}
+			}
+		}
+	}
+	return results
+}
+
+// capital capitalizes the first letter of s, which must not be empty.
+func capital(s string) string { return strings.ToUpper(s[:1]) + s[1:] }

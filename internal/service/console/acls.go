@@ -1,0 +1,157 @@
+package console
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+func (c *call) listACLs(q view.ACLQuery) (view.ACLPage, error) {
+	all, err := c.k.DescribeACLs(c)
+	if err != nil {
+		return view.ACLPage{}, err
+	}
+	page := view.ACLPage{Total: len(all), Command: c.k.BrolgaCommand("acl", "list").String()}
+	search := strings.ToLower(q.Search)
+	var matched []manage.ACL
+	for _, a := range all {
+		v, ok := manage.NewACL(a)
+		if ok && (q.Resource == "" || v.Resource == q.Resource) && strings.Contains(strings.ToLower(v.Name+"\n"+v.Principal), search) {
+			matched = append(matched, v)
+		}
+	}
+	slices.SortFunc(matched, manage.CompareACLs)
+	page.Matched = len(matched)
+	const usual = 100
+	from := min(max(0, q.Offset), len(matched))
+	limit := min(cmp.Or(max(0, q.Limit), usual), pageSize)
+	page.ACLs = matched[from:min(len(matched), from+limit)]
+	return page, nil
+}
+
+func (c *call) addACL(in manage.ACL) (jsontype.Done, error) {
+	a, done, err := c.aclChange("create", in)
+	if err != nil {
+		return done, err
+	}
+	if err := manage.CheckEffective(a); err != nil || c.DryRun {
+		return done, err
+	}
+	return done, c.CreateACLs(a)
+}
+
+func (c *call) removeACL(in manage.ACL) (jsontype.Done, error) {
+	a, done, err := c.aclChange("delete", in)
+	if err != nil || c.DryRun {
+		done.Risks = manage.RiskSentences(resources.ACLDeletionRisks(a)...)
+		return done, err
+	}
+	removed, err := c.DeleteACLs(a)
+	if err == nil && removed == 0 {
+		err = failure.NotFound("The ACL no longer exists.")
+	}
+	return done, err
+}
+
+// aclChange validates an ACL and builds the response for adding or removing it. verb is create or delete.
+func (c *call) aclChange(verb string, in manage.ACL) (auth.ACL, jsontype.Done, error) {
+	a, err := manage.ParseACL(in)
+	if err != nil {
+		return a, jsontype.Done{}, err
+	}
+	done := jsontype.Done{
+		DryRun: c.DryRun, Command: c.k.aclCommand(verb, a).String(),
+		Message: "The ACL was " + map[string]string{"create": "added", "delete": "removed"}[verb] + ".",
+	}
+	if c.DryRun {
+		done.Message = manage.DescribeACL(a) + "."
+	}
+	return a, done, nil
+}
+
+// aclCommand returns the command that creates or deletes an ACL.
+func (k *cluster) aclCommand(verb string, a auth.ACL) *manage.Command {
+	operation := strings.ToLower(strings.ReplaceAll(a.Operation.String(), "_", "-"))
+	line := k.BrolgaCommand("acl", verb, "--principal", a.Principal, "--operation", operation).AddResource(a.ResourceType, a.ResourceName)
+	line.AddIf(a.PatternType == auth.Prefixed, "--prefixed").AddIf(a.Permission == auth.Deny, "--deny")
+	return line.AddIf(a.Host != auth.Wildcard || verb == "delete", "--host", a.Host).AddIf(verb == "delete", "--yes")
+}
+
+// addACLPreset creates the ACLs that a producer or consumer needs. Those that already exist are left as they are.
+func (c *call) addACLPreset(in manage.ACLPreset) (manage.ACLPresetResult, error) {
+	acls, options, err := manage.PresetACLs(in)
+	if err != nil {
+		return manage.ACLPresetResult{}, err
+	}
+	v, err := c.AddMissingACLs(acls)
+	v.Command = c.k.BrolgaCommand("acl", "create").Add(options...).String()
+	if in.Idempotent {
+		v.Command += " &&\n" + c.k.aclCommand("create", acls[len(acls)-1]).String()
+	}
+	return v, err
+}
+
+// setPassword creates a user or changes a user's password.
+func (c *call) setPassword(in manage.NewPassword) (jsontype.Done, error) {
+	done, err := c.SetCredential(in, 0)
+	c.recheckSessions(in.Name, err)
+	return done, err
+}
+
+func (c *call) deleteUser() (jsontype.Done, error) {
+	done, err := c.DeleteCredentials(c.pathValue("user"))
+	c.recheckSessions(c.pathValue("user"), err)
+	return done, err
+}
+
+// recheckSessions ends the console sessions of a user whose credentials a change has made invalid, unless it failed with err.
+func (c *call) recheckSessions(user string, err error) {
+	if err == nil && !c.DryRun {
+		c.s.logins.Recheck(user)
+	}
+}
+
+func deniedAmong(o sampler.Operations, among ...auth.Operation) []manage.ACLOperation {
+	var denied []manage.ACLOperation
+	for _, op := range among {
+		if o.Denies(op) {
+			denied = append(denied, manage.ACLOperation(op.String()))
+		}
+	}
+	return denied
+}
+
+// permissions returns the operations whose controls the UI disables.
+func (c *call) permissions(q view.PermissionQuery) (view.Permissions, error) {
+	onCluster := c.k.AuthorizedOperations(c, auth.Cluster, "")
+	// Without DESCRIBE, brokers report no operations at all. Only ALTER implies DESCRIBE.
+	v := view.Permissions{DeniedOnCluster: deniedAmong(onCluster, auth.Describe, auth.Alter)}
+	if onCluster.Allows(auth.Describe) {
+		v.DeniedOnCluster = deniedAmong(onCluster, auth.Alter, auth.Create, auth.DescribeConfigs, auth.AlterConfigs, auth.ClusterAction)
+	}
+	if q.Topic != "" {
+		v.DeniedOnTopic = deniedAmong(c.k.AuthorizedOperations(c, auth.Topic, q.Topic),
+			auth.Read, auth.Write, auth.Delete, auth.Alter, auth.DescribeConfigs, auth.AlterConfigs)
+	}
+	if q.Group != "" {
+		v.DeniedOnGroup = deniedAmong(c.k.AuthorizedOperations(c, auth.Group, q.Group),
+			auth.Describe, auth.Read, auth.Delete)
+	}
+	return v, nil
+}
+
+// requestedTopic returns the topic that a request creates or changes, or "" if there is no single one.
+func (c *call) requestedTopic() string {
+	var body struct{ Name, To, Topic string }
+	_ = json.Unmarshal(c.body, &body) // the path is the fallback
+	return cmp.Or(body.Name, body.To, body.Topic, c.pathValue("topic"))
+}

@@ -1,0 +1,370 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+func (t *routeTable) backups() {
+	t.tag = backupsTag
+	const c = "/clusters/{cluster}"
+	t.get(c+"/backups", "listBackups", "List the backups, with the progress of backup jobs and restores.", noInput((*call).backups))
+	t.post(c+"/backups", "createBackup", "Start a backup. The job runs in the cluster.", change((*call).createBackup))
+	t.get(c+"/backups/topics", "listBackupTopics", "List the topics in a backup, or the deleted topics that can be restored.",
+		withQuery((*call).backupTopics))
+	t.post(c+"/restore/topic", "restoreTopic", "Restore a topic from a backup under an unused name. This can take minutes.",
+		change((*call).restoreTopic))
+	t.post(c+"/restore/finish", "finishRestore", "Resume retention and offset expiry for all restored topics.",
+		changeWithoutBody((*call).finishRestore))
+}
+
+const (
+	// backupStatusTimeout limits the operations that do not access the object store.
+	backupStatusTimeout = 5 * time.Second
+	// backupReadTimeout limits those that do, and maxBackupReads is the number of them that may run at a time.
+	backupReadTimeout = 10 * time.Minute
+	maxBackupReads    = 8
+)
+
+var (
+	// plainName matches the names of topics and backups. The brokers apply further rules.
+	plainName = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
+	// backupName matches the names that an operator can give to a backup.
+	backupName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9._-]{0,99}$`)
+)
+
+func checkPlainName(field, name string) error {
+	if !plainName.MatchString(name) {
+		return failure.Invalid(field, "Use up to 249 ASCII letters, digits, '.', '_' and '-'.")
+	}
+	return nil
+}
+
+// adminError converts a rejection by the Admin API to a Kafka error with the broker's message, which names any missing ACL.
+func adminError(err error) error {
+	rejected, ok := errors.AsType[*wire.Error](err)
+	if !ok {
+		return err
+	}
+	err = failure.OfBroker(int16(rejected.Code), &rejected.Message)
+	if f, ok := errors.AsType[*failure.Error](err); ok {
+		f.NamesACL = true
+	}
+	return err
+}
+
+func callAdmin[T any](ctx context.Context, k *cluster, broker int32, operation string, arguments any) (*T, error) {
+	ctx, cancel := context.WithTimeout(ctx, backupStatusTimeout)
+	defer cancel()
+	result, err := adminapi.Call[T](ctx, k.Client.Broker(int(broker)), operation, arguments)
+	return result, adminError(err)
+}
+
+// callAnyBroker runs an operation without arguments on the first broker that responds.
+func callAnyBroker[T any](ctx context.Context, k *cluster, m *clusterinfo.Metadata, operation string) (result *T, broker int32, err error) {
+	const maxTries = 3
+	online := slices.DeleteFunc(slices.Clone(m.Brokers), func(b clusterinfo.Broker) bool { return !b.Online })
+	err = context.DeadlineExceeded
+	for _, b := range online[:min(len(online), maxTries)] {
+		broker = b.ID
+		result, err = callAdmin[T](ctx, k, b.ID, operation, nil)
+		if _, rejected := errors.AsType[*failure.Error](err); err == nil || rejected {
+			break
+		}
+	}
+	return result, broker, err
+}
+
+// readBackup runs a slow operation on the storage coordinator. It uses a connection of its own, because later requests on the
+// cluster's shared one would wait for it.
+func readBackup[T any](c *call, k *cluster, coordinator int32, operation string, arguments any) (*T, error) {
+	defer c.s.backupReads.Add(-1)
+	if c.s.backupReads.Add(1) > maxBackupReads {
+		return nil, failure.TooMany("The console is reading too many backups. Try again in a moment.")
+	}
+	client, err := kgo.NewClient(append(adminapi.ClientOptions(), k.ClientOptions...)...)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	// httptest.ResponseRecorder does not support deadlines
+	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(backupReadTimeout + responseTimeout))
+	ctx, cancel := context.WithTimeout(c, backupReadTimeout)
+	defer cancel()
+	result, err := adminapi.Call[T](ctx, client.Broker(int(coordinator)), operation, arguments)
+	return result, adminError(err)
+}
+
+// backupState is a cluster and its backups.
+type backupState struct {
+	*adminapi.BackupStatus
+	k *cluster
+	m *clusterinfo.Metadata
+	// broker reported the status. It is the storage coordinator, unless that is missing or failed with coordinatorErr.
+	broker         int32
+	coordinatorErr error
+}
+
+func (c *call) findBackups() (s backupState, err error) {
+	s.k = c.k
+	if s.m, err = s.k.Metadata(c); err != nil {
+		return s, err
+	}
+	s.BackupStatus, s.broker, err = callAnyBroker[adminapi.BackupStatus](c, s.k, s.m, adminapi.BackupStatusOperation)
+	if err != nil || s.Coordinator < 0 || s.Coordinator == s.broker {
+		return s, err
+	}
+	status, err := callAdmin[adminapi.BackupStatus](c, s.k, s.Coordinator, adminapi.BackupStatusOperation, nil)
+	s.coordinatorErr = err
+	if err == nil {
+		s.BackupStatus, s.broker = status, s.Coordinator
+	}
+	return s, nil
+}
+
+// findBackupCoordinator is like findBackups, but fails unless the storage coordinator responds.
+func (c *call) findBackupCoordinator() (backupState, error) {
+	s, err := c.findBackups()
+	if err == nil && s.Coordinator < 0 {
+		err = failure.Invalid("", s.Unavailable)
+	}
+	return s, cmp.Or(err, s.coordinatorErr)
+}
+
+func backupView(b adminapi.Backup) view.Backup {
+	return view.Backup{Name: b.Name, Named: b.Named, At: jsontype.Millis(b.TimeMs), Complete: b.Complete, Damaged: b.Damaged}
+}
+
+func (c *call) backups() (v view.Backups, _ error) {
+	s, err := c.findBackups()
+	if f, ok := errors.AsType[*failure.Error](err); ok && f.Status == http.StatusNotImplemented {
+		return view.Backups{Unsupported: true}, nil
+	} else if err != nil {
+		return v, err
+	}
+	v = view.Backups{URL: s.URL, Unavailable: s.Unavailable, IntervalMs: jsontype.Int64(s.IntervalMs)}
+	if b := s.LastGood(); b != nil {
+		v.LastGood = jsontype.Millis(b.TimeMs)
+	}
+	for _, b := range slices.Backward(s.Backups) {
+		v.Backups = append(v.Backups, backupView(b))
+	}
+	for _, j := range s.Jobs {
+		if j.Done {
+			v.Jobs = slices.DeleteFunc(v.Jobs, func(earlier view.BackupJob) bool { return earlier.Done })
+		}
+		if !j.Done || j.Error != "" {
+			v.Jobs = append(v.Jobs, view.BackupJob{
+				ID: j.ID, Name: j.Name, Started: jsontype.Millis(j.StartedMs), Phase: j.Phase, Attempt: j.Attempt, Partitions: j.Partitions,
+				PartitionsDone: j.PartitionsDone, UploadedBytes: jsontype.Int64(j.UploadedBytes), Done: j.Done, Error: j.Error,
+			})
+		}
+	}
+	if s.coordinatorErr != nil {
+		v.Warnings = []string{fmt.Sprintf("Broker %d, which takes the backups, did not report its jobs.", s.Coordinator)}
+	}
+	if s.StorageID != "" { // otherwise, nothing has ever been restored
+		c.addRestoreProgress(&v, &s)
+	}
+	return v, nil
+}
+
+// addRestoreProgress combines the brokers' views. Of the values that every broker reports, it takes the least advanced.
+func (c *call) addRestoreProgress(v *view.Backups, s *backupState) {
+	const concurrency = 8
+	ctx, cancel := context.WithTimeout(c, backupStatusTimeout)
+	defer cancel()
+	statuses := make([]*adminapi.RestoreStatus, len(s.m.Brokers))
+	var calls errgroup.Group
+	calls.SetLimit(concurrency)
+	for i, b := range s.m.Brokers {
+		if b.Online {
+			calls.Go(func() (err error) {
+				statuses[i], err = callAdmin[adminapi.RestoreStatus](ctx, s.k, b.ID, adminapi.RestoreStatusOperation, nil)
+				return err
+			})
+		}
+	}
+	_ = calls.Wait() // a broker that failed has no status
+	total := &v.Restore
+	var missing []string
+	for i, r := range statuses {
+		id := s.m.Brokers[i].ID
+		if r == nil {
+			missing = append(missing, fmt.Sprintf("Broker %d did not report its downloads.", id))
+			continue
+		}
+		total.Source, total.Lazy = cmp.Or(total.Source, r.SourceURL), total.Lazy || r.Lazy
+		total.SuspendedTopics, total.Partitions = max(total.SuspendedTopics, r.SuspendedTopics), max(total.Partitions, r.Partitions)
+		total.DownloadBytes += jsontype.Int64(r.DownloadBytes)
+		total.CopyBytes = max(total.CopyBytes, jsontype.Int64(r.CopyBytes))
+		if r.Error != "" {
+			total.Errors = append(total.Errors, fmt.Sprintf("Broker %d: %s.", id, r.Error))
+		}
+	}
+	if total.Partitions > 0 && !total.Lazy {
+		v.Warnings = append(v.Warnings, missing...)
+	}
+}
+
+func (c *call) createBackup(in view.NewBackup) (jsontype.Done, error) {
+	words := []string{"backup", "create"}
+	if in.Name != "" {
+		if !backupName.MatchString(in.Name) {
+			return jsontype.Done{}, failure.Invalid("name", "Start with a letter, and use up to 100 ASCII letters, digits, '.', '_' and '-'.")
+		}
+		words = append(words, in.Name)
+	}
+	s, err := c.findBackupCoordinator()
+	switch {
+	case err != nil:
+		return jsontype.Done{}, err
+	case s.Unavailable != "":
+		return jsontype.Done{}, failure.Invalid("", s.Unavailable)
+	case slices.ContainsFunc(s.Backups, func(b adminapi.Backup) bool { return b.Name == in.Name }):
+		return jsontype.Done{}, failure.Invalid("name", "A backup with this name already exists.")
+	}
+	done := jsontype.Done{DryRun: c.DryRun, Command: s.k.BrolgaCommand(words...).String(), Message: "A backup will be started."}
+	if c.DryRun {
+		return done, nil
+	}
+	if _, err := callAdmin[adminapi.BackupJob](c, s.k, s.broker, adminapi.BackupCreateOperation, adminapi.CreateBackup(in)); err != nil {
+		return jsontype.Done{}, err
+	}
+	done.Message = "A backup was started."
+	if in.Name != "" {
+		done.Message = fmt.Sprintf("Backup %s was started.", in.Name)
+	}
+	c.LogChange(history.Event{Sentence: done.Message})
+	return done, nil
+}
+
+func (c *call) backupTopics(q view.BackupTopicQuery) (v view.BackupTopics, _ error) {
+	if err := checkPlainName("backup", q.Backup); q.Backup != "" && err != nil {
+		return v, err
+	}
+	s, err := c.findBackupCoordinator()
+	if err != nil {
+		return v, err
+	}
+	// The page asks for the list as soon as it opens, so spare the broker from logging a denial.
+	if s.k.AuthorizedOperations(c, auth.Cluster, "").Denies(auth.Alter) {
+		return v, failure.Forbidden(failure.Need("ALTER", "the cluster"))
+	}
+	result, err := readBackup[adminapi.BackupTopics](c, s.k, s.broker, adminapi.BackupTopicsOperation, adminapi.BackupQuery{Name: q.Backup})
+	if err != nil {
+		return v, err
+	}
+	for _, t := range result.Topics {
+		v.Topics = append(v.Topics, view.BackupTopic{
+			Name: t.Topic, Partitions: t.Partitions, Bytes: jsontype.Int64(t.Bytes), Deleted: t.Deleted, Excluded: t.Excluded,
+			Backup: backupView(t.Backup), ID: t.TopicID,
+		})
+	}
+	return v, nil
+}
+
+func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ error) {
+	if err := cmp.Or(checkPlainName("backup", in.Backup), checkPlainName("topic", in.Topic), checkPlainName("as", in.As)); err != nil {
+		return done, err
+	}
+	s, err := c.findBackupCoordinator()
+	if err != nil {
+		return done, err
+	}
+	line := s.k.BrolgaCommand("restore", "topic").Add("--at", in.Backup, "--as="+in.As)
+	if in.WithOffsets {
+		line.Add("--with-offsets")
+	}
+	if strings.HasPrefix(in.Topic, "-") {
+		line.Add("--")
+	}
+	done.Done = jsontype.Done{DryRun: c.DryRun, Command: line.Add(in.Topic).String(), Message: fmt.Sprintf("Topic %s will be created.", in.As)}
+	q := adminapi.RestoreTopic{Topic: in.Topic, At: in.Backup, As: in.As, WithOffsets: in.WithOffsets}
+	if c.DryRun {
+		// The request itself is left to the broker, which accepts it if it repeats an interrupted one.
+		if _, err := s.m.Topic(in.As); err == nil {
+			return done, failure.Invalid("as", "A topic with this name exists, and a restore never overwrites a topic.")
+		}
+		plan, err := readBackup[adminapi.RestorePlan](c, s.k, s.broker, adminapi.RestorePlanOperation, q)
+		if err != nil {
+			return done, err
+		}
+		for _, fact := range plan.Facts() {
+			done.Facts = append(done.Facts, view.RestoreFact{Label: fact[0], Value: fact[1]})
+		}
+		done.Blocked, done.Warnings = plan.Blocked, plan.Warnings
+		return done, nil
+	}
+	result, err := readBackup[adminapi.RestoredTopic](c, s.k, s.broker, adminapi.RestoreTopicOperation, q)
+	if err != nil {
+		return done, err
+	}
+	done.Message = fmt.Sprintf("Topic %s was restored from backup %s (%s).", in.As, result.Backup.Name, health.FormatBytes(result.Bytes))
+	if in.WithOffsets {
+		done.Message += fmt.Sprintf(" Groups with restored offsets: %d.", len(result.Groups))
+	}
+	done.Warnings = result.Warnings
+	c.LogChange(history.Event{Sentence: done.Message, Topic: in.As})
+	s.k.AwaitRefresh(c, s.k.Meta)
+	return done, nil
+}
+
+func (c *call) finishRestore() (done view.RestoreFinish, _ error) {
+	s, err := c.findBackups()
+	if err != nil {
+		return done, err
+	}
+	done.Done = jsontype.Done{DryRun: c.DryRun, Command: s.k.BrolgaCommand("restore", "finish").String(),
+		Message: "Restored records and committed offsets that are older than their retention time will be permanently deleted."}
+	if c.DryRun {
+		done.Deletions = c.restoreDeletions(&s)
+		return done, nil
+	}
+	if _, err := callAdmin[adminapi.RestoreFinished](c, s.k, s.broker, adminapi.RestoreFinishOperation, nil); err != nil {
+		return done, err
+	}
+	done.Message = "Retention has resumed for all restored topics."
+	c.LogChange(history.Event{Sentence: done.Message})
+	return done, nil
+}
+
+// restoreDeletions describes what retention will delete. The partitions of a broker that does not report are shown as unavailable.
+func (c *call) restoreDeletions(s *backupState) []string {
+	reports := make([]*adminapi.RestoreExpiry, len(s.m.Brokers))
+	var calls errgroup.Group
+	calls.SetLimit(maxBackupReads)
+	for i, b := range s.m.Brokers {
+		if b.Online {
+			calls.Go(func() (err error) {
+				reports[i], err = callAdmin[adminapi.RestoreExpiry](c, s.k, b.ID, adminapi.RestoreExpiryOperation, nil)
+				return err
+			})
+		}
+	}
+	_ = calls.Wait() // a broker that failed has no report
+	return adminapi.DescribeExpiry(slices.DeleteFunc(reports, func(r *adminapi.RestoreExpiry) bool { return r == nil }))
+}
+
+// backupsTag is the tag of the routes that need the object store.
+const backupsTag = "backups"

@@ -1,0 +1,99 @@
+package console
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+func (t *routeTable) brokerMetrics() {
+	t.tag = "brokers"
+	t.get("/clusters/{cluster}/brokers/{broker}/metrics", "getBrokerMetrics",
+		"Get a broker's request statistics by API and the values of its /metrics endpoint, except for those of groups and "+
+			"topics. Available for brolga brokers only.", noInput((*call).brokerMetrics))
+}
+
+// requestMetrics is the name prefix of the request metrics.
+const requestMetrics = "kafka_network_requestmetrics_"
+
+func (c *call) brokerMetrics() (view.BrokerMetrics, error) {
+	id, err := c.brokerID()
+	if err != nil {
+		return view.BrokerMetrics{}, err
+	}
+	m := c.k.AllBrokerMetrics(c)
+	if m == nil || m.Brokers[id] == nil {
+		return view.BrokerMetrics{}, nil
+	}
+	samples := m.Brokers[id]
+	v := view.BrokerMetrics{Known: true, AsOf: jsontype.Millis(m.At.UnixMilli()), Requests: requestTimes(samples)}
+	for _, name := range slices.Sorted(maps.Keys(samples)) {
+		// DESCRIBE_CONFIGS on the cluster does not allow the caller to see the names of groups and topics.
+		if _, labels, _ := strings.Cut(name, "{"); label(labels, "group") != "" || label(labels, "topic") != "" {
+			continue
+		}
+		if n := samples[name]; n == n { // skip NaN, which means no recent samples
+			v.Values = append(v.Values, view.Metric{Name: name, Value: n})
+		}
+	}
+	return v, nil
+}
+
+// requestTimes returns the statistics of each API that has received requests, in descending order of total time.
+func requestTimes(samples sampler.Samples) []view.RequestMetrics {
+	byAPI := map[string]*view.RequestMetrics{}
+	for name, n := range samples {
+		rest, ok := strings.CutPrefix(name, requestMetrics)
+		if !ok || n != n {
+			continue
+		}
+		metric, labels, _ := strings.Cut(rest, "{")
+		api := label(labels, "request")
+		if api == "" {
+			continue
+		}
+		r := byAPI[api]
+		if r == nil {
+			r = &view.RequestMetrics{API: api}
+			byAPI[api] = r
+		}
+		switch metric {
+		case "requests_total":
+			r.Count += n // one series per API version
+		case "errors_total":
+			if label(labels, "error") != "NONE" {
+				r.Errors += n
+			}
+		case "totaltimems_sum":
+			r.SumMs = n
+		case "totaltimems":
+			switch label(labels, "quantile") {
+			case "0.5":
+				r.MedianMs = &n
+			case "0.99":
+				r.P99Ms = &n
+			}
+		}
+	}
+	var all []view.RequestMetrics
+	for _, api := range slices.Sorted(maps.Keys(byAPI)) {
+		all = append(all, *byAPI[api])
+	}
+	slices.SortStableFunc(all, func(a, b view.RequestMetrics) int { return cmp.Compare(b.SumMs, a.SumMs) })
+	return all
+}
+
+// label extracts the value of a label from a list such as a="x",b="y"}.
+func label(labels, name string) string {
+	_, rest, ok := strings.Cut(","+labels, ","+name+`="`)
+	if !ok {
+		return ""
+	}
+	value, _, _ := strings.Cut(rest, `"`)
+	return value
+}

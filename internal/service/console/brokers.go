@@ -1,0 +1,229 @@
+package console
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+func (c *call) listBrokers() (view.BrokerList, error) {
+	k := c.k
+	k.AwaitSamples(c)
+	m, err := k.Metadata(c)
+	if err != nil {
+		return view.BrokerList{}, err
+	}
+	return view.BrokerList{Brokers: k.brokerRows(m), Controller: k.ActiveController(m), ClusterID: m.ClusterID,
+		Version: k.VersionGuess(), AsOf: jsontype.Millis(m.At.UnixMilli())}, nil
+}
+
+func (k *cluster) brokerRows(m *clusterinfo.Metadata) []view.BrokerRow {
+	e, d := k.Ends.Newest.Load(), k.LogDirs.Newest.Load()
+	rows := make([]view.BrokerRow, 0, len(m.Brokers))
+	at, fresh := map[int32]int{}, k.Freshness()
+	tiles := k.brokerTiles(m, d)
+	leaders := 0 // fewer than the partitions if some are offline
+	for _, tile := range tiles {
+		leaders += tile.Leaders
+	}
+	for i, tile := range tiles {
+		row := view.BrokerRow{BrokerTile: tile, FreeBytes: -1, TotalBytes: -1}
+		if leaders > 0 {
+			row.LeaderShare = float64(tile.Leaders) / float64(leaders)
+		}
+		if d != nil {
+			addDirs(&row, d.Brokers[tile.ID])
+		}
+		k.markBrokerRow(fresh, m.Brokers[i], &row)
+		at[tile.ID] = i
+		rows = append(rows, row)
+	}
+	for _, t := range m.Topics {
+		for number, p := range t.Partitions {
+			if i, ok := at[p.Leader]; ok && rows[i].In != unknownRate {
+				rows[i].In += e.Get(t.Name, int32(number)).In
+				if fresh.Partition(t, int32(number)).Stale {
+					rows[i].In = unknownRate
+				}
+			}
+			if len(p.Replicas) > 0 {
+				if i, ok := at[p.Replicas[0]]; ok {
+					rows[i].Preferred++
+				}
+			}
+		}
+	}
+	return rows
+}
+
+func addDirs(row *view.BrokerRow, b sampler.BrokerDirs) {
+	row.LogDirs = len(b.Dirs)
+	if b.Err != nil {
+		f, _ := failure.Explain(b.Err)
+		row.Problem = f.Message
+	}
+	for _, dir := range b.Dirs {
+		if dir.Err != nil {
+			row.Problem = fmt.Sprintf("Log directory %s is offline.", dir.Path)
+		}
+		if dir.Total >= 0 && dir.Free >= 0 {
+			row.FreeBytes = max(0, row.FreeBytes) + jsontype.Int64(dir.Free)
+			row.TotalBytes = max(0, row.TotalBytes) + jsontype.Int64(dir.Total)
+		}
+	}
+}
+
+func (c *call) broker() (view.Broker, error) {
+	k, m, id, err := c.findBroker()
+	if err != nil {
+		return view.Broker{}, err
+	}
+	rows := k.brokerRows(m)
+	i := slices.IndexFunc(rows, func(r view.BrokerRow) bool { return r.ID == id })
+	v := view.Broker{BrokerRow: rows[i], AsOf: jsontype.Millis(m.At.UnixMilli())}
+	d := k.LogDirs.Newest.Load()
+	if d == nil || k.Freshness().Sizes(id).Stale {
+		return v, nil
+	}
+	const largest = 50
+	for _, dir := range d.Brokers[id].Dirs {
+		row := view.LogDir{Path: dir.Path, FreeBytes: jsontype.Int64(dir.Free), TotalBytes: jsontype.Int64(dir.Total), Replicas: len(dir.Logs)}
+		if dir.Err != nil {
+			f, _ := failure.Explain(dir.Err)
+			row.Problem = f.Message
+		}
+		for n, l := range dir.Logs {
+			row.Bytes += jsontype.Int64(l.Bytes)
+			if n < largest {
+				row.Largest = append(row.Largest, view.LogDirLog{
+					Topic: l.Topic, Partition: l.Partition, Bytes: jsontype.Int64(l.Bytes), Lag: jsontype.Int64(l.Lag), Future: l.Future,
+				})
+			}
+		}
+		v.LogDirList = append(v.LogDirList, row)
+	}
+	return v, nil
+}
+
+// findBroker looks up the broker named in the request path.
+func (c *call) findBroker() (*cluster, *clusterinfo.Metadata, int32, error) {
+	id, err := c.brokerID()
+	if err != nil {
+		return nil, nil, 0, err
+	}
+	m, err := c.k.Metadata(c)
+	if err != nil {
+		return nil, nil, 0, err
+	}
+	if _, ok := m.Broker(id); !ok {
+		return nil, nil, 0, failure.NotFound(fmt.Sprintf("Broker %d does not exist.", id))
+	}
+	return c.k, m, id, nil
+}
+
+func (c *call) brokerPartitions(q view.BrokerPartitionQuery) (view.BrokerPartitions, error) {
+	_, m, id, err := c.findBroker()
+	if err != nil {
+		return view.BrokerPartitions{}, err
+	}
+	words := strings.Fields(strings.ToLower(q.Search))
+	var all []view.BrokerPartition
+	for _, name := range m.Names {
+		if !containsAll(name, words) {
+			continue
+		}
+		for number, p := range m.Topics[name].Partitions {
+			if slices.Contains(p.Replicas, id) && inRole(p, id, q.Role) {
+				all = append(all, view.BrokerPartition{Topic: name, Partition: int32(number), Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR})
+			}
+		}
+	}
+	return view.BrokerPartitions{Partitions: pageOf(all, q.Offset, q.Limit), Matched: len(all)}, nil
+}
+
+func inRole(p clusterinfo.Partition, id int32, role string) bool {
+	switch role {
+	case "leader":
+		return p.Leader == id
+	case "follower":
+		return p.Leader != id
+	case "out-of-sync":
+		return !slices.Contains(p.ISR, id)
+	}
+	return true
+}
+
+// brokerResource returns the config resource name for the broker in the request path. The path value "default" selects
+// the cluster-wide defaults.
+func (c *call) brokerResource() (*cluster, string, error) {
+	if c.pathValue("broker") == "default" {
+		return c.k, "", nil
+	}
+	k, _, id, err := c.findBroker()
+	return k, fmt.Sprint(id), err
+}
+
+func (c *call) brokerConfigs() (manage.ConfigList, error) {
+	k, name, err := c.brokerResource()
+	if err != nil {
+		return manage.ConfigList{}, err
+	}
+	return k.ResourceConfigs(c, kmsg.ConfigResourceTypeBroker, name)
+}
+
+func (c *call) changeBrokerConfigs(in manage.ConfigChange) (jsontype.Done, error) {
+	k, name, err := c.brokerResource()
+	if err != nil {
+		return jsontype.Done{}, err
+	}
+	if err := manage.CheckConfigChange(in); err != nil {
+		return jsontype.Done{}, err
+	}
+	risks, err := k.AlterConfigs(c, kmsg.ConfigResourceTypeBroker, name, in, c.DryRun)
+	if err != nil {
+		return jsontype.Done{}, err
+	}
+	who, entity := "broker "+name, []string{"--entity-type", "brokers", "--entity-name", name}
+	if name == "" {
+		who, entity = "all brokers", []string{"--entity-type", "brokers", "--entity-default"}
+	}
+	done := jsontype.Done{DryRun: c.DryRun, Risks: risks, Command: k.alterConfigsCommand(in, entity...).String(),
+		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)}
+	if !c.DryRun {
+		done.Message = fmt.Sprintf("%s of %s changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)
+		c.LogChange(history.Event{Sentence: done.Message})
+	}
+	return done, nil
+}
+
+// alterConfigsCommand returns the kafka-configs command that makes the same change.
+func (k *cluster) alterConfigsCommand(in manage.ConfigChange, entity ...string) *manage.Command {
+	line := k.ToolCommand("kafka-configs", "--alter").Add(entity...)
+	if len(in.Set) > 0 {
+		var pairs []string
+		for _, key := range slices.Sorted(maps.Keys(in.Set)) {
+			value := in.Set[key]
+			if strings.Contains(value, ",") {
+				value = "[" + value + "]"
+			}
+			pairs = append(pairs, key+"="+value)
+		}
+		line.Add("--add-config", strings.Join(pairs, ","))
+	}
+	if len(in.Unset) > 0 {
+		line.Add("--delete-config", strings.Join(in.Unset, ","))
+	}
+	return line
+}

@@ -1,0 +1,198 @@
+package console
+
+import (
+	"bytes"
+	"crypto/rand"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// call is one API request or one subscription update. For a subscription update, w and r are nil.
+type call struct {
+	manage.Operation
+	// k is the caller's view of the cluster. It is nil for a request that names no cluster. Set it with selectCluster.
+	k         *cluster
+	identity  identity // set it with setIdentity
+	trail     *auditTrail
+	s         *Server
+	w         http.ResponseWriter
+	r         *http.Request
+	pathValue func(name string) string
+	route     *route
+	body      []byte
+	memory    *lease
+}
+
+// selectCluster makes the call and its operations use the caller's current view of a cluster.
+func (c *call) selectCluster(id string) (err error) {
+	c.Cluster = nil
+	if c.k, err = c.findCluster(id); err == nil {
+		c.Cluster = c.k.Cluster
+	}
+	return err
+}
+
+func (c *call) setIdentity(id identity) {
+	c.identity, c.Caller = id, manage.Caller{Name: id.name, Address: id.address, IP: id.ip}
+}
+
+// readBody decodes a JSON body. Unknown fields are errors, because they would otherwise be
+// ignored silently.
+func (c *call) readBody(into any) error {
+	d := json.NewDecoder(bytes.NewReader(c.body))
+	d.DisallowUnknownFields()
+	if err := d.Decode(into); err != nil {
+		return badBody(err)
+	}
+	if _, err := d.Token(); !errors.Is(err, io.EOF) {
+		return failure.Invalid("", "Unexpected data after the JSON body.")
+	}
+	return nil
+}
+
+func tooLarge(message string) error {
+	return &failure.Error{Status: http.StatusRequestEntityTooLarge, Code: failure.CodeInvalid, Message: message}
+}
+
+func badBody(err error) error {
+	var exceeded *http.MaxBytesError
+	var typed *json.UnmarshalTypeError
+	switch {
+	case errors.As(err, &exceeded):
+		return tooLarge(fmt.Sprintf("The request is larger than %d bytes.", exceeded.Limit))
+	case errors.Is(err, io.EOF):
+		return failure.Invalid("", "The request body is missing.")
+	case errors.As(err, &typed):
+		return failure.Invalid(typed.Field, "Expected a value of type "+typed.Type.Name()+".")
+	}
+	return failure.Invalid("", "Invalid request body: "+wording.Clip(err.Error(), 200))
+}
+
+// brokerID parses the broker ID in the request path.
+func (c *call) brokerID() (int32, error) {
+	id, err := strconv.ParseInt(c.pathValue("broker"), 10, 32)
+	if err != nil {
+		return 0, failure.NotFound("Broker not found.")
+	}
+	return int32(id), nil
+}
+
+// respond writes a JSON response, or returns err.
+func (c *call) respond(a any, err error) error {
+	if err != nil {
+		return err
+	}
+	b, err := encode(a)
+	if err != nil {
+		return err
+	}
+	if c.trail != nil {
+		c.trail.response = b
+	}
+	// The response stays in memory until the client has read it, so it counts against the budget. The result of a
+	// change is sent even if the budget is exhausted.
+	if err := c.memory.add(int64(cap(b))); err != nil && !c.route.Changes {
+		return err
+	}
+	c.w.Header().Set("Content-Type", "application/json; charset=utf-8")
+	_, err = c.w.Write(b)
+	return ignoreDisconnect(err)
+}
+
+// ignoreDisconnect discards a write error, which means that the client has disconnected.
+func ignoreDisconnect(error) error { return nil }
+
+// respondError writes an error as the response.
+func (c *call) respondError(err error) {
+	f, p := c.explainError(err)
+	b, err := encode(view.Failure{Error: p})
+	if err != nil {
+		b = []byte("{}")
+	}
+	c.w.Header().Set("Content-Type", "application/json; charset=utf-8")
+	c.w.WriteHeader(f.Status)
+	_ = ignoreDisconnect(writeAll(c.w, b))
+}
+
+// explainError is explain for the topic and the group that the request names.
+func (c *call) explainError(err error) (*failure.Error, failure.Problem) {
+	return c.Explain(err, c.requestedTopic(), c.pathValue("group"))
+}
+
+func writeAll(w http.ResponseWriter, b []byte) error {
+	_, err := w.Write(b)
+	return err
+}
+
+// newToken returns n random bytes in hex.
+func newToken(n int) string {
+	b := make([]byte, n)
+	_, _ = rand.Read(b) // crypto/rand.Read never returns an error
+	return hex.EncodeToString(b)
+}
+
+// findCluster returns the caller's current view of a cluster.
+func (c *call) findCluster(id string) (*cluster, error) {
+	k, err := c.viewOf(c.s.clusters.find(id))
+	if err != nil {
+		return nil, err
+	}
+	k.Touch()
+	return k, nil
+}
+
+// find returns the caller's view of a cluster, or nil if the cluster does not exist or the caller has no access.
+func (c *call) find(id string) *cluster {
+	k, _ := c.viewOf(c.s.clusters.find(id)) // callers that need the error use findCluster
+	return k
+}
+
+// visibleClusters returns the clusters that are visible to the caller.
+func (c *call) visibleClusters() []*cluster {
+	var all []*cluster
+	for _, listed := range c.s.clusters.list() {
+		if k, err := c.viewOf(listed); err == nil {
+			all = append(all, k)
+		}
+	}
+	return all
+}
+
+// viewOf returns the caller's view of k, which may be nil. Every request must obtain its cluster through viewOf.
+func (c *call) viewOf(k *cluster) (*cluster, error) {
+	switch {
+	case k == nil || k.Owner != "" && k.Owner != c.identity.name:
+	case k.anonymous != nil:
+		return k.anonymous.at(c.identity.ip)
+	case len(k.Mechanisms) > 0:
+		if c.identity.session != nil && c.identity.session.ClusterUser != nil {
+			return c.identity.session.ClusterUser.Views.at(c.identity.ip)
+		}
+	case k.Source == sampler.SourceAdded: // the console connects to it from its own host
+		const message = "You need ALTER on the console's own cluster to use clusters that were added in the console."
+		if err := c.requireClusterAlter(message); err != nil {
+			return nil, err
+		}
+		return k, nil
+	case c.identity.session.Tokens() != nil: // an account with the identity provider must not be enough to use shared credentials
+		const message = "You need ALTER on the console's own cluster to use clusters whose credentials all users share."
+		if err := c.requireClusterAlter(message); err != nil {
+			return nil, err
+		}
+		return k, nil
+	default:
+		return k, nil
+	}
+	return nil, failure.NotFound("Cluster not found.")
+}

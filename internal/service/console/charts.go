@@ -1,0 +1,87 @@
+package console
+
+import (
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// clusterHistory returns the charts of the overview.
+func (c *call) clusterHistory(q view.HistoryQuery) (history.ClusterHistory, error) {
+	k := c.k
+	period, err := historyPeriod(q)
+	if err != nil {
+		return history.ClusterHistory{}, err
+	}
+	viewer := c.viewer(k)
+	h := k.Store.Cluster(viewer, k.Now(), period)
+	k.markHistory(&h)
+	switch {
+	case !viewer.DescribeConfigs:
+		h.LatencyProblem = failure.Need(auth.DescribeConfigs.String(), "the cluster")
+	case k.Source == sampler.SourceAdded:
+		h.LatencyProblem = "Broker metrics are not read from clusters that were added in the console."
+	case k.Collecting().BrokerMetrics.Problem() != nil:
+		h.LatencyProblem = "No broker has a metrics.listener that the console can reach. Apache Kafka does not support this setting."
+	}
+	return h, nil
+}
+
+// groupHistory returns the charts of a group.
+func (c *call) groupHistory(q view.HistoryQuery) (history.GroupHistory, error) {
+	s, _, err := c.FindGroup(c.pathValue("group"))
+	if err != nil {
+		return history.GroupHistory{}, err
+	}
+	period, err := historyPeriod(q)
+	if err != nil {
+		return history.GroupHistory{}, err
+	}
+	return c.groupCharts(c.k, period, s.Name)[s.Name], nil
+}
+
+func historyPeriod(q view.HistoryQuery) (time.Duration, error) {
+	switch {
+	case q.Minutes == 0:
+		return time.Hour, nil
+	case q.Minutes < 0 || q.Minutes > int(history.Retention.Minutes()):
+		return 0, failure.Invalid("minutes", "The period must be between 1 and 1440 minutes.")
+	}
+	return time.Duration(q.Minutes) * time.Minute, nil
+}
+
+func (c *call) groupCharts(k *cluster, period time.Duration, names ...string) map[string]history.GroupHistory {
+	return k.Store.Groups(c.viewer(k), k.Now(), period, names...)
+}
+
+// addSparklines adds the lag of the last hour to each row.
+func (c *call) addSparklines(k *cluster, rows []manage.GroupRow) {
+	names := make([]string, len(rows))
+	for i, r := range rows {
+		names[i] = r.Name
+	}
+	charts := c.groupCharts(k, time.Hour, names...)
+	for i, r := range rows {
+		const points = 30
+		rows[i].LagHistory = sparkline(charts[r.Name].Lag.Values, points)
+	}
+}
+
+// sparkline reduces a series to at most n points. Each is the maximum of its part, or unknown if a value in that part is.
+func sparkline(values []float64, n int) []float64 {
+	line := make([]float64, min(n, len(values)))
+	for i := range line {
+		part := values[i*len(values)/len(line) : (i+1)*len(values)/len(line)]
+		line[i] = slices.Max(part)
+		if slices.Min(part) < 0 {
+			line[i] = history.Unknown
+		}
+	}
+	return line
+}

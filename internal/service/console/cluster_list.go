@@ -1,0 +1,163 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/service/console/subjects"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+func (c *call) listClusters() (view.ClusterList, error) {
+	var list view.ClusterList
+	for _, k := range c.visibleClusters() {
+		k.Touch()
+		list.Clusters = append(list.Clusters, k.row())
+	}
+	return list, nil
+}
+
+// row returns the cluster's entry in the cluster list, based on cached data.
+func (k *cluster) row() view.Cluster {
+	v := view.Cluster{ID: k.ID, Name: k.Name, Source: k.Source, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly}
+	v.Status, v.Problem = k.Status()
+	if len(k.PublishedAddresses()) > 0 {
+		v.ContainerServers = manage.CommandLine(strings.Join(k.Bootstrap, ","))
+	}
+	if v.Status == sampler.StatusOffline && k.Source == sampler.SourceAdded && allLoopback(k.Bootstrap) {
+		v.Problem += " " + loopbackHint
+	}
+	if m := k.Meta.Newest.Load(); m != nil {
+		v.ClusterID, v.Brokers, v.Topics = m.ClusterID, k.OnlineBrokers(m), len(m.Names)-m.Internal
+		v.Partitions = m.Partitions - m.InternalPartitions
+		if r := health.Evaluate(k.ObserveBrokers()); v.Status == sampler.StatusOnline && r.Critical() {
+			v.Status, v.Problem = sampler.StatusDegraded, r.Summary
+		}
+	}
+	v.Version, v.Transactions = k.VersionGuess(), k.ListsTransactions.Load()
+	v.Connect, v.SchemaRegistry, v.Defaults = len(k.Connect) > 0, k.Records.Registry != nil, k.Deserializers
+	return v
+}
+
+func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
+	if c.s.o.FixedClusters {
+		return jsontype.Done{}, failure.Forbidden("Adding clusters is disabled. The operator can enable it with DYNAMIC_CONFIG_ENABLED=true.")
+	}
+	// The console would connect from its own host, which may reach listeners that the user cannot.
+	if err := c.requireClusterAlter("You need ALTER on this cluster to add other clusters."); err != nil {
+		if home, _ := c.viewOf(c.homeCluster()); home != nil {
+			err = home.nameOutage(c, err)
+		}
+		return jsontype.Done{}, err
+	}
+	if err := checkNewCluster(&in); err != nil {
+		return jsontype.Done{}, err
+	}
+	note := c.resolveLoopback(&in)
+	servers := strings.Join(in.BootstrapServers, ",")
+	done := jsontype.Done{DryRun: c.DryRun, Command: manage.CommandLine("brolga", "console", "--bootstrap-server", servers)}
+	if registry, err := addedRegistry(in.SchemaRegistry); err != nil {
+		return jsontype.Done{}, err
+	} else if registry.Configured() {
+		done.Command += " --schema-registry " + wording.ShellQuote(strings.Join(registry.URLs, ","))
+	}
+	if c.DryRun {
+		sentence, err := c.tryCluster(in)
+		done.Message = sentence + note
+		return done, explainLoopback(in.BootstrapServers, err)
+	}
+	owner := ""
+	if c.s.clusters.secured() != nil {
+		owner = c.identity.name // other users must not use this user's credentials
+	}
+	k, err := c.s.clusters.add(in, owner)
+	if err != nil {
+		return jsontype.Done{}, err
+	}
+	done.Message = fmt.Sprintf("Cluster %s was added.", k.Name) + note
+	c.s.log.Info("Cluster added through the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name,
+		"address", c.identity.address)
+	return done, nil
+}
+
+// checkNewCluster normalizes and validates a cluster entered by the user.
+func checkNewCluster(in *view.NewCluster) error {
+	in.Name = strings.TrimSpace(in.Name)
+	const maxNameLength, maxServers = 100, 20
+	if in.Name == "" || len(in.Name) > maxNameLength {
+		return failure.Invalid("name", fmt.Sprintf("Cluster name is required and must be at most %d characters long.", maxNameLength))
+	}
+	var servers []string
+	for _, list := range in.BootstrapServers {
+		for s := range strings.SplitSeq(list, ",") {
+			if s = strings.TrimSpace(s); s != "" {
+				servers = append(servers, s)
+			}
+		}
+	}
+	if len(servers) == 0 || len(servers) > maxServers {
+		return failure.Invalid("bootstrapServers", fmt.Sprintf("Enter between 1 and %d addresses in the form host:port.", maxServers))
+	}
+	for _, s := range servers {
+		host, port, err := net.SplitHostPort(s)
+		n, err2 := strconv.Atoi(port)
+		if err != nil || err2 != nil || host == "" || n < 1 || n > 65535 {
+			return failure.Invalid("bootstrapServers", fmt.Sprintf("Invalid address %q: expected host:port.", wording.Clip(s, 100)))
+		}
+	}
+	in.BootstrapServers = servers
+	_, _, err := sampler.SecurityOptions(in.Properties, false)
+	return err
+}
+
+// tryCluster tests the connection to a cluster and returns a summary for the user.
+func (c *call) tryCluster(in view.NewCluster) (string, error) {
+	const timeout = 10 * time.Second
+	ctx, cancel := context.WithTimeout(c, timeout)
+	defer cancel()
+	o, err := c.s.clusters.addedOptions(in)
+	if err != nil {
+		return "", err
+	}
+	k, err := c.s.openCluster(ctx, "trial", o)
+	if err != nil {
+		return "", err
+	}
+	defer k.Close()
+	m, err := k.FetchMetadata(ctx, nil)
+	if err != nil {
+		return "", err
+	}
+	brokers, topics := wording.Count(m.Online(), "broker"), wording.Count(len(m.Names)-m.Internal, "topic")
+	if k.Records.Registry == nil {
+		return fmt.Sprintf("Connection successful: found %s and %s.", brokers, topics), nil
+	}
+	subjects, err := subjects.Admin{Registry: k.Records.Registry}.Subjects(ctx, false)
+	return fmt.Sprintf("Connection successful: found %s, %s and %s.", brokers, topics, wording.Count(len(subjects), "subject")), err
+}
+
+func (c *call) removeCluster() (jsontype.Done, error) {
+	k := c.k
+	if k.Source != sampler.SourceAdded {
+		return jsontype.Done{}, failure.Forbidden("Only clusters that were added in the console can be removed.")
+	}
+	done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("Cluster %s will be removed from the list. The cluster itself is not "+
+		"affected.", k.Name)}
+	if c.DryRun {
+		return done, nil
+	}
+	done.Message = fmt.Sprintf("Cluster %s was removed from the list.", k.Name)
+	c.s.log.Info("Cluster removed through the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name,
+		"address", c.identity.address)
+	return done, c.s.clusters.remove(k)
+}

@@ -1,0 +1,92 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/serde"
+	"github.com/brolga-io/brolga/internal/model/config/kafkaui"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+const trustStore, trustedCertificates = "ssl.truststore.location", "ssl.truststore.certificates"
+
+// openRegistry returns the schema registry of a cluster, or nil if it has none.
+func (s *Server) openRegistry(ctx context.Context, o ClusterOptions) (*schemas.Registry, error) {
+	if !o.Registry.Configured() {
+		return nil, nil
+	}
+	var dial, dialTLS schemas.Dialer
+	if o.Source == sampler.SourceAdded || o.Registry.UseLogin {
+		dial = o.Dial // rejects forbidden addresses, or connects from the user's address
+	}
+	if o.Registry.BuiltIn == nil {
+		var err error
+		if dialTLS, err = sampler.TLSDialer(dial, o.Registry.TLS); err != nil {
+			return nil, fmt.Errorf("invalid TLS settings for the schema registry of cluster %s: %w", o.Name, err)
+		}
+	}
+	return schemas.Open(ctx, o.Registry, dial, dialTLS, s.now)
+}
+
+// addedRegistry validates the registry of a cluster entered by a user. in may be nil.
+func addedRegistry(in *view.NewSchemaRegistry) (schemas.Config, error) {
+	if in == nil {
+		return schemas.Config{}, nil
+	}
+	c, err := schemas.ParseURLs(in.URL)
+	if err != nil || !c.Configured() {
+		return c, failure.Invalid("schemaRegistry.url", "Enter up to 10 schema registry URLs in the form http://host:port.")
+	}
+	if in.Username != "" {
+		c.User, c.Password = in.Username, in.Password
+	}
+	if in.Certificates != "" {
+		c.TLS = map[string]string{trustedCertificates: in.Certificates}
+		if _, err := sampler.TLSDialer(nil, c.TLS); err != nil {
+			return c, failure.Invalid("schemaRegistry.certificates", "The value contains no PEM certificate.")
+		}
+	}
+	return c, nil
+}
+
+// savedRegistry is the inverse of addedRegistry.
+func savedRegistry(c schemas.Config) *view.NewSchemaRegistry {
+	if !c.Configured() {
+		return nil
+	}
+	return &view.NewSchemaRegistry{
+		URL: strings.Join(c.URLs, ","), Username: c.User, Password: c.Password, Certificates: c.TLS[trustedCertificates],
+	}
+}
+
+// applyKafkaUIRegistry configures the registry and the default deserializers of the cluster whose settings start with prefix.
+func applyKafkaUIRegistry(s kafkaui.Settings, prefix string, o *ClusterOptions) (err error) {
+	o.Deserializers = records.Deserializers{
+		KeyDeserializer: kafkaUISerde(s.Get(prefix + "DEFAULTKEYSERDE")), ValueDeserializer: kafkaUISerde(s.Get(prefix + "DEFAULTVALUESERDE")),
+	}
+	r := &o.Registry
+	if *r, err = schemas.ParseURLs(s.Get(prefix + "SCHEMAREGISTRY")); err != nil {
+		return err
+	}
+	if user := s.Get(prefix + "SCHEMAREGISTRYAUTHUSERNAME"); user != "" {
+		r.User, r.Password = user, s.Get(prefix+"SCHEMAREGISTRYAUTHPASSWORD")
+	}
+	r.KeyTemplate, r.ValueTemplate = s.Get(prefix+"KEYSCHEMANAMETEMPLATE"), s.Get(prefix+"SCHEMANAMETEMPLATE")
+	r.TLS = kafkaUITLS(s, prefix, "SCHEMAREGISTRYSSL")
+	return cmp.Or(schemas.CheckTemplate(r.KeyTemplate), schemas.CheckTemplate(r.ValueTemplate))
+}
+
+// kafkaUISerde returns the deserializer that corresponds to one of Kafka UI's serdes, or "" if there is none.
+func kafkaUISerde(name string) records.Deserializer {
+	return map[string]records.Deserializer{
+		"schemaregistry": serde.Schema, "string": serde.String, "int32": serde.Int, "int64": serde.Long, "uuidbinary": serde.UUID,
+		"hex": serde.Hex, "messagepack": serde.MessagePack,
+	}[strings.ToLower(name)]
+}

@@ -1,0 +1,345 @@
+package console
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// cluster is a sampled cluster plus the state that its requests share.
+type cluster struct {
+	*manage.Cluster
+	markers          markerCache
+	messageCounts    countCache
+	lastAlterAllowed atomic.Bool // last result of requireClusterAlter, used by requireLabControl
+	// anonymous holds the views of unauthenticated users if the cluster has an authorizer but requires no login.
+	anonymous *userViews
+}
+
+// perUser reports whether the cluster is only a template from which per-user views are created.
+func (k *cluster) perUser() bool { return len(k.Mechanisms) > 0 || k.anonymous != nil }
+
+func (s *Server) openCluster(ctx context.Context, id string, o ClusterOptions) (*cluster, error) {
+	o.Reads, o.LagWarning = s.reads, s.o.LagWarning
+	if o.Login != nil {
+		o.Reads = s.reads.For(o.Login.User)
+	}
+	registry, err := s.openRegistry(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	if o.Connect, err = withConnectTLS(o); err != nil {
+		return nil, err
+	}
+	k, err := sampler.Open(ctx, id, o, s.log, s.now)
+	if err != nil {
+		return nil, err
+	}
+	return &cluster{Cluster: manage.NewCluster(k, registry)}, nil
+}
+
+// clusters is the console's list of clusters. Clusters added by users are persisted in the state file.
+type clusters struct {
+	s    *Server
+	ctx  context.Context
+	file string
+
+	mu      sync.Mutex
+	started bool
+	all     []*cluster
+
+	searches []storedSearch // saved by users and stored in the state file
+}
+
+// maxClusters is the maximum number of clusters.
+const maxClusters = 50
+
+func openClusters(ctx context.Context, s *Server) (*clusters, error) {
+	cs := &clusters{s: s, ctx: ctx, file: s.o.StateFile}
+	fixed := s.o.Clusters
+	saved, err := cs.load()
+	if err != nil {
+		return nil, err
+	}
+	for _, o := range append(slices.Clone(fixed), saved...) {
+		if first := cs.secured(); first != nil && len(o.Mechanisms) > 0 {
+			return nil, fmt.Errorf("cluster %s requires sasl.jaas.config, because console users already log in with their credentials for "+
+				"cluster %s", o.Name, first.Name)
+		}
+		if len(o.Mechanisms) > 0 && s.o.formUser != "" {
+			return nil, fmt.Errorf("AUTH_TYPE=LOGIN_FORM is not supported: users log in with their own credentials for cluster %s. "+
+				"Remove it, or run a separate console with sasl.jaas.config for that cluster", o.Name)
+		}
+		if _, err := cs.open(o); err != nil {
+			return nil, err
+		}
+	}
+	return cs, nil
+}
+
+// savedState is the format of the state file.
+type savedState struct {
+	Version  int            `json:"version"`
+	Clusters []savedCluster `json:"clusters"`
+	Searches []storedSearch `json:"searches,omitempty"`
+}
+
+type savedCluster struct {
+	view.NewCluster
+	Owner string `json:"owner,omitempty"`
+}
+
+const stateVersion = 1
+
+func (cs *clusters) load() ([]ClusterOptions, error) {
+	if cs.file == "" {
+		return nil, nil
+	}
+	b, err := os.ReadFile(cs.file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("failed to read the console state file: %w", err)
+	}
+	var saved savedState
+	if err := json.Unmarshal(b, &saved); err != nil {
+		return nil, fmt.Errorf("invalid console state file %s: %w", cs.file, err)
+	}
+	if saved.Version != stateVersion {
+		return nil, fmt.Errorf("console state file %s has version %d, but this release supports version "+
+			"%d", cs.file, saved.Version, stateVersion)
+	}
+	cs.searches = saved.Searches
+	var all []ClusterOptions
+	for _, c := range saved.Clusters {
+		o, err := cs.addedOptions(c.NewCluster)
+		if err != nil {
+			return nil, fmt.Errorf("invalid console state file %s: %w", cs.file, err)
+		}
+		o.Owner = c.Owner
+		o.ReadOnly = o.ReadOnly || cs.s.o.FixedClusters // it may be a read-only cluster under another name
+		all = append(all, o)
+	}
+	return all, nil
+}
+
+func (cs *clusters) addedOptions(c view.NewCluster) (ClusterOptions, error) {
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		return sampler.DialAdded(ctx, network, address, cs.s.o.IsOwnEndpoint)
+	}
+	registry, err := addedRegistry(c.SchemaRegistry)
+	return ClusterOptions{Name: c.Name, Source: sampler.SourceAdded, Bootstrap: c.BootstrapServers,
+		ReadOnly: c.ReadOnly, Properties: c.Properties, Dial: dial, Registry: registry}, err
+}
+
+// saveLocked rewrites the state file. The file is readable only by its owner, because it may contain passwords.
+func (cs *clusters) saveLocked() error {
+	if cs.file == "" {
+		return nil
+	}
+	saved := savedState{Version: stateVersion, Clusters: []savedCluster{}, Searches: cs.searches}
+	for _, k := range cs.all {
+		if k.Source == sampler.SourceAdded {
+			saved.Clusters = append(saved.Clusters, savedCluster{view.NewCluster{
+				Name: k.Name, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly, Properties: k.Properties, SchemaRegistry: savedRegistry(k.Registry),
+			}, k.Owner})
+		}
+	}
+	b, err := json.MarshalIndent(saved, "", "  ")
+	if err != nil {
+		return err
+	}
+	return replaceFile(cs.file, append(b, '\n'))
+}
+
+// replaceFile replaces a file atomically and durably.
+func replaceFile(path string, b []byte) error {
+	dir := filepath.Dir(path)
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	f, err := os.CreateTemp(dir, filepath.Base(path)+".*.tmp") // mode 0600
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(b)
+	err = errors.Join(err, f.Sync(), f.Close())
+	if err == nil {
+		err = os.Rename(f.Name(), path)
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(f.Name()))
+	}
+	d, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.Sync(), d.Close())
+}
+
+var notInID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[^a-z0-9]+`) })
+
+// idFor derives an unused cluster ID from a name.
+func (cs *clusters) idFor(name string) string {
+	base := strings.Trim(notInID().ReplaceAllString(strings.ToLower(wording.Clip(name, 50)), "-"), "-")
+	if base == "" {
+		base = "cluster"
+	}
+	id := base
+	for n := 2; cs.has(id); n++ {
+		id = fmt.Sprintf("%s-%d", base, n)
+	}
+	return id
+}
+
+func (cs *clusters) has(id string) bool {
+	return slices.ContainsFunc(cs.all, func(k *cluster) bool { return k.ID == id })
+}
+
+func (cs *clusters) open(o ClusterOptions) (*cluster, error) {
+	id := cs.idFor(o.Name)
+	if o.CollectAs != nil {
+		as := *o.CollectAs
+		as.HistoryFile = cs.s.historyFile(o)
+		collector, err := cs.s.openCluster(cs.ctx, id, as)
+		if err != nil {
+			return nil, err
+		}
+		o.Collector = collector.Cluster.Cluster
+	} else if o.Visit == nil && len(o.Mechanisms) == 0 {
+		o.HistoryFile = cs.s.historyFile(o)
+	}
+	k, err := cs.s.openCluster(cs.ctx, id, o)
+	if err != nil {
+		if o.Collector != nil {
+			o.Collector.Close()
+		}
+		return nil, err
+	}
+	if o.Visit != nil && len(o.Mechanisms) == 0 {
+		k.anonymous = &userViews{s: cs.s, ctx: cs.ctx, id: k.ID, options: o, limit: maxAnonymousAddresses}
+	}
+	if k.perUser() {
+		k.Client.Close() // k is only a template, but its client would refresh its metadata without credentials
+	}
+	cs.all = append(cs.all, k)
+	return k, nil
+}
+
+func (cs *clusters) start() {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	cs.started = true
+	for _, k := range cs.all {
+		if k.Collector != nil && !cs.s.o.Locked {
+			k.Collector.Start()
+		}
+		if !k.perUser() && !cs.s.o.Locked {
+			k.Start()
+		}
+	}
+}
+
+func (cs *clusters) close() {
+	for _, k := range cs.list() {
+		k.Close()
+		if k.Collector != nil {
+			k.Collector.Close()
+		}
+	}
+}
+
+func (cs *clusters) list() []*cluster {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	return slices.Clone(cs.all)
+}
+
+func (cs *clusters) find(id string) *cluster {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	i := slices.IndexFunc(cs.all, func(k *cluster) bool { return k.ID == id })
+	if i < 0 {
+		return nil
+	}
+	return cs.all[i]
+}
+
+// secured returns the cluster that users log in to with their own credentials, or nil. The returned cluster is a
+// template and sends no requests; each user has separate connections.
+func (cs *clusters) secured() *cluster {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	i := slices.IndexFunc(cs.all, func(k *cluster) bool { return len(k.Mechanisms) > 0 })
+	if i < 0 {
+		return nil
+	}
+	return cs.all[i]
+}
+
+// add adds a cluster entered by a user. If owner is not empty, the cluster is visible only to that user.
+func (cs *clusters) add(in view.NewCluster, owner string) (*cluster, error) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	if len(cs.all) >= maxClusters {
+		return nil, failure.TooMany(fmt.Sprintf("The limit of %d clusters has been reached.", maxClusters))
+	}
+	if slices.ContainsFunc(cs.all, func(k *cluster) bool { return k.Name == in.Name && (k.Owner == owner || k.Owner == "") }) {
+		return nil, &failure.Error{Status: 409, Code: failure.CodeInvalid, Field: "name", Message: "A cluster with this name already exists."}
+	}
+	o, err := cs.addedOptions(in)
+	if err != nil {
+		return nil, err
+	}
+	o.Owner = owner
+	k, err := cs.open(o)
+	if err != nil {
+		return nil, err
+	}
+	if err := cs.saveLocked(); err != nil {
+		cs.all = cs.all[:len(cs.all)-1]
+		k.Close()
+		return nil, err
+	}
+	if cs.started {
+		k.Start()
+	}
+	return k, nil
+}
+
+// remove removes a cluster that a user added, and closes its connections.
+func (cs *clusters) remove(k *cluster) error {
+	cs.mu.Lock()
+	i := slices.Index(cs.all, k)
+	if i < 0 {
+		cs.mu.Unlock()
+		return failure.NotFound("Cluster not found.")
+	}
+	cs.all = slices.Delete(cs.all, i, i+1)
+	err := cs.saveLocked()
+	cs.mu.Unlock()
+	k.Close()
+	if k.HistoryFile != "" {
+		if err := os.Remove(k.HistoryFile); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			k.Log.Warn("Failed to delete the history of a removed cluster", "err", err)
+		}
+	}
+	return err
+}

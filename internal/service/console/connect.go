@@ -1,0 +1,191 @@
+package console
+
+import (
+	"cmp"
+	"net"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// connect returns the addresses and code examples for connecting a client to the cluster.
+func (c *call) connect() (view.Connect, error) {
+	k := c.k
+	m, err := k.Metadata(c)
+	if err != nil {
+		return view.Connect{}, err
+	}
+	k.Published.Fresh(c, k.Now, 10*time.Second)
+	v := view.Connect{Flags: manage.CommandLine(k.ConnectionFlags("-b")...)}
+	for _, l := range k.Listeners {
+		l.Note = "Listener " + l.Note + ": " + reachability(l.Host)
+		v.Advertised = append(v.Advertised, l)
+	}
+	if len(k.Listeners) == 0 {
+		for _, b := range m.Brokers {
+			if b.Online {
+				note := "It is " + reachability(b.Host)
+				v.Advertised = append(v.Advertised, sampler.Advertised{Broker: b.ID, Host: b.Host, Port: b.Port, Note: note})
+			}
+		}
+	}
+	host, inside := k.addresses(v.Advertised)
+	if len(k.PublishedAddresses()) > 0 {
+		host = k.UserBootstrap()
+	}
+	v.Bootstrap = host
+	v.Snippets = snippets(host, inside, manage.CommandLine(k.ConnectionFlags("-b")[2:]...))
+	if k.Login != nil {
+		v.Bootstrap = k.UserBootstrap()
+		v.Snippets = loginSnippets(k)
+	}
+	return v, nil
+}
+
+// addresses returns the bootstrap addresses for clients on the host and for clients in containers.
+func (k *cluster) addresses(all []sampler.Advertised) (host, inside string) {
+	for _, a := range all {
+		address := net.JoinHostPort(a.Host, strconv.Itoa(int(a.Port)))
+		if isLoopback(a.Host) {
+			host = cmp.Or(host, address)
+		} else {
+			inside = cmp.Or(inside, address)
+		}
+	}
+	first := strings.Join(k.Bootstrap, ",")
+	return cmp.Or(host, cmp.Or(inside, first)), cmp.Or(inside, cmp.Or(host, first))
+}
+
+func isLoopback(host string) bool {
+	ip := net.ParseIP(host)
+	return host == "localhost" || ip != nil && ip.IsLoopback()
+}
+
+// reachability describes which clients can reach a host, judging by its name or address alone.
+func reachability(host string) string {
+	ip := net.ParseIP(host)
+	switch {
+	case isLoopback(host):
+		return "reachable only from the broker's host. Inside a container, this address refers to the container itself."
+	case ip != nil && ip.IsPrivate():
+		return "reachable from the same private network."
+	case sampler.IsUnqualified(host):
+		return "an unqualified host name, resolvable only in the container network or the local network."
+	}
+	return "reachable by any client that can resolve this address and connect to it."
+}
+
+// snippets returns examples for the command-line tools and six programming languages.
+func snippets(host, inside, security string) []view.Snippet {
+	fill := func(text, address string) string {
+		return strings.ReplaceAll(strings.TrimPrefix(text, "\n"), "BOOTSTRAP", address)
+	}
+	return []view.Snippet{
+		{ID: "host", Title: "On this machine", Language: "sh", Text: fill(snippetTools, strings.TrimSpace(host+" "+security))},
+		{ID: "container", Title: "In a container", Language: "sh", Text: fill(snippetTools, strings.TrimSpace(inside+" "+security))},
+		{ID: "java", Title: "Java", Language: "java", Text: fill(snippetJava, host)},
+		{ID: "python", Title: "Python", Language: "python", Text: fill(snippetPython, host)},
+		{ID: "node", Title: "Node.js", Language: "javascript", Text: fill(snippetNode, host)},
+		{ID: "go", Title: "Go", Language: "go", Text: fill(snippetGo, host)},
+		{ID: "dotnet", Title: ".NET", Language: "csharp", Text: fill(snippetDotnet, host)},
+		{ID: "rust", Title: "Rust", Language: "rust", Text: fill(snippetRust, host)},
+	}
+}
+
+// loginSnippets returns a client.properties file for the logged-in user, which Java clients and the Kafka tools accept
+// unchanged, and example commands that use it.
+func loginSnippets(k *cluster) []view.Snippet {
+	module := "scram.ScramLoginModule"
+	if k.Login.Mechanism == auth.Plain {
+		module = "plain.PlainLoginModule"
+	}
+	quoted := strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(k.Login.User)
+	settings := "security.protocol=" + k.Protocol + "\nsasl.mechanism=" + k.Login.Mechanism +
+		"\nsasl.jaas.config=org.apache.kafka.common.security." + module + ` required username="` + quoted + `" password="` +
+		manage.PasswordPlaceholder + `";` + "\n"
+	if k.Login.Mechanism == auth.OAuthBearer {
+		settings = "security.protocol=" + k.Protocol + snippetOAuth
+	}
+	tools := strings.ReplaceAll(strings.TrimPrefix(snippetTools, "\n"), "-b BOOTSTRAP", manage.CommandLine(k.ConnectionFlags("-b")...))
+	return []view.Snippet{
+		{ID: "properties", Title: "client.properties", Language: "properties", Text: settings},
+		{ID: "host", Title: "Command line", Language: "sh", Text: tools},
+	}
+}
+
+const snippetOAuth = `
+sasl.mechanism=OAUTHBEARER
+sasl.oauthbearer.token.endpoint.url=TOKEN_ENDPOINT
+sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler
+sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required clientId="ID" clientSecret="SECRET";
+`
+
+const snippetTools = `
+brolga topic create mytopic --partitions 5 -b BOOTSTRAP
+echo hello | brolga produce mytopic -b BOOTSTRAP
+brolga consume mytopic -b BOOTSTRAP
+`
+
+const snippetJava = `
+// org.apache.kafka:kafka-clients
+var props = new Properties();
+props.put("bootstrap.servers", "BOOTSTRAP");
+props.put("key.serializer", StringSerializer.class);
+props.put("value.serializer", StringSerializer.class);
+try (var producer = new KafkaProducer<String, String>(props)) {
+    producer.send(new ProducerRecord<>("mytopic", "my key", "hello")).get();
+}
+`
+
+const snippetPython = `
+# pip install confluent-kafka
+from confluent_kafka import Producer
+
+producer = Producer({"bootstrap.servers": "BOOTSTRAP"})
+producer.produce("mytopic", key="my key", value="hello")
+producer.flush()
+`
+
+const snippetNode = `
+// npm install kafkajs
+import { Kafka } from "kafkajs";
+
+const producer = new Kafka({ brokers: ["BOOTSTRAP"] }).producer();
+await producer.connect();
+await producer.send({ topic: "mytopic", messages: [{ key: "my key", value: "hello" }] });
+await producer.disconnect();
+`
+
+const snippetGo = `
+// go get github.com/twmb/franz-go
+client, err := kgo.NewClient(kgo.SeedBrokers("BOOTSTRAP"))
+if err != nil {
+	log.Fatal(err)
+}
+defer client.Close()
+record := &kgo.Record{Topic: "mytopic", Key: []byte("my key"), Value: []byte("hello")}
+err = client.ProduceSync(ctx, record).FirstErr()
+`
+
+const snippetDotnet = `
+// dotnet add package Confluent.Kafka
+using Confluent.Kafka;
+
+using var producer = new ProducerBuilder<string, string>(
+    new ProducerConfig { BootstrapServers = "BOOTSTRAP" }).Build();
+await producer.ProduceAsync("mytopic", new() { Key = "my key", Value = "hello" });
+`
+
+const snippetRust = `
+// cargo add rdkafka tokio --features tokio/full
+let producer: FutureProducer = ClientConfig::new()
+    .set("bootstrap.servers", "BOOTSTRAP")
+    .create()?;
+let record = FutureRecord::to("mytopic").key("my key").payload("hello");
+producer.send(record, Duration::from_secs(5)).await.map_err(|(e, _)| e)?;
+`

@@ -1,0 +1,240 @@
+package console
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/connectors"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+func (t *routeTable) connectors() {
+	t.tag = "connectors"
+	const c = "/clusters/{cluster}/connectors"
+	t.get(c, "listConnectors", "List the Kafka Connect clusters and their connectors. On a secured cluster this requires ALTER on the "+
+		"cluster, because Connect does not authorize Kafka principals.", noInput((*call).listConnectors))
+	t.get(c+"/{connect}/{connector}", "getConnectorConfig", "Get a connector's configuration, with secrets "+
+		"redacted.", noInput((*call).connectorConfig))
+	t.post(c+"/{connect}/{connector}", "changeConnector", "Restart, pause, resume or stop a connector, or restart a task.",
+		change((*call).changeConnector))
+	t.get("/clusters/{cluster}/connector-plugins/{connect}", "listConnectorPlugins", "List the connector plug-ins of a Connect cluster.",
+		noInput((*call).listConnectorPlugins))
+	t.post(c+"/{connect}", "createConnector", "Create a connector. With dryRun, only validate its configuration on a worker.",
+		change((*call).createConnector))
+	t.patch(c+"/{connect}/{connector}", "editConnector", "Set and remove configs of a connector. Other configs, including secrets, are "+
+		"kept. With dryRun, only validate the result on a worker.", change((*call).editConnector))
+	t.del(c+"/{connect}/{connector}", "deleteConnector", "Delete a connector.", changeWithoutBody((*call).deleteConnector))
+}
+
+// withConnectTLS returns the Connect clusters of a cluster, with their transports. One without a trust store uses that for the brokers.
+func withConnectTLS(o ClusterOptions) ([]connectors.Cluster, error) {
+	trust := maps.Clone(o.Properties)
+	maps.DeleteFunc(trust, func(key, _ string) bool { return !strings.HasPrefix(key, "ssl.truststore.") })
+	all := slices.Clone(o.Connect)
+	for i, at := range all {
+		if !strings.HasPrefix(at.URL, "https:") || len(at.TLS)+len(trust) == 0 {
+			continue
+		}
+		props := map[string]string{}
+		if at.TLS[trustStore] == "" {
+			maps.Copy(props, trust)
+		}
+		maps.Copy(props, at.TLS)
+		dial, err := sampler.TLSDialer(nil, props)
+		if err != nil {
+			return nil, fmt.Errorf("invalid TLS settings for Kafka Connect cluster %s: %w", at.Name, err)
+		}
+		all[i].Transport = &http.Transport{DialTLSContext: dial, IdleConnTimeout: time.Minute}
+	}
+	return all, nil
+}
+
+// connectClusters returns the Connect clusters of the cluster in the request path. It requires ALTER on the cluster,
+// or a permission in the users file, because Connect performs no authorization of its own.
+func (c *call) connectClusters() (*cluster, []connectors.Cluster, error) {
+	if !c.s.logins.AllowsConnectors(c.identity.session) {
+		return nil, nil, failure.Forbidden("You need the option connectors in the console's users file to view and manage connectors.")
+	}
+	return c.k, c.k.Connect, c.requireClusterAlter("You need ALTER on the cluster to view and manage connectors.")
+}
+
+func (c *call) findConnectCluster() (connectors.Cluster, error) {
+	_, all, err := c.connectClusters()
+	if err != nil {
+		return connectors.Cluster{}, err
+	}
+	i := slices.IndexFunc(all, func(a connectors.Cluster) bool { return a.Name == c.pathValue("connect") })
+	if i < 0 {
+		return connectors.Cluster{}, failure.NotFound("Connect cluster not found.")
+	}
+	return all[i], nil
+}
+
+func (c *call) listConnectors() (view.ConnectClusters, error) {
+	_, all, err := c.connectClusters()
+	if err != nil {
+		return view.ConnectClusters{}, err
+	}
+	v := view.ConnectClusters{Clusters: make([]view.ConnectCluster, len(all)), AsOf: jsontype.Millis(c.s.now().UnixMilli())}
+	var running sync.WaitGroup
+	for i, at := range all {
+		running.Go(func() { v.Clusters[i] = c.connectCluster(at) })
+	}
+	running.Wait()
+	return v, nil
+}
+
+func (c *call) connectCluster(at connectors.Cluster) view.ConnectCluster {
+	v := view.ConnectCluster{Name: at.Name, URL: at.URL}
+	worker, err := at.Worker(c)
+	if err == nil {
+		v.Version = wording.Clip(worker.Version, 100)
+		var all map[string]connectors.Connector
+		all, err = at.List(c)
+		definitions := map[string][]connectors.Definition{}
+		for _, name := range slices.Sorted(maps.Keys(all)) {
+			v.Connectors = append(v.Connectors, connectorView(name, all[name], c.traceSecrets(at, all[name], definitions)))
+		}
+	}
+	if err != nil {
+		f, _ := failure.Explain(connectProblem(err))
+		v.Problem = f.Message
+	}
+	slices.SortStableFunc(v.Connectors, func(a, b view.Connector) int { return cmp.Compare(b.Failed, a.Failed) })
+	return v
+}
+
+// traceSecrets returns the secrets to remove from a connector's stack traces. definitions caches those of each plug-in.
+func (c *call) traceSecrets(
+	at connectors.Cluster, one connectors.Connector, definitions map[string][]connectors.Definition,
+) connectors.Secrets {
+	if one.Status.Connector.Trace == "" && !slices.ContainsFunc(one.Status.Tasks, func(t connectors.Task) bool { return t.Trace != "" }) {
+		return nil
+	}
+	class := one.Info.Config[connectors.ClassKey]
+	if _, known := definitions[class]; !known {
+		definitions[class], _ = at.Definitions(c, class) // without them, secrets are recognized by name and form
+	}
+	return connectors.FindSecrets(one.Info.Config, definitions[class])
+}
+
+func connectorView(name string, c connectors.Connector, secrets connectors.Secrets) view.Connector {
+	const maxTrace = 16 << 10
+	s := c.Status
+	trace := func(t connectors.Task) string {
+		return wording.Clip(secrets.Redact(t.Trace), maxTrace)
+	}
+	v := view.Connector{Name: name, Type: cmp.Or(s.Type, c.Info.Type), Class: c.Info.Config["connector.class"],
+		State: s.Connector.State, Worker: s.Connector.Worker,
+		Topics: cmp.Or(c.Info.Config["topics"], c.Info.Config["topics.regex"]), Trace: trace(s.Connector)}
+	if s.Connector.State == "FAILED" {
+		v.Failed++
+	}
+	for _, t := range s.Tasks {
+		switch t.State {
+		case "RUNNING":
+			v.Running++
+		case "FAILED":
+			v.Failed++
+		}
+		v.Tasks = append(v.Tasks, view.ConnectorTask{ID: t.ID, State: t.State, Worker: t.Worker, Trace: trace(t)})
+	}
+	return v
+}
+
+// connectProblem converts the error of a Connect request to a user-facing error.
+func connectProblem(err error) error {
+	var rejected *connectors.Error
+	if errors.As(err, &rejected) {
+		status := http.StatusBadGateway
+		if rejected.Status == http.StatusNotFound || rejected.Status == http.StatusConflict {
+			status = rejected.Status
+		}
+		return &failure.Error{
+			Status: status, Code: failure.CodeNotAvailable,
+			Message: "Kafka Connect rejected the request: " + connectors.Redact(wording.Clip(rejected.Message, 1000), nil),
+		}
+	}
+	return &failure.Error{
+		Status: http.StatusBadGateway, Code: failure.CodeOffline, Message: "Kafka Connect is unreachable: " + wording.Clip(err.Error(), 300),
+	}
+}
+
+func (c *call) connectorConfig() (view.ConnectorConfig, error) {
+	at, err := c.findConnectCluster()
+	if err != nil {
+		return view.ConnectorConfig{}, err
+	}
+	all, err := at.List(c)
+	if err != nil {
+		return view.ConnectorConfig{}, connectProblem(err)
+	}
+	one, ok := all[c.pathValue("connector")]
+	if !ok {
+		return view.ConnectorConfig{}, failure.NotFound("Connector not found.")
+	}
+	secrets := at.Secrets(c, one.Info.Config)
+	return view.ConnectorConfig{Config: secrets.Hide(one.Info.Config), Secrets: slices.Sorted(maps.Keys(secrets))}, nil
+}
+
+func (c *call) changeConnector(in view.ConnectorChange) (jsontype.Done, error) {
+	at, err := c.findConnectCluster()
+	if err != nil {
+		return jsontype.Done{}, err
+	}
+	name := c.pathValue("connector")
+	var r connectors.Request
+	message := "Connector " + name + " "
+	switch {
+	case in.Action == view.ConnectorRestart && in.Task != nil:
+		r, message = connectors.RestartTask(name, *in.Task), fmt.Sprintf("Task %d of connector %s will be restarted.", *in.Task, name)
+	case in.Action == view.ConnectorRestart:
+		r, message = connectors.Restart(name, false), message+"and all its tasks will be restarted."
+	case in.Action == view.ConnectorRestartFailed:
+		r, message = connectors.Restart(name, true), message+"will restart its failed tasks."
+	case in.Action == view.ConnectorPause:
+		r, message = connectors.Put(name, "pause"), message+"will be paused."
+	case in.Action == view.ConnectorResume:
+		r, message = connectors.Put(name, "resume"), message+"will be resumed."
+	case in.Action == view.ConnectorStop:
+		r, message = connectors.Put(name, "stop"), message+"will be stopped."
+	default:
+		return jsontype.Done{}, failure.Invalid("action", "The action must be one of restart, restartFailed, pause, resume or stop.")
+	}
+	done := jsontype.Done{DryRun: c.DryRun, Message: message, Command: curl(at, r)}
+	if c.DryRun {
+		return done, nil
+	}
+	if err := at.Do(c, r); err != nil {
+		return jsontype.Done{}, connectProblem(err)
+	}
+	c.LogChange(history.Event{Sentence: message})
+	return done, nil
+}
+
+// curl returns the curl command for a request. It omits the password, so curl prompts for it.
+func curl(at connectors.Cluster, r connectors.Request) string {
+	line := (&manage.Command{}).Add("curl", "-X", r.Method)
+	if at.User != "" {
+		line.Add("-u", at.User)
+	}
+	if r.Body != nil {
+		body, _ := json.Marshal(r.Body) // maps of strings can always be encoded
+		line.Add("-H", "Content-Type: application/json", "-d", string(body))
+	}
+	return line.Add(at.URL + r.Path).String()
+}

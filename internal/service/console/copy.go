@@ -1,0 +1,263 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/base/ratelimit"
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// resend produces copies of existing records.
+func (c *call) resend(in view.Resend) (records.Produced, error) {
+	k, m, t, err := c.findTopic()
+	if err != nil {
+		return records.Produced{}, err
+	}
+	const maxMessages = 1000
+	if len(in.Messages) == 0 || len(in.Messages) > maxMessages {
+		return records.Produced{}, failure.Invalid("messages", fmt.Sprintf("Select between 1 and %d records.", maxMessages))
+	}
+	to := t
+	if in.Topic != "" {
+		if to, err = m.Topic(in.Topic); err != nil {
+			return records.Produced{}, err
+		}
+	}
+	if in.Partition != nil && (*in.Partition < 0 || int(*in.Partition) >= len(to.Partitions)) {
+		return records.Produced{}, failure.Invalid("partition", fmt.Sprintf("Topic %s has partitions 0 to %d.", to.Name, len(to.Partitions)-1))
+	}
+	if err := k.CheckTopic(c, auth.Write, to.Name); err != nil {
+		return records.Produced{}, err
+	}
+	var batch []*kgo.Record
+	var options records.ProducerOptions // uses the first record's compression, because the topic may accept no other
+	for i, ref := range in.Messages {
+		r, err := k.Records.ReadRecord(c, t, ref.Partition, int64(ref.Offset))
+		if err != nil {
+			return records.Produced{}, err
+		}
+		if r.Attrs.IsControl() {
+			return records.Produced{}, failure.Invalid("messages", "Transaction markers cannot be resent.")
+		}
+		if i == 0 {
+			options.Compression = records.CodecName(r.Attrs.CompressionType())
+		}
+		batch = append(batch, &kgo.Record{Topic: to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers,
+			Timestamp: c.s.now(), Partition: k.Records.ChoosePartition(to, in.Partition, r.Key)})
+	}
+	producer := k.rawProducer(to.Name, options.Compression)
+	result := records.Produced{Done: jsontype.Done{DryRun: c.DryRun, Command: resendCommand(k, t.Name, producer, in)}}
+	result.Warnings = records.SchemasWarning(records.AltersSchemas, to.Name)
+	if c.DryRun {
+		result.Message = fmt.Sprintf("%s will be produced to %s.", wording.Count(len(batch), "record"), to.Name)
+		for _, r := range batch {
+			records.AddProduced(&result, r, nil, false)
+		}
+		return result, nil
+	}
+	if err := records.Write(c, k.Producers, batch, options, &result); err != nil {
+		return records.Produced{}, err
+	}
+	k.Ends.PollNow()
+	return result, nil
+}
+
+// resendCommand returns a pipe that copies the same records, or "" if there are too many.
+func resendCommand(k *cluster, from string, producer *manage.Command, in view.Resend) string {
+	var reads []string
+	for _, ref := range in.Messages {
+		q := records.MessageQuery{Position: records.PositionOffset, Partitions: []int32{ref.Partition}, Offset: &ref.Offset}
+		reads = append(reads, k.consumeCommand(from, q).Add("--until-offset", text(ref.Offset+1), "--raw", "--json").String())
+	}
+	if in.Partition != nil {
+		producer.Add("--partition", fmt.Sprint(*in.Partition))
+	}
+	if source := strings.Join(reads, " && "); len(source) <= maxCommandText {
+		return "(" + source + ") | " + producer.AddIf(in.Partition == nil, "--repartition").Add("--new-timestamps").String()
+	}
+	return ""
+}
+
+// copyMessages copies the records that match a query to another topic, in order and with an optional rate limit. It
+// streams progress events.
+func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error) error {
+	p, err := c.k.Records.StrictPlan(c, c.pathValue("topic"), in.MessageQuery)
+	if err != nil {
+		return err
+	}
+	to, err := c.copyTarget(p, in)
+	if err != nil {
+		return err
+	}
+	j := &copyJob{c: c, p: p, to: to, in: in, send: write}
+	if in.PerSecond > 0 {
+		j.limiter = ratelimit.New(time.Now, float64(in.PerSecond), 0)
+	}
+	end := view.CopyEnd{Done: jsontype.Done{DryRun: c.DryRun, Warnings: records.SchemasWarning(records.AltersSchemas, to.Name)}}
+	forward := cmp.Or(in.Position, records.PositionNewest) != records.PositionNewest
+	if forward && in.Limit <= 0 && in.Cursor == "" && in.PerSecond == 0 && !in.AddOriginHeads { // a pipe cannot do the rest
+		producer := c.k.rawProducer(to.Name, "").AddIf(!in.KeepPartition, "--repartition").AddIf(!in.KeepTimestamp, "--new-timestamps")
+		end.Command = c.k.consumeCommand(p.Topic.Name, in.MessageQuery).Add("--json").String() + " | " + producer.String()
+	}
+	s := p.Scan(records.LongBudget)
+	if c.DryRun {
+		end.Message = fmt.Sprintf("Up to %d records will be copied from %s to %s.", s.Progress.Total, p.Topic.Name, to.Name)
+		end.Progress = s.Progress
+		return write(view.CopyEvent{End: &end})
+	}
+	if err := j.run(s); err != nil {
+		if j.written > 0 {
+			c.trail.Changed(fmt.Sprintf("%s copied to %s.", wording.Count(int(j.written), "record"), to.Name))
+		}
+		return j.explainStop(err)
+	}
+	end.Warnings = append(end.Warnings, s.Warnings()...)
+	end.Progress, end.Written = s.Progress, j.written
+	end.Message = fmt.Sprintf("%s copied from %s to %s.", wording.Count(int(j.written), "record"), p.Topic.Name, to.Name)
+	c.LogChange(history.Event{Topic: to.Name, Sentence: end.Message})
+	c.k.Ends.PollNow()
+	return write(view.CopyEvent{End: &end})
+}
+
+// copyTarget validates and returns the destination topic. It must differ from the source, because copying a topic to
+// itself would never finish.
+func (c *call) copyTarget(p *records.Plan, in view.CopyRange) (*clusterinfo.Topic, error) {
+	m, err := c.k.Metadata(c)
+	if err != nil {
+		return nil, err
+	}
+	to, err := m.Topic(in.To)
+	switch {
+	case err != nil:
+		return nil, err
+	case to.Name == p.Topic.Name:
+		return nil, failure.Invalid("to", "A topic cannot be copied to itself.")
+	case in.KeepPartition && len(to.Partitions) < len(p.Topic.Partitions):
+		return nil, failure.Invalid("keepPartition", fmt.Sprintf("Topic %s has only "+
+			"%s.", to.Name, wording.Count(len(to.Partitions), "partition")))
+	case in.PerSecond < 0:
+		return nil, failure.Invalid("perSecond", "The rate must not be negative.")
+	}
+	return to, c.k.CheckTopic(c, auth.Write, to.Name)
+}
+
+// copyJob is a copy in progress.
+type copyJob struct {
+	c       *call
+	p       *records.Plan
+	to      *clusterinfo.Topic
+	in      view.CopyRange
+	send    func(view.CopyEvent) error
+	limiter *ratelimit.Limiter // records per second; nil if unlimited
+	batch   []*kgo.Record
+	written jsontype.Int64
+	count   int
+}
+
+// copyBatch is the number of records produced at a time.
+const copyBatch = 500
+
+func (j *copyJob) run(s *records.Scan) error {
+	client, err := records.NewProducerClient(j.c.k.ClientOptions, records.ProducerOptions{})
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	s.Report = func(p records.Progress) error {
+		return j.send(view.CopyEvent{Progress: &view.CopyProgress{Progress: p, Written: j.written}})
+	}
+	err = s.Run(j.c, func(r *kgo.Record) error {
+		if j.in.Limit > 0 && j.count == j.in.Limit {
+			return records.ErrStopScan
+		}
+		if r.Attrs.IsControl() {
+			return nil
+		}
+		j.count++
+		j.batch = append(j.batch, j.record(r))
+		if len(j.batch) < copyBatch && j.limiter == nil || len(j.batch) < 1 {
+			return nil
+		}
+		return j.flush(client, s)
+	})
+	// The records that were read before a failure are still copied, so that the offset in the error is where to continue.
+	return cmp.Or(j.flush(client, s), err, s.CheckFinished())
+}
+
+// explainStop adds the number of copied records to the error that ended a copy.
+func (j *copyJob) explainStop(err error) error {
+	f, ok := failure.Explain(err)
+	if !ok || j.written == 0 {
+		return err
+	}
+	stopped := *f
+	stopped.Message = fmt.Sprintf("The copy stopped after %s. %s", wording.Count(int(j.written), "record"), f.Message)
+	return &stopped
+}
+
+func (j *copyJob) record(r *kgo.Record) *kgo.Record {
+	n := &kgo.Record{Topic: j.to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: j.c.s.now()}
+	if j.in.KeepTimestamp {
+		n.Timestamp = r.Timestamp
+	}
+	var requested *int32
+	if j.in.KeepPartition {
+		requested = &r.Partition
+	}
+	n.Partition = j.c.k.Records.ChoosePartition(j.to, requested, r.Key)
+	if j.in.AddOriginHeads {
+		n.Headers = append(append([]kgo.RecordHeader{}, r.Headers...),
+			kgo.RecordHeader{Key: "brolga-origin-topic", Value: []byte(r.Topic)},
+			kgo.RecordHeader{Key: "brolga-origin-partition", Value: []byte(strconv.Itoa(int(r.Partition)))},
+			kgo.RecordHeader{Key: "brolga-origin-offset", Value: []byte(strconv.FormatInt(r.Offset, 10))})
+	}
+	return n
+}
+
+func (j *copyJob) flush(client *kgo.Client, s *records.Scan) error {
+	if len(j.batch) == 0 {
+		return nil
+	}
+	if err := client.ProduceSync(j.c, j.batch...).FirstErr(); err != nil {
+		j.batch = nil
+		return records.ExplainProduceError(err)
+	}
+	j.written += jsontype.Int64(len(j.batch))
+	var wait time.Duration
+	if j.limiter != nil {
+		wait = j.limiter.Take(len(j.batch))
+	}
+	j.batch = j.batch[:0]
+	if err := s.CheckBudget(); err != nil {
+		return err
+	}
+	return sched.Sleep(j.c, wait)
+}
+
+// estimateInRange returns the number of offsets left before the end time, assuming that timestamps are in order.
+func (c *call) estimateInRange(p *records.Plan, t *records.TimeRange) (n jsontype.Int64) {
+	for at, listed := range p.OffsetsForTime(c, t.Until) {
+		next, stop := p.Cursor.At[at.Partition], p.Cursor.Stop[at.Partition]
+		end := max(next, stop)
+		if listed.Err == nil && listed.Offset >= 0 {
+			end = min(end, listed.Offset)
+		}
+		n += jsontype.Int64(max(0, end-min(next, stop)))
+	}
+	return n
+}

@@ -1,0 +1,111 @@
+package console
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/client/records/deadletter"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+func (t *routeTable) deadLetters() {
+	t.tag = "dead letters"
+	const c = "/clusters/{cluster}/topics/{topic}"
+	t.get(c+"/dead-letters", "listDeadLetters", "List dead letters with their origin, error and redrive "+
+		"status.", withQuery((*call).listDeadLetters))
+	t.post(c+"/redrive", "redrive", "Redrive dead letters to their original topics. Streams progress events and a final result. Close "+
+		"the connection to cancel.",
+		ndjson[records.Redrive, view.RedriveEvent](true, (*call).redrive))
+}
+
+func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, error) {
+	p, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{
+		Position: records.PositionNewest, Search: q.Search, Cursor: q.Cursor, Deserializers: q.Deserializers,
+	})
+	if err != nil {
+		return view.DeadLetterPage{}, err
+	}
+	limit := q.Limit
+	if limit <= 0 || limit > pageSize {
+		limit = min(50, pageSize)
+	}
+	page := view.DeadLetterPage{Memory: records.RedriveGroup(p.Topic.Name)}
+	memory, err := p.LoadRedriveLog(c)
+	if err != nil {
+		f, _ := failure.Explain(err)
+		page.Problem = f.Message
+	}
+	for partition, b := range p.Bounds {
+		page.Total += jsontype.Int64(b.End - b.Start)
+		page.SentBack += jsontype.Int64(memory.Count(partition, b.Start))
+	}
+	s := p.Scan(records.ShortBudget)
+	err = s.Run(c, func(r *kgo.Record) error {
+		if len(page.Letters) == limit {
+			return records.ErrStopScan
+		}
+		page.Letters = append(page.Letters, deadLetter(r, p.Decoder, memory))
+		return c.memory.add(int64(min(records.RecordBytes(r), 20<<10))) // a dead letter can include a stack trace
+	})
+	if err != nil {
+		return view.DeadLetterPage{}, err
+	}
+	var cursors view.MessagePage
+	addCursors(&cursors, p, s)
+	page.Progress, page.Next, page.Previous = s.Progress, cursors.Next, cursors.Previous
+	return page, nil
+}
+
+func deadLetter(r *kgo.Record, d records.Decoder, memory *records.RedriveLog) view.DeadLetter {
+	v := view.DeadLetter{Partition: r.Partition, Offset: jsontype.Int64(r.Offset), Timestamp: jsontype.Int64(r.Timestamp.UnixMilli()),
+		Key: records.PayloadOf(d.Part(r, true), records.PreviewBytes), Value: records.PayloadOf(d.Part(r, false), records.PreviewBytes),
+		SentBack: memory.Has(r.Partition, r.Offset)}
+	if o := deadletter.Of(r.Headers); o != nil {
+		text := func(s string, most int) string { return strings.ToValidUTF8(wording.Clip(s, most), "\uFFFD") }
+		v.Origin = &view.Origin{By: view.OriginKind(o.By), Topic: text(o.Topic, 249), Partition: o.Partition,
+			Offset: jsontype.Int64(o.Offset), Reader: text(o.Reader, 249),
+			Error: text(o.Error, 500), Message: text(o.Message, 2000), Trace: text(o.Trace, 16<<10), Attempts: o.Attempts}
+	}
+	return v
+}
+
+// redrive produces dead letters back to their original topics.
+func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) error {
+	const maxRecords = 1000
+	if len(in.Records) > maxRecords {
+		return failure.Invalid("records", fmt.Sprintf("At most %d records can be selected.", maxRecords))
+	}
+	var distinct []records.RecordRef
+	for _, ref := range in.Records {
+		if !slices.Contains(distinct, ref) {
+			distinct = append(distinct, ref)
+		}
+	}
+	in.Records = distinct
+	p, err := c.k.Records.StrictPlan(c, c.pathValue("topic"), records.MessageQuery{
+		Position: records.PositionOldest, Search: in.Search, Isolation: records.ReadCommitted, Deserializers: in.Deserializers,
+	})
+	if err != nil {
+		return err
+	}
+	report := func(now records.RedriveProgress) error { return write(view.RedriveEvent{Progress: &now}) }
+	j := p.NewRedrive(c, records.RedriveOptions{Redrive: in, DryRun: c.DryRun, Budget: records.LongBudget, Progress: report})
+	if err := j.Run(); err != nil {
+		return err
+	}
+	end := j.Result()
+	end.Command = c.k.redriveCommand(p.Topic.Name, in)
+	if !c.DryRun && end.Sent > 0 {
+		c.LogChange(history.Event{Topic: p.Topic.Name, Sentence: end.Message})
+		c.k.Ends.PollNow()
+	}
+	return write(view.RedriveEvent{End: &end})
+}

@@ -1,0 +1,129 @@
+package console
+
+import (
+	"cmp"
+	"encoding/pem"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/model/config/kafkaui"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+func environmentClusters(environ []string) ([]ClusterOptions, error) {
+	a, err := parseArguments(nil, environ, os.Getenv)
+	return a.Clusters, err
+}
+
+// newKafkaUI starts a console whose fake cluster is configured with Kafka UI's variables.
+func newKafkaUI(t *testing.T, variables ...string) *testEnv {
+	t.Helper()
+	return newTestEnv(t, func(o *Options) {
+		servers := "KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=PLAINTEXT://" + o.Clusters[0].Bootstrap[0]
+		s, err := kafkaui.Load(append(variables, servers, "KAFKA_CLUSTERS_0_NAME=fake"))
+		o.Clusters, o.BasePath = nil, s.BasePath()
+		if err := cmp.Or(err, o.ApplyKafkaUI(s)); err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+func TestLoginFormOfKafkaUI(t *testing.T) {
+	t.Parallel()
+	w := newKafkaUI(t, "AUTH_TYPE=LOGIN_FORM", "SPRING_SECURITY_USER_PASSWORD=pw", "SERVER_SERVLET_CONTEXT_PATH=ui",
+		"KAFKA_CLUSTERS_0_PROPERTIES_CLIENT_DNS_LOOKUP=use_all_dns_ips")
+	if status, _ := w.send("GET", "topics", nil); status != http.StatusUnauthorized {
+		t.Errorf("without a login: %d", status)
+	}
+	w.extra.Set("Host", "ui.example.com")
+	for _, path := range []string{"/ui/actuator/health", "/actuator/health/liveness", "/ui/actuator/health/readiness"} {
+		if status, _, _ := w.raw("HEAD", path, ""); status != http.StatusOK {
+			t.Errorf("%s: %d", path, status)
+		}
+	}
+	w.extra.Del("Host")
+	w.login("user", "pw")
+	get[any](w, "GET", "topics", nil)
+	get[any](w, "GET", "connectors", nil)
+}
+
+func TestLoginsThatCannotBeApplied(t *testing.T) {
+	const sasl = " KAFKA_CLUSTERS_0_PROPERTIES_SECURITY_PROTOCOL=SASL_PLAINTEXT"
+	for variables, want := range map[string]string{
+		"AUTH_TYPE=LOGIN_FORM": "SPRING_SECURITY_USER_PASSWORD",
+		"AUTH_TYPE=LOGIN_FORM SPRING_SECURITY_USER_PASSWORD=pw" + sasl:                     "AUTH_TYPE",
+		"KAFKA_CONSOLE_USERS_FILE=/u" + sasl:                                               "KAFKA_CONSOLE_USERS_FILE",
+		"KAFKA_CONSOLE_READ_ONLY=maybe":                                                    "KAFKA_CONSOLE_READ_ONLY",
+		"KAFKA_CONSOLE_OIDC_REQUIRED=true":                                                 "KAFKA_CONSOLE_OIDC_",
+		"KAFKA_CONSOLE_OIDC_ISSUER_URL=https://localhost:1 KAFKA_CONSOLE_OIDC_CLIENT_ID=c": "KAFKA_CONSOLE_OIDC_ISSUER_URL",
+	} {
+		a, err := parseArguments(nil, strings.Fields(variables+" KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=localhost:1"), os.Getenv)
+		if err == nil {
+			a.Log, a.StateFile = slog.New(slog.DiscardHandler), ""
+			_, err = New(a.Options)
+		}
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v", variables, err)
+		}
+	}
+}
+
+func TestConsoleVariables(t *testing.T) {
+	a, err := parseArguments([]string{"-b", "k:1", "--users-file", "/flag"}, []string{
+		"KAFKA_CONSOLE_READ_ONLY=true", "KAFKA_CONSOLE_ALLOWED_HOSTS=a, b", "KAFKA_CONSOLE_USERS_FILE=/variable", "KAFKA_AUDIT_LOG_FILE=/audit",
+		"KAFKA_CONSOLE_OIDC_PARAMETERS=c=1,d=2", "KAFKA_CONSOLE_CONNECT_URLS=http://c:1", "KAFKA_CONSOLE_SCHEMA_REGISTRY_URL=http://r:1",
+	}, os.Getenv)
+	if err != nil {
+		t.Fatal(err)
+	}
+	k := a.Clusters[0]
+	got := fmt.Sprintln(a.ReadOnly, a.Hosts, a.UsersFile, a.auditFile, a.SSO.Parameters, len(k.Connect), k.Registry.URLs)
+	if got != "true [a b] /flag /audit [c=1 d=2] 1 [http://r:1]\n" {
+		t.Error(got)
+	}
+}
+
+func TestAddingClustersBesideReadOnlyOne(t *testing.T) {
+	t.Parallel()
+	for variables, want := range map[string]int{
+		"":                               http.StatusOK,
+		"KAFKA_CLUSTERS_0_READONLY=true": http.StatusForbidden,
+		"KAFKA_CLUSTERS_0_READONLY=true DYNAMIC_CONFIG_ENABLED=true": http.StatusOK,
+		"DYNAMIC_CONFIG_ENABLED=false":                               http.StatusForbidden,
+	} {
+		w := newKafkaUI(t, strings.Fields(variables)...)
+		if got, text := w.send("POST", "/api/v1/clusters", view.NewCluster{Name: "again", BootstrapServers: w.fake.ListenAddrs()}); got != want {
+			t.Errorf("%s: %d %s", variables, got, text)
+		}
+	}
+}
+
+func TestConnectUsesTheTrustStore(t *testing.T) {
+	t.Parallel()
+	connect := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{}`) }))
+	defer connect.Close()
+	file := filepath.Join(t.TempDir(), "ca.pem")
+	if err := os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: connect.Certificate().Raw}), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	const k = "KAFKA_CLUSTERS_0_"
+	for store, trusted := range map[string]bool{"SSL_": true, "PROPERTIES_SSL_": true, "SCHEMAREGISTRYSSL_": false} {
+		w := newKafkaUI(t, k+"KAFKACONNECT_0_ADDRESS="+connect.URL, k+store+"TRUSTSTORE_LOCATION="+file, k+store+"TRUSTSTORE_TYPE=PEM")
+		if _, err := w.s.clusters.find("fake").Connect[0].List(t.Context()); (err == nil) != trusted {
+			t.Errorf("%s: %v", store, err)
+		}
+	}
+}
+
+func TestJAASQuotes(t *testing.T) {
+	const p = "KAFKA_CLUSTERS_0_PROPERTIES_"
+	for _, user := range []string{`"a"`, `'a'`, `a`} {
+		newKafkaUI(t, p+"SECURITY_PROTOCOL=SASL_PLAINTEXT", p+"SASL_MECHANISM=PLAIN", p+"SASL_JAAS_CONFIG=m required username="+user+";")
+	}
+}

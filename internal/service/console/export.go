@@ -1,0 +1,183 @@
+package console
+
+import (
+	"cmp"
+	"encoding/csv"
+	"encoding/json"
+	"fmt"
+	"mime"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// exportMessages downloads all records that match a query, without truncating them.
+func (c *call) exportMessages(q view.ExportQuery) error {
+	p, err := c.k.Records.Plan(c, c.pathValue("topic"), q.MessageQuery)
+	if err != nil {
+		return err
+	}
+	p.Strict = true // once the headers are sent, the file cannot be marked as partial
+	p.Decoder.Schemas.Wait = schemas.ExportWait
+	name := p.Topic.Name
+	if len(p.Unavailable) > 0 {
+		name += "-partial"
+		c.w.Header().Set("Brolga-Warning", p.Unavailable.Summary().Warning)
+	}
+	extension, kind := ".ndjson", "application/x-ndjson; charset=utf-8"
+	if q.Format == "csv" {
+		extension, kind = ".csv", "text/csv; charset=utf-8"
+	}
+	c.w.Header().Set("Content-Type", kind)
+	c.w.Header().Set("Content-Disposition", attachment(name+extension))
+	out := &exporter{control: http.NewResponseController(c.w), w: c.w, table: csv.NewWriter(c.w), csv: q.Format == "csv"}
+	if out.csv {
+		_ = out.table.Write([]string{
+			"partition", "offset", "timestamp", "key", "value", "headers", "encoding", "keyDeserializer", "valueDeserializer",
+			"keyError", "valueError",
+		})
+	}
+	s := p.Scan(records.LongBudget)
+	s.KeepUndecodable = true
+	if s.Times != nil {
+		s.Times.Exhaustive = true // a file cannot name the offsets that were not read
+	}
+	err = s.Run(c, func(r *kgo.Record) error {
+		if q.Limit > 0 && out.written == q.Limit {
+			return records.ErrStopScan
+		}
+		decoded := records.RawRecord(r)
+		if !q.Raw {
+			decoded = p.Decoder.Decode(r)
+		} else if p.Filter != nil { // mark the records that are included only because they might match
+			seen := p.Decoder.Decode(r)
+			decoded.Key.Problem, decoded.Value.Problem = seen.Key.Problem, seen.Value.Problem
+		}
+		encoded := exportMemory(decoded)
+		if err := c.memory.add(encoded); err != nil {
+			return err
+		}
+		defer c.memory.release(encoded)
+		return out.write(decoded)
+	})
+	err = cmp.Or(err, s.CheckFinished())
+	if err == nil && s.Deleted.Count > 0 {
+		err = &failure.Error{Status: http.StatusConflict, Code: failure.CodeNotAvailable, Message: s.Progress.Warning}
+	}
+	_ = out.control.SetWriteDeadline(time.Now().Add(responseTimeout)) // if this fails, so does the write
+	if err != nil && out.written == 0 {
+		c.w.Header().Del("Content-Disposition")
+		return err
+	}
+	out.table.Flush()
+	if err != nil {
+		// An incomplete file must not look complete. Aborting before the final chunk makes the browser report a failed
+		// download.
+		c.s.log.Warn("Export aborted", "topic", p.Topic.Name, "err", err)
+		return ignoreDisconnect(out.control.SetWriteDeadline(time.Unix(1, 0)))
+	}
+	return nil
+}
+
+// exportMemory estimates the memory for writing a record. Escapes make the encoder's buffer grow repeatedly, which leaves several
+// copies of it. That surcharge is limited, so that it prevents concurrent exports of such a record but not a single one.
+func exportMemory(d records.DecodedRecord) int64 {
+	const bytesPerEscape, exclusive = 12, requestMemory * 3 / 4
+	var escapes int64
+	count := func(part schemas.Part) {
+		if !utf8.Valid(part.Text) {
+			return // it is written in base64
+		}
+		for _, b := range part.Text {
+			if b < ' ' {
+				escapes++
+			}
+		}
+	}
+	count(d.Key)
+	count(d.Value)
+	for _, header := range d.Headers {
+		count(header)
+	}
+	usual := escapedFactor * int64(d.Size()+16*len(d.Record.Headers))
+	return max(usual, min(usual+bytesPerEscape*escapes, exclusive))
+}
+
+// exporter writes records as NDJSON or CSV.
+type exporter struct {
+	control  *http.ResponseController
+	w        http.ResponseWriter
+	table    *csv.Writer
+	csv      bool
+	written  int
+	extended time.Time // when the write deadline was last set
+	line     records.ExportedRecord
+}
+
+func (e *exporter) write(d records.DecodedRecord) error {
+	r := d.Record
+	// A slow store or a quota can make the wait for a record longer than the timeout for writing it.
+	if time.Since(e.extended) > time.Second {
+		e.extended = time.Now()
+		if err := e.control.SetWriteDeadline(time.Now().Add(responseTimeout)); err != nil {
+			return err
+		}
+	}
+	e.written++
+	e.line = records.NewExportedRecord(d)
+	if !e.csv {
+		out := json.NewEncoder(e.w) // encode would make a second copy of a large record
+		out.SetEscapeHTML(false)
+		return out.Encode(&e.line)
+	}
+	headers := ""
+	if len(r.Headers) > 0 {
+		b, err := encode(e.line.Headers)
+		if err != nil {
+			return err
+		}
+		headers = string(b)
+	}
+	return e.table.Write([]string{strconv.Itoa(int(r.Partition)), strconv.FormatInt(r.Offset, 10),
+		r.Timestamp.UTC().Format("2006-01-02T15:04:05.000Z"), cell(e.line.Key), cell(e.line.Value), safeCell(headers), string(e.line.Encoding),
+		e.line.KeyDeserializer, e.line.ValueDeserializer, safeCell(e.line.KeyError), safeCell(e.line.ValueError)})
+}
+
+func cell(s *string) string {
+	if s == nil {
+		return ""
+	}
+	return safeCell(*s)
+}
+
+// safeCell prefixes an apostrophe to a CSV cell that a spreadsheet would otherwise evaluate as a formula.
+func safeCell(s string) string {
+	if s != "" && strings.ContainsRune("=+-@\t\r", rune(s[0])) {
+		return "'" + s
+	}
+	return s
+}
+
+// text formats a value for a CSV cell.
+func text(v any) string { return fmt.Sprint(v) }
+
+// attachment returns a Content-Disposition value that makes a browser save the response as a file.
+func attachment(name string) string {
+	clean := strings.Map(func(r rune) rune {
+		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._-", r) {
+			return r
+		}
+		return '_'
+	}, wording.Clip(name, 200))
+	return mime.FormatMediaType("attachment", map[string]string{"filename": clean})
+}

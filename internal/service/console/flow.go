@@ -1,0 +1,204 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+func (t *routeTable) dataFlow() {
+	t.tag = "topics"
+	t.get("/clusters/{cluster}/data-flow", "getDataFlow", "List the clients that write and read each topic, with their rates and lag.",
+		withQuery((*call).dataFlow))
+}
+
+// dataFlow first asks the brokers which topics are in use, and then for the clients of one page of topics.
+func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
+	search := adminapi.FlowSearch{Search: strings.ToLower(strings.TrimSpace(q.Search))}
+	if len(search.Search) > adminapi.MaxFlowSearchBytes {
+		return v, failure.Invalid("q", "The search text is too long.")
+	}
+	k := c.k
+	m, err := k.Metadata(c)
+	if err != nil {
+		return v, err
+	}
+	groups, ends, err := c.LatestGroups()
+	if err != nil || groups.Incomplete {
+		v.Warnings = append(v.Warnings, "Some groups may be missing, because their coordinator did not respond.")
+	}
+	survey := &flowSurvey{k: k, brokers: m.Brokers, errs: make([]error, len(m.Brokers))}
+	b := flowBuilder{groups: groups, ends: ends, readers: readersByTopic(groups, ends), search: search.Search, finding: k.GroupFinding}
+	fresh := k.Freshness()
+	b.markStale = func(s *sampler.Group, row *manage.GroupRow) { markGroupRow(fresh, s, row) }
+	var rows []manage.TopicRow
+	if q.Topic == "" {
+		topics, _ := matchingTopics(m, view.TopicQuery{Internal: q.Internal})
+		used := askBrokers[adminapi.FlowTopics](c, survey, adminapi.FlowTopicsOperation, search)
+		if b.search != "" && slices.ContainsFunc(used, func(r *adminapi.FlowTopics) bool { return r.Overflow }) {
+			v.Warnings = append(v.Warnings, "The search may miss clients, because there are more than the brokers can track.")
+		}
+		rows = b.selectTopics(k.describeTopics(topics), used, q)
+	} else if t := m.Topics[q.Topic]; t != nil {
+		rows = k.describeTopics([]*clusterinfo.Topic{t})
+	}
+	const defaultLimit = 20
+	v.Matched = len(rows)
+	if q.Graph {
+		rows, _ = firstOf(rows, maxGraphTopics)
+	} else {
+		rows = pageOf(rows, q.Offset, min(cmp.Or(max(q.Limit, 0), defaultLimit), adminapi.MaxFlowTopics))
+	}
+	unattributed, err := c.addFlows(&v, &b, survey, rows)
+	if err != nil {
+		return view.DataFlow{}, err
+	}
+	if unattributed {
+		v.Warnings = append(v.Warnings, "Some of your clients may be missing, because there are more clients than the brokers can track.")
+	}
+	if q.Graph {
+		apps := applicationsOf(groups)
+		for i, t := range v.Topics {
+			v.Links = append(v.Links, apps.links(&t)...)
+			v.Topics[i] = view.TopicFlow{Topic: t.Topic, Written: t.Written, OmittedGroups: t.OmittedGroups}
+		}
+		if slices.ContainsFunc(v.Links, writtenByBrokers) {
+			v.Links = apps.attributeDeadLetters(v.Links, c.deadLetterSources(groups))
+		}
+	}
+	v.Unsupported = !slices.Contains(survey.errs, nil) && slices.ContainsFunc(survey.errs, adminapi.IsUnsupported)
+	if !v.Unsupported {
+		v.Warnings = append(survey.warnings(), v.Warnings...)
+	}
+	return v, nil
+}
+
+// deadLetterSources returns the share groups by their dead-letter topics, or nil unless the topics of all of them are known.
+func (c *call) deadLetterSources(groups *sampler.Groups) map[string][]string {
+	if groups == nil {
+		return nil
+	}
+	names := slices.DeleteFunc(slices.Clone(groups.Names), func(name string) bool { return groups.Groups[name].Kind != sampler.KindShare })
+	const maxGroups = 1000
+	if len(names) > maxGroups {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(c, time.Second)
+	defer cancel()
+	configs, err := c.k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeGroupConfig, names, []string{resources.DeadLetterTopicKey})
+	if err != nil || len(configs) < len(names) {
+		return nil
+	}
+	sources := map[string][]string{}
+	for _, name := range names {
+		if all := configs[name]; len(all) == 1 && all[0].Value != nil {
+			topic := *all[0].Value
+			sources[topic] = append(sources[topic], name)
+		}
+	}
+	return sources
+}
+
+// addFlows asks the brokers for the clients of the topics, in batches. It reports whether some traffic has no known user.
+func (c *call) addFlows(v *view.DataFlow, b *flowBuilder, survey *flowSurvey, rows []manage.TopicRow) (unattributed bool, err error) {
+	for batch := range slices.Chunk(rows, adminapi.MaxFlowTopics) {
+		query := adminapi.FlowQuery{FlowSearch: adminapi.FlowSearch{Search: b.search}}
+		for _, row := range batch {
+			query.Topics = append(query.Topics, row.Name)
+		}
+		b.reports = askBrokers[adminapi.Flows](c, survey, adminapi.FlowClientsOperation, query)
+		b.complete = len(b.reports) == len(survey.brokers)
+		if b.complete {
+			c.k.addPolicies(c, batch)
+		}
+		for _, row := range batch {
+			t := b.topic(row, adminapi.MaxFlows/len(batch))
+			if err := c.memory.add(flowBytes(&t)); err != nil {
+				return false, err
+			}
+			v.Topics = append(v.Topics, t)
+		}
+		for _, r := range b.reports {
+			v.Restricted = v.Restricted || r.Restricted
+			unattributed = unattributed || r.Unattributed
+		}
+	}
+	return unattributed, nil
+}
+
+// flowBytes estimates the memory that the response for a topic needs.
+func flowBytes(t *view.TopicFlow) int64 {
+	const rowBytes = 1 << 10
+	n := rowBytes * (len(t.Producers) + len(t.Consumers))
+	for _, g := range t.Groups {
+		n += len(g.Name) + rowBytes*(1+len(g.Clients))
+	}
+	return int64(n)
+}
+
+// flowSurvey remembers which brokers have failed, so that a request waits for each at most once.
+type flowSurvey struct {
+	k       *cluster
+	brokers []clusterinfo.Broker
+	errs    []error
+}
+
+// askBrokers runs an operation on the brokers that have not failed yet, and returns the successful results.
+func askBrokers[T any](ctx context.Context, s *flowSurvey, operation string, arguments any) []*T {
+	const timeout = 2 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	results := make([]*T, len(s.brokers))
+	var calls sync.WaitGroup
+	for i, b := range s.brokers {
+		if !b.Online {
+			s.errs[i] = wire.BrokerNotAvailable
+		}
+		if s.errs[i] == nil {
+			calls.Go(func() {
+				results[i], s.errs[i] = sampler.CallBroker[T](ctx, s.k.Cluster.Cluster, b, operation, arguments)
+			})
+		}
+	}
+	calls.Wait()
+	return slices.DeleteFunc(results, func(r *T) bool { return r == nil })
+}
+
+func (s *flowSurvey) warnings() []string {
+	ids := map[string][]string{}
+	for i, err := range s.errs {
+		reason := "no response"
+		if adminapi.IsUnsupported(err) {
+			reason = "earlier release"
+		}
+		if err != nil {
+			ids[reason] = append(ids[reason], text(s.brokers[i].ID))
+		}
+	}
+	var all []string
+	for _, reason := range slices.Sorted(maps.Keys(ids)) {
+		noun := "broker"
+		if len(ids[reason]) > 1 {
+			noun = "brokers"
+		}
+		all = append(all, fmt.Sprintf("The clients of %s %s are missing (%s), so rates may be too low.",
+			noun, strings.Join(ids[reason], ", "), reason))
+	}
+	return all
+}

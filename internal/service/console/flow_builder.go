@@ -1,0 +1,296 @@
+package console
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// flowBuilder joins the brokers' reports with the groups.
+type flowBuilder struct {
+	groups    *sampler.Groups // may be nil
+	finding   func(s *sampler.Group, topic string) string
+	ends      *sampler.Ends
+	readers   map[string]*manage.TopicReaders
+	markStale func(*sampler.Group, *manage.GroupRow)
+	search    string // in lower case
+	reports   []*adminapi.Flows
+	complete  bool // every broker has reported
+}
+
+func (b *flowBuilder) matches(texts ...string) bool {
+	return slices.ContainsFunc(texts, func(s string) bool { return strings.Contains(strings.ToLower(s), b.search) })
+}
+
+func (b *flowBuilder) groupMatches(name string) bool {
+	return b.matches(name) || slices.ContainsFunc(b.groups.Groups[name].Members, func(m sampler.Member) bool {
+		return b.matches(m.ClientID, memberHost(m))
+	})
+}
+
+func (b *flowBuilder) groupNames(topic string) []string {
+	if r := b.readers[topic]; r != nil {
+		return r.Names
+	}
+	return nil
+}
+
+// selectTopics filters and orders rows that are sorted by name.
+func (b *flowBuilder) selectTopics(rows []manage.TopicRow, reports []*adminapi.FlowTopics, q view.DataFlowQuery) []manage.TopicRow {
+	traffic := map[string]int64{} // positive if the topic has a matching client
+	for _, r := range reports {
+		for topic, n := range r.Bytes {
+			traffic[topic] = max(traffic[topic], 1) + n
+		}
+	}
+	rows = slices.DeleteFunc(rows, func(t manage.TopicRow) bool {
+		return traffic[t.Name] == 0 && !b.matches(t.Name) && !slices.ContainsFunc(b.groupNames(t.Name), b.groupMatches)
+	})
+	activity := func(t manage.TopicRow) int {
+		return slices.Index([]bool{t.In > 0 || traffic[t.Name] > 1, traffic[t.Name] > 0, t.Groups > 0, true}, true)
+	}
+	if q.Graph {
+		rows = slices.DeleteFunc(rows, func(t manage.TopicRow) bool { return t.In <= 0 && traffic[t.Name] == 0 && t.Groups == 0 })
+	}
+	slices.SortStableFunc(rows, func(x, y manage.TopicRow) int {
+		switch q.Sort {
+		case "traffic":
+			return cmp.Or(cmp.Compare(y.In, x.In), cmp.Compare(traffic[y.Name], traffic[x.Name]))
+		case "lag":
+			return cmp.Compare(y.Lag, x.Lag)
+		}
+		return cmp.Compare(activity(x), activity(y))
+	})
+	return rows
+}
+
+// flowPart is what one broker has counted for a client.
+type flowPart struct {
+	adminapi.Flow
+	windowMs int64
+	report   int // index in flowBuilder.reports
+}
+
+// flowRate adds up rates. All parts use the age of the oldest, because a client that has just moved to another broker would
+// otherwise count in full on both.
+func flowRate(parts []flowPart) *view.FlowRate {
+	const minAgeMs = 3000 // keeps the first request from looking like a high rate
+	ageMs := int64(minAgeMs)
+	for _, p := range parts {
+		ageMs = max(ageMs, p.AgeMs)
+	}
+	var rate view.FlowRate
+	for _, p := range parts {
+		seconds := float64(min(ageMs, max(p.windowMs, minAgeMs))) / 1000
+		rate.Records += float64(p.Records) / seconds
+		rate.Bytes += float64(p.Bytes) / seconds
+	}
+	return &rate
+}
+
+// client adds up the parts of one client. all holds the parts of every client of the topic.
+func (b *flowBuilder) client(parts []flowPart, all map[adminapi.FlowClient][]flowPart) view.FlowClient {
+	first := parts[0]
+	v := view.FlowClient{
+		ClientID: first.ClientID, Principal: first.Principal, Host: first.Host, Combined: first.Combined,
+		Library: strings.TrimSpace(first.SoftwareName + " " + first.SoftwareVersion), Rate: flowRate(parts),
+		IdleMs:  jsontype.Millis(first.IdleMs),
+		Console: first.API == adminapi.FlowFetch && first.ClientID == adminapi.ConsoleClientID,
+	}
+	v.Partial = !b.complete || first.Combined == "" && mayHaveOverflowed(parts, all)
+	lag, known := int64(0), !v.Partial
+	for _, p := range parts {
+		v.IdleMs = min(v.IdleMs, jsontype.Millis(p.IdleMs))
+		lag, known = lag+p.Lag, known && p.Lag >= 0
+		v.LagPartitions += p.LagPartitions
+	}
+	if known && v.LagPartitions > 0 {
+		v.Lag = new(jsontype.Int64(lag))
+	}
+	return v
+}
+
+// outpaces reports whether a consumer has been fetching far more than the topic receives. The minimum age excuses a short read
+// of old records.
+func outpaces(parts []flowPart, writtenPerSecond float64) bool {
+	const factor, minRecordsPerSecond, minAgeMs = 5, 10, 30_000
+	established := slices.ContainsFunc(parts, func(p flowPart) bool { return p.AgeMs >= minAgeMs })
+	return established && flowRate(parts).Records > max(factor*writtenPerSecond, minRecordsPerSecond)
+}
+
+// mayHaveOverflowed reports whether a broker that does not list a client has a sum that could include it.
+func mayHaveOverflowed(parts []flowPart, all map[adminapi.FlowClient][]flowPart) bool {
+	sums := func(principal, host string) []flowPart {
+		return all[adminapi.FlowClient{API: parts[0].API, Principal: principal, Host: host, Combined: adminapi.FlowOverflow}]
+	}
+	for _, sum := range slices.Concat(sums("", ""), sums(parts[0].Principal, ""), sums(parts[0].Principal, parts[0].Host)) {
+		if !slices.ContainsFunc(parts, func(p flowPart) bool { return p.report == sum.report }) {
+			return true
+		}
+	}
+	return false
+}
+
+// memberHost converts a member's host from Java's format, such as /0:0:0:0:0:0:0:1, to that of a flow.
+func memberHost(m sampler.Member) string {
+	host := strings.TrimPrefix(m.Host, "/")
+	if ip, err := netip.ParseAddr(host); err == nil {
+		return ip.Unmap().String()
+	}
+	return host
+}
+
+// memberKey is all that connects a fetch to a group, because Fetch requests do not name one.
+type memberKey struct{ api, clientID, host string }
+
+// topic describes a topic with at most about limit groups, and as many of their clients.
+func (b *flowBuilder) topic(row manage.TopicRow, limit int) view.TopicFlow {
+	v := view.TopicFlow{Topic: row}
+	byClient := map[adminapi.FlowClient][]flowPart{}
+	var written []flowPart
+	for i, r := range b.reports {
+		for _, f := range r.Topics[row.Name] {
+			part := flowPart{f, r.WindowMs, i}
+			byClient[f.FlowClient] = append(byClient[f.FlowClient], part)
+			if f.API == adminapi.FlowProduce {
+				written = append(written, part)
+			}
+		}
+	}
+	if b.complete {
+		v.Written = flowRate(written)
+	}
+	consumers := map[memberKey][]view.FlowClient{}
+	for c, parts := range byClient {
+		client := b.client(parts, byClient)
+		switch key := (memberKey{c.API, c.ClientID, c.Host}); {
+		case c.API == adminapi.FlowProduce:
+			v.Producers = append(v.Producers, client)
+		case c.Combined != "":
+			v.Consumers = append(v.Consumers, client)
+		default:
+			client.Rereading = b.complete && outpaces(parts, max(row.In, v.Written.Records))
+			consumers[key] = append(consumers[key], client)
+		}
+	}
+	claims := b.addGroups(&v, consumers, limit)
+	for key, clients := range consumers {
+		if claims[key] == 0 {
+			v.Consumers = append(v.Consumers, clients...)
+		}
+	}
+	b.sortClients(v.Producers)
+	b.sortClients(v.Consumers)
+	return v
+}
+
+// addGroups lists the groups of a topic, and returns the number of groups that have a member with each key.
+func (b *flowBuilder) addGroups(v *view.TopicFlow, consumers map[memberKey][]view.FlowClient, limit int) map[memberKey]int {
+	claims, members, matching := map[memberKey]int{}, map[string]map[memberKey]int{}, map[string]bool{}
+	hosts := map[string][]string{}
+	for key := range consumers {
+		hosts[key.clientID] = append(hosts[key.clientID], key.host)
+	}
+	for _, name := range b.groupNames(v.Topic.Name) {
+		s := b.groups.Groups[name]
+		v.Groups = append(v.Groups, b.group(s, v.Topic.Name))
+		members[name], matching[name] = topicMembers(s, v.Topic.Name, hosts), b.groupMatches(name)
+		for key := range members[name] {
+			claims[key]++
+		}
+	}
+	slices.SortStableFunc(v.Groups, func(x, y view.FlowGroup) int {
+		return cmp.Or(trueFirst(matching[x.Name], matching[y.Name]), trueFirst(len(members[x.Name]) > 0, len(members[y.Name]) > 0))
+	})
+	v.Groups, v.OmittedGroups = firstOf(v.Groups, limit)
+	for i := range v.Groups {
+		g := &v.Groups[i]
+		for key, n := range members[g.Name] {
+			if len(consumers[key]) == 0 {
+				g.Clients = append(g.Clients, view.FlowClient{ClientID: key.clientID, Host: key.host, Members: n})
+			}
+			for _, c := range consumers[key] {
+				c.Members, c.Shared, c.Lag = n, claims[key] > 1 || len(consumers[key]) > 1, nil
+				// A group that is catching up commits what it fetches.
+				c.Rereading = c.Rereading && !c.Shared && g.Committed >= 0 && g.Committed < c.Rate.Records/2
+				g.Clients = append(g.Clients, c)
+			}
+		}
+		b.sortClients(g.Clients)
+		g.Clients, g.OmittedClients = firstOf(g.Clients, limit/len(v.Groups))
+	}
+	return claims
+}
+
+func (b *flowBuilder) group(s *sampler.Group, topic string) view.FlowGroup {
+	row := manage.GroupRow{Lag: jsontype.Int64(s.Lag(b.ends, topic)), Trend: s.Trend(topic)}
+	b.markStale(s, &row)
+	g := view.FlowGroup{Name: s.Name, Type: s.Kind, State: s.State, Lag: row.Lag, StaleSince: row.StaleSince,
+		Trend: row.Trend, Finding: b.finding(s, topic)}
+	for p, commit := range s.Commits {
+		if p.Topic == topic {
+			g.Committed += commit.Out
+		}
+	}
+	if g.StaleSince != nil {
+		g.Committed = -1
+	}
+	return g
+}
+
+// topicMembers counts the members of a group that may be reading a topic. hosts lists where each client ID fetches from.
+func topicMembers(s *sampler.Group, topic string, hosts map[string][]string) map[memberKey]int {
+	api, members := adminapi.FlowFetch, map[memberKey]int{}
+	if s.Kind == sampler.KindShare {
+		api = adminapi.FlowShareFetch
+	}
+	for _, m := range s.Members {
+		assigned := slices.ContainsFunc(m.Assigned, func(p clusterinfo.TopicPartition) bool { return p.Topic == topic })
+		rebalancing := s.State != "Stable" && len(m.Assigned)+len(m.Subscribed) == 0 // a classic group describes neither until it is stable
+		if assigned || rebalancing || slices.Contains(m.Subscribed, topic) {
+			key := memberKey{api, adminapi.ClipFlowText(m.ClientID), memberHost(m)}
+			if seen := hosts[key.clientID]; m.Instance != "" && len(seen) == 1 {
+				key.host = seen[0] // a static member that has restarted elsewhere is described with its first host
+			}
+			members[key]++
+		}
+	}
+	return members
+}
+
+// sortClients puts search results, sums and active clients first. It ignores the rates, so that rows do not jump around.
+func (b *flowBuilder) sortClients(all []view.FlowClient) {
+	matches := func(c view.FlowClient) bool {
+		return b.search != "" && b.matches(c.ClientID, c.Principal, c.Host, c.Library)
+	}
+	active := func(c view.FlowClient) bool { return c.Rate != nil && c.Rate.Bytes > 0 }
+	slices.SortFunc(all, func(x, y view.FlowClient) int {
+		return cmp.Or(trueFirst(matches(x), matches(y)), trueFirst(!x.Console, !y.Console), cmp.Compare(y.Combined, x.Combined),
+			trueFirst(active(x), active(y)), cmp.Compare(x.ClientID, y.ClientID), cmp.Compare(x.Host, y.Host),
+			cmp.Compare(x.Principal, y.Principal), cmp.Compare(x.Library, y.Library))
+	})
+}
+
+func trueFirst(x, y bool) int {
+	switch {
+	case x == y:
+		return 0
+	case x:
+		return -1
+	}
+	return 1
+}
+
+// firstOf returns at most limit items, and the number of the others.
+func firstOf[T any](all []T, limit int) (first []T, omitted int) {
+	n := min(len(all), limit)
+	return all[:n], len(all) - n
+}

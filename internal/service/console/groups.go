@@ -1,0 +1,206 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+func (c *call) listGroups(q view.GroupQuery) (view.GroupPage, error) {
+	k := c.k
+	g, e, err := c.LatestGroups()
+	if err != nil {
+		return view.GroupPage{}, err
+	}
+	rows, states := k.groupRows(g, e, q)
+	if q.Sort == "timeBehind" {
+		c.addTimesBehind(k, g, rows)
+	}
+	sortGroups(rows, q.Sort, q.Desc)
+	page := view.GroupPage{Total: len(g.Names), Matched: len(rows), States: states, AsOf: jsontype.Millis(g.At.UnixMilli())}
+	page.Groups = pageOf(rows, q.Offset, q.Limit)
+	shown := c.refreshRows(k, g, e, page.Groups)
+	if q.Sort != "timeBehind" {
+		c.addTimesBehind(k, shown, page.Groups)
+	}
+	c.addSparklines(k, page.Groups)
+	return page, nil
+}
+
+// refreshRows brings the rows of one page up to date, and returns their groups.
+func (c *call) refreshRows(k *cluster, g *sampler.Groups, e *sampler.Ends, rows []manage.GroupRow) *sampler.Groups {
+	var names []string
+	for _, row := range rows {
+		names = append(names, row.Name)
+	}
+	shown, fresh := k.CurrentGroups(c, g, names...), k.Freshness()
+	for i, name := range names {
+		if s := shown.Get(name); s != g.Get(name) {
+			rows[i] = k.GroupRow(s, e)
+			markGroupRow(fresh, s, &rows[i])
+		}
+	}
+	return shown
+}
+
+// topicGroups returns the groups that use a topic, with their lag in it.
+func (c *call) topicGroups(q view.GroupQuery) (view.GroupPage, error) {
+	k, _, t, err := c.findTopic()
+	if err != nil {
+		return view.GroupPage{}, err
+	}
+	g, e, err := c.LatestGroups()
+	if err != nil {
+		return view.GroupPage{}, err
+	}
+	q.Topic = t.Name
+	rows, states := k.groupRows(g, e, q)
+	first := rows[:min(len(rows), pageSize)]
+	shown := c.refreshRows(k, g, e, first)
+	for i, row := range rows {
+		if row.Lag >= 0 {
+			rows[i].Lag = jsontype.Int64(cmp.Or(shown.Get(row.Name), g.Get(row.Name)).Lag(e, t.Name))
+		}
+	}
+	c.addTimesBehind(k, shown, first)
+	sortGroups(rows, q.Sort, q.Desc)
+	return view.GroupPage{Total: len(rows), Matched: len(rows), States: states, AsOf: jsontype.Millis(g.At.UnixMilli()),
+		Groups: pageOf(rows, q.Offset, q.Limit)}, nil
+}
+
+// groupRows returns the groups that match, sorted by name, and the states of all groups.
+func (k *cluster) groupRows(g *sampler.Groups, e *sampler.Ends, q view.GroupQuery) (rows []manage.GroupRow, states []string) {
+	words, fresh := strings.Fields(strings.ToLower(q.Search)), k.Freshness()
+	for _, name := range g.Names {
+		s := g.Groups[name]
+		if s.State != "" && !slices.Contains(states, s.State) {
+			states = append(states, s.State)
+		}
+		topics := s.Topics()
+		if !containsAll(name, words) || q.State != "" && !strings.EqualFold(q.State, s.State) ||
+			q.Type != "" && q.Type != s.Kind || q.Topic != "" && !slices.Contains(topics, q.Topic) {
+			continue
+		}
+		row := k.GroupRow(s, e)
+		row.Topics = len(topics)
+		markGroupRow(fresh, s, &row)
+		rows = append(rows, row)
+	}
+	slices.Sort(states)
+	return rows, states
+}
+
+func sortGroups(rows []manage.GroupRow, by view.GroupSort, desc bool) {
+	millis := func(ms *jsontype.Millis) jsontype.Millis { return *cmp.Or(ms, new(jsontype.Millis(-1))) }
+	column := func(a, b manage.GroupRow) int {
+		switch by {
+		case "state":
+			return cmp.Compare(a.State, b.State)
+		case "type":
+			return cmp.Compare(cmp.Or(a.Type, a.Protocol), cmp.Or(b.Type, b.Protocol))
+		case "wait":
+			return cmp.Compare(millis(a.Wait), millis(b.Wait))
+		case "members":
+			return cmp.Compare(a.Members, b.Members)
+		case "topics":
+			return cmp.Compare(a.Topics, b.Topics)
+		case "lag":
+			return cmp.Compare(a.Lag, b.Lag)
+		case "timeBehind":
+			return cmp.Compare(millis(a.TimeBehind), millis(b.TimeBehind))
+		}
+		return cmp.Compare(a.Name, b.Name)
+	}
+	slices.SortStableFunc(rows, func(a, b manage.GroupRow) int {
+		if desc {
+			return column(b, a)
+		}
+		return column(a, b)
+	})
+}
+
+// maxTimedGroups is the maximum number of listed groups for which the time lag is computed. Each one requires fetching
+// a record.
+const maxTimedGroups = 100
+
+// addTimesBehind sets the time lag of each row: the age of the next record in the partition with the largest lag.
+func (c *call) addTimesBehind(k *cluster, g *sampler.Groups, rows []manage.GroupRow) {
+	var behind []string
+	for _, r := range rows {
+		if r.Lag > 0 && r.StaleSince == nil && len(behind) < maxTimedGroups {
+			behind = append(behind, r.Name)
+		}
+	}
+	ages := c.timesBehind(k, g, behind)
+	for i, r := range rows {
+		if age, ok := ages[r.Name]; ok {
+			rows[i].TimeBehind = &age
+		} else if r.Lag == 0 && r.StaleSince == nil {
+			zero := jsontype.Millis(0)
+			rows[i].TimeBehind = &zero
+		}
+	}
+}
+
+// timesBehind returns the age of the next record that each group will read, in the partition
+// with the largest lag.
+func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[string]jsontype.Millis {
+	e := k.Ends.Newest.Load()
+	worst := map[string]clusterinfo.TopicPartition{}
+	for _, name := range names {
+		s := g.Groups[name]
+		most := int64(0)
+		for p, commit := range s.Commits {
+			if l, ok := commit.Lag(e.Get(p.Topic, p.Partition)); ok && l > most {
+				most = l
+				worst[name] = p
+			}
+		}
+	}
+	ctx, cancel := context.WithTimeout(c, time.Second)
+	defer cancel()
+	times := map[string]jsontype.Millis{}
+	for len(worst) > 0 { // a round reads one offset per partition, but groups can be at different ones
+		want := map[clusterinfo.TopicPartition]int64{}
+		for name, p := range worst {
+			want[p] = g.Groups[name].Commits[p].Offset
+		}
+		ages := k.RecordAges(ctx, want)
+		for name, p := range worst {
+			if want[p] != g.Groups[name].Commits[p].Offset {
+				continue
+			}
+			delete(worst, name)
+			if age, ok := ages[p]; ok {
+				times[name] = age
+			}
+		}
+	}
+	return times
+}
+
+func (c *call) exportGroups(q view.GroupQuery) error {
+	g, e, err := c.LatestGroups()
+	if err != nil {
+		return err
+	}
+	rows, _ := c.k.groupRows(g, e, q)
+	sortGroups(rows, q.Sort, q.Desc)
+	w := c.newCSV("groups")
+	_ = w.Write([]string{"group", "type", "state", "protocol", "coordinator", "members", "topics", "lag"})
+	for _, r := range rows {
+		_ = w.Write([]string{
+			safeCell(r.Name), r.Type, r.State, safeCell(r.Protocol), text(r.Coordinator), text(r.Members), text(r.Topics), text(r.Lag),
+		})
+	}
+	w.Flush()
+	return ignoreDisconnect(w.Error())
+}

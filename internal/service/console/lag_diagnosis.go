@@ -1,0 +1,163 @@
+package console
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/health"
+)
+
+// explainLag lists the reasons for a group's lag, the most likely one first. blocked are the transactions
+// that block the group. Only conditions that the health model reports are warnings, because a healthy
+// consumer has some lag between commits.
+func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.BlockedGroup, v *manage.Group) []manage.Finding {
+	all := lagReasons(k, s, e, blocked, v)
+	topics := slices.DeleteFunc(s.Topics(), func(topic string) bool { return v.Lag > 0 && s.Lag(e, topic) <= 0 })
+	for i := range all {
+		line := k.BrolgaCommand("group", "describe").On(s.Name)
+		if all[i].Code == "open_transaction" {
+			line = k.ToolCommand("kafka-transactions", "list")
+		}
+		all[i].Command = line.String()
+		addAffected(&all[i], "topic", topics)
+	}
+	report := s.Progress.Report
+	var own manage.Finding
+	if f := report.Finding(); f != nil {
+		own = k.finding(*f, []string{k.UserBootstrap()})
+		own.Group = "" // this is its page
+		own.Affects = slices.DeleteFunc(own.Affects, func(a manage.Affected) bool { return a.Kind != "topic" })
+	} else if len(report.Waits) > 0 && v.StaleSince == nil && len(blocked) == 0 {
+		own = manage.Finding{Status: history.LevelInfo, Code: "uncommitted", Sentence: report.Explain(),
+			Command: k.BrolgaCommand("group", "describe").On(s.Name).String(),
+			Waiting: waitingViews([]health.GroupWait{{Wait: report.Waits[0], Group: s.Name, Type: s.Kind}})}
+		addAffected(&own, "topic", topics)
+	} else {
+		return all
+	}
+	all = slices.DeleteFunc(all, func(f manage.Finding) bool {
+		return f.Code == "behind" || f.Code == "caught_up" || f.Code == "no_members" && own.Status == history.LevelWarning
+	})
+	return slices.Insert(all, 0, own)
+}
+
+func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.BlockedGroup, v *manage.Group) []manage.Finding {
+	all := blockedFindings(blocked)
+	add := func(level history.Level, code, fix, sentence string, args ...any) {
+		all = append(all, manage.Finding{Status: level, Code: code, Group: s.Name, Fix: fix, Sentence: fmt.Sprintf(sentence, args...)})
+	}
+	if s.Dropping("") {
+		add(history.LevelWarning, string(health.QueueRecordsDropped), "See the overview for the cause.", "The group recently dropped records.")
+	}
+	if offline := offlinePartitions(k, s); len(offline) > 0 {
+		add(history.LevelBad, "no_leader", "Start the brokers that host their replicas.", "The group reads %s, including %s-%d.",
+			wording.Count(len(offline), "offline partition"), offline[0].Topic, offline[0].Partition)
+	}
+	if v.StaleSince != nil {
+		add(history.LevelUnknown, string(health.StatusUnknown), "See the overview for the cause.",
+			"The current lag is unknown, because the group's coordinator or a partition leader is not responding.")
+		return all
+	}
+	if s.State == "NotReady" {
+		return append(all, notReadyFinding(s, k.Meta.Newest.Load()))
+	}
+	switch {
+	case len(all) > 0 && v.Lag <= 0:
+		return all
+	case v.Lag < 0:
+		add(history.LevelInfo, "no_offsets", "", "The group has no committed offsets: it has not committed yet, or it stores them externally.")
+		return all
+	case v.Lag == 0:
+		add(history.LevelGood, "caught_up", "", "The group is caught up.")
+		return all
+	}
+	assigned, idle := 0, 0
+	for _, m := range s.Members {
+		assigned += len(m.Assigned)
+		if len(m.Assigned) == 0 {
+			idle++
+		}
+	}
+	switch {
+	case len(s.Members) == 0 && s.Kind == sampler.KindStreams:
+		add(history.LevelInfo, "no_members", "Start an instance with this application.id.", "The group has no active members.")
+	case len(s.Members) == 0:
+		add(history.LevelInfo, "no_members", "Start a consumer with this group.id.", "The group has no active members.")
+	case strings.Contains(s.State, "Rebalance") || s.State == "Assigning" || s.State == "Reconciling":
+		idle = 0
+		add(history.LevelInfo, "rebalancing", "If this persists, check the consumer logs, session.timeout.ms and max.poll.interval.ms.",
+			"The group is rebalancing (%s).", s.State)
+	}
+	if problem, _ := s.Progress.Report.Problem(); problem == health.GroupLate && s.Progress.Report.Waits[0].Stopped == 0 {
+		if hot, share := hotPartition(s, e, int64(v.Lag)); hot != nil && len(s.Commits) > 1 {
+			add(history.LevelInfo, "hot_partition", "Distribute the keys more evenly.",
+				"Partition %s-%d accounts for %.0f%% of the lag.", hot.Topic, hot.Partition, share*100)
+		}
+		if n := len(s.Members); n > 0 && n < assigned {
+			add(history.LevelInfo, "few_members", "", "The group has %s for %s.", wording.Count(n, "member"), wording.Count(assigned, "partition"))
+		}
+	}
+	if waitingRecords(s) > 0 {
+		add(history.LevelInfo, "waiting", "", "The lag includes records that are waiting for the retry backoff or the delivery delay.")
+	}
+	if idle > 0 {
+		add(history.LevelInfo, "idle_members", "Members beyond the number of partitions do not add throughput.", "%s no assigned partitions.",
+			wording.CountThat(idle, "member", "has", "have"))
+	}
+	if len(all) == 0 {
+		add(history.LevelInfo, "behind", "", "The committed offsets are %s behind. Some lag between commits is normal.",
+			wording.Count(int(v.Lag), "record"))
+	}
+	return all
+}
+
+// blockedFindings describes the oldest transactions that block a group.
+func blockedFindings(blocked []health.BlockedGroup) []manage.Finding {
+	const limit = 3
+	var all []manage.Finding
+	for _, b := range blocked[:min(limit, len(blocked))] {
+		f := manage.Finding{Status: history.LevelWarning, Code: "open_transaction", Group: b.Group, Sentence: b.Cause(), Fix: b.Remedy()}
+		if b.Producer >= 0 {
+			f.Producer = new(jsontype.Int64(b.Producer))
+		}
+		all = append(all, f)
+	}
+	return all
+}
+
+// offlinePartitions returns the partitions without a leader for which the group has committed offsets.
+func offlinePartitions(k *cluster, s *sampler.Group) []clusterinfo.TopicPartition {
+	m := k.Meta.Newest.Load()
+	if m == nil {
+		return nil
+	}
+	var offline []clusterinfo.TopicPartition
+	for p := range s.Commits {
+		if t := m.Topics[p.Topic]; t != nil && int(p.Partition) < len(t.Partitions) && t.Partitions[p.Partition].Leader < 0 {
+			offline = append(offline, p)
+		}
+	}
+	slices.SortFunc(offline, clusterinfo.ComparePartitions)
+	return offline
+}
+
+// hotPartition returns the partition that accounts for most of the lag and its share, or nil.
+func hotPartition(s *sampler.Group, e *sampler.Ends, lag int64) (*clusterinfo.TopicPartition, float64) {
+	const minShare, minLag = 0.8, 100
+	if lag < minLag {
+		return nil, 0
+	}
+	for p, c := range s.Commits {
+		if l, ok := c.Lag(e.Get(p.Topic, p.Partition)); ok && float64(l) > minShare*float64(lag) {
+			return &p, float64(l) / float64(lag)
+		}
+	}
+	return nil, 0
+}

@@ -1,0 +1,142 @@
+package login
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/service/console/sso"
+)
+
+// ClusterUser is a cluster user with one set of credentials. Sessions with the same credentials share it. The user
+// accesses the cluster over connections authenticated with those credentials, so the cluster alone decides what is allowed.
+type ClusterUser[V any] struct {
+	sampler.Login
+	Views    V
+	sso      *sso.Session // Login.Tokens; nil for a password
+	from     netip.Addr   // client address of the first login
+	sessions int
+	recheck  chan struct{}
+	ctx      context.Context
+	stop     context.CancelFunc
+}
+
+const (
+	// recheckEvery is the interval at which credentials are verified again. Open connections survive a password change,
+	// so without this check a session would too.
+	recheckEvery = time.Minute
+	// maxClusterUsers is the maximum number of logged-in users. It bounds the total memory and request load of their
+	// samplers.
+	maxClusterUsers = 100
+)
+
+// checkClusterPassword verifies a password against the cluster and returns the user, for whom the caller must open a session. ok is
+// false if the cluster rejects the credentials.
+func (s *Store[V]) checkClusterPassword(
+	ctx context.Context, k *sampler.Cluster, user, password string, from netip.Addr,
+) (p *ClusterUser[V], ok bool, err error) {
+	if user == "" || password == "" || len(password) > manage.MaxPasswordBytes {
+		return nil, false, nil
+	}
+	for _, mechanism := range sampler.LoginMechanisms {
+		if !slices.Contains(k.Mechanisms, mechanism) {
+			continue
+		}
+		o := k.Options
+		o.Login = &sampler.Login{Mechanism: mechanism, User: user, Password: password}
+		if o.Registry.UseLogin {
+			o.Registry.User, o.Registry.Password = user, password
+		}
+		direct, _ := VisitorOptions(o, from)
+		err := sampler.CheckLogin(ctx, direct, k.Log)
+		if errors.Is(err, sampler.ErrLogin) {
+			continue
+		}
+		if err != nil {
+			return nil, false, err
+		}
+		p, err = s.join(k.ID, o, from)
+		return p, err == nil, err
+	}
+	return nil, false, nil
+}
+
+// join finds or creates the user with the given credentials and increments its session count.
+func (s *Store[V]) join(id string, o sampler.Options, from netip.Addr) (*ClusterUser[V], error) {
+	s.Recheck(o.Login.User) // if the password has changed, end the sessions that use the old one
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if i := slices.IndexFunc(s.clusterUsers, func(p *ClusterUser[V]) bool { return p.Login == *o.Login }); i >= 0 {
+		s.clusterUsers[i].sessions++
+		return s.clusterUsers[i], nil
+	}
+	if len(s.clusterUsers) >= maxClusterUsers {
+		return nil, failure.TooMany("The maximum number of logged-in users has been reached. Try again later.")
+	}
+	ctx, stop := context.WithCancel(s.ctx)
+	p := &ClusterUser[V]{Login: *o.Login, from: from, sessions: 1, recheck: make(chan struct{}, 1), ctx: ctx, stop: stop}
+	p.sso, _ = p.Tokens.(*sso.Session)
+	var err error
+	if p.Views, err = s.o.Connect(ctx, id, o, from); err != nil {
+		stop()
+		return nil, err
+	}
+	s.clusterUsers = append(s.clusterUsers, p)
+	s.Go(func() { s.watch(p, o) })
+	return p, nil
+}
+
+// leave decrements a user's session count. The user's connections are closed when it reaches zero.
+func (s *Store[V]) leave(p *ClusterUser[V]) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p.sessions--; p.sessions > 0 {
+		return
+	}
+	s.clusterUsers = slices.DeleteFunc(s.clusterUsers, func(other *ClusterUser[V]) bool { return other == p })
+	p.stop()
+}
+
+// watch ends a user's sessions once the cluster no longer accepts the password.
+func (s *Store[V]) watch(p *ClusterUser[V], o sampler.Options) {
+	if p.sso != nil {
+		s.refreshTokens(p)
+		return
+	}
+	o, _ = VisitorOptions(o, p.from)
+	tick := time.NewTicker(recheckEvery)
+	defer tick.Stop()
+	for {
+		select {
+		case <-p.ctx.Done():
+			return
+		case <-tick.C:
+		case <-p.recheck:
+		}
+		s.sessions.expire()
+		if err := sampler.CheckLogin(p.ctx, o, s.o.Log); errors.Is(err, sampler.ErrLogin) {
+			s.o.Log.Info("Logging user out of the console: the cluster no longer accepts the password",
+				"user", wording.Clip(p.User, 100))
+			s.sessions.closeOf(p)
+		}
+	}
+}
+
+// Recheck triggers an immediate verification of a user's credentials.
+func (s *Store[V]) Recheck(user string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range s.clusterUsers {
+		if p.User != user {
+			continue
+		}
+		sched.Notify(p.recheck) // a check is already pending
+	}
+}

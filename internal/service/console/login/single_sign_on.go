@@ -1,0 +1,115 @@
+package login
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/service/console/sso"
+)
+
+// maxTokenSessions is the maximum number of single sign-on sessions per user. Each counts towards maxClusterUsers.
+const maxTokenSessions = 5
+
+// openSSO prepares single sign-on, if it is configured. It requires a cluster that authenticates each user's token.
+func (s *Store[V]) openSSO(ctx context.Context) (err error) {
+	if !s.o.SSO.Enabled() {
+		err = s.o.SSO.Validate()
+	} else {
+		s.SSO, err = sso.New(ctx, s.o.SSO, s.o.Now)
+	}
+	switch {
+	case err != nil:
+		return fmt.Errorf("invalid single sign-on (OIDC) configuration: %w (KAFKA_CONSOLE_OIDC_* in a container)", err)
+	case s.SSO == nil || s.o.Locked:
+	case s.o.UsersFile != "":
+		return errors.New("single sign-on cannot be combined with a users file, whose users share one Kafka identity")
+	case !slices.ContainsFunc(s.o.Clusters, func(o sampler.Options) bool { return slices.Contains(o.Mechanisms, auth.OAuthBearer) }):
+		return errors.New("single sign-on requires a cluster that accepts each user's token: set its security.protocol to SASL_SSL or " +
+			"SASL_PLAINTEXT, leave out sasl.jaas.config, and leave out sasl.mechanism or set it to OAUTHBEARER. " +
+			"Otherwise, remove the issuer (KAFKA_CONSOLE_OIDC_ISSUER_URL in a container)")
+	}
+	return nil
+}
+
+// CheckSSO logs why single sign-on would fail. The console starts regardless, and tries again at the next login.
+func (s *Store[V]) CheckSSO() {
+	if issuer, ok := web.ParseURL(s.o.SSO.Issuer); ok && issuer.Scheme == "http" {
+		s.o.Log.Warn("The console's identity provider does not use https, so tokens can be intercepted", "issuer", s.o.SSO.Issuer)
+	}
+	if err := s.SSO.Check(); err != nil && s.ctx.Err() == nil {
+		f, _ := failure.Explain(err)
+		s.o.Log.Warn("Single sign-on is currently unavailable: " + strings.TrimSpace(f.Message+" "+f.Hint))
+	}
+}
+
+// AcceptsPasswords reports whether users can log in with a password.
+func (s *Store[V]) AcceptsPasswords() bool {
+	k := s.o.Secured()
+	if s.SSO == nil || k == nil {
+		return s.Required()
+	}
+	return !s.o.SSO.Required && slices.ContainsFunc(sampler.LoginMechanisms, func(m string) bool { return slices.Contains(k.Mechanisms, m) })
+}
+
+// LogInWithToken authenticates to the cluster with a user's token and opens a session, which replaces previous unless
+// that is nil.
+func (s *Store[V]) LogInWithToken(tokens *sso.Session, from netip.Addr, previous *Session[V]) (*Session[V], error) {
+	k := s.o.Secured()
+	o := k.Options
+	if l := o.TokenListener; l != nil {
+		o.Bootstrap, o.Protocol, o.Visit = l.Bootstrap, l.Protocol, l.Visit
+	}
+	o.Login = &sampler.Login{Mechanism: auth.OAuthBearer, User: tokens.User, Tokens: tokens}
+	if o.Registry.UseLogin {
+		o.Registry.Token = tokens.Token
+	}
+	ctx, cancel := context.WithTimeout(s.ctx, loginTimeout)
+	defer cancel()
+	direct, _ := VisitorOptions(o, from)
+	switch err := sampler.CheckLogin(ctx, direct, k.Log); {
+	case errors.Is(err, sampler.ErrMechanism):
+		return nil, failure.Forbidden("The cluster does not accept tokens. Add OAUTHBEARER to the brokers' sasl.enabled.mechanisms.")
+	case errors.Is(err, sampler.ErrLogin):
+		return nil, tokens.Rejected()
+	case err != nil:
+		return nil, err
+	}
+	s.sessions.limitTokenSessions(tokens.User, maxTokenSessions-1)
+	p, err := s.join(k.ID, o, from)
+	if err != nil {
+		return nil, err
+	}
+	return s.openSession(p.User, p, from, previous), nil
+}
+
+// refreshTokens keeps a user's token valid, and ends the session when that is no longer possible.
+func (s *Store[V]) refreshTokens(p *ClusterUser[V]) {
+	for {
+		next, err := p.sso.Refresh()
+		if err != nil {
+			s.endTokenSession(p, err)
+			return
+		}
+		select {
+		case <-p.ctx.Done():
+			return
+		case <-time.After(min(next, recheckEvery)):
+			s.sessions.expire()
+		}
+	}
+}
+
+func (s *Store[V]) endTokenSession(p *ClusterUser[V], cause error) {
+	s.o.Log.Info("Logging user out of the console: the token cannot be renewed", "user", wording.Clip(p.User, 100), "err", cause)
+	s.sessions.closeOf(p)
+}

@@ -1,0 +1,191 @@
+package login
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/service/console/sso"
+)
+
+// Options configure a Store. V holds the connections of one cluster user.
+type Options[V any] struct {
+	UsersFile string
+	Users     string // the contents of a users file, in place of UsersFile
+	SSO       sso.Config
+	// Clusters are the clusters in the console's configuration.
+	Clusters []sampler.Options
+	// Locked means that the console rejects all requests, so single sign-on need not be usable.
+	Locked bool
+	// Secured returns the cluster whose credentials users log in with, or nil.
+	Secured func() *sampler.Cluster
+	// Connect opens the connections of an authenticated user to the cluster with an ID, until ctx is canceled.
+	Connect func(ctx context.Context, id string, o sampler.Options, from netip.Addr) (V, error)
+	Now     func() time.Time
+	Log     *slog.Logger
+}
+
+// Store authenticates users and holds their sessions. It is safe for concurrent use.
+type Store[V any] struct {
+	// SSO is nil without single sign-on.
+	SSO *sso.Provider
+
+	o        Options[V]
+	ctx      context.Context
+	users    *users
+	sessions *sessions[V]
+	lockout  *auth.Lockout
+
+	mu           sync.Mutex
+	clusterUsers []*ClusterUser[V]
+
+	running sync.WaitGroup
+	closing sync.RWMutex // write-locked to set closed
+	closed  bool
+}
+
+// loginTimeout is the timeout for verifying a password against a cluster.
+const loginTimeout = 30 * time.Second
+
+// New reads the users file and validates the single sign-on settings. To stop the store, cancel ctx and call Wait.
+func New[V any](ctx context.Context, o Options[V]) (*Store[V], error) {
+	users, err := openUsers(o.UsersFile)
+	if o.Users != "" {
+		users.fixed = true
+		users.byName, err = parseUsers([]byte(o.Users))
+	}
+	if err != nil {
+		return nil, err
+	}
+	s := &Store[V]{o: o, ctx: ctx, users: users, sessions: newSessions[V](o.Now), lockout: auth.NewLockout(o.Now)}
+	return s, s.openSSO(ctx)
+}
+
+// Required reports whether users must authenticate.
+func (s *Store[V]) Required() bool { return s.o.Secured() != nil || s.users.required() }
+
+// LogIn verifies a password and opens a session, which replaces previous unless that is nil. ctx ends only the wait for its turn.
+func (s *Store[V]) LogIn(
+	ctx context.Context, name, password string, from netip.Addr, previous *Session[V],
+) (n *Session[V], readOnly bool, err error) {
+	if !s.Required() {
+		return nil, false, failure.Invalid("", "This console does not require a login.")
+	}
+	if !s.AcceptsPasswords() {
+		return nil, false, failure.Forbidden("This console accepts only single sign-on.")
+	}
+	end := s.lockout.Begin(ctx, name, from)
+	if end == nil {
+		return nil, false, failure.TooMany("Too many failed login attempts. Try again in a minute.")
+	}
+	u, p, ok, err := s.checkPassword(name, password, from)
+	end(ok, err)
+	if err != nil {
+		return nil, false, err
+	}
+	if !ok {
+		s.o.Log.Warn("Console login failed", "user", wording.Clip(name, 100), "address", from.String())
+		return nil, false, &failure.Error{
+			Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Invalid user name or password.",
+		}
+	}
+	return s.openSession(name, p, from, previous), u.readOnly, nil
+}
+
+// checkPassword verifies a password against the secured cluster or, if there is none, against the users file.
+func (s *Store[V]) checkPassword(name, password string, from netip.Addr) (u user, p *ClusterUser[V], ok bool, err error) {
+	if k := s.o.Secured(); k != nil {
+		// A client that disconnects must not cancel the check: a broker delays only failures, so the
+		// client would learn the result without being counted.
+		ctx, cancel := context.WithTimeout(s.ctx, loginTimeout)
+		defer cancel()
+		p, ok, err = s.checkClusterPassword(ctx, k, name, password, from)
+		return user{}, p, ok, err
+	}
+	if len(password) > maxPasswordLen {
+		return user{}, nil, false, nil
+	}
+	u, ok, err = s.users.checkPassword(name, password)
+	return u, nil, ok, err
+}
+
+// openSession opens a session for an authenticated user. p and previous may be nil.
+func (s *Store[V]) openSession(name string, p *ClusterUser[V], from netip.Addr, previous *Session[V]) *Session[V] {
+	s.LogOut(previous)
+	n := s.sessions.open(name, p)
+	if p != nil {
+		context.AfterFunc(n.ctx, func() { s.leave(p) })
+	}
+	s.o.Log.Info("Console login succeeded", "user", wording.Clip(name, 100), "address", from.String())
+	return n
+}
+
+// LogOut ends a session, which may be nil.
+func (s *Store[V]) LogOut(n *Session[V]) {
+	if n != nil {
+		s.sessions.close(n)
+	}
+}
+
+// Identify returns the session with a token, or nil. It ends a session whose single sign-on token has expired or whose
+// user has been removed from the users file.
+func (s *Store[V]) Identify(token string) (n *Session[V], readOnly bool) {
+	if n = s.sessions.find(token); n == nil {
+		return nil, false
+	}
+	if tokens := n.Tokens(); tokens != nil {
+		if _, err := tokens.Token(); err != nil {
+			s.endTokenSession(n.ClusterUser, err)
+			return nil, false
+		}
+	}
+	if n.ClusterUser != nil {
+		return n, false
+	}
+	u, ok := s.users.find(n.User)
+	if !ok {
+		s.sessions.close(n)
+		return nil, false
+	}
+	return n, u.readOnly
+}
+
+// AllowsConnectors reports whether the users file, if it applies to a session, lets its user access Kafka Connect.
+func (s *Store[V]) AllowsConnectors(n *Session[V]) bool {
+	if n == nil {
+		return !s.Required()
+	}
+	if n.ClusterUser != nil {
+		return true
+	}
+	u, _ := s.users.find(n.User)
+	return u.connectors
+}
+
+// KeepAlive records activity in a session, and reports whether it is still open.
+func (s *Store[V]) KeepAlive(n *Session[V]) bool { return s.sessions.find(n.Token) != nil }
+
+// Go runs f in a goroutine tracked by Wait. Once the console is closing, it returns false without running f.
+func (s *Store[V]) Go(f func()) bool {
+	s.closing.RLock()
+	defer s.closing.RUnlock()
+	if !s.closed {
+		s.running.Go(f)
+	}
+	return !s.closed
+}
+
+// Wait prevents further calls to Go and waits for the running goroutines to exit.
+func (s *Store[V]) Wait() {
+	s.closing.Lock()
+	s.closed = true
+	s.closing.Unlock()
+	s.running.Wait()
+}

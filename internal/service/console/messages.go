@@ -1,0 +1,196 @@
+package console
+
+import (
+	"maps"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// listMessages returns one page of records.
+func (c *call) listMessages(q records.MessageQuery) (view.MessagePage, error) {
+	p, err := c.k.Records.Plan(c, c.pathValue("topic"), q)
+	if err != nil {
+		return view.MessagePage{}, err
+	}
+	limit := q.Limit
+	if limit <= 0 || limit > pageSize {
+		limit = min(50, pageSize)
+	}
+	s := p.Scan(records.ShortBudget)
+	page := view.MessagePage{Ranges: p.Ranges()}
+	txnOutcomes := newOutcomes(c.k, p.Topic)
+	err = s.Run(c, func(r *kgo.Record) error {
+		if len(page.Messages) == limit {
+			return records.ErrStopScan
+		}
+		m := p.Message(r)
+		m.Outcome = txnOutcomes.outcome(c, r)
+		page.Messages = append(page.Messages, m)
+		return c.memory.add(messageBytes(&m))
+	})
+	if err != nil {
+		return view.MessagePage{}, err
+	}
+	page.Progress = s.Progress
+	page.Progress.Matched = jsontype.Int64(len(page.Messages))
+	if s.Times != nil {
+		page.Progress.Total = max(c.estimateInRange(p, s.Times), page.Progress.Matched)
+	}
+	addCursors(&page, p, s)
+	return page, nil
+}
+
+// addCursors adds the cursors of the next and previous page.
+func addCursors(page *view.MessagePage, p *records.Plan, s *records.Scan) {
+	if next, left := s.Cursor(); left {
+		next.Back = append(append([]map[int32]int64{}, p.Cursor.Back...), maps.Clone(p.Cursor.At))
+		if len(next.Back) > records.MaxBack {
+			next.Back = next.Back[1:]
+		}
+		page.Next = next.Encode()
+	}
+	if n := len(p.Cursor.Back); n > 0 {
+		page.Previous = records.Cursor{Forward: p.Cursor.Forward, At: p.Cursor.Back[n-1], Stop: p.Cursor.Stop, Back: p.Cursor.Back[:n-1]}.Encode()
+	}
+}
+
+// scanMessages searches a topic, streaming matching records and progress events.
+func (c *call) scanMessages(q records.MessageQuery, write func(view.ScanEvent) error) error {
+	p, err := c.k.Records.Plan(c, c.pathValue("topic"), q)
+	if err != nil {
+		return err
+	}
+	s := p.Scan(records.LongBudget)
+	s.Report = func(progress records.Progress) error { return write(view.ScanEvent{Progress: &progress}) }
+	sent, txnOutcomes := 0, newOutcomes(c.k, p.Topic)
+	err = s.Run(c, func(r *kgo.Record) error {
+		if q.Limit > 0 && sent == q.Limit {
+			return records.ErrStopScan
+		}
+		sent++
+		m := p.Message(r)
+		m.Outcome = txnOutcomes.outcome(c, r)
+		return write(view.ScanEvent{Message: &m})
+	})
+	if err != nil {
+		return err
+	}
+	end := view.ScanEnd{Progress: s.Progress}
+	end.Progress.Matched = jsontype.Int64(sent)
+	if next, left := s.Cursor(); left {
+		end.Next = next.Encode()
+	}
+	return write(view.ScanEvent{End: &end})
+}
+
+// findMessage fetches the record identified by the request path.
+func (c *call) findMessage() (*kgo.Record, error) {
+	k, _, t, err := c.findTopic()
+	if err != nil {
+		return nil, err
+	}
+	number, err := strconv.ParseInt(c.pathValue("partition"), 10, 32)
+	if err != nil {
+		return nil, failure.NotFound("Partition not found.")
+	}
+	offset, err := strconv.ParseInt(c.pathValue("offset"), 10, 64)
+	if err != nil || offset < 0 {
+		return nil, failure.NotFound("Invalid offset.")
+	}
+	return k.Records.ReadRecord(c, t, int32(number), offset)
+}
+
+// escapedFactor estimates the memory needed per record byte for JSON encoding, where an escape expands one byte to six.
+const escapedFactor = 8
+
+// Default and maximum size, in bytes, for displaying a single record.
+const (
+	fullBytes    = 1 << 20
+	maxFullBytes = 8 << 20
+)
+
+func (c *call) fullMessage(q view.FullMessage) (records.Message, error) {
+	k, _, t, err := c.findTopic()
+	if err != nil {
+		return records.Message{}, err
+	}
+	decoder, err := records.NewDecoder(k.Records, t.Name, q.Deserializers)
+	if err != nil {
+		return records.Message{}, err
+	}
+	r, err := c.findMessage()
+	if err != nil {
+		return records.Message{}, err
+	}
+	n := q.MaxBytes
+	if n <= 0 {
+		n = fullBytes
+	}
+	n = min(n, maxFullBytes)
+	decoded := decoder.Decode(r)
+	if err := c.memory.add(escapedFactor * int64(min(decoded.Size(), 4*n))); err != nil {
+		return records.Message{}, err
+	}
+	m := records.MessageOf(decoded, n)
+	m.Key.Editable, m.Value.Editable = editable(decoded.Key, n), editable(decoded.Value, n)
+	m.Outcome = newOutcomes(k, t).outcome(c, r)
+	return m, nil
+}
+
+// editable returns the JSON from which a part can be produced again with its schema, or "" if the part has no schema or
+// the JSON is longer than n bytes.
+func editable(p schemas.Part, n int) string {
+	if p.Framed == nil || len(p.Text) > n {
+		return ""
+	}
+	if text := p.Framed.Editable(); len(text) <= n {
+		return string(text)
+	}
+	return ""
+}
+
+// downloadPayload sends the raw bytes of a key, value or header as a file attachment.
+func (c *call) downloadPayload(struct{}) error {
+	r, err := c.findMessage()
+	if err != nil {
+		return err
+	}
+	part := c.pathValue("part")
+	var b []byte
+	switch {
+	case part == "key":
+		b = r.Key
+	case part == "value":
+		b = r.Value
+	default:
+		n, err := strconv.Atoi(strings.TrimPrefix(part, "header-"))
+		if err != nil || n < 0 || n >= len(r.Headers) {
+			return failure.NotFound("Unknown record part. Use key, value or header-<n>.")
+		}
+		b = r.Headers[n].Value
+	}
+	h := c.w.Header()
+	h.Set("Content-Type", "application/octet-stream")
+	h.Set("Content-Disposition", attachment(r.Topic+"-"+c.pathValue("partition")+"-"+c.pathValue("offset")+"-"+part+".bin"))
+	h.Set("Content-Length", strconv.Itoa(len(b)))
+	return ignoreDisconnect(writeAll(c.w, b))
+}
+
+// messageBytes estimates the memory used by m.
+func messageBytes(m *records.Message) int64 {
+	const overhead = 128
+	n := 3*overhead + len(m.Key.Data) + len(m.Value.Data) + len(m.Key.Text) + len(m.Value.Text) + len(m.Fields)*records.PreviewBytes
+	n += len(m.Key.Error) + len(m.Value.Error)
+	for _, h := range m.Headers {
+		n += overhead + len(h.Name) + len(h.Value.Data) + len(h.Value.Text)
+	}
+	return int64(n)
+}

@@ -1,0 +1,193 @@
+package console
+
+import (
+	"cmp"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// produce writes records to a topic. Keyed records are partitioned with murmur2, as in the Java producer. Records
+// without a key are distributed round-robin; the Java producer switches partitions per batch, but records entered by
+// hand are not batched.
+func (c *call) produce(in view.Produce) (records.Produced, error) {
+	k, _, t, err := c.findTopic()
+	if err != nil {
+		return records.Produced{}, err
+	}
+	encoder := &recordEncoder{c: c, k: k}
+	batch, err := c.newRecords(k, t, in, encoder)
+	if err != nil {
+		return records.Produced{}, err
+	}
+	if err := k.CheckTopic(c, auth.Write, t.Name); err != nil {
+		return records.Produced{}, err
+	}
+	result := records.Produced{Done: jsontype.Done{DryRun: c.DryRun, Command: produceCommand(k, t.Name, in, batch)}}
+	result.Warnings = records.SchemasWarning(records.AltersSchemas, t.Name)
+	if len(encoder.encoders) > 0 {
+		result.Command = cmp.Or(encoder.command(t.Name, in), result.Command)
+	}
+	if c.DryRun {
+		result.Message = fmt.Sprintf("%s will be produced.", wording.Count(len(batch), "record"))
+		for _, r := range batch {
+			records.AddProduced(&result, r, nil, false)
+		}
+		return result, nil
+	}
+	if err := records.Write(c, k.Producers, batch, records.ProducerOptions{Compression: string(in.Compression), Acks: string(in.Acks)},
+		&result); err != nil {
+		return records.Produced{}, err
+	}
+	k.Ends.PollNow()
+	return result, nil
+}
+
+// newRecords validates the records in a request and assigns their partitions.
+func (c *call) newRecords(k *cluster, t *clusterinfo.Topic, in view.Produce, encoder *recordEncoder) ([]*kgo.Record, error) {
+	copies := max(1, in.Copies)
+	switch {
+	case len(in.Messages) == 0:
+		return nil, failure.Invalid("messages", "At least one record is required.")
+	case len(in.Messages)*copies > maxProduceMessages || copies > maxProduceMessages:
+		return nil, failure.Invalid("copies", fmt.Sprintf("At most %d records can be produced per request.", maxProduceMessages))
+	case in.Compression != "" && !slices.Contains(in.Compression.Values(), string(in.Compression)):
+		return nil, failure.Invalid("compression", "The compression type must be one of "+strings.Join(in.Compression.Values(), ", ")+".")
+	case in.Acks != "" && !slices.Contains(in.Acks.Values(), string(in.Acks)):
+		return nil, failure.Invalid("acks", "acks must be one of "+strings.Join(in.Acks.Values(), ", ")+".")
+	case len(in.Messages) > 1 && slices.ContainsFunc(in.Messages, func(m view.NewMessage) bool { return m.From != nil }):
+		return nil, failure.Invalid("messages", "A record that reuses parts of an existing record must be sent in its own request.")
+	case len(t.Partitions) == 0:
+		return nil, failure.Invalid("", "The topic has no partitions yet. Try again in a moment.")
+	}
+	batch := make([]*kgo.Record, 0, len(in.Messages)*copies)
+	total := int64(0)
+	for i, m := range in.Messages {
+		r, err := c.newRecord(k, t, m)
+		if err == nil {
+			err = encoder.encode(m, r)
+		}
+		if err != nil {
+			var f *failure.Error
+			if errors.As(err, &f) && f.Field != "" {
+				f.Field = fmt.Sprintf("messages.%d.%s", i, f.Field)
+				if len(in.Messages) > 1 {
+					f.Message = fmt.Sprintf("Record %d: %s", i+1, f.Message)
+				}
+			}
+			return nil, err
+		}
+		if r.Timestamp.IsZero() {
+			r.Timestamp = c.s.now()
+		}
+		if total += int64(copies) * int64(records.RecordBytes(r)+8*len(r.Headers)); total > maxProduceBytes {
+			return nil, failure.Invalid("copies", fmt.Sprintf("At most %d bytes can be produced per request.", maxProduceBytes))
+		}
+		for range copies {
+			copied := *r
+			copied.Partition = k.Records.ChoosePartition(t, m.Partition, r.Key)
+			batch = append(batch, &copied)
+		}
+	}
+	// Copies share their bytes until the producer puts them into batches.
+	const copyOverhead = 400
+	extra := int64(len(batch)-len(in.Messages))*copyOverhead + min(max(0, total-int64(len(c.body))), 2*records.MaxBatchBytes)
+	return batch, c.memory.add(extra)
+}
+
+func (c *call) newRecord(k *cluster, t *clusterinfo.Topic, m view.NewMessage) (*kgo.Record, error) {
+	r := &kgo.Record{Topic: t.Name}
+	var err error
+	if m.Partition != nil && (*m.Partition < 0 || int(*m.Partition) >= len(t.Partitions)) {
+		return nil, failure.Invalid("partition", fmt.Sprintf("Topic %s has partitions 0 to %d.", t.Name, len(t.Partitions)-1))
+	}
+	if r.Key, err = bytesOf(m.Key, m.Encoding); err != nil {
+		return nil, failure.Invalid("key", err.Error())
+	}
+	if r.Value, err = bytesOf(m.Value, m.Encoding); err != nil {
+		return nil, failure.Invalid("value", err.Error())
+	}
+	for i, h := range m.Headers {
+		value, err := bytesOf(h.Value, m.Encoding)
+		if err != nil {
+			return nil, failure.Invalid(fmt.Sprintf("headers.%d", i), err.Error())
+		}
+		r.Headers = append(r.Headers, kgo.RecordHeader{Key: h.Name, Value: value})
+	}
+	if m.Timestamp != nil {
+		if *m.Timestamp < 0 {
+			return nil, failure.Invalid("timestamp", "The timestamp must not be before 1970.")
+		}
+		r.Timestamp = time.UnixMilli(int64(*m.Timestamp))
+	}
+	return r, c.copyKeptParts(k, t, m, r)
+}
+
+// copyKeptParts copies the parts that the new record shares with an existing one.
+func (c *call) copyKeptParts(k *cluster, t *clusterinfo.Topic, m view.NewMessage, r *kgo.Record) error {
+	if m.From == nil {
+		if len(m.Keep) > 0 || slices.ContainsFunc(m.Headers, func(h view.NewHeader) bool { return h.Keep != nil }) {
+			return failure.Invalid("from", "A source record is required to reuse its key, value or headers.")
+		}
+		return nil
+	}
+	old, err := k.Records.ReadRecord(c, t, m.From.Partition, int64(m.From.Offset))
+	if err != nil {
+		return err
+	}
+	if old.Attrs.IsControl() {
+		return failure.Invalid("from", "Transaction markers cannot be resent.")
+	}
+	for _, part := range m.Keep {
+		switch part {
+		case schemas.PartKey:
+			r.Key = old.Key
+		case schemas.PartValue:
+			r.Value = old.Value
+		default:
+			return failure.Invalid("keep", "The part must be one of "+strings.Join(part.Values(), ", ")+".")
+		}
+	}
+	for i, h := range m.Headers {
+		switch {
+		case h.Keep == nil:
+		case *h.Keep < 0 || int(*h.Keep) >= len(old.Headers):
+			return failure.Invalid(fmt.Sprintf("headers.%d", i), "The source record has no such header.")
+		default:
+			r.Headers[i] = old.Headers[*h.Keep]
+		}
+	}
+	return nil
+}
+
+// bytesOf decodes text or base64. A nil string yields a nil slice, which is Kafka's null.
+func bytesOf(s *string, e records.Encoding) ([]byte, error) {
+	if s == nil {
+		return nil, nil
+	}
+	if e != records.EncodingBase64 {
+		return []byte(*s), nil
+	}
+	b, err := base64.StdEncoding.DecodeString(*s)
+	if err != nil {
+		return nil, fmt.Errorf("Invalid base64.")
+	}
+	if b == nil {
+		b = []byte{}
+	}
+	return b, nil
+}

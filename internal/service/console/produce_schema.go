@@ -1,0 +1,88 @@
+package console
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// maxProduceSchemas is the maximum number of different schemas in one produce request.
+const maxProduceSchemas = 20
+
+// recordEncoder serializes the keys and values of one produce request that name a schema.
+type recordEncoder struct {
+	c        *call
+	k        *cluster
+	registry *registryAccess // nil until it is needed
+	encoders map[schemas.RecordSchema]*schemas.Encoder
+}
+
+// encode serializes the parts of r for which m names a schema. Parts that are kept from another record are not changed.
+func (e *recordEncoder) encode(m view.NewMessage, r *kgo.Record) error {
+	for _, part := range []struct {
+		name   schemas.PayloadPart
+		schema *schemas.RecordSchema
+	}{{schemas.PartKey, m.KeySchema}, {schemas.PartValue, m.ValueSchema}} {
+		if part.schema == nil || keeps(m, part.name) {
+			continue
+		}
+		encoder, err := e.encoder(*part.schema, r.Topic, part.name == schemas.PartKey)
+		if err != nil {
+			return err
+		}
+		if err := encoder.Encode(r, part.name == schemas.PartKey); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func keeps(m view.NewMessage, part schemas.PayloadPart) bool {
+	return m.From != nil && slices.Contains(m.Keep, part)
+}
+
+func (e *recordEncoder) encoder(in schemas.RecordSchema, topic string, key bool) (encoder *schemas.Encoder, err error) {
+	if encoder = e.encoders[in]; encoder != nil {
+		return encoder, nil
+	}
+	if len(e.encoders) == maxProduceSchemas {
+		return nil, failure.Invalid("", fmt.Sprintf("At most %d different schemas can be used per request.", maxProduceSchemas))
+	}
+	if e.registry == nil {
+		if e.registry, err = e.c.registryOf(e.k); err != nil {
+			return nil, err
+		}
+		e.encoders = map[schemas.RecordSchema]*schemas.Encoder{}
+	}
+	if in.ID == 0 && in.GUID == "" && !e.registry.visible(in.Subject) {
+		return nil, e.registry.denied
+	}
+	if encoder, err = e.registry.Encoder(e.c, in, e.registry.SubjectOf(topic, key)); err == nil {
+		e.encoders[in] = encoder
+	}
+	return encoder, err
+}
+
+// command returns a command line that shows the JSON of a single value without a key or headers,
+// and "" for any other request.
+func (e *recordEncoder) command(topic string, in view.Produce) string {
+	m := in.Messages[0]
+	if len(in.Messages) > 1 || in.Copies > 1 || m.ValueSchema == nil || m.Value == nil || m.Key != nil || len(m.Headers)+len(m.Keep) > 0 ||
+		m.ValueSchema.InHeader || m.Encoding == records.EncodingBase64 || len(e.registry.URLs) == 0 || m.Partition != nil || m.Timestamp != nil {
+		return ""
+	}
+	encoder := e.encoders[*m.ValueSchema]
+	var text bytes.Buffer
+	if json.Compact(&text, []byte(*m.Value)) != nil || text.Len() > maxCommandText || encoder.ID().IsGUID() || !encoder.IsFirstMessage() {
+		return ""
+	}
+	return e.k.RegistryCommand("produce").On(topic).Add("--value", text.String(), "--value-schema", encoder.ID().String()).String()
+}

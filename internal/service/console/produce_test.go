@@ -1,0 +1,108 @@
+package console
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// TestReusedRecordPartsAreIdentical verifies that the parts copied from a source record are byte-identical, regardless of content
+// and length.
+func TestReusedRecordPartsAreIdentical(t *testing.T) {
+	w := newTestEnv(t)
+	w.topic("t", 1)
+	long := bytes.Repeat([]byte{0xff, 0, 'a', 0xc3}, 600_000)
+	old := &kgo.Record{Topic: "t", Key: []byte{}, Value: long, Headers: []kgo.RecordHeader{
+		{Key: "null"}, {Key: "empty", Value: []byte{}}, {Key: "\xffname", Value: []byte{0xfe, 0}}, {Key: "text", Value: []byte("a\r\nb")}}}
+	if err := w.client(kgo.ProducerBatchMaxBytes(8<<20)).ProduceSync(t.Context(), old).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	from, edited := &records.RecordRef{Partition: 0, Offset: 0}, "edited"
+	var headers []view.NewHeader
+	for i := range old.Headers {
+		n := int32(i)
+		headers = append(headers, view.NewHeader{Keep: &n})
+	}
+	in := view.Produce{
+		Compression: "snappy", Messages: []view.NewMessage{
+			{From: from, Keep: []schemas.PayloadPart{schemas.PartKey, schemas.PartValue}, Headers: headers},
+		},
+	}
+	if got := get[records.Produced](w, "POST", "topics/t/messages", in); got.Written != 1 || got.Command != "" {
+		t.Errorf("written %+v", got)
+	}
+	in.Messages[0].Keep, in.Messages[0].Value, in.Messages[0].Headers = []schemas.PayloadPart{schemas.PartKey}, &edited,
+		append(headers[2:3:3], view.NewHeader{Name: "new"})
+	get[records.Produced](w, "POST", "topics/t/messages", in)
+
+	reader := w.client(kgo.ConsumeTopics("t"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+	var all []*kgo.Record
+	for len(all) < 3 {
+		fetches := reader.PollFetches(t.Context())
+		if err := fetches.Err(); err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, fetches.Records()...)
+	}
+	same := func(name string, got, want []byte) {
+		t.Helper()
+		if !bytes.Equal(got, want) || (got == nil) != (want == nil) {
+			t.Errorf("%s: %d bytes, null %t; not %d, null %t", name, len(got), got == nil, len(want), want == nil)
+		}
+	}
+	same("key", all[1].Key, old.Key)
+	same("value", all[1].Value, old.Value)
+	if len(all[1].Headers) != 4 {
+		t.Fatalf("headers %v", all[1].Headers)
+	}
+	for i, h := range all[1].Headers {
+		same("header "+h.Key, h.Value, old.Headers[i].Value)
+		same("name of header", []byte(h.Key), []byte(old.Headers[i].Key))
+	}
+	same("the edited value", all[2].Value, []byte(edited))
+	same("the kept key", all[2].Key, old.Key)
+	if h := all[2].Headers; len(h) != 2 || h[0].Key != "\xffname" || h[1].Key != "new" || h[1].Value != nil {
+		t.Errorf("headers %v", h)
+	}
+
+	five := int32(5)
+	for field, m := range map[string]view.NewMessage{
+		"messages.0.from":      {Keep: []schemas.PayloadPart{schemas.PartKey}},
+		"messages.0.keep":      {From: from, Keep: []schemas.PayloadPart{"offset"}},
+		"messages.0.headers.0": {From: from, Headers: []view.NewHeader{{Keep: &five}}},
+	} {
+		if p := w.rejected("POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{m}}, 400, "INVALID_REQUEST"); p.Field != field {
+			t.Errorf("field %q, not %q", p.Field, field)
+		}
+	}
+	w.rejected("POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{From: &records.RecordRef{Offset: 99}}}}, 404,
+		"NOT_FOUND")
+}
+
+func TestProduceDoesNotResendWithANewSequence(t *testing.T) {
+	w := newTestEnv(t)
+	w.topic("t", 1)
+	w.fake.ControlKey(kmsg.Produce.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		resp := r.ResponseKind().(*kmsg.ProduceResponse)
+		topic := r.(*kmsg.ProduceRequest).Topics[0]
+		resp.Topics = []kmsg.ProduceResponseTopic{{Topic: topic.Topic, TopicID: topic.TopicID,
+			Partitions: []kmsg.ProduceResponseTopicPartition{{ErrorCode: kerr.UnknownProducerID.Code}}}}
+		return resp, nil, true
+	})
+	in := view.Produce{Messages: []view.NewMessage{{Value: new("v")}}}
+	problem := w.rejected("POST", "topics/t/messages", in, 502, kerr.OutOfOrderSequenceNumber.Message)
+	if !strings.Contains(problem.Message, "may have been written") {
+		t.Errorf("got %q", problem.Message)
+	}
+	if got := get[records.Produced](w, "POST", "topics/t/messages", in); got.Written != 1 {
+		t.Errorf("the next request: %+v", got)
+	}
+}

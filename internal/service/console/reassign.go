@@ -1,0 +1,301 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/planner"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// listReassignments returns the ongoing reassignments of the given topics, or of all topics if none is given.
+func (k *cluster) listReassignments(ctx context.Context, topics ...string) ([]kadm.ListPartitionReassignmentsResponse, error) {
+	key := sampler.DenialKey{Request: "ListPartitionReassignments"}
+	if err := k.Denials.Recent(key, k.Now()); err != nil {
+		return nil, err
+	}
+	set := kadm.TopicsSet{}
+	m := k.Meta.Newest.Load()
+	if len(topics) == 0 && m != nil {
+		// kadm sends no request for an empty set. A reassignment lasts until its new replicas are in sync.
+		topics = slices.DeleteFunc(slices.Clone(m.Names), func(name string) bool { return m.Topics[name].UnderReplicated == 0 })
+	}
+	for _, name := range topics {
+		if m != nil && m.Topics[name] != nil {
+			for p := range m.Topics[name].Partitions {
+				set.Add(name, int32(p))
+			}
+		}
+	}
+	responses, err := k.Admin.ListPartitionReassignments(ctx, set)
+	if err != nil {
+		k.Denials.Record(key, k.Now(), err)
+		return nil, err
+	}
+	return responses.Sorted(), nil
+}
+
+func (c *call) reassignments() (view.Reassignments, error) {
+	k := c.k
+	moves, err := k.listReassignments(c)
+	if err != nil {
+		return view.Reassignments{}, err
+	}
+	d := k.LogDirs.Newest.Load()
+	v := view.Reassignments{AsOf: jsontype.Millis(c.s.now().UnixMilli())}
+	for _, m := range moves {
+		v.Moves = append(v.Moves, reassignmentView(m, d, k.Meta.Newest.Load()))
+	}
+	if len(v.Moves) > 0 {
+		k.LogDirs.PollNow() // progress is derived from the replica sizes
+	}
+	return v, nil
+}
+
+// reassignmentView estimates the progress of a reassignment: by bytes or, if these are
+// unknown, by the number of replicas that are in sync.
+func reassignmentView(m kadm.ListPartitionReassignmentsResponse, d *sampler.LogDirs, meta *clusterinfo.Metadata) view.Move {
+	v := view.Move{
+		Topic: m.Topic, Partition: m.Partition, Replicas: m.Replicas, Adding: m.AddingReplicas, Removing: m.RemovingReplicas,
+		Bytes: -1, Copied: -1,
+	}
+	p := clusterinfo.TopicPartition{Topic: m.Topic, Partition: m.Partition}
+	if size := d.Largest(p); size >= 0 {
+		v.Bytes, v.Copied = jsontype.Int64(size), jsontype.Int64(size)
+		for _, id := range m.AddingReplicas {
+			v.Copied = min(v.Copied, jsontype.Int64(max(0, d.Replica(p, id).Bytes)))
+		}
+		if size > 0 {
+			v.Done = float64(v.Copied) / float64(size)
+		}
+	}
+	if meta == nil || meta.Topics[m.Topic] == nil || int(m.Partition) >= len(meta.Topics[m.Topic].Partitions) || len(m.AddingReplicas) == 0 {
+		return v
+	}
+	if left := without(m.AddingReplicas, meta.Topics[m.Topic].Partitions[m.Partition].ISR); v.Bytes <= 0 {
+		v.Done = 1 - float64(len(left))/float64(len(m.AddingReplicas))
+	}
+	return v
+}
+
+// planReassignment proposes the moves that spread topics evenly across brokers and racks. Topics that are spread evenly
+// already do not move. Unlike planBalancing, it works with any Kafka cluster.
+func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
+	m, err := c.k.Metadata(c)
+	if err != nil {
+		return view.Plan{}, err
+	}
+	if len(in.Topics) == 0 {
+		return view.Plan{}, failure.Invalid("topics", "Select at least one topic.")
+	}
+	const sizesAge = 5 * time.Second
+	d := c.k.LogDirs.Fresh(c, c.k.Now, sizesAge)
+	var cluster planner.Input
+	if cluster.Brokers, err = chooseBrokers(m, d, in.Brokers); err != nil {
+		return view.Plan{}, err
+	}
+	chosen, listed := len(cluster.Brokers), map[int32]bool{}
+	for _, b := range cluster.Brokers {
+		listed[b.ID] = true
+	}
+	var partitions []clusterinfo.TopicPartition
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(in.Topics))) {
+		t, err := m.Topic(name)
+		if err != nil {
+			return view.Plan{}, err
+		}
+		factor := cmp.Or(in.ReplicationFactor, t.ReplicationFactor)
+		if factor < 1 || factor > chosen {
+			return view.Plan{}, failure.Invalid("replicationFactor", fmt.Sprintf("The replication factor must be between 1 and %d, the number "+
+				"of selected brokers.", chosen))
+		}
+		for number, p := range t.Partitions {
+			at := clusterinfo.TopicPartition{Topic: name, Partition: int32(number)}
+			partitions = append(partitions, at)
+			cluster.Partitions = append(cluster.Partitions, planner.Partition{
+				Replicas: p.Replicas, Bytes: max(d.Largest(at), 0), ReplicationFactor: factor,
+			})
+			for _, id := range p.Replicas {
+				if b, _ := m.Broker(id); !listed[id] {
+					cluster.Brokers, listed[id] = append(cluster.Brokers, planner.Broker{ID: id, Rack: b.Rack, State: planner.Draining}), true
+				}
+			}
+		}
+	}
+	result := planner.Plan(cluster)
+	if len(result.Failures) > 0 {
+		at := partitions[result.Failures[0].Partition]
+		return view.Plan{}, failure.Invalid("brokers", fmt.Sprintf("Cannot place %s-%d: %v.", at.Topic, at.Partition, result.Failures[0].Err))
+	}
+	v, plan := view.Plan{MovedBytes: jsontype.Int64(result.MovedBytes)}, view.Reassign{}
+	for _, move := range result.Moves {
+		at, before := partitions[move.Partition], cluster.Partitions[move.Partition].Replicas
+		v.Partitions = append(v.Partitions, view.PlannedMove{Topic: at.Topic, Partition: at.Partition, Before: before, After: move.Replicas})
+		plan.Partitions = append(plan.Partitions, view.NewReplicas{Topic: at.Topic, Partition: at.Partition, Replicas: move.Replicas})
+		if d.Largest(at) < 0 && len(without(move.Replicas, before)) > 0 {
+			v.MovedBytes = -1
+		}
+	}
+	v.JSON = reassignmentJSON(plan)
+	return v, nil
+}
+
+// chooseBrokers describes the chosen brokers, or all that are online. d may be nil.
+func chooseBrokers(m *clusterinfo.Metadata, d *sampler.LogDirs, chosen []int32) ([]planner.Broker, error) {
+	var brokers []planner.Broker
+	for _, b := range m.Brokers {
+		if b.Online && (len(chosen) == 0 || slices.Contains(chosen, b.ID)) {
+			row := view.BrokerRow{FreeBytes: -1}
+			if d != nil {
+				addDirs(&row, d.Brokers[b.ID])
+			}
+			brokers = append(brokers, planner.Broker{ID: b.ID, Rack: b.Rack, FreeBytes: int64(row.FreeBytes)})
+		}
+	}
+	if len(chosen) > 0 && len(brokers) < len(chosen) {
+		return nil, failure.Invalid("brokers", "Some of the selected brokers are offline.")
+	}
+	if len(brokers) == 0 {
+		return nil, failure.Invalid("brokers", "No brokers are online.")
+	}
+	return brokers, nil
+}
+
+// reassign starts reassignments, or cancels those in progress.
+func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
+	k := c.k
+	m, err := k.Metadata(c)
+	if err != nil {
+		return view.Reassigned{}, err
+	}
+	if err := checkReassign(m, in); err != nil {
+		return view.Reassigned{}, err
+	}
+	result := view.Reassigned{Done: jsontype.Done{DryRun: c.DryRun, Command: reassignCommand(k, in),
+		Message: fmt.Sprintf("%s will be reassigned.", wording.Count(len(in.Partitions), "partition"))}}
+	if c.DryRun {
+		return result, nil
+	}
+	if in.Throttle > 0 {
+		if err := k.setThrottle(c, m, in); err != nil {
+			return view.Reassigned{}, err
+		}
+	}
+	req := kadm.AlterPartitionAssignmentsReq{}
+	for _, p := range in.Partitions {
+		if len(p.Replicas) == 0 {
+			req.CancelAssign(p.Topic, p.Partition)
+		} else {
+			req.Assign(p.Topic, p.Partition, p.Replicas)
+		}
+	}
+	responses, err := k.Admin.AlterPartitionAssignments(c, req)
+	if err != nil {
+		return view.Reassigned{}, err
+	}
+	started := 0
+	for _, a := range responses.Sorted() {
+		row := manage.PartitionResult{Topic: a.Topic, Partition: a.Partition, OK: a.Err == nil}
+		if a.Err != nil {
+			f, _ := failure.Explain(failure.WithMessage(a.Err, a.ErrMessage))
+			row.Problem = f.Message
+		} else {
+			started++
+		}
+		result.Partitions = append(result.Partitions, row)
+	}
+	result.Message = fmt.Sprintf("Reassignment of %s started.", wording.Count(started, "partition"))
+	if len(in.Partitions[0].Replicas) == 0 {
+		result.Message = fmt.Sprintf("Reassignment of %s canceled.", wording.Count(started, "partition"))
+	}
+	c.LogChange(history.Event{Topic: in.Partitions[0].Topic, Sentence: result.Message})
+	k.AwaitRefresh(c, k.Meta)
+	return result, nil
+}
+
+func checkReassign(m *clusterinfo.Metadata, in view.Reassign) error {
+	if in.Throttle < 0 {
+		return failure.Invalid("throttle", "The throttle must not be negative. Use 0 for no throttle.")
+	}
+	const maxPartitions = 10_000
+	if len(in.Partitions) == 0 || len(in.Partitions) > maxPartitions {
+		return failure.Invalid("partitions", fmt.Sprintf("Select between 1 and %d partitions.", maxPartitions))
+	}
+	for i, p := range in.Partitions {
+		t, err := m.Topic(p.Topic)
+		if err != nil {
+			return err
+		}
+		field := fmt.Sprintf("partitions.%d.replicas", i)
+		if p.Partition < 0 || int(p.Partition) >= len(t.Partitions) {
+			return failure.Invalid("partitions", fmt.Sprintf("Topic %s has no partition %d.", t.Name, p.Partition))
+		}
+		sorted := slices.Sorted(slices.Values(p.Replicas))
+		if len(slices.Compact(sorted)) != len(p.Replicas) {
+			return failure.Invalid(field, "The replica list contains a duplicate broker.")
+		}
+		for _, id := range p.Replicas {
+			if b, ok := m.Broker(id); !ok || !b.Online {
+				return failure.Invalid(field, fmt.Sprintf("Broker %d is not online.", id))
+			}
+		}
+	}
+	return nil
+}
+
+// reassignmentJSON returns the file for kafka-reassign-partitions.
+func reassignmentJSON(in view.Reassign) string {
+	type partition struct {
+		Topic     string  `json:"topic"`
+		Partition int32   `json:"partition"`
+		Replicas  []int32 `json:"replicas"`
+	}
+	plan := struct {
+		Version    int         `json:"version"`
+		Partitions []partition `json:"partitions"`
+	}{Version: 1, Partitions: []partition{}}
+	for _, p := range in.Partitions {
+		plan.Partitions = append(plan.Partitions, partition{p.Topic, p.Partition, p.Replicas})
+	}
+	slices.SortFunc(plan.Partitions, func(a, b partition) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	})
+	b, err := json.Marshal(plan)
+	if err != nil {
+		panic("BUG: " + err.Error()) // numbers and strings always encode successfully
+	}
+	return string(b)
+}
+
+func reassignCommand(k *cluster, in view.Reassign) string {
+	verb := "--execute"
+	if len(in.Partitions[0].Replicas) == 0 {
+		verb = "--cancel"
+	}
+	line := k.ToolCommand("kafka-reassign-partitions", "--reassignment-json-file", "/dev/stdin", verb)
+	return line.AddIf(in.Throttle > 0, "--throttle", text(in.Throttle)).Reading(reassignmentJSON(in))
+}
+
+// without returns the elements of a that are not in b.
+func without(a, b []int32) []int32 {
+	var rest []int32
+	for _, v := range a {
+		if !slices.Contains(b, v) {
+			rest = append(rest, v)
+		}
+	}
+	return rest
+}

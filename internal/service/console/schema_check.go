@@ -1,0 +1,86 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/service/console/subjects"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// Default and maximum number of records in a schema check, and the limits of its scan.
+const (
+	checkRecords    = 1000
+	maxCheckRecords = 100_000
+	checkTime       = 30 * time.Second
+	checkBytes      = 1 << 30
+)
+
+// checkSchema reads the newest records of a topic and reports those that a schema could not read.
+func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) {
+	var none view.SchemaCheckResult
+	switch {
+	case in.Part != "" && !slices.Contains(in.Part.Values(), string(in.Part)):
+		return none, failure.Invalid("part", "The part must be key or value.")
+	case in.Records < 0 || in.Records > maxCheckRecords:
+		return none, failure.Invalid("records", fmt.Sprintf("The number of records must be between 1 and %d.", maxCheckRecords))
+	}
+	p, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{Position: records.PositionNewest})
+	if err != nil {
+		return none, err
+	}
+	a, err := c.registryOf(c.k)
+	if err != nil {
+		return none, err
+	}
+	if slices.ContainsFunc(in.References, func(ref view.SchemaReference) bool { return !a.visible(ref.Subject) }) {
+		return none, a.denied
+	}
+	if err := c.memory.add(schemaByteCost * int64(len(in.Schema))); err != nil {
+		return none, err
+	}
+	ctx, cancel := context.WithTimeout(c, 2*checkTime)
+	defer cancel()
+	check, err := a.NewCheck(ctx, in.SchemaText, in.Part == schemas.PartKey)
+	if err != nil {
+		return none, err
+	}
+	s := p.Scan(records.Budget{Time: checkTime, Bytes: checkBytes})
+	err = s.Run(ctx, func(r *kgo.Record) error {
+		if check.Checked() == cmp.Or(in.Records, checkRecords) {
+			return records.ErrStopScan
+		}
+		return cmp.Or(ctx.Err(), check.Add(ctx, r))
+	})
+	v := check.Result()
+	switch {
+	case errors.Is(err, subjects.ErrTooManyIDs):
+		v.Warnings = append(v.Warnings, "The check stopped early because the records have too many different schema IDs.")
+	case err != nil:
+		return none, err
+	case s.Stopped != "" && s.Stopped != "limit":
+		v.Warnings = append(v.Warnings, "The check stopped early because it reached its limit of 30 seconds or 1 GiB.")
+	}
+	if s.Progress.Warning != "" {
+		v.Warnings = append(v.Warnings, s.Progress.Warning)
+	}
+	if k, _, _, err := c.findTopic(); err == nil {
+		k.AwaitRefresh(c, k.Groups) // unlike a page, the result is not updated when the next sample arrives
+	}
+	groups, err := c.topicGroups(view.GroupQuery{Limit: pageSize})
+	if err != nil {
+		f, _ := failure.Explain(err)
+		v.Warnings = append(v.Warnings, "Failed to list the groups that consume the topic. "+f.Message)
+	}
+	v.Groups = groups.Groups
+	return v, nil
+}

@@ -1,0 +1,290 @@
+package console
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"net/http"
+	"net/url"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/schema"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// newSchemaEnv starts a console with the topic "orders", whose values have the schema orderV1 with ID 1.
+func newSchemaEnv(t *testing.T) (*testEnv, *fakeRegistry) {
+	r := newFakeRegistry(t)
+	r.SeedSchema("orders-value", 1, 1, sr.Schema{Schema: orderV1})
+	w := newTestEnv(t, r.configure)
+	w.topic("orders", 1)
+	return w, r
+}
+
+func framed(id uint32, payload string) []byte {
+	return append(binary.BigEndian.AppendUint32([]byte{0}, id), payload...)
+}
+
+// Avro encodings of {id: 21, note: "urgent"} and {id: 1, note: null}.
+const urgentOrder, plainOrder = "\x2a\x02\x0curgent", "\x02\x00"
+
+func (w *testEnv) writeOrders(records ...*kgo.Record) {
+	w.t.Helper()
+	if err := w.client(kgo.DefaultProduceTopic("orders")).ProduceSync(w.t.Context(), records...).FirstErr(); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func (w *testEnv) orders(query string) view.MessagePage {
+	w.t.Helper()
+	return get[view.MessagePage](w, "GET", "topics/orders/messages?position=oldest&"+query, nil)
+}
+
+func (w *testEnv) readOrders(n int) []*kgo.Record {
+	w.t.Helper()
+	c := w.client(kgo.ConsumeTopics("orders"))
+	var all []*kgo.Record
+	for len(all) < n {
+		all = append(all, c.PollFetches(w.t.Context()).Records()...)
+	}
+	return all
+}
+
+func TestFramedRecordsAreDecodedEverywhere(t *testing.T) {
+	t.Parallel()
+	w, r := newSchemaEnv(t)
+	r.SeedSchema("orders-key", 1, 2, sr.Schema{Schema: `"string"`})
+	inHeader := []kgo.RecordHeader{{Key: schema.ValueHeader, Value: framed(1, "")}}
+	w.writeOrders(&kgo.Record{Key: framed(2, "\x04ab"), Value: framed(1, urgentOrder)},
+		&kgo.Record{Value: []byte(urgentOrder), Headers: inHeader}, &kgo.Record{Value: framed(1, plainOrder)})
+	const text = `{"id":21,"note":"urgent"}`
+	page := w.orders("fields=value.id&filter=" + url.QueryEscape(`value.note == "urgent"`))
+	if len(page.Messages) != 2 || page.Messages[0].Key.Text != `"ab"` {
+		t.Fatalf("page = %+v", page)
+	}
+	for i, m := range page.Messages {
+		want := schemas.RecordSchema{ID: 1, Subject: "orders-value", Version: 1, Type: "AVRO", InHeader: i == 1}
+		if m.Value.Text != text || *m.Value.Schema != want || *m.Fields[0] != "21" || m.Value.Format != records.KindJSON {
+			t.Errorf("record %d: %+v with schema %+v", i, m.Value, m.Value.Schema)
+		}
+	}
+	if n := len(w.orders("q=" + url.QueryEscape(`"id":21`)).Messages); n != 2 {
+		t.Errorf("the search found %d records", n)
+	}
+	_, export := w.send("GET", "topics/orders/messages/export?position=oldest", nil)
+	if line := readLines[records.ExportedRecord](t, export)[1]; *line.Value != text || line.ValueDeserializer != "schema" ||
+		line.ValueSchema.ID != 1 {
+		t.Errorf("export = %s", export)
+	}
+	if got := get[view.DeadLetterPage](w, "GET", "topics/orders/dead-letters", nil).Letters[1].Value.Text; got != text {
+		t.Errorf("dead letter = %q", got)
+	}
+	next := openEvents[view.TailEvent](w, "/api/v1/clusters/fake/topics/orders/messages/tail")
+	next()
+	w.writeOrders(&kgo.Record{Value: framed(1, urgentOrder)})
+	e := next()
+	for len(e.Messages) == 0 {
+		e = next()
+	}
+	if e.Messages[0].Value.Text != text {
+		t.Errorf("tail = %+v", e.Messages[0].Value)
+	}
+}
+
+// TestOrdinaryBinaryDataIsNotMistakenForFramedData uses data that starts with a zero byte.
+func TestOrdinaryBinaryDataIsNotMistakenForFramedData(t *testing.T) {
+	t.Parallel()
+	w, r := newSchemaEnv(t)
+	r.SeedSchema("names-value", 1, 2, sr.Schema{Schema: `"string"`})
+	uuid := framed(77, "\x00\x40\x00\x80\x00\x00\x00\x00\x00\x00\x01")
+	values := map[string][]byte{
+		"42": framed(0, "\x00\x00\x2a"), "1700000000000": binary.BigEndian.AppendUint64(nil, 1_700_000_000_000),
+		"33841506": framed(2, "\x04ab"), "00000000-4d00-4000-8000-000000000001": uuid, "": framed(0x0102fffe, "abcd"),
+	}
+	for text, value := range values {
+		w.writeOrders(&kgo.Record{Key: []byte(text), Value: value})
+	}
+	for _, m := range w.orders("").Messages {
+		if m.Value.Text != m.Key.Data || m.Value.Error != "" || m.Value.Schema != nil {
+			t.Errorf("value = %+v, want %q", m.Value, m.Key.Data)
+		}
+	}
+	selected := w.orders("valueDeserializer=schema&q=33841506").Messages[0].Value
+	if selected.Text != `"ab"` || selected.Schema.Subject != "names-value" {
+		t.Errorf("with the schema deserializer: %+v", selected)
+	}
+}
+
+func TestRandomIDsDoNotFloodTheRegistry(t *testing.T) {
+	t.Parallel()
+	w, r := newSchemaEnv(t)
+	var records []*kgo.Record
+	for i := range uint32(1000) {
+		records = append(records, &kgo.Record{Key: framed(100+i, "data"), Value: framed(0x7000_0000+i, "data")})
+	}
+	w.writeOrders(append(records, &kgo.Record{Value: framed(1, urgentOrder)})...)
+	page := w.orders("filter=" + url.QueryEscape("value.id == 21"))
+	if n := r.requests.Load(); len(page.Messages) != 1 || n > 50 {
+		t.Errorf("found %d records with %d requests to the registry", len(page.Messages), n)
+	}
+}
+
+func TestUndecodableRecordsFallBackWithAReason(t *testing.T) {
+	t.Parallel()
+	respond := func(status int, body string) func(http.ResponseWriter, *http.Request) {
+		return func(w http.ResponseWriter, _ *http.Request) { http.Error(w, body, status) }
+	}
+	abort := func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }
+	hang := func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
+	for want, c := range map[string]struct {
+		value   []byte
+		handler http.HandlerFunc
+	}{
+		"Schema 9 is not in the schema registry": {value: framed(9, urgentOrder)},
+		"does not match its schema":              {value: framed(1, urgentOrder+"more")},
+		"denied access: No READ":                 {framed(1, urgentOrder), respond(403, `{"error_code":40301,"message":"No READ"}`)},
+		"returned an error: HTTP status 503":     {framed(1, urgentOrder), respond(503, "")},
+		"is unavailable":                         {framed(1, urgentOrder), abort},
+		"did not respond in time":                {framed(1, urgentOrder), hang},
+	} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			w, r := newSchemaEnv(t)
+			if c.handler != nil {
+				r.Intercept(func(w http.ResponseWriter, r *http.Request) bool { c.handler(w, r); return true })
+			}
+			w.writeOrders(&kgo.Record{Value: c.value}, &kgo.Record{Value: c.value}, &kgo.Record{Value: []byte("text")})
+			page := w.orders("filter=" + url.QueryEscape("offset != 1"))
+			if v := page.Messages[0].Value; len(page.Messages) != 2 || !strings.Contains(v.Error, want) || v.Text != "" || v.Size != len(c.value) {
+				t.Errorf("value = %+v", v)
+			}
+			if p := page.Progress; p.Errors != 1 || !strings.Contains(p.Problem, want) {
+				t.Errorf("the search does not report the record that it could not decode: %+v", p)
+			}
+		})
+	}
+}
+
+func TestProduceWithSchema(t *testing.T) {
+	t.Parallel()
+	w, r := newSchemaEnv(t)
+	r.SeedSchema("events", 1, 2, sr.Schema{Type: sr.TypeProtobuf,
+		Schema: `syntax = "proto3"; message A { string a = 1; } message B { int32 b = 1; }`})
+	r.SeedSchema("ids", 1, 3, sr.Schema{Type: sr.TypeJSON, Schema: `{"type":"integer"}`})
+	order := &schemas.RecordSchema{Subject: "orders-value"}
+	good := view.NewMessage{Value: new(`{"id":21,"note":"urgent"}`), ValueSchema: order}
+	bad := view.NewMessage{Value: new(`{"id":"x","note":null}`), ValueSchema: order}
+	p := w.rejected("POST", "topics/orders/messages", view.Produce{Messages: []view.NewMessage{good, bad}}, 400, "INVALID_REQUEST")
+	if p.Field != "messages.1.value" || !strings.HasPrefix(p.Message, "Record 2: ") || len(w.orders("").Messages) != 0 {
+		t.Errorf("problem = %+v; nothing may be written", p)
+	}
+	example := get[view.SchemaExample](w, "GET", "subjects/events/versions/latest/example?message=B", nil).JSON
+	get[records.Produced](w, "POST", "topics/orders/messages", view.Produce{Messages: []view.NewMessage{
+		good,
+		{Key: new("7"), KeySchema: &schemas.RecordSchema{ID: 3}, ValueSchema: order},
+		{Value: new(`{"b":5}`), ValueSchema: &schemas.RecordSchema{Subject: "events", Message: "B"}},
+		{Value: new(`{}`), ValueSchema: &schemas.RecordSchema{Subject: "events", InHeader: true}},
+		{Value: &example, ValueSchema: &schemas.RecordSchema{Subject: "events", Message: "B"}},
+	}})
+	got := w.readOrders(5)
+	for i, want := range [][]byte{framed(1, urgentOrder), nil, framed(2, "\x02\x02\x08\x05"), {}} {
+		if !reflect.DeepEqual(got[i].Value, want) {
+			t.Errorf("value %d = %#v, want %#v", i, got[i].Value, want)
+		}
+	}
+	if !bytes.Equal(got[1].Key, framed(3, "7")) {
+		t.Errorf("key = %q", got[1].Key)
+	}
+	page := w.orders("")
+	if v := page.Messages[3].Value; v.Text != `{"a":""}` || v.Schema.Message != "A" || v.Schema.Subject != "events" || v.Schema.GUID == "" {
+		t.Errorf("an empty message with its GUID in a header: %+v with schema %+v", v, v.Schema)
+	}
+}
+
+// TestFramedRecordsSurviveRoundTrips verifies that resending, editing and importing a record keep its bytes. The union
+// would be ambiguous without the names of its branches.
+func TestFramedRecordsSurviveRoundTrips(t *testing.T) {
+	t.Parallel()
+	w, r := newSchemaEnv(t)
+	r.SeedSchema("numbers", 1, 2, sr.Schema{Schema: `{"type":"record","name":"N","fields":[{"name":"n","type":["int","long"]}]}`})
+	originals := []*kgo.Record{
+		{Value: framed(2, "\x02\x02")}, {Value: []byte("\x02\x02"), Headers: []kgo.RecordHeader{{Key: schema.ValueHeader, Value: framed(2, "")}}},
+	}
+	w.writeOrders(originals...)
+	_, export := w.send("GET", "topics/orders/messages/export?position=oldest&raw=true", nil)
+	for i, line := range readLines[records.ExportedRecord](t, export) {
+		at := records.RecordRef{Offset: jsontype.Int64(i)}
+		full := get[records.Message](w, "GET", fmt.Sprint("topics/orders/messages/0/", i), nil)
+		edited := view.NewMessage{From: &at, Value: &full.Value.Editable, ValueSchema: full.Value.Schema}
+		imported := view.NewMessage{Value: line.Value, Encoding: line.Encoding, ValueSchema: line.ValueSchema}
+		for j, h := range line.Headers {
+			edited.Headers = append(edited.Headers, view.NewHeader{Keep: new(int32(j))})
+			imported.Headers = append(imported.Headers, view.NewHeader{Name: h.Name, Value: h.Value})
+		}
+		kept := edited
+		kept.Value, kept.Keep = nil, []schemas.PayloadPart{schemas.PartValue}
+		for _, m := range []view.NewMessage{edited, kept, imported} {
+			get[records.Produced](w, "POST", "topics/orders/messages", view.Produce{Messages: []view.NewMessage{m}})
+		}
+		get[records.Produced](w, "POST", "topics/orders/messages/resend", view.Resend{Messages: []records.RecordRef{at}})
+	}
+	for i, got := range w.readOrders(10)[2:] {
+		want := originals[i/4]
+		if !bytes.Equal(got.Value, want.Value) || fmt.Sprint(got.Headers) != fmt.Sprint(want.Headers) {
+			t.Errorf("copy %d = %q with headers %q, want %q with %q", i, got.Value, got.Headers, want.Value, want.Headers)
+		}
+	}
+}
+
+func TestSchemaCheckReportsUnreadableRecordsAndGroups(t *testing.T) {
+	t.Parallel()
+	w, _ := newSchemaEnv(t)
+	for _, value := range [][]byte{
+		[]byte("too old"), framed(1, plainOrder), framed(1, urgentOrder), nil, []byte("text"), framed(1, plainOrder),
+	} {
+		w.writeOrders(&kgo.Record{Value: value})
+	}
+	reader := w.client(kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"))
+	reader.PollFetches(t.Context())
+	if err := reader.CommitUncommittedOffsets(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	var v view.SchemaCheckResult
+	waittest.Until(t, "the group is listed", func() bool {
+		v = get[view.SchemaCheckResult](w, "POST", "topics/orders/schema-check",
+			view.SchemaCheck{SchemaText: view.SchemaText{Schema: orderV2}, Records: 5})
+		return len(v.Groups) == 1 && v.Groups[0].Name == "billing"
+	})
+	if v.Checked != 5 || v.Unreadable != 3 || v.Null != 1 || len(v.Problems) != 2 {
+		t.Fatalf("result = %+v", v)
+	}
+	if p := v.Problems[0]; p.Count != 2 || p.SchemaID != "1" || p.Examples[0].Offset != 5 || p.Examples[0].Data != `{"id":1,"note":null}` {
+		t.Errorf("problem = %+v", p)
+	}
+	if p := w.rejected("POST", "topics/orders/schema-check", view.SchemaText{Schema: "{"}, 400, "INVALID_REQUEST"); p.Field != "schema" {
+		t.Errorf("problem = %+v", p)
+	}
+}
+
+func TestFilteredExportsMarkUndecodableRecords(t *testing.T) {
+	t.Parallel()
+	w, _ := newSchemaEnv(t)
+	w.writeOrders(&kgo.Record{Value: framed(77, urgentOrder)})
+	const path = "topics/orders/messages/export?q=absent"
+	_, export := w.send("GET", path, nil)
+	reason := readLines[records.ExportedRecord](t, export)[0].ValueError
+	for _, form := range []string{"&raw=true", "&format=csv"} {
+		if _, export := w.send("GET", path+form, nil); reason == "" || !strings.Contains(export, reason) {
+			t.Errorf("%s: %q is missing from %s", form, reason, export)
+		}
+	}
+}

@@ -1,0 +1,126 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/fair"
+	"github.com/brolga-io/brolga/internal/base/ratelimit"
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/client/records/budget"
+	"github.com/brolga-io/brolga/internal/service/console/login"
+	"github.com/brolga-io/brolga/internal/service/console/ui"
+)
+
+// Server is the web console.
+type Server struct {
+	o           Options
+	log         *slog.Logger
+	now         func() time.Time
+	routes      func() *http.ServeMux // built lazily on the first request
+	pages       *ui.Pages
+	logins      *login.Store[*userViews]
+	ssoFailures *ratelimit.Limiter
+	clusters    *clusters
+	streams     *streams
+	inFlight    *fair.Semaphore[string]
+	memory      *fair.Semaphore[string]
+	reads       *budget.Reads
+	backupReads atomic.Int32 // see maxBackupReads
+	tableReads  atomic.Int32 // see maxTableReads
+
+	sharedSearches sharedSearches
+
+	http *web.Server // nil until the console listens
+	stop context.CancelFunc
+}
+
+// maxInFlight is the maximum number of concurrent requests, including streams.
+const maxInFlight = 256
+
+// New creates a console. It sends no requests to clusters until it listens.
+func New(o Options) (*Server, error) {
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	base, err := web.CleanBasePath(o.BasePath)
+	if err != nil {
+		return nil, err
+	}
+	o.BasePath = base
+	s := &Server{o: o, log: o.Log, now: o.Now, inFlight: fair.NewSemaphore[string](maxInFlight, maxInFlight/2)}
+	s.routes = sync.OnceValue(func() *http.ServeMux { return newMux(table(), o.Lab != nil, s.serveRoute) })
+	if s.pages, err = ui.Open(o.UIDir); err != nil {
+		return nil, err
+	}
+	s.ssoFailures = ratelimit.New(s.now, loggedFailuresPerMinute/time.Minute.Seconds(), time.Minute)
+	s.memory, s.reads = fair.NewSemaphore[string](requestMemory, userMemory), budget.NewReads(budget.DefaultReadMemory)
+	s.streams = newStreams()
+	s.sharedSearches.changes = ratelimit.New(o.Now, searchChangesPerSecond, searchChangeWindow)
+	s.sharedSearches.users = map[string]*ratelimit.Limiter{}
+	ctx, stop := context.WithCancel(context.Background())
+	s.stop = stop
+	s.logins, err = login.New(ctx, login.Options[*userViews]{
+		UsersFile: o.UsersFile, Users: o.formUser, SSO: o.SSO, Clusters: o.Clusters, Locked: o.Locked,
+		Secured: s.securedCluster, Connect: s.openUserViews, Now: o.Now, Log: o.Log,
+	})
+	if err == nil {
+		s.clusters, err = openClusters(ctx, s)
+	}
+	if err != nil {
+		stop()
+		return nil, err
+	}
+	return s, nil
+}
+
+// listen serves the console in the background, until Close is called.
+func (s *Server) listen(a web.Address) (err error) {
+	const readTimeout = 2 * time.Minute // enough for a large body over a slow link
+	a.Path = s.o.BasePath
+	s.http, err = web.Listen(a, web.Options{TLS: s.o.TLS, MaxConns: s.o.MaxConns, ReadTimeout: readTimeout, Log: s.log})
+	if err != nil {
+		return err
+	}
+	s.clusters.start()
+	if s.logins.SSO != nil && !s.o.Locked {
+		s.logins.Go(s.logins.CheckSSO)
+	}
+	s.http.Serve(s.clusters.ctx, s)
+	return nil
+}
+
+// Close ends all streams and connections and waits for the console's goroutines.
+func (s *Server) Close() {
+	s.stop()
+	if s.http != nil {
+		s.http.Close()
+	}
+	s.logins.Wait()
+	s.clusters.close()
+}
+
+// Listen starts a console at http[s]://host:port[/path] and returns the URL to show to users. If it cannot listen on
+// the address, the error wraps web.ErrListen.
+func Listen(address string, o Options) (s *Server, where string, err error) {
+	a, err := web.ParseAddressWithPath(address)
+	if err != nil {
+		return nil, "", fmt.Errorf("invalid console listener %s: %w", address, err)
+	}
+	o.BasePath = cmp.Or(o.BasePath, a.Path)
+	o.Hosts = append(o.Hosts, a.Host)
+	if s, err = New(o); err != nil {
+		return nil, "", err
+	}
+	if err := s.listen(a); err != nil {
+		s.Close()
+		return nil, "", err
+	}
+	return s, s.http.Address().String(), nil
+}

@@ -1,0 +1,120 @@
+package console
+
+import (
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/base/version"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/service/console/login"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// Limits for requests and responses.
+const (
+	pageSize           = 500
+	maxProduceMessages = 100_000
+	maxProduceBytes    = 1 << 30 // total of all copies
+	maxFilterBytes     = 4 << 10
+	maxStreamsPerUser  = 20
+)
+
+const cookieName = "brolga_session"
+
+// meta returns the console settings that the UI loads at startup.
+func (c *call) meta() (view.Meta, error) {
+	m := view.Meta{
+		Version: version.Current().String(), KafkaVersion: version.Kafka,
+		LoginRequired: c.s.LoginRequired(), ClusterLogin: c.s.clusters.secured() != nil, User: c.identity.name,
+		ReadOnly: c.s.o.ReadOnly || c.identity.readOnly, Lab: c.s.o.Lab != nil,
+		Limits: view.Limits{
+			BodyBytes: maxBodyBytes, ProduceMessages: maxProduceMessages, PreviewBytes: records.PreviewBytes,
+			PageSize: pageSize, Streams: maxStreamsPerUser, FilterBytes: maxFilterBytes,
+		},
+	}
+	m.PasswordLogin, m.SingleSignOn, m.LoginError = c.s.logins.AcceptsPasswords(), c.s.logins.SSO != nil, c.takeLoginError()
+	if c.s.LoginRequired() && c.identity.session == nil {
+		m.Version, m.KafkaVersion = "", ""
+		return m, nil
+	}
+	if all := c.visibleClusters(); len(all) > 0 {
+		m.DefaultCluster = all[0].ID
+	}
+	return m, nil
+}
+
+func (c *call) login(in view.Credentials) (view.Session, error) {
+	n, readOnly, err := c.s.logins.LogIn(c.r.Context(), in.User, in.Password, c.identity.ip, c.identity.session)
+	c.auditLogin("password", in.User, err)
+	if err != nil {
+		return view.Session{}, err
+	}
+	c.setCookie(n.Token, int(login.SessionTime.Seconds()))
+	return view.Session{User: in.User, ReadOnly: readOnly || c.s.o.ReadOnly}, nil
+}
+
+// identify returns the identity of the caller of a request.
+func (s *Server) identify(r *http.Request) identity {
+	who := identity{address: hostOnly(r.RemoteAddr)}
+	if ip, err := netip.ParseAddr(who.address); err == nil {
+		who.ip = ip.Unmap().WithZone("")
+	}
+	if cookie, err := r.Cookie(cookieName); err == nil && s.LoginRequired() {
+		who.session, who.readOnly = s.logins.Identify(cookie.Value)
+	}
+	if who.session != nil {
+		who.name = who.session.User
+	}
+	return who
+}
+
+// securedCluster returns the cluster whose credentials users log in with, or nil.
+func (s *Server) securedCluster() *sampler.Cluster {
+	if k := s.clusters.secured(); k != nil {
+		return k.Cluster.Cluster
+	}
+	return nil
+}
+
+// LoginRequired reports whether users must authenticate.
+func (s *Server) LoginRequired() bool { return s.logins.Required() }
+
+func (c *call) logout() (view.LoggedOut, error) {
+	out := view.LoggedOut{Done: jsontype.Done{Message: "Logged out."}}
+	if tokens := c.identity.session.Tokens(); tokens != nil {
+		out.URL = tokens.LogoutURL()
+	}
+	c.s.logins.LogOut(c.identity.session)
+	c.setCookie("", -1)
+	return out, nil
+}
+
+func (c *call) setCookie(token string, maxAge int) {
+	c.writeCookie(cookieName, token, maxAge, http.SameSiteStrictMode)
+}
+
+func (c *call) writeCookie(name, value string, maxAge int, sameSite http.SameSite) {
+	http.SetCookie(c.w, &http.Cookie{
+		Name: name, Value: value, Path: c.basePath() + "/", MaxAge: maxAge, HttpOnly: true, Secure: c.isHTTPS(), SameSite: sameSite,
+	})
+}
+
+// isHTTPS reports whether the browser uses TLS.
+func (c *call) isHTTPS() bool {
+	return c.r.TLS != nil || strings.EqualFold(c.r.Header.Get("X-Forwarded-Proto"), "https")
+}
+
+// basePath returns the console's base path as the browser sees it.
+func (c *call) basePath() string { return c.s.externalBasePath(c.r.Header.Get("X-Forwarded-Prefix")) }
+
+// hostOnly returns the host of a host:port.
+func hostOnly(hostPort string) string {
+	if host, _, err := net.SplitHostPort(hostPort); err == nil {
+		return host
+	}
+	return strings.Trim(hostPort, "[]")
+}

@@ -1,0 +1,163 @@
+package sso
+
+import (
+	"cmp"
+	"context"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/rand"
+	"crypto/tls"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/failure"
+)
+
+// Provider is the client of one identity provider. Its methods are safe for concurrent use, and their errors are
+// *failure.Error values that may be shown to the user.
+type Provider struct {
+	config    Config
+	ctx       context.Context // carries the HTTP client, and is canceled when the console stops
+	now       func() time.Time
+	cookies   cipher.AEAD
+	exchanges chan struct{} // limits the concurrent code exchanges
+
+	discovery    sync.Mutex
+	discovered   *endpoints
+	discoveryErr error
+	discoveredAt time.Time
+
+	mu        sync.Mutex
+	completed []completedLogin // oldest first
+}
+
+// endpoints is the result of discovery.
+type endpoints struct {
+	client     oauth2.Config // without RedirectURL
+	verifier   *oidc.IDTokenVerifier
+	endSession string // "" if the provider does not support RP-initiated logout
+}
+
+const (
+	// discoveryAge is how long the provider's metadata and keys are cached for new logins.
+	discoveryAge = 5 * time.Minute
+	// retryInterval is the minimum time between attempts after discovery or a refresh has failed.
+	retryInterval = 3 * time.Second
+	// maxExchanges is the maximum number of concurrent code exchanges.
+	maxExchanges = 16
+)
+
+// New validates the configuration and returns a provider. It sends no requests. Canceling ctx aborts those in progress.
+func New(ctx context.Context, c Config, now func() time.Time) (*Provider, error) {
+	if err := c.Validate(); err != nil {
+		return nil, err
+	}
+	client, err := c.httpClient()
+	if err != nil {
+		return nil, err
+	}
+	key := make([]byte, 32)
+	_, _ = rand.Read(key) // never fails
+	block, err := aes.NewCipher(key)
+	if err != nil {
+		return nil, err
+	}
+	c.UserClaim = cmp.Or(c.UserClaim, "sub")
+	p := &Provider{config: c, ctx: oidc.ClientContext(ctx, client), now: now, exchanges: make(chan struct{}, maxExchanges)}
+	p.cookies, err = cipher.NewGCMWithRandomNonce(block)
+	return p, err
+}
+
+// Check reports whether the provider is reachable and its metadata is usable.
+func (p *Provider) Check() error {
+	_, err := p.discover()
+	return err
+}
+
+// discover returns the provider's endpoints. Failures are cached too, so that visitors cannot flood the provider.
+func (p *Provider) discover() (*endpoints, error) {
+	p.discovery.Lock()
+	defer p.discovery.Unlock()
+	if age := p.now().Sub(p.discoveredAt); age >= discoveryAge || p.discoveryErr != nil && age >= retryInterval {
+		p.discovered, p.discoveryErr = p.fetchEndpoints()
+		p.discoveredAt = p.now()
+	}
+	return p.discovered, p.discoveryErr
+}
+
+func (p *Provider) fetchEndpoints() (*endpoints, error) {
+	var mismatch *oidc.IssuerMismatchError
+	var untrusted *tls.CertificateVerificationError
+	found, err := oidc.NewProvider(p.ctx, p.config.Issuer)
+	switch {
+	case errors.As(err, &mismatch):
+		return nil, unavailable(fmt.Sprintf("The identity provider's issuer is %q, but the console is configured with %q.",
+			wording.Clip(mismatch.Discovered, 200), p.config.Issuer), "The issuer URL must match exactly, including any trailing slash.")
+	case errors.As(err, &untrusted):
+		return nil, unavailable("The identity provider's certificate is not trusted: "+wording.Clip(untrusted.Err.Error(), 200)+".",
+			"Set console.oidc.ca.file or --oidc-ca-file.")
+	case err != nil:
+		return nil, unavailable("Failed to fetch the identity provider's configuration: "+wording.Clip(err.Error(), 300)+".",
+			"Check the issuer URL, and that the console can reach it.")
+	}
+	var metadata struct {
+		EndSession  string   `json:"end_session_endpoint"`
+		AuthMethods []string `json:"token_endpoint_auth_methods_supported"`
+	}
+	at := found.Endpoint()
+	if found.Claims(&metadata) != nil || !isWebURL(at.AuthURL) || !isWebURL(at.TokenURL) {
+		return nil, unavailable("The identity provider's configuration has no valid authorization and token endpoints.", "")
+	}
+	// The library's automatic detection would send a rejected code twice and report only the second error.
+	at.AuthStyle = oauth2.AuthStyleInHeader
+	if p.config.ClientSecret == "" || len(metadata.AuthMethods) > 0 && !slices.Contains(metadata.AuthMethods, "client_secret_basic") {
+		at.AuthStyle = oauth2.AuthStyleInParams
+	}
+	scopes := slices.DeleteFunc(slices.Clone(p.config.Scopes), func(s string) bool { return s == oidc.ScopeOpenID })
+	e := &endpoints{
+		client: oauth2.Config{
+			ClientID: p.config.ClientID, ClientSecret: p.config.ClientSecret, Endpoint: at, Scopes: slices.Insert(scopes, 0, oidc.ScopeOpenID),
+		},
+		verifier: found.Verifier(&oidc.Config{ClientID: p.config.ClientID, Now: p.now}),
+	}
+	if isWebURL(metadata.EndSession) {
+		e.endSession = metadata.EndSession
+	}
+	return e, nil
+}
+
+// Seal encrypts and authenticates a value for a cookie. purpose keeps one kind of value from being used as another.
+func (p *Provider) Seal(purpose string, value any) string {
+	plain, err := json.Marshal(value)
+	if err != nil {
+		panic("BUG: a cookie value cannot be encoded: " + err.Error())
+	}
+	return base64.RawURLEncoding.EncodeToString(p.cookies.Seal(nil, nil, plain, []byte(purpose)))
+}
+
+// Open decodes the result of Seal. It reports false if this process did not seal the value for the same purpose.
+func (p *Provider) Open(purpose, sealed string, into any) bool {
+	b, err := base64.RawURLEncoding.DecodeString(sealed)
+	if err == nil {
+		b, err = p.cookies.Open(nil, nil, b, []byte(purpose))
+	}
+	return err == nil && json.Unmarshal(b, into) == nil
+}
+
+func unavailable(message, hint string) error {
+	return &failure.Error{Status: http.StatusBadGateway, Code: failure.CodeNotAvailable, Message: message, Hint: hint}
+}
+
+func rejected(message, hint string) error {
+	return &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: message, Hint: hint}
+}

@@ -1,0 +1,210 @@
+package sso
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+)
+
+// Session holds the tokens of one login. Its methods are safe for concurrent use.
+type Session struct {
+	// User is the name in the token's user claim. It can be trusted only after the cluster has accepted the token for it.
+	User string
+
+	p           *Provider
+	at          *endpoints
+	subject     string
+	redirectURL string
+
+	refreshing sync.Mutex // held during a refresh, because a refresh token may be valid only once
+
+	mu      sync.Mutex
+	current tokens
+	ended   error // why the session is over, or nil
+}
+
+// tokens is the content of a token response.
+type tokens struct {
+	bearer    string // presented to the brokers
+	id        string
+	refresh   string
+	user      string
+	expires   time.Time // of bearer
+	refreshAt time.Time // when the next refresh is due
+}
+
+// Limits on what a session stores, in bytes.
+const (
+	maxTokenBytes = 64 << 10
+	maxUserBytes  = 512
+)
+
+// readTokens extracts the tokens from a response. For a refresh, id may be nil and previous holds the tokens in use.
+func (p *Provider) readTokens(response *oauth2.Token, id *oidc.IDToken, previous tokens) (tokens, error) {
+	t := tokens{
+		bearer: response.AccessToken, id: cmp.Or(rawIDToken(response), previous.id), refresh: cmp.Or(response.RefreshToken, previous.refresh),
+	}
+	if p.config.UseIDToken {
+		t.bearer = t.id
+	}
+	if max(len(t.bearer), len(t.id), len(t.refresh)) > maxTokenBytes {
+		return t, rejected("The identity provider returned a token that is larger than 64 KiB.", "")
+	}
+	now := p.now()
+	claims := unverifiedClaims(t.bearer)
+	seconds, _ := claims["exp"].(float64)
+	switch {
+	case seconds > 0:
+		t.expires = time.Unix(int64(seconds), 0)
+	case response.ExpiresIn > 0:
+		t.expires = now.Add(time.Duration(response.ExpiresIn) * time.Second)
+	case id != nil:
+		t.expires = id.Expiry
+	}
+	if !t.expires.After(now) {
+		return t, rejected("The token has expired or has no expiry time.", "Check the clocks of the console and the identity provider.")
+	}
+	t.refreshAt = now.Add(max(t.expires.Sub(now)/4*3, time.Second))
+	if claims == nil { // an opaque token, which only brokers that use token introspection accept
+		claims = unverifiedClaims(t.id)
+	}
+	if t.user, _ = claims[p.config.UserClaim].(string); strings.TrimSpace(t.user) == "" || len(t.user) > maxUserBytes {
+		return t, rejected(fmt.Sprintf("The token has no user name in its %s claim.", p.config.UserClaim),
+			"Request the scope that provides the claim, or configure the identity provider to add it.")
+	}
+	return t, nil
+}
+
+// unverifiedClaims returns the claims of a JWT without checking its signature, or nil if token is not a JWT.
+func unverifiedClaims(token string) map[string]any {
+	parts := strings.SplitN(token, ".", 4)
+	if len(parts) != 3 {
+		return nil
+	}
+	var claims map[string]any
+	if payload, err := base64.RawURLEncoding.DecodeString(parts[1]); err != nil || json.Unmarshal(payload, &claims) != nil {
+		return nil
+	}
+	return claims
+}
+
+func (s *Session) state() (tokens, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.current, s.ended
+}
+
+// Token returns the token for the brokers. It blocks only if the token has expired and must be refreshed. After an
+// error, the session is over.
+func (s *Session) Token() (string, error) {
+	t, err := s.state()
+	if err == nil && !s.p.now().Before(t.expires) {
+		_, _ = s.Refresh() // state reports the error
+		t, err = s.state()
+	}
+	if err != nil {
+		return "", err
+	}
+	return t.bearer, nil
+}
+
+// Refresh renews the token once three quarters of its lifetime have passed, and returns the time until it should be
+// called again. An error ends the session: the provider has revoked the login, or the token has expired and could not be
+// renewed. An outage of the provider is tolerated while the token is valid.
+func (s *Session) Refresh() (next time.Duration, err error) {
+	s.refreshing.Lock()
+	defer s.refreshing.Unlock()
+	t, err := s.state()
+	if err != nil {
+		return 0, err
+	}
+	if now := s.p.now(); !now.Before(t.refreshAt) || !now.Before(t.expires) {
+		t, err = s.renew(t)
+		s.mu.Lock()
+		s.current, s.ended = t, err
+		s.mu.Unlock()
+	}
+	return min(t.refreshAt.Sub(s.p.now()), t.expires.Sub(s.p.now())), err
+}
+
+// renew returns the tokens that replace t, or an error if the session must end.
+func (s *Session) renew(t tokens) (tokens, error) {
+	p := s.p
+	if t.refresh == "" {
+		t.refreshAt = t.expires
+		return t, s.endIfExpired(t, errors.New("the identity provider issued no refresh token"))
+	}
+	response, err := s.at.client.TokenSource(p.ctx, &oauth2.Token{RefreshToken: t.refresh}).Token()
+	var problem *oauth2.RetrieveError
+	if errors.As(err, &problem) && problem.ErrorCode == "invalid_grant" {
+		return t, tokenError(err)
+	} else if err != nil {
+		t.refreshAt = p.now().Add(retryInterval)
+		return t, s.endIfExpired(t, tokenError(err))
+	}
+	id, err := p.verify(s.at, response)
+	if err != nil {
+		return t, err
+	}
+	renewed, err := p.readTokens(response, id, t)
+	if err == nil && (renewed.user != s.User || id != nil && id.Subject != s.subject) {
+		err = errors.New("the refreshed token belongs to a different user")
+	}
+	if err != nil {
+		return t, err
+	}
+	return renewed, nil
+}
+
+func (s *Session) endIfExpired(t tokens, cause error) error {
+	if s.p.now().Before(t.expires) {
+		return nil
+	}
+	return fmt.Errorf("the token has expired: %w", cause)
+}
+
+// LogoutURL returns the page that ends the user's session with the provider, or "" if the provider has none.
+func (s *Session) LogoutURL() string {
+	u, err := url.Parse(s.at.endSession)
+	if err != nil || s.at.endSession == "" {
+		return ""
+	}
+	q := u.Query()
+	q.Set("client_id", s.p.config.ClientID)
+	q.Set("post_logout_redirect_uri", strings.TrimSuffix(s.redirectURL, CallbackPath)+"/")
+	if t, _ := s.state(); !s.p.config.UseIDToken { // a credential for the cluster must not end up in the browser's history
+		q.Set("id_token_hint", t.id)
+	}
+	u.RawQuery = q.Encode()
+	return u.String()
+}
+
+// Rejected returns the error to show if the cluster rejects the session's token. Brokers do not report the reason, so it
+// lists the claims to compare with their configuration.
+func (s *Session) Rejected() error {
+	t, _ := s.state()
+	claims := unverifiedClaims(t.bearer)
+	if claims == nil {
+		return rejected("The cluster rejected your access token, which is not a JWT.",
+			"Request a token for the cluster's audience, or set console.oidc.token or --oidc-token to id.")
+	}
+	claim := func(name string) string {
+		text, _ := json.Marshal(claims[name]) // the value was decoded from JSON
+		return name + " " + wording.Clip(string(text), 200)
+	}
+	return rejected(fmt.Sprintf("The cluster rejected your token, which has %s, %s and %s.",
+		claim("iss"), claim("aud"), claim(s.p.config.UserClaim)),
+		"Check the brokers' sasl.oauthbearer settings: expected.issuer, expected.audience, sub.claim.name and jwks.endpoint.url. "+
+			"Their log has the reason.")
+}

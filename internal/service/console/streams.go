@@ -1,0 +1,95 @@
+package console
+
+import (
+	"context"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+)
+
+// streams holds the open push channels and tails, in order to control and limit them.
+type streams struct {
+	mu     sync.Mutex
+	byID   map[string]*stream
+	byUser map[string]int
+}
+
+// stream is an open channel or tail.
+type stream struct {
+	id       string
+	owner    string
+	ctx      context.Context
+	requests chan any // requests for the goroutine that serves it
+}
+
+// maxStreams is the maximum number of streams for all users together.
+const maxStreams = 200
+
+func newStreams() *streams {
+	return &streams{byID: map[string]*stream{}, byUser: map[string]int{}}
+}
+
+// owner returns the key that identifies the owner of a stream: the user name, or the client address if there is no
+// session.
+func (c *call) owner() string {
+	if c.identity.session != nil {
+		return "user " + c.identity.name
+	}
+	return "address " + c.identity.address
+}
+
+// open registers a stream, or returns an error if there are too many. The stream ends with the
+// request, with the session, or when the returned function is called.
+func (ss *streams) open(c *call) (*stream, func(), error) {
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	owner := c.owner()
+	switch {
+	case len(ss.byID) >= maxStreams:
+		return nil, nil, failure.TooMany("The console has reached its limit of open streams. Close a browser tab.")
+	case ss.byUser[owner] >= maxStreamsPerUser:
+		return nil, nil, failure.TooMany("You have reached your limit of open streams. Close a browser tab.")
+	}
+	ctx, cancel := context.WithCancel(c.Context)
+	if c.identity.session != nil {
+		stopAfter := context.AfterFunc(c.identity.session.Context(), cancel)
+		was := cancel
+		cancel = func() { stopAfter(); was() }
+	}
+	s := &stream{id: newToken(12), owner: owner, ctx: ctx, requests: make(chan any)}
+	ss.byID[s.id] = s
+	ss.byUser[owner]++
+	return s, func() { cancel(); ss.close(s) }, nil
+}
+
+func (ss *streams) close(s *stream) {
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	delete(ss.byID, s.id)
+	if ss.byUser[s.owner]--; ss.byUser[s.owner] == 0 {
+		delete(ss.byUser, s.owner)
+	}
+}
+
+// sessionEnded reports whether a stream's session has ended.
+func (c *call) sessionEnded() bool {
+	return c.identity.session != nil && !c.s.logins.KeepAlive(c.identity.session)
+}
+
+// sendToStream passes a request to the goroutine of the stream in the request path, which must belong to the caller.
+func (c *call) sendToStream(request any) error {
+	c.s.streams.mu.Lock()
+	s := c.s.streams.byID[c.pathValue("stream")]
+	c.s.streams.mu.Unlock()
+	if s == nil || s.owner != c.owner() {
+		return failure.NotFound("Stream not found. It may have been closed.")
+	}
+	select {
+	case s.requests <- request:
+		return nil
+	case <-s.ctx.Done():
+		return failure.NotFound("The stream has been closed.")
+	case <-c.Done():
+		return c.Err()
+	}
+}

@@ -1,0 +1,244 @@
+package subjects
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/schema"
+	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// forEach calls f with 0 to n-1, at most ParallelRequests at a time.
+func forEach(n int, f func(i int)) {
+	var running sync.WaitGroup
+	for worker := range min(n, schemas.ParallelRequests) {
+		running.Go(func() {
+			for i := worker; i < n; i += schemas.ParallelRequests {
+				f(i)
+			}
+		})
+	}
+	running.Wait()
+}
+
+// Admin lists, describes and changes the subjects of a registry.
+type Admin struct{ *schemas.Registry }
+
+// detailsTimeout limits the requests for details whose absence does not fail a page.
+const detailsTimeout = 10 * time.Second
+
+// maxReferencing is the maximum number of schemas that are listed as referencing a version.
+const maxReferencing = 100
+
+func versionPath(subject string, version int) string {
+	return schemaclient.SubjectPath(subject) + "/versions/" + strconv.Itoa(version)
+}
+
+// Describe returns the global compatibility level, and the mode of a subject or, if subject is "", of the registry.
+// Settings that cannot be read are omitted.
+func (r Admin) Describe(ctx context.Context, subject string) view.SchemaRegistry {
+	ctx, cancel := context.WithTimeout(ctx, detailsTimeout)
+	defer cancel()
+	v := view.SchemaRegistry{Configured: true, BuiltIn: r.AuthorizesUsers(), URL: strings.Join(r.ClientURLs(), ",")}
+	v.Compatibility, _ = r.level(ctx, "")
+	var mode struct {
+		Mode string `json:"mode"`
+	}
+	if r.Get(ctx, schemaclient.SettingPath("mode", subject), &mode, sr.DefaultToGlobal) != nil {
+		return v
+	}
+	what := "The schema registry"
+	if subject != "" {
+		what = "This subject"
+	}
+	switch v.Mode = wording.Clip(mode.Mode, 50); v.Mode {
+	case "READONLY", "READONLY_OVERRIDE":
+		v.Notice = what + " is read-only, because its mode is " + v.Mode + "."
+		var status struct {
+			Reason string `json:"reason"`
+		}
+		// Only brolga's registry has this route. It is also read-only if its topic belongs to another registry.
+		if r.Get(ctx, "/brolga/status", &status) == nil && status.Reason != "" {
+			v.Notice = "The schema registry is read-only. " + schemas.Sentence(status.Reason)
+		}
+	case "IMPORT":
+		v.Notice = what + " is in IMPORT mode, so it accepts only schemas with explicit IDs."
+	}
+	return v
+}
+
+// level returns the compatibility level that is set for a subject, or "" if there is none.
+func (r Admin) level(ctx context.Context, subject string, params ...sr.Param) (view.Compatibility, error) {
+	var config struct {
+		Level view.Compatibility `json:"compatibilityLevel"`
+	}
+	err := r.Get(ctx, schemaclient.SettingPath("config", subject), &config, params...)
+	if schemaclient.IsNotFound(err) || !slices.Contains(config.Level.Values(), string(config.Level)) && err == nil {
+		return "", nil
+	}
+	return config.Level, err
+}
+
+// Subjects returns the sorted names of the subjects, optionally including soft-deleted ones.
+func (r Admin) Subjects(ctx context.Context, deleted bool) ([]string, error) {
+	var params []sr.Param
+	if deleted {
+		params = append(params, sr.ShowDeleted)
+	}
+	var names []string
+	if err := r.Get(ctx, "/subjects", &names, params...); err != nil {
+		f, _ := failure.Explain(schemas.Explain(err))
+		if f.Field != "" { // the response could not be decoded
+			return nil, failure.Invalid("", "The server's response is not a list of subjects. Check the URL of the schema registry.")
+		}
+		return nil, f
+	}
+	slices.Sort(names)
+	return names, nil
+}
+
+// Rows summarizes subjects. A row whose details cannot be read has a Problem.
+func (r Admin) Rows(ctx context.Context, names []string, global view.Compatibility) []view.SubjectRow {
+	ctx, cancel := context.WithTimeout(ctx, detailsTimeout)
+	defer cancel()
+	rows := make([]view.SubjectRow, len(names))
+	forEach(len(names), func(i int) {
+		var err error
+		if rows[i], _, err = r.row(ctx, names[i], global); err != nil {
+			rows[i].Problem = schemas.Reason(err)
+		}
+	})
+	return rows
+}
+
+// row summarizes a subject. It also returns the subject's versions: the soft-deleted ones if row.Deleted is set,
+// otherwise the others.
+func (r Admin) row(ctx context.Context, name string, global view.Compatibility) (row view.SubjectRow, versions []int, err error) {
+	row.Name = name
+	path := schemaclient.SubjectPath(name) + "/versions"
+	if err = r.Get(ctx, path, &versions); schemaclient.IsNotFound(err) {
+		row.Deleted = true
+		err = r.Get(ctx, path, &versions, sr.ShowDeleted)
+	}
+	if err != nil || len(versions) == 0 {
+		return view.SubjectRow{Name: name}, nil, cmp.Or(err, failure.NotFound("Subject not found."))
+	}
+	row.Versions, row.Latest = len(versions), slices.Max(versions)
+	latest, err := r.Client.Version(sr.WithParams(ctx, sr.ShowDeleted), name, row.Latest)
+	if err != nil {
+		return row, nil, err
+	}
+	row.Type, row.ID = typeOf(latest), int(latest.ID)
+	// A user may be allowed to read a subject but not its config.
+	if row.Compatibility, err = r.level(ctx, name); err == nil && row.Compatibility == "" {
+		row.Compatibility, row.Inherited = global, true
+		if prefix, _ := schemaclient.SplitContext(name); prefix != "" || global == "" {
+			row.Compatibility, _ = r.level(ctx, name, sr.DefaultToGlobal)
+		}
+	}
+	return row, versions, nil
+}
+
+func typeOf(d schemaclient.Definition) schemas.SchemaType {
+	return schemas.SchemaType(cmp.Or(d.Type, schema.Avro))
+}
+
+// Subject returns a subject with all its versions, including soft-deleted ones.
+func (r Admin) Subject(ctx context.Context, name string) (view.Subject, error) {
+	v := view.Subject{Registry: r.Describe(ctx, name)}
+	row, live, err := r.row(ctx, name, v.Registry.Compatibility)
+	if err != nil {
+		return v, schemas.Explain(err)
+	}
+	var all []int
+	if err := r.Get(ctx, schemaclient.SubjectPath(name)+"/versions", &all, sr.ShowDeleted); err != nil {
+		return v, schemas.Explain(err)
+	}
+	v.SubjectRow = row
+	slices.Sort(all)
+	slices.Sort(live)
+	for _, version := range all {
+		_, isLive := slices.BinarySearch(live, version)
+		v.History = append(v.History, schemas.SubjectVersion{Subject: name, Version: version, Deleted: row.Deleted || !isLive})
+	}
+	return v, nil
+}
+
+// Version returns a version of a subject, or the latest one if version is 0.
+func (r Admin) Version(ctx context.Context, subject string, version int) (view.SchemaVersion, error) {
+	d, err := r.Definition(ctx, subject, version)
+	if err != nil {
+		return view.SchemaVersion{}, schemas.Explain(err)
+	}
+	v := view.SchemaVersion{
+		SubjectVersion: schemas.SubjectVersion{Subject: subject, Version: d.Version, Deleted: d.Deleted},
+		SchemaText:     view.SchemaText{Type: typeOf(d), Schema: d.Schema},
+		ID:             int(d.ID), GUID: d.GUID, Metadata: unlessNull(d.Metadata), RuleSet: unlessNull(d.RuleSet),
+	}
+	for _, ref := range d.References {
+		ref.Subject = schemaclient.Qualify(ref.Subject, subject)
+		v.References = append(v.References, view.SchemaReference(ref))
+	}
+	ctx, cancel := context.WithTimeout(ctx, detailsTimeout)
+	defer cancel()
+	if d.Type == schema.Protobuf {
+		if s, err := r.Client.Parse(ctx, d); err != nil {
+			v.Problem = "Failed to list the messages. " + schemas.Reason(err)
+		} else {
+			for _, m := range s.Messages() {
+				v.Messages = append(v.Messages, m.Name)
+			}
+		}
+	}
+	// Registries report no references to a soft-deleted version; some report that it does not exist.
+	if v.ReferencedBy, err = r.referencedBy(ctx, subject, d.Version); err != nil && !schemaclient.IsNotFound(err) {
+		v.Problem = "Failed to list the schemas that reference this version. " + schemas.Reason(err)
+	}
+	return v, nil
+}
+
+func unlessNull(text []byte) string {
+	if string(text) == "null" {
+		return ""
+	}
+	return string(text)
+}
+
+func (r Admin) referencedBy(ctx context.Context, subject string, version int) ([]schemas.SubjectVersion, error) {
+	var ids []int
+	if err := r.Get(ctx, versionPath(subject, version)+"/referencedby", &ids); err != nil {
+		return nil, err
+	}
+	ids = ids[:min(len(ids), maxReferencing)]
+	prefix, _ := schemaclient.SplitContext(subject)
+	found, errs := make([][]schemas.SubjectVersion, len(ids)), make([]error, len(ids))
+	forEach(len(ids), func(i int) {
+		errs[i] = r.Get(ctx, fmt.Sprintf("/schemas/ids/%d/versions", ids[i]), &found[i], sr.Subject(prefix))
+	})
+	all := slices.Concat(found...)
+	slices.SortFunc(all, func(a, b schemas.SubjectVersion) int {
+		return cmp.Or(cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Version, b.Version))
+	})
+	return all, cmp.Or(errs...)
+}
+
+// Example returns a generated record for a version, as JSON. message is the name of a Protobuf message, or "".
+func (r Admin) Example(ctx context.Context, subject string, version int, message string) (string, error) {
+	e, err := r.Encoder(ctx, schemas.RecordSchema{Subject: subject, Version: version, Message: message}, "")
+	if err != nil {
+		return "", err
+	}
+	return string(e.Example()), nil
+}

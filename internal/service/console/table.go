@@ -1,0 +1,44 @@
+package console
+
+import (
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// maxTableReads limits the concurrent descriptions of tables. Each has its own connections, because a slow store would hold up the
+// later requests on the cluster's shared ones.
+const maxTableReads = 8
+
+func (c *call) topicTable() (v view.TopicTable, _ error) {
+	defer c.s.tableReads.Add(-1)
+	if c.s.tableReads.Add(1) > maxTableReads {
+		return v, failure.TooMany("The console is reading too many tables. Try again in a moment.")
+	}
+	client, err := kgo.NewClient(append(adminapi.ClientOptions(), c.k.ClientOptions...)...)
+	if err != nil {
+		return v, err
+	}
+	defer client.Close()
+	d, err := manage.DescribeTable(c, client, c.pathValue("topic"))
+	if adminapi.IsUnsupported(err) {
+		return view.TopicTable{Refusal: "these brokers cannot write tables, but brolga table-writer can"}, nil
+	}
+	t := d.Table
+	if t == nil {
+		return view.TopicTable{Refusal: d.Refusal, Warnings: d.Warnings()}, err
+	}
+	v = view.TopicTable{
+		State: string(t.State), Behind: t.Behind, Refusal: d.Refusal, Warnings: d.Warnings(), Location: t.Location,
+		Rows: jsontype.Int64(t.Rows), Bytes: jsontype.Int64(t.Bytes), ErrorRows: jsontype.Int64(t.ErrorRows), LastError: t.LastError,
+		Columns: t.Columns, Queries: d.Queries(),
+	}
+	if t.CurrentAsOfMs > 0 {
+		v.StaleMs = new(jsontype.Int64(t.StaleMs))
+	}
+	return v, nil
+}

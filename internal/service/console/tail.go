@@ -1,0 +1,397 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/base/ratelimit"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/client/records/filter"
+	"github.com/brolga-io/brolga/internal/client/records/rangeread"
+	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// Limits of a tail.
+const (
+	tailRate        = 500
+	maxTailRate     = 5000
+	maxTailBack     = 1000
+	maxPendingBytes = 4 << 20
+)
+
+// tail streams the new records of a topic. It polls with a rangeread.Reader, which bounds the memory for decoded
+// records. A tail is used only by its own goroutine.
+type tail struct {
+	c       *call
+	k       *cluster
+	topic   string
+	out     tailOutput
+	next    map[int32]int64 // offset by partition
+	filter  *filter.Program
+	started time.Time
+	limit   *ratelimit.Limiter
+	query   *records.Plan
+
+	pending []records.Message
+	charged int64 // total messageBytes of the unsent records
+	status  view.TailStatus
+	before  jsontype.Int64 // status.Seen one second ago
+	problem string         // last error sent; cleared when a record arrives
+}
+
+// tailOutput receives the events of a tail. It is either a dedicated connection or a shared push channel.
+type tailOutput interface {
+	begin() error
+	send(view.TailEvent) error
+	heartbeat() error
+}
+
+// tailMessages follows a topic until the client disconnects.
+func (c *call) tailMessages(q view.TailQuery, out *eventWriter) error {
+	return c.follow(q, dedicatedTail{out})
+}
+
+// dedicatedTail is the output of a tail that has a dedicated connection.
+type dedicatedTail struct{ *eventWriter }
+
+func (o dedicatedTail) send(e view.TailEvent) error {
+	b, err := encode(e)
+	if err != nil {
+		return err
+	}
+	return o.event("", b)
+}
+
+// follow runs a tail. It returns an error only if the tail could not be started.
+func (c *call) follow(q view.TailQuery, out tailOutput) (err error) {
+	if err := c.selectCluster(c.pathValue("cluster")); err != nil { // a stream restarts a tail with the same call
+		return err
+	}
+	p, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{
+		Position: records.PositionNewest, Partitions: q.Partitions, Filter: q.Filter, Search: q.Search, Isolation: q.Isolation, Fields: q.Fields,
+		Deserializers: q.Deserializers,
+	})
+	if err != nil {
+		return err
+	}
+	rate := q.PerSecond
+	if rate <= 0 {
+		rate = tailRate
+	}
+	t := &tail{c: c, query: p, k: c.k, topic: p.Topic.Name, out: out, filter: p.Filter, limit: newTailLimiter(min(rate, maxTailRate), c.s.now)}
+	st, end, err := c.s.streams.open(c)
+	if err != nil {
+		return err
+	}
+	defer end()
+	t.next, t.started = map[int32]int64{}, c.s.now()
+	t.status.Unavailable = p.Unavailable.Summary()
+	for number, b := range p.Bounds {
+		t.next[number] = b.End
+	}
+	defer t.dropPending()
+	if err := out.begin(); err != nil {
+		return ignoreDisconnect(err)
+	}
+	if err := out.send(view.TailEvent{Hello: &view.StreamHello{ID: st.id}}); err != nil {
+		return ignoreDisconnect(err)
+	}
+	if err := t.sendRecent(p, min(q.Back, maxTailBack)); err != nil {
+		return ignoreDisconnect(err)
+	}
+	return ignoreDisconnect(t.follow(st))
+}
+
+// burstSeconds is the size of a burst, as a multiple of the limit per second.
+const burstSeconds = 10
+
+// newTailLimiter returns a limiter for the records sent to the client per second. It allows a burst after an idle
+// period.
+func newTailLimiter(perSecond int, now func() time.Time) *ratelimit.Limiter {
+	burst := min(perSecond*burstSeconds, maxTailRate)
+	return ratelimit.New(now, float64(perSecond), time.Duration(burst)*time.Second/time.Duration(perSecond))
+}
+
+// sendRecent sends up to n of the most recent existing records.
+func (t *tail) sendRecent(p *records.Plan, n int) error {
+	if n <= 0 {
+		return nil
+	}
+	defer t.dropPending()
+	var newest []records.Message
+	s := p.Scan(records.ShortBudget)
+	err := s.Run(t.c, func(r *kgo.Record) error {
+		m := p.Message(r)
+		if len(newest) == n || !t.reserve(&m) {
+			return records.ErrStopScan
+		}
+		newest = append(newest, m)
+		return nil
+	})
+	if err != nil {
+		return t.sendError(err)
+	}
+	slices.Reverse(newest)
+	t.status.Sent += jsontype.Int64(len(newest))
+	if len(newest) == 0 {
+		return nil
+	}
+	return t.out.send(view.TailEvent{Messages: newest})
+}
+
+// follow polls for new records and sends them in periodic batches until the stream ends.
+func (t *tail) follow(st *stream) error {
+	poll := time.NewTimer(0)
+	defer poll.Stop()
+	tick := time.NewTicker(pushEvery)
+	defer tick.Stop()
+	second := time.NewTicker(time.Second)
+	defer second.Stop()
+	heartbeat := time.NewTicker(heartbeatEvery)
+	defer heartbeat.Stop()
+	for {
+		var err error
+		select {
+		case <-st.ctx.Done():
+			return nil
+		case <-poll.C:
+			var pause time.Duration
+			pause, err = t.poll(st.ctx)
+			poll.Reset(pause)
+		case <-tick.C:
+			err = t.flush()
+		case <-second.C:
+			t.status.Rate = float64(t.status.Seen - t.before)
+			t.before = t.status.Seen
+			status := t.status
+			err = t.out.send(view.TailEvent{Status: &status})
+		case <-heartbeat.C:
+			if t.c.sessionEnded() {
+				return nil
+			}
+			err = t.out.heartbeat()
+		case request := <-st.requests:
+			t.control(request)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// errorBackoff is the backoff after a failed fetch.
+const errorBackoff = time.Second
+
+// poll fetches new records and returns the delay before the next poll.
+func (t *tail) poll(ctx context.Context) (time.Duration, error) {
+	if t.status.Paused {
+		return pushEvery, nil
+	}
+	started, seen := t.c.s.now(), t.status.Seen
+	failed := t.fetch(ctx)
+	switch {
+	case failure.Denied(failed):
+		return sampler.DeniedPause, t.sendError(failed)
+	case failed == nil && t.status.Seen > seen:
+		return min(t.c.s.now().Sub(started), pushEvery), nil // leave CPU time for the broker
+	case failed == nil:
+		return pushEvery / 2, nil
+	case ctx.Err() == nil && t.problem != failed.Error():
+		t.problem = failed.Error()
+		return errorBackoff, t.sendError(failed)
+	case t.status.Seen > seen:
+		return pushEvery, nil
+	}
+	return errorBackoff, nil
+}
+
+// fetch reads every partition once. If any partitions fail, it returns one of their errors.
+func (t *tail) fetch(ctx context.Context) error {
+	k, err := t.c.findCluster(t.c.pathValue("cluster")) // the user's permissions may have changed
+	if err != nil {
+		return err
+	}
+	_, topic, err := k.FindTopic(t.c, t.topic)
+	if err != nil {
+		return err
+	}
+	if k != t.k { // discard the schemas that were loaded with the old permissions
+		t.k, t.query.Decoder.Schemas = k, schemas.NewDecoder(k.Records.Registry, t.topic)
+	}
+	t.addRecovered(ctx, topic)
+	skipped := maps.Clone(t.query.Unavailable)
+	var positions []rangeread.Position
+	for number, offset := range t.next {
+		if int(number) < len(topic.Partitions) && topic.Partitions[number].Leader < 0 {
+			skipped[number] = kerr.LeaderNotAvailable
+			continue
+		}
+		positions = append(positions, rangeread.Position{Partition: number, Offset: offset})
+	}
+	f := k.Reader(topic, 1<<20)
+	f.Committed = t.query.Query.Isolation == records.ReadCommitted
+	f.MaxWait = 0
+	for number, got := range f.Poll(ctx, positions) {
+		switch {
+		case errors.Is(got.Err, rangeread.ErrDeleted):
+			t.next[number] = got.Next
+		case errors.Is(got.Err, kerr.OffsetOutOfRange):
+			t.seekToEnd(number)
+		case got.Err != nil && records.IsUnavailable(got.Err):
+			skipped[number] = got.Err // the next poll retries
+		case got.Err != nil:
+			err = failure.OfPartition(t.topic, number, got.Err)
+		default:
+			t.next[number] = got.Next
+			t.add(got.Records)
+		}
+	}
+	t.status.Unavailable = skipped.Summary()
+	return err
+}
+
+// addRecovered starts following the partitions that were unavailable when the tail began, at the first
+// record written since then.
+func (t *tail) addRecovered(ctx context.Context, topic *clusterinfo.Topic) {
+	want := map[clusterinfo.TopicPartition]int64{}
+	for number := range t.query.Unavailable {
+		if int(number) < len(topic.Partitions) && topic.Partitions[number].Leader >= 0 {
+			want[clusterinfo.TopicPartition{Topic: t.topic, Partition: number}] = clusterinfo.AtEnd
+		}
+	}
+	// The end is read first, so that no record is missed between the two requests.
+	ends := t.k.ListOffsets(ctx, 0, want)
+	for p, end := range ends {
+		want[p] = t.started.UnixMilli()
+		if end.Err != nil {
+			delete(want, p)
+		}
+	}
+	for p, first := range t.k.ListOffsets(ctx, 0, want) {
+		if first.Err != nil {
+			continue
+		}
+		if first.Offset < 0 {
+			first = ends[p]
+		}
+		t.next[p.Partition] = first.Offset
+		delete(t.query.Unavailable, p.Partition)
+	}
+}
+
+// add filters new records and appends the matches to pending. If pending is full, the oldest records are dropped.
+func (t *tail) add(batch []*kgo.Record) {
+	most := max(1, t.limit.Available())
+	for _, r := range batch {
+		t.problem = ""
+		t.status.Seen++
+		if t.filter != nil {
+			hit, err := t.filter.Match(t.query.Decoder.Decode(r).ForFilter())
+			if err != nil {
+				t.status.Errors++
+			}
+			if !hit {
+				continue
+			}
+		}
+		t.status.Matched++
+		m := t.query.Message(r)
+		for len(t.pending) > 0 && (len(t.pending) >= most || t.charged+messageBytes(&m) > maxPendingBytes) {
+			t.c.memory.release(pendingFactor * messageBytes(&t.pending[0]))
+			t.charged -= messageBytes(&t.pending[0])
+			t.pending[0], t.pending = records.Message{}, t.pending[1:]
+			t.status.Dropped++
+		}
+		if t.reserve(&m) {
+			t.pending = append(t.pending, m)
+		} else {
+			t.status.Dropped++
+		}
+	}
+}
+
+// pendingFactor accounts for the JSON encoding of pending records.
+const pendingFactor = 3
+
+// reserve reserves memory for a record until dropPending is called. It returns false if the budget is exhausted.
+func (t *tail) reserve(m *records.Message) bool {
+	n := messageBytes(m)
+	if t.charged+n > maxPendingBytes || t.c.memory.add(pendingFactor*n) != nil {
+		return false
+	}
+	t.charged += n
+	return true
+}
+
+func (t *tail) dropPending() {
+	t.c.memory.release(pendingFactor * t.charged)
+	t.pending, t.charged = nil, 0
+}
+
+func (t *tail) flush() error {
+	if len(t.pending) == 0 {
+		return nil
+	}
+	batch := t.pending
+	defer t.dropPending()
+	t.status.Sent += jsontype.Int64(len(batch))
+	t.limit.Take(len(batch))
+	return t.out.send(view.TailEvent{Messages: batch})
+}
+
+// control pauses or resumes the tail.
+func (t *tail) control(request any) {
+	in, ok := request.(view.TailControl)
+	if !ok {
+		return // the request was for a push channel
+	}
+	if t.status.Paused && !in.Paused && in.Skip {
+		t.skip()
+	}
+	t.status.Paused = in.Paused
+}
+
+// skip drops the pending records and resumes at the end of the log.
+func (t *tail) skip() {
+	t.dropPending()
+	t.seekToEnd(slices.Collect(maps.Keys(t.next))...)
+}
+
+func (t *tail) seekToEnd(partitions ...int32) {
+	want := map[clusterinfo.TopicPartition]int64{}
+	for _, p := range partitions {
+		want[clusterinfo.TopicPartition{Topic: t.topic, Partition: p}] = clusterinfo.AtEnd
+	}
+	for p, l := range t.k.ListOffsets(t.c, 0, want) {
+		if l.Err == nil {
+			t.next[p.Partition] = l.Offset
+		}
+	}
+}
+
+func (t *tail) sendError(err error) error {
+	_, p := t.c.explainError(err)
+	return t.out.send(view.TailEvent{Error: &p})
+}
+
+func (c *call) controlTail(in view.TailControl) (jsontype.Done, error) {
+	if err := c.sendToStream(in); err != nil {
+		return jsontype.Done{}, err
+	}
+	word := "was resumed"
+	if in.Paused {
+		word = "was paused"
+	}
+	return jsontype.Done{Message: "The tail " + word + "."}, nil
+}

@@ -1,0 +1,190 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// The replication throttle configs (KIP-73): the rate per broker and the throttled replicas per topic.
+const (
+	leaderRate       = "leader.replication.throttled.rate"
+	followerRate     = "follower.replication.throttled.rate"
+	leaderReplicas   = "leader.replication.throttled.replicas"
+	followerReplicas = "follower.replication.throttled.replicas"
+)
+
+func (t *routeTable) throttles() {
+	t.tag = "brokers"
+	const c = "/clusters/{cluster}/throttle"
+	t.get(c, "getThrottle", "Get the reassignment throttle.", noInput((*call).throttle))
+	t.post(c, "changeThrottle", "Change or remove the reassignment throttle.", change((*call).changeThrottle))
+}
+
+// throttle returns the lowest replication throttle set on any broker, and the brokers that have a throttle.
+func (c *call) throttle() (view.Throttle, error) {
+	m, err := c.k.Metadata(c)
+	if err != nil {
+		return view.Throttle{}, err
+	}
+	var names []string
+	for _, b := range m.Brokers {
+		if b.Online {
+			names = append(names, strconv.Itoa(int(b.ID)))
+		}
+	}
+	all, err := c.k.DescribeConfigs(c, kmsg.ConfigResourceTypeBroker, names, []string{leaderRate, followerRate})
+	if err != nil {
+		return view.Throttle{}, err
+	}
+	v := view.Throttle{BytesPerSecond: -1}
+	for _, name := range names {
+		set := false
+		for _, config := range all[name] {
+			if config.Value == nil || config.Source != kmsg.ConfigSourceDynamicBrokerConfig {
+				continue
+			}
+			if n, err := strconv.ParseInt(*config.Value, 10, 64); err == nil {
+				set = true
+				if v.BytesPerSecond < 0 || jsontype.Int64(n) < v.BytesPerSecond {
+					v.BytesPerSecond = jsontype.Int64(n)
+				}
+			}
+		}
+		if set {
+			id, _ := strconv.ParseInt(name, 10, 32)
+			v.Brokers = append(v.Brokers, int32(id))
+		}
+	}
+	return v, nil
+}
+
+// setThrottle throttles the reassignments that are about to start, as kafka-reassign-partitions --throttle does.
+func (k *cluster) setThrottle(ctx context.Context, m *clusterinfo.Metadata, in view.Reassign) error {
+	from, to := map[string][]string{}, map[string][]string{}
+	brokers := map[int32]bool{}
+	for _, p := range in.Partitions {
+		before := m.Topics[p.Topic].Partitions[p.Partition].Replicas
+		for _, id := range before {
+			brokers[id] = true
+			from[p.Topic] = append(from[p.Topic], fmt.Sprintf("%d:%d", p.Partition, id))
+		}
+		for _, id := range without(p.Replicas, before) {
+			brokers[id] = true
+			to[p.Topic] = append(to[p.Topic], fmt.Sprintf("%d:%d", p.Partition, id))
+		}
+	}
+	for _, topic := range slices.Sorted(maps.Keys(from)) {
+		change := manage.ConfigChange{
+			Set: map[string]string{leaderReplicas: strings.Join(from[topic], ","), followerReplicas: strings.Join(to[topic], ",")},
+		}
+		if _, err := k.AlterConfigs(ctx, kmsg.ConfigResourceTypeTopic, topic, change, false); err != nil {
+			return err
+		}
+	}
+	return k.setRates(ctx, slices.Sorted(maps.Keys(brokers)), int64(in.Throttle))
+}
+
+func (k *cluster) setRates(ctx context.Context, brokers []int32, bytesPerSecond int64) error {
+	limit := strconv.FormatInt(bytesPerSecond, 10)
+	for _, id := range brokers {
+		change := manage.ConfigChange{Set: map[string]string{leaderRate: limit, followerRate: limit}}
+		if _, err := k.AlterConfigs(ctx, kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(id)), change, false); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// changeThrottle changes the rate on the brokers that have a throttle. A rate of 0 removes the throttle from those
+// brokers and from all topics.
+func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
+	k := c.k
+	now, err := c.throttle()
+	switch {
+	case err != nil:
+		return jsontype.Done{}, err
+	case in.BytesPerSecond < 0:
+		return jsontype.Done{}, failure.Invalid("bytesPerSecond", "The throttle must not be negative. Use 0 to remove it.")
+	case len(now.Brokers) == 0 && in.BytesPerSecond > 0:
+		return jsontype.Done{}, failure.Invalid("", "No broker has a throttle. Set one when starting a reassignment.")
+	}
+	names := make([]string, len(now.Brokers))
+	for i, id := range now.Brokers {
+		names[i] = strconv.Itoa(int(id))
+	}
+	if in.BytesPerSecond > 0 {
+		limit := text(in.BytesPerSecond)
+		done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("Reassignment throttle set to %s bytes per second.", limit)}
+		done.Command = k.forEachBroker(names, manage.ConfigChange{Set: map[string]string{leaderRate: limit, followerRate: limit}})
+		if !c.DryRun {
+			if err := k.setRates(c, now.Brokers, int64(in.BytesPerSecond)); err != nil {
+				return jsontype.Done{}, err
+			}
+			c.LogChange(history.Event{Sentence: done.Message})
+		}
+		return done, nil
+	}
+	done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("The reassignment throttle was removed from "+
+		"%s.", wording.Count(len(names), "broker"))}
+	unset := manage.ConfigChange{Unset: []string{leaderRate, followerRate}}
+	done.Command = k.forEachBroker(names, unset)
+	if c.DryRun {
+		return done, nil
+	}
+	for _, name := range names {
+		if _, err := k.AlterConfigs(c, kmsg.ConfigResourceTypeBroker, name, unset, false); err != nil {
+			return jsontype.Done{}, err
+		}
+	}
+	c.LogChange(history.Event{Sentence: done.Message})
+	return done, k.clearThrottledReplicas(c)
+}
+
+func (k *cluster) forEachBroker(names []string, change manage.ConfigChange) string {
+	var lines []string
+	for _, name := range names {
+		lines = append(lines, k.alterConfigsCommand(change, "--entity-type", "brokers", "--entity-name", name).String())
+	}
+	return strings.Join(lines, "\n")
+}
+
+// clearThrottledReplicas removes the lists of throttled replicas from all topics.
+func (k *cluster) clearThrottledReplicas(ctx context.Context) error {
+	m, err := k.Metadata(ctx)
+	if err != nil {
+		return err
+	}
+	const perRequest = 1000
+	for names := range slices.Chunk(m.Names, perRequest) {
+		all, err := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeTopic, names, []string{leaderReplicas, followerReplicas})
+		if err != nil {
+			return err
+		}
+		for topic, configs := range all {
+			for _, config := range configs {
+				if config.Source != kmsg.ConfigSourceDynamicTopicConfig {
+					continue
+				}
+				unset := manage.ConfigChange{Unset: []string{config.Name}}
+				if _, err := k.AlterConfigs(ctx, kmsg.ConfigResourceTypeTopic, topic, unset, false); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,321 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// topic returns a topic with the current state of its partitions.
+func (c *call) topic() (manage.Topic, error) {
+	k, m, t, err := c.findTopic()
+	if err != nil {
+		return manage.Topic{}, err
+	}
+	k.AwaitSamples(c)
+	e, d, g := k.Ends.Fresh(c, k.Now, sampler.LiveAge), k.LogDirs.Newest.Load(), k.Groups.Newest.Load()
+	if e.Get(t.Name, 0).End < 0 && len(t.Partitions) > 0 && t.Offline == 0 {
+		k.AwaitRefresh(c, k.Ends) // the topic is newer than the cached offsets
+		e = k.Ends.Newest.Load()
+	}
+	readers := readersByTopic(g, e)
+	if r := readers[t.Name]; r != nil && len(r.Names) <= pageSize {
+		readers = readersByTopic(k.CurrentGroups(c, g, r.Names...), e)
+	}
+	v := manage.Topic{TopicRow: manage.NewTopicRow(t, e, d, readers), ID: manage.TopicID(t.ID), AsOf: jsontype.Millis(m.At.UnixMilli())}
+	if r := readers[t.Name]; r != nil {
+		v.GroupNames = r.Names
+	}
+	for p := range t.Partitions {
+		v.PartitionList = append(v.PartitionList, manage.NewPartition(t, int32(p), e, d))
+	}
+	markTopic(k.Freshness(), t, &v)
+	c.addTopicConfigs(k, &v)
+	c.addReassignments(k, t, &v)
+	v.DeletionDisabled = k.NoDeletion.Load()
+	return v, nil
+}
+
+// addReassignments marks replicas that are being added or removed. If all replicas are in sync, none
+// is being added.
+func (c *call) addReassignments(k *cluster, t *clusterinfo.Topic, v *manage.Topic) {
+	if t.UnderReplicated == 0 {
+		return
+	}
+	const timeout = time.Second
+	ctx, cancel := context.WithTimeout(c, timeout)
+	defer cancel()
+	moves, err := k.listReassignments(ctx, t.Name)
+	if err != nil {
+		return // the page is still useful without reassignment details
+	}
+	for _, m := range moves {
+		if m.Topic != t.Name || int(m.Partition) >= len(v.PartitionList) {
+			continue
+		}
+		replicas := v.PartitionList[m.Partition].Replicas
+		for i, r := range replicas {
+			replicas[i].Adding = slices.Contains(m.AddingReplicas, r.Broker)
+			replicas[i].Removing = slices.Contains(m.RemovingReplicas, r.Broker)
+		}
+	}
+}
+
+// addTopicConfigs adds the configs shown in the page header. They are omitted if the user is not authorized to describe
+// them.
+func (c *call) addTopicConfigs(k *cluster, v *manage.Topic) {
+	row := []manage.TopicRow{v.TopicRow}
+	k.addPolicies(c, row)
+	v.TopicRow = row[0]
+	configs := k.TopicConfigs.Get(c, k.Now(), []string{v.Name})[v.Name]
+	v.MinISR, v.Tiered = configs.MinISR, configs.Tiered
+}
+
+// electLeaders triggers a preferred leader election, or an unclean election if in.Unclean is set.
+func (c *call) electLeaders(in view.Election) (view.Elected, error) {
+	k, _, t, err := c.findTopic()
+	if err != nil {
+		return view.Elected{}, err
+	}
+	partitions, err := records.ChoosePartitions(t, in.Partitions)
+	if err != nil {
+		return view.Elected{}, err
+	}
+	how, word := kadm.ElectPreferredReplica, "preferred"
+	result := view.Elected{Done: jsontype.Done{DryRun: c.DryRun}}
+	if in.Unclean {
+		how, word = kadm.ElectLiveReplica, "unclean"
+		result.Warnings = append(result.Warnings, "Records that exist only on the offline replicas will be permanently lost.")
+		result.Warnings = append(result.Warnings, records.SchemasWarning(manage.LosesSchemas, t.Name)...)
+	}
+	var elections []string
+	for _, p := range partitions {
+		elections = append(elections, fmt.Sprintf(`{"topic":%q,"partition":%d}`, t.Name, p))
+	}
+	line := k.ToolCommand("kafka-leader-election", "--election-type", word, "--path-to-json-file", "/dev/stdin")
+	result.Command = line.Reading(`{"partitions":[` + strings.Join(elections, ",") + "]}")
+	if c.DryRun {
+		result.Message = fmt.Sprintf("A leader election will be triggered for %s.", wording.Count(len(partitions), "partition"))
+		return result, nil
+	}
+	set := kadm.TopicsSet{}
+	set.Add(t.Name, partitions...)
+	responses, err := k.Admin.ElectLeaders(c, how, set)
+	if err != nil {
+		return view.Elected{}, err
+	}
+	moved, unchanged := 0, 0
+	for _, p := range partitions {
+		row := manage.PartitionResult{Topic: t.Name, Partition: p, OK: true}
+		switch r := responses[t.Name][p]; {
+		case errors.Is(r.Err, kerr.ElectionNotNeeded):
+			unchanged++
+		case r.Err != nil:
+			row.OK, row.Problem = false, electionProblem(r)
+		default:
+			moved++
+		}
+		result.Partitions = append(result.Partitions, row)
+	}
+	result.Message = fmt.Sprintf("Elected new leaders for %s; %d needed no election.", wording.Count(moved, "partition"), unchanged)
+	c.LogChange(history.Event{Topic: t.Name, Sentence: result.Message})
+	k.AwaitRefresh(c, k.Meta)
+	return result, nil
+}
+
+// topicProducers returns the active producers reported by the partition leaders.
+func (c *call) topicProducers() (view.ProducerList, error) {
+	k, _, t, err := c.findTopic()
+	if err != nil {
+		return view.ProducerList{}, err
+	}
+	if err := k.CheckTopic(c, auth.Read, t.Name); err != nil {
+		return view.ProducerList{}, err
+	}
+	set := kadm.TopicsSet{}
+	all, err := records.ChoosePartitions(t, nil)
+	if err != nil {
+		return view.ProducerList{}, err
+	}
+	set.Add(t.Name, all...)
+	described, err := k.Admin.DescribeProducers(c, set)
+	if err != nil && len(described) == 0 {
+		return view.ProducerList{}, err
+	}
+	var list view.ProducerList
+	for _, p := range described.SortedProducers() {
+		row := view.Producer{Partition: p.Partition, ProducerID: jsontype.Int64(p.ProducerID), Epoch: int32(p.ProducerEpoch),
+			LastSequence: p.LastSequence, LastWrite: jsontype.Int64(p.LastTimestamp)}
+		if p.CurrentTxnStartOffset >= 0 {
+			from := jsontype.Int64(p.CurrentTxnStartOffset)
+			row.OpenTxnFrom = &from
+		}
+		list.Producers = append(list.Producers, row)
+	}
+	return list, nil
+}
+
+func electionProblem(r kadm.ElectLeadersResult) string {
+	f, _ := failure.Explain(failure.WithMessage(r.Err, r.ErrMessage))
+	return f.Message
+}
+
+// topicDefaults sends a validate-only CreateTopics request and returns the defaults from the response.
+func (c *call) topicDefaults() (view.TopicDefaults, error) {
+	m, err := c.k.Metadata(c)
+	if err != nil {
+		return view.TopicDefaults{}, err
+	}
+	made, err := c.k.Resources().CreateTopic(c, resources.NewTopic{Name: "brolga-console-" + newToken(8)}, true)
+	if err != nil {
+		return view.TopicDefaults{}, err
+	}
+	d := view.TopicDefaults{Brokers: m.Online(), Partitions: max(1, made.NumPartitions), ReplicationFactor: max(1, made.ReplicationFactor)}
+	inForce := map[string]*string{}
+	for _, cfg := range made.Configs {
+		inForce[cfg.Name] = cfg.Value
+	}
+	for _, def := range config.TopicDefs() {
+		if def.Internal {
+			continue
+		}
+		doc := manage.NewConfigDoc(def)
+		if value, ok := inForce[def.Name]; ok {
+			doc.Default = value
+		} else if len(inForce) > 0 {
+			continue // this cluster does not support the config
+		}
+		d.Configs = append(d.Configs, doc)
+	}
+	slices.SortFunc(d.Configs, func(a, b manage.ConfigDoc) int { return cmp.Compare(a.Name, b.Name) })
+	return d, nil
+}
+
+// cloneTopic creates a topic with the partitions, replicas and configs of another one.
+func (c *call) cloneTopic(in view.CloneTopic) (jsontype.Done, error) {
+	m, err := c.k.Metadata(c)
+	if err != nil {
+		return jsontype.Done{}, err
+	}
+	t, err := m.Topic(c.pathValue("topic"))
+	if err != nil {
+		return jsontype.Done{}, err
+	}
+	configs, err := c.k.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{t.Name}, nil)
+	if failure.Denied(err) {
+		err = failure.NeedOnTopic("DESCRIBE_CONFIGS", t.Name)
+	}
+	if err != nil {
+		return jsontype.Done{}, err
+	}
+	own := map[string]string{}
+	for _, cfg := range configs[t.Name] {
+		if cfg.Source == kmsg.ConfigSourceDynamicTopicConfig && cfg.Value != nil {
+			own[cfg.Name] = *cfg.Value
+		}
+	}
+	return c.CreateTopic(manage.NewTopic{
+		Name: in.Name, Partitions: int32(len(t.Partitions)), ReplicationFactor: int16(t.ReplicationFactor), Configs: own,
+	})
+}
+
+// findTopic looks up the topic named in the request path.
+func (c *call) findTopic() (*cluster, *clusterinfo.Metadata, *clusterinfo.Topic, error) {
+	m, t, err := c.k.FindTopic(c, c.pathValue("topic"))
+	return c.k, m, t, err
+}
+
+func (c *call) deleteTopic() (jsontype.Done, error) {
+	k, _, t, err := c.findTopic()
+	if err != nil {
+		return jsontype.Done{}, err
+	}
+	done := jsontype.Done{Command: k.BrolgaCommand("topic", "delete").On(t.Name).Add("--yes").String(), DryRun: c.DryRun,
+		Message: fmt.Sprintf("Topic %s was deleted.", t.Name)}
+	done.Warnings = records.SchemasWarning(manage.LosesSchemas, t.Name)
+	if t.IsInternal() && t.Name != records.SchemasTopic {
+		done.Warnings = append(done.Warnings, "This is an internal topic that stores committed offsets or transaction state.")
+	}
+	if c.DryRun {
+		done.Message = fmt.Sprintf("Topic %s and all its records will be permanently deleted.", t.Name)
+		done.Risks = manage.RiskSentences(resources.RiskTopicDeletion)
+		return done, nil
+	}
+	problems := map[string]error{}
+	err = c.RemoveTopics([]string{t.Name}, problems)
+	return done, cmp.Or(err, problems[t.Name])
+}
+
+// purgeTopic deletes all records in a topic.
+func (c *call) purgeTopic() (manage.DeletedRecords, error) {
+	return c.DeleteRecords(c.pathValue("topic"), manage.DeleteRecords{All: true})
+}
+
+// bulkTopics applies an action to several topics in sequence, continuing after errors.
+func (c *call) bulkTopics(in view.BulkTopics) (manage.BulkResult, error) {
+	const maxTopics = 1000
+	switch {
+	case len(in.Topics) == 0:
+		return manage.BulkResult{}, failure.Invalid("topics", "Select at least one topic.")
+	case len(in.Topics) > maxTopics:
+		return manage.BulkResult{}, failure.Invalid("topics", fmt.Sprintf("At most %d topics can be selected.", maxTopics))
+	case !slices.Contains(in.Action.Values(), string(in.Action)):
+		return manage.BulkResult{}, failure.Invalid("action", "The action must be delete, purge or config.")
+	}
+	if in.Action == view.ActionDelete {
+		return c.DeleteTopics(in.Topics)
+	}
+	var result manage.BulkResult
+	result.DryRun = c.DryRun
+	failed := 0
+	for _, name := range in.Topics {
+		done, err := c.bulkOne(in, name)
+		result.Warnings = append(result.Warnings, done.Warnings...)
+		result.Risks = slices.Compact(slices.Sorted(slices.Values(append(result.Risks, done.Risks...))))
+		item := manage.ItemResult{Name: name, OK: err == nil}
+		if err != nil {
+			failed++
+			_, p := c.explainError(err)
+			item.Problem = p.Message
+		}
+		if done.Command != "" {
+			if result.Command != "" {
+				result.Command += "\n"
+			}
+			result.Command += done.Command
+		}
+		result.Results = append(result.Results, item)
+	}
+	verb := map[view.TopicAction]string{view.ActionPurge: "purged", view.ActionConfig: "changed"}[in.Action]
+	result.Message = manage.BulkMessage(c.DryRun, "topic", verb, len(in.Topics), failed)
+	return result, nil
+}
+
+func (c *call) bulkOne(in view.BulkTopics, name string) (jsontype.Done, error) {
+	if in.Action == view.ActionPurge {
+		done, err := c.DeleteRecords(name, manage.DeleteRecords{All: true})
+		return done.Done, err
+	}
+	return c.ChangeTopicConfigs(name, manage.ConfigChange{Set: in.Set, Unset: in.Unset})
+}

@@ -1,0 +1,195 @@
+package console
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+func TestTopicLifecycle(t *testing.T) {
+	w := newTestEnv(t)
+	w.topic("orders", 2)
+	w.fill("orders", 2, 20, func(int) string { return "x" })
+	w.rejected("POST", "topics", manage.NewTopic{Name: "orders"}, 409, "TOPIC_ALREADY_EXISTS")
+	for field, in := range map[string]manage.NewTopic{
+		"name":                   {Name: "a b"},
+		"partitions":             {Name: "x", Partitions: -7},
+		"replicationFactor":      {Name: "x", ReplicationFactor: -7},
+		"configs.retention.ms":   {Name: "x", Configs: map[string]string{"retention.ms": "soon"}},
+		"configs.cleanup.policy": {Name: "x", Configs: map[string]string{"cleanup.policy": "burn"}},
+	} {
+		if p := w.rejected("POST", "topics", in, 400, "INVALID_REQUEST"); p.Field != field {
+			t.Errorf("field %q, not %q", p.Field, field)
+		}
+	}
+	dry := get[jsontype.Done](w, "POST", "topics?dryRun=true", manage.NewTopic{
+		Name: "x.y", Partitions: 1, ReplicationFactor: 1, Configs: map[string]string{"min.insync.replicas": "2", "retention.ms": "1000"},
+	})
+	if !dry.DryRun || len(dry.Warnings) != 2 || !strings.Contains(dry.Command, "--config min.insync.replicas=2 --config retention.ms=1000") {
+		t.Errorf("dry run %+v", dry)
+	}
+	w.rejected("GET", "topics/x.y", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
+
+	change := get[jsontype.Done](w, "PATCH", "topics/orders/configs", manage.ConfigChange{Set: map[string]string{"retention.ms": "1000"}})
+	if !strings.HasPrefix(change.Command, "brolga topic alter orders --set retention.ms=1000 --yes") {
+		t.Errorf("command %s", change.Command)
+	}
+	configs := get[manage.ConfigList](w, "GET", "topics/orders/configs", nil).Configs
+	i := slices.IndexFunc(configs, func(c manage.Config) bool { return c.Name == "retention.ms" })
+	if i < 0 || *configs[i].Value != "1000" || configs[i].Source != "topic" || configs[i].Doc == "" || configs[i].Unit != "ms" {
+		t.Errorf("configs %+v", configs)
+	}
+	w.rejected("PATCH", "topics/orders/configs", manage.ConfigChange{}, 400, "INVALID_REQUEST")
+	w.rejected("PATCH", "topics/orders/configs", manage.ConfigChange{Set: map[string]string{"a": "1"}, Unset: []string{"a"}},
+		400, "INVALID_REQUEST")
+
+	get[jsontype.Done](w, "POST", "topics/orders/clone", view.CloneTopic{Name: "copy"})
+	if c := get[manage.Topic](w, "GET", "topics/copy", nil); c.Partitions != 2 || c.ReplicationFactor != 3 || c.Records != 0 {
+		t.Errorf("the clone is %+v", c.TopicRow)
+	}
+	w.rejected("POST", "topics/orders/partitions", manage.AddPartitions{Total: 2}, 400, "INVALID_REQUEST")
+	get[jsontype.Done](w, "POST", "topics/orders/partitions", manage.AddPartitions{Total: 4})
+	if c := get[manage.Topic](w, "GET", "topics/orders", nil); c.Partitions != 4 {
+		t.Errorf("%d partitions", c.Partitions)
+	}
+	if e := get[view.Elected](w, "POST", "topics/orders/elect-leaders", view.Election{}); len(e.Partitions) != 4 {
+		t.Errorf("elected %+v", e)
+	}
+	get[view.ProducerList](w, "GET", "topics/orders/producers", nil)
+
+	bulk := get[manage.BulkResult](w, "POST", "topics/bulk", view.BulkTopics{Action: view.ActionDelete, Topics: []string{"copy", "nothing"}})
+	if bulk.Message != "1 topic were deleted. 1 topic failed." && !strings.Contains(bulk.Message, "1 topic") ||
+		!bulk.Results[0].OK || bulk.Results[1].OK {
+		t.Errorf("bulk %+v", bulk)
+	}
+	get[jsontype.Done](w, "DELETE", "topics/orders", nil)
+	if page := get[view.TopicPage](w, "GET", "topics", nil); page.Total != 0 {
+		t.Errorf("left: %+v", page.Topics)
+	}
+	events := get[history.EventPage](w, "GET", "events?topic=orders", nil)
+	if len(events.Events) < 5 || events.Events[0].Kind == "" {
+		t.Errorf("events %+v", events.Events)
+	}
+}
+
+func TestDeleteRecords(t *testing.T) {
+	w := newTestEnv(t)
+	w.topic("t", 2)
+	w.fill("t", 2, 40, func(int) string { return "x" })
+	starts := func() string {
+		var all []jsontype.Int64
+		for _, p := range get[manage.Topic](w, "GET", "topics/t", nil).PartitionList {
+			all = append(all, p.Start)
+		}
+		return fmt.Sprint(all)
+	}
+	dry := get[manage.DeletedRecords](w, "POST", "topics/t/delete-records?dryRun=true",
+		manage.DeleteRecords{Offsets: []manage.BeforeOffset{{Partition: 1, Offset: 5}}})
+	if !strings.Contains(dry.Message, "5 records will") || !strings.Contains(dry.Command, "--before-offset 5") || starts() != "[0 0]" {
+		t.Errorf("dry run %+v", dry)
+	}
+	get[manage.DeletedRecords](w, "POST", "topics/t/delete-records",
+		manage.DeleteRecords{Offsets: []manage.BeforeOffset{{Partition: 1, Offset: 5}}})
+	if got := starts(); got != "[0 5]" {
+		t.Errorf("starts %s", got)
+	}
+	at := jsontype.Int64(1_700_000_020_000)
+	get[manage.DeletedRecords](w, "POST", "topics/t/delete-records", manage.DeleteRecords{Timestamp: &at})
+	if got := starts(); got != "[10 10]" {
+		t.Errorf("starts %s", got)
+	}
+	for _, in := range []manage.DeleteRecords{
+		{}, {All: true, Timestamp: &at}, {Offsets: []manage.BeforeOffset{{Partition: 0, Offset: 99}}}, {All: true, Partitions: []int32{5}},
+	} {
+		w.rejected("POST", "topics/t/delete-records", in, 400, "INVALID_REQUEST")
+	}
+	purged := get[manage.DeletedRecords](w, "POST", "topics/t/purge", nil)
+	if got := starts(); got != "[20 20]" || len(purged.Partitions) != 2 {
+		t.Errorf("starts %s", got)
+	}
+}
+
+// clusterWithTopics returns a cluster whose cached metadata contains n topics.
+func clusterWithTopics(n int) (*cluster, *clusterinfo.Metadata) {
+	m := &clusterinfo.Metadata{Topics: map[string]*clusterinfo.Topic{}, Brokers: []clusterinfo.Broker{{ID: 1, Online: true}}}
+	e := &sampler.Ends{Topics: map[string][]sampler.PartitionEnds{}}
+	d := &sampler.LogDirs{Sizes: map[clusterinfo.TopicPartition]map[int32]sampler.ReplicaSize{}}
+	for i := range n {
+		t := &clusterinfo.Topic{Name: fmt.Sprintf("topic-%05d", i), ReplicationFactor: 1}
+		for p := range 3 {
+			t.Partitions = append(t.Partitions, clusterinfo.Partition{Leader: 1, Replicas: []int32{1}, ISR: []int32{1}})
+			e.Topics[t.Name] = append(e.Topics[t.Name], sampler.PartitionEnds{Start: 0, End: int64(i * p), In: float64(i % 17)})
+			d.Sizes[clusterinfo.TopicPartition{Topic: t.Name, Partition: int32(p)}] = map[int32]sampler.ReplicaSize{1: {Bytes: int64(i), Lag: 0}}
+		}
+		m.Topics[t.Name], m.Names = t, append(m.Names, t.Name)
+	}
+	k := &cluster{
+		Cluster: manage.NewCluster(&sampler.Cluster{
+			Ends: &sampler.Poller[sampler.Ends]{}, LogDirs: &sampler.Poller[sampler.LogDirs]{}, Groups: &sampler.Poller[sampler.Groups]{},
+			Meta: &sampler.Poller[clusterinfo.Metadata]{}, Now: time.Now,
+		}, nil),
+	}
+	k.Probes = &sampler.Poller[sampler.Probe]{}
+	k.Ends.Newest.Store(e)
+	k.LogDirs.Newest.Store(d)
+	return k, m
+}
+
+func TestTopicRows(t *testing.T) {
+	k, m := clusterWithTopics(500)
+	rows, total := k.topicRows(m, view.TopicQuery{Search: "topic 49", Sort: "records", Desc: true})
+	if total != 500 || len(rows) != 15 || rows[0].Name != "topic-00499" {
+		t.Errorf("%d of %d, first %+v", len(rows), total, rows[0])
+	}
+	for _, sort := range view.TopicSort("").Values() {
+		up, _ := k.topicRows(m, view.TopicQuery{Sort: view.TopicSort(sort)})
+		down, _ := k.topicRows(m, view.TopicQuery{Sort: view.TopicSort(sort), Desc: true})
+		if len(up) != 500 || len(down) != 500 {
+			t.Errorf("%s loses rows", sort)
+		}
+	}
+	if rows, _ := k.topicRows(m, view.TopicQuery{Health: "problem"}); len(rows) != 0 {
+		t.Errorf("%d topics with problems", len(rows))
+	}
+}
+
+// TestTenThousandTopicsAreFast verifies the response time of the topic list in a cluster with 10,000 topics.
+func TestTenThousandTopicsAreFast(t *testing.T) {
+	if os.Getenv("BROLGA_TEST_FULL") != "1" {
+		t.Skip("measures elapsed time; runs with BROLGA_TEST_FULL=1")
+	}
+	k, m := clusterWithTopics(10_000)
+	started := time.Now()
+	const rounds = 5
+	for range rounds {
+		rows, _ := k.topicRows(m, view.TopicQuery{Search: "topic", Sort: "bytes", Desc: true})
+		if _, err := encode(view.TopicPage{Topics: pageOf(rows, 0, pageSize)}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if took := time.Since(started) / rounds; took > 500*time.Millisecond { // the target is 100 ms, with a margin for busy machines
+		t.Errorf("a page takes %v", took)
+	} else {
+		t.Logf("a page takes %v", took)
+	}
+}
+
+func BenchmarkTopicPage(b *testing.B) {
+	k, m := clusterWithTopics(10_000)
+	for b.Loop() {
+		rows, _ := k.topicRows(m, view.TopicQuery{Search: "topic", Sort: "bytes", Desc: true})
+		if _, err := encode(view.TopicPage{Topics: pageOf(rows, 0, 100)}); err != nil {
+			b.Fatal(err)
+		}
+	}
+}

@@ -1,0 +1,202 @@
+package console
+
+import (
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/service/console/view"
+)
+
+// fakeClock is a clock that can be advanced.
+type fakeClock struct{ by atomic.Int64 }
+
+func (s *fakeClock) now() time.Time { return time.Now().Add(time.Duration(s.by.Load())) }
+
+func (s *fakeClock) forward(by time.Duration) { s.by.Add(int64(by)) }
+
+func (s *fakeClock) use(o *Options) { o.Now = s.now }
+
+// begin starts a transaction with a record in each partition and returns its client.
+func (w *testEnv) begin(id, topic string, partitions ...int32) *kgo.Client {
+	w.t.Helper()
+	c := w.client(kgo.TransactionalID(id), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	if err := c.BeginTransaction(); err != nil {
+		w.t.Fatal(err)
+	}
+	for _, p := range partitions {
+		if err := c.ProduceSync(w.t.Context(), &kgo.Record{Topic: topic, Partition: p, Value: []byte("x")}).FirstErr(); err != nil {
+			w.t.Fatal(err)
+		}
+	}
+	return c
+}
+
+func TestOpenTransactions(t *testing.T) {
+	clock := &fakeClock{}
+	w := newTestEnv(t, clock.use)
+	w.topic("t", 3)
+	w.topic("other", 1)
+	w.fill("t", 3, 30, func(int) string { return "x" })
+	w.consume("Pizza", "t", 30) // the consumer remains a member of the group
+	if page := get[view.TransactionPage](w, "GET", "transactions", nil); page.Total != 0 || len(page.Transactions) != 0 {
+		t.Errorf("before the first transaction: %+v", page)
+	}
+	producer := w.begin("shop", "t", 0, 2)
+	w.begin("shop-2", "other", 0)
+	list := func(query string) view.TransactionPage {
+		return get[view.TransactionPage](w, "GET", "transactions"+query, nil)
+	}
+	waittest.Until(t, "both are open", func() bool { return list("").Total == 2 })
+	if blocking := list("?topic=t").Transactions[0].PartitionList[0].HoldsUp; blocking {
+		t.Error("a transaction that has just started must not block any group")
+	}
+	clock.forward(3 * time.Minute)
+	var shop view.Transaction
+	waittest.Until(t, "the group waits for the transaction", func() bool {
+		found := list("?topic=t")
+		if found.Matched != 1 {
+			return false
+		}
+		shop = found.Transactions[0]
+		return slices.Equal(shop.Groups, []string{"Pizza"})
+	})
+	if p := shop.PartitionList; shop.ID != "shop" || shop.State != "Ongoing" || shop.Partitions != 2 || shop.Began == nil || shop.Hanging ||
+		len(p) != 2 || p[1].Partition != 2 || p[1].From == nil || *p[1].From != 10 || !p[1].HoldsUp || p[1].Waiting != 1 {
+		t.Errorf("transaction %+v", shop)
+	}
+	if m := list("?q=SHOP-2").Matched; m != 1 {
+		t.Errorf("%d found", m)
+	}
+	var why manage.Finding
+	waittest.Until(t, "the group says so", func() bool {
+		for _, f := range get[manage.Group](w, "GET", "groups/Pizza", nil).Why {
+			if f.Code == "open_transaction" {
+				why = f
+			}
+		}
+		return why.Producer != nil
+	})
+	if *why.Producer != shop.ProducerID ||
+		!strings.Contains(why.Sentence,
+			"on t-0, t-2 by transaction shop of producer "+text(shop.ProducerID)+", which has been open for 3 minutes") {
+		t.Errorf("why %+v", why)
+	}
+
+	at := "transactions/" + text(shop.ProducerID)
+	abort := view.AbortTransaction{Epoch: shop.Epoch, Began: shop.Began}
+	trial := get[view.AbortedTransaction](w, "POST", at+"/abort?dryRun=true", abort)
+	if !trial.DryRun || trial.Blocked != "" || !strings.HasSuffix(trial.Command, "forceTerminateTransaction --transactionalId shop") {
+		t.Errorf("trial %+v", trial)
+	}
+	if list("").Total != 2 {
+		t.Error("the dry run aborted the transaction")
+	}
+	w.rejected("POST", at+"/abort", view.AbortTransaction{Epoch: shop.Epoch + 1, Began: shop.Began}, 409, "INVALID_TXN_STATE")
+	earlier := *shop.Began - 1
+	w.rejected("POST", at+"/abort", view.AbortTransaction{Epoch: shop.Epoch, Began: &earlier}, 409, "INVALID_TXN_STATE")
+	w.rejected("POST", "transactions/x/abort", abort, 404, "NOT_FOUND")
+	get[view.AbortedTransaction](w, "POST", at+"/abort", abort)
+	if now := list("?all=true&q=shop&sort=id"); now.Total != 2 || now.Transactions[0].State != "Empty" ||
+		now.Transactions[1].State != "Ongoing" {
+		t.Errorf("after it %+v", now)
+	}
+	if last := get[view.Transaction](w, "GET", at, nil); last.ID != "shop" || last.State != "Empty" {
+		t.Errorf("completed transaction: got %+v", last)
+	}
+	if err := producer.EndTransaction(t.Context(), kgo.TryCommit); err == nil {
+		t.Error("the producer was not fenced")
+	}
+	w.rejected("POST", at+"/abort", abort, 409, "INVALID_TXN_STATE")
+	w.rejected("GET", "transactions/77777777", nil, 404, "TRANSACTIONAL_ID_NOT_FOUND")
+}
+
+// TestGroupIsBlockedBehindMarkers verifies that a group counts as blocked when only transaction markers lie between its
+// committed offset and the last stable offset, but not while it still has records to read.
+func TestGroupIsBlockedBehindMarkers(t *testing.T) {
+	clock := &fakeClock{}
+	w := newTestEnv(t, clock.use)
+	w.topic("t", 1)
+	for range 2 {
+		if err := w.begin("first", "t", 0).EndTransaction(t.Context(), kgo.TryCommit); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w.consume("all", "t", 2)
+	w.consume("one", "t", 1)
+	w.begin("second", "t", 0)
+	clock.forward(time.Minute)
+	var groups []string
+	waittest.Until(t, "somebody waits", func() bool {
+		if page := get[view.TransactionPage](w, "GET", "transactions", nil); len(page.Transactions) == 1 {
+			groups = page.Transactions[0].Groups
+		}
+		return len(groups) > 0
+	})
+	if !slices.Equal(groups, []string{"all"}) {
+		t.Errorf("%v wait", groups)
+	}
+}
+
+// TestHangingTransaction verifies that a transaction unknown to any coordinator is aborted directly in its partitions,
+// but only once no coordinator can still complete it.
+func TestHangingTransaction(t *testing.T) {
+	clock := &fakeClock{}
+	w := newTestEnv(t, clock.use)
+	w.topic("t", 2)
+	w.begin("lost", "t", 0, 1)
+	w.fake.ControlKey(kmsg.ListTransactions.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		w.fake.KeepControl()
+		return req.ResponseKind(), nil, true
+	})
+	list := func() []view.Transaction {
+		return get[view.TransactionPage](w, "GET", "transactions", nil).Transactions
+	}
+	k := w.s.clusters.find("fake")
+	started := clock.now()
+	waittest.Until(t, "it hangs", func() bool {
+		open := list()
+		if len(open) != 0 && clock.now().Sub(started) < 5*time.Second {
+			t.Errorf("reported as hanging before its coordinator could account for it: %+v", open)
+		}
+		clock.forward(time.Second)
+		return len(open) == 1
+	})
+	found := list()[0]
+	if !found.Hanging || found.ID != "" || found.Coordinator != -1 || found.Partitions != 2 || !found.PartitionList[0].HoldsUp {
+		t.Errorf("found %+v", found)
+	}
+	at := "transactions/" + text(found.ProducerID) + "/abort"
+	abort := view.AbortTransaction{Epoch: found.Epoch}
+	if young := get[view.AbortedTransaction](w, "POST", at, abort); !strings.Contains(young.Blocked, "less than 15 minutes ago") {
+		t.Errorf("transaction may still be active: %+v", young)
+	}
+	clock.forward(15 * time.Minute)
+	waittest.Until(t, "it can be aborted", func() bool {
+		trial := get[view.AbortedTransaction](w, "POST", at+"?dryRun=true", abort)
+		return trial.Blocked == "" && strings.Count(trial.Command, "abort --topic t --partition") == 2 &&
+			strings.Contains(trial.Command, "--start-offset 0")
+	})
+	if done := get[view.AbortedTransaction](w, "POST", at, abort); len(done.Partitions) != 2 || !done.Partitions[0].OK ||
+		!done.Partitions[1].OK {
+		t.Errorf("done %+v", done)
+	}
+	if open := list(); len(open) != 0 {
+		t.Errorf("still open: %+v", open)
+	}
+	stable := k.ListOffsets(t.Context(), 1, map[clusterinfo.TopicPartition]int64{
+		{Topic: "t", Partition: 0}: clusterinfo.AtEnd, {Topic: "t", Partition: 1}: clusterinfo.AtEnd,
+	})
+	if stable[clusterinfo.TopicPartition{Topic: "t", Partition: 0}].Offset != 2 ||
+		stable[clusterinfo.TopicPartition{Topic: "t", Partition: 1}].Offset != 2 {
+		t.Errorf("last stable offsets %+v", stable)
+	}
+}

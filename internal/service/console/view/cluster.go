@@ -1,0 +1,42 @@
+package view
+
+import (
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/client/records"
+)
+
+// Cluster is one row of the list of clusters.
+type Cluster struct {
+	ID               string                `json:"id" doc:"Identifies the cluster in URLs."`
+	Name             string                `json:"name"`
+	Source           sampler.ClusterSource `json:"source"`
+	BootstrapServers []string              `json:"bootstrapServers"`
+	ContainerServers string                `json:"containerServers,omitempty" doc:"Replaces the address in commands that run in the brokers' containers."`
+	Status           sampler.ClusterStatus `json:"status"`
+	Problem          string                `json:"problem,omitempty" doc:"Reason why the cluster is not online."`
+	ClusterID        string                `json:"clusterId,omitempty" doc:"The Kafka cluster ID."`
+	Version          string                `json:"version,omitempty" doc:"Kafka version, inferred from the API versions that the brokers support."`
+	Brokers          int                   `json:"brokers"`
+	Topics           int                   `json:"topics"`
+	Partitions       int                   `json:"partitions"`
+	ReadOnly         bool                  `json:"readOnly"`
+	Transactions     bool                  `json:"transactions" doc:"Whether the brokers support listing transactions."`
+	Connect          bool                  `json:"connect" doc:"Whether any Kafka Connect clusters are configured."`
+	SchemaRegistry   bool                  `json:"schemaRegistry" doc:"Whether a schema registry is configured."`
+	Defaults         records.Deserializers `json:"defaults" doc:"The deserializers that apply if a request names none."`
+}
+
+// ClusterList contains the clusters that are visible to the user.
+type ClusterList struct {
+	Clusters []Cluster `json:"clusters"`
+}
+
+// NewCluster is a cluster to be added.
+type NewCluster struct {
+	Name             string            `json:"name"`
+	BootstrapServers []string          `json:"bootstrapServers" doc:"At least one address in the form host:port."`
+	ReadOnly         bool              `json:"readOnly,omitempty"`
+	Properties       map[string]string `json:"properties,omitempty" doc:"Java client properties, such as security.protocol, sasl.mechanism, sasl.jaas.config and ssl.truststore.certificates."`
+
+	SchemaRegistry *NewSchemaRegistry `json:"schemaRegistry,omitempty"`
+}

@@ -1,0 +1,139 @@
+package httpproxy
+
+import (
+	"errors"
+	"log/slog"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/model/auth/weblogin"
+)
+
+// checkSite rejects a request that another web site may have caused, and otherwise sets the CORS headers. Even a GET counts, because
+// it can advance a consumer instance, and its duration can reveal the contents of records.
+func (s *Server) checkSite(header http.Header, r *http.Request, hosts []string) error {
+	if !web.IsAllowedHost(r.Host, hosts) && !web.IsClusterLocal(r.Host) {
+		return fail(codeForbidden, "The host name %.100q is not allowed. Add it to console.allowed.hosts or, for a standalone proxy, to "+
+			"allowed.hosts (KAFKA_REST_ALLOWED_HOSTS).", r.Host)
+	}
+	origin := r.Header.Get("Origin")
+	switch {
+	case origin != "" && origin != web.AnyOrigin && slices.Contains(s.o.Origins, origin):
+		header.Set("Access-Control-Allow-Origin", origin)
+		header.Set("Access-Control-Allow-Credentials", "true")
+	case origin != "" && s.o.Anonymous != nil && slices.Contains(s.o.Origins, web.AnyOrigin):
+		header.Set("Access-Control-Allow-Origin", web.AnyOrigin)
+	case isCrossSite(r):
+		return fail(codeForbidden, "Requests from other web sites are not allowed. Add the page's origin to http.proxy.allowed.origins "+
+			"or, for a standalone proxy, to access.control.allow.origin.")
+	case hidesSite(r):
+		return fail(codeForbidden, "The browser has not said which site caused this request. Use localhost or https, call the "+
+			"proxy from a page of another, allowed origin, or use curl.")
+	}
+	return nil
+}
+
+func isCrossSite(r *http.Request) bool {
+	if site := r.Header.Get("Sec-Fetch-Site"); site != "" {
+		return site != "same-origin" && site != "none"
+	}
+	origin := r.Header.Get("Origin")
+	return origin != "" && !hasHost(origin, r.Host)
+}
+
+// hidesSite reports whether a request comes from a browser that has not said which site caused it. Browsers send Sec-Fetch-Site only
+// to https addresses and to localhost, and no Origin with the request for an image. All of them mention Gecko, which a page cannot
+// prevent without a preflight request. A prefetch claims to come from the user, although any page can cause one. The Referer
+// proves nothing, because another site can cause requests through a page's style sheets, images and links.
+func hidesSite(r *http.Request) bool {
+	if r.Header.Get("Sec-Purpose") != "" {
+		return true
+	}
+	return strings.Contains(r.UserAgent(), "Gecko") && r.Header.Get("Sec-Fetch-Site") == "" && r.Header.Get("Origin") == ""
+}
+
+func hasHost(address, host string) bool {
+	u, err := url.Parse(address)
+	return err == nil && u.Host == host
+}
+
+// identity is a caller, and what is needed to verify the caller again.
+type identity struct {
+	Caller
+	login *weblogin.Login[Caller] // nil for an anonymous caller
+	from  netip.Addr
+	key   sessionKey
+}
+
+// admit returns the caller of a request, or the reason to reject it.
+func (s *Server) admit(r *http.Request) (id identity, err error) {
+	peer, _ := netip.ParseAddrPort(r.RemoteAddr) // an invalid address matches no host-based ACL
+	id.from = peer.Addr().Unmap().WithZone("")
+	authorization := r.Header.Get("Authorization")
+	scheme, token, _ := strings.Cut(authorization, " ")
+	switch {
+	case s.o.Locked != "":
+		err = Rejection(s.o.Locked)
+	case s.o.Anonymous != nil:
+		id.Caller, err = s.o.Anonymous(r.Context(), id.from)
+	case s.o.Token != nil && strings.EqualFold(scheme, "Bearer"):
+		id.login, err = s.logins.Token(r.Context(), strings.TrimSpace(token), id.from)
+	case s.o.Password != nil:
+		id.login, err = s.logins.Password(r, id.from)
+	default:
+		err = weblogin.ErrMissing
+	}
+	if id.login != nil {
+		id.Caller = id.login.User
+		id.key.credentials = authorization
+	}
+	id.key.user = id.User
+	id.key.from = id.From
+	return id, accessError(err)
+}
+
+// recheck returns an error unless a caller would still be admitted.
+func (s *Server) recheck(id identity) error {
+	if id.login != nil {
+		return accessError(s.logins.Recheck(id.login))
+	}
+	_, err := s.o.Anonymous(s.ctx, id.from)
+	return accessError(err)
+}
+
+func accessError(err error) error {
+	rejection, rejected := errors.AsType[Rejection](err)
+	switch {
+	case err == nil:
+		return nil
+	case rejected:
+		return fail(codeForbidden, "%s", rejection)
+	case errors.Is(err, weblogin.ErrMissing):
+		return fail(codeUnauthenticated, "Authentication is required: send your password or token in the Authorization header.")
+	case errors.Is(err, weblogin.ErrCredentials):
+		return fail(codeUnauthenticated, "Invalid credentials.")
+	case errors.Is(err, weblogin.ErrLockedOut):
+		return fail(http.StatusTooManyRequests, "Too many failed logins. Try again in a minute.")
+	}
+	return fail(http.StatusServiceUnavailable, "Access cannot be verified at the moment. See the proxy's log.")
+}
+
+func (s *Server) reportLogin(a weblogin.Attempt, caller Caller, err error) {
+	by := logging.Client{Principal: caller.User, Host: a.From.String(), Listener: "http-proxy"}
+	switch {
+	case err == nil:
+		logging.AuditLogin(s.o.Audit, by, a.Scheme)
+	case errors.Is(err, weblogin.ErrLockedOut), errors.Is(err, weblogin.ErrCredentials):
+		by.Principal = ""
+		logging.AuditRejectedLogin(s.o.Audit, by, a.Scheme, a.Name)
+		s.o.Log.Info("Failed authentication at the HTTP proxy", "scheme", a.Scheme, "user", logging.Clip(a.Name), "host", by.Host,
+			"reason", err, slog.Group(logging.AuditKey, "verdict", "Refused"))
+	default:
+		s.o.Log.Warn("The HTTP proxy failed to verify credentials", "err", err)
+	}
+}

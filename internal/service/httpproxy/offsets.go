@@ -1,0 +1,282 @@
+package httpproxy
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"math"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+)
+
+// autoCommitInterval is the default of auto.commit.interval.ms.
+const autoCommitInterval = 5 * time.Second
+
+// partitionOffset is an element of the requests and responses about offsets.
+type partitionOffset struct {
+	topicPartition
+	Offset   *int64 `json:"offset"`
+	Metadata string `json:"metadata"`
+}
+
+func checkOffsets(list []partitionOffset, lowest int64) error {
+	if slices.ContainsFunc(list, func(o partitionOffset) bool {
+		return o.Offset == nil || *o.Offset < lowest || *o.Offset == math.MaxInt64
+	}) {
+		return invalid("Invalid request: each element needs an offset that is not negative.")
+	}
+	return checkPartitions(list, func(o partitionOffset) topicPartition { return o.topicPartition })
+}
+
+// commitBatch holds the offsets to commit, by topic.
+type commitBatch map[string][]kmsg.OffsetCommitRequestTopicPartition
+
+func (c *call) commit(in *instance) (any, error) {
+	var req struct {
+		Offsets []partitionOffset `json:"offsets"`
+	}
+	if err := c.decode(&req); err != nil {
+		return nil, err
+	}
+	if err := checkOffsets(req.Offsets, -1); err != nil {
+		return nil, err
+	}
+	batch := commitBatch{}
+	for _, o := range req.Offsets { // the request names the last record that was processed
+		batch[o.Topic] = append(batch[o.Topic], kmsg.OffsetCommitRequestTopicPartition{
+			Partition: o.Partition, Offset: *o.Offset + 1, LeaderEpoch: -1, Metadata: &o.Metadata,
+		})
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	var err error
+	switch {
+	case req.Offsets != nil:
+		err = in.commitOffsets(c.session, in.member.Load(), batch)
+	case in.lost:
+		in.lost = false
+		err = fail(codeKafka, "Nothing was committed, because the group has rebalanced. The records will be delivered again.")
+	default:
+		err = in.commitPositions(c.session, in.member.Load())
+	}
+	if err == nil {
+		in.settle()
+	}
+	return []struct{}{}, err
+}
+
+// settle records that the client has finished with the last response. The caller holds in.mu.
+func (in *instance) settle() {
+	in.processing = false
+	sched.Notify(in.settled)
+}
+
+// commitPositions commits the positions. The caller holds in.mu.
+func (in *instance) commitPositions(ss *session, member *kgo.Client) error {
+	in.commitAt = time.Now().Add(autoCommitInterval)
+	batch := commitBatch{}
+	for name, partitions := range in.byTopic() {
+		var known []*partitionPosition
+		for _, partition := range partitions {
+			if p := in.positions[topicPartition{name, partition}]; p.known {
+				known = append(known, p)
+			}
+		}
+		if len(known) == 0 {
+			continue
+		}
+		t, err := ss.topic(name, metadataAge)
+		if hasCode(err, codeTopicNotFound) {
+			continue
+		} else if err != nil {
+			return err
+		}
+		for _, p := range known {
+			if p.topicID == t.id { // the offset would skip records of a topic that has been re-created
+				offset := kmsg.OffsetCommitRequestTopicPartition{Partition: p.partition, Offset: p.offset, LeaderEpoch: p.epoch}
+				batch[name] = append(batch[name], offset)
+			}
+		}
+	}
+	return in.commitOffsets(ss, member, batch)
+}
+
+// commitOffsets commits as a member of the group, or as a standalone consumer if member is nil.
+func (in *instance) commitOffsets(ss *session, member *kgo.Client, batch commitBatch) error {
+	if len(batch) == 0 {
+		return nil
+	}
+	req := kmsg.NewPtrOffsetCommitRequest()
+	req.Group = in.key.group
+	if member != nil {
+		req.MemberID, req.Generation = member.GroupMetadata()
+	}
+	for name, partitions := range batch {
+		t, err := ss.topic(name, metadataAge)
+		if err != nil {
+			return err
+		}
+		req.Topics = append(req.Topics, kmsg.OffsetCommitRequestTopic{Topic: name, TopicID: t.id, Partitions: partitions})
+	}
+	ctx, cancel := ss.s.requestContext()
+	defer cancel()
+	resp, err := req.RequestWith(ctx, ss.client)
+	if err != nil {
+		return err
+	}
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
+		}
+	}
+	if errors.Is(err, kerr.UnknownTopicOrPartition) {
+		return fail(codePartitionNotFound, "Partition not found. The offsets of the partitions that exist were committed.")
+	}
+	return err
+}
+
+// committedOffsets returns the offsets of a group that the caller may see.
+func (ss *session) committedOffsets(group string) (kadm.OffsetResponses, error) {
+	ctx, cancel := ss.s.requestContext()
+	defer cancel()
+	offsets, err := kadm.NewClient(ss.client).FetchOffsets(kadm.RequireStable(ctx), group)
+	if errors.Is(err, kerr.GroupIDNotFound) {
+		return nil, nil
+	}
+	return offsets, err
+}
+
+func (c *call) listCommitted(in *instance) (any, error) {
+	partitions, err := c.readPartitions()
+	if err != nil {
+		return nil, err
+	}
+	return c.bounded(func() (any, error) {
+		all, err := c.session.committedOffsets(in.key.group)
+		offsets := []partitionOffset{}
+		size := 0
+		for _, at := range partitions {
+			if o, ok := all.Lookup(at.Topic, at.Partition); ok && o.Err != nil {
+				return nil, o.Err
+			} else if ok && o.At >= 0 {
+				if size += len(o.Metadata); size > maxGroupBytes {
+					return nil, fail(http.StatusRequestEntityTooLarge, "The metadata of these offsets exceeds 1 MiB. Ask for fewer partitions.")
+				}
+				offsets = append(offsets, partitionOffset{at, &o.At, o.Metadata})
+				delete(all[at.Topic], at.Partition) // repeating a partition must not multiply its metadata
+			}
+		}
+		return object{"offsets": offsets}, err
+	})
+}
+
+// target is where to move in a partition: to an offset if that is not nil, and otherwise to a timestamp.
+type target struct {
+	offset    *int64
+	timestamp int64
+}
+
+func (c *call) seek(in *instance) (any, error) {
+	type partitionTime struct {
+		topicPartition
+		Timestamp jsonValue `json:"timestamp"`
+		Metadata  string    `json:"metadata"`
+	}
+	var req struct {
+		Offsets    []partitionOffset `json:"offsets"`
+		Timestamps []partitionTime   `json:"timestamps"`
+	}
+	if err := c.decode(&req); err != nil {
+		return nil, err
+	}
+	if req.Offsets == nil && req.Timestamps == nil {
+		return nil, invalid("Invalid request: give offsets or timestamps.")
+	}
+	if err := checkOffsets(req.Offsets, 0); err != nil {
+		return nil, err
+	}
+	targets := map[topicPartition]target{}
+	for _, o := range req.Offsets {
+		targets[o.topicPartition] = target{offset: o.Offset}
+	}
+	for _, o := range req.Timestamps {
+		at, err := parseTime(o.Timestamp.unquoted())
+		if err != nil {
+			return nil, err
+		}
+		targets[o.topicPartition] = target{timestamp: at.UnixMilli()}
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return noContent{}, in.move(c.session, targets)
+}
+
+// seekTo returns the handler that moves partitions to earliest or latest. An empty list stands for all that are assigned.
+func seekTo(timestamp int64) func(*call, *instance) (any, error) {
+	return func(c *call, in *instance) (any, error) {
+		partitions, err := c.readPartitions()
+		if err != nil {
+			return nil, err
+		}
+		in.mu.Lock()
+		defer in.mu.Unlock()
+		if len(partitions) == 0 {
+			partitions = slices.Collect(maps.Keys(in.positions))
+		}
+		targets := map[topicPartition]target{}
+		for _, at := range partitions {
+			targets[at] = target{timestamp: timestamp}
+		}
+		return noContent{}, in.move(c.session, targets)
+	}
+}
+
+// move sets all the positions or none. The caller holds in.mu.
+func (in *instance) move(ss *session, targets map[topicPartition]target) error {
+	type lookup struct {
+		topic *topic
+		target
+	}
+	lookups := map[lookup][]int32{}
+	for at, to := range targets {
+		if in.positions[at] == nil {
+			return fail(codeIllegalState, "Illegal state: partition %d of %.300s is not assigned to this consumer.", at.Partition, at.Topic)
+		}
+		t, err := ss.topicWith(at.Topic, at.Partition)
+		if err != nil {
+			return err
+		}
+		lookups[lookup{t, to}] = append(lookups[lookup{t, to}], at.Partition)
+	}
+	moved := map[topicPartition]partitionPosition{}
+	for l, partitions := range lookups {
+		var offsets map[int32]int64
+		var err error
+		if l.offset != nil {
+			offsets = map[int32]int64{partitions[0]: *l.offset}
+		} else if offsets, err = ss.findOffsets(l.topic, partitions, l.timestamp, ss.s.o.ReadCommitted); err != nil {
+			return err
+		}
+		for partition, offset := range offsets {
+			moved[topicPartition{l.topic.name, partition}] = positionAt(l.topic, partition, offset)
+		}
+	}
+	for at, p := range moved {
+		*in.positions[at] = p
+	}
+	in.pending = nil
+	sched.Notify(in.wake)
+	return nil
+}
+
+func positionAt(t *topic, partition int32, offset int64) partitionPosition {
+	return partitionPosition{cursor: cursor{partition, offset, -1}, topicID: t.id, known: true}
+}

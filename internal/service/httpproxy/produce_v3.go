@@ -1,0 +1,380 @@
+package httpproxy
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"io"
+	"math"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/client/schema"
+)
+
+// upload is a produce request of API v3: a sequence of JSON objects, each of which gets a line of the response. The records that have
+// arrived together are written together, before more of the request is read.
+type upload struct {
+	*call
+	cluster, topic string
+	pending        []v3Record
+	pendingBytes   int
+	responded      bool
+	kept           int // the number of resources that are held until the end
+}
+
+// v3Record is a record, or the reason why it is invalid.
+type v3Record struct {
+	*kgo.Record
+	keys, values *encoder // nil if the request has no such part
+	err          error
+}
+
+const (
+	// maxPendingRecords and maxPendingBytes limit the records that are written together.
+	maxPendingRecords = 100
+	maxPendingBytes   = 4 * freeBytes
+)
+
+func (c *call) produceV3() (any, error) {
+	if c.mediaType() != typeJSON {
+		return nil, fail(http.StatusUnsupportedMediaType, "Set the Content-Type to %s.", typeJSON)
+	}
+	if err := c.checkEncoding(); err != nil {
+		return nil, err
+	}
+	info, err := c.cluster()
+	if err != nil {
+		return nil, err
+	}
+	u := &upload{call: c, cluster: info.id, topic: c.r.PathValue("topic")}
+	if c.r.ContentLength < 0 || c.r.ContentLength > freeBytes {
+		release, err := c.streamSlots.try(c.User, 1)
+		if err != nil {
+			return nil, err
+		}
+		c.hold(release)
+		c.hold(web.KeepConn(c.r.Context()))
+	}
+	if _, err := c.session.topicToWrite(u.topic); err != nil {
+		return nil, v3Error(err)
+	}
+	_ = c.control.EnableFullDuplex()
+	u.kept = len(c.held)
+	err = u.run()
+	if !errors.Is(err, io.EOF) {
+		c.Header().Set("Connection", "close")
+	} else if u.responded {
+		return nil, nil
+	} else {
+		err = fail(codeInvalidPayload, `The request is empty. Send {"value": {"type": "JSON", "data": ...}}.`)
+	}
+	if !u.responded {
+		return nil, err
+	}
+	_ = c.send(marshal(v3Error(err)))
+	_ = c.control.SetReadDeadline(time.Now()) // the rest of the request is not wanted
+	return nil, nil
+}
+
+// v3Error converts an error to the codes of API v3.
+func v3Error(err error) *apiError {
+	e := *explain(err)
+	if e.Code == codeTopicNotFound {
+		e.Code = codeV3TopicNotFound
+	} else if e.status() == http.StatusUnprocessableEntity {
+		e.Code = e.status()
+	}
+	return &e
+}
+
+// run returns io.EOF after the last record, or the reason why the rest of the request is not read.
+func (u *upload) run() error {
+	in := bufio.NewReaderSize(u, freeBytes)
+	for {
+		text, err := nextObject(in, u.reserveBody)
+		if err != nil {
+			if flushErr := u.flush(); flushErr != nil {
+				return flushErr
+			}
+			return err
+		}
+		r := u.parse(text)
+		u.pending = append(u.pending, r)
+		u.pendingBytes += sizeOf(r.Record)
+		if len(text) > freeBytes || len(u.pending) == maxPendingRecords || u.pendingBytes > maxPendingBytes {
+			if err := u.flush(); err != nil {
+				return err
+			}
+			u.releaseFrom(u.kept)
+		}
+	}
+}
+
+// Read reads the request, after it has responded to the records so far, for which the client may be waiting.
+func (u *upload) Read(p []byte) (int, error) {
+	if err := u.flush(); err != nil {
+		return 0, err
+	}
+	if len(u.held) == u.kept { // the deadline applies to the whole of a large record
+		_ = u.control.SetReadDeadline(time.Now().Add(u.timing.idleUpload))
+	}
+	n, err := u.r.Body.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return n, fail(http.StatusRequestTimeout, "The stream was idle for too long, or could not be read: %v", err)
+	}
+	if n > 0 && u.closing.Err() != nil {
+		return 0, errClosing
+	}
+	if denied := u.recheck(u.identity); denied != nil {
+		return 0, denied
+	}
+	return n, err
+}
+
+// nextObject returns the text of the next JSON object without validating it, or io.EOF if there is none. It passes reserve the next
+// size limit whenever the text reaches one.
+func nextObject(in io.ByteReader, reserve func(size int) error) (text []byte, _ error) {
+	depth := 0
+	inString, escaped := false, false
+	for {
+		b, err := in.ReadByte()
+		switch {
+		case errors.Is(err, io.EOF) && depth > 0:
+			return nil, fail(http.StatusBadRequest, "The request ends in the middle of a record.")
+		case err != nil:
+			return nil, err
+		case depth == 0 && strings.IndexByte(" \t\r\n"+byteOrderMark, b) >= 0:
+			continue
+		case depth == 0 && b != '{':
+			return nil, fail(http.StatusBadRequest, "Each record must be a JSON object, without commas or brackets around it.")
+		case escaped:
+			escaped = false
+		case inString:
+			escaped = b == '\\'
+			inString = b != '"'
+		case b == '"':
+			inString = true
+		case b == '{':
+			depth++
+		case b == '}':
+			depth--
+		}
+		switch len(text) {
+		case freeBytes:
+			err = reserve(mediumBytes)
+		case mediumBytes:
+			err = reserve(maxBodyBytes)
+		case maxBodyBytes:
+			err = tooLarge(maxBodyBytes)
+		}
+		if err != nil {
+			return nil, err
+		}
+		text = append(text, b)
+		if depth == 0 {
+			return text, nil
+		}
+	}
+}
+
+// flush writes the pending records and reports their results.
+func (u *upload) flush() error {
+	if len(u.pending) == 0 {
+		return nil
+	}
+	var records []*kgo.Record
+	for _, r := range u.pending {
+		if r.err == nil {
+			records = append(records, r.Record)
+		}
+	}
+	var failed map[*kgo.Record]*apiError
+	var err error
+	if len(records) > 0 {
+		failed, err = u.produce(u.topic, records)
+	}
+	var out []byte
+	for _, r := range u.pending {
+		switch {
+		case r.err != nil:
+			out = append(out, marshal(v3Error(r.err))...)
+		case err != nil:
+			out = append(out, marshal(v3Error(err))...)
+		case failed[r.Record] != nil:
+			out = append(out, marshal(v3Error(failed[r.Record]))...)
+		default:
+			out = append(out, marshal(u.report(r))...)
+		}
+	}
+	u.pending = nil
+	u.pendingBytes = 0
+	u.responded = true
+	u.Header().Set("Content-Type", typeJSON)
+	return u.send(out)
+}
+
+type v3Report struct {
+	Code      int           `json:"error_code"`
+	Cluster   string        `json:"cluster_id"`
+	Topic     string        `json:"topic_name"`
+	Partition int32         `json:"partition_id"`
+	Offset    int64         `json:"offset"`
+	Timestamp time.Time     `json:"timestamp"`
+	Key       *v3PartReport `json:"key,omitempty"`
+	Value     *v3PartReport `json:"value,omitempty"`
+}
+
+type v3PartReport struct {
+	Type    format `json:"type"`
+	Subject string `json:"subject,omitempty"`
+	ID      int32  `json:"schema_id,omitempty"`
+	Version int    `json:"schema_version,omitempty"`
+	Size    int    `json:"size"`
+}
+
+func (u *upload) report(r v3Record) v3Report {
+	part := func(e *encoder, data []byte) *v3PartReport {
+		if e == nil {
+			return nil
+		}
+		return &v3PartReport{Type: e.format, Subject: e.subject, ID: e.id, Version: e.version, Size: len(data)}
+	}
+	return v3Report{
+		Code: http.StatusOK, Cluster: u.cluster, Topic: u.topic, Partition: r.Partition, Offset: r.Offset,
+		Timestamp: r.Timestamp.UTC().Truncate(time.Millisecond), Key: part(r.keys, r.Key), Value: part(r.values, r.Value),
+	}
+}
+
+func (u *upload) parse(text []byte) v3Record {
+	r := parseV3Record(text, u.topic, u.session.schemaEncoder)
+	if r.err == nil && r.Partition != anyPartition { // so that a wrong one does not fail the other records
+		_, r.err = u.session.topicWith(u.topic, r.Partition)
+	}
+	return r
+}
+
+// schemaFinder is session.schemaEncoder.
+type schemaFinder = func(ref schemaRef, text string) (*encoder, error)
+
+// v3Part is a key or a value in a request.
+type v3Part struct {
+	Data     jsonValue `json:"data"`
+	Type     string    `json:"type"`
+	Subject  string    `json:"subject"`
+	Strategy string    `json:"subject_name_strategy"`
+	ID       int32     `json:"schema_id"`
+	Version  int32     `json:"schema_version"`
+	Schema   string    `json:"schema"`
+}
+
+type v3Header struct {
+	Name  *string   `json:"name"`
+	Value jsonValue `json:"value"`
+}
+
+func parseV3Record(text []byte, topic string, find schemaFinder) (r v3Record) {
+	var in struct {
+		Partition *int32            `json:"partition_id"`
+		Headers   objects[v3Header] `json:"headers"`
+		Timestamp jsonValue         `json:"timestamp"`
+		Key       *v3Part           `json:"key"`
+		Value     *v3Part           `json:"value"`
+	}
+	r.err = unmarshal(text, &in)
+	r.Record = &kgo.Record{Partition: *cmp.Or(in.Partition, new(int32(anyPartition)))}
+	if r.err == nil {
+		r.Headers, r.err = convertHeaders(in.Headers)
+	}
+	if r.err == nil && in.Timestamp != nil {
+		r.Timestamp, r.err = parseTime(in.Timestamp.unquoted())
+	}
+	if r.err == nil && in.Key != nil {
+		r.keys, r.Key, r.err = in.Key.encode(schemaRef{topic: topic, key: true}, find)
+	}
+	if r.err == nil && in.Value != nil {
+		r.values, r.Value, r.err = in.Value.encode(schemaRef{topic: topic}, find)
+	}
+	return r
+}
+
+// parseTime parses a time in the format of RFC 3339, or Unix time in milliseconds.
+func parseTime(text string) (time.Time, error) {
+	at, err := time.Parse(time.RFC3339, text)
+	if ms, notNumber := strconv.ParseInt(text, 10, 64); notNumber == nil {
+		at, err = time.UnixMilli(ms), nil
+	}
+	if err != nil || at.Before(time.Unix(0, 0)) || at.After(time.Unix(0, math.MaxInt64)) { // the client library counts nanoseconds
+		return at, fail(http.StatusBadRequest, "Invalid time %.50q: expected one such as 2026-01-31T12:00:00Z, or Unix time in "+
+			"milliseconds.", text)
+	}
+	return at, nil
+}
+
+func convertHeaders(list []v3Header) (headers []kgo.RecordHeader, _ error) {
+	if len(list) > maxHeaders {
+		return nil, fail(http.StatusRequestEntityTooLarge, "The record has more than %d headers.", maxHeaders)
+	}
+	for _, h := range list {
+		if h.Name == nil {
+			return nil, invalid("Invalid request: a header needs a name.")
+		}
+		value, err := (&encoder{format: formatBinary}).encode(h.Value)
+		if err != nil {
+			return nil, err
+		}
+		headers = append(headers, kgo.RecordHeader{Key: *h.Name, Value: value})
+	}
+	return headers, nil
+}
+
+// encode converts the data to bytes. ref has the topic and says whether this is the key.
+func (p *v3Part) encode(ref schemaRef, find schemaFinder) (*encoder, []byte, error) {
+	ref.subject = p.Subject
+	ref.id, ref.version = p.ID, p.Version
+	e, err := v3Encoder(format(strings.ToUpper(p.Type)), p.Strategy, p.Schema, ref, find)
+	if err != nil {
+		return nil, nil, err
+	}
+	encoded, err := e.encode(p.Data)
+	return e, encoded, err
+}
+
+func v3Encoder(f format, strategy, text string, ref schemaRef, find schemaFinder) (*encoder, error) {
+	var problem string
+	switch strategy {
+	case "", "TOPIC_NAME":
+	case "RECORD_NAME":
+		ref.strategy = schema.RecordName
+	case "TOPIC_RECORD_NAME":
+		ref.strategy = schema.TopicRecordName
+	default:
+		problem = "subject_name_strategy must be TOPIC_NAME, RECORD_NAME or TOPIC_RECORD_NAME"
+	}
+	ref.typ = f.schemaType()
+	schemaless := f != "" && ref.typ == ""
+	numbered := ref.id != 0 || ref.version != 0
+	switch {
+	case f != "" && f != formatString && !f.isV2():
+		problem = "type must be BINARY, JSON, STRING, AVRO, PROTOBUF or JSONSCHEMA"
+	case schemaless && (numbered || text+strategy+ref.subject != ""):
+		problem = "the type " + string(f) + " has no schemas or subjects"
+	case schemaless:
+		return &encoder{format: f, key: ref.key}, nil
+	case strategy != "" && ref.subject != "":
+		problem = "give only one of subject and subject_name_strategy"
+	case ref.id != 0 && ref.version != 0, numbered && text != "":
+		problem = "give only one of schema_id, schema_version and schema"
+	case text != "" && f == "":
+		problem = "a schema needs a type"
+	}
+	if problem != "" {
+		return nil, fail(http.StatusBadRequest, "Invalid key or value: %s.", problem)
+	}
+	return find(ref, text)
+}

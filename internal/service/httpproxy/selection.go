@@ -1,0 +1,124 @@
+package httpproxy
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/client/records/filter"
+	"github.com/brolga-io/brolga/internal/client/records/serde"
+)
+
+// selection is the parameters of a stream, which have the names of the flags of brolga consume.
+type selection struct {
+	partitions []int32 // sorted; nil for all
+	// from is earliest, latest or a timestamp. offset, if not nil, is an offset instead, which counts from the end if it is negative.
+	from   int64
+	offset *int64
+	since  int64           // Unix time in milliseconds
+	filter *filter.Program // nil selects all records
+
+	keyDeserializer, valueDeserializer string
+	raw, follow, committed             bool
+}
+
+func (c *call) parseSelection() (q selection, _ error) {
+	query, err := c.parameters([]string{
+		"offset", "since", "search", "raw", "key-deserializer", "value-deserializer", "isolation", "follow", "last-event-id",
+	}, "partition", "filter")
+	if err != nil {
+		return q, err
+	}
+	return q, cmp.Or(q.parsePartitions(query), q.parseStart(query), q.parseFilter(query), q.parseOptions(query))
+}
+
+func (q *selection) parsePartitions(query url.Values) error {
+	for _, list := range query["partition"] {
+		for text := range strings.SplitSeq(list, ",") {
+			partition, err := parsePartition(text)
+			if err != nil {
+				return badParameter("partition", "numbers such as 0,2")
+			}
+			q.partitions = append(q.partitions, partition)
+		}
+	}
+	slices.Sort(q.partitions)
+	q.partitions = slices.Compact(q.partitions)
+	return nil
+}
+
+func (q *selection) parseStart(query url.Values) error {
+	q.from = earliest
+	if query.Has("since") {
+		if query.Has("offset") {
+			return fail(http.StatusBadRequest, "Give only one of the parameters offset and since.")
+		}
+		at, err := parseTime(query.Get("since"))
+		q.since = at.UnixMilli()
+		q.from = q.since
+		return err
+	}
+	switch text := query.Get("offset"); text {
+	case "", "earliest":
+	case "latest":
+		q.from = latest
+	default:
+		offset, err := strconv.ParseInt(text, 10, 63)
+		if err != nil {
+			return badParameter("offset", "earliest, latest or a number")
+		}
+		q.offset = &offset
+	}
+	return nil
+}
+
+// startsAtEnd reports whether the start depends on the time of the request.
+func (q *selection) startsAtEnd() bool { return q.from == latest || q.offset != nil && *q.offset < 0 }
+
+func (q *selection) parseFilter(query url.Values) (err error) {
+	if filters := query["filter"]; len(filters) > 0 {
+		text := ""
+		for _, next := range filters { // each on its own first, so that parentheses cannot span two
+			if _, err := filter.Compile(next); err != nil {
+				return fail(http.StatusBadRequest, "Invalid filter: %v", err)
+			}
+			if text += " && (" + next + ")"; len(text) > 2*filter.MaxBytes {
+				break
+			}
+		}
+		if q.filter, err = filter.Compile(strings.TrimPrefix(text, " && ")); err != nil {
+			return fail(http.StatusBadRequest, "Invalid filter: %v", err)
+		}
+	}
+	if search := query.Get("search"); len(search) > filter.MaxBytes {
+		return badParameter("search", "a shorter text")
+	} else if search != "" {
+		q.filter = filter.And(q.filter, filter.Anywhere(search))
+	}
+	return nil
+}
+
+func (q *selection) parseOptions(query url.Values) (err error) {
+	q.keyDeserializer = query.Get("key-deserializer")
+	q.valueDeserializer = query.Get("value-deserializer")
+	for _, name := range []string{"key-deserializer", "value-deserializer"} {
+		if _, ok := serde.Lookup(query.Get(name)); !ok && query.Get(name) != serde.Schema {
+			return badParameter(name, "one of "+strings.Join(append(serde.Names(), serde.Schema), ", "))
+		}
+	}
+	if q.raw, err = flag(query, "raw", false); err != nil {
+		return err
+	}
+	if q.raw && q.keyDeserializer+q.valueDeserializer != "" {
+		return fail(http.StatusBadRequest, "The parameter raw cannot be combined with a deserializer.")
+	}
+	isolation := cmp.Or(query.Get("isolation"), "read_committed")
+	if q.committed = isolation == "read_committed"; !q.committed && isolation != "read_uncommitted" {
+		return badParameter("isolation", "read_committed or read_uncommitted")
+	}
+	q.follow, err = flag(query, "follow", true)
+	return err
+}

@@ -1,0 +1,377 @@
+package httpproxy
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/client/records/rangeread"
+	"github.com/brolga-io/brolga/internal/client/records/schemas"
+)
+
+// stream sends the records of a topic as server-sent events. It reads only as fast as its client, and keeps nothing but its position.
+type stream struct {
+	*call
+	selection
+	position
+	topic *topic
+	ends  map[int32]int64 // where a stream that does not follow the topic stops
+
+	sentID string // the position that the client has been sent
+	// stopped is why the stream must end even if the cause is temporary, or nil.
+	stopped error
+	// When the stream last sent anything, last sent a record, and last verified its caller.
+	sentAt, eventAt, checkedAt time.Time
+	failingSince               time.Time // zero unless the last round had a temporary error
+}
+
+func (c *call) streamRecords() (any, error) {
+	if c.isEventSource() && strings.HasSuffix(c.r.Header.Get("Last-Event-ID"), endedSuffix) {
+		return noContent{}, nil // this status closes an EventSource
+	}
+	release, err := c.streamSlots.try(c.User, 1)
+	if err != nil {
+		return nil, err
+	}
+	c.hold(release)
+	c.hold(web.KeepConn(c.r.Context()))
+	st := &stream{call: c, eventAt: time.Now(), checkedAt: time.Now()}
+	if st.selection, err = c.parseSelection(); err != nil {
+		return nil, err
+	}
+	if err := st.open(); err != nil {
+		return nil, err
+	}
+	err = st.run()
+	if e, ok := errors.AsType[*apiError](err); ok && e.obstacle != nil {
+		i := slices.IndexFunc(st.cursors, func(at cursor) bool { return at.partition == e.Partition })
+		st.cursors[i] = cursor{e.Partition, e.Offset + 1, -1}
+		e.ResumeID = st.String()
+	}
+	switch {
+	case err == nil:
+		_ = st.write(appendEvent(nil, "end", st.String()+endedSuffix, []byte("{}\n")), st.String())
+	case st.sentID == "":
+		return nil, err
+	default:
+		_ = st.write(appendErrorEvent(nil, explain(err), st.sentID), st.sentID)
+	}
+	return nil, nil
+}
+
+// open determines where the stream starts and ends.
+func (st *stream) open() (err error) {
+	name := st.r.PathValue("topic")
+	if id := st.givenEventID(); id != "" {
+		if st.position, err = parsePosition(id); err != nil {
+			return err
+		}
+		if st.partitions != nil {
+			st.cursors = slices.DeleteFunc(st.cursors, func(at cursor) bool { return !slices.Contains(st.partitions, at.partition) })
+		}
+		err = st.refresh(name, 0)
+	} else if st.topic, err = st.session.topic(name, 0); err == nil {
+		st.topicID = st.topic.id
+		if err = st.addPartitions(); err == nil {
+			err = st.seek()
+		}
+	}
+	if err == nil && !st.follow {
+		st.ends, err = st.findOffsets(latest)
+	}
+	return err
+}
+
+func (st *stream) findOffsets(timestamp int64) (map[int32]int64, error) {
+	var partitions []int32
+	for _, at := range st.cursors {
+		partitions = append(partitions, at.partition)
+	}
+	return st.session.findOffsets(st.topic, partitions, timestamp, st.committed)
+}
+
+// seek moves a new stream to its start.
+func (st *stream) seek() error {
+	starts, err := st.findOffsets(st.from)
+	if err != nil {
+		return err
+	}
+	if st.offset != nil {
+		ends, err := st.findOffsets(latest)
+		if err != nil {
+			return err
+		}
+		for partition, end := range ends {
+			wanted := *st.offset
+			if wanted > end {
+				return fail(http.StatusBadRequest, "Partition %d ends at offset %d. Select other partitions or another offset.", partition, end)
+			} else if wanted < 0 {
+				wanted += end
+			}
+			starts[partition] = max(starts[partition], wanted)
+		}
+	}
+	for i, at := range st.cursors {
+		st.cursors[i].offset = starts[at.partition]
+	}
+	return nil
+}
+
+// refresh loads metadata that is at most maxAge old, and fails if the topic is not that of the position.
+func (st *stream) refresh(name string, maxAge time.Duration) error {
+	t, err := st.session.topic(name, maxAge)
+	if err == nil && t.id != st.topicID { // the cache may be older than the position
+		t, err = st.session.loadTopic(name, false)
+	}
+	switch {
+	case hasCode(err, codeTopicNotFound):
+		return fail(codeTopicGone, "Topic %.300s has been deleted.", name)
+	case err != nil:
+		return err
+	case t.id != st.topicID:
+		return fail(codeTopicGone, "Topic %s has been re-created, or the event ID is from another topic. Start a new stream.", name)
+	case t == st.topic:
+		return nil
+	}
+	st.topic = t
+	return st.addPartitions()
+}
+
+// addPartitions starts at offset 0 of the selected partitions that the position lacks, which must have been added after it.
+func (st *stream) addPartitions() error {
+	wanted := st.partitions
+	if wanted == nil {
+		for i := range min(len(st.topic.partitions), maxStreamPartitions+1) {
+			wanted = append(wanted, int32(i))
+		}
+	}
+	for _, partition := range wanted {
+		i, found := slices.BinarySearchFunc(st.cursors, partition, func(at cursor, p int32) int { return cmp.Compare(at.partition, p) })
+		switch {
+		case found, st.ends != nil:
+		case !st.topic.has(partition):
+			return st.topic.noPartition(partition)
+		case len(st.cursors) == maxStreamPartitions:
+			return errTooWide
+		default:
+			st.cursors = slices.Insert(st.cursors, i, cursor{partition, 0, -1})
+		}
+	}
+	return nil
+}
+
+var errTooWide = fail(codeTooWide, "The position of this stream does not fit in an event ID of 4 KiB. Select at most %d partitions, as "+
+	"in partition=0,1,2, and open several streams.", maxStreamPartitions)
+
+// run returns nil when a stream that does not follow the topic has reached its end.
+func (st *stream) run() error {
+	wake := make(chan struct{}, 1)
+	for {
+		before := slices.Clone(st.cursors)
+		healthy, err := st.round()
+		if st.mustEnd(err) {
+			return err
+		}
+		if err := st.report(err); err != nil {
+			return err
+		}
+		if !st.follow && len(st.unfinished()) == 0 {
+			return nil
+		}
+		if slices.Equal(before, st.cursors) {
+			timeout := st.timing.check
+			if err != nil {
+				timeout = retryDelay
+			}
+			st.session.await(st.r.Context(), map[*topic][]cursor{st.topic: healthy}, st.committed, timeout, wake)
+		}
+		if err := st.mayContinue(); err != nil {
+			return err
+		}
+	}
+}
+
+func (st *stream) mustEnd(err error) bool {
+	return err != nil && (st.stopped != nil || !explain(err).temporary())
+}
+
+func (st *stream) mayContinue() error {
+	switch {
+	case st.r.Context().Err() != nil:
+		return errClosing // or the client has left
+	case time.Since(st.eventAt) > st.timing.idleStream:
+		return fail(http.StatusRequestTimeout, "The stream was idle for too long. Resume it with the last event ID.")
+	case time.Since(st.checkedAt) < st.timing.check:
+		return nil
+	}
+	st.checkedAt = time.Now()
+	return st.recheck(st.identity)
+}
+
+func (st *stream) unfinished() []cursor {
+	return slices.DeleteFunc(slices.Clone(st.cursors), func(at cursor) bool { return !st.follow && at.offset >= st.ends[at.partition] })
+}
+
+// round fetches once and sends the records. It returns the partitions that had no error, and the most serious error.
+func (st *stream) round() (healthy []cursor, problem error) {
+	maxAge := metadataAge
+	if !st.failingSince.IsZero() {
+		maxAge = retryDelay
+	}
+	if problem = st.refresh(st.topic.name, maxAge); st.mustEnd(problem) {
+		return nil, problem
+	}
+	results, err := st.session.fetch(st.r.Context(), st.topic, st.unfinished(), st.committed, st.newRoom())
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range results { // first, so that a request for a lost position gets an error status
+		if err := st.fetchError(f); err != nil && !err.temporary() {
+			return nil, err
+		}
+	}
+	decoder := schemas.NewDecoder(st.session.decoding, st.topic.name)
+	decoder.Strict = true
+	out := eventBuffer{stream: st}
+	for _, f := range results {
+		err := f.err
+		if err == nil {
+			err = out.add(f, decoder)
+		}
+		if err == nil {
+			healthy = append(healthy, f.next)
+		} else if st.mustEnd(err) {
+			return nil, cmp.Or(out.flush(), err) // the position includes the events in the buffer
+		}
+		problem = cmp.Or(problem, err)
+	}
+	return healthy, cmp.Or(out.flush(), problem)
+}
+
+// fetchError explains why a partition has not been read, or returns nil.
+func (st *stream) fetchError(f fetched) *apiError {
+	switch at := f.from; {
+	case f.err == nil:
+		return nil
+	case explain(f.err).obstacle != nil:
+		return explain(f.err)
+	case errors.Is(f.err, rangeread.ErrDeleted):
+		return fail(codeRecordsDeleted, "The records at offsets %d to %d of partition %d were deleted before they were sent. Start a new "+
+			"stream.", at.offset, f.next.offset-1, at.partition)
+	case isTruncation(f.err):
+		return fail(codeTruncated, "Partition %d was truncated: it no longer has the records before offset %d. Start a new stream.",
+			at.partition, at.offset)
+	}
+	e := explain(f.err)
+	return fail(e.Code, "%s (partition %d)", e.Message, f.from.partition)
+}
+
+// report keeps a quiet connection open, and tells the client about an error that has lasted.
+func (st *stream) report(problem error) error {
+	if problem == nil {
+		st.failingSince = time.Time{}
+	} else if st.failingSince.IsZero() {
+		st.failingSince = time.Now()
+	}
+	switch {
+	case st.sentID == "":
+		return st.write(st.appendPosition(nil), st.String())
+	case time.Since(st.sentAt) < 2*st.timing.check:
+		return nil
+	case problem != nil && time.Since(st.failingSince) > st.timing.check:
+		return st.write(appendEvent(nil, "warning", "", marshal(explain(problem))), st.sentID)
+	}
+	return st.write([]byte(":\n\n"), st.sentID)
+}
+
+// appendPosition appends an event that only gives the client its position.
+func (st *stream) appendPosition(out []byte) []byte {
+	if st.sentID == "" && len(out) == 0 && st.isEventSource() && st.startsAtEnd() && st.givenEventID() == "" {
+		// Some implementations of EventSource ignore the ID of an event without data, and would resume at a later end.
+		return appendEvent(out, "start", st.String(), []byte("{}\n"))
+	}
+	return appendEvent(out, "", st.String(), nil)
+}
+
+// write sends events, after which the client's position is id.
+func (st *stream) write(events []byte, id string) error {
+	if st.sentID == "" {
+		st.startEvents()
+	}
+	st.stopped = st.send(events)
+	st.sentID = id
+	st.sentAt = time.Now()
+	return st.stopped
+}
+
+// eventBuffer collects small events.
+type eventBuffer struct {
+	*stream
+	events []byte
+	id     string // the position after the events
+}
+
+// add appends the events of a partition's records, and advances the position past those that it has dealt with.
+func (b *eventBuffer) add(f fetched, decoder *schemas.Decoder) error {
+	i := slices.IndexFunc(b.cursors, func(at cursor) bool { return at.partition == f.from.partition })
+	for _, r := range f.records {
+		if !b.follow && r.Offset >= b.ends[r.Partition] {
+			b.cursors[i] = cursor{r.Partition, r.Offset, -1}
+			return nil
+		}
+		data, err := b.render(r, decoder)
+		if err == nil {
+			b.cursors[i] = after(r)
+			if data != nil {
+				err = b.addEvent(data)
+			}
+		}
+		b.releaseResponse()
+		if err != nil {
+			return err
+		}
+	}
+	b.cursors[i] = f.next
+	return nil
+}
+
+// addEvent appends an event at the current position. Without data, the event only has the ID.
+func (b *eventBuffer) addEvent(data []byte) error {
+	if b.id = b.String(); len(b.id)+len(endedSuffix) > maxEventID {
+		return errTooWide
+	}
+	if data == nil {
+		b.events = b.appendPosition(b.events)
+		return b.writeEvents()
+	}
+	b.events = appendEvent(b.events, "", b.id, data)
+	b.counts.consumed.Add(1)
+	b.eventAt = time.Now()
+	if len(b.events) < freeBytes {
+		return nil
+	}
+	return b.writeEvents()
+}
+
+func (b *eventBuffer) writeEvents() error {
+	if b.write(b.events, b.id) == nil {
+		b.stopped = b.mayContinue() // a slow client can make one round last a long time
+	}
+	b.events = nil
+	return b.stopped
+}
+
+// flush sends the remaining events, and the position if it has moved past records that were not selected.
+func (b *eventBuffer) flush() error {
+	if b.String() != cmp.Or(b.id, b.sentID) {
+		return b.addEvent(nil)
+	}
+	if len(b.events) > 0 {
+		return b.writeEvents()
+	}
+	return nil
+}

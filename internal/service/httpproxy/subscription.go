@@ -1,0 +1,305 @@
+package httpproxy
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/base/pattern"
+	"github.com/brolga-io/brolga/internal/base/sched"
+)
+
+// commitWait is how long a rebalance waits for a client to commit the records that it has received.
+const commitWait = 20 * time.Second
+
+var errExclusive = fail(codeIllegalState, "Illegal state: a consumer has either topics, a topic_pattern or assigned partitions. Delete "+
+	"its subscription first.")
+
+func (c *call) subscribe(in *instance) (any, error) {
+	var req struct {
+		Topics  []string `json:"topics"`
+		Pattern string   `json:"topic_pattern"`
+	}
+	if err := c.decode(&req); err != nil {
+		return nil, err
+	}
+	if err := checkPartitions(req.Topics, func(name string) topicPartition { return topicPartition{Topic: name} }); err != nil {
+		return nil, err
+	}
+	slices.Sort(req.Topics)
+	req.Topics = slices.Compact(req.Topics)
+	opts := []kgo.Opt{kgo.ConsumeTopics(req.Topics...)}
+	switch {
+	case req.Topics != nil && req.Pattern != "":
+		return nil, errExclusive
+	case req.Pattern != "":
+		whole := "^(?:" + req.Pattern + ")$" // as in the Java consumer
+		if _, err := pattern.Compile(whole); err != nil || len(whole) > 1024 {
+			return nil, invalid("Invalid topic_pattern: %v", cmp.Or(err, errors.New("it is too long")))
+		}
+		opts = []kgo.Opt{kgo.ConsumeTopics(whole), kgo.ConsumeRegex()}
+	case req.Topics == nil:
+		return nil, invalid("Invalid request: give topics or a topic_pattern.")
+	case len(req.Topics) == 0:
+		return c.unsubscribe(in)
+	}
+	in.changing.Lock()
+	defer in.changing.Unlock()
+	subscribed := in.member.Load() != nil
+	in.mu.Lock()
+	removed, assigned := in.removed, !subscribed && len(in.positions) > 0
+	unchanged := subscribed && slices.Equal(in.topics, req.Topics) && in.pattern == req.Pattern
+	otherKind := subscribed && (in.pattern == "") != (req.Pattern == "")
+	in.mu.Unlock()
+	switch {
+	case removed:
+		return nil, errNoInstance
+	case assigned, otherKind:
+		return nil, errExclusive
+	case unchanged:
+		return noContent{}, nil
+	}
+	in.leave()
+	in.mu.Lock() // the callbacks wait until the member is known
+	defer in.mu.Unlock()
+	member, err := in.join(opts)
+	if err != nil {
+		return nil, err
+	}
+	in.member.Store(member)
+	in.topics, in.pattern = req.Topics, req.Pattern
+	return noContent{}, nil
+}
+
+// join returns a member of the group that fetches nothing.
+func (in *instance) join(opts []kgo.Opt) (*kgo.Client, error) {
+	caller := in.owner.Load().Caller
+	if caller.SASL != nil {
+		caller.SASL = ownerLogin{in}
+	}
+	type offsets = map[string]map[int32]kgo.Offset
+	return in.s.newClient(caller, append(opts,
+		kgo.ConsumerGroup(in.key.group), kgo.DisableAutoCommit(),
+		kgo.Balancers(balancer{kgo.RangeBalancer()}, balancer{kgo.RoundRobinBalancer()}),
+		kgo.MetadataMaxAge(in.s.timing.check+time.Second), kgo.HeartbeatInterval(time.Second),
+		kgo.AdjustFetchOffsetsFn(func(context.Context, offsets) (offsets, error) { return offsets{}, nil }),
+		kgo.OnPartitionsAssigned(in.onAssigned), kgo.OnPartitionsRevoked(in.onRevoked), kgo.OnPartitionsLost(in.onLost))...)
+}
+
+var errGroupData = fail(codeKafka, "Another member of the group has sent a subscription or an assignment that is too large.")
+
+// balancer checks the size of what other members have sent, because parsing it can take fifty times as much memory.
+type balancer struct{ kgo.GroupBalancer }
+
+func (b balancer) ParseSyncAssignment(assignment []byte) (map[string][]int32, error) {
+	if len(assignment) > maxGroupBytes {
+		return nil, errGroupData
+	}
+	return b.GroupBalancer.ParseSyncAssignment(assignment)
+}
+
+func (b balancer) MemberBalancer(members []kmsg.JoinGroupResponseMember) (kgo.GroupMemberBalancer, map[string]struct{}, error) {
+	total := 0
+	for _, m := range members {
+		if total += len(m.ProtocolMetadata); len(m.ProtocolMetadata) > maxGroupBytes || total > 4*maxGroupBytes {
+			return nil, nil, errGroupData
+		}
+	}
+	return b.GroupBalancer.MemberBalancer(members)
+}
+
+func (in *instance) onAssigned(_ context.Context, _ *kgo.Client, assigned map[string][]int32) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	for name, partitions := range assigned {
+		for _, partition := range partitions {
+			in.positions[topicPartition{name, partition}] = &partitionPosition{}
+		}
+	}
+	sched.Notify(in.wake)
+}
+
+// onRevoked gives up all partitions. A Java consumer does that only when it is polled, so clients expect to be able to commit first.
+func (in *instance) onRevoked(_ context.Context, member *kgo.Client, _ map[string][]int32) {
+	timeout := time.NewTimer(commitWait)
+	defer timeout.Stop()
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.revoking = true
+	for waiting := !in.autoCommit; waiting && in.processing && in.member.Load() == member; {
+		in.mu.Unlock()
+		select {
+		case <-in.settled:
+		case <-timeout.C:
+			waiting = false
+		}
+		in.mu.Lock()
+	}
+	in.releasePartitions(member)
+}
+
+// releasePartitions commits the positions if that is automatic, and forgets them. The caller holds in.mu.
+func (in *instance) releasePartitions(member *kgo.Client) {
+	committed := in.autoCommit && in.commitPositions(in.owner.Load().session, member) == nil // otherwise, the records are sent again
+	in.forgetPositions(committed)
+}
+
+func (in *instance) onLost(context.Context, *kgo.Client, map[string][]int32) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.forgetPositions(false)
+}
+
+func (in *instance) forgetPositions(committed bool) {
+	in.lost = in.lost || in.processing && !committed
+	in.processing = false
+	in.revoking = false
+	in.pending = nil
+	clear(in.positions)
+}
+
+// leave ends the subscription or the assignment. The caller holds in.changing.
+func (in *instance) leave() {
+	if member := in.member.Swap(nil); member != nil {
+		sched.Notify(in.settled)
+		member.Close()
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.releasePartitions(nil)
+	in.topics, in.pattern = nil, ""
+	clear(in.awaited)
+	in.rejected = nil
+	in.lost = false
+	sched.Notify(in.wake)
+}
+
+// groupError returns the reason why the instance cannot join its group, unless that may pass. The caller holds in.mu.
+func (in *instance) groupError(ss *session) error {
+	member := in.member.Load()
+	if member == nil {
+		return nil
+	}
+	for _, e := range member.PollFetches(nil).Errors() { //nolint:staticcheck // a nil context means not to wait
+		rebalance := errors.Is(e.Err, kerr.RebalanceInProgress) || errors.Is(e.Err, kerr.UnknownMemberID) ||
+			errors.Is(e.Err, kerr.IllegalGeneration)
+		if strings.HasSuffix(e.Err.Error(), errGroupData.Message) { // the library does not wrap it
+			in.rejected = errGroupData
+		} else if !rebalance && !explain(e.Err).temporary() {
+			in.rejected = e.Err
+		}
+	}
+	assigned := in.byTopic()
+	if len(assigned) > 0 {
+		in.rejected = nil
+	}
+	for _, name := range in.topics {
+		if assigned[name] != nil || in.awaited[name] && len(assigned) > 0 {
+			continue
+		}
+		switch _, err := ss.topic(name, metadataAge); {
+		case hasCode(err, codeTopicNotFound):
+			in.awaited[name] = true
+		case len(assigned) == 0 && (hasCode(err, codeForbidden) || hasCode(err, codeRetriable)):
+			return err
+		}
+	}
+	return in.rejected
+}
+
+func (c *call) unsubscribe(in *instance) (any, error) {
+	in.changing.Lock()
+	defer in.changing.Unlock()
+	in.leave()
+	return noContent{}, nil
+}
+
+func (c *call) subscription(in *instance) (any, error) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	topics := append([]string{}, in.topics...)
+	if in.pattern != "" {
+		topics = append(topics, slices.Sorted(maps.Keys(in.byTopic()))...)
+	}
+	return object{"topics": topics}, nil
+}
+
+// byTopic returns the assigned partitions. The caller holds in.mu.
+func (in *instance) byTopic() map[string][]int32 {
+	all := map[string][]int32{}
+	for at := range in.positions {
+		all[at.Topic] = append(all[at.Topic], at.Partition)
+	}
+	return all
+}
+
+// readPartitions reads a body that lists partitions.
+func (c *call) readPartitions() ([]topicPartition, error) {
+	var req struct {
+		Partitions []topicPartition `json:"partitions"`
+	}
+	if err := c.decode(&req); err != nil {
+		return nil, err
+	}
+	if req.Partitions == nil {
+		return nil, invalid(`Invalid request: send {"partitions": [{"topic": ..., "partition": ...}]}.`)
+	}
+	return req.Partitions, checkPartitions(req.Partitions, func(at topicPartition) topicPartition { return at })
+}
+
+func (c *call) assign(in *instance) (any, error) {
+	partitions, err := c.readPartitions()
+	if err != nil {
+		return nil, err
+	}
+	names := map[string]string{} // one copy of each
+	missing := map[string]bool{}
+	for _, at := range partitions {
+		names[at.Topic] = at.Topic
+		if missing[at.Topic] {
+			continue
+		}
+		// A topic that does not exist may be created by the first record.
+		_, err := c.session.topicWith(at.Topic, at.Partition)
+		if missing[at.Topic] = hasCode(err, codeTopicNotFound); err != nil && !missing[at.Topic] {
+			return nil, err
+		}
+	}
+	in.changing.Lock()
+	defer in.changing.Unlock()
+	if in.member.Load() != nil {
+		return nil, errExclusive
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.autoCommit {
+		_ = in.commitPositions(c.session, nil) // otherwise, the records are sent again
+	}
+	positions := map[topicPartition]*partitionPosition{}
+	for _, at := range partitions {
+		positions[topicPartition{names[at.Topic], at.Partition}] = cmp.Or(in.positions[at], &partitionPosition{})
+	}
+	in.positions = positions
+	maps.DeleteFunc(in.awaited, func(name string, _ bool) bool { return names[name] == "" })
+	in.pending = nil
+	sched.Notify(in.wake)
+	return noContent{}, nil
+}
+
+func (c *call) assignment(in *instance) (any, error) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	partitions := slices.AppendSeq([]topicPartition{}, maps.Keys(in.positions))
+	slices.SortFunc(partitions, func(a, b topicPartition) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	})
+	return object{"partitions": partitions}, nil
+}

@@ -1,0 +1,75 @@
+package clusterauth
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+const (
+	// brokerTimeout limits a query to one broker, and queryTimeout the attempts at all of them.
+	brokerTimeout = 3 * time.Second
+	queryTimeout  = 10 * time.Second
+)
+
+// errCannotEnforce is a broker's answer that it has an authorizer, but does not report permissions.
+var errCannotEnforce = errors.New("the cluster's ACLs cannot be enforced. For users without a SASL login, grant this service " +
+	"DESCRIBE on the cluster. If the brokers run an earlier release, upgrade them. For Apache Kafka, set enforce.acls=false")
+
+// ask sends a query to the seed brokers in turn, so that it succeeds during a rolling restart or upgrade.
+func (k *Cluster) ask(ctx context.Context, client *kgo.Client, q adminapi.PermissionsQuery) (answer *adminapi.Permissions, err error) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	seeds, first := client.SeedBrokers(), int(k.seed.Load())
+	for attempt := range len(seeds) + 1 { // the first attempt may only discover that its connection was closed
+		i := (first + attempt) % len(seeds)
+		answer, err = askBroker(ctx, seeds[i], q)
+		if errors.Is(err, errCannotEnforce) || err == nil && answer.Authorizer {
+			k.openAt.Store(nil)
+		} else if err == nil {
+			k.openAt.Store(new(k.o.Now()))
+		}
+		if err == nil {
+			k.seed.Store(int64(i))
+			k.answered.Store(true)
+		}
+		if err == nil || isRejectedLogin(err) || ctx.Err() != nil {
+			break
+		}
+	}
+	return answer, err
+}
+
+func askBroker(ctx context.Context, broker *kgo.Broker, q adminapi.PermissionsQuery) (*adminapi.Permissions, error) {
+	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
+	defer cancel()
+	answer, err := adminapi.Call[adminapi.Permissions](ctx, broker, adminapi.PermissionsOperation, q)
+	if errors.Is(err, wire.ClusterAuthorizationFailed) {
+		return nil, fmt.Errorf("%w: %w", errCannotEnforce, err)
+	}
+	if !adminapi.IsUnsupported(err) {
+		return answer, err
+	}
+	if has, err := HasAuthorizer(ctx, broker); has || err != nil {
+		return nil, cmp.Or(err, errCannotEnforce)
+	}
+	return &adminapi.Permissions{}, nil
+}
+
+// HasAuthorizer reports whether a broker has an authorizer. Any Kafka broker reveals that, to any user.
+func HasAuthorizer(ctx context.Context, broker kmsg.Requestor) (bool, error) {
+	req := kmsg.NewPtrDescribeACLsRequest()
+	req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeCluster, kmsg.ACLResourcePatternTypeLiteral
+	req.Operation, req.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
+	resp, err := req.RequestWith(ctx, broker)
+	return err == nil && resp.ErrorCode != kerr.SecurityDisabled.Code, err
+}

@@ -1,0 +1,144 @@
+package clusterauth
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/service/registry"
+)
+
+const (
+	// maxIdleClients limits the clients that are kept between requests. Other users connect for each query.
+	maxIdleClients = 256
+	idleTime       = 30 * time.Second
+)
+
+// credentials are a user's SASL login. The zero value stands for the registry's own.
+type credentials struct{ mechanism, user, secret string }
+
+// classify returns registry.ErrCredentials if a broker has rejected a user's login.
+func (c credentials) classify(err error) error {
+	if c.mechanism != "" && isRejectedLogin(err) {
+		return registry.ErrCredentials
+	}
+	return err
+}
+
+func (c credentials) sasl() sasl.Mechanism {
+	switch c.mechanism {
+	case auth.OAuthBearer:
+		return bearer(c.secret)
+	case auth.ScramSHA512:
+		return scram.Auth{User: c.user, Pass: c.secret}.AsSha512Mechanism()
+	case auth.ScramSHA256:
+		return scram.Auth{User: c.user, Pass: c.secret}.AsSha256Mechanism()
+	}
+	return plain.Auth{User: c.user, Pass: c.secret}.AsMechanism()
+}
+
+// bearer is SASL/OAUTHBEARER. Unlike the library's mechanism, it reports a rejected token as a failed authentication.
+type bearer string
+
+// Name implements sasl.Mechanism.
+func (bearer) Name() string { return auth.OAuthBearer }
+
+// Authenticate implements sasl.Mechanism.
+func (b bearer) Authenticate(context.Context, string) (sasl.Session, []byte, error) {
+	return b, auth.BearerMessage(string(b)), nil
+}
+
+// Challenge implements sasl.Session.
+func (bearer) Challenge(challenge []byte) (done bool, _ []byte, _ error) {
+	if len(challenge) > 0 {
+		return false, nil, kerr.SaslAuthenticationFailed
+	}
+	return true, nil, nil
+}
+
+func (k *Cluster) connect(login credentials) (*kgo.Client, error) {
+	security := k.o.Own
+	if login.mechanism != "" {
+		security = append(slices.Clone(k.o.Users), kgo.SASL(login.sasl()))
+	}
+	own := []kgo.Opt{kgo.ClientID("brolga-schema-registry"), kgo.DisableClientMetrics(), kgo.RequestTimeoutOverhead(brokerTimeout)}
+	return kgo.NewClient(slices.Concat(security, own, adminapi.ClientOptions())...)
+}
+
+// clients shares one client among the requests with the same credentials.
+type clients struct {
+	mu      sync.Mutex
+	byLogin map[credentials]*sharedClient
+	closed  bool
+}
+
+type sharedClient struct {
+	*kgo.Client
+	requests int
+	idle     *time.Timer
+}
+
+// get returns the client for a login. The caller must call release.
+func (cs *clients) get(login credentials, connect func(credentials) (*kgo.Client, error)) (_ *kgo.Client, release func(), _ error) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	if cs.closed {
+		return nil, nil, kgo.ErrClientClosed
+	}
+	c := cs.byLogin[login]
+	if c == nil {
+		client, err := connect(login)
+		if err != nil {
+			return nil, nil, err
+		}
+		c = &sharedClient{Client: client}
+		c.idle = time.AfterFunc(idleTime, func() { cs.closeIfIdle(login, c) })
+		if cs.byLogin == nil {
+			cs.byLogin = map[credentials]*sharedClient{}
+		}
+		cs.byLogin[login] = c
+	}
+	c.requests++
+	return c.Client, func() {
+		cs.mu.Lock()
+		defer cs.mu.Unlock()
+		c.requests--
+		if len(cs.byLogin) > maxIdleClients {
+			c.idle.Reset(0)
+		} else {
+			c.idle.Reset(idleTime)
+		}
+	}, nil
+}
+
+func (cs *clients) closeIfIdle(login credentials, c *sharedClient) {
+	cs.mu.Lock()
+	idle := c.requests == 0 && cs.byLogin[login] == c
+	if idle {
+		delete(cs.byLogin, login)
+	}
+	cs.mu.Unlock()
+	if idle {
+		c.Close()
+	}
+}
+
+func (cs *clients) close() {
+	cs.mu.Lock()
+	all := cs.byLogin
+	cs.byLogin, cs.closed = nil, true
+	cs.mu.Unlock()
+	for _, c := range all {
+		c.idle.Stop()
+		c.Close()
+	}
+}

@@ -1,0 +1,174 @@
+package registry
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/client/schema"
+	"github.com/brolga-io/brolga/internal/client/schema/limit"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/service/registry/store"
+)
+
+const levelNames = "NONE, BACKWARD, BACKWARD_TRANSITIVE, FORWARD, FORWARD_TRANSITIVE, FULL, FULL_TRANSITIVE"
+
+// maxMessageBytes limits a schema or a parser's error inside a message.
+const maxMessageBytes = 10 << 10
+
+func isLevel(level string) bool { return slices.Contains(strings.Split(levelNames, ", "), level) }
+
+// incompatibilities returns the reasons why a candidate violates its compatibility level, given the earlier versions in
+// ascending order. It stops at the highest version that conflicts.
+func (c *call) incompatibilities(k *candidate, earlier []*store.Version) ([]string, error) {
+	if !isPolicy(k.config.Policy) { // another registry has stored it
+		return nil, fail(codeInvalidLevel, "The compatibilityPolicy of subject %s is not supported. Set it to STRICT or LENIENT.", k.subject)
+	}
+	settings := fmt.Sprintf("{validateFields: '%t', compatibility: '%s'}", isOn(k.config.ValidateFields), k.config.Level)
+	if reasons, err := k.validateFields(earlier); err != nil {
+		return nil, err
+	} else if len(reasons) > 0 {
+		return append(reasons, settings), nil
+	}
+	direction, transitive := strings.CutSuffix(k.config.Level, "_TRANSITIVE")
+	if direction == "NONE" {
+		return nil, nil
+	}
+	group := k.config.CompatibilityGroup
+	for _, v := range slices.Backward(earlier) {
+		if group != "" && v.Metadata().Property(group) != k.content.Metadata.Property(group) {
+			continue
+		}
+		reasons, err := c.compareOnce(k, v, direction)
+		if err != nil {
+			return nil, err
+		}
+		if len(reasons) > 0 {
+			if c.checkReferencesVisible(v) != nil {
+				reasons = []string{"The details are omitted because the old schema references a subject that you may not describe"}
+			}
+			return append(reasons, fmt.Sprintf("{oldSchemaVersion: %d}", v.Number),
+				fmt.Sprintf("{oldSchema: '%s'}", limit.Truncate(v.Text(), maxMessageBytes)), settings), nil
+		}
+		if !transitive {
+			break
+		}
+	}
+	return nil, nil
+}
+
+// comparison holds the inputs of compare.
+type comparison struct {
+	candidate         store.Digests
+	version           *store.Version
+	direction, policy string
+}
+
+// compareOnce is compare, but reuses the request's earlier result.
+func (c *call) compareOnce(k *candidate, v *store.Version, direction string) ([]string, error) {
+	key := comparison{*k.digests, v, direction, k.config.Policy}
+	if reasons, ok := c.compared[key]; ok {
+		return reasons, nil
+	}
+	reasons, err := c.compare(k, v, direction)
+	if err == nil && c.compared != nil {
+		c.compared[key] = reasons
+	}
+	return reasons, err
+}
+
+// compare checks a candidate against one version. direction is BACKWARD, FORWARD or FULL.
+func (c *call) compare(k *candidate, v *store.Version, direction string) (reasons []string, err error) {
+	if v.Type != k.content.Type {
+		return []string{"Incompatible because of different schema type"}, nil
+	}
+	if k.parsed == nil {
+		if d, err := c.digests(c.ctx, v); err != nil || k.matches(d) {
+			return nil, err
+		}
+		return []string{"The new schema cannot be parsed"}, nil
+	}
+	old, err := c.parseVersion(c.ctx, v)
+	if hasCode(err, codeInvalidSchema) {
+		return []string{"The old schema cannot be parsed: " + err.Error()}, nil
+	} else if err != nil {
+		return nil, err
+	}
+	explain := schema.Explain
+	if k.config.Policy == policyLenient {
+		explain = schema.ExplainLeniently
+	}
+	if direction != "BACKWARD" {
+		reasons = explain(old, k.parsed, "old", "new")
+	}
+	if direction != "FORWARD" {
+		reasons = append(reasons, explain(k.parsed, old, "new", "old")...)
+	}
+	return reasons, c.ctx.Err()
+}
+
+// checkCompatible returns an error if the candidate cannot be registered after the earlier versions. The parameter force
+// skips the check, for users who could also change the level.
+func (c *call) checkCompatible(k *candidate, earlier []*store.Version) error {
+	if c.flag("force") {
+		return c.require(auth.AlterConfigs, k.subject)
+	}
+	reasons, err := c.incompatibilities(k, earlier)
+	if len(reasons) > 0 {
+		return fail(codeIncompatible, "Schema being registered is incompatible with an earlier schema for subject %q, details: [%s]",
+			k.subject, strings.Join(reasons, ", "))
+	}
+	return err
+}
+
+// testCompatibility tests a schema against one version or, without one in the path, as a registration would.
+// An outdated verdict would be wrong, so it fails if the cluster is unavailable.
+func (c *call) testCompatibility() (result any, err error) {
+	if err := c.log.CatchUp(c.ctx); err != nil {
+		return nil, err
+	}
+	err = c.compute(func() (err error) {
+		result, err = c.verdict()
+		return err
+	})
+	return result, err
+}
+
+func (c *call) verdict() (any, error) {
+	subject, err := c.subject(auth.Describe)
+	if err != nil {
+		return nil, err
+	}
+	earlier := filterDeleted(c.store.Versions(subject), false)
+	if len(c.params) > 1 {
+		number, err := c.versionNumber()
+		if err != nil {
+			return nil, err
+		}
+		if v := c.find(subject, number, false); v != nil {
+			earlier = []*store.Version{v}
+		} else if number != latest {
+			return nil, versionNotFound(number)
+		}
+	}
+	req, err := c.schemaRequest()
+	if err != nil {
+		return nil, err
+	}
+	var reasons []string
+	k, err := c.prepare(req, subject, true)
+	if err == nil {
+		err = k.dangling
+	}
+	if err == nil {
+		reasons, err = c.incompatibilities(k, earlier)
+	}
+	if hasCode(err, codeInvalidSchema) && c.flag("verbose") {
+		reasons, err = []string{err.Error()}, nil
+	}
+	result := map[string]any{"is_compatible": len(reasons) == 0}
+	if c.flag("verbose") {
+		result["messages"] = append([]string{}, reasons...)
+	}
+	return result, err
+}

@@ -1,0 +1,53 @@
+package registry
+
+import (
+	"errors"
+
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/service/registry/store"
+	"github.com/brolga-io/brolga/internal/service/registry/topiclog"
+)
+
+// assignID returns the ID of a candidate that has passed all checks: the one that an import asks for, the one that it already has
+// in its context, or a new one.
+func (c *call) assignID(req *schemaRequest, k *candidate) (int32, error) {
+	context := store.ContextOf(k.subject)
+	q := adminapi.SchemaReservation{Context: context, Highest: c.store.MaxID(context), Fingerprint: c.store.Fingerprint(context, &k.content)}
+	if req.ID > 0 {
+		if len(c.store.ByID(context, req.ID)) > 0 {
+			return req.ID, nil
+		}
+		original := k.content
+		original.Text = req.Text
+		q.ID, q.Original = req.ID, c.store.Fingerprint(context, &original)
+		return c.log.Reserve(c.ctx, q)
+	}
+	for _, id := range c.store.IDs(context, k.content.GUID()) {
+		if others := c.store.ByID(context, id); len(others) > 0 && others[0].Content().Equal(&k.content) {
+			return id, nil
+		}
+	}
+	return c.log.Reserve(c.ctx, q)
+}
+
+// checkReferrers returns an error if importing a version in the place of a lost one would change the meaning of a schema that
+// references it. The reservation of that schema's ID covers the IDs of all its references, so it is checked when the last
+// one returns. Until then, the schema cannot be resolved.
+func (c *call) checkReferrers(added *store.Version) error {
+	for _, v := range c.store.Referrers(added) {
+		with, original, complete := c.store.FingerprintsWith(v, added)
+		if !complete {
+			continue
+		}
+		// original matches if the references were already missing when the ID was reserved, so nothing is known of them.
+		q := adminapi.SchemaReservation{Context: store.ContextOf(v.Subject), ID: v.ID, Fingerprint: with, Original: original}
+		_, err := c.log.Reserve(c.ctx, q)
+		if _, refused := errors.AsType[topiclog.RefusedError](err); refused {
+			return fail(codeNotPermitted, "The schema with ID %d references version %d of subject %s, and this import could change its "+
+				"meaning. Import its lost references with their original IDs, or delete it permanently first.", v.ID, added.Number, added.Subject)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}

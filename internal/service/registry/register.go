@@ -1,0 +1,431 @@
+package registry
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/client/schema"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/service/registry/store"
+)
+
+// versionProperty is the metadata property that holds the version number. It lets clients register equal schemas as
+// different versions.
+const versionProperty = "confluent:version"
+
+// schemaRequest is the body of a registration, a lookup or a compatibility test.
+type schemaRequest struct {
+	store.Content
+	// Version is 0 for any, latest for the latest or the next, and otherwise exact. ID is positive only in an import.
+	Version int32 `json:"version"`
+	ID      int32 `json:"id"`
+
+	TagsToAdd     []struct{} `json:"schemaTagsToAdd"`
+	TagsToRemove  []struct{} `json:"schemaTagsToRemove"`
+	PropagateTags bool       `json:"propagateSchemaTags"`
+
+	// source and parsed are the last result of parsing, because a request may be evaluated several times.
+	source schema.Source
+	parsed *schema.Schema
+}
+
+func (c *call) schemaRequest() (*schemaRequest, error) {
+	req := &schemaRequest{}
+	if err := c.decode(req); err != nil {
+		return nil, err
+	}
+	if len(req.TagsToAdd)+len(req.TagsToRemove) > 0 || req.PropagateTags {
+		return nil, fail(codeInvalidSchema, "Editing inline tags is not supported: put the tags in the schema or its metadata.")
+	}
+	if req.Version < latest {
+		return nil, fail(codeInvalidVersion, "The specified version '%d' is not a valid version id.", req.Version)
+	}
+	req.Type, req.Metadata = cmp.Or(req.Type, schema.Avro), req.Metadata.Merge(nil)
+	config := c.effectiveConfig(c.resolveAlias(store.Qualify(c.context, c.params[0])))
+	return req, completeRuleSet(req.RuleSet, !isOff(config.ValidateRules))
+}
+
+// candidate is a schema from a request, prepared for one subject.
+type candidate struct {
+	subject string
+	config  store.Config
+	// content is what would be stored, apart from versionProperty.
+	content store.Content
+	parsed  *schema.Schema // nil for a stored or imported schema that cannot be parsed
+	digests *store.Digests
+	// loose is true if schemas are compared in normalized form.
+	loose bool
+	// dangling is the error for a deleted or lost reference. Such a schema can be found if it is stored, but cannot be added.
+	dangling error
+}
+
+// prepare resolves a request's references, parses it, and applies what it inherits. If adding is true, the references
+// must not be soft-deleted, and an empty text stands for the latest version.
+func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candidate, error) {
+	k := &candidate{subject: subject, config: c.effectiveConfig(subject), content: req.Content}
+	importing, previous := c.effectiveMode(subject) == modeImport, c.find(subject, latest, false)
+	if strings.TrimSpace(req.Text) == "" {
+		if previous == nil || !adding || importing || req.Metadata == nil && req.RuleSet == nil {
+			return nil, fail(codeInvalidSchema, "Empty schema")
+		}
+		k.content.Type, k.content.Text, k.content.References = previous.Type, previous.Text(), previous.References
+	}
+	normalize := c.flag("normalize") || k.config.Normalize != nil && *k.config.Normalize
+	// A serialized descriptor has qualified type names where the text may not, so only the normalized forms can be equal.
+	serialized := isSerialized(&k.content)
+	k.loose = !importing && (normalize || serialized)
+	if err := c.parseCandidate(req, k, adding, importing); err != nil {
+		return nil, err
+	}
+	switch {
+	case k.parsed == nil:
+	case importing && k.content.Type == schema.Protobuf && !serialized:
+		// The text is kept, and with it the GUID, however the exporting registry formats Protobuf.
+	case normalize && !importing:
+		k.content.Text = k.parsed.Normalized()
+	default:
+		k.content.Text = k.parsed.Canonical()
+	}
+	if !importing && k.parsed != nil && k.parsed.CountsMapEntries() {
+		k.content.Text += countedNote
+	}
+	if !importing {
+		k.inherit(previous)
+	}
+	return k, nil
+}
+
+// parseCandidate sets the parsed form and the digests of a candidate.
+func (c *call) parseCandidate(req *schemaRequest, k *candidate, adding, importing bool) error {
+	source, err := c.resolveSource(k, adding && !importing && !isOff(k.config.ValidateNewSchemas))
+	if hasCode(err, codeInvalidSchema) { // a stored schema may have lost a reference
+		k.dangling = cmp.Or(k.dangling, err)
+		if adding && c.parseCandidate(req, k, false, importing) == nil && c.isStored(k) { // it is only soft-deleted
+			return nil
+		}
+		k.parsed = nil
+		k.digests = textDigests(&k.content)
+		if c.isStored(k) {
+			return nil
+		}
+	}
+	if err != nil {
+		return err
+	}
+	source.SkipMapEntries = !importing && req.Text == source.Text && c.skipsMapEntries(&k.content)
+	if req.parsed == nil || source.Type != req.source.Type || source.Text != req.source.Text ||
+		source.SkipMapEntries != req.source.SkipMapEntries || !slices.Equal(source.Dependencies, req.source.Dependencies) {
+		if req.parsed, err = parse(c.ctx, source); hasCode(err, codeInvalidSchema) {
+			return c.admit(k, source, importing, err)
+		} else if err != nil {
+			return err
+		}
+		req.source = source
+	}
+	k.parsed, k.digests = req.parsed, digestsOf(req.parsed)
+	return nil
+}
+
+// resolveSource pins the candidate's references to the latest version where they ask for that, and collects their texts.
+func (c *call) resolveSource(k *candidate, onlyLive bool) (schema.Source, error) {
+	k.content.References = slices.Clone(k.content.References)
+	for i, ref := range k.content.References {
+		if ref.Name == "" || ref.Subject == "" {
+			return schema.Source{}, fail(codeInvalidSchema, "Invalid schema: a reference needs a name, a subject and a version")
+		}
+		subject := store.Qualify(store.ContextOf(k.subject), ref.Subject)
+		if err := c.require(auth.Describe, subject); err != nil {
+			return schema.Source{}, err
+		}
+		v := c.find(subject, ref.Version, !onlyLive)
+		if v == nil {
+			return schema.Source{}, referenceNotFound(subject, ref.Version)
+		}
+		k.content.References[i].Version = v.Number
+	}
+	r := resolver{store: c.store, check: func(subject string) error { return c.require(auth.Describe, subject) }}
+	err := r.resolve(k.subject, k.content.References)
+	return schema.Source{Type: k.content.Type, Text: k.content.Text, Dependencies: r.dependencies}, err
+}
+
+// inherit takes missing metadata and rules from the previous version, and applies the configured defaults and overrides.
+func (k *candidate) inherit(previous *store.Version) {
+	metadata, rules := k.content.Metadata, k.content.RuleSet
+	if previous != nil {
+		metadata, rules = cmp.Or(metadata, previous.Metadata()), cmp.Or(rules, previous.RuleSet())
+	}
+	k.content.Metadata = k.config.DefaultMetadata.Merge(metadata).Merge(k.config.OverrideMetadata)
+	k.content.RuleSet = k.config.DefaultRuleSet.Merge(rules).Merge(k.config.OverrideRuleSet)
+}
+
+// existing returns the highest of versions that is the requested schema, or nil. If literal is true, a version also matches
+// with just the request's own metadata and rules. A version with exactly those is preferred, and then one that differs from them
+// only in versionProperty.
+func (c *call) existing(req *schemaRequest, k *candidate, versions []*store.Version, literal bool) (*store.Version, error) {
+	annotated := slices.ContainsFunc(versions, (*store.Version).Annotated)
+	var renumbered, highest *store.Version
+	pinned := req.Metadata.Property(versionProperty)
+	annotatedAs := func(v *store.Version, content *store.Content) bool {
+		return v.RuleSet().Equal(content.RuleSet) &&
+			v.Metadata().WithProperty(versionProperty, "").Equal(content.Metadata.WithProperty(versionProperty, ""))
+	}
+	for _, v := range slices.Backward(versions) {
+		if err := c.ctx.Err(); err != nil {
+			return nil, err
+		}
+		if v.Type != k.content.Type || len(k.content.References) > 0 && !sameReferences(v.References, k.content.References, k.loose) ||
+			pinned != "" && pinned != cmp.Or(v.Metadata().Property(versionProperty), strconv.Itoa(int(v.Number))) {
+			continue
+		}
+		d, err := c.digests(c.ctx, v)
+		if err != nil {
+			return nil, err
+		}
+		if k.matches(d) && (annotatedAs(v, &k.content) || literal && annotatedAs(v, &req.Content)) && !c.isShadowed(v, d) {
+			if !annotated || identical(v.Metadata(), req.Metadata) && identical(v.RuleSet(), req.RuleSet) {
+				return v, nil
+			}
+			if v.Metadata().Property(versionProperty) != pinned && annotatedAs(v, &req.Content) && identical(v.RuleSet(), req.RuleSet) {
+				renumbered = cmp.Or(renumbered, v)
+			}
+			highest = cmp.Or(highest, v)
+		}
+	}
+	return cmp.Or(renumbered, highest), nil
+}
+
+// identical is like Equal, but tells empty metadata or rules from missing ones, which stand for those of the latest version.
+func identical[T interface {
+	comparable
+	Equal(T) bool
+}](a, b T) bool {
+	var missing T
+	return a.Equal(b) && (a == missing) == (b == missing)
+}
+
+// isShadowed reports whether a version's ID resolves to another schema, which only a second registry on the same topic
+// can cause. Such an ID must not be returned to a serializer.
+func (c *call) isShadowed(v *store.Version, own *store.Digests) bool {
+	others := c.store.ByID(store.ContextOf(v.Subject), v.ID)
+	if len(others) == 0 || others[0].GUID == v.GUID {
+		return false
+	}
+	first, err := c.digests(c.ctx, others[0])
+	return err != nil || first.Canonical != own.Canonical || first.Imported != own.Imported
+}
+
+func sameReferences(a, b []store.Reference, anyOrder bool) bool {
+	if anyOrder {
+		byName := func(x, y store.Reference) int { return strings.Compare(x.Name, y.Name) }
+		a, b = slices.SortedFunc(slices.Values(a), byName), slices.SortedFunc(slices.Values(b), byName)
+	}
+	return slices.Equal(a, b)
+}
+
+// findSchema looks up a schema under a subject by its content.
+func (c *call) findSchema() (any, error) {
+	subject, err := c.subject(auth.Describe)
+	if err != nil {
+		return nil, err
+	}
+	req, err := c.schemaRequest()
+	if err != nil {
+		return nil, err
+	}
+	var invalid error
+	for i, other := range c.searchPath(subject) {
+		k, err := c.prepare(req, other, false)
+		if hasCode(err, codeInvalidSchema) { // its references may exist in another context
+			if i == 0 {
+				invalid = err
+			}
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		if v, err := c.existing(req, k, filterDeleted(c.store.Versions(other), c.flag("deleted")), true); err != nil {
+			return nil, err
+		} else if v != nil {
+			return c.render(v, view{subject: true, id: true})
+		}
+	}
+	return nil, cmp.Or(invalid, c.notFound(subject, c.flag("deleted"), fail(codeSchemaNotFound, "Schema not found")))
+}
+
+// registered prepares a registration, and returns the version that makes it unnecessary, if there is one.
+func (c *call) registered(req *schemaRequest) (*candidate, *store.Version, error) {
+	subject, err := c.subject(auth.Write)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := checkName(subject); err != nil {
+		return nil, nil, err
+	}
+	k, err := c.prepare(req, subject, true)
+	if err != nil {
+		return nil, nil, err
+	}
+	versions := filterDeleted(c.store.Versions(subject), false)
+	if req.Version != 0 {
+		versions = nil
+		// A version number without an ID asks for a new version, so that one of two competing writers fails.
+		if v := c.find(subject, req.Version, false); v != nil && (req.Version == latest || req.ID > 0) {
+			versions = []*store.Version{v}
+		}
+	}
+	if req.ID > 0 {
+		versions = slices.DeleteFunc(slices.Clone(versions), func(v *store.Version) bool { return v.ID != req.ID })
+	}
+	config := &k.config
+	literal := config.DefaultMetadata == nil && config.OverrideMetadata == nil && config.DefaultRuleSet == nil && config.OverrideRuleSet == nil
+	v, err := c.existing(req, k, versions, literal)
+	return k, v, err
+}
+
+func (c *call) register() (any, error) {
+	// Serializers register their schema at every start, which needs neither the writer nor a writable topic.
+	var v *store.Version
+	err := c.read(true, func() error {
+		req, err := c.schemaRequest()
+		if err == nil {
+			_, v, err = c.registered(req)
+		}
+		return err
+	})
+	if err == nil && v == nil {
+		err = withSlot(c.ctx, c.writers, c.client(), func() (err error) {
+			v, err = c.registerNew()
+			return err
+		})
+	}
+	if err != nil {
+		return nil, err
+	}
+	return c.render(v, view{subject: true, id: true})
+}
+
+// registerNew adds the requested version, unless another request has done so. The caller holds the user's writer slot.
+func (c *call) registerNew() (v *store.Version, err error) {
+	req, err := c.schemaRequest() // again, so that requests hold only their body while they wait for the slot
+	if err != nil {
+		return nil, err
+	}
+	if err := c.compute(func() error { return c.rehearse(req) }); err != nil {
+		return nil, err
+	}
+	var k *candidate
+	var number int32
+	err = c.write(func() (records store.Records, err error) {
+		if k, v, err = c.registered(req); err != nil || v != nil {
+			return nil, err
+		}
+		records, number, err = c.add(req, k)
+		return records, err
+	})
+	if err == nil && v == nil {
+		if v = c.store.Version(k.subject, number); v == nil {
+			err = versionNotFound(number) // it has already been deleted again
+		}
+	}
+	return v, err
+}
+
+// rehearse parses and compares a new schema ahead of time, so that other users do not wait for that behind the topic's only writer.
+func (c *call) rehearse(req *schemaRequest) error {
+	c.compared = map[comparison][]string{}
+	k, v, err := c.registered(req)
+	if err == nil && v == nil && !c.flag("force") && c.effectiveMode(k.subject) == modeReadWrite {
+		_, _ = c.incompatibilities(k, filterDeleted(c.store.Versions(k.subject), false)) // the writer reaches the verdict
+	}
+	return cmp.Or(err, c.ctx.Err())
+}
+
+// add returns the records that add a candidate to its subject, and its version number.
+func (c *call) add(req *schemaRequest, k *candidate) (records store.Records, number int32, err error) {
+	if err := c.checkWritable(k.subject); err != nil {
+		return nil, 0, err
+	}
+	all, importing := c.store.Versions(k.subject), c.effectiveMode(k.subject) == modeImport
+	number = 1
+	if len(all) > 0 {
+		number = all[len(all)-1].Number + 1
+	}
+	// If a version was lost, giving its number to another schema would change the meaning of those that reference it.
+	for !importing && len(c.store.Referrers(&store.Version{Subject: k.subject, Number: number})) > 0 {
+		number++
+	}
+	id := req.ID
+	switch {
+	case importing && id <= 0:
+		return nil, 0, notInMode(k.subject, "not in read-write")
+	case !importing && id > 0:
+		return nil, 0, notInMode(k.subject, "not in import")
+	case importing:
+		if req.Version > 0 {
+			number = req.Version
+		}
+		err = c.checkImport(k, number, id)
+	case req.Version > 0 && req.Version != number:
+		return nil, 0, fail(codeInvalidSchema, "Version is not one more than previous version")
+	case k.dangling != nil:
+		return nil, 0, k.dangling
+	default:
+		if req.Version != 0 || k.content.Metadata.Property(versionProperty) != "" {
+			k.content.Metadata = k.content.Metadata.WithProperty(versionProperty, strconv.Itoa(int(number)))
+		}
+		err = c.checkCompatible(k, filterDeleted(all, false))
+	}
+	if err != nil {
+		return nil, 0, err
+	}
+	if number < 1 {
+		return nil, 0, fail(codeNotPermitted, "Subject %s has used up its version numbers.", k.subject)
+	}
+	if err := c.checkSize(k.subject, store.OwnedBy(c.owner(), c.store.Register(k.subject, number, id, k.content))); err != nil {
+		return nil, 0, err
+	}
+	if id, err = c.assignID(req, k); err != nil {
+		return nil, 0, err
+	}
+	records = store.OwnedBy(c.owner(), c.store.Register(k.subject, number, id, k.content))
+	for _, v := range all {
+		// As in Confluent's registry, the new version replaces a soft-deleted one of the same schema.
+		if !importing && v.Deleted && v.ID == id && len(c.store.Referrers(v)) == 0 {
+			records = append(records, c.store.Remove(v)...)
+		}
+	}
+	return records, number, nil
+}
+
+// checkImport returns an error if importing the candidate would change the meaning of an ID or a version.
+func (c *call) checkImport(k *candidate, number, id int32) error {
+	context := store.ContextOf(k.subject)
+	if v := c.store.Version(k.subject, number); v == nil {
+		if err := c.checkReferrers(&store.Version{Subject: k.subject, Number: number, ID: id}); err != nil {
+			return err
+		}
+	} else if v.ID != id {
+		return fail(codeNotPermitted, "Version %d of subject %s already exists with id %d.", number, k.subject, v.ID)
+	}
+	others := c.store.ByID(context, id)
+	if len(others) == 0 {
+		if c.store.RetiredForOther(context, id, k.content.GUID()) {
+			return fail(codeNotPermitted, "Id %d in context %s belonged to another schema, which was permanently deleted. Records may still "+
+				"refer to it, so it cannot be reused; import into another context.", id, context)
+		}
+		return nil
+	}
+	d, err := c.digests(c.ctx, others[0])
+	if err != nil {
+		return err
+	}
+	if d.Canonical == k.digests.Canonical {
+		k.content.Text = others[0].Text()
+	}
+	if !others[0].Content().Equal(&k.content) {
+		return fail(codeNotPermitted, "Overwrite new schema with id %d in context %s is not permitted.", id, context)
+	}
+	return nil
+}

@@ -1,0 +1,161 @@
+package topiclog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+// checkpointPause is the least time between two checkpoints in the background, each of which writes to the metadata log.
+const checkpointPause = time.Second
+
+// RefusedError is the reason why an ID cannot be reserved.
+type RefusedError string
+
+func (e RefusedError) Error() string { return string(e) }
+
+// call makes one attempt to run an Admin operation. It prefers the partition's leader, which is known to respond.
+func call[T any](ctx context.Context, l *Log, leader int32, operation string, arguments any) (*T, error) {
+	client, err := l.connect()
+	if err != nil {
+		return nil, err
+	}
+	var to kmsg.Requestor = client
+	if leader >= 0 {
+		to = client.Broker(int(leader))
+	}
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	return adminapi.Call[T](ctx, to, operation, arguments)
+}
+
+// callController runs an Admin operation, and retries while the cluster has no active controller.
+func callController[T any](ctx context.Context, l *Log, operation string, arguments any) (result *T, err error) {
+	leader := l.snapshot().leader
+	err = l.retry(ctx, func() (err error) {
+		result, err = call[T](ctx, l, leader, operation, arguments)
+		leader = -1
+		if err != nil {
+			return fmt.Errorf("the controller has not reserved the schema ID: %w", err)
+		}
+		return nil
+	})
+	if refusal, ok := errors.AsType[*wire.Error](err); ok && errors.Is(refusal, wire.PolicyViolation) {
+		return nil, RefusedError(refusal.Error())
+	}
+	return result, err
+}
+
+// clusterStatus returns what the cluster metadata says about the topic. It is zero on Apache Kafka.
+func (l *Log) clusterStatus(ctx context.Context, leader int32) (adminapi.SchemaStatus, error) {
+	status, err := call[adminapi.SchemaStatus](ctx, l, leader, adminapi.SchemaStatusOperation, adminapi.SchemaTopic{Topic: l.o.Topic})
+	switch {
+	case adminapi.IsUnsupported(err):
+		return adminapi.SchemaStatus{}, nil
+	case err != nil:
+		return adminapi.SchemaStatus{}, err
+	}
+	return *status, nil
+}
+
+// Reserve returns the ID for a schema, and reserves it in the cluster metadata if the cluster supports that. It fills in q.Topic
+// and q.Log. It may only be called by the function that was passed to Update, which must return its error.
+func (l *Log) Reserve(ctx context.Context, q adminapi.SchemaReservation) (int32, error) {
+	v := &l.deciding
+	if reason := v.readOnly(l.o.Topic); reason != "" {
+		return 0, ReadOnlyError(reason)
+	}
+	// Without a topic, Update creates it and decides again, so this ID is not written.
+	if !v.cluster.Reserves || !v.exists {
+		if q.ID > 0 {
+			return q.ID, nil
+		}
+		if q.Highest == math.MaxInt32 {
+			return 0, RefusedError("Context " + q.Context + " has used up its schema IDs.")
+		}
+		return max(q.Highest, v.cluster.Floor) + 1, nil
+	}
+	// A write that has lost to another node keeps its ID, so that contention leaves no gaps.
+	r := &l.reserved
+	if q.ID == 0 && r.ID > 0 && r.Context == q.Context && r.Fingerprint == q.Fingerprint && !l.machine.HasID(r.Context, r.ID) {
+		return r.ID, nil
+	}
+	q.Topic, q.Log = l.o.Topic, v.settled
+	q.Log.Owned = true // the first write marks the topic
+	reserved, err := callController[adminapi.SchemaReserved](ctx, l, adminapi.SchemaReserveOperation, q)
+	if err != nil {
+		return 0, err
+	}
+	q.ID = reserved.ID
+	l.reserved = q
+	return reserved.ID, nil
+}
+
+// settle notes that the topic has been read to its end, and requests a checkpoint. The caller holds reading.
+func (l *Log) settle() {
+	l.change(func(v *view) {
+		v.settled = adminapi.SchemaLog{TopicID: v.id, LeaderEpoch: v.leaderEpoch, StartOffset: v.start, EndOffset: v.position, Owned: v.owned}
+	})
+	select {
+	case l.settled <- struct{}{}:
+	default:
+	}
+}
+
+// keepCheckpoint runs checkpoint after the topic has changed. The watcher's periodic reads make it retry.
+func (l *Log) keepCheckpoint() {
+	var done adminapi.SchemaLog
+	warned := false
+	for {
+		select {
+		case <-l.ctx.Done():
+			return
+		case <-l.settled:
+		}
+		v := l.snapshot()
+		// A mirrored topic gets no checkpoint, so that deleting it to copy it again does not count as a loss.
+		if !v.cluster.Reserves || v.cluster.Mirrored || v.settled == done || v.settled.EndOffset == 0 && v.cluster.EndOffset == 0 {
+			continue
+		}
+		err := l.checkpoint(l.ctx, &v, false)
+		if err == nil {
+			done = v.settled
+		} else if !warned && l.ctx.Err() == nil {
+			l.o.Log.Warn("The schema registry failed to record its IDs in the cluster metadata", "err", err)
+		}
+		warned = err != nil
+		sched.SleepUnless(l.ctx.Done(), checkpointPause)
+	}
+}
+
+// checkpoint reserves the IDs that were written since the last checkpoint, because another registry or an earlier release does
+// not. It then reports the extent of the log, by which the controller detects a later loss.
+func (l *Log) checkpoint(ctx context.Context, v *view, acceptLoss bool) error {
+	if !v.cluster.Reserves || !v.exists {
+		return nil
+	}
+	var from int64
+	if v.cluster.TopicID == v.settled.TopicID {
+		from = v.cluster.EndOffset
+	}
+	topic := adminapi.SchemaTopic{Topic: l.o.Topic}
+	for ids := range l.machine.IDsSince(from) {
+		ids.SchemaTopic = topic
+		_, err := callController[struct{}](ctx, l, adminapi.SchemaRecordOperation, ids)
+		// A context that is refused cannot get new IDs either, so it needs no protection.
+		if _, refused := errors.AsType[RefusedError](err); err != nil && !refused {
+			return err
+		}
+	}
+	_, err := callController[struct{}](ctx, l, adminapi.SchemaCheckpointOperation,
+		adminapi.SchemaCheckpoint{SchemaTopic: topic, Log: v.settled, AcceptLoss: acceptLoss})
+	return err
+}

@@ -1,0 +1,187 @@
+package tables
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/client/schema"
+	"github.com/brolga-io/brolga/internal/client/schema/column"
+	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/service/tables/iceberg"
+)
+
+// Estimates of the memory of one round's schemas, in bytes.
+const (
+	lookupBytes = 1 << 10
+	fieldBytes  = 512 // for each field of a decoder
+	// bindingBytes allows for a decoder's binding, which has an entry for each column of the table.
+	bindingBytes = 48 << 10
+)
+
+// registryError is a failure that says nothing about the record. It fails the round, because an error row is permanent.
+type registryError struct{ error }
+
+// decoders finds the schemas of one round's records. It bypasses the client's cache, which may remember an ID as unknown from
+// before the record was written.
+type decoders struct {
+	registry func() (*subjects, error)
+	lookups  map[schema.ID]*lookup
+	bytes    int
+	maxBytes int
+	// subject says whether the topic has a subject for its values, once that is known.
+	subject *bool
+	// settled is when every server of the registry should have the schemas of the round's records.
+	settled time.Time
+}
+
+// lookup is a schema, or the reason why its records are errors.
+type lookup struct {
+	schema   *schema.Schema
+	err      error
+	decoders []*decoder
+	bytes    int // of the decoders
+}
+
+// decoder decodes the records of a schema, or of one message in it.
+type decoder struct {
+	*column.Decoder
+	id      schema.ID
+	message []int
+	err     error // why there is no Decoder
+
+	binding iceberg.Binding
+	unbound error // why the table cannot have its columns
+}
+
+// find returns the decoder of a record's value and its input. Without a decoder, the error is nil if the value has no schema.
+func (ds *decoders) find(ctx context.Context, record *kgo.Record) (*decoder, []byte, error) {
+	data := schemaclient.DataOf(record, false)
+	id, _, framed := schema.Unframe(data.Bytes, data.Header)
+	// Registries count from 1, and a small big-endian number starts with five zeros.
+	if data.Bytes == nil || !framed || !id.IsGUID() && id.Number <= 0 {
+		return nil, nil, nil
+	}
+	// Serializers rarely put a GUID before the data, but many binary formats start with the same byte. Each would cost a lookup.
+	if id.IsGUID() && data.Header == nil {
+		if exists, err := ds.hasSubject(ctx, data.Subject); !exists {
+			return nil, nil, err
+		}
+	}
+	if ds.lookups == nil || ds.bytes > ds.maxBytes && len(ds.lookups) > 1 {
+		ds.lookups, ds.bytes = map[schema.ID]*lookup{}, 0
+	}
+	l := ds.lookups[id]
+	if l == nil {
+		l = new(lookup)
+		l.schema, l.err = ds.load(ctx, id)
+		ds.lookups[id] = l
+		ds.bytes += lookupBytes
+	}
+	if l.err != nil {
+		return nil, nil, fmt.Errorf("schema %s: %w", id, l.err)
+	}
+	message, payload, err := l.schema.Type().Payload(data.Bytes, data.Header)
+	if err != nil {
+		return nil, nil, fmt.Errorf("schema %s: %w", id, err)
+	}
+	d := ds.decoderOf(l, id, message)
+	if d.err != nil {
+		return nil, nil, fmt.Errorf("schema %s: %w", id, d.err)
+	}
+	return d, payload, nil
+}
+
+func (ds *decoders) hasSubject(ctx context.Context, subject string) (bool, error) {
+	if ds.subject == nil {
+		client, err := ds.registry()
+		if client != nil && err == nil {
+			_, err = askTwice(sr.WithParams(ctx, sr.ShowDeleted), ds.settled, func(ctx context.Context) (schemaclient.Definition, error) {
+				return client.Version(ctx, subject, schemaclient.Latest)
+			})
+		}
+		if err != nil && !schemaclient.IsNotFound(err) {
+			return false, registryError{fmt.Errorf("failed to query the schema registry: %w", err)}
+		}
+		ds.subject = new(client != nil && err == nil)
+	}
+	return *ds.subject, nil
+}
+
+func (ds *decoders) decoderOf(l *lookup, id schema.ID, message []int) *decoder {
+	for _, d := range l.decoders {
+		if slices.Equal(d.message, message) {
+			return d
+		}
+	}
+	if l.bytes > ds.maxBytes {
+		ds.bytes -= l.bytes
+		l.decoders, l.bytes = nil, 0
+	}
+	d := &decoder{id: id, message: message}
+	d.Decoder, d.err = l.schema.Rows(message)
+	l.decoders = append(l.decoders, d)
+	size := bindingBytes
+	if d.err == nil {
+		size += column.Count(d.Fields) * fieldBytes
+	}
+	l.bytes += size
+	ds.bytes += size
+	return d
+}
+
+func (ds *decoders) load(ctx context.Context, id schema.ID) (*schema.Schema, error) {
+	client, err := ds.registry()
+	if err != nil {
+		return nil, registryError{err}
+	}
+	if client == nil {
+		return nil, errors.New("no schema registry is configured")
+	}
+	source, err := ds.fetchSchema(ctx, client, id)
+	if err != nil {
+		return nil, err
+	}
+	s, err := schema.Parse(source)
+	if err == nil {
+		ds.bytes += s.Size()
+	}
+	return s, err
+}
+
+// fetchSchema returns a registryError unless the failure is due to the ID, which any producer can choose.
+func (ds *decoders) fetchSchema(ctx context.Context, client *subjects, id schema.ID) (source schema.Source, _ error) {
+	d, err := askTwice(ctx, ds.settled, func(ctx context.Context) (schemaclient.Definition, error) { return client.definition(ctx, id) })
+	if current := schemaclient.RequireCurrent(ctx); isRejection(err) && client.canLookUp(current) {
+		if d, err = client.definition(current, id); isRejection(err) { // asked again, because an outage may just have ended
+			return source, errors.New("the registry does not let the writer read it") // its own words may name a subject
+		}
+	}
+	if err == nil { // references may be in any subject, because registering one requires access to it
+		source, err = askTwice(ctx, ds.settled, func(ctx context.Context) (schema.Source, error) {
+			return client.Resolve(ctx, d, client.allowed == nil)
+		})
+	}
+	if err != nil && !isAbsent(err) && !errors.Is(err, schema.ErrLimit) && !errors.Is(err, schemaclient.ErrAlias) {
+		err = registryError{fmt.Errorf("failed to query the schema registry: %w", err)}
+	}
+	return source, err
+}
+
+// askTwice repeats a failed request, no earlier than settled, because the server may not have caught up with the producer's.
+func askTwice[T any](ctx context.Context, settled time.Time, ask func(context.Context) (T, error)) (T, error) {
+	result, err := ask(ctx)
+	if err == nil {
+		return result, nil
+	}
+	if err := sched.Sleep(ctx, time.Until(settled)); err != nil {
+		return result, err
+	}
+	return ask(schemaclient.RequireCurrent(ctx))
+}

@@ -1,0 +1,232 @@
+package iceberg
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/brolga-io/brolga/internal/client/schema/column"
+)
+
+const (
+	maxNameBytes = 255
+	// maxSchemaBytes limits a schema as JSON. It is part of each manifest's header, whose values the Avro library limits to 1 MiB.
+	maxSchemaBytes = 1 << 20
+	// maxHistoryBytes limits all schemas of a table together. They are in each metadata file, and never expire.
+	maxHistoryBytes = 8 << 20
+	// originPrefix starts the comment of a column whose name and type do not say which field it holds.
+	originPrefix = "Copied from the field "
+)
+
+// Binding says where a row has the values of a struct's columns: it has one entry for each. Columns that were added later have none.
+type Binding []Source
+
+// Source locates the value of a column.
+type Source struct {
+	Present bool
+	Index   int     // in the items of the row or struct
+	Fields  Binding // of a nested type
+}
+
+// Union returns a schema that can also hold rows with the given fields, and their binding. If that changes the schema, the
+// result has the ID nextID.
+//
+// New fields add columns, and int, float and the precision of a decimal widen. After any other change of type, or if two names
+// differ only in case, the field gets a sibling column such as code_string. Nothing is dropped or renamed.
+func (s Schema) Union(fields []column.Field, nextID int) (Schema, Binding, error) {
+	e := evolution{lastID: s.lastColumnID}
+	columns, binding := e.mergeStruct(s.Fields, fields, true)
+	switch {
+	case e.err != nil:
+		return s, nil, e.err
+	case !e.widened && e.lastID == s.lastColumnID:
+		return s, binding, nil
+	case countColumns(columns) > column.MaxColumns:
+		return s, nil, fmt.Errorf("the table would have more than %d columns", column.MaxColumns)
+	}
+	evolved := Schema{Type: "struct", ID: nextID, IdentifierFieldIDs: s.IdentifierFieldIDs, Fields: columns, lastColumnID: e.lastID}
+	return evolved, binding, nil
+}
+
+// NextSchemaID returns an ID that none of the table's schemas has.
+func (m *Metadata) NextSchemaID() (id int) {
+	for _, s := range m.Schemas {
+		id = max(id, s.ID+1)
+	}
+	return id
+}
+
+// CheckNewSchema returns an error if the table has no room for another schema. The result depends on nothing but the schemas.
+func (m *Metadata) CheckNewSchema(s Schema) error {
+	s.ID = m.NextSchemaID()
+	added, _ := json.Marshal(s) // cannot fail
+	if len(added) > maxSchemaBytes {
+		return fmt.Errorf("the definition of the table's columns would exceed %d MiB", maxSchemaBytes>>20)
+	}
+	history, _ := json.Marshal(m.Schemas)
+	if len(history)+len(added) > maxHistoryBytes {
+		return fmt.Errorf("all versions of the table's columns together would exceed %d MiB", maxHistoryBytes>>20)
+	}
+	return nil
+}
+
+type evolution struct {
+	lastID  int
+	widened bool
+	err     error
+}
+
+func (e *evolution) mergeStruct(columns []Field, fields []column.Field, topLevel bool) ([]Field, Binding) {
+	columns = slices.Clone(columns)
+	binding := make(Binding, len(columns))
+	for index, f := range fields {
+		if len(f.Name) > maxNameBytes {
+			e.err = fmt.Errorf("the name of the field %.40q is longer than %d bytes", f.Name, maxNameBytes)
+			break
+		}
+		i := findColumn(columns, binding, f)
+		if i < 0 {
+			i = len(columns)
+			added := e.newField(freeName(columns, f, topLevel), f.Type)
+			if added.Name != f.Name || holdsJSON(f.Type) {
+				added.Doc = origin(f)
+			}
+			columns = append(columns, added)
+			binding = append(binding, Source{})
+		}
+		binding[i] = Source{Present: true, Index: index}
+		columns[i].Type, binding[i].Fields = e.merge(columns[i].Type, f.Type)
+	}
+	return columns, binding
+}
+
+// findColumn returns the index of the first unbound column that holds a field, or -1. A sibling is recognized by its comment, so
+// that it never receives a field that happens to have its name.
+func findColumn(columns []Field, bound Binding, f column.Field) int {
+	comment := origin(f)
+	for i, c := range columns {
+		byName := c.Name == f.Name && !strings.HasPrefix(c.Doc, originPrefix) && !holdsJSON(f.Type)
+		if (byName || c.Doc == comment) && !bound[i].Present && compatible(c.Type, f.Type) {
+			return i
+		}
+	}
+	return -1
+}
+
+func origin(f column.Field) string {
+	if holdsJSON(f.Type) {
+		return originPrefix + strconv.QuoteToASCII(f.Name) + ", as JSON"
+	}
+	return originPrefix + strconv.QuoteToASCII(f.Name)
+}
+
+// holdsJSON reports whether t is JSON, or a list or map of it. Such text must not share a column with plain strings.
+func holdsJSON(t column.Type) bool {
+	if t.Kind == column.List || t.Kind == column.Map {
+		return holdsJSON(t.Fields[len(t.Fields)-1].Type)
+	}
+	return t.Kind == column.JSON
+}
+
+// freeName returns the name for a field's new column. Engines ignore case, and take a dot for a path into a struct.
+func freeName(columns []Field, f column.Field, topLevel bool) string {
+	base := strings.Map(func(r rune) rune {
+		if r == '.' || unicode.IsControl(r) {
+			return '_'
+		}
+		return r
+	}, cmp.Or(f.Name, "_"))
+	taken := func(name string) bool {
+		name = strings.ToLower(name)
+		return topLevel && isReserved(name) || slices.ContainsFunc(columns, func(c Field) bool { return strings.ToLower(c.Name) == name })
+	}
+	if !taken(base) {
+		return base
+	}
+	base += "_" + string(f.Type.Kind)
+	name := base
+	for n := 2; taken(name); n++ {
+		name = base + "_" + strconv.Itoa(n)
+	}
+	return name
+}
+
+// isReserved reports whether Iceberg or Arrow has a metadata column with the name. Spark or pyiceberg cannot read a table that has one.
+func isReserved(name string) bool {
+	return slices.Contains([]string{
+		"_file", "_pos", "_deleted", "_spec_id", "_partition", "_row_id", "_last_updated_sequence_number",
+		"__filename", "__fragment_index", "__batch_index", "__last_in_fragment",
+	}, name)
+}
+
+// newField returns a column for a type. Its structs are empty until merge fills them.
+func (e *evolution) newField(name string, t column.Type) Field {
+	e.lastID++
+	f := Field{ID: e.lastID, Name: name, Type: Type{Kind: t.Kind, Precision: t.Precision, Scale: t.Scale}}
+	switch t.Kind {
+	case column.JSON:
+		f.Type.Kind = column.String
+	case column.List, column.Map:
+		for _, part := range t.Fields {
+			f.Type.Fields = append(f.Type.Fields, e.newField(part.Name, part.Type))
+		}
+		f.Type.Fields[0].Required = t.Kind == column.Map
+	}
+	return f
+}
+
+// widest returns the widest column type that holds the values of a kind unchanged.
+func widest(k column.Kind) column.Kind {
+	switch k {
+	case column.Int:
+		return column.Long
+	case column.Float:
+		return column.Double
+	case column.JSON:
+		return column.String
+	}
+	return k
+}
+
+// compatible reports whether a column can evolve to hold a type. Iceberg does not let the key of a map change.
+func compatible(have Type, want column.Type) bool {
+	switch {
+	case widest(have.Kind) != widest(want.Kind):
+		return false
+	case have.Kind == column.List:
+		return compatible(have.Fields[0].Type, want.Fields[0].Type)
+	case have.Kind == column.Map:
+		return have.Fields[0].Type.Kind == want.Fields[0].Type.Kind && compatible(have.Fields[1].Type, want.Fields[1].Type)
+	}
+	return have.Scale == want.Scale
+}
+
+// merge evolves a column's type to hold a compatible one.
+func (e *evolution) merge(have Type, want column.Type) (_ Type, binding Binding) {
+	switch {
+	case have.Kind == column.Struct:
+		have.Fields, binding = e.mergeStruct(have.Fields, want.Fields, false)
+	case have.IsNested():
+		have.Fields = slices.Clone(have.Fields)
+		binding = make(Binding, len(have.Fields))
+		for i, part := range want.Fields {
+			binding[i] = Source{Present: true, Index: i}
+			have.Fields[i].Type, binding[i].Fields = e.merge(have.Fields[i].Type, part.Type)
+		}
+	case have.Precision < want.Precision, have.Kind != want.Kind && want.Kind == widest(have.Kind):
+		have.Kind, have.Precision = want.Kind, want.Precision
+		e.widened = true
+	}
+	return have, binding
+}
+
+func countColumns(fields []Field) (n int) {
+	for _, f := range fields {
+		n += max(countColumns(f.Type.Fields), 1)
+	}
+	return n
+}

@@ -1,0 +1,104 @@
+package tables
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/brolga-io/brolga/internal/client/schema"
+	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/model/config"
+)
+
+// errForeignSchema becomes part of a row, so it must not name the schema's subjects.
+var errForeignSchema = errors.New("it is registered neither under the topic's subjects nor under one in tables.shared.subjects")
+
+// subjects is the part of a registry that one table may use. A producer can name any ID, and the writer's own permissions cover the
+// schemas of all its tables.
+type subjects struct {
+	*schemaclient.Client
+	value   string   // the topic's subject for values
+	allowed []string // patterns for config.MatchesTopic; nil allows all
+}
+
+// subjectsOf returns nil if there is no registry.
+func (w *Writer) subjectsOf(ctx context.Context, topic string) (*subjects, error) {
+	client, err := w.o.Registry()
+	if client == nil || err != nil {
+		return nil, err
+	}
+	s := &subjects{Client: client, value: schema.TopicSubject(topic, false)}
+	secured, err := w.o.Secured(ctx, w.client)
+	if secured {
+		s.allowed = append([]string{s.value, schema.TopicSubject(topic, true)}, w.o.SharedSubjects...)
+	}
+	return s, err
+}
+
+// definition returns the schema with an ID or a GUID, or errForeignSchema.
+func (s *subjects) definition(ctx context.Context, id schema.ID) (d schemaclient.Definition, err error) {
+	if s.allowed == nil {
+		return s.Definition(ctx, id, s.value)
+	}
+	if !id.IsGUID() {
+		d, err = s.allowedDefinition(ctx, id, s.value)
+		if schemaclient.IsNotFound(err) { // the record may use another subject name strategy
+			return s.allowedDefinition(ctx, id, "")
+		}
+		return d, err
+	}
+	ids, err := s.SchemaIDsByGUID(ctx, id.String())
+	if err == nil && len(ids) == 0 { // the list omits what the writer may not read, but this request fails with the reason
+		_, err = s.Definition(ctx, id, s.value)
+	}
+	if err != nil {
+		return d, err
+	}
+	for _, in := range ids {
+		d, err = s.allowedDefinition(ctx, schema.ID{Number: int32(in.ID)}, ":"+in.Context+":")
+		if !isAbsent(err) {
+			return d, err
+		}
+	}
+	return d, errForeignSchema
+}
+
+// allowedDefinition looks for a numeric ID in the context that scope selects, which is a subject or a context.
+func (s *subjects) allowedDefinition(ctx context.Context, id schema.ID, scope string) (d schemaclient.Definition, err error) {
+	path := "/schemas/ids/" + id.String()
+	var uses []struct{ Subject string }
+	if err := s.Do(sr.WithParams(ctx, sr.Subject(scope), sr.ShowDeleted), http.MethodGet, path+"/versions", nil, &uses); err != nil {
+		return d, err
+	}
+	for _, use := range uses {
+		if config.MatchesTopic(s.allowed, use.Subject) {
+			// Each context has its own IDs. Asking by subject could select another than the one that was checked, through an alias.
+			prefix, _ := schemaclient.SplitContext(use.Subject)
+			err = s.Do(sr.WithParams(ctx, sr.Subject(prefix)), http.MethodGet, path, nil, &d)
+			d.ID, d.Subject = id.Number, use.Subject
+			return d, err
+		}
+	}
+	return d, errForeignSchema
+}
+
+// canLookUp reports whether the registry responds about the topic's latest schema or, if it has none, about the unused ID 0.
+func (s *subjects) canLookUp(ctx context.Context) bool {
+	latest, err := s.Version(ctx, s.value, schemaclient.Latest)
+	if err == nil || isAbsent(err) {
+		_, err = s.definition(ctx, schema.ID{Number: latest.ID})
+	}
+	return err == nil || isAbsent(err)
+}
+
+func isAbsent(err error) bool {
+	return schemaclient.IsNotFound(err) || errors.Is(err, errForeignSchema)
+}
+
+// isRejection reports whether an error may concern only the requested ID, or else the writer's access to all of them.
+func isRejection(err error) bool {
+	response, ok := errors.AsType[*sr.ResponseError](err)
+	return ok && response.StatusCode < http.StatusInternalServerError && !schemaclient.IsOutage(err) && !isAbsent(err)
+}

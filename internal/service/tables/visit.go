@@ -1,0 +1,179 @@
+package tables
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math/rand/v2"
+	"runtime/debug"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/service/tables/iceberg"
+)
+
+const (
+	// cleanupInterval is the time between the steps of maintenance that read all of a table's metadata.
+	cleanupInterval = 15 * time.Minute
+	// retryDelay is the pause after a failed round. It doubles with each further failure, up to the usual interval.
+	retryDelay = 500 * time.Millisecond
+)
+
+// visit runs a round and the maintenance that is due, and schedules the next visit.
+func (w *Writer) visit(ctx context.Context, j *job, topic Topic) {
+	began := time.Now()
+	// A table that is not yet known to be large has a short round, because many such tables may precede a small one.
+	r := &round{w: w, busyTime: min(maxBusyTime/4+j.took, maxBusyTime)}
+	err := w.connect()
+	if err == nil {
+		err = w.contain(func() error { return r.run(ctx, topic.Name) })
+	}
+	r.rows, r.change = nil, nil // maintenance needs the memory
+	if ctx.Err() != nil || errors.Is(err, errDisabled) {
+		return
+	}
+	var tidyErr error
+	usable := r.verified && !errors.Is(err, iceberg.ErrConflict) && w.isEnabled(topic.Name)
+	if usable { // before the status announces rows that engines without a catalog cannot see yet
+		tidyErr = w.o.Warehouse.catalog.Tidy(ctx, r.table)
+	}
+	status := w.report(j, r, began, cmp.Or(err, tidyErr))
+	w.schedule(j, status.State, began, r.unfinished)
+	if _, blocked := errors.AsType[blockedError](err); blocked || !usable || tidyErr != nil {
+		return
+	}
+	cleanup := !began.Before(j.cleanupDue) || topic.Retention != j.retention
+	if !cleanup && r.table.Properties[progressProperty] == j.published {
+		return
+	}
+	if cleanup {
+		j.cleanupDue, j.retention = began.Add(cleanupInterval), topic.Retention
+	}
+	w.publish(ctx, j, r, cleanup)
+	if w.o.Maintenance {
+		w.maintain(ctx, j, r.table, cleanup)
+	}
+}
+
+// contain turns a panic into an error. A record or a file that trips up a library would otherwise crash each broker that becomes the
+// table's writer. Continuing is safe, because a visit shares no state with the next.
+func (w *Writer) contain(f func() error) (err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			w.o.Log.Error("BUG: the table writer panicked", "cause", cause, "stack", string(debug.Stack()))
+			err = errors.New("internal error; see the writer's log")
+		}
+	}()
+	return f()
+}
+
+// report updates a table's status from the last version that is known to be committed.
+func (w *Writer) report(j *job, r *round, began time.Time, err error) adminapi.TableProgress {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	status, before := &j.status, j.status
+	status.Lag, status.Problem = -1, ""
+	if r.table != nil {
+		if p, err := progressOf(r.table); err == nil {
+			status.TableContents, status.Lag = contentsOf(r.table, p), r.lag(p)
+		}
+	}
+	_, paused := errors.AsType[pausedError](err)
+	switch _, blocked := errors.AsType[blockedError](err); {
+	case blocked:
+		status.State, status.Problem, status.Lag = adminapi.TableBlocked, err.Error(), -1
+	case paused:
+		status.State, status.Problem = adminapi.TableBlocked, err.Error()
+	case errors.Is(err, iceberg.ErrConflict) && j.failures < 3: // normal after a change of leader
+		status.State, status.Lag = adminapi.TableCopying, -1
+	case err != nil:
+		status.State, status.Problem = adminapi.TableFailing, err.Error()
+	case status.Lag != 0:
+		status.State = adminapi.TableCopying
+	default:
+		status.State, status.CurrentAsOfMs = adminapi.TableCurrent, began.UnixMilli()
+		j.fresh = began
+	}
+	if status.Problem != "" && status.State != before.State || paused && status.Problem != before.Problem {
+		w.o.Log.Warn("Failed to copy records to a table", "topic", status.Topic, "err", err)
+	} else if status.Problem == "" && before.Problem != "" {
+		w.o.Log.Info("Records are being copied to the table again", "topic", status.Topic)
+	}
+	if status.MissedOffsets > before.MissedOffsets && len(status.Gaps) > 0 {
+		w.o.Log.Warn("Records were deleted before they were copied to a table", "topic", status.Topic, "offsets", status.MissedOffsets)
+	}
+	if status.Lost && !before.Lost {
+		w.o.Log.Warn("A table was lost: "+adminapi.TableLoss, "topic", status.Topic)
+	}
+	return status.TableProgress
+}
+
+func (w *Writer) schedule(j *job, state adminapi.TableState, began time.Time, unfinished bool) {
+	switch {
+	case state == adminapi.TableCurrent:
+		j.due, j.failures = began.Add(w.o.Interval), 0
+	case unfinished: // even if some partition is unavailable
+		j.due, j.failures = time.Now(), 0
+	default:
+		delay := min(retryDelay<<min(j.failures, 10), w.o.Interval)
+		j.due = time.Now().Add(delay - rand.N(delay/2)) // the jitter separates competing writers
+		j.failures++
+	}
+}
+
+// publish copies the committed offsets to the group. The table does not depend on that, so a failure is only logged, now and then.
+func (w *Writer) publish(ctx context.Context, j *job, r *round, logFailure bool) {
+	p, err := progressOf(r.table)
+	if err == nil {
+		err = r.source.publish(ctx, p)
+	}
+	if err == nil {
+		j.published = r.table.Properties[progressProperty]
+	} else if logFailure && ctx.Err() == nil {
+		w.o.Log.Warn("Failed to copy a table's offsets to its consumer group, whose lag is therefore wrong", "topic", r.source.name, "err", err)
+	}
+}
+
+// maintain runs each step even if another has failed, so that a file that cannot be merged does not let snapshots pile up.
+func (w *Writer) maintain(ctx context.Context, j *job, t *iceberg.Table, cleanup bool) {
+	m := maintenance{retention: j.retention, limits: w.limits}
+	steps := []func(context.Context, *iceberg.Table) (*iceberg.Table, error){m.merge}
+	if cleanup {
+		steps = append(steps, m.applyRetention, m.collect)
+	}
+	var failure error
+	for _, step := range steps {
+		var next *iceberg.Table
+		err := w.contain(func() (err error) {
+			next, err = step(ctx, t)
+			return err
+		})
+		if errors.Is(err, iceberg.ErrConflict) || ctx.Err() != nil {
+			j.cleanupDue = time.Time{}
+			return
+		}
+		if next != nil && next != t {
+			t = next
+			err = cmp.Or(err, w.o.Warehouse.catalog.Tidy(ctx, t))
+		}
+		failure = cmp.Or(failure, err)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if p, err := progressOf(t); err == nil {
+		j.status.TableContents = contentsOf(t, p)
+	}
+	if failure == nil {
+		if cleanup {
+			j.status.MaintenanceProblem, j.maintenanceFailed = "", false
+		}
+		return
+	}
+	// One failure is often the store's or a competing writer's doing. It becomes a problem if the next visit repeats it.
+	if j.maintenanceFailed {
+		j.status.MaintenanceProblem = failure.Error()
+		return
+	}
+	j.maintenanceFailed, j.cleanupDue = true, time.Time{}
+	w.o.Log.Warn("Failed to maintain a table", "topic", j.topic.Name, "err", failure)
+}

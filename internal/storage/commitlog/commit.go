@@ -1,0 +1,138 @@
+package commitlog
+
+import (
+	"math"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// Commit writes all staged batches, from any caller, with a single vectored write and makes them readable. An error
+// fails the log permanently, and no staged batch may be acknowledged.
+func (l *Log) Commit() error {
+	l.mu.Lock()
+	err := l.commitLocked()
+	syncNow := err == nil && l.loadedState != nil && l.flush.records >= l.Config().FlushMessages
+	l.mu.Unlock()
+	// The fsync runs without mu, so that other producers can append meanwhile.
+	if syncNow {
+		return l.Sync()
+	}
+	return err
+}
+
+// Append calls Stage and then Commit.
+func (l *Log) Append(epoch int32, b []byte, check AppendCheck) (AppendInfo, error) {
+	info, err := l.Stage(epoch, b, check)
+	if err != nil {
+		return info, err
+	}
+	return info, l.Commit()
+}
+
+func (l *Log) commitLocked() error {
+	// Another caller may have taken this caller's batches into its own write. An empty queue therefore means success only if
+	// the log has not failed.
+	switch {
+	case l.failed != nil:
+		return l.failed
+	case l.loadedState == nil || len(l.staged.bufs) == 0:
+		return nil
+	}
+	list := l.segmentList()
+	s := list[len(list)-1]
+	h, err := l.openLog(s)
+	if err != nil {
+		return l.failLocked("open segment in", err)
+	}
+	size := s.size.Load()
+	_, err = vfs.WriteAtv(h.f, l.staged.bufs, size)
+	h.release()
+	if err != nil {
+		return l.failLocked("append to", err)
+	}
+	h.tail.Load().add(l.staged.bufs, size, l.staged.bytes)
+	// Update the transaction index before advancing the log end, so that a read_committed reader that sees the marker
+	// also finds the aborted transaction.
+	if len(l.staged.aborted) > 0 {
+		// The lock covers publish too, because a rebuild of the index sees only published markers.
+		l.txnMu.Lock()
+		defer l.txnMu.Unlock()
+	}
+	for i := range l.staged.aborted {
+		if err := l.appendTxnLocked(s, &l.staged.aborted[i]); err != nil {
+			return err
+		}
+	}
+	if l.flush.bytes == 0 && l.env.Dirty != nil {
+		l.env.Dirty(l)
+	}
+	l.flush.bytes += l.staged.bytes
+	l.flush.sinceSnapshot += l.staged.bytes
+	size += l.staged.bytes
+	l.staged.reset()
+	l.publish(l.next, s, size)
+	// Readers also search the pending entries, so publishing the batches need not wait for this write.
+	if ix := s.ix.Load(); ix.shouldFlush() {
+		if err := l.writeIndexes(s, ix, false); err != nil {
+			return l.failLocked("write index in", err)
+		}
+	}
+	return nil
+}
+
+// maxSegmentBytes is the largest segment that 32-bit positions can address.
+const maxSegmentBytes = math.MaxInt32
+
+// maybeRollLocked rolls the active segment if it cannot take batch h, whose last offset will be lastOffset.
+func (l *Log) maybeRollLocked(cfg *Config, h *batch.Header, lastOffset int64) error {
+	s, err := l.activeLocked()
+	if err != nil {
+		return err
+	}
+	ix := s.ix.Load()
+	size := s.size.Load() + l.staged.bytes
+	_, fits := relative(s.base, lastOffset)
+	full := false
+	if size > 0 {
+		tooLarge := size+int64(h.Size()) > min(cfg.SegmentBytes, maxSegmentBytes)
+		full = tooLarge || l.segmentAge(ix, cfg, h.MaxTimestamp) > l.segmentMs(s.base, cfg) || ix.fullLocked(cfg.SegmentIndexBytes)
+	}
+	if fits && !full {
+		return nil
+	}
+	base := l.next
+	if _, ok := relative(base, lastOffset); !ok {
+		base = lastOffset - int64(h.LastOffsetDelta) // compaction left a gap in the follower's log
+	}
+	return l.rollLocked(base)
+}
+
+// segmentAge returns the age of the segment when a batch with the given timestamp arrives. It uses record timestamps if
+// the segment has any.
+func (l *Log) segmentAge(ix *indexes, cfg *Config, timestampMs int64) int64 {
+	if cfg.LogAppendTime {
+		timestampMs = l.env.Now()
+	}
+	if ix.firstMs >= 0 {
+		return timestampMs - ix.firstMs
+	}
+	return l.env.Now() - ix.createdMs
+}
+
+// segmentMs returns segment.ms minus a per-segment fraction of segment.jitter.ms, so that logs created together do not
+// all roll at the same time.
+func (l *Log) segmentMs(base int64, cfg *Config) int64 {
+	segmentMs := cfg.maxSegmentMs()
+	jitter := min(cfg.SegmentJitterMs, segmentMs)
+	if jitter <= 0 {
+		return segmentMs
+	}
+	// The fraction is an FNV-1a hash of the directory, seeded with the base offset, so it is the same for every append.
+	const goldenRatio, fnvPrime = 0x9e3779b97f4a7c15, 0x100000001b3
+	hash := uint64(base) * goldenRatio
+	for _, c := range []byte(l.Dir()) {
+		hash = (hash ^ uint64(c)) * fnvPrime
+	}
+	return segmentMs - int64(hash>>1)%jitter // the shift keeps it non-negative
+}

@@ -1,0 +1,276 @@
+package commitlog
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// Errors that abort a compaction. None of them affects readers.
+var (
+	// ErrSegmentsChanged indicates that retention or truncation deleted segments while they were being compacted, or that
+	// the log has been pinned. The next attempt starts from the remaining segments.
+	ErrSegmentsChanged = errors.New("segments changed during compaction")
+	errPinned          = fmt.Errorf("%w: the log is pinned", ErrSegmentsChanged)
+	// ErrKeyMapTooSmall indicates that the key map cannot hold the keys of a single batch (see
+	// log.cleaner.dedupe.buffer.size).
+	ErrKeyMapTooSmall = errors.New("the cleaner's key map is too small for the keys of a single batch")
+)
+
+const (
+	// compactChunk is the default size of a compaction's reads and writes.
+	compactChunk = 1 << 20
+	// minCompactChunk is the minimum I/O size, which avoids a system call for every few records.
+	minCompactChunk = 4 << 10
+)
+
+// CompactorOptions limits the resources of a Compactor.
+type CompactorOptions struct {
+	MapBytes int64   // log.cleaner.dedupe.buffer.size, per cleaner thread
+	MapLoad  float64 // log.cleaner.io.buffer.load.factor
+	// Chunk is the size of each read and write; 0 means 1 MiB. A larger batch is still read in one piece.
+	Chunk int
+	// Pace, if set, is called after each read or write. It may block, and an error aborts the compaction.
+	Pace func(bytes int) error
+	// AwaitPin, if set, is called when a Pin keeps segments from being replaced. It blocks until released is closed, or aborts the
+	// compaction with an error. Without it, the compaction fails with ErrSegmentsChanged.
+	AwaitPin func(released <-chan struct{}) error
+}
+
+// Compactor compacts logs one at a time. It is not safe for concurrent use.
+type Compactor struct {
+	keys   *keyMap
+	pace   func(int) error
+	await  func(<-chan struct{}) error
+	chunk  int64
+	read   []byte
+	write  []byte // backing storage for cleaned.buf
+	kept   []byte // retained records of the current batch
+	built  []byte // the current batch, rebuilt from the retained records
+	walker batch.Walker
+	ahead  *prefetchReader
+}
+
+// NewCompactor returns a new Compactor. Large buffers are allocated on demand.
+func NewCompactor(o CompactorOptions) *Compactor {
+	if o.Pace == nil {
+		o.Pace = func(int) error { return nil }
+	}
+	if o.Chunk == 0 {
+		o.Chunk = compactChunk
+	}
+	return &Compactor{
+		keys: newKeyMap(o.MapBytes, o.MapLoad), pace: o.Pace, chunk: int64(max(o.Chunk, minCompactChunk)), ahead: new(prefetchReader),
+		await: o.AwaitPin,
+	}
+}
+
+// Compaction is the result of a compaction.
+type Compaction struct {
+	Next         int64 // first offset that has not been compacted
+	MapBytes     int64 // bytes read to build the key map
+	ReadBytes    int64 // bytes read from the source segments
+	WrittenBytes int64
+	Records      int64 // records examined
+	Kept         int64
+	Keyless      int64 // records dropped because they have no key
+	Before       int   // number of replaced segments
+	After        int   // number of new segments
+	MapUsed      float64
+}
+
+// Compact removes records below d.To that are superseded by a later record with the same key, like Kafka's Cleaner. It
+// builds a map of the keys in [d.From, d.To), or of as many as fit, and then rewrites the segments up to that point
+// group by group, omitting superseded records. After a crash, each group is either unchanged or fully compacted.
+// Offsets never change.
+//
+// Only one compaction may run on a log at a time. Compact returns ErrSegmentsChanged, ErrKeyMapTooSmall, ErrCorrupt,
+// ErrStorage, ErrClosed or the error from Pace.
+func (c *Compactor) Compact(l *Log, d CleanableRange, nowMs int64) (Compaction, error) {
+	cut, cuts := l.truncatedTo.Load(), l.truncations.Load()
+	p := &compactionPass{Compactor: c, l: l, cleanable: d, nowMs: nowMs, cfg: l.Config()}
+	defer c.releaseBuffers()
+	err := p.run()
+	switch {
+	case err == nil:
+		// A truncation to a lower offset during the pass must remain recorded, so that the next CleanableRange resets the
+		// checkpoint.
+		l.truncatedTo.CompareAndSwap(cut, noTruncation)
+	case l.Closed():
+		err = ErrClosed
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load():
+		err = fmt.Errorf("%w: %w", ErrSegmentsChanged, err)
+	}
+	return p.done, err
+}
+
+// releaseBuffers releases large buffers.
+func (c *Compactor) releaseBuffers() {
+	c.keys.release()
+	for _, b := range []*[]byte{&c.read, &c.write, &c.kept, &c.built} {
+		if int64(cap(*b)) > 2*c.chunk {
+			*b = nil
+		}
+	}
+}
+
+// compactionPass holds the state of one compaction run.
+type compactionPass struct {
+	*Compactor
+	l              *Log
+	cfg            *Config
+	cleanable      CleanableRange
+	nowMs          int64
+	latest         int64 // last offset whose key is in the map
+	txns           *cleanedTxns
+	last           map[int64]producerTail
+	epochStarts    map[int64]bool // the offsets at which one leader epoch follows another
+	remainingBytes int64          // bytes of the group that remain to be read
+	purged         int64          // offset after the last tombstone or marker purged from the group, or 0
+	done           Compaction
+}
+
+func (p *compactionPass) run() error {
+	sources := p.sources()
+	p.done.Next = p.cleanable.From
+	if len(sources) == 0 || p.cleanable.From >= p.cleanable.To {
+		return nil
+	}
+	// Compacting around damage could purge the tombstones of records that come back when the file is restored.
+	if err := p.l.CheckFiles(); err != nil {
+		return err
+	}
+	if err := p.mapKeys(sources); err != nil {
+		return err
+	}
+	if p.latest < p.cleanable.From {
+		return fmt.Errorf("%w, at offset %d", ErrKeyMapTooSmall, p.cleanable.From)
+	}
+	// Collect up to dirt.To, which covers the rest of the segment in which the map filled up.
+	aborted, err := p.l.AbortedTxns(sources[0].base, p.cleanable.To)
+	if err != nil {
+		return err
+	}
+	p.txns = newCleanedTxns(aborted)
+	p.epochStarts = map[int64]bool{}
+	for i, e := range p.l.Epochs() {
+		p.epochStarts[e.StartOffset] = i > 0
+	}
+	for len(sources) > 0 && sources[0].base <= p.latest {
+		n, err := p.group(sources)
+		if err != nil {
+			return err
+		}
+		if err := p.replace(sources[:n]); err != nil {
+			return err
+		}
+		sources = sources[n:]
+	}
+	p.done.Next = p.latest + 1
+	return nil
+}
+
+// source is a sealed segment to be compacted.
+type source struct {
+	*segment
+	next int64 // base offset of the next segment
+}
+
+// sources returns the segments below dirt.To.
+func (p *compactionPass) sources() []source {
+	var out []source
+	list := p.l.segmentList()
+	for i := 0; i+1 < len(list) && list[i+1].base <= p.cleanable.To; i++ {
+		if list[i].damage.Load() != nil && list[i+1].base <= p.l.start.Load() {
+			out = nil // retention will delete everything up to here
+			continue
+		}
+		out = append(out, source{list[i], list[i+1].base})
+	}
+	return out
+}
+
+// group returns how many leading sources to merge into one segment. Merging prevents compaction from leaving thousands
+// of small files.
+func (p *compactionPass) group(sources []source) (int, error) {
+	bytes := int64(0)
+	offsets, times := int64(0), int64(0)
+	for i, s := range sources {
+		ix, err := p.l.indexesOf(s.segment)
+		if err != nil {
+			return 0, err
+		}
+		ix.mu.Lock()
+		offsets += int64(ix.offsets.len()) * offsetEntrySize
+		times += int64(ix.times.len()+1) * timeEntrySize
+		ix.mu.Unlock()
+		bytes += s.size.Load()
+		_, near := relative(sources[0].base, s.next-1)
+		fits := near && bytes <= p.cfg.SegmentBytes && offsets <= p.cfg.SegmentIndexBytes && times <= p.cfg.SegmentIndexBytes
+		if i > 0 && (!fits || s.base > p.latest || s.size.Load() == 0) {
+			return i, nil
+		}
+	}
+	return len(sources), nil
+}
+
+// replace compacts the segments of a group into one.
+func (p *compactionPass) replace(group []source) error {
+	if group[0].size.Load() == 0 {
+		return nil
+	}
+	var err error
+	// Recompute for each group, because the last batch of a producer that has since expired need not be retained.
+	if p.last, err = p.l.producerTails(); err != nil {
+		return err
+	}
+	p.remainingBytes, p.purged = 0, 0
+	for _, s := range group {
+		p.remainingBytes += s.size.Load()
+	}
+	out := newCleanedSegment(p, group)
+	for _, s := range group {
+		if err := p.eachBatch(s, 0, out.batch); err != nil {
+			out.discard()
+			return err
+		}
+	}
+	if !out.changed {
+		return nil
+	}
+	if err := out.finish(); err != nil {
+		out.discard()
+		return err
+	}
+	if err := p.swapIn(group, out); err != nil {
+		out.discard()
+		return err
+	}
+	p.done.Before += len(group)
+	p.done.After++
+	return nil
+}
+
+// swapIn is Log.swapIn, but waits while the log is pinned. If it gave up, a pass that takes longer than the interval between
+// backups would never finish.
+func (p *compactionPass) swapIn(group []source, out *cleanedSegment) error {
+	for {
+		if err := p.l.swapIn(group, out); !errors.Is(err, errPinned) || p.await == nil {
+			return err
+		}
+		if released := p.l.pinReleased(); released != nil {
+			if err := p.await(released); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// Closed reports whether the log was closed.
+func (l *Log) Closed() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.closed
+}

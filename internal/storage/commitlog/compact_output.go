@@ -1,0 +1,194 @@
+package commitlog
+
+import (
+	"errors"
+	"os"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// ErrNoSpaceToCompact indicates that there is not enough disk space for a compacted segment. The log is unaffected.
+var ErrNoSpaceToCompact = errors.New("not enough disk space for the compacted segment")
+
+// IsCompactionOutput reports whether name is a segment file being written by a compaction. Writes to such a file may
+// fail for lack of space; see ErrNoSpaceToCompact.
+func IsCompactionOutput(name string) bool { return strings.HasSuffix(name, logSuffix+cleanedSuffix) }
+
+// cleanedSegment is the output segment that replaces a group of segments. Its file has the suffix .cleaned until swapIn. If
+// the group has a single segment, nothing is written until the output first differs from it.
+type cleanedSegment struct {
+	p       *compactionPass
+	l       *Log
+	group   []source
+	changed bool
+
+	hasEmptyBatch bool
+
+	f       vfs.File // nil until the output differs from the source
+	size    int64    // size of the segment so far
+	written int64    // bytes written to the file
+	buf     []byte   // bytes not yet written
+	ix      *indexes
+	aborted []AbortedTxn // aborted transactions whose markers are retained
+	txns    bool         // whether a transaction index was written
+}
+
+func newCleanedSegment(p *compactionPass, group []source) *cleanedSegment {
+	o := &cleanedSegment{p: p, l: p.l, group: group, ix: newIndexes(p.l.env.Now()), buf: p.write[:0]}
+	return o
+}
+
+// add appends a batch to the output.
+func (o *cleanedSegment) add(h *batch.Header, raw []byte) error {
+	if len(o.group) > 1 {
+		if err := o.change(); err != nil {
+			return err
+		}
+	}
+	o.ix.addBatch(o.group[0].base, h, o.size, o.p.cfg.IndexIntervalBytes)
+	o.size += int64(len(raw))
+	o.hasEmptyBatch = o.hasEmptyBatch || h.Count == 0
+	if !o.changed {
+		return nil
+	}
+	if int64(len(o.buf)+len(raw)) > o.p.chunk {
+		if err := o.flush(); err != nil {
+			return err
+		}
+	}
+	o.buf = append(o.buf, raw...)
+	return nil
+}
+
+// change is called before the output first differs from the source. It creates the file and copies the identical
+// prefix.
+func (o *cleanedSegment) change() error {
+	if o.changed {
+		return nil
+	}
+	if err := o.create(); err != nil {
+		return err
+	}
+	o.changed = true
+	if int64(cap(o.buf)) < o.p.chunk {
+		o.buf = make([]byte, 0, o.p.chunk)
+	}
+	if o.size == 0 {
+		return nil
+	}
+	src, err := o.l.openLog(o.group[0].segment)
+	if err != nil {
+		return o.l.storage("open segment in", err)
+	}
+	defer src.release()
+	for o.written < o.size {
+		o.buf = o.buf[:min(o.p.chunk, o.size-o.written)]
+		if err := vfs.ReadFull(src.f, o.buf, o.written); err != nil {
+			return o.l.storage("read segment in", err)
+		}
+		if err := o.flush(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// create creates the output file. It fails after Close, because the directory may have been renamed and its name
+// reused.
+func (o *cleanedSegment) create() error {
+	o.l.layoutMu.RLock()
+	defer o.l.layoutMu.RUnlock()
+	if o.l.Closed() {
+		return ErrClosed
+	}
+	f, err := o.l.env.FS.Open(o.path(logSuffix), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
+	if err != nil {
+		return o.l.storage("create compacted segment in", err)
+	}
+	o.f = f
+	return nil
+}
+
+func (o *cleanedSegment) path(suffix string) string {
+	return o.l.path(o.group[0].base, suffix+cleanedSuffix)
+}
+
+func (o *cleanedSegment) flush() error {
+	if len(o.buf) == 0 {
+		return nil
+	}
+	if _, err := o.f.WriteAt(o.buf, o.written); vfs.IsNoSpace(err) {
+		return ErrNoSpaceToCompact
+	} else if err != nil {
+		return o.l.storage("write compacted segment in", err)
+	}
+	o.written += int64(len(o.buf))
+	o.p.done.WrittenBytes += int64(len(o.buf))
+	n := len(o.buf)
+	o.buf = o.buf[:0]
+	return o.p.pace(n)
+}
+
+// finish flushes and syncs the output files.
+func (o *cleanedSegment) finish() error {
+	if err := o.flush(); err != nil {
+		return err
+	}
+	o.p.write = o.buf
+	o.ix.mu.Lock()
+	o.ix.times.maybeAppend(o.ix.max)
+	o.ix.mu.Unlock()
+	// This fsync can take long and uses only the descriptor, so it precedes the lock. The remaining steps use paths, which
+	// belong to this log only while layoutMu excludes Close.
+	if err := o.f.Sync(); err != nil {
+		return o.l.storage("sync compacted segment in", err)
+	}
+	o.l.layoutMu.RLock()
+	defer o.l.layoutMu.RUnlock()
+	if o.l.Closed() {
+		return ErrClosed
+	}
+	if err := o.writeTxns(); err != nil {
+		return o.l.storage("write transaction index in", err)
+	}
+	return o.l.storage("sync", o.l.env.FS.SyncDir(o.l.Dir()))
+}
+
+// writeTxns writes the transaction index of the new segment.
+func (o *cleanedSegment) writeTxns() error {
+	if len(o.aborted) == 0 {
+		return nil
+	}
+	o.txns = true
+	b := encodeTxnIndex(o.aborted)
+	f, err := o.l.env.FS.Open(o.path(txnSuffix), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteAt(b, 0)
+	if err == nil {
+		err = f.Sync()
+	}
+	if cerr := f.Close(); err == nil {
+		err = cerr
+	}
+	return err
+}
+
+// discard deletes the output if the directory still belongs to the log. Errors are ignored, because they have either
+// been reported already or will recur.
+func (o *cleanedSegment) discard() {
+	if o.f == nil {
+		return
+	}
+	o.f.Close()
+	o.l.layoutMu.RLock()
+	defer o.l.layoutMu.RUnlock()
+	if o.l.Closed() {
+		return
+	}
+	_ = o.l.removeIfExists(o.path(logSuffix))
+	_ = o.l.removeIfExists(o.path(txnSuffix))
+}

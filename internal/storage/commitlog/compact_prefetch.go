@@ -1,0 +1,33 @@
+package commitlog
+
+import "github.com/brolga-io/brolga/internal/model/batch"
+
+// lookahead is how many records of a batch are processed together.
+const lookahead = 64
+
+// prefetchReader returns the records of a batch in groups and prefetches the map slots of their keys. The CPU then stalls on
+// memory once per group instead of once per record; with a large map, these stalls dominate the cost.
+type prefetchReader struct {
+	records    [lookahead]batch.RecordSummary
+	keys       [lookahead]keyHash // hashes of the records that have a key
+	prefetched int64
+}
+
+// next returns the next group of records, or none at the end of the batch. The records are valid until the next call.
+func (a *prefetchReader) next(w *batch.Walker, h *batch.Header, keys *keyMap) []batch.RecordSummary {
+	most := lookahead
+	if h.Codec() != batch.None {
+		most = 1 // decompressing the next record may overwrite the current one
+	}
+	n := 0
+	for n < most && w.Next(&a.records[n]) {
+		if key := a.records[n].Key; key != nil {
+			a.keys[n] = keys.hash(key)
+		}
+		n++
+	}
+	if n > 1 {
+		a.prefetched += keys.prefetch(a.keys[:n])
+	}
+	return a.records[:n]
+}

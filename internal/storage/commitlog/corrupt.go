@@ -1,0 +1,252 @@
+package commitlog
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// MarkCorrupt records the corruption described by err, which this log must have returned. From then on, every read of
+// the affected segment verifies its batches and stops before a corrupt one. MarkCorrupt returns false if the segment
+// was already marked, or if err does not describe corrupt bytes in a segment.
+func (l *Log) MarkCorrupt(err error) (first bool) {
+	var e *CorruptError
+	if !errors.As(err, &e) || l.Closed() {
+		return false
+	}
+	if !l.loaded.Load() {
+		l.anyCorrupt.Store(true)
+		return !l.reportedUnopenable.Swap(true) // each load attempt creates new segment values
+	}
+	if e.seg == nil || !slices.Contains(l.segmentList(), e.seg) {
+		return false
+	}
+	l.anyCorrupt.Store(true)
+	e.seg.corrupt.CompareAndSwap(nil, e)
+	if e.seg.reported.Swap(true) {
+		return false
+	}
+	if e.End > 0 {
+		return true // the manifest reveals the damage again after a restart
+	}
+	// The file is only a hint for RecheckCorrupt. Without it, scrubbing or a read finds the batch again.
+	_ = vfs.WriteFile(l.env.FS, l.path(e.seg.base, "."+strconv.FormatInt(e.Position, 10)+corruptMarkerSuffix), nil)
+	return true
+}
+
+// noteCorrupt marks a segment in which the log itself has found corruption, without an operation to return the error from.
+func (l *Log) noteCorrupt(e *CorruptError) {
+	l.anyCorrupt.Store(true)
+	if e.seg.corrupt.CompareAndSwap(nil, e) {
+		l.unreported.CompareAndSwap(nil, e)
+	}
+}
+
+// noteIfCorrupt passes corruption to noteCorrupt, and returns any other error.
+func (l *Log) noteIfCorrupt(err error) error {
+	var e *CorruptError
+	if !errors.As(err, &e) || e.seg == nil {
+		return err
+	}
+	l.noteCorrupt(e)
+	return nil
+}
+
+// corruptMarkerSuffix is the suffix of an empty file, "<segment base>.<position>.corrupt", that records the location of a
+// corrupt batch across restarts.
+const corruptMarkerSuffix = ".corrupt"
+
+// RecheckCorrupt returns ErrCorrupt, once, for corruption that no operation may have reported yet: damage that was found while
+// loading, and the first batch that was marked before the last restart and is still corrupt. It removes the hints before that
+// one. It does no I/O if there are no hints or the log is not loaded.
+func (l *Log) RecheckCorrupt() error {
+	if !l.loaded.Load() {
+		return nil
+	}
+	if e := l.unreported.Load(); e != nil && l.unreported.CompareAndSwap(e, nil) {
+		return e
+	}
+	if !l.anyCorruptMarker.Load() || !l.anyCorruptMarker.Swap(false) {
+		return nil
+	}
+	entries, err := l.readDir()
+	if err != nil {
+		return err
+	}
+	list := l.segmentList()
+	for _, e := range entries {
+		base, suffix, _ := parseOffsetName(e.Name())
+		position, ok := strings.CutSuffix(suffix, corruptMarkerSuffix)
+		if !ok {
+			continue
+		}
+		pos, err := strconv.ParseInt(strings.TrimPrefix(position, "."), 10, 64)
+		if i := segmentFor(list, base); err == nil && i >= 0 && list[i].base == base {
+			if err := l.checkBatchAt(list[i], pos); err != nil {
+				return err
+			}
+		}
+		if err := l.removeIfExists(l.join(e.Name())); err != nil {
+			return l.storage("remove a corruption hint in", err)
+		}
+	}
+	return nil
+}
+
+// checkBatchAt verifies the batch in s that contains position pos, if any. The segment may have been rewritten since
+// pos was recorded, so the batch is located by scanning from the start.
+func (l *Log) checkBatchAt(s *segment, pos int64) error {
+	v := segmentView{l: l, s: s, size: s.size.Load(), bound: noTruncation}
+	if pos < 0 || pos >= v.size {
+		return nil
+	}
+	h, err := l.openLog(s)
+	if err != nil {
+		return l.storage("open segment in", err)
+	}
+	defer h.release()
+	if _, _, err := v.intactPrefix(h.f, pos, s.base, 0); !errors.Is(err, ErrCorrupt) {
+		return err
+	}
+	at, offset := int64(0), s.base
+	_, err = l.eachHeader(s, h.f, 0, v.size, func(b *batch.Header, start int64) {
+		if start <= pos {
+			at, offset = start, b.BaseOffset
+		}
+	})
+	if err == nil {
+		_, _, err = v.intactPrefix(h.f, at, offset, 0)
+	}
+	return err
+}
+
+// Corrupt reports whether the log still contains a segment marked by MarkCorrupt. It neither loads nor locks the log.
+func (l *Log) Corrupt() bool {
+	if !l.anyCorrupt.Load() {
+		return false
+	}
+	return !l.loaded.Load() || l.Corruption() != nil
+}
+
+// Corruption returns the first known corruption in the segments from the log start offset on, or nil. It neither loads nor
+// locks the log.
+func (l *Log) Corruption() error {
+	list := l.segmentList()
+	for _, s := range list[max(segmentFor(list, l.start.Load()), 0):] {
+		if e := s.corrupt.Load(); e != nil {
+			return e
+		}
+	}
+	return nil
+}
+
+// VerifySlice verifies the CRC and order of the batches in the first MiB of s, and always of the first batch. Read
+// skips these checks, because the bytes are sent directly from the file to the socket. VerifySlice returns ErrCorrupt
+// or ErrStorage.
+func (l *Log) VerifySlice(s *Slice) error {
+	if s.n == 0 {
+		return nil
+	}
+	v := segmentView{l: l, s: s.seg, size: s.pos + int64(s.n), bound: noTruncation}
+	_, _, err := v.intactPrefix(s.source(), s.pos, s.FirstOffset, int64(s.n))
+	// This is checked after the read, because a truncation during the read makes intact batches look corrupt.
+	if s.truncated() || errors.Is(err, ErrSegmentRemoved) {
+		return nil // sending such a slice fails anyway
+	}
+	return err
+}
+
+var verifyBuffers = sync.Pool{New: func() any { return new(verification) }}
+
+// intactPrefix verifies the batches from position pos, which is expected to hold offset. It checks at least one batch,
+// and further ones within maxBytes, verifyBytes and the view's bound. It returns the position and offset after the last
+// intact batch, and ErrCorrupt if a corrupt batch follows.
+func (v *segmentView) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (to, next int64, err error) {
+	buf := verifyBuffers.Get().(*verification)
+	defer verifyBuffers.Put(buf)
+	limit := min(maxBytes, verifyBytes)
+	// Read one extra header. The CRC does not cover the base offset, so only the next batch can validate that of the
+	// last one.
+	b, err := buf.readAt(r, pos, min(limit+batch.HeaderSize, v.size-pos))
+	if n := peekBatchSize(b); err == nil && n > limit && n <= v.size-pos {
+		limit = n
+		b = make([]byte, min(n+batch.HeaderSize, v.size-pos))
+		err = vfs.ReadFull(r, b, pos)
+	}
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		return pos, offset, v.l.corrupt(v.s, pos, offset, "file is shorter than expected")
+	}
+	if err != nil {
+		return pos, offset, v.l.storage("read segment in", err)
+	}
+	to, next = pos, offset
+	epoch := batch.NoLeaderEpoch
+	for lastPos, lastOffset := pos, offset; to < v.size; {
+		rest := b[to-pos:]
+		h, err := batch.ParseHeader(rest)
+		switch {
+		case err != nil || int64(h.Size()) > v.size-to || checkOrder(v.s.base, v.s.base, &h) != nil:
+			return to, next, v.l.corrupt(v.s, to, next, "invalid batch header")
+		case to > pos && h.BaseOffset < next:
+			return lastPos, lastOffset, v.l.corrupt(v.s, lastPos, lastOffset, "batch offsets overlap")
+		case h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch < epoch:
+			return lastPos, lastOffset, v.l.corrupt(v.s, lastPos, lastOffset, badEpoch(&h))
+		case to < v.s.loadedSize && v.l.isFutureEpoch(h.PartitionLeaderEpoch):
+			return to, next, v.l.corrupt(v.s, to, next, badEpoch(&h))
+		case v.end > 0 && h.NextOffset() > v.end:
+			return to, next, v.l.corrupt(v.s, to, next, "batch offset is beyond the end of its segment")
+		case to-pos+int64(h.Size()) > limit || h.NextOffset() > v.bound:
+			return to, next, nil
+		case !batch.CheckCRC(rest[:h.Size()]):
+			return to, next, v.l.corrupt(v.s, to, next, "CRC mismatch")
+		case h.Count == 0:
+			v.s.hasEmptyBatch.Store(true)
+		}
+		epoch = h.PartitionLeaderEpoch
+		lastPos, lastOffset = to, next
+		to, next = to+int64(h.Size()), h.NextOffset()
+	}
+	return to, next, nil
+}
+
+// copyChunkBytes is small enough for a chunk to stay in the CPU's cache while it is verified and processed.
+const copyChunkBytes = 256 << 10
+
+// CopyVerified copies s, which Read returned, into dst and verifies its CRCs. It works in chunks and calls verified after
+// each with the size of the batches that are intact so far. It stops early if verified returns false or an error.
+// It returns ErrCorrupt, ErrStorage, ErrTruncated or the error from verified.
+func (l *Log) CopyVerified(s *Slice, dst []byte, verified func(n int) (more bool, err error)) error {
+	var v verification
+	var intact int // bytes
+	var next int64 // the offset after them
+	for copied := 0; copied < s.n; {
+		chunk := dst[copied:min(copied+copyChunkBytes, s.n)]
+		switch err := s.copyAt(chunk, copied); {
+		case errors.Is(err, ErrTruncated):
+			return fmt.Errorf("failed to read %s: %w", l.Dir(), err)
+		case errors.Is(err, io.ErrUnexpectedEOF):
+			return l.corrupt(s.seg, s.pos+int64(intact), max(next, s.FirstOffset), "file is shorter than expected")
+		case err != nil:
+			return l.storage("read segment in", err)
+		}
+		copied += len(chunk)
+		n, end, reason := v.run(dst[intact:copied], s.seg.base, max(next, s.seg.base))
+		intact += n
+		next = end
+		if reason != "" || (copied == s.n && intact < s.n) {
+			return l.corrupt(s.seg, s.pos+int64(intact), max(next, s.FirstOffset), cmp.Or(reason, "invalid batch header"))
+		}
+		if more, err := verified(intact); !more || err != nil {
+			return err
+		}
+	}
+	return nil
+}

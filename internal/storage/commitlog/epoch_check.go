@@ -1,0 +1,134 @@
+package commitlog
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// The leader epoch checkpoint has no checksum, and a wrong entry makes followers and consumers truncate at the wrong offset.
+// Its entries are therefore compared with the batches, from newest to oldest, when they are first needed.
+
+// checkLatestEpochLocked verifies the newest epoch once the partition's current epoch is known. That is needed to tell an
+// outdated checkpoint from a corrupt batch header.
+func (l *Log) checkLatestEpochLocked() error {
+	c := &l.epochs
+	if c.unchecked == 0 || c.latestChecked || l.fence.Load() < 0 || !l.loaded.Load() {
+		return nil
+	}
+	if err := l.checkEpochAtLocked(min(c.unchecked, l.end.Load()) - 1); err != nil {
+		return err
+	}
+	c.latestChecked = true
+	return nil
+}
+
+// CheckEpochs returns the error, if any, that keeps EndOffsetForEpoch from finding an epoch.
+func (l *Log) CheckEpochs() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.checkEpochsLocked(0)
+}
+
+// checkEpochsLocked loads the epochs and verifies those of the offsets from on.
+func (l *Log) checkEpochsLocked(from int64) error {
+	if err := l.loadEpochsLocked(); err != nil {
+		return err
+	}
+	c := &l.epochs
+	for i := len(c.entries) - 1; i >= 0 && c.unchecked > max(from, 0); i-- {
+		start := c.entries[i].start
+		if start >= c.unchecked {
+			continue
+		}
+		for _, offset := range []int64{c.unchecked - 1, start} {
+			if err := l.checkEpochAtLocked(offset); err != nil || c.unchecked == 0 {
+				return err
+			}
+		}
+		c.unchecked = start
+	}
+	return nil
+}
+
+// checkEpochAtLocked rebuilds the epochs if they disagree with the batch at offset. Unreadable batches prove nothing.
+func (l *Log) checkEpochAtLocked(offset int64) error {
+	list := l.segmentList()
+	i := segmentFor(list, offset)
+	if i < 0 || !l.loaded.Load() || offset < l.start.Load() || offset >= l.end.Load() {
+		return nil
+	}
+	s := list[i]
+	f, err := l.openLog(s)
+	if err != nil {
+		return l.noteIfCorrupt(l.storage("open segment in", err))
+	}
+	defer f.release()
+	found, err := l.search(s, f.f, offset, s.size.Load())
+	h := &found.header
+	if err != nil || !found.ok || h.PartitionLeaderEpoch < 0 {
+		return l.noteIfCorrupt(err)
+	}
+	if l.isFutureEpoch(h.PartitionLeaderEpoch) {
+		if h.NextOffset() == l.next {
+			l.epochs.truncateEnd(h.BaseOffset) // recovery may have taken the epoch from this batch
+		}
+		return l.noteIfCorrupt(l.corrupt(s, found.pos, h.BaseOffset, badEpoch(h)))
+	}
+	if epoch, _ := l.epochs.at(max(offset, h.BaseOffset)); epoch == h.PartitionLeaderEpoch {
+		return nil
+	}
+	l.epochs.unchecked = 0
+	return l.noteIfCorrupt(l.correctEpochsLocked())
+}
+
+// isFutureEpoch reports whether the partition has not reached the epoch yet.
+func (l *Log) isFutureEpoch(epoch int32) bool {
+	fence := l.fence.Load()
+	return l.env.VerifyFiles && fence >= 0 && epoch > fence
+}
+
+func badEpoch(h *batch.Header) string {
+	return fmt.Sprintf("leader epoch %d is out of order", h.PartitionLeaderEpoch)
+}
+
+// correctEpochsLocked replaces the epochs of the local batches by those in their headers. It changes nothing if the headers
+// are inconsistent themselves.
+func (l *Log) correctEpochsLocked() error {
+	list := l.segmentList()
+	list = list[max(segmentFor(list, l.start.Load()), 0):]
+	var local epochCache
+	for _, s := range list {
+		f, err := l.openLog(s)
+		if err != nil {
+			return l.storage("open segment in", err)
+		}
+		var disorder error
+		_, err = l.eachHeader(s, f.f, 0, s.size.Load(), func(h *batch.Header, pos int64) {
+			epoch := h.PartitionLeaderEpoch
+			latest, _ := local.latest()
+			if disorder == nil && epoch >= 0 && (epoch < latest || l.isFutureEpoch(epoch)) {
+				disorder = l.corrupt(s, pos, h.BaseOffset, badEpoch(h))
+			}
+			local.assign(epoch, h.BaseOffset)
+		})
+		f.release()
+		if err = errors.Join(disorder, err); err != nil {
+			return err
+		}
+	}
+	old := l.epochs.entries
+	evicted := slices.DeleteFunc(slices.Clone(old), func(e epochEntry) bool {
+		return e.start >= list[0].base || len(local.entries) > 0 && e.epoch > local.entries[0].epoch
+	})
+	unwritten := slices.DeleteFunc(slices.Clone(old), func(e epochEntry) bool { return e.start < l.end.Load() })
+	l.epochs.entries = nil
+	for _, e := range slices.Concat(evicted, local.entries, unwritten) {
+		l.epochs.assign(e.epoch, e.start)
+	}
+	l.epochs.truncateStart(l.start.Load())
+	l.flush.dirDirty = true // makes the next Sync write the checkpoint
+	return nil
+}

@@ -1,0 +1,111 @@
+package commitlog
+
+import (
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"io/fs"
+	"maps"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// With a short local retention, a batch can be evicted while its producer is still retrying it. The lookback could then not
+// recognize the retry after a restart, and the client would send the records again in a new epoch. Eviction therefore keeps
+// the headers of each producer's last batches in a file, followed by their CRC-32C.
+const (
+	evictedBatchesName = "brolga.evicted-batches"
+	// retryWindowMs exceeds the default delivery timeouts of the clients. Older segments are evicted without being read.
+	retryWindowMs = 15 * 60 * 1000
+)
+
+// evictedBatches holds up to keptBatches headers per producer ID, oldest first.
+type evictedBatches map[int64][]batch.Header
+
+func (e evictedBatches) add(h *batch.Header, _ int64) {
+	switch {
+	case h.ProducerID == ResetProducerID:
+		clear(e)
+	case h.HasProducerID() && !h.IsControl():
+		list := e[h.ProducerID]
+		if n := len(list); n == 0 || list[n-1].BaseOffset < h.BaseOffset { // a crash can make an eviction run twice
+			e[h.ProducerID] = append(list[max(0, n+1-keptBatches):], *h)
+		}
+	}
+}
+
+func (e evictedBatches) encode() (b []byte) {
+	var header [batch.HeaderSize]byte
+	for _, id := range slices.Sorted(maps.Keys(e)) {
+		for _, h := range e[id] {
+			batch.PutHeader(header[:], h)
+			b = append(b, header[:]...)
+		}
+	}
+	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
+}
+
+// decodeEvictedBatches returns no batches if b is damaged.
+func decodeEvictedBatches(b []byte) evictedBatches {
+	e := evictedBatches{}
+	n := len(b) - crc32.Size
+	if n < 0 || binary.BigEndian.Uint32(b[n:]) != crc32.Checksum(b[:n], castagnoli) {
+		return e
+	}
+	for header := range slices.Chunk(b[:n], batch.HeaderSize) {
+		if h, err := batch.ParseHeader(header); err == nil {
+			e.add(&h, 0)
+		}
+	}
+	return e
+}
+
+func (l *Log) readEvictedBatches() (evictedBatches, error) {
+	b, err := vfs.ReadFile(l.env.FS, l.join(evictedBatchesName), maxSnapshotFile)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, vfs.ErrTooLarge) {
+		return nil, l.storage("read the evicted batches in", err)
+	}
+	return decodeEvictedBatches(b), nil
+}
+
+// keepEvictedBatches adds the batches of s, which is about to be evicted, to the file. next is the following segment. The caller
+// holds layoutMu, and must sync the directory.
+func (l *Log) keepEvictedBatches(s, next *segment) error {
+	if ix := next.ix.Load(); ix != nil && l.env.Now()-ix.createdMs > retryWindowMs {
+		return nil
+	}
+	e, err := l.readEvictedBatches()
+	if err != nil {
+		return err
+	}
+	f, err := l.openLog(s)
+	if err == nil {
+		_, err = l.eachHeader(s, f.f, 0, s.size.Load(), e.add)
+		f.release()
+	}
+	if err != nil && !errors.Is(err, ErrCorrupt) { // eviction is what removes a corrupt segment
+		return l.storage("read segment in", err)
+	}
+	l.mu.Lock()
+	if l.producers != nil {
+		maps.DeleteFunc(e, func(id int64, _ []batch.Header) bool { return l.producers.byID[id] == nil })
+	}
+	l.mu.Unlock()
+	if len(e) == 0 {
+		return l.fail("remove the evicted batches in", l.removeIfExists(l.join(evictedBatchesName)))
+	}
+	return l.fail("write the evicted batches in", vfs.ReplaceFile(l.env.FS, l.join(evictedBatchesName), e.encode()))
+}
+
+// evictedBatchesOf returns the evicted batches of p that end below offset before.
+func (l *Log) evictedBatchesOf(p *producer, before int64) (found []batchMeta, _ error) {
+	e, err := l.readEvictedBatches()
+	for _, h := range e[p.id] {
+		if h.ProducerEpoch == p.epoch && h.LastOffset() < before {
+			found = append(found, metaOf(&h))
+		}
+	}
+	return found, err
+}

@@ -1,0 +1,146 @@
+package commitlog
+
+import (
+	"fmt"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// AppendAsFollower appends and commits the batches in b, which carry the offsets and epochs assigned by the leader. A
+// partial batch at the end is ignored. Nothing is appended if any complete batch is malformed or fails its CRC check
+// (ErrInvalidBatch), or starts below the log end offset (ErrUnexpectedOffset). Gaps are allowed, because compaction on
+// the leader creates them.
+//
+// It returns the number of bytes appended and does not retain b.
+func (l *Log) AppendAsFollower(b []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err := l.checkWritableLocked(); err != nil {
+		return 0, err
+	}
+	return l.appendFetchedLocked(b, 0, Unknown)
+}
+
+func (l *Log) appendFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, error) {
+	if err := l.commitLocked(); err != nil {
+		return 0, err
+	}
+	if err := l.loadEpochsLocked(); err != nil {
+		return 0, err
+	}
+	if err := l.loadProducersLocked(); err != nil {
+		return 0, err
+	}
+	start := l.start.Load()
+	if err := l.alignToFirstBatchLocked(b); err != nil {
+		return 0, err
+	}
+	// Staging changes the producer state, epochs and indexes and cannot be undone, so all batches are checked before the first
+	// is staged.
+	n, purged, err := l.checkFetchedLocked(b, gapsFrom, purgedTo)
+	if err != nil {
+		return 0, err
+	}
+	if purged > l.purgedTo.Load() {
+		l.recordPurgedLocked(purged)
+		if err := l.saveManifestLocked(); err != nil { // the gaps must not reach the disk first
+			return 0, err
+		}
+	}
+	if err := l.stageFetchedLocked(b[:n]); err != nil {
+		l.staged.reset()
+		return 0, err
+	}
+	if err := l.commitLocked(); err != nil {
+		return 0, err
+	}
+	// Aligning has lowered the log start offset. It is raised only now, because it must not exceed the log end offset.
+	if start > l.start.Load() {
+		return n, l.moveStartLocked(start)
+	}
+	return n, nil
+}
+
+// stageFetchedLocked stages batches that have passed checkFetchedLocked.
+func (l *Log) stageFetchedLocked(b []byte) error {
+	cfg := l.Config()
+	for len(b) > 0 {
+		h, err := batch.ParseHeader(b)
+		if err != nil {
+			return fmt.Errorf("%w: %w", ErrInvalidBatch, err)
+		}
+		raw := b[:h.Size()]
+		b = b[h.Size():]
+		marker, err := l.checkProducerLocked(&h, raw, &AppendCheck{Origin: Replication})
+		if err != nil {
+			return err
+		}
+		if err := l.maybeRollLocked(cfg, &h, h.LastOffset()); err != nil {
+			return err
+		}
+		l.addLocked(raw, &h, marker)
+	}
+	return nil
+}
+
+// alignToFirstBatchLocked rewinds an empty log to the start of the first batch in b if the log end offset lies inside
+// that batch. This happens when the leader's log starts in the middle of a batch.
+func (l *Log) alignToFirstBatchLocked(b []byte) error {
+	h, err := batch.ParseHeader(b)
+	if err != nil || h.BaseOffset >= l.next || h.LastOffset() < l.next {
+		return nil // checkFetchedLocked reports any error
+	}
+	for _, s := range l.segmentList() {
+		if s.size.Load() > 0 {
+			return nil
+		}
+	}
+	return l.truncateFullyLocked(h.BaseOffset)
+}
+
+// checkFetchedLocked validates all complete batches in b and returns their total size. Gaps below gapsFrom are
+// rejected. Those below purgedTo may be purges, and purged is the PurgeState.End that covers them.
+func (l *Log) checkFetchedLocked(b []byte, gapsFrom, purgedTo int64) (size int, purged int64, err error) {
+	next := l.next
+	epoch, _ := l.epochs.latest()
+	at := 0
+	for at < len(b) {
+		if len(b)-at < batch.HeaderSize {
+			break
+		}
+		h, err := batch.ParseHeader(b[at:])
+		if err != nil {
+			return 0, 0, fmt.Errorf("%w at offset %d: %w", ErrInvalidBatch, next, err)
+		}
+		if h.Size() > len(b)-at {
+			break
+		}
+		raw := b[at : at+h.Size()]
+		switch {
+		case !batch.CheckCRC(raw):
+			return 0, 0, fmt.Errorf("%w at offset %d: CRC mismatch", ErrInvalidBatch, h.BaseOffset)
+		case h.BaseOffset < next:
+			return 0, 0, fmt.Errorf("batch at offset %d, log end offset %d: %w", h.BaseOffset, next, ErrUnexpectedOffset)
+		case h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch < epoch:
+			return 0, 0, fmt.Errorf("%w at offset %d: leader epoch %d follows epoch "+
+				"%d", ErrInvalidBatch, h.BaseOffset, h.PartitionLeaderEpoch, epoch)
+		case h.IsControl():
+			if _, _, _, err := batch.ParseMarker(raw); err != nil {
+				return 0, 0, fmt.Errorf("%w at offset %d: %w", ErrInvalidBatch, h.BaseOffset, err)
+			}
+		}
+		if h.BaseOffset > next || h.Count != h.LastOffsetDelta+1 {
+			if next < gapsFrom {
+				return 0, 0, fmt.Errorf("offsets %d to %d: %w", next, h.LastOffset(), ErrGap)
+			}
+			if purgedTo == Unknown {
+				purged = h.NextOffset()
+			} else if next < purgedTo {
+				purged = max(purged, purgedTo)
+			}
+		}
+		next, epoch = h.NextOffset(), max(epoch, h.PartitionLeaderEpoch)
+		at += h.Size()
+	}
+	return at, purged, nil
+}

@@ -1,0 +1,235 @@
+package commitlog
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"sync/atomic"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// Future is a copy of a log, in another directory, that will replace the original (the future replica of KIP-113). The
+// log remains fully usable during the copy; segments that are replaced are copied again.
+//
+// Copy and TakeOver must be called from a single goroutine. End and Bytes are safe for concurrent use.
+type Future struct {
+	l    *Log
+	dir  string
+	pace func(bytes int) error
+
+	copies map[*segment]*segmentCopy
+	lost   []string // names of the lost files that have been copied
+	buf    []byte
+	end    atomic.Int64
+	bytes  atomic.Int64
+}
+
+// segmentCopy tracks the progress of copying one segment.
+type segmentCopy struct {
+	size     int64 // bytes copied
+	next     int64 // position of the first unparsed batch
+	end      int64 // offset at that position
+	complete bool  // fully copied and synced, including indexes
+}
+
+// ErrBehind indicates that too much data remains to be copied while appends are blocked.
+var ErrBehind = errors.New("future replica is too far behind")
+
+// ErrTarget wraps errors in the directory of a Future.
+var ErrTarget = errors.New("target directory")
+
+const (
+	futureChunk = 1 << 20
+	// maxTakeOverBytes is the maximum number of bytes that TakeOver copies while appends are blocked.
+	maxTakeOverBytes = 4 << 20
+)
+
+// NewFuture prepares a copy of l in dir, which must exist and contain only partition.metadata. pace is called after
+// each chunk is copied. It may block, and an error aborts Copy.
+func NewFuture(l *Log, dir string, pace func(bytes int) error) *Future {
+	return &Future{l: l, dir: dir, pace: pace, copies: map[*segment]*segmentCopy{}}
+}
+
+// Dir returns the directory of the copy.
+func (f *Future) Dir() string { return f.dir }
+
+// End returns the offset up to which the log was copied.
+func (f *Future) End() int64 { return f.end.Load() }
+
+// Bytes returns the number of segment bytes copied.
+func (f *Future) Bytes() int64 { return f.bytes.Load() }
+
+// Copy copies the log until the copy has nearly caught up. It returns an error from the log or from pace, or one that
+// wraps ErrTarget.
+func (f *Future) Copy() error {
+	if err := f.l.Load(); err != nil {
+		return err
+	}
+	for {
+		// A round does not hold layoutMu, so a segment can vanish while it is copied. A read error counts only if the list is
+		// unchanged.
+		before := f.l.segments.Load()
+		n, err := f.round(f.l.segmentList())
+		switch {
+		case err != nil && (f.l.segments.Load() == before || errors.Is(err, ErrTarget)):
+			return err
+		case err == nil && n < futureChunk:
+			return f.copyLostFiles()
+		}
+	}
+}
+
+// round copies the current contents of the segments and returns the number of bytes copied.
+func (f *Future) round(list []*segment) (copied int64, err error) {
+	if err := f.removeStaleCopies(list); err != nil {
+		return 0, err
+	}
+	for i, s := range list {
+		n, err := f.copySegment(s, i < len(list)-1)
+		copied += n
+		if err != nil {
+			return copied, err
+		}
+		f.updateProgress(list)
+	}
+	f.updateProgress(list)
+	return copied, nil
+}
+
+// updateProgress updates End and Bytes.
+func (f *Future) updateProgress(list []*segment) {
+	var bytes int64
+	end := f.l.LocalStartOffset()
+	going := true
+	for i, s := range list {
+		c := f.copies[s]
+		if c == nil {
+			break
+		}
+		bytes += c.size
+		if going {
+			end = max(end, c.end)
+			if c.size >= s.size.Load() && i+1 < len(list) {
+				end = max(end, list[i+1].base) // compaction leaves gaps
+			}
+		}
+		going = going && c.size >= s.size.Load()
+	}
+	f.end.Store(end)
+	f.bytes.Store(bytes)
+}
+
+// removeStaleCopies deletes the copies of segments that are no longer in the log.
+func (f *Future) removeStaleCopies(list []*segment) error {
+	have := make(map[*segment]bool, len(list))
+	for _, s := range list {
+		have[s] = true
+	}
+	for s := range f.copies {
+		if have[s] {
+			continue
+		}
+		delete(f.copies, s)
+		for _, suffix := range segmentSuffixes {
+			if err := f.l.removeIfExists(f.path(offsetName(s.base, suffix))); err != nil {
+				return f.failed(err)
+			}
+		}
+	}
+	return nil
+}
+
+func (f *Future) failed(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%w: %w", ErrTarget, err)
+}
+
+// copySegment copies the new bytes of s. If s is sealed, it also copies the indexes, which completes the segment.
+func (f *Future) copySegment(s *segment, sealed bool) (copied int64, err error) {
+	c := f.copies[s]
+	if c == nil {
+		c = &segmentCopy{end: s.base}
+		f.copies[s] = c
+	}
+	if c.complete {
+		return 0, nil
+	}
+	size := s.size.Load()
+	if c.size < size || c.size == 0 {
+		if copied, err = f.copyBytes(s, c, size); err != nil {
+			return copied, err
+		}
+	}
+	if !sealed {
+		return copied, nil
+	}
+	// The first read of a segment may truncate and rewrite its index files, which must not happen in the middle of the copy.
+	f.l.indexMu.Lock()
+	defer f.l.indexMu.Unlock()
+	for _, suffix := range segmentSuffixes[1:] {
+		if _, err := f.copyFile(offsetName(s.base, suffix)); err != nil {
+			return copied, err
+		}
+	}
+	c.complete = true
+	return copied, nil
+}
+
+// copyBytes copies the batches of s up to size and syncs them.
+func (f *Future) copyBytes(s *segment, c *segmentCopy, size int64) (copied int64, err error) {
+	src, err := f.l.openLog(s)
+	if err != nil {
+		return 0, f.l.storage("open segment in", err)
+	}
+	defer src.release()
+	dst, err := f.create(offsetName(s.base, logSuffix), c.size == 0)
+	if err != nil {
+		return 0, err
+	}
+	defer dst.Close()
+	if f.buf == nil {
+		f.buf = make([]byte, futureChunk)
+	}
+	for c.size < size {
+		b := f.buf[:min(futureChunk, size-c.size)]
+		if err := vfs.ReadFull(src.f, b, c.size); err != nil {
+			return copied, f.l.storage("read segment in", err)
+		}
+		if err := c.advance(b); err != nil {
+			return copied, err
+		}
+		if cut := c.next - c.size; cut > 0 && cut < int64(len(b)) {
+			b = b[:cut] // the chunk ends inside a header
+		}
+		if _, err := dst.WriteAt(b, c.size); err != nil {
+			return copied, f.failed(err)
+		}
+		c.size += int64(len(b))
+		copied += int64(len(b))
+		if err := f.pace(len(b)); err != nil {
+			return copied, err
+		}
+	}
+	return copied, f.failed(dst.Datasync())
+}
+
+// advance parses the batch headers in b, the next chunk to be copied, and updates c.next and c.end. A header that is
+// cut off at the end of b is left for the next chunk.
+func (c *segmentCopy) advance(b []byte) error {
+	for {
+		at := c.next - c.size
+		if at < 0 || at+batch.HeaderSize > int64(len(b)) {
+			return nil
+		}
+		h, err := batch.ParseHeader(b[at:])
+		if err != nil || h.BaseOffset < c.end || h.BaseOffset > math.MaxInt64-math.MaxInt32-1 {
+			return fmt.Errorf("%w: invalid batch header at position %d", ErrCorrupt, c.next)
+		}
+		c.next += int64(h.Size())
+		c.end = h.NextOffset()
+	}
+}

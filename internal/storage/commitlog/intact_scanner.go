@@ -1,0 +1,86 @@
+package commitlog
+
+import (
+	"errors"
+	"hash/crc32"
+	"io"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// intactScanner finds the batches with a valid CRC in a damaged segment file, including those behind the damage.
+type intactScanner struct {
+	headers *headerScanner
+	base    int64
+	buf     []byte
+}
+
+// newIntactScanner returns a scanner for the positions [pos, end) of the segment with the given base offset.
+func newIntactScanner(r io.ReaderAt, base, pos, end int64) *intactScanner {
+	return &intactScanner{headers: &headerScanner{r: r, pos: pos, end: end}, base: base, buf: make([]byte, 32<<10)}
+}
+
+// next returns the next intact batch and its position, or io.EOF.
+func (sc *intactScanner) next() (batch.Header, int64, error) {
+	const magicAt, crcFrom = 16, 21
+	p := sc.headers
+	for pos := p.pos; ; pos++ {
+		p.pos = pos
+		b, err := p.peek()
+		if errors.Is(err, errBadHeader) {
+			err = io.EOF
+		}
+		if err != nil {
+			return batch.Header{}, pos, err
+		}
+		if int8(b[magicAt]) != batch.Magic {
+			continue
+		}
+		h, err := p.next()
+		if err != nil || checkOrder(sc.base, sc.base, &h) != nil {
+			continue
+		}
+		sum := crc32.New(castagnoli)
+		if _, err := io.CopyBuffer(sum, io.NewSectionReader(p.r, pos+crcFrom, p.pos-pos-crcFrom), sc.buf); err != nil {
+			return h, pos, err
+		}
+		if sum.Sum32() == h.CRC {
+			return h, pos, nil
+		}
+	}
+}
+
+// mayHoldCommitted reports whether the data that recovery is about to remove, from position at of the first segment on, is more
+// than an interrupted write: it has an intact batch, or starts with one that was written to its end. Batches that the journal
+// will restore do not count.
+func (l *Log) mayHoldCommitted(list []*segment, at int64) (bool, error) {
+	for _, s := range list {
+		h, err := l.openLog(s)
+		if err != nil {
+			return false, l.storage("open segment in", err)
+		}
+		b, found := fullyWritten(h.f, at, s.size.Load())
+		for sc := newIntactScanner(h.f, s.base, at, s.size.Load()); err == nil && (!found || l.isJournaled(b.BaseOffset)); found = true {
+			b, _, err = sc.next()
+		}
+		h.release()
+		if !errors.Is(err, io.EOF) {
+			return err == nil, l.storage("read segment in", err)
+		}
+		at = 0
+	}
+	return false, nil
+}
+
+// fullyWritten returns the header at pos, and whether its batch is whole and does not end in the zeros of an unwritten block.
+func fullyWritten(r io.ReaderAt, pos, size int64) (batch.Header, bool) {
+	p := newHeaderScanner(r, pos, size)
+	defer p.free()
+	h, err := p.next()
+	if err != nil {
+		return h, false
+	}
+	var last [4]byte
+	n, _ := r.ReadAt(last[:], p.pos-int64(len(last)))
+	return h, n == len(last) && last != [4]byte{}
+}

@@ -1,0 +1,202 @@
+package commitlog
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// readHint records the offset and position at which a read ended.
+type readHint struct {
+	seg    *segment
+	offset int64
+	pos    int64
+}
+
+// readHintCount is the number of sequential readers tracked per log.
+const readHintCount = 8
+
+// readHintCache caches the positions where recent reads ended, because the next reads are likely to start there. The ring is
+// allocated on the first read.
+type readHintCache struct {
+	mu   sync.Mutex
+	ring *[readHintCount]readHint
+	at   int
+}
+
+func (x *readHintCache) find(s *segment, offset int64) (int64, bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.ring == nil {
+		return 0, false
+	}
+	for i := range x.ring {
+		if h := &x.ring[i]; h.offset == offset && h.seg == s {
+			return h.pos, true
+		}
+	}
+	return 0, false
+}
+
+// put adds a hint in place of the oldest one. A reader of old records passes its first offset as from and replaces that hint
+// instead, so that it cannot evict the others. A reader of the tail passes Unknown, because followers and consumers share its hints.
+func (x *readHintCache) put(s *segment, from, offset, pos int64) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.ring == nil {
+		x.ring = new([readHintCount]readHint)
+	}
+	i := x.at
+	for k := range x.ring {
+		switch h := &x.ring[k]; {
+		case h.seg != s:
+		case h.offset == offset:
+			h.pos = pos
+			return
+		case h.offset == from:
+			i = k
+		}
+	}
+	if i == x.at {
+		x.at = (x.at + 1) % readHintCount
+	}
+	x.ring[i] = readHint{seg: s, offset: offset, pos: pos}
+}
+
+func (x *readHintCache) clear() {
+	x.mu.Lock()
+	x.ring = nil
+	x.mu.Unlock()
+}
+
+// indexedPosition returns a batch boundary in s at or before offset.
+func (l *Log) indexedPosition(s *segment, offset int64) (int64, error) {
+	if offset <= s.base {
+		return 0, nil
+	}
+	ix, err := l.indexesOf(s)
+	if err != nil {
+		return 0, err
+	}
+	ix.mu.Lock()
+	defer ix.mu.Unlock()
+	e, _, err := ix.offsets.find(l, s.base, func(e offsetEntry) bool { return s.base+int64(e.rel) <= offset })
+	return int64(e.pos), l.storage("read index in", err)
+}
+
+// locate returns the first batch in the first size bytes of s that ends at or after offset; ok is false if there is
+// none. It rebuilds an invalid index, so the caller must not hold mu.
+func (l *Log) locate(s *segment, r io.ReaderAt, offset, size int64) (h batch.Header, pos int64, ok bool, err error) {
+	found, err := l.search(s, r, offset, size)
+	if err == nil && found.badIndex && s.corrupt.Load() == nil {
+		err = l.storage("rebuild index in", l.reindex(s))
+	}
+	return found.header, found.pos, found.ok, err
+}
+
+// searchResult is the result of search.
+type searchResult struct {
+	header   batch.Header
+	pos      int64
+	ok       bool
+	badIndex bool // the index has an invalid entry
+}
+
+// search is like locate, but only bypasses an invalid index. An entry is trusted only if a valid batch that does not start
+// after offset is at its position.
+func (l *Log) search(s *segment, r io.ReaderAt, offset, size int64) (found searchResult, err error) {
+	if at, ok := l.readHints.find(s, offset); ok {
+		found, err = scanTo(r, at, size, offset)
+		if err == nil && (!found.ok || found.header.BaseOffset <= offset) {
+			return found, nil
+		}
+	}
+	at, err := l.indexedPosition(s, offset)
+	if errors.Is(err, ErrCorrupt) {
+		at = 0 // the segment cannot be indexed, but the batches before the corrupt one can be read
+	} else if err != nil {
+		return searchResult{}, err
+	}
+	found, err = scanTo(r, at, size, offset)
+	overshot := found.ok && found.pos == at && found.header.BaseOffset > offset
+	unexplained := errors.Is(err, errBadHeader) && s.corrupt.Load() == nil
+	if at > 0 && (overshot || unexplained) {
+		found, err = scanTo(r, 0, size, offset)
+		found.badIndex = true
+	}
+	if errors.Is(err, errBadHeader) {
+		return searchResult{}, l.corrupt(s, found.pos, offset, "invalid batch header")
+	}
+	return found, l.storage("read segment in", err)
+}
+
+// reindex rebuilds the indexes of s from its batches.
+func (l *Log) reindex(s *segment) error {
+	// s may be the active segment. The new indexes are built from the file, so staged batches must be written first, and no
+	// batch may be added to the old indexes in the meantime.
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err := l.commitLocked(); err != nil {
+		return err
+	}
+	l.indexMu.Lock()
+	defer l.indexMu.Unlock()
+	if s.log.retired() {
+		return fs.ErrNotExist
+	}
+	if old := s.ix.Load(); old != nil {
+		old.offsets.file.close(l)
+		old.times.file.close(l)
+	}
+	if err := l.resetIndexes(s, newIndexes(0)); err != nil {
+		return err
+	}
+	ix, _, err := l.loadIndexes(s, s.size.Load())
+	if err != nil {
+		return err
+	}
+	s.ix.Store(ix)
+	return nil
+}
+
+// scanTo scans from a batch boundary to the first batch that ends at or after offset.
+func scanTo(r io.ReaderAt, from, size, offset int64) (searchResult, error) {
+	p := newHeaderScanner(r, from, size)
+	defer p.free()
+	for {
+		pos := p.pos
+		h, err := p.next()
+		if errors.Is(err, io.EOF) {
+			return searchResult{pos: pos}, nil
+		}
+		if err != nil || h.LastOffset() >= offset {
+			return searchResult{header: h, pos: pos, ok: err == nil}, err
+		}
+	}
+}
+
+// scanStart returns a verified batch boundary in s from which a scan reaches the batch that contains offset.
+func (l *Log) scanStart(s *segment, offset int64) (int64, error) {
+	if offset <= s.base {
+		return 0, nil
+	}
+	h, err := l.openLog(s)
+	if err != nil {
+		return 0, l.storage("open segment in", err)
+	}
+	defer h.release()
+	found, err := l.search(s, h.f, offset, s.size.Load())
+	return found.pos, err
+}
+
+// ignoreLostIndex drops the error of an index file that was deleted or truncated while in use. Without an entry, the segment is
+// scanned from its start.
+func ignoreLostIndex(err error) error {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return nil
+	}
+	return err
+}

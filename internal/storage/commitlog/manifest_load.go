@@ -1,0 +1,250 @@
+package commitlog
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"math"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+)
+
+// compareFilesLocked compares the segments that were found with the manifest m, which may be nil. It marks those that differ,
+// and inserts placeholders for the missing ones.
+func (l *Log) compareFilesLocked(m *manifest) error {
+	switch {
+	case !l.env.VerifyFiles:
+		return nil
+	case l.opts.adopt:
+		return l.trustTxnIndexes(l.segmentList())
+	case m == nil:
+		m = new(manifest)
+	default:
+		l.manifest.written = hashManifest(m.encode())
+		l.manifest.start = m.start
+		l.manifest.snapshots = m.snapshots
+	}
+	if n := len(m.sealed); n > 0 {
+		l.manifest.flushed = m.sealed[n-1].end
+	}
+	list := slices.Clone(l.segmentList())
+	if len(list) > 0 {
+		var err error
+		if list, err = l.compareSealedLocked(m, list); err != nil {
+			return err
+		}
+		if list, err = l.compareUnlistedLocked(m, list); err != nil {
+			return err
+		}
+		l.segments.Store(&list)
+	}
+	if l.opts.salvage {
+		return l.salvageDamagedLocked(m)
+	}
+	return nil
+}
+
+// restoreHistoryLocked takes what the manifest m, which may be nil, knows about removed records.
+func (l *Log) restoreHistoryLocked(m *manifest) {
+	l.purgedTo.Store(purgesUnknown)
+	if m != nil && m.history != nil && l.env.VerifyFiles {
+		l.purgedTo.Store(m.history.purgedTo)
+		l.knownStart = LogStart{Offset: m.start, Epoch: m.history.startEpoch}
+	}
+}
+
+// compareSealedLocked checks the segments for which m has an entry.
+func (l *Log) compareSealedLocked(m *manifest, list []*segment) ([]*segment, error) {
+	for k := range m.sealed {
+		entry := &m.sealed[k]
+		i := segmentFor(list, entry.base)
+		if i < 0 || list[i].base != entry.base {
+			if entry.end <= l.savedStartLocked() {
+				continue
+			}
+			i++
+			list = slices.Insert(list, i, l.newHole(entry.base, entry.end))
+		}
+		s := list[i]
+		s.entry = entry
+		s.txnSum.Store(entry.txnSum)
+		if s.damage.Load() != nil || l.checkSize(s, entry.end, s.size.Load(), entry.size) != nil {
+			continue
+		}
+		s.unconfirmed.Store(entry)
+		// A segment inside an intact one was merged into it by compaction, and has since been restored from a backup.
+		for i+1 < len(list) && list[i+1].base < entry.end {
+			base := list[i+1].base
+			if err := l.env.FS.Rename(l.path(base, logSuffix), l.path(base, ".stale"+lostSuffix)); err != nil {
+				return nil, l.storage("set aside a stale segment in", err)
+			}
+			l.anyCopies.Store(true)
+			list = slices.Delete(list, i+1, i+2)
+		}
+	}
+	return list, nil
+}
+
+// compareUnlistedLocked checks the segments for which m has no entry, as far as recovery does not. These are the newest
+// ones, or all of them if the manifest was lost.
+func (l *Log) compareUnlistedLocked(m *manifest, list []*segment) ([]*segment, error) {
+	start := l.savedStartLocked()
+	var out []*segment
+	if first := max(start, m.first()); l.tier == nil && list[0].base > first && first >= m.tail {
+		out = append(out, l.newHole(first, list[0].base))
+		l.manifest.flushed = list[0].base
+	}
+	for i, s := range list {
+		if n := len(out); n > 0 && out[n-1].entry != nil && max(start, m.tail) < s.base && s.base <= l.flushedLocked() {
+			out = append(out, l.newHole(m.tail, s.base))
+		}
+		out = append(out, s)
+		last := i == len(list)-1
+		switch {
+		case s.entry != nil:
+			continue
+		case s.base < m.tail: // a crash interrupted its deletion, compaction or download
+			if err := l.trustTxnIndexes(list[i : i+1]); err != nil {
+				return nil, err
+			}
+			continue
+		case last && s.base == m.tail && (l.opts.clean || m.tailTxnSum == 0):
+			s.txnSum.Store(m.tailTxnSum)
+		case s.size.Load() > 0:
+			s.txnSum.Store(Unknown)
+		}
+		if last || list[i+1].base > l.flushedLocked() || list[i+1].base <= start {
+			continue
+		}
+		hole, err := l.holeAfterLocked(s, list[i+1].base)
+		if err != nil {
+			return nil, err
+		}
+		if hole != nil {
+			out = append(out, hole)
+		}
+	}
+	return out, nil
+}
+
+// holeAfterLocked returns a placeholder for the offsets between the last batch of s and next, or nil if there are none.
+func (l *Log) holeAfterLocked(s *segment, next int64) (*segment, error) {
+	h, err := l.openLog(s)
+	if err != nil {
+		return nil, l.storage("open segment in", err)
+	}
+	defer h.release()
+	from, err := l.indexedStart(s, h.f, next)
+	if err != nil {
+		return nil, err
+	}
+	end, err := l.scanToEnd(s, h.f, from, s.size.Load())
+	switch {
+	case errors.Is(err, ErrCorrupt), err == nil && end == s.base:
+		l.markDamaged(s, next, s.size.Load(), "the file is incomplete")
+		return nil, nil
+	case err != nil || end >= next || l.mayEndInGapLocked(s, h.f, next-end):
+		return nil, err
+	}
+	return l.newHole(end, next), nil
+}
+
+// mayEndInGapLocked reports whether compaction explains a gap after the last batch of s. Kafka's cleaner leaves such gaps, but
+// the manifest lists those segments. Here, only a follower does, when the gap is too large for an index.
+func (l *Log) mayEndInGapLocked(s *segment, r io.ReaderAt, gap int64) bool {
+	return (l.manifest.flushed == 0 || l.opts.salvage || gap > math.MaxInt32/2) && looksCompacted(s, r)
+}
+
+// trustTxnIndexes accepts the transaction indexes of the segments as they are.
+func (l *Log) trustTxnIndexes(list []*segment) error {
+	for _, s := range list {
+		b, err := vfs.ReadFile(l.env.FS, l.path(s.base, txnSuffix), maxTxnIndex)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, vfs.ErrTooLarge) {
+			return l.storage("read transaction index in", err)
+		}
+		s.txnSum.Store(txnChecksum(0, b))
+	}
+	return nil
+}
+
+// salvageDamagedLocked prepares a salvage, which may truncate any segment. It removes the segments from the first damaged one on.
+func (l *Log) salvageDamagedLocked(m *manifest) error {
+	if l.manifest.written != 0 {
+		if err := l.writeManifestLocked(&manifest{start: m.start, tail: m.first(), tailTxnSum: Unknown}); err != nil {
+			return err
+		}
+	}
+	list := l.segmentList()
+	for _, s := range list {
+		s.entry = nil
+		if h, err := l.openLog(s); err == nil { // detects a file that belongs to another log
+			h.release()
+		}
+	}
+	i := slices.IndexFunc(list, func(s *segment) bool { return s.damage.Load() != nil })
+	if i < 0 {
+		return nil
+	}
+	reason := list[i].damage.Load().Reason
+	list = slices.DeleteFunc(list, (*segment).missing)
+	l.segments.Store(&list)
+	return l.truncateRecoveredLocked(list, i, -1, reason)
+}
+
+// flushedLocked returns the offset up to which the log that is being loaded is known to have been synced, or Unknown.
+func (l *Log) flushedLocked() int64 {
+	if l.manifest.flushed == 0 {
+		return l.opts.recoveryPoint
+	}
+	return max(l.opts.recoveryPoint, l.manifest.flushed)
+}
+
+// finishManifestLocked brings the manifest up to date with the result of loading.
+func (l *Log) finishManifestLocked() error {
+	if !l.env.VerifyFiles {
+		return nil
+	}
+	list := l.segmentList()
+	for _, s := range list {
+		s.loadedSize = s.size.Load()
+	}
+	if n := len(list); n > 0 {
+		list[n-1].entry = nil // a crash may have lost its empty successor, which makes it the active segment again
+	}
+	l.manifest.start = 0
+	if err := l.saveManifestLocked(); err != nil {
+		return err
+	}
+	if l.manifest.outdated {
+		l.markManifestOutdatedLocked()
+	}
+	return nil
+}
+
+// forgetManifest durably removes the manifest of a log that another program may have changed.
+func (l *Log) forgetManifest() error {
+	err := l.env.FS.Remove(l.join(manifestName))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err == nil {
+		err = l.env.FS.SyncDir(l.Dir())
+	}
+	return l.storage("remove the manifest in", err)
+}
+
+// matchesManifest reports whether list, the segments of an unloaded log, agree with its manifest.
+func (l *Log) matchesManifest(entries []fs.DirEntry, list []*segment) bool {
+	if !l.env.VerifyFiles {
+		return true
+	}
+	m, err := l.readManifest(entries)
+	if m == nil {
+		m = new(manifest)
+	}
+	n := len(list) - 1
+	return err == nil && n >= 0 && list[n].base == m.tail && slices.EqualFunc(list[:n], m.sealed, func(s *segment, e sealedSegment) bool {
+		return s.base == e.base && s.size.Load() == e.size
+	})
+}

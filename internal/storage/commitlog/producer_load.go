@@ -1,0 +1,141 @@
+package commitlog
+
+import (
+	"errors"
+	"io"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// maxControlBatch limits the size of a control batch that is read. Markers are smaller than 100 bytes.
+const maxControlBatch = 1 << 20
+
+// loadProducersLocked loads the producer state from the latest snapshot and the batches after it.
+func (l *Log) loadProducersLocked() error {
+	if err := l.loadLocked(); err != nil || l.producers != nil {
+		return err
+	}
+	ps, from, err := l.newestSnapshotLocked()
+	if err != nil {
+		return err
+	}
+	if err := l.replayProducers(ps, from); err != nil {
+		l.unreplicated = nil
+		return err
+	}
+	l.producers = ps
+	l.chargeProducersLocked()
+	l.updateTxnStateLocked()
+	return nil
+}
+
+// replayProducers applies the batches at or after offset from to ps.
+func (l *Log) replayProducers(ps *producers, from int64) error {
+	r := replay{l: l, ps: ps, from: from, completed: func(t completedTxn) { l.unreplicated = append(l.unreplicated, t) }}
+	list := l.segmentList()
+	for i := max(segmentFor(list, from), 0); i < len(list); i++ {
+		pos, err := l.scanStart(list[i], from)
+		if err != nil {
+			return err
+		}
+		if err := r.segment(list[i], pos); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// producersBefore returns the latest readable producer snapshot at or before offset, and the offset of that snapshot. It
+// ignores those before the first segment.
+func (l *Log) producersBefore(offset int64) (*producers, int64, error) {
+	entries, err := l.env.FS.ReadDir(l.Dir())
+	if err != nil {
+		return nil, 0, l.storage("list", err)
+	}
+	for i := len(entries) - 1; i >= 0; i-- {
+		off, suffix, ok := parseOffsetName(entries[i].Name())
+		if !ok || suffix != snapshotSuffix || off > offset {
+			continue
+		}
+		if list := l.segmentList(); len(list) > 0 && off < list[0].base {
+			break // the markers that followed the snapshot may have been deleted, which would leave its transactions open forever
+		}
+		b, err := vfs.ReadFile(l.env.FS, l.path(off, snapshotSuffix), maxSnapshotFile)
+		if err != nil {
+			continue
+		}
+		if ps, err := l.decodeSnapshot(off, b); err == nil {
+			return ps, off, nil
+		}
+	}
+	return newProducers(l.env.maxProducers()), Unknown, nil
+}
+
+// replay applies batches from the log to a producer state.
+type replay struct {
+	l         *Log
+	ps        *producers
+	from      int64                // batches below this offset are already applied
+	completed func(t completedTxn) // called for each marker, if set
+}
+
+// segment replays s starting at the batch boundary pos.
+func (r *replay) segment(s *segment, pos int64) error {
+	l := r.l
+	f, err := l.openLog(s)
+	if e := s.damage.Load(); err != nil && e != nil && e.End <= l.start.Load() {
+		// The records were deleted. Any transaction that was open may have ended among them.
+		*r.ps = *newProducers(r.ps.max)
+		return nil
+	}
+	if err != nil {
+		return l.storage("open segment in", err)
+	}
+	defer f.release()
+	p := newHeaderScanner(f.f, pos, s.size.Load())
+	defer p.free()
+	for {
+		at := p.pos
+		h, err := p.next()
+		switch {
+		case errors.Is(err, io.EOF):
+			return nil
+		case errors.Is(err, errBadHeader):
+			return l.corrupt(s, at, s.base, "invalid batch header")
+		case err != nil:
+			return l.storage("read segment in", err)
+		}
+		if h.BaseOffset < r.from || !h.HasProducerID() {
+			continue
+		}
+		if err := r.batch(s, f.f, &h, at); err != nil {
+			return err
+		}
+	}
+}
+
+func (r *replay) batch(s *segment, f io.ReaderAt, h *batch.Header, pos int64) error {
+	if !h.IsControl() {
+		r.ps.update(h)
+		return nil
+	}
+	if h.Size() > maxControlBatch {
+		return r.l.corrupt(s, pos, h.BaseOffset, "control batch too large")
+	}
+	b := make([]byte, h.Size())
+	if err := vfs.ReadFull(f, b, pos); err != nil {
+		return r.l.storage("read segment in", err)
+	}
+	m, timestampMs, ok, err := batch.ParseMarker(b)
+	if err != nil {
+		return r.l.corrupt(s, pos, h.BaseOffset, err.Error())
+	}
+	if !ok {
+		return nil
+	}
+	if t, ok := r.ps.complete(h, m, timestampMs); ok && r.completed != nil {
+		r.completed(t)
+	}
+	return nil
+}

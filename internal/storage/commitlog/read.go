@@ -1,0 +1,288 @@
+package commitlog
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"math"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// Read returns up to maxBytes of whole batches, starting with the batch that contains offset. No batch extends beyond
+// the exclusive bound maxOffset, which is typically the high watermark or last stable offset. If minOneBatch is set,
+// the first batch is returned even if it exceeds maxBytes (KIP-74). The slice never spans segments. CRCs are verified
+// only in segments marked by MarkCorrupt and, with Env.VerifyFiles, in the batches that an earlier process wrote.
+//
+// The first batch may start before offset; readers skip those records. The slice is empty at the log end or at
+// maxOffset. Read returns ErrOffsetOutOfRange, ErrNotLocal, ErrCorrupt, ErrStorage or ErrClosed.
+func (l *Log) Read(offset int64, maxBytes int, maxOffset int64, minOneBatch bool) (Slice, error) {
+	return l.read(readQuery{offset: offset, maxBytes: int64(max(maxBytes, 0)), maxOffset: maxOffset, minOne: minOneBatch})
+}
+
+// BytesAt returns the size of the batches from offset up to maxOffset or the end of that segment, without reading them.
+func (l *Log) BytesAt(offset, maxOffset int64) (int64, error) {
+	s, err := l.read(readQuery{offset: offset, maxBytes: math.MaxInt32, maxOffset: maxOffset, minOne: true, sizeOnly: true})
+	defer s.Release()
+	return int64(s.Len()), err
+}
+
+func (l *Log) read(q readQuery) (Slice, error) {
+	if err := l.Load(); err != nil {
+		return Slice{}, err
+	}
+	for attempt := 0; ; attempt++ {
+		cuts, list := l.truncations.Load(), l.segments.Load()
+		s, err := l.readOnce(&q)
+		// Retry if the segment was deleted before it could be opened; the log start offset has advanced by then. Also
+		// retry if the segment was truncated during the read, which can make it look corrupt, or if Prepend may have
+		// added the offset.
+		listChanged := (errors.Is(err, fs.ErrNotExist) || err == ErrOffsetOutOfRange) && list != l.segments.Load()
+		truncated := errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load()
+		if (listChanged || truncated) && attempt < maxRereads {
+			continue
+		}
+		return s, l.mapClosedError(err)
+	}
+}
+
+// ReadCommitted is like Read, but for read_committed consumers. It stops at the last stable offset and also returns the
+// aborted transactions that overlap the slice. Both come from the same set of segments, because retention, compaction,
+// truncation and directory moves are blocked during the call.
+func (l *Log) ReadCommitted(offset int64, maxBytes int, maxOffset int64, minOneBatch bool) (Slice, []AbortedTxn, error) {
+	l.layoutMu.RLock()
+	defer l.layoutMu.RUnlock()
+	// A truncation may have removed a marker since the caller computed maxOffset.
+	stable, err := l.LastStableOffset(maxOffset)
+	if err != nil {
+		return Slice{}, nil, err
+	}
+	s, err := l.Read(offset, maxBytes, stable, minOneBatch)
+	if err != nil || s.Len() == 0 {
+		return s, nil, err
+	}
+	aborted, err := l.collectAborted(offset, s.NextOffset)
+	if lost, ok := errors.AsType[*lostOutcomeError](err); ok && lost.firstOffset > max(offset, s.FirstOffset) {
+		s.Release()
+		if s, err = l.Read(offset, maxBytes, lost.firstOffset, minOneBatch); err != nil {
+			return s, nil, err
+		}
+		aborted, err = l.collectAborted(offset, s.NextOffset)
+	}
+	if err != nil {
+		s.Release()
+		return Slice{}, nil, err
+	}
+	return s, aborted, nil
+}
+
+// maxRereads limits how many times a read is retried because segments were removed concurrently.
+const maxRereads = 100
+
+// readQuery holds the arguments of a Read.
+type readQuery struct {
+	offset    int64
+	maxBytes  int64
+	maxOffset int64
+	minOne    bool
+	pinned    bool // the offset may be below the log start offset
+	sizeOnly  bool // the records will not be used, so they need not be verified
+}
+
+func (l *Log) readOnce(q *readQuery) (Slice, error) {
+	// The tail is read before the list. A roll stores them in the opposite order, so the list includes the segment that end is
+	// in.
+	end, active, activeSize := l.tail()
+	if q.offset > end || q.offset < l.start.Load() && !q.pinned {
+		return Slice{}, ErrOffsetOutOfRange
+	}
+	bound := min(q.maxOffset, end)
+	empty := Slice{FirstOffset: q.offset, NextOffset: q.offset}
+	list := l.segmentList()
+	i := segmentFor(list, q.offset)
+	switch {
+	case q.offset >= bound || len(list) == 0:
+		return empty, nil
+	case i < 0:
+		return Slice{}, l.belowFirstSegment(q.offset)
+	}
+	for ; i < len(list); i++ {
+		s := list[i]
+		v := segmentView{l: l, s: s, size: s.size.Load(), bound: bound}
+		switch {
+		case s == active:
+			// s.size may have grown since tail was called. Only activeSize corresponds to end.
+			v.size, v.end = activeSize, end
+		case i+1 < len(list):
+			v.end = list[i+1].base
+		}
+		slice, found, err := v.readSegment(q)
+		if err != nil || found {
+			return slice, err
+		}
+		if e := s.damage.Load(); e != nil {
+			return Slice{}, e
+		}
+		// Compaction may have removed all batches between offset and the next segment.
+	}
+	return empty, nil
+}
+
+// segmentView is the readable part of a segment.
+type segmentView struct {
+	l     *Log
+	s     *segment
+	size  int64
+	bound int64 // no batch may extend beyond this offset
+	end   int64 // offset at position size, or 0 if unknown
+}
+
+// readSegment reads from the view's segment. found is false if no batch in it ends at or after the requested offset.
+func (v *segmentView) readSegment(q *readQuery) (_ Slice, found bool, err error) {
+	h, err := v.l.openLog(v.s)
+	if e := v.s.damage.Load(); err != nil && e != nil && e.Position > 0 {
+		v.size = e.Position
+		if h, err = v.s.log.acquire(v.l, v.s.base, logSuffix, 0); err != nil {
+			err = e
+		}
+	}
+	if err != nil {
+		return Slice{}, false, v.l.storage("open segment in", err)
+	}
+	keep := false
+	defer func() {
+		if !keep {
+			h.release()
+		}
+	}()
+	marked := v.s.corrupt.Load() != nil
+	if pos, found := v.l.readHints.find(v.s, q.offset); found && !marked && !v.s.needsVerification(pos) && v.includesAll(pos, q) {
+		// Fast path: a tailing reader resumes where its last read ended and receives the rest of the segment.
+		v.l.readHints.put(v.s, Unknown, v.end, v.size)
+		keep = true
+		return Slice{h: h, seg: v.s, tail: h.cacheTail(), pos: pos, n: int(v.size - pos), FirstOffset: q.offset, NextOffset: v.end}, true, nil
+	}
+	first, pos, ok, err := v.l.locate(v.s, h.f, q.offset, v.size)
+	switch {
+	case err != nil || v.s.loadedSize == 0:
+	case !ok:
+		err = v.checkSeek(h.f, q.offset, v.size)
+	case first.BaseOffset != q.offset && v.s.needsVerification(pos):
+		err = v.checkSeek(h.f, q.offset, pos+int64(first.Size()))
+	}
+	if err != nil || !ok {
+		return Slice{}, false, err
+	}
+	if v.end > 0 && first.NextOffset() > v.end {
+		return Slice{}, false, v.l.corrupt(v.s, pos, q.offset, "batch offset is beyond the end of its segment")
+	}
+	to, next, err := v.endPosition(h.f, &first, pos, q)
+	if errors.Is(err, ErrCorrupt) || (marked && err == nil && to > pos) {
+		to, next, err = v.intactPrefix(h.f, pos, first.BaseOffset, q.maxBytes)
+		if to > pos {
+			err = nil // return the intact prefix; the next read reports the error
+		}
+	} else if err == nil && !q.sizeOnly && v.s.needsVerification(pos) {
+		var intactTo, intactNext int64
+		intactTo, intactNext, err = v.verifyLoaded(h.f, pos, to, first.BaseOffset)
+		if err != nil && intactTo > pos {
+			to, next = intactTo, intactNext
+			err = nil
+		}
+	}
+	if err != nil {
+		return Slice{}, false, err
+	}
+	if to == pos {
+		return Slice{FirstOffset: q.offset, NextOffset: q.offset}, true, nil
+	}
+	from := q.offset
+	if next >= v.bound {
+		from = Unknown
+	}
+	v.l.readHints.put(v.s, from, next, to)
+	keep = true
+	return Slice{h: h, seg: v.s, pos: pos, n: int(to - pos), FirstOffset: first.BaseOffset, NextOffset: next}, true, nil
+}
+
+// includesAll reports whether a read from pos may return everything that follows, without
+// examining the batches.
+func (v *segmentView) includesAll(pos int64, q *readQuery) bool {
+	return v.end > 0 && v.bound >= v.end && pos < v.size && v.size-pos <= q.maxBytes
+}
+
+// endPosition returns the position at which a read from pos ends, and the offset
+// there.
+func (v *segmentView) endPosition(r io.ReaderAt, first *batch.Header, pos int64, q *readQuery) (to, next int64, err error) {
+	if v.includesAll(pos, q) {
+		return v.size, v.end, nil
+	}
+	to, next = pos+int64(first.Size()), first.NextOffset()
+	if next > v.bound || to-pos > q.maxBytes && !q.minOne {
+		return pos, q.offset, nil
+	}
+	limit := pos + q.maxBytes
+	if to >= limit {
+		return to, next, nil
+	}
+	at, err := v.skipAhead(to, limit)
+	if err != nil {
+		return 0, 0, err
+	}
+	if at > to {
+		// Use the index entry only if it points to a valid batch.
+		if to, next, err := v.skipBatches(r, at, limit); !errors.Is(err, ErrCorrupt) {
+			return to, next, err
+		}
+	}
+	at, n, err := v.skipBatches(r, to, limit)
+	if at > to {
+		return at, n, err
+	}
+	return to, next, err
+}
+
+// skipBatches advances from a batch boundary past the batches that end within limit and v.bound, and returns the
+// position and offset after the last one. If none fits, it returns the base offset of the batch at from.
+func (v *segmentView) skipBatches(r io.ReaderAt, from, limit int64) (to, next int64, err error) {
+	p := newHeaderScanner(r, from, v.size)
+	defer p.free()
+	to = from
+	for {
+		h, err := p.next()
+		switch {
+		case errors.Is(err, io.EOF):
+			return to, next, nil
+		case errors.Is(err, errBadHeader):
+			return 0, 0, v.l.corrupt(v.s, p.pos, next, "invalid batch header")
+		case err != nil:
+			return 0, 0, v.l.storage("read segment in", err)
+		case p.pos > limit || h.NextOffset() > v.bound:
+			if to == from {
+				next = h.BaseOffset
+			}
+			return to, next, nil
+		}
+		to, next = p.pos, h.NextOffset()
+	}
+}
+
+// skipAhead returns the last indexed batch boundary before limit and the bound, or 0.
+func (v *segmentView) skipAhead(pos, limit int64) (int64, error) {
+	if limit-pos <= 2*v.l.Config().IndexIntervalBytes {
+		return 0, nil
+	}
+	ix, err := v.l.indexesOf(v.s)
+	if err != nil {
+		return 0, err
+	}
+	ix.mu.Lock()
+	defer ix.mu.Unlock()
+	e, ok, err := ix.offsets.find(v.l, v.s.base, func(e offsetEntry) bool {
+		return int64(e.pos) <= limit && v.s.base+int64(e.rel) < v.bound
+	})
+	if err != nil || !ok || int64(e.pos) <= pos {
+		return 0, v.l.storage("read index in", err)
+	}
+	return int64(e.pos), nil
+}

@@ -1,0 +1,199 @@
+package commitlog
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+)
+
+// Recovery and salvage truncate a log at the first corrupt batch. The removed bytes stay in its directory, in files named
+// "<segment base>.<position in the segment>.<offset>" with one of these suffixes. The log must reach that offset again.
+const (
+	// keptSuffix marks a file from a salvage. The offset is the recovery point.
+	keptSuffix = ".kept"
+	// unflushedSuffix marks a file from a recovery, as after most power failures. The offset is the checkpointed high watermark.
+	unflushedSuffix = ".unflushed"
+	// lostSuffix marks a file whose records could not be recovered from any replica. Only an operator removes it.
+	lostSuffix = ".lost"
+)
+
+// AwaitsRelease reports whether a file in a partition directory is one that ReleaseSalvaged disposes of.
+func AwaitsRelease(name string) bool {
+	return strings.HasSuffix(name, keptSuffix) || strings.HasSuffix(name, unflushedSuffix)
+}
+
+// recordSalvageFilesLocked looks for the files of an earlier salvage, MarkCorrupt or LossPlan.
+func (l *Log) recordSalvageFilesLocked(entries []fs.DirEntry) {
+	has := func(match func(name string) bool) bool {
+		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return match(e.Name()) })
+	}
+	l.anySalvaged.Store(has(AwaitsRelease))
+	l.anyCorruptMarker.Store(has(func(name string) bool { return strings.HasSuffix(name, corruptMarkerSuffix) }))
+	l.noteCopies(entries)
+	l.lossAccepted.Store(hasFile(entries, lossAcceptedName))
+}
+
+// keepSalvagedLocked durably saves the data that a truncation is about to remove: the first segment in list from
+// position at, and all later segments.
+func (l *Log) keepSalvagedLocked(list []*segment, at, offset int64, suffix string) error {
+	name := func(s *segment, at int64) string {
+		// An earlier copy from the same position may have other records, unless it is that of an interrupted salvage.
+		for position := strconv.FormatInt(at, 10); ; position = "0" + position {
+			path := l.path(s.base, fmt.Sprintf(".%s.%d%s", position, max(offset, 0), suffix))
+			if _, err := l.env.FS.Stat(path); err != nil || suffix == keptSuffix {
+				return path
+			}
+		}
+	}
+	l.anySalvaged.Store(true)
+	// Go from newest to oldest, so that a crash leaves no gap. The corrupt batch is saved last, so it is detected again
+	// after a crash.
+	for i := len(list) - 1; i >= 0; i-- {
+		s := list[i]
+		if s.size.Load() == 0 {
+			continue
+		}
+		var err error
+		if i > 0 || at < 0 {
+			l.closeSegment(s)
+			err = l.env.FS.Rename(l.path(s.base, logSuffix), name(s, 0))
+		} else {
+			err = l.copyTail(s, at, name(s, at))
+		}
+		if err == nil {
+			err = l.env.FS.SyncDir(l.Dir())
+		}
+		if err != nil {
+			return l.storage("preserve the corrupt data of", err)
+		}
+	}
+	return nil
+}
+
+// keepMissingLocked leaves an empty file for the offsets [from, to) if there were no bytes to keep, so that the loss is reported
+// like any other unless a replica has the records.
+func (l *Log) keepMissingLocked(from, to int64) error {
+	if !l.env.VerifyFiles || l.recovery.TruncatedBytes > 0 {
+		return nil
+	}
+	l.anySalvaged.Store(true)
+	path := l.path(from, fmt.Sprintf(".missing.%d%s", to, keptSuffix))
+	return l.storage("record the missing offsets of", vfs.WriteFileAtomic(l.env.FS, path, nil))
+}
+
+// copyTail copies the bytes of s from position at to a new file and syncs it.
+func (l *Log) copyTail(s *segment, at int64, path string) error {
+	src, err := s.log.acquire(l, s.base, logSuffix, 0) // the segment may be damaged
+	if err != nil {
+		return err
+	}
+	defer src.release()
+	dst, err := l.env.FS.Open(path, os.O_CREATE|os.O_RDWR, 0o644)
+	if err != nil {
+		return err
+	}
+	defer dst.Close()
+	if _, err := io.Copy(io.NewOffsetWriter(dst, 0), io.NewSectionReader(src.f, at, s.size.Load()-at)); err != nil {
+		return err
+	}
+	return dst.Sync()
+}
+
+// ReleaseSalvaged disposes of the data that recovery or salvage removed from the log. Call it once the replica is in sync. Files
+// whose records have been restored are deleted. The others are renamed with the suffix ".lost", and their paths are returned. If
+// there are no such files, it does no I/O.
+//
+// onlyCopy indicates that no other replica is known to have the committed records, so any removed record may have been committed.
+func (l *Log) ReleaseSalvaged(onlyCopy bool) (lost []string, err error) {
+	if !l.anySalvaged.Load() || !l.anySalvaged.Swap(false) {
+		return nil, nil
+	}
+	entries, err := l.readDir()
+	// Records that had been flushed must be durable again before their copy is deleted.
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasSuffix(e.Name(), keptSuffix) }) {
+		err = l.Sync()
+	}
+	if err != nil {
+		return nil, err
+	}
+	l.layoutMu.RLock() // prevent a directory move
+	defer l.layoutMu.RUnlock()
+	if l.Closed() {
+		return nil, ErrClosed
+	}
+	for _, e := range entries {
+		if !AwaitsRelease(e.Name()) {
+			continue
+		}
+		path := l.join(e.Name())
+		if l.isRestored(e.Name(), onlyCopy) {
+			err = l.removeIfExists(path)
+		} else {
+			l.anyCopies.Store(true)
+			lost = append(lost, l.unusedLostPath(e.Name()))
+			err = l.env.FS.Rename(path, lost[len(lost)-1])
+		}
+		if err != nil {
+			return lost, l.storage("release salvaged files in", err)
+		}
+	}
+	if len(lost) == 0 {
+		return nil, nil // a file that reappears after a crash is deleted again
+	}
+	return lost, l.storage("sync", l.env.FS.SyncDir(l.Dir()))
+}
+
+// unusedLostPath returns the path for a file whose records are lost. An earlier loss at the same position keeps its file.
+func (l *Log) unusedLostPath(name string) string {
+	for stem := strings.TrimSuffix(name, filepath.Ext(name)); ; stem += "_" {
+		if _, err := l.env.FS.Stat(l.join(stem + lostSuffix)); err != nil {
+			return l.join(stem + lostSuffix)
+		}
+	}
+}
+
+// isRestored reports whether the log again has what it must have of a file that awaits release. Like any other records above the
+// high watermark, unflushed ones that the leader lacks count as uncommitted.
+func (l *Log) isRestored(name string, onlyCopy bool) bool {
+	fields := strings.Split(name, ".")
+	offset, err := strconv.ParseInt(fields[len(fields)-2], 10, 64)
+	if err != nil || offset > l.EndOffset() {
+		return false
+	}
+	return strings.HasSuffix(name, keptSuffix) || !onlyCopy && l.hasBatchesOf(name, offset)
+}
+
+// hasBatchesOf reports whether no other records have taken the offsets of the intact batches below end in a file. It returns false if
+// the file cannot be read.
+func (l *Log) hasBatchesOf(name string, end int64) bool {
+	f, err := l.env.FS.Open(l.join(name), os.O_RDONLY, 0)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	size, err := f.Size()
+	if err != nil {
+		return false
+	}
+	base, _, _ := parseOffsetName(name)
+	for sc := newIntactScanner(f, base, 0, size); ; {
+		h, _, err := sc.next()
+		if err != nil || h.BaseOffset >= end {
+			return err == nil || errors.Is(err, io.EOF)
+		}
+		epoch := l.EpochAt(h.BaseOffset)
+		// Compaction can remove all batches of an epoch, whose offsets then seem to belong to an earlier one.
+		compacted := l.Config().Compact && epoch < h.PartitionLeaderEpoch
+		if h.BaseOffset >= l.StartOffset() && epoch != h.PartitionLeaderEpoch && !compacted {
+			return false
+		}
+	}
+}

@@ -1,0 +1,317 @@
+package commitlog
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// scanChunk is the size of one read during recovery.
+const scanChunk = 1 << 20
+
+// scan holds the state for verifying the batches above the recovery point.
+type scan struct {
+	l               *Log
+	next            int64 // offset after the last valid batch
+	epoch           int32 // leader epoch of the last valid batch
+	scanned         int64
+	sawControlBatch bool // a control batch was found
+	torn            bool // the file ends in a partial batch
+	at              int  // index of the current segment
+	last            lastBatch
+	buf             []byte
+}
+
+// lastBatch describes the last valid batch of a scan. The CRC does not cover the base offset and leader epoch, so only
+// the following batch can reveal that they are corrupt.
+type lastBatch struct {
+	segment int   // index of its segment, or -1 if no batch with a known predecessor has been scanned
+	pos     int64 // its position in the segment
+	flushed bool  // whether it is below the recovery point
+	next    int64 // sc.next before this batch; likewise for epoch
+	epoch   int32
+	suspect bool // the next batch would be valid if this batch were removed
+}
+
+// checkLastBatchConflict checks whether a batch or segment that cannot follow the last batch would be valid in its place. If so,
+// the offset or epoch of the last batch is corrupt, and that batch must be removed too.
+func (sc *scan) checkLastBatchConflict(offset int64, epoch int32) {
+	epochAhead := sc.last.epoch >= 0 && epoch >= 0 && sc.epoch > epoch
+	conflicts := sc.next > offset || epochAhead
+	fitsInstead := offset >= sc.last.next && (epoch < 0 || epoch >= sc.last.epoch)
+	sc.last.suspect = sc.last.segment >= 0 && conflicts && fitsInstead
+}
+
+// run scans the log from position from in segment i, and truncates it at the first invalid batch or segment.
+func (sc *scan) run(list []*segment, i int, from int64) error {
+	for first := i; i < len(list); i++ {
+		s := list[i]
+		if i > first {
+			reason, err := sc.follows(list[i-1], s)
+			if err != nil {
+				return err
+			}
+			if reason != "" {
+				sc.checkLastBatchConflict(s.base, batch.NoLeaderEpoch)
+				return sc.cut(list, i, -1, reason)
+			}
+			sc.next, from = s.base, 0
+			if err := sc.l.keepIndexes(s, 0); err != nil {
+				return err
+			}
+		}
+		sc.at = i
+		good, reason, err := sc.segment(s, from)
+		if err != nil {
+			return err
+		}
+		if reason != "" {
+			sc.l.recovery.Torn = sc.torn && i == len(list)-1
+			return sc.cut(list, i, good, reason)
+		}
+		if i < len(list)-1 {
+			if err := sc.l.writeIndexes(s, s.ix.Load(), true); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// follows returns why s cannot follow prev, or "". A segment is created at the end of the log,
+// so a gap before it means that the tail of the previous one was lost, unless compaction
+// removed it.
+func (sc *scan) follows(prev, s *segment) (string, error) {
+	if s.base == sc.next {
+		return "", nil
+	}
+	if s.base > sc.next && sc.l.isJournaled(sc.next) {
+		return "the end of the previous segment is only in the journal", nil
+	}
+	if s.base > sc.next {
+		h, err := sc.l.openLog(prev)
+		if err != nil {
+			return "", sc.l.storage("open segment in", err)
+		}
+		defer h.release()
+		if sc.l.mayEndInGapLocked(prev, h.f, s.base-sc.next) {
+			return "", nil
+		}
+	}
+	reason := fmt.Sprintf("segment starts at %d, expected %d", s.base, sc.next)
+	if sc.l.opts.recoveryPoint == Unknown && !sc.l.opts.salvage {
+		// Without a recovery point, a lost tail cannot be distinguished from corruption.
+		return "", sc.l.corrupt(s, 0, sc.next, reason)
+	}
+	return reason, nil
+}
+
+// segment verifies s from position from. It returns the position after the last valid batch, and the reason why the
+// next batch is invalid, if any.
+func (sc *scan) segment(s *segment, from int64) (good int64, reason string, err error) {
+	h, err := sc.l.openLog(s)
+	if err != nil {
+		return 0, "", sc.l.storage("open segment in", err)
+	}
+	defer h.release()
+	size := s.size.Load()
+	if size > maxSegmentBytes {
+		return 0, "", sc.l.corrupt(s, maxSegmentBytes, sc.next, "segment larger than 2 GiB")
+	}
+	for pos := from; pos < size; {
+		n, reason, err := sc.chunk(s, h.f, pos, size)
+		if err != nil {
+			return pos, "", sc.l.storage("read segment in", err)
+		}
+		sc.scanned += n
+		pos += n
+		if reason != "" {
+			return pos, reason, nil
+		}
+	}
+	return size, "", nil
+}
+
+// chunk reads a chunk at pos and verifies the complete batches in it, growing the read to cover at least one. It
+// returns the number of valid bytes.
+func (sc *scan) chunk(s *segment, r io.ReaderAt, pos, size int64) (n int64, reason string, err error) {
+	want := min(scanChunk, size-pos)
+	b, err := sc.readAt(r, pos, want)
+	if err != nil {
+		return 0, "", err
+	}
+	if len(b) < batch.HeaderSize {
+		sc.torn = true
+		return 0, "incomplete batch header", nil
+	}
+	if h, err := batch.ParseHeader(b); err == nil && int64(h.Size()) > int64(len(b)) {
+		sc.torn = int64(h.Size()) > size-pos
+		if !sc.torn {
+			if b, err = sc.readAt(r, pos, int64(h.Size())); err != nil {
+				return 0, "", err
+			}
+		}
+	}
+	for len(b) >= batch.HeaderSize {
+		h, raw, rest, err := batch.Next(b)
+		if err != nil {
+			if IsLegacy(b) {
+				return 0, "", sc.l.corrupt(s, pos+n, sc.next, "message formats 0 and 1 are not supported")
+			}
+			if n > 0 {
+				return n, "", nil // the batch may extend past the buffer, so read again from its start
+			}
+			return 0, err.Error(), nil
+		}
+		if reason := sc.check(s, &h, raw); reason != "" {
+			if batch.CheckCRC(raw) {
+				sc.checkLastBatchConflict(h.BaseOffset, h.PartitionLeaderEpoch)
+			}
+			return n, reason, nil
+		}
+		sc.add(s, &h, pos+n)
+		n += int64(len(raw))
+		b = rest
+	}
+	return n, "", nil
+}
+
+// IsLegacy reports whether b starts with an intact message in format 0 or 1. Data written by old Kafka versions must
+// not be truncated as garbage.
+func IsLegacy(b []byte) bool {
+	const magicAt = 16
+	if len(b) <= magicAt || b[magicAt] > 1 {
+		return false
+	}
+	size := int64(binary.BigEndian.Uint32(b[8:]))
+	return size > 4 && 12+size <= int64(len(b)) &&
+		crc32.ChecksumIEEE(b[magicAt:12+size]) == binary.BigEndian.Uint32(b[12:])
+}
+
+// readAt returns want bytes at pos, or fewer if the file is shorter.
+func (sc *scan) readAt(r io.ReaderAt, pos, want int64) ([]byte, error) {
+	if int64(cap(sc.buf)) < want {
+		sc.buf = make([]byte, max(want, min(scanChunk, want*2)))
+	}
+	b := sc.buf[:want]
+	err := vfs.ReadFull(r, b, pos)
+	if !errors.Is(err, io.ErrUnexpectedEOF) {
+		return b, err
+	}
+	n, err := r.ReadAt(b, pos)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	return b[:n], nil
+}
+
+// check returns the reason why the batch cannot follow the previous one, or "".
+func (sc *scan) check(s *segment, h *batch.Header, raw []byte) string {
+	switch {
+	case h.BaseOffset < sc.next:
+		return fmt.Sprintf("batch offset %d is below the expected offset %d", h.BaseOffset, sc.next)
+	case checkOrder(s.base, sc.next, h) != nil:
+		return fmt.Sprintf("invalid batch offset %d or leader epoch %d", h.BaseOffset, h.PartitionLeaderEpoch)
+	case h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch < sc.epoch:
+		// These are stale bytes from before a truncation that were never overwritten.
+		return fmt.Sprintf("leader epoch %d follows epoch %d", h.PartitionLeaderEpoch, sc.epoch)
+	case !batch.CheckCRC(raw):
+		return "CRC mismatch"
+	}
+	return ""
+}
+
+// add applies a valid batch to the indexes, the epoch cache and the scan state.
+func (sc *scan) add(s *segment, h *batch.Header, pos int64) {
+	sc.last = lastBatch{segment: sc.at, pos: pos, next: sc.next, epoch: sc.epoch}
+	s.ix.Load().addBatch(s.base, h, pos, sc.l.Config().IndexIntervalBytes)
+	sc.l.recordEpochLocked(h)
+	sc.epoch = max(sc.epoch, h.PartitionLeaderEpoch)
+	sc.sawControlBatch = sc.sawControlBatch || h.IsControl() && h.HasProducerID()
+	sc.next = h.NextOffset()
+}
+
+// cut truncates the log after the last valid batch: it truncates segment i at position at (or removes it if at is -1)
+// and removes all later segments. If the last batch was itself found to be corrupt, cut removes it too and restarts
+// recovery.
+func (sc *scan) cut(list []*segment, i int, at int64, reason string) error {
+	if !sc.last.suspect {
+		return sc.l.truncateRecoveredLocked(list, i, at, reason)
+	}
+	s := list[sc.last.segment]
+	if sc.last.flushed {
+		return sc.l.corrupt(s, sc.last.pos, sc.last.next, reason)
+	}
+	if err := sc.l.truncateRecoveredLocked(list, sc.last.segment, sc.last.pos, reason); err != nil {
+		return err
+	}
+	return errRecoverAgain
+}
+
+// truncateRecoveredLocked truncates segment i at position at (or removes it if at is -1) and removes all later
+// segments.
+func (l *Log) truncateRecoveredLocked(list []*segment, i int, at int64, reason string) error {
+	if err := l.keepDiscardedLocked(list[i:], at); err != nil {
+		return err
+	}
+	l.recovery.TruncatedReason = reason
+	keep := i
+	if at >= 0 {
+		keep = i + 1
+		s := list[i]
+		l.recovery.TruncatedBytes += s.size.Load() - at
+		if err := l.truncateFile(s, at); err != nil {
+			return err
+		}
+	}
+	for _, s := range list[keep:] {
+		l.recovery.TruncatedBytes += s.size.Load()
+	}
+	return l.dropSegmentsLocked(keep)
+}
+
+// keepDiscardedLocked saves the data that recovery is about to remove, unless it is only an interrupted write.
+func (l *Log) keepDiscardedLocked(list []*segment, at int64) error {
+	if l.opts.salvage {
+		return l.keepSalvagedLocked(list, at, l.flushedLocked(), keptSuffix)
+	}
+	if !l.env.VerifyFiles {
+		return nil
+	}
+	if keep, err := l.mayHoldCommitted(list, max(at, 0)); !keep {
+		return err
+	}
+	l.recovery.Torn = false // a corrupt length makes a batch look torn
+	return l.keepSalvagedLocked(list, at, l.opts.watermark, unflushedSuffix)
+}
+
+// truncateFile truncates and syncs the log file of s, so that the removed bytes cannot
+// reappear after new ones.
+func (l *Log) truncateFile(s *segment, size int64) error {
+	h, err := s.log.acquire(l, s.base, logSuffix, 0) // the segment may be damaged
+	if err != nil {
+		return l.storage("open segment in", err)
+	}
+	defer h.release()
+	if err := h.f.Truncate(size); err != nil {
+		return l.storage("truncate segment in", err)
+	}
+	s.size.Store(size)
+	return l.storage("sync segment in", h.f.Sync())
+}
+
+// dropSegmentsLocked removes the segments from index keep on.
+func (l *Log) dropSegmentsLocked(keep int) error {
+	list := l.segmentList()
+	if keep >= len(list) {
+		return nil
+	}
+	rest := append([]*segment(nil), list[:keep]...)
+	l.segments.Store(&rest)
+	return l.storage("remove segment in", l.removeSegments(list[keep:]))
+}

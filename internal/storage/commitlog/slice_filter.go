@@ -1,0 +1,68 @@
+package commitlog
+
+import (
+	"io"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// extent is a range of positions in a slice, before any batches were omitted.
+type extent struct{ from, to int32 }
+
+// OmitEmptyBatches removes the batches without records from the slice's contents, except for its last batch, from which a reader learns
+// where to continue. It updates FirstOffset, and reports whether the slice has only that empty batch left. It may be called once.
+//
+// It performs no I/O unless the segment has an empty batch. What it cannot read, it keeps: sending the slice then reveals the fault.
+func (s *Slice) OmitEmptyBatches() (noRecords bool) {
+	if s.n == 0 || (s.seg != nil && !s.seg.hasEmptyBatch.Load()) {
+		return false
+	}
+	batches := s.Batches()
+	defer batches.Close()
+	var kept []extent
+	run := extent{} // the consecutive batches that are being kept
+	for int(run.to) < s.n {
+		h, end, err := batches.Next()
+		switch {
+		case err != nil:
+			end = s.n
+		case h.Size() == batch.HeaderSize && end < s.n: // unlike the count, a corrupt size cannot hide records unnoticed
+			if run.to > run.from {
+				kept = append(kept, run)
+			}
+			run = extent{int32(end), int32(end)}
+			continue
+		case kept == nil && run.to == run.from:
+			s.FirstOffset, noRecords = h.BaseOffset, h.Size() == batch.HeaderSize
+		}
+		run.to = int32(end)
+	}
+	if kept == nil {
+		s.Cut(int(run.from), s.n) // still suitable for sendfile
+		return noRecords
+	}
+	s.kept, s.omitted = append(kept, run), s.n
+	for _, e := range s.kept {
+		s.omitted -= int(e.to - e.from)
+	}
+	return false
+}
+
+// readKept implements ReadAt for a slice with omitted batches.
+func (s *Slice) readKept(p []byte, off int64) (n int, _ error) {
+	for _, e := range s.kept {
+		size := int64(e.to - e.from)
+		if off >= size {
+			off -= size
+			continue
+		}
+		part := p[n:min(len(p), n+int(size-off))]
+		if err := s.copyAt(part, int(e.from)+int(off)); err != nil {
+			return 0, err
+		}
+		if n, off = n+len(part), 0; n == len(p) {
+			return n, nil
+		}
+	}
+	return n, io.EOF
+}

@@ -1,0 +1,310 @@
+package commitlog
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+)
+
+// flushState tracks the changes since the last Sync. It is guarded by Log.mu.
+type flushState struct {
+	dirDirty      bool    // files were created, renamed or removed
+	parentDirty   bool    // the log's directory may be new
+	parentSyncing bool    // a running Sync has taken over parentDirty
+	records       int64   // appended records
+	bytes         int64   // appended bytes
+	sinceSnapshot int64   // appended bytes since the last producer snapshot
+	txnDirty      []int64 // base offsets of segments with new transaction index entries
+	truncations   int     // lets Sync detect a concurrent truncation
+	// created counts the segments that were created, and durable those of them whose directory entries Sync has synced.
+	created, durable int
+}
+
+// snapshotEvery is the number of appended bytes after which Sync writes a producer snapshot. It bounds the replay after
+// a restart.
+const snapshotEvery = 16 << 20
+
+// UnflushedBytes returns the number of bytes committed since the last Sync.
+func (l *Log) UnflushedBytes() int64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.loadedState == nil {
+		return 0
+	}
+	return l.flush.bytes
+}
+
+// acquireSync waits for any other sync to finish and claims the right to sync. It uses a channel instead of a mutex, so
+// that waiting for a simulated disk does not stall the simulation's clock.
+func (l *Log) acquireSync() {
+	for {
+		l.mu.Lock()
+		other := l.syncing
+		if other == nil {
+			l.syncing = make(chan struct{})
+		}
+		l.mu.Unlock()
+		if other == nil {
+			return
+		}
+		<-other
+	}
+}
+
+func (l *Log) releaseSync() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	close(l.syncing)
+	l.syncing = nil
+}
+
+// Sync flushes all committed batches to disk and advances the recovery point. An error fails the log permanently,
+// because the on-disk state is unknown after a failed fsync.
+func (l *Log) Sync() error {
+	// beginSync clears the dirty state before anything is durable. A second Sync must wait, or it could advance the recovery
+	// point while the directory or the epochs that the first has taken over are still unsynced.
+	l.acquireSync()
+	defer l.releaseSync()
+	// A job takes only a few segments. Those that are rolled meanwhile are left for the next Sync, so that this one ends.
+	job, err := l.beginSync()
+	for target := l.end.Load(); job != nil; job, err = l.beginSync() {
+		if err := l.finishSync(job); err != nil || !job.partial || job.end >= target {
+			return err
+		}
+	}
+	return err
+}
+
+// finishSync runs a job and advances the recovery point.
+func (l *Log) finishSync(job *syncJob) error {
+	err := job.run()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.closed && errors.Is(err, fs.ErrNotExist) {
+		return ErrClosed // the partition was deleted concurrently, which renamed its directory
+	}
+	if err != nil {
+		return l.failLocked("sync", err)
+	}
+	l.flush.parentSyncing = false
+	if job.dir {
+		l.flush.durable = job.created
+	}
+	// Appends have continued during the fsyncs, so only job.end is known to be durable. After a truncation not even that is,
+	// because unsynced batches may have reused the offsets below it.
+	point := job.end
+	if l.flush.truncations != job.truncations {
+		point = min(point, l.end.Load(), l.recoveryPoint.Load())
+	}
+	if point > l.recoveryPoint.Load() {
+		l.recoveryPoint.Store(point)
+	}
+	return nil
+}
+
+// syncJob is the part of a Sync that runs without the lock.
+type syncJob struct {
+	l *Log
+	// The files are opened under Log.mu, so they can be synced even if their segments are deleted before the job runs.
+	files       []*handle // log files, oldest first, then their indexes
+	txns        []int64
+	epochs      []byte // new contents of the leader epoch checkpoint, or nil
+	dir, parent bool
+	end         int64
+	partial     bool // end is the base offset of a segment that is left for the next job
+	truncations int
+	created     int
+}
+
+// beginSync writes any buffered state and collects the files to sync. It returns nil if there is nothing to sync.
+func (l *Log) beginSync() (*syncJob, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.closed {
+		return nil, ErrClosed
+	}
+	if l.failed != nil {
+		return nil, l.failed
+	}
+	if !l.loaded.Load() {
+		return nil, nil
+	}
+	if err := l.commitLocked(); err != nil {
+		return nil, err
+	}
+	end := l.end.Load()
+	if end == l.recoveryPoint.Load() && l.flush.bytes == 0 && !l.flush.dirDirty {
+		return nil, nil
+	}
+	if l.flush.sinceSnapshot >= snapshotEvery {
+		if err := l.writeSnapshotLocked(); err != nil {
+			return nil, err
+		}
+	}
+	job := &syncJob{l: l, end: end, dir: l.flush.dirDirty, parent: l.flush.parentDirty, txns: l.flush.txnDirty,
+		truncations: l.flush.truncations, created: l.flush.created, epochs: l.epochsToWriteLocked()}
+	if err := l.collectDirtyLocked(job, l.recoveryPoint.Load()); err != nil {
+		job.release()
+		return nil, l.failLocked("open segment in", err)
+	}
+	l.flush.dirDirty = false
+	l.flush.parentDirty = false
+	l.flush.parentSyncing = job.parent
+	l.flush.txnDirty = nil
+	l.flush.records = 0
+	l.flush.bytes = 0
+	return job, nil
+}
+
+// maxSyncFiles is the number of open files at which a job takes no further segment. It allows for a sealed segment with its indexes,
+// and the active one.
+const maxSyncFiles = 4
+
+// collectDirtyLocked opens the first few segments that extend beyond point. Indexes are synced once, after their
+// segment is sealed; those of the active segment are verified during recovery.
+func (l *Log) collectDirtyLocked(job *syncJob, point int64) error {
+	list := l.segmentList()
+	for i, s := range list {
+		active := i == len(list)-1
+		if !active && list[i+1].base <= point {
+			continue
+		}
+		if len(job.files) >= maxSyncFiles {
+			job.end, job.partial = s.base, true
+			return nil
+		}
+		h, err := l.openLog(s)
+		if !active && errors.Is(err, ErrCorrupt) {
+			continue // the segment is marked as damaged
+		}
+		if err != nil {
+			return err
+		}
+		job.files = append(job.files, h)
+		ix := s.ix.Load()
+		if ix == nil || (active && l.env.DeferIndexes != nil && l.env.DeferIndexes()) {
+			continue
+		}
+		if err := l.writeIndexes(s, ix, !active); err != nil {
+			return err
+		}
+		if active {
+			continue
+		}
+		if err := l.collectIndexes(job, s, ix); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (l *Log) collectIndexes(job *syncJob, s *segment, ix *indexes) error {
+	if ix.offsets.onDisk > 0 {
+		h, err := ix.offsets.file.acquire(l, s.base, indexSuffix, os.O_CREATE)
+		if err != nil {
+			return err
+		}
+		job.files = append(job.files, h)
+	}
+	if ix.times.onDisk > 0 {
+		h, err := ix.times.file.acquire(l, s.base, timeSuffix, os.O_CREATE)
+		if err != nil {
+			return err
+		}
+		job.files = append(job.files, h)
+	}
+	return nil
+}
+
+func (j *syncJob) run() error {
+	defer j.release()
+	if j.epochs != nil {
+		if err := vfs.ReplaceFile(j.l.env.FS, filepath.Join(j.l.Dir(), epochCheckpointName), j.epochs); err != nil {
+			return err
+		}
+	}
+	for _, h := range j.files {
+		if err := h.f.Datasync(); err != nil {
+			return err
+		}
+	}
+	j.release()
+	if j.parent {
+		if err := j.l.syncPartitionMetadata(); err != nil {
+			return err
+		}
+	}
+	for _, base := range j.txns {
+		if err := j.l.syncTxnIndex(base); err != nil {
+			return err
+		}
+	}
+	// One directory sync covers both the new files and the rename of the epoch checkpoint.
+	if j.dir || j.epochs != nil {
+		if err := j.l.env.FS.SyncDir(j.l.Dir()); err != nil {
+			return err
+		}
+	}
+	if j.parent {
+		return j.l.env.FS.SyncDir(filepath.Dir(j.l.Dir()))
+	}
+	return nil
+}
+
+func (j *syncJob) release() {
+	for _, h := range j.files {
+		h.release()
+	}
+	j.files = nil
+}
+
+// syncTxnIndex syncs the transaction index of a segment, unless the segment was deleted in the
+// meantime.
+func (l *Log) syncTxnIndex(base int64) error { return l.syncFile(l.path(base, txnSuffix)) }
+
+// syncPartitionMetadata makes the topic ID durable together with the first records (Kafka's
+// UnifiedLog.maybeFlushMetadataFile). The file was written without a sync.
+func (l *Log) syncPartitionMetadata() error { return l.syncFile(l.join(partitionMetadataName)) }
+
+// syncFile syncs a file if it exists.
+func (l *Log) syncFile(name string) error {
+	f, err := l.env.FS.Open(name, os.O_RDWR, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	err = f.Datasync()
+	if cerr := f.Close(); err == nil {
+		err = cerr
+	}
+	return err
+}
+
+// lowerRecoveryPointLocked prepares for a truncation to offset. The lower recovery point must be durable before any
+// data is removed; otherwise a crash would look like corruption.
+func (l *Log) lowerRecoveryPointLocked(offset int64) error {
+	// A truncation above the recovery point counts too, because a running Sync may be about to advance the point past it.
+	l.flush.truncations++
+	l.journaled.Store(min(l.journaled.Load(), offset))
+	if f := l.env.Truncating; f != nil {
+		if err := f(l.Dir(), offset); err != nil {
+			return l.failLocked("truncate the journal of", err)
+		}
+	}
+	if offset >= l.recoveryPoint.Load() {
+		return nil
+	}
+	// The value in memory changes first. A concurrent checkpoint could otherwise write the old one again after the callback.
+	l.recoveryPoint.Store(offset)
+	if f := l.env.LowerRecoveryPoint; f != nil {
+		if err := f(l.Dir(), offset); err != nil {
+			return l.failLocked("lower the recovery point of", err)
+		}
+	}
+	return nil
+}

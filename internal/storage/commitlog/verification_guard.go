@@ -1,0 +1,99 @@
+package commitlog
+
+import (
+	"fmt"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// A producer's first transactional batch starts a transaction in the log. If a delayed batch arrives after its
+// transaction has ended, it starts a hanging transaction that blocks read_committed consumers forever (KIP-890). The
+// first batch therefore needs a guard: the caller verifies the transaction with the coordinator, and a marker that
+// arrives in the meantime invalidates the guard.
+
+// verificationGuard tracks a pending or completed verification of a producer's next transaction.
+type verificationGuard struct {
+	epoch       int16
+	leaderEpoch int32
+	verified    bool
+}
+
+// maxGuards limits the number of guards per log. Clients whose guards are dropped retry.
+const maxGuards = 10_000
+
+// Guard reports whether the batch would start a transaction that must be verified first. If so, the caller must call
+// Verified before staging the batch. Duplicates, and batches that will be rejected for another reason, need no guard.
+func (l *Log) Guard(leaderEpoch int32, h *batch.Header) (needed bool, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err := l.checkWritableLocked(); err != nil {
+		return false, err
+	}
+	if err := l.loadProducersLocked(); err != nil {
+		return false, err
+	}
+	if err := l.loadRecentBatchesLocked(h, Client); err != nil {
+		return false, err
+	}
+	if l.duplicateLocked(h, Client) != nil || l.producers.check(h, Client) != nil || l.producers.opened(h) || l.guardedLocked(leaderEpoch, h) {
+		return false, nil
+	}
+	if l.guards == nil {
+		l.guards = map[int64]verificationGuard{}
+	}
+	if len(l.guards) >= maxGuards {
+		clear(l.guards)
+	}
+	l.guards[h.ProducerID] = verificationGuard{epoch: h.ProducerEpoch, leaderEpoch: leaderEpoch}
+	return true, nil
+}
+
+// Verified records that the coordinator has confirmed the transaction. It has no effect if a marker has arrived since
+// Guard, or if the log was replaced.
+func (l *Log) Verified(producerID int64, producerEpoch int16) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.loadedState == nil {
+		return
+	}
+	if g, ok := l.guards[producerID]; ok && g.epoch == producerEpoch {
+		g.verified = true
+		l.guards[producerID] = g
+	}
+}
+
+func (l *Log) guardedLocked(leaderEpoch int32, h *batch.Header) bool {
+	g, ok := l.guards[h.ProducerID]
+	return ok && g.verified && g.epoch == h.ProducerEpoch && g.leaderEpoch == leaderEpoch
+}
+
+// dropGuardLocked removes the guard of the transaction that the marker ends. A marker with a bumped epoch does not
+// affect the guard of the next transaction.
+func (l *Log) dropGuardLocked(marker *batch.Header, bumped bool) {
+	g, ok := l.guards[marker.ProducerID]
+	ended := g.epoch < marker.ProducerEpoch || (g.epoch == marker.ProducerEpoch && !bumped)
+	if ok && ended {
+		delete(l.guards, marker.ProducerID)
+	}
+}
+
+// checkBeginLocked returns an error if a transactional batch would start a transaction but is not allowed to.
+func (l *Log) checkBeginLocked(leaderEpoch int32, h *batch.Header, guarded bool) error {
+	if l.producers.opened(h) {
+		return nil
+	}
+	if guarded && !l.guardedLocked(leaderEpoch, h) {
+		return fmt.Errorf("producer %d epoch %d: %w", h.ProducerID, h.ProducerEpoch, ErrUnverifiedTxn)
+	}
+	if len(l.producers.open) >= max(l.producers.max/2, 1) {
+		return fmt.Errorf("%d: %w", len(l.producers.open), ErrTooManyTransactions)
+	}
+	delete(l.guards, h.ProducerID)
+	return nil
+}
+
+// opened reports whether the producer has an open transaction in the epoch of the batch.
+func (ps *producers) opened(h *batch.Header) bool {
+	p := ps.byID[h.ProducerID]
+	return p != nil && p.epoch == h.ProducerEpoch && p.txnFirstOffset != Unknown
+}

@@ -1,0 +1,184 @@
+package commitlog
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/model/batch"
+)
+
+// verifyBytes is the size of each read during verification.
+const verifyBytes = 1 << 20
+
+// Verify reads the whole log and checks the CRC and order of every batch and the base offset of every segment. This
+// goes further than recovery, which trusts flushed data. The returned error joins one ErrCorrupt per corrupt segment.
+// It is nil if the log is truncated, closed or deleted concurrently. An intact log that is unloaded stays unloaded.
+//
+// After each read, Verify calls pause with the number of bytes verified, and stops if it returns false.
+func (l *Log) Verify(pause func(n int) bool) error {
+	if !l.loaded.Load() && l.verifyUnloaded(pause) {
+		return nil
+	}
+	if err := l.Load(); errors.Is(err, ErrClosed) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if err := l.CheckFiles(); errors.Is(err, ErrStorage) { // damaged segments are reported below
+		return err
+	}
+	cuts := l.truncations.Load()
+	v := verification{l: l, pause: pause}
+	list := l.segmentList()
+	var corrupt []error
+	for i, s := range list {
+		end, active, size := l.tail()
+		if s != active {
+			size = s.size.Load()
+			if i+1 < len(list) {
+				end = list[i+1].base
+			}
+		}
+		err := v.segment(s, size, end)
+		switch {
+		case errors.Is(err, fs.ErrNotExist): // deleted concurrently
+		case errors.Is(err, errVerifyStopped), errors.Is(err, ErrClosed), errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load():
+			return nil
+		case errors.Is(err, ErrCorrupt):
+			corrupt = append(corrupt, err)
+			v.epoch = 0 // the epoch itself may be corrupt
+		case err != nil:
+			return errors.Join(append(corrupt, err)...)
+		}
+	}
+	return errors.Join(corrupt...)
+}
+
+// verifyUnloaded verifies the files of a log without loading it, and reports whether Verify is done. It takes no lock,
+// so any error it finds must be confirmed on the loaded log.
+func (l *Log) verifyUnloaded(pause func(n int) bool) (done bool) {
+	entries, err := l.readDir()
+	if err != nil {
+		return false
+	}
+	var list []*segment
+	for _, e := range entries {
+		if base, suffix, ok := parseOffsetName(e.Name()); ok && suffix == logSuffix {
+			fi, err := e.Info()
+			if err != nil {
+				return false
+			}
+			list = append(list, newSegment(base, fi.Size()))
+		}
+	}
+	if !l.matchesManifest(entries, list) {
+		return false
+	}
+	v := verification{l: l, pause: pause}
+	for i, s := range list {
+		end := int64(math.MaxInt64)
+		if i+1 < len(list) {
+			end = list[i+1].base
+		}
+		err := v.segment(s, s.size.Load(), end)
+		l.closeSegment(s)
+		if err != nil {
+			return errors.Is(err, errVerifyStopped)
+		}
+	}
+	return true
+}
+
+// errVerifyStopped ends a verification early.
+var errVerifyStopped = errors.New("verification stopped")
+
+// verification holds the state of a Verify call.
+type verification struct {
+	l     *Log
+	pause func(n int) bool
+	buf   []byte
+	epoch int32 // leader epoch of the last batch
+}
+
+// segment verifies the first size bytes of s, whose batches must not extend beyond offset end.
+func (v *verification) segment(s *segment, size, end int64) error {
+	h, err := v.l.openLog(s)
+	if err != nil {
+		return v.l.storage("open segment in", err)
+	}
+	defer h.release()
+	next, want := s.base, int64(verifyBytes)
+	for pos := int64(0); pos < size; {
+		b, err := v.readAt(h.f, pos, min(want, size-pos))
+		if errors.Is(err, io.ErrUnexpectedEOF) {
+			return v.l.corrupt(s, pos, next, "file is shorter than expected")
+		}
+		if err != nil {
+			return v.l.storage("read segment in", err)
+		}
+		n, to, reason := v.run(b, s.base, next)
+		want = verifyBytes
+		if n == 0 && reason == "" { // the batch is larger than the buffer
+			want = peekBatchSize(b)
+			if pos+want > size || want <= int64(len(b)) {
+				reason = "invalid batch header"
+			}
+		}
+		if reason == "" && to > end {
+			reason = fmt.Sprintf("batch ends at offset %d, beyond the segment's end offset %d", to, end)
+		}
+		if reason != "" {
+			return v.l.corrupt(s, pos+int64(n), to, reason)
+		}
+		next, pos = to, pos+int64(n)
+		if !v.pause(n) {
+			return errVerifyStopped
+		}
+	}
+	return nil
+}
+
+func (v *verification) readAt(r io.ReaderAt, pos, n int64) ([]byte, error) {
+	if int64(cap(v.buf)) < n {
+		v.buf = make([]byte, n)
+	}
+	return v.buf[:n], vfs.ReadFull(r, v.buf[:n], pos)
+}
+
+// peekBatchSize returns the size of the batch at the beginning of b, 0 if there is none.
+func peekBatchSize(b []byte) int64 {
+	h, err := batch.ParseHeader(b)
+	if err != nil {
+		return 0
+	}
+	return int64(h.Size())
+}
+
+// run verifies the complete batches in b. It returns the size of the valid ones, the offset after them, and the reason
+// why the next batch is invalid, if any.
+func (v *verification) run(b []byte, base, next int64) (n int, end int64, reason string) {
+	for len(b)-n >= batch.HeaderSize {
+		h, raw, _, err := batch.Next(b[n:])
+		switch {
+		case err != nil && peekBatchSize(b[n:]) > int64(len(b)-n):
+			return n, next, "" // the batch extends past the buffer
+		case err != nil:
+			return n, next, err.Error()
+		case checkOrder(base, next, &h) != nil:
+			return n, next, fmt.Sprintf("batch has offset %d and leader epoch %d, expected offset "+
+				"%d", h.BaseOffset, h.PartitionLeaderEpoch, next)
+		case h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch < v.epoch:
+			return n, next, fmt.Sprintf("leader epoch %d follows epoch %d", h.PartitionLeaderEpoch, v.epoch)
+		case !batch.CheckCRC(raw):
+			return n, next, "CRC mismatch"
+		}
+		n += len(raw)
+		next = h.NextOffset()
+		v.epoch = max(v.epoch, h.PartitionLeaderEpoch)
+	}
+	return n, next, ""
+}

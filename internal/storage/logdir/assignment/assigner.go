@@ -1,0 +1,193 @@
+package assignment
+
+import (
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
+)
+
+const (
+	// maxAssignments limits the assignments in one request.
+	maxAssignments = 2000
+	assignPause    = 100 * time.Millisecond
+)
+
+// assignment identifies a replica on this broker.
+type assignment struct {
+	topic     wire.UUID
+	partition int32
+}
+
+// Assigner reports the data directory of each replica to the controller (KIP-858). This lets the controller determine
+// which replicas are affected by a directory failure, and lets a replica lead again after its directory was replaced.
+type Assigner struct {
+	AssignerOptions
+
+	wake chan struct{} // capacity 1
+	stop chan struct{}
+	done chan struct{}
+
+	mu      sync.Mutex
+	pending map[assignment]wire.UUID // directory ID to report for each replica
+}
+
+// AssignerOptions configures an Assigner.
+type AssignerOptions struct {
+	Log    *slog.Logger
+	Broker int32
+	Dirs   *logdir.Dirs
+	Epoch  func() int64 // returns this broker's epoch
+	Send   func(*wire.AssignReplicasToDirsRequest) (*wire.AssignReplicasToDirsResponse, error)
+}
+
+// Step is a metadata publisher step. It must run after the replicas have applied the image.
+func (a *Assigner) Step(image *metadata.Image, delta *metadata.Delta) {
+	for _, t := range delta.CreatedTopics {
+		for number := range t.Partitions() {
+			a.Check(t, number)
+		}
+	}
+	for _, c := range delta.ChangedTopics {
+		for _, number := range c.Partitions {
+			a.Check(c.New, number)
+		}
+	}
+}
+
+// Check compares a replica's actual directory with its assignment in the metadata, and queues an update if they differ.
+func (a *Assigner) Check(t *metadata.Topic, number int32) {
+	p := t.Partition(number)
+	if p == nil {
+		return
+	}
+	key := assignment{t.ID, number}
+	assigned := p.Directory(a.Broker)
+	actual, known := a.place(commitlog.TopicPartition{Topic: t.Name, Partition: number}, assigned)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !known || !isReplica(p, a.Broker) || assigned == actual {
+		delete(a.pending, key)
+		return
+	}
+	a.pending[key] = actual
+	sched.Notify(a.wake)
+}
+
+// place returns the directory of a replica. If a replica was not opened and its directory was never reported, it must
+// be in a directory that was already offline at startup. Its directory is then reported as lost (KIP-858), so that the
+// replica cannot become the leader.
+func (a *Assigner) place(tp commitlog.TopicPartition, assigned wire.UUID) (wire.UUID, bool) {
+	place, here := a.Dirs.Describe(tp)
+	if here {
+		return wire.UUID(place.DirectoryID), place.DirectoryID != logdir.UUID{}
+	}
+	return metadata.LostDir, assigned == metadata.UnassignedDir || assigned == metadata.MigratingDir
+}
+
+func isReplica(p *metadata.Partition, broker int32) bool {
+	return slices.Contains(p.Replicas, broker)
+}
+
+// Run sends pending assignments until Close is called. Accepted assignments appear in a later image; the others are
+// retried after a delay.
+func (a *Assigner) Run() {
+	defer close(a.done)
+	for {
+		select {
+		case <-a.stop:
+			return
+		case <-a.wake:
+		}
+		for a.sendPending() {
+			if !sched.SleepUnless(a.stop, assignPause) {
+				return
+			}
+		}
+	}
+}
+
+// sendPending sends one request and reports whether there was anything to send.
+func (a *Assigner) sendPending() bool {
+	req := a.Request()
+	if req == nil {
+		return false
+	}
+	resp, err := a.Send(req)
+	if err == nil && resp.ErrorCode != wire.None {
+		err = resp.ErrorCode
+	}
+	if err != nil {
+		a.Log.Debug("AssignReplicasToDirs failed; retrying", "err", err)
+		return true
+	}
+	a.removeCompleted(resp)
+	return true
+}
+
+// Request returns a request for the pending assignments, or nil if there are none.
+func (a *Assigner) Request() *wire.AssignReplicasToDirsRequest {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if len(a.pending) == 0 {
+		return nil
+	}
+	byDir := map[wire.UUID]map[wire.UUID][]int32{}
+	n := 0
+	for key, dir := range a.pending {
+		if n++; n > maxAssignments {
+			break
+		}
+		if byDir[dir] == nil {
+			byDir[dir] = map[wire.UUID][]int32{}
+		}
+		byDir[dir][key.topic] = append(byDir[dir][key.topic], key.partition)
+	}
+	req := &wire.AssignReplicasToDirsRequest{BrokerId: a.Broker, BrokerEpoch: a.Epoch()}
+	for dir, topics := range byDir {
+		d := wire.AssignReplicasToDirsRequestDirectoryData{Id: dir}
+		for topic, numbers := range topics {
+			t := wire.AssignReplicasToDirsRequestTopicData{TopicId: topic}
+			for _, number := range numbers {
+				t.Partitions = append(t.Partitions, wire.AssignReplicasToDirsRequestPartitionData{PartitionIndex: number})
+			}
+			d.Topics = append(d.Topics, t)
+		}
+		req.Directories = append(req.Directories, d)
+	}
+	return req
+}
+
+// removeCompleted drops the assignments that received a non-retriable result. The rest are sent again.
+func (a *Assigner) removeCompleted(resp *wire.AssignReplicasToDirsResponse) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, d := range resp.Directories {
+		for _, t := range d.Topics {
+			for _, p := range t.Partitions {
+				key := assignment{t.TopicId, p.PartitionIndex}
+				if a.pending[key] == d.Id && !p.ErrorCode.Retriable() {
+					delete(a.pending, key)
+				}
+			}
+		}
+	}
+}
+
+// NewAssigner returns an Assigner that is not running yet.
+func NewAssigner(o AssignerOptions) *Assigner {
+	return &Assigner{AssignerOptions: o, wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
+		pending: make(map[assignment]wire.UUID)}
+}
+
+// Close stops the running Assigner and waits for it.
+func (a *Assigner) Close() {
+	close(a.stop)
+	<-a.done
+}

@@ -1,0 +1,130 @@
+package logdir
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// offsets is the content of a checkpoint file.
+type offsets map[commitlog.TopicPartition]int64
+
+var errBadCheckpoint = errors.New("malformed checkpoint file")
+
+const maxCheckpointFile = 256 << 20
+
+// readCheckpoint reads a checkpoint file of dir. It returns nil if there is none and
+// errBadCheckpoint if it is malformed. foreign is set if the file has no checksum, so Kafka or an earlier release wrote it.
+func readCheckpoint(fsys vfs.FS, dir, name string) (o offsets, foreign bool, err error) {
+	path := filepath.Join(dir, name)
+	b, err := vfs.ReadFile(fsys, path, maxCheckpointFile)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, false, nil
+	case errors.Is(err, vfs.ErrTooLarge):
+		return nil, false, fmt.Errorf("%s: %w", path, errBadCheckpoint)
+	case err != nil:
+		return nil, false, err
+	}
+	o, err = parseCheckpoint(b)
+	if err != nil {
+		return nil, false, fmt.Errorf("%s: %w", path, err)
+	}
+	return o, !hasChecksum(b), nil
+}
+
+// checksumRow returns the last row of a checkpoint file whose other rows are text. To Kafka and earlier releases it is an
+// unknown partition without records, which they drop when they rewrite the file.
+func checksumRow(text []byte) []byte {
+	return fmt.Appendf(nil, "brolga:crc:%08x 0 0\n", crc32.ChecksumIEEE(text))
+}
+
+// hasChecksum reports whether a file has a checksum row, even a damaged one. Topic names cannot contain a colon.
+func hasChecksum(b []byte) bool { return bytes.IndexByte(b, ':') >= 0 }
+
+// parseCheckpoint parses a checkpoint file: a version, a count, and one "topic partition offset" line per entry.
+func parseCheckpoint(b []byte) (offsets, error) {
+	version, b, _ := bytes.Cut(b, newline)
+	count, b, ok := bytes.Cut(b, newline)
+	n, err := strconv.Atoi(string(bytes.TrimSpace(count)))
+	if err != nil || !ok && n != 0 || string(bytes.TrimSpace(version)) != "0" || n != lines(b) {
+		return nil, errBadCheckpoint
+	}
+	if hasChecksum(b) {
+		last := bytes.LastIndexByte(b[:len(b)-1], '\n') + 1
+		if !bytes.Equal(b[last:], checksumRow(b[:last])) {
+			return nil, errBadCheckpoint
+		}
+		b = b[:last]
+	}
+	o := make(offsets, n)
+	topic := ""
+	for len(b) > 0 {
+		var line []byte
+		line, b, _ = bytes.Cut(b, newline)
+		f := bytes.Fields(line)
+		if len(f) != 3 {
+			return nil, errBadCheckpoint
+		}
+		partition, err1 := strconv.ParseInt(string(f[1]), 10, 32)
+		offset, err2 := strconv.ParseInt(string(f[2]), 10, 64)
+		if err1 != nil || err2 != nil || partition < 0 || offset < 0 {
+			return nil, errBadCheckpoint
+		}
+		if topic != string(f[0]) {
+			topic = string(f[0]) // share one string among a topic's entries
+		}
+		o[commitlog.TopicPartition{Topic: topic, Partition: int32(partition)}] = offset
+	}
+	return o, nil
+}
+
+var newline = []byte{'\n'}
+
+// lines returns the number of lines in b. The last line need not end with a newline.
+func lines(b []byte) int {
+	n := bytes.Count(b, newline)
+	if len(b) > 0 && b[len(b)-1] != '\n' {
+		n++
+	}
+	return n
+}
+
+// checkpoint builds the contents of a checkpoint file. Entries are added in partition order, so that equal checkpoints
+// produce identical files.
+type checkpoint struct {
+	rows int
+	text []byte
+}
+
+func (c *checkpoint) add(tp commitlog.TopicPartition, offset int64) {
+	c.rows++
+	c.text = append(append(c.text, tp.Topic...), ' ')
+	c.text = append(strconv.AppendInt(c.text, int64(tp.Partition), 10), ' ')
+	c.text = append(strconv.AppendInt(c.text, offset, 10), '\n')
+}
+
+// bytes returns the content of the file.
+func (c *checkpoint) bytes() []byte {
+	return slices.Concat(fmt.Appendf(nil, "0\n%d\n", c.rows+1), c.text, checksumRow(c.text))
+}
+
+// foreignBytes returns the content of the file as Kafka would write it.
+func (c *checkpoint) foreignBytes() []byte {
+	return append(fmt.Appendf(nil, "0\n%d\n", c.rows), c.text...)
+}
+
+// compare orders partitions by topic and partition number.
+func compare(a, b *partition) int {
+	return cmp.Or(strings.Compare(a.tp.Topic, b.tp.Topic), cmp.Compare(a.tp.Partition, b.tp.Partition))
+}

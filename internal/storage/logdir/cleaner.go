@@ -1,0 +1,217 @@
+package logdir
+
+import (
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/ratelimit"
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// cleaners holds the log cleaner goroutines and their shared state.
+type cleaners struct {
+	d    *Dirs
+	cfg  CleanerConfig
+	stop chan struct{}
+	wg   sync.WaitGroup
+
+	limiter *ratelimit.Limiter // limits the bytes read and written by all cleaners
+
+	mu    sync.Mutex
+	busy  map[*partition]struct{}
+	idle  map[*partition]struct{} // unloaded logs with only an active segment
+	state cleanerState
+
+	postponed map[*partition]int64 // logs whose compaction ran out of space, and when (ms)
+}
+
+// noSpaceDelayMs is how long a log is skipped after its compaction ran out of space, so that other logs can be
+// compacted.
+const noSpaceDelayMs = 60_000
+
+// cleanerState is the state that is preserved when the cleaners are reconfigured.
+type cleanerState struct {
+	CleanerState
+	uncleanable map[*partition]error
+}
+
+// SetProducerIDExpiration sets how long an idle producer ID is retained.
+func (d *Dirs) SetProducerIDExpiration(ms int64) { d.idExpirationMs.Store(ms) }
+
+// SetCleaner reconfigures the cleaners. Running compactions are aborted and restarted.
+func (d *Dirs) SetCleaner(cfg CleanerConfig) {
+	d.cleanerMu.Lock()
+	defer d.cleanerMu.Unlock()
+	d.stopCleanersLocked()
+	d.mu.RLock()
+	closed := d.closed
+	d.mu.RUnlock()
+	if closed || !cfg.Enable || cfg.Threads < 1 {
+		return
+	}
+	c := &cleaners{d: d, cfg: cfg, stop: make(chan struct{}), state: d.cleanerState, limiter: d.newLimiter(cfg.MaxBytesPerSecond, ioWindow),
+		busy: map[*partition]struct{}{}, idle: map[*partition]struct{}{}, postponed: map[*partition]int64{}}
+	d.cleaners = c
+	if d.cfg.Stepped {
+		return
+	}
+	c.wg.Add(cfg.Threads)
+	for range cfg.Threads {
+		go c.runCleaner()
+	}
+}
+
+// stopCleanersLocked stops the cleaners and waits for them.
+func (d *Dirs) stopCleanersLocked() {
+	if c := d.cleaners; c != nil {
+		close(c.stop)
+		c.wg.Wait()
+		d.cleanerState = c.state
+		d.cleaners = nil
+	}
+}
+
+// Cleaner returns the cleaners' statistics.
+func (d *Dirs) Cleaner() CleanerState {
+	d.cleanerMu.Lock()
+	defer d.cleanerMu.Unlock()
+	s := d.cleanerState
+	if c := d.cleaners; c != nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		s = c.state
+	}
+	out := s.CleanerState
+	out.Uncleanable = make(map[commitlog.TopicPartition]error, len(s.uncleanable))
+	for p, err := range s.uncleanable {
+		out.Uncleanable[p.tp] = err
+	}
+	return out
+}
+
+// runCleaner repeatedly compacts the dirtiest log, and backs off when no log needs compaction.
+func (c *cleaners) runCleaner() {
+	defer c.wg.Done()
+	tick, stopTick := c.d.cfg.NewTicker(max(c.cfg.Backoff, time.Millisecond))
+	defer stopTick()
+	worker := c.newWorker()
+	for {
+		select {
+		case <-c.stop:
+			return
+		case <-tick:
+		}
+		for c.cleanDirtiest(worker) {
+		}
+	}
+}
+
+func (c *cleaners) newWorker() *commitlog.Compactor {
+	chunk := 0
+	if c.cfg.BufferBytes > 0 {
+		chunk = max(c.cfg.BufferBytes/c.cfg.Threads/2, 1)
+	}
+	return commitlog.NewCompactor(commitlog.CompactorOptions{
+		MapBytes: c.cfg.DedupeBufferBytes / int64(c.cfg.Threads), MapLoad: c.cfg.LoadFactor, Pace: c.pace, Chunk: chunk,
+		AwaitPin: c.awaitPin,
+	})
+}
+
+// awaitPin waits until a backup has uploaded the log that is being compacted.
+func (c *cleaners) awaitPin(released <-chan struct{}) error {
+	if c.d.cfg.Stepped {
+		return commitlog.ErrSegmentsChanged // a step must not block
+	}
+	select {
+	case <-released:
+		return nil
+	case <-c.stop:
+		return errStopped
+	}
+}
+
+// pace throttles the cleaner after each read or write.
+func (c *cleaners) pace(bytes int) error {
+	if !c.d.throttle(c.limiter, bytes, c.stop) {
+		return errStopped
+	}
+	return nil
+}
+
+// errStopped aborts a compaction when its cleaner is stopped.
+var errStopped = errors.New("cleaner stopped")
+
+// cleanDirtiest compacts one log. It returns false if none needs it.
+func (c *cleaners) cleanDirtiest(worker *commitlog.Compactor) bool {
+	if sched.Closed(c.stop) {
+		return false
+	}
+	p, dirt := c.pickDirtiest()
+	if p == nil {
+		return false
+	}
+	defer func() {
+		c.mu.Lock()
+		delete(c.busy, p)
+		c.mu.Unlock()
+	}()
+	if r := c.d.replicaLayer(); r != nil {
+		dirt.NoPurge = r.CatchingUp(p.tp, dirt.To)
+	}
+	done, err := worker.Compact(p.log, dirt, c.d.now())
+	c.mu.Lock()
+	c.state.Compactions++
+	p.lastCompaction = c.state.Compactions
+	c.state.ReadBytes += done.MapBytes + done.ReadBytes
+	c.state.WrittenBytes += done.WrittenBytes
+	c.mu.Unlock()
+	if err != nil {
+		return c.handleError(p, err)
+	}
+	c.d.cfg.Logger.Info("Compacted log", "topic", p.tp.Topic, "partition", p.tp.Partition,
+		"startOffset", dirt.From, "endOffset", done.Next, "readBytes", done.ReadBytes, "writtenBytes", done.WrittenBytes,
+		"recordsRead", done.Records, "recordsRetained", done.Kept, "recordsWithoutKey", done.Keyless,
+		"segmentsBefore", done.Before, "segmentsAfter", done.After)
+	c.d.setCleaned(p, done.Next)
+	return true
+}
+
+// handleError handles a compaction error and reports whether the cleaner should continue without backing off. A log that is
+// marked uncleanable, or whose directory is offline, is not picked again.
+func (c *cleaners) handleError(p *partition, err error) (proceed bool) {
+	switch {
+	case errors.Is(err, errStopped):
+		return false
+	case isClosed(err), p.dir.offline():
+		return true
+	case errors.Is(err, commitlog.ErrSegmentsChanged):
+		return false // retry with the remaining segments on the next tick
+	case errors.Is(err, commitlog.ErrNoSpaceToCompact):
+		c.d.cfg.Logger.Warn("Log compaction postponed: not enough disk space for the new segment",
+			"topic", p.tp.Topic, "partition", p.tp.Partition)
+		c.mu.Lock()
+		c.postponed[p] = c.d.now()
+		c.mu.Unlock()
+		return true
+	case errors.Is(err, commitlog.ErrStorage):
+		c.d.Report(p.log, err)
+		return true
+	}
+	c.markUncleanable(p, err)
+	return true
+}
+
+// markUncleanable marks a log as uncleanable until the process restarts.
+func (c *cleaners) markUncleanable(p *partition, err error) {
+	c.mu.Lock()
+	if c.state.uncleanable == nil {
+		c.state.uncleanable = map[*partition]error{}
+	}
+	c.state.uncleanable[p] = err
+	c.mu.Unlock()
+	c.d.cfg.Logger.Error("Failed to compact log; marking it as uncleanable until the broker restarts",
+		"topic", p.tp.Topic, "partition", p.tp.Partition, "err", err)
+	c.d.reportCorrupt(p.tp, err)
+}

@@ -1,0 +1,360 @@
+package diskspace
+
+import (
+	"log/slog"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/model/metrics"
+)
+
+const (
+	ballastName = ".brolga_ballast"
+
+	// By default, the reserve is 5% of the volume and the ballast 10%, capped at these sizes. A large disk with little
+	// free space stays usable, and a small volume keeps most of its space for data.
+	maxDefaultReserve = 100 << 20
+	maxBallast        = 32 << 20
+	// maxWarnBytes caps the low-space warning threshold, which is otherwise 20% of the volume.
+	maxWarnBytes = 2 << 30
+	// minStep is the smallest increment by which the ballast grows, and the minimum hysteresis between entering and
+	// leaving the full state.
+	minStep = 256 << 10
+	maxStep = 4 << 20
+
+	// checkInterval is how often the free space is read. It is also read after every few megabytes that are admitted.
+	checkInterval = 2 * time.Second
+	// retryInterval is the interval at which a write is retried while the disk is completely full.
+	retryInterval = 250 * time.Millisecond
+)
+
+// Options configures a Guard.
+type Options struct {
+	FS vfs.FS
+	// Space returns the usage of a directory's volume. Directories for which it fails have no reserve and get no ballast.
+	Space func(dir string) (vfs.Usage, error)
+	// Dirs lists log.dirs and metadata.log.dir. Duplicates are ignored.
+	Dirs []string
+	// ReserveBytes is log.dir.reserve.bytes; -1 derives it from the size of each volume.
+	ReserveBytes int64
+	// Optional reports whether a write to a file should fail with ENOSPC instead of using the ballast or waiting.
+	Optional func(name string) bool
+	Log      *slog.Logger
+}
+
+// Guard watches the free space of a node's directories. It is safe for concurrent use.
+type Guard struct {
+	o    Options
+	dirs []*dir // sorted by path length, longest first
+
+	stop    chan struct{}
+	stopped sync.Once
+	running sync.WaitGroup
+}
+
+// dir is a guarded directory.
+type dir struct {
+	path string
+
+	full   atomic.Bool
+	budget atomic.Int64 // bytes that may be admitted before the free space is read again
+	volume atomic.Pointer[vfs.Usage]
+
+	mu      sync.Mutex // held while the free space is read or the ballast changes, but not while a write waits
+	owned   bool       // the node has opened the directory, so it may get a ballast
+	checked bool       // an existing ballast has been reallocated, in case it was a sparse copy
+	starved bool       // a write ran out of space, and the ballast has not been fully restored
+	waiting int        // number of writes waiting for space
+	warned  bool
+}
+
+// New returns a Guard. It does not modify any files until Start is called or a write through FS runs out of space.
+func New(o Options) *Guard {
+	g := &Guard{o: o, stop: make(chan struct{})}
+	for _, path := range o.Dirs {
+		if path = filepath.Clean(path); !slices.ContainsFunc(g.dirs, func(d *dir) bool { return d.path == path }) {
+			g.dirs = append(g.dirs, &dir{path: path})
+		}
+	}
+	slices.SortStableFunc(g.dirs, func(a, b *dir) int { return len(b.path) - len(a.path) })
+	return g
+}
+
+// Start begins the periodic checks, and creates the ballast in the directories that the node has opened.
+func (g *Guard) Start(opened []string) {
+	for _, path := range opened {
+		d := g.dirOf(filepath.Clean(path))
+		d.mu.Lock()
+		d.owned = true
+		d.mu.Unlock()
+	}
+	g.running.Go(func() {
+		tick := time.NewTicker(checkInterval)
+		defer tick.Stop()
+		for {
+			g.check()
+			select {
+			case <-g.stop:
+				return
+			case <-tick.C:
+			}
+		}
+	})
+}
+
+// Stop ends the checks and does not block. From now on a write fails instead of waiting for space, but it can still use
+// the ballast.
+func (g *Guard) Stop() { g.stopped.Do(func() { close(g.stop) }) }
+
+// Close calls Stop and waits for any check in progress.
+func (g *Guard) Close() {
+	g.Stop()
+	g.running.Wait()
+}
+
+// Admit reports whether bytes of client data may be written under path, and accounts for them. If bytes is 0, it only
+// reports whether the directory has space. The fast path costs two atomic operations.
+func (g *Guard) Admit(path string, bytes int) bool {
+	d := g.dirOf(path)
+	if d == nil {
+		return true
+	}
+	if d.full.Load() {
+		return false
+	}
+	if d.budget.Add(-int64(bytes)) > 0 {
+		return true
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	u, ok := g.measure(d)
+	g.updateLocked(d, u, ok)
+	d.budget.Add(-int64(bytes))
+	return !d.full.Load() && (!ok || int64(bytes) <= u.Usable)
+}
+
+// FreeBytes returns how many bytes of client data fit under path, as of the last measurement. It returns math.MaxInt64 if the free
+// space is unknown.
+func (g *Guard) FreeBytes(path string) int64 {
+	if d := g.dirOf(path); d != nil {
+		if u := d.volume.Load(); u != nil {
+			return max(u.Usable-g.reserve(*u), 0)
+		}
+	}
+	return math.MaxInt64
+}
+
+// Spaces returns the current state of the directories whose free space is known.
+func (g *Guard) Spaces() []metrics.DirSpace {
+	var all []metrics.DirSpace
+	for _, d := range g.dirs {
+		if u := d.volume.Load(); u != nil {
+			all = append(all, metrics.DirSpace{Path: d.path, Total: u.Total, Usable: u.Usable, Reserve: g.reserve(*u), Full: d.full.Load()})
+		}
+	}
+	return all
+}
+
+// dirOf returns the directory that contains a clean path, or nil.
+func (g *Guard) dirOf(path string) *dir {
+	for _, d := range g.dirs {
+		rest, ok := strings.CutPrefix(path, d.path)
+		if ok && (rest == "" || rest[0] == '/' || d.path == "/") || d.path == "." && !filepath.IsAbs(path) {
+			return d
+		}
+	}
+	return nil
+}
+
+func (g *Guard) measure(d *dir) (vfs.Usage, bool) {
+	u, err := g.o.Space(d.path)
+	if err != nil || u.Total <= 0 { // some FUSE file systems report no size
+		return vfs.Usage{}, false
+	}
+	d.volume.Store(&u)
+	return u, true
+}
+
+func (g *Guard) reserve(u vfs.Usage) int64 {
+	if g.o.ReserveBytes >= 0 {
+		return g.o.ReserveBytes
+	}
+	return DefaultReserve(u.Total)
+}
+
+// DefaultReserve returns the default of log.dir.reserve.bytes for a volume of the given size in bytes.
+func DefaultReserve(total int64) int64 { return min(total/20, maxDefaultReserve) }
+
+// sameVolume returns the directories on the same volume as d, starting with d.
+func (g *Guard) sameVolume(d *dir) []*dir {
+	all, volume := []*dir{d}, d.volume.Load()
+	for _, other := range g.dirs {
+		if u := other.volume.Load(); other != d && volume != nil && u != nil && u.Volume == volume.Volume {
+			all = append(all, other)
+		}
+	}
+	return all
+}
+
+// ballastSize returns d's share of its volume's ballast.
+func (g *Guard) ballastSize(d *dir, u vfs.Usage) int64 {
+	return min(u.Total/10, maxBallast) / int64(len(g.sameVolume(d)))
+}
+
+// check reads the free space of all directories and restores their ballast.
+func (g *Guard) check() {
+	for _, d := range g.dirs {
+		if d.volume.Load() == nil {
+			g.measure(d) // determine which directories share a volume
+		}
+	}
+	for _, d := range g.dirs {
+		d.mu.Lock()
+		u, ok := g.measure(d)
+		complete := true
+		if ok && d.owned && d.waiting == 0 {
+			var grown bool
+			if complete, grown = g.growBallastLocked(d, u); grown {
+				u, ok = g.measure(d)
+			}
+		}
+		d.starved = d.waiting > 0 || d.starved && !complete
+		g.updateLocked(d, u, ok)
+		d.mu.Unlock()
+	}
+}
+
+// growBallastLocked restores the ballast, using at most half of the free space. complete is false if more space is
+// needed.
+func (g *Guard) growBallastLocked(d *dir, u vfs.Usage) (complete, grown bool) {
+	path, want := filepath.Join(d.path, ballastName), g.ballastSize(d, u)
+	if u.Volume == fakeVolume {
+		want = fakeBallast
+	}
+	var have int64
+	if info, err := g.o.FS.Stat(path); err == nil {
+		have = info.Size()
+	}
+	if have >= want && d.checked {
+		return true, false
+	}
+	size := min(want, have+u.Usable/2)
+	if size < want && size-have < minStep || size == 0 {
+		return size >= want, false
+	}
+	f, err := g.o.FS.Open(path, os.O_CREATE|os.O_RDWR, 0o644)
+	if err == nil {
+		err = vfs.Allocate(f, size)
+		_ = f.Close() // the content does not matter
+	}
+	if err != nil && !d.checked && !vfs.IsNoSpace(err) {
+		g.o.Log.Warn("Failed to create the ballast file, which reserves emergency disk space", "file", path, "err", err)
+	}
+	d.checked = true
+	return size == want && !vfs.IsNoSpace(err), true
+}
+
+// updateLocked sets the state of d from the usage of its volume, if that is known.
+func (g *Guard) updateLocked(d *dir, u vfs.Usage, known bool) {
+	if !known {
+		d.budget.Store(maxBallast / 4)
+		d.full.Store(d.starved)
+		return
+	}
+	reserve := g.reserve(u)
+	step := min(max(reserve/10, minStep), maxStep)
+	wasFull := d.full.Load()
+	full := d.starved || u.Usable < reserve || wasFull && u.Usable-step < reserve
+	// Limit the bytes admitted before the next check, so that they fit in the ballast if another process fills the
+	// disk.
+	d.budget.Store(min(g.ballastSize(d, u)/4, max((u.Usable-reserve)/2, minStep/4)))
+	d.full.Store(full)
+
+	above, warnAbove := u.Usable-reserve, max(min(u.Total/5, maxWarnBytes)-reserve, min(reserve, maxWarnBytes))
+	attrs := []any{"dir", d.path, "usableBytes", u.Usable, "totalBytes", u.Total, "reserveBytes", reserve}
+	switch {
+	case full && !wasFull:
+		g.o.Log.Error("Disk is full: produce requests are rejected and replication of user topics to it is paused until space is "+
+			"available. Delete topics, reduce their retention, or enlarge the disk", attrs...)
+	case wasFull && !full:
+		g.o.Log.Info("Disk has free space again: resuming produce requests and replication", attrs...)
+	case !full && !d.warned && above < warnAbove:
+		g.o.Log.Warn("Disk is running out of space; produce requests will be rejected when free space falls below "+
+			"log.dir.reserve.bytes", attrs...)
+	}
+	d.warned = above < warnAbove || d.warned && above < warnAbove+warnAbove/4
+}
+
+// releaseBallast frees up to bytes on the volume of d, and reports whether it freed any.
+func (g *Guard) releaseBallast(d *dir, bytes int64) bool {
+	for _, other := range g.dirs {
+		if other.volume.Load() == nil {
+			g.measure(other)
+		}
+	}
+	freed := false
+	for _, other := range g.sameVolume(d) {
+		other.mu.Lock()
+		if !other.starved {
+			other.starved = true
+			u, ok := g.measure(other)
+			g.updateLocked(other, u, ok)
+		}
+		freed = freed || g.shrinkBallastLocked(other, bytes)
+		other.mu.Unlock()
+	}
+	return freed
+}
+
+func (g *Guard) shrinkBallastLocked(d *dir, bytes int64) bool {
+	f, err := g.o.FS.Open(filepath.Join(d.path, ballastName), os.O_RDWR, 0)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	size, err := f.Size()
+	return err == nil && size > 0 && f.Truncate(max(0, size-bytes)) == nil
+}
+
+// retry repeats op, which has failed with err, until it no longer fails for lack of space. bytes is the size of the
+// write.
+func (g *Guard) retry(name string, bytes int, err error, op func() error) error {
+	d := g.dirOf(filepath.Clean(name))
+	if d == nil {
+		return err
+	}
+	waits := false
+	for need := int64(bytes) + 16<<10; vfs.IsNoSpace(err); err = op() {
+		if g.releaseBallast(d, need) {
+			need = min(2*need, maxBallast)
+			continue
+		}
+		if !waits {
+			waits = true
+			g.countWaiting(d, 1, err)
+			defer g.countWaiting(d, -1, nil)
+		}
+		if !sched.SleepUnless(g.stop, retryInterval) {
+			return err
+		}
+	}
+	return err
+}
+
+func (g *Guard) countWaiting(d *dir, n int, cause error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.waiting == 0 {
+		g.o.Log.Error("Disk is completely full: all writes to it are blocked. Delete other files or enlarge the "+
+			"disk", "dir", d.path, "err", cause)
+	}
+	d.waiting += n
+}

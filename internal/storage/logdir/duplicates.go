@@ -1,0 +1,126 @@
+package logdir
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// ErrDuplicate indicates that a partition exists in two directories and it is not yet known which is valid. Create
+// resolves the conflict using the metadata.
+var ErrDuplicate = errors.New("partition found in two data directories")
+
+// duplicateDir is one of several directories of a partition, with its checkpoint values.
+type duplicateDir struct {
+	*partition
+	recoveryPoint, startOffset int64
+	clean                      bool
+}
+
+// keepDuplicates records that tp exists in several directories, and leaves them untouched until the conflict is
+// resolved.
+func (d *Dirs) keepDuplicates(tp commitlog.TopicPartition, dirs ...*dataDir) {
+	for _, dd := range dirs {
+		if slices.ContainsFunc(d.duplicates[tp], func(t duplicateDir) bool { return t.dir == dd }) {
+			continue
+		}
+		dd.live = slices.DeleteFunc(dd.live, func(x commitlog.TopicPartition) bool { return x == tp })
+		d.duplicates[tp] = append(d.duplicates[tp],
+			duplicateDir{dd.newPartition(tp), dd.recoveryPoint(tp), lookup(dd.startOffsets, tp), dd.clean})
+	}
+	p := dirs[0].newPartition(tp)
+	p.err = fmt.Errorf("%s exists in both %s and %s: %w", tp, dirs[0].path, dirs[1].path, ErrDuplicate)
+	d.cfg.Logger.Warn("Partition exists in two data directories; the cluster metadata will determine which copy is "+
+		"used", "topic", tp.Topic,
+		"partition", tp.Partition, "dir", dirs[0].path, "otherDir", dirs[1].path)
+	d.setLocked(tp, p)
+}
+
+// resolveDuplicates opens the copy with the given topic ID or, if several match, the one in the directory assigned by
+// the metadata. It marks the other copies as stray.
+func (d *Dirs) resolveDuplicates(tp commitlog.TopicPartition, topicID UUID, home DirAssignment) error {
+	d.mu.RLock()
+	duplicates := d.duplicates[tp]
+	d.mu.RUnlock()
+	if duplicates == nil {
+		return nil
+	}
+	var matching []duplicateDir
+	for _, t := range duplicates {
+		if t.dir.offline() {
+			return fmt.Errorf("%s: %w", tp, ErrOffline)
+		}
+		id, err := t.readTopicID(d.fs)
+		if err != nil {
+			d.fail(t.dir, err)
+			return err
+		}
+		if id == topicID {
+			matching = append(matching, t)
+		}
+	}
+	if len(matching) > 1 {
+		matching = slices.DeleteFunc(matching, func(t duplicateDir) bool { return t.dir.id != home.Dir })
+		if len(matching) != 1 {
+			return d.partitionError(tp)
+		}
+	}
+	if err := d.markDuplicatesStray(tp, matching); err != nil || matching == nil {
+		return err
+	}
+	return d.openDuplicate(matching[0], topicID)
+}
+
+func (d *Dirs) partitionError(tp commitlog.TopicPartition) error {
+	_, err := d.Get(tp)
+	return err
+}
+
+// markDuplicatesStray clears the duplicate state of a partition and marks the copies that are not in keep as stray.
+func (d *Dirs) markDuplicatesStray(tp commitlog.TopicPartition, keep []duplicateDir) error {
+	d.mu.Lock()
+	duplicates := d.duplicates[tp]
+	delete(d.duplicates, tp)
+	d.setLocked(tp, nil)
+	d.mu.Unlock()
+	for _, t := range duplicates {
+		if slices.ContainsFunc(keep, func(k duplicateDir) bool { return k.dir == t.dir }) {
+			continue
+		}
+		t.dir.addCount(-1)
+		t.dir.markStale(tp)
+		name := retiredName(tp, d.cfg.NewID(), straySuffix)
+		err := d.fs.Rename(filepath.Join(t.dir.path, tp.String()), filepath.Join(t.dir.path, name))
+		if err == nil {
+			err = d.fs.SyncDir(t.dir.path)
+		}
+		if err != nil {
+			d.fail(t.dir, err)
+			return err
+		}
+		d.cfg.Logger.Warn("Marked duplicate partition directory as stray", "topic", tp.Topic, "partition", tp.Partition,
+			"dir", filepath.Join(t.dir.path, name))
+	}
+	return nil
+}
+
+// openDuplicate opens the remaining directory as Open would have done.
+func (d *Dirs) openDuplicate(t duplicateDir, topicID UUID) error {
+	p := t.partition
+	log, err := openPending(filepath.Join(p.dir.path, p.tp.String()), commitlog.Options{Env: &d.env, Config: d.cfg.logConfig(p.tp),
+		RecoveryPoint: t.recoveryPoint, LogStartOffset: t.startOffset, CleanShutdown: t.clean, Adopt: p.dir.foreign})
+	p.log = log
+	p.err = err
+	p.topicID = topicID
+	p.idKnown = true
+	if err != nil && !errors.Is(err, commitlog.ErrCorrupt) {
+		d.fail(p.dir, err)
+	}
+	d.mu.Lock()
+	d.setLocked(p.tp, p)
+	d.mu.Unlock()
+	return err
+}

@@ -1,0 +1,99 @@
+package logdir
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// resolveDuplicateAtOpen handles a partition that exists in two directories. If a crash interrupted a move between its
+// two renames, the move's target is valid. Otherwise the partition was recreated in one directory while the other was
+// offline, and only the metadata can determine which is valid (see duplicates.go).
+func (d *Dirs) resolveDuplicateAtOpen(tp commitlog.TopicPartition, a, b *dataDir) error {
+	marked := func(dd *dataDir) (bool, error) {
+		_, err := d.fs.Stat(filepath.Join(dd.path, tp.String(), movedName))
+		if errors.Is(err, fs.ErrNotExist) {
+			return false, nil
+		}
+		return err == nil, err
+	}
+	inA, err := marked(a)
+	if err != nil {
+		return err
+	}
+	inB, err := marked(b)
+	switch {
+	case err != nil:
+		return err
+	case inA == inB:
+		d.keepDuplicates(tp, a, b)
+		return nil
+	case inA:
+		return d.keepMoved(tp, a, b)
+	}
+	return d.keepMoved(tp, b, a)
+}
+
+// keepMoved completes an interrupted move. It keeps tp in the target directory, copies its checkpoint entries from the
+// source, and deletes the source copy.
+func (d *Dirs) keepMoved(tp commitlog.TopicPartition, target, source *dataDir) error {
+	target.startOffsets.inherit(source.startOffsets, tp)
+	target.watermarks.inherit(source.watermarks, tp)
+	target.cleaned.inherit(source.cleaned, tp)
+	delete(target.recoveryPoints, tp)
+	// The entry deleted above belongs to an earlier partition, so this log is verified from its start.
+	name := retiredName(tp, d.cfg.NewID(), deleteSuffix)
+	if err := d.fs.Rename(filepath.Join(source.path, tp.String()), filepath.Join(source.path, name)); err != nil {
+		return err
+	}
+	if err := d.fs.SyncDir(source.path); err != nil {
+		return err
+	}
+	source.removeLater(name, d.now())
+	source.addCount(-1)
+	source.live = slices.DeleteFunc(source.live, func(x commitlog.TopicPartition) bool { return x == tp })
+	d.setLocked(tp, target.newPartition(tp))
+	d.cfg.Logger.Info("Completed interrupted move of partition to another data directory", "topic", tp.Topic,
+		"partition", tp.Partition, "from", source.path, "to", target.path)
+	return d.unmark(filepath.Join(target.path, tp.String()))
+}
+
+// inherit copies the entry for tp from another checkpoint.
+func (o *offsets) inherit(from offsets, tp commitlog.TopicPartition) {
+	if offset, ok := from[tp]; ok {
+		if *o == nil {
+			*o = offsets{}
+		}
+		(*o)[tp] = offset
+	}
+}
+
+// resumeMoves restarts the moves that the last shutdown interrupted. A copy whose partition is
+// in no other directory is left untouched.
+func (d *Dirs) resumeMoves() {
+	for _, dd := range d.dirs {
+		for _, found := range dd.copies {
+			p := d.partitions[found.tp]
+			path := filepath.Join(dd.path, found.name)
+			if dd.offline() || p == nil || p.log == nil || p.dir.offline() {
+				d.cfg.Logger.Warn("Ignoring future replica: its partition is unavailable or a data directory is offline", "dir", path)
+				continue
+			}
+			if err := d.fs.RemoveAll(path); err != nil {
+				d.fail(dd, err)
+				continue
+			}
+			if p.dir == dd || d.futures.of(found.tp) != nil {
+				continue
+			}
+			if err := d.beginMove(p, dd); err != nil {
+				d.cfg.Logger.Error("Failed to resume partition move", "topic", found.tp.Topic,
+					"partition", found.tp.Partition, "to", dd.path, "err", err)
+			}
+		}
+		dd.copies = nil
+	}
+}

@@ -1,0 +1,277 @@
+package logdir
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/base/ratelimit"
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// Errors returned by MoveTo.
+var (
+	// ErrUnknownDirectory indicates that the path is not in log.dirs.
+	ErrUnknownDirectory = errors.New("unknown data directory")
+	// ErrCordoned indicates that the directory accepts no new partitions.
+	ErrCordoned = errors.New("data directory is cordoned")
+	// ErrNameTooLong indicates that the partition's directory name, including any "-future" suffix, would be too long.
+	ErrNameTooLong = errors.New("the topic name is too long")
+)
+
+// maxPreferences limits the number of preferred directories stored for partitions that do not exist on this broker yet.
+const maxPreferences = 10_000
+
+// futures tracks the partitions that are moving to another directory (the future replicas of KIP-113).
+type futures struct {
+	wake    chan struct{}      // capacity 1: signals an unclaimed move
+	limiter *ratelimit.Limiter // limits the combined throughput of all moves
+
+	mu        sync.Mutex
+	moving    map[commitlog.TopicPartition]*future
+	preferred map[commitlog.TopicPartition]*dataDir // preferred directories of partitions that do not exist on this broker yet
+	onMoved   func(commitlog.TopicPartition)
+}
+
+// future is the state of one partition move.
+type future struct {
+	tp      commitlog.TopicPartition
+	dir     *dataDir
+	name    string // name of the copy's subdirectory in dir
+	copy    *commitlog.Future
+	cancel  chan struct{} // closed to cancel the move
+	claimed bool          // a mover is processing the move; guarded by futures.mu
+}
+
+// Future describes a partition move in progress.
+type Future struct {
+	commitlog.TopicPartition
+	Dir   string
+	End   int64 // offset up to which the log was copied
+	Bytes int64
+}
+
+func newFutures(limiter *ratelimit.Limiter) *futures {
+	return &futures{wake: make(chan struct{}, 1), limiter: limiter, moving: map[commitlog.TopicPartition]*future{},
+		preferred: map[commitlog.TopicPartition]*dataDir{}}
+}
+
+// SetMoveRate limits the bytes per second of moves between directories
+// (replica.alter.log.dirs.io.max.bytes.per.second); 0 pauses them.
+func (d *Dirs) SetMoveRate(bytesPerSecond int64) { d.futures.limiter.SetRate(float64(bytesPerSecond)) }
+
+// SetOnMoved sets a function to call after a partition has changed its directory.
+func (d *Dirs) SetOnMoved(fn func(commitlog.TopicPartition)) {
+	d.futures.mu.Lock()
+	defer d.futures.mu.Unlock()
+	d.futures.onMoved = fn
+}
+
+// Futures returns the current moves.
+func (d *Dirs) Futures() []Future {
+	d.futures.mu.Lock()
+	defer d.futures.mu.Unlock()
+	out := make([]Future, 0, len(d.futures.moving))
+	for tp, f := range d.futures.moving {
+		out = append(out, Future{TopicPartition: tp, Dir: f.dir.path, End: f.copy.End(), Bytes: f.copy.Bytes()})
+	}
+	return out
+}
+
+// MoveTo starts moving a partition to the data directory at path. The partition stays in use during the move. MoveTo
+// cancels any earlier move to another directory, and does nothing else if the partition is already at path.
+//
+// If the partition does not exist on this broker, MoveTo returns ErrUnknownPartition and records path as its preferred
+// directory. It also returns ErrUnknownDirectory, ErrCordoned or ErrNameTooLong. It returns ErrOffline if any directory
+// is offline, because the partition may already be moving there (as in Kafka's ReplicaManager.alterReplicaLogDirs).
+func (d *Dirs) MoveTo(tp commitlog.TopicPartition, path string) error {
+	if len(tp.String())+len(retiredTail(UUID{}, futureSuffix)) > maxDirName {
+		return fmt.Errorf("%s: %w", tp, ErrNameTooLong)
+	}
+	target := d.dirAt(path)
+	switch {
+	case target == nil:
+		return fmt.Errorf("%s: %w", path, ErrUnknownDirectory)
+	case target.offline():
+		return fmt.Errorf("%s: %w", path, ErrOffline)
+	case target.cordoned.Load():
+		return fmt.Errorf("%s: %w", path, ErrCordoned)
+	}
+	defer d.lockPartition(tp)()
+	d.mu.RLock()
+	p := d.partitions[tp]
+	d.mu.RUnlock()
+	switch {
+	case p == nil:
+		d.futures.prefer(tp, target)
+		return fmt.Errorf("%s: %w", tp, ErrUnknownPartition)
+	case p.dir.offline():
+		return fmt.Errorf("%s: %w", tp, ErrOffline)
+	case p.err != nil:
+		return p.err
+	}
+	if f := d.futures.of(tp); f != nil {
+		if f.dir == target {
+			return nil
+		}
+		d.cancelMove(f)
+	}
+	if p.dir == target {
+		return nil
+	}
+	for _, dd := range d.dirs {
+		if dd.offline() {
+			return fmt.Errorf("%s: %w", dd.path, ErrOffline)
+		}
+	}
+	return d.beginMove(p, target)
+}
+
+// AbsolutePath returns the path of a data directory as clients see it, even if log.dirs is relative.
+func AbsolutePath(path string) string {
+	if abs, err := filepath.Abs(path); err == nil {
+		return abs
+	}
+	return path // the working directory is unavailable
+}
+
+func (d *Dirs) dirAt(path string) *dataDir {
+	for _, dd := range d.dirs {
+		if AbsolutePath(dd.path) == AbsolutePath(path) {
+			return dd
+		}
+	}
+	return nil
+}
+
+// beginMove creates the directory of a future replica. runMover copies the log.
+func (d *Dirs) beginMove(p *partition, target *dataDir) error {
+	topicID, err := d.TopicID(p.tp)
+	if err != nil {
+		return err
+	}
+	name := retiredName(p.tp, d.cfg.NewID(), futureSuffix)
+	path := filepath.Join(target.path, name)
+	err = d.fs.MkdirAll(path, 0o750)
+	if err == nil {
+		err = commitlog.WritePartitionMetadata(d.fs, path, FormatID(topicID), true)
+	}
+	if err == nil {
+		err = d.fs.SyncDir(target.path)
+	}
+	if err != nil {
+		d.fail(target, err)
+		return fmt.Errorf("%s: %w", target.path, ErrOffline)
+	}
+	f := &future{tp: p.tp, dir: target, name: name, cancel: make(chan struct{})}
+	f.copy = commitlog.NewFuture(p.log, path, func(bytes int) error {
+		if !d.throttle(d.futures.limiter, bytes, f.cancel) {
+			return errMoveEnded
+		}
+		for !d.cfg.Admit(filepath.Clean(target.path), bytes) {
+			if !d.pause(maxThrottlePause, f.cancel) {
+				return errMoveEnded
+			}
+		}
+		return nil
+	})
+	d.futures.add(f)
+	d.cfg.Logger.Info("Moving partition to another data directory", "topic", p.tp.Topic,
+		"partition", p.tp.Partition, "from", p.dir.path, "to", target.path)
+	return nil
+}
+
+// cancelMove cancels a move and schedules the removal of its directory, as for a deleted
+// partition.
+func (d *Dirs) cancelMove(f *future) {
+	d.futures.forget(f)
+	if f.dir.offline() {
+		return
+	}
+	name := retiredName(f.tp, d.cfg.NewID(), deleteSuffix)
+	err := d.fs.Rename(filepath.Join(f.dir.path, f.name), filepath.Join(f.dir.path, name))
+	if err == nil {
+		err = d.fs.SyncDir(f.dir.path)
+	}
+	if err != nil {
+		d.fail(f.dir, err)
+		return
+	}
+	f.dir.removeLater(name, d.now()+d.cfg.logConfig(f.tp).FileDeleteDelayMs)
+}
+
+func (s *futures) of(tp commitlog.TopicPartition) *future {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.moving[tp]
+}
+
+func (s *futures) add(f *future) {
+	s.mu.Lock()
+	s.moving[f.tp] = f
+	s.mu.Unlock()
+	s.wakeMover()
+}
+
+func (s *futures) wakeMover() {
+	sched.Notify(s.wake)
+}
+
+// forget removes and cancels a move, if it is still registered.
+func (s *futures) forget(f *future) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.moving[f.tp] == f {
+		delete(s.moving, f.tp)
+		close(f.cancel)
+	}
+}
+
+// claim returns an unclaimed move for the calling mover, or nil if there is none. If more moves are waiting, it wakes
+// another mover.
+func (s *futures) claim() (claimed *future) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, f := range s.moving {
+		switch {
+		case f.claimed:
+		case claimed == nil:
+			claimed = f
+			claimed.claimed = true
+		default:
+			s.wakeMover()
+			return claimed
+		}
+	}
+	return claimed
+}
+
+// release releases a mover's claim. If the move is still registered, it is retried.
+func (s *futures) release(f *future) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f.claimed = false
+}
+
+// prefer records the preferred directory for a partition that does not exist yet.
+func (s *futures) prefer(tp commitlog.TopicPartition, dd *dataDir) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, known := s.preferred[tp]; known || len(s.preferred) < maxPreferences {
+		s.preferred[tp] = dd
+	}
+}
+
+// removePreferred removes and returns the preferred directory for a new partition, or nil if there is none.
+func (s *futures) removePreferred(tp commitlog.TopicPartition) *dataDir {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	dd := s.preferred[tp]
+	delete(s.preferred, tp)
+	if dd != nil && dd.offline() {
+		return nil
+	}
+	return dd
+}

@@ -1,0 +1,199 @@
+package logdir
+
+import (
+	"errors"
+	"hash/maphash"
+	"math"
+	"path/filepath"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// idleAfterMs is how long after its last append a log releases its buffers and descriptors.
+const idleAfterMs = 60_000
+
+// runHousekeeper performs the periodic maintenance: checkpointing, retention, removal of deleted files, producer ID
+// expiration, and quiescing of idle logs.
+func (d *Dirs) runHousekeeper() {
+	defer d.wg.Done()
+	tick, stop := d.cfg.NewTicker(d.cfg.CheckpointEvery)
+	defer stop()
+	h := newHousekeeper(d)
+	for {
+		select {
+		case <-d.stop:
+			return
+		case <-tick:
+			h.runOnce(d.now())
+		}
+	}
+}
+
+// housekeeper is the state of runHousekeeper between passes.
+type housekeeper struct {
+	d             *Dirs
+	lastRetention int64 // Unix time in ms
+	lastExpiry    int64 // uptime of the last producer ID expiration, in ms
+}
+
+// newHousekeeper schedules the first retention check after FirstRetention.
+func newHousekeeper(d *Dirs) housekeeper {
+	early := max(0, d.cfg.RetentionInterval-d.cfg.FirstRetention)
+	return housekeeper{d: d, lastRetention: d.now() - early.Milliseconds(), lastExpiry: d.cfg.Uptime().Milliseconds()}
+}
+
+func (h *housekeeper) runOnce(nowMs int64) {
+	d := h.d
+	anyFull := false
+	for _, dd := range d.dirs {
+		if dd.offline() {
+			continue
+		}
+		if d.full(dd) { // free up space first, because the checkpoint needs it
+			anyFull = true
+			d.removeDue(dd, math.MaxInt64)
+		}
+		if err := d.checkpoint(dd); err != nil {
+			d.fail(dd, err)
+			continue
+		}
+		d.removeDue(dd, nowMs)
+	}
+	h.quiesceIdle(nowMs)
+	d.removeDeleted(nowMs)
+	if anyFull || nowMs-h.lastRetention >= d.cfg.RetentionInterval.Milliseconds() || nowMs < h.lastRetention {
+		h.lastRetention = nowMs
+		d.Retain(nowMs)
+	}
+	if uptimeMs := d.cfg.Uptime().Milliseconds(); uptimeMs-h.lastExpiry >= d.cfg.ProducerIDCheckInterval.Milliseconds() {
+		h.lastExpiry = uptimeMs
+		d.expireProducers(uptimeMs)
+	}
+}
+
+func (d *Dirs) expireProducers(uptimeMs int64) {
+	for _, dd := range d.dirs {
+		for _, p := range d.inDir(dd) {
+			if p.log != nil && !p.log.Unused() {
+				p.log.ExpireProducers(uptimeMs)
+			}
+		}
+	}
+}
+
+// quiesceIdle releases the memory and file descriptors of idle logs.
+func (h *housekeeper) quiesceIdle(nowMs int64) {
+	for _, dd := range h.d.dirs {
+		for _, l := range dd.flusher.drainIdle(nowMs - idleAfterMs) {
+			if err := l.Quiesce(); err != nil {
+				h.d.Report(l, err)
+			}
+		}
+	}
+}
+
+// Retain enforces retention on all logs and removes deleted segments whose delay has elapsed. The housekeeper calls it
+// every RetentionInterval.
+func (d *Dirs) Retain(nowMs int64) {
+	d.mu.RLock()
+	watermarks, shortened := d.watermarks, d.onShortened
+	d.mu.RUnlock()
+	late := int32(0)
+	for _, dd := range d.dirs {
+		for _, p := range d.inDir(dd) {
+			if dd.offline() || d.stopping() {
+				break
+			}
+			if p.log == nil || p.log.Unused() {
+				continue
+			}
+			d.reportCorrupt(p.tp, p.log.CheckFiles())
+			done, err := retain(p, watermarks, nowMs)
+			d.logRetained(p, &done)
+			if d.logLate(p, nowMs) {
+				late++
+			}
+			if err != nil {
+				d.Report(p.log, err)
+				d.reportCorrupt(p.tp, err)
+			}
+			if len(done.Deleted) > 0 && shortened != nil {
+				shortened(p.tp)
+			}
+		}
+	}
+	d.lateTxns.Store(late)
+	d.removeDeleted(nowMs)
+}
+
+// LateTransactions returns the number of partitions that had a hanging transaction at the last
+// Retain.
+func (d *Dirs) LateTransactions() int { return int(d.lateTxns.Load()) }
+
+func retain(
+	p *partition, watermarks func(commitlog.TopicPartition) (int64, bool), nowMs int64,
+) (done commitlog.RetentionResult, err error) {
+	highWatermark, ok := int64(0), false
+	if watermarks != nil {
+		highWatermark, ok = watermarks(p.tp)
+	}
+	if !ok {
+		return done, nil
+	}
+	return p.log.EnforceRetention(nowMs, highWatermark)
+}
+
+// checkpoint writes the start offsets and high watermarks of dd.
+func (d *Dirs) checkpoint(dd *dataDir) error {
+	d.mu.RLock()
+	watermarks := d.watermarks
+	d.mu.RUnlock()
+	if err := d.writeStartOffsets(dd); err != nil {
+		return err
+	}
+	var marks checkpoint
+	for _, p := range d.inDir(dd) {
+		if p.log == nil || p.stray.Load() {
+			continue
+		}
+		// Querying the high watermark of an unloaded log would load it, and the value cannot have changed.
+		if watermarks != nil && p.log.Loaded() {
+			if hw, ok := watermarks(p.tp); ok {
+				marks.add(p.tp, hw)
+				continue
+			}
+		}
+		if p.watermark != commitlog.Unknown {
+			marks.add(p.tp, p.watermark)
+		}
+	}
+	return d.replace(dd, highWatermarkName, &marks)
+}
+
+// replace writes a checkpoint file if its content has changed.
+func (d *Dirs) replace(dd *dataDir, name string, c *checkpoint) error {
+	dd.checkpointMu.Lock()
+	defer dd.checkpointMu.Unlock()
+	return d.replaceLocked(dd, name, c)
+}
+
+func (d *Dirs) replaceLocked(dd *dataDir, name string, c *checkpoint) error {
+	data := c.bytes()
+	sum := maphash.Bytes(contentSeed, data)
+	if last, ok := dd.last[name]; ok && last == sum {
+		return nil
+	}
+	if err := vfs.WriteFileAtomic(d.fs, filepath.Join(dd.path, name), data); err != nil {
+		return err
+	}
+	if dd.last == nil {
+		dd.last = map[string]uint64{}
+	}
+	dd.last[name] = sum
+	return nil
+}
+
+var contentSeed = maphash.MakeSeed()
+
+func isClosed(err error) bool { return errors.Is(err, commitlog.ErrClosed) }

@@ -1,0 +1,200 @@
+package logdir
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// incarnation is the content of a file that a running broker keeps in each data directory. After a crash, it lets the
+// next process prove that no acknowledged record is missing. Kafka can prove that only after a clean shutdown
+// (KIP-966).
+type incarnation struct {
+	Version     int   `json:"version"`
+	BrokerEpoch int64 `json:"brokerEpoch"`
+	// Machine is the result of Config.Machine for the directory.
+	Machine string `json:"machine"`
+	// Files is the value of dataDir.files when the file was written. Earlier releases omit it.
+	Files string `json:"files,omitempty"`
+	// Fsync indicates that records were synced before they were acknowledged.
+	Fsync bool `json:"fsync"`
+	// Registering is the incarnation ID with which a later process started to register, if any.
+	Registering string `json:"registering,omitempty"`
+}
+
+const maxIncarnationFile = 4096
+
+// readIncarnation returns the file of the previous process, or nil if there is no usable one.
+func readIncarnation(fsys vfs.FS, dir string) (*incarnation, error) {
+	b, err := vfs.ReadFile(fsys, filepath.Join(dir, incarnationName), maxIncarnationFile)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, vfs.ErrTooLarge) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	in := new(incarnation)
+	if json.Unmarshal(b, in) != nil || in.Version != 1 || in.BrokerEpoch < 0 {
+		return nil, nil
+	}
+	return in, nil
+}
+
+// Registered records the broker epoch of this process, and whether records are synced before they are acknowledged from
+// now on. If fsync is set, the logs must already be synced. It is called before the broker is unfenced.
+func (d *Dirs) Registered(epoch int64, fsync bool) error {
+	d.SetBrokerEpoch(epoch)
+	var errs []error
+	for _, dd := range d.dirs {
+		if dd.offline() {
+			continue
+		}
+		b, err := json.Marshal(incarnation{Version: 1, BrokerEpoch: epoch, Machine: dd.machine, Files: dd.files, Fsync: fsync})
+		if err == nil {
+			err = vfs.WriteFileAtomic(d.fs, filepath.Join(dd.path, incarnationName), b)
+		}
+		if err != nil {
+			d.fail(dd, err)
+			errs = append(errs, err)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// SetBrokerEpoch sets the epoch for the clean-shutdown file.
+func (d *Dirs) SetBrokerEpoch(epoch int64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.brokerEpoch = epoch
+}
+
+// intactSince returns the broker epoch of the previous process if the directory still has every record that it
+// acknowledged, and UnknownBrokerEpoch otherwise. This is guaranteed if that process shut down cleanly or synced before
+// acknowledging. It is also guaranteed if the process crashed without an OS restart and SyncAll has since synced its
+// writes.
+func (d *Dirs) intactSince(dd *dataDir) int64 {
+	last := dd.previous
+	if dd.offline() || dd.replaced {
+		return UnknownBrokerEpoch
+	}
+	for _, p := range d.inDir(dd) {
+		if p.lostRecords(!dd.clean && last != nil && (!last.Fsync || dd.sameBoot())) {
+			return UnknownBrokerEpoch
+		}
+	}
+	switch {
+	case dd.clean:
+		return dd.brokerEpoch
+	case last == nil || !last.Fsync && (!dd.allSynced || last.Machine == "" || last.Machine != dd.machine):
+		return UnknownBrokerEpoch
+	}
+	return last.BrokerEpoch
+}
+
+// keptWrites reports whether all writes of the previous process have survived, because it synced them or the machine kept running.
+func (dd *dataDir) keptWrites() bool { return dd.clean || dd.sameBoot() }
+
+// sameBoot reports whether the machine is known to have kept running since the previous process registered.
+func (dd *dataDir) sameBoot() bool {
+	return dd.previous != nil && dd.previous.Machine != "" && dd.previous.Machine == dd.machine
+}
+
+// checkReplaced detects whether files in dd were deleted or restored from a copy, which invalidates its clean shutdown
+// and incarnation files. It runs after all partitions have been found.
+func (d *Dirs) checkReplaced(dd *dataDir) error {
+	info, err := d.fs.Stat(filepath.Join(dd.path, metaName))
+	if err != nil {
+		return err
+	}
+	dd.files = vfs.FileIdentity(info)
+	switch {
+	case dd.clean: // a clean shutdown leaves a recovery point checkpoint and an incarnation file with the same epoch
+		dd.replaced = dd.replaced || dd.recoveryPoints == nil || dd.previous != nil && dd.previous.BrokerEpoch != dd.brokerEpoch
+	case dd.previous != nil && dd.previous.Files != "": // a copy of a running broker's directory has a valid epoch, so compare file identities
+		dd.replaced = dd.replaced || dd.previous.Files != dd.files
+	}
+	for tp, watermark := range dd.watermarks {
+		d.checkPresent(dd, tp, watermark)
+	}
+	return nil
+}
+
+// checkPresent records a partition as missing if it had records up to offset end in dd, but has no directory.
+func (d *Dirs) checkPresent(dd *dataDir, tp commitlog.TopicPartition, end int64) {
+	if end <= 0 || d.partitions[tp] != nil || dd.wasRetired(tp) {
+		return
+	}
+	dd.replaced = true
+	if d.missing[tp] == nil {
+		d.cfg.Logger.Warn("Partition directory is missing", "dir", dd.path, "topic", tp.Topic, "partition", tp.Partition)
+		d.missing[tp] = dd.newPartition(tp)
+	}
+	d.missing[tp].written = max(d.missing[tp].written, end)
+}
+
+// wasRetired reports whether a killed process may have deleted a partition after its last checkpoint.
+func (dd *dataDir) wasRetired(tp commitlog.TopicPartition) bool {
+	return !dd.clean && dd.deleted[tp.String()]
+}
+
+// lostRecords reports whether a partition has definitely lost records. That is the case if it is damaged, if it ends
+// below its checkpointed high watermark, or if recovery after a kill removed more than a single torn write.
+func (p *partition) lostRecords(killed bool) bool {
+	if p.err != nil || p.log == nil {
+		return p.err != nil
+	}
+	if !p.log.Loaded() {
+		return false
+	}
+	r := p.log.Recovered()
+	return p.watermark > p.log.EndOffset() || r.LostTo > r.LostFrom || killed && r.TruncatedBytes > 0 && !r.Torn
+}
+
+// Crashed reports whether a directory with partitions was not shut down cleanly.
+func (d *Dirs) Crashed() bool {
+	return slices.ContainsFunc(d.dirs, func(dd *dataDir) bool { return !dd.clean && len(d.inDir(dd)) > 0 })
+}
+
+// PreviousBrokerEpoch returns the epoch of the last process if every directory has all records
+// that it acknowledged, and otherwise UnknownBrokerEpoch (KIP-966).
+func (d *Dirs) PreviousBrokerEpoch() int64 {
+	if len(d.dirs) < len(d.cfg.Dirs) {
+		return UnknownBrokerEpoch
+	}
+	epoch := d.intactSince(d.dirs[0])
+	for _, dd := range d.dirs[1:] {
+		if d.intactSince(dd) != epoch {
+			return UnknownBrokerEpoch
+		}
+	}
+	return epoch
+}
+
+// MarkIncomplete records that a log has lost data, so that the next process does not report a previous broker epoch,
+// even after a clean shutdown.
+func (d *Dirs) MarkIncomplete() error {
+	d.SetBrokerEpoch(UnknownBrokerEpoch)
+	var errs []error
+	for _, dd := range d.dirs {
+		if dd.offline() {
+			continue
+		}
+		d.removeIncarnation(dd)
+		if err := d.fs.SyncDir(dd.path); err != nil {
+			d.fail(dd, err)
+			errs = append(errs, err)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// removeIncarnation removes the incarnation file, because the directory's contents are unknown after a failed write or
+// sync.
+func (d *Dirs) removeIncarnation(dd *dataDir) {
+	_ = d.fs.Remove(filepath.Join(dd.path, incarnationName)) // the directory has already failed
+}

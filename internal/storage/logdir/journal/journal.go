@@ -1,0 +1,248 @@
+package journal
+
+import (
+	"fmt"
+	"maps"
+	"sync"
+	"sync/atomic"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+)
+
+// Journal is a journal that is open for writing. Logs are identified by the names of their directories, of at most 255 bytes.
+//
+// Add, Commit, Truncate and Discard are safe for concurrent use. The other methods may run concurrently with them, but not with each
+// other. After a failed write or sync, all further writes return that error.
+type Journal struct {
+	fs        vfs.FS
+	dir       string
+	salt      [16]byte
+	fileBytes int64
+	files     [2]vfs.File
+	saved     checkpoint
+	synced    atomic.Uint64 // sequence number after the last synced frame
+	idleAt    uint64        // value of synced at the last call to ConfirmIfIdle
+	filled    atomic.Bool   // Prefill has nothing left to write
+
+	// writing is held while a frame is written and synced, and guards the fields below. It is a channel, so that waiting for a
+	// simulated disk does not stall the simulation's clock.
+	writing     chan struct{}
+	spare       []byte
+	unconfirmed bool // the last frame has entries
+	removed     bool
+	written     [2]int64 // for each file, the position from which nothing has ever been written
+	failed      error
+
+	mu       sync.Mutex // acquired after writing; not held across I/O
+	pending  []byte     // the next frame
+	file     uint8      // where the next frame goes
+	position int64
+	next     uint64 // sequence number of the next frame
+	first    uint64 // sequence number of the first frame in file
+	sealed   bool
+	// These maps hold the end offsets of the logs that have entries in the current file, in the other file while it is live, and in
+	// the file that was released last.
+	current, full, released map[string]int64
+	// discarded holds the logs in those maps whose last entry is a durable truncation to offset 0.
+	discarded map[string]bool
+}
+
+// switchAt is the position from which a file counts as full. A frame that does not fit in the remainder extends the file.
+func (j *Journal) switchAt() int64 { return j.fileBytes - j.fileBytes/16 }
+
+// Add copies the batches with offsets [from, end) of a log into the next frame. They are durable once a later call to Commit has
+// succeeded. Add returns false if the journal is full or sealed. It does no I/O.
+func (j *Journal) Add(log string, from, end int64, batches []byte) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.sealed || j.full != nil && j.position >= j.switchAt() {
+		return false
+	}
+	j.pending = appendEntry(j.pending, log, from, end, batches)
+	j.current[log] = max(j.current[log], end)
+	delete(j.discarded, log)
+	return true
+}
+
+// Commit makes everything that has been added durable.
+func (j *Journal) Commit() error { return j.write(false) }
+
+// Truncate durably discards the batches of a log that contain or follow offset. It must be called before the log is truncated, and
+// with offset 0 before another log takes its name. It works in a full journal, and does no I/O if there are no such batches.
+func (j *Journal) Truncate(log string, offset int64) error {
+	_, err := j.truncate([]string{log}, offset)
+	return err
+}
+
+// Discard is like Truncate with offset 0, for any number of closed logs at the cost of one. Until a name is used again, truncating it
+// needs no further I/O.
+func (j *Journal) Discard(logs []string) error {
+	truncated, err := j.truncate(logs, 0)
+	if err != nil {
+		return err
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, log := range truncated {
+		j.discarded[log] = true
+	}
+	return nil
+}
+
+// truncate implements Truncate for several logs, and returns those that needed an entry.
+func (j *Journal) truncate(logs []string, offset int64) (truncated []string, err error) {
+	j.mu.Lock()
+	for _, log := range logs {
+		// The released file counts because an outdated checkpoint file would make it live again.
+		if offset < max(j.current[log], j.full[log], j.released[log]) && !j.discarded[log] {
+			j.pending = appendEntry(j.pending, log, offset, offset, nil)
+			truncated = append(truncated, log)
+		}
+	}
+	j.mu.Unlock()
+	if len(truncated) == 0 {
+		return nil, nil
+	}
+	if err := j.write(false); err != nil {
+		return nil, err
+	}
+	return truncated, j.write(true)
+}
+
+// ConfirmIfIdle writes an empty frame if no other has been written since the last call. An invalid last frame is taken for a torn
+// write, so damage to a frame can be detected only once it has a successor.
+func (j *Journal) ConfirmIfIdle() error {
+	if synced := j.synced.Load(); synced != j.idleAt {
+		j.idleAt = synced
+		return nil
+	}
+	return j.write(true)
+}
+
+// write writes the pending entries. If there are none and confirm is set, it ensures that the last frame is empty.
+func (j *Journal) write(confirm bool) error {
+	j.writing <- struct{}{}
+	defer func() { <-j.writing }()
+	if j.failed != nil || j.removed {
+		return j.failed
+	}
+	frame, file, position, sequence := j.takeFrame(confirm && j.unconfirmed)
+	if frame == nil {
+		return nil
+	}
+	j.unconfirmed = len(frame) > frameHeaderSize
+	frame = finishFrame(frame, j.salt, sequence)
+	j.spare = frame[:frameHeaderSize]
+	j.written[file] = max(j.written[file], position+aligned(int64(len(frame))))
+	f := j.files[file]
+	_, err := f.WriteAt(frame, position)
+	if err == nil {
+		err = f.Datasync()
+	}
+	if err != nil {
+		return j.fail(err)
+	}
+	j.synced.Store(sequence + 1)
+	return nil
+}
+
+// fail makes all further writes fail, unless err is nil. The caller must hold j.writing.
+func (j *Journal) fail(err error) error {
+	if err != nil {
+		j.failed = fmt.Errorf("failed to write the journal in %s: %w", j.dir, err)
+	}
+	return j.failed
+}
+
+// takeFrame assigns a place to the pending frame and starts the next one. It returns nil if there is nothing to write.
+func (j *Journal) takeFrame(allowEmpty bool) (frame []byte, file uint8, position int64, sequence uint64) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if len(j.pending) == frameHeaderSize && !allowEmpty {
+		return nil, 0, 0, 0
+	}
+	frame, j.pending = j.pending, j.spare
+	file, position = j.file, j.position
+	sequence = j.next
+	j.position += aligned(int64(len(frame)))
+	j.next++
+	if j.position >= j.switchAt() && j.full == nil {
+		j.full, j.current = j.current, map[string]int64{}
+		j.file ^= 1
+		j.position = blockBytes
+		j.first = j.next
+	}
+	return frame, file, position, sequence
+}
+
+// Full returns the logs in the full file, with the offsets up to which they must be synced before Release, or nil if no file is
+// full. The caller must not modify the map. used is the fraction of the other file that has been written; Add fails at 1.
+func (j *Journal) Full() (logs map[string]int64, used float64) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.full, float64(j.position) / float64(j.switchAt())
+}
+
+// Release allows the full file to be overwritten. The caller must have synced the logs that Full returned.
+func (j *Journal) Release() error {
+	// The last frame of the full file may still be in flight.
+	if err := j.Commit(); err != nil {
+		return err
+	}
+	c := j.saved
+	j.mu.Lock()
+	c.File, c.First = j.file, j.first
+	j.mu.Unlock()
+	if err := j.save(c); err != nil {
+		return err
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.released, j.full = j.full, nil
+	maps.DeleteFunc(j.discarded, func(log string, _ bool) bool { return j.current[log] == 0 && j.released[log] == 0 })
+	return nil
+}
+
+// SaveProgress records how many frames have been written, so that Read can detect the loss of the newest ones.
+func (j *Journal) SaveProgress() error { return j.save(j.saved) }
+
+func (j *Journal) save(c checkpoint) error {
+	c.Synced = j.synced.Load()
+	if c == j.saved {
+		return nil
+	}
+	j.saved = c
+	return writeCheckpoint(j.fs, j.dir, c)
+}
+
+// Seal makes Add fail, and returns the logs in both files with the offsets up to which they must be synced before Remove.
+func (j *Journal) Seal() map[string]int64 {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.sealed = true
+	logs := maps.Clone(j.current)
+	for log, end := range j.full {
+		logs[log] = max(logs[log], end)
+	}
+	return logs
+}
+
+// Remove closes and deletes the journal. The caller must have synced the logs that Seal returned, so Commit and Truncate have
+// nothing left to do afterwards and succeed.
+func (j *Journal) Remove() error {
+	j.writing <- struct{}{}
+	defer func() { <-j.writing }()
+	closeFiles(j.files)
+	if j.failed == nil {
+		j.failed = Remove(j.fs, j.dir)
+	}
+	j.removed = true
+	return j.failed
+}
+
+// Close closes the files and leaves them for the next process to read.
+func (j *Journal) Close() {
+	j.writing <- struct{}{}
+	defer func() { <-j.writing }()
+	closeFiles(j.files)
+}

@@ -1,0 +1,236 @@
+package logdir
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/ratelimit"
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+	"github.com/brolga-io/brolga/internal/storage/logdir/journal"
+)
+
+// Open locks and validates the data directories, opens or recovers all their logs, and starts the background work. now
+// returns the Unix time in ms.
+//
+// Open fails if a directory belongs to another node or cluster, is locked by another process, or is unformatted and
+// Config.Format is not set. A directory with any other problem starts offline, which is an error only if no directory
+// remains online. Logs that are damaged below their recovery point stay closed; see Damaged.
+func Open(cfg Config, fsys vfs.FS, now func() int64) (*Dirs, error) {
+	d := newDirs(cfg, fsys, now)
+	if err := d.openAll(d.findLogs, d.checkReplaced, d.recoverLogs); err != nil {
+		d.unlockAll()
+		return nil, err
+	}
+	d.resumeMoves()
+	d.startBackground()
+	return d, nil
+}
+
+func newDirs(cfg Config, fsys vfs.FS, now func() int64) *Dirs {
+	d := &Dirs{cfg: cfg.withDefaults(), fs: fsys, now: now, stop: make(chan struct{}), createQueue: createQueue{wake: make(chan struct{}, 1)},
+		partitions: map[commitlog.TopicPartition]*partition{}, duplicates: map[commitlog.TopicPartition][]duplicateDir{},
+		busy:        map[commitlog.TopicPartition]chan struct{}{},
+		deletesDue:  map[*commitlog.Log]int64{},
+		missing:     map[commitlog.TopicPartition]*partition{},
+		brokerEpoch: UnknownBrokerEpoch}
+	d.futures = newFutures(d.newLimiter(ratelimit.Unlimited, d.cfg.MoveWindow))
+	d.createQueue.limiter = d.newLimiter(syncCreatesPerSecond, time.Second)
+	d.env = commitlog.Env{FS: fsys, Now: now, FDs: commitlog.NewFDCache(d.cfg.MaxOpenFiles),
+		ProducerIDExpirationMs: cfg.ProducerIDExpirationMs, LowerRecoveryPoint: d.lowerRecoveryPoint, Dirty: d.markDirty,
+		Rolled: d.markRolled, DeleteDue: d.markDeleteDue, MakeDir: d.createDir, VerifyFiles: true, SaveStartOffset: d.saveStartOffsetOf,
+		Truncating: d.truncateJournal, DeferIndexes: d.overFlushBudget, Stopping: d.stopping}
+	d.env.Stored = cfg.Stored
+	if cfg.ProducerIDExpirationMs > 0 {
+		d.idExpirationMs.Store(cfg.ProducerIDExpirationMs)
+		d.env.ProducerIDExpiration = d.idExpirationMs.Load
+	}
+	return d
+}
+
+func (d *Dirs) unlockAll() {
+	for _, dd := range d.dirs {
+		_ = dd.unlock() // nothing was written, so the error is irrelevant
+	}
+}
+
+// startBackground starts the background goroutines.
+func (d *Dirs) startBackground() {
+	if d.cfg.Stepped {
+		d.steps = &steps{housekeeper: newHousekeeper(d)}
+		for _, dd := range d.dirs {
+			dd.flusher.lastMs = d.now()
+		}
+		d.SetCleaner(d.cfg.Cleaner)
+		return
+	}
+	for range d.cfg.MoveThreads {
+		d.wg.Go(d.runMover)
+	}
+	for _, dd := range d.dirs {
+		d.wg.Go(func() { d.runFlusher(dd) })
+	}
+	d.wg.Add(2)
+	go d.runCreateQueue(d.createQueue.wake)
+	go d.runHousekeeper()
+	d.SetCleaner(d.cfg.Cleaner)
+}
+
+// openAll locks and identifies the directories, and then runs each step on those that are usable.
+func (d *Dirs) openAll(steps ...func(*dataDir) error) error {
+	if len(d.cfg.Dirs) == 0 {
+		return errors.New("no data directory is configured (log.dirs)")
+	}
+	broken := make([]error, len(d.cfg.Dirs))
+	for i, path := range d.cfg.Dirs {
+		dd, err := openDataDir(d.fs, path, &d.cfg)
+		d.dirs = append(d.dirs, dd)
+		if isFatal(err) {
+			return err
+		}
+		broken[i] = err
+	}
+	if err := d.checkDirectoryIDs(); err != nil {
+		return err
+	}
+	for _, step := range steps {
+		for i, dd := range d.dirs {
+			if broken[i] == nil {
+				broken[i] = step(dd)
+			}
+			if broken[i] != nil {
+				d.fail(dd, broken[i])
+			}
+		}
+	}
+	if !slices.ContainsFunc(d.dirs, func(dd *dataDir) bool { return !dd.offline() }) {
+		return fmt.Errorf("no usable data directory: %w", errors.Join(broken...))
+	}
+	return nil
+}
+
+func (d *Dirs) checkDirectoryIDs() error {
+	seen := map[UUID]string{}
+	for _, dd := range d.dirs {
+		if dd.id == (UUID{}) {
+			continue // meta.properties could not be read
+		}
+		if other, ok := seen[dd.id]; ok {
+			return fmt.Errorf("the data directories %s and %s have the same directory.id %s: one is a copy of the other",
+				other, dd.path, FormatID(dd.id))
+		}
+		seen[dd.id] = dd.path
+	}
+	return nil
+}
+
+// findLogs finds the partitions in a directory.
+func (d *Dirs) findLogs(dd *dataDir) error {
+	if err := dd.readState(d.fs, &d.cfg); err != nil {
+		return err
+	}
+	if err := d.recoverRebuild(dd); err != nil {
+		return err
+	}
+	live, err := dd.list(d.fs, &d.cfg)
+	if err != nil {
+		return err
+	}
+	dd.live = live
+	for _, tp := range slices.Clone(live) {
+		if other := d.partitions[tp]; other != nil {
+			if err := d.resolveDuplicateAtOpen(tp, other.dir, dd); err != nil {
+				return err
+			}
+			continue
+		}
+		d.setLocked(tp, dd.newPartition(tp))
+	}
+	return nil
+}
+
+// openLogs opens the partitions of a directory in parallel.
+func (d *Dirs) openLogs(dd *dataDir, journaled *journal.Contents) error {
+	message := "Loading logs"
+	if !dd.clean && len(dd.live) > 0 {
+		message = "Recovering logs after an unclean shutdown"
+		d.cfg.Logger.Info(message, "dir", dd.path, "total", len(dd.live))
+	}
+	errs := make([]error, len(dd.live)) // every partition needs a log or an error
+	_ = d.withProgress(message, dd, len(dd.live), d.cfg.RecoveryThreads, func(i int) error {
+		errs[i] = d.openLog(d.partitions[dd.live[i]], journaled)
+		return nil
+	})
+	dd.markUnknownStale(func(tp commitlog.TopicPartition) bool { return d.partitions[tp] != nil && d.partitions[tp].dir == dd })
+	dd.recoveryPoints = nil
+	dd.startOffsets = nil
+	dd.watermarks = nil
+	dd.cleaned = nil
+	dd.live = nil
+	dd.deleted = nil
+	return cmp.Or(errs...)
+}
+
+func (dd *dataDir) newPartition(tp commitlog.TopicPartition) *partition {
+	return &partition{tp: tp, dir: dd, written: lookup(dd.recoveryPoints, tp), watermark: lookup(dd.watermarks, tp),
+		cleaned: lookup(dd.cleaned, tp), start: lookup(dd.startOffsets, tp)}
+}
+
+// recoveryPoint returns the checkpointed recovery point of tp. It is 0 for a partition that is missing from a valid
+// checkpoint, because that partition was never flushed.
+func (dd *dataDir) recoveryPoint(tp commitlog.TopicPartition) int64 {
+	if point := lookup(dd.recoveryPoints, tp); point != commitlog.Unknown || dd.recoveryPoints == nil {
+		return point
+	}
+	return 0
+}
+
+func lookup(o offsets, tp commitlog.TopicPartition) int64 {
+	if offset, ok := o[tp]; ok {
+		return offset
+	}
+	return commitlog.Unknown
+}
+
+// openLog opens the log of p. Corruption is recorded in p.err; a returned error means that the directory has failed.
+func (d *Dirs) openLog(p *partition, journaled *journal.Contents) error {
+	log, err := openReplayed(filepath.Join(p.dir.path, p.tp.String()), commitlog.Options{
+		Env:            &d.env,
+		Config:         d.cfg.logConfig(p.tp),
+		RecoveryPoint:  p.dir.recoveryPoint(p.tp),
+		LogStartOffset: lookup(p.dir.startOffsets, p.tp),
+		HighWatermark:  p.watermark,
+		CleanShutdown:  p.dir.clean,
+		Adopt:          p.dir.foreign,
+	}, journaled)
+	if err == nil && d.cfg.Replicated && !log.Unused() {
+		err = log.Load()
+	}
+	if errors.Is(err, commitlog.ErrCorrupt) {
+		d.cfg.Logger.Error("Failed to open log: it is corrupt below its recovery point",
+			"topic", p.tp.Topic, "partition", p.tp.Partition, "err", err)
+		p.err = err
+		return d.deferReplay(p, journaled)
+	}
+	if err != nil {
+		p.err = err
+		return err
+	}
+	d.logRecovery(p.tp, log)
+	p.log = log
+	return nil
+}
+
+func (d *Dirs) logRecovery(tp commitlog.TopicPartition, log *commitlog.Log) {
+	if !log.Loaded() {
+		return
+	}
+	if r := log.Recovered(); r.TruncatedBytes > 0 {
+		d.cfg.Logger.Warn("Truncated invalid unflushed data at the end of the log", "topic", tp.Topic, "partition", tp.Partition,
+			"bytes", r.TruncatedBytes, "reason", r.TruncatedReason, "endOffset", log.EndOffset())
+	}
+}

@@ -1,0 +1,196 @@
+package logdir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// ErrMoved means that a partition was deleted or moved to another data directory during its rebuild.
+var ErrMoved = errors.New("the partition was deleted or moved to another data directory")
+
+// BeginRebuild creates an empty replacement for the log of a partition, in the same data directory. The caller must
+// later call FinishRebuild or CancelRebuild; until then the partition keeps its current log. The new directory is named
+// like a deleted partition, so a restart removes it.
+func (d *Dirs) BeginRebuild(tp commitlog.TopicPartition) (*commitlog.Log, error) {
+	defer d.lockPartition(tp)()
+	old, err := d.Get(tp)
+	if err != nil {
+		return nil, err
+	}
+	topicID, err := d.TopicID(tp)
+	if err != nil {
+		return nil, err
+	}
+	dd := d.dirOf(old)
+	path := filepath.Join(dd.path, retiredName(tp, d.cfg.NewID(), deleteSuffix))
+	err = d.fs.MkdirAll(path, 0o750)
+	if err == nil {
+		err = commitlog.WritePartitionMetadata(d.fs, path, FormatID(topicID), true)
+	}
+	if err != nil {
+		d.fail(dd, err)
+		return nil, err
+	}
+	return commitlog.Open(path, commitlog.Options{Env: &d.env, Config: old.Config(), CleanShutdown: true})
+}
+
+// CancelRebuild discards a log returned by BeginRebuild.
+func (d *Dirs) CancelRebuild(replacement *commitlog.Log) {
+	d.closeQuietly(replacement)
+	d.dirOf(replacement).removeLater(filepath.Base(replacement.Dir()), d.now())
+}
+
+// closeQuietly closes a log without syncing it, and waits for any sync in progress, because a sync accesses files by
+// path.
+func (d *Dirs) closeQuietly(l *commitlog.Log) {
+	l.Close(false)
+	_ = l.Sync() // returns ErrClosed
+	d.forgetDirty(l)
+}
+
+// FinishRebuild replaces the partition's log with one returned by BeginRebuild, and closes both. Afterwards, Get
+// returns a new Log. The old files are deleted at once, because the next rebuild may need their space. After a crash, the
+// partition has either the complete old log or the complete new one. On error, the replacement is discarded, and either the old
+// log is still usable or the data directory is offline.
+func (d *Dirs) FinishRebuild(tp commitlog.TopicPartition, replacement *commitlog.Log) error {
+	defer d.lockPartition(tp)()
+	d.mu.RLock()
+	p := d.partitions[tp]
+	d.mu.RUnlock()
+	if p == nil || p.log == nil || p.dir != d.dirOf(replacement) || p.dir.offline() {
+		d.CancelRebuild(replacement)
+		return fmt.Errorf("%s: %w", tp, ErrMoved)
+	}
+	move := d.futures.of(tp)
+	if move != nil {
+		d.cancelMove(move)
+	}
+	next, err := d.exchange(p, replacement)
+	if err != nil {
+		d.fail(p.dir, err)
+		return err
+	}
+	if move != nil {
+		if err := d.beginMove(next, move.dir); err != nil {
+			d.cfg.Logger.Error("Failed to restart the move of a rebuilt partition", "topic", tp.Topic, "partition", tp.Partition, "err", err)
+		}
+	}
+	return nil
+}
+
+// exchange swaps the directory of p with that of the replacement, and returns the new partition. After a crash,
+// recoverRebuild finds one of these states:
+//
+//	no replacedName                    the swap has not started or is complete
+//	replacedName, but no partition     replacedName is renamed back
+//	replacedName and the partition     replacedName is deleted
+func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, error) {
+	dd := p.dir
+	dd.rebuildMu.Lock()
+	defer dd.rebuildMu.Unlock()
+	live, replaced := filepath.Join(dd.path, p.tp.String()), filepath.Join(dd.path, replacedName)
+	start, end := replacement.StartOffset(), replacement.EndOffset()
+	err := replacement.Close(true)
+	d.closeQuietly(replacement)
+	if err != nil {
+		return nil, err
+	}
+	if err := syncIfJournaled(p.log); err != nil {
+		return nil, err
+	}
+	d.closeQuietly(p.log)
+	// The new log may have duplicate keys below the old one's cleaner checkpoint.
+	dd.checkpointMu.Lock()
+	p.cleaned = commitlog.Unknown
+	dd.checkpointMu.Unlock()
+	for _, step := range []func() error{
+		func() error { return d.truncateJournal(live, 0) },
+		func() error { return d.writeCleanerCheckpoint(dd) },
+		func() error { return d.fs.SyncDir(replacement.Dir()) },
+		func() error {
+			return vfs.WriteFileAtomic(d.fs, filepath.Join(live, partitionNameFile), []byte(p.tp.String()))
+		},
+		func() error { return d.renameDurably(dd, live, replaced) },
+		func() error { return d.renameDurably(dd, replacement.Dir(), live) },
+		func() error { return d.moveLostFiles(replaced, live) },
+	} {
+		if err := step(); err != nil {
+			return nil, err
+		}
+	}
+	log, err := commitlog.Open(live, commitlog.Options{Env: &d.env, Config: p.log.Config(), RecoveryPoint: end,
+		LogStartOffset: start, CleanShutdown: true})
+	if err == nil {
+		err = log.Load()
+	}
+	if err != nil {
+		return nil, err
+	}
+	next := &partition{tp: p.tp, dir: dd, log: log, watermark: commitlog.Unknown, cleaned: commitlog.Unknown}
+	dd.checkpointMu.Lock()
+	next.written = p.written
+	dd.checkpointMu.Unlock()
+	d.mu.Lock()
+	next.topicID, next.idKnown, next.watermark = p.topicID, p.idKnown, min(p.watermark, end)
+	d.setLocked(p.tp, next)
+	d.mu.Unlock()
+	if err := errors.Join(d.writeRecoveryPoints(dd), d.writeStartOffsets(dd), d.writeCleanerCheckpoint(dd)); err != nil {
+		return nil, err
+	}
+	name := retiredName(p.tp, d.cfg.NewID(), deleteSuffix)
+	if err := d.renameDurably(dd, replaced, filepath.Join(dd.path, name)); err != nil {
+		return nil, err
+	}
+	dd.removeLater(name, d.now())
+	return next, nil
+}
+
+// moveLostFiles keeps the copies of removed records from being deleted along with a replaced log.
+func (d *Dirs) moveLostFiles(from, to string) error {
+	entries, err := d.fs.ReadDir(from)
+	for _, e := range entries {
+		if commitlog.IsLostFile(e.Name()) || commitlog.AwaitsRelease(e.Name()) {
+			err = errors.Join(err, d.fs.Rename(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())), d.fs.SyncDir(to))
+		}
+	}
+	return err
+}
+
+func (d *Dirs) renameDurably(dd *dataDir, from, to string) error {
+	if err := d.fs.Rename(from, to); err != nil {
+		return err
+	}
+	return d.fs.SyncDir(dd.path)
+}
+
+// recoverRebuild completes or rolls back a directory swap that was interrupted by a crash.
+func (d *Dirs) recoverRebuild(dd *dataDir) error {
+	replaced := filepath.Join(dd.path, replacedName)
+	name, err := vfs.ReadFile(d.fs, filepath.Join(replaced, partitionNameFile), maxDirName)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	tp, ok := commitlog.ParseTopicPartition(string(name))
+	if !ok {
+		return fmt.Errorf("%s does not contain a valid partition name; if a partition directory is missing, rename this directory to "+
+			"replace it, and otherwise remove this directory", filepath.Join(replaced, partitionNameFile))
+	}
+	to := filepath.Join(dd.path, tp.String())
+	if _, err := d.fs.Stat(to); err == nil {
+		if err := d.moveLostFiles(replaced, to); err != nil {
+			return err
+		}
+		to = filepath.Join(dd.path, retiredName(tp, d.cfg.NewID(), deleteSuffix))
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return d.renameDurably(dd, replaced, to)
+}

@@ -1,0 +1,62 @@
+package logdir
+
+import (
+	"encoding/json"
+	"errors"
+	"path/filepath"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
+)
+
+// Registering durably records the incarnation ID with which this process is about to register, and returns the ID to
+// use. A process may crash after the controller has assigned its epoch but before Registered has saved it. It has
+// acknowledged nothing, so the directories are still complete, but the next process could not prove that, because the
+// controller has a newer epoch. The next process therefore reuses the first half of the incarnation ID, which the controller
+// accepts as proof. With the whole ID, a process that runs on a snapshot of that moment would lead in its predecessor's epochs.
+//
+// If this process cannot prove that it has every acknowledged record, it permanently discards the previous epoch,
+// because its successor would find repaired logs that look complete.
+func (d *Dirs) Registering(incarnationID UUID) (UUID, error) {
+	if d.PreviousBrokerEpoch() == UnknownBrokerEpoch {
+		return incarnationID, d.MarkIncomplete()
+	}
+	if before := d.registering(); before != (UUID{}) {
+		copy(incarnationID[:8], before[:])
+		return incarnationID, nil
+	}
+	var errs []error
+	for _, dd := range d.dirs {
+		// start with the values that apply after a clean shutdown
+		claim := incarnation{Version: 1, BrokerEpoch: dd.brokerEpoch, Machine: dd.machine, Files: dd.files, Fsync: true}
+		if !dd.clean {
+			claim = *dd.previous
+		}
+		claim.Registering = FormatID(incarnationID)
+		b, err := json.Marshal(claim)
+		if err == nil {
+			err = vfs.WriteFileAtomic(d.fs, filepath.Join(dd.path, incarnationName), b)
+		}
+		if err != nil {
+			d.fail(dd, err)
+			errs = append(errs, err)
+		}
+	}
+	return incarnationID, errors.Join(errs...)
+}
+
+// registering returns the incarnation ID with which a previous process may have registered without saving its epoch. It
+// is zero if there is none, or if the directories disagree.
+func (d *Dirs) registering() UUID {
+	var id UUID
+	for i, dd := range d.dirs {
+		if dd.clean || dd.previous == nil {
+			return UUID{}
+		}
+		was, ok := ParseID(dd.previous.Registering)
+		if !ok || i > 0 && was != id {
+			return UUID{}
+		}
+		id = was
+	}
+	return id
+}

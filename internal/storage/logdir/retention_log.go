@@ -1,0 +1,65 @@
+package logdir
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// logRetained logs which segments retention has deleted and why, using Kafka's messages. It also warns, once per
+// segment, if future timestamps prevent a deletion.
+func (d *Dirs) logRetained(p *partition, done *commitlog.RetentionResult) {
+	logf := func(log func(string, ...any), format string, args ...any) {
+		log(fmt.Sprintf("[UnifiedLog partition=%s-%d, dir=%s] ", p.tp.Topic, p.tp.Partition, p.dir.path) + fmt.Sprintf(format, args...))
+	}
+	for i := range done.Deleted {
+		s := &done.Deleted[i]
+		switch s.Breach {
+		case commitlog.StartOffsetBreach:
+			logf(d.cfg.Logger.Info, "Deleting segment %s due to log start offset %d breach", segmentText(s), s.Limit)
+		case commitlog.SizeBreach:
+			logf(d.cfg.Logger.Info, "Deleting segment %s due to log retention size %d breach. Log size after deletion will be %d.",
+				segmentText(s), s.Limit, s.Left)
+		case commitlog.TimeBreach:
+			based := "largest record timestamp in"
+			if s.ByFileTime {
+				based = "last modified time of"
+			}
+			logf(d.cfg.Logger.Info, "Deleting segment %s due to log retention time %dms breach based on the %s the segment",
+				segmentText(s), s.Limit, based)
+		}
+	}
+	// Add 1, because a segment may start at offset 0, which is the zero value of loggedFuture.
+	if f := done.Future; f != nil && p.loggedFuture != f.BaseOffset+1 {
+		p.loggedFuture = f.BaseOffset + 1
+		logf(d.cfg.Logger.Warn, "%s contains future timestamp(s), making it ineligible to be deleted. Later segments are retained too, "+
+			"because retention.ms is measured from the largest timestamp (%s). retention.bytes and kafka-delete-records still apply; set "+
+			"message.timestamp.after.max.ms to reject such "+
+			"records", segmentText(f), time.UnixMilli(f.LargestTimestamp).UTC().Format(time.RFC3339))
+	}
+}
+
+// logLate logs a hanging transaction once, and reports whether there is one.
+func (d *Dirs) logLate(p *partition, nowMs int64) bool {
+	if d.cfg.LateTransactionMs <= 0 {
+		return false
+	}
+	t, found := p.log.LateTransaction(nowMs - d.cfg.LateTransactionMs)
+	if found && p.loggedLate != t.FirstOffset+1 {
+		p.loggedLate = t.FirstOffset + 1
+		d.cfg.Logger.Warn(fmt.Sprintf("A hanging transaction is blocking read_committed consumers. To abort it, run kafka-transactions "+
+			"abort --topic %s --partition %d --start-offset %d", p.tp.Topic, p.tp.Partition, t.FirstOffset),
+			"producerId", t.ProducerID, "lastTimestamp", time.UnixMilli(t.LastTimestamp).UTC().Format(time.RFC3339))
+	}
+	return found
+}
+
+// segmentText formats a segment as in Kafka's log messages.
+func segmentText(s *commitlog.OldSegment) string {
+	text := fmt.Sprintf("LogSegment(baseOffset=%d, size=%d", s.BaseOffset, s.Size)
+	if s.LargestTimestamp != 0 {
+		text += fmt.Sprintf(", largestRecordTimestamp=%d", s.LargestTimestamp)
+	}
+	return text + ")"
+}

@@ -1,0 +1,120 @@
+package logdir
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// SaveStartOffsets persists the start offsets of logs, with one checkpoint write per directory, so that deleted records do
+// not reappear after a crash. On failure it returns commitlog.ErrStorage and takes the affected directories offline.
+// Logs that no longer belong to a partition are skipped.
+func (d *Dirs) SaveStartOffsets(logs []*commitlog.Log) error {
+	for {
+		logsByDir := d.groupByDir(logs)
+		var errs []error
+		for _, dd := range d.dirs {
+			if _, ok := logsByDir[dd]; !ok {
+				continue
+			}
+			if err := d.saveStartOffsets(dd); err != nil {
+				errs = append(errs, err)
+			}
+		}
+		if err := errors.Join(errs...); err != nil {
+			return fmt.Errorf("%w: %w", commitlog.ErrStorage, err)
+		}
+		if again := d.groupByDir(logs); sameDirs(logsByDir, again) {
+			return nil
+		} // a partition moved concurrently and may be in neither checkpoint, so retry
+	}
+}
+
+func (d *Dirs) saveStartOffsets(dd *dataDir) error {
+	if dd.offline() {
+		return ErrOffline
+	}
+	err := d.writeStartOffsets(dd)
+	if err != nil {
+		d.fail(dd, err)
+	}
+	return err
+}
+
+// logsByDir groups logs by the data directory whose checkpoint must include them.
+type logsByDir map[*dataDir]map[*commitlog.Log]struct{}
+
+func (d *Dirs) groupByDir(logs []*commitlog.Log) logsByDir {
+	h := logsByDir{}
+	for _, l := range logs {
+		dd := d.dataDirOf(l)
+		if dd == nil {
+			continue
+		}
+		if h[dd] == nil {
+			h[dd] = map[*commitlog.Log]struct{}{}
+		}
+		h[dd][l] = struct{}{}
+	}
+	return h
+}
+
+// dataDirOf returns the data directory of a log, or nil if it no longer belongs to a partition. If a move is switching
+// directories, it waits for the switch.
+func (d *Dirs) dataDirOf(l *commitlog.Log) *dataDir {
+	tp, ok := commitlog.ParseTopicPartition(filepath.Base(l.Dir()))
+	if !ok {
+		return nil
+	}
+	for {
+		d.mu.RLock()
+		p := d.partitions[tp]
+		d.mu.RUnlock()
+		switch {
+		case p == nil || p.log != l:
+			return nil
+		case filepath.Clean(p.dir.path) == filepath.Dir(l.Dir()):
+			return p.dir
+		}
+		d.lockPartition(tp)()
+	}
+}
+
+func sameDirs(a, b logsByDir) bool {
+	for dd, logs := range b {
+		for l := range logs {
+			if _, ok := a[dd][l]; !ok {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// writeStartOffsets checkpoints the start offsets of the logs in dd. It collects them under checkpointMu, so that an older
+// state never overwrites a newer one.
+func (d *Dirs) writeStartOffsets(dd *dataDir) error {
+	dd.checkpointMu.Lock()
+	defer dd.checkpointMu.Unlock()
+	var starts checkpoint
+	for _, p := range d.inDir(dd) {
+		start := p.start // a damaged log keeps its checkpointed value
+		if p.log != nil {
+			_, start = p.log.Checkpoints()
+		}
+		if start > 0 {
+			starts.add(p.tp, start)
+		}
+	}
+	return d.replaceLocked(dd, logStartName, &starts)
+}
+
+// saveStartOffsetOf checkpoints the start offset of the log in dir. It is called with that log's mutex held.
+func (d *Dirs) saveStartOffsetOf(dir string) error {
+	if p := d.partitionAt(dir); p != nil {
+		return d.writeStartOffsets(p.dir)
+	}
+	return nil
+}

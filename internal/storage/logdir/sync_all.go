@@ -1,0 +1,87 @@
+package logdir
+
+import (
+	"errors"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// syncAllThreads is the number of logs per directory that SyncAll syncs concurrently, so that the file system can batch
+// their metadata commits.
+const syncAllThreads = 8
+
+// SyncAll syncs the recovered data above the recovery points, including its directory entries, and then checkpoints the
+// recovery points. A directory that fails goes offline, and its error is returned.
+func (d *Dirs) SyncAll() error {
+	var errs []error
+	for _, dd := range d.dirs {
+		if dd.offline() {
+			continue
+		}
+		if err := d.syncDir(dd); err != nil {
+			d.fail(dd, err)
+			errs = append(errs, err)
+			continue
+		}
+		dd.allSynced = true
+	}
+	return errors.Join(errs...)
+}
+
+// SyncLoaded syncs all records that the logs have at the time of the call. Unlike SyncAll, it may run while they are in use. A directory
+// that fails goes offline.
+func (d *Dirs) SyncLoaded() {
+	for _, dd := range d.dirs {
+		all := d.inDir(dd)
+		err := d.withProgress("Syncing logs", dd, len(all), syncAllThreads, func(i int) error {
+			if l := all[i].log; l != nil && l.Loaded() {
+				if err := l.Sync(); !isClosed(err) { // a closed log has been deleted, or replaced by a synced one
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			d.fail(dd, err)
+		}
+	}
+}
+
+func (d *Dirs) syncDir(dd *dataDir) error {
+	var tails []*commitlog.Log
+	for _, p := range d.inDir(dd) {
+		if p.log != nil && p.log.Loaded() && p.log.RecoveryPoint() < p.log.EndOffset() {
+			tails = append(tails, p.log)
+		}
+	}
+	if len(tails) == 0 {
+		return nil
+	}
+	if err := d.fs.SyncDir(dd.path); err != nil {
+		return err
+	}
+	if err := d.syncLogs(dd, tails); err != nil {
+		return err
+	}
+	return d.writeRecoveryPoints(dd)
+}
+
+// syncLogs syncs logs and their directories concurrently.
+func (d *Dirs) syncLogs(dd *dataDir, logs []*commitlog.Log) error {
+	return d.withProgress("Syncing recovered logs", dd, len(logs), syncAllThreads, func(i int) error {
+		if err := d.fs.SyncDir(logs[i].Dir()); err != nil {
+			return err
+		}
+		return logs[i].Sync()
+	})
+}
+
+// syncConcurrently calls sync for 0 to n-1 on syncAllThreads goroutines, or in order if the directories are stepped.
+func (d *Dirs) syncConcurrently(n int, sync func(i int) error) error {
+	threads := syncAllThreads
+	if d.cfg.Stepped {
+		threads = 1
+	}
+	return sched.Scheduler{}.Parallel(n, threads, sync)
+}

@@ -1,0 +1,105 @@
+package catalog
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
+	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
+)
+
+// Copier copies backups to another store, under the same names. It never overwrites or deletes an object. It is not safe for
+// concurrent use.
+type Copier struct {
+	w  *walker
+	to objstore.Store
+}
+
+// NewCopier returns a Copier. o.Quick does not apply.
+func NewCopier(from, to objstore.Store, o Options) *Copier { return &Copier{newWalker(from, o), to} }
+
+// Copy copies the objects of a backup that the destination lacks, verifying each, and then publishes the descriptor there. An
+// interrupted copy is thus not listed, and the next one continues it.
+//
+// The error is a *DamageError if objects of the source are missing or corrupt, and matches ErrNotFound if the backup has expired
+// in the meantime. Copy does not add a backup to the store of the cluster that took it, whose garbage collection might be
+// deleting the objects; it does replace missing objects of a backup that is published there.
+func (c *Copier) Copy(ctx context.Context, e Entry) (Progress, error) {
+	if e.Err != nil {
+		return Progress{}, e.Err
+	}
+	d, encoded, err := readObject(ctx, c.w.store, e.StorageID, e.Object)
+	if err != nil {
+		return Progress{}, err
+	}
+	published, err := c.has(ctx, e.Object.Name, encoded)
+	if err != nil {
+		return Progress{}, err
+	}
+	if !published {
+		if tokens, err := Objects(ctx, c.to, OwnerPrefix(e.StorageID)); err != nil {
+			return Progress{}, err
+		} else if len(tokens) > 0 {
+			return Progress{}, errors.New("the destination is the store of the cluster that took the backup; choose another bucket or prefix")
+		}
+	}
+	sizes, err := c.w.sizes(ctx, c.to, e.StorageID)
+	if err != nil {
+		return Progress{}, err
+	}
+	progress, err := c.w.walk(ctx, d, func(s remotelog.StoredSegment) (bool, error) {
+		o := s.Segment().Object
+		if size, ok := sizes[o]; ok && size != s.Size() {
+			return false, conflict(o.Name(e.StorageID))
+		} else if ok {
+			return false, nil
+		}
+		return true, c.w.download(ctx, s, func(data []byte) error { return c.to.Put(ctx, o.Name(e.StorageID), data) })
+	})
+	if err != nil {
+		return progress, unlessExpired(ctx, c.w.store, e, err)
+	}
+	// With the descriptor's data object, the copy can also replace the cluster's store.
+	if _, ok := sizes[DataObject(d.Backup)]; !ok && !d.Export {
+		if err := c.to.Put(ctx, DataObject(d.Backup).Name(e.StorageID), encoded); err != nil {
+			return progress, err
+		}
+	}
+	if published {
+		return progress, nil
+	}
+	return progress, c.to.Put(ctx, e.Object.Name, encoded)
+}
+
+// has reports whether the destination has an object, and fails if that has other content.
+func (c *Copier) has(ctx context.Context, name string, content []byte) (bool, error) {
+	_, err := get(ctx, c.to, name, int64(len(content)), func(b []byte) error {
+		if !bytes.Equal(b, content) {
+			return ErrDamaged
+		}
+		return nil
+	})
+	switch {
+	case errors.Is(err, ErrNotFound):
+		return false, nil
+	case errors.Is(err, ErrDamaged):
+		return false, conflict(name)
+	}
+	return err == nil, err
+}
+
+func conflict(name string) error {
+	return fmt.Errorf("the destination's object %s differs from the source's; delete it to have it copied again", name)
+}
+
+// unlessExpired returns err, unless it reports damage to a backup that no longer exists.
+func unlessExpired(ctx context.Context, store objstore.Store, e Entry, err error) error {
+	if errors.Is(err, ErrDamaged) {
+		if gone := Exists(ctx, store, e); errors.Is(gone, ErrNotFound) {
+			return gone
+		}
+	}
+	return err
+}

@@ -1,0 +1,365 @@
+package catalog
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"slices"
+
+	"github.com/klauspost/compress/snappy"
+
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
+)
+
+// Errors about a backup. Use errors.Is to test for them.
+var (
+	// ErrDamaged indicates that the descriptor is corrupt, or that an object of the backup is missing or corrupt.
+	ErrDamaged = errors.New("the backup is damaged")
+	// ErrNewerFormat indicates an intact object that this release cannot read.
+	ErrNewerFormat = errors.New("the backup has a newer format; use a later release of brolga")
+	// ErrNotFound indicates that no backup matches a selection, or that the backup has been deleted.
+	ErrNotFound = errors.New("no such backup")
+	// ErrAmbiguous indicates that a selection matches several backups, or the backups of several clusters.
+	ErrAmbiguous = errors.New("the selection is ambiguous")
+)
+
+const (
+	descriptorMagic   = "BRBD"
+	descriptorVersion = 1
+	// defaultsVersion adds Descriptor.Defaults. It is written only if there are any.
+	defaultsVersion = 2
+	// In every version, a descriptor starts with the magic number, the version, the length of the header's fields, the fields
+	// and a CRC, which together take at most maxHeaderBytes. A corrupt version is thus not mistaken for a newer one.
+	preambleBytes  = 4 + 2 + 2
+	maxHeaderBytes = 4096
+	maxNameBytes   = 1024
+
+	exportMagic   = "BRMX"
+	exportVersion = 1
+	// An export starts with the magic number, the version, the image's end offset and epoch, and the time.
+	exportHeaderBytes = 4 + 2 + 8 + 4 + 8
+
+	// maxDescriptorBytes limits a descriptor before and after compression. It allows for millions of partitions.
+	maxDescriptorBytes = 1 << 30
+	// decodedExpansion estimates the memory of a decoded descriptor for each of its uncompressed bytes.
+	decodedExpansion = 4
+	// maxExpansion exceeds the highest ratio that Snappy can achieve.
+	maxExpansion   = 32
+	partitionBytes = 16 + 4 + 16 + 3*4 + 2*8 + 4 + 8 + 1 + 8
+)
+
+// hexID returns an ID in the form that object names use, because file systems may ignore case.
+func hexID(id wire.UUID) string { return hex.EncodeToString(id[:]) }
+
+func checksum(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) }
+
+func appendChecksum(b []byte) []byte { return binary.BigEndian.AppendUint32(b, checksum(b)) }
+
+// cutChecksum returns b without its last four bytes, and whether they are the CRC of the rest.
+func cutChecksum(b []byte) ([]byte, bool) {
+	n := len(b) - 4
+	if n < 0 {
+		return nil, false
+	}
+	return b[:n], checksum(b[:n]) == binary.BigEndian.Uint32(b[n:])
+}
+
+func damaged(reason string) error { return fmt.Errorf("%w: %s", ErrDamaged, reason) }
+
+// encoder appends big-endian fields to a buffer.
+type encoder struct{ b []byte }
+
+func (e *encoder) int16(v int16)    { e.b = binary.BigEndian.AppendUint16(e.b, uint16(v)) }
+func (e *encoder) int32(v int32)    { e.b = binary.BigEndian.AppendUint32(e.b, uint32(v)) }
+func (e *encoder) int64(v int64)    { e.b = binary.BigEndian.AppendUint64(e.b, uint64(v)) }
+func (e *encoder) uuid(v wire.UUID) { e.b = append(e.b, v[:]...) }
+
+func (e *encoder) string(v string) {
+	e.int16(int16(len(v)))
+	e.b = append(e.b, v...)
+}
+
+func (e *encoder) flags(first, second bool) {
+	var v byte
+	if first {
+		v |= 1
+	}
+	if second {
+		v |= 2
+	}
+	e.b = append(e.b, v)
+}
+
+// records appends the records of an image, without passwords.
+func (e *encoder) records(image *metadata.Image) {
+	level := image.Feature(metadata.MetadataVersion)
+	for r := range image.Records() {
+		if !secret(r) {
+			at := len(e.b)
+			e.int32(0)
+			e.b = wire.AppendMetadataRecord(e.b, r, metadata.RecordVersion(r, level))
+			binary.BigEndian.PutUint32(e.b[at:], uint32(len(e.b)-at-4))
+		}
+	}
+}
+
+// secret reports whether a record sets a password, or an unknown broker key, which may be a plug-in's password.
+func secret(r wire.Record) bool {
+	c, ok := r.(*wire.ConfigRecord)
+	if !ok || c.ResourceType != metadata.BrokerResource {
+		return false
+	}
+	_, _, base := config.SplitListenerPrefix(c.Name)
+	def, known := config.Broker(base)
+	return !known || def.Sensitive()
+}
+
+// decoder reads big-endian fields. After invalid input, it returns zeros and sets bad.
+type decoder struct {
+	b   []byte
+	bad bool
+}
+
+// bytes returns the next n bytes, or nil if there are fewer.
+func (d *decoder) bytes(n int) []byte {
+	if n < 0 || n > len(d.b) {
+		d.b, d.bad = nil, true
+		return nil
+	}
+	b := d.b[:n]
+	d.b = d.b[n:]
+	return b
+}
+
+func (d *decoder) fixed(n int) []byte {
+	if b := d.bytes(n); b != nil {
+		return b
+	}
+	return make([]byte, n)
+}
+
+func (d *decoder) int16() int16    { return int16(binary.BigEndian.Uint16(d.fixed(2))) }
+func (d *decoder) int32() int32    { return int32(binary.BigEndian.Uint32(d.fixed(4))) }
+func (d *decoder) int64() int64    { return int64(binary.BigEndian.Uint64(d.fixed(8))) }
+func (d *decoder) uuid() wire.UUID { return wire.UUID(d.fixed(16)) }
+func (d *decoder) string() string  { return string(d.bytes(int(d.int16()))) }
+
+func (d *decoder) flags() (first, second bool) {
+	v := d.fixed(1)[0]
+	d.bad = d.bad || v > 3
+	return v&1 != 0, v&2 != 0
+}
+
+// image reads records up to the end of the input, whose CRC must have been verified.
+func (d *decoder) image(endOffset int64, epoch int32) (*metadata.Image, error) {
+	editor := metadata.NewEditor(metadata.Empty())
+	for len(d.b) > 0 {
+		b := d.bytes(int(d.int32()))
+		if d.bad {
+			break
+		}
+		r, _, err := wire.DecodeMetadataRecord(b)
+		if err != nil { // the bytes are as they were written, so the record's type or version is unknown
+			return nil, fmt.Errorf("%w (%w)", ErrNewerFormat, err)
+		}
+		if err := editor.Apply(r); err != nil {
+			return nil, fmt.Errorf("%w: invalid metadata: %w", ErrDamaged, err)
+		}
+	}
+	if d.bad {
+		return nil, damaged("the descriptor is malformed")
+	}
+	image, _ := editor.Publish(endOffset, epoch)
+	if err := image.CheckBrolgaFeatures(); err != nil {
+		return nil, fmt.Errorf("%w (%w)", ErrNewerFormat, err)
+	}
+	return image, nil
+}
+
+// Encode returns the stored form of a descriptor, which must be valid. Equal descriptors have equal encodings.
+func Encode(d *Descriptor) []byte {
+	var header, body encoder
+	header.uuid(d.StorageID)
+	header.uuid(d.ID)
+	header.int32(d.Generation)
+	header.int64(d.TimeMs)
+	header.flags(d.Complete, d.Export)
+	header.string(d.Name)
+	header.string(d.ClusterID)
+	header.int32(int32(d.Image.TopicCount()))
+	header.int32(int32(len(d.Partitions)))
+	header.int64(d.Bytes())
+
+	for _, p := range d.Partitions {
+		body.uuid(p.Key.TopicID)
+		body.int32(p.Key.Partition)
+		body.uuid(p.Log.Manifest.Object)
+		body.int32(p.Log.Manifest.Generation)
+		body.int32(p.Log.Manifest.Offset)
+		body.int32(p.Log.Manifest.Length)
+		body.int64(p.Log.StartOffset)
+		body.int64(p.Log.EndOffset)
+		body.int32(p.Log.LastEpoch)
+		body.int64(p.Log.Bytes)
+		body.flags(p.Incomplete, p.Excluded)
+		body.int64(p.RewrittenMs)
+	}
+	version := int16(descriptorVersion)
+	if len(d.Defaults) > 0 {
+		version = defaultsVersion
+		body.int32(int32(len(d.Defaults)))
+		for _, key := range slices.Sorted(maps.Keys(d.Defaults)) {
+			body.string(key)
+			body.string(d.Defaults[key])
+		}
+	}
+	body.int64(d.Image.EndOffset())
+	body.int32(d.Image.Epoch())
+	body.records(d.Image)
+
+	e := encoder{[]byte(descriptorMagic)}
+	e.int16(version)
+	e.int16(int16(len(header.b)))
+	return appendChecksum(slices.Concat(appendChecksum(append(e.b, header.b...)), snappy.Encode(nil, body.b)))
+}
+
+// decodeHeader decodes the start of a descriptor, and returns the bytes that follow the header.
+func decodeHeader(b []byte) (e Entry, rest []byte, err error) {
+	preamble := decoder{b: b}
+	magic, version, length := string(preamble.bytes(4)), preamble.int16(), int(preamble.int16())
+	end := preambleBytes + length + 4
+	if preamble.bad || magic != descriptorMagic || length < 0 || end > min(len(b), maxHeaderBytes) {
+		return e, nil, damaged("the descriptor's header is corrupt")
+	}
+	header, ok := cutChecksum(b[:end])
+	if !ok {
+		return e, nil, damaged("CRC mismatch in the descriptor's header")
+	}
+	if version != descriptorVersion && version != defaultsVersion {
+		return e, nil, fmt.Errorf("%w (descriptor version %d)", ErrNewerFormat, version)
+	}
+	d := decoder{b: header[preambleBytes:]}
+	e.StorageID = d.uuid()
+	e.ID = d.uuid()
+	e.Generation = d.int32()
+	e.TimeMs = d.int64()
+	e.Complete, e.Export = d.flags()
+	e.Name = d.string()
+	e.ClusterID = d.string()
+	e.Topics = int(d.int32())
+	e.Partitions = int(d.int32())
+	e.Bytes = d.int64()
+	if d.bad || len(d.b) > 0 || e.Partitions < 0 || !validName(e.Name) {
+		return Entry{}, nil, damaged("the descriptor's header is malformed")
+	}
+	return e, b[end:], nil
+}
+
+// Decode decodes a descriptor or a metadata export. An export does not include its ID, which only Read sets. The error matches
+// ErrDamaged or ErrNewerFormat.
+func Decode(b []byte) (*Descriptor, error) {
+	decode := decodeDescriptor
+	if len(b) >= len(exportMagic) && string(b[:len(exportMagic)]) == exportMagic {
+		decode = decodeExport
+	}
+	d, err := decode(b)
+	if err != nil {
+		return nil, err
+	}
+	if err := d.Validate(); err != nil {
+		return nil, damaged(err.Error())
+	}
+	d.Length = int32(len(b))
+	return d, nil
+}
+
+func decodeDescriptor(b []byte) (*Descriptor, error) {
+	h, rest, err := decodeHeader(b)
+	if err != nil {
+		return nil, err
+	}
+	if _, ok := cutChecksum(b); !ok || len(rest) < 4 {
+		return nil, damaged("CRC mismatch in the descriptor")
+	}
+	compressed := rest[:len(rest)-4]
+	n, err := snappy.DecodedLen(compressed)
+	if err != nil || n > min(maxDescriptorBytes, maxExpansion*len(compressed)) || h.Partitions > n/partitionBytes {
+		return nil, damaged("the descriptor has an invalid length")
+	}
+	if err := objstore.CheckMemory("a backup's descriptor", int64(len(b))+decodedExpansion*int64(n)); err != nil {
+		return nil, err
+	}
+	var body decoder
+	if body.b, err = snappy.Decode(nil, compressed); err != nil {
+		return nil, damaged("the descriptor cannot be decompressed")
+	}
+	d := &Descriptor{Backup: h.Backup, StorageID: h.StorageID, ClusterID: h.ClusterID, Export: h.Export,
+		Partitions: make([]Partition, h.Partitions)}
+	for i := range d.Partitions {
+		p := &d.Partitions[i]
+		p.Key = metadata.RemoteLogKey{TopicID: body.uuid(), Partition: body.int32()}
+		p.Log.Manifest = metadata.ManifestLocation{Object: body.uuid(), Generation: body.int32(), Offset: body.int32(), Length: body.int32()}
+		p.Log.StartOffset = body.int64()
+		p.Log.EndOffset = body.int64()
+		p.Log.LastEpoch = body.int32()
+		p.Log.Bytes = body.int64()
+		p.Incomplete, p.Excluded = body.flags()
+		p.RewrittenMs = body.int64()
+	}
+	if binary.BigEndian.Uint16(b[len(descriptorMagic):]) == defaultsVersion {
+		d.Defaults = map[string]string{}
+		for n := body.int32(); n > 0 && !body.bad; n-- {
+			key := body.string()
+			d.Defaults[key] = body.string()
+		}
+	}
+	d.Image, err = body.image(body.int64(), body.int32())
+	return d, err
+}
+
+// encodeExport returns a metadata export. Its format predates descriptors, and is available at every feature level.
+func encodeExport(image *metadata.Image, nowMs int64) []byte {
+	e := encoder{[]byte(exportMagic)}
+	e.int16(exportVersion)
+	e.int64(image.EndOffset())
+	e.int32(image.Epoch())
+	e.int64(nowMs)
+	e.records(image)
+	return appendChecksum(e.b)
+}
+
+func decodeExport(b []byte) (*Descriptor, error) {
+	b, ok := cutChecksum(b)
+	if !ok || len(b) < exportHeaderBytes {
+		return nil, damaged("CRC mismatch in the metadata export")
+	}
+	body := decoder{b: b[len(exportMagic):]}
+	if version := body.int16(); version != exportVersion {
+		return nil, fmt.Errorf("%w (export version %d)", ErrNewerFormat, version)
+	}
+	endOffset, epoch, timeMs := body.int64(), body.int32(), body.int64()
+	image, err := body.image(endOffset, epoch)
+	if err != nil {
+		return nil, err
+	}
+	d := &Descriptor{Backup: metadata.Backup{Generation: image.Storage().Generation, TimeMs: timeMs}, StorageID: image.Storage().ID,
+		Image: image, Export: true}
+	for t := range image.Topics() {
+		for index := range t.Partitions() {
+			log, ok := image.RemoteLog(t.ID, index)
+			log.Version, log.StaleGeneration = 0, 0
+			if !ok {
+				log.LastEpoch = -1
+			}
+			d.Partitions = append(d.Partitions, Partition{Key: metadata.RemoteLogKey{TopicID: t.ID, Partition: index}, Log: log, Incomplete: true})
+		}
+	}
+	slices.SortFunc(d.Partitions, func(a, b Partition) int { return CompareKeys(a.Key, b.Key) })
+	return d, nil
+}

@@ -1,0 +1,68 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
+)
+
+// thinningAge is the age from which a cluster deletes backups under the default retention.
+const thinningAge = 24 * time.Hour
+
+// Named reports whether at selects the entry by name, as opposed to by time or by default.
+func (e Entry) Named(at string) bool {
+	return at != "" && (e.ListedName() == at || e.derivedName() == at)
+}
+
+// Histories returns the newest complete backup of each history if a cluster's backups are from more than one, or else
+// nil. That happens if the metadata was rolled back or the disks were cloned, and the order of the backups then does not say which
+// is current. entries must be in the order of List, and selected is the result of Select.
+//
+// A cluster unpublishes a backup before it forgets it, so in its own store, the last descriptor lists all others of its history.
+// A copy also keeps the backups that have expired.
+func Histories(ctx context.Context, store objstore.Store, entries []Entry, selected Entry) ([]Entry, error) {
+	complete := filter(entries, func(e Entry) bool { return e.Complete && e.StorageID == selected.StorageID })
+	for i := len(complete) - 1; i > 0; i-- {
+		last := complete[i]
+		d, err := Read(ctx, store, last)
+		if errors.Is(err, ErrDamaged) || errors.Is(err, ErrNewerFormat) || errors.Is(err, ErrNotFound) {
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		unknown := filter(complete[:i], func(e Entry) bool {
+			_, registered := d.Image.Backup(e.ID)
+			return !registered
+		})
+		if len(unknown) == 0 {
+			break
+		}
+		other := slices.MaxFunc(unknown, func(a, b Entry) int { return cmp.Compare(a.TimeMs, b.TimeMs) })
+		tokens, err := Objects(ctx, store, OwnerPrefix(last.StorageID))
+		if err != nil || len(tokens) == 0 && mayHaveExpired(other, d) {
+			return nil, err
+		}
+		more, err := Histories(ctx, store, unknown, selected)
+		return append([]Entry{last, other}, filter(more, func(e Entry) bool { return e.ID != other.ID })...), err
+	}
+	return nil, nil
+}
+
+// mayHaveExpired reports whether the cluster that took d may have deleted e for its age.
+func mayHaveExpired(e Entry, d *Descriptor) bool {
+	switch {
+	case e.TimeMs >= d.TimeMs:
+		return false
+	case d.TimeMs-e.TimeMs > thinningAge.Milliseconds():
+		return true
+	}
+	// Retention deletes the oldest backups first, and never the newest.
+	known := d.Image.Backups()
+	return slices.ContainsFunc(known, func(b metadata.Backup) bool { return b.TimeMs > e.TimeMs }) &&
+		!slices.ContainsFunc(known, func(b metadata.Backup) bool { return b.Name == "" && b.TimeMs < e.TimeMs })
+}

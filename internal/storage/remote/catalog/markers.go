@@ -1,0 +1,110 @@
+package catalog
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
+	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
+)
+
+// A corruption marker names a data object that was found to be corrupt although its size is right. It only tells quick verification
+// to download the object, so a stale marker is harmless, and its content is never read.
+
+func markersPrefix(storageID wire.UUID) string { return storageID.String() + "/corrupt/" }
+
+func markerName(storageID wire.UUID, o remotelog.Object) string {
+	return markersPrefix(storageID) + strings.TrimPrefix(o.Name(storageID), remotelog.DataPrefix(storageID))
+}
+
+// MarkCorrupt writes an object's marker, so that no later backup inherits it unverified.
+func MarkCorrupt(ctx context.Context, store objstore.Store, storageID wire.UUID, o remotelog.Object) error {
+	return store.Put(ctx, markerName(storageID, o), []byte(o.Name(storageID)))
+}
+
+// marked returns the objects of a cluster that have a marker.
+func (v *Verifier) marked(ctx context.Context, storageID wire.UUID) (map[remotelog.Object]bool, error) {
+	if marked, ok := v.markers[storageID]; ok {
+		return marked, nil
+	}
+	marked, prefix := map[remotelog.Object]bool{}, markersPrefix(storageID)
+	err := v.w.store.List(ctx, prefix, func(marker objstore.Object) error {
+		if o, ok := remotelog.ParseObject(storageID, remotelog.DataPrefix(storageID)+strings.TrimPrefix(marker.Name, prefix)); ok {
+			marked[o] = true
+		}
+		return objstore.CheckMemory("the list of markers", 100*int64(len(marked)))
+	})
+	if err == nil {
+		v.markers[storageID] = marked
+	}
+	return marked, err
+}
+
+// download verifies every byte of a segment, unless it is already known to be corrupt.
+func (v *Verifier) download(ctx context.Context, storageID wire.UUID, s remotelog.StoredSegment) error {
+	key := objectKey{storageID, s.Segment().Object}
+	v.w.mu.Lock()
+	err := v.corrupt[key]
+	v.w.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	err = v.w.download(ctx, s, func([]byte) error { return nil })
+	v.w.mu.Lock()
+	defer v.w.mu.Unlock()
+	if errors.Is(err, remotelog.ErrCorrupt) || err == nil && v.w.o.Quick {
+		v.corrupt[key] = err
+	}
+	return err
+}
+
+// Corrupt returns the sorted names of the objects whose download has failed verification.
+func (v *Verifier) Corrupt() (names []string) {
+	for key, err := range v.corrupt {
+		if err != nil {
+			names = append(names, key.Name(key.storageID))
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// Suspect makes quick verification download the named objects, if a backup needs them. Call it before verifying.
+func (v *Verifier) Suspect(names []string) {
+	for _, name := range names {
+		v.suspects[name] = true
+	}
+}
+
+// UpdateMarkers stores what quick verification has learned about a cluster's objects, so that later backups and restores avoid
+// the corrupt ones. It also removes the markers of objects that are intact or gone.
+func (v *Verifier) UpdateMarkers(ctx context.Context, storageID wire.UUID) error {
+	sizes, listed := v.w.listed[storageID]
+	if !listed {
+		return nil
+	}
+	marked := v.markers[storageID]
+	for _, name := range v.Corrupt() {
+		if o, ok := remotelog.ParseObject(storageID, name); ok && !marked[o] {
+			if err := MarkCorrupt(ctx, v.w.store, storageID, o); err != nil {
+				return err
+			}
+			marked[o] = true
+		}
+	}
+	for _, o := range slices.SortedFunc(maps.Keys(marked), func(a, b remotelog.Object) int { return bytes.Compare(a.ID[:], b.ID[:]) }) {
+		verdict, downloaded := v.corrupt[objectKey{storageID, o}]
+		if _, exists := sizes[o]; !exists || downloaded && verdict == nil {
+			if err := v.w.store.Delete(ctx, markerName(storageID, o)); err != nil {
+				return err
+			}
+			delete(marked, o)
+		}
+	}
+	return nil
+}

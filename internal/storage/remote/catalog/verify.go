@@ -1,0 +1,284 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
+	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
+)
+
+const (
+	defaultWorkers = 32
+	// maxDownloadBytes limits the objects that are in memory at once, unless there is only one.
+	maxDownloadBytes = 256 << 20
+	// walkPartitions is the number of partitions whose segments are collected at once.
+	walkPartitions = 1024
+)
+
+// Progress describes how much of a backup has been verified or copied.
+type Progress struct {
+	// Bytes counts the batches that have been processed, including those that needed no download, out of TotalBytes.
+	Bytes, TotalBytes int64
+	// Objects counts the segments that have been processed.
+	Objects int
+	// DownloadedObjects and DownloadedBytes count the segments that were downloaded, and the sizes of their objects.
+	DownloadedObjects int
+	DownloadedBytes   int64
+}
+
+// Options configures verification and copying.
+type Options struct {
+	// Quick makes verification read only the manifests, and check the existence and size of the other objects with a listing.
+	// It also downloads the objects that have a corruption marker; see Verifier.UpdateMarkers.
+	Quick bool
+	// Workers is the number of concurrent requests; 0 means 32. With 1, no goroutines are started.
+	Workers int
+	// Progress, if not nil, is called after each segment. The calls are not concurrent.
+	Progress func(Progress)
+	// Sched runs the concurrent requests.
+	Sched sched.Scheduler
+}
+
+// Problem describes offsets of a backup that cannot be read.
+type Problem struct {
+	Topic     string
+	Partition int32
+	// Err has the offsets and names the object.
+	Err *remotelog.DamageError
+}
+
+func (p Problem) String() string { return fmt.Sprintf("%s-%d: %v", p.Topic, p.Partition, p.Err) }
+
+// DamageError lists the missing and corrupt objects of a backup. It matches ErrDamaged.
+type DamageError struct {
+	// Problems is sorted by topic, partition and offset, and is not empty.
+	Problems []Problem
+}
+
+func (e *DamageError) Error() string {
+	text := fmt.Sprintf("%v: %v", ErrDamaged, e.Problems[0])
+	if more := len(e.Problems) - 1; more > 0 {
+		text += fmt.Sprintf(" (and %d more, which brolga backup verify lists)", more)
+	}
+	return text
+}
+
+func (e *DamageError) Unwrap() error { return ErrDamaged }
+
+// Verify checks that the store has all records of a backup: that each partition's segments cover its offsets without gaps or
+// overlaps and, unless o.Quick is set, that every byte is intact. It returns a *DamageError with all the problems that it finds.
+// Any other error, which may match ErrNewerFormat, means that the check is unfinished.
+func Verify(ctx context.Context, store objstore.Store, d *Descriptor, o Options) error {
+	_, err := NewVerifier(store, o).VerifyRecords(ctx, d)
+	return err
+}
+
+// Verifier verifies several backups, and downloads the objects that they share only once. It is not safe for concurrent use.
+type Verifier struct {
+	w *walker
+	// markers has the corruption markers of each cluster, as they were first listed.
+	markers  map[wire.UUID]map[remotelog.Object]bool
+	suspects map[string]bool // by name
+	// corrupt has the verdicts on the objects that were downloaded: nil, or why the object is corrupt. It is guarded by w.mu.
+	corrupt map[objectKey]error
+}
+
+// NewVerifier returns a Verifier. The backups must have been listed before its first use.
+func NewVerifier(store objstore.Store, o Options) *Verifier {
+	return &Verifier{
+		w: newWalker(store, o), markers: map[wire.UUID]map[remotelog.Object]bool{}, suspects: map[string]bool{}, corrupt: map[objectKey]error{},
+	}
+}
+
+// Verify reads both copies of a listed backup's descriptor, and is otherwise like the function Verify. The error matches
+// ErrNotFound if the backup has expired in the meantime.
+func (v *Verifier) Verify(ctx context.Context, e Entry) (Progress, error) {
+	d, err := Read(ctx, v.w.store, e)
+	if err != nil {
+		return Progress{}, err
+	}
+	progress, err := v.VerifyRecords(ctx, d)
+	if err == nil && !d.Export {
+		_, err = Load(ctx, v.w.store, d.StorageID, d.Backup)
+	}
+	return progress, unlessExpired(ctx, v.w.store, e, err)
+}
+
+// VerifyRecords is like the function Verify.
+func (v *Verifier) VerifyRecords(ctx context.Context, d *Descriptor) (Progress, error) {
+	if !v.w.o.Quick {
+		return v.w.walk(ctx, d, func(s remotelog.StoredSegment) (bool, error) {
+			return true, v.download(ctx, d.StorageID, s)
+		})
+	}
+	marked, err := v.marked(ctx, d.StorageID)
+	if err != nil {
+		return Progress{}, err
+	}
+	sizes, err := v.w.sizes(ctx, v.w.store, d.StorageID)
+	if err != nil {
+		return Progress{}, err
+	}
+	return v.w.walk(ctx, d, func(s remotelog.StoredSegment) (bool, error) {
+		segment := s.Segment()
+		cause, name := remotelog.ErrMissing, segment.Object.Name(d.StorageID)
+		if size, ok := sizes[segment.Object]; size == s.Size() {
+			if marked[segment.Object] || v.suspects[name] {
+				return true, v.download(ctx, d.StorageID, s)
+			}
+			return false, nil
+		} else if ok {
+			cause = fmt.Errorf("%w: it has %d bytes instead of %d", remotelog.ErrCorrupt, size, s.Size())
+		}
+		return false, &remotelog.DamageError{From: segment.Base, To: segment.End, Err: fmt.Errorf("%s: %w", name, cause)}
+	})
+}
+
+// objectKey identifies a data object in a store.
+type objectKey struct {
+	storageID wire.UUID
+	remotelog.Object
+}
+
+// walker visits the segments of backups.
+type walker struct {
+	store  objstore.Store
+	o      Options
+	listed map[wire.UUID]map[remotelog.Object]int64
+
+	mu       sync.Mutex
+	released sync.Cond // signaled when inMemory decreases
+	inMemory int64
+	visited  map[objectKey]bool // successfully
+}
+
+func newWalker(store objstore.Store, o Options) *walker {
+	o.Workers = cmp.Or(o.Workers, defaultWorkers)
+	w := &walker{store: store, o: o, listed: map[wire.UUID]map[remotelog.Object]int64{}, visited: map[objectKey]bool{}}
+	w.released.L = &w.mu
+	return w
+}
+
+// sizes returns the sizes of a cluster's data objects. It lists them once, so it must always be given the same store.
+func (w *walker) sizes(ctx context.Context, store objstore.Store, storageID wire.UUID) (map[remotelog.Object]int64, error) {
+	if sizes, ok := w.listed[storageID]; ok {
+		return sizes, nil
+	}
+	sizes := map[remotelog.Object]int64{}
+	err := store.List(ctx, remotelog.DataPrefix(storageID), func(listed objstore.Object) error {
+		if o, ok := remotelog.ParseObject(storageID, listed.Name); ok {
+			sizes[o] = listed.Size
+		}
+		return objstore.CheckMemory("the list of objects", 100*int64(len(sizes)))
+	})
+	if err == nil {
+		w.listed[storageID] = sizes
+	}
+	return sizes, err
+}
+
+// download passes the verified object of a segment to use, within the memory limit.
+func (w *walker) download(ctx context.Context, s remotelog.StoredSegment, use func([]byte) error) error {
+	w.mu.Lock()
+	for w.inMemory > 0 && w.inMemory+s.Size() > maxDownloadBytes {
+		w.released.Wait()
+	}
+	w.inMemory += s.Size()
+	w.mu.Unlock()
+	defer func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.inMemory -= s.Size()
+		w.released.Broadcast()
+	}()
+	data, err := s.Download(ctx)
+	if err != nil {
+		return err
+	}
+	return use(data)
+}
+
+// walk calls visit for each segment of a backup whose object has not been visited successfully before. visit reports whether it
+// downloaded the object. walk continues after a *remotelog.DamageError.
+func (w *walker) walk(ctx context.Context, d *Descriptor, visit func(remotelog.StoredSegment) (bool, error)) (Progress, error) {
+	options := remotelog.Options{Store: w.store, Sched: w.o.Sched}
+	if w.o.Workers == 1 {
+		options.Sched.Stepper = sched.Inline{}
+	}
+	storage := remotelog.New(options) // not closed, because that would close the caller's store
+	progress, problems := Progress{TotalBytes: d.Bytes()}, []Problem(nil)
+	noteLocked := func(key metadata.RemoteLogKey, err error) error {
+		if damage, ok := errors.AsType[*remotelog.DamageError](err); ok {
+			problems = append(problems, Problem{d.Image.TopicByID(key.TopicID).Name, key.Partition, damage})
+			return nil
+		}
+		if errors.Is(err, remotelog.ErrVersion) {
+			return fmt.Errorf("%w (%w)", ErrNewerFormat, err)
+		}
+		return cmp.Or(err, ctx.Err())
+	}
+	type task struct {
+		key     metadata.RemoteLogKey
+		segment remotelog.StoredSegment
+	}
+	for partitions := range slices.Chunk(d.Partitions, walkPartitions) {
+		var tasks []task
+		err := options.Sched.Parallel(len(partitions), w.o.Workers, func(i int) error {
+			p := &partitions[i]
+			for s, err := range storage.Log(d.StorageID, p.Key, p.Log).StoredSegments(ctx) {
+				w.mu.Lock()
+				if err == nil {
+					tasks = append(tasks, task{p.Key, s})
+				}
+				err = noteLocked(p.Key, err)
+				w.mu.Unlock()
+				if err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return progress, err
+		}
+		err = options.Sched.Parallel(len(tasks), w.o.Workers, func(i int) (err error) {
+			t, downloaded := tasks[i], false
+			key := objectKey{d.StorageID, t.segment.Segment().Object}
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			if !w.visited[key] {
+				w.visited[key] = true // a restored topic shares objects with its original
+				w.mu.Unlock()
+				downloaded, err = visit(t.segment)
+				w.mu.Lock()
+				w.visited[key] = err == nil
+			}
+			progress.Objects, progress.Bytes = progress.Objects+1, progress.Bytes+t.segment.Segment().Bytes
+			if downloaded && err == nil {
+				progress.DownloadedObjects, progress.DownloadedBytes = progress.DownloadedObjects+1, progress.DownloadedBytes+t.segment.Size()
+			}
+			if w.o.Progress != nil {
+				w.o.Progress(progress)
+			}
+			return noteLocked(t.key, err)
+		})
+		if err != nil {
+			return progress, err
+		}
+	}
+	if len(problems) == 0 {
+		return progress, nil
+	}
+	slices.SortFunc(problems, func(a, b Problem) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Err.From, b.Err.From))
+	})
+	return progress, &DamageError{problems}
+}

@@ -1,0 +1,202 @@
+package gc
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/storage/remote/catalog"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
+	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
+)
+
+// reference is a backup or a hold, as one run has found it.
+type reference struct {
+	// key is the name of the hold or the published descriptor, which need not exist if the backup is registered.
+	key              string
+	backup           metadata.Backup // zero for a hold
+	registered, hold bool
+	object           objstore.Object // zero if key was not listed
+
+	found   bool  // the store has a descriptor
+	damaged bool  // an object is missing or corrupt
+	err     error // why the marks are incomplete
+}
+
+func (r *reference) String() string {
+	if r.hold {
+		return "hold " + r.key
+	}
+	return "backup " + catalog.ListedName(r.backup)
+}
+
+func findObject(sorted []objstore.Object, name string) (objstore.Object, bool) {
+	i, ok := slices.BinarySearchFunc(sorted, name, func(o objstore.Object, name string) int { return cmp.Compare(o.Name, name) })
+	if !ok {
+		return objstore.Object{}, false
+	}
+	return sorted[i], true
+}
+
+// markBackups updates c.backups with the registered backups, then the published ones, and then the holds. A restore writes its
+// hold before it checks that the backup is still published, so this order cannot miss both.
+func (c *Collector) markBackups(ctx context.Context, image *metadata.Image, published []objstore.Object) ([]*reference, error) {
+	var all []*reference
+	current, previous := map[string]bool{}, loggedObjects{}
+	mark := func(r *reference) error {
+		all, current[r.key] = append(all, r), true
+		return c.markReference(ctx, r, previous)
+	}
+	for _, b := range image.Backups() {
+		r := &reference{key: catalog.PublishedName(c.storageID, b), backup: b, registered: true}
+		r.object, _ = findObject(published, r.key)
+		if err := mark(r); err != nil {
+			return nil, err
+		}
+	}
+	// A backup is published but not registered if it is newer than the image, or if the metadata was rolled back.
+	for _, o := range published {
+		if b, _ := catalog.ParsePublishedName(c.storageID, o.Name); !current[o.Name] {
+			if err := mark(&reference{key: o.Name, backup: b, object: o}); err != nil {
+				return nil, err
+			}
+		}
+	}
+	holds, err := catalog.Objects(ctx, c.o.Storage.Store(), catalog.HoldsPrefix(c.storageID))
+	if err != nil {
+		return nil, err
+	}
+	for _, o := range holds {
+		if err := mark(&reference{key: o.Name, hold: true, object: o}); err != nil {
+			return nil, err
+		}
+	}
+	c.backups.retain(current)
+	return all, nil
+}
+
+// markReference adds the objects of r to c.backups, unless an earlier run has. It records damage in r, and returns other errors.
+func (c *Collector) markReference(ctx context.Context, r *reference, previous loggedObjects) error {
+	if owner := c.backups.owners[r.key]; owner != nil {
+		if owner.damaged { // the descriptor may have been repaired since
+			_, err := c.readDescriptor(ctx, r)
+			if err != nil && !errors.Is(err, catalog.ErrDamaged) && !errors.Is(err, catalog.ErrNotFound) {
+				return err
+			}
+			owner.damaged = r.damaged || err != nil
+		}
+		r.found, r.damaged = r.object.Name != "", owner.damaged // the store may have been replaced since
+		return nil
+	}
+	d, err := c.readDescriptor(ctx, r)
+	var objects []remotelog.Object
+	if err == nil {
+		r.found = true
+		objects, err = c.objectsOf(ctx, d, previous)
+	}
+	_, lost := errors.AsType[*remotelog.DamageError](err)
+	switch {
+	case errors.Is(err, catalog.ErrNotFound): // it was deleted after the listing
+	case lost || errors.Is(err, catalog.ErrDamaged):
+		r.damaged, r.err = true, err
+	case err != nil:
+		return fmt.Errorf("nothing can be deleted, because %v is unreadable: %w", r, err)
+	default:
+		if !r.hold {
+			objects = append(objects, catalog.DataObject(r.backup))
+		}
+		c.backups.add(&owner{key: r.key, damaged: r.damaged}, objects)
+	}
+	return nil
+}
+
+// readDescriptor reads both copies of a registered backup's descriptor, and returns an intact one. Restoring a cluster needs the
+// published copy, and restoring a topic the data object, so either being unreadable makes the backup damaged.
+func (c *Collector) readDescriptor(ctx context.Context, r *reference) (*catalog.Descriptor, error) {
+	store := c.o.Storage.Store()
+	var published *catalog.Descriptor
+	if r.object.Name != "" {
+		var err error
+		published, err = catalog.ReadObject(ctx, store, c.storageID, r.object)
+		r.found, r.damaged = !errors.Is(err, catalog.ErrNotFound), errors.Is(err, catalog.ErrDamaged)
+		if !r.registered || err != nil && r.found && !r.damaged {
+			return published, err
+		}
+	}
+	d, err := catalog.Load(ctx, store, c.storageID, r.backup)
+	if errors.Is(err, catalog.ErrDamaged) && published != nil {
+		r.damaged = true
+		return published, nil
+	}
+	return d, err
+}
+
+// loggedObjects holds the objects of the remote log that was last read for each partition. Consecutive backups of an idle partition
+// have the same one.
+type loggedObjects map[metadata.RemoteLogKey]*logObjects
+
+type logObjects struct {
+	log     metadata.RemoteLog
+	objects []remotelog.Object
+}
+
+// objectsOf returns the objects that the partitions of a backup need, with duplicates.
+func (c *Collector) objectsOf(ctx context.Context, d *catalog.Descriptor, previous loggedObjects) (objects []remotelog.Object, _ error) {
+	changed := slices.DeleteFunc(slices.Clone(d.Partitions), func(p catalog.Partition) bool {
+		return p.Log.Empty() || previous[p.Key] != nil && previous[p.Key].log == p.Log
+	})
+	read := make([]*logObjects, len(changed))
+	err := c.o.Sched.Parallel(len(changed), concurrency, func(i int) error {
+		p, l := changed[i], &logObjects{log: changed[i].Log}
+		err := c.o.Storage.Log(c.storageID, p.Key, p.Log).Objects(ctx, func(o remotelog.Object) { l.objects = append(l.objects, o) })
+		if err != nil {
+			return fmt.Errorf("%s-%d: %w", d.Image.TopicByID(p.Key.TopicID).Name, p.Key.Partition, err)
+		}
+		read[i] = l
+		return nil
+	})
+	for i, l := range read {
+		if l != nil {
+			previous[changed[i].Key] = l
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range d.Partitions {
+		if !p.Log.Empty() {
+			objects = append(objects, previous[p.Key].objects...)
+		}
+	}
+	return objects, nil
+}
+
+// reportBackups flags the registered backups that are damaged. It returns the names of all damaged backups and holds, and an error
+// if the marks are incomplete.
+func (c *Collector) reportBackups(ctx context.Context, all []*reference, missing map[string]bool) (names []string, incomplete error) {
+	// A coordinator with the wrong storage.url finds none of the descriptors.
+	rightStore := !c.state().StoreID.IsZero() || slices.ContainsFunc(all, func(r *reference) bool { return r.found })
+	for _, r := range all {
+		if !r.damaged && !missing[r.key] {
+			continue
+		}
+		names = append(names, r.String())
+		switch {
+		case incomplete != nil || r.err == nil:
+		case !rightStore:
+			incomplete = fmt.Errorf("the store has none of this cluster's backups; check that storage.url is the same on all brokers: %w", r.err)
+		default:
+			incomplete = fmt.Errorf("nothing can be deleted until %v is repaired or deleted: %w", r, r.err)
+		}
+		if r.registered && !r.backup.Damaged && rightStore && c.o.MarkDamaged != nil {
+			// The next run repeats a failed request.
+			err := c.o.MarkDamaged(ctx, r.backup.ID)
+			c.o.Log.Error("A backup is damaged; brolga backup verify lists its missing and corrupt objects",
+				"backup", catalog.ListedName(r.backup), "flagged", err == nil)
+		}
+	}
+	return names, incomplete
+}

@@ -1,0 +1,232 @@
+package gc
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
+	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
+)
+
+const (
+	// concurrency is the number of concurrent requests for manifests or deletions.
+	concurrency = 16
+	// deleteBatch is the number of deletions between ownership checks.
+	deleteBatch = 1000
+	// maxCandidates limits the memory for candidates. Further garbage is left to later runs.
+	maxCandidates = 1 << 20
+	// maxDamaged limits adminapi.Collection.Damaged.
+	maxDamaged = 100
+)
+
+// mark records that a remote log needs an object.
+type mark struct {
+	remotelog.Object
+	log    int32 // index in marks.keys
+	listed bool
+}
+
+// candidate describes the run that first found an object unmarked.
+type candidate struct {
+	at         time.Time
+	generation int32
+}
+
+func compareObjects(a, b remotelog.Object) int {
+	return cmp.Or(bytes.Compare(a.ID[:], b.ID[:]), cmp.Compare(a.Generation, b.Generation))
+}
+
+// marks holds the reachable objects of an image.
+type marks struct {
+	keys    []metadata.RemoteLogKey
+	objects []mark  // sorted, without duplicates
+	damaged []error // per key; if any is set, objects is incomplete
+
+	references []*reference
+	listed     []bool // per object in Collector.backups
+}
+
+func (m *marks) find(o remotelog.Object) (int, bool) {
+	return slices.BinarySearchFunc(m.objects, o, func(a mark, b remotelog.Object) int { return compareObjects(a.Object, b) })
+}
+
+// run performs one collection, based on image.
+func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
+	started := c.o.Now()
+	if err := c.checkOwner(ctx); err != nil {
+		return err
+	}
+	for key, p := range image.RemoteLogs() {
+		if p.Stale() {
+			return fmt.Errorf("nothing can be deleted until the leader of %s-%d has searched for the uploads that the quorum recovery "+
+				"has missed", image.TopicByID(key.TopicID).Name, key.Partition)
+		}
+	}
+	exports, published, err := c.listBackups(ctx)
+	if err != nil {
+		return err
+	}
+	// The export is replaced before the holds are listed, because a restore may be taking one on it.
+	if err := c.export(ctx, image, exports, published); err != nil {
+		return err
+	}
+	m, err := c.mark(ctx, image)
+	if err != nil {
+		return err
+	}
+	if m.references, err = c.markBackups(ctx, image, published); err != nil {
+		return err
+	}
+	m.listed = make([]bool, len(c.backups.objects))
+	candidates, expired, err := c.sweep(ctx, image.Storage(), m, started)
+	if err != nil {
+		return err
+	}
+	if err := c.report(ctx, image, m); err != nil {
+		return err
+	}
+	c.candidates = candidates
+	for batch := range slices.Chunk(expired, deleteBatch) {
+		if err := c.checkOwner(ctx); err != nil {
+			return err
+		}
+		err := c.o.Sched.Parallel(len(batch), concurrency, func(i int) error {
+			return c.o.Storage.Store().Delete(ctx, batch[i].Name(c.storageID))
+		})
+		if err != nil {
+			return err
+		}
+		for _, o := range batch {
+			delete(candidates, o)
+		}
+	}
+	if len(expired) > 0 {
+		c.o.Log.Info("Deleted unreferenced objects from the object store", "deleted", len(expired), "referenced", len(m.objects),
+			"inBackups", len(m.listed))
+	}
+	c.runAt = started.Add(c.o.Interval)
+	c.setStatus(func(s *adminapi.Collection) { s.CompletedMs, s.Error = c.o.Now().UnixMilli(), "" })
+	return nil
+}
+
+// mark reads all manifests. It continues after a damaged one, so that all of them are reported.
+func (c *Collector) mark(ctx context.Context, image *metadata.Image) (*marks, error) {
+	m := new(marks)
+	for key, p := range image.RemoteLogs() {
+		if !p.Empty() {
+			m.keys = append(m.keys, key)
+		}
+	}
+	m.damaged = make([]error, len(m.keys))
+	var mu sync.Mutex
+	err := c.o.Sched.Parallel(len(m.keys), concurrency, func(i int) error {
+		p, _ := image.RemoteLog(m.keys[i].TopicID, m.keys[i].Partition)
+		err := c.o.Storage.Log(c.storageID, m.keys[i], p).Objects(ctx, func(o remotelog.Object) {
+			mu.Lock()
+			defer mu.Unlock()
+			m.objects = append(m.objects, mark{Object: o, log: int32(i)})
+		})
+		if _, damaged := errors.AsType[*remotelog.DamageError](err); damaged {
+			m.damaged[i] = err
+			return nil
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(m.objects, func(a, b mark) int { return compareObjects(a.Object, b.Object) })
+	m.objects = slices.CompactFunc(m.objects, func(a, b mark) bool { return a.Object == b.Object })
+	return m, nil
+}
+
+// sweep lists the data objects. It returns the candidates, and those among them that are due for deletion. It leaves
+// objects with other names alone.
+func (c *Collector) sweep(ctx context.Context, state metadata.Storage, m *marks, now time.Time) (
+	candidates map[remotelog.Object]candidate, expired []remotelog.Object, err error) {
+	candidates = map[remotelog.Object]candidate{}
+	err = c.o.Storage.Store().List(ctx, remotelog.DataPrefix(state.ID), func(listed objstore.Object) error {
+		o, ok := remotelog.ParseObject(state.ID, listed.Name)
+		if !ok {
+			return nil
+		}
+		j, backedUp := c.backups.find(o)
+		if backedUp {
+			m.listed[j] = true
+		}
+		i, marked := m.find(o)
+		if marked {
+			m.objects[i].listed = true
+			return nil
+		}
+		if backedUp {
+			return nil
+		}
+		if o.Generation >= state.Generation-1 {
+			return nil // its upload may still be committed
+		}
+		first, known := c.candidates[o]
+		// A backup that began in the generation of the first run may refer to a pointer that has been replaced since.
+		later := state.Generation > first.generation
+		switch {
+		case known && later && now.Sub(first.at) >= c.o.Interval:
+			candidates[o], expired = first, append(expired, o)
+		case known && !first.at.After(now):
+			candidates[o] = first
+		case len(candidates) < maxCandidates:
+			candidates[o] = candidate{now, state.Generation}
+		}
+		return objstore.CheckMemory("the list of garbage", 100*int64(len(expired))) // a store may repeat an object
+	})
+	return candidates, expired, err
+}
+
+// report publishes the missing objects. It returns an error if the marks are incomplete.
+func (c *Collector) report(ctx context.Context, image *metadata.Image, m *marks) (incomplete error) {
+	missing, affected := 0, make([]bool, len(m.keys))
+	for _, o := range m.objects {
+		if !o.listed {
+			missing, affected[o.log] = missing+1, true
+		}
+	}
+	owners := map[string]bool{}
+	for i, o := range c.backups.objects {
+		if m.listed[i] {
+			continue
+		}
+		if _, counted := m.find(o.Object); !counted {
+			missing++
+		}
+		for _, owner := range c.backups.sets[o.set] {
+			owners[owner.key] = true
+		}
+	}
+	var names []string
+	for i, key := range m.keys {
+		if !affected[i] && m.damaged[i] == nil {
+			continue
+		}
+		name := fmt.Sprintf("%s-%d", image.TopicByID(key.TopicID).Name, key.Partition)
+		if len(names) < maxDamaged {
+			names = append(names, name)
+		}
+		if incomplete == nil && m.damaged[i] != nil {
+			incomplete = fmt.Errorf("nothing can be deleted until %s is repaired with brolga storage repair: %w", name, m.damaged[i])
+		}
+	}
+	backups, err := c.reportBackups(ctx, m.references, owners)
+	names, incomplete = append(names, backups[:min(len(backups), maxDamaged-len(names))]...), cmp.Or(incomplete, err)
+	if missing > c.Status().MissingObjects {
+		c.o.Log.Error("Objects are missing from the object store", "objects", missing, "affected", names)
+	}
+	c.setStatus(func(s *adminapi.Collection) { s.MissingObjects, s.Damaged = missing, names })
+	return incomplete
+}

@@ -1,0 +1,266 @@
+package remotelog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
+)
+
+// mode determines how an access obtains what is not in the cache.
+type mode int
+
+const (
+	cachedOnly mode = iota // fails with ErrPending
+	budgeted               // waits for the memory budget
+	direct                 // downloads without a reservation
+	fresh                  // like direct, but ignores the cache
+)
+
+// access reads the objects of a remote log for one operation.
+type access struct {
+	Log
+	ctx  context.Context
+	mode mode
+}
+
+func (l Log) access(ctx context.Context, m mode) access { return access{l, ctx, m} }
+
+func (l Log) itemKey(o Object, position int32) itemKey { return itemKey{l.key, o.ID, position} }
+
+// sectionCost returns an upper bound on the memory of a decoded section.
+func sectionCost(at location) int64 { return int64(at.length) * 3 / 2 }
+
+// decodeFunc decodes and validates a section.
+type decodeFunc func(b []byte, id identity) (any, error)
+
+func (l Log) downloadSection(ctx context.Context, at location, decode decodeFunc) (value any, err error) {
+	if at.position < 0 || at.length < sectionOverhead || at.length > maxSectionBytes {
+		return nil, corrupt("invalid location of a section in " + at.Name(l.storageID))
+	}
+	err = l.s.store.download(ctx, at.Name(l.storageID), at.position, make([]byte, at.length), func(b []byte) (err error) {
+		value, err = decode(b, identity{l.key, at.ID})
+		return err
+	})
+	return value, err
+}
+
+func (l Log) sectionItem(at location, decode decodeFunc) *item {
+	return &item{keys: []itemKey{l.itemKey(at.Object, at.position)}, size: sectionCost(at), class: section,
+		load: func() (any, int, error) {
+			value, err := l.downloadSection(l.s.ctx, at, decode)
+			if err != nil {
+				return nil, 0, err
+			}
+			return value, 1, nil
+		}}
+}
+
+// readSection returns a decoded section. It is not pinned, so the caller should not keep it while it waits.
+func readSection[T any](a access, at location, decode decodeFunc) (result T, err error) {
+	c, key := &a.s.cache, a.itemKey(at.Object, at.position)
+	var value any
+	var it *item
+	if a.mode != fresh {
+		it = c.pinLoaded(key)
+	}
+	switch {
+	case it != nil:
+		value = it.value
+		c.unpin(it, false)
+	case a.mode == cachedOnly:
+		err = ErrPending
+	case a.mode == budgeted:
+		it = c.pin(key, false, func(func(itemKey) bool) *item { return a.sectionItem(at, decode) })
+		if err = a.await(it.done); err == nil {
+			value, err = it.value, it.err
+		}
+		c.unpin(it, false)
+	default:
+		if value, err = a.downloadSection(a.ctx, at, decode); err == nil && a.mode == direct {
+			c.offer(key, value, sectionCost(at))
+		}
+	}
+	result, ok := value.(T)
+	if err == nil && !ok {
+		err = corrupt("two kinds of sections have the same location in " + at.Name(a.storageID))
+	}
+	return result, err
+}
+
+func manifestDecoder(b []byte, id identity) (any, error) { return decodeManifest(b, id) }
+
+func footerDecoder(e entry) decodeFunc {
+	return func(b []byte, id identity) (any, error) { return decodeFooter(b, id, &e) }
+}
+
+// root returns the manifest that the pointer refers to. The remote log must not be empty.
+func (a access) root() (*manifest, error) {
+	at := locationOf(a.p.Manifest)
+	m, err := readSection[*manifest](a, at, manifestDecoder)
+	if err == nil && (m.last().end != a.p.EndOffset || m.base() > a.p.StartOffset) {
+		err = corrupt("the manifest in " + at.Name(a.storageID) + " has other offsets than its pointer")
+	}
+	if err == nil && m.inherited && !a.rewound {
+		err = corrupt("the manifest in " + at.Name(a.storageID) + " belongs to another topic")
+	}
+	return m, damage(err, a.p.StartOffset, a.p.EndOffset)
+}
+
+func (a access) page(p *page) ([]entry, error) {
+	m, err := readSection[*manifest](a, p.at, manifestDecoder)
+	if err == nil && m.summary() != p.span {
+		err = corrupt("the page in " + p.at.Name(a.storageID) + " does not match its manifest")
+	}
+	if err != nil {
+		return nil, damage(err, p.base, p.end)
+	}
+	return m.entries, nil
+}
+
+func (l Log) placeholderError(e *entry) error {
+	if e.ID.IsZero() {
+		return damage(ErrMissing, e.base, e.end)
+	}
+	return damage(fmt.Errorf("a repair found no intact copy of %s: %w", e.Name(l.storageID), ErrMissing), e.base, e.end)
+}
+
+func (a access) footer(e *entry) (*footer, error) {
+	if e.placeholder() {
+		return nil, a.placeholderError(e)
+	}
+	f, err := readSection[*footer](a, e.footer(), footerDecoder(*e))
+	return f, damage(err, e.base, e.end)
+}
+
+// snapshot returns the producer snapshot at the end of a segment. The caller must not modify it.
+func (a access) snapshot(e *entry) ([]byte, error) {
+	if e.placeholder() {
+		return nil, a.placeholderError(e)
+	}
+	if e.snapshotLength == 0 {
+		return commitlog.EmptyProducerSnapshot(), nil
+	}
+	b, err := readSection[[]byte](a, e.snapshot(), func(b []byte, id identity) (any, error) { return decodeSnapshot(b, id) })
+	return b, damage(err, e.base, e.end)
+}
+
+// entries returns the segments that end after from and the log start offset, oldest first. If match is not nil, it skips
+// the pages and segments for which match returns false. The iteration may be continued after an unreadable page.
+func (a access) entries(m *manifest, from int64, match func(*span) bool) iter.Seq2[*entry, error] {
+	from = max(from, a.p.StartOffset)
+	wanted := func(s *span) bool { return s.end > from && (match == nil || match(s)) }
+	return func(yield func(*entry, error) bool) {
+		each := func(entries []entry) bool {
+			for i := range entries {
+				if wanted(&entries[i].span) && !yield(&entries[i], nil) {
+					return false
+				}
+			}
+			return true
+		}
+		for i := range m.pages {
+			if !wanted(&m.pages[i].span) {
+				continue
+			}
+			entries, err := a.page(&m.pages[i])
+			if err != nil && !yield(nil, err) || !each(entries) {
+				return
+			}
+		}
+		each(m.entries)
+	}
+}
+
+// extent is the value of an item that holds verified blocks.
+type extent struct {
+	position int32
+	data     []byte
+}
+
+// slice returns the part of the extent that holds blocks. The first of them must be in it.
+func (x extent) slice(blocks []block) []byte {
+	last := blocks[len(blocks)-1]
+	return x.data[blocks[0].position-x.position : min(int(last.position-x.position+last.length), len(x.data))]
+}
+
+// extentItem returns an item for the first blocks, up to limit bytes (but at least one block) or the first cached one.
+func (l Log) extentItem(o Object, blocks []block, limit int, cached func(itemKey) bool) *item {
+	it := &item{class: unread}
+	for i, b := range blocks {
+		key := l.itemKey(o, b.position)
+		if i > 0 && (it.size+int64(b.length) > int64(limit) || cached(key)) {
+			break
+		}
+		it.keys, it.size = append(it.keys, key), it.size+int64(b.length)
+	}
+	it.size = int64(bufferSize(int(it.size)))
+	blocks = slices.Clone(blocks[:len(it.keys)]) // so that the footer can be freed
+	it.load = func() (any, int, error) { return l.downloadBlocks(l.s.ctx, o, blocks) }
+	return it
+}
+
+// downloadBlocks returns the intact blocks at the start of blocks and their number. If there are fewer than requested, it
+// also returns the reason.
+func (l Log) downloadBlocks(ctx context.Context, o Object, blocks []block) (x extent, intact int, err error) {
+	last := blocks[len(blocks)-1]
+	position := blocks[0].position
+	buf := l.s.cache.buffers.get(int(last.position + last.length - position))
+	err = l.s.store.download(ctx, o.Name(l.storageID), position, buf, func(data []byte) error {
+		x, intact = extent{position, data[:0]}, 0
+		for _, b := range blocks {
+			if checksum(data[len(x.data):][:b.length]) != b.crc {
+				return corrupt("CRC mismatch in a block")
+			}
+			x.data, intact = data[:len(x.data)+int(b.length)], intact+1
+		}
+		return nil
+	})
+	if err != nil && (!errors.Is(err, ErrCorrupt) || errors.Is(err, objstore.ErrShort)) {
+		return extent{}, 0, err // a failed retry may have overwritten the blocks that were intact
+	}
+	return x, intact, err
+}
+
+// pinBlocks returns the data of one or more of the first blocks, which are in segment e, and the pinned item that holds
+// it. A download covers up to limit bytes.
+func (a access) pinBlocks(e *entry, blocks []block, limit int, throttled bool) (*item, []byte, error) {
+	c, key := &a.s.cache, a.itemKey(e.Object, blocks[0].position)
+	if a.mode == cachedOnly {
+		it := c.pinLoaded(key)
+		if it == nil {
+			return nil, nil, ErrPending
+		}
+		return it, it.value.(extent).slice(blocks), nil
+	}
+	for {
+		it := c.pin(key, throttled, func(cached func(itemKey) bool) *item { return a.extentItem(e.Object, blocks, limit, cached) })
+		err := a.await(it.done)
+		if err == nil {
+			x := it.value.(extent)
+			switch intactEnd := x.position + int32(len(x.data)); {
+			case blocks[0].position < intactEnd:
+				return it, x.slice(blocks), nil
+			case blocks[0].position == intactEnd || x.data == nil:
+				err = it.err
+			default: // an earlier block of a shared download is corrupt, but this one may be intact
+			}
+		}
+		c.unpin(it, false)
+		if err != nil {
+			return nil, nil, damage(err, e.base, blocks[0].end)
+		}
+	}
+}
+
+// await returns nil once done is closed, or the context's error.
+func (a *access) await(done <-chan struct{}) error {
+	if a.s.o.Sched.Wait(a.ctx, done) {
+		return nil
+	}
+	return a.ctx.Err()
+}

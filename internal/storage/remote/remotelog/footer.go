@@ -1,0 +1,85 @@
+package remotelog
+
+import (
+	"sort"
+
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+const (
+	// blockBytes limits the size of a block, unless it has only one batch.
+	blockBytes = 256 << 10
+
+	blockSize   = 4 + 4 + 8 + 8
+	abortedSize = 4 * 8
+)
+
+// block is a run of whole batches with one CRC. The blocks of a segment are also its offset index and time index.
+type block struct {
+	position     int32 // in the object; not stored
+	length       int32
+	crc          uint32
+	end          int64 // offset after the last batch
+	maxTimestamp int64
+}
+
+// footer indexes a segment. It is immutable.
+type footer struct {
+	base, end int64
+	blocks    []block                // empty if compaction had removed all records
+	aborted   []commitlog.AbortedTxn // those whose markers are in the segment, in the order of the markers
+}
+
+// from returns the blocks that end after offset.
+func (f *footer) from(offset int64) []block {
+	return f.blocks[sort.Search(len(f.blocks), func(i int) bool { return f.blocks[i].end > offset }):]
+}
+
+func (f *footer) append(dst []byte, id identity) []byte {
+	return appendSection(dst, footerMagic, id, func(e *encoder) {
+		e.int64(f.base)
+		e.int64(f.end)
+		e.int32(int32(len(f.blocks)))
+		for _, b := range f.blocks {
+			e.int32(b.length)
+			e.int32(int32(b.crc))
+			e.int64(b.end)
+			e.int64(b.maxTimestamp)
+		}
+		e.int32(int32(len(f.aborted)))
+		for _, t := range f.aborted {
+			for _, v := range [...]int64{t.ProducerID, t.FirstOffset, t.LastOffset, t.LastStableOffset} {
+				e.int64(v)
+			}
+		}
+	})
+}
+
+// decodeFooter decodes the footer of the segment e, and checks that the two agree.
+func decodeFooter(b []byte, id identity, e *entry) (*footer, error) {
+	d, err := openSection(b, footerMagic, id)
+	if err != nil {
+		return nil, err
+	}
+	f := &footer{base: d.int64(), end: d.int64()}
+	f.blocks = make([]block, d.count(blockSize))
+	valid, bytes, end := true, int64(0), f.base
+	for i := range f.blocks {
+		b := block{e.position + int32(bytes), d.int32(), uint32(d.int32()), d.int64(), d.int64()}
+		valid = valid && b.length > 0 && b.end > end && b.end <= f.end
+		f.blocks[i], bytes, end = b, bytes+int64(b.length), b.end
+	}
+	f.aborted = make([]commitlog.AbortedTxn, d.count(abortedSize))
+	for i := range f.aborted {
+		t := commitlog.AbortedTxn{ProducerID: d.int64(), FirstOffset: d.int64(), LastOffset: d.int64(), LastStableOffset: d.int64()}
+		valid = valid && t.FirstOffset >= e.firstAborted && t.FirstOffset <= t.LastOffset && t.LastOffset >= f.base && t.LastOffset < f.end
+		f.aborted[i] = t
+	}
+	switch {
+	case f.base != e.base || f.end != e.end || bytes != e.bytes:
+		return nil, corrupt("the segment has other offsets or another size than its manifest entry")
+	case !d.complete() || !valid:
+		return nil, corrupt("malformed footer")
+	}
+	return f, nil
+}

@@ -1,0 +1,199 @@
+package remotelog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/metrics"
+	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
+)
+
+// Health describes the recent requests to the store.
+type Health struct {
+	// Err is not nil if the latest request of any kind (put, get, list or delete) failed. A missing object is not a
+	// failure of the store. A successful Check clears it.
+	Err error
+	// Since is when that kind of request began to fail.
+	Since time.Time
+	// LastSuccess is the time of the latest successful request, or zero.
+	LastSuccess time.Time
+	// Silent is how long requests have been outstanding without any of them ending. Large uploads are not counted.
+	Silent time.Duration
+}
+
+// Health returns the state of the store without accessing it.
+func (s *Storage) Health() Health {
+	s.store.mu.Lock()
+	defer s.store.mu.Unlock()
+	h := Health{LastSuccess: s.store.lastSuccess}
+	if s.store.outstanding > 0 {
+		h.Silent = s.store.o.Now().Sub(s.store.silentSince)
+	}
+	for _, f := range s.store.failures {
+		if f.err != nil && (h.Err == nil || f.since.Before(h.Since)) {
+			h.Err, h.Since = advise(f.err), f.since
+		}
+	}
+	return h
+}
+
+// advise adds what an operator should check to an error of the store.
+func advise(err error) error {
+	for _, a := range []struct {
+		cause  error
+		advice string
+	}{
+		{objstore.ErrNoBucket, "create the bucket or correct storage.url"},
+		{objstore.ErrNoCredentials, "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the broker an IAM role"},
+		{objstore.ErrCredentials, "check the access key ID and the secret key (AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or " +
+			"storage.s3.access.key.id and storage.s3.secret.access.key)"},
+		{objstore.ErrDenied, "check storage.url, and that the broker's credentials may write, read, list and delete there"},
+		{objstore.ErrRegion, "correct storage.s3.region"},
+		{objstore.ErrUnreachable, "check storage.s3.endpoint and that the server is running"},
+		{objstore.ErrTimeout, "check that the store is running and reachable, or raise storage.request.timeout.ms"},
+	} {
+		if errors.Is(err, a.cause) && !objstore.HasAdvice(err) {
+			return fmt.Errorf("%w; %s", err, a.advice)
+		}
+	}
+	return err
+}
+
+type operation int
+
+const (
+	putOp operation = iota
+	getOp
+	listOp
+	deleteOp
+	operations
+)
+
+// observedStore records the outcome of each request to Options.Store.
+type observedStore struct {
+	o *Options
+
+	mu          sync.Mutex
+	lastSuccess time.Time
+	outstanding int
+	silentSince time.Time
+	failures    [operations]struct {
+		err   error
+		since time.Time
+	}
+}
+
+// begin counts a request as outstanding until end is first called.
+func (s *observedStore) begin() (end func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.outstanding == 0 {
+		s.silentSince = s.o.Now()
+	}
+	s.outstanding++
+	return sync.OnceFunc(func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.outstanding--
+	})
+}
+
+// record records the outcome of a request that transferred n bytes, and returns err.
+func (s *observedStore) record(op operation, n int, err error) error {
+	m := s.o.Metrics
+	counters := [operations]*metrics.StoreOperation{&m.Put, &m.Get, &m.List, &m.Delete}[op]
+	counters.Requests.Inc()
+	if err == nil || errors.Is(err, ErrCorrupt) {
+		counters.Bytes.Add(int64(n))
+	}
+	if errors.Is(err, context.Canceled) {
+		return err
+	}
+	if err != nil {
+		counters.Errors.Inc()
+	}
+	now := s.o.Now()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.silentSince = now
+	switch f := &s.failures[op]; {
+	case err == nil:
+		f.err, s.lastSuccess = nil, now
+	case errors.Is(err, ErrMissing):
+	case f.err == nil:
+		f.err, f.since = err, now
+	default:
+		f.err = err
+	}
+	return err
+}
+
+func (s *observedStore) failing(op operation) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.failures[op].err != nil
+}
+
+// Put implements objstore.Store.
+func (s *observedStore) Put(ctx context.Context, name string, data []byte) error {
+	if len(data) <= 1<<20 {
+		defer s.begin()()
+	}
+	return s.record(putOp, len(data), s.o.Store.Put(ctx, name, data))
+}
+
+// Get implements objstore.Store.
+func (s *observedStore) Get(ctx context.Context, name string, off int64, buf []byte) error {
+	defer s.begin()()
+	return s.record(getOp, len(buf), s.o.Store.Get(ctx, name, off, buf))
+}
+
+// List implements objstore.Store.
+func (s *observedStore) List(ctx context.Context, prefix string, fn func(objstore.Object) error) error {
+	var stopped error
+	responded := s.begin()
+	defer responded()
+	err := s.o.Store.List(ctx, prefix, func(o objstore.Object) error {
+		responded()
+		stopped = fn(o)
+		return stopped
+	})
+	if stopped != nil {
+		_ = s.record(listOp, 0, nil)
+		return stopped
+	}
+	return s.record(listOp, 0, err)
+}
+
+// Delete implements objstore.Store.
+func (s *observedStore) Delete(ctx context.Context, name string) error {
+	defer s.begin()()
+	return s.record(deleteOp, 0, s.o.Store.Delete(ctx, name))
+}
+
+// corruptAttempts is how often a corrupt range is requested, since the corruption may have happened in transit.
+const corruptAttempts = 3
+
+// download fills buf from an object and passes it to verify. It returns verify's error if the last attempt fails too.
+func (s *observedStore) download(ctx context.Context, name string, position int32, buf []byte, verify func([]byte) error) error {
+	defer s.begin()()
+	for attempt := 1; ; attempt++ {
+		err := s.o.Store.Get(ctx, name, int64(position), buf)
+		if errors.Is(err, objstore.ErrShort) {
+			return s.record(getOp, 0, fmt.Errorf("%w: %w", ErrCorrupt, err))
+		}
+		if err != nil {
+			return s.record(getOp, 0, err)
+		}
+		if err = verify(buf); err != nil {
+			s.o.Metrics.CorruptReads.Inc()
+			err = fmt.Errorf("failed to read %s: %w", name, err)
+		}
+		if err = s.record(getOp, len(buf), err); !errors.Is(err, ErrCorrupt) || attempt == corruptAttempts {
+			return err
+		}
+	}
+}

@@ -1,0 +1,274 @@
+package remotelog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// Log is the remote log that one manifest pointer describes. It is a cheap, immutable value. All methods except Read and
+// Damage may wait for the store, and return a *DamageError if an object is missing or corrupt.
+type Log struct {
+	s         *Storage
+	storageID wire.UUID
+	key       metadata.RemoteLogKey
+	p         metadata.RemoteLog
+	// rewound is set if p was derived from an object that a repair has found. Its manifest may then be that of the topic from
+	// which this one was restored.
+	rewound bool
+}
+
+// Log returns the remote log of a partition. The pointer need not be committed.
+func (s *Storage) Log(storageID wire.UUID, key metadata.RemoteLogKey, p metadata.RemoteLog) Log {
+	return Log{s: s, storageID: storageID, key: key, p: p}
+}
+
+// all returns the segments that end after from, or the error of reading the manifest.
+func (a access) all(from int64) iter.Seq2[*entry, error] {
+	return func(yield func(*entry, error) bool) {
+		if a.p.Empty() {
+			return
+		}
+		if m, err := a.root(); err != nil {
+			yield(nil, err)
+		} else {
+			a.entries(m, from, nil)(yield)
+		}
+	}
+}
+
+// Segment describes a remote segment, which holds the offsets [Base, End).
+type Segment struct {
+	Base, End int64
+	Bytes     int64 // size of the batches
+	// MaxTimestamp is the largest record timestamp in Unix milliseconds or, if no record has one, the time of the upload. It
+	// is -1 if the segment is empty.
+	MaxTimestamp int64
+	Object       Object
+}
+
+func (e *entry) segment() Segment {
+	s := Segment{Base: e.base, End: e.end, Bytes: e.bytes, MaxTimestamp: e.maxTimestamp, Object: e.Object}
+	if s.MaxTimestamp < 0 && s.Bytes > 0 {
+		s.MaxTimestamp = e.uploadedMs
+	}
+	return s
+}
+
+// Segments returns the segments that are not wholly below the log start offset, oldest first. It ends at the first error.
+func (l Log) Segments(ctx context.Context) iter.Seq2[Segment, error] {
+	return func(yield func(Segment, error) bool) {
+		for e, err := range l.access(ctx, direct).all(0) {
+			if err != nil {
+				yield(Segment{}, err)
+				return
+			}
+			if !yield(e.segment(), nil) {
+				return
+			}
+		}
+	}
+}
+
+// SegmentCount returns the number of segments that are not wholly below the log start offset. It reads the manifest and at
+// most one page.
+func (l Log) SegmentCount(ctx context.Context) (count int64, err error) {
+	if l.p.Empty() {
+		return 0, nil
+	}
+	a := l.access(ctx, direct)
+	m, err := a.root()
+	if err != nil {
+		return 0, err
+	}
+	partial := *m
+	partial.pages = slices.DeleteFunc(slices.Clone(m.pages), func(p page) bool { return p.base >= l.p.StartOffset })
+	for _, err := range a.entries(&partial, 0, nil) {
+		if err != nil {
+			return 0, err
+		}
+		count++
+	}
+	return count + int64(len(m.pages)-len(partial.pages))*pageEntries, nil
+}
+
+// Objects calls fn, at least once each, for all objects that the remote log needs. It bypasses the cache. After an error,
+// some objects have not been reported.
+func (l Log) Objects(ctx context.Context, fn func(Object)) error {
+	if l.p.Empty() {
+		return nil
+	}
+	a := l.access(ctx, fresh)
+	fn(locationOf(l.p.Manifest).Object)
+	m, err := a.root()
+	if err != nil {
+		return err
+	}
+	for _, p := range m.pages {
+		if p.end > l.p.StartOffset {
+			fn(p.at.Object)
+		}
+	}
+	for e, err := range a.entries(m, 0, nil) {
+		if err != nil {
+			return err
+		}
+		if e.placeholder() {
+			return l.placeholderError(e) // it is unknown which objects a repair will need
+		}
+		fn(e.Object)
+	}
+	return nil
+}
+
+// WithStart returns the pointer with the log start offset raised to start. It reads the manifest unless the remote log
+// becomes empty, which it does if start is at or beyond its end.
+func (l Log) WithStart(ctx context.Context, start int64) (metadata.RemoteLog, error) {
+	p := l.p
+	switch {
+	case start <= p.StartOffset:
+		return p, nil
+	case start == p.EndOffset:
+		return metadata.RemoteLog{StartOffset: start, EndOffset: start, LastEpoch: p.LastEpoch, Version: p.Version}, nil
+	case start > p.EndOffset:
+		return metadata.RemoteLog{StartOffset: start, EndOffset: start, LastEpoch: -1, Version: p.Version}, nil
+	}
+	l.p.StartOffset = start
+	a := l.access(ctx, direct)
+	m, err := a.root()
+	if err == nil {
+		l.p.Bytes, err = a.bytes(m)
+	}
+	if err != nil {
+		return p, err
+	}
+	return l.p, nil
+}
+
+// bytes returns the size of the segments that are not wholly below the log start offset. It reads at most one page.
+func (a access) bytes(m *manifest) (total int64, err error) {
+	add := func(entries []entry) {
+		for _, e := range entries {
+			if e.end > a.p.StartOffset {
+				total += e.bytes
+			}
+		}
+	}
+	for _, p := range m.pages {
+		if p.base >= a.p.StartOffset {
+			total += p.bytes
+		} else if p.end > a.p.StartOffset {
+			entries, err := a.page(&p)
+			if err != nil {
+				return 0, err
+			}
+			add(entries)
+		}
+	}
+	add(m.entries)
+	return total, nil
+}
+
+// State is what a replica needs in order to start an empty local log at Offset.
+type State struct {
+	Offset    int64
+	Epochs    []commitlog.EpochEntry // of the offsets from the log start offset up to Offset
+	Producers []byte                 // contents of a producer snapshot file
+}
+
+// StateAt returns the state at the first segment end at or after offset, or at the remote end if there is none. An empty
+// remote log has neither epochs nor producers.
+func (l Log) StateAt(ctx context.Context, offset int64) (State, error) {
+	if l.p.Empty() {
+		return State{Offset: l.p.EndOffset, Producers: commitlog.EmptyProducerSnapshot()}, nil
+	}
+	a := l.access(ctx, direct)
+	m, err := a.root()
+	if err != nil {
+		return State{}, err
+	}
+	e := m.last()
+	for e, err = range a.entries(m, min(offset, l.p.EndOffset)-1, nil) {
+		break
+	}
+	if err != nil {
+		return State{}, err
+	}
+	snapshot, err := a.snapshot(e)
+	if err != nil {
+		return State{}, err
+	}
+	return State{Offset: e.end, Epochs: epochsIn(m.epochs, l.p.StartOffset, e.end), Producers: slices.Clone(snapshot)}, nil
+}
+
+// Verify checks that this broker can read the segments that hold the offsets [from, to), by downloading the manifest and
+// their footers. It bypasses the cache, which also holds what this broker has uploaded. Offsets below the log start offset
+// are ignored; those beyond the remote end result in ErrNotCovered.
+func (l Log) Verify(ctx context.Context, from, to int64) error {
+	if to > l.p.EndOffset {
+		return fmt.Errorf("offset %d: %w", to-1, ErrNotCovered)
+	}
+	if to <= max(from, l.p.StartOffset) {
+		return nil
+	}
+	a := l.access(ctx, fresh)
+	for e, err := range a.all(from) {
+		if err == nil {
+			_, err = a.footer(e)
+		}
+		if err != nil || e.end >= to {
+			return err
+		}
+	}
+	return nil
+}
+
+// FindDamage looks for missing and corrupt objects that hold offsets below the given one. The result spans all that it
+// finds, or is nil. It checks every manifest page, footer and snapshot, the batches in the first scrubBytes of the log, and
+// those of the segment that Damage reports. An error means that the search is incomplete.
+func (l Log) FindDamage(ctx context.Context, below, scrubBytes int64) (found *DamageError, _ error) {
+	a, known := l.access(ctx, fresh), l.Damage()
+	for e, err := range a.all(0) {
+		if err == nil {
+			if e.base >= below {
+				break
+			}
+			err = a.scrub(e, scrubBytes > 0 || known != nil && known.From < e.end && known.To > e.base)
+			scrubBytes -= e.bytes
+		}
+		d, damaged := errors.AsType[*DamageError](err)
+		switch {
+		case err == nil, damaged && d.From >= below:
+		case !damaged:
+			return nil, err
+		case found == nil:
+			found = &DamageError{From: max(d.From, l.p.StartOffset), To: d.To, Err: d.Err}
+		default:
+			found.To, found.Err = d.To, d.Err
+		}
+	}
+	return found, nil
+}
+
+// scrub reads a segment's footer, its snapshot and, optionally, its batches.
+func (a access) scrub(e *entry, batches bool) error {
+	f, err := a.footer(e)
+	if err == nil {
+		_, err = a.snapshot(e)
+	}
+	if err != nil || !batches {
+		return err
+	}
+	for blocks := range slices.Chunk(f.blocks, maxExtentBytes/blockBytes) {
+		if _, _, err := a.downloadBlocks(a.ctx, e.Object, blocks); err != nil {
+			return damage(err, e.base, e.end)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,69 @@
+package remotelog
+
+import (
+	"context"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+)
+
+const (
+	// mergeRun is the number of small segments that are merged into one.
+	mergeRun = 32
+	// mergedMagic precedes the batches of a merged segment, whose entry therefore has a position other than 0.
+	mergedMagic = "BRMG"
+	// maxSmallFooter keeps the footer of a merged segment within the size that maxSegmentAborts allows.
+	maxSmallFooter = maxSegmentAborts * abortedSize / mergeRun
+)
+
+// UploadMerging is like Upload, for callers that upload little at a time. If the new segment would be the 32nd small one in a
+// row, it also takes the batches of the other 31 and replaces them, still with one PUT. A segment is small if it has at most
+// 1/32 of Options.SegmentBytes. A merged segment is never merged again, so no record is uploaded more than twice.
+//
+// The earlier batches come from the store, because src may no longer have them. If one of them is missing or corrupt,
+// UploadMerging returns a *DamageError, whereas Upload would succeed.
+func (l Log) UploadMerging(ctx context.Context, src Source, to int64, generation int32) (metadata.RemoteLog, error) {
+	return l.upload(ctx, src, to, generation, true)
+}
+
+// merge moves the last segments of m into b if they complete a run of small segments with it.
+func (a access) merge(m *manifest, b *builder) error {
+	limit, keep := a.s.o.SegmentBytes/mergeRun, len(m.entries)-(mergeRun-1)
+	if keep < 0 || len(b.data) > limit || len(b.footer.aborted)*abortedSize > maxSmallFooter {
+		return nil
+	}
+	run := m.entries[keep:]
+	if slices.ContainsFunc(run, func(e entry) bool {
+		return e.position != 0 || e.bytes > int64(limit) || e.footerLength > maxSmallFooter
+	}) {
+		return nil
+	}
+	data, merged := []byte(mergedMagic), footer{base: run[0].base, end: b.footer.end}
+	add := func(batches []byte, f *footer) {
+		for _, block := range f.blocks {
+			if n := len(merged.blocks); n > 0 && merged.blocks[n-1].length+block.length <= blockBytes {
+				last := &merged.blocks[n-1]
+				last.crc = extendChecksum(last.crc, batches[block.position:][:block.length])
+				last.length, last.end, last.maxTimestamp = last.length+block.length, block.end, max(last.maxTimestamp, block.maxTimestamp)
+			} else {
+				block.position += int32(len(data))
+				merged.blocks = append(merged.blocks, block)
+			}
+		}
+		data, merged.aborted = append(data, batches...), append(merged.aborted, f.aborted...)
+	}
+	for _, e := range run {
+		object, f, err := StoredSegment{a.Log, e}.download(a.ctx)
+		if err != nil {
+			return err
+		}
+		add(object[:e.bytes], f)
+	}
+	add(b.data, &b.footer)
+	b.data = data
+	b.position = int32(len(mergedMagic))
+	b.merged = b.footer.base - merged.base
+	b.footer = merged
+	m.entries = m.entries[:keep]
+	return nil
+}

@@ -1,0 +1,88 @@
+package remotelog
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+const (
+	// maxPrefixSegments limits the segments in a Prefix. It is less than pageEntries.
+	maxPrefixSegments = 64
+	// prefixRequests is the number of concurrent requests for one Prefix.
+	prefixRequests = 4
+)
+
+// Prefix downloads and verifies the records that directly precede offset, for commitlog.Log.Prepend. It takes one segment, and
+// earlier ones while they fit into maxBytes and their largest timestamps are within maxMs of that segment's. It also returns
+// the approximate size of the records before the result. Prefix does not wait for the memory budget.
+//
+// It returns ErrNotCovered unless offset is above the log start offset and at most the remote end offset.
+func (l Log) Prefix(ctx context.Context, offset, maxBytes, maxMs int64) (_ *commitlog.Prefix, remaining int64, _ error) {
+	if offset <= l.p.StartOffset || offset > l.p.EndOffset {
+		return nil, 0, fmt.Errorf("offset %d: %w", offset-1, ErrNotCovered)
+	}
+	a := l.access(ctx, direct)
+	entries, remaining, err := a.entriesBefore(offset)
+	if err != nil {
+		return nil, 0, err
+	}
+	first := len(entries) - 1
+	newest := entries[first]
+	for bytes := newest.bytes; first > 0 && len(entries)-first < maxPrefixSegments; first-- {
+		e := entries[first-1]
+		if bytes += e.bytes; bytes > maxBytes || e.maxTimestamp >= 0 && newest.maxTimestamp-e.maxTimestamp > maxMs {
+			break
+		}
+	}
+	p := &commitlog.Prefix{Base: max(entries[first].base, l.p.StartOffset), End: offset}
+	if first > 0 {
+		if p.Producers, err = a.snapshot(entries[first-1]); err != nil {
+			return nil, 0, err
+		}
+	}
+	for _, e := range entries[:first] {
+		remaining += e.bytes
+	}
+	entries = entries[first:]
+	p.Batches = make([][]byte, len(entries))
+	footers := make([]*footer, len(entries))
+	err = l.s.o.Sched.Parallel(len(entries), prefixRequests, func(i int) error {
+		e := entries[i]
+		object, f, err := StoredSegment{l, *e}.download(ctx)
+		if err == nil {
+			p.Batches[i], footers[i] = object[e.position:][:e.bytes], f
+		}
+		return err
+	})
+	if err != nil {
+		return nil, 0, advise(err)
+	}
+	for _, f := range footers {
+		p.Aborted = append(p.Aborted, f.aborted...)
+	}
+	return p, remaining, nil
+}
+
+// entriesBefore returns the last segments that start below offset: all of them, or more than pageEntries. It also returns the
+// size of the pages that it has skipped.
+func (a access) entriesBefore(offset int64) (entries []*entry, skipped int64, _ error) {
+	m, err := a.root()
+	if err != nil {
+		return nil, 0, err
+	}
+	var from int64
+	for i, p := range m.pages {
+		if i+1 < len(m.pages) && m.pages[i+1].end < offset && p.end > a.p.StartOffset {
+			from, skipped = p.end, skipped+p.bytes
+		}
+	}
+	for e, err := range a.entries(m, from, func(s *span) bool { return s.base < offset }) {
+		if err != nil {
+			return nil, 0, err
+		}
+		entries = append(entries, e)
+	}
+	return entries, skipped, nil
+}

@@ -1,0 +1,95 @@
+package remotelog
+
+import (
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+)
+
+const (
+	maxReadAheadBytes = 64 << 20
+	// maxReadAheadSegments limits the footers that one read examines.
+	maxReadAheadSegments = 64
+	// streamPeriod is the half-life of a stream's byte count. A stream is forgotten after one to two periods without a read.
+	streamPeriod = 2 * time.Second
+	maxStreams   = 8192
+)
+
+// streamKey is the position at which a sequential reader is expected to continue.
+type streamKey struct {
+	log    metadata.RemoteLogKey
+	offset int64
+}
+
+// streams tracks how many bytes each sequential reader has recently read.
+type streams struct {
+	mu                sync.Mutex
+	current, previous map[streamKey]int64
+	since             time.Time
+}
+
+// advance records a read of n bytes. It returns the stream's earlier bytes, which are 0 for a new stream, and the number of
+// streams.
+func (s *streams) advance(from, to streamKey, n int64, now time.Time) (before int64, count int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if age := now.Sub(s.since).Abs(); s.current == nil || age >= streamPeriod || len(s.current) >= maxStreams {
+		s.previous = s.current
+		if age >= 2*streamPeriod {
+			s.previous = nil
+		}
+		s.current, s.since = map[streamKey]int64{}, now
+	}
+	before = max(s.current[from], s.previous[from]/2)
+	delete(s.current, from)
+	delete(s.previous, from)
+	s.current[to] = before + n
+	return before, len(s.current) + len(s.previous)
+}
+
+// readAhead downloads what follows the records that a read at offset has returned. The window is as large as what the
+// reader has recently consumed, so a single fetch downloads nothing extra and a slow reader holds little memory. All
+// streams together use at most half the budget.
+func (l Log) readAhead(offset int64, r *Records) {
+	s, n := l.s, int64(len(r.Bytes))
+	before, streams := s.streams.advance(streamKey{l.key, offset}, streamKey{l.key, r.NextOffset}, n, s.o.Now())
+	window := min(before+n, maxReadAheadBytes, s.cache.capacity/2/int64(streams))
+	// A reader with small fetches is examined once per block.
+	if before == 0 || window < blockBytes || before/blockBytes == (before+n)/blockBytes || s.store.failing(getOp) {
+		return
+	}
+	a := l.access(s.ctx, cachedOnly)
+	m, err := a.root()
+	if err != nil {
+		l.prefetchSection(locationOf(l.p.Manifest), manifestDecoder)
+		return
+	}
+	limit, segments := min(int(window/2), s.extentLimit()), 0
+	for e, err := range a.entries(m, r.NextOffset, nil) {
+		if segments++; err != nil || segments > maxReadAheadSegments {
+			return
+		}
+		// The first footer beyond the window is downloaded too, so that the window does not stall at a segment boundary.
+		f, err := a.footer(e)
+		if err != nil && !l.prefetchSection(e.footer(), footerDecoder(*e)) || window <= 0 {
+			return
+		}
+		if err != nil {
+			window -= e.bytes
+			continue
+		}
+		for blocks := f.from(r.NextOffset); len(blocks) > 0 && window > 0; blocks = blocks[1:] {
+			if !s.cache.prefetch(l.itemKey(e.Object, blocks[0].position), func(cached func(itemKey) bool) *item {
+				return l.extentItem(e.Object, blocks, limit, cached)
+			}) {
+				return
+			}
+			window -= int64(blocks[0].length)
+		}
+	}
+}
+
+func (l Log) prefetchSection(at location, decode decodeFunc) bool {
+	return l.s.cache.prefetch(l.itemKey(at.Object, at.position), func(func(itemKey) bool) *item { return l.sectionItem(at, decode) })
+}

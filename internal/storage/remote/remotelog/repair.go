@@ -1,0 +1,400 @@
+package remotelog
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// Range is the offsets [From, To).
+type Range = commitlog.OffsetRange
+
+// RepairOptions are the arguments of Repair. Inventory is required.
+type RepairOptions struct {
+	Inventory *Inventory
+	// Local is the leader's log, or nil. It must not evict during the repair.
+	Local *commitlog.Log
+	// Leading is set if Local is being served. No upload that ends beyond HighWatermark is then adopted. Otherwise, an upload
+	// may replace the local records from HighWatermark on.
+	Leading       bool
+	HighWatermark int64
+	// Copies returns other remote logs of the partition that are known to be this cluster's, such as those of its backups. It may be
+	// nil, and is called only if they are needed.
+	Copies func() ([]Log, error)
+	// Scrub selects the segments that are downloaded and verified. If Probe is set, the sections of all others are verified too.
+	Scrub []Range
+	Probe bool
+	// Accept lists the offsets that may be abandoned. Reads of other lost offsets continue to fail.
+	Accept []Range
+	// DryRun prevents writes. Otherwise, new objects get the garbage collection generation Generation.
+	DryRun     bool
+	Generation int32
+}
+
+// RepairPlan describes what Repair has found. All ranges are in ascending order.
+type RepairPlan struct {
+	// Damaged lists the offsets of missing or corrupt objects, and Reason describes the first damage.
+	Damaged []Range
+	Reason  string
+	// Corrupt lists the objects that exist but fail verification.
+	Corrupt []Object
+	// Found lists the offsets of intact objects that the pointer does not reach, and Unconfirmed those of them that were recognized by
+	// nothing but their partition and leader epochs.
+	Found, Unconfirmed []Range
+	// Forked is set if uploads were ignored because they have different records at the same offsets.
+	Forked bool
+	// Rebuilt lists the damaged offsets that can be uploaded again without a loss.
+	Rebuilt []Range
+	// Lost lists the offsets of which there is no copy. Abandoning them aborts the transactions in Aborted, whose outcome is lost.
+	Lost    []Range
+	Aborted []commitlog.AbortedTxn
+}
+
+// segment is a part of the log that is being repaired.
+type segment struct {
+	entry
+	found   bool // the pointer does not reach it
+	damaged bool
+}
+
+// repairer holds the state of one repair. Its access is to the pointer or, once one has been found, to a later upload.
+type repairer struct {
+	access
+	o    RepairOptions
+	plan RepairPlan
+
+	start        int64     // the new log start offset
+	histories    []history // most reliable first
+	localTrusted bool
+	pages        []page // of the root manifest
+	segments     []segment
+	copies       []source // nil until they are needed
+	unlinked     []Range  // offsets to whose objects no link leads
+	original     Log
+}
+
+// maxRepairAttempts limits how often a repair starts again because a segment that it has not scrubbed turns out to be damaged.
+const maxRepairAttempts = 8
+
+// Repair rebuilds the remote log from the objects in the store, the intact batches of damaged objects, the local log and the copies.
+// If the pointer is stale or ends before the local log, it also adopts later uploads. It returns the pointer to propose, which is
+// l's own after a dry run or if nothing can be improved. Existing objects are never modified.
+//
+// Repair holds about four segments in memory. A store that is unavailable results in an error, never in a loss.
+func (l Log) Repair(ctx context.Context, o RepairOptions) (metadata.RemoteLog, RepairPlan, error) {
+	for attempt := 1; ; attempt++ {
+		r := &repairer{access: l.access(ctx, fresh), o: o, original: l}
+		p, err := r.run()
+		if d, ok := errors.AsType[*DamageError](err); ok && attempt < maxRepairAttempts {
+			o.Scrub = append(slices.Clip(o.Scrub), Range{From: d.From, To: d.To})
+			continue
+		} else if err != nil {
+			return l.p, RepairPlan{}, advise(err)
+		}
+		return p, r.plan, nil
+	}
+}
+
+func (r *repairer) run() (metadata.RemoteLog, error) {
+	unchanged := r.p
+	if err := r.findSegments(); err != nil {
+		return unchanged, err
+	}
+	if err := r.checkSegments(); err != nil {
+		return unchanged, err
+	}
+	patches, err := r.planPatches()
+	extended := r.p != unchanged && r.start < r.p.EndOffset
+	if err != nil || r.o.DryRun || len(patches) == 0 && len(r.plan.Found) == 0 && !extended {
+		return unchanged, err
+	}
+	return r.write(patches)
+}
+
+// findSegments covers the offsets from the log start offset to the new remote end with segments.
+func (r *repairer) findSegments() (err error) {
+	old := r.p
+	localStart := int64(-1)
+	if r.o.Local != nil {
+		if err := r.o.Local.Load(); err != nil {
+			return err
+		}
+		localStart = r.o.Local.LocalStartOffset()
+	}
+	if old.Stale() {
+		r.p, err = r.findLater(old.StaleGeneration - 2)
+	} else if localStart > old.EndOffset {
+		r.p, err = r.findLater(old.Manifest.Generation - 1)
+	}
+	if err != nil {
+		return err
+	}
+	r.start = max(old.StartOffset, r.p.StartOffset)
+	last := commitlog.EpochEntry{Epoch: r.p.LastEpoch, StartOffset: r.p.EndOffset - 1}
+	r.histories = []history{{epochs: []commitlog.EpochEntry{last}, end: r.p.EndOffset}}
+	if r.localTrusted = r.o.Local != nil && r.trust(r.localHistory()); r.localTrusted {
+		r.start = max(r.start, r.o.Local.StartOffset()) // the metadata may have missed a deletion
+	}
+	if r.segments, err = r.expand(r.access, r.start); err != nil {
+		return err
+	}
+	if end := max(r.start, r.p.EndOffset); r.localTrusted && localStart > end {
+		r.unlinked = append(r.unlinked, Range{From: end, To: localStart})
+		r.note(fmt.Errorf("offsets %d to %d are in neither the remote log nor the leader's log", end, localStart-1))
+		r.segments = append(r.segments, r.unknown(end, localStart, Object{})...)
+	}
+	for i := range r.segments {
+		s := &r.segments[i]
+		s.found = s.found || s.end > old.EndOffset
+		if s.placeholder() && i > 0 {
+			s.uploadedMs = r.segments[i-1].uploadedMs
+		}
+	}
+	return nil
+}
+
+func (r *repairer) note(damage error) { r.plan.Reason = cmp.Or(r.plan.Reason, damage.Error()) }
+
+// unknown returns a placeholder for the offsets [from, to), if there are any. o is the object that had the last of them, or zero.
+func (r *repairer) unknown(from, to int64, o Object) []segment {
+	if from >= to {
+		return nil
+	}
+	// With these values, no read or timestamp lookup skips the placeholder, and its producer state is unreadable rather than empty.
+	now := r.s.o.Now().UnixMilli()
+	e := entry{span: span{base: from, end: to, bytes: 1, maxTimestamp: now}, Object: o, snapshotLength: 1, uploadedMs: now}
+	return []segment{{entry: e, damaged: true}}
+}
+
+// expand returns the segments of a remote log from an offset on. It searches the store for those that the manifest fails to list.
+func (r *repairer) expand(a access, from int64) (all []segment, err error) {
+	if from >= a.p.EndOffset {
+		return nil, nil
+	}
+	search := func(damage error, base, end int64, last Object) error {
+		if !isDamage(damage) {
+			return damage
+		}
+		r.note(damage)
+		found, err := r.search(max(from, base), end, last)
+		for _, s := range found {
+			s.found = true
+			all = append(all, s)
+		}
+		return err
+	}
+	m, err := a.root()
+	if err != nil {
+		err = search(err, from, a.p.EndOffset, locationOf(a.p.Manifest).Object)
+		return all, err
+	}
+	own := len(r.histories)
+	r.histories = append(r.histories, m.history())
+	if a.p == r.p {
+		r.pages = m.pages
+	}
+	all = r.unknown(from, m.base(), Object{})
+	a.p.StartOffset = from
+	for e, err := range a.entries(m, from, nil) {
+		switch d, _ := errors.AsType[*DamageError](err); {
+		case d != nil:
+			i := slices.IndexFunc(m.pages, func(p page) bool { return p.base == d.From })
+			err = search(err, d.From, d.To, m.pages[i].at.Object)
+		case err != nil:
+		case e.placeholder():
+			r.histories[own].guessed = addRange(r.histories[own].guessed, e.base, e.end)
+			err = search(a.placeholderError(e), e.base, e.end, e.Object)
+		case e.base < from && from > r.start: // it overlaps its neighbor, so its batches must be copied
+			all = append(all, r.unknown(from, e.end, e.Object)...)
+		default:
+			all = append(all, segment{entry: *e})
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// search returns the segments of [from, to), which no manifest lists. last is the object that ends at to, or zero if that is unknown.
+// It follows the links between the objects back to an intact manifest.
+func (r *repairer) search(from, to int64, last Object) (tail []segment, err error) {
+	v := r.o.Inventory
+	if err := v.load(r.ctx); err != nil {
+		return nil, err
+	}
+	var h *head
+	for o, steps := last, 0; !o.ID.IsZero() && steps <= len(v.objects); steps++ {
+		var previous Object
+		if previous, h, err = v.predecessor(r.ctx, o); err != nil {
+			return nil, err
+		}
+		if h != nil && (h.key.Partition != r.key.Partition || h.p.EndOffset > to) {
+			h, previous = nil, Object{}
+		}
+		if o == last && h != nil {
+			break
+		}
+		remains, err := r.salvage(o, -1, to)
+		if err != nil {
+			return nil, err
+		}
+		if len(remains.runs) > 0 {
+			base := max(from, remains.runs[0].from)
+			if h != nil {
+				base = max(from, h.p.EndOffset)
+			}
+			end := max(base, min(to, remains.runs[len(remains.runs)-1].to))
+			tail = slices.Concat(r.unknown(base, end, o), r.unknown(end, to, last), tail)
+			to, last = base, previous
+		}
+		if to <= from || linkIn(o) == (link{}) {
+			return append(r.unknown(from, to, last), tail...), nil
+		} else if h != nil {
+			break
+		}
+		o = previous
+	}
+	if h == nil {
+		if h, err = r.searchByEpoch(from, to, last); h == nil {
+			return append(r.unknown(from, to, last), tail...), err
+		}
+	}
+	older, err := r.expand(r.open(h.p), from)
+	return slices.Concat(older, r.unknown(max(from, h.p.EndOffset), to, last), tail), err
+}
+
+// searchByEpoch returns the newest upload in (from, to] whose leader epoch fits, or nil. It is for objects without links, and for
+// the loss of several in a row.
+func (r *repairer) searchByEpoch(from, to int64, last Object) (*head, error) {
+	heads, err := r.o.Inventory.survey(r.ctx, r.key, 0)
+	if err != nil {
+		return nil, err
+	}
+	r.unlinked = append(r.unlinked, Range{From: from, To: to})
+	heads = slices.DeleteFunc(heads, func(h head) bool {
+		end := h.p.EndOffset
+		return end <= from || end > to || h.p.LastEpoch > r.p.LastEpoch || differ(h.p.LastEpoch, r.epochAt(end-1))
+	})
+	if !last.ID.IsZero() {
+		to-- // our segment that ends there is the damaged one
+	}
+	h, err := r.choose(heads, to)
+	if h != nil {
+		r.plan.Unconfirmed = addRange(r.plan.Unconfirmed, from, h.p.EndOffset)
+	}
+	return h, err
+}
+
+// checkSegments marks the segments that are damaged.
+func (r *repairer) checkSegments() error {
+	workers := surveyRequests
+	if len(r.o.Scrub) > 0 {
+		workers = prefixRequests
+	}
+	failures := make([]error, len(r.segments))
+	err := r.s.o.Sched.Parallel(len(r.segments), workers, func(i int) error {
+		if failures[i] = r.check(&r.segments[i].entry); isDamage(failures[i]) {
+			return nil
+		}
+		return failures[i]
+	})
+	if err != nil {
+		return err
+	}
+	for i := range r.segments {
+		s := &r.segments[i]
+		if s.damaged = failures[i] != nil; s.damaged {
+			r.note(failures[i])
+			if errors.Is(failures[i], ErrCorrupt) {
+				r.plan.Corrupt = append(r.plan.Corrupt, s.Object)
+			}
+			r.plan.Damaged = addRange(r.plan.Damaged, max(s.base, r.start), s.end)
+		} else if s.found {
+			r.plan.Found = addRange(r.plan.Found, max(s.base, r.start), s.end)
+		}
+	}
+	return nil
+}
+
+func (r *repairer) check(e *entry) error {
+	switch {
+	case e.placeholder():
+		return r.placeholderError(e)
+	case slices.ContainsFunc(r.o.Scrub, func(s Range) bool { return s.From < e.end && s.To > e.base }):
+		_, err := StoredSegment{r.Log, *e}.Download(r.ctx)
+		return err
+	case r.o.Probe || r.o.Inventory.lacks(e):
+		_, err := readSection[*manifest](r.access, e.manifest(), manifestDecoder)
+		if err != nil {
+			return damage(err, e.base, e.end)
+		}
+		return r.scrub(e, false)
+	}
+	return nil
+}
+
+// addRange appends [from, to) to ascending ranges, and joins it with the last one if they touch.
+func addRange(ranges []Range, from, to int64) []Range {
+	if n := len(ranges); n > 0 && ranges[n-1].To >= from {
+		ranges[n-1].To = max(ranges[n-1].To, to)
+		return ranges
+	}
+	return append(ranges, Range{From: from, To: to})
+}
+
+// planPatches determines what is lost in each series of damaged segments. It returns the series that may be rebuilt, as the index of
+// the end by the index of the start. A series is rebuilt entirely or not at all, because each segment needs the producer state
+// of its predecessor.
+func (r *repairer) planPatches() (map[int]int, error) {
+	patches := map[int]int{}
+	for i := 0; i < len(r.segments); {
+		end := i
+		for end < len(r.segments) && r.segments[end].damaged {
+			end++
+		}
+		if end == i {
+			i++
+			continue
+		}
+		p := &patch{repairer: r, first: i, after: end}
+		if err := p.build(); errors.Is(err, errNoRoom) && end < len(r.segments) {
+			r.segments[end].damaged = true
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		r.plan.Lost = append(r.plan.Lost, p.lost...)
+		r.plan.Aborted = append(r.plan.Aborted, p.undecided...)
+		if len(p.lost) == 0 {
+			r.plan.Rebuilt = addRange(r.plan.Rebuilt, p.from, p.to)
+		}
+		if r.accepts(p.lost...) {
+			patches[i] = end
+		}
+		i = end
+	}
+	return patches, nil
+}
+
+func (r *repairer) accepts(lost ...Range) bool {
+	for _, l := range lost {
+		if !slices.ContainsFunc(r.o.Accept, func(a Range) bool { return a.From <= l.From && a.To >= l.To }) {
+			return false
+		}
+	}
+	return true
+}
+
+// ReplicaCopy returns the remote log with which a follower passes its local records to the leader's Repair. Its objects have an
+// altered topic ID, so that no search mistakes its start for the log start offset.
+func (l Log) ReplicaCopy(p metadata.RemoteLog) Log {
+	l.p = p
+	l.key.TopicID[0] ^= 0xff
+	return l
+}

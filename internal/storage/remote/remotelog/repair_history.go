@@ -1,0 +1,258 @@
+package remotelog
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// history has the leader epochs of a log that ends at end. Two logs of one cluster that have the same epoch at an offset are equal
+// up to that offset (KIP-101).
+type history struct {
+	epochs []commitlog.EpochEntry
+	end    int64
+	// guessed lists the offsets of placeholders, whose epochs are unknown.
+	guessed []Range
+}
+
+// at returns the leader epoch of an offset, or -1.
+func (h history) at(offset int64) int32 {
+	i := sort.Search(len(h.epochs), func(i int) bool { return h.epochs[i].StartOffset > offset })
+	if i == 0 || offset >= h.end || within(h.guessed, offset) {
+		return -1
+	}
+	return h.epochs[i-1].Epoch
+}
+
+func (m *manifest) history() history { return history{epochs: m.epochs, end: m.last().end} }
+
+func within(ranges []Range, offset int64) bool {
+	return slices.ContainsFunc(ranges, func(r Range) bool { return r.From <= offset && offset < r.To })
+}
+
+func (r *repairer) localHistory() history {
+	if r.o.Local == nil {
+		return history{}
+	}
+	return history{epochs: r.o.Local.Epochs(), end: r.o.Local.EndOffset()}
+}
+
+// differ reports whether two leader epochs are both known, and are not equal.
+func differ(a, b int32) bool { return a >= 0 && b >= 0 && a != b }
+
+// epochAt returns the leader epoch that the repaired log must have at an offset, or -1 if that is unknown.
+func (r *repairer) epochAt(offset int64) int32 {
+	for _, h := range r.histories {
+		if epoch := h.at(offset); epoch >= 0 {
+			return epoch
+		}
+	}
+	return -1
+}
+
+// trust adds the history of another copy of the log if it agrees with the pointer, and reports whether it does.
+func (r *repairer) trust(h history) bool {
+	last := min(h.end, r.p.EndOffset) - 1
+	theirs, ours := h.at(last), r.epochAt(last)
+	if ours < 0 {
+		ours = r.p.LastEpoch
+	}
+	if differ(theirs, ours) {
+		return false
+	}
+	r.histories = append(r.histories, h)
+	return true
+}
+
+// open returns access to another remote log of the partition.
+func (a access) open(p metadata.RemoteLog) access {
+	a.p, a.rewound = p, true
+	return a
+}
+
+// findLater returns the newest upload that continues the pointer, or the pointer itself. It considers the objects from a generation on.
+func (r *repairer) findLater(generation int32) (metadata.RemoteLog, error) {
+	heads, err := r.o.Inventory.survey(r.ctx, r.key, generation)
+	if err != nil {
+		return r.p, err
+	}
+	var later []head
+	for _, h := range heads {
+		if ok, err := r.continues(h); err != nil {
+			return r.p, err
+		} else if ok {
+			later = append(later, h)
+		}
+	}
+	best, err := r.choose(later, math.MaxInt64)
+	if best == nil {
+		best = &head{p: r.p}
+	}
+	if err != nil || r.plan.Forked {
+		return best.p, err
+	}
+	return r.addDamaged(best.p, generation)
+}
+
+// addDamaged extends p by the damaged uploads that follow it, if the local log does not show how far the partition had got. The
+// manifest of the result is then unreadable.
+func (r *repairer) addDamaged(p metadata.RemoteLog, generation int32) (metadata.RemoteLog, error) {
+	for _, w := range r.o.Inventory.damaged {
+		follows := !p.Empty() && linkIn(w.Object) == linkTo(locationOf(p.Manifest).Object)
+		if w.Generation < generation || w.key != r.key && !(w.key.TopicID.IsZero() && follows) || r.localHistory().end > p.EndOffset {
+			continue
+		}
+		remains, err := r.salvage(w.Object, p.EndOffset, math.MaxInt64)
+		if err != nil {
+			return p, err
+		}
+		next := p
+		next.Manifest = metadata.ManifestLocation{Object: w.ID, Generation: w.Generation, Length: sectionOverhead}
+		for _, run := range remains.runs {
+			next.EndOffset = run.to
+			_ = batch.ForEach(run.data, func(h batch.Header, _ []byte) error { // they have been verified
+				next.LastEpoch = h.PartitionLeaderEpoch
+				return nil
+			})
+		}
+		if remains.footer == nil {
+			next.EndOffset++ // the number of lost records is unknown, but the loss must be reported
+		} else if follows || remains.footer.base == p.EndOffset {
+			next.EndOffset = remains.footer.end
+		} else {
+			continue
+		}
+		if next.EndOffset > p.EndOffset && next.LastEpoch >= p.LastEpoch && (!r.o.Leading || next.EndOffset <= r.o.HighWatermark) {
+			return r.addDamaged(next, generation)
+		}
+	}
+	return p, nil
+}
+
+// continues reports whether an upload extends the pointer without contradicting the local log.
+func (r *repairer) continues(h head) (bool, error) {
+	if h.p.EndOffset <= r.p.EndOffset || h.p.LastEpoch < r.p.LastEpoch || r.o.Leading && h.p.EndOffset > r.o.HighWatermark {
+		return false, nil
+	}
+	upload := r.open(h.p)
+	m, err := upload.root()
+	if err != nil || differ(m.history().at(r.p.EndOffset-1), r.p.LastEpoch) {
+		return false, err
+	}
+	if !slices.ContainsFunc(m.entries, func(e entry) bool { return e.ID == r.p.Manifest.Object }) {
+		if forked, err := conflict(upload.readRun, r.readRun, r.p.EndOffset-1); forked || err != nil {
+			return false, err
+		}
+	}
+	local := r.localHistory()
+	last := min(local.end, h.p.EndOffset) - 1
+	if differ(local.at(last), m.history().at(last)) {
+		// A replica that has not led yet may itself be the one that has diverged, but not in its committed records.
+		committed := min(last, r.o.HighWatermark-1)
+		return !r.o.Leading && !differ(local.at(committed), m.history().at(committed)) && h.p.LastEpoch > local.at(local.end-1), nil
+	}
+	forked, err := conflict(upload.readRun, r.readLocal, last)
+	return !forked, err
+}
+
+// choose returns the last of the ordered heads that ends at or below limit and that no other contradicts, or nil. A copy of the
+// cluster writes other records in the same leader epochs. Nothing tells which side is ours, so only their common part is used.
+func (r *repairer) choose(heads []head, limit int64) (*head, error) {
+	for _, best := range slices.Backward(heads) {
+		if best.p.EndOffset > limit {
+			continue
+		}
+		fork, err := r.findFork(best, heads)
+		if err != nil {
+			return nil, err
+		} else if fork < 0 {
+			return &best, nil
+		}
+		limit = fork
+		r.plan.Forked = true
+	}
+	return nil, nil
+}
+
+// findFork returns an offset at which one of the others conflicts with h, or -1.
+func (r *repairer) findFork(h head, others []head) (int64, error) {
+	own := map[wire.UUID]bool{}
+	for e, err := range r.open(h.p).all(0) {
+		if err == nil {
+			own[e.ID] = true
+		} else if !isDamage(err) {
+			return 0, err
+		}
+	}
+	for _, other := range others {
+		if own[other.p.Manifest.Object] {
+			continue
+		}
+		last := min(h.p.EndOffset, other.p.EndOffset) - 1
+		if forked, err := conflict(r.open(h.p).readRun, r.open(other.p).readRun, last); forked || err != nil {
+			return last, err
+		}
+	}
+	return -1, nil
+}
+
+// conflict reports whether two sources have different batches of the same leader epoch at an offset.
+func conflict(a, b source, offset int64) (bool, error) {
+	x, err := a.batchAt(offset)
+	if x == nil {
+		return false, err
+	}
+	y, err := b.batchAt(offset)
+	if y == nil {
+		return false, err
+	}
+	compacted := x.Count <= x.LastOffsetDelta || y.Count <= y.LastOffsetDelta || x.HasDeleteHorizon() || y.HasDeleteHorizon()
+	return x.PartitionLeaderEpoch == y.PartitionLeaderEpoch && x.CRC != y.CRC && !compacted, nil
+}
+
+// Later is the result of FindLater.
+type Later struct {
+	// Log is the newest usable pointer, which may be the original one.
+	Log metadata.RemoteLog
+	// Omitted is set if there are even later uploads, which conflict with each other or need a damaged object.
+	Omitted bool
+}
+
+// FindLater finds the uploads that followed an old pointer, as Repair does, but never writes to the store. generation is the garbage
+// collection generation of the pointer's metadata. The log start offset rises to that of the last upload. With allowDamaged, the
+// result may need a repair.
+func (l Log) FindLater(ctx context.Context, v *Inventory, generation int32, allowDamaged bool) (Later, error) {
+	r := &repairer{access: l.access(ctx, direct), o: RepairOptions{Inventory: v, Leading: true, HighWatermark: math.MaxInt64}}
+	for {
+		p, err := r.findLater(generation - 1)
+		result := Later{l.p, r.plan.Forked || r.o.HighWatermark < math.MaxInt64}
+		if err != nil || p == l.p {
+			return result, err
+		}
+		p.StartOffset = max(p.StartOffset, l.p.StartOffset)
+		usable := p.EndOffset
+		for e, err := range r.open(p).all(0) {
+			if d, ok := errors.AsType[*DamageError](err); ok {
+				usable = min(usable, d.To-1)
+			} else if err != nil {
+				return result, err
+			} else if v.lacks(e) || e.placeholder() {
+				usable = min(usable, e.base)
+			} else {
+				p.Bytes += e.bytes
+			}
+		}
+		if usable == p.EndOffset || allowDamaged {
+			result.Log = p
+			return result, nil
+		}
+		r.o.HighWatermark = usable
+	}
+}

@@ -1,0 +1,230 @@
+package remotelog
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// evidence is what has survived about the transactions in and after a patch.
+type evidence struct {
+	aborted []commitlog.AbortedTxn
+	// unindexed lists the segments whose aborted transactions are unknown, except for the lowest first offset.
+	unindexed []span
+	// open has the first offsets of the transactions that are open at the end of the evidence, by producer. It is nil if that is unknown.
+	open map[int64]int64
+}
+
+func (p *patch) gatherEvidence() (*evidence, error) {
+	e := new(evidence)
+	for i := p.first; i < p.after; i++ {
+		r, err := p.remainsOf(i)
+		if err != nil {
+			return nil, err
+		}
+		s := p.segments[i]
+		if r.footer != nil {
+			e.aborted = append(e.aborted, r.footer.aborted...)
+		}
+		if r.footer == nil || r.footer.base > s.base || r.footer.end < s.end {
+			if s.placeholder() {
+				s.firstAborted = -1
+			}
+			e.unindexed = append(e.unindexed, s.span)
+		}
+	}
+	later, err := p.finalProducers()
+	if later == nil && err == nil && p.after < len(p.segments) {
+		next := &p.segments[p.after].entry
+		var f *footer
+		if f, err = p.footer(next); err == nil {
+			e.aborted = append(e.aborted, f.aborted...)
+			later, err = p.producersAfter(next)
+		}
+	}
+	if later != nil {
+		e.open = map[int64]int64{}
+		for _, t := range later.Open() {
+			e.open[t.ProducerID] = t.TxnStartOffset
+		}
+	}
+	return e, err
+}
+
+// outcome is what happens to a transaction that is open at the start of a hole.
+type outcome int
+
+const (
+	staysOpen outcome = iota
+	commits
+	aborts
+	unknownOutcome // treated as an abort
+)
+
+func (e *evidence) outcome(t commitlog.ProducerState, hole Range) outcome {
+	for _, a := range e.aborted {
+		if a.ProducerID == t.ProducerID && a.FirstOffset < hole.From && a.LastOffset >= hole.From {
+			if a.LastOffset >= hole.To {
+				return staysOpen
+			}
+			return aborts
+		}
+	}
+	if first, ok := e.open[t.ProducerID]; ok && first < hole.From {
+		return staysOpen
+	}
+	result := commits
+	if e.open == nil {
+		result = unknownOutcome
+	}
+	for _, s := range e.unindexed {
+		if s.end > hole.From && s.firstAborted == t.TxnStartOffset {
+			return aborts
+		} else if s.end > hole.From && s.firstAborted < t.TxnStartOffset {
+			result = unknownOutcome
+		}
+	}
+	return result
+}
+
+// nextStart returns the first offset of a producer's next transaction that may be aborted, from an offset on.
+func (e *evidence) nextStart(producerID, from int64) int64 {
+	next := int64(math.MaxInt64)
+	if first, ok := e.open[producerID]; ok && first >= from {
+		next = first
+	}
+	for _, a := range e.aborted {
+		if a.ProducerID == producerID && a.FirstOffset >= from {
+			next = min(next, a.FirstOffset)
+		}
+	}
+	return next
+}
+
+// skip abandons the offsets below to. In their place, it adds the markers of the transactions that end there, and an empty batch, which
+// takes a consumer past the hole even at the end of the log.
+func (p *patch) skip(to int64) (err error) {
+	if p.evidence == nil {
+		if p.evidence, err = p.gatherEvidence(); err != nil {
+			return err
+		}
+	}
+	hole := Range{From: p.b.footer.end, To: to}
+	var aborted, committed []commitlog.ProducerState
+	for _, t := range p.b.producers.Open() {
+		switch p.evidence.outcome(t, hole) {
+		case aborts, unknownOutcome:
+			aborted = append(aborted, t)
+		case commits:
+			committed = append(committed, t)
+		case staysOpen:
+		}
+	}
+	if int64(len(aborted)+len(committed)) > to-hole.From {
+		if committed, err = p.withoutLaterCommits(committed, to); err != nil {
+			return err
+		}
+	}
+	if int64(len(aborted)+len(committed)) > to-hole.From {
+		return p.widen(to)
+	}
+	if p.w != nil && !p.accepts(hole) {
+		return errors.New("more records were lost during the repair")
+	}
+	p.lost = addRange(p.lost, hole.From, hole.To)
+	// A consumer would take an abort marker for the end of the producer's next transaction if that started before it.
+	slices.SortStableFunc(aborted, func(a, b commitlog.ProducerState) int {
+		return cmp.Compare(p.evidence.nextStart(a.ProducerID, hole.From), p.evidence.nextStart(b.ProducerID, hole.From))
+	})
+	for i, t := range slices.Concat(aborted, committed) {
+		offset := p.b.footer.end
+		if p.evidence.outcome(t, hole) == unknownOutcome {
+			p.undecided = append(p.undecided, commitlog.AbortedTxn{ProducerID: t.ProducerID, FirstOffset: t.TxnStartOffset, LastOffset: offset})
+		}
+		end := batch.EndTxnMarker{Commit: i >= len(aborted), CoordinatorEpoch: max(t.CoordinatorEpoch, 0)}
+		marker := batch.BuildMarker(t.ProducerID, t.ProducerEpoch, end, p.timestampMs)
+		if err := p.addNew(marker, offset); err != nil {
+			return err
+		}
+	}
+	// The sequence numbers of the producers are now out of date.
+	if err := p.applyOnly(commitlog.ResetMarker(p.timestampMs)); err != nil || p.b.footer.end == to {
+		return err
+	}
+	return p.addNew(batch.AppendEmpty(nil, batch.Header{
+		MaxTimestamp: p.timestampMs, ProducerID: batch.NoProducerID, ProducerEpoch: batch.NoProducerEpoch, BaseSequence: batch.NoSequence,
+	}), to-1)
+}
+
+// withoutLaterCommits omits the transactions that need no new marker, because their producer's next one is a commit. It looks
+// from an offset up to the next hole or the end of the segment after the patch.
+func (p *patch) withoutLaterCommits(open []commitlog.ProducerState, offset int64) ([]commitlog.ProducerState, error) {
+	commits := map[int64]bool{}
+	scan := func(h batch.Header, raw []byte) error {
+		if _, seen := commits[h.ProducerID]; seen || !h.IsControl() || h.BaseOffset < offset {
+			return nil
+		}
+		m, _, _, err := batch.ParseMarker(raw)
+		commits[h.ProducerID] = m.Commit
+		return err
+	}
+	for offset < p.to {
+		next, err := p.nextRun(offset)
+		if err == nil && next.from > offset {
+			break
+		}
+		if err = cmp.Or(err, batch.ForEach(next.data, scan)); err != nil {
+			return nil, err
+		}
+		offset = next.to
+	}
+	if offset >= p.to && p.after < len(p.segments) {
+		e := p.segments[p.after].entry
+		object, err := StoredSegment{p.Log, e}.Download(p.ctx)
+		if err == nil {
+			err = batch.ForEach(object[e.position:][:e.bytes], scan)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return slices.DeleteFunc(open, func(t commitlog.ProducerState) bool { return commits[t.ProducerID] }), nil
+}
+
+// widen also abandons the batch at the end of a hole that is too small for its markers.
+func (p *patch) widen(to int64) error {
+	if to == p.to {
+		return errNoRoom
+	}
+	h, err := source(p.nextRun).batchAt(to)
+	if err != nil {
+		return err
+	}
+	to++
+	if h != nil {
+		to = h.NextOffset()
+	}
+	next, err := p.nextRun(to)
+	if err != nil {
+		return err
+	}
+	return p.skip(max(to, next.from))
+}
+
+func (p *patch) addNew(raw []byte, offset int64) error {
+	batch.SetBaseOffset(raw, offset)
+	batch.SetLeaderEpoch(raw, max(p.epoch, p.epochAt(offset)))
+	return batch.ForEach(raw, p.add)
+}
+
+// applyOnly applies a marker to the producer state without storing it.
+func (p *patch) applyOnly(marker []byte) error {
+	return batch.ForEach(marker, func(h batch.Header, raw []byte) error {
+		_, _, err := p.b.producers.Apply(&h, raw)
+		return err
+	})
+}

@@ -1,0 +1,193 @@
+package remotelog
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// errNoRoom indicates that a hole and the records after it have fewer offsets than there are transactions to abort.
+var errNoRoom = errors.New("too few offsets are left to abort the transactions whose outcome is lost; " +
+	"delete the records of those transactions with kafka-delete-records")
+
+// patch rebuilds the damaged segments from first up to after.
+type patch struct {
+	*repairer
+	first, after int
+	w            *writer // nil while planning
+
+	from, to    int64
+	b           builder // the segment that is being filled; its end is the next offset
+	epoch       int32   // of the last batch
+	timestampMs int64   // the largest so far
+
+	salvaged int // index of the segment whose remains are in current
+	current  *remains
+	evidence *evidence // nil until there is a hole
+
+	lost      []Range
+	undecided []commitlog.AbortedTxn
+}
+
+// producersBefore returns the producer state at the start of the ith segment. The first one needs none, because the records that it
+// would describe have been deleted.
+func (r *repairer) producersBefore(i int) (*commitlog.ProducerReplay, error) {
+	if i == 0 {
+		return commitlog.DetachedReplay(commitlog.EmptyProducerSnapshot())
+	}
+	return r.producersAfter(&r.segments[i-1].entry)
+}
+
+func (p *patch) build() error {
+	p.from, p.to = max(p.start, p.segments[p.first].base), p.segments[p.after-1].end
+	p.epoch = max(0, p.epochAt(p.from-1))
+	if p.first > 0 {
+		p.timestampMs = max(0, p.segments[p.first-1].maxTimestamp)
+	}
+	producers, err := p.producersBefore(p.first)
+	if err != nil {
+		return err
+	}
+	p.b = builder{producers: producers, footer: footer{base: p.from, end: p.from}}
+	for p.b.footer.end < p.to {
+		next, err := p.nextRun(p.b.footer.end)
+		switch {
+		case err != nil:
+		case next.from > p.b.footer.end:
+			err = p.skip(next.from)
+		default:
+			err = p.addRun(next)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	exact, err := p.finalProducers()
+	if err != nil {
+		return err
+	}
+	p.b.producers = cmp.Or(exact, p.b.producers)
+	return p.flush()
+}
+
+// remainsOf returns the intact parts of the ith segment.
+func (p *patch) remainsOf(i int) (_ *remains, err error) {
+	if p.current == nil || p.salvaged != i {
+		s := &p.segments[i]
+		p.salvaged = i
+		p.current, err = p.salvage(s.Object, s.base, s.end)
+		if err == nil && p.current.contradicts(&s.entry) {
+			p.current = new(remains)
+		}
+	}
+	return p.current, err
+}
+
+// readRemains is the source for the damaged objects themselves.
+func (p *patch) readRemains(offset int64) (run, error) {
+	for i := p.first; i < p.after; i++ {
+		if p.segments[i].end <= offset {
+			continue
+		}
+		r, err := p.remainsOf(i)
+		if err != nil {
+			return run{}, err
+		}
+		if j := slices.IndexFunc(r.runs, func(r run) bool { return r.to > offset }); j >= 0 {
+			return r.runs[j], nil
+		}
+	}
+	return run{}, nil
+}
+
+// nextRun returns a run that has an offset, or else the one that starts next. If there is none, the result starts at the patch's end.
+func (p *patch) nextRun(offset int64) (run, error) {
+	best := run{from: p.to}
+	try := func(sources ...source) error {
+		for i := 0; i < len(sources) && best.from > offset; i++ {
+			r, err := sources[i](offset)
+			if err != nil {
+				return err
+			} else if r.to > offset && r.from < best.from {
+				best = r
+			}
+		}
+		return nil
+	}
+	if err := try(p.agreeing(p.readLocal), p.readRemains); err != nil || best.from <= offset {
+		return best, err
+	}
+	copies, err := p.loadCopies()
+	if err == nil {
+		err = try(copies...)
+	}
+	return best, err
+}
+
+func (p *patch) addRun(r run) error {
+	err := batch.ForEach(r.data, func(h batch.Header, raw []byte) error {
+		if h.NextOffset() <= p.b.footer.end || h.BaseOffset >= p.to {
+			return nil
+		}
+		return p.add(h, raw)
+	})
+	p.advance(min(r.to, p.to))
+	return err
+}
+
+// advance passes over offsets that have no batch.
+func (p *patch) advance(to int64) {
+	if from := p.b.footer.end; from < to {
+		p.b.footer.end = to
+		if p.w != nil {
+			p.w.addEpochs(from, to)
+		}
+	}
+}
+
+func (p *patch) add(h batch.Header, raw []byte) error {
+	if len(p.b.data) > 0 && len(p.b.data)+len(raw) > p.s.o.SegmentBytes || len(p.b.footer.aborted) == maxSegmentAborts {
+		if err := p.flush(); err != nil {
+			return err
+		}
+	}
+	p.advance(h.BaseOffset)
+	p.epoch = max(p.epoch, h.PartitionLeaderEpoch)
+	p.timestampMs = max(p.timestampMs, h.MaxTimestamp)
+	if p.w != nil {
+		p.w.addEpoch(h.PartitionLeaderEpoch, h.BaseOffset)
+	}
+	p.b.data = append(p.b.data, raw...)
+	if _, err := p.b.index(len(p.b.data)-len(raw), p.to); err != nil {
+		// The cause is not wrapped, because it would pass for corruption of the local log.
+		return errors.New("the copies of the records do not fit together: " + err.Error())
+	}
+	return nil
+}
+
+func (p *patch) flush() error {
+	end := p.b.footer.end
+	if p.w != nil {
+		replaced := slices.IndexFunc(p.segments, func(s segment) bool { return s.end >= end })
+		if err := p.w.store(&p.b, &p.segments[replaced].entry); err != nil {
+			return err
+		}
+	}
+	p.b = builder{data: p.b.data[:0], producers: p.b.producers, footer: footer{base: end, end: end}}
+	return nil
+}
+
+// finalProducers returns the original producer state at the end of the patch, or nil if it is lost.
+func (p *patch) finalProducers() (*commitlog.ProducerReplay, error) {
+	if l := p.o.Local; p.localTrusted && l.LocalStartOffset() <= p.to && p.to <= l.EndOffset() && !l.NeedsRemoteState() {
+		return l.ReplayAt(p.to)
+	}
+	r, err := p.remainsOf(p.after - 1)
+	if err != nil || r.snapshot == nil || r.footer.end != p.to {
+		return nil, err
+	}
+	return commitlog.DetachedReplay(r.snapshot)
+}

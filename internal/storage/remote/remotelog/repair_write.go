@@ -1,0 +1,167 @@
+package remotelog
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// writer builds the manifest of a repaired log, from its oldest segment to its newest.
+type writer struct {
+	*repairer
+	m  *manifest
+	at location // of the last manifest that was stored
+}
+
+// write stores the patches and the new manifest, and returns its pointer.
+func (r *repairer) write(patches map[int]int) (metadata.RemoteLog, error) {
+	w := &writer{repairer: r, m: new(manifest)}
+	count := len(r.segments)
+	if s := r.segments[count-1]; s.base >= r.p.EndOffset && !slices.Contains(slices.Collect(maps.Values(patches)), count) {
+		count-- // another leader may still upload the records of the gap
+	}
+	for i := w.keepPages(); i < count; {
+		var err error
+		if end, ok := patches[i]; ok {
+			p := &patch{repairer: r, first: i, after: end, w: w}
+			err = p.build()
+			i = end
+		} else {
+			err = w.keep(i, i == count-1)
+			i++
+		}
+		if err != nil {
+			return r.p, err
+		}
+	}
+	p := w.m.pointer(w.at, r.start)
+	p.Version = r.original.p.Version
+	var err error
+	p.Bytes, err = r.open(p).bytes(w.m)
+	return p, err
+}
+
+// needsCopy reports whether an object is from a generation that was rolled back. A restore would not look for it in the backup.
+func (r *repairer) needsCopy(s segment) bool { return s.Generation > r.o.Generation }
+
+// keepPages takes over the pages before the first change, and returns the number of their segments.
+func (w *writer) keepPages() (kept int) {
+	changed := slices.IndexFunc(w.segments, func(s segment) bool { return s.damaged || s.found || w.needsCopy(s) })
+	for _, p := range w.pages {
+		if p.end > w.start && p.end <= w.segments[changed].base {
+			w.m.pages = append(w.m.pages, p)
+			w.addEpochs(p.base, p.end)
+			for w.segments[kept].end <= p.end {
+				kept++
+			}
+		}
+	}
+	return kept
+}
+
+// addEpoch records the leader epoch of an offset, unless it is the current one.
+func (w *writer) addEpoch(epoch int32, offset int64) {
+	if n := len(w.m.epochs); n == 0 && epoch >= 0 {
+		w.m.epochs = []commitlog.EpochEntry{{Epoch: epoch, StartOffset: w.start}}
+	} else if n > 0 && epoch > w.m.epochs[n-1].Epoch && offset > w.m.epochs[n-1].StartOffset {
+		w.m.epochs = append(w.m.epochs, commitlog.EpochEntry{Epoch: epoch, StartOffset: offset})
+	}
+}
+
+// addEpochs records the known leader epochs of the offsets [from, to).
+func (w *writer) addEpochs(from, to int64) {
+	var starts []int64
+	for _, h := range w.histories {
+		for _, e := range epochsIn(h.epochs, max(from, w.start), to) {
+			starts = append(starts, e.StartOffset)
+		}
+	}
+	slices.Sort(starts)
+	for _, offset := range starts {
+		w.addEpoch(w.epochAt(offset), offset)
+	}
+}
+
+// turnPage makes room for another entry.
+func (w *writer) turnPage() {
+	if len(w.m.entries) == pageEntries {
+		w.m.pages = append(w.m.pages, page{w.m.summary(), w.at})
+		w.m.entries = nil
+	}
+}
+
+// keep adds the ith segment unchanged. If it ends a page or the log, its object has to hold the new manifest, so it is copied.
+func (w *writer) keep(i int, last bool) error {
+	s := w.segments[i]
+	w.turnPage()
+	w.addEpochs(s.base, s.end)
+	holdsManifest := last || len(w.m.entries) == pageEntries-1
+	if !s.damaged && (holdsManifest || w.needsCopy(s)) {
+		return w.copySegment(&s.entry)
+	}
+	if s.placeholder() {
+		// Only the transactions that were open before the damage may have been aborted in it.
+		for i > 0 && w.segments[i-1].damaged {
+			i--
+		}
+		producers, err := w.producersBefore(i)
+		if err != nil {
+			return err
+		}
+		s.firstAborted = min(producers.FirstUnstable(), w.segments[i].base)
+	}
+	w.m.entries = append(w.m.entries, s.entry)
+	if holdsManifest {
+		return w.storeManifest()
+	}
+	return nil
+}
+
+func (w *writer) copySegment(e *entry) error {
+	object, f, err := StoredSegment{w.Log, *e}.download(w.ctx)
+	if err != nil {
+		return err
+	}
+	producers, err := w.producersAfter(e)
+	if err != nil {
+		return err
+	}
+	return w.store(&builder{data: object[:e.snapshot().position], position: e.position, footer: *f, producers: producers}, e)
+}
+
+// store adds a new segment. It has the upload time of the one that it replaces, which retention may depend on, and the
+// same end of its ID, so that a manifest from before the repair still leads to it.
+func (w *writer) store(b *builder, replaced *entry) error {
+	w.turnPage()
+	o, err := w.s.newObject(w.m, w.o.Generation)
+	if err != nil {
+		return err
+	}
+	if !replaced.ID.IsZero() && replaced.end == b.footer.end {
+		same := linkTo(replaced.Object)
+		copy(o.ID[len(o.ID)-linkBytes:], same[:])
+	}
+	if _, err := b.finish(w.m, nil, identity{w.key, o.ID}, o.Generation, replaced.uploadedMs); err != nil {
+		return err
+	}
+	w.at = w.m.last().manifest()
+	return w.s.store.Put(w.ctx, o.Name(w.storageID), b.data)
+}
+
+// storeManifest stores the manifest as an object of its own, because its last segment is damaged.
+func (w *writer) storeManifest() error {
+	o, err := w.s.newObject(w.m, w.o.Generation)
+	if err != nil {
+		return err
+	}
+	if !w.m.valid() {
+		return errors.New("the segments that were found do not form a valid manifest")
+	}
+	w.m.firstUnstable = w.start
+	data := w.m.append(nil, identity{w.key, o.ID})
+	w.at = location{o, 0, int32(len(data))}
+	return w.s.store.Put(w.ctx, o.Name(w.storageID), data)
+}

@@ -1,0 +1,169 @@
+package remotelog
+
+import (
+	"bytes"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// remains are the intact parts of a damaged object.
+type remains struct {
+	runs     []run   // ascending
+	footer   *footer // nil if it is damaged
+	snapshot []byte  // nil if it or the footer is damaged
+}
+
+// salvage extracts the intact parts of a segment with the offsets [base, end). base is negative if it is unknown. Unless a block's CRC
+// vouches for a batch, it must also satisfy plausible.
+func salvage(object []byte, id identity, base, end int64, plausible func(*batch.Header) bool) *remains {
+	r := new(remains)
+	if _, owner, err := trailingManifest(object); err == nil && owner.object != id.object {
+		return r // it was overwritten with another segment, whose offsets may well be the same
+	}
+	object = bytes.TrimPrefix(object, []byte(mergedMagic))
+	snapshotAt, footerAt := findSection(object, snapshotMagic, id), findSection(object, footerMagic, id)
+	var size int
+	if r.footer, size = salvageFooter(object[footerAt:], id); r.footer == nil || size > footerAt {
+		r.footer = nil
+		batches := object[:min(snapshotAt, footerAt)]
+		runs := scanRuns(batches, plausible)
+		if len(batches) < len(object) && base >= 0 && fills(runs, len(batches), base, end) {
+			r.runs = []run{{base, end, batches}} // the damage is in the footer, so any gaps are from compaction
+		} else {
+			r.runs = confirmedRuns(runs, base, end)
+		}
+		return r
+	}
+	if size == footerAt {
+		r.snapshot = commitlog.EmptyProducerSnapshot()
+	} else {
+		r.snapshot, _ = decodeSnapshot(object[size:footerAt], id)
+	}
+	from := r.footer.base
+	for _, b := range r.footer.blocks {
+		data := object[b.position:][:b.length]
+		if checksum(data) == b.crc {
+			r.runs = append(r.runs, run{from, b.end, data})
+		} else if runs := scanRuns(data, plausible); !fills(runs, len(data), from, b.end) { // otherwise, any batch may be the wrong one
+			r.runs = append(r.runs, confirmedRuns(runs, from, b.end)...)
+		}
+		from = b.end
+	}
+	if from < r.footer.end {
+		r.runs = append(r.runs, run{from: from, to: r.footer.end})
+	}
+	return r
+}
+
+// contradicts reports whether batches that no footer vouches for cannot be those of a manifest entry.
+func (r *remains) contradicts(e *entry) bool {
+	if r.footer != nil || e.placeholder() {
+		return false
+	}
+	size, newest := int64(0), batch.NoTimestamp
+	for _, run := range r.runs {
+		size += int64(len(run.data))
+		_ = batch.ForEach(run.data, func(h batch.Header, _ []byte) error { // they have been verified
+			if h.Count > 0 {
+				newest = max(newest, h.MaxTimestamp)
+			}
+			return nil
+		})
+	}
+	complete := len(r.runs) == 1 && r.runs[0].from <= e.base && r.runs[0].to == e.end
+	return size > e.bytes || newest > e.maxTimestamp || complete && (size != e.bytes || newest != e.maxTimestamp)
+}
+
+// findSection returns the position of a section, or len(object). No record can imitate one, because the object ID was chosen later.
+func findSection(object []byte, magic string, id identity) int {
+	const idPosition = sectionHeaderSize - len(id.object)
+	for at := idPosition; at < len(object); at++ {
+		i := bytes.Index(object[at:], id.object[:])
+		if i < 0 {
+			break
+		}
+		if at += i; bytes.HasPrefix(object[at-idPosition:], []byte(magic)) {
+			return at - idPosition
+		}
+	}
+	return len(object)
+}
+
+// salvageFooter decodes the footer at the start of b without a manifest entry, or returns nil. It also returns the size of the batches.
+func salvageFooter(b []byte, id identity) (*footer, int) {
+	d := decoder{b: b}
+	d.take(sectionHeaderSize)
+	e := entry{span: span{base: d.int64(), end: d.int64()}}
+	for range d.count(blockSize) {
+		e.bytes += int64(d.int32())
+		d.take(blockSize - 4)
+	}
+	d.take(d.count(abortedSize)*abortedSize + 4)
+	f, _ := decodeFooter(b[:len(b)-len(d.b)], id, &e)
+	return f, int(e.bytes)
+}
+
+// scannedRun is a series of adjacent batches with valid CRCs and consecutive offsets.
+type scannedRun struct {
+	run
+	position, batches int
+	final             bool // nothing follows it
+}
+
+func scanRuns(data []byte, plausible func(*batch.Header) bool) (runs []scannedRun) {
+	const magicPosition, magic = 16, 2
+	// Records that imitate batch headers must not make the scan quadratic.
+	budget := 16 * len(data)
+	for at := 0; at+batch.HeaderSize <= len(data) && budget > 0; at++ {
+		if data[at+magicPosition] != magic {
+			continue
+		}
+		h, raw, _, err := batch.Next(data[at:])
+		if err != nil || !plausible(&h) {
+			continue
+		}
+		budget -= len(raw)
+		if !batch.CheckCRC(raw) {
+			continue
+		}
+		if n := len(runs); n == 0 || runs[n-1].to != h.BaseOffset || runs[n-1].position+len(runs[n-1].data) != at {
+			runs = append(runs, scannedRun{run: run{from: h.BaseOffset}, position: at})
+		}
+		last := &runs[len(runs)-1]
+		last.to, last.data = h.NextOffset(), data[last.position:at+len(raw)]
+		last.batches++
+		last.final = at+len(raw) == len(data)
+		at += len(raw) - 1
+	}
+	return runs
+}
+
+// fills reports whether the runs are in order, have a total of size bytes and end at the offset end.
+func fills(runs []scannedRun, size int, base, end int64) bool {
+	for i, r := range runs {
+		if i > 0 && r.from < base || i == 0 && r.from < base && r.batches == 1 && len(runs) > 1 {
+			return false
+		}
+		base = r.to
+		size -= len(r.data)
+	}
+	return size == 0 && base == end
+}
+
+// confirmedRuns returns the runs whose offsets, which no CRC covers, are confirmed by a neighbor or by the bounds [base, end).
+func confirmedRuns(runs []scannedRun, base, end int64) (confirmed []run) {
+	next, limit := base, end
+	if n := len(runs); n > 0 && runs[n-1].final && runs[n-1].to == end {
+		limit = runs[n-1].from
+	}
+	for _, r := range runs {
+		first, last := r.position == 0, r.final && r.to == end
+		fits := (first || r.from >= next) && r.to > next && (last || r.to <= limit)
+		if fits && (r.batches > 1 || last || first && (r.from == base || r.to == end || base < 0)) {
+			confirmed = append(confirmed, r.run)
+			next = r.to
+		}
+	}
+	return confirmed
+}

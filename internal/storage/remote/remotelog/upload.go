@@ -1,0 +1,271 @@
+package remotelog
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+const (
+	// maxSegmentAborts ends a segment early, so that its footer stays small compared to the memory budget.
+	maxSegmentAborts = 8192
+	// sectionsBytes is the initial capacity for the sections in the buffer of an upload.
+	sectionsBytes = 64 << 10
+)
+
+// Source is the local log of an upload: a *commitlog.Log or a *commitlog.Pin.
+type Source interface {
+	Load() error
+	Sync() error
+	EndOffset() int64
+	RecoveryPoint() int64
+	Epochs() []commitlog.EpochEntry
+	Read(offset int64, maxBytes int, maxOffset int64, minOneBatch bool) (commitlog.Slice, error)
+	CopyVerified(s *commitlog.Slice, dst []byte, verified func(n int) (more bool, err error)) error
+	ReplayAt(offset int64) (*commitlog.ProducerReplay, error)
+	ResumeReplay(snapshot []byte) (*commitlog.ProducerReplay, error)
+}
+
+// SegmentBytes returns the limit on the batches of one upload.
+func (s *Storage) SegmentBytes() int64 { return int64(s.o.SegmentBytes) }
+
+// Upload stores one segment with the batches of src from the remote end offset on, and returns the pointer that includes
+// it. The pointer keeps the version of the one that it replaces. The segment ends at or below to, which must not exceed the
+// high watermark, and is limited by Options.SegmentBytes. generation is the current garbage collection generation.
+//
+// Upload syncs src if necessary and verifies the CRC of every batch. It returns ErrNoBatches, errors of the store, a
+// *DamageError, or errors of src, which alone may match commitlog.ErrStorage or commitlog.ErrCorrupt. The object of a failed
+// or uncommitted upload is left to garbage collection.
+func (l Log) Upload(ctx context.Context, src Source, to int64, generation int32) (metadata.RemoteLog, error) {
+	return l.upload(ctx, src, to, generation, false)
+}
+
+func (l Log) upload(ctx context.Context, src Source, to int64, generation int32, merge bool) (metadata.RemoteLog, error) {
+	if err := src.Load(); err != nil {
+		return l.p, err
+	}
+	switch {
+	case l.storageID.IsZero():
+		return l.p, errors.New("the cluster has no storage ID yet")
+	case to <= l.p.EndOffset || to > src.EndOffset():
+		return l.p, fmt.Errorf("offsets %d to %d: %w", l.p.EndOffset, to, ErrNoBatches)
+	case src.RecoveryPoint() < to:
+		// After a power failure, the remote log must not be ahead of this replica.
+		if err := src.Sync(); err != nil {
+			return l.p, err
+		}
+	}
+	m, producers, err := l.access(ctx, direct).resume(src)
+	if err != nil {
+		return l.p, err
+	}
+	buffer, _ := l.s.buffers.Get().(*[]byte)
+	buffer = cmp.Or(buffer, new([]byte))
+	b := builder{data: (*buffer)[:0], producers: producers, footer: footer{base: l.p.EndOffset, end: l.p.EndOffset}}
+	if err := b.read(src, to, l.s.o.SegmentBytes); err != nil {
+		return l.p, err
+	}
+	added := int64(len(b.data))
+	if merge {
+		if err := l.access(ctx, direct).merge(m, &b); err != nil {
+			return l.p, err
+		}
+	}
+	object, err := l.s.newObject(m, generation)
+	if err != nil {
+		return l.p, err
+	}
+	snapshot, err := b.finish(m, src.Epochs(), identity{l.key, object.ID}, generation, l.s.o.Now().UnixMilli())
+	if err != nil {
+		return l.p, err
+	}
+	if err := l.s.store.Put(ctx, object.Name(l.storageID), b.data); err != nil {
+		return l.p, advise(err)
+	}
+	*buffer = b.data
+	l.s.buffers.Put(buffer)
+
+	// The next upload needs the manifest and the snapshot.
+	e := m.last()
+	at := e.manifest()
+	l.s.cache.offer(l.itemKey(object, at.position), m, sectionCost(at))
+	if e.snapshotLength > 0 {
+		l.s.cache.offer(l.itemKey(object, e.snapshot().position), snapshot, sectionCost(e.snapshot()))
+	}
+	p := m.pointer(at, l.p.StartOffset)
+	p.Bytes, p.Version = l.p.Bytes+added, l.p.Version
+	return p, nil
+}
+
+// resume returns the manifest to extend and the producer state at the remote end offset.
+func (a access) resume(src Source) (*manifest, *commitlog.ProducerReplay, error) {
+	if a.p.Empty() {
+		producers, err := src.ReplayAt(a.p.EndOffset)
+		return new(manifest), producers, err
+	}
+	m, err := a.root()
+	if err != nil {
+		return nil, nil, err
+	}
+	snapshot, err := a.snapshot(m.last())
+	if err != nil {
+		return nil, nil, err
+	}
+	producers, err := src.ResumeReplay(snapshot)
+	if err != nil {
+		return nil, nil, damage(corrupt(err.Error()), m.last().base, m.last().end)
+	}
+	return m.successor(a.p.StartOffset), producers, nil
+}
+
+// builder builds the object of a segment.
+type builder struct {
+	data      []byte
+	position  int32 // of the batches in data
+	merged    int64 // number of offsets that come from earlier segments instead of the source log
+	footer    footer
+	producers *commitlog.ProducerReplay
+}
+
+// eachSlice calls fn for consecutive slices of src in [from, to), up to limit bytes but at least one batch, until fn
+// returns false.
+func eachSlice(src Source, from, to int64, limit int, fn func(*commitlog.Slice) (bool, error)) error {
+	for size := 0; from < to; {
+		s, err := src.Read(from, limit-size, to, size == 0)
+		if err != nil || s.Len() == 0 {
+			return err
+		}
+		more, err := fn(&s)
+		s.Release()
+		if err != nil || !more {
+			return err
+		}
+		from, size = s.NextOffset, size+s.Len()
+	}
+	return nil
+}
+
+// read adds the batches of src below to.
+func (b *builder) read(src Source, to int64, limit int) error {
+	size := 0
+	err := eachSlice(src, b.footer.base, to, limit, func(s *commitlog.Slice) (bool, error) {
+		size += s.Len()
+		return true, nil
+	})
+	if err != nil {
+		return err
+	}
+	if need := size + sectionsBytes; cap(b.data) < need {
+		// Unlike slices.Grow, make can be preempted while it clears the memory. The margin lets the next segment fit too.
+		b.data = make([]byte, 0, need+need/16)
+	}
+	err = eachSlice(src, b.footer.base, to, limit, func(s *commitlog.Slice) (bool, error) {
+		start := len(b.data)
+		b.data = slices.Grow(b.data, s.Len())
+		err := src.CopyVerified(s, b.data[start:start+s.Len()], func(n int) (bool, error) {
+			at := len(b.data)
+			b.data = b.data[:start+n]
+			return b.index(at, to)
+		})
+		return len(b.footer.aborted) < maxSegmentAborts, err
+	})
+	if err != nil {
+		return err
+	}
+	if b.footer.end < to {
+		// If the topic used to be compacted, the remaining offsets may have no batches. The segment still covers them.
+		next, err := src.Read(b.footer.end, 0, math.MaxInt64, true)
+		if err != nil {
+			return err
+		}
+		next.Release()
+		if next.Len() == 0 || next.FirstOffset >= to {
+			b.footer.end = to
+		}
+	}
+	if b.footer.end == b.footer.base {
+		return fmt.Errorf("offsets %d to %d: %w", b.footer.base, to, ErrNoBatches)
+	}
+	return nil
+}
+
+// index adds the batches in data from position at to the footer and the producer state. If the segment becomes full, it
+// drops the rest and returns false.
+func (b *builder) index(at int, to int64) (more bool, err error) {
+	f := &b.footer
+	for at < len(b.data) {
+		h, raw, _, err := batch.Next(b.data[at:])
+		// The CRC does not cover offsets. Only the first batch may start early, after DeleteRecords.
+		if err != nil || h.BaseOffset < f.end && at > 0 || h.NextOffset() <= f.end || h.NextOffset() > to {
+			return false, fmt.Errorf("%w: invalid batch header after offset %d", commitlog.ErrCorrupt, f.end)
+		}
+		t, aborted, err := b.producers.Apply(&h, raw)
+		if err != nil {
+			return false, fmt.Errorf("%w: invalid marker at offset %d: %w", commitlog.ErrCorrupt, h.BaseOffset, err)
+		}
+		if n := len(f.blocks); n == 0 || int(f.blocks[n-1].length)+len(raw) > blockBytes {
+			f.blocks = append(f.blocks, block{position: int32(at), maxTimestamp: batch.NoTimestamp})
+		}
+		last := &f.blocks[len(f.blocks)-1]
+		last.length, last.end, f.end = last.length+int32(len(raw)), h.NextOffset(), h.NextOffset()
+		last.crc = extendChecksum(last.crc, raw)
+		if h.Count > 0 {
+			last.maxTimestamp = max(last.maxTimestamp, h.MaxTimestamp)
+		}
+		at += len(raw)
+		if aborted {
+			f.aborted = append(f.aborted, t)
+		}
+		if len(f.aborted) == maxSegmentAborts {
+			b.data = b.data[:at]
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+// finish adds the segment to m and appends the sections. epochs is the history of the source log. It returns the producer
+// snapshot.
+func (b *builder) finish(m *manifest, epochs []commitlog.EpochEntry, id identity, generation int32, nowMs int64) ([]byte, error) {
+	f := &b.footer
+	e := entry{Object: Object{id.object, generation}, position: b.position, uploadedMs: nowMs,
+		span: span{base: f.base, end: f.end, bytes: int64(len(b.data)) - int64(b.position), maxTimestamp: batch.NoTimestamp,
+			firstAborted: noAborts}}
+	for _, block := range f.blocks {
+		e.maxTimestamp = max(e.maxTimestamp, block.maxTimestamp)
+	}
+	for _, t := range f.aborted {
+		e.firstAborted = min(e.firstAborted, t.FirstOffset)
+	}
+	snapshot, err := b.producers.Snapshot()
+	if err != nil {
+		return nil, err
+	}
+	if len(snapshot) > len(commitlog.EmptyProducerSnapshot()) {
+		b.data = appendSnapshot(b.data, id, snapshot)
+		e.snapshotLength = int32(len(b.data)) - e.snapshot().position
+	}
+	at := len(b.data)
+	b.data = f.append(b.data, id)
+	e.footerLength = int32(len(b.data) - at)
+
+	for _, epoch := range epochsIn(epochs, f.base+b.merged, f.end) {
+		if n := len(m.epochs); n == 0 || epoch.Epoch > m.epochs[n-1].Epoch {
+			m.epochs = append(m.epochs, epoch)
+		}
+	}
+	m.firstUnstable, m.entries = min(b.producers.FirstUnstable(), f.end), append(m.entries, e)
+	m.last().manifestLength = int32(m.size())
+	if !m.valid() || max(m.size(), len(snapshot)+sectionOverhead) > maxSectionBytes {
+		return nil, fmt.Errorf("failed to build the segment for offsets %d to %d: it exceeds the limits of the format", f.base, f.end)
+	}
+	b.data = m.append(b.data, id)
+	return snapshot, nil
+}
