@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -51,11 +51,11 @@ func (s *suite) readClientConfig() error {
 	if s.commandConfig == "" {
 		return nil
 	}
-	props, err := client.ReadProps(s.commandConfig)
+	props, err := connection.ReadProps(s.commandConfig)
 	if err != nil {
 		return err
 	}
-	s.config.Security, err = client.SecurityOptions(props, nil)
+	s.config.Security, err = connection.SecurityOptions(props, nil)
 	return err
 }
 

@@ -19,8 +19,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
-	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
 	"github.com/brolga-io/brolga/internal/model/auth"
@@ -344,7 +344,7 @@ func TestSecurityFlags(t *testing.T) {
 	port := clitest.ClosedPort(t)
 	mustRun(t, "secure --json --dir s --port "+port)
 	startServer(t, "localhost:"+port, "s/server.properties")
-	props, readErr := client.ReadProps("s/clients/client.properties")
+	props, readErr := connection.ReadProps("s/clients/client.properties")
 	login, parseErr := auth.ParseJAAS(props["sasl.jaas.config"])
 	if err := errors.Join(readErr, parseErr, os.WriteFile("password", []byte(login.Options["password"]+"\n"), 0o600)); err != nil {
 		t.Fatal(err)

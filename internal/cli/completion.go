@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -115,14 +115,14 @@ func valuesOf(env *process.Env, option string, args []string) ([]cobra.Completio
 	if option != "--topic" && option != "--group" {
 		return nil, cobra.ShellCompDirectiveDefault
 	}
-	quiet, bootstrap, props := *env, "localhost:9092", client.Props{}
+	quiet, bootstrap, props := *env, "localhost:9092", connection.Props{}
 	quiet.Stderr = io.Discard
 	for i, arg := range args[:len(args)-1] {
 		switch arg {
 		case "--bootstrap-server":
 			bootstrap = args[i+1]
 		case "--command-config":
-			if file, err := client.LoadProps(args[i+1]); err == nil {
+			if file, err := connection.LoadProps(args[i+1]); err == nil {
 				props = file
 			}
 		}

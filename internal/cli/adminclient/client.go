@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -22,7 +22,7 @@ import (
 // Client sends requests the way Java's admin client does: every call has a deadline, and an error
 // names the call that failed. The name parameter of its methods is that call name.
 type Client struct {
-	*client.Client
+	*connection.Client
 	Timeout time.Duration // deadline of each call, including its retries
 	Only    *kgo.Broker   // if set, all calls go to this node
 }
@@ -33,14 +33,14 @@ const DefaultAPITimeout = 60 * time.Second
 // New creates a client for a comma-separated list of host:port addresses. It adds bootstrap.servers
 // and a default client.id to props and returns an error if a property is invalid. Like Java's client,
 // it connects on first use. The caller must close it.
-func New(env *process.Env, props client.Props, bootstrap string, opts ...kgo.Opt) (*Client, error) {
+func New(env *process.Env, props connection.Props, bootstrap string, opts ...kgo.Opt) (*Client, error) {
 	props["bootstrap.servers"] = bootstrap
 	props.OrDefault("client.id", "adminclient-1")
 	timeout, err := props.Millis("default.api.timeout.ms", DefaultAPITimeout)
 	if err != nil {
 		return nil, adminFailed(err)
 	}
-	c, err := client.New(env, "AdminClient", props, opts...)
+	c, err := connection.New(env, "AdminClient", props, opts...)
 	if err != nil {
 		return nil, adminFailed(err)
 	}
@@ -75,8 +75,8 @@ func (a *Client) Retry(name string, try func(context.Context) error) error {
 
 func isRetriable(err error) bool {
 	var k *kerr.Error
-	var connection *net.OpError
-	return errors.As(err, &k) && k.Retriable || errors.As(err, &connection) && connection.Op == "dial"
+	var network *net.OpError
+	return errors.As(err, &k) && k.Retriable || errors.As(err, &network) && network.Op == "dial"
 }
 
 // Send sends a request once, to a.Only if that is set. Use it within Retry.

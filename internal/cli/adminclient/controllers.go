@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -16,7 +16,7 @@ import (
 // DescribeCluster, because controllers do not support Metadata.
 type Controllers struct {
 	env     *process.Env
-	props   client.Props
+	props   connection.Props
 	First   *Client  // connected to the bootstrap address
 	Cluster *Cluster // the controllers, as described by First
 	open    map[int32]*Client
@@ -24,7 +24,7 @@ type Controllers struct {
 
 // OpenControllers connects to the first address in bootstrap, which must be a controller listener, and
 // discovers the other controllers. The caller must close the result.
-func OpenControllers(env *process.Env, props client.Props, bootstrap string) (*Controllers, error) {
+func OpenControllers(env *process.Env, props connection.Props, bootstrap string) (*Controllers, error) {
 	first, err := New(env, maps.Clone(props), bootstrap)
 	if err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/brolga-io/brolga/internal/base/web"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
@@ -59,7 +59,7 @@ func (c *Call) KafkaOptions() ([]kgo.Opt, error) {
 	if err := c.Reachable(); err != nil {
 		return nil, err
 	}
-	security, err := client.SecurityOptions(c.Target.Props, c.wrapDial)
+	security, err := connection.SecurityOptions(c.Target.Props, c.wrapDial)
 	return slices.Concat(security, adminapi.ClientOptions(), []kgo.Opt{
 		kgo.SeedBrokers(c.reached.Servers...),
 		kgo.ClientID(cmp.Or(c.Target.Props["client.id"], "brolga-cli")),
@@ -116,13 +116,13 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 		return c.registryAt(given)
 	}
 	hasDefault := func() bool {
-		return c.Defaulted && nodeinfo.Probe(context.Background(), strings.TrimPrefix(client.DefaultRegistry, "http://"), nil).Connected
+		return c.Defaulted && nodeinfo.Probe(context.Background(), strings.TrimPrefix(connection.DefaultRegistry, "http://"), nil).Connected
 	}
 	kafka, err := c.Kafka()
 	if err != nil {
 		if hasDefault() { // there is no cluster that it could be confused with
-			c.registryProps[registryKey] = client.DefaultRegistry
-			return c.registryAt(client.DefaultRegistry)
+			c.registryProps[registryKey] = connection.DefaultRegistry
+			return c.registryAt(connection.DefaultRegistry)
 		}
 		return nil, err
 	}
@@ -142,7 +142,7 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 	}
 	registry, err := c.builtInRegistry(ctx, kafka, cluster)
 	if err != nil && hasDefault() {
-		if registry, err := c.registryOf(ctx, cluster.Cluster, client.DefaultRegistry); err == nil {
+		if registry, err := c.registryOf(ctx, cluster.Cluster, connection.DefaultRegistry); err == nil {
 			return registry, nil
 		}
 	}
@@ -177,9 +177,9 @@ func (c *Call) RegistryName() string {
 }
 
 func (c *Call) registryAt(address string) (*schemaclient.Client, error) {
-	props := client.Props(maps.Clone(c.registryProps))
+	props := connection.Props(maps.Clone(c.registryProps))
 	props[registryKey] = address
-	urls, err := client.RegistryURLs(props)
+	urls, err := connection.RegistryURLs(props)
 	if err != nil {
 		return nil, err
 	}
@@ -188,7 +188,7 @@ func (c *Call) registryAt(address string) (*schemaclient.Client, error) {
 	if props["sasl.jaas.config"] != "" && !ownCredentials && !slices.ContainsFunc(urls, exposesPassword) {
 		props.OrDefault("basic.auth.credentials.source", "SASL_INHERIT")
 	}
-	return client.NewRegistryWithTimeout(props, c.Env.Now, c.TimeoutOr(client.RegistryTimeout))
+	return connection.NewRegistryWithTimeout(props, c.Env.Now, c.TimeoutOr(connection.RegistryTimeout))
 }
 
 // exposesPassword reports whether credentials for u would cross the network unencrypted, or u has its own.
@@ -257,7 +257,7 @@ func (c *Call) registryOf(ctx context.Context, clusterID, address string) (*sche
 	withoutLogin := maps.Clone(c.registryProps)
 	maps.DeleteFunc(withoutLogin, func(key, _ string) bool { return !strings.Contains(key, "ssl.") })
 	withoutLogin[registryKey] = address
-	anonymous, anonymousErr := client.NewRegistry(withoutLogin, c.Env.Now)
+	anonymous, anonymousErr := connection.NewRegistry(withoutLogin, c.Env.Now)
 	registry, err := c.registryAt(address)
 	if err = cmp.Or(err, anonymousErr); err != nil {
 		return nil, err
@@ -272,7 +272,7 @@ func (c *Call) registryOf(ctx context.Context, clusterID, address string) (*sche
 	}
 	switch {
 	case err != nil && !hasStatus(err, http.StatusNotFound): // not every registry has the route
-		return nil, client.ExplainRegistryError(err)
+		return nil, connection.ExplainRegistryError(err)
 	case cmp.Or(id.Scope.Clusters["kafka-cluster"], clusterID) != clusterID:
 		return nil, errors.New("that address belongs to another cluster")
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/config/cmdline"
 )
@@ -72,8 +72,8 @@ func AddServiceProfile(env *process.Env, cmd *cobra.Command, propertyFlag, prefi
 }
 
 // setRegistry sets a flag to the URLs of a profile's registry, including its login.
-func setRegistry(flag *pflag.Flag, props client.Props) error {
-	urls, err := client.RegistryURLs(props)
+func setRegistry(flag *pflag.Flag, props connection.Props) error {
+	urls, err := connection.RegistryURLs(props)
 	if err != nil {
 		return err
 	}

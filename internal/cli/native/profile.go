@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
@@ -88,7 +88,7 @@ func createProfile(c *Call, args []string) error {
 }
 
 // newProfile returns the validated settings of the flags, in a form that works from any directory.
-func (c *Call) newProfile() (client.Props, error) {
+func (c *Call) newProfile() (connection.Props, error) {
 	props, file, err := c.givenProps(func(string) string { return "" })
 	if err != nil {
 		return nil, err
@@ -117,13 +117,13 @@ func (c *Call) newProfile() (client.Props, error) {
 	if expanded["sasl.mechanism"] == auth.OAuthBearer { // checking it would contact the identity provider
 		expanded["security.protocol"] = strings.TrimPrefix(protocolOf(expanded), "SASL_")
 	}
-	_, securityErr := client.SecurityOptions(expanded, nil)
-	_, registryErr := client.NewRegistry(expanded, c.Env.Now)
+	_, securityErr := connection.SecurityOptions(expanded, nil)
+	_, registryErr := connection.NewRegistry(expanded, c.Env.Now)
 	return props, cmp.Or(securityErr, registryErr)
 }
 
 // makePathsAbsolute also rewrites the paths in references to config providers, which have the form ${provider:path:key}.
-func makePathsAbsolute(props client.Props, dir string) {
+func makePathsAbsolute(props connection.Props, dir string) {
 	reference := regexp.MustCompile(`\$\{[^}:]*:[^}:/][^}:]*:[^}]*}`)
 	for key, value := range props {
 		isPath := strings.HasSuffix(key, ".location") || strings.HasSuffix(key, ".file")
@@ -253,18 +253,18 @@ func deleteProfile(c *Call, args []string) error {
 
 // profileView is a profile without its secrets.
 type profileView struct {
-	Name       string       `json:"name"`
-	Current    bool         `json:"current"`
-	Servers    string       `json:"bootstrapServers"`
-	User       string       `json:"user,omitempty"`
-	Properties client.Props `json:"properties"`
+	Name       string           `json:"name"`
+	Current    bool             `json:"current"`
+	Servers    string           `json:"bootstrapServers"`
+	User       string           `json:"user,omitempty"`
+	Properties connection.Props `json:"properties"`
 }
 
 const redacted = "[hidden]"
 
 func (c *Call) viewProfile(f *profileFile, name string) profileView {
 	props := f.Profiles[name]
-	v := profileView{Name: name, Current: name == c.currentProfile(f), Servers: props[serversKey], Properties: client.Props{}}
+	v := profileView{Name: name, Current: name == c.currentProfile(f), Servers: props[serversKey], Properties: connection.Props{}}
 	if login, err := auth.ParseJAAS(props["sasl.jaas.config"]); err == nil {
 		v.User = login.Options["username"]
 	}

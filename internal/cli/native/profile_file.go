@@ -13,18 +13,18 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 )
 
 // profileFile is the content of profiles.json. A profile is a set of client properties.
 type profileFile struct {
-	Current  string                  `json:"current,omitempty"`
-	Profiles map[string]client.Props `json:"profiles"`
+	Current  string                      `json:"current,omitempty"`
+	Profiles map[string]connection.Props `json:"profiles"`
 }
 
 func (f *profileFile) names() []string { return slices.Sorted(maps.Keys(f.Profiles)) }
 
-func (f *profileFile) get(name string) (client.Props, error) {
+func (f *profileFile) get(name string) (connection.Props, error) {
 	props, ok := f.Profiles[name]
 	if !ok {
 		return nil, fmt.Errorf("profile %q does not exist; brolga profile list shows those that do", name)
@@ -51,7 +51,7 @@ func (c *Call) readProfiles() (*profileFile, error) {
 	text, err := os.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR), err != nil && inForeignHome(path):
-		return &profileFile{Profiles: map[string]client.Props{}}, nil
+		return &profileFile{Profiles: map[string]connection.Props{}}, nil
 	case err != nil:
 		return nil, fmt.Errorf("failed to read the profiles: %w", err)
 	}

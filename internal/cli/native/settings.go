@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/auth"
@@ -85,7 +85,7 @@ func (c *Call) Resolve(local bool) error {
 	if local && c.flag("bootstrap-server") == "" {
 		delete(props, serversKey)
 	}
-	var saved client.Props
+	var saved connection.Props
 	if named || !local || props[serversKey] != "" {
 		if saved, err = c.selectProfile(props[serversKey]); err != nil {
 			return err
@@ -116,7 +116,7 @@ func (c *Call) Resolve(local bool) error {
 }
 
 // inherit adds the settings of a profile that props lacks. A properties file is complete, so it gets only the addresses.
-func inherit(props, saved client.Props, hasFile bool) {
+func inherit(props, saved connection.Props, hasFile bool) {
 	otherRegistry := saved[registryKey] != "" && cmp.Or(props[registryKey], saved[registryKey]) != saved[registryKey]
 	for key, value := range saved {
 		if otherRegistry && strings.Contains(key, ".auth.") {
@@ -173,7 +173,7 @@ func (c *Call) allowedForAnyRegistry(key string) bool {
 }
 
 // givenProps returns the properties file and the addresses that the flags and the variables name.
-func (c *Call) givenProps(variable func(string) string) (props client.Props, path string, err error) {
+func (c *Call) givenProps(variable func(string) string) (props connection.Props, path string, err error) {
 	c.Cmd.Flags().Visit(func(f *pflag.Flag) {
 		if f.Annotations[connectionFlag] != nil && f.Value.String() == "" { // an unset shell variable must not select the default
 			err = Usagef("--%s is empty", f.Name)
@@ -182,15 +182,15 @@ func (c *Call) givenProps(variable func(string) string) (props client.Props, pat
 	if err != nil {
 		return nil, "", err
 	}
-	props = client.Props{}
+	props = connection.Props{}
 	if path = cmp.Or(c.flag("command-config"), variable("BROLGA_COMMAND_CONFIG")); path != "" {
-		if props, err = client.ReadProps(path); err != nil {
-			return nil, "", fmt.Errorf("failed to read %s: %s", path, client.RootCause(err))
+		if props, err = connection.ReadProps(path); err != nil {
+			return nil, "", fmt.Errorf("failed to read %s: %s", path, connection.RootCause(err))
 		}
 	}
 	servers := cmp.Or(c.flag("bootstrap-server"), variable("BROLGA_BOOTSTRAP_SERVER"))
 	if c.flag("command-config") == "" && props[serversKey] != "" && isForeign(servers, props[serversKey]) {
-		props, path = client.Props{}, "" // the variable names the file of another cluster
+		props, path = connection.Props{}, "" // the variable names the file of another cluster
 	}
 	file := maps.Clone(props)
 	for _, address := range []struct{ key, flag, variable string }{
@@ -216,7 +216,7 @@ func (c *Call) givenProps(variable func(string) string) (props client.Props, pat
 }
 
 // selectProfile returns the properties of the profile that applies, or nil. servers are those that override the profile's.
-func (c *Call) selectProfile(servers string) (client.Props, error) {
+func (c *Call) selectProfile(servers string) (connection.Props, error) {
 	file, err := c.readProfiles()
 	if err != nil {
 		return nil, err
@@ -243,7 +243,7 @@ func (c *Call) selectProfile(servers string) (client.Props, error) {
 }
 
 // applyFlags overrides props with the flags for security and the timeout.
-func (c *Call) applyFlags(props client.Props) error {
+func (c *Call) applyFlags(props connection.Props) error {
 	for _, pair := range [][2]string{
 		{"tls-cert", "tls-key"}, {"tls-key", "tls-cert"}, {"sasl-password-file", "sasl-user"}, {"sasl-mechanism", "sasl-user"},
 		{"registry-password-file", "registry-user"},
@@ -273,17 +273,17 @@ func (c *Call) applyFlags(props client.Props) error {
 	return nil
 }
 
-func (c *Call) applyTLS(props client.Props) error {
-	replace := func(prefix string, with client.Props) {
+func (c *Call) applyTLS(props connection.Props) error {
+	replace := func(prefix string, with connection.Props) {
 		maps.DeleteFunc(props, func(key, _ string) bool { return strings.HasPrefix(key, prefix) })
 		props.Merge(with)
 	}
 	ca, certificate := c.flag("tls-ca"), c.flag("tls-cert")
 	if ca != "" {
-		replace("ssl.truststore.", client.Props{"ssl.truststore.type": "PEM", "ssl.truststore.location": ca})
+		replace("ssl.truststore.", connection.Props{"ssl.truststore.type": "PEM", "ssl.truststore.location": ca})
 	}
 	if certificate != "" {
-		replace("ssl.keystore.", client.Props{"ssl.keystore.type": "PEM", certificateKey: certificate, privateKeyKey: c.flag("tls-key")})
+		replace("ssl.keystore.", connection.Props{"ssl.keystore.type": "PEM", certificateKey: certificate, privateKeyKey: c.flag("tls-key")})
 	}
 	switch {
 	case c.flag("tls") == "false" && ca+certificate != "":
@@ -296,11 +296,11 @@ func (c *Call) applyTLS(props client.Props) error {
 	return nil
 }
 
-func protocolOf(props client.Props) string {
+func protocolOf(props connection.Props) string {
 	return strings.ToUpper(cmp.Or(props["security.protocol"], "PLAINTEXT"))
 }
 
-func (c *Call) applySASL(props client.Props) error {
+func (c *Call) applySASL(props connection.Props) error {
 	user := c.flag("sasl-user")
 	if user == "" {
 		return nil
@@ -325,8 +325,8 @@ func (c *Call) applySASL(props client.Props) error {
 
 // expand returns a copy of props for a client: with config providers resolved, the client certificate read and the addresses
 // checked.
-func expand(props client.Props) (client.Props, error) {
-	resolved, err := config.Properties(maps.Clone(props)).Resolve(client.System)
+func expand(props connection.Props) (connection.Props, error) {
+	resolved, err := config.Properties(maps.Clone(props)).Resolve(connection.System)
 	if err != nil {
 		return nil, err
 	}
@@ -343,7 +343,7 @@ func expand(props client.Props) (client.Props, error) {
 	if servers, given := resolved[serversKey]; given {
 		resolved[serversKey], err = normalizeServers(servers)
 	}
-	return client.Props(resolved), err
+	return connection.Props(resolved), err
 }
 
 // normalizeServers accepts addresses in the forms that Java's clients do, and returns them as host:port.

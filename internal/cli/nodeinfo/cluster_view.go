@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -26,7 +26,7 @@ import (
 type ConnectionArgs struct {
 	Servers, CommandConfig string
 	// Props, if not nil, are used instead of the file CommandConfig.
-	Props client.Props
+	Props connection.Props
 	// BrokerLost makes WatchOutage look for the cause even if the command has failed quickly.
 	BrokerLost bool
 }
@@ -38,7 +38,7 @@ func (a *ConnectionArgs) Given() bool { return a.Servers != "" }
 // brolga's own commands.
 type ClusterView struct {
 	*adminclient.Client
-	Props   client.Props
+	Props   connection.Props
 	Cluster *adminclient.Cluster // live brokers
 	Fenced  []int32              // brokers that are registered but fenced
 	Self    int32                // the broker at the bootstrap address, -1 if unknown
@@ -49,14 +49,14 @@ type ClusterView struct {
 }
 
 // ReadProps reads the file given with --command-config.
-func (a *ConnectionArgs) ReadProps() (client.Props, error) {
+func (a *ConnectionArgs) ReadProps() (connection.Props, error) {
 	if a.Props != nil {
 		return maps.Clone(a.Props), nil
 	}
 	if a.CommandConfig == "" {
-		return client.Props{}, nil
+		return connection.Props{}, nil
 	}
-	props, err := client.ReadProps(a.CommandConfig)
+	props, err := connection.ReadProps(a.CommandConfig)
 	if err != nil {
 		return nil, fmt.Errorf("Failed to read %s: %w", a.CommandConfig, err)
 	}
@@ -119,8 +119,8 @@ type Reached struct {
 const stragglerWait = 250 * time.Millisecond
 
 // Reachable returns an error unless a Kafka broker responds at one of the addresses.
-func Reachable(servers string, props client.Props) (found Reached, _ error) {
-	security, err := client.SecurityOptions(props, nil)
+func Reachable(servers string, props connection.Props) (found Reached, _ error) {
+	security, err := connection.SecurityOptions(props, nil)
 	if err != nil {
 		return found, err
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -160,7 +160,7 @@ func (a *ConnectionArgs) SamplerOptions() (o sampler.Options, err error) {
 		return o, err
 	}
 	o.Bootstrap = config.SplitList(a.Servers)
-	o.Security, err = client.SecurityOptions(props, nil)
+	o.Security, err = connection.SecurityOptions(props, nil)
 	return o, err
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 )
 
 // probeStepTimeout is the timeout for each step of a probe. Clients wait longer, but a broker that is this slow is
@@ -37,7 +37,7 @@ type ProbeResult struct {
 
 // Probe resolves an address, connects to it and requests the cluster metadata. If props is nil, the security protocol
 // is unknown and probe stops after connecting.
-func Probe(ctx context.Context, address string, props client.Props) *ProbeResult {
+func Probe(ctx context.Context, address string, props connection.Props) *ProbeResult {
 	p := &ProbeResult{address: address, Node: -1}
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -60,7 +60,7 @@ func Probe(ctx context.Context, address string, props client.Props) *ProbeResult
 	if props == nil {
 		return p
 	}
-	security, err := client.SecurityOptions(props, nil)
+	security, err := connection.SecurityOptions(props, nil)
 	if err == nil {
 		err = p.fetchMetadata(ctx, security, probeStepTimeout, true)
 	}
@@ -96,20 +96,20 @@ func (p *ProbeResult) explain(err error) {
 		return
 	}
 	p.rejected = true
-	switch rejection := client.AuthenticationError(err); {
+	switch rejection := connection.AuthenticationError(err); {
 	case errors.Is(err, kerr.SaslAuthenticationFailed):
 		p.Failure = "rejected the credentials (" + rejection.Text + "): check the user, the password and the SASL mechanism"
 	case errors.Is(err, kerr.UnsupportedSaslMechanism), errors.Is(err, kerr.IllegalSaslState):
 		p.Failure = "does not accept this SASL mechanism: choose another one, or connect without SASL"
 	case rejection != nil:
-		p.Failure = "did not complete a TLS connection (" + client.RootCause(err) + "): check the certificate authority and the host name"
+		p.Failure = "did not complete a TLS connection (" + connection.RootCause(err) + "): check the certificate authority and the host name"
 	case strings.Contains(err.Error(), "unable to dial"), strings.Contains(err.Error(), "after a dial"): // dialing includes the handshake
 		p.rejected = false
-		p.Failure = "accepts connections but does not respond to TLS (" + client.RootCause(err) +
+		p.Failure = "accepts connections but does not respond to TLS (" + connection.RootCause(err) +
 			"): it may be a plaintext listener, so try without TLS"
 	default:
 		p.rejected = false
-		p.Failure = "accepts connections but does not respond like a Kafka broker (" + client.RootCause(err) +
+		p.Failure = "accepts connections but does not respond like a Kafka broker (" + connection.RootCause(err) +
 			"): it may require TLS or SASL (security.protocol does not match), or another program may be using the port"
 	}
 }
@@ -125,7 +125,7 @@ func notConnected(err error, port string) string {
 	case errors.As(err, &timeout) && timeout.Timeout():
 		return fmt.Sprintf("did not respond within %v: it may be on another network or behind a firewall", probeStepTimeout)
 	}
-	return "is unreachable: " + client.RootCause(err)
+	return "is unreachable: " + connection.RootCause(err)
 }
 
 // fetchMetadata sends a Metadata request, which all Kafka versions support, and optionally identifies the broker.

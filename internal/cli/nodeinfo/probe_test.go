@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kfake"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 )
 
 // listen returns the address of a server that passes each connection to serve, and then closes it.
@@ -45,7 +45,7 @@ func TestPlaintextListenerIsRecognized(t *testing.T) {
 		_, _ = conn.Read(make([]byte, 4))
 		reset(conn)
 	})
-	if p := Probe(t.Context(), plaintext, client.Props{"security.protocol": "SSL"}); !strings.Contains(p.Failure, "try without TLS") {
+	if p := Probe(t.Context(), plaintext, connection.Props{"security.protocol": "SSL"}); !strings.Contains(p.Failure, "try without TLS") {
 		t.Errorf("a plaintext listener: got %q", p.Failure)
 	}
 }
@@ -53,7 +53,7 @@ func TestPlaintextListenerIsRecognized(t *testing.T) {
 func TestFrozenBootstrapServerIsLeftOut(t *testing.T) {
 	t.Parallel()
 	frozen, healthy := listen(t, func(*net.TCPConn) { <-t.Context().Done() }), startFake(t)
-	found, err := Reachable(frozen+", "+healthy, client.Props{"default.api.timeout.ms": "60000"})
+	found, err := Reachable(frozen+", "+healthy, connection.Props{"default.api.timeout.ms": "60000"})
 	if err != nil || strings.Join(found.Servers, ",") != healthy {
 		t.Errorf("got %+v, %v, want only %s", found, err, healthy)
 	}

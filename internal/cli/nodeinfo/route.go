@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 )
 
 // Route returns the destination for an Admin API request that one particular broker must handle. It prefers the advertised address,
@@ -61,7 +61,7 @@ func (t *ClusterView) identifyAdminBroker(ctx context.Context, candidates []int3
 // advertisedAddressFails reports whether the advertised address of Self does not lead to it.
 func (t *ClusterView) advertisedAddressFails() bool {
 	at := slices.IndexFunc(t.Cluster.Nodes, func(n adminclient.Node) bool { return n.ID == t.Self })
-	security, err := client.SecurityOptions(t.Props, nil)
+	security, err := connection.SecurityOptions(t.Props, nil)
 	if err != nil || at < 0 {
 		return true
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/service/registry"
 	"github.com/brolga-io/brolga/internal/service/registry/clusterauth"
@@ -49,7 +49,7 @@ func takeRegistryAccess(u unread) (a registryAccess, err error) {
 
 // apply makes the registry authenticate and authorize its clients. security holds the registry's own settings for the
 // seed brokers. The result is nil if the cluster is not involved; otherwise, the caller must close it.
-func (a registryAccess) apply(o *registry.Options, security client.Props, seeds []string) (*clusterauth.Cluster, error) {
+func (a registryAccess) apply(o *registry.Options, security connection.Props, seeds []string) (*clusterauth.Cluster, error) {
 	if !a.enforceACLs {
 		o.Authenticate = a.usersFile
 		o.Log.Warn("This service does not apply the cluster's ACLs (enforce.acls=false): all its clients can access all of its contents")
@@ -57,7 +57,7 @@ func (a registryAccess) apply(o *registry.Options, security client.Props, seeds 
 	}
 	transport, sasl := maps.Clone(security), false
 	transport["security.protocol"], sasl = strings.CutPrefix(security["security.protocol"], "SASL_")
-	users, err := client.SecurityOptions(transport, nil)
+	users, err := connection.SecurityOptions(transport, nil)
 	if err != nil {
 		return nil, err
 	}

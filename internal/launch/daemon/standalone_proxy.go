@@ -23,7 +23,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/base/web"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
@@ -225,7 +225,7 @@ func takeProxyCluster(u unread, o *httpproxy.Options) (*clusterauth.Cluster, err
 	}
 	protocol, sasl := strings.CutPrefix(security["security.protocol"], "SASL_")
 	security["security.protocol"] = protocol
-	transport, err := client.SecurityOptions(security, nil)
+	transport, err := connection.SecurityOptions(security, nil)
 	if err != nil {
 		return nil, fmt.Errorf("Invalid client settings: %w", err)
 	}

@@ -24,7 +24,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/base/stopsignal"
 	"github.com/brolga-io/brolga/internal/base/web"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/auth"
@@ -144,8 +144,8 @@ func (u unread) takeBool(key string) (value *bool, _ error) {
 
 // takeSecurity removes the TLS and SASL settings of a Kafka client that start with prefix+family, and returns them
 // without the prefix.
-func (u unread) takeSecurity(prefix string, families ...string) client.Props {
-	found := client.Props{}
+func (u unread) takeSecurity(prefix string, families ...string) connection.Props {
+	found := connection.Props{}
 	for key, value := range u {
 		name, ok := strings.CutPrefix(key, prefix)
 		family, _, _ := strings.Cut(name, ".")
@@ -294,7 +294,7 @@ func (s *standaloneRegistry) options(u unread, listeners []web.Address, log *slo
 	if err != nil {
 		return o, err
 	}
-	if o.Client, err = client.SecurityOptions(security, nil); err != nil {
+	if o.Client, err = connection.SecurityOptions(security, nil); err != nil {
 		return o, fmt.Errorf("Invalid kafkastore settings: %w", err)
 	}
 	o.Client = append(o.Client, kgo.SeedBrokers(seeds...))
@@ -304,7 +304,7 @@ func (s *standaloneRegistry) options(u unread, listeners []web.Address, log *slo
 
 // parseSeeds returns the addresses in a list of [PROTOCOL://]host:port that use the security protocol. If that is not
 // set, it sets it to the first one in the list. The prefixes are those of the list's key and variable.
-func parseSeeds(list string, security client.Props, keyPrefix, variablePrefix string) (seeds []string, err error) {
+func parseSeeds(list string, security connection.Props, keyPrefix, variablePrefix string) (seeds []string, err error) {
 	for _, server := range config.SplitList(list) {
 		if protocol, address, ok := strings.Cut(server, "://"); ok {
 			server, protocol = address, strings.ToUpper(protocol)
@@ -351,7 +351,7 @@ func registryTLS(u unread, listeners []web.Address, log *slog.Logger) (func() *t
 const tlsReloadInterval = 10 * time.Second
 
 // reloadingTLS returns a function that provides the current TLS settings, so that certificates can be renewed without a restart.
-func reloadingTLS(settings client.Props, now func() time.Time, log *slog.Logger) (func() *tls.Config, error) {
+func reloadingTLS(settings connection.Props, now func() time.Time, log *slog.Logger) (func() *tls.Config, error) {
 	load := func() (*tls.Config, error) {
 		loaded, err := auth.LoadTLS(func(key string) (string, bool) { v, ok := settings[key]; return v, ok }, os.ReadFile)
 		if err != nil {

@@ -22,7 +22,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/base/web"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
@@ -80,7 +80,7 @@ func startTableWriter(props config.Properties, log *slog.Logger) (*tableService,
 		return nil, err
 	}
 	o := tables.WriterOptions{Topics: func() []tables.Topic { return slices.Clone(topics) }, Log: log}
-	if o.Client, err = client.SecurityOptions(security, nil); err != nil {
+	if o.Client, err = connection.SecurityOptions(security, nil); err != nil {
 		return nil, fmt.Errorf("Invalid client settings: %w", err)
 	}
 	o.Client = slices.Clip(append(o.Client, kgo.SeedBrokers(seeds...)))
@@ -103,7 +103,7 @@ func startTableWriter(props config.Properties, log *slog.Logger) (*tableService,
 
 // detectSecured returns tables.WriterOptions.Secured. A cluster is secured if the writer logs in, or unless it says that it has no
 // authorizer. Only that answer is asked for again, because the cluster may get one.
-func detectSecured(security client.Props) func(context.Context, *kgo.Client) (bool, error) {
+func detectSecured(security connection.Props) func(context.Context, *kgo.Client) (bool, error) {
 	certificate := cmp.Or(security["ssl.keystore.location"], security["ssl.keystore.key"])
 	secured := strings.HasPrefix(security["security.protocol"], "SASL_") || certificate != ""
 	return func(ctx context.Context, kafka *kgo.Client) (_ bool, err error) {
@@ -196,7 +196,7 @@ func checkNoSchemas(options []kgo.Opt) error {
 }
 
 // listenStandalone takes all remaining properties, and opens the metrics listener and the catalog.
-func (s *tableService) listenStandalone(u unread, o registry.Options, security client.Props, seeds []string) error {
+func (s *tableService) listenStandalone(u unread, o registry.Options, security connection.Props, seeds []string) error {
 	access, err := takeRegistryAccess(u)
 	if err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth/provision"
@@ -44,7 +44,7 @@ func (s *secrets) declareForClient(cmd *cobra.Command) {
 	cmd.Flags().Func("command-config", "client properties `file` with security settings, instead of the directories", func(v string) error {
 		props, err := cmdline.ReadSecurity(v)
 		if err == nil {
-			s.commandConfig, err = client.SecurityOptions(client.Props(props), nil)
+			s.commandConfig, err = connection.SecurityOptions(connection.Props(props), nil)
 		}
 		return err
 	})

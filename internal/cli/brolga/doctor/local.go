@@ -12,7 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/vfs"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -177,7 +177,7 @@ func (d *doctor) setLocally(cfg *nodeinfo.LocalConfig, key, value string) []stri
 func (d *doctor) diagnoseRoutes(cfg *nodeinfo.LocalConfig) (running bool) {
 	host, _ := os.Hostname() // an empty name is reported as unresolvable
 	routes := routesOf(cfg.Static, host)
-	followRoutes(routes, client.Props{})
+	followRoutes(routes, connection.Props{})
 	d.report.Listeners = routes
 	for _, r := range routes {
 		p := r.path
@@ -232,7 +232,7 @@ func (d *doctor) checkPorts(cfg *nodeinfo.LocalConfig) {
 		if errors.Is(err, syscall.EADDRINUSE) {
 			fix = []string{fmt.Sprintf("sudo ss -ltnp 'sport = :%d' # shows the process that uses the port, which may be this node", l.Port)}
 		}
-		d.addFinding(serious, nil, fmt.Sprintf("Cannot bind listener %s to %s: %s", l.Name, address, client.RootCause(err)), fix...)
+		d.addFinding(serious, nil, fmt.Sprintf("Cannot bind listener %s to %s: %s", l.Name, address, connection.RootCause(err)), fix...)
 	}
 }
 
@@ -257,7 +257,7 @@ func (d *doctor) checkDirectory(cfg *nodeinfo.LocalConfig, dir string) {
 	}
 	probe, err := os.CreateTemp(existing, ".doctor-*")
 	if err != nil {
-		d.addFinding(serious, nil, fmt.Sprintf("Cannot write to %s: %s", existing, client.RootCause(err)),
+		d.addFinding(serious, nil, fmt.Sprintf("Cannot write to %s: %s", existing, connection.RootCause(err)),
 			fmt.Sprintf("sudo chown -R %d %s", os.Getuid(), existing))
 		return
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
@@ -41,7 +41,7 @@ func routesOf(cfg *config.Static, host string) []*clientRoute {
 }
 
 // followRoutes probes all addresses concurrently with the given client properties.
-func followRoutes(routes []*clientRoute, props client.Props) {
+func followRoutes(routes []*clientRoute, props connection.Props) {
 	var all sync.WaitGroup
 	for _, r := range routes {
 		own := props
@@ -53,7 +53,7 @@ func followRoutes(routes []*clientRoute, props client.Props) {
 	all.Wait()
 }
 
-func protocolOf(props client.Props) string {
+func protocolOf(props connection.Props) string {
 	if p := props["security.protocol"]; p != "" {
 		return p
 	}

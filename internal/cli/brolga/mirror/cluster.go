@@ -19,7 +19,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/failure"
@@ -36,13 +36,13 @@ type cluster struct {
 	conn    *adminclient.Client
 	admin   *kadm.Client
 	manager resources.Cluster
-	props   client.Props
+	props   connection.Props
 	brokers []int32
 }
 
 // openSource connects to the cluster that a client properties file describes.
 func openSource(env *process.Env, file string) (*cluster, error) {
-	props, err := client.LoadProps(file)
+	props, err := connection.LoadProps(file)
 	if err != nil {
 		return nil, fmt.Errorf("Failed to read %s: %w", file, err)
 	}
@@ -50,7 +50,7 @@ func openSource(env *process.Env, file string) (*cluster, error) {
 	if servers == "" {
 		return nil, fmt.Errorf("In %s, set bootstrap.servers to the addresses of the source cluster.", file)
 	}
-	if _, err := client.SecurityOptions(props, nil); err != nil {
+	if _, err := connection.SecurityOptions(props, nil); err != nil {
 		return nil, fmt.Errorf("Invalid security settings in %s: %w", file, err)
 	}
 	found, err := nodeinfo.Reachable(servers, props)
@@ -72,7 +72,7 @@ func openSource(env *process.Env, file string) (*cluster, error) {
 }
 
 // newCluster identifies the cluster of a connection, which it closes on failure.
-func newCluster(role string, conn *adminclient.Client, props client.Props) (*cluster, error) {
+func newCluster(role string, conn *adminclient.Client, props connection.Props) (*cluster, error) {
 	c := &cluster{role: role, conn: conn, admin: kadm.NewClient(conn.Client.Client), props: props}
 	c.manager = resources.Cluster{Kafka: conn.Client.Client}
 	described, err := call(c, "list the brokers", c.admin.BrokerMetadata)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
@@ -43,7 +43,7 @@ func (t *tool) command(spec native.Spec, f func(args []string) error) *cobra.Com
 			GetConn:              func(string) { slow.Reset(process.SlowResponse) },
 			GotFirstResponseByte: func() { slow.Stop() },
 		})
-		return client.ExplainRegistryError(f(args))
+		return connection.ExplainRegistryError(f(args))
 	}
 	return native.New(t.env, spec)
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
@@ -243,7 +243,7 @@ func TestLastRecordsAreTheNewestCommittedOnes(t *testing.T) {
 	write(1, 50, kgo.TryAbort)
 	write(2, 1, kgo.TryAbort) // this transaction begins only after the markers of the previous ones are written
 	env, _, _ := clitest.Env("")
-	cluster, err := adminclient.New(env, client.Props{}, n.bootstrap)
+	cluster, err := adminclient.New(env, connection.Props{}, n.bootstrap)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -37,7 +37,7 @@ func Run(env *process.Env, args []string) int {
 }
 
 func (o *aclOptions) run(env *process.Env) error {
-	props, err := client.LoadPropsOption(o.set, o.commandConfig)
+	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ type aclTool struct {
 	replies *bufio.Scanner
 }
 
-func (t *aclTool) open(props client.Props) error {
+func (t *aclTool) open(props connection.Props) error {
 	if t.set.Has(t.bootstrap) {
 		address, err := t.set.Value(t.bootstrap)
 		if err == nil {

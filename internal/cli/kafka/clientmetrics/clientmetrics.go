@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -30,9 +30,9 @@ func Run(env *process.Env, args []string) int {
 	if err != nil {
 		return t.parser.Stop(env, err)
 	}
-	var props client.Props
+	var props connection.Props
 	if err = t.check(); err == nil {
-		props, err = client.LoadPropsOption(t.set, t.commandConfig)
+		props, err = connection.LoadPropsOption(t.set, t.commandConfig)
 	}
 	if err != nil {
 		return t.parser.End(env, err)
@@ -49,7 +49,7 @@ func Run(env *process.Env, args []string) int {
 	return 0
 }
 
-func (t *tool) run(props client.Props) error {
+func (t *tool) run(props connection.Props) error {
 	servers, err := t.set.Value(t.bootstrap)
 	if err != nil {
 		return err

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -37,7 +37,7 @@ func RunBrokerAPIVersions(env *process.Env, args []string) int {
 }
 
 func printBrokerAPIVersions(env *process.Env, set *joptsimple.OptionSet, bootstrap, commandConfig *joptsimple.Option) error {
-	props, err := client.LoadPropsOption(set, commandConfig)
+	props, err := connection.LoadPropsOption(set, commandConfig)
 	if err != nil {
 		return err
 	}
@@ -45,7 +45,7 @@ func printBrokerAPIVersions(env *process.Env, set *joptsimple.OptionSet, bootstr
 		return err
 	}
 	props["client.id"] = "admin-1"
-	c, err := client.New(env, "LegacyAdminClient", props)
+	c, err := connection.New(env, "LegacyAdminClient", props)
 	if err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func printBrokerAPIVersions(env *process.Env, set *joptsimple.OptionSet, bootstr
 }
 
 // nodesFromMetadata fetches the broker list, trying each bootstrap server once.
-func nodesFromMetadata(c *client.Client, seeds []string) ([]adminclient.Node, error) {
+func nodesFromMetadata(c *connection.Client, seeds []string) ([]adminclient.Node, error) {
 	var tried []string
 	for i, seed := range c.SeedBrokers() {
 		resp, err := seed.Request(context.Background(), kmsg.NewPtrMetadataRequest())

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/cli/argparse"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
@@ -54,7 +54,7 @@ func (p *clusterArgs) sub(command, about string, own ...*argparse.Argument) *arg
 	}
 }
 
-func (p *clusterArgs) props(env *process.Env, given *argparse.Result) (client.Props, error) {
+func (p *clusterArgs) props(env *process.Env, given *argparse.Result) (connection.Props, error) {
 	path := given.Value(p.commandConfig)
 	if given.Has(p.config) {
 		if given.Has(p.commandConfig) {
@@ -64,9 +64,9 @@ func (p *clusterArgs) props(env *process.Env, given *argparse.Result) (client.Pr
 		path = given.Value(p.config)
 	}
 	if path == "" {
-		return client.Props{}, nil
+		return connection.Props{}, nil
 	}
-	return client.LoadProps(path)
+	return connection.LoadProps(path)
 }
 
 func capital(word string) string { return strings.ToUpper(word[:1]) + word[1:] }

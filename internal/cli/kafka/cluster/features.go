@@ -11,7 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/argparse"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -79,10 +79,10 @@ func last(values []string) string {
 
 // open creates the client. A broker client connects on first use; a controller client connects immediately.
 func (t *featureTool) open() error {
-	props := client.Props{}
+	props := connection.Props{}
 	if t.given.Has(t.args.config) {
 		var err error
-		if props, err = client.LoadProps(t.given.Value(t.args.config)); err != nil {
+		if props, err = connection.LoadProps(t.given.Value(t.args.config)); err != nil {
 			return err
 		}
 	}

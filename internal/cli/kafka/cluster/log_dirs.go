@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -53,7 +53,7 @@ func RunLogDirs(env *process.Env, args []string) int {
 }
 
 func (o *logDirsOptions) run(env *process.Env) error {
-	props, err := client.LoadPropsOption(o.set, o.commandConfig)
+	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {
 		return err
 	}

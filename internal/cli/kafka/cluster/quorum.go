@@ -11,7 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/argparse"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -36,7 +36,7 @@ type quorumTool struct {
 	env    *process.Env
 	args   *quorumArgs
 	given  *argparse.Result
-	props  client.Props
+	props  connection.Props
 	admin  *adminclient.Client // connected to the brokers or to the active controller
 	quorum *adminclient.Controllers
 }
@@ -65,15 +65,15 @@ func (t *quorumTool) run() error {
 	return t.describeStatus()
 }
 
-func (t *quorumTool) readConfig() (client.Props, error) {
+func (t *quorumTool) readConfig() (connection.Props, error) {
 	path := t.given.Value(t.args.config)
 	if path == "" {
-		return client.Props{}, nil
+		return connection.Props{}, nil
 	}
 	if _, err := os.Stat(path); err != nil {
 		return nil, process.Terse("Properties file " + path + " does not exist.")
 	}
-	return client.LoadProps(path)
+	return connection.LoadProps(path)
 }
 
 // check rejects option combinations that the subcommand does not allow.
@@ -225,7 +225,7 @@ type controllerConfig struct {
 
 const validConfigHint = " Is this a valid controller configuration file?"
 
-func readControllerConfig(props client.Props) (*controllerConfig, error) {
+func readControllerConfig(props connection.Props) (*controllerConfig, error) {
 	text, set := props["node.id"]
 	if !set {
 		return nil, process.Terse("node.id not found in configuration file." + validConfigHint)
@@ -247,7 +247,7 @@ func readControllerConfig(props client.Props) (*controllerConfig, error) {
 	return c, err
 }
 
-func metadataDirectoryID(props client.Props) (wire.UUID, error) {
+func metadataDirectoryID(props connection.Props) (wire.UUID, error) {
 	dir, set := props["metadata.log.dir"]
 	if !set {
 		dirs, ok := props["log.dirs"]
@@ -272,7 +272,7 @@ func metadataDirectoryID(props client.Props) (wire.UUID, error) {
 
 // controllerListeners returns the controller's listeners with their advertised addresses, falling back to their bind
 // addresses.
-func controllerListeners(props client.Props) ([]kmsg.AddRaftVoterRequestListener, error) {
+func controllerListeners(props connection.Props) ([]kmsg.AddRaftVoterRequestListener, error) {
 	names, set := props["controller.listener.names"]
 	if !set {
 		return nil, process.Terse("controller.listener.names was not found." + validConfigHint)

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 )
 
 func TestReplicasText(t *testing.T) {
@@ -61,7 +61,7 @@ func TestControllerConfig(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "meta.properties"), []byte(meta), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	good := client.Props{"node.id": "3", "process.roles": "broker,controller", "log.dirs": "/nothing,/there", "metadata.log.dir": dir,
+	good := connection.Props{"node.id": "3", "process.roles": "broker,controller", "log.dirs": "/nothing,/there", "metadata.log.dir": dir,
 		"controller.listener.names": "controller,Second", "listeners": "PLAINTEXT://:9092,CONTROLLER://:9093,SECOND://[::1]:9094",
 		"advertised.listeners": "CONTROLLER://a:19093"}
 	c, err := readControllerConfig(good)
@@ -80,7 +80,7 @@ func TestControllerConfig(t *testing.T) {
 		"controller.listener.names": "controller.listener.names was not found. Is this a valid controller configuration file?",
 		"listeners":                 "Cannot find information about controller listener name: SECOND",
 	} {
-		props := client.Props{}.Merge(good)
+		props := connection.Props{}.Merge(good)
 		delete(props, key)
 		if _, err := readControllerConfig(props); err == nil || err.Error() != want {
 			t.Errorf("without %s: %v", key, err)

@@ -11,23 +11,23 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // loadServerConfig reads the properties file of a broker or controller.
 func loadServerConfig(path string) (*config.Static, error) {
-	props, err := client.ReadProps(path)
+	props, err := connection.ReadProps(path)
 	if err != nil {
 		return nil, err
 	}
 	if props["process.roles"] == "" {
-		return nil, client.ConfigError("Missing required configuration \"process.roles\" which has no default value.")
+		return nil, connection.ConfigError("Missing required configuration \"process.roles\" which has no default value.")
 	}
-	static, err := config.LoadFrom(config.Properties(props), nil, client.System)
+	static, err := config.LoadFrom(config.Properties(props), nil, connection.System)
 	if err != nil {
-		return nil, client.ConfigError(err.Error())
+		return nil, connection.ConfigError(err.Error())
 	}
 	return static, nil
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -69,7 +69,7 @@ type configsTool struct {
 }
 
 func (o *configsOptions) run(env *process.Env, request *configsRequest) error {
-	props, err := client.LoadPropsOption(o.set, o.commandConfig)
+	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func (o *configsOptions) run(env *process.Env, request *configsRequest) error {
 	return t.alterEntity()
 }
 
-func (t *configsTool) open(props client.Props) error {
+func (t *configsTool) open(props connection.Props) error {
 	if t.set.Has(t.controller) {
 		address, err := t.set.Value(t.controller)
 		if err != nil {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 )
 
@@ -25,7 +25,7 @@ var configKey = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile
 func (o *configsOptions) changes() (*configChanges, error) {
 	c := &configChanges{set: map[string]string{}}
 	if o.set.Has(o.addFile) {
-		props, err := client.ReadPropsOption(o.set, o.addFile)
+		props, err := connection.ReadPropsOption(o.set, o.addFile)
 		if err != nil {
 			return nil, err
 		}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -52,7 +52,7 @@ func RunGroups(env *process.Env, args []string) int {
 	if err != nil {
 		return o.parser.End(env, err)
 	}
-	props, err := client.LoadPropsOption(o.set, o.commandConfig)
+	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {
 		return o.parser.End(env, err)
 	}
@@ -65,7 +65,7 @@ func RunGroups(env *process.Env, args []string) int {
 	return 0
 }
 
-func (o *groupListingOptions) run(env *process.Env, props client.Props, filter *groupFilter) error {
+func (o *groupListingOptions) run(env *process.Env, props connection.Props, filter *groupFilter) error {
 	servers, err := o.set.Value(o.bootstrap)
 	if err != nil {
 		return err

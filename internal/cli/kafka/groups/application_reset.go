@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -41,9 +41,9 @@ type applicationReset struct {
 	*adminclient.Client
 	*applicationResetOptions
 
-	group         string       // the application ID
-	props         client.Props // also configure the consumer that Kafka's tool uses
-	existing      []string     // all topics of the cluster
+	group         string           // the application ID
+	props         connection.Props // also configure the consumer that Kafka's tool uses
+	existing      []string         // all topics of the cluster
 	skippedTopics bool
 }
 
@@ -56,7 +56,7 @@ func (t *applicationReset) run(env *process.Env) (err error) {
 		env.Outln("Option --config-file has been deprecated and will be removed in a future version. Use --command-config instead.")
 		config = t.configFile
 	}
-	if t.props, err = client.LoadPropsOption(t.set, config); err != nil {
+	if t.props, err = connection.LoadPropsOption(t.set, config); err != nil {
 		return err
 	}
 	servers := "localhost:9092"

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -89,7 +89,7 @@ func runGroups(env *process.Env, o *groupsOptions) error {
 }
 
 func openGroups(env *process.Env, o *groupsOptions) (*groupsTool, error) {
-	props, err := client.LoadPropsOption(o.set, o.commandConfig)
+	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {
 		return nil, err
 	}

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 )
 
 func TestResetPlan(t *testing.T) {
@@ -96,13 +96,13 @@ func TestStateWarnings(t *testing.T) {
 		"Reconciling":         "\nWarning: Consumer group 'g' is rebalancing.\n",
 	} {
 		env, stdout, stderr := clitest.Env("")
-		tool := &groupsTool{Client: &adminclient.Client{Client: &client.Client{Env: env}}}
+		tool := &groupsTool{Client: &adminclient.Client{Client: &connection.Client{Env: env}}}
 		if !tool.warnAboutState(&describedGroup{id: "g", state: state}, 1) || stderr.String() != want || stdout.Len() > 0 {
 			t.Errorf("%s: %q, %q", state, stderr, stdout)
 		}
 	}
 	env, stdout, _ := clitest.Env("")
-	tool := &groupsTool{Client: &adminclient.Client{Client: &client.Client{Env: env}}}
+	tool := &groupsTool{Client: &adminclient.Client{Client: &connection.Client{Env: env}}}
 	if tool.warnAboutState(&describedGroup{id: "g", state: "Dead"}, 1) || stdout.String() != "\nError: Consumer group 'g' does not exist.\n" {
 		t.Errorf("dead: %q", stdout)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -22,7 +22,7 @@ import (
 func openAdmin(
 	env *process.Env, set *joptsimple.OptionSet, bootstrap, commandConfig, timeoutMs *joptsimple.Option,
 ) (*adminclient.Client, error) {
-	props, err := client.LoadPropsOption(set, commandConfig)
+	props, err := connection.LoadPropsOption(set, commandConfig)
 	if err != nil {
 		return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: java.ExceptionLine(err), Cause: err}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -41,7 +41,7 @@ func runConsoleConsumer(env *process.Env, o *consumerOptions, args []string) int
 
 // consumerPlan is a parsed command line of kafka-console-consumer.
 type consumerPlan struct {
-	props       client.Props
+	props       connection.Props
 	formatter   recordFormatter
 	topic       string // either topic or include is set
 	include     string

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -19,7 +19,7 @@ type recordFormatter interface {
 
 // newFormatter returns the formatter for a class name, which may be unqualified or have the package name of any Kafka
 // version.
-func newFormatter(env *process.Env, class string, props client.Props) (recordFormatter, error) {
+func newFormatter(env *process.Env, class string, props connection.Props) (recordFormatter, error) {
 	if _, ok := schemaTypeOf(class, formatterSuffix); ok {
 		return newSchemaFormatter(env, props)
 	}
@@ -57,7 +57,7 @@ type defaultFormatter struct {
 	withSchema func(r *kgo.Record, key bool) (string, error)
 }
 
-func newDefaultFormatter(env *process.Env, props client.Props) *defaultFormatter {
+func newDefaultFormatter(env *process.Env, props connection.Props) *defaultFormatter {
 	text := func(key, def string) string {
 		if v, ok := props[key]; ok {
 			return v

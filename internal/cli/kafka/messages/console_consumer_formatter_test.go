@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -43,7 +43,7 @@ func TestDefaultFormatter(t *testing.T) {
 // TestDefaultFormatterStopsAtError verifies that the parts before an invalid one are printed, as in Kafka.
 func TestDefaultFormatterStopsAtError(t *testing.T) {
 	env, _, _ := clitest.Env("")
-	f := newDefaultFormatter(env, client.Props{
+	f := newDefaultFormatter(env, connection.Props{
 		"print.key": "true", "value.deserializer": "org.apache.kafka.common.serialization.LongDeserializer",
 	})
 	var b strings.Builder
@@ -61,7 +61,7 @@ func TestFormatterNames(t *testing.T) {
 		"kafka.coordinator.transaction.TransactionLog$TransactionLogMessageFormatter",
 	} {
 		env, _, _ := clitest.Env("")
-		if _, err := newFormatter(env, class, client.Props{}); err != nil {
+		if _, err := newFormatter(env, class, connection.Props{}); err != nil {
 			t.Errorf("%s: %v", class, err)
 		}
 	}
@@ -112,7 +112,7 @@ func TestCoordinatorFormatters(t *testing.T) {
 		{"TransactionLogMessageFormatter", txnKey, nil, `{"key":{"type":0,"data":{"transactionalId":"tx"}},"value":null}`},
 	} {
 		env, _, _ := clitest.Env("")
-		f, err := newFormatter(env, "org.apache.kafka.tools.consumer."+c.class, client.Props{})
+		f, err := newFormatter(env, "org.apache.kafka.tools.consumer."+c.class, connection.Props{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -135,7 +135,7 @@ func FuzzCoordinatorFormatters(f *testing.F) {
 	f.Fuzz(func(t *testing.T, key, value []byte) {
 		for _, class := range []string{"OffsetsMessageFormatter", "GroupMetadataMessageFormatter", "TransactionLogMessageFormatter"} {
 			env, _, _ := clitest.Env("")
-			formatter, _ := newFormatter(env, class, client.Props{})
+			formatter, _ := newFormatter(env, class, connection.Props{})
 			var b strings.Builder
 			if err := formatter.write(&b, &kgo.Record{Key: key, Value: value}); err != nil && b.Len() > 0 {
 				t.Fatalf("both %q and %v", b.String(), err)

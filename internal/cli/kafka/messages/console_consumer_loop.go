@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -24,7 +24,7 @@ type consoleConsumer struct {
 	env       *process.Env
 	plan      *consumerPlan
 	conf      *consumerConfig
-	client    *client.Client
+	client    *connection.Client
 	opened    chan struct{} // closed once client is set, because callbacks may run earlier
 	positions *positions
 
@@ -40,13 +40,13 @@ func openConsoleConsumer(env *process.Env, plan *consumerPlan) (*consoleConsumer
 		return nil, err
 	}
 	if n := len(plan.topic); n > math.MaxInt16 {
-		return nil, client.FieldTooLong("The topic name", n)
+		return nil, connection.FieldTooLong("The topic name", n)
 	}
 	opts, err := c.subscription()
 	if err != nil {
 		return nil, err
 	}
-	c.client, err = client.New(env, "Consumer", plan.props, append(c.conf.opts, opts...)...)
+	c.client, err = connection.New(env, "Consumer", plan.props, append(c.conf.opts, opts...)...)
 	if err != nil {
 		return nil, &java.Exception{
 			Class: "org.apache.kafka.common.KafkaException", Text: "Failed to construct kafka consumer\n" + err.Error(), Cause: err,

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -113,8 +113,8 @@ func (o *consumerOptions) replaceOld(env *process.Env) {
 }
 
 // props returns the consumer's properties.
-func (o *consumerOptions) props(env *process.Env) (client.Props, error) {
-	props, err := client.LoadPropsOption(o.set, o.conf)
+func (o *consumerOptions) props(env *process.Env) (connection.Props, error) {
+	props, err := connection.LoadPropsOption(o.set, o.conf)
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +144,7 @@ func (o *consumerOptions) props(env *process.Env) (client.Props, error) {
 }
 
 // group returns the group ID. If it is given more than once, all values must be the same.
-func (o *consumerOptions) group(file, extra client.Props) (string, error) {
+func (o *consumerOptions) group(file, extra connection.Props) (string, error) {
 	var ids []string
 	if o.set.Has(o.groupOpt) {
 		id, err := o.set.Value(o.groupOpt)
@@ -153,7 +153,7 @@ func (o *consumerOptions) group(file, extra client.Props) (string, error) {
 		}
 		ids = append(ids, id)
 	}
-	for _, props := range []client.Props{file, extra} {
+	for _, props := range []connection.Props{file, extra} {
 		if id, ok := props["group.id"]; ok && !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
@@ -168,7 +168,7 @@ func (o *consumerOptions) group(file, extra client.Props) (string, error) {
 	return strings.Join(ids, ""), nil
 }
 
-func (o *consumerOptions) resetPolicy(env *process.Env, props client.Props) error {
+func (o *consumerOptions) resetPolicy(env *process.Env, props connection.Props) error {
 	policy, set := props["auto.offset.reset"]
 	switch {
 	case set && o.set.Has(o.fromBeginning) && policy != "earliest":

@@ -1,7 +1,7 @@
 package messages
 
 import (
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -52,7 +52,7 @@ func (o *formatterOptions) read(env *process.Env) (recordFormatter, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := newFormatter(env, class, client.Props{}); err != nil {
+	if _, err := newFormatter(env, class, connection.Props{}); err != nil {
 		return nil, joptsimple.Usage("%s", err.Error())
 	}
 	props, err := o.formatterProps(env)
@@ -64,7 +64,7 @@ func (o *formatterOptions) read(env *process.Env) (recordFormatter, error) {
 
 // formatterProps returns the formatter's properties. A property takes precedence over the deserializer option of the
 // same name.
-func (o *formatterOptions) formatterProps(env *process.Env) (client.Props, error) {
+func (o *formatterOptions) formatterProps(env *process.Env) (connection.Props, error) {
 	if o.set.Has(o.formatterProperty) && o.set.Has(o.property) {
 		return nil, joptsimple.Usage("Options --property and --formatter-property cannot be specified together.")
 	}
@@ -74,7 +74,7 @@ func (o *formatterOptions) formatterProps(env *process.Env) (client.Props, error
 		}
 		o.formatterProperty = o.property
 	}
-	props, err := client.ReadPropsOption(o.set, o.formatterConfig)
+	props, err := connection.ReadPropsOption(o.set, o.formatterConfig)
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -40,7 +40,7 @@ func runConsoleProducer(env *process.Env, o *producerOptions, args []string) int
 // consoleProducer sends each line of stdin as a record.
 type consoleProducer struct {
 	env        *process.Env
-	client     *client.Client
+	client     *connection.Client
 	reader     recordReader
 	topic      string
 	sync       bool
@@ -67,7 +67,7 @@ func openConsoleProducer(env *process.Env, o *producerOptions) (*consoleProducer
 	if err != nil {
 		return nil, err
 	}
-	client, err := client.New(env, "Producer", props, conf.opts...)
+	client, err := connection.New(env, "Producer", props, conf.opts...)
 	if err != nil {
 		return nil, &java.Exception{
 			Class: "org.apache.kafka.common.KafkaException", Text: "Failed to construct kafka producer\n" + err.Error(), Cause: err,

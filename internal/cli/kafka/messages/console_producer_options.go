@@ -1,7 +1,7 @@
 package messages
 
 import (
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -154,7 +154,7 @@ func (o *producerOptions) parse(env *process.Env, args []string) (err error) {
 	if err != nil {
 		return err
 	}
-	return client.ValidateBootstrap(bootstrap)
+	return connection.ValidateBootstrap(bootstrap)
 }
 
 func (o *producerOptions) replaceOld(env *process.Env) {
@@ -180,8 +180,8 @@ func (o *producerOptions) replaceOld(env *process.Env) {
 
 // props returns the producer's properties. An explicit option takes precedence over the properties file, which takes
 // precedence over the option's default.
-func (o *producerOptions) props() (client.Props, error) {
-	props, err := client.LoadPropsOption(o.set, o.conf)
+func (o *producerOptions) props() (connection.Props, error) {
+	props, err := connection.LoadPropsOption(o.set, o.conf)
 	if err != nil {
 		return nil, err
 	}
@@ -219,8 +219,8 @@ func (o *producerOptions) codec() string {
 	}
 }
 
-func (o *producerOptions) readerProps() (client.Props, error) {
-	props, err := client.ReadPropsOption(o.set, o.readerConfig)
+func (o *producerOptions) readerProps() (connection.Props, error) {
+	props, err := connection.ReadPropsOption(o.set, o.readerConfig)
 	if err != nil {
 		return nil, err
 	}

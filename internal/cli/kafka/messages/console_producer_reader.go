@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 )
 
@@ -24,7 +24,7 @@ type lineReader struct {
 	line                            int
 }
 
-func newLineReader(topic string, props client.Props) (*lineReader, error) {
+func newLineReader(topic string, props connection.Props) (*lineReader, error) {
 	text := func(key, def string) string {
 		if v, ok := props[key]; ok {
 			return v

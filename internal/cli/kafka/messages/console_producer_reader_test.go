@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 )
@@ -148,7 +148,7 @@ func TestLineReaderSeparators(t *testing.T) {
 		}
 	}
 	if _, err := newLineReader("t",
-		client.Props{"headers.separator": "["}); java.ExceptionClass(err) != "java.util.regex.PatternSyntaxException" {
+		connection.Props{"headers.separator": "["}); java.ExceptionClass(err) != "java.util.regex.PatternSyntaxException" {
 		t.Errorf("bad pattern: %v", err)
 	}
 }
@@ -157,7 +157,7 @@ func TestLineReaderSeparators(t *testing.T) {
 func FuzzLineReader(f *testing.F) {
 	f.Add("a:1,b\tk\tv", true)
 	f.Fuzz(func(t *testing.T, line string, parse bool) {
-		props := client.Props{"ignore.error": "true"}
+		props := connection.Props{"ignore.error": "true"}
 		if parse {
 			props["parse.key"], props["parse.headers"] = "true", "true"
 		}

@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
@@ -67,8 +67,8 @@ func SchemaConsumer(t schema.Type) func(*process.Env, []string) int {
 }
 
 // newSchemaFormatter returns a formatter that prints records as JSON, like Confluent's SchemaMessageFormatter.
-func newSchemaFormatter(env *process.Env, props client.Props) (recordFormatter, error) {
-	registry, err := client.NewRegistry(props, env.Now)
+func newSchemaFormatter(env *process.Env, props connection.Props) (recordFormatter, error) {
+	registry, err := connection.NewRegistry(props, env.Now)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ func deserializationError(r *kgo.Record, key bool, err error) error {
 		hint = "; for string keys, add --key-deserializer org.apache.kafka.common.serialization.StringDeserializer"
 	}
 	return serializationError(fmt.Sprintf("Failed to deserialize the %s of %s-%d at offset %d: %v%s",
-		partName(key), r.Topic, r.Partition, r.Offset, client.ExplainRegistryError(err), hint))
+		partName(key), r.Topic, r.Partition, r.Offset, connection.ExplainRegistryError(err), hint))
 }
 
 func partName(key bool) string {
@@ -124,12 +124,12 @@ type schemaReader struct {
 // serializer converts the text of a key or value. It may add a header to the record.
 type serializer func(r *kgo.Record, text []byte) ([]byte, error)
 
-func newSchemaReader(env *process.Env, t schema.Type, topic string, props client.Props) (*schemaReader, error) {
+func newSchemaReader(env *process.Env, t schema.Type, topic string, props connection.Props) (*schemaReader, error) {
 	lines, err := newLineReader(topic, props)
 	if err != nil {
 		return nil, err
 	}
-	registry, err := client.NewRegistry(props, env.Now)
+	registry, err := connection.NewRegistry(props, env.Now)
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +154,7 @@ func (s *schemaReader) record(line string) (*kgo.Record, error) {
 	}
 	failed := func(key bool, err error) error {
 		return serializationError(fmt.Sprintf("Failed to serialize the %s on line number %d: %v",
-			partName(key), s.lines.line, client.ExplainRegistryError(err)))
+			partName(key), s.lines.line, connection.ExplainRegistryError(err)))
 	}
 	if r.Key != nil {
 		if r.Key, err = s.key(r, r.Key); err != nil {
@@ -177,7 +177,7 @@ func plainSerializer(class string) (serializer, error) {
 	}
 	size := map[string]int{"ShortSerializer": 2, "IntegerSerializer": 4, "LongSerializer": 8}[name]
 	if size == 0 {
-		return nil, client.ConfigError("Invalid value " + class + " for configuration key.serializer: " +
+		return nil, connection.ConfigError("Invalid value " + class + " for configuration key.serializer: " +
 			"use Kafka's StringSerializer, ShortSerializer, IntegerSerializer or LongSerializer")
 	}
 	return func(_ *kgo.Record, text []byte) ([]byte, error) {
@@ -190,7 +190,7 @@ func plainSerializer(class string) (serializer, error) {
 type serializerSettings struct {
 	ctx      context.Context
 	registry *schemaclient.Client
-	props    client.Props
+	props    connection.Props
 	t        schema.Type
 	topic    string
 	key      bool
@@ -205,7 +205,7 @@ func (s serializerSettings) get(suffix string) string { return s.props[s.name(su
 func (s serializerSettings) serializer() (serializer, error) {
 	strategy, err := schema.ParseStrategy(cmp.Or(s.get("subject.name.strategy"), "TopicNameStrategy"))
 	if err != nil {
-		return nil, client.ConfigError(err.Error())
+		return nil, connection.ConfigError(err.Error())
 	}
 	d, parsed, err := s.definition()
 	if err != nil {
@@ -217,7 +217,7 @@ func (s serializerSettings) serializer() (serializer, error) {
 	}
 	subject := strategy.Subject(s.topic, s.key, parsed, message)
 	if subject == "" {
-		return nil, client.ConfigError(s.name("subject.name.strategy") + " requires a schema that has a record name")
+		return nil, connection.ConfigError(s.name("subject.name.strategy") + " requires a schema that has a record name")
 	}
 	if s.useLatest() {
 		if d, parsed, err = s.latest(subject); err != nil {
@@ -267,10 +267,10 @@ func (s serializerSettings) definition() (d schemaclient.Definition, parsed *sch
 	case s.get("schema.id") != "":
 		id, err := strconv.ParseInt(s.get("schema.id"), 10, 32)
 		if err != nil {
-			return d, nil, client.ConfigError("Invalid value " + s.get("schema.id") + " for configuration " + s.name("schema.id"))
+			return d, nil, connection.ConfigError("Invalid value " + s.get("schema.id") + " for configuration " + s.name("schema.id"))
 		}
 		if d, err = s.registry.Definition(s.ctx, schema.ID{Number: int32(id)}, schema.TopicSubject(s.topic, s.key)); err != nil {
-			return d, nil, serializationError(fmt.Sprintf("Error retrieving schema for id %d: %v", id, client.ExplainRegistryError(err)))
+			return d, nil, serializationError(fmt.Sprintf("Error retrieving schema for id %d: %v", id, connection.ExplainRegistryError(err)))
 		}
 		parsed, err = s.parse(d)
 		return d, parsed, err
@@ -278,19 +278,19 @@ func (s serializerSettings) definition() (d schemaclient.Definition, parsed *sch
 	case s.get("schema.file") != "":
 		text, err := os.ReadFile(s.get("schema.file"))
 		if err != nil {
-			return d, nil, client.ConfigError("Error reading schema: " + err.Error())
+			return d, nil, connection.ConfigError("Error reading schema: " + err.Error())
 		}
 		d.Schema = string(text)
 	case s.useLatest():
 		return s.latest(schema.TopicSubject(s.topic, s.key))
 	default:
-		return d, nil, client.ConfigError(fmt.Sprintf("Must provide the %s schema in either %s, %s, or %s",
+		return d, nil, connection.ConfigError(fmt.Sprintf("Must provide the %s schema in either %s, %s, or %s",
 			partName(s.key), s.name("schema"), s.name("schema.id"), s.name("schema.file")))
 	}
 	for suffix, into := range map[string]any{"refs": &d.References, "metadata": &d.Metadata, "rule.set": &d.RuleSet} {
 		if text := s.get(suffix); text != "" {
 			if err := json.Unmarshal([]byte(text), into); err != nil {
-				return d, nil, client.ConfigError("Invalid value for configuration " + s.name(suffix) + ": " + err.Error())
+				return d, nil, connection.ConfigError("Invalid value for configuration " + s.name(suffix) + ": " + err.Error())
 			}
 		}
 	}
@@ -301,7 +301,8 @@ func (s serializerSettings) definition() (d schemaclient.Definition, parsed *sch
 func (s serializerSettings) latest(subject string) (schemaclient.Definition, *schema.Schema, error) {
 	d, err := s.registry.Version(s.ctx, subject, schemaclient.Latest)
 	if err != nil {
-		return d, nil, serializationError(fmt.Sprintf("Error retrieving the latest version of %s: %v", subject, client.ExplainRegistryError(err)))
+		return d, nil, serializationError(fmt.Sprintf("Error retrieving the latest version of %s: %v",
+			subject, connection.ExplainRegistryError(err)))
 	}
 	parsed, err := s.parse(d)
 	return d, parsed, err
@@ -311,7 +312,7 @@ func (s serializerSettings) parse(d schemaclient.Definition) (*schema.Schema, er
 	parsed, err := s.registry.Parse(s.ctx, d)
 	switch {
 	case err != nil:
-		return nil, serializationError(fmt.Sprintf("Invalid %s schema: %v", partName(s.key), client.ExplainRegistryError(err)))
+		return nil, serializationError(fmt.Sprintf("Invalid %s schema: %v", partName(s.key), connection.ExplainRegistryError(err)))
 	case parsed.Type() != s.t:
 		return nil, serializationError(fmt.Sprintf("The %s schema has type %s, but this tool writes %s", partName(s.key), parsed.Type(), s.t))
 	case hasRules(d.RuleSet):
@@ -343,7 +344,7 @@ func (s serializerSettings) message(parsed *schema.Schema) ([]int, error) {
 			return m.Index, nil
 		}
 	}
-	return nil, client.ConfigError("Invalid value " + name + " for configuration " + s.name("schema.full.name") + ": no such message")
+	return nil, connection.ConfigError("Invalid value " + name + " for configuration " + s.name("schema.full.name") + ": no such message")
 }
 
 // register returns the ID or GUID of d under the subject, registering it if that is enabled.

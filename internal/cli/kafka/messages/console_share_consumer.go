@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -37,14 +37,14 @@ func RunConsoleShareConsumer(env *process.Env, args []string) int {
 // consoleShareConsumer holds the state of one invocation of kafka-console-share-consumer.
 type consoleShareConsumer struct {
 	env           *process.Env
-	props         client.Props
+	props         connection.Props
 	formatter     recordFormatter
 	topic         string
 	timeout       time.Duration // 0 means no timeout
 	outcome       kgo.AckStatus // acknowledgement type for each record
 	rejectOnError bool
 	systest       bool
-	client        *client.Client
+	client        *connection.Client
 }
 
 func newConsoleShareConsumer(env *process.Env, o *shareConsumerOptions) (*consoleShareConsumer, error) {
@@ -82,7 +82,7 @@ func (c *consoleShareConsumer) run(o *shareConsumerOptions) int {
 	c.env.UntilStopped()
 	opts, err := shareOptions(c.props)
 	if err == nil {
-		c.client, err = client.New(c.env, "ShareConsumer", c.props, append(opts, kgo.ConsumeTopics(c.topic))...)
+		c.client, err = connection.New(c.env, "ShareConsumer", c.props, append(opts, kgo.ConsumeTopics(c.topic))...)
 	}
 	if err != nil {
 		c.env.LogException("ERROR", "Unknown error when running consumer: ", shareConsumerLogger, shareNotConstructed(err))
@@ -112,12 +112,12 @@ func shareNotConstructed(cause error) error {
 }
 
 // shareOptions converts Java share consumer properties to client options.
-func shareOptions(props client.Props) ([]kgo.Opt, error) {
+func shareOptions(props connection.Props) ([]kgo.Opt, error) {
 	mode, err := props.OneOf("share.acquire.mode", "batch_optimized", "batch_optimized", "record_limit")
 	if err != nil {
 		return nil, err
 	}
-	n := client.Numbers{Props: props}
+	n := connection.Numbers{Props: props}
 	opts := []kgo.Opt{
 		kgo.ShareGroup(props["group.id"]),
 		kgo.ShareMaxRecords(int32(n.Int("max.poll.records", 500, 1))),

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -83,12 +83,12 @@ func (o *shareConsumerOptions) parse(env *process.Env, args []string) (err error
 }
 
 // props returns the consumer's properties.
-func (o *shareConsumerOptions) props() (client.Props, error) {
-	props, err := client.LoadPropsOption(o.set, o.commandConfig)
+func (o *shareConsumerOptions) props() (connection.Props, error) {
+	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {
 		return nil, err
 	}
-	extra := client.Props(joptsimple.ParseKeyValues(o.set.All(o.commandProperty)))
+	extra := connection.Props(joptsimple.ParseKeyValues(o.set.All(o.commandProperty)))
 	group, err := o.groupID(props, extra)
 	if err != nil {
 		return nil, err
@@ -101,7 +101,7 @@ func (o *shareConsumerOptions) props() (client.Props, error) {
 }
 
 // groupID returns the group ID. If it is given more than once, all values must be the same.
-func (o *shareConsumerOptions) groupID(file, extra client.Props) (string, error) {
+func (o *shareConsumerOptions) groupID(file, extra connection.Props) (string, error) {
 	var ids []string
 	if o.set.Has(o.group) {
 		id, err := o.set.Value(o.group)
@@ -110,7 +110,7 @@ func (o *shareConsumerOptions) groupID(file, extra client.Props) (string, error)
 		}
 		ids = append(ids, id)
 	}
-	for _, props := range []client.Props{file, extra} {
+	for _, props := range []connection.Props{file, extra} {
 		if id, ok := props["group.id"]; ok && !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}

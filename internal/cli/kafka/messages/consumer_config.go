@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -26,7 +26,7 @@ type consumerConfig struct {
 }
 
 // newConsumerConfig converts Java's consumer properties.
-func newConsumerConfig(env *process.Env, props client.Props) (*consumerConfig, error) {
+func newConsumerConfig(env *process.Env, props connection.Props) (*consumerConfig, error) {
 	c := &consumerConfig{}
 	isolation, err := props.OneOf("isolation.level", "read_uncommitted", "read_committed", "read_uncommitted")
 	if err != nil {
@@ -39,7 +39,7 @@ func newConsumerConfig(env *process.Env, props client.Props) (*consumerConfig, e
 	if c.reset, err = resetOffset(env, props["auto.offset.reset"]); err != nil {
 		return nil, err
 	}
-	n := client.Numbers{Props: props}
+	n := connection.Numbers{Props: props}
 	c.autoCommit = n.Boolean("enable.auto.commit", true)
 	c.interval = n.Millis("auto.commit.interval.ms", 5000)
 	c.autoCreate = n.Boolean("allow.auto.create.topics", true)
@@ -87,18 +87,18 @@ func resetOffset(env *process.Env, policy string) (kgo.Offset, error) {
 			return kgo.NewOffset().AfterMilli(env.Now().Add(-d).UnixMilli()), nil
 		}
 	}
-	return kgo.Offset{}, client.ConfigError("Invalid value " + policy + " for configuration auto.offset.reset: Invalid value `" + policy +
+	return kgo.Offset{}, connection.ConfigError("Invalid value " + policy + " for configuration auto.offset.reset: Invalid value `" + policy +
 		"` for configuration auto.offset.reset. The value must be either 'earliest', 'latest', 'none' or of the " +
 		"format 'by_duration:<PnDTnHnMn.nS.>'.")
 }
 
 // groupOptions returns the client options for members of a group.
-func groupOptions(props client.Props) ([]kgo.Opt, error) {
+func groupOptions(props connection.Props) ([]kgo.Opt, error) {
 	protocol, err := props.OneOf("group.protocol", "classic", "classic", "consumer", "CLASSIC", "CONSUMER")
 	if err != nil {
 		return nil, err
 	}
-	n := client.Numbers{Props: props}
+	n := connection.Numbers{Props: props}
 	opts := []kgo.Opt{
 		kgo.ConsumerGroup(props["group.id"]),
 		kgo.RebalanceTimeout(n.Millis("max.poll.interval.ms", 300_000)),
@@ -149,7 +149,7 @@ func balancers(classes string) ([]kgo.GroupBalancer, error) {
 		case "CooperativeStickyAssignor", "cooperative-sticky":
 			list = append(list, kgo.CooperativeStickyBalancer())
 		default:
-			return nil, client.ConfigError("Invalid value " + class + " for configuration partition.assignment.strategy: Class " +
+			return nil, connection.ConfigError("Invalid value " + class + " for configuration partition.assignment.strategy: Class " +
 				class + " could not be found.")
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -50,7 +50,7 @@ type consumerPerf struct {
 	*consumerPerfPlan
 	env          *process.Env
 	conf         *consumerConfig
-	client       *client.Client
+	client       *connection.Client
 	metrics      *clientMetrics
 	clientID     string
 	printMetrics bool
@@ -67,7 +67,7 @@ func openConsumerPerf(env *process.Env, o *consumerPerfOptions) (*consumerPerf, 
 		return nil, err
 	}
 	c := &consumerPerf{
-		env: env, clientID: client.ClientLabel("Consumer", props), positions: newPositions(), joining: newJoinClock(env),
+		env: env, clientID: connection.ClientLabel("Consumer", props), positions: newPositions(), joining: newJoinClock(env),
 		printMetrics: o.set.Has(o.printMetrics),
 	}
 	c.metrics = newClientMetrics("consumer", props["client.id"])
@@ -75,7 +75,7 @@ func openConsumerPerf(env *process.Env, o *consumerPerfOptions) (*consumerPerf, 
 	if err != nil {
 		return nil, err
 	}
-	if c.client, err = client.New(env, "Consumer", props, opts...); err != nil {
+	if c.client, err = connection.New(env, "Consumer", props, opts...); err != nil {
 		return nil, java.NotConstructed("consumer", err)
 	}
 	if c.consumerPerfPlan, err = o.plan(); err != nil {
@@ -85,7 +85,7 @@ func openConsumerPerf(env *process.Env, o *consumerPerfOptions) (*consumerPerf, 
 	return c, nil
 }
 
-func (c *consumerPerf) options(o *consumerPerfOptions, props client.Props) ([]kgo.Opt, error) {
+func (c *consumerPerf) options(o *consumerPerfOptions, props connection.Props) ([]kgo.Opt, error) {
 	var err error
 	if c.conf, err = newConsumerConfig(c.env, props); err != nil {
 		return nil, err

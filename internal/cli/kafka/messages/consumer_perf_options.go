@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strconv"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -102,8 +102,8 @@ func (o *consumerPerfOptions) replaceOld(env *process.Env) {
 
 // props returns the consumer's properties. As in Kafka's tool, option defaults take precedence over the properties
 // file.
-func (o *consumerPerfOptions) props() (client.Props, error) {
-	props, err := client.LoadPropsOption(o.set, o.commandConfig)
+func (o *consumerPerfOptions) props() (connection.Props, error) {
+	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {
 		return nil, err
 	}

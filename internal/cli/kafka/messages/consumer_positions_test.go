@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
@@ -49,7 +49,7 @@ func TestConsumerConfigErrors(t *testing.T) {
 		"fetch.min.bytes":    {"x", "Invalid value x for configuration fetch.min.bytes: Not a number of type INT"},
 		"enable.auto.commit": {"x", "Invalid value x for configuration enable.auto.commit: Expected value to be either true or false"},
 	} {
-		if _, err := newConsumerConfig(env, client.Props{"auto.offset.reset": "latest", key: c.value}); err == nil || err.Error() != c.want {
+		if _, err := newConsumerConfig(env, connection.Props{"auto.offset.reset": "latest", key: c.value}); err == nil || err.Error() != c.want {
 			t.Errorf("%s=%s: %v, want %s", key, c.value, err, c.want)
 		}
 	}

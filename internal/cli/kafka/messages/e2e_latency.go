@@ -14,7 +14,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/argparse"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -57,8 +57,8 @@ func RunE2ELatency(env *process.Env, args []string) int {
 type e2eTool struct {
 	*e2ePlan
 	env      *process.Env
-	consumer *client.Client
-	producer *client.Client
+	consumer *connection.Client
+	producer *connection.Client
 	random   *java.Random
 }
 
@@ -67,7 +67,7 @@ type e2eTool struct {
 func openE2E(env *process.Env, plan *e2ePlan) (*e2eTool, error) {
 	t := &e2eTool{e2ePlan: plan, env: env, random: java.NewRandom(0)}
 	plan.props["bootstrap.servers"] = plan.bootstrap
-	read := client.Props{}.Merge(plan.props)
+	read := connection.Props{}.Merge(plan.props)
 	read["group.id"] = "test-group-" + strconv.FormatInt(env.Now().UnixMilli(), 10)
 	read["auto.offset.reset"] = "latest"
 	read.OrDefault("client.id", "consumer-"+read["group.id"]+"-1")
@@ -75,16 +75,16 @@ func openE2E(env *process.Env, plan *e2ePlan) (*e2eTool, error) {
 	if err != nil {
 		return nil, err
 	}
-	if t.consumer, err = client.New(env, "Consumer", read, conf.opts...); err != nil {
+	if t.consumer, err = connection.New(env, "Consumer", read, conf.opts...); err != nil {
 		return nil, java.NotConstructed("consumer", err)
 	}
-	write := client.Props{}.Merge(plan.props)
+	write := connection.Props{}.Merge(plan.props)
 	write["linger.ms"], write["acks"] = "0", plan.acks
 	write["max.block.ms"] = strconv.FormatInt(math.MaxInt64, 10)
 	write.OrDefault("client.id", "producer-1")
 	sending, err := newProducerConfig(write)
 	if err == nil {
-		if t.producer, err = client.New(env, "Producer", write, sending.opts...); err != nil {
+		if t.producer, err = connection.New(env, "Producer", write, sending.opts...); err != nil {
 			err = java.NotConstructed("producer", err)
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -49,7 +49,7 @@ type e2ePlan struct {
 	records, recordSize       int64
 	keySize, headers          int64
 	headerKeySize, headerSize int64 // a size of -1 means a null value
-	props                     client.Props
+	props                     connection.Props
 }
 
 // namedArgs converts the positional arguments of versions up to 4.1 to options.
@@ -114,7 +114,7 @@ func (o *e2eOptions) plan(env *process.Env, args []string) (*e2ePlan, error) {
 		}
 	}
 	var err error
-	p.props, err = client.LoadPropsOption(o.set, o.config)
+	p.props, err = connection.LoadPropsOption(o.set, o.config)
 	return p, err
 }
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 )
 
 // producerConfig is a set of Java producer properties, converted to client options and to the
@@ -18,7 +18,7 @@ type producerConfig struct {
 }
 
 // newProducerConfig converts Java's producer properties.
-func newProducerConfig(props client.Props) (*producerConfig, error) {
+func newProducerConfig(props connection.Props) (*producerConfig, error) {
 	acks, err := props.OneOf("acks", "all", "all", "-1", "0", "1")
 	if err != nil {
 		return nil, err
@@ -27,7 +27,7 @@ func newProducerConfig(props client.Props) (*producerConfig, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := client.Numbers{Props: props}
+	n := connection.Numbers{Props: props}
 	linger := n.Millis("linger.ms", 5)
 	requestTimeout := n.Millis("request.timeout.ms", 30_000)
 	deliveryTimeout := n.Millis("delivery.timeout.ms", 120_000)
@@ -50,7 +50,7 @@ func newProducerConfig(props client.Props) (*producerConfig, error) {
 	case "org.apache.kafka.clients.producer.RoundRobinPartitioner":
 		partitioner = kgo.RoundRobinPartitioner()
 	default:
-		return nil, client.ConfigError("Invalid value " + class + " for configuration partitioner.class: Java classes cannot be " +
+		return nil, connection.ConfigError("Invalid value " + class + " for configuration partitioner.class: Java classes cannot be " +
 			"loaded. Remove the property, or use org.apache.kafka.clients.producer.RoundRobinPartitioner.")
 	}
 	c.opts = []kgo.Opt{
@@ -91,7 +91,7 @@ func newProducerConfig(props client.Props) (*producerConfig, error) {
 	return c, nil
 }
 
-func producerCodec(props client.Props) (kgo.CompressionCodec, error) {
+func producerCodec(props connection.Props) (kgo.CompressionCodec, error) {
 	name, err := props.OneOf("compression.type", "none", "none", "gzip", "snappy", "lz4", "zstd")
 	if err != nil {
 		return kgo.NoCompression(), err

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/cli/argparse"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -30,7 +30,7 @@ func runPlan(env *process.Env, plan *producerPerfPlan) error {
 	if plan.transactionalID != "" {
 		opts = append(opts, kgo.TransactionalID(plan.transactionalID))
 	}
-	client, err := client.New(env, "Producer", plan.props, opts...)
+	client, err := connection.New(env, "Producer", plan.props, opts...)
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func runPlan(env *process.Env, plan *producerPerfPlan) error {
 type producerPerf struct {
 	*producerPerfPlan
 	env             *process.Env
-	client          *client.Client
+	client          *connection.Client
 	maxBlock        time.Duration
 	maxRequestBytes int64
 	stats           *perfStats

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/cli/argparse"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -22,7 +22,7 @@ type producerPerfPlan struct {
 	perSecond       float64 // records per second; negative means no limit
 	payload         payloadSource
 	key             payloadSource
-	props           client.Props
+	props           connection.Props
 	printMetrics    bool
 	interval        time.Duration
 	transaction     time.Duration // duration of a transaction, 0 without transactions
@@ -89,7 +89,7 @@ func (p *producerPerfArgs) checkKeys(given *argparse.Result) error {
 	return nil
 }
 
-func (p *producerPerfArgs) props(env *process.Env, given *argparse.Result) (client.Props, error) {
+func (p *producerPerfArgs) props(env *process.Env, given *argparse.Result) (connection.Props, error) {
 	properties, path := given.Values[p.properties], given.Value(p.commandConfig)
 	if given.Has(p.oldProps) {
 		env.Outln("Option --producer-props has been deprecated and will be removed in a future version. Use --command-property instead.")
@@ -99,10 +99,10 @@ func (p *producerPerfArgs) props(env *process.Env, given *argparse.Result) (clie
 		env.Outln("Option --producer.config has been deprecated and will be removed in a future version. Use --command-config instead.")
 		path = given.Value(p.oldConfig)
 	}
-	props := client.Props{}
+	props := connection.Props{}
 	if path != "" {
 		var err error
-		if props, err = client.LoadProps(path); err != nil {
+		if props, err = connection.LoadProps(path); err != nil {
 			return nil, err
 		}
 	}

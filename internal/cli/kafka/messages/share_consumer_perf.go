@@ -11,7 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -55,7 +55,7 @@ type sharePerfConsumer struct {
 	*sharePerf
 	number         int
 	id             string
-	client         *client.Client
+	client         *connection.Client
 	metrics        *clientMetrics
 	records, bytes int64
 }
@@ -94,13 +94,13 @@ func openSharePerf(env *process.Env, o *sharePerfOptions) (*sharePerf, error) {
 	return s, nil
 }
 
-func (s *sharePerf) add(props client.Props, topic string) error {
+func (s *sharePerf) add(props connection.Props, topic string) error {
 	c := &sharePerfConsumer{
 		sharePerf: s, number: len(s.consumers) + 1, id: props["client.id"], metrics: newClientMetrics("consumer", props["client.id"]),
 	}
 	opts, err := shareOptions(props)
 	if err == nil {
-		c.client, err = client.New(s.env, "ShareConsumer", props, append(opts, kgo.ConsumeTopics(topic), kgo.WithHooks(c.metrics))...)
+		c.client, err = connection.New(s.env, "ShareConsumer", props, append(opts, kgo.ConsumeTopics(topic), kgo.WithHooks(c.metrics))...)
 	}
 	if err != nil {
 		return shareNotConstructed(err)

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strconv"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -57,8 +57,8 @@ func (o *sharePerfOptions) parse(env *process.Env, args []string) (err error) {
 }
 
 // props returns the properties common to all consumers.
-func (o *sharePerfOptions) props() (client.Props, error) {
-	props, err := client.LoadPropsOption(o.set, o.commandConfig)
+func (o *sharePerfOptions) props() (connection.Props, error) {
+	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -17,7 +17,7 @@ import (
 // topicWaiter requests a topic's metadata until it exists. The request creates the topic if
 // the cluster allows that. Meanwhile it logs the same warnings as Java's clients.
 type topicWaiter struct {
-	*client.Client
+	*connection.Client
 	create      bool
 	correlation int
 }

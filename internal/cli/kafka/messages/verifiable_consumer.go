@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/argparse"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -27,7 +27,7 @@ type verifiableConsumer struct {
 	env       *process.Env
 	events    *eventWriter
 	conf      *consumerConfig
-	client    *client.Client
+	client    *connection.Client
 	positions *positions
 	consumed  int64
 }
@@ -47,7 +47,7 @@ func runVerifiableConsumer(env *process.Env, plan *verifiableConsumerPlan) error
 	c.events.write("startup_complete", nil)
 	opts := append(append(c.conf.opts, group...), kgo.ConsumeTopics(plan.topic),
 		kgo.OnPartitionsAssigned(c.assigned), kgo.OnPartitionsRevoked(c.revoked), kgo.OnPartitionsLost(c.lost))
-	if c.client, err = client.New(env, "Consumer", plan.props, opts...); err != nil {
+	if c.client, err = connection.New(env, "Consumer", plan.props, opts...); err != nil {
 		return java.NotConstructed("consumer", err)
 	}
 	return c.run()
@@ -231,7 +231,7 @@ func (c *verifiableConsumer) assigned(_ context.Context, _ *kgo.Client, partitio
 
 func (c *verifiableConsumer) revoked(ctx context.Context, cl *kgo.Client, partitions map[string][]int32) {
 	if c.autocommit {
-		c.positions.commit(ctx, cl, c.env, "[Consumer clientId="+client.ClientLabel("Consumer", c.props)+"]")
+		c.positions.commit(ctx, cl, c.env, "[Consumer clientId="+connection.ClientLabel("Consumer", c.props)+"]")
 	}
 	c.lost(ctx, cl, partitions)
 }

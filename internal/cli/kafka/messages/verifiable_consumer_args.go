@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/cli/argparse"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -72,7 +72,7 @@ type verifiableConsumerPlan struct {
 	verbose     bool
 	autocommit  bool
 	closing     time.Duration // timeout for the final commit and for leaving the group
-	props       client.Props
+	props       connection.Props
 }
 
 func (p *verifiableConsumerArgs) plan(env *process.Env, given *argparse.Result) (*verifiableConsumerPlan, error) {

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/cli/argparse"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -25,7 +25,7 @@ type verifiableProducer struct {
 	*verifiableProducerPlan
 	env        *process.Env
 	events     *eventWriter
-	client     *client.Client
+	client     *connection.Client
 	maxBlock   time.Duration
 	maxRequest int64
 	known      bool // the topic has been seen at least once
@@ -49,7 +49,7 @@ func runVerifiableProducer(env *process.Env, plan *verifiableProducerPlan) error
 		// this tool sets to other values.
 		opts = append(opts, kgo.RecordDeliveryTimeout(0))
 	}
-	if p.client, err = client.New(env, "Producer", plan.props, opts...); err != nil {
+	if p.client, err = connection.New(env, "Producer", plan.props, opts...); err != nil {
 		return java.NotConstructed("producer", err)
 	}
 	err = p.run()

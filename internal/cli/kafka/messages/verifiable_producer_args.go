@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/cli/argparse"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
@@ -67,7 +67,7 @@ type verifiableProducerPlan struct {
 	createTime    time.Time
 	prefix        string
 	repeatingKeys int64 // 0 means no keys
-	props         client.Props
+	props         connection.Props
 }
 
 func (p *verifiableProducerArgs) plan(env *process.Env, given *argparse.Result) (*verifiableProducerPlan, error) {
@@ -86,14 +86,14 @@ func (p *verifiableProducerArgs) plan(env *process.Env, given *argparse.Result) 
 		return nil, err
 	}
 	// The properties file takes precedence, even for the bootstrap address.
-	plan.props = client.Props{"bootstrap.servers": given.Value(p.bootstrap), "acks": given.Value(p.acks), "retries": "0"}.Merge(file)
+	plan.props = connection.Props{"bootstrap.servers": given.Value(p.bootstrap), "acks": given.Value(p.acks), "retries": "0"}.Merge(file)
 	plan.props.OrDefault("client.id", "producer-1")
 	return plan, nil
 }
 
 // configFile reads the file given with the old or the new option name. An unreadable file is reported as a command-line
 // error.
-func configFile(p *argparse.Parser, env *process.Env, given *argparse.Result, old, now *argparse.Argument) (client.Props, error) {
+func configFile(p *argparse.Parser, env *process.Env, given *argparse.Result, old, now *argparse.Argument) (connection.Props, error) {
 	path := given.Value(now)
 	if old == nil {
 		old = &argparse.Argument{}
@@ -106,9 +106,9 @@ func configFile(p *argparse.Parser, env *process.Env, given *argparse.Result, ol
 		path = given.Value(old)
 	}
 	if path == "" {
-		return client.Props{}, nil
+		return connection.Props{}, nil
 	}
-	props, err := client.LoadProps(path)
+	props, err := connection.LoadProps(path)
 	if err != nil {
 		return nil, p.UsageError(err.Error())
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/argparse"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -29,7 +29,7 @@ type verifiableShareConsumer struct {
 	*verifiableShareConsumerPlan
 	env    *process.Env
 	events *eventWriter
-	client *client.Client
+	client *connection.Client
 
 	acknowledged int64
 	// renewed holds the records that are redelivered without a fetch. next holds, for each of them, the pattern index
@@ -65,7 +65,7 @@ func runVerifiableShareConsumer(env *process.Env, plan *verifiableShareConsumerP
 	if err = c.setReset(a); err == nil {
 		// Creating the client joins the group, so its offset reset strategy must already be set.
 		opts = append(opts, kgo.ConsumeTopics(plan.topic), kgo.ShareAckCallback(c.onAcknowledged))
-		if c.client, err = client.New(env, "ShareConsumer", plan.props, opts...); err != nil {
+		if c.client, err = connection.New(env, "ShareConsumer", plan.props, opts...); err != nil {
 			return shareNotConstructed(err)
 		}
 		err = c.consume()

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/cli/argparse"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -57,7 +57,7 @@ type verifiableShareConsumerPlan struct {
 	verbose     bool
 	pattern     []kgo.AckStatus // if empty, every record is accepted
 	reset       string          // if empty, the group's setting is unchanged
-	props       client.Props
+	props       connection.Props
 }
 
 // ackTypes are the constants of Java's AcknowledgeType.

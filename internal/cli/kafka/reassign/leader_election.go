@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -62,7 +62,7 @@ func (o *leaderElectionOptions) elect(env *process.Env) error {
 		env.Outln("Option --admin.config has been deprecated and will be removed in a future version. Use --command-config instead.")
 		o.commandConfig = o.adminConfig
 	}
-	props, err := client.LoadPropsOption(o.set, o.commandConfig)
+	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {
 		return err
 	}

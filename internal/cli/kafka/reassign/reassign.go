@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -46,7 +46,7 @@ type reassignTool struct {
 }
 
 func (t *reassignTool) run() error {
-	props, err := client.LoadPropsOption(t.set, t.commandConfig)
+	props, err := connection.LoadPropsOption(t.set, t.commandConfig)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -72,7 +72,7 @@ func RunReplicaVerification(env *process.Env, args []string) int {
 func (o *replicaVerificationOptions) verify(env *process.Env) error {
 	servers, err := o.set.Value(o.brokers)
 	if err == nil {
-		err = client.ValidateBootstrap(servers)
+		err = connection.ValidateBootstrap(servers)
 	}
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ func (o *replicaVerificationOptions) verify(env *process.Env) error {
 			return err
 		}
 	}
-	if v.admin, err = adminclient.New(env, client.Props{}, servers); err != nil {
+	if v.admin, err = adminclient.New(env, connection.Props{}, servers); err != nil {
 		return err
 	}
 	defer v.admin.Close()

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -33,7 +33,7 @@ func written(t *testing.T, values ...string) []byte {
 		}
 	}
 	env, _, stderr := clitest.Env("")
-	a, err := adminclient.New(env, client.Props{}, addr)
+	a, err := adminclient.New(env, connection.Props{}, addr)
 	if err != nil {
 		t.Fatal(err, stderr)
 	}

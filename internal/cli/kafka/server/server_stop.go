@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -136,7 +136,7 @@ func (w stopArgs) matches(p serverProcess) bool {
 	if w.role == "" && w.node == "" {
 		return true
 	}
-	props := client.Props{}
+	props := connection.Props{}
 	for i, arg := range p.args {
 		switch {
 		case arg == "--override" && i+1 < len(p.args):
@@ -145,7 +145,7 @@ func (w stopArgs) matches(p serverProcess) bool {
 			if !filepath.IsAbs(arg) {
 				arg = filepath.Join(p.dir, arg)
 			}
-			if file, err := client.ReadProps(arg); err == nil {
+			if file, err := connection.ReadProps(arg); err == nil {
 				props = file.Merge(props)
 			}
 		}

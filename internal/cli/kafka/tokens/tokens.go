@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -39,7 +39,7 @@ func Run(env *process.Env, args []string) int {
 }
 
 func (t *tool) run() error {
-	props, err := client.LoadPropsOption(t.set, t.commandConfig)
+	props, err := connection.LoadPropsOption(t.set, t.commandConfig)
 	if err != nil {
 		return err
 	}

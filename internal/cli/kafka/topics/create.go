@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -114,7 +114,7 @@ func (t *topicsTool) configs() ([]kmsg.CreateTopicsRequestTopicConfig, error) {
 		}
 		if def, known := config.Topic(key); known {
 			if _, err := def.Parse(value); err != nil {
-				return nil, client.ConfigError(err.Error())
+				return nil, connection.ConfigError(err.Error())
 			}
 		}
 		c := kmsg.NewCreateTopicsRequestTopicConfig()

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -94,7 +94,7 @@ func (o *getOffsetsOptions) parse(env *process.Env, args []string) (bootstrap st
 	if bootstrap, err = o.set.Value(server); err != nil {
 		return "", err
 	}
-	return bootstrap, client.ValidateBootstrap(bootstrap)
+	return bootstrap, connection.ValidateBootstrap(bootstrap)
 }
 
 func (o *getOffsetsOptions) print(env *process.Env, bootstrap string) error {
@@ -102,7 +102,7 @@ func (o *getOffsetsOptions) print(env *process.Env, bootstrap string) error {
 	if err != nil {
 		return err
 	}
-	props, err := client.LoadPropsOption(o.set, o.commandConfig)
+	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {
 		return err
 	}

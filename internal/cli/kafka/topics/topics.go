@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -37,7 +37,7 @@ type topicsTool struct {
 }
 
 func openTopics(env *process.Env, o *topicsOptions) (*topicsTool, error) {
-	props, err := client.LoadPropsOption(o.set, o.commandConfig)
+	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func isInternalTopic(topic string) bool {
 
 // openAdmin creates an admin client from the tool's address and config file options.
 func openAdmin(env *process.Env, set *joptsimple.OptionSet, bootstrap, commandConfig *joptsimple.Option) (*adminclient.Client, error) {
-	props, err := client.LoadPropsOption(set, commandConfig)
+	props, err := connection.LoadPropsOption(set, commandConfig)
 	if err != nil {
 		return nil, err
 	}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/argparse"
-	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -57,13 +57,13 @@ func failedTo(what string, err error) error {
 }
 
 func (t *transactionTool) run() error {
-	props := client.Props{}
+	props := connection.Props{}
 	if path := t.given.Value(t.args.config); path != "" {
 		if _, err := os.Stat(path); err != nil {
 			return failedTo("load admin client properties", errors.New(path))
 		}
 		var err error
-		if props, err = client.LoadProps(path); err != nil {
+		if props, err = connection.LoadProps(path); err != nil {
 			return failedTo("load admin client properties", err)
 		}
 	}

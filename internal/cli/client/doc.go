@@ -1,3 +1,0 @@
-// Package client connects a tool to a cluster. It reads Java client properties, sets up TLS
-// and SASL, and prints the warnings that Java's clients print.
-package client
