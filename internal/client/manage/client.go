@@ -18,7 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
@@ -45,7 +45,7 @@ type Client struct {
 	ctx      context.Context
 	k        *Cluster
 	timeout  time.Duration
-	registry func() (*schemas.Registry, error)
+	registry func() (*codec.Registry, error)
 }
 
 // NewClient returns a client without sending a request. Its operations end when ctx is canceled.
@@ -60,12 +60,12 @@ func NewClient(ctx context.Context, o ClientOptions) (*Client, error) {
 		return nil, err
 	}
 	cl := &Client{ctx: ctx, k: NewCluster(k, nil), timeout: o.Timeout}
-	cl.registry = sync.OnceValues(func() (*schemas.Registry, error) {
+	cl.registry = sync.OnceValues(func() (*codec.Registry, error) {
 		client, err := o.Registry()
 		if err != nil {
 			return nil, err
 		}
-		return schemas.FromClient(ctx, client, o.Now), nil
+		return codec.FromClient(ctx, client, o.Now), nil
 	})
 	return cl, nil
 }
@@ -334,7 +334,7 @@ func (cl *Client) DeleteUser(user string) (jsontype.Done, error) {
 }
 
 // Registry returns the schema registry, or the error of ClientOptions.Registry.
-func (cl *Client) Registry() (*schemas.Registry, error) { return cl.registry() }
+func (cl *Client) Registry() (*codec.Registry, error) { return cl.registry() }
 
 // Producer checks that the topic exists and may be written to.
 func (cl *Client) Producer(topic string, options records.ProducerOptions) (*records.Producer, error) {

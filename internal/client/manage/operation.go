@@ -18,7 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 )
 
 // Cluster is a cluster as one principal sees it: the sampler's snapshots and clients, and the records.
@@ -39,7 +39,7 @@ func RiskSentences(risks ...string) (sentences []string) {
 }
 
 // NewCluster returns the Cluster for a sampler. registry is nil if there is none.
-func NewCluster(k *sampler.Cluster, registry *schemas.Registry) *Cluster {
+func NewCluster(k *sampler.Cluster, registry *codec.Registry) *Cluster {
 	return &Cluster{Cluster: k, Records: &records.Cluster{
 		Topics: k, Client: k.Client, ClientOptions: k.ClientOptions, Registry: registry, Deserializers: k.Deserializers, Now: k.Now,
 	}}

@@ -15,8 +15,8 @@ import (
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/records/rangeread"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
@@ -77,8 +77,8 @@ func (k *Cluster) ChoosePartition(t *clusterinfo.Topic, requested *int32, key []
 type Cluster struct {
 	Topics
 	Client        *kgo.Client
-	ClientOptions []kgo.Opt         // for creating additional clients
-	Registry      *schemas.Registry // nil if there is none
+	ClientOptions []kgo.Opt       // for creating additional clients
+	Registry      *codec.Registry // nil if there is none
 	// Deserializers apply to the queries that name none.
 	Deserializers Deserializers
 	Now           func() time.Time

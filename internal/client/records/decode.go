@@ -7,15 +7,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/records/filter"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
 	"github.com/brolga-io/brolga/internal/client/records/serde"
 )
 
 // Decoder applies the deserializers of a request to records. It is not safe for concurrent use.
 type Decoder struct {
 	key, value Deserializer
-	Schemas    *schemas.Decoder
+	Schemas    *codec.Decoder
 	raw        bool // Decode leaves records as they are
 }
 
@@ -23,7 +23,7 @@ type Decoder struct {
 func NewDecoder(k *Cluster, topic string, in Deserializers) (Decoder, error) {
 	key := cmp.Or(in.KeyDeserializer, k.Deserializers.KeyDeserializer)
 	value := cmp.Or(in.ValueDeserializer, k.Deserializers.ValueDeserializer)
-	d := Decoder{key: key, value: value, Schemas: schemas.NewDecoder(k.Registry, topic)}
+	d := Decoder{key: key, value: value, Schemas: codec.NewDecoder(k.Registry, topic)}
 	return d, cmp.Or(key.check("keyDeserializer"), value.check("valueDeserializer"))
 }
 
@@ -37,7 +37,7 @@ func (d Deserializer) check(field string) error {
 func (d Deserializer) detects() bool { return d == "" || d == serde.Auto }
 
 // Part decodes the key or the value of a record.
-func (d Decoder) Part(r *kgo.Record, key bool) schemas.Part {
+func (d Decoder) Part(r *kgo.Record, key bool) codec.Part {
 	if key {
 		return d.Schemas.Part(r, true, string(d.key))
 	}
@@ -47,8 +47,8 @@ func (d Decoder) Part(r *kgo.Record, key bool) schemas.Part {
 // DecodedRecord is a record with its decoded parts.
 type DecodedRecord struct {
 	Record     *kgo.Record
-	Key, Value schemas.Part
-	Headers    []schemas.Part // parallel to Record.Headers
+	Key, Value codec.Part
+	Headers    []codec.Part // parallel to Record.Headers
 }
 
 // maxDecodedHeaderBytes is how many bytes of a record's header values are decoded. The remaining
@@ -64,14 +64,14 @@ func (d Decoder) Decode(r *kgo.Record) DecodedRecord {
 }
 
 // DecodeHeaders detects the format of each header value, up to a total size of 64 KiB.
-func DecodeHeaders(r *kgo.Record) []schemas.Part {
-	headers := make([]schemas.Part, len(r.Headers))
+func DecodeHeaders(r *kgo.Record) []codec.Part {
+	headers := make([]codec.Part, len(r.Headers))
 	left := maxDecodedHeaderBytes
 	for i, h := range r.Headers {
-		headers[i] = schemas.Undecoded(h.Value)
+		headers[i] = codec.Undecoded(h.Value)
 		if len(h.Value) <= left {
 			left -= len(h.Value)
-			headers[i] = schemas.Deserialize(h.Value, serde.Auto)
+			headers[i] = codec.Deserialize(h.Value, serde.Auto)
 		}
 	}
 	return headers
@@ -79,10 +79,10 @@ func DecodeHeaders(r *kgo.Record) []schemas.Part {
 
 // RawRecord returns a record without applying any deserializer.
 func RawRecord(r *kgo.Record) DecodedRecord {
-	raw := DecodedRecord{Record: r, Key: schemas.Undecoded(r.Key), Value: schemas.Undecoded(r.Value),
-		Headers: make([]schemas.Part, len(r.Headers))}
+	raw := DecodedRecord{Record: r, Key: codec.Undecoded(r.Key), Value: codec.Undecoded(r.Value),
+		Headers: make([]codec.Part, len(r.Headers))}
 	for i, h := range r.Headers {
-		raw.Headers[i] = schemas.Undecoded(h.Value)
+		raw.Headers[i] = codec.Undecoded(h.Value)
 	}
 	return raw
 }
@@ -102,7 +102,7 @@ func (d DecodedRecord) ForFilter() *filter.Record {
 
 // schemaProblem returns why a key or value with a schema ID was not decoded, or "".
 func (d DecodedRecord) schemaProblem() string {
-	for _, p := range []*schemas.Part{&d.Value, &d.Key} {
+	for _, p := range []*codec.Part{&d.Value, &d.Key} {
 		if p.Problem != "" && p.Schema() != nil {
 			return p.Problem
 		}
@@ -113,7 +113,7 @@ func (d DecodedRecord) schemaProblem() string {
 // Size returns the size of the record in bytes, including the decoded text.
 func (d DecodedRecord) Size() int {
 	n := RecordBytes(d.Record)
-	for _, p := range append([]schemas.Part{d.Key, d.Value}, d.Headers...) {
+	for _, p := range append([]codec.Part{d.Key, d.Value}, d.Headers...) {
 		if p.Converted() {
 			n += len(p.Text)
 		}

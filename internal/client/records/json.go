@@ -15,7 +15,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/records/serde"
 )
 
@@ -48,9 +48,9 @@ type JSONRecord[T any] struct {
 
 // Original has the bytes of a key or a value that was decoded. Encoding the text again would not always restore them.
 type Original struct {
-	Bytes        []byte                `json:"base64"`
-	Deserializer string                `json:"deserializer"`
-	Schema       *schemas.RecordSchema `json:"schema,omitempty"`
+	Bytes        []byte              `json:"base64"`
+	Deserializer string              `json:"deserializer"`
+	Schema       *codec.RecordSchema `json:"schema,omitempty"`
 	// Exact is the text with the branches of Avro unions, if that differs. It is used to serialize the data with another schema.
 	Exact string `json:"exact,omitempty"`
 	// TextCRC reveals an edit of the decoded text, which producing Bytes would silently drop.

@@ -13,9 +13,9 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/records/deadletter"
 	"github.com/brolga-io/brolga/internal/client/records/filter"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
 	"github.com/brolga-io/brolga/internal/client/records/serde"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -24,7 +24,7 @@ import (
 const PreviewBytes = 256
 
 // PayloadOf returns at most n bytes of the raw data and of the decoded text, for display.
-func PayloadOf(part schemas.Part, n int) Payload {
+func PayloadOf(part codec.Part, n int) Payload {
 	b := part.Raw
 	p := Payload{Null: b == nil, Size: len(b), Encoding: EncodingText, Format: KindEmpty}
 	if len(b) == 0 && !part.Converted() { // with the schema ID in a header, zero bytes can be a message
@@ -184,10 +184,10 @@ type ExportedRecord struct {
 	Headers           []exportedHeader `json:"headers"`
 
 	// A schema is present only if the part was decoded with it. Otherwise the error says why not.
-	KeySchema   *schemas.RecordSchema `json:"keySchema,omitempty"`
-	ValueSchema *schemas.RecordSchema `json:"valueSchema,omitempty"`
-	KeyError    string                `json:"keyError,omitempty"`
-	ValueError  string                `json:"valueError,omitempty"`
+	KeySchema   *codec.RecordSchema `json:"keySchema,omitempty"`
+	ValueSchema *codec.RecordSchema `json:"valueSchema,omitempty"`
+	KeyError    string              `json:"keyError,omitempty"`
+	ValueError  string              `json:"valueError,omitempty"`
 }
 
 type exportedHeader struct {
@@ -200,11 +200,11 @@ type exportedHeader struct {
 func NewExportedRecord(d DecodedRecord) ExportedRecord {
 	r := d.Record
 	l := ExportedRecord{Partition: r.Partition, Offset: jsontype.Int64(r.Offset), Timestamp: jsontype.Int64(r.Timestamp.UnixMilli())}
-	isBinary := func(p schemas.Part) bool { return !utf8.Valid(p.Text) }
+	isBinary := func(p codec.Part) bool { return !utf8.Valid(p.Text) }
 	if isBinary(d.Key) || isBinary(d.Value) || slices.ContainsFunc(d.Headers, isBinary) {
 		l.Encoding = EncodingBase64
 	}
-	export := func(p schemas.Part) (text *string, deserializer string) {
+	export := func(p codec.Part) (text *string, deserializer string) {
 		switch {
 		case p.Raw == nil:
 			return nil, ""

@@ -17,8 +17,8 @@ import (
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/records/rangeread"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
@@ -58,7 +58,7 @@ type ReaderOptions struct {
 	// Patience limits each wait for a broker or the schema registry.
 	Patience time.Duration
 	// Registry returns the schema registry. It is called when a schema is needed, if the cluster has no registry.
-	Registry func() (*schemas.Registry, error)
+	Registry func() (*codec.Registry, error)
 	// Explain converts the errors of reading to the form that the caller reports. It must return nil for nil.
 	Explain func(error) error
 }
@@ -103,7 +103,7 @@ func (r *Reader) startScan() {
 	r.s.KeepUndecodable = r.in.KeepUndecodable
 }
 
-func (r *Reader) locateRegistry() *schemas.Registry {
+func (r *Reader) locateRegistry() *codec.Registry {
 	registry, err := r.o.Registry()
 	r.noRegistry = err
 	return registry
@@ -349,7 +349,7 @@ type Decoded struct {
 	// Text is the raw data unless Deserializer is set.
 	Text         []byte
 	Deserializer string
-	Schema       *schemas.RecordSchema
+	Schema       *codec.RecordSchema
 	// Problem says why the data could not be decoded.
 	Problem string
 	// NoRegistry is the cause of Problem if the data only appears to have a schema, and no registry was available to ask.

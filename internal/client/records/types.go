@@ -2,7 +2,7 @@ package records
 
 import (
 	"github.com/brolga-io/brolga/internal/client/jsontype"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/records/serde"
 )
 
@@ -132,8 +132,8 @@ type Payload struct {
 	TextTruncated bool         `json:"textTruncated,omitempty" doc:"Whether text is truncated."`
 	Error         string       `json:"error,omitempty" doc:"Why the selected deserializer or the schema could not be applied. The raw data is shown and searched instead."`
 
-	Schema   *schemas.RecordSchema `json:"schema,omitempty" doc:"The schema that the data was written with."`
-	Editable string                `json:"editable,omitempty" doc:"Only in getMessage: JSON to produce the data again with schema. Unlike text, it names the branches of Avro unions."`
+	Schema   *codec.RecordSchema `json:"schema,omitempty" doc:"The schema that the data was written with."`
+	Editable string              `json:"editable,omitempty" doc:"Only in getMessage: JSON to produce the data again with schema. Unlike text, it names the branches of Avro unions."`
 }
 
 // Encoding is how bytes are represented in JSON.

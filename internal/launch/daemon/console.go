@@ -22,7 +22,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/connectors"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/config/kafkaui"
@@ -44,7 +44,7 @@ func RunConsole(args []string, stdout, stderr io.Writer) int {
 // consoleServices are the external services that the console uses with this node's cluster.
 type consoleServices struct {
 	connect  []connectors.Cluster
-	registry schemas.Config
+	registry codec.Config
 }
 
 // consoleOptions returns the settings of the console that need no running node.
@@ -72,7 +72,7 @@ func consoleOptions(cfg *config.Static) (o console.Options, services consoleServ
 	if services.connect, err = connectors.ParseList(cfg.String("console.connect.urls")); err != nil {
 		return o, services, fmt.Errorf("Invalid value for configuration console.connect.urls: %w", err)
 	}
-	if services.registry, err = schemas.ParseURLs(cfg.String("console.schema.registry.url")); err != nil {
+	if services.registry, err = codec.ParseURLs(cfg.String("console.schema.registry.url")); err != nil {
 		return o, services, fmt.Errorf("Invalid value for configuration console.schema.registry.url: %w", err)
 	}
 	return o, services, nil
@@ -170,8 +170,8 @@ func (n *instance) serveConsole() error {
 
 // builtInRegistry returns the console's settings for this node's schema registry. The principal and address are those
 // of the console's shared connections to a listener; the console replaces them for users with connections of their own.
-func (n *instance) builtInRegistry(listener string) schemas.Config {
-	c := schemas.Config{BuiltIn: n.registry.Transport, Principal: auth.Anonymous, From: netip.AddrFrom4([4]byte{127, 0, 0, 1})}
+func (n *instance) builtInRegistry(listener string) codec.Config {
+	c := codec.Config{BuiltIn: n.registry.Transport, Principal: auth.Anonymous, From: netip.AddrFrom4([4]byte{127, 0, 0, 1})}
 	if own, err := netip.ParseAddrPort(n.Address(listener)); err == nil && !own.Addr().IsUnspecified() && !own.Addr().IsLoopback() {
 		c.From = own.Addr()
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/broker/server/security"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -91,7 +91,7 @@ func (n *instance) serveProxy() error {
 
 // secureProxy sets how callers log in.
 func (n *instance) secureProxy(o *httpproxy.Options) error {
-	external, err := schemas.ParseURLs(n.cfg.String("console.schema.registry.url"))
+	external, err := codec.ParseURLs(n.cfg.String("console.schema.registry.url"))
 	if err != nil {
 		return fmt.Errorf("Invalid value for configuration console.schema.registry.url: %w", err)
 	}

@@ -9,7 +9,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -36,7 +36,7 @@ func (n *instance) newTableSchemas() (_ *tableSchemas, err error) {
 	if s.registry, err = validation.RemoteClient(n.cfg, os.ReadFile, time.Now); s.registry != nil || err != nil {
 		return s, err
 	}
-	console, err := schemas.ParseURLs(n.cfg.String("console.schema.registry.url"))
+	console, err := codec.ParseURLs(n.cfg.String("console.schema.registry.url"))
 	if err != nil {
 		return nil, fmt.Errorf("Invalid value for configuration console.schema.registry.url: %w", err)
 	}

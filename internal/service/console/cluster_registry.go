@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/records/serde"
 	"github.com/brolga-io/brolga/internal/model/config/kafkaui"
 	"github.com/brolga-io/brolga/internal/service/console/view"
@@ -18,11 +18,11 @@ import (
 const trustStore, trustedCertificates = "ssl.truststore.location", "ssl.truststore.certificates"
 
 // openRegistry returns the schema registry of a cluster, or nil if it has none.
-func (s *Server) openRegistry(ctx context.Context, o ClusterOptions) (*schemas.Registry, error) {
+func (s *Server) openRegistry(ctx context.Context, o ClusterOptions) (*codec.Registry, error) {
 	if !o.Registry.Configured() {
 		return nil, nil
 	}
-	var dial, dialTLS schemas.Dialer
+	var dial, dialTLS codec.Dialer
 	if o.Source == sampler.SourceAdded || o.Registry.UseLogin {
 		dial = o.Dial // rejects forbidden addresses, or connects from the user's address
 	}
@@ -32,15 +32,15 @@ func (s *Server) openRegistry(ctx context.Context, o ClusterOptions) (*schemas.R
 			return nil, fmt.Errorf("invalid TLS settings for the schema registry of cluster %s: %w", o.Name, err)
 		}
 	}
-	return schemas.Open(ctx, o.Registry, dial, dialTLS, s.now)
+	return codec.Open(ctx, o.Registry, dial, dialTLS, s.now)
 }
 
 // addedRegistry validates the registry of a cluster entered by a user. in may be nil.
-func addedRegistry(in *view.NewSchemaRegistry) (schemas.Config, error) {
+func addedRegistry(in *view.NewSchemaRegistry) (codec.Config, error) {
 	if in == nil {
-		return schemas.Config{}, nil
+		return codec.Config{}, nil
 	}
-	c, err := schemas.ParseURLs(in.URL)
+	c, err := codec.ParseURLs(in.URL)
 	if err != nil || !c.Configured() {
 		return c, failure.Invalid("schemaRegistry.url", "Enter up to 10 schema registry URLs in the form http://host:port.")
 	}
@@ -57,7 +57,7 @@ func addedRegistry(in *view.NewSchemaRegistry) (schemas.Config, error) {
 }
 
 // savedRegistry is the inverse of addedRegistry.
-func savedRegistry(c schemas.Config) *view.NewSchemaRegistry {
+func savedRegistry(c codec.Config) *view.NewSchemaRegistry {
 	if !c.Configured() {
 		return nil
 	}
@@ -72,7 +72,7 @@ func applyKafkaUIRegistry(s kafkaui.Settings, prefix string, o *ClusterOptions) 
 		KeyDeserializer: kafkaUISerde(s.Get(prefix + "DEFAULTKEYSERDE")), ValueDeserializer: kafkaUISerde(s.Get(prefix + "DEFAULTVALUESERDE")),
 	}
 	r := &o.Registry
-	if *r, err = schemas.ParseURLs(s.Get(prefix + "SCHEMAREGISTRY")); err != nil {
+	if *r, err = codec.ParseURLs(s.Get(prefix + "SCHEMAREGISTRY")); err != nil {
 		return err
 	}
 	if user := s.Get(prefix + "SCHEMAREGISTRYAUTHUSERNAME"); user != "" {
@@ -80,7 +80,7 @@ func applyKafkaUIRegistry(s kafkaui.Settings, prefix string, o *ClusterOptions) 
 	}
 	r.KeyTemplate, r.ValueTemplate = s.Get(prefix+"KEYSCHEMANAMETEMPLATE"), s.Get(prefix+"SCHEMANAMETEMPLATE")
 	r.TLS = kafkaUITLS(s, prefix, "SCHEMAREGISTRYSSL")
-	return cmp.Or(schemas.CheckTemplate(r.KeyTemplate), schemas.CheckTemplate(r.ValueTemplate))
+	return cmp.Or(codec.CheckTemplate(r.KeyTemplate), codec.CheckTemplate(r.ValueTemplate))
 }
 
 // kafkaUISerde returns the deserializer that corresponds to one of Kafka UI's serdes, or "" if there is none.

@@ -17,7 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
@@ -28,7 +28,7 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 		return err
 	}
 	p.Strict = true // once the headers are sent, the file cannot be marked as partial
-	p.Decoder.Schemas.Wait = schemas.ExportWait
+	p.Decoder.Schemas.Wait = codec.ExportWait
 	name := p.Topic.Name
 	if len(p.Unavailable) > 0 {
 		name += "-partial"
@@ -94,7 +94,7 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 func exportMemory(d records.DecodedRecord) int64 {
 	const bytesPerEscape, exclusive = 12, requestMemory * 3 / 4
 	var escapes int64
-	count := func(part schemas.Part) {
+	count := func(part codec.Part) {
 		if !utf8.Valid(part.Text) {
 			return // it is written in base64
 		}

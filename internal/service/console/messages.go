@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
@@ -147,7 +147,7 @@ func (c *call) fullMessage(q view.FullMessage) (records.Message, error) {
 
 // editable returns the JSON from which a part can be produced again with its schema, or "" if the part has no schema or
 // the JSON is longer than n bytes.
-func editable(p schemas.Part, n int) string {
+func editable(p codec.Part, n int) string {
 	if p.Framed == nil || len(p.Text) > n {
 		return ""
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
@@ -154,9 +154,9 @@ func (c *call) copyKeptParts(k *cluster, t *clusterinfo.Topic, m view.NewMessage
 	}
 	for _, part := range m.Keep {
 		switch part {
-		case schemas.PartKey:
+		case codec.PartKey:
 			r.Key = old.Key
-		case schemas.PartValue:
+		case codec.PartValue:
 			r.Value = old.Value
 		default:
 			return failure.Invalid("keep", "The part must be one of "+strings.Join(part.Values(), ", ")+".")

@@ -10,7 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
@@ -22,34 +22,34 @@ type recordEncoder struct {
 	c        *call
 	k        *cluster
 	registry *registryAccess // nil until it is needed
-	encoders map[schemas.RecordSchema]*schemas.Encoder
+	encoders map[codec.RecordSchema]*codec.Encoder
 }
 
 // encode serializes the parts of r for which m names a schema. Parts that are kept from another record are not changed.
 func (e *recordEncoder) encode(m view.NewMessage, r *kgo.Record) error {
 	for _, part := range []struct {
-		name   schemas.PayloadPart
-		schema *schemas.RecordSchema
-	}{{schemas.PartKey, m.KeySchema}, {schemas.PartValue, m.ValueSchema}} {
+		name   codec.PayloadPart
+		schema *codec.RecordSchema
+	}{{codec.PartKey, m.KeySchema}, {codec.PartValue, m.ValueSchema}} {
 		if part.schema == nil || keeps(m, part.name) {
 			continue
 		}
-		encoder, err := e.encoder(*part.schema, r.Topic, part.name == schemas.PartKey)
+		encoder, err := e.encoder(*part.schema, r.Topic, part.name == codec.PartKey)
 		if err != nil {
 			return err
 		}
-		if err := encoder.Encode(r, part.name == schemas.PartKey); err != nil {
+		if err := encoder.Encode(r, part.name == codec.PartKey); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func keeps(m view.NewMessage, part schemas.PayloadPart) bool {
+func keeps(m view.NewMessage, part codec.PayloadPart) bool {
 	return m.From != nil && slices.Contains(m.Keep, part)
 }
 
-func (e *recordEncoder) encoder(in schemas.RecordSchema, topic string, key bool) (encoder *schemas.Encoder, err error) {
+func (e *recordEncoder) encoder(in codec.RecordSchema, topic string, key bool) (encoder *codec.Encoder, err error) {
 	if encoder = e.encoders[in]; encoder != nil {
 		return encoder, nil
 	}
@@ -60,7 +60,7 @@ func (e *recordEncoder) encoder(in schemas.RecordSchema, topic string, key bool)
 		if e.registry, err = e.c.registryOf(e.k); err != nil {
 			return nil, err
 		}
-		e.encoders = map[schemas.RecordSchema]*schemas.Encoder{}
+		e.encoders = map[codec.RecordSchema]*codec.Encoder{}
 	}
 	if in.ID == 0 && in.GUID == "" && !e.registry.visible(in.Subject) {
 		return nil, e.registry.denied

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
@@ -33,13 +33,13 @@ func TestReusedRecordPartsAreIdentical(t *testing.T) {
 	}
 	in := view.Produce{
 		Compression: "snappy", Messages: []view.NewMessage{
-			{From: from, Keep: []schemas.PayloadPart{schemas.PartKey, schemas.PartValue}, Headers: headers},
+			{From: from, Keep: []codec.PayloadPart{codec.PartKey, codec.PartValue}, Headers: headers},
 		},
 	}
 	if got := get[records.Produced](w, "POST", "topics/t/messages", in); got.Written != 1 || got.Command != "" {
 		t.Errorf("written %+v", got)
 	}
-	in.Messages[0].Keep, in.Messages[0].Value, in.Messages[0].Headers = []schemas.PayloadPart{schemas.PartKey}, &edited,
+	in.Messages[0].Keep, in.Messages[0].Value, in.Messages[0].Headers = []codec.PayloadPart{codec.PartKey}, &edited,
 		append(headers[2:3:3], view.NewHeader{Name: "new"})
 	get[records.Produced](w, "POST", "topics/t/messages", in)
 
@@ -75,8 +75,8 @@ func TestReusedRecordPartsAreIdentical(t *testing.T) {
 
 	five := int32(5)
 	for field, m := range map[string]view.NewMessage{
-		"messages.0.from":      {Keep: []schemas.PayloadPart{schemas.PartKey}},
-		"messages.0.keep":      {From: from, Keep: []schemas.PayloadPart{"offset"}},
+		"messages.0.from":      {Keep: []codec.PayloadPart{codec.PartKey}},
+		"messages.0.keep":      {From: from, Keep: []codec.PayloadPart{"offset"}},
 		"messages.0.headers.0": {From: from, Headers: []view.NewHeader{{Keep: &five}}},
 	} {
 		if p := w.rejected("POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{m}}, 400, "INVALID_REQUEST"); p.Field != field {

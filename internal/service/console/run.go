@@ -23,7 +23,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/client/connectors"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/config/cmdline"
@@ -189,7 +189,7 @@ func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
 		return err
 	})
 	add("schema-registry", "registry `URL` of the preceding cluster, with any credentials", func(o *ClusterOptions, v string) (err error) {
-		o.Registry, err = schemas.ParseURLs(v)
+		o.Registry, err = codec.ParseURLs(v)
 		return err
 	})
 	add("schema-registry-public-url", "`URL` at which users reach the preceding registry, if it differs from the console's",
@@ -197,7 +197,7 @@ func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
 			if !o.Registry.Configured() {
 				return errors.New("must follow --schema-registry")
 			}
-			public, err := schemas.ParseURLs(v)
+			public, err := codec.ParseURLs(v)
 			o.Registry.PublicURLs = public.URLs
 			return err
 		})
@@ -287,7 +287,7 @@ func (a *arguments) applyEnvironment(f *pflag.FlagSet, environ []string) error {
 	first.Connect = append(first.Connect, connect...)
 	if urls := s.Get("KAFKA_CONSOLE_SCHEMA_REGISTRY_URL"); err == nil && urls != "" && !first.Registry.Configured() {
 		trust := first.Registry.TLS
-		first.Registry, err = schemas.ParseURLs(urls)
+		first.Registry, err = codec.ParseURLs(urls)
 		first.Registry.TLS = trust
 	}
 	return err
@@ -300,7 +300,7 @@ func (a *arguments) completeCluster(o *ClusterOptions) error {
 	}
 	if o.CollectAs != nil {
 		collector := *o
-		collector.CollectAs, collector.Registry, collector.Properties = nil, schemas.Config{}, maps.Clone(o.Properties)
+		collector.CollectAs, collector.Registry, collector.Properties = nil, codec.Config{}, maps.Clone(o.Properties)
 		maps.Copy(collector.Properties, o.CollectAs.Properties)
 		o.CollectAs = &collector
 	}

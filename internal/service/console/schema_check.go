@@ -12,7 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/service/console/subjects"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
@@ -50,7 +50,7 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 	}
 	ctx, cancel := context.WithTimeout(c, 2*checkTime)
 	defer cancel()
-	check, err := a.NewCheck(ctx, in.SchemaText, in.Part == schemas.PartKey)
+	check, err := a.NewCheck(ctx, in.SchemaText, in.Part == codec.PartKey)
 	if err != nil {
 		return none, err
 	}

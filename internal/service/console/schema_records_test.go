@@ -16,7 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
@@ -72,7 +72,7 @@ func TestFramedRecordsAreDecodedEverywhere(t *testing.T) {
 		t.Fatalf("page = %+v", page)
 	}
 	for i, m := range page.Messages {
-		want := schemas.RecordSchema{ID: 1, Subject: "orders-value", Version: 1, Type: "AVRO", InHeader: i == 1}
+		want := codec.RecordSchema{ID: 1, Subject: "orders-value", Version: 1, Type: "AVRO", InHeader: i == 1}
 		if m.Value.Text != text || *m.Value.Schema != want || *m.Fields[0] != "21" || m.Value.Format != records.KindJSON {
 			t.Errorf("record %d: %+v with schema %+v", i, m.Value, m.Value.Schema)
 		}
@@ -180,7 +180,7 @@ func TestProduceWithSchema(t *testing.T) {
 	r.SeedSchema("events", 1, 2, sr.Schema{Type: sr.TypeProtobuf,
 		Schema: `syntax = "proto3"; message A { string a = 1; } message B { int32 b = 1; }`})
 	r.SeedSchema("ids", 1, 3, sr.Schema{Type: sr.TypeJSON, Schema: `{"type":"integer"}`})
-	order := &schemas.RecordSchema{Subject: "orders-value"}
+	order := &codec.RecordSchema{Subject: "orders-value"}
 	good := view.NewMessage{Value: new(`{"id":21,"note":"urgent"}`), ValueSchema: order}
 	bad := view.NewMessage{Value: new(`{"id":"x","note":null}`), ValueSchema: order}
 	p := w.rejected("POST", "topics/orders/messages", view.Produce{Messages: []view.NewMessage{good, bad}}, 400, "INVALID_REQUEST")
@@ -190,10 +190,10 @@ func TestProduceWithSchema(t *testing.T) {
 	example := get[view.SchemaExample](w, "GET", "subjects/events/versions/latest/example?message=B", nil).JSON
 	get[records.Produced](w, "POST", "topics/orders/messages", view.Produce{Messages: []view.NewMessage{
 		good,
-		{Key: new("7"), KeySchema: &schemas.RecordSchema{ID: 3}, ValueSchema: order},
-		{Value: new(`{"b":5}`), ValueSchema: &schemas.RecordSchema{Subject: "events", Message: "B"}},
-		{Value: new(`{}`), ValueSchema: &schemas.RecordSchema{Subject: "events", InHeader: true}},
-		{Value: &example, ValueSchema: &schemas.RecordSchema{Subject: "events", Message: "B"}},
+		{Key: new("7"), KeySchema: &codec.RecordSchema{ID: 3}, ValueSchema: order},
+		{Value: new(`{"b":5}`), ValueSchema: &codec.RecordSchema{Subject: "events", Message: "B"}},
+		{Value: new(`{}`), ValueSchema: &codec.RecordSchema{Subject: "events", InHeader: true}},
+		{Value: &example, ValueSchema: &codec.RecordSchema{Subject: "events", Message: "B"}},
 	}})
 	got := w.readOrders(5)
 	for i, want := range [][]byte{framed(1, urgentOrder), nil, framed(2, "\x02\x02\x08\x05"), {}} {
@@ -231,7 +231,7 @@ func TestFramedRecordsSurviveRoundTrips(t *testing.T) {
 			imported.Headers = append(imported.Headers, view.NewHeader{Name: h.Name, Value: h.Value})
 		}
 		kept := edited
-		kept.Value, kept.Keep = nil, []schemas.PayloadPart{schemas.PartValue}
+		kept.Value, kept.Keep = nil, []codec.PayloadPart{codec.PartValue}
 		for _, m := range []view.NewMessage{edited, kept, imported} {
 			get[records.Produced](w, "POST", "topics/orders/messages", view.Produce{Messages: []view.NewMessage{m}})
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/service/console/subjects"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
@@ -93,7 +93,7 @@ func (c *call) findSubject() (*registryAccess, string, error) {
 	return a, subject, err
 }
 
-func (a *registryAccess) topicOf(subject string) (string, schemas.PayloadPart) {
+func (a *registryAccess) topicOf(subject string) (string, codec.PayloadPart) {
 	return a.TopicOf(subject, func(topic string) bool { return a.metadata != nil && a.metadata.Topics[topic] != nil })
 }
 
@@ -210,7 +210,7 @@ func (c *call) schemaVersion() (view.SchemaVersion, error) {
 		return view.SchemaVersion{}, err
 	}
 	v, err := a.Version(c, subject, version)
-	v.ReferencedBy = slices.DeleteFunc(v.ReferencedBy, func(by schemas.SubjectVersion) bool { return !a.visible(by.Subject) })
+	v.ReferencedBy = slices.DeleteFunc(v.ReferencedBy, func(by codec.SubjectVersion) bool { return !a.visible(by.Subject) })
 	return v, err
 }
 

@@ -18,7 +18,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
@@ -41,7 +41,7 @@ func newFakeRegistry(t *testing.T, options ...srfake.Option) *fakeRegistry {
 }
 
 func (r *fakeRegistry) configure(o *Options) {
-	o.Clusters[0].Registry = schemas.Config{URLs: []string{r.URL()}}
+	o.Clusters[0].Registry = codec.Config{URLs: []string{r.URL()}}
 }
 
 func avroSchema(text string) view.NewSchema {
@@ -125,7 +125,7 @@ func TestExternalRegistryRequiresAlter(t *testing.T) {
 	w.rejected("PATCH", "schema-registry/config", view.CompatibilityChange{Compatibility: "NONE"}, 403, "FORBIDDEN")
 	secret := []view.SchemaReference{{Name: "Order", Subject: "secret-value", Version: 1}}
 	w.rejected("POST", "topics/orders/schema-check", view.SchemaText{Schema: `"Order"`, References: secret}, 403, "FORBIDDEN")
-	m := view.NewMessage{Value: new("{}"), ValueSchema: &schemas.RecordSchema{Subject: "secret-value"}}
+	m := view.NewMessage{Value: new("{}"), ValueSchema: &codec.RecordSchema{Subject: "secret-value"}}
 	w.rejected("POST", "topics/orders/messages?dryRun=true", view.Produce{Messages: []view.NewMessage{m}}, 403, "FORBIDDEN")
 
 	w.extra = http.Header{}
@@ -222,7 +222,7 @@ func TestRegistryVariablesOfKafkaUI(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := schemas.Config{
+	want := codec.Config{
 		URLs: []string{"https://a:8081", "https://b:8081"}, User: "ada", Password: "pw", KeyTemplate: "k.%s", ValueTemplate: "v.%s",
 		TLS: map[string]string{"ssl.keystore.location": "/key.jks", "ssl.keystore.password": "k", "ssl.truststore.location": "/trust.jks"},
 	}
@@ -244,7 +244,7 @@ func TestRegistryVariablesOfKafkaUI(t *testing.T) {
 func TestSchemaRegistryFlag(t *testing.T) {
 	t.Parallel()
 	a, err := parseArguments([]string{"--bootstrap", "k:9092", "--schema-registry", "http://ada:pw@r:8081"}, nil, os.Getenv)
-	if want := (schemas.Config{URLs: []string{"http://r:8081"}, User: "ada", Password: "pw"}); err != nil ||
+	if want := (codec.Config{URLs: []string{"http://r:8081"}, User: "ada", Password: "pw"}); err != nil ||
 		!reflect.DeepEqual(a.Clusters[0].Registry, want) {
 		t.Errorf("arguments = %+v, %v", a, err)
 	}

@@ -16,9 +16,9 @@ import (
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/records/filter"
 	"github.com/brolga-io/brolga/internal/client/records/rangeread"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
@@ -227,7 +227,7 @@ func (t *tail) fetch(ctx context.Context) error {
 		return err
 	}
 	if k != t.k { // discard the schemas that were loaded with the old permissions
-		t.k, t.query.Decoder.Schemas = k, schemas.NewDecoder(k.Records.Registry, t.topic)
+		t.k, t.query.Decoder.Schemas = k, codec.NewDecoder(k.Records.Registry, t.topic)
 	}
 	t.addRecovered(ctx, topic)
 	skipped := maps.Clone(t.query.Unavailable)

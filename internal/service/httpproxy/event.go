@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/records/filter"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
 	"github.com/brolga-io/brolga/internal/client/records/serde"
 )
 
@@ -37,11 +37,11 @@ func fieldSize(data []byte) int {
 
 // render returns the data of a record's event and reserves its memory, or returns nil if the record is not selected. A record that might
 // match, but cannot be decoded or searched, is selected. An error is temporary unless the record is too large.
-func (st *stream) render(r *kgo.Record, decoder *schemas.Decoder) ([]byte, error) {
+func (st *stream) render(r *kgo.Record, decoder *codec.Decoder) ([]byte, error) {
 	if r.Timestamp.UnixMilli() < st.since && st.since > 0 {
 		return nil, nil
 	}
-	key, value := schemas.Undecoded(r.Key), schemas.Undecoded(r.Value)
+	key, value := codec.Undecoded(r.Key), codec.Undecoded(r.Value)
 	if !st.raw { // what decoding has added is reserved at once, because the next step can wait
 		key = decoder.Part(r, true, st.keyDeserializer)
 		if err := st.reserveResponse(len(key.Text) - len(r.Key)); err != nil {
@@ -52,7 +52,7 @@ func (st *stream) render(r *kgo.Record, decoder *schemas.Decoder) ([]byte, error
 			return nil, err
 		}
 	}
-	for _, part := range []schemas.Part{key, value} {
+	for _, part := range []codec.Part{key, value} {
 		if part.Framed != nil && part.Framed.Temporary {
 			return nil, fail(codeRegistryFailed, "%s", part.Problem)
 		}
@@ -68,12 +68,12 @@ func (st *stream) render(r *kgo.Record, decoder *schemas.Decoder) ([]byte, error
 		return nil, err
 	}
 	// Without the name of a deserializer, the event omits the original bytes.
-	shown := func(p schemas.Part) records.Decoded { return records.Decoded{Text: p.Text, Problem: p.Problem} }
+	shown := func(p codec.Part) records.Decoded { return records.Decoded{Text: p.Text, Problem: p.Problem} }
 	return marshal(records.NewJSONRecord(r, shown(key), shown(value), records.NestAll)), nil
 }
 
 // selects applies the filter. Those of one user take turns, so that they leave CPU time for other users.
-func (st *stream) selects(r *kgo.Record, key, value schemas.Part) (bool, error) {
+func (st *stream) selects(r *kgo.Record, key, value codec.Part) (bool, error) {
 	if st.filter == nil {
 		return true, nil
 	}
@@ -88,7 +88,7 @@ func (st *stream) selects(r *kgo.Record, key, value schemas.Part) (bool, error) 
 	return st.matches(r, key, value), nil
 }
 
-func (q *selection) matches(r *kgo.Record, key, value schemas.Part) bool {
+func (q *selection) matches(r *kgo.Record, key, value codec.Part) bool {
 	decoded := records.RawRecord(r)
 	if !q.raw {
 		decoded = records.DecodedRecord{Record: r, Key: key, Value: value, Headers: records.DecodeHeaders(r)}

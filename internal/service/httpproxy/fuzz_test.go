@@ -15,7 +15,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/records/serde"
 )
 
@@ -156,7 +156,7 @@ func FuzzEventSize(f *testing.F) {
 		}
 		st := &stream{call: &call{Server: &Server{limits: newLimits(defaultConns, false)}}}
 		st.valueDeserializer = serde.Long // which usually has a problem
-		text, err := st.render(r, schemas.NewDecoder(nil, "t"))
+		text, err := st.render(r, codec.NewDecoder(nil, "t"))
 		if err != nil || len(text) > max(int(st.reserved), 2*freeBytes) {
 			t.Fatalf("%d bytes were reserved for %s: %v", st.reserved, text, err)
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/singleflight"
 
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 )
 
@@ -32,7 +32,7 @@ type session struct {
 	// client is for all requests except Produce and those of group members. None of them waits at the broker.
 	client   *kgo.Client
 	registry *schemaclient.Client // nil if there is none
-	decoding *schemas.Registry    // the same registry
+	decoding *codec.Registry      // the same registry
 	cluster  cache[struct{}, clusterInfo]
 	topics   cache[string, *topic]
 	schemas  cache[schemaRef, registered]
@@ -110,7 +110,7 @@ func (ss *session) connect() (err error) {
 		if ss.registry, err = schemaclient.New(o); err != nil {
 			return err
 		}
-		ss.decoding = schemas.FromClient(ss.s.ctx, ss.registry, time.Now)
+		ss.decoding = codec.FromClient(ss.s.ctx, ss.registry, time.Now)
 	}
 	ss.client, err = ss.s.newClient(ss.caller)
 	return err

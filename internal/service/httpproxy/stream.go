@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/records/rangeread"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
 )
 
 // stream sends the records of a topic as server-sent events. It reads only as fast as its client, and keeps nothing but its position.
@@ -234,7 +234,7 @@ func (st *stream) round() (healthy []cursor, problem error) {
 			return nil, err
 		}
 	}
-	decoder := schemas.NewDecoder(st.session.decoding, st.topic.name)
+	decoder := codec.NewDecoder(st.session.decoding, st.topic.name)
 	decoder.Strict = true
 	out := eventBuffer{stream: st}
 	for _, f := range results {
@@ -316,7 +316,7 @@ type eventBuffer struct {
 }
 
 // add appends the events of a partition's records, and advances the position past those that it has dealt with.
-func (b *eventBuffer) add(f fetched, decoder *schemas.Decoder) error {
+func (b *eventBuffer) add(f fetched, decoder *codec.Decoder) error {
 	i := slices.IndexFunc(b.cursors, func(at cursor) bool { return at.partition == f.from.partition })
 	for _, r := range f.records {
 		if !b.follow && r.Offset >= b.ends[r.Partition] {

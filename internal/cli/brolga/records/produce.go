@@ -18,7 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 )
 
 // The formats of the input.
@@ -41,7 +41,7 @@ type producer struct {
 
 	action.Call
 	out        *records.Producer
-	decoder    *schemas.Decoder // nil unless the registry is used
+	decoder    *codec.Decoder // nil unless the registry is used
 	warnedKeys bool
 }
 
@@ -115,21 +115,21 @@ func (p *producer) addHeader(text string) error {
 	return nil
 }
 
-func schemaFlag(into **schemas.RecordSchema) pflag.Value {
+func schemaFlag(into **codec.RecordSchema) pflag.Value {
 	return &flagtype.ParsedFlag{Parse: func(text string) error {
 		colon := strings.LastIndexByte(text, ':') // the name of a subject in a context also has colons
 		subject, last := text[:max(0, colon)], text[colon+1:]
 		switch n, err := strconv.Atoi(last); {
 		case last == "latest":
-			*into = &schemas.RecordSchema{Subject: subject}
+			*into = &codec.RecordSchema{Subject: subject}
 		case err != nil:
-			*into = &schemas.RecordSchema{Subject: text}
+			*into = &codec.RecordSchema{Subject: text}
 		case n < 1:
 			return errors.New("IDs and versions start at 1")
 		case colon < 0:
-			*into = &schemas.RecordSchema{ID: n}
+			*into = &codec.RecordSchema{ID: n}
 		default:
-			*into = &schemas.RecordSchema{Subject: subject, Version: n}
+			*into = &codec.RecordSchema{Subject: subject, Version: n}
 		}
 		return nil
 	}}

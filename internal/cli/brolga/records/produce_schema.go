@@ -11,21 +11,21 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 )
 
 // serializer turns the keys or the values of the input into the bytes to write.
 type serializer struct {
-	part     string                // "key" or "value"
-	selected *schemas.RecordSchema // nil unless a flag selects the schema
+	part     string              // "key" or "value"
+	selected *codec.RecordSchema // nil unless a flag selects the schema
 	message  string
 
-	encoder  *schemas.Encoder // nil without a schema
-	subject  string           // the topic's
-	resolved string           // the subject that it is an alias of, or itself
+	encoder  *codec.Encoder // nil without a schema
+	subject  string         // the topic's
+	resolved string         // the subject that it is an alias of, or itself
 	// decoder is set if encoder has the topic's schema although no flag has selected it.
-	decoder *schemas.Decoder
+	decoder *codec.Decoder
 	// unknown says why the topic's schema could not be fetched. It is an error only for data that is not null.
 	unknown error
 	notify  func(string) // nil once it has been called
@@ -38,7 +38,7 @@ func (p *producer) findSchemas(topic string) error {
 	selected := false
 	for _, s := range []*serializer{&p.keys, &p.values} {
 		if s.message != "" {
-			s.selected = cmp.Or(s.selected, &schemas.RecordSchema{})
+			s.selected = cmp.Or(s.selected, &codec.RecordSchema{})
 		}
 		selected = selected || s.selected != nil
 	}
@@ -65,7 +65,7 @@ func (p *producer) findSchemas(topic string) error {
 	default:
 		return fmt.Errorf("%w\nTo write the records without checking them against a schema, add --raw.", err)
 	}
-	p.decoder = schemas.NewDecoder(registry, topic)
+	p.decoder = codec.NewDecoder(registry, topic)
 	p.decoder.Wait = p.Timeout
 	ctx, cancel := p.RequestContext()
 	defer cancel()
@@ -84,11 +84,11 @@ func (p *producer) findSchemas(topic string) error {
 	return nil
 }
 
-func (p *producer) useTopicSchema(ctx context.Context, s *serializer, registry *schemas.Registry) error {
+func (p *producer) useTopicSchema(ctx context.Context, s *serializer, registry *codec.Registry) error {
 	resolved, err := registry.ResolveSubject(ctx, s.subject)
 	if resolved != "" {
 		s.resolved = resolved
-		s.encoder, err = registry.Encoder(ctx, schemas.RecordSchema{Subject: s.subject}, s.subject)
+		s.encoder, err = registry.Encoder(ctx, codec.RecordSchema{Subject: s.subject}, s.subject)
 		s.decoder = p.decoder
 		s.notify = p.Env.Errln
 	}

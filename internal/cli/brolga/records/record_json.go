@@ -15,7 +15,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 )
 
 // detectInput returns the format of an input by its first line, or an error if the user has to choose.
@@ -135,7 +135,7 @@ func bytesFor(o *records.Original, part string, text []byte) ([]byte, error) {
 }
 
 // textFor returns the JSON to serialize in place of the original bytes. o may be nil.
-func textFor(o *records.Original, schema *schemas.Encoder, part string, text []byte) ([]byte, error) {
+func textFor(o *records.Original, schema *codec.Encoder, part string, text []byte) ([]byte, error) {
 	switch {
 	case text == nil || !o.HasSchema() || string(o.Schema.Type) != string(schema.Type()):
 	case o.Schema.Message != schema.Message():

@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/connectors"
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/client/records/budget"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
@@ -47,7 +47,7 @@ type Options struct {
 	// Connect lists the Kafka Connect clusters that use this cluster.
 	Connect []connectors.Cluster
 	// Registry is the cluster's schema registry.
-	Registry schemas.Config
+	Registry codec.Config
 	// Deserializers apply to the requests that name none.
 	Deserializers records.Deserializers
 	// Listeners holds the advertised listeners of the broker in this process. The note of each is the listener name.

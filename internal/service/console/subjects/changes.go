@@ -15,7 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/service/console/view"
@@ -71,20 +71,20 @@ func (r Admin) Register(ctx context.Context, subject string, in view.NewSchema, 
 		return v, nil
 	case !dryRun:
 		if found, err = r.Client.Register(ctx, subject, d); err != nil {
-			return v, schemas.Explain(err)
+			return v, codec.Explain(err)
 		}
 		r.ForgetUsages()
 		v.ID, v.Version = int(found.ID), found.Version
 		v.Message = fmt.Sprintf("Version %d of subject %s was registered with ID %d.", v.Version, subject, v.ID)
 		return v, nil
-	case schemas.ErrorCode(lookupErr) == sr.ErrSubjectNotFound.Code:
+	case codec.ErrorCode(lookupErr) == sr.ErrSubjectNotFound.Code:
 		v.Message = fmt.Sprintf("Subject %s will be created.", subject)
 		d.Subject = subject
 		// No route validates the first version of a subject. An external registry may accept more than our parser.
 		if _, err = r.Client.Parse(plain, d); err != nil && !r.AuthorizesUsers() {
-			v.Warnings, err = []string{"The registry may reject this schema. " + schemas.Reason(err)}, nil
+			v.Warnings, err = []string{"The registry may reject this schema. " + codec.Reason(err)}, nil
 		}
-	case schemas.ErrorCode(lookupErr) == sr.ErrInvalidSchema.Code:
+	case codec.ErrorCode(lookupErr) == sr.ErrInvalidSchema.Code:
 		err = lookupErr
 	default:
 		err = r.checkCompatibility(ctx, subject, d, &v)
@@ -92,7 +92,7 @@ func (r Admin) Register(ctx context.Context, subject string, in view.NewSchema, 
 	if notice := r.Describe(plain, subject).Notice; notice != "" {
 		v.Blocked = notice
 	}
-	return v, schemas.Explain(err)
+	return v, codec.Explain(err)
 }
 
 // checkCompatibility checks a schema against the versions that the subject's compatibility level covers.
@@ -136,7 +136,7 @@ func readableReasons(messages []string) (reasons []string, with string) {
 			}
 			m += " (" + parts[1] + ")"
 		}
-		reasons = append(reasons, schemas.Sentence(m))
+		reasons = append(reasons, codec.Sentence(m))
 	}
 	return reasons, with
 }
@@ -173,7 +173,7 @@ func (r Admin) SetCompatibility(
 	if dryRun {
 		return done, q, nil
 	}
-	return done, q, schemas.Explain(r.Do(ctx, q.Method, q.Path, q.Body, nil))
+	return done, q, codec.Explain(r.Do(ctx, q.Method, q.Path, q.Body, nil))
 }
 
 func tense(dryRun bool) string {
@@ -192,7 +192,7 @@ func (r Admin) Delete(ctx context.Context, subject string, in view.SubjectDeleti
 	}
 	what, path, deleted := "Subject "+subject, schemaclient.SubjectPath(subject), s.Deleted
 	if in.Version != 0 {
-		i := slices.IndexFunc(s.History, func(v schemas.SubjectVersion) bool { return v.Version == in.Version })
+		i := slices.IndexFunc(s.History, func(v codec.SubjectVersion) bool { return v.Version == in.Version })
 		if i < 0 {
 			return done, failure.NotFound(fmt.Sprintf("Subject %s has no version %d.", subject, in.Version))
 		}
@@ -220,10 +220,10 @@ func (r Admin) Delete(ctx context.Context, subject string, in view.SubjectDeleti
 			params = append(params, sr.RawParams(map[string][]string{"permanent": {"true"}}))
 		}
 		if err := r.Do(ctx, q.Method, q.Path, nil, nil, params...); err != nil && i == 0 {
-			return done, schemas.Explain(err)
+			return done, codec.Explain(err)
 		} else if err != nil {
 			done.Message = what + " was soft-deleted."
-			done.Warnings = append(done.Warnings, "It could not be deleted permanently. "+schemas.Reason(err))
+			done.Warnings = append(done.Warnings, "It could not be deleted permanently. "+codec.Reason(err))
 		}
 	}
 	return done, nil

@@ -10,7 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/service/console/view"
@@ -36,7 +36,7 @@ func (r Admin) NewCheck(ctx context.Context, in view.SchemaText, key bool) (*Che
 	}
 	reader, err := r.Client.Parse(ctx, d)
 	if err != nil {
-		return nil, schemas.Explain(err)
+		return nil, codec.Explain(err)
 	}
 	return &Check{checker: schemaclient.Checker{Client: r.Client, Reader: reader, Key: key}, ids: map[schema.ID]bool{}}, nil
 }
@@ -50,7 +50,7 @@ func (c *Check) Add(ctx context.Context, r *kgo.Record) error {
 			return ErrTooManyIDs
 		}
 	}
-	return schemas.Explain(c.checker.Add(ctx, r))
+	return codec.Explain(c.checker.Add(ctx, r))
 }
 
 // Checked returns the number of records that were checked.
@@ -61,7 +61,7 @@ func (c *Check) Result() view.SchemaCheckResult {
 	report := c.checker.Report
 	v := view.SchemaCheckResult{Checked: report.Checked, Null: report.Null, Unreadable: report.Unreadable}
 	for _, p := range report.Problems {
-		problem := view.SchemaProblem{Reason: schemas.Sentence(p.Reason), SchemaID: p.SchemaID, Count: p.Count}
+		problem := view.SchemaProblem{Reason: codec.Sentence(p.Reason), SchemaID: p.SchemaID, Count: p.Count}
 		for _, e := range p.Examples {
 			at := records.RecordRef{Partition: e.Partition, Offset: jsontype.Int64(e.Offset)}
 			problem.Examples = append(problem.Examples, view.UnreadableRecord{RecordRef: at, Data: e.Data})

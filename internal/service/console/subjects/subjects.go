@@ -14,7 +14,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/failure"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/service/console/view"
@@ -23,9 +23,9 @@ import (
 // forEach calls f with 0 to n-1, at most ParallelRequests at a time.
 func forEach(n int, f func(i int)) {
 	var running sync.WaitGroup
-	for worker := range min(n, schemas.ParallelRequests) {
+	for worker := range min(n, codec.ParallelRequests) {
 		running.Go(func() {
-			for i := worker; i < n; i += schemas.ParallelRequests {
+			for i := worker; i < n; i += codec.ParallelRequests {
 				f(i)
 			}
 		})
@@ -34,7 +34,7 @@ func forEach(n int, f func(i int)) {
 }
 
 // Admin lists, describes and changes the subjects of a registry.
-type Admin struct{ *schemas.Registry }
+type Admin struct{ *codec.Registry }
 
 // detailsTimeout limits the requests for details whose absence does not fail a page.
 const detailsTimeout = 10 * time.Second
@@ -71,7 +71,7 @@ func (r Admin) Describe(ctx context.Context, subject string) view.SchemaRegistry
 		}
 		// Only brolga's registry has this route. It is also read-only if its topic belongs to another registry.
 		if r.Get(ctx, "/brolga/status", &status) == nil && status.Reason != "" {
-			v.Notice = "The schema registry is read-only. " + schemas.Sentence(status.Reason)
+			v.Notice = "The schema registry is read-only. " + codec.Sentence(status.Reason)
 		}
 	case "IMPORT":
 		v.Notice = what + " is in IMPORT mode, so it accepts only schemas with explicit IDs."
@@ -99,7 +99,7 @@ func (r Admin) Subjects(ctx context.Context, deleted bool) ([]string, error) {
 	}
 	var names []string
 	if err := r.Get(ctx, "/subjects", &names, params...); err != nil {
-		f, _ := failure.Explain(schemas.Explain(err))
+		f, _ := failure.Explain(codec.Explain(err))
 		if f.Field != "" { // the response could not be decoded
 			return nil, failure.Invalid("", "The server's response is not a list of subjects. Check the URL of the schema registry.")
 		}
@@ -117,7 +117,7 @@ func (r Admin) Rows(ctx context.Context, names []string, global view.Compatibili
 	forEach(len(names), func(i int) {
 		var err error
 		if rows[i], _, err = r.row(ctx, names[i], global); err != nil {
-			rows[i].Problem = schemas.Reason(err)
+			rows[i].Problem = codec.Reason(err)
 		}
 	})
 	return rows
@@ -151,8 +151,8 @@ func (r Admin) row(ctx context.Context, name string, global view.Compatibility) 
 	return row, versions, nil
 }
 
-func typeOf(d schemaclient.Definition) schemas.SchemaType {
-	return schemas.SchemaType(cmp.Or(d.Type, schema.Avro))
+func typeOf(d schemaclient.Definition) codec.SchemaType {
+	return codec.SchemaType(cmp.Or(d.Type, schema.Avro))
 }
 
 // Subject returns a subject with all its versions, including soft-deleted ones.
@@ -160,18 +160,18 @@ func (r Admin) Subject(ctx context.Context, name string) (view.Subject, error) {
 	v := view.Subject{Registry: r.Describe(ctx, name)}
 	row, live, err := r.row(ctx, name, v.Registry.Compatibility)
 	if err != nil {
-		return v, schemas.Explain(err)
+		return v, codec.Explain(err)
 	}
 	var all []int
 	if err := r.Get(ctx, schemaclient.SubjectPath(name)+"/versions", &all, sr.ShowDeleted); err != nil {
-		return v, schemas.Explain(err)
+		return v, codec.Explain(err)
 	}
 	v.SubjectRow = row
 	slices.Sort(all)
 	slices.Sort(live)
 	for _, version := range all {
 		_, isLive := slices.BinarySearch(live, version)
-		v.History = append(v.History, schemas.SubjectVersion{Subject: name, Version: version, Deleted: row.Deleted || !isLive})
+		v.History = append(v.History, codec.SubjectVersion{Subject: name, Version: version, Deleted: row.Deleted || !isLive})
 	}
 	return v, nil
 }
@@ -180,10 +180,10 @@ func (r Admin) Subject(ctx context.Context, name string) (view.Subject, error) {
 func (r Admin) Version(ctx context.Context, subject string, version int) (view.SchemaVersion, error) {
 	d, err := r.Definition(ctx, subject, version)
 	if err != nil {
-		return view.SchemaVersion{}, schemas.Explain(err)
+		return view.SchemaVersion{}, codec.Explain(err)
 	}
 	v := view.SchemaVersion{
-		SubjectVersion: schemas.SubjectVersion{Subject: subject, Version: d.Version, Deleted: d.Deleted},
+		SubjectVersion: codec.SubjectVersion{Subject: subject, Version: d.Version, Deleted: d.Deleted},
 		SchemaText:     view.SchemaText{Type: typeOf(d), Schema: d.Schema},
 		ID:             int(d.ID), GUID: d.GUID, Metadata: unlessNull(d.Metadata), RuleSet: unlessNull(d.RuleSet),
 	}
@@ -195,7 +195,7 @@ func (r Admin) Version(ctx context.Context, subject string, version int) (view.S
 	defer cancel()
 	if d.Type == schema.Protobuf {
 		if s, err := r.Client.Parse(ctx, d); err != nil {
-			v.Problem = "Failed to list the messages. " + schemas.Reason(err)
+			v.Problem = "Failed to list the messages. " + codec.Reason(err)
 		} else {
 			for _, m := range s.Messages() {
 				v.Messages = append(v.Messages, m.Name)
@@ -204,7 +204,7 @@ func (r Admin) Version(ctx context.Context, subject string, version int) (view.S
 	}
 	// Registries report no references to a soft-deleted version; some report that it does not exist.
 	if v.ReferencedBy, err = r.referencedBy(ctx, subject, d.Version); err != nil && !schemaclient.IsNotFound(err) {
-		v.Problem = "Failed to list the schemas that reference this version. " + schemas.Reason(err)
+		v.Problem = "Failed to list the schemas that reference this version. " + codec.Reason(err)
 	}
 	return v, nil
 }
@@ -216,19 +216,19 @@ func unlessNull(text []byte) string {
 	return string(text)
 }
 
-func (r Admin) referencedBy(ctx context.Context, subject string, version int) ([]schemas.SubjectVersion, error) {
+func (r Admin) referencedBy(ctx context.Context, subject string, version int) ([]codec.SubjectVersion, error) {
 	var ids []int
 	if err := r.Get(ctx, versionPath(subject, version)+"/referencedby", &ids); err != nil {
 		return nil, err
 	}
 	ids = ids[:min(len(ids), maxReferencing)]
 	prefix, _ := schemaclient.SplitContext(subject)
-	found, errs := make([][]schemas.SubjectVersion, len(ids)), make([]error, len(ids))
+	found, errs := make([][]codec.SubjectVersion, len(ids)), make([]error, len(ids))
 	forEach(len(ids), func(i int) {
 		errs[i] = r.Get(ctx, fmt.Sprintf("/schemas/ids/%d/versions", ids[i]), &found[i], sr.Subject(prefix))
 	})
 	all := slices.Concat(found...)
-	slices.SortFunc(all, func(a, b schemas.SubjectVersion) int {
+	slices.SortFunc(all, func(a, b codec.SubjectVersion) int {
 		return cmp.Or(cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Version, b.Version))
 	})
 	return all, cmp.Or(errs...)
@@ -236,7 +236,7 @@ func (r Admin) referencedBy(ctx context.Context, subject string, version int) ([
 
 // Example returns a generated record for a version, as JSON. message is the name of a Protobuf message, or "".
 func (r Admin) Example(ctx context.Context, subject string, version int, message string) (string, error) {
-	e, err := r.Encoder(ctx, schemas.RecordSchema{Subject: subject, Version: version, Message: message}, "")
+	e, err := r.Encoder(ctx, codec.RecordSchema{Subject: subject, Version: version, Message: message}, "")
 	if err != nil {
 		return "", err
 	}

@@ -4,7 +4,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 )
 
 // Produce contains the records to produce.
@@ -18,17 +18,17 @@ type Produce struct {
 // NewMessage is a record to produce. An absent or null key or value is Kafka's null. The parts listed in Keep are
 // copied in full from the record identified by From.
 type NewMessage struct {
-	Partition *int32                `json:"partition,omitempty" doc:"Default: the partition for the key (murmur2, like Java's default partitioner), or round-robin if there is no key."`
-	Key       *string               `json:"key,omitempty"`
-	Value     *string               `json:"value,omitempty"`
-	Encoding  records.Encoding      `json:"encoding,omitempty" doc:"Encoding of the key, value and headers. Default: text."`
-	Headers   []NewHeader           `json:"headers,omitempty"`
-	Timestamp *jsontype.Int64       `json:"timestamp,omitempty" doc:"Default: now."`
-	From      *records.RecordRef    `json:"from,omitempty" doc:"Source record in the same topic. Allowed only if the request has a single record."`
-	Keep      []schemas.PayloadPart `json:"keep,omitempty" doc:"The parts to copy from the source record."`
+	Partition *int32              `json:"partition,omitempty" doc:"Default: the partition for the key (murmur2, like Java's default partitioner), or round-robin if there is no key."`
+	Key       *string             `json:"key,omitempty"`
+	Value     *string             `json:"value,omitempty"`
+	Encoding  records.Encoding    `json:"encoding,omitempty" doc:"Encoding of the key, value and headers. Default: text."`
+	Headers   []NewHeader         `json:"headers,omitempty"`
+	Timestamp *jsontype.Int64     `json:"timestamp,omitempty" doc:"Default: now."`
+	From      *records.RecordRef  `json:"from,omitempty" doc:"Source record in the same topic. Allowed only if the request has a single record."`
+	Keep      []codec.PayloadPart `json:"keep,omitempty" doc:"The parts to copy from the source record."`
 
-	KeySchema   *schemas.RecordSchema `json:"keySchema,omitempty" doc:"If set, the key is JSON that is validated and serialized with this schema."`
-	ValueSchema *schemas.RecordSchema `json:"valueSchema,omitempty" doc:"If set, the value is JSON that is validated and serialized with this schema."`
+	KeySchema   *codec.RecordSchema `json:"keySchema,omitempty" doc:"If set, the key is JSON that is validated and serialized with this schema."`
+	ValueSchema *codec.RecordSchema `json:"valueSchema,omitempty" doc:"If set, the value is JSON that is validated and serialized with this schema."`
 }
 
 // NewHeader is a header to write.

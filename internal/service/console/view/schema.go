@@ -4,7 +4,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/schemas"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 )
 
 // SchemaRegistry describes the schema registry of a cluster.
@@ -53,31 +53,31 @@ type SubjectPage struct {
 
 // SubjectRow summarizes a subject and its latest version.
 type SubjectRow struct {
-	Name          string              `json:"name"`
-	Type          schemas.SchemaType  `json:"type,omitempty"`
-	Versions      int                 `json:"versions,omitempty" doc:"Number of versions. Soft-deleted ones count only if the subject is deleted."`
-	Latest        int                 `json:"latest,omitempty" doc:"The latest version."`
-	ID            int                 `json:"id,omitempty" doc:"Schema ID of the latest version."`
-	Compatibility Compatibility       `json:"compatibility,omitempty" doc:"The effective level."`
-	Inherited     bool                `json:"inherited,omitempty" doc:"Whether the subject has no level of its own."`
-	Deleted       bool                `json:"deleted,omitempty" doc:"Whether all versions are soft-deleted."`
-	Topic         string              `json:"topic,omitempty" doc:"The existing topic that the subject is named after."`
-	Part          schemas.PayloadPart `json:"part,omitempty" doc:"The part of that topic's records that the subject describes."`
-	Problem       string              `json:"problem,omitempty" doc:"Why the details are missing."`
+	Name          string            `json:"name"`
+	Type          codec.SchemaType  `json:"type,omitempty"`
+	Versions      int               `json:"versions,omitempty" doc:"Number of versions. Soft-deleted ones count only if the subject is deleted."`
+	Latest        int               `json:"latest,omitempty" doc:"The latest version."`
+	ID            int               `json:"id,omitempty" doc:"Schema ID of the latest version."`
+	Compatibility Compatibility     `json:"compatibility,omitempty" doc:"The effective level."`
+	Inherited     bool              `json:"inherited,omitempty" doc:"Whether the subject has no level of its own."`
+	Deleted       bool              `json:"deleted,omitempty" doc:"Whether all versions are soft-deleted."`
+	Topic         string            `json:"topic,omitempty" doc:"The existing topic that the subject is named after."`
+	Part          codec.PayloadPart `json:"part,omitempty" doc:"The part of that topic's records that the subject describes."`
+	Problem       string            `json:"problem,omitempty" doc:"Why the details are missing."`
 }
 
 // Subject is a subject with its versions.
 type Subject struct {
 	SubjectRow
-	Registry SchemaRegistry           `json:"registry" doc:"Mode and notice are those that apply to this subject."`
-	History  []schemas.SubjectVersion `json:"history" doc:"All versions, oldest first."`
+	Registry SchemaRegistry         `json:"registry" doc:"Mode and notice are those that apply to this subject."`
+	History  []codec.SubjectVersion `json:"history" doc:"All versions, oldest first."`
 }
 
 // SchemaText is a schema as it is registered.
 type SchemaText struct {
-	Type       schemas.SchemaType `json:"type,omitempty" doc:"Default: AVRO."`
-	Schema     string             `json:"schema"`
-	References []SchemaReference  `json:"references,omitempty"`
+	Type       codec.SchemaType  `json:"type,omitempty" doc:"Default: AVRO."`
+	Schema     string            `json:"schema"`
+	References []SchemaReference `json:"references,omitempty"`
 }
 
 // SchemaReference is a version that a schema depends on.
@@ -89,15 +89,15 @@ type SchemaReference struct {
 
 // SchemaVersion is a version of a subject with its schema.
 type SchemaVersion struct {
-	schemas.SubjectVersion
+	codec.SubjectVersion
 	SchemaText
-	ID           int                      `json:"id"`
-	GUID         string                   `json:"guid,omitempty"`
-	Metadata     string                   `json:"metadata,omitempty" doc:"The version's metadata as JSON."`
-	RuleSet      string                   `json:"ruleSet,omitempty" doc:"The version's rule set as JSON. The console does not run rules."`
-	Messages     []string                 `json:"messages" doc:"Full names of the Protobuf messages."`
-	ReferencedBy []schemas.SubjectVersion `json:"referencedBy" doc:"The versions that reference this one, for at most 100 schemas."`
-	Problem      string                   `json:"problem,omitempty" doc:"Why messages or referencedBy may be incomplete."`
+	ID           int                    `json:"id"`
+	GUID         string                 `json:"guid,omitempty"`
+	Metadata     string                 `json:"metadata,omitempty" doc:"The version's metadata as JSON."`
+	RuleSet      string                 `json:"ruleSet,omitempty" doc:"The version's rule set as JSON. The console does not run rules."`
+	Messages     []string               `json:"messages" doc:"Full names of the Protobuf messages."`
+	ReferencedBy []codec.SubjectVersion `json:"referencedBy" doc:"The versions that reference this one, for at most 100 schemas."`
+	Problem      string                 `json:"problem,omitempty" doc:"Why messages or referencedBy may be incomplete."`
 }
 
 // ExampleQuery selects the Protobuf message of an example.
@@ -148,8 +148,8 @@ type TopicSubjects struct {
 // SchemaCheck is a schema to check against the newest records of a topic.
 type SchemaCheck struct {
 	SchemaText
-	Part    schemas.PayloadPart `json:"part,omitempty" doc:"Default: value."`
-	Records int                 `json:"records,omitempty" doc:"Number of records to check. Default: 1000, at most 100000."`
+	Part    codec.PayloadPart `json:"part,omitempty" doc:"Default: value."`
+	Records int               `json:"records,omitempty" doc:"Number of records to check. Default: 1000, at most 100000."`
 }
 
 // SchemaCheckResult reports which records a schema could not read.
