@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"time"
 )
 
 // Count formats a number with a singular or plural noun, as in "1 member" and "2 members".
@@ -49,4 +50,30 @@ func ShellQuote(s string) string {
 		return s
 	}
 	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+}
+
+// FormatDuration rounds a duration down to one unit, as in "3 minutes". The minimum is "1 second".
+func FormatDuration(d time.Duration) string {
+	switch {
+	case d < 2*time.Minute:
+		return Count(max(1, int(d.Seconds())), "second")
+	case d < 2*time.Hour:
+		return Count(int(d.Minutes()), "minute")
+	case d < 48*time.Hour:
+		return Count(int(d.Hours()), "hour")
+	}
+	return Count(int(d.Hours()/24), "day")
+}
+
+// FormatBytes formats a size with a binary unit, as in "1.5 GiB".
+func FormatBytes(n int64) string {
+	units := []string{"bytes", "KiB", "MiB", "GiB", "TiB"}
+	i, f := 0, float64(n)
+	for ; f >= 1024 && i < len(units)-1; i++ {
+		f /= 1024
+	}
+	if i == 0 || f >= 100 {
+		return fmt.Sprintf("%.0f %s", f, units[i])
+	}
+	return fmt.Sprintf("%.1f %s", f, units[i])
 }

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/broker/controller"
-	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/storage/remote/catalog"
@@ -219,7 +219,7 @@ func (a *attempt) warnOfStalledPartitions() {
 	if stalled > 0 {
 		warning = fmt.Sprintf("The ISR is below min.insync.replicas in %s, including %s. The backup lacks any records that producers "+
 			"with acks=0 or acks=1 have written there since. Bring the replicas back in sync, and take another backup.",
-			adminapi.Count(stalled, "partition"), first)
+			wording.Count(stalled, "partition"), first)
 	}
 	a.m.update(func() { a.job.status.Warning = warning })
 }

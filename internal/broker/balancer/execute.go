@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/broker/controller"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/metadata"
@@ -263,7 +264,7 @@ func (b *Balancer) conclude(j *job) error {
 					partitionsText(e.Image(), missed), j.Factor)
 			}
 		case j.Skipped > 0:
-			j.Message = fmt.Sprintf("Skipped %s because the cluster changed.", adminapi.Count(j.Skipped, "partition"))
+			j.Message = fmt.Sprintf("Skipped %s because the cluster changed.", wording.Count(j.Skipped, "partition"))
 		}
 		b.end(e, j, adminapi.Completed)
 		return nil
@@ -313,7 +314,7 @@ func (b *Balancer) cancel(id string) error {
 		}
 		if kept > 0 {
 			j.Message = fmt.Sprintf("The reassignment of %s continues without a throttle, because reverting it would leave too few "+
-				"in-sync replicas.", adminapi.Count(kept, "partition"))
+				"in-sync replicas.", wording.Count(kept, "partition"))
 		}
 		for _, id := range j.Targets {
 			switch {

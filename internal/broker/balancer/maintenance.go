@@ -3,6 +3,7 @@ package balancer
 import (
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/broker/controller"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/metadata"
@@ -46,7 +47,7 @@ func (b *Balancer) planModeChange(image *metadata.Image, p *plan) (needed bool, 
 	b.planLeaders(image, p, resting)
 	switch {
 	case p.Kind == adminapi.Maintenance:
-		p.step("Move the leadership of %s away from %s. No data is copied.", adminapi.Count(p.Partitions, "partition"), targets)
+		p.step("Move the leadership of %s away from %s. No data is copied.", wording.Count(p.Partitions, "partition"), targets)
 		p.step("Keep leadership away, also after a restart, until the maintenance ends.")
 		if err := b.checkStop(image, p, resting); err != nil {
 			return false, err
@@ -58,7 +59,7 @@ func (b *Balancer) planModeChange(image *metadata.Image, p *plan) (needed bool, 
 	case !needed:
 		p.step("Nothing to do: there is no restriction on %s.", targets)
 	case p.Kind == adminapi.EndMaintenance:
-		p.step("End the maintenance of %s, and return the leadership of %s.", targets, adminapi.Count(p.Partitions, "partition"))
+		p.step("End the maintenance of %s, and return the leadership of %s.", targets, wording.Count(p.Partitions, "partition"))
 	default:
 		p.step("Allow new partitions on %s. To move existing ones there, rebalance afterwards.", targets)
 	}

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
-	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/planner"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -109,8 +109,8 @@ func (b *Balancer) planJob(image *metadata.Image, p *plan) (needed bool, err err
 	}
 	switch {
 	case p.Replicas > 0:
-		p.step("Copy %s (%s) at up to %s/s per broker, in about %s.", adminapi.Count(p.Replicas, "replica"), health.FormatBytes(p.Bytes),
-			health.FormatBytes(p.Throttle), health.FormatDuration(time.Duration(p.Seconds)*time.Second))
+		p.step("Copy %s (%s) at up to %s/s per broker, in about %s.", wording.Count(p.Replicas, "replica"), wording.FormatBytes(p.Bytes),
+			wording.FormatBytes(p.Throttle), wording.FormatDuration(time.Duration(p.Seconds)*time.Second))
 	case p.Kind == adminapi.Rebalance && len(p.moves) == 0:
 		p.step("Nothing to move: the cluster is as balanced as its partitions allow.")
 	}
@@ -121,7 +121,7 @@ func (b *Balancer) planJob(image *metadata.Image, p *plan) (needed bool, err err
 		}
 	}
 	if leaders > 0 {
-		p.step("Change the leader of %s.", adminapi.Count(leaders, "partition"))
+		p.step("Change the leader of %s.", wording.Count(leaders, "partition"))
 	}
 	if p.Kind != adminapi.Decommission {
 		p.Warnings = append(p.Warnings, obstacles...)
@@ -158,7 +158,7 @@ func (b *Balancer) planDeparture(image *metadata.Image, p *plan, obstacles []str
 		p.step("Remove node %d from the controller quorum.", m.NodeID)
 	}
 	if left := len(status.Voters) - len(members); len(members) > 0 && left < 3 {
-		p.warn("With %s, the controller quorum tolerates no failure.", adminapi.Count(left, "voter"))
+		p.warn("With %s, the controller quorum tolerates no failure.", wording.Count(left, "voter"))
 	}
 	if len(members) > 0 && len(b.Static.Voters()) > 0 {
 		p.warn("Replace controller.quorum.voters with controller.quorum.bootstrap.servers on all nodes. A node with an empty disk " +
@@ -267,7 +267,7 @@ func (m move) describe(t *metadata.Topic) adminapi.Move {
 
 func (p *plan) addWarnings(m *model) {
 	if m.unhealthy > 0 && !m.DrainOnly {
-		p.warn("The plan leaves out %s that are under-replicated or being reassigned.", adminapi.Count(m.unhealthy, "partition"))
+		p.warn("The plan leaves out %s that are under-replicated or being reassigned.", wording.Count(m.unhealthy, "partition"))
 	}
 	racks, rackless := map[int32]string{}, []int32(nil)
 	for i, broker := range p.Brokers {
@@ -305,7 +305,7 @@ func (p *plan) addWarnings(m *model) {
 		}
 	}
 	if narrower > 0 {
-		p.warn("%s will be in fewer racks, because a rack has no other broker available.", adminapi.Count(narrower, "partition"))
+		p.warn("%s will be in fewer racks, because a rack has no other broker available.", wording.Count(narrower, "partition"))
 	}
 }
 
@@ -342,7 +342,7 @@ func (m *model) obstacles(image *metadata.Image, failures []planner.Failure) (se
 func partitionsText(image *metadata.Image, ids []partitionID) string {
 	text := fmt.Sprintf("%s-%d", image.TopicByID(ids[0].topic).Name, ids[0].partition)
 	if len(ids) > 1 {
-		text += " and " + adminapi.Count(len(ids)-1, "other partition")
+		text += " and " + wording.Count(len(ids)-1, "other partition")
 	}
 	return text
 }

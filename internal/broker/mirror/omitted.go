@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/broker/controller"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/metadata"
@@ -83,7 +84,7 @@ func (r *reports) omissionLosses(image *metadata.Image, def *metadata.Mirror, on
 	for _, i := range r.omissions(image, def, only) {
 		amount := "all records"
 		if n, known := r.findings.Omitted[i.Topic]; known && n >= 0 {
-			amount = fmt.Sprintf("all records (%s)", adminapi.Count(int(n), "offset"))
+			amount = fmt.Sprintf("all records (%s)", wording.Count(int(n), "offset"))
 		}
 		reason, _, _ := strings.Cut(i.Reason, "; ") // no remedy applies after a failover
 		losses = append(losses, topicIssue(i.Topic, "%s of the source's topic are missing: %s", amount, reason))

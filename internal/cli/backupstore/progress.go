@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/storage/remote/catalog"
 )
 
@@ -38,7 +38,7 @@ func (m *Meter) Show(text string) {
 // ShowBytes reports the progress of verifying or copying, after a label such as "Verifying nightly".
 func (m *Meter) ShowBytes(label string, p catalog.Progress) {
 	m.ExpectBytes()
-	m.Show(fmt.Sprintf("%s: %s of %s (%d%%)", label, health.FormatBytes(p.Bytes), health.FormatBytes(p.TotalBytes),
+	m.Show(fmt.Sprintf("%s: %s of %s (%d%%)", label, wording.FormatBytes(p.Bytes), wording.FormatBytes(p.TotalBytes),
 		min(100, 100*p.Bytes/max(p.TotalBytes, 1))))
 }
 

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-
-	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // BrokersText names brokers in a sentence: "broker 1" or "brokers 1, 2".
@@ -19,9 +17,6 @@ func BrokersText(ids []int32) string {
 	}
 	return "brokers " + strings.Join(names, ", ")
 }
-
-// Count returns a number with a regular noun: "1 replica" or "2 replicas".
-func Count(n int, noun string) string { return wording.Count(n, noun) }
 
 // Title names the job in a sentence, as in "the decommission of broker 4".
 func (j *BalanceJob) Title() string {

@@ -54,7 +54,7 @@ func (m *Mirror) observe(now time.Time, add addMirrorProblem) {
 	age, detail := now.Sub(time.UnixMilli(m.CreatedMs)), "no offsets are known to have been stored"
 	if m.OffsetAgeSeconds != nil {
 		age = duration(m.OffsetAgeSeconds)
-		detail = "the stored offsets are " + health.FormatDuration(age) + " old"
+		detail = "the stored offsets are " + wording.FormatDuration(age) + " old"
 	}
 	if copying && age > maxMirrorDelay && len(m.Settings.Groups) > 0 {
 		add(health.MirrorOffsetsStale, "", detail)
@@ -90,10 +90,10 @@ func (t *MirrorTopic) observe(m *Mirror, now time.Time, add addMirrorProblem) {
 	switch lag := duration(t.LagSeconds); {
 	case t.TombstoneAgeSeconds != nil && t.TombstoneLimitSeconds != nil && *t.TombstoneAgeSeconds > *t.TombstoneLimitSeconds/2:
 		add(health.MirrorLagging, t.Topic, fmt.Sprintf("the source keeps tombstones for %s, and those of the last %s may not have been "+
-			"copied; raise delete.retention.ms there", health.FormatDuration(duration(t.TombstoneLimitSeconds)),
-			health.FormatDuration(duration(t.TombstoneAgeSeconds))))
+			"copied; raise delete.retention.ms there", wording.FormatDuration(duration(t.TombstoneLimitSeconds)),
+			wording.FormatDuration(duration(t.TombstoneAgeSeconds))))
 	case t.State == MirrorMirroring && !t.Incomplete && lag > maxMirrorDelay:
-		add(health.MirrorLagging, t.Topic, "it is "+health.FormatDuration(lag)+" behind the source")
+		add(health.MirrorLagging, t.Topic, "it is "+wording.FormatDuration(lag)+" behind the source")
 	}
 }
 
@@ -135,7 +135,8 @@ const SharePositionLoss = "this share group keeps its own position here instead 
 func GrowthWarnings(topics []MirrorTopic) (warnings []MirrorIssue) {
 	for i := range topics {
 		if t := &topics[i]; t.SourceGrowth != nil && *t.SourceGrowth > 0 {
-			reason := fmt.Sprintf("the source has grown by %s since the promotion; %s", Count(int(*t.SourceGrowth), "offset"), SourceGrowthAdvice)
+			reason := fmt.Sprintf("the source has grown by %s since the promotion; %s",
+				wording.Count(int(*t.SourceGrowth), "offset"), SourceGrowthAdvice)
 			warnings = append(warnings, MirrorIssue{Topic: t.Topic, Reason: reason})
 		}
 	}

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // DescribeBackup returns the name, time and size by which an operator chooses a backup.
 func DescribeBackup(name string, timeMs, bytes int64) string {
-	return fmt.Sprintf("%s, taken %s, %s", name, time.UnixMilli(timeMs).UTC().Format(time.RFC3339), health.FormatBytes(bytes))
+	return fmt.Sprintf("%s, taken %s, %s", name, time.UnixMilli(timeMs).UTC().Format(time.RFC3339), wording.FormatBytes(bytes))
 }
 
 // Choice describes a topic in a backup to an operator who has to choose between several of the same name.
@@ -47,9 +47,9 @@ func DescribeDisk(needed int64, space RestoreSpace) string {
 	case needed == 0:
 		return "nothing to download"
 	case !space.Known:
-		return health.FormatBytes(needed) + " needed, free space unknown"
+		return wording.FormatBytes(needed) + " needed, free space unknown"
 	}
-	return health.FormatBytes(needed) + " needed, " + health.FormatBytes(space.Bytes) + " available"
+	return wording.FormatBytes(needed) + " needed, " + wording.FormatBytes(space.Bytes) + " available"
 }
 
 // Facts returns the labels and values that the command and the console show.
@@ -58,7 +58,7 @@ func (p *RestorePlan) Facts() [][2]string {
 	return [][2]string{
 		{"Backup", s.Backup.Name},
 		{"Taken", time.UnixMilli(s.Backup.TimeMs).UTC().Format(time.RFC3339)},
-		{"Topic", fmt.Sprintf("%s (ID %s), %s, %s", s.Topic, s.TopicID, Count(s.Partitions, "partition"), health.FormatBytes(s.Bytes))},
+		{"Topic", fmt.Sprintf("%s (ID %s), %s, %s", s.Topic, s.TopicID, wording.Count(s.Partitions, "partition"), wording.FormatBytes(s.Bytes))},
 		{"New topic", fmt.Sprintf("%s, replication factor %d", p.As, p.ReplicationFactor)},
 		{"Retention", p.Retention},
 		{"Disk", DescribeDisk(p.DiskBytes, p.Space)},
@@ -107,10 +107,10 @@ func DescribeExpiry(reports []*RestoreExpiry) (lines []string) {
 		var effects []string
 		if t.ExpiredOffsets > 0 {
 			effects = append(effects, fmt.Sprintf("will lose the records at %d of its %d offsets (%s)", t.ExpiredOffsets, t.Offsets,
-				health.FormatBytes(t.ExpiredBytes)))
+				wording.FormatBytes(t.ExpiredBytes)))
 		}
 		if t.Checked < t.Partitions {
-			effects = append(effects, "may lose uncounted records in "+Count(t.Partitions-t.Checked, "downloading or unavailable partition"))
+			effects = append(effects, "may lose uncounted records in "+wording.Count(t.Partitions-t.Checked, "downloading or unavailable partition"))
 		}
 		if name == "" {
 			lines = append(lines, "Topics that you may not describe may lose records.")

@@ -74,7 +74,7 @@ func (t *Table) Problems() (all []health.TableProblem) {
 	case t.Behind && t.Problem != "":
 		add(health.TableBehind, t.Problem)
 	case t.Behind:
-		add(health.TableBehind, "the writer has not caught up for "+health.FormatDuration(time.Duration(t.StaleMs)*time.Millisecond))
+		add(health.TableBehind, "the writer has not caught up for "+wording.FormatDuration(time.Duration(t.StaleMs)*time.Millisecond))
 	}
 	if t.Lost {
 		add(health.TableLost, TableLoss)

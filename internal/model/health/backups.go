@@ -3,6 +3,8 @@ package health
 import (
 	"cmp"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // Backups is the state of the cluster's backups.
@@ -60,7 +62,7 @@ func (e *evaluation) checkBackups(stores []ObjectStore) {
 	}
 	age := "the cluster has no good backup"
 	if !b.Last.IsZero() {
-		age = "the last good backup is " + FormatDuration(e.now.Sub(b.Last)) + " old"
+		age = "the last good backup is " + wording.FormatDuration(e.now.Sub(b.Last)) + " old"
 	}
 	if b.Interval > 0 || !b.Last.IsZero() {
 		e.Backup = capitalize(age) + "."
@@ -71,11 +73,11 @@ func (e *evaluation) checkBackups(stores []ObjectStore) {
 			cause = "The last one failed: " + b.Error + "."
 		}
 		e.add(Finding{Name: BackupOverdue, Count: 1, Summary: age,
-			Cause:  "Backups are scheduled every " + FormatDuration(b.Interval) + ". " + cmp.Or(b.Obstacle, cause),
+			Cause:  "Backups are scheduled every " + wording.FormatDuration(b.Interval) + ". " + cmp.Or(b.Obstacle, cause),
 			Remedy: "Resolve any other findings first. Then run brolga backup create, which shows the progress and any error."})
 	}
 	if n := len(b.Damaged); n > 0 {
-		e.add(Finding{Name: BackupDamaged, Count: n, Summary: count(n, "backup") + pick(n, " is", " are") + " damaged",
+		e.add(Finding{Name: BackupDamaged, Count: n, Summary: wording.Count(n, "backup") + pick(n, " is", " are") + " damaged",
 			Cause: "Objects of " + list(b.Damaged) + " are missing or corrupt.",
 			Remedy: "Check that no lifecycle rule deletes from the bucket. Take a new backup with brolga backup create. Then put " +
 				"back the objects that brolga backup verify --all lists and run it again, or remove the damaged backups with brolga backup delete."})
@@ -109,9 +111,9 @@ func (e *evaluation) checkRestores(stores []ObjectStore) {
 	case n > 0:
 		cause := "Their records and committed offsets do not expire, so they keep growing."
 		if all.Downloading > 0 {
-			cause += " " + count(all.Downloading, "partition") + pick(all.Downloading, " is", " are") + " still being restored."
+			cause += " " + wording.Count(all.Downloading, "partition") + pick(all.Downloading, " is", " are") + " still being restored."
 		}
-		e.add(Finding{Name: RestoreUnfinished, Count: n, Summary: "retention is suspended for " + count(n, "restored topic"), Cause: cause,
-			Remedy: "Check the applications and the topics' retention settings, then run brolga restore finish."})
+		e.add(Finding{Name: RestoreUnfinished, Count: n, Summary: "retention is suspended for " + wording.Count(n, "restored topic"),
+			Cause: cause, Remedy: "Check the applications and the topics' retention settings, then run brolga restore finish."})
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // String describes the failure and its likely cause in a clause that starts with the address.
@@ -69,7 +71,7 @@ func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[Brok
 	}
 	down := sentences(causes)
 	if n := leaders[StateDown]; n > 0 {
-		down += fmt.Sprintf(" %s %s unavailable until a new leader is elected.", count(n, "partition"), pick(n, "is", "are"))
+		down += fmt.Sprintf(" %s %s unavailable until a new leader is elected.", wording.Count(n, "partition"), pick(n, "is", "are"))
 	}
 	add(BrokerDown, StateDown, "down", down,
 		"Start or restart "+nodes("broker", ids[StateDown])+", or repair the network. "+diagnoseNode+" "+
@@ -118,7 +120,7 @@ func serviceWithoutQuorum(brokers Brokers, degraded []Partition, partitionsKnown
 		}
 	}
 	if unavailable > 0 {
-		return "Clients are being served, except on " + count(unavailable, "partition") + " with too few in-sync replicas."
+		return "Clients are being served, except on " + wording.Count(unavailable, "partition") + " with too few in-sync replicas."
 	}
 	return "Clients are still being served."
 }
@@ -175,7 +177,7 @@ func (e *evaluation) checkCertificates(all []Certificate) {
 			causes = append(causes, fmt.Sprintf("The certificate of %s %s at %s UTC.", where, verb, c.NotAfter.UTC().Format(time.DateTime)))
 		}
 		if f.Count = len(causes); f.Count > 0 {
-			f.Summary, f.Cause = count(f.Count, "TLS certificate")+" "+pick(f.Count, singular, plural), sentences(causes)
+			f.Summary, f.Cause = wording.Count(f.Count, "TLS certificate")+" "+pick(f.Count, singular, plural), sentences(causes)
 			if name == CertificateExpired {
 				f.Cause += " New connections fail the TLS handshake."
 			}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // BlockedPhrase describes a blocked group, like the phrases of Group.Problem.
@@ -19,7 +21,7 @@ func (b BlockedGroup) Cause() string {
 		transaction = fmt.Sprintf("a transaction of producer %d", b.Producer)
 	}
 	if b.Open > 0 {
-		transaction += ", which has been open for " + FormatDuration(b.Open)
+		transaction += ", which has been open for " + wording.FormatDuration(b.Open)
 	}
 	return fmt.Sprintf("Group %s is blocked on %s by %s.", b.Group, list(b.Partitions), transaction)
 }
@@ -67,7 +69,7 @@ func (e *evaluation) checkBlocked(blocked []BlockedGroup) {
 	case oldest.TransactionalID != "":
 		subject = "open transaction " + oldest.TransactionalID + " is"
 	}
-	f.Summary = subject + " blocking " + pick(f.Count, "group "+oldest.Group, count(f.Count, "group"))
+	f.Summary = subject + " blocking " + pick(f.Count, "group "+oldest.Group, wording.Count(f.Count, "group"))
 	if oldest.Producer >= 0 {
 		f.Producer = &oldest.Producer
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // evaluation is a Report under construction.
@@ -100,7 +102,7 @@ func (e *evaluation) checkStale() {
 		if s.At.IsZero() {
 			ages = append(ages, s.Source)
 		} else {
-			ages = append(ages, fmt.Sprintf("%s (last sampled %s ago)", s.Source, FormatDuration(e.now.Sub(s.At))))
+			ages = append(ages, fmt.Sprintf("%s (last sampled %s ago)", s.Source, wording.FormatDuration(e.now.Sub(s.At))))
 		}
 	}
 	e.add(Finding{Name: StatusUnknown, Count: len(sources), Summary: "the status of " + joinAnd(sources) + " is unknown",
@@ -120,14 +122,14 @@ func (e *evaluation) summarize(brokers, partitions int) {
 		e.Summary = capitalize(strings.Join(clauses, "; ")) + "."
 		return
 	}
-	state := count(brokers, "broker") + ", no topics yet."
+	state := wording.Count(brokers, "broker") + ", no topics yet."
 	if partitions > 0 {
-		state = fmt.Sprintf("%s, %s, every replica in sync.", count(brokers, "broker"), count(partitions, "partition"))
+		state = fmt.Sprintf("%s, %s, every replica in sync.", wording.Count(brokers, "broker"), wording.Count(partitions, "partition"))
 	}
 	e.Summary = "Healthy: " + state
 	if len(e.Unchecked) > 0 {
 		e.Summary = fmt.Sprintf("No problems found: %s online. Not authorized to check %s.",
-			count(brokers, "broker"), joinAnd(e.Unchecked))
+			wording.Count(brokers, "broker"), joinAnd(e.Unchecked))
 	}
 }
 

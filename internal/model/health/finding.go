@@ -189,9 +189,6 @@ func (r Report) Critical() bool {
 
 func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
-// count returns "1 partition" or "2 partitions".
-func count(n int, noun string) string { return fmt.Sprintf("%d %s", n, pick(n, noun, noun+"s")) }
-
 func pick(n int, singular, plural string) string {
 	if n == 1 {
 		return singular
@@ -240,30 +237,4 @@ func nodes(noun string, ids []int32) string {
 // nodesAre returns "broker 2 is" or "brokers 2, 3 are".
 func nodesAre(noun string, ids []int32) string {
 	return nodes(noun, ids) + pick(len(ids), " is", " are")
-}
-
-// FormatDuration rounds a duration down to one unit, as in "3 minutes". The minimum is "1 second".
-func FormatDuration(d time.Duration) string {
-	switch {
-	case d < 2*time.Minute:
-		return count(max(1, int(d.Seconds())), "second")
-	case d < 2*time.Hour:
-		return count(int(d.Minutes()), "minute")
-	case d < 48*time.Hour:
-		return count(int(d.Hours()), "hour")
-	}
-	return count(int(d.Hours()/24), "day")
-}
-
-// FormatBytes formats a size with a binary unit, as in "1.5 GiB".
-func FormatBytes(n int64) string {
-	units := []string{"bytes", "KiB", "MiB", "GiB", "TiB"}
-	i, f := 0, float64(n)
-	for ; f >= 1024 && i < len(units)-1; i++ {
-		f /= 1024
-	}
-	if i == 0 || f >= 100 {
-		return fmt.Sprintf("%.0f %s", f, units[i])
-	}
-	return fmt.Sprintf("%.1f %s", f, units[i])
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // Group is what an observer knows about the records that wait for a group. The group is late if one of them has waited longer than Limit.
@@ -138,12 +140,12 @@ func (g Group) Explain() string {
 	w, late := g.Longest(), g.late()
 	limit := "the group has no limit"
 	if g.Limit >= 0 {
-		limit = "the limit is " + FormatDuration(g.Limit)
+		limit = "the limit is " + wording.FormatDuration(g.Limit)
 	}
 	facts := []string{fmt.Sprintf("Offset %d of %s-%d has waited at least %s for group %s to commit it; %s.",
-		w.Offset, w.Topic, w.Partition, FormatDuration(w.Duration), g.Name, limit)}
+		w.Offset, w.Topic, w.Partition, wording.FormatDuration(w.Duration), g.Name, limit)}
 	if len(late) > 1 {
-		facts = append(facts, fmt.Sprintf("It is also late in %s.", count(len(late)-1, "other partition")))
+		facts = append(facts, fmt.Sprintf("It is also late in %s.", wording.Count(len(late)-1, "other partition")))
 	}
 	if w.Unconfirmed {
 		facts = append(facts, "The partition could not be read, and its backlog has not grown, so that may be only transaction markers.")
@@ -152,7 +154,7 @@ func (g Group) Explain() string {
 	if g.Members == 0 {
 		facts = append(facts, "It has no members.")
 	} else {
-		facts = append(facts, fmt.Sprintf("It has %s, %s %s.", count(g.Members, "member"),
+		facts = append(facts, fmt.Sprintf("It has %s, %s %s.", wording.Count(g.Members, "member"),
 			pick(g.Members, "client", "including"), strings.Join(g.Clients, ", ")))
 	}
 	if g.Rebalances > 1 {
@@ -166,11 +168,11 @@ func (g Group) explainCommits(w Wait, late bool) string {
 	case g.CatchingUp:
 		return "Its commits are advancing faster than records arrive."
 	case w.Stopped > 0 && late && g.Committing:
-		return fmt.Sprintf("Its commits have stopped in that partition for %s, but continue in others.", FormatDuration(w.Stopped))
+		return fmt.Sprintf("Its commits have stopped in that partition for %s, but continue in others.", wording.FormatDuration(w.Stopped))
 	case w.Stopped > 0 && late:
-		return fmt.Sprintf("Its commits have stopped for at least %s.", FormatDuration(w.Stopped))
+		return fmt.Sprintf("Its commits have stopped for at least %s.", wording.FormatDuration(w.Stopped))
 	case w.Stopped > 0:
-		return fmt.Sprintf("It has not committed in that partition for %s.", FormatDuration(w.Stopped))
+		return fmt.Sprintf("It has not committed in that partition for %s.", wording.FormatDuration(w.Stopped))
 	case late:
 		return "It is committing, but too slowly to catch up."
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // MemoryProblem is a memory limit of a node that is nearly reached, or that has recently rejected requests. Sizes are in bytes.
@@ -31,12 +33,13 @@ func (p MemoryProblem) Cause() string {
 	} else if p.Used >= p.Capacity {
 		state = "has reached"
 	}
-	cause := fmt.Sprintf("Node %d %s %s, with %s of %s in use", p.Node, state, p.Setting, FormatBytes(p.Used), FormatBytes(p.Capacity))
+	cause := fmt.Sprintf("Node %d %s %s, with %s of %s in use",
+		p.Node, state, p.Setting, wording.FormatBytes(p.Used), wording.FormatBytes(p.Capacity))
 	if p.Largest != "" {
-		cause += fmt.Sprintf(", most (%s) by %s", FormatBytes(p.LargestUsed), p.Largest)
+		cause += fmt.Sprintf(", most (%s) by %s", wording.FormatBytes(p.LargestUsed), p.Largest)
 	}
 	if p.Failover > 0 && !p.Rejected {
-		cause += fmt.Sprintf(", and would take over about %s more if another broker stopped", FormatBytes(p.Failover))
+		cause += fmt.Sprintf(", and would take over about %s more if another broker stopped", wording.FormatBytes(p.Failover))
 	}
 	return cause + "."
 }

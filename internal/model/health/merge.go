@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // problems collects errors and merges identical ones, so that a shared cause is stated once.
@@ -85,7 +87,7 @@ func (p *problem) sentence() string {
 	}
 	place = capitalize(place)
 	if p.period > 0 {
-		place += pick(len(p.names), ", for ", ", for up to ") + FormatDuration(p.period)
+		place += pick(len(p.names), ", for ", ", for up to ") + wording.FormatDuration(p.period)
 	}
 	if p.varies {
 		place += " (the paths differ)"

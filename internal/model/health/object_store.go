@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // ObjectStore is one broker's view of tiered storage, backups and restores.
@@ -126,5 +128,5 @@ func diskForecast(stores []ObjectStore, dirs []LogDir) string {
 		return ""
 	}
 	return fmt.Sprintf(" At the current rate, the disks of broker %d will be full in about %s.",
-		broker, FormatDuration(time.Duration(soonest*float64(time.Second))))
+		broker, wording.FormatDuration(time.Duration(soonest*float64(time.Second))))
 }

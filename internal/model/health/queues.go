@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // DropReason is a clause that says why a share group dropped records.
@@ -60,7 +62,7 @@ func (e *evaluation) checkQueues(problems []QueueProblem) {
 			continue
 		}
 		e.add(Finding{Name: name, Count: len(groups), Groups: groups, Topics: distinct(topics), Cause: sentences(causes), Remedy: text.remedy,
-			Summary: pick(len(groups), "share group "+groups[0], count(len(groups), "share group")) + " " + text.predicate,
+			Summary: pick(len(groups), "share group "+groups[0], wording.Count(len(groups), "share group")) + " " + text.predicate,
 			Command: []string{"kafka-configs", "--describe", "--group", groups[0]}})
 	}
 }

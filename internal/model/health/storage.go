@@ -3,6 +3,8 @@ package health
 import (
 	"fmt"
 	"slices"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // checkPartitions reports offline and under-replicated partitions.
@@ -38,20 +40,20 @@ func (e *evaluation) checkPartitions(degraded []Partition) {
 	}
 	add(Finding{Name: OfflinePartitions}, "--unavailable-partitions", func(p Partition) bool { return p.Leader < 0 },
 		func(f *Finding, names, brokers string) {
-			f.Summary = count(f.Count, "offline partition")
+			f.Summary = wording.Count(f.Count, "offline partition")
 			f.Cause = "No in-sync replica is available to lead " + names + ", so produce and fetch requests fail."
 			f.Remedy = "Bring the replicas on " + brokers + " back online. If they are permanently lost, run an unclean leader election."
 		})
 	add(Finding{Name: UnderMinISR}, "--under-min-isr-partitions",
 		func(p Partition) bool { return p.Leader >= 0 && len(p.ISR) < min(p.MinISR, len(p.Replicas)) },
 		func(f *Finding, names, brokers string) {
-			f.Summary = count(f.Count, "partition") + " below min.insync.replicas"
+			f.Summary = wording.Count(f.Count, "partition") + " below min.insync.replicas"
 			f.Cause = "The ISR of " + names + " is smaller than min.insync.replicas, so produce requests with acks=all are rejected."
 			f.Remedy = "Bring the replicas on " + brokers + " back in sync."
 		})
 	add(Finding{Name: UnderReplicated}, "--under-replicated-partitions", func(p Partition) bool { return len(p.ISR) < len(p.Replicas) },
 		func(f *Finding, names, brokers string) {
-			f.Summary = count(f.Count, "under-replicated partition")
+			f.Summary = wording.Count(f.Count, "under-replicated partition")
 			f.Cause = "Replicas on " + brokers + " are missing from the ISR of " + names + "."
 			f.Remedy = "Replicas rejoin the ISR when they catch up. If they do not, check the logs, disks and network of " + brokers + "."
 		})
@@ -95,10 +97,10 @@ func (e *evaluation) checkLogDirs(dirs []LogDir) {
 			}
 			state := "has failed"
 			if !d.Offline {
-				state = fmt.Sprintf("has %s of %s free", FormatBytes(d.Usable), FormatBytes(d.Total))
+				state = fmt.Sprintf("has %s of %s free", wording.FormatBytes(d.Usable), wording.FormatBytes(d.Total))
 			}
 			if !d.Offline && d.Usable/2 < d.Reserve {
-				state += fmt.Sprintf(", and log.dir.reserve.bytes is %s", FormatBytes(d.Reserve))
+				state += fmt.Sprintf(", and log.dir.reserve.bytes is %s", wording.FormatBytes(d.Reserve))
 			}
 			causes = append(causes, fmt.Sprintf("Log directory %s on broker %d %s.", d.Path, d.Broker, state))
 		}

@@ -18,7 +18,6 @@ import (
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
-	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
@@ -172,7 +171,7 @@ func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTra
 			"The transaction was last written to less than %s ago. No coordinator lists it, but the console may lack permission to describe "+
 				"every transaction, and aborting part of an active transaction would break its atomicity. Try again after "+
 				"transaction.max.timeout.ms has elapsed.",
-			health.FormatDuration(time.Duration(maxMs)*time.Millisecond))
+			wording.FormatDuration(time.Duration(maxMs)*time.Millisecond))
 		return done, nil
 	}
 	if c.DryRun {

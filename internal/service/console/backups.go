@@ -14,13 +14,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
-	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
@@ -320,7 +320,7 @@ func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ erro
 	if err != nil {
 		return done, err
 	}
-	done.Message = fmt.Sprintf("Topic %s was restored from backup %s (%s).", in.As, result.Backup.Name, health.FormatBytes(result.Bytes))
+	done.Message = fmt.Sprintf("Topic %s was restored from backup %s (%s).", in.As, result.Backup.Name, wording.FormatBytes(result.Bytes))
 	if in.WithOffsets {
 		done.Message += fmt.Sprintf(" Groups with restored offsets: %d.", len(result.Groups))
 	}

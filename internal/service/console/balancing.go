@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
-	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
@@ -211,7 +211,7 @@ func (c *call) changeBalancing(in view.ChangeBalancing) (jsontype.Done, error) {
 	case in.Cancel:
 		done.Message = strings.TrimSpace(fmt.Sprintf("The %s was canceled. %s", s.Job.Title(), s.Job.Message))
 	default:
-		done.Message = fmt.Sprintf("The %s is throttled to %s/s per broker.", s.Job.Title(), health.FormatBytes(s.Job.Throttle))
+		done.Message = fmt.Sprintf("The %s is throttled to %s/s per broker.", s.Job.Title(), wording.FormatBytes(s.Job.Throttle))
 	}
 	c.LogChange(history.Event{Sentence: done.Message})
 	return done, nil

@@ -11,12 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/backupstore"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
-	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -275,7 +275,7 @@ func (b *backups) awaitBackup(name string) (job *adminapi.BackupJob, err error) 
 
 func describeJob(j *adminapi.BackupJob) string {
 	text := fmt.Sprintf("Backup: %s, %d of %d partitions, %s uploaded", j.Phase, j.PartitionsDone, j.Partitions,
-		health.FormatBytes(j.UploadedBytes))
+		wording.FormatBytes(j.UploadedBytes))
 	if j.Error != "" {
 		text += fmt.Sprintf(" (attempt %d, after: %s)", j.Attempt, j.Error)
 	}
@@ -305,7 +305,7 @@ func (b *backups) create(args []string) error {
 			job.Error, job.Backup.Name)
 	case !b.cli.JSON:
 		b.env.Outf("Created backup %s of %s: %s, %s uploaded in %s.\n", job.Backup.Name, backupTime(job.Backup.TimeMs),
-			adminapi.Count(job.Partitions, "partition"), health.FormatBytes(job.UploadedBytes), b.env.Now().Sub(began).Round(10*time.Millisecond))
+			wording.Count(job.Partitions, "partition"), wording.FormatBytes(job.UploadedBytes), b.env.Now().Sub(began).Round(10*time.Millisecond))
 	}
 	if job.Warning != "" {
 		b.env.Errln("Warning: " + job.Warning)

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/backupstore"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
-	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/storage/remote/catalog"
 )
 
@@ -107,7 +107,7 @@ func (b *backups) list([]string) error {
 		b.env.Outf("Storage ID: %s\n", status.StorageID)
 	}
 	if status.IntervalMs > 0 {
-		b.env.Outf("Schedule: every %s\n\n", health.FormatDuration(time.Duration(status.IntervalMs)*time.Millisecond))
+		b.env.Outf("Schedule: every %s\n\n", wording.FormatDuration(time.Duration(status.IntervalMs)*time.Millisecond))
 	} else {
 		b.env.Outf("Schedule: none; set backup.interval.ms\n\n")
 	}
@@ -176,7 +176,7 @@ func (b *backups) printStored(listed []listedBackup) {
 		for ; len(listed) > 0 && listed[0].StorageID == id; listed = listed[1:] {
 			l, sizes := listed[0], "-\t-\t-"
 			if !l.Export && l.Error == "" {
-				cluster, sizes = " (cluster "+l.ClusterID+")", fmt.Sprintf("%d\t%d\t%s", l.Topics, l.Partitions, health.FormatBytes(l.Bytes))
+				cluster, sizes = " (cluster "+l.ClusterID+")", fmt.Sprintf("%d\t%d\t%s", l.Topics, l.Partitions, wording.FormatBytes(l.Bytes))
 			}
 			rows = append(rows, l.cells()+"\t"+sizes)
 		}
@@ -254,7 +254,7 @@ func (b *backups) copy(args []string) error {
 		if err == nil {
 			copied = append(copied, e.ListedName())
 		}
-		return fmt.Sprintf("copied (%s in %s)", health.FormatBytes(p.DownloadedBytes), adminapi.Count(p.DownloadedObjects, "new segment")), err
+		return fmt.Sprintf("copied (%s in %s)", wording.FormatBytes(p.DownloadedBytes), wording.Count(p.DownloadedObjects, "new segment")), err
 	})
 	switch {
 	case b.ctx.Err() != nil:
@@ -263,12 +263,12 @@ func (b *backups) copy(args []string) error {
 	case err != nil:
 		return fmt.Errorf("Failed to copy %w.\nRun the command again to continue the copy.", err)
 	}
-	b.env.Outf("Copied %s to %s%s\n", adminapi.Count(len(copied), "backup"), to.URL, summary)
+	b.env.Outf("Copied %s to %s%s\n", wording.Count(len(copied), "backup"), to.URL, summary)
 	if len(args) > 0 && len(copied) > 0 {
 		b.env.Outln("Objects that the destination already had were not checked or replaced. Run brolga backup verify to check them.")
 	}
 	if failed > 0 {
-		return fmt.Errorf("%s could not be copied.", adminapi.Count(failed, "backup"))
+		return fmt.Errorf("%s could not be copied.", wording.Count(failed, "backup"))
 	}
 	return b.cli.Result(map[string]any{"to": to.URL, "copied": copied})
 }

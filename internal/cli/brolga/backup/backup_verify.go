@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/backupstore"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
-	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/storage/remote/catalog"
@@ -88,7 +88,7 @@ func (b *backups) verify(args []string) error {
 		case !e.Complete:
 			text += ", but the backup is incomplete"
 		}
-		return fmt.Sprintf("%s (%s in %s)", text, health.FormatBytes(p.Bytes), adminapi.Count(p.Objects, "segment")), err
+		return fmt.Sprintf("%s (%s in %s)", text, wording.FormatBytes(p.Bytes), wording.Count(p.Objects, "segment")), err
 	})
 	if err := b.updateFlags(status, verified, v.Corrupt()); err != nil {
 		b.env.Errf("Warning: The cluster's damage flags were not updated: %v\n", err)
@@ -104,9 +104,9 @@ func (b *backups) verify(args []string) error {
 		return fmt.Errorf("Failed to verify %w.", err)
 	case failed > 0 && b.brokers == nil:
 		return fmt.Errorf("%s failed verification. If a cluster uses this store, run the command again with --bootstrap-server, so that "+
-			"its next backup avoids the damage.", adminapi.Count(failed, "backup"))
+			"its next backup avoids the damage.", wording.Count(failed, "backup"))
 	case failed > 0:
-		return fmt.Errorf("%s failed verification.", adminapi.Count(failed, "backup"))
+		return fmt.Errorf("%s failed verification.", wording.Count(failed, "backup"))
 	}
 	return nil
 }

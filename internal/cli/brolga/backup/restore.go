@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
-	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // restoreTimeout limits the operations of `brolga restore status` and `finish`.
@@ -104,16 +104,16 @@ func (s *storage) printRestore(r adminapi.RestoreStatus) {
 	case r.Lazy:
 		s.env.Outln("Download: none; this lazy cluster reads from the backup, and works only as long as that exists")
 	case r.Partitions > 0:
-		s.env.Outf("Download: %s left, in %s\n", health.FormatBytes(r.DownloadBytes), adminapi.Count(r.Partitions, "partition"))
+		s.env.Outf("Download: %s left, in %s\n", wording.FormatBytes(r.DownloadBytes), wording.Count(r.Partitions, "partition"))
 	default:
 		s.env.Outln("Download: complete")
 	}
 	if r.CopyBytes > 0 {
-		s.env.Outf("Copy to this cluster's store: %s left\n", health.FormatBytes(r.CopyBytes))
+		s.env.Outf("Copy to this cluster's store: %s left\n", wording.FormatBytes(r.CopyBytes))
 	}
 	if r.SuspendedTopics > 0 {
 		s.env.Outf("Retention: suspended for %s until you run brolga restore finish %s\n",
-			adminapi.Count(r.SuspendedTopics, "topic"), s.cli.ConnectionFlags())
+			wording.Count(r.SuspendedTopics, "topic"), s.cli.ConnectionFlags())
 	} else {
 		s.env.Outln("Retention: active")
 	}
@@ -130,7 +130,7 @@ func (s *storage) restoreFinish([]string) error {
 		return nil
 	}
 	s.env.Outf("This resumes retention and offset expiry for %s. Records and committed offsets that are older than\n"+
-		"their retention time will be deleted permanently.\n", adminapi.Count(total.SuspendedTopics, "restored topic"))
+		"their retention time will be deleted permanently.\n", wording.Count(total.SuspendedTopics, "restored topic"))
 	var reports []*adminapi.RestoreExpiry
 	for _, r := range callBrokers[adminapi.RestoreExpiry](s, s.cli.TimeoutOr(restoreTimeout), adminapi.RestoreExpiryOperation, nil) {
 		if r.err != nil {
@@ -167,7 +167,7 @@ func (s *storage) restoreFinish([]string) error {
 		return fmt.Errorf("Failed to finish the restore; it is safe to run the command again: %w", err)
 	}
 	s.cli.Set("changed", true)
-	s.env.Outf("Retention has resumed for %s.\n", adminapi.Count(result.Topics, "topic"))
+	s.env.Outf("Retention has resumed for %s.\n", wording.Count(result.Topics, "topic"))
 	return nil
 }
 

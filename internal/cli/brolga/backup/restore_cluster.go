@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/broker/backup/clusterrestore"
 	"github.com/brolga-io/brolga/internal/cli/backupstore"
 	"github.com/brolga-io/brolga/internal/cli/native"
@@ -19,7 +20,6 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
-	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
@@ -161,9 +161,9 @@ func (r *clusterRestore) printSummary(req clusterrestore.Request, result cluster
 	r.env.Outf("Backup:   %s\n", e.ListedName())
 	r.env.Outf("Taken:    %s\n", backupTime(e.TimeMs))
 	r.env.Outf("Data:     %s, %s, %s\n",
-		adminapi.Count(s.Topics, "topic"), adminapi.Count(s.Partitions, "partition"), health.FormatBytes(s.Bytes))
+		wording.Count(s.Topics, "topic"), wording.Count(s.Partitions, "partition"), wording.FormatBytes(s.Bytes))
 	r.env.Outf("Security: %s, %s, %s\n",
-		adminapi.Count(s.ACLs, "ACL"), adminapi.Count(s.Users, "SCRAM user"), adminapi.Count(s.Quotas, "quota"))
+		wording.Count(s.ACLs, "ACL"), wording.Count(s.Users, "SCRAM user"), wording.Count(s.Quotas, "quota"))
 	r.env.Outf("Brokers:  %s\n", clusterrestore.JoinIDs(result.Brokers))
 	r.env.Outf("Disk:     %s\n", disk)
 	if len(s.Retention) > 0 {

@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
-	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 func (b *backups) restoreTopicCommand() *cobra.Command {
@@ -85,12 +85,12 @@ func (b *backups) restoreTopic(q adminapi.RestoreTopic) error {
 	if r.Topic != q.Topic {
 		name += " as " + r.Topic
 	}
-	b.env.Outf("Restored topic %s from backup %s (%s, %s).\n", name, r.Backup.Name, adminapi.Count(r.Partitions, "partition"),
-		health.FormatBytes(r.Bytes))
+	b.env.Outf("Restored topic %s from backup %s (%s, %s).\n", name, r.Backup.Name, wording.Count(r.Partitions, "partition"),
+		wording.FormatBytes(r.Bytes))
 	b.env.Outf("Records that were written after %s are not recovered.\n", backupTime(r.Backup.TimeMs))
 	switch {
 	case len(r.Groups) > 0:
-		b.env.Outf("Restored the offsets of %s: %s\n", adminapi.Count(len(r.Groups), "group"), strings.Join(r.Groups, ", "))
+		b.env.Outf("Restored the offsets of %s: %s\n", wording.Count(len(r.Groups), "group"), strings.Join(r.Groups, ", "))
 	case q.WithOffsets:
 		b.env.Outln("No group's offsets were restored.")
 	}

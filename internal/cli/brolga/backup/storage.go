@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -288,9 +289,9 @@ func (s *storage) status([]string) error {
 func sizeCells(t adminapi.TieredSizes) string {
 	lag := "none"
 	if t.LagBytes > 0 {
-		lag = health.FormatBytes(t.LagBytes) + ", " + health.FormatDuration(time.Duration(t.LagMs)*time.Millisecond)
+		lag = wording.FormatBytes(t.LagBytes) + ", " + wording.FormatDuration(time.Duration(t.LagMs)*time.Millisecond)
 	}
-	return health.FormatBytes(t.LocalBytes) + "\t" + health.FormatBytes(t.RemoteBytes) + "\t" + lag
+	return wording.FormatBytes(t.LocalBytes) + "\t" + wording.FormatBytes(t.RemoteBytes) + "\t" + lag
 }
 
 func (s *storage) printTopics(first *adminapi.StorageStatus, statuses []*adminapi.StorageStatus, healthy bool) {
@@ -300,7 +301,7 @@ func (s *storage) printTopics(first *adminapi.StorageStatus, statuses []*adminap
 	}
 	for _, status := range statuses {
 		if c := status.Collection; c != nil && c.CompletedMs > 0 {
-			s.env.Outf("Last garbage collection: %s ago\n", health.FormatDuration(s.env.Now().Sub(time.UnixMilli(c.CompletedMs))))
+			s.env.Outf("Last garbage collection: %s ago\n", wording.FormatDuration(s.env.Now().Sub(time.UnixMilli(c.CompletedMs))))
 		}
 	}
 	topics := adminapi.SumTopics(statuses)

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/broker/backup/clusterrestore"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
@@ -138,7 +139,7 @@ func (s *storage) repair(names []string) error {
 		}
 	}
 	if intact > 0 {
-		s.env.Outf("Found no damage in %s.%s\n", adminapi.Count(intact, "partition"), s.quickNote())
+		s.env.Outf("Found no damage in %s.%s\n", wording.Count(intact, "partition"), s.quickNote())
 	}
 	if s.unreachable != nil && len(names) == 0 {
 		failures = append(failures, fmt.Errorf("Some partitions may not have been examined. %w", s.unreachable))

@@ -14,11 +14,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
-	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -290,7 +290,7 @@ func (b *balancing) rejoin(o adminapi.PlanOptions, busy error) error {
 	b.env.Outf("The %s has already started.\n", status.Job.Title())
 	if o.Throttle != 0 && o.Throttle != status.Job.Throttle {
 		b.env.Outf("Its throttle stays at %s/s. To change it, run: brolga cluster throttle RATE %s\n",
-			health.FormatBytes(status.Job.Throttle), b.cli.ConnectionFlags())
+			wording.FormatBytes(status.Job.Throttle), b.cli.ConnectionFlags())
 	}
 	return b.follow(status)
 }
@@ -440,6 +440,6 @@ func (b *balancing) changeThrottle(args []string) error {
 	if err != nil {
 		return err
 	}
-	b.env.Outf("The %s is now throttled to %s/s per broker.\n", job.Title(), health.FormatBytes(rate))
+	b.env.Outf("The %s is now throttled to %s/s per broker.\n", job.Title(), wording.FormatBytes(rate))
 	return b.cli.Result(status)
 }

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
-	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // brokerCells returns the cells for the columns BROKER, RACK and STATE.
@@ -39,14 +39,14 @@ func (b *balancing) printPlan(p *adminapi.BalancePlan) {
 		before, after := broker.Before, broker.After
 		row := brokerCells(broker.Broker) + "\t" + change(before.Replicas, after.Replicas) + "\t" + change(before.Leaders, after.Leaders)
 		if p.Kind.IsJob() {
-			row += "\t" + change(health.FormatBytes(before.Bytes), health.FormatBytes(after.Bytes))
+			row += "\t" + change(wording.FormatBytes(before.Bytes), wording.FormatBytes(after.Bytes))
 		}
 		rows = append(rows, row)
 	}
 	native.PrintRows(b.env, rows)
 	b.env.Outln("")
 	if b.verbose && len(p.Moves) > 0 {
-		b.printMoves(p.Moves, func(m adminapi.Move) string { return health.FormatBytes(m.Bytes) })
+		b.printMoves(p.Moves, func(m adminapi.Move) string { return wording.FormatBytes(m.Bytes) })
 		if more := p.Partitions - len(p.Moves); more > 0 {
 			b.env.Outf("and %d more\n", more)
 		}
@@ -77,9 +77,9 @@ func (b *balancing) printModes(o adminapi.PlanOptions, s *adminapi.BalanceStatus
 		}
 		if o.Kind == adminapi.Maintenance {
 			b.env.Outf("Broker %d is in maintenance and leads %s. To end the maintenance: %s %[1]d --end %[4]s\n",
-				id, adminapi.Count(leaders, "partition"), adminclient.BrolgaCommand("cluster maintenance"), b.cli.ConnectionFlags())
+				id, wording.Count(leaders, "partition"), adminclient.BrolgaCommand("cluster maintenance"), b.cli.ConnectionFlags())
 		} else {
-			b.env.Outf("Broker %d is in service and leads %s.\n", id, adminapi.Count(leaders, "partition"))
+			b.env.Outf("Broker %d is in service and leads %s.\n", id, wording.Count(leaders, "partition"))
 		}
 	}
 }
@@ -89,10 +89,10 @@ func progressText(j *adminapi.BalanceJob) string {
 	if j.Bytes > 0 {
 		done = float64(j.CopiedBytes) / float64(j.Bytes)
 	}
-	text := fmt.Sprintf("%d%%: %s of %s, %d of %s", min(int(100*done), 99), health.FormatBytes(j.CopiedBytes), health.FormatBytes(j.Bytes),
-		j.Moved+j.Skipped, adminapi.Count(j.Partitions, "partition"))
+	text := fmt.Sprintf("%d%%: %s of %s, %d of %s", min(int(100*done), 99), wording.FormatBytes(j.CopiedBytes), wording.FormatBytes(j.Bytes),
+		j.Moved+j.Skipped, wording.Count(j.Partitions, "partition"))
 	if j.RemainingSeconds >= 0 {
-		text += ", about " + health.FormatDuration(time.Duration(j.RemainingSeconds)*time.Second) + " remaining"
+		text += ", about " + wording.FormatDuration(time.Duration(j.RemainingSeconds)*time.Second) + " remaining"
 	}
 	return strings.TrimSpace(text + ". " + j.Message)
 }
@@ -103,8 +103,8 @@ func outcomeText(j *adminapi.BalanceJob) string {
 		verb = "was canceled after"
 	}
 	return strings.TrimSpace(fmt.Sprintf("The %s %s %s: %d of %s moved, %s copied. %s", j.Title(), verb,
-		health.FormatDuration(time.Duration(j.EndedMs-j.StartedMs)*time.Millisecond), j.Moved, adminapi.Count(j.Partitions, "partition"),
-		health.FormatBytes(j.CopiedBytes), j.Message))
+		wording.FormatDuration(time.Duration(j.EndedMs-j.StartedMs)*time.Millisecond), j.Moved, wording.Count(j.Partitions, "partition"),
+		wording.FormatBytes(j.CopiedBytes), j.Message))
 }
 
 // maxPrintedMoves limits the moves in progress that the status lists.
@@ -128,11 +128,11 @@ func (b *balancing) printStatus(s clusterStatus) {
 	b.env.Outln("")
 	switch j := s.Job; {
 	case running(s.BalanceStatus):
-		b.env.Outf("The %s is running, throttled to %s/s per broker.\n%s\n", j.Title(), health.FormatBytes(j.Throttle), progressText(j))
+		b.env.Outf("The %s is running, throttled to %s/s per broker.\n%s\n", j.Title(), wording.FormatBytes(j.Throttle), progressText(j))
 		if len(j.Moving) > 0 {
 			b.env.Outln("")
 			b.printMoves(j.Moving[:min(len(j.Moving), maxPrintedMoves)], func(m adminapi.Move) string {
-				return health.FormatBytes(m.CopiedBytes) + " of " + health.FormatBytes(m.Bytes)
+				return wording.FormatBytes(m.CopiedBytes) + " of " + wording.FormatBytes(m.Bytes)
 			})
 			if more := len(j.Moving) - maxPrintedMoves; more > 0 {
 				b.env.Outf("and %d more\n", more)

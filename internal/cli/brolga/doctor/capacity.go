@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/model/health"
@@ -56,7 +57,7 @@ func (d *doctor) largestTopic(dir kmsg.DescribeLogDirsResponseDir) []string {
 	if largest <= 0 {
 		return []string{"df -h " + dir.Dir}
 	}
-	return []string{fmt.Sprintf("# The largest topic is %s (%s). To reduce its retention to one day:", name, health.FormatBytes(largest)),
+	return []string{fmt.Sprintf("# The largest topic is %s (%s). To reduce its retention to one day:", name, wording.FormatBytes(largest)),
 		fmt.Sprintf("%s --set retention.ms=1d %s", d.command("topic alter"), operands(name))}
 }
 
@@ -77,7 +78,7 @@ func (d *doctor) checkProcess(broker int32, p *nodeinfo.LocalProcess) {
 	if p.MemoryLimit > 0 && 100*p.Memory/p.MemoryLimit >= highUsagePercent {
 		d.addFinding(serious, []int32{broker},
 			fmt.Sprintf("The process uses %s of its %s memory limit and will be killed if it exceeds it",
-				health.FormatBytes(p.Memory), health.FormatBytes(p.MemoryLimit)),
+				wording.FormatBytes(p.Memory), wording.FormatBytes(p.MemoryLimit)),
 			memoryFix(p)...)
 	}
 	if p.MaxFiles > 0 && p.MaxFiles < minOpenFiles {

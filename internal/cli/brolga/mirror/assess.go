@@ -18,12 +18,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/records/rangeread"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
-	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -294,7 +294,7 @@ func (a *assessment) checkTransactions(topic kadm.TopicDetail, before map[int32]
 		}
 		a.add(kind, "partition "+log.String(), fmt.Sprintf("The transaction of producer %d at offset %d %s; its first record is %s old. "+
 			"It delays all group offsets and the promotion.", first.ProducerID, first.Offset, verdict,
-			health.FormatDuration(a.env.Now().Sub(first.Timestamp))),
+			wording.FormatDuration(a.env.Now().Sub(first.Timestamp))),
 			"If it does not end, confirm it with kafka-transactions find-hanging and end it with kafka-transactions abort.")
 	}
 	return nil
@@ -381,7 +381,7 @@ func bytesText(n *int64) string {
 	if n == nil {
 		return unknown
 	}
-	return health.FormatBytes(*n)
+	return wording.FormatBytes(*n)
 }
 
 func (a *assessment) conclude() error {
@@ -393,7 +393,7 @@ func (a *assessment) conclude() error {
 		}), exit)
 	}
 	a.env.Outf("Cluster %s has %s. A mirror would copy %s and %s.\n\n", printable(a.source.id),
-		adminapi.Count(len(a.source.brokers), "broker"), adminapi.Count(len(a.selected), "topic"), adminapi.Count(a.groups, "group"))
+		wording.Count(len(a.source.brokers), "broker"), wording.Count(len(a.selected), "topic"), wording.Count(a.groups, "group"))
 	rows := []string{"TOPIC\tPARTITIONS\tOFFSETS\tSIZE"}
 	var total int64
 	for _, topic := range a.selected {
@@ -405,10 +405,10 @@ func (a *assessment) conclude() error {
 	}
 	native.PrintRows(a.env, rows)
 	if total > 0 {
-		a.env.Outf("Total: %s before replication\n", health.FormatBytes(total))
+		a.env.Outf("Total: %s before replication\n", wording.FormatBytes(total))
 	}
 	a.env.Outln("")
 	a.print(a.env)
-	a.env.Outf("\nFound %s and %s.\n", adminapi.Count(blockers, "blocker"), adminapi.Count(a.count(warning), "warning"))
+	a.env.Outf("\nFound %s and %s.\n", wording.Count(blockers, "blocker"), wording.Count(a.count(warning), "warning"))
 	return exit
 }

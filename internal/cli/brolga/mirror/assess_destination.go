@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
-	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
@@ -82,14 +82,14 @@ func (a *assessment) checkCapacity(topics []*assessedTopic) error {
 	}
 	if mostReplicas > brokers {
 		a.add(warning, subject, fmt.Sprintf("Topics have up to %d replicas, but the destination has %s.", mostReplicas,
-			adminapi.Count(brokers, "broker")), "Add brokers to keep the same durability.")
+			wording.Count(brokers, "broker")), "Add brokers to keep the same durability.")
 	}
 	dirs, err := a.destination.logDirs()
 	if err != nil {
 		return err
 	}
 	dirs.Each(func(d kadm.DescribedLogDir) { free += max(0, d.UsableBytes) })
-	summary := fmt.Sprintf("The replicas need %s, and the destination has %s free.", health.FormatBytes(needed), health.FormatBytes(free))
+	summary := fmt.Sprintf("The replicas need %s, and the destination has %s free.", wording.FormatBytes(needed), wording.FormatBytes(free))
 	const remedy = "Add disks or brokers, or create the mirror with --config remote.storage.enable=true."
 	switch {
 	case needed > free:

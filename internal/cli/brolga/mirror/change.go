@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/client/failure"
@@ -80,7 +81,7 @@ func (t *tool) printLines(lines []string) {
 
 // listTopics returns a phrase such as "2 topics (a, b)".
 func listTopics(names []string) string {
-	count := adminapi.Count(len(names), "topic")
+	count := wording.Count(len(names), "topic")
 	if len(names) == 0 {
 		return count
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 )
@@ -33,7 +34,7 @@ func (t *tool) copyAccess([]string) error {
 	}
 	if !t.prune && len(plan.DeleteACLs)+len(plan.DeleteQuotas) > 0 {
 		plan.Notes = append(plan.Notes, fmt.Sprintf("Keeping %s and %s that only the destination has. To delete them, add --prune.",
-			adminapi.Count(len(plan.DeleteACLs), "ACL"), adminapi.Count(len(plan.DeleteQuotas), "quota")))
+			wording.Count(len(plan.DeleteACLs), "ACL"), wording.Count(len(plan.DeleteQuotas), "quota")))
 		plan.DeleteACLs, plan.DeleteQuotas = nil, nil
 	}
 	if len(plan.DeleteACLs) > 0 {
@@ -65,7 +66,7 @@ func (t *tool) applyAccess(plan *accessPlan) error {
 	if err := plan.apply(t.destination); err != nil {
 		return fmt.Errorf("%w\nSome changes may have been applied. Fix the cause and run the command again.", err)
 	}
-	t.env.Outf("Applied %s.\n", adminapi.Count(len(changes), "change"))
+	t.env.Outf("Applied %s.\n", wording.Count(len(changes), "change"))
 	return nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 )
@@ -86,7 +87,7 @@ func (t *tool) copyBack([]string) error {
 
 func (r *returningTopic) lossText() string {
 	return fmt.Sprintf("%s: %s cannot be copied, because the destination has deleted the records.", r.copy.Topic,
-		adminapi.Count(int(r.result.LostOffsets), "offset"))
+		wording.Count(int(r.result.LostOffsets), "offset"))
 }
 
 // confirmLosses asks before an incomplete copy.
@@ -169,7 +170,7 @@ func (r *returningTopic) checkIdentity() error {
 		return fmt.Errorf("Topic %s was deleted and re-created in the source. Copy all its records with MirrorMaker instead.", name)
 	case len(r.original.Partitions) != partitions:
 		return fmt.Errorf("Topic %s has %s in the source and %d in the destination. Add the missing ones with kafka-topics --alter "+
-			"--partitions %d.", name, adminapi.Count(len(r.original.Partitions), "partition"), partitions,
+			"--partitions %d.", name, wording.Count(len(r.original.Partitions), "partition"), partitions,
 			max(partitions, len(r.original.Partitions)))
 	}
 	return nil
@@ -336,7 +337,7 @@ func (r *returningTopic) restoreTombstones(w *transactionWriter, partitions []*r
 			return err
 		}
 		if n > 0 {
-			r.notef("%s: wrote %s that compaction had removed from the destination.", p.source, adminapi.Count(n, "tombstone"))
+			r.notef("%s: wrote %s that compaction had removed from the destination.", p.source, wording.Count(n, "tombstone"))
 		}
 	}
 	return r.checkUnchanged(partitions)

@@ -11,9 +11,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
-	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -101,7 +101,7 @@ func throttleText(rate *int64) string {
 	if rate == nil || *rate == 0 {
 		return "none"
 	}
-	return health.FormatBytes(*rate) + "/s"
+	return wording.FormatBytes(*rate) + "/s"
 }
 
 // stateText keeps a mirror with problems from looking healthy.
@@ -111,10 +111,10 @@ func stateText(m adminapi.Mirror) string {
 		text += ", source unreachable"
 	}
 	if failed := where(m.Topics, func(t adminapi.MirrorTopic) bool { return t.State == adminapi.MirrorFailed }); len(failed) > 0 {
-		text += ", " + adminapi.Count(len(failed), "failed topic")
+		text += ", " + wording.Count(len(failed), "failed topic")
 	}
 	if len(m.Conflicts) > 0 {
-		text += ", " + adminapi.Count(len(m.Conflicts), "topic") + " not copied"
+		text += ", " + wording.Count(len(m.Conflicts), "topic") + " not copied"
 	}
 	return text
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
@@ -185,7 +186,7 @@ func (v *verification) compareTopic(c *copiedTopic, found *findings) error {
 		found.add(note, subject, "It is paused, so new records are not being copied.", "")
 	}
 	if there, here := len(c.original.Partitions), len(c.copy.Partitions); there != here {
-		found.addError(subject, mismatchf("It has %s in the source and %d in the destination.", adminapi.Count(there, "partition"), here))
+		found.addError(subject, mismatchf("It has %s in the source and %d in the destination.", wording.Count(there, "partition"), here))
 	}
 	original, sourceErr := v.source.configs(c.Topic)
 	local, localErr := v.destination.configs(c.Topic)
@@ -506,13 +507,13 @@ func (v *verification) markVerified() {
 func (v *verification) conclude() error {
 	result, text, code := "equal", "No differences were found.", 0
 	if n := v.count(warning); n > 0 {
-		text = "No differences were found in them, but see the " + adminapi.Count(n, "warning") + " above."
+		text = "No differences were found in them, but see the " + wording.Count(n, "warning") + " above."
 	}
 	if v.count(incomplete) > 0 {
 		result, text, code = "incomplete", "The comparison is incomplete.", exitIncomplete
 	}
 	if n := v.count(difference); n > 0 {
-		result, text, code = "different", "Found "+adminapi.Count(n, "difference")+".", exitDifferent
+		result, text, code = "different", "Found "+wording.Count(n, "difference")+".", exitDifferent
 	}
 	if v.cli.JSON {
 		err := v.cli.Result(map[string]any{
@@ -523,8 +524,8 @@ func (v *verification) conclude() error {
 		}
 	} else {
 		v.print(v.env)
-		v.env.Outf("Compared %s in %s, and %s. %s\n", adminapi.Count(int(v.records.Load()), "record"),
-			adminapi.Count(len(v.copied), "topic"), adminapi.Count(len(v.groups), "group"), text)
+		v.env.Outf("Compared %s in %s, and %s. %s\n", wording.Count(int(v.records.Load()), "record"),
+			wording.Count(len(v.copied), "topic"), wording.Count(len(v.groups), "group"), text)
 	}
 	return &process.ExitError{Code: code}
 }

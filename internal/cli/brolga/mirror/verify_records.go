@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // mismatch is the error for a difference between the clusters. Any other error leaves a comparison incomplete.
@@ -193,5 +193,5 @@ func (c *comparison) compareKeys(share keyShare) error {
 		return cmp.Compare(max(a.original.offset, a.copied.offset), max(b.original.offset, b.copied.offset))
 	})
 	return mismatchf("The last value differs for at least %s. One has %s in the source and %s in the destination.",
-		adminapi.Count(len(keys), "key"), first.original, first.copied)
+		wording.Count(len(keys), "key"), first.original, first.copied)
 }

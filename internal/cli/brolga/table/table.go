@@ -9,12 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
-	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // Command returns brolga table.
@@ -68,7 +68,7 @@ func printTables(c action.Call, all ...adminapi.Table) {
 	for _, t := range all {
 		row := action.Row(t.Topic, t.State, "-", "-", "-")
 		if t.UUID != "" {
-			row = action.Row(t.Topic, t.State, t.Rows, t.ErrorRows, health.FormatBytes(t.Bytes))
+			row = action.Row(t.Topic, t.State, t.Rows, t.ErrorRows, wording.FormatBytes(t.Bytes))
 		}
 		asOf := "-"
 		if t.CurrentAsOfMs > 0 {

@@ -15,7 +15,6 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
-	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // Command returns brolga topic.
@@ -40,7 +39,7 @@ func usageCells(u manage.TopicUsage) []string {
 	if u.Bytes == nil {
 		return action.Row(u.Records, "-")
 	}
-	return action.Row(u.Records, health.FormatBytes(*u.Bytes))
+	return action.Row(u.Records, wording.FormatBytes(*u.Bytes))
 }
 
 func topicList(env *process.Env) *cobra.Command {
