@@ -29,9 +29,6 @@ func OwnerOf(p auth.Principal, from netip.Addr) memory.Owner {
 // Memory returns the meter of the connection. It is nil, and has no limit, if the client is another node.
 func (c *Conn) Memory() *memory.Meter { return c.meter.Load() }
 
-// IsNode reports whether the client is another node of the cluster. See Handler.MayBeNode.
-func (c *Conn) IsNode() bool { return c.Memory() == nil }
-
 // openAccount charges the connection to its user, once that is known.
 func (c *Conn) openAccount() {
 	m := c.srv.cfg.Accounts.Open(OwnerOf(c.session.principal, c.ip), c.abort)
