@@ -120,12 +120,26 @@ func (c *Coordinator) lookupTopic(byID bool, name string, id wire.UUID) (Topic, 
 	return Topic{}, wire.UnknownTopicOrPartition
 }
 
+// commitOverheadBytes is the maximum size of an offset's record without its group ID, topic name and metadata. The fields are those of
+// OffsetCommitKey, and of OffsetCommitValue in version 4, which is the largest.
+const commitOverheadBytes = recordOverheadBytes +
+	2 + // key: record type
+	2 + // length of the group ID
+	2 + // length of the topic name
+	4 + // partition
+	2 + // value: version
+	8 + // offset
+	4 + // leader epoch
+	3 + // length of the metadata, as a varint
+	8 + // commit timestamp
+	3 + // number of tagged fields, and the tag and size of the only one
+	16 // topic ID
+
 // itemsPerBatch returns how many of the items fit into one batch, at least one.
 func (c *Coordinator) itemsPerBatch(groupID string, items []commitItem) int {
-	const fixed = recordOverheadBytes + 2 + 2 + 2 + 4 + 2 + 8 + 4 + 3 + 8 + 19
 	size, most := batchOverheadBytes, c.opts.MaxMessageBytes()
 	for i := range items {
-		size += fixed + len(groupID) + len(items[i].topic) + lengthOf(items[i].committed.CommittedMetadata)
+		size += commitOverheadBytes + len(groupID) + len(items[i].topic) + lengthOf(items[i].committed.CommittedMetadata)
 		if size > most && i > 0 {
 			return i
 		}
