@@ -33,14 +33,30 @@ func (r *resolver) sameLayout(reader, writer *node) bool {
 	}
 	defer r.budget.Leave()
 	r.layouts[pair] = true
-	same := reader.kind == writer.kind && namesMatch(reader, writer, &r.budget) && reader.size == writer.size &&
-		slices.Equal(reader.symbols, writer.symbols) && (reader.element == nil || r.sameLayout(reader.element, writer.element)) &&
-		slices.EqualFunc(reader.branches, writer.branches, r.sameLayout) &&
-		slices.EqualFunc(reader.fields, writer.fields, func(a, b *field) bool {
-			return slices.Contains(writerFields(a, writer, &r.budget), b) && r.sameLayout(a.typ, b.typ)
-		})
+	same := r.sameType(reader, writer) && r.sameChildren(reader, writer)
 	r.layouts[pair] = same
 	return same
+}
+
+// sameType compares two types without the types that they contain.
+func (r *resolver) sameType(reader, writer *node) bool {
+	if reader.kind != writer.kind || !namesMatch(reader, writer, &r.budget) {
+		return false
+	}
+	return reader.size == writer.size && slices.Equal(reader.symbols, writer.symbols)
+}
+
+// sameChildren compares the layouts of the elements, branches or fields of two types of the same kind.
+func (r *resolver) sameChildren(reader, writer *node) bool {
+	if reader.element != nil && !r.sameLayout(reader.element, writer.element) {
+		return false
+	}
+	if !slices.EqualFunc(reader.branches, writer.branches, r.sameLayout) {
+		return false
+	}
+	return slices.EqualFunc(reader.fields, writer.fields, func(a, b *field) bool {
+		return slices.Contains(writerFields(a, writer, &r.budget), b) && r.sameLayout(a.typ, b.typ)
+	})
 }
 
 // read consumes one value. A nil reader skips it.
