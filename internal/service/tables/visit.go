@@ -19,6 +19,25 @@ const (
 	retryDelay = 500 * time.Millisecond
 )
 
+// roundOutcome says what a visit may do with the table after its round. A round that failed can still leave it usable.
+type roundOutcome int
+
+const (
+	roundCanceled roundOutcome = iota // the writer is stopping or the table is disabled: do nothing
+	tableInDoubt                      // the round's version of the table may be stale, or not this writer's: only report
+	tableBlocked                      // the table waits for an operator: tidy it and report
+	tableUsable                       // tidy it, report and maintain it
+)
+
+// upkeep is the work that is due after a round.
+type upkeep int
+
+const (
+	noUpkeep    upkeep = iota
+	afterCommit        // publish the offsets and merge files
+	fullCleanup        // also apply the retention and collect garbage
+)
+
 // visit runs a round and the maintenance that is due, and schedules the next visit.
 func (w *Writer) visit(ctx context.Context, j *job, topic Topic) {
 	began := time.Now()
@@ -29,30 +48,53 @@ func (w *Writer) visit(ctx context.Context, j *job, topic Topic) {
 		err = w.contain(func() error { return r.run(ctx, topic.Name) })
 	}
 	r.rows, r.change = nil, nil // maintenance needs the memory
-	if ctx.Err() != nil || errors.Is(err, errDisabled) {
-		return
-	}
+	outcome := w.outcomeOf(ctx, r, topic, err)
 	var tidyErr error
-	usable := r.verified && !errors.Is(err, iceberg.ErrConflict) && w.isEnabled(topic.Name)
-	if usable { // before the status announces rows that engines without a catalog cannot see yet
+	switch outcome {
+	case roundCanceled:
+		return
+	case tableBlocked, tableUsable: // before the status announces rows that engines without a catalog cannot see yet
 		tidyErr = w.o.Warehouse.catalog.Tidy(ctx, r.table)
 	}
 	status := w.report(j, r, began, cmp.Or(err, tidyErr))
 	w.schedule(j, status.State, began, r.unfinished)
-	if _, blocked := errors.AsType[blockedError](err); blocked || !usable || tidyErr != nil {
+	if outcome != tableUsable || tidyErr != nil {
 		return
 	}
-	cleanup := !began.Before(j.cleanupDue) || topic.Retention != j.retention
-	if !cleanup && r.table.Properties[progressProperty] == j.published {
+	due := j.dueUpkeep(r.table, topic, began)
+	switch due {
+	case noUpkeep:
 		return
-	}
-	if cleanup {
+	case fullCleanup:
 		j.cleanupDue, j.retention = began.Add(cleanupInterval), topic.Retention
 	}
-	w.publish(ctx, j, r, cleanup)
+	w.publish(ctx, j, r, due)
 	if w.o.Maintenance {
-		w.maintain(ctx, j, r.table, cleanup)
+		w.maintain(ctx, j, r.table, due)
 	}
+}
+
+func (w *Writer) outcomeOf(ctx context.Context, r *round, topic Topic, err error) roundOutcome {
+	_, blocked := errors.AsType[blockedError](err)
+	switch {
+	case ctx.Err() != nil, errors.Is(err, errDisabled):
+		return roundCanceled
+	case !r.verified, errors.Is(err, iceberg.ErrConflict), !w.isEnabled(topic.Name):
+		return tableInDoubt
+	case blocked:
+		return tableBlocked
+	}
+	return tableUsable
+}
+
+func (j *job) dueUpkeep(t *iceberg.Table, topic Topic, now time.Time) upkeep {
+	switch {
+	case !now.Before(j.cleanupDue), topic.Retention != j.retention:
+		return fullCleanup
+	case t.Properties[progressProperty] != j.published:
+		return afterCommit
+	}
+	return noUpkeep
 }
 
 // contain turns a panic into an error. A record or a file that trips up a library would otherwise crash each broker that becomes the
@@ -122,23 +164,71 @@ func (w *Writer) schedule(j *job, state adminapi.TableState, began time.Time, un
 }
 
 // publish copies the committed offsets to the group. The table does not depend on that, so a failure is only logged, now and then.
-func (w *Writer) publish(ctx context.Context, j *job, r *round, logFailure bool) {
+func (w *Writer) publish(ctx context.Context, j *job, r *round, due upkeep) {
 	p, err := progressOf(r.table)
 	if err == nil {
 		err = r.source.publish(ctx, p)
 	}
 	if err == nil {
 		j.published = r.table.Properties[progressProperty]
-	} else if logFailure && ctx.Err() == nil {
+	} else if due == fullCleanup && ctx.Err() == nil {
 		w.o.Log.Warn("Failed to copy a table's offsets to its consumer group, whose lag is therefore wrong", "topic", r.source.name, "err", err)
 	}
 }
 
-// maintain runs each step even if another has failed, so that a file that cannot be merged does not let snapshots pile up.
-func (w *Writer) maintain(ctx context.Context, j *job, t *iceberg.Table, cleanup bool) {
+// errInterrupted ends maintenance when another writer has committed or this one is stopping.
+var errInterrupted = errors.New("maintenance was interrupted")
+
+// maintain runs the maintenance that is due, and records its outcome in the table's status.
+func (w *Writer) maintain(ctx context.Context, j *job, t *iceberg.Table, due upkeep) {
+	t, err := w.runMaintenance(ctx, j, t, due)
+	if errors.Is(err, errInterrupted) {
+		j.cleanupDue = time.Time{}
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if p, err := progressOf(t); err == nil {
+		j.status.TableContents = contentsOf(t, p)
+	}
+	switch j.maintenanceOutcome(due, err) {
+	case cleanedUp:
+		j.status.MaintenanceProblem, j.maintenanceFailed = "", false
+	case failedOnce:
+		j.maintenanceFailed, j.cleanupDue = true, time.Time{}
+		w.o.Log.Warn("Failed to maintain a table", "topic", j.topic.Name, "err", err)
+	case failedAgain:
+		j.status.MaintenanceProblem = err.Error()
+	}
+}
+
+type maintenanceOutcome int
+
+const (
+	mergedOnly  maintenanceOutcome = iota // says nothing about an earlier failure of another step
+	cleanedUp                             // every step succeeded
+	failedOnce                            // often caused by the store or a competing writer, so the next visit tries again
+	failedAgain                           // a problem for the operator
+)
+
+func (j *job) maintenanceOutcome(due upkeep, err error) maintenanceOutcome {
+	switch {
+	case err != nil && j.maintenanceFailed:
+		return failedAgain
+	case err != nil:
+		return failedOnce
+	case due == fullCleanup:
+		return cleanedUp
+	}
+	return mergedOnly
+}
+
+// runMaintenance returns the latest version of the table and the first error. It runs each step even if another has failed, so that a
+// file that cannot be merged does not let snapshots pile up.
+func (w *Writer) runMaintenance(ctx context.Context, j *job, t *iceberg.Table, due upkeep) (*iceberg.Table, error) {
 	m := maintenance{retention: j.retention, limits: w.limits}
 	steps := []func(context.Context, *iceberg.Table) (*iceberg.Table, error){m.merge}
-	if cleanup {
+	if due == fullCleanup {
 		steps = append(steps, m.applyRetention, m.collect)
 	}
 	var failure error
@@ -149,8 +239,7 @@ func (w *Writer) maintain(ctx context.Context, j *job, t *iceberg.Table, cleanup
 			return err
 		})
 		if errors.Is(err, iceberg.ErrConflict) || ctx.Err() != nil {
-			j.cleanupDue = time.Time{}
-			return
+			return nil, errInterrupted
 		}
 		if next != nil && next != t {
 			t = next
@@ -158,22 +247,5 @@ func (w *Writer) maintain(ctx context.Context, j *job, t *iceberg.Table, cleanup
 		}
 		failure = cmp.Or(failure, err)
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if p, err := progressOf(t); err == nil {
-		j.status.TableContents = contentsOf(t, p)
-	}
-	if failure == nil {
-		if cleanup {
-			j.status.MaintenanceProblem, j.maintenanceFailed = "", false
-		}
-		return
-	}
-	// One failure is often the store's or a competing writer's doing. It becomes a problem if the next visit repeats it.
-	if j.maintenanceFailed {
-		j.status.MaintenanceProblem = failure.Error()
-		return
-	}
-	j.maintenanceFailed, j.cleanupDue = true, time.Time{}
-	w.o.Log.Warn("Failed to maintain a table", "topic", j.topic.Name, "err", failure)
+	return t, failure
 }
