@@ -35,7 +35,7 @@ ci_lint() {
 }
 
 ci_race() {
-  local concurrent=(launch/{container,daemon,lab} service client/{connectors,manage,monitor,records}
+  local concurrent=(launch/{container,daemon,lab} service client/{connectors,connpool,manage,monitor,records}
     broker/{api,backup,balancer,cluster/membership,controller,group,mirror,node,peer,quorum,replica,server,shard,share,tiering,txn}
     storage model/{auth/oauth,quota} base/logging)
   CGO_ENABLED=1 unit $(printf './internal/%s/... ' "${concurrent[@]}") ./test/testcluster ./embedded -race -short -p 3 -timeout 30m

@@ -12,10 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
-	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 )
 
 // ListUsers returns the users that have SCRAM credentials, and the mechanisms that the cluster has enabled.
@@ -40,7 +40,7 @@ func (c *Operation) ListUsers() (UserList, error) {
 // first. If they cannot be determined, it returns both.
 func (k *Cluster) enabledScramMechanisms(ctx context.Context) []ScramMechanism {
 	among := func(enabled []string) (found []ScramMechanism) {
-		for _, m := range sampler.LoginMechanisms {
+		for _, m := range connpool.LoginMechanisms {
 			if scramMechanism(ScramMechanism(m)) != 0 && slices.Contains(enabled, m) {
 				found = append(found, ScramMechanism(m))
 			}
@@ -48,7 +48,7 @@ func (k *Cluster) enabledScramMechanisms(ctx context.Context) []ScramMechanism {
 		return found
 	}
 	// Only the built-in console knows the mechanisms of its listener. Others try all of them at login.
-	if found := among(k.Mechanisms); len(found) > 0 && !slices.Equal(k.Mechanisms, sampler.LoginMechanisms) {
+	if found := among(k.Mechanisms); len(found) > 0 && !slices.Equal(k.Mechanisms, connpool.LoginMechanisms) {
 		return found
 	}
 	if enabled := k.saslMechanisms(ctx); len(enabled) > 0 {
@@ -59,7 +59,7 @@ func (k *Cluster) enabledScramMechanisms(ctx context.Context) []ScramMechanism {
 			return found
 		}
 	}
-	return among(sampler.LoginMechanisms)
+	return among(connpool.LoginMechanisms)
 }
 
 // saslMechanisms returns the SASL mechanisms that one broker has enabled on any listener. It returns

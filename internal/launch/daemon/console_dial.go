@@ -11,8 +11,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
-	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 )
@@ -99,7 +99,7 @@ func (v *userDialer) Dial(ctx context.Context, network, address string) (nc net.
 		}
 		return v.route.handshake(ctx, address, nc)
 	}
-	if nc, err = sampler.DialFrom(ctx, v.from, network, address); err != nil {
+	if nc, err = connpool.DialFrom(ctx, v.from, network, address); err != nil {
 		return nil, err
 	}
 	if local, ok := nc.LocalAddr().(*net.TCPAddr); !ok || !v.from.IsLoopback() || local.AddrPort().Addr().Unmap() != v.from {

@@ -16,7 +16,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/broker/server/security"
-	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
@@ -172,15 +172,15 @@ func (n *instance) clusterLogin(access config.ConsoleAccess) loginFunc {
 	advertised := cmp.Or(n.advertised(access.Listener), n.Address(access.Listener))
 	dialers := n.userDialerFactory(advertised, access.Listener)
 	return func(ctx context.Context, user, password string, from netip.Addr) (registry.User, error) {
-		for _, mechanism := range sampler.LoginMechanisms {
+		for _, mechanism := range connpool.LoginMechanisms {
 			if !slices.Contains(access.Mechanisms, mechanism) {
 				continue
 			}
-			err := sampler.CheckLogin(ctx, sampler.Options{
+			err := connpool.CheckLogin(ctx, connpool.Options{
 				Name: "schema registry", Bootstrap: []string{advertised}, Dial: dialers(auth.User(user), from).Dial,
-				Login: &sampler.Login{Mechanism: mechanism, User: user, Password: password},
-			}, n.log)
-			if !errors.Is(err, sampler.ErrLogin) {
+				Login: &connpool.Login{Mechanism: mechanism, User: user, Password: password},
+			})
+			if !errors.Is(err, connpool.ErrLogin) {
 				return registry.User{Principal: auth.User(user)}, err
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
@@ -116,7 +117,7 @@ func checkNewCluster(in *view.NewCluster) error {
 		}
 	}
 	in.BootstrapServers = servers
-	_, _, err := sampler.SecurityOptions(in.Properties, false)
+	_, _, err := connpool.SecurityOptions(in.Properties, false)
 	return err
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/client/records"
@@ -28,7 +29,7 @@ func (s *Server) openRegistry(ctx context.Context, o ClusterOptions) (*codec.Reg
 	}
 	if o.Registry.BuiltIn == nil {
 		var err error
-		if dialTLS, err = sampler.TLSDialer(dial, o.Registry.TLS); err != nil {
+		if dialTLS, err = connpool.TLSDialer(dial, o.Registry.TLS); err != nil {
 			return nil, fmt.Errorf("invalid TLS settings for the schema registry of cluster %s: %w", o.Name, err)
 		}
 	}
@@ -49,7 +50,7 @@ func addedRegistry(in *view.NewSchemaRegistry) (codec.Config, error) {
 	}
 	if in.Certificates != "" {
 		c.TLS = map[string]string{trustedCertificates: in.Certificates}
-		if _, err := sampler.TLSDialer(nil, c.TLS); err != nil {
+		if _, err := connpool.TLSDialer(nil, c.TLS); err != nil {
 			return c, failure.Invalid("schemaRegistry.certificates", "The value contains no PEM certificate.")
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
@@ -39,7 +40,7 @@ func newSecured(t *testing.T, change ...func(*Options)) *testEnv {
 	t.Cleanup(fake.Close)
 	return newTestEnv(t, append([]func(*Options){func(o *Options) {
 		o.Clusters = []ClusterOptions{
-			{Name: "fake", Source: sampler.SourceBuiltIn, Bootstrap: fake.ListenAddrs(), Mechanisms: sampler.LoginMechanisms, Dial: dialRejecting},
+			{Name: "fake", Source: sampler.SourceBuiltIn, Bootstrap: fake.ListenAddrs(), Mechanisms: connpool.LoginMechanisms, Dial: dialRejecting},
 		}
 	}}, change...)...)
 }

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
@@ -142,7 +143,7 @@ func (cs *clusters) load() ([]ClusterOptions, error) {
 
 func (cs *clusters) addedOptions(c view.NewCluster) (ClusterOptions, error) {
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		return sampler.DialAdded(ctx, network, address, cs.s.o.IsOwnEndpoint)
+		return connpool.DialAdded(ctx, network, address, cs.s.o.IsOwnEndpoint)
 	}
 	registry, err := addedRegistry(c.SchemaRegistry)
 	return ClusterOptions{Name: c.Name, Source: sampler.SourceAdded, Bootstrap: c.BootstrapServers,

@@ -14,11 +14,11 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/connectors"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
-	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
@@ -54,7 +54,7 @@ func withConnectTLS(o ClusterOptions) ([]connectors.Cluster, error) {
 			maps.Copy(props, trust)
 		}
 		maps.Copy(props, at.TLS)
-		dial, err := sampler.TLSDialer(nil, props)
+		dial, err := connpool.TLSDialer(nil, props)
 		if err != nil {
 			return nil, fmt.Errorf("invalid TLS settings for Kafka Connect cluster %s: %w", at.Name, err)
 		}

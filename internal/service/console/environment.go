@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/client/connectors"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/model/config/kafkaui"
 	"github.com/brolga-io/brolga/internal/service/console/login"
@@ -114,7 +115,7 @@ func UseClusterLogin(o *ClusterOptions) {
 	if !ok {
 		return
 	}
-	o.Protocol, o.Mechanisms = "SASL_"+below, sampler.LoginMechanisms
+	o.Protocol, o.Mechanisms = "SASL_"+below, connpool.LoginMechanisms
 	if only := strings.ToUpper(o.Properties[mechanism]); only != "" {
 		o.Mechanisms = []string{only}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
@@ -172,7 +173,7 @@ func askBrokers[T any](ctx context.Context, s *flowSurvey, operation string, arg
 		}
 		if s.errs[i] == nil {
 			calls.Go(func() {
-				results[i], s.errs[i] = sampler.CallBroker[T](ctx, s.k.Cluster.Cluster, b, operation, arguments)
+				results[i], s.errs[i] = connpool.CallBroker[T](ctx, s.k.Pool, b, operation, arguments)
 			})
 		}
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
@@ -190,7 +191,7 @@ func TestResetTargets(t *testing.T) {
 func TestWhy(t *testing.T) {
 	k := &cluster{Cluster: manage.NewCluster(&sampler.Cluster{
 		Options: ClusterOptions{Bootstrap: []string{"x:1"}}, Meta: &sampler.Poller[clusterinfo.Metadata]{},
-		Published: &sampler.Poller[sampler.Published]{},
+		Published: &sampler.Poller[sampler.Published]{}, Pool: &connpool.Pool{},
 	}, nil)}
 	k.Meta.Newest.Store(&clusterinfo.Metadata{
 		Topics: map[string]*clusterinfo.Topic{"t": {Name: "t", Partitions: []clusterinfo.Partition{{Leader: 1}, {Leader: 1}, {Leader: -1}}}},

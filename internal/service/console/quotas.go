@@ -14,11 +14,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
-	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/service/console/view"
@@ -200,7 +200,7 @@ func (c *call) quotaUsage() (view.QuotaUsage, error) {
 	for i, b := range m.Brokers {
 		if b.Online {
 			requests.Go(func() {
-				reports[i], errs[i] = sampler.CallBroker[adminapi.QuotaUsage](ctx, c.k.Cluster.Cluster, b, adminapi.QuotaUsageOperation, nil)
+				reports[i], errs[i] = connpool.CallBroker[adminapi.QuotaUsage](ctx, c.k.Pool, b, adminapi.QuotaUsageOperation, nil)
 			})
 		}
 	}

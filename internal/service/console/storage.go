@@ -9,9 +9,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
-	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/service/console/view"
@@ -41,7 +41,7 @@ func (c *call) storage(q view.StorageQuery) (v view.Storage, err error) {
 		errs[i] = errors.New("the broker is down or fenced")
 		if b.Online {
 			calls.Go(func() error {
-				statuses[i], errs[i] = sampler.CallBroker[adminapi.StorageStatus](ctx, c.k.Cluster.Cluster, b, adminapi.StorageStatusOperation,
+				statuses[i], errs[i] = connpool.CallBroker[adminapi.StorageStatus](ctx, c.k.Pool, b, adminapi.StorageStatusOperation,
 					adminapi.StorageStatusQuery{Topic: q.Topic})
 				return nil
 			})

@@ -15,11 +15,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
-	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -104,7 +104,7 @@ func (k *cluster) addTelemetryClients(ctx context.Context, search string, v *vie
 	for i, b := range m.Brokers {
 		if b.Online {
 			wg.Go(func() {
-				results[i], errs[i] = sampler.CallBroker[adminapi.TelemetryClients](ctx, k.Cluster.Cluster, b,
+				results[i], errs[i] = connpool.CallBroker[adminapi.TelemetryClients](ctx, k.Pool, b,
 					adminapi.TelemetryClientsOperation, adminapi.TelemetryQuery{Search: search})
 			})
 		}

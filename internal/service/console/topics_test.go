@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
@@ -136,7 +137,7 @@ func clusterWithTopics(n int) (*cluster, *clusterinfo.Metadata) {
 	k := &cluster{
 		Cluster: manage.NewCluster(&sampler.Cluster{
 			Ends: &sampler.Poller[sampler.Ends]{}, LogDirs: &sampler.Poller[sampler.LogDirs]{}, Groups: &sampler.Poller[sampler.Groups]{},
-			Meta: &sampler.Poller[clusterinfo.Metadata]{}, Now: time.Now,
+			Meta: &sampler.Poller[clusterinfo.Metadata]{}, Now: time.Now, Pool: &connpool.Pool{},
 		}, nil),
 	}
 	k.Probes = &sampler.Poller[sampler.Probe]{}

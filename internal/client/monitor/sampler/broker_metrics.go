@@ -47,13 +47,15 @@ type metricsSource struct {
 }
 
 func newMetricsSource(secure *tls.Config) *metricsSource {
-	return &metricsSource{urls: map[int32]string{}, http: http.Client{Timeout: dialTimeout,
+	return &metricsSource{urls: map[int32]string{}, http: http.Client{Timeout: scrapeTimeout,
 		Transport: web.LimitedTransport{MaxBytes: 32 << 20, System: "the metrics endpoint", Advice: "check its URL", Next: &http.Transport{
-			DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, TLSClientConfig: secure, IdleConnTimeout: 2 * time.Minute,
+			DialContext: (&net.Dialer{Timeout: scrapeTimeout}).DialContext, TLSClientConfig: secure, IdleConnTimeout: 2 * time.Minute,
 			MaxIdleConnsPerHost: 1,
 		}},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
 }
+
+const scrapeTimeout = 3 * time.Second
 
 // errNoMetrics is returned if no broker's metrics can be read.
 var errNoMetrics = errors.New("broker metrics are unavailable")

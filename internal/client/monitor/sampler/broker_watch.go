@@ -33,7 +33,7 @@ func (k *Cluster) watchBrokers(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		resp, err := k.requestAny(ctx, newBrokerListRequest())
+		resp, err := k.RequestAny(ctx, newBrokerListRequest())
 		m, batch := k.Meta.Newest.Load(), &history.Batch{}
 		switch {
 		case err == nil:

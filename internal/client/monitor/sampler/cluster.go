@@ -2,36 +2,26 @@ package sampler
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
-	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/client/records/budget"
-	"github.com/brolga-io/brolga/internal/model/adminapi"
 )
 
-// Cluster holds the Kafka clients for one cluster and the latest responses of its brokers.
+// Cluster holds the latest responses of a cluster's brokers, which it polls through the connections of a Pool.
 type Cluster struct {
 	Options
+	*connpool.Pool
 	ID  string
 	Log *slog.Logger
 	Now func() time.Time
-
-	Client        *kgo.Client
-	Admin         *kadm.Client
-	ClientOptions []kgo.Opt // for creating additional clients
-	Producers     *records.Producers
 
 	Meta             *Poller[clusterinfo.Metadata]
 	Ends             *Poller[Ends]
@@ -54,15 +44,11 @@ type Cluster struct {
 
 	version             atomic.Pointer[string] // inferred from ApiVersions
 	metrics             *metricsSource
-	search              *kgo.Client // see searchClient
-	direct              directClients
-	searchOnce          sync.Once
 	timestampCache      timestampCache
 	firstRecords        firstRecords
 	isBrolga            atomic.Bool  // the brokers have the Admin API
 	watchedUntil        atomic.Int64 // Unix time in nanoseconds
 	startOffsetsChanged atomic.Bool
-	lastBroker          atomic.Pointer[kgo.Broker]
 	noQuorum            atomic.Bool // the cluster is older than KRaft
 	// quorumDeniedUntil is in nanoseconds since 1970; see DeniedPause.
 	quorumDeniedUntil atomic.Int64
@@ -87,44 +73,18 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 	if o.Reads == nil {
 		o.Reads = budget.NewReads(budget.DefaultReadMemory)
 	}
-	k := &Cluster{Options: o, ID: id, Log: log.With("cluster", wording.Clip(o.Name, 100)), Now: now,
-		Store: history.New(), TopicConfigs: newTopicConfigs(), sampleNow: make(chan struct{}, 1)}
-	k.Store = k.Collecting().Store
-	security, secure, err := SecurityOptions(o.Properties, o.Source != SourceAdded)
+	pool, err := connpool.Open(o.Connection(), now)
 	if err != nil {
 		return nil, err
 	}
-	k.ClientOptions = append([]kgo.Opt{
-		kgo.SeedBrokers(o.Bootstrap...),
-		kgo.ClientID(adminapi.ConsoleClientID),
-		kgo.DisableClientMetrics(),
-		kgo.DialTimeout(3 * time.Second),
-		kgo.RequestTimeoutOverhead(3 * time.Second),
-		kgo.RetryTimeout(4 * time.Second),
-		kgo.RequestRetries(3),
-		kgo.RetryBackoffFn(func(int) time.Duration { return 100 * time.Millisecond }),
-		kgo.MetadataMinAge(100 * time.Millisecond),
-		kgo.ConnIdleTimeout(3 * unwatchedInterval), // keeps connections open between idle polls
-		kgo.BrokerMaxReadBytes(maxResponseBytes),
-	}, slices.Concat(security, o.Security)...)
-	if o.Login != nil {
-		k.ClientOptions = append(k.ClientOptions, o.Login.option())
-	}
-	if dial := dialer(o.Dial, secure); dial != nil {
-		k.ClientOptions = append(k.ClientOptions, kgo.Dialer(dial))
-	}
-	if k.Client, err = kgo.NewClient(append(adminapi.ClientOptions(), k.ClientOptions...)...); err != nil {
-		return nil, fmt.Errorf("failed to create a client for cluster %s: %w", wording.Clip(o.Name, 100), err)
-	}
-	k.Admin = kadm.NewClient(k.Client)
-	k.Admin.SetTimeoutMillis(10_000)
-	k.direct.byBroker = map[int32]*prober{}
-	k.Producers = records.NewProducers(k.ClientOptions, now)
+	k := &Cluster{Options: o, Pool: pool, ID: id, Log: log.With("cluster", wording.Clip(o.Name, 100)), Now: now,
+		Store: history.New(), TopicConfigs: newTopicConfigs(), sampleNow: make(chan struct{}, 1)}
+	k.Store = k.Collecting().Store
 	k.Meta = newPoller(time.Second, unwatchedInterval, k.FetchMetadata)
 	k.Ends = newPoller(time.Second, unwatchedInterval, k.fetchEnds)
 	k.Groups = newPoller(time.Second, unwatchedInterval, k.fetchGroups)
 	k.LogDirs = newPoller(5*time.Second, time.Minute, k.fetchLogDirs)
-	k.metrics = newMetricsSource(secure)
+	k.metrics = newMetricsSource(pool.TLS)
 	k.BrokerMetrics = newPoller(watchedSampleInterval, unwatchedInterval, k.fetchBrokerMetrics)
 	k.BrokerMetrics.onUpdate = func(_, _ *BrokerMetrics) { k.Changes.Add(1) }
 	k.Transactions = newPoller(time.Second, 0, k.fetchTransactions)
@@ -169,9 +129,6 @@ func (k *Cluster) partitionCount() int {
 // unwatchedInterval is the polling interval while no page is open. The collector refreshes its pollers more often.
 const unwatchedInterval = time.Minute
 
-// maxResponseBytes is the maximum size of a response.
-const maxResponseBytes = 128 << 20
-
 // Start starts the pollers and, unless the cluster has a Collector, history collection.
 func (k *Cluster) Start() {
 	if k.Collector == nil {
@@ -192,14 +149,8 @@ func (k *Cluster) Start() {
 // Close stops polling and closes the connections.
 func (k *Cluster) Close() {
 	k.stop()
-	k.Client.Close() // interrupts requests to unresponsive brokers
-	k.direct.close()
-	k.searchOnce.Do(func() {})
-	if k.search != nil {
-		k.search.Close()
-	}
+	k.Pool.Close() // interrupts requests to unresponsive brokers
 	k.running.Wait()
-	k.Producers.Close()
 	k.metrics.http.CloseIdleConnections()
 }
 

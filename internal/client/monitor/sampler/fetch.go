@@ -42,7 +42,7 @@ func (t *topicLeaders) Leader(partition int32) int32 {
 }
 
 // Broker implements rangeread.Topic.
-func (t *topicLeaders) Broker(id int32) kmsg.Requestor { return retrying{t.k.Client.Broker(int(id))} }
+func (t *topicLeaders) Broker(id int32) kmsg.Requestor { return t.k.Broker(id) }
 
 // Refresh implements rangeread.Topic.
 func (t *topicLeaders) Refresh(ctx context.Context) error {
@@ -56,12 +56,4 @@ func (t *topicLeaders) Refresh(ctx context.Context) error {
 	}
 	t.topic = now
 	return nil
-}
-
-// retrying is a broker that reconnects if its idle connection has been closed.
-type retrying struct{ *kgo.Broker }
-
-// Request implements kmsg.Requestor.
-func (b retrying) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	return b.RetriableRequest(ctx, req)
 }

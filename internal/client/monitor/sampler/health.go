@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/connectors"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/health"
 )
@@ -33,7 +34,7 @@ type healthSamplers struct {
 	Blocked *Poller[BlockedGroups]
 
 	connectors *Poller[connectorStates]
-	prober     prober
+	prober     connpool.Direct
 	onsets     onsets
 
 	awaitMu    sync.Mutex

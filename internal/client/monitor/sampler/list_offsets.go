@@ -1,7 +1,6 @@
 package sampler
 
 import (
-	"cmp"
 	"context"
 	"errors"
 
@@ -22,7 +21,7 @@ func (k *Cluster) ListOffsets(
 	remaining, client := want, k.Client
 	for _, timestamp := range want {
 		if timestamp >= 0 {
-			client = k.searchClient()
+			client = k.SearchClient()
 			break
 		}
 	}
@@ -40,13 +39,6 @@ func (k *Cluster) ListOffsets(
 		}
 	}
 	return found
-}
-
-// searchClient returns the client for lookups by timestamp. These may wait for the object store, and would hold up all other
-// requests on their connection.
-func (k *Cluster) searchClient() *kgo.Client {
-	k.searchOnce.Do(func() { k.search, _ = kgo.NewClient(k.ClientOptions...) }) // Open has validated the options
-	return cmp.Or(k.search, k.Client)
 }
 
 // maxRoutedPartitions is the size of the largest ListOffsets request that the client library routes. It fetches the

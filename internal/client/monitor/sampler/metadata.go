@@ -14,7 +14,7 @@ import (
 func (k *Cluster) FetchMetadata(ctx context.Context, prev *clusterinfo.Metadata) (*clusterinfo.Metadata, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.AllowAutoTopicCreation = false
-	response, err := k.requestAny(ctx, req)
+	response, err := k.RequestAny(ctx, req)
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/client/connectors"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/client/records/budget"
 	"github.com/brolga-io/brolga/internal/client/records/codec"
@@ -39,7 +40,7 @@ type Options struct {
 	// TokenListener, if set, is used instead of Bootstrap, Protocol and Visit for users who log in with a token.
 	TokenListener *TokenListener
 	// Login holds the credentials, unless Properties contains them.
-	Login *Login
+	Login *connpool.Login
 	// Authorizer holds the authorizer settings, if known. The Kafka protocol does not expose them.
 	Authorizer *auth.Authorizer
 	// Owner is the only user who can see the cluster, or "" if all users can.
@@ -79,6 +80,14 @@ type Options struct {
 	Unrestricted bool
 	// Allows evaluates the current ACLs for this connection's principal. It is nil unless the cluster runs in this process.
 	Allows func(auth.Operation, auth.ResourceType, string) bool
+}
+
+// Connection returns the options that say how to reach the cluster.
+func (o Options) Connection() connpool.Options {
+	return connpool.Options{
+		Name: o.Name, Bootstrap: o.Bootstrap, Properties: o.Properties, FromOperator: o.Source != SourceAdded,
+		Security: o.Security, Login: o.Login, Dial: o.Dial,
+	}
 }
 
 // TokenListener is the listener that accepts OAUTHBEARER. Its fields are described in Options.

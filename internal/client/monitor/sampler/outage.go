@@ -48,7 +48,7 @@ func (k *Cluster) AwaitProbe(ctx context.Context) {
 // StartProbes starts only the part of Start that Outage needs.
 func (k *Cluster) StartProbes() {
 	k.running.Go(func() {
-		defer k.prober.close()
+		defer k.prober.Close()
 		k.Probes.runWhileWatched(k.ctx, k.Now, k.watched)
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/health"
@@ -40,35 +41,7 @@ const unknownBroker = -1
 
 // probeTimeout is the timeout for one request of a probe. A request is retried once before an endpoint
 // that was healthy is considered to have failed.
-const probeTimeout = 2 * time.Second
-
-// prober owns the connections for probes. They are separate from the cluster's, because a DescribeQuorum
-// request blocks its connection while there is no active controller. It is not safe for concurrent use.
-type prober struct {
-	client    *kgo.Client // nil before the first probe
-	addresses []string    // the seed brokers of client
-}
-
-func (p *prober) close() {
-	if p.client != nil {
-		p.client.Close()
-	}
-}
-
-// connect returns a handle for each address.
-func (p *prober) connect(options []kgo.Opt, addresses []string) ([]*kgo.Broker, error) {
-	if !slices.Equal(addresses, p.addresses) {
-		// Only the client's own timeout closes a blocked connection; canceling the context does not.
-		client, err := kgo.NewClient(append(slices.Concat(adminapi.ClientOptions(), options), kgo.SeedBrokers(addresses...),
-			kgo.RequestTimeoutOverhead(probeTimeout), kgo.DialTimeout(probeTimeout))...)
-		if err != nil {
-			return nil, err
-		}
-		p.close()
-		p.client, p.addresses = client, addresses
-	}
-	return p.client.SeedBrokers(), nil
-}
+const probeTimeout = connpool.DirectTimeout
 
 // fetchProbe contacts all brokers and bootstrap servers.
 func (k *Cluster) fetchProbe(ctx context.Context, prev *Probe) (_ *Probe, err error) {
@@ -121,7 +94,7 @@ func (k *Cluster) probeAll(ctx context.Context, prev *Probe, check func(*endpoin
 		}
 	}
 	addresses := slices.Sorted(maps.Keys(targets))
-	handles, err := k.prober.connect(k.ClientOptions, addresses)
+	handles, err := k.prober.Connect(k.ClientOptions, addresses)
 	if err != nil {
 		return nil, err
 	}
@@ -176,12 +149,12 @@ func (p *Probe) brokers(m *clusterinfo.Metadata) []clusterinfo.Broker {
 	return slices.SortedFunc(maps.Values(byID), func(a, b clusterinfo.Broker) int { return cmp.Compare(a.ID, b.ID) })
 }
 
-// avoidIsolatedBrokers directs requestAny to a broker that is in contact with the active controller
+// avoidIsolatedBrokers directs RequestAny to a broker that is in contact with the active controller
 // while some are not. A broker that is cut off keeps serving outdated metadata.
 func (k *Cluster) avoidIsolatedBrokers(p *Probe) {
 	for _, e := range p.endpoints {
 		if p.source.id != unknownBroker && (e.noController || e.err != nil) {
-			k.lastBroker.Store(k.Client.Broker(int(p.source.id)))
+			k.Prefer(p.source.id)
 			return
 		}
 	}

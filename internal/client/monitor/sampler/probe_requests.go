@@ -17,6 +17,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
@@ -251,7 +252,7 @@ func (e *endpoint) readReserve(ctx context.Context) error {
 // readCertificate opens a new connection, because established ones outlive both the expiry and the
 // replacement of a certificate.
 func (e *endpoint) readCertificate(ctx context.Context, k *Cluster) error {
-	dial, ok := k.Client.OptValue(kgo.Dialer).(dialFunc)
+	dial, ok := k.Client.OptValue(kgo.Dialer).(connpool.DialFunc)
 	if !ok {
 		panic("BUG: the Kafka client has no dialer")
 	}

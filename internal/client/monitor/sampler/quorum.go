@@ -15,7 +15,7 @@ const metadataTopic = "__cluster_metadata"
 
 // DescribeQuorum requests the state of the metadata quorum.
 func (k *Cluster) DescribeQuorum(ctx context.Context) (*kmsg.DescribeQuorumResponse, kmsg.DescribeQuorumResponseTopicPartition, error) {
-	return describeQuorum(ctx, k.requestAny)
+	return describeQuorum(ctx, k.RequestAny)
 }
 
 func describeQuorum(

@@ -142,7 +142,7 @@ func (k *Cluster) fetchGrants(ctx context.Context, prev *grants) (*grants, error
 		}
 	}
 	find.CoordinatorKeys = slices.DeleteFunc(groups, func(name string) bool { return !due(name, prev.groups, p.groups) })
-	resp, err := k.requestAny(ctx, req)
+	resp, err := k.RequestAny(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -175,7 +175,7 @@ func (k *Cluster) fetchGrants(ctx context.Context, prev *grants) (*grants, error
 func (k *Cluster) clusterOperations(ctx context.Context) int32 {
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.IncludeClusterAuthorizedOperations = true
-	if resp, err := k.requestAny(ctx, req); err == nil {
+	if resp, err := k.RequestAny(ctx, req); err == nil {
 		if r := resp.(*kmsg.DescribeClusterResponse); r.ErrorCode == 0 && r.ClusterAuthorizedOperations != math.MinInt32 {
 			return r.ClusterAuthorizedOperations
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
@@ -18,7 +19,7 @@ import (
 // ClusterUser is a cluster user with one set of credentials. Sessions with the same credentials share it. The user
 // accesses the cluster over connections authenticated with those credentials, so the cluster alone decides what is allowed.
 type ClusterUser[V any] struct {
-	sampler.Login
+	connpool.Login
 	Views    V
 	sso      *sso.Session // Login.Tokens; nil for a password
 	from     netip.Addr   // client address of the first login
@@ -45,18 +46,18 @@ func (s *Store[V]) checkClusterPassword(
 	if user == "" || password == "" || len(password) > manage.MaxPasswordBytes {
 		return nil, false, nil
 	}
-	for _, mechanism := range sampler.LoginMechanisms {
+	for _, mechanism := range connpool.LoginMechanisms {
 		if !slices.Contains(k.Mechanisms, mechanism) {
 			continue
 		}
 		o := k.Options
-		o.Login = &sampler.Login{Mechanism: mechanism, User: user, Password: password}
+		o.Login = &connpool.Login{Mechanism: mechanism, User: user, Password: password}
 		if o.Registry.UseLogin {
 			o.Registry.User, o.Registry.Password = user, password
 		}
 		direct, _ := VisitorOptions(o, from)
-		err := sampler.CheckLogin(ctx, direct, k.Log)
-		if errors.Is(err, sampler.ErrLogin) {
+		err := connpool.CheckLogin(ctx, direct.Connection())
+		if errors.Is(err, connpool.ErrLogin) {
 			continue
 		}
 		if err != nil {
@@ -121,7 +122,7 @@ func (s *Store[V]) watch(p *ClusterUser[V], o sampler.Options) {
 		case <-p.recheck:
 		}
 		s.sessions.expire()
-		if err := sampler.CheckLogin(p.ctx, o, s.o.Log); errors.Is(err, sampler.ErrLogin) {
+		if err := connpool.CheckLogin(p.ctx, o.Connection()); errors.Is(err, connpool.ErrLogin) {
 			s.o.Log.Info("Logging user out of the console: the cluster no longer accepts the password",
 				"user", wording.Clip(p.User, 100))
 			s.sessions.closeOf(p)

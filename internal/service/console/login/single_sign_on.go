@@ -11,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/model/auth"
@@ -58,7 +59,7 @@ func (s *Store[V]) AcceptsPasswords() bool {
 	if s.SSO == nil || k == nil {
 		return s.Required()
 	}
-	return !s.o.SSO.Required && slices.ContainsFunc(sampler.LoginMechanisms, func(m string) bool { return slices.Contains(k.Mechanisms, m) })
+	return !s.o.SSO.Required && slices.ContainsFunc(connpool.LoginMechanisms, func(m string) bool { return slices.Contains(k.Mechanisms, m) })
 }
 
 // LogInWithToken authenticates to the cluster with a user's token and opens a session, which replaces previous unless
@@ -69,17 +70,17 @@ func (s *Store[V]) LogInWithToken(tokens *sso.Session, from netip.Addr, previous
 	if l := o.TokenListener; l != nil {
 		o.Bootstrap, o.Protocol, o.Visit = l.Bootstrap, l.Protocol, l.Visit
 	}
-	o.Login = &sampler.Login{Mechanism: auth.OAuthBearer, User: tokens.User, Tokens: tokens}
+	o.Login = &connpool.Login{Mechanism: auth.OAuthBearer, User: tokens.User, Tokens: tokens}
 	if o.Registry.UseLogin {
 		o.Registry.Token = tokens.Token
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, loginTimeout)
 	defer cancel()
 	direct, _ := VisitorOptions(o, from)
-	switch err := sampler.CheckLogin(ctx, direct, k.Log); {
-	case errors.Is(err, sampler.ErrMechanism):
+	switch err := connpool.CheckLogin(ctx, direct.Connection()); {
+	case errors.Is(err, connpool.ErrMechanism):
 		return nil, failure.Forbidden("The cluster does not accept tokens. Add OAUTHBEARER to the brokers' sasl.enabled.mechanisms.")
-	case errors.Is(err, sampler.ErrLogin):
+	case errors.Is(err, connpool.ErrLogin):
 		return nil, tokens.Rejected()
 	case err != nil:
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
@@ -36,7 +37,7 @@ type remoteVisitor struct{ from netip.Addr }
 
 // Dial implements sampler.Visitor.
 func (v remoteVisitor) Dial(ctx context.Context, network, address string) (net.Conn, error) {
-	return sampler.DialFrom(ctx, v.from, network, address)
+	return connpool.DialFrom(ctx, v.from, network, address)
 }
 
 // Permissions implements sampler.Visitor. The ACLs of a remote cluster are unknown, so cached responses expire by age

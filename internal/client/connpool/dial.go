@@ -1,4 +1,4 @@
-package sampler
+package connpool
 
 import (
 	"context"
@@ -13,14 +13,14 @@ import (
 	"github.com/brolga-io/brolga/internal/client/failure"
 )
 
-// dialFunc has the signature of net.Dialer.DialContext.
-type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
+// DialFunc has the signature of net.Dialer.DialContext.
+type DialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
 // dialTimeout limits both the TCP connect and the TLS handshake.
 const dialTimeout = 3 * time.Second
 
 // dialer wraps a dial function with TLS if secure is set. A nil dial function means the default dialer.
-func dialer(dial dialFunc, secure *tls.Config) dialFunc {
+func dialer(dial DialFunc, secure *tls.Config) DialFunc {
 	if secure == nil {
 		return dial
 	}
@@ -58,7 +58,7 @@ func dialer(dial dialFunc, secure *tls.Config) dialFunc {
 }
 
 // TLSDialer wraps a dial function, which may be nil, with TLS as configured by Java client properties.
-func TLSDialer(dial dialFunc, props map[string]string) (dialFunc, error) {
+func TLSDialer(dial DialFunc, props map[string]string) (DialFunc, error) {
 	secure, err := tlsConfig(props)
 	if err != nil {
 		return nil, err

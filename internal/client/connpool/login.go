@@ -1,10 +1,9 @@
-package sampler
+package connpool
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"strings"
 	"time"
 
@@ -83,13 +82,13 @@ var ErrLogin = errors.New("authentication failed")
 
 // CheckLogin authenticates on a new connection. It returns ErrLogin if the credentials are rejected, and another error
 // if the cluster is unreachable.
-func CheckLogin(ctx context.Context, o Options, log *slog.Logger) error {
-	k, err := Open(ctx, "login", o, log, time.Now)
+func CheckLogin(ctx context.Context, o Options) error {
+	p, err := Open(o, time.Now)
 	if err != nil {
 		return err
 	}
-	defer k.Close()
-	for _, b := range k.Client.SeedBrokers() {
+	defer p.Close()
+	for _, b := range p.Client.SeedBrokers() {
 		_, err = b.Request(ctx, kmsg.NewPtrMetadataRequest())
 		if err == nil {
 			return nil

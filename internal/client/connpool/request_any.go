@@ -1,4 +1,4 @@
-package sampler
+package connpool
 
 import (
 	"context"
@@ -11,15 +11,15 @@ import (
 	"github.com/brolga-io/brolga/internal/client/failure"
 )
 
-// anyBrokerTimeout is how long requestAny waits before trying the next broker, so that an unresponsive broker causes
+// anyBrokerTimeout is how long RequestAny waits before trying the next broker, so that an unresponsive broker causes
 // only a short delay.
 const anyBrokerTimeout = 1500 * time.Millisecond
 
-// requestAny sends a request that any broker can handle. It tries the brokers in turn, starting with the last one that
+// RequestAny sends a request that any broker can handle. It tries the brokers in turn, starting with the last one that
 // responded.
-func (k *Cluster) requestAny(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	brokers := append(k.Client.DiscoveredBrokers(), k.Client.SeedBrokers()...)
-	last := k.lastBroker.Load()
+func (p *Pool) RequestAny(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	brokers := append(p.Client.DiscoveredBrokers(), p.Client.SeedBrokers()...)
+	last := p.lastBroker.Load()
 	if last != nil {
 		brokers = append([]*kgo.Broker{last}, brokers...)
 	}
@@ -29,7 +29,7 @@ func (k *Cluster) requestAny(ctx context.Context, req kmsg.Request) (kmsg.Respon
 		resp, err := b.Request(requestCtx, copyRequest(req))
 		cancel()
 		if err == nil {
-			k.lastBroker.CompareAndSwap(last, b) // a probe may have chosen another broker in the meantime
+			p.lastBroker.CompareAndSwap(last, b) // a probe may have chosen another broker in the meantime
 			return resp, nil
 		}
 		if ctx.Err() != nil || failure.Unsupported(err) {
@@ -37,9 +37,12 @@ func (k *Cluster) requestAny(ctx context.Context, req kmsg.Request) (kmsg.Respon
 		}
 		failed = err
 	}
-	k.lastBroker.Store(nil)
+	p.lastBroker.Store(nil)
 	return nil, failed
 }
+
+// Prefer makes RequestAny start with a broker.
+func (p *Pool) Prefer(id int32) { p.lastBroker.Store(p.Client.Broker(int(id))) }
 
 // copyRequest returns a shallow copy of req. The client sets a request's version for each broker, and may still be encoding
 // the request of an attempt that has timed out.

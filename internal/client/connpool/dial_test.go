@@ -1,4 +1,4 @@
-package sampler
+package connpool
 
 import (
 	"net/netip"

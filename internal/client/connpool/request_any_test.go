@@ -1,11 +1,11 @@
-package sampler
+package connpool
 
 import (
-	"log/slog"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // The client sets the version of a request and may still read it after a timeout, so attempts must not share one.
@@ -15,13 +15,13 @@ func TestRequestAnySendsACopy(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer fake.Close()
-	k, err := Open(t.Context(), "fake", Options{Bootstrap: fake.ListenAddrs()}, slog.New(slog.DiscardHandler), time.Now)
+	k, err := Open(Options{Bootstrap: fake.ListenAddrs()}, time.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer k.Close()
-	req := newBrokerListRequest()
-	resp, err := k.requestAny(t.Context(), req)
+	req := kmsg.NewPtrMetadataRequest()
+	resp, err := k.RequestAny(t.Context(), req)
 	if err != nil {
 		t.Fatal(err)
 	}

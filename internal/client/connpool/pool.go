@@ -1,0 +1,117 @@
+package connpool
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+)
+
+// Options says how to reach a cluster and log in to it.
+type Options struct {
+	Name      string   // for error messages
+	Bootstrap []string // host:port
+	// Properties holds Java client properties, such as security.protocol. They may refer to files only if FromOperator is true.
+	Properties   map[string]string
+	FromOperator bool
+	// Security, if set, replaces Properties with ready-made client options.
+	Security []kgo.Opt
+	// Login holds the credentials, unless Properties contains them.
+	Login *Login
+	// Dial connects to a broker. If it is nil, the default dialer is used.
+	Dial DialFunc
+}
+
+// Pool holds the Kafka clients of one principal for one cluster. It is safe for concurrent use.
+type Pool struct {
+	Client        *kgo.Client
+	Admin         *kadm.Client
+	ClientOptions []kgo.Opt // for creating additional clients
+	Producers     *records.Producers
+	TLS           *tls.Config // nil unless Options.Properties enable TLS
+
+	search     *kgo.Client // see SearchClient
+	searchOnce sync.Once
+	direct     directClients
+	lastBroker atomic.Pointer[kgo.Broker] // see RequestAny
+}
+
+// maxResponseBytes is the maximum size of a response.
+const maxResponseBytes = 128 << 20
+
+// Open validates the options and creates the clients, which connect when they are first used.
+func Open(o Options, now func() time.Time) (*Pool, error) {
+	security, secure, err := SecurityOptions(o.Properties, o.FromOperator)
+	if err != nil {
+		return nil, err
+	}
+	p := &Pool{TLS: secure}
+	p.ClientOptions = append([]kgo.Opt{
+		kgo.SeedBrokers(o.Bootstrap...),
+		kgo.ClientID(adminapi.ConsoleClientID),
+		kgo.DisableClientMetrics(),
+		kgo.DialTimeout(dialTimeout),
+		kgo.RequestTimeoutOverhead(3 * time.Second),
+		kgo.RetryTimeout(4 * time.Second),
+		kgo.RequestRetries(3),
+		kgo.RetryBackoffFn(func(int) time.Duration { return 100 * time.Millisecond }),
+		kgo.MetadataMinAge(100 * time.Millisecond),
+		kgo.ConnIdleTimeout(3 * time.Minute), // keeps connections open between idle polls
+		kgo.BrokerMaxReadBytes(maxResponseBytes),
+	}, slices.Concat(security, o.Security)...)
+	if o.Login != nil {
+		p.ClientOptions = append(p.ClientOptions, o.Login.option())
+	}
+	if dial := dialer(o.Dial, secure); dial != nil {
+		p.ClientOptions = append(p.ClientOptions, kgo.Dialer(dial))
+	}
+	if p.Client, err = kgo.NewClient(append(adminapi.ClientOptions(), p.ClientOptions...)...); err != nil {
+		return nil, fmt.Errorf("failed to create a client for cluster %s: %w", wording.Clip(o.Name, 100), err)
+	}
+	p.Admin = kadm.NewClient(p.Client)
+	p.Admin.SetTimeoutMillis(10_000)
+	p.direct.byBroker = map[int32]*Direct{}
+	p.Producers = records.NewProducers(p.ClientOptions, now)
+	return p, nil
+}
+
+// Close closes the connections, which interrupts their requests.
+func (p *Pool) Close() {
+	p.Client.Close()
+	p.direct.close()
+	p.searchOnce.Do(func() {})
+	if p.search != nil {
+		p.search.Close()
+	}
+	p.Producers.Close()
+}
+
+// SearchClient returns the client for lookups by timestamp. These may wait for the object store, and would hold up all other
+// requests on their connection.
+func (p *Pool) SearchClient() *kgo.Client {
+	p.searchOnce.Do(func() { p.search, _ = kgo.NewClient(p.ClientOptions...) }) // Open has validated the options
+	return cmp.Or(p.search, p.Client)
+}
+
+// Broker returns the shared connection to a broker.
+func (p *Pool) Broker(id int32) kmsg.Requestor { return retrying{p.Client.Broker(int(id))} }
+
+// retrying is a broker that reconnects if its idle connection has been closed.
+type retrying struct{ *kgo.Broker }
+
+// Request implements kmsg.Requestor.
+func (b retrying) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	return b.RetriableRequest(ctx, req)
+}
