@@ -1,4 +1,5 @@
-// Package cli assembles the command tree of the brolga binary.
+// Package cli assembles the command tree of the brolga binary. Its subdirectories contain the commands, which parse arguments and print
+// results. Operations that the console also offers belong in internal/client.
 //
 // # Layout
 //

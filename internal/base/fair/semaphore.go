@@ -1,4 +1,5 @@
-// Package fair divides a limited resource among its users, so that none of them can hold all of it.
+// Package fair divides a limited resource among its users, so that none of them can hold all of it. The resource can be memory, slots
+// or a node's budget for stored state.
 package fair
 
 import (

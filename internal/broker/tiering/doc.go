@@ -3,7 +3,8 @@
 // The leader of a partition commits its first, empty manifest pointer, uploads closed segments, and applies retention
 // by committing a higher log start offset. Every replica evicts the local segments that the pointer covers and that
 // local retention no longer keeps. Package remotelog implements the formats and the reads, and package gc deletes
-// the objects that are no longer referenced.
+// the objects that are no longer referenced. This package runs gc on the storage coordinator, checks the store's identity, and
+// repairs remote logs.
 //
 // A restored partition of an untiered topic has a pointer too. Its replicas neither upload nor evict, but download the remote
 // log, newest records first, and report to the controller when they have all of it. Until the storage coordinator has copied

@@ -9,7 +9,7 @@
 //   - Writing: a [Producer] writes a stream of records, [Write] a single batch, and [Plan.NewRedrive] sends dead letters back.
 //
 // The subpackages work without this one. A program that tracks its own offsets needs only rangeread, which fetches ranges of offsets,
-// budget, which bounds their memory, and schemas, which decodes them with serde or with a registry's schemas.
+// budget, which bounds their memory, and codec, which decodes them with serde or with a registry's schemas.
 //
 // # Invariants
 //

@@ -4,6 +4,8 @@
 // faults tag also accept fault injection commands on a Unix socket. Package node assembles the node itself and can be
 // used without this package.
 //
+// It also starts the schema registry, the HTTP proxy and the table writer, either beside the node or as standalone services.
+//
 // # Invariants
 //
 // A process has at most one node at a time. After a signal it syncs its logs for as long as that makes progress. If a

@@ -1,5 +1,6 @@
 // Package lab implements `brolga lab`, which starts a multi-node cluster on one machine for learning and for
-// experimenting with failures. Each broker is a process with its own configuration file, data directory and log.
+// experimenting with failures. Each broker is a process with its own configuration file, data directory and log. The lab
+// stops, kills or freezes it on request.
 //
 // Apart from starting the demo (package demo), the package does not speak the Kafka protocol:
 // a broker is ready when it logs its startup message. The console runs

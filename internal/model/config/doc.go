@@ -3,7 +3,7 @@
 // resolves the topic, broker and group configs in the metadata log into typed settings.
 //
 // The package opens no files (callers pass a reader, and Sources for config.providers), stores nothing, and does not
-// translate environment variables into properties.
+// translate environment variables into properties. Package kafkaui reads the settings of Kafka UI.
 //
 // # Invariants
 //

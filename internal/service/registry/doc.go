@@ -3,6 +3,7 @@
 //
 // Package topiclog reads and writes the _schemas topic, package store holds its contents, and package schema parses
 // schemas and compares them. This package has the rules of the API, authentication, authorization and resource limits.
+// In a standalone registry, package clusterauth asks the brokers about each user.
 //
 // # Invariants
 //

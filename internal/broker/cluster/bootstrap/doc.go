@@ -3,7 +3,7 @@
 // It reads the cluster ID from the data directories, agrees on a new one with the other voters, or learns it from a
 // controller. It also opens the metadata directory, reads the initial voters and records written by `kafka-storage
 // format`, and plans the node's role in the quorum. It does not format the directories in log.dirs; package logdir does
-// that if Identity.MayFormat allows it.
+// that if Identity.MayFormat allows it. If a node cannot join, this package explains why.
 //
 // # Invariants
 //

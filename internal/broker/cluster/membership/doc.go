@@ -2,7 +2,7 @@
 //
 // A broker registers, sends heartbeats and performs a controlled shutdown (KIP-631). A controller registers (KIP-919)
 // and keeps its entry in the quorum up to date (KIP-853, KIP-1186). The active controller probes for dead brokers.
-// Channel and Forwarder carry requests to the active controller.
+// Channel and Forwarder carry requests to the active controller. Brokers also report their log ends for unclean elections.
 //
 // Cluster-wide decisions are made by the controller, and connections are provided by package node.
 //

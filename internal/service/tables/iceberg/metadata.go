@@ -1,5 +1,6 @@
 // Package iceberg reads and writes the metadata of unpartitioned Apache Iceberg tables in format version 2, and commits it to a
 // catalog. It implements only what an append-only writer needs of the table specification (https://iceberg.apache.org/spec/).
+// The catalog is the built-in one or an external one. The package also deletes the files that no snapshot refers to.
 package iceberg
 
 import (
