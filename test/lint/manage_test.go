@@ -35,7 +35,7 @@ func TestResourcesAreChangedByManage(t *testing.T) {
 				continue
 			}
 			receiver := types.ExprString(e.X)
-			isOperation := pkg == "service/console" && (receiver == "c" || receiver == "(*call)") // a call embeds a manage.Operation
+			isOperation := pkg == "service/console" && (receiver == "c" || receiver == "(*call)") // embeds a manage.Operation
 			if request.MatchString(types.ExprString(e)) || method.MatchString(e.Sel.Name) && !allowed.MatchString(receiver) && !isOperation {
 				t.Errorf("%s: use package manage instead of %s", s.at(e), types.ExprString(e))
 			}
