@@ -2,6 +2,7 @@ package manage
 
 import (
 	"testing"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
@@ -18,6 +19,18 @@ func TestMemberLagIsUnknownWithoutOffsets(t *testing.T) {
 		group := &sampler.Group{Members: []sampler.Member{{Assigned: assigned}}, Commits: commits}
 		if got := Members(group, ends)[0].Lag; int64(got) != want {
 			t.Errorf("the lag of a member with %v is %d, want %d", assigned, got, want)
+		}
+	}
+}
+
+// The end offsets are sampled before the committed ones, so a healthy group can seem to be ahead of the log.
+func TestOnlyAGroupAtRestIsBeyondTheEnd(t *testing.T) {
+	ends := &sampler.Ends{Topics: map[string][]sampler.PartitionEnds{"t": {{End: 10}}}}
+	for rate, warned := range map[float64]bool{0: true, 2: false} {
+		commits := map[clusterinfo.TopicPartition]sampler.Commit{{Topic: "t"}: {Offset: 12, Out: rate}}
+		row := OffsetRows(&sampler.Group{At: time.Unix(1, 0), Commits: commits}, ends)[0]
+		if (row.Problem != "") != warned {
+			t.Errorf("at %v records/s: %+v", rate, row)
 		}
 	}
 }

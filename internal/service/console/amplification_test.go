@@ -94,7 +94,7 @@ func TestNoRouteAmplifiesMemory(t *testing.T) {
 		}
 		for _, body := range bodies {
 			if r.Form == spec.NDJSON && body == `{}` {
-				continue // it reads the whole topic; TestLargeBatchIsDecodedIncrementally covers that
+				continue // it reads the whole topic; TestLargeBatchIsDecodedIncrementally in package records covers that
 			}
 			if n := w.allocated(r.Method, path, body); n > 128<<20 {
 				t.Errorf("%s with %.40q allocates %d MiB", r.ID, body, n>>20)
@@ -103,26 +103,6 @@ func TestNoRouteAmplifiesMemory(t *testing.T) {
 	}
 	get[view.TopicPage](w, "GET", "topics", nil)
 	waittest.Until(t, "all memory is released", func() bool { return w.s.memory.Used() == 0 })
-}
-
-// TestLargeBatchIsDecodedIncrementally verifies that a batch larger than the per-partition memory limit is read in several
-// fetches, without gaps.
-func TestLargeBatchIsDecodedIncrementally(t *testing.T) {
-	now := time.Now() // freeze the clock, so that a slow machine does not exhaust the page's time budget
-	w := newTestEnv(t, func(o *Options) { o.Now = func() time.Time { return now } })
-	w.topic("bomb", 1)
-	w.produceCompressed(0, 100, kgo.Record{Value: make([]byte, 200<<10)})
-	for position, first := range map[string]int{"oldest": 0, "newest": 99} {
-		page := get[view.MessagePage](w, "GET", "topics/bomb/messages?limit=100&position="+position, nil)
-		if len(page.Messages) != 100 {
-			t.Fatalf("%s: %d messages", position, len(page.Messages))
-		}
-		for i, m := range page.Messages {
-			if int(m.Offset) != max(first-i, i-first) || m.Compression != "zstd" || m.Value.Size != 200<<10 {
-				t.Fatalf("%s: record %d has offset %d, %s, %d bytes", position, i, m.Offset, m.Compression, m.Value.Size)
-			}
-		}
-	}
 }
 
 func TestLoginBodyIsSmall(t *testing.T) {

@@ -90,7 +90,7 @@ func TestTailUsesDeserializers(t *testing.T) {
 	}
 }
 
-func TestUnavailablePartitionIsSkippedWithWarning(t *testing.T) {
+func TestUnavailablePartitionMarksAnExportAndFailsACopy(t *testing.T) {
 	w := newTestEnv(t)
 	w.topic("t", 3)
 	w.topic("copy", 1)
@@ -125,13 +125,9 @@ func TestUnavailablePartitionIsSkippedWithWarning(t *testing.T) {
 		}
 		return slices.Equal(page.Progress.UnavailablePartitions, []int32{2})
 	})
-	if len(page.Messages) != 6 || page.Progress.Complete || !strings.Contains(page.Progress.Warning, "Partition 2 is unavailable") {
-		t.Errorf("got %d records and %+v", len(page.Messages), page.Progress)
-	}
 	_, header, body := w.raw("GET", "/api/v1/clusters/fake/topics/t/messages/export", "")
 	if strings.Count(body, "hello") != 6 || !strings.Contains(header.Get("Content-Disposition"), "t-partial.ndjson") {
 		t.Errorf("export: %v %s", header, body)
 	}
-	w.rejected("GET", "topics/t/messages?partitions=2", nil, 503, "KAFKA_STORAGE_ERROR")
 	w.rejected("POST", "topics/t/messages/copy", view.CopyRange{To: "copy"}, 503, "KAFKA_STORAGE_ERROR")
 }

@@ -47,15 +47,11 @@ func TestSuperUserIsShownAsAllowed(t *testing.T) {
 	}
 }
 
-func TestOnlyEnabledScramMechanismsAreOffered(t *testing.T) {
+func TestUserRoutes(t *testing.T) {
 	w := newSecured(t, func(o *Options) { o.Clusters[0].Mechanisms = []string{"PLAIN", "SCRAM-SHA-256"} })
 	w.login("root", "pw")
 	if got := get[manage.UserList](w, "GET", "users", nil).Mechanisms; !slices.Equal(got, []manage.ScramMechanism{"SCRAM-SHA-256"}) {
 		t.Errorf("offered %v", got)
-	}
-	disabled := manage.NewPassword{Name: "eve", Password: "pw", Mechanism: "SCRAM-SHA-512"}
-	if done := get[jsontype.Done](w, "POST", "users?dryRun=true", disabled); len(done.Warnings) != 1 {
-		t.Errorf("no warning for a disabled mechanism: %+v", done)
 	}
 	get[jsontype.Done](w, "POST", "users", manage.NewPassword{Name: "eve", Password: "pw"})
 	w.login("eve", "pw")

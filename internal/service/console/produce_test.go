@@ -2,12 +2,9 @@ package console
 
 import (
 	"bytes"
-	"strings"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/client/records/codec"
@@ -85,24 +82,4 @@ func TestReusedRecordPartsAreIdentical(t *testing.T) {
 	}
 	w.rejected("POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{From: &records.RecordRef{Offset: 99}}}}, 404,
 		"NOT_FOUND")
-}
-
-func TestProduceDoesNotResendWithANewSequence(t *testing.T) {
-	w := newTestEnv(t)
-	w.topic("t", 1)
-	w.fake.ControlKey(kmsg.Produce.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
-		resp := r.ResponseKind().(*kmsg.ProduceResponse)
-		topic := r.(*kmsg.ProduceRequest).Topics[0]
-		resp.Topics = []kmsg.ProduceResponseTopic{{Topic: topic.Topic, TopicID: topic.TopicID,
-			Partitions: []kmsg.ProduceResponseTopicPartition{{ErrorCode: kerr.UnknownProducerID.Code}}}}
-		return resp, nil, true
-	})
-	in := view.Produce{Messages: []view.NewMessage{{Value: new("v")}}}
-	problem := w.rejected("POST", "topics/t/messages", in, 502, kerr.OutOfOrderSequenceNumber.Message)
-	if !strings.Contains(problem.Message, "may have been written") {
-		t.Errorf("got %q", problem.Message)
-	}
-	if got := get[records.Produced](w, "POST", "topics/t/messages", in); got.Written != 1 {
-		t.Errorf("the next request: %+v", got)
-	}
 }

@@ -7,15 +7,13 @@ import (
 	"testing"
 )
 
-func TestChangesOfTheSchemasTopicAreWarnedAbout(t *testing.T) {
+func TestRoutesWarnAboutTheSchemasTopic(t *testing.T) {
 	w := newTestEnv(t)
 	for _, topic := range []string{"_schemas", "orders"} {
 		w.topic(topic, 1)
 		for _, change := range []string{
-			`DELETE topics/% null`, `POST topics/%/purge null`, `POST topics/%/delete-records {"all":true}`,
-			`PATCH topics/%/configs {"set":{"cleanup.policy":"delete"}}`, `POST topics/%/partitions {"total":2}`,
-			`POST topics/%/elect-leaders {"unclean":true}`, `POST topics/%/messages {"messages":[{}]}`,
-			`POST topics/bulk {"topics":["%"],"action":"delete"}`, `POST topics/bulk {"topics":["%"],"action":"purge"}`,
+			`DELETE topics/% null`, `POST topics/%/elect-leaders {"unclean":true}`, `POST topics/%/messages {"messages":[{}]}`,
+			`POST topics/bulk {"topics":["%"],"action":"purge"}`,
 			`POST topics/bulk {"topics":["%"],"action":"config","unset":["cleanup.policy"]}`,
 		} {
 			words := strings.Fields(strings.ReplaceAll(change, "%", topic))

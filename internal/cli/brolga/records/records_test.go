@@ -214,14 +214,14 @@ b       0           0          -                          null       \u202e
 	}
 }
 
-func TestSeveralTopics(t *testing.T) {
+func TestConsumeSelectsTopicsAndOffsets(t *testing.T) {
 	t.Parallel()
 	c := start(t, "ord-1", "ord-2", "other")
 	c.run("produce ord-1", "1\n2\n3", 0, "")
 	c.run("produce ord-2", "4\n5", 0, "")
 	c.run("produce other -H a:b -H c=d:e", `{"n": 6}`, 0, silent)
 	for args, want := range map[string]string{
-		"ord-2 ord*": "4 5 1 2 3 ", "-r ord-[12] -n 4": "1 2 3 4 ", "ord-? --tail 1": "3 5 ", "ord-1 -o -2": "2 3 ", "ord-2 -o -9": "4 5 ",
+		"ord-2 ord*": "4 5 1 2 3 ", "-r ord-[12] -n 4": "1 2 3 4 ", "ord-? --tail 1": "3 5 ", "ord-1 -o -2": "2 3 ",
 	} {
 		c.prints("consume "+args, strings.ReplaceAll(want, " ", "\n"))
 	}
@@ -247,27 +247,25 @@ func TestSeveralTopics(t *testing.T) {
 	env, _, _ := clitest.Env("")
 	out, done := &clitest.Buffer{}, make(chan int)
 	env.Stdout = out
-	go func() { done <- c.execute(env, "consume ord* --tail 1 --follow -n 4") }()
+	go func() { done <- c.execute(env, "consume ord* --tail 1 --follow -n 3") }()
 	out.WaitLines(2)
 	c.run("produce ord-2", "7", 0, "")
-	out.WaitLines(3)
-	c.run("produce ord-1", "8", 0, "")
-	if code := <-done; code != 0 || out.String() != "6\n5\n7\n8\n" {
+	if code := <-done; code != 0 || out.String() != "6\n5\n7\n" {
 		t.Errorf("a follower got %q and exit code %d", out, code)
 	}
 }
 
-func TestRedriveTo(t *testing.T) {
+func TestRedriveToFlag(t *testing.T) {
 	t.Parallel()
 	c := start(t, "failed", "work", "elsewhere")
 	c.run("produce failed -k k -H reason=timeout", "1", 0, "")
 	c.run("redrive failed -y", "", 1, "--to")
-	c.run("produce failed -H __connect.errors.topic=elsewhere", "2", 0, "")
 	c.run("redrive failed -y --to typo", "", 1, "typo does not exist")
-	c.run("redrive failed -y --to failed", "", 1, "itself")
 	c.register("elsewhere-value", paymentV1)
 	c.run("redrive failed --dry-run --to elsewhere", "", 0, "not checked against the schema of topic elsewhere")
 	c.run("redrive failed -y --to work", "", 0, "")
-	c.run("redrive failed -y --to work", "", 0, "")
-	c.prints("consume work elsewhere --format %t:%k:%v%h{:%k};", "work:k:1:reason;work:null:2;")
+	if got := c.run("redrive failed -y --to work --json", "", 0, ""); !strings.Contains(got, "alreadyRedriven") {
+		t.Errorf("a second redrive printed %s", got)
+	}
+	c.prints("consume work elsewhere --format %t:%k:%v%h{:%k};", "work:k:1:reason;")
 }

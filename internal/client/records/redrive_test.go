@@ -1,0 +1,183 @@
+package records_test
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/records"
+)
+
+// letters writes n dead letters in the format of a Connect sink, with origins that alternate between the partitions of
+// orders.
+func (f *fixture) letters(topic string, n int) {
+	f.t.Helper()
+	var batch []*kgo.Record
+	for i := range n {
+		h := func(name, value string) kgo.RecordHeader { return kgo.RecordHeader{Key: name, Value: []byte(value)} }
+		batch = append(batch, &kgo.Record{Key: fmt.Appendf(nil, "k%d", i), Value: fmt.Appendf(nil, "v%d", i),
+			Headers: []kgo.RecordHeader{h("trace", "t"), h("__connect.errors.topic", "orders"), h("__connect.errors.partition", fmt.Sprint(i%3)),
+				h("__connect.errors.offset", fmt.Sprint(i)), h("__connect.errors.exception.message", "no")}})
+	}
+	f.write(topic, batch...)
+}
+
+// tryRedrive redrives the topic orders-dlq.
+func (f *fixture) tryRedrive(o records.RedriveOptions) (records.RedriveEnd, error) {
+	q := records.MessageQuery{Position: records.PositionOldest, Search: o.Search, Isolation: records.ReadCommitted}
+	p, err := f.StrictPlan(f.t.Context(), "orders-dlq", q)
+	if err != nil {
+		return records.RedriveEnd{}, err
+	}
+	o.Budget = records.LongBudget
+	o.Progress = func(records.RedriveProgress) error { return nil }
+	job := p.NewRedrive(f.t.Context(), o)
+	err = job.Run()
+	return job.Result(), err
+}
+
+func (f *fixture) redrive(in records.Redrive) records.RedriveEnd {
+	f.t.Helper()
+	end, err := f.tryRedrive(records.RedriveOptions{Redrive: in})
+	f.check(err)
+	return end
+}
+
+func TestRedrive(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.topic("orders", 3)
+	f.topic("orders-dlq", 1)
+	f.letters("orders-dlq", 7)
+	f.fill("orders-dlq", 1, 1, func(int) string { return "no dead letter" })
+
+	one := f.redrive(records.Redrive{Records: []records.RecordRef{{Offset: 5}}})
+	if one.Sent != 1 {
+		t.Errorf("one: %+v", one)
+	}
+	trial, err := f.tryRedrive(records.RedriveOptions{DryRun: true})
+	f.check(err)
+	if trial.Sent != 6 || trial.Before != 1 || trial.Failed != 1 || len(trial.Reasons) != 1 || len(trial.Targets) != 1 ||
+		trial.Targets[0].Name != "orders" {
+		t.Errorf("trial: %+v", trial)
+	}
+	if all := f.redrive(records.Redrive{}); all.Sent != 6 || all.Before != 1 || all.Failed != 1 || len(all.Warnings) != 0 {
+		t.Errorf("all: %+v", all)
+	}
+	if twice := f.redrive(records.Redrive{}); twice.Sent != 0 || twice.Before != 7 {
+		t.Errorf("twice: %+v", twice)
+	}
+	if again := f.redrive(records.Redrive{Again: true, Search: "v3"}); again.Sent != 1 {
+		t.Errorf("again: %+v", again)
+	}
+
+	page := f.scan("orders", records.MessageQuery{})
+	if len(page.Messages) != 8 {
+		t.Fatalf("got %d records", len(page.Messages))
+	}
+	for _, m := range page.Messages {
+		var i int32
+		fmt.Sscanf(m.Key.Data, "k%d", &i)
+		if m.Partition != i%3 || m.Value.Data != fmt.Sprintf("v%d", i) || len(m.Headers) != 1 || m.Headers[0].Name != "trace" {
+			t.Errorf("got %+v", m)
+		}
+	}
+	p, err := f.Plan(t.Context(), "orders-dlq", records.MessageQuery{})
+	f.check(err)
+	log, err := p.LoadRedriveLog(t.Context())
+	f.check(err)
+	if n := log.Count(0, 0); n != 7 || !log.Has(0, 0) {
+		t.Errorf("the log has %d records, want offsets 0 to 6", n)
+	}
+}
+
+// By default, the dead letters of a share group only point to their records.
+func TestRedriveOfDeadLettersWithoutAPayload(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.topic("orders", 1)
+	f.topic("orders-dlq", 1)
+	failed := time.Now().Add(-time.Hour)
+	batch := []*kgo.Record{
+		{Topic: "orders", Value: []byte("wanted"), Timestamp: failed},
+		{Topic: "orders", Value: []byte("poison"), Timestamp: failed},
+		{Topic: "orders", Value: []byte("written after the topic was re-created")},
+	}
+	for offset := range 3 {
+		batch = append(batch, &kgo.Record{Topic: "orders-dlq", Timestamp: failed, Headers: []kgo.RecordHeader{
+			{Key: "__dlq.errors.topic", Value: []byte("orders")}, {Key: "__dlq.errors.partition", Value: []byte("0")},
+			{Key: "__dlq.errors.offset", Value: fmt.Append(nil, offset)},
+		}})
+	}
+	if err := f.client().ProduceSync(f.t.Context(), batch...).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	if end := f.redrive(records.Redrive{Search: "wanted"}); end.Sent != 1 || end.Failed != 1 { // the third might have matched
+		t.Errorf("with a search: %+v", end)
+	}
+	if end := f.redrive(records.Redrive{}); end.Sent != 1 || end.Failed != 1 || !strings.Contains(end.Reasons[0].Name, "re-created") {
+		t.Errorf("the rest: %+v", end)
+	}
+	if end := f.redrive(records.Redrive{IgnoreTimestamps: true}); end.Sent != 1 || end.Failed != 0 {
+		t.Errorf("ignoring timestamps: %+v", end)
+	}
+}
+
+func TestOnlyOneRedriveOfATopicRunsAtATime(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.topic("orders", 3)
+	f.topic("orders-dlq", 1)
+	f.letters("orders-dlq", 1)
+	writing, resume := make(chan struct{}), make(chan struct{})
+	f.fake.ControlKey(kmsg.Produce.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+		f.fake.DropControl()
+		close(writing)
+		f.fake.SleepControl(func() { <-resume })
+		return nil, nil, false
+	})
+	var first sync.WaitGroup
+	other := connect(t, f.fake)
+	first.Go(func() {
+		if _, err := other.tryRedrive(records.RedriveOptions{}); err != nil {
+			t.Error(err)
+		}
+	})
+	<-writing
+	_, err := f.tryRedrive(records.RedriveOptions{})
+	close(resume)
+	first.Wait()
+	if err == nil || !strings.Contains(err.Error(), "Another redrive of orders-dlq is running") {
+		t.Errorf("the second redrive returned %v", err)
+	}
+	if later := f.redrive(records.Redrive{}); later.Sent != 0 || later.Before != 1 {
+		t.Errorf("a later redrive: %+v", later)
+	}
+	if page := f.scan("orders", records.MessageQuery{}); len(page.Messages) != 1 {
+		t.Errorf("got %d records, want 1", len(page.Messages))
+	}
+}
+
+func TestRedriveFailsIfItLosesItsLock(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.topic("orders", 3)
+	f.topic("orders-dlq", 1)
+	f.letters("orders-dlq", 2*records.RedriveBatch)
+	f.fake.ControlKey(kmsg.OffsetCommit.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		resp := r.ResponseKind().(*kmsg.OffsetCommitResponse)
+		topic := r.(*kmsg.OffsetCommitRequest).Topics[0]
+		resp.Topics = []kmsg.OffsetCommitResponseTopic{{Topic: topic.Topic, TopicID: topic.TopicID,
+			Partitions: []kmsg.OffsetCommitResponseTopicPartition{{ErrorCode: kerr.UnknownMemberID.Code}}}}
+		return resp, nil, true
+	})
+	if _, err := f.tryRedrive(records.RedriveOptions{}); err == nil || !strings.Contains(err.Error(), "lost its lock") {
+		t.Errorf("the redrive returned %v", err)
+	}
+}
