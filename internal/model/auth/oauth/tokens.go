@@ -47,29 +47,47 @@ type Tokens struct {
 	mu      sync.Mutex // held during a request, so that concurrent callers share it
 	token   string
 	renewAt time.Time
+	expires time.Time
+	failure error // of the last renewal
 }
+
+// failurePause is the time between failed renewals, so that a wrong secret does not cause a request for every connection attempt.
+const failurePause = 5 * time.Second
 
 // NewTokens returns a Tokens with an empty cache.
 func NewTokens(cfg TokensConfig) *Tokens { return &Tokens{cfg: cfg} }
 
-// Token returns a valid token.
+// Token returns a valid token. If a renewal fails, it returns the previous token until that expires.
 func (t *Tokens) Token(ctx context.Context) (string, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	now := t.cfg.Now()
-	if t.token != "" && now.Before(t.renewAt) {
-		return t.token, nil
+	if !t.cfg.Now().Before(t.renewAt) {
+		t.failure = t.renew(ctx)
+		if t.failure != nil && !errors.Is(ctx.Err(), context.Canceled) {
+			t.renewAt = t.cfg.Now().Add(failurePause)
+		}
 	}
-	token, err := t.retrieve(ctx)
+	if t.failure != nil && !t.cfg.Now().Before(t.expires) {
+		return "", fmt.Errorf("failed to obtain a token from %s: %w", t.cfg.URL.Redacted(), t.failure)
+	}
+	return t.token, nil
+}
+
+func (t *Tokens) renew(ctx context.Context) error {
+	now := t.cfg.Now()
+	// Waiting for the provider would withhold a token that is still valid, or an error that is already known.
+	retry := t.failure == nil && !now.Before(t.expires)
+	token, err := t.retrieve(ctx, retry)
 	if err != nil {
-		return "", fmt.Errorf("failed to obtain a token from %s: %w", t.cfg.URL.Redacted(), err)
+		return err
 	}
 	until, err := expiry(token)
 	if err != nil {
-		return "", fmt.Errorf("failed to obtain a token from %s: %w", t.cfg.URL.Redacted(), err)
+		return err
 	}
-	t.token, t.renewAt = token, t.cfg.Refresh.at(now, until, rand.Float64())
-	return token, nil
+	t.token, t.expires = token, until
+	t.renewAt = t.cfg.Refresh.at(now, until, rand.Float64())
+	return nil
 }
 
 // at returns when to replace a token, as Kafka's ExpiringCredentialRefreshingLogin does. random is
@@ -83,8 +101,8 @@ func (r Refresh) at(from, until time.Time, random float64) time.Time {
 	return from.Add(after)
 }
 
-// retrieve obtains a token, retrying transient errors until ctx is done.
-func (t *Tokens) retrieve(ctx context.Context) (string, error) {
+// retrieve obtains a token. If retry is true, it retries transient errors until ctx is done.
+func (t *Tokens) retrieve(ctx context.Context, retry bool) (string, error) {
 	if t.cfg.URL.Scheme == "file" {
 		content, err := t.cfg.Client.Get(ctx, t.cfg.URL)
 		return strings.TrimSpace(string(content)), err
@@ -96,7 +114,7 @@ func (t *Tokens) retrieve(ctx context.Context) (string, error) {
 		if err == nil || errors.As(err, &status) && status.code < 500 && status.code != http.StatusRequestTimeout {
 			return token, err
 		}
-		if sched.Sleep(ctx, backoff.Next()) != nil {
+		if !retry || sched.Sleep(ctx, backoff.Next()) != nil {
 			return "", err
 		}
 	}

@@ -238,3 +238,31 @@ func TestAssertionFile(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
+
+func TestFailedRenewalKeepsTheTokenAndSparesTheProvider(t *testing.T) {
+	p := oauthtest.Start(t, time.Hour)
+	var requests atomic.Int32
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if n := requests.Add(1); n == 2 || n == 3 {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+		token, _ := p.Sign(p.Claims("app"))
+		fmt.Fprintf(w, `{"access_token":%q}`, token)
+	}))
+	defer s.Close()
+	now := time.Now()
+	token, err := settings(func() time.Time { return now }, "token.endpoint.url", s.URL).Token()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, step := range []struct {
+		after    time.Duration
+		ok       bool
+		requests int32
+	}{{0, true, 1}, {55 * time.Minute, true, 2}, {time.Second, true, 2}, {time.Hour, false, 3}, {0, false, 3}, {time.Minute, true, 4}} {
+		now = now.Add(step.after)
+		if _, err := token(t.Context()); (err == nil) != step.ok || requests.Load() != step.requests {
+			t.Errorf("step %d: %v after %d requests", i, err, requests.Load())
+		}
+	}
+}
