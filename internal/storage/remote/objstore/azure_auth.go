@@ -209,7 +209,8 @@ func managedIdentityToken(ctx context.Context) (*oauth2.Token, error) {
 	}
 	req.Header = header
 	// The service is local, so a proxy must not be used.
-	direct := &http.Transport{DisableKeepAlives: true, DialContext: (&net.Dialer{Timeout: roleTimeout}).DialContext}
+	const dialTimeout = 3 * time.Second // outside a cloud, the address of the metadata service often drops packets
+	direct := &http.Transport{DisableKeepAlives: true, DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext}
 	resp, err := limited(direct, "the managed identity service").RoundTrip(req)
 	if err != nil {
 		return nil, err

@@ -14,6 +14,8 @@ import (
 	"runtime/debug"
 	"strings"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/model/auth/awscreds"
 )
 
 // Store is a set of immutable objects with slash-separated names. It is safe for concurrent use.
@@ -129,7 +131,7 @@ var (
 // Errors about the store or its configuration. Use errors.Is to test for them.
 var (
 	ErrNoBucket      = errors.New("the bucket does not exist")
-	ErrNoCredentials = errors.New("no credentials were found")
+	ErrNoCredentials = awscreds.ErrNotFound
 	ErrCredentials   = errors.New("the credentials were rejected")
 	ErrDenied        = errors.New("permission denied")
 	ErrRegion        = errors.New("the bucket is in another region")

@@ -22,6 +22,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/encrypt"
 
 	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/model/auth/awscreds"
 )
 
 // S3Options configures a store on an S3-compatible server.
@@ -292,41 +293,9 @@ func classify(r *minio.ErrorResponse) error {
 	return nil
 }
 
-// roleTimeout limits each request for the credentials of an IAM role. Outside a cloud, the address of the instance
-// metadata service often drops packets.
-const roleTimeout = 3 * time.Second
-
 func newCredentials(o *S3Options) *credentials.Credentials {
 	if o.AccessKeyID != "" {
 		return credentials.NewStaticV4(o.AccessKeyID, o.SecretAccessKey, "")
 	}
-	role := &credentials.IAM{Region: o.Region, Client: &http.Client{Timeout: roleTimeout, Transport: limited(nil, "the IAM service")}}
-	return credentials.New(&providerChain{providers: []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}, role}})
+	return awscreds.Default(o.Region)
 }
-
-// providerChain uses the first provider that has credentials. Unlike minio-go's chain, it fails if there is none instead
-// of sending anonymous requests, whose rejection would look like a missing permission.
-type providerChain struct {
-	providers []credentials.Provider
-	current   credentials.Provider
-}
-
-// RetrieveWithCredContext implements credentials.Provider.
-func (c *providerChain) RetrieveWithCredContext(cc *credentials.CredContext) (value credentials.Value, err error) {
-	c.current = nil
-	for _, p := range c.providers {
-		if value, err = p.RetrieveWithCredContext(cc); err == nil && value.AccessKeyID != "" && value.SecretAccessKey != "" {
-			c.current = p
-			return value, nil
-		}
-	}
-	// The cause is not wrapped, because it is not an error of the store.
-	cause := fmt.Sprint(err)
-	return credentials.Value{}, fmt.Errorf("%w in the environment, the credentials file or an IAM role (%s)", ErrNoCredentials, cause)
-}
-
-// Retrieve implements credentials.Provider.
-func (c *providerChain) Retrieve() (credentials.Value, error) { return c.RetrieveWithCredContext(nil) }
-
-// IsExpired implements credentials.Provider.
-func (c *providerChain) IsExpired() bool { return c.current == nil || c.current.IsExpired() }

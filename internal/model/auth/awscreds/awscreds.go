@@ -1,0 +1,96 @@
+// Package awscreds finds the AWS credentials of this process, for S3 and for Amazon MSK, and renews them before they expire.
+package awscreds
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/minio/minio-go/v7/pkg/credentials"
+	"gopkg.in/ini.v1"
+
+	"github.com/brolga-io/brolga/internal/base/web"
+)
+
+// ErrNotFound means that no source has credentials.
+var ErrNotFound = errors.New("no credentials were found")
+
+// roleTimeout limits each request for the credentials of an IAM role. Outside a cloud, the address of the instance
+// metadata service often drops packets.
+const roleTimeout = 3 * time.Second
+
+// Default returns the credentials of the environment variables, the shared credentials file or an IAM role (web identity, container
+// or instance), in that order. It reads nothing before they are used. region selects the STS endpoint, and may be empty.
+func Default(region string) *credentials.Credentials {
+	transport := web.LimitedTransport{MaxBytes: 2 << 20, System: "the IAM service", Advice: "check its address and any proxy in front of it"}
+	role := &credentials.IAM{Region: region, Client: &http.Client{Timeout: roleTimeout, Transport: transport}}
+	return credentials.New(&providerChain{
+		providers: []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}, role},
+		places:    "the environment, the credentials file or an IAM role",
+	})
+}
+
+// ForProfile is like Default, but never replaces the selected identity with another. If name or AWS_PROFILE selects a profile, there
+// is no fallback, and a profile that assumes a role is an error. It makes no request.
+func ForProfile(name string) (*credentials.Credentials, error) {
+	if keys, _ := new(credentials.EnvAWS).Retrieve(); name == "" && !keys.SignerType.IsAnonymous() {
+		return Default(""), nil
+	}
+	name = cmp.Or(name, os.Getenv("AWS_PROFILE"))
+	if err := checkNoRole(cmp.Or(name, "default")); err != nil {
+		return nil, err
+	}
+	if name == "" {
+		return Default(""), nil
+	}
+	only := []credentials.Provider{&credentials.FileAWSCredentials{Profile: name}}
+	return credentials.New(&providerChain{providers: only, places: "the AWS profile " + name}), nil
+}
+
+// checkNoRole rejects a profile with role_arn, which minio-go ignores.
+func checkNoRole(profile string) error {
+	home, _ := os.UserHomeDir() // without one, the default files do not exist
+	files, err := ini.LooseLoad(
+		cmp.Or(os.Getenv("AWS_CONFIG_FILE"), filepath.Join(home, ".aws", "config")),
+		cmp.Or(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), filepath.Join(home, ".aws", "credentials")))
+	if err != nil { // it may quote a line with a secret
+		return errors.New("failed to read the AWS config and credentials files: check their permissions and syntax")
+	}
+	if files.Section(profile).HasKey("role_arn") || files.Section("profile "+profile).HasKey("role_arn") {
+		return fmt.Errorf("the AWS profile %s assumes a role (role_arn), which is not supported: run this process with that role, "+
+			"or select a profile whose credential_process assumes it", profile)
+	}
+	return nil
+}
+
+// providerChain uses the first provider that has credentials. Unlike minio-go's chain, it fails if there is none instead
+// of sending anonymous requests, whose rejection would look like a missing permission.
+type providerChain struct {
+	providers []credentials.Provider
+	places    string // for errors
+	current   credentials.Provider
+}
+
+// RetrieveWithCredContext implements credentials.Provider.
+func (c *providerChain) RetrieveWithCredContext(cc *credentials.CredContext) (value credentials.Value, err error) {
+	c.current = nil
+	for _, p := range c.providers {
+		if value, err = p.RetrieveWithCredContext(cc); err == nil && value.AccessKeyID != "" && value.SecretAccessKey != "" {
+			c.current = p
+			return value, nil
+		}
+	}
+	// The cause is not wrapped, because it would look like an error of the store or the broker.
+	cause := fmt.Sprint(cmp.Or(err, errors.New("no access key is set")))
+	return credentials.Value{}, fmt.Errorf("%w in %s (%s)", ErrNotFound, c.places, cause)
+}
+
+// Retrieve implements credentials.Provider.
+func (c *providerChain) Retrieve() (credentials.Value, error) { return c.RetrieveWithCredContext(nil) }
+
+// IsExpired implements credentials.Provider.
+func (c *providerChain) IsExpired() bool { return c.current == nil || c.current.IsExpired() }
